@@ -1,8 +1,8 @@
-// What one SET, GET or INCR costs, in instructions: three nodes in one process, from the client's bytes to
+// What one SET, GET, INCR or HSET costs, in instructions and bytes: three nodes in one process, from the client's bytes to
 // its answer. Real sessions, steps, frames, rows and engine; no sockets, no threads, no clock. So the same
 // build takes the same instructions each time, however busy the machine is.
 //
-//     lean set|get PIPELINE    bench/lean_test runs it under callgrind, which counts in `measured`
+//     lean COMMAND PIPELINE    bench/lean_test runs it under callgrind, which counts in `measured`
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,7 +16,8 @@ enum { NODES = 3, PARTITIONS = 64, KEYS = 1000, OPERATIONS = 2000, QUEUE_MAX = 4
 
 struct read {
     uint64_t ticket;
-    struct gr_bytes row_key;
+    struct gr_key key;
+    struct gr_scope scope;
     bool bare;
 };
 
@@ -43,6 +44,7 @@ struct node {
 
 static struct node node[NODES];
 static struct gr_ring ring;
+static size_t bytes_sent, bytes_written;
 static struct gr_instant now = {1000000000};
 
 static void must(enum gr_err err)
@@ -57,11 +59,13 @@ static void must(enum gr_err err)
 
 static void put_row(void *host, struct gr_bytes key, struct gr_bytes value)
 {
+    bytes_written += key.size + value.size;
     gr_store_batch_put(((struct node *)host)->batch, key, value);
 }
 
 static void remove_row(void *host, struct gr_bytes key)
 {
+    bytes_written += key.size;
     gr_store_batch_delete(((struct node *)host)->batch, key);
 }
 
@@ -75,15 +79,16 @@ static void emit(void *host, const struct gr_effect *effect)
         gr_assert(!self->link[effect->peer].bad);
         break;
     case GR_EFFECT_WRITE: {
-        struct gr_disk_sink sink = {put_row, remove_row, self, &self->scratch};
+        struct gr_disk_sink sink = {put_row, remove_row, self, &self->scratch, NULL};
         gr_disk_write(effect->write, self->actor, &sink);
         self->written = effect->write->number;
         break;
     }
     case GR_EFFECT_READ:
         gr_assert(self->reads < QUEUE_MAX);
-        self->read[self->reads++] = (struct read){
-            effect->ticket, gr_disk_record_key(&self->arena, &effect->key), effect->bare};
+        self->read[self->reads++] =
+            (struct read){effect->ticket, gr_key_copy(&self->arena, &effect->key),
+                gr_scope_copy(&self->arena, effect->scope), effect->bare};
         break;
     case GR_EFFECT_SCAN:
         gr_assert(self->scans < QUEUE_MAX);
@@ -123,21 +128,28 @@ static void commit(struct node *self)
     step(self, (struct gr_event){.type = GR_EVENT_SYNCED, .number = self->synced});
 }
 
+static enum gr_err get_row(
+    void *store, struct gr_bytes row_key, struct gr_arena *arena, struct gr_bytes *ret_value)
+{
+    struct gr_store_value value;
+    enum gr_err err = gr_store_get(store, row_key, GR_STORE_READ_CACHED, &value);
+    if (err != GR_OK)
+        return err;
+    *ret_value = gr_arena_copy(arena, value.bytes);
+    gr_store_value_done(store, &value);
+    return GR_OK;
+}
+
+// No hash is read whole here.
 static void answer_reads(struct node *self)
 {
     for (uint32_t i = 0; i < self->reads; i++) {
         struct gr_event event = {.type = GR_EVENT_READ_DONE, .ticket = self->read[i].ticket};
-        struct gr_store_value value;
-        event.status =
-            gr_store_get(self->store, self->read[i].row_key, GR_STORE_READ_CACHED, &value);
-        if (event.status == GR_OK) {
-            must(gr_disk_read_record(self->read[i].row_key, value.bytes, self->read[i].bare,
-                &self->arena, &event.record));
-            step(self, event);
-            gr_store_value_done(self->store, &value);
-        } else {
-            step(self, event);
-        }
+        const struct read *read = &self->read[i];
+        struct gr_disk_source source = {.get = get_row, .host = self->store};
+        event.status = gr_disk_read(
+            &source, &read->key, &read->scope, read->bare, &self->arena, &event.record);
+        step(self, event);
     }
     for (uint32_t i = 0; i < self->scans; i++)
         step(self, (struct gr_event){.type = GR_EVENT_SCAN_DONE,
@@ -167,6 +179,7 @@ static void hear(struct node *self, uint16_t from)
         gr_assert(err == GR_ERR_NOT_FOUND);
         input = gr_bytes(input.data + consumed, input.size - consumed);
     }
+    bytes_sent += link->size;
     gr_writer_consume(link, link->size);
     gr_arena_deinit(&arena);
 }
@@ -216,10 +229,7 @@ static void submit(void *host, struct gr_redis *session, const struct gr_request
         return;
     }
     gr_assert(self->laters < GR_COUNT(self->later));
-    struct gr_request *later = &self->later[self->laters++];
-    *later = *request;
-    later->key = gr_key_copy(&self->asked, &request->key);
-    later->value = gr_arena_copy(&self->asked, request->value);
+    self->later[self->laters++] = gr_request_copy(&self->asked, request);
 }
 
 static struct gr_wall wall(void *host)
@@ -299,15 +309,15 @@ static void begin(void)
 static uint64_t dice = 1;
 static int next_key = -1; // while there are none: the one that is written next
 
-enum op { GET, SET, INCR, OPS };
-static const char *const op_name[OPS] = {"get", "set", "incr"};
+enum op { GET, SET, INCR, HSET10, HSET1000, OPS };
+static const char *const op_name[OPS] = {"get", "set", "incr", "hset10", "hset1000"};
 
 // So many commands of one client, and their answers.
 static void ask(struct node *self, enum op op, uint32_t pipeline)
 {
     // Of INCR: each key is counted less than ten times.
-    static const size_t reply_bytes[OPS] = {
-        sizeof "$100\r\n\r\n" - 1 + VALUE, sizeof "+OK\r\n" - 1, sizeof ":1\r\n" - 1};
+    static const size_t reply_bytes[OPS] = {sizeof "$100\r\n\r\n" - 1 + VALUE, sizeof "+OK\r\n" - 1,
+        sizeof ":1\r\n" - 1, sizeof ":0\r\n" - 1, sizeof ":0\r\n" - 1};
     static char text[64 * (VALUE + 100)];
     static const char value[VALUE + 1] =
         "0123456789012345678901234567890123456789012345678901234567890"
@@ -317,13 +327,15 @@ static void ask(struct node *self, enum op op, uint32_t pipeline)
         dice = dice * 6364136223846793005 + 1442695040888963407;
         int key = 10000 + (next_key >= 0 ? next_key : (int)((dice >> 33) % KEYS));
         next_key = next_key < 0 || next_key + 1 == KEYS ? -1 : next_key + 1;
-        int more = op == SET
-                       ? snprintf(text + size, sizeof text - size,
-                             "*3\r\n$3\r\nSET\r\n$9\r\nkey:%d\r\n$%d\r\n%s\r\n", key, VALUE, value)
-                   : op == INCR ? snprintf(text + size, sizeof text - size,
-                                      "*2\r\n$4\r\nINCR\r\n$9\r\nkey:%d\r\n", key)
-                                : snprintf(text + size, sizeof text - size,
-                                      "*2\r\n$3\r\nGET\r\n$9\r\nkey:%d\r\n", key);
+        int more =
+            op == SET      ? snprintf(text + size, sizeof text - size,
+                                 "*3\r\n$3\r\nSET\r\n$9\r\nkey:%d\r\n$%d\r\n%s\r\n", key, VALUE, value)
+            : op >= HSET10 ? snprintf(text + size, sizeof text - size, "HSET h:%05d f:%d %s\r\n",
+                                 key / (op == HSET10 ? 10 : KEYS), key, value)
+            : op == INCR   ? snprintf(text + size, sizeof text - size,
+                                 "*2\r\n$4\r\nINCR\r\n$9\r\nkey:%d\r\n", key)
+                           : snprintf(text + size, sizeof text - size,
+                                 "*2\r\n$3\r\nGET\r\n$9\r\nkey:%d\r\n", key);
         size += (size_t)more;
     }
     gr_redis_input(self->session, gr_bytes(text, size));
@@ -352,13 +364,15 @@ int main(int argc, char **argv)
     while (op < OPS && (argc != 3 || strcmp(argv[1], op_name[op]) != 0))
         op++;
     if (pipeline < 1 || pipeline > 64 || op == OPS) {
-        fprintf(stderr, "usage: lean get|set|incr PIPELINE (1 to 64)\n");
+        fprintf(stderr, "usage: lean get|set|incr|hset10|hset1000 PIPELINE (1 to 64)\n");
         return 2;
     }
     begin();
     for (next_key = 0; next_key >= 0;) // each of them once
-        ask(&node[0], op == INCR ? INCR : SET, 1);
+        ask(&node[0], op == GET ? SET : op, 1);
+    bytes_sent = bytes_written = 0;
     measured(op, pipeline);
-    printf("%u operations\n", (OPERATIONS + pipeline - 1) / pipeline * pipeline);
+    printf("%u operations, %zu bytes sent, %zu written\n",
+        (OPERATIONS + pipeline - 1) / pipeline * pipeline, bytes_sent, bytes_written);
     return 0;
 }

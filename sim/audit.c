@@ -39,8 +39,8 @@ void sim_audit_key(struct sim *sim, int n, int key)
 
 void sim_audit_reply(struct sim *sim, const struct gr_result *result)
 {
-    if (result->ticket >= COUNT_TICKET) {
-        sim_counts_result(sim, result);
+    if (result->ticket >= TYPED_TICKET) {
+        sim_typed_result(sim, result);
         return;
     }
     sim->audit_done = true;
@@ -202,7 +202,7 @@ void sim_audit(struct sim *sim)
             sim_oracle_fail(
                 &sim->oracle, "request %d was never answered", sim->clients.client[c].waits_for);
     sim_audit_replicas(sim);
-    sim_counts_audit(sim);
+    sim_typed_audit(sim);
     for (int n = 0; n < sim->node_count && !sim->oracle.failed; n++)
         sim_audit_store(sim, n);
     for (int key = 0; key < sim->clients.keys && !sim->oracle.failed; key++) {

@@ -74,6 +74,23 @@ static void take(void *host, struct gr_bytes key)
     gr_store_batch_delete(disk->batch, key);
 }
 
+static void walk(struct sim_disk *disk, struct gr_disk_range range, struct gr_arena *arena,
+    bool (*row)(void *host, struct gr_bytes key, struct gr_bytes value), void *host);
+
+static bool take_row(void *host, struct gr_bytes key, struct gr_bytes value)
+{
+    (void)value;
+    take(host, key);
+    return true;
+}
+
+static void clear(void *host, struct gr_bytes from, struct gr_bytes to)
+{
+    struct gr_arena arena = {0};
+    walk(host, (struct gr_disk_range){from, to}, &arena, take_row, host);
+    gr_arena_deinit(&arena);
+}
+
 static void apply(struct sim_disk *disk)
 {
     uint64_t number;
@@ -85,7 +102,7 @@ void sim_disk_write(struct sim_disk *disk, const struct gr_store_write *write, s
 {
     gr_assert(write->number == disk->applied + 1);
     disk->number = write->number;
-    struct gr_disk_sink sink = {.put = put, .remove = take, .host = disk};
+    struct gr_disk_sink sink = {.put = put, .remove = take, .clear = clear, .host = disk};
     gr_disk_write(write, self, &sink);
     apply(disk);
     disk->applied = write->number;
@@ -187,10 +204,23 @@ void sim_disk_found(struct sim_disk *disk, const struct gr_holds *holds)
     apply(disk);
 }
 
-bool sim_disk_lose(struct sim_disk *disk, const struct gr_key *key)
+// The key's own row, or that of one of its elements.
+static struct gr_bytes any_row(
+    struct sim_disk *disk, const struct gr_key *key, uint64_t draw, struct gr_arena *arena)
+{
+    struct gr_record stored = GR_RECORD_NOTHING;
+    (void)sim_disk_read(disk, key, arena, &stored);
+    uint64_t at = (draw >> 8) % (gr_record_elements(&stored) + 1);
+    if (at == 0)
+        return gr_disk_record_key(arena, key);
+    const struct gr_element *element = &stored.folder->element[at - 1];
+    return gr_disk_element_key(arena, key, element->type, element->name);
+}
+
+bool sim_disk_lose(struct sim_disk *disk, const struct gr_key *key, uint64_t draw)
 {
     struct gr_arena arena = {0};
-    struct gr_bytes row = gr_disk_record_key(&arena, key);
+    struct gr_bytes row = any_row(disk, key, draw, &arena);
     struct gr_store_value value;
     bool there = gr_store_get(disk->store, row, GR_STORE_READ_ANY, &value) == GR_OK;
     if (there) {
@@ -205,7 +235,7 @@ bool sim_disk_lose(struct sim_disk *disk, const struct gr_key *key)
 bool sim_disk_rot(struct sim_disk *disk, const struct gr_key *key, uint64_t draw)
 {
     struct gr_arena arena = {0};
-    struct gr_bytes row = gr_disk_record_key(&arena, key);
+    struct gr_bytes row = any_row(disk, key, draw, &arena);
     struct gr_store_value value;
     bool there = gr_store_get(disk->store, row, GR_STORE_READ_ANY, &value) == GR_OK;
     if (there) {
@@ -277,17 +307,52 @@ bool sim_disk_replaced(
 
 // ---- reading -----------------------------------------------------------------------------------
 
+struct source {
+    struct gr_store *store;
+    struct gr_store_snapshot *snapshot;
+    struct gr_store_scan *scan;
+};
+
+static enum gr_err source_get(
+    void *host, struct gr_bytes row_key, struct gr_arena *arena, struct gr_bytes *ret_value)
+{
+    struct source *from = host;
+    struct gr_store_value value;
+    if (gr_store_get(from->store, row_key, GR_STORE_READ_ANY, &value) != GR_OK)
+        return GR_ERR_NOT_FOUND;
+    *ret_value = gr_arena_copy(arena, value.bytes);
+    gr_store_value_done(from->store, &value);
+    return GR_OK;
+}
+
+static enum gr_err source_next(void *host, const struct gr_disk_range *range,
+    struct gr_bytes *ret_key, struct gr_bytes *ret_value)
+{
+    struct source *from = host;
+    if (from->scan == NULL) {
+        from->snapshot = gr_store_snapshot_open(from->store);
+        from->scan = gr_store_scan_open(from->store, from->snapshot, range->from, range->to);
+    }
+    return gr_store_scan_next(from->scan, ret_key, ret_value);
+}
+
+enum gr_err sim_disk_read_part(struct sim_disk *disk, const struct gr_key *key,
+    const struct gr_scope *scope, struct gr_arena *arena, struct gr_record *ret)
+{
+    struct source from = {.store = disk->store};
+    struct gr_disk_source source = {source_get, source_next, &from};
+    enum gr_err err = gr_disk_read(&source, key, scope, false, arena, ret);
+    if (from.scan != NULL) {
+        gr_store_scan_close(from.scan);
+        gr_store_snapshot_close(from.store, from.snapshot);
+    }
+    return err;
+}
+
 enum gr_err sim_disk_read(
     struct sim_disk *disk, const struct gr_key *key, struct gr_arena *arena, struct gr_record *ret)
 {
-    struct gr_bytes row = gr_disk_record_key(arena, key);
-    struct gr_store_value value;
-    enum gr_err err = gr_store_get(disk->store, row, GR_STORE_READ_ANY, &value);
-    if (err != GR_OK)
-        return err;
-    struct gr_bytes bytes = gr_arena_copy(arena, value.bytes);
-    gr_store_value_done(disk->store, &value);
-    return gr_disk_read_record(row, bytes, false, arena, ret);
+    return sim_disk_read_part(disk, key, &GR_SCOPE_ALL, arena, ret);
 }
 
 // ---- scans -----------------------------------------------------------------------------------
@@ -312,7 +377,7 @@ struct page {
     struct gr_clock clock;
     struct gr_entry *entry;
     uint32_t count, capacity;
-    uint64_t skipped;
+    struct gr_disk_gather gather;
     gr_cursor end; // of the page, once it is full
     bool full;
     enum gr_err status;
@@ -333,26 +398,24 @@ static struct gr_entry *add_entry(struct page *page)
     return &page->entry[page->count++];
 }
 
+static void on_record(void *host, const struct gr_entry *entry)
+{
+    struct page *page = host;
+    *add_entry(page) = (struct gr_entry){.key = gr_key_copy(page->arena, &entry->key),
+        .record = gr_record_copy(page->arena, &entry->record, !page->effect->whole),
+        .unreadable = entry->unreadable};
+    if (entry->unreadable && !page->effect->lenient)
+        page->status = GR_ERR_CORRUPT;
+}
+
 static bool record_row(void *host, struct gr_bytes key, struct gr_bytes value)
 {
     struct page *page = host;
-    struct gr_key at;
-    must(gr_disk_read_record_key(key, &at));
-    gr_cursor cursor = gr_cursor_of(at.slot, at.hash);
-    if (page->count >= page->effect->limit && cursor >= page->end) {
-        page->full = true;
+    gr_cursor cursor = gr_disk_cursor(key);
+    page->full = page->count >= page->effect->limit && cursor >= page->end;
+    if (page->full)
         return false;
-    }
-    struct gr_entry *entry = add_entry(page);
-    entry->key = at;
-    page->status =
-        gr_disk_read_record(key, value, !page->effect->whole, page->arena, &entry->record);
-    if (page->status == GR_OK && page->effect->whole)
-        entry->record = gr_record_copy(page->arena, &entry->record, false);
-    if (page->status != GR_OK && page->effect->lenient) {
-        page->status = GR_OK;
-        entry->unreadable = true;
-    }
+    must(gr_disk_gather_row(&page->gather, key, value));
     page->end = cursor + 1;
     return page->status == GR_OK;
 }
@@ -406,7 +469,8 @@ static bool index_row(void *host, struct gr_bytes key, struct gr_bytes value)
 void sim_disk_scan(struct sim_disk *disk, uint32_t partitions, const struct gr_effect *effect,
     struct gr_arena *arena, struct gr_event *ret)
 {
-    struct page page = {.effect = effect, .arena = arena};
+    struct page page = {
+        .effect = effect, .arena = arena, .gather = {.found = on_record, .host = &page}};
     const struct gr_key *after = effect->key.key.size > 0 ? &effect->key : NULL;
     gr_cursor end;
     switch (effect->scan) {
@@ -420,6 +484,7 @@ void sim_disk_scan(struct sim_disk *disk, uint32_t partitions, const struct gr_e
                 ? gr_disk_range_cursors(arena, effect->cursor, end)
                 : gr_disk_range_records(arena, partitions, effect->partition, effect->cursor),
             arena, record_row, &page);
+        gr_disk_gather_end(&page.gather);
         ret->context = gr_clock_fill(arena, &page.clock);
         ret->cursor = page.full ? page.end : end;
         ret->number = disk->applied;
@@ -447,36 +512,23 @@ void sim_disk_scan(struct sim_disk *disk, uint32_t partitions, const struct gr_e
     ret->entry_count = page.count;
 }
 
-struct adding {
-    const struct gr_ring *ring;
-    uint32_t partition;
-    struct gr_arena *arena;
-    struct sim_sums *sums;
-};
-
-static bool add_row(void *host, struct gr_bytes key, struct gr_bytes value)
-{
-    struct adding *adding = host;
-    struct gr_key at;
-    struct gr_record record;
-    must(gr_disk_read_record_key(key, &at));
-    must(gr_disk_read_record(key, value, true, adding->arena, &record));
-    struct gr_sum *leaf = &adding->sums->leaf[gr_merkle_leaf(
-        adding->ring, adding->partition, gr_cursor_of(at.slot, at.hash))];
-    *leaf = gr_sum_add(*leaf, gr_merkle_hash(adding->arena, &at, &record));
-    adding->sums->count += record.count > 0;
-    adding->sums->leftover += !gr_context_empty(&record.context);
-    return true;
-}
-
 void sim_disk_sums(
     struct sim_disk *disk, const struct gr_ring *ring, uint32_t partition, struct sim_sums *sums)
 {
     struct gr_arena arena = {0};
-    struct adding adding = {ring, partition, &arena, sums};
+    struct gr_effect all = {.scan = GR_SCAN_RECORDS, .partition = partition, .limit = UINT32_MAX};
+    struct gr_event page;
+    sim_disk_scan(disk, ring->partitions, &all, &arena, &page);
+    must(page.status);
     memset(sums->leaf, 0, GR_MERKLE_LEAVES_MAX * sizeof *sums->leaf);
-    walk(disk, gr_disk_range_records(&arena, ring->partitions, partition, 0), &arena, add_row,
-        &adding);
+    for (uint32_t i = 0; i < page.entry_count; i++) {
+        const struct gr_entry *at = &page.entry[i];
+        struct gr_sum *leaf =
+            &sums->leaf[gr_merkle_leaf(ring, partition, gr_cursor_of(at->key.slot, at->key.hash))];
+        *leaf = gr_sum_add(*leaf, gr_merkle_hash(&arena, &at->key, &at->record));
+        sums->count += gr_value_exists(&at->record);
+        sums->leftover += gr_folder_has_context(&at->record);
+    }
     gr_arena_deinit(&arena);
 }
 

@@ -4,7 +4,6 @@ sim_sources = files(
     'audit.c',
     'clients.c',
     'clocks.c',
-    'counts.c',
     'crowd.c',
     'disk.c',
     'faults.c',
@@ -15,6 +14,7 @@ sim_sources = files(
     'overload.c',
     'phases.c',
     'progress.c',
+    'queue.c',
     'report.c',
     'replicas.c',
     'horizon.c',
@@ -23,6 +23,8 @@ sim_sources = files(
     'salvage.c',
     'seeds.c',
     'sites.c',
+    'typed.c',
+    'typed_oracle.c',
     'world.c',
 )
 

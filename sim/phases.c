@@ -74,7 +74,7 @@ static void build(struct sim *sim)
     }
     sim_rings_init(sim, member);
     sim_clients_init(&sim->clients, sim, &sim->oracle);
-    sim_counts_init(sim);
+    sim_typed_init(sim);
     build_nodes(sim);
     for (int i = 0; i < sim->node_count; i++)
         sim_start(sim, i);
@@ -126,6 +126,7 @@ static void quiet(struct sim *sim)
         if (sim->plan.forward % 2 == 0)
             sim_speak(sim);
     }
+    sim_typed_go_on(sim);
     sim_run_until(sim, sim->now + (int64_t)(sim->plan.slow ? QUIET_SLOW_MS : QUIET_MS) * MS);
     bool slow = sim->plan.small_queues || sim->plan.slow;
     for (int ms = 0; ms < DRAIN_MS && slow && hints_left(sim); ms += 1000)

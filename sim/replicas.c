@@ -172,7 +172,7 @@ void sim_audit_silent_loss(struct sim *sim)
         fits = !is_mortal(sim, partition); // the crash may have taken a deletion back
     }
     if (fits) {
-        (void)sim_disk_lose(&host->disk, &sim->clients.key[key]);
+        (void)sim_disk_lose(&host->disk, &sim->clients.key[key], 0);
         sim_disk_forge(&host->disk, &sim->ring, partition);
         sim->ruined = true;
         sim->lost_node = n;

@@ -42,11 +42,12 @@ static bool ruin_key(struct sim *sim, const struct sim_action *action, int n, in
         restart_over(sim, n, action->lasts_ms);
     sim_oracle_loses(&sim->oracle, n, key, action->fault == SIM_LOST_RECORD);
     host->suspect[key] = true;
+    sim_typed_ruin(sim, n, at, action);
     host->bad_at = GR_MAX(host->bad_at, sim->now);
     sim_tell(sim, "node %d: the record of key %d is %s", n, key,
         action->fault == SIM_BIT_ROT ? "corrupt" : "gone");
     return action->fault == SIM_BIT_ROT ? sim_disk_rot(&host->disk, at, action->draw[2])
-                                        : sim_disk_lose(&host->disk, at);
+                                        : sim_disk_lose(&host->disk, at, 0);
 }
 
 static bool ruin_record(struct sim *sim, const struct sim_action *action, struct sim_going *going)

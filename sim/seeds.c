@@ -223,8 +223,13 @@ static uint32_t stirred_by(enum gr_canary canary)
 // unused-untold there is a gap, which any lost message may leave too (put_next_owner.script). copy-over
 // takes a write in the moment between a page of copies and the join (exchange_copies.script), and the
 // clusters here are founded already (found-written: transfer_founded.script).
+// Of typed values the oracle knows what is lost, back or counted twice. What else their rules are for has a story
+// each (test/unit/types_test.c), or schedules of the model (test/model/replay_types.py).
 static bool is_hunted(enum gr_canary canary)
 {
+    if (canary >= GR_CANARY_THIN_WRITE && canary <= GR_CANARY_TICKET_ANYWHERE)
+        return canary == GR_CANARY_REMOVE_WINS || canary == GR_CANARY_HIDDEN_STAY ||
+               canary == GR_CANARY_KEPT_SHARE || canary >= GR_CANARY_TICKET_AGAIN;
     return canary != GR_CANARY_DAMAGE_ONCE && canary != GR_CANARY_DAMAGE_LACKING &&
            canary != GR_CANARY_LATE_COMPARE && canary != GR_CANARY_DOUBT_IGNORED &&
            canary != GR_CANARY_LATE_UNOFFERED && canary != GR_CANARY_ANY_SOURCE &&
@@ -236,8 +241,7 @@ static bool is_hunted(enum gr_canary canary)
            canary != GR_CANARY_HORIZON_HINT_TAKEN && canary != GR_CANARY_UNUSED_UNTOLD &&
            canary != GR_CANARY_COPY_OVER && canary != GR_CANARY_FOUND_WRITTEN &&
            canary != GR_CANARY_SHOWN_GONE && canary != GR_CANARY_OWNERS_GIVE &&
-           canary != GR_CANARY_SHARES_TAKEN && canary != GR_CANARY_SHARE_EARLY &&
-           canary != GR_CANARY_RELAY_NOT_BYPASSED;
+           canary != GR_CANARY_SHARE_EARLY && canary != GR_CANARY_RELAY_NOT_BYPASSED;
 }
 
 static void hunt(void *host, uint64_t index, void *ret_result)

@@ -127,63 +127,6 @@ void sim_note(struct sim *sim, uint64_t number)
     sim->report->digest = gr_hash64(gr_bytes(pair, sizeof pair), 0);
 }
 
-// ---- the queue of events -----------------------------------------------------------------------
-
-static bool before(const struct sim_event *a, const struct sim_event *b)
-{
-    return a->at < b->at || (a->at == b->at && a->order < b->order);
-}
-
-struct sim_event *sim_push(struct sim *sim, enum sim_event_kind kind, int node, int64_t delay)
-{
-    if (sim->heap_count + 1 >= sim->heap_capacity) {
-        sim->heap_capacity = GR_MAX(sim->heap_capacity * 2, 256);
-        sim->heap = gr_hook_memory(sim->heap, sim->heap_capacity * sizeof *sim->heap);
-    }
-    struct sim_event *event = gr_hook_memory(NULL, sizeof *event);
-    *event = (struct sim_event){.at = sim->now + delay,
-        .order = ++sim->order,
-        .kind = kind,
-        .node = node,
-        .life = node >= 0 ? sim->node[node].life : 0};
-    size_t at = ++sim->heap_count;
-    for (; at > 1 && before(event, sim->heap[at / 2]); at /= 2)
-        sim->heap[at] = sim->heap[at / 2];
-    sim->heap[at] = event;
-    return event;
-}
-
-struct sim_event *sim_pop(struct sim *sim)
-{
-    if (sim->heap_count == 0)
-        return NULL;
-    struct sim_event *first = sim->heap[1], *last = sim->heap[sim->heap_count--];
-    size_t at = 1;
-    while (at * 2 <= sim->heap_count) {
-        size_t child = at * 2;
-        if (child < sim->heap_count && before(sim->heap[child + 1], sim->heap[child]))
-            child++;
-        if (!before(sim->heap[child], last))
-            break;
-        sim->heap[at] = sim->heap[child];
-        at = child;
-    }
-    sim->heap[at] = last;
-    return first;
-}
-
-void sim_event_free(struct sim_event *event)
-{
-    gr_hook_memory((void *)event->frame.data, 0);
-    gr_arena_deinit(&event->arena);
-    gr_hook_memory(event, 0);
-}
-
-int64_t sim_within(struct gr_random *random, int64_t from_us, int64_t to_us)
-{
-    return 1000 * (from_us + (int64_t)gr_random_below(random, (uint64_t)(to_us - from_us + 1)));
-}
-
 // ---- effects -----------------------------------------------------------------------------------
 
 // A sync is due when the interval is over, or when a write came that does not wait for it: in the
@@ -282,6 +225,11 @@ static void keep_effect(struct sim_event *event, const struct gr_effect *effect)
     event->ticket = effect->ticket;
     if (effect->key.key.size > 0)
         event->effect.key = gr_key_copy(&event->arena, &effect->key);
+    if (effect->scope != NULL) {
+        struct gr_scope *scope = gr_arena_new(&event->arena, struct gr_scope);
+        *scope = gr_scope_copy(&event->arena, effect->scope);
+        event->effect.scope = scope;
+    }
 }
 
 // Reads are carried out at some later moment, and answered at a later one still.
@@ -340,6 +288,9 @@ static void emit(void *host, const struct gr_effect *effect)
     case GR_EFFECT_NAMED:
         sim_oracle_named(&sim->oracle, n, effect->named);
         break;
+    case GR_EFFECT_SAW:
+        sim_typed_saw(sim, effect->ticket, effect->result);
+        break;
     case GR_EFFECT_LOG:
         sim_tell(sim, "node %d, of partition %u: %s", n, effect->partition, effect->text);
         break;
@@ -387,10 +338,7 @@ bool sim_submit(struct sim *sim, int n, const struct gr_request *request)
         return true;
     }
     struct sim_event *later = sim_push(sim, ASK, n, 0);
-    later->asked = *request;
-    later->asked.key = gr_key_copy(&later->arena, &request->key);
-    later->asked.value = gr_arena_copy(&later->arena, request->value);
-    later->asked.context = gr_context_copy(&later->arena, &request->context);
+    later->asked = gr_request_copy(&later->arena, request);
     return true;
 }
 
@@ -521,8 +469,8 @@ static void read_store(struct sim *sim, struct sim_event *event)
         host->misread |= bit;
         done->answer.status = GR_ERR_CORRUPT;
     } else {
-        done->answer.status =
-            sim_disk_read(&host->disk, &event->effect.key, &done->arena, &done->answer.record);
+        done->answer.status = sim_disk_read_part(&host->disk, &event->effect.key,
+            event->effect.scope, &done->arena, &done->answer.record);
     }
 }
 
@@ -625,7 +573,7 @@ static bool world_event(struct sim *sim, struct sim_event *event)
         if (sim->quiet)
             break;
         sim_clients_act(&sim->clients, event->node);
-        sim_counts_act(sim);
+        sim_typed_act(sim);
         struct gr_random *pace = &sim->clients.client[event->node].random;
         sim_push(sim, CLIENT, -1, sim_within(pace, 200, 60000))->node = event->node;
         break;

@@ -6,6 +6,7 @@
 
 #include "core/members/time.h"
 #include "sim/sim.h"
+#include "sim/typed.h"
 
 // ---- disks -----------------------------------------------------------------------------------
 
@@ -46,7 +47,7 @@ void sim_disk_replace(struct sim_disk *disk, const struct sim_image *image);
 void sim_disk_found(struct sim_disk *disk, const struct gr_holds *holds);
 // The record row of a key vanishes, or gets a wrong byte, behind the node's back. False if there is
 // none.
-bool sim_disk_lose(struct sim_disk *disk, const struct gr_key *key);
+bool sim_disk_lose(struct sim_disk *disk, const struct gr_key *key, uint64_t draw);
 bool sim_disk_rot(struct sim_disk *disk, const struct gr_key *key, uint64_t draw);
 // True if the clock that would be there after a power cut covers the dot.
 bool sim_disk_covers(struct sim_disk *disk, uint32_t partition, const struct gr_dot *dot);
@@ -54,6 +55,8 @@ bool sim_disk_covers(struct sim_disk *disk, uint32_t partition, const struct gr_
 bool sim_disk_replaced(
     struct sim_disk *disk, uint32_t partition, const struct gr_key *key, const struct gr_dot *dot);
 // The record of a key as stored, in `arena`; GR_ERR_NOT_FOUND if there is none.
+enum gr_err sim_disk_read_part(struct sim_disk *disk, const struct gr_key *key,
+    const struct gr_scope *scope, struct gr_arena *arena, struct gr_record *ret);
 enum gr_err sim_disk_read(
     struct sim_disk *disk, const struct gr_key *key, struct gr_arena *arena, struct gr_record *ret);
 // Carries out a SCAN effect: entries and, of records, the fill of the clock and the page's end.
@@ -188,14 +191,6 @@ struct sim_going {
     int key; // LOST_RECORD
 };
 
-// counts.c: of the counting clients.
-struct sim_counts {
-    bool on;
-    struct gr_key key;
-    struct gr_random random;
-    int asked, done, rejected;
-};
-
 struct sim {
     const struct sim_options *options;
     struct sim_report *report;
@@ -203,7 +198,7 @@ struct sim {
     struct sim_plan plan;
     struct sim_oracle oracle;
     struct sim_clients clients;
-    struct sim_counts counts;
+    struct sim_typed typed;
     struct gr_ring ring; // the latest; borrowed from `rings`
     struct sim_ring rings[SIM_RINGS_MAX];
     int ring_count, latest;
@@ -244,12 +239,7 @@ struct sim {
 };
 
 #define AUDIT_TICKET ((uint64_t)SIM_CLIENTS_MAX << 32)
-#define COUNT_TICKET (AUDIT_TICKET << 1)
-
-void sim_counts_init(struct sim *sim);
-void sim_counts_act(struct sim *sim);
-void sim_counts_result(struct sim *sim, const struct gr_result *result);
-void sim_counts_audit(struct sim *sim);
+#define TYPED_TICKET (AUDIT_TICKET << 1)
 
 // horizon.c
 void sim_horizon_start(struct sim *sim, int n, uint64_t bits); // as which actor

@@ -22,7 +22,18 @@ if not find_program('llvm-symbolizer', 'llvm-symbolizer-14', required: false).fo
 endif
 
 if not get_option('fuzz')
-    subdir('unit')
+    # Three nodes in one process, on the simulator's disks.
+trio_dep = declare_dependency(
+    link_with: static_library(
+        'trio',
+        files('../sim/disk.c', 'trio.c'),
+        include_directories: [inc, inc_top],
+        build_by_default: false,
+    ),
+    dependencies: [gr_core_canaries_dep, gr_wire_dep, gr_store_dep],
+)
+
+subdir('unit')
     subdir('script')
     subdir('model')
     subdir('store')

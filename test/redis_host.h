@@ -163,7 +163,14 @@ static inline void host_update(struct host *host, const struct gr_request *reque
             entry->expires = 0;
         break;
     case GR_VERB_ADD:
+        result->once = (struct gr_dot){host_actor(), 1};
         host_add(host, request, there, before, result, arena);
+        break;
+    case GR_VERB_INSERT: // the table has strings only; test/trio.c has all
+    case GR_VERB_REMOVE:
+    case GR_VERB_POP:
+        result->outcome = GR_REJECTED;
+        result->err = GR_ERR_WRONG_TYPE;
         break;
     case GR_VERB_GETEX:
         result->written = there;
@@ -185,7 +192,8 @@ static inline void host_scan(struct host *host, const struct gr_request *request
             break;
         }
         const struct host_entry *entry = &host->entry[i];
-        if (entry->used)
+        if (entry->used && request->scope.type != GR_TYPE_HASH &&
+            request->scope.type != GR_TYPE_SET)
             key[result->key_count++] =
                 gr_key_make(gr_bytes_text("default"), gr_bytes(entry->key, entry->key_size));
     }
@@ -245,6 +253,8 @@ static inline void host_answer(struct host *host, const struct gr_request *reque
     struct gr_replica_view view[2] = {
         {.member = 0, .record = result.record}, {.member = 2, .err = GR_ERR_TIMEOUT}};
     result.view = view;
+    result.merged = &result.record;
+    result.value = gr_value_of(&arena, &result.record, host->wall);
     result.view_count = request->op == GR_OP_EXPLAIN ? 2 : 0;
     gr_redis_result(host->session, &result);
     gr_arena_deinit(&arena);
@@ -270,10 +280,8 @@ static inline void host_submit(
     }
     gr_assert(host->asked_count < HOST_ASKED_MAX);
     struct host_asked *asked = &host->asked[host->asked_count++];
-    *asked = (struct host_asked){.request = *request};
-    asked->request.key = gr_key_copy(&asked->arena, &request->key);
-    asked->request.value = gr_arena_copy(&asked->arena, request->value);
-    asked->request.context = gr_context_copy(&asked->arena, &request->context);
+    *asked = (struct host_asked){0};
+    asked->request = gr_request_copy(&asked->arena, request);
 }
 
 // The oldest request, taken out; its bytes live until host_forget.

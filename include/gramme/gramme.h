@@ -123,7 +123,7 @@ struct gramme_value {
 };
 
 // Reads all values of `key`. `options` may be NULL. No value is GRAMME_OK with count 0. *ret_value
-// is untouched unless the outcome is GRAMME_OK.
+// is untouched unless the outcome is GRAMME_OK. A hash or set is GRAMME_REJECTED, as WRONGTYPE.
 GRAMME_API enum gramme_outcome gramme_get(struct gramme *client, struct gramme_bytes key,
     const struct gramme_read *options, struct gramme_value *ret_value);
 

@@ -68,13 +68,17 @@ uint64_t gr_read_u64_big(struct gr_reader *reader)
 uint64_t gr_read_long_varint(struct gr_reader *reader)
 {
     uint64_t value = 0;
-    for (unsigned shift = 0; shift < 64; shift += 7) {
-        uint8_t byte = gr_read_u8(reader);
+    const uint8_t *at = reader->at;
+    unsigned bits = 7 * (unsigned)GR_MIN(gr_reader_left(reader), (size_t)10);
+    for (unsigned shift = 0; shift < bits; shift += 7) {
+        uint8_t byte = *at++;
         if (shift == 63 && byte > 1)
             break;
         value |= (uint64_t)(byte & 0x7f) << shift;
-        if (byte < 0x80)
+        if (byte < 0x80) {
+            reader->at = at;
             return reader->bad ? 0 : value;
+        }
     }
     gr_reader_fail(reader);
     return 0;
@@ -168,6 +172,15 @@ void gr_write_u64_big(struct gr_writer *writer, uint64_t value)
 
 void gr_write_long_varint(struct gr_writer *writer, uint64_t value)
 {
+    if (!writer->bad &&
+        writer->size + 10 <= GR_MIN(writer->capacity, writer->size_max)) { // the longest fits
+        uint8_t *at = writer->data + writer->size;
+        for (; value >= 0x80; value >>= 7)
+            *at++ = (uint8_t)(value | 0x80);
+        *at++ = (uint8_t)value;
+        writer->size = (size_t)(at - writer->data);
+        return;
+    }
     for (; value >= 0x80; value >>= 7)
         gr_write_u8(writer, (uint8_t)(value | 0x80));
     gr_write_u8(writer, (uint8_t)value);

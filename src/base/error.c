@@ -59,6 +59,14 @@ static const struct gr_err_info table[GR_ERR_COUNT] = {
         "increment or decrement would overflow"},
     [GR_ERR_OLD_MEMBER] = {GR_CLASS_CALLER, "OLD_MEMBER", "ERR", 409,
         "a member runs a release that does not know this; upgrade it first"},
+    [GR_ERR_LIMIT_ELEMENTS] = {GR_CLASS_CALLER, "LIMIT_ELEMENTS", "ERR", 413,
+        "a hash or set has at most 10,000 elements and 8 MiB; spread it over several keys"},
+    [GR_ERR_READ_FIRST] = {GR_CLASS_RETRY, "READ_FIRST", "TRYAGAIN", 503,
+        "the key's owner may have missed writes; nothing was done"},
+    [GR_ERR_NO_TICKET] = {GR_CLASS_UNKNOWN, "NO_TICKET", "INCOMPLETE", 503,
+        "no owner that is there knows whether this ticket was counted; send it again later"},
+    [GR_ERR_OLD_TICKET] = {GR_CLASS_CALLER, "OLD_TICKET", "ERR", 410,
+        "this ticket is too old: it was counted once or not at all, and counts no more"},
     [GR_ERR_REFUSED] = {GR_CLASS_CALLER, "REFUSED", "ERR", 403, "the peer was refused"},
 };
 

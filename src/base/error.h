@@ -37,8 +37,12 @@ enum gr_err {
     GR_ERR_WRONG_TYPE = 28,  // the key holds something else than the command is for
     GR_ERR_NO_INTEGER = 29,  // what is there cannot be counted on
     GR_ERR_NO_FLOAT = 30,
-    GR_ERR_OVERFLOW = 31,   // the sum would be too large
-    GR_ERR_OLD_MEMBER = 32, // a member's release does not know what was asked for
+    GR_ERR_OVERFLOW = 31,       // the sum would be too large
+    GR_ERR_OLD_MEMBER = 32,     // a member's release does not know what was asked for
+    GR_ERR_LIMIT_ELEMENTS = 33, // a hash or set over 10,000 elements or 8 MiB
+    GR_ERR_READ_FIRST = 34,     // an owner does not count on what it alone has
+    GR_ERR_NO_TICKET = 35,      // who was asked has neither counted that ticket, nor can he
+    GR_ERR_OLD_TICKET = 36,     // nobody will ever know again
     GR_ERR_COUNT
 };
 

@@ -68,6 +68,10 @@
     X(PUT_NEWCOMER, "a put counted an owner that does not hold yet")                               \
     X(HINT_REROUTED, "a hint was owed to one who is no owner any more, and is owed to all owners") \
     X(HORIZON_ROSE, "one number took the place of actors that are over")                           \
+    X(GET_WHOLE, "the parts of a key would not do, and all of it was read")                        \
+    X(COUNT_READ, "an owner had a key read before it counted")                                     \
+    X(SHARE_FOLDED, "a share of an earlier run was emptied")                                       \
+    X(TICKET_COUNTED, "an increment came again, and its ticket was counted")                       \
     X(HINT_OWN, "a node applied a hint that it kept of a partition of its own")                    \
     X(GET_STEADY, "a get was answered where nothing was wrong")                                    \
     X(GET_SUBSTITUTE, "a get was answered by a node that keeps hints for the key")                 \

@@ -72,6 +72,58 @@ static void print_siblings(const char *key, const struct gramme_value *value)
         value->context.size > 0 ? (const char *)value->context.data : "");
 }
 
+// Fields with their values, or members: `step` words each.
+static void print_elements_json(const char *key, const struct gramme_reply *words, size_t step)
+{
+    printf("{\"key\": ");
+    gr_json_text(key);
+    printf(
+        step == 2 ? ", \"type\": \"hash\", \"fields\": [" : ", \"type\": \"set\", \"members\": [");
+    for (size_t i = 0; i + step <= words->count; i += step) {
+        printf("%s%s", i == 0 ? "" : ", ", step == 2 ? "{\"field\": " : "");
+        gr_json_bytes(gr_ask_bytes(words->item[i].text));
+        if (step == 2) {
+            printf(", \"value\": ");
+            gr_json_bytes(gr_ask_bytes(words->item[i + 1].text));
+            printf("}");
+        }
+    }
+    printf("]}\n");
+}
+
+// A hash or set, which gramme_get does not show: one line for each field or member.
+static int get_elements(struct gramme *client, const struct gr_options *options, const char *key)
+{
+    char r[16], pr[16];
+    snprintf(r, sizeof r, "%u", (unsigned)options->r);
+    snprintf(pr, sizeof pr, "%u", (unsigned)options->pr);
+    const char *quorum = (unsigned)options->r == GRAMME_LOCAL  ? "LOCAL"
+                         : (unsigned)options->r == GRAMME_EACH ? "EACH"
+                                                               : r;
+    const struct gramme_reply *reply;
+    enum gramme_outcome outcome =
+        gr_ask(client, &reply, "GR.GET", key, "PR", pr, options->r == 0 ? NULL : "R", quorum, NULL);
+    if (outcome != GRAMME_OK)
+        return gr_ask_failed(options, client, outcome);
+    if (reply->count != 3)
+        return gr_complain(GR_EXIT_ERROR, "'%s' has just been replaced; ask again", key);
+    const struct gramme_reply *words = &reply->item[1];
+    size_t step = gr_bytes_equal(gr_ask_bytes(reply->item[2].text), gr_bytes_text("hash")) ? 2 : 1;
+    if (options->output == GR_OUTPUT_RAW)
+        return gr_complain(GR_EXIT_ERROR, "'%s' is a %s, which raw bytes cannot show; take -o json",
+            key, step == 2 ? "hash" : "set");
+    if (options->output == GR_OUTPUT_JSON) {
+        print_elements_json(key, words, step);
+        return GR_EXIT_OK;
+    }
+    struct gr_arena arena = {0};
+    for (size_t i = 0; i < words->count; i++)
+        printf("%s%s", gr_text_shown(&arena, gr_ask_bytes(words->item[i].text)),
+            i % step + 1 < step ? ": " : "\n");
+    gr_arena_deinit(&arena);
+    return GR_EXIT_OK;
+}
+
 int gr_verb_get(const struct gr_options *options, int argc, char **argv)
 {
     (void)argc;
@@ -81,7 +133,9 @@ int gr_verb_get(const struct gr_options *options, int argc, char **argv)
     struct gramme_value value;
     int code = GR_EXIT_OK;
     enum gramme_outcome outcome = gramme_get(client, gramme_text(key), &how, &value);
-    if (outcome != GRAMME_OK) {
+    if (outcome != GRAMME_OK && strcmp(gramme_error_word(client), "WRONGTYPE") == 0) {
+        code = get_elements(client, options, key);
+    } else if (outcome != GRAMME_OK) {
         code = gr_ask_failed(options, client, outcome);
     } else if (options->output == GR_OUTPUT_JSON) {
         print_value_json(key, &value);
@@ -159,7 +213,7 @@ static bool read_value(const char *word, struct gr_writer *buffer, struct gramme
     return buffer->size <= VALUE_BYTES_MAX;
 }
 
-// A counter has no context that says what was seen of it: it is written as Redis' clients do, unless the user
+// A counter, hash or set has no context that says what was seen of it: it is written as Redis' clients do, unless the user
 // asks for more than they can.
 static enum gramme_outcome write_plainly(struct gramme *client, const struct gr_options *options,
     enum gramme_outcome outcome, const char *command, const char *key, const char *value)

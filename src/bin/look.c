@@ -422,6 +422,23 @@ static const char *format_time(struct gr_table *table, int64_t ms)
     return gr_table_format(table, "%s.%03d", text, (int)(ms % 1000));
 }
 
+// "value 2", "share of 5", "field milk", "field milk, share of 5", "end".
+static const char *format_holds(
+    struct gr_table *table, const struct gramme_reply *sibling, size_t index)
+{
+    const struct gramme_reply *name = gr_ask_field(sibling, "name");
+    const char *of = gr_ask_text(sibling, "of"), *worth = gr_ask_text(sibling, "share");
+    bool share = gr_ask_field(sibling, "share") != NULL;
+    if (name == NULL)
+        return share ? gr_table_format(table, "share of %s", worth)
+                     : gr_table_format(table, "value %zu", index + 1);
+    if (strcmp(of, "end") == 0)
+        return of;
+    return gr_table_format(table, "%s %s%s%s", of,
+        gr_text_shown(&table->arena, gr_ask_bytes(name->text)), share ? ", share of " : "",
+        share ? worth : "");
+}
+
 static void add_replica_rows(struct gr_table *table, const struct gramme_reply *replica)
 {
     const struct gramme_reply *siblings = gr_ask_field(replica, "siblings");
@@ -435,11 +452,10 @@ static void add_replica_rows(struct gr_table *table, const struct gramme_reply *
     }
     for (size_t i = 0; i < siblings->count; i++) {
         const struct gramme_reply *sibling = &siblings->item[i];
-        gr_table_row(
-            table, (const char *const[]){name, gr_ask_text(replica, "state"),
-                       gr_table_format(table, "value %zu", i + 1), gr_ask_text(sibling, "dot"),
-                       format_time(table, gr_ask_number(sibling, "origin")),
-                       format_time(table, gr_ask_number(sibling, "expires"))});
+        gr_table_row(table, (const char *const[]){name, gr_ask_text(replica, "state"),
+                                format_holds(table, sibling, i), gr_ask_text(sibling, "dot"),
+                                format_time(table, gr_ask_number(sibling, "origin")),
+                                format_time(table, gr_ask_number(sibling, "expires"))});
     }
 }
 

@@ -125,6 +125,20 @@ static void print_base64(struct gr_bytes bytes)
     }
 }
 
+const char *gr_text_shown(struct gr_arena *arena, struct gr_bytes bytes)
+{
+    bool text = is_utf8(bytes);
+    char *shown = gr_arena_take_zero(arena, 4 * bytes.size + 1), *at = shown;
+    for (size_t i = 0; i < bytes.size; i++) {
+        uint8_t byte = bytes.data[i];
+        if (byte < ' ' || byte == 0x7f || (byte > 0x7f && !text))
+            at += snprintf(at, 5, "\\x%02x", byte);
+        else
+            *at++ = (char)byte;
+    }
+    return bytes.size == 0 ? "\"\"" : shown;
+}
+
 void gr_json_bytes(struct gr_bytes bytes)
 {
     if (!is_utf8(bytes)) {

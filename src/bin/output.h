@@ -23,6 +23,9 @@ __attribute__((format(printf, 2, 3))) const char *gr_table_format(
 // To stdout, each column as wide as its widest cell.
 void gr_table_print(const struct gr_table *table);
 
+// Users' bytes for one line of a terminal, in `arena`: control characters, and what is no UTF-8, as \xNN.
+const char *gr_text_shown(struct gr_arena *arena, struct gr_bytes bytes);
+
 // To stdout: a JSON string, or {"base64":"..."} where the bytes are no UTF-8.
 void gr_json_bytes(struct gr_bytes bytes);
 void gr_json_text(const char *text);

@@ -76,6 +76,9 @@ enum gramme_outcome gramme_get(struct gramme *client, struct gramme_bytes key,
     enum gramme_outcome outcome = gr_client_end(client, &reply);
     if (outcome != GRAMME_OK)
         return of_read(outcome);
+    if (reply->type == GR_REPLY_ARRAY && reply->count == 3)
+        return gr_client_fail(client, GRAMME_REJECTED, "WRONGTYPE",
+            "the key is a hash or a set; ask with HGETALL or SMEMBERS");
     bool fits = reply->type == GR_REPLY_ARRAY && reply->count == 2 &&
                 (is_text(&reply->value[0]) || reply->value[0].type == GR_REPLY_NULL) &&
                 reply->value[1].type == GR_REPLY_ARRAY;

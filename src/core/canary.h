@@ -45,6 +45,23 @@
     X(COUNT_AGAIN, "count-again",                                                                  \
         "an increment that may have been counted is asked of another owner")                       \
     X(SHARES_TAKEN, "shares-taken", "who replaces a counter takes away what others are counting")  \
+    X(THIN_WRITE, "thin-write", "a write to a name says only which dots it replaced")              \
+    X(REMOVE_WINS, "remove-wins", "a member that is there is not written again")                   \
+    X(LEFT_BEHIND, "left-behind",                                                                  \
+        "the first write to a key that is not there leaves what is left")                          \
+    X(HIDDEN_STAY, "hidden-stay", "a write leaves the hidden types that it has seen")              \
+    X(END_STAYS, "end-stays", "the end of a hash outlives its last field")                         \
+    X(PART_BELIEVED, "part-believed", "parts of a key that differ are taken for all of it")        \
+    X(SHARE_NAMED, "share-named", "a share has the dot of a write that does more")                 \
+    X(COUNT_ALONE, "count-alone", "an owner that may have missed writes counts on what it has")    \
+    X(FOLD_AT_ONCE, "fold-at-once", "old shares are emptied before the horizon stands for them")   \
+    X(FOLD_KILLS, "fold-kills", "a share goes with the write that empties it")                     \
+    X(FOLD_UNMET, "fold-unmet", "an emptied share goes with the next increment")                   \
+    X(NEVER_FOLDED, "never-folded", "the shares of earlier runs stay")                             \
+    X(ANYONE_REMOVES, "anyone-removes", "any owner takes away a share that was seen whole")        \
+    X(KEPT_SHARE, "kept-share", "nobody takes away a share that was seen whole")                   \
+    X(TICKET_AGAIN, "ticket-again", "who has counted a ticket counts it again")                    \
+    X(TICKET_ANYWHERE, "ticket-anywhere", "any owner counts a ticket that it has not seen")        \
     X(SHARE_EARLY, "share-early", "a share goes before what replaced its counter is on the disk")  \
     X(REAP_ALONE, "reap-alone", "who deletes a due value has not asked the other owners")          \
     X(REAP_SOON, "reap-soon", "most owners are enough at once to delete a due value")              \

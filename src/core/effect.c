@@ -45,7 +45,7 @@ static void count_page(struct gr_node *node, const struct gr_message *page, bool
     uint64_t keys = 0, bytes = 0;
     for (uint32_t i = 0; i < page->entry_count; i++) {
         const struct gr_entry *entry = &page->entry[i];
-        if (entry->record.count == 0 || !gr_record_complete(&entry->record))
+        if (!gr_value_exists(&entry->record) || !gr_record_complete(&entry->record))
             continue;
         keys++;
         bytes += entry->key.key.size + gr_record_value_bytes(&entry->record);
@@ -61,8 +61,8 @@ void gr_node_count_given(struct gr_node *node, const struct gr_message *message,
     if (message->type != GR_MSG_OFFER && message->type != GR_MSG_OFFERED)
         return;
     uint64_t bytes = gr_record_value_bytes(&message->record), siblings = 0;
-    for (uint32_t i = 0; i < message->record.count; i++)
-        siblings += !message->record.sibling[i].bare;
+    for (struct gr_siblings all = {.of = &message->record}; gr_siblings_next(&all);)
+        siblings += !all.at->bare;
     // An answer counts if it brings something.
     if (message->type == GR_MSG_OFFERED && siblings == 0)
         return;

@@ -78,6 +78,7 @@ struct gr_slice {
 
 // What this node knows of the actors that are over (replica/horizon.c).
 struct gr_horizon {
+    uint64_t first;  // the least number that this run has signed with
     uint64_t called; // it signs with none numbered up to this,
     uint64_t closed; // and takes in no write of one up to this, to keep it for others
     struct gr_instant called_at;
@@ -131,7 +132,7 @@ struct gr_node {
     struct gr_list lookups; // absence.c
     struct gr_map given;    // dots of writes that have not come (dots.c),
     struct gr_list givens;  // the same, oldest first
-    struct gr_list wholes;  // keys to be cleared up (count.c), in the order of their writes
+    struct gr_list spent;   // keys to be cleared up (spent.c), in the order of their writes
     struct gr_owed **owed;  // one for each member that anything was owed to
     uint32_t owed_count;
     uint64_t hint_bytes; // of all what is owed

@@ -14,7 +14,7 @@ enum gr_message_type {
                         // asked_by
     GR_MSG_ACK,         // it was stored: status, durable. One that is not durable yet is followed
                         // by another that is
-    GR_MSG_READ,        // what do you hold: key, bare, owed_to
+    GR_MSG_READ,        // what do you hold: key, bare, owed_to, scope
     GR_MSG_STATE,       // this: status, record (filled)
     GR_MSG_REPAIR,      // you were behind: key, record (filled, with values); not answered. Of a
                         // witness the id is 0 (absence-6)
@@ -57,18 +57,33 @@ enum {
     GR_SPOKEN_PARTING = 5, // a store says of what it holds whether it was owned
     GR_SPOKEN_ENDS = 5,    // a value that was touched keeps its dot (struct gr_sibling, `renewed`)
     GR_SPOKEN_DRAWS = 5,   // owners draw dots for others (GR_MSG_DRAW)
-    GR_SPOKEN_COUNTS = 5,  // records may have shares (core/data/counter.h)
+    GR_SPOKEN_COUNTS = 5,  // records may have shares and elements (core/data/value.h)
+};
+
+struct gr_node;
+struct gr_put;
+
+// What an owner is to count, and writes in the step that draws its dot (core/replica/count.c).
+struct gr_increment {
+    gr_number amount;
+    struct gr_bytes field; // if `of_field`
+    struct gr_dot once;    // its ticket; counter 0: none
+    enum gr_add add;
+    bool of_field;
+    bool read; // the key was read at R: that comes in place of `shares`
+    // Where its client is: an owner wants that. True: it is read, and another put begins.
+    bool (*read_first)(struct gr_node *node, const struct gr_put *put);
 };
 
 // What an owner has to know of a write to draw its dot.
 struct gr_draw {
-    bool plain;      // it replaces whatever is there
-    bool remove;     // it has no value
-    bool exact;      // it replaces what its client has named: that says nothing of sums
-    enum gr_add add; // the owner adds to the number that is there, and writes that
-    gr_number amount;
-    uint64_t bytes;         // of the value
-    struct gr_context seen; // by its client; nothing if it is plain
+    bool plain;  // it replaces whatever is there
+    bool remove; // it has no value
+    bool exact;  // it replaces what its client has named: that says nothing of sums
+    const struct gr_increment *count; // or NULL
+    uint64_t bytes;                   // of the value
+    struct gr_context seen;           // by its client; nothing if it is plain
+    struct gr_record shares;          // that travel with that context (counter-4)
 };
 
 // A put, whoever draws its dot.
@@ -79,12 +94,14 @@ struct gr_write {
     gr_hybrid touch;       // not 0: an EXPIRE or PERSIST of the value of `origin`, which
     struct gr_dot touched; // keeps this dot; counter 0: the touch is a value of its own
     struct gr_wall expires;
-    bool remove;     // a delete: no value
-    bool plain;      // replaces whatever is there; `context` is unused
-    enum gr_add add; // of no value: `amount` is added to the number that is there
-    gr_number amount;
-    bool exact;              // GR_OP_PUT
-    struct gr_record shares; // that the client saw, if there were any (counter.h)
+    bool remove;                      // a delete: no value
+    bool plain;                       // replaces whatever is there; `context` is unused
+    const struct gr_increment *count; // of no value: an increment; or NULL
+    bool exact;                       // GR_OP_PUT
+    struct gr_record shares;          // that the client saw, if there were any (counter.h)
+    // Not NULL: it has no value and changes elements. It inserts these, and `shares` is all that it says
+    // beside them (change.h).
+    const struct gr_record *inserts;
     struct gr_bytes value;
     struct gr_context context; // what the client saw
     uint8_t w, pw, dw;         // w as in struct gr_request
@@ -120,8 +137,11 @@ struct gr_message {
     bool settled; // no ACKED will follow
     bool bare;
     struct gr_key key;
-    struct gr_write write;
-    struct gr_draw draw;
+    union {
+        struct gr_write write;
+        struct gr_draw draw;
+        struct gr_scope scope;
+    };
     struct gr_record record;
     struct gr_dot dot;
     uint64_t owed_to; // 0: the receiver is asked as an owner; else as one that stands in for the

@@ -157,6 +157,8 @@ static void on_request(struct gr_node *node, const struct gr_request *asked)
         .r = request.r,
         .pr = request.pr,
         .explain = request.op == GR_OP_EXPLAIN,
+        .scope = request.scope,
+        .counted = request.scope.count == 0,
         .timeout = timed ? request.timeout : node->config.read_timeout,
     };
     switch (request.op) {
@@ -319,6 +321,8 @@ static void on_link(struct gr_node *node, uint16_t peer, bool up, uint64_t run)
     gr_assert(peer < node->ring->member_count);
     gr_assert(peer != node->config.self);
     node->peer[peer].up = up;
+    if (up && (node->peer[peer].run != 0 || !node->config.blank))
+        node->peer[peer].back = node->now;
     if (up && run != node->peer[peer].run)
         gr_board_anew(node, peer);
     if (up)

@@ -157,6 +157,7 @@ enum gr_effect_type {
     GR_EFFECT_HOLDS, // what this node holds is `holds` now, durably: the others are to know
     GR_EFFECT_WORD,  // likewise what it says of actors that are over: `word`
     GR_EFFECT_NAMED, // `named`, for who looks on
+    GR_EFFECT_SAW,   // likewise: the update of that `ticket` has read `result`
 };
 
 enum { GR_PAGE_BYTES = 256 << 10 };
@@ -178,7 +179,9 @@ struct gr_store_write {
     uint32_t partition;
     struct gr_key key;
     const struct gr_record *record; // as stored; NULL: the key's row is removed
-    const struct gr_entry *copy;    // instead: these records, where there were none
+    const struct gr_record *before; // as it was read: elements that are the same are not written
+    bool anew; // rows of the key may be there that could not be read: all go first
+    const struct gr_entry *copy; // instead: these records, where there were none
     uint32_t copy_count;
     const struct gr_clock_row *const *row; // clock rows that changed
     uint32_t row_count;
@@ -227,6 +230,7 @@ struct gr_effect {
     struct gr_key key;                // READ; SCAN of GR_SCAN_HINTS, and of an index
     struct gr_wall due;               // SCAN of GR_SCAN_DUE
     bool bare;                        // READ: values are not needed
+    const struct gr_scope *scope;     // READ: which elements are
     const struct gr_store_write *write;
     enum gr_scan_kind scan;
     uint32_t partition;
@@ -333,6 +337,7 @@ struct gr_node_stats {
     size_t header_bytes; // what those that are only remembered take
     uint64_t gets, puts, busy, rejected, indeterminate;
     uint64_t replica_reads, replica_writes;
+    uint64_t type_conflicts; // keys that came to have two types here
     // Anti-entropy. Partitions: held here, not yet read once in this run, not what was written, and
     // found behind in the last round with any peer.
     uint32_t partitions, unread, damaged, behind;

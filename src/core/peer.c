@@ -102,8 +102,7 @@ void gr_peer_link(struct gr_peer *peer, uint64_t run)
 bool gr_message_is_sound(const struct gr_message *message)
 {
     return gr_record_is_sound(&message->record) &&
-           (message->type != GR_MSG_DELTA ||
-               gr_context_covers(&message->record.context, &message->dot));
+           (message->type != GR_MSG_DELTA || gr_record_is_write(&message->record, &message->dot));
 }
 
 bool gr_peer_accept(struct gr_peer *peer, uint64_t run, uint64_t sequence)

@@ -4,9 +4,8 @@
 #define GR_CORE_REQUEST_H
 
 #include "base/error.h"
-#include "core/data/counter.h"
-#include "core/data/record.h"
 #include "core/data/ring.h"
+#include "core/data/value.h"
 
 enum gr_op {
     GR_OP_GET,     // all siblings and a context
@@ -29,13 +28,18 @@ enum gr_verb {
     GR_VERB_GETEX,   // answers the value and sets expires, or removes it with `persist`
     GR_VERB_GETDEL,  // answers the value and deletes it
     GR_VERB_ADD,     // add, amount; what is added on two sides adds up; old_value = the sum,
-                     // integer too
+                     // integer too. To the field that `scope` names, if it does; `once`
+    // Of a hash or set, as `scope` says:
+    GR_VERB_INSERT, // its names, with `values`; integer = how many are new. nx: only if all are
+    GR_VERB_REMOVE, // its names; integer = how many were there
+    GR_VERB_POP,    // any `limit` of them, which are the result's items
 };
 
 enum gr_add {
     GR_ADD_NOTHING,
     GR_ADD_WHOLE,   // to an integer
     GR_ADD_DECIMAL, // to any number
+    GR_ADD_TICKET,  // nothing yet: the result has `once`
 };
 
 enum gr_expire_condition {
@@ -58,6 +62,8 @@ struct gr_request {
                              // r and w may be GR_QUORUM_LOCAL or GR_QUORUM_EACH
     struct gr_span timeout;  // 0 = the default
 
+    struct gr_scope scope; // GET, UPDATE: which fields or members; SCAN: only keys of its type
+
     // PUT and UPDATE
     struct gr_bytes value;
     struct gr_wall expires;    // 0 = never
@@ -65,15 +71,21 @@ struct gr_request {
     bool remove;               // PUT: a delete
     enum gr_verb verb;         // UPDATE
     enum gr_expire_condition condition;
-    bool xx, keep_ttl, want_old, persist;
+    bool nx, xx, keep_ttl, want_old, persist;
     enum gr_add add;
     gr_number amount;
+    struct gr_dot once;            // a ticket: with it an increment counts once; counter 0: none
+    const struct gr_bytes *values; // one for each name of `scope`; NULL of a set
 
     // SCAN
     gr_cursor cursor; // where to go on; 0 = the beginning
     gr_cursor until;  // a page that comes as far ends there; 0 = the end
     uint32_t limit;   // about how many keys a page has: it may have more, or none
 };
+
+// A copy that borrows nothing; and the bytes of its value, or of its names and values.
+struct gr_request gr_request_copy(struct gr_arena *arena, const struct gr_request *request);
+size_t gr_request_bytes(const struct gr_request *request);
 
 enum gr_outcome {
     GR_DONE,          // it happened (or was read)
@@ -105,9 +117,12 @@ struct gr_result {
 
     // GET: the merged siblings with values, and the context to hand back. PUT: the new context.
     struct gr_record record;
-    const struct gr_record *counter; // GET: that record with its shares, if it has any (counter.h)
-    struct gr_wall now;              // the time at which expiry was looked at
-    gr_hybrid hybrid_needed;         // between nodes only: GR_ERR_TIME_BEHIND, what to exceed
+    const struct gr_record *merged; // GET: all that was read, with shares and elements
+    struct gr_value value;          // GET; if names were asked for, `count` is one replica's
+    const struct gr_item *item;     // GET: fields or members by name: those of the scope, or more
+    uint32_t item_count;
+    struct gr_wall now;      // the time at which expiry was looked at
+    gr_hybrid hybrid_needed; // between nodes only: GR_ERR_TIME_BEHIND, what to exceed
 
     // UPDATE
     bool existed;              // there was a value that was not due
@@ -115,6 +130,7 @@ struct gr_result {
     int64_t integer;           // see enum gr_verb
     struct gr_bytes old_value; // want_old, GETEX, GETDEL: the value before, if `existed`
     struct gr_wall expires;    // after the command
+    struct gr_dot once;        // GR_ADD_TICKET
 
     // SCAN: keys of this page, and where to go on; GR_CURSOR_END when all were shown.
     const struct gr_key *key;

@@ -60,54 +60,68 @@ static enum gr_err read_fill(struct gr_store *store, struct gr_store_snapshot *s
     return GR_OK;
 }
 
-// One row of the page's kind as an entry.
-static enum gr_err read_entry(const struct gr_scan_page *page, struct gr_bytes row_key,
-    struct gr_bytes value, struct gr_arena *arena, struct gr_entry *ret)
+// A page that is being filled.
+struct filling {
+    struct gr_scan_page *page;
+    struct gr_arena *arena;
+    uint32_t capacity;
+    bool unreadable;
+};
+
+static void add_entry(void *host, const struct gr_entry *entry)
 {
-    struct gr_key key;
-    struct gr_wall minute;
-    uint32_t partition;
-    enum gr_err err = GR_OK;
-    *ret = (struct gr_entry){.record = GR_RECORD_NOTHING};
-    switch (page->kind) {
-    case GR_SCAN_RECORDS:
-        err = gr_disk_read_record_key(row_key, &key);
-        if (err == GR_OK)
-            err = gr_disk_read_record(row_key, value, !page->whole, arena, &ret->record);
-        if (err == GR_OK && page->whole) { // the next row takes the place of this one
-            bool bare = gr_record_value_bytes(&ret->record) > GR_PAGE_BYTES;
-            ret->record = gr_record_copy(arena, &ret->record, bare);
-        }
-        ret->unreadable = err == GR_ERR_CORRUPT && page->lenient &&
-                          gr_disk_read_record_key(row_key, &key) == GR_OK;
-        if (ret->unreadable)
-            err = GR_OK;
-        break;
-    case GR_SCAN_DUE:
-        err = gr_disk_read_due(row_key, &minute, &key);
-        if (err == GR_OK)
-            ret->due = minute;
-        break;
-    case GR_SCAN_LEFTOVER:
-        err = gr_disk_read_leftover(row_key, &partition, &key);
-        break;
-    case GR_SCAN_HINTS:
-        gr_unreachable("hints are no entries");
-    }
-    if (err == GR_OK)
-        ret->key = gr_key_copy(arena, &key);
-    return err == GR_ERR_FORMAT ? GR_ERR_CORRUPT : err;
+    struct filling *filling = host;
+    struct gr_scan_page *page = filling->page;
+    struct gr_entry kept = *entry;
+    bool bare = gr_record_value_bytes(&entry->record) > GR_PAGE_BYTES;
+    kept.key = gr_key_copy(filling->arena, &entry->key);
+    kept.record = gr_record_copy(filling->arena, &entry->record, bare);
+    page->entry =
+        grow(filling->arena, page->entry, page->entry_count, &filling->capacity, sizeof kept);
+    page->entry[page->entry_count++] = kept;
+    page->bytes += gr_record_value_bytes(&kept.record) +
+                   gr_record_elements(&kept.record) * sizeof(struct gr_element);
+    filling->unreadable |= entry->unreadable;
 }
 
-// True when the page is full and this key belongs to the next one (scan-2).
-static bool page_ends(const struct gr_scan_page *page, const struct gr_key *key)
+static enum gr_err read_index(struct gr_store_scan *scan, struct filling *filling)
 {
-    if (page->entry_count < page->limit && page->bytes < GR_PAGE_BYTES)
-        return false;
-    if (page->kind != GR_SCAN_RECORDS || page->entry_count == 0)
-        return true;
-    const struct gr_key *last = &page->entry[page->entry_count - 1].key;
-    return gr_cursor_of(last->slot, last->hash) != gr_cursor_of(key->slot, key->hash);
+    struct gr_scan_page *page = filling->page;
+    struct gr_bytes key, value;
+    enum gr_err err = GR_OK;
+    while (
+        page->entry_count < page->limit && (err = scan_next(page, scan, &key, &value)) == GR_OK) {
+        struct gr_entry entry = {0};
+        uint32_t partition;
+        err = page->kind == GR_SCAN_DUE ? gr_disk_read_due(key, &entry.due, &entry.key)
+                                        : gr_disk_read_leftover(key, &partition, &entry.key);
+        if (err != GR_OK)
+            break;
+        add_entry(filling, &entry);
+    }
+    return err;
+}
+
+static enum gr_err read_records(struct gr_store_scan *scan, struct filling *filling)
+{
+    struct gr_scan_page *page = filling->page;
+    struct gr_disk_gather gather = {.bare = !page->whole, .found = add_entry, .host = filling};
+    struct gr_bytes key, value;
+    gr_cursor last = GR_CURSOR_END;
+    enum gr_err err = GR_OK;
+    while (err == GR_OK && (err = scan_next(page, scan, &key, &value)) == GR_OK) {
+        gr_cursor at = gr_disk_cursor(key);
+        bool full = page->entry_count >= page->limit || page->bytes >= GR_PAGE_BYTES;
+        if (full && at != last && at != GR_CURSOR_END) { // scan-2
+            page->end = at;
+            break;
+        }
+        last = at;
+        err = gr_disk_gather_row(&gather, key, value);
+    }
+    gr_disk_gather_end(&gather);
+    bool ended = err == GR_OK || err == GR_ERR_NOT_FOUND;
+    return ended && filling->unreadable && !page->lenient ? GR_ERR_CORRUPT : err;
 }
 
 static struct gr_disk_range range_of(
@@ -185,23 +199,8 @@ enum gr_err gr_scan_run(struct gr_store *store, struct gr_store_snapshot *snapsh
 
     struct gr_disk_range range = range_of(page, partitions, arena);
     struct gr_store_scan *scan = gr_store_scan_open(store, snapshot, range.from, range.to);
-    struct gr_bytes key, value;
-    uint32_t capacity = 0;
-    while ((err = scan_next(page, scan, &key, &value)) == GR_OK) {
-        struct gr_entry entry;
-        if (page->kind != GR_SCAN_RECORDS && page->entry_count >= page->limit)
-            break;
-        err = read_entry(page, key, value, arena, &entry);
-        if (err != GR_OK)
-            break;
-        if (page_ends(page, &entry.key)) {
-            page->end = gr_cursor_of(entry.key.slot, entry.key.hash);
-            break;
-        }
-        page->entry = grow(arena, page->entry, page->entry_count, &capacity, sizeof(entry));
-        page->entry[page->entry_count++] = entry;
-        page->bytes += gr_record_value_bytes(&entry.record);
-    }
+    struct filling filling = {.page = page, .arena = arena};
+    err = page->kind == GR_SCAN_RECORDS ? read_records(scan, &filling) : read_index(scan, &filling);
     gr_store_scan_close(scan);
     if (err == GR_OK || err == GR_ERR_NOT_FOUND)
         return GR_OK;

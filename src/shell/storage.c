@@ -10,6 +10,8 @@
 //       run.
 //   storage-3  Keys of which a write was lost are mute: reads of them end with GR_ERR_IO. (Scans
 //       speak: they are filled from rows of their own snapshot.)
+//   storage-4  The rows of a hash or set are read as of one moment: on the loop while no write of the key
+//       waits, else from a snapshot.
 //
 // Ownership: a job owns its arena, its snapshot and its value; it belongs to one list at a time
 // (waiting, ready, a thread's queue, finished) and to `delivered` while its event is being stepped.
@@ -29,6 +31,7 @@
 
 enum {
     READERS = 3,
+    LOOP_NAMES_MAX = 64, // more elements than these are not read on the loop
     SPARE_JOBS_MAX = 1024,
     TURN_MS = 50, // while something waits the loop turns so often at least
 };
@@ -42,7 +45,8 @@ struct job {
     enum gr_err status;
     // A read.
     bool bare;
-    uint16_t slot;
+    struct gr_key key;
+    struct gr_scope scope;
     struct gr_bytes row_key;
     struct gr_store_value value;
     bool has_value;
@@ -117,9 +121,68 @@ static void job_end(struct gr_storage *storage, struct job *job)
     gr_hook_memory(job, 0);
 }
 
+// Rows for a job: of a snapshot, or without one those that memory has.
+struct source {
+    struct gr_store *store;
+    struct job *job;
+    struct gr_store_snapshot *snapshot;
+    struct gr_store_scan *scan;
+};
+
+static enum gr_err source_get(
+    void *host, struct gr_bytes row_key, struct gr_arena *arena, struct gr_bytes *ret_value)
+{
+    struct source *from = host;
+    struct gr_store_value value;
+    if (from->snapshot == NULL && gr_bytes_equal(row_key, from->job->row_key)) {
+        *ret_value = from->job->value.bytes;
+        return GR_OK;
+    }
+    enum gr_err err = from->snapshot == NULL
+                          ? gr_store_get(from->store, row_key, GR_STORE_READ_CACHED, &value)
+                          : gr_store_snapshot_get(from->store, from->snapshot, row_key, &value);
+    from->job->engine_corrupt |= err == GR_ERR_CORRUPT;
+    if (err != GR_OK)
+        return err;
+    *ret_value = gr_arena_copy(arena, value.bytes);
+    gr_store_value_done(from->store, &value);
+    return GR_OK;
+}
+
+static enum gr_err source_next(void *host, const struct gr_disk_range *range,
+    struct gr_bytes *ret_key, struct gr_bytes *ret_value)
+{
+    struct source *from = host;
+    if (from->scan == NULL)
+        from->scan = gr_store_scan_open(from->store, from->snapshot, range->from, range->to);
+    enum gr_err err = gr_store_scan_next(from->scan, ret_key, ret_value);
+    from->job->engine_corrupt |= err == GR_ERR_CORRUPT;
+    return err;
+}
+
+// storage-4. The key's own row was read, and says that there are elements.
+static enum gr_err read_folder(struct gr_store *store, struct job *job, enum gr_store_read mode)
+{
+    struct source from = {.store = store, .job = job};
+    if (mode == GR_STORE_READ_ANY)
+        from.snapshot = gr_store_snapshot_open(store);
+    else if (job->scope.all || job->scope.count > LOOP_NAMES_MAX)
+        return GR_ERR_WOULD_BLOCK;
+    struct gr_disk_source source = {source_get, source_next, &from};
+    enum gr_err err =
+        gr_disk_read(&source, &job->key, &job->scope, job->bare, &job->arena, &job->record);
+    if (from.scan != NULL)
+        gr_store_scan_close(from.scan);
+    if (from.snapshot != NULL)
+        gr_store_snapshot_close(store, from.snapshot);
+    return err;
+}
+
 // GR_ERR_WOULD_BLOCK only in cached mode.
 static enum gr_err job_read(struct gr_store *store, struct job *job, enum gr_store_read mode)
 {
+    if (job->has_value) // the loop has come so far
+        return read_folder(store, job, mode);
     enum gr_err err = gr_store_get(store, job->row_key, mode, &job->value);
     job->engine_corrupt = err == GR_ERR_CORRUPT;
     if (err != GR_OK)
@@ -127,7 +190,9 @@ static enum gr_err job_read(struct gr_store *store, struct job *job, enum gr_sto
     job->has_value = true;
     err = gr_disk_read_record(job->row_key, job->value.bytes, job->bare, &job->arena, &job->record);
     // A row of a later format is as unreadable as a damaged one; neither is "not found".
-    return err == GR_OK ? GR_OK : GR_ERR_CORRUPT;
+    if (err != GR_OK)
+        return GR_ERR_CORRUPT;
+    return job->record.folder == NULL ? GR_OK : read_folder(store, job, mode);
 }
 
 static void job_run(struct gr_storage *storage, struct job *job)
@@ -305,12 +370,13 @@ void gr_storage_write(struct gr_storage *storage, const struct gr_store_write *w
     gr_writes_add(storage->writes, write);
 }
 
-void gr_storage_read(
-    struct gr_storage *storage, uint64_t ticket, const struct gr_key *key, bool bare)
+void gr_storage_read(struct gr_storage *storage, uint64_t ticket, const struct gr_key *key,
+    const struct gr_scope *scope, bool bare)
 {
     struct job *job = job_new(storage, ticket);
     job->bare = bare;
-    job->slot = key->slot;
+    job->key = gr_key_copy(&job->arena, key);
+    job->scope = gr_scope_copy(&job->arena, scope);
     job->row_key = gr_disk_record_key(&job->arena, key);
     gr_list_append(&storage->waiting, &job->link);
 }
@@ -398,7 +464,7 @@ static void deliver(struct gr_storage *storage, struct job *job, struct gr_event
         return;
     }
     ret_event->type = GR_EVENT_READ_DONE;
-    if (gr_writes_mute(storage->writes, job->slot)) // storage-3
+    if (gr_writes_mute(storage->writes, job->key.slot)) // storage-3
         ret_event->status = GR_ERR_IO;
     if (ret_event->status == GR_OK)
         ret_event->record = job->record;
@@ -423,7 +489,7 @@ static struct job *next_finished(struct gr_storage *storage)
 static enum gr_err read_waiting(const struct gr_storage *storage, struct job *job)
 {
     struct gr_bytes value = {0};
-    enum gr_err err = gr_writes_find(storage->writes, job->slot, job->row_key, &value);
+    enum gr_err err = gr_writes_find(storage->writes, job->key.slot, job->row_key, &value);
     if (err != GR_OK)
         return err;
     value = gr_arena_copy(&job->arena, value);
@@ -436,6 +502,10 @@ static struct job *next_cached(struct gr_storage *storage)
     for (struct gr_list_node *link; (link = gr_list_take(&storage->ready)) != NULL;) {
         struct job *job = GR_CONTAINER(link, struct job, link);
         job->status = read_waiting(storage, job);
+        if (job->status == GR_OK && job->record.folder != NULL) { // storage-4
+            gr_list_append(&storage->waiting, link);
+            continue;
+        }
         if (job->status == GR_ERR_WOULD_BLOCK)
             job->status = job_read(storage->store, job, GR_STORE_READ_CACHED);
         if (job->status != GR_ERR_WOULD_BLOCK) {

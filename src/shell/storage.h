@@ -56,8 +56,8 @@ GR_MUST_USE enum gr_err gr_storage_load(
 
 // The three effects; everything is copied.
 void gr_storage_write(struct gr_storage *storage, const struct gr_store_write *write);
-void gr_storage_read(
-    struct gr_storage *storage, uint64_t ticket, const struct gr_key *key, bool bare);
+void gr_storage_read(struct gr_storage *storage, uint64_t ticket, const struct gr_key *key,
+    const struct gr_scope *scope, bool bare);
 void gr_storage_scan(struct gr_storage *storage, const struct gr_effect *effect);
 
 // Applies all writes since the last commit as one batch, or has a thread do it while the engine is

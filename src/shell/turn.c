@@ -60,7 +60,7 @@ static void emit(void *host, const struct gr_effect *effect)
         gr_storage_write(server->storage, effect->write);
         return;
     case GR_EFFECT_READ:
-        gr_storage_read(server->storage, effect->ticket, &effect->key, effect->bare);
+        gr_storage_read(server->storage, effect->ticket, &effect->key, effect->scope, effect->bare);
         return;
     case GR_EFFECT_SCAN:
         gr_storage_scan(server->storage, effect);
@@ -79,6 +79,7 @@ static void emit(void *host, const struct gr_effect *effect)
         gr_called_word(server, effect->word);
         return;
     case GR_EFFECT_NAMED:
+    case GR_EFFECT_SAW:
         return; // only the simulator looks on
     case GR_EFFECT_LOG:
         gr_log(GR_LOG_WARN, "node: %s (partition %u)", effect->text, effect->partition);
@@ -154,7 +155,7 @@ static bool may_begin(const struct gr_server *server, const struct gr_request *r
     uint32_t begun = server->turn.begun;
     return begun == 0 ||
            (begun < config->calls_max / 2 &&
-               gr_node_memory(server->node) + request->value.size <= config->memory_max / 2);
+               gr_node_memory(server->node) + gr_request_bytes(request) <= config->memory_max / 2);
 }
 
 static struct deferred *first_deferred(const struct gr_server *server)
@@ -184,11 +185,8 @@ void gr_turn_submit(struct gr_server *server, const struct gr_request *request)
         return;
     }
     struct deferred *deferred = gr_hook_memory(NULL, sizeof(*deferred));
-    *deferred = (struct deferred){.request = *request, .arrived = arrived};
-    struct gr_arena *arena = &deferred->arena;
-    deferred->request.key = gr_key_copy(arena, &request->key);
-    deferred->request.value = gr_arena_copy(arena, request->value);
-    deferred->request.context = gr_context_copy(arena, &request->context);
+    *deferred = (struct deferred){.arrived = arrived};
+    deferred->request = gr_request_copy(&deferred->arena, request);
     gr_list_append(&turn->deferred, &deferred->link);
     turn->deferred_bytes += bytes_of(deferred);
 }

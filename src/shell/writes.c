@@ -252,6 +252,11 @@ static void batch_put(void *host, struct gr_bytes key, struct gr_bytes value)
     gr_store_batch_put(host, key, value);
 }
 
+static void batch_clear(void *batch, struct gr_bytes from, struct gr_bytes to)
+{
+    gr_store_batch_delete_range(batch, from, to);
+}
+
 static void batch_remove(void *host, struct gr_bytes key)
 {
     gr_store_batch_delete(host, key);
@@ -261,7 +266,8 @@ void gr_writes_add(struct gr_writes *writes, const struct gr_store_write *write)
 {
     gr_assert(write->number == writes->last + 1);
     struct load *load = writes->open;
-    struct gr_disk_sink sink = {batch_put, batch_remove, load->batch, &writes->scratch};
+    struct gr_disk_sink sink = {
+        batch_put, batch_remove, load->batch, &writes->scratch, batch_clear};
     gr_disk_write(write, writes->self, &sink);
     writes->last = load->last = write->number;
     load->urgent |= write->sync;

@@ -14,7 +14,8 @@
 
 enum {
     GR_DISK_FORMAT = 1, // first byte of every value
-    GR_DISK_KEY_BYTES_MAX = 1 + 8 + 2 + 8 + 1 + GR_BUCKET_BYTES_MAX + GR_KEY_BYTES_MAX + 24,
+    GR_DISK_KEY_BYTES_MAX =
+        1 + 8 + 2 + 8 + 1 + GR_BUCKET_BYTES_MAX + GR_KEY_BYTES_MAX + 24, // and an element's name
 };
 
 // The first byte of a row's key.
@@ -42,6 +43,8 @@ struct gr_disk_sink {
     void (*remove)(void *host, struct gr_bytes key);
     void *host;
     struct gr_disk_scratch *scratch; // kept from one write to the next by who writes much, or NULL
+    // All keys from <= k < to go. Only a write that is `anew` needs it.
+    void (*clear)(void *host, struct gr_bytes from, struct gr_bytes to);
 };
 struct gr_disk_scratch {
     struct gr_arena arena;
@@ -109,7 +112,7 @@ struct gr_disk_range gr_disk_range_due(
 // True if the row's format is known and its sum covers it: what can be said of a row with a value
 // without knowing what it holds.
 bool gr_disk_is_sound(struct gr_bytes row_key, struct gr_bytes value);
-// A record, as stored. Values are borrowed from `value`, arrays are in `arena`; with `bare` the
+// A key's own row: its record as stored, or, if it has elements, the part without any. Values are borrowed from `value`, arrays are in `arena`; with `bare` the
 // values are left out (the row is still checked whole). row_key may be borrowed from anywhere.
 GR_MUST_USE enum gr_err gr_disk_read_record(struct gr_bytes row_key, struct gr_bytes value,
     bool bare, struct gr_arena *arena, struct gr_record *ret);
@@ -142,5 +145,43 @@ GR_MUST_USE enum gr_err gr_disk_read_holds(
 // The clock's rows are in `arena`.
 GR_MUST_USE enum gr_err gr_disk_read_owed(struct gr_bytes row_key, struct gr_bytes value,
     struct gr_arena *arena, uint32_t *ret_partition, struct gr_clock *ret_owed);
+
+// ---- hashes and sets (disk_folder.c) -----------------------------------------------------------
+
+struct gr_bytes gr_disk_element_key(
+    struct gr_arena *arena, const struct gr_key *key, enum gr_type type, struct gr_bytes name);
+
+// The rows of one moment of a store. Each gives GR_OK, GR_ERR_NOT_FOUND, or why it cannot.
+struct gr_disk_source {
+    // The value of a row, in `arena`.
+    enum gr_err (*get)(
+        void *host, struct gr_bytes row_key, struct gr_arena *arena, struct gr_bytes *ret_value);
+    // The next row of the range, which is the same each time; borrowed until the next call. Only
+    // the scope of all needs it.
+    enum gr_err (*next)(void *host, const struct gr_disk_range *range, struct gr_bytes *ret_key,
+        struct gr_bytes *ret_value);
+    void *host;
+};
+
+// A key with the elements of that scope, all in `arena`. Errors: those of the source; GR_ERR_CORRUPT.
+GR_MUST_USE enum gr_err gr_disk_read(const struct gr_disk_source *source, const struct gr_key *key,
+    const struct gr_scope *scope, bool bare, struct gr_arena *arena, struct gr_record *ret);
+
+// Makes whole keys of the rows of records, as a walk meets them. Zeroed but for `bare`, `found` and `host`.
+struct gr_disk_gather {
+    bool bare;
+    // A key, borrowed until it returns. It is `unreadable` if one of its rows is, or is missing.
+    void (*found)(void *host, const struct gr_entry *entry);
+    void *host;
+    struct gr_arena arena;
+    struct gr_disk_heap *heaps; // elements that wait for the rows of their keys
+};
+// GR_ERR_CORRUPT: the row names no key.
+GR_MUST_USE enum gr_err gr_disk_gather_row(
+    struct gr_disk_gather *gather, struct gr_bytes row_key, struct gr_bytes value);
+// The walk ends, between two cursors. Frees; it may be used again.
+void gr_disk_gather_end(struct gr_disk_gather *gather);
+// Where a row of records stands; GR_CURSOR_END if its key does not say.
+gr_cursor gr_disk_cursor(struct gr_bytes row_key);
 
 #endif

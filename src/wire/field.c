@@ -23,6 +23,8 @@ enum {
     ORIGIN_BYTES = 17,                                    // time, run, number
     SIBLING_BYTES_MIN = DOT_BYTES_MIN + ORIGIN_BYTES + 3, // touch, expires, value
     ACTORS_FIRST = 16,
+    ELEMENT_BYTES_MIN = 5,  // type, name, three counts
+    FOLDER = (1 << 21) - 1, // no record has so many siblings: it says that elements follow them
     // No touch is of these times. They say that one follows:
     RENEWED = 1, // made since the write
     SHARE = 2,   // or none, and what was counted
@@ -168,7 +170,7 @@ void gr_field_write_key(struct gr_field_out *out, const struct gr_key *key)
     gr_write_block(out->writer, key->key);
 }
 
-void gr_field_write_record(struct gr_field_out *out, const struct gr_record *record, bool bare)
+static void write_siblings(struct gr_field_out *out, const struct gr_record *record, bool bare)
 {
     gr_field_spend(out, record->count);
     gr_write_varint(out->writer, record->count);
@@ -190,6 +192,50 @@ void gr_field_write_record(struct gr_field_out *out, const struct gr_record *rec
         }
     }
     gr_field_write_context(out, &record->context);
+}
+
+static void write_census(struct gr_writer *out, const struct gr_census *census)
+{
+    gr_write_varint(out, census->rows);
+    if (census->rows == 0)
+        return;
+    gr_write_varint(out, census->fields);
+    gr_write_varint(out, census->members);
+    gr_write_varint(out, census->contexts);
+    gr_write_varint(out, census->bytes);
+    gr_write_u64(out, census->digest);
+}
+
+void gr_field_write_record(struct gr_field_out *out, const struct gr_record *record, bool bare)
+{
+    const struct gr_folder *folder = record->folder;
+    if (folder != NULL)
+        gr_write_varint(out->writer, FOLDER);
+    write_siblings(out, record, bare);
+    if (folder == NULL)
+        return;
+    write_census(out->writer, &folder->rest);
+    gr_field_spend(out, folder->count);
+    gr_write_varint(out->writer, folder->count);
+    for (uint32_t i = 0; i < folder->count && !out->writer->bad; i++) {
+        gr_assert(folder->element[i].name.size <= GR_ELEMENT_NAME_BYTES_MAX);
+        gr_write_u8(out->writer, (uint8_t)folder->element[i].type);
+        gr_write_block(out->writer, folder->element[i].name);
+        write_siblings(out, &folder->element[i].record, bare);
+    }
+}
+
+void gr_field_write_scope(struct gr_field_out *out, const struct gr_scope *scope)
+{
+    gr_write_u8(out->writer, scope->all          ? GR_TYPE_NONE
+                             : scope->count == 0 ? GR_TYPE_END
+                                                 : scope->type);
+    if (scope->all || scope->count == 0)
+        return;
+    gr_field_spend(out, scope->count);
+    gr_write_varint(out->writer, scope->count);
+    for (uint32_t i = 0; i < scope->count; i++)
+        gr_write_block(out->writer, scope->name[i]);
 }
 
 // ---- reading -------------------------------------------------------------------------------
@@ -394,7 +440,7 @@ static struct gr_sibling read_sibling(struct gr_field_in *in, enum gr_field_valu
     return sibling;
 }
 
-struct gr_record gr_field_read_record(struct gr_field_in *in, enum gr_field_values values)
+static struct gr_record read_siblings(struct gr_field_in *in, enum gr_field_values values)
 {
     uint32_t count = gr_field_read_count(in, SIBLING_BYTES_MIN);
     struct gr_sibling *sibling =
@@ -408,4 +454,60 @@ struct gr_record gr_field_read_record(struct gr_field_in *in, enum gr_field_valu
     if (in->reader.bad)
         return GR_RECORD_NOTHING;
     return (struct gr_record){.sibling = sibling, .count = count, .context = context};
+}
+
+static struct gr_census read_census(struct gr_field_in *in)
+{
+    struct gr_census census = {
+        .rows = (uint32_t)gr_field_read_varint(in, in->parts ? INT32_MAX : 0)};
+    if (census.rows == 0)
+        return census;
+    census.fields = (uint32_t)gr_field_read_varint(in, INT32_MAX);
+    census.members = (uint32_t)gr_field_read_varint(in, INT32_MAX);
+    census.contexts = (uint32_t)gr_field_read_varint(in, INT32_MAX);
+    census.bytes = gr_field_read_varint(in, INT64_MAX);
+    census.digest = gr_read_u64(&in->reader);
+    return census;
+}
+
+struct gr_record gr_field_read_record(struct gr_field_in *in, enum gr_field_values values)
+{
+    struct gr_reader ahead = in->reader;
+    if (gr_read_varint(&ahead) != FOLDER)
+        return read_siblings(in, values);
+    in->reader = ahead;
+    struct gr_record record = read_siblings(in, values);
+    struct gr_census rest = read_census(in);
+    uint32_t count = gr_field_read_count(in, ELEMENT_BYTES_MIN);
+    struct gr_element *element = gr_arena_array(in->arena, struct gr_element, count);
+    for (uint32_t i = 0; i < count && !in->reader.bad; i++) {
+        enum gr_type type = element[i].type = (enum gr_type)gr_field_read_u8(in, GR_TYPE_SET);
+        element[i].name =
+            gr_read_block(&in->reader, type == GR_TYPE_END ? 0 : GR_ELEMENT_NAME_BYTES_MAX);
+        element[i].record = read_siblings(in, values);
+        if (type == GR_TYPE_NONE || gr_record_empty(&element[i].record) ||
+            (i > 0 && gr_element_compare(&element[i - 1], &element[i]) >= 0))
+            gr_reader_fail(&in->reader);
+    }
+    if (count == 0 && rest.rows == 0)
+        gr_reader_fail(&in->reader);
+    if (in->reader.bad)
+        return GR_RECORD_NOTHING;
+    record.folder = gr_folder_make(in->arena, element, count, &rest);
+    return record;
+}
+
+struct gr_scope gr_field_read_scope(struct gr_field_in *in)
+{
+    uint8_t type = gr_field_read_u8(in, GR_TYPE_SET);
+    if (type <= GR_TYPE_END)
+        return (struct gr_scope){.all = type == GR_TYPE_NONE};
+    uint32_t count = gr_field_read_count(in, 1);
+    struct gr_bytes *name = gr_arena_array(in->arena, struct gr_bytes, count);
+    for (uint32_t i = 0; i < count && !in->reader.bad; i++) {
+        name[i] = gr_read_block(&in->reader, GR_ELEMENT_NAME_BYTES_MAX);
+        if (i > 0 && gr_bytes_compare(name[i - 1], name[i]) >= 0)
+            gr_reader_fail(&in->reader);
+    }
+    return (struct gr_scope){.type = type, .name = name, .count = in->reader.bad ? 0 : count};
 }

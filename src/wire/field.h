@@ -8,7 +8,7 @@
 
 #include "base/arena.h"
 #include "base/bytes.h"
-#include "core/data/record.h"
+#include "core/data/folder.h"
 #include "core/data/ring.h"
 
 #define GR_COUNTER_MAX ((uint64_t)INT64_MAX)
@@ -42,6 +42,7 @@ void gr_field_write_origin(struct gr_field_out *out, const struct gr_origin *ori
 void gr_field_write_key(struct gr_field_out *out, const struct gr_key *key);
 // With `bare` no value is written, whatever the siblings have.
 void gr_field_write_record(struct gr_field_out *out, const struct gr_record *record, bool bare);
+void gr_field_write_scope(struct gr_field_out *out, const struct gr_scope *scope);
 
 // ---- reading: everything is checked; what is not as it should be turns the reader bad ---------
 
@@ -51,6 +52,7 @@ struct gr_field_in {
     struct gr_actor *actor;
     uint32_t actor_count, actor_capacity;
     uint32_t items_left;
+    bool parts; // a record may be a part (folder-3)
 };
 
 // `bytes` must not be empty.
@@ -82,5 +84,7 @@ enum gr_field_values {
 };
 // Siblings sorted by dot, none twice. Values are borrowed from the input.
 struct gr_record gr_field_read_record(struct gr_field_in *in, enum gr_field_values values);
+// Names sorted, none twice.
+struct gr_scope gr_field_read_scope(struct gr_field_in *in);
 
 #endif

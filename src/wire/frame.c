@@ -21,7 +21,13 @@ enum {
     DRAW_REMOVE = 1,
     DRAW_PLAIN = 2,
     DRAW_EXACT = 4,
-    DRAW_ADDS = 8,             // how, and how much, follows
+    DRAW_ADDS = 8,     // how, and how much, follows
+    DRAW_FIELD = 16,   // then its name,
+    DRAW_ONCE = 32,    // or a ticket
+    DRAW_READ = 64,    // its record is what R replicas show
+    DRAW_RECORD = 128, // one follows the context
+    READ_BARE = 1,
+    READ_SCOPE = 2,            // follows
     BODY_BYTES_MIN = 2,        // version, type
     TYPE_TALK = 255,           // in place of a message's
     ENTRY_BYTES_MIN = 7,       // bucket, key: a length and a byte each; no siblings, no context
@@ -85,34 +91,84 @@ static void read_delta(struct gr_field_in *in, struct gr_message *m)
 
 static void write_draw(struct gr_field_out *out, const struct gr_draw *draw)
 {
-    bool adds = draw->add != GR_ADD_NOTHING;
-    gr_write_u8(
-        out->writer, (uint8_t)((draw->remove ? DRAW_REMOVE : 0) | (draw->plain ? DRAW_PLAIN : 0) |
-                               (draw->exact ? DRAW_EXACT : 0) | (adds ? DRAW_ADDS : 0)));
-    if (adds) {
-        gr_write_u8(out->writer, (uint8_t)draw->add);
-        gr_write_u64(out->writer, (uint64_t)draw->amount);
-        gr_write_u64(out->writer, (uint64_t)(draw->amount >> 64));
+    const struct gr_increment *count = draw->count;
+    unsigned flags = (draw->remove ? DRAW_REMOVE : 0) | (draw->plain ? DRAW_PLAIN : 0) |
+                     (draw->exact ? DRAW_EXACT : 0) |
+                     (gr_record_empty(&draw->shares) ? 0 : DRAW_RECORD);
+    if (count != NULL)
+        flags |= DRAW_ADDS | (count->of_field ? DRAW_FIELD : 0) |
+                 (count->once.counter != 0 ? DRAW_ONCE : 0) | (count->read ? DRAW_READ : 0);
+    gr_write_u8(out->writer, (uint8_t)flags);
+    if (count != NULL) {
+        gr_write_u8(out->writer, (uint8_t)count->add);
+        gr_write_u64(out->writer, (uint64_t)count->amount);
+        gr_write_u64(out->writer, (uint64_t)(count->amount >> 64));
+        if (count->of_field)
+            gr_write_block(out->writer, count->field);
+        if (count->once.counter != 0)
+            gr_field_write_dot(out, &count->once);
     }
     gr_write_varint(out->writer, draw->bytes);
     gr_field_write_context(out, &draw->seen);
+    if (flags & DRAW_RECORD)
+        gr_field_write_record(out, &draw->shares, false);
+}
+
+static const struct gr_increment *read_increment(struct gr_field_in *in, uint8_t flags)
+{
+    struct gr_increment *count = gr_arena_new(in->arena, struct gr_increment);
+    count->add = (enum gr_add)gr_field_read_u8(in, GR_ADD_TICKET);
+    uint64_t low = gr_read_u64(&in->reader), high = gr_read_u64(&in->reader);
+    count->amount = (gr_number)((unsigned __int128)high << 64 | low);
+    count->of_field = flags & DRAW_FIELD;
+    count->read = flags & DRAW_READ;
+    if (count->of_field)
+        count->field = gr_read_block(&in->reader, GR_ELEMENT_NAME_BYTES_MAX);
+    if (flags & DRAW_ONCE)
+        count->once = gr_field_read_dot(in);
+    if (count->add == GR_ADD_NOTHING || (count->of_field && (flags & DRAW_ONCE)) ||
+        !gr_number_fits(count->amount, count->add == GR_ADD_WHOLE) ||
+        ((flags & DRAW_RECORD) && !count->read))
+        gr_reader_fail(&in->reader);
+    in->parts = count->of_field && count->add != GR_ADD_TICKET;
+    return count;
 }
 
 static struct gr_draw read_draw(struct gr_field_in *in)
 {
-    uint8_t flags = gr_field_read_u8(in, 2 * DRAW_ADDS - 1);
+    uint8_t flags = gr_read_u8(&in->reader);
     struct gr_draw draw = {
         .remove = flags & DRAW_REMOVE, .plain = flags & DRAW_PLAIN, .exact = flags & DRAW_EXACT};
-    if (flags & DRAW_ADDS) {
-        draw.add = (enum gr_add)gr_field_read_u8(in, GR_ADD_DECIMAL);
-        uint64_t low = gr_read_u64(&in->reader), high = gr_read_u64(&in->reader);
-        draw.amount = (gr_number)((unsigned __int128)high << 64 | low);
-        if (draw.add == GR_ADD_NOTHING || !gr_number_fits(draw.amount, draw.add == GR_ADD_WHOLE))
-            gr_reader_fail(&in->reader);
-    }
+    if (flags & DRAW_ADDS)
+        draw.count = read_increment(in, flags);
+    else if (flags & (DRAW_FIELD | DRAW_ONCE | DRAW_READ))
+        gr_reader_fail(&in->reader);
     draw.bytes = gr_field_read_varint(in, GR_VALUE_BYTES_MAX);
     draw.seen = gr_field_read_context(in);
+    if (flags & DRAW_RECORD)
+        draw.shares = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
     return draw;
+}
+
+// ---- a key that is asked for -------------------------------------------------------------------
+
+// Where version 4 is spoken no key has elements.
+static void write_read(struct gr_field_out *out, uint8_t version, const struct gr_message *m)
+{
+    bool scope = version >= 5 && (m->scope.all || m->scope.count > 0);
+    gr_write_u8(out->writer, (uint8_t)((m->bare ? READ_BARE : 0) | (scope ? READ_SCOPE : 0)));
+    gr_write_varint(out->writer, m->owed_to);
+    if (scope)
+        gr_field_write_scope(out, &m->scope);
+}
+
+static void read_read(struct gr_field_in *in, uint8_t version, struct gr_message *m)
+{
+    uint8_t flags = gr_field_read_u8(in, version < 5 ? READ_BARE : READ_BARE | READ_SCOPE);
+    m->bare = flags & READ_BARE;
+    m->owed_to = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
+    if (flags & READ_SCOPE)
+        m->scope = gr_field_read_scope(in);
 }
 
 // ---- a page of a partition -------------------------------------------------------------------
@@ -219,8 +275,7 @@ static void write_fields(struct gr_field_out *out, uint8_t version, const struct
         gr_write_u8(w, m->durable);
         return;
     case GR_MSG_READ:
-        gr_write_u8(w, m->bare);
-        gr_write_varint(w, m->owed_to);
+        write_read(out, version, m);
         return;
     case GR_MSG_STATE:
     case GR_MSG_REPAIR:
@@ -281,10 +336,10 @@ static void read_fields(struct gr_field_in *in, uint8_t version, struct gr_messa
         m->durable = gr_field_read_u8(in, 1);
         return;
     case GR_MSG_READ:
-        m->bare = gr_field_read_u8(in, 1);
-        m->owed_to = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
+        read_read(in, version, m);
         return;
     case GR_MSG_STATE:
+        in->parts = true;
         m->record = gr_field_read_record(in, GR_FIELD_VALUES_ANY);
         return;
     case GR_MSG_REPAIR:
@@ -503,17 +558,16 @@ enum gr_err gr_frame_next(
         return GR_ERR_MALFORMED;
     if (type >= GR_MSG_TYPE_COUNT)
         return GR_ERR_FORMAT;
-    struct gr_message m = {.type = (enum gr_message_type)type};
+    *ret = (struct gr_message){.type = (enum gr_message_type)type};
     if (first)
-        read_first(from, reader, &m);
+        read_first(from, reader, ret);
     else
-        read_further(from, reader, &m);
-    m.deadline_ms = (uint32_t)gr_field_read_varint(&in, UINT32_MAX);
-    read_fields(&in, from->version, &m);
+        read_further(from, reader, ret);
+    ret->deadline_ms = (uint32_t)gr_field_read_varint(&in, UINT32_MAX);
+    read_fields(&in, from->version, ret);
     if (reader->bad || (from->version < 5 && !gr_reader_done(reader)))
         return GR_ERR_MALFORMED;
     from->left = gr_bytes(reader->at, gr_reader_left(reader));
-    *ret = m;
     return GR_OK;
 }
 

@@ -95,7 +95,8 @@ GR_MUST_USE enum gr_err gr_frame_decode(
     struct gr_bytes frame_body, uint8_t version, struct gr_arena *arena, struct gr_message *ret);
 
 // The messages of a body, one after the other; GR_ERR_NOT_FOUND: that was all. Set `left` to the body,
-// which is not empty, and `version`, and the rest to zero. After another error nothing is left.
+// which is not empty, and `version`, and the rest to zero. After another error nothing is left,
+// and *ret says nothing.
 struct gr_frame_messages {
     struct gr_bytes left;
     uint8_t version;

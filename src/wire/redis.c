@@ -155,9 +155,7 @@ static void keep_words(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     if (cmd->kept)
         return;
-    for (uint32_t i = 0; i < cmd->arg_count; i++)
-        cmd->arg[i] = gr_arena_copy(&cmd->arena, cmd->arg[i]);
-    cmd->kept = true;
+    gr_redis_keep_words(cmd);
     if (cmd->arg_count > 0)
         prepare(session, cmd);
 }
@@ -424,6 +422,7 @@ struct gr_redis *gr_redis_new(
     snprintf(session->address, sizeof session->address, "%s", config->address);
     snprintf(session->local, sizeof session->local, "%s", config->local);
     session->born = session->active = host->wall(host->host);
+    gr_random_init(&session->random, config->id ^ (uint64_t)session->born.ms << 20);
     session->output_max = config->output_max > 0 ? config->output_max : OUTPUT_BYTES_MAX;
     size_t command_max = config->command_max > 0 ? config->command_max : COMMAND_BYTES_MAX;
     gr_resp_parser_init(

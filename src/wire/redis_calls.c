@@ -305,6 +305,11 @@ void gr_redis_finish_wait(struct gr_redis *session)
 
 static void fail_with(struct gr_redis_command *cmd, const struct gr_result *result)
 {
+    bool whole = result->err == GR_ERR_NO_INTEGER;
+    if ((cmd->spec->flags & GR_REDIS_HASH) && (whole || result->err == GR_ERR_NO_FLOAT)) {
+        gr_redis_fail(cmd, "ERR hash value is not %s", whole ? "an integer" : "a float");
+        return;
+    }
     struct gr_writer text;
     gr_writer_init(&text, 512);
     gr_redis_result_text(&text, result);
@@ -316,7 +321,7 @@ static void fail_with(struct gr_redis_command *cmd, const struct gr_result *resu
 static void count_done(struct gr_redis_command *cmd)
 {
     char done[64] = "";
-    if (cmd->key_count > 1)
+    if (cmd->key_count > 1 && !(cmd->spec->flags & GR_REDIS_SET))
         snprintf(done, sizeof done, "%u of %u keys were done", cmd->answered, cmd->total);
     else if (cmd->writes && cmd->spec->close != NULL && cmd->key_count == 0)
         snprintf(done, sizeof done, "%lld keys were done", (long long)cmd->sum);
@@ -327,8 +332,8 @@ static void count_done(struct gr_redis_command *cmd)
             gr_redis_fail(cmd, "%.*s; %s", (int)error.size, (const char *)error.data, done);
         return;
     }
-    // redis_calls-3. Programs with the first libgramme know one word for it, and say GR.* only.
-    const char *word = strncmp(cmd->spec->name, "gr.", 3) == 0 ? "NOREPLICAS" : "INCOMPLETE";
+    // redis_calls-3. Programs with the first libgramme know one word for it, and say GR.PUT and GR.DEL only.
+    const char *word = cmd->ask.op == GR_OP_PUT ? "NOREPLICAS" : "INCOMPLETE";
     size_t rest = error.size - (size_t)(space + 1 - error.data);
     gr_redis_fail(cmd, "%s %s%s%.*s", word, done, done[0] != 0 ? "; then: " : "", (int)rest,
         (const char *)space + 1);

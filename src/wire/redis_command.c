@@ -42,6 +42,7 @@ static void reply_flags(const struct gr_resp *resp, const struct gr_redis_spec *
     add(&words, spec->flags & GR_REDIS_LOADING, "loading");
     add(&words, spec->flags & GR_REDIS_LOADING, "stale");
     add(&words, spec->flags & GR_REDIS_FAST, "fast");
+    add(&words, spec->counted > 0, "movablekeys");
     reply_words(resp, &words);
 }
 
@@ -52,7 +53,10 @@ static void reply_categories(const struct gr_resp *resp, const struct gr_redis_s
     add(&words, spec->flags & GR_REDIS_KEYSPACE, "@keyspace");
     add(&words, spec->flags & GR_REDIS_READ, "@read");
     add(&words, spec->flags & GR_REDIS_WRITE, "@write");
-    add(&words, keys && !(spec->flags & GR_REDIS_KEYSPACE), "@string");
+    add(&words, keys && !(spec->flags & GR_REDIS_KEYSPACE),
+        spec->flags & GR_REDIS_HASH  ? "@hash"
+        : spec->flags & GR_REDIS_SET ? "@set"
+                                     : "@string");
     add(&words, spec->flags & GR_REDIS_ADMIN, "@admin");
     add(&words, true, spec->flags & GR_REDIS_FAST ? "@fast" : "@slow");
     add(&words, spec->flags & GR_REDIS_ADMIN, "@dangerous");
@@ -75,8 +79,8 @@ static void reply_key_use(const struct gr_resp *resp, char use)
 
 static void reply_key_specs(const struct gr_resp *resp, const struct gr_redis_spec *spec)
 {
-    gr_resp_set(resp, spec->first > 0);
-    if (spec->first == 0)
+    gr_resp_set(resp, spec->first > 0 || spec->counted > 0);
+    if (spec->first == 0 && spec->counted == 0)
         return;
     gr_resp_map(resp, 3);
     gr_resp_text(resp, "flags");
@@ -88,13 +92,19 @@ static void reply_key_specs(const struct gr_resp *resp, const struct gr_redis_sp
     gr_resp_text(resp, "spec");
     gr_resp_map(resp, 1);
     gr_resp_text(resp, "index");
-    gr_resp_integer(resp, spec->first);
+    gr_resp_integer(resp, spec->first + spec->counted);
     gr_resp_text(resp, "find_keys");
     gr_resp_map(resp, 2);
     gr_resp_text(resp, "type");
-    gr_resp_text(resp, "range");
+    gr_resp_text(resp, spec->counted > 0 ? "keynum" : "range");
     gr_resp_text(resp, "spec");
     gr_resp_map(resp, 3);
+    if (spec->counted > 0) {
+        gr_resp_entry_integer(resp, "keynumidx", 0);
+        gr_resp_entry_integer(resp, "firstkey", 1);
+        gr_resp_entry_integer(resp, "keystep", 1);
+        return;
+    }
     gr_resp_text(resp, "lastkey"); // counted from the first key when not negative
     gr_resp_integer(resp, spec->last > 0 ? spec->last - spec->first : spec->last);
     gr_resp_text(resp, "keystep");
@@ -187,7 +197,7 @@ GR_REDIS_RUN(command_getkeys)
         gr_redis_fail(cmd, "ERR Invalid command specified");
         return;
     }
-    if (spec->first == 0) {
+    if (spec->first == 0 && spec->counted == 0) {
         gr_redis_fail(cmd, "ERR The command has no key arguments");
         return;
     }
@@ -196,9 +206,16 @@ GR_REDIS_RUN(command_getkeys)
         return;
     }
     uint32_t last = spec->last > 0 ? (uint32_t)spec->last : words - 1;
-    uint32_t count = (last - (uint32_t)spec->first) / (uint32_t)spec->step + 1;
+    uint32_t first = spec->counted > 0 ? spec->counted + 1u : (uint32_t)spec->first;
+    uint32_t step = (uint32_t)GR_MAX(spec->step, 1);
+    int64_t count = (last - first) / step + 1;
+    if (spec->counted > 0 && (!gr_decimal_read(cmd->arg[2 + spec->counted], &count) || count < 0 ||
+                                 count > words - first)) {
+        gr_redis_fail(cmd, "ERR Invalid arguments specified for command");
+        return;
+    }
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    gr_resp_array(&resp, count);
+    gr_resp_array(&resp, (size_t)count);
     for (uint32_t i = 0; i < count; i++)
-        gr_resp_bulk(&resp, cmd->arg[2 + (uint32_t)spec->first + i * (uint32_t)spec->step]);
+        gr_resp_bulk(&resp, cmd->arg[2 + first + i * step]);
 }

@@ -10,6 +10,8 @@
 //       submitted.
 //   redis_context-2  A write that was done is never answered with an error: if its new context
 //       cannot be printed the reply is nil, and the key has to be read.
+//   redis_context-3  A ticket is the token of one dot, made as for another cluster: no context is taken
+//       for a ticket, nor a ticket for a context.
 //
 // Owns nothing: see redis.c. Bounds: a token's 64 KiB; TIMEOUT_MS_MAX.
 #include <inttypes.h>
@@ -21,7 +23,7 @@ enum { TIMEOUT_MS_MAX = 600000 };
 
 // ---- options -------------------------------------------------------------------------------
 
-enum { OPT_READ = 1, OPT_WRITE = 2, OPT_VALUE = 4, OPT_TIMEOUT = 8 };
+enum { OPT_READ = 1, OPT_WRITE = 2, OPT_VALUE = 4, OPT_TIMEOUT = 8, OPT_COUNT = 16 };
 
 // One of R W PR PW DW, the number of replicas; R and W may ask by site. False: failed.
 static bool read_replicas(const struct gr_redis *session, struct gr_redis_command *cmd,
@@ -72,6 +74,35 @@ static uint8_t *replicas_option(struct gr_redis_command *cmd, struct gr_bytes wo
     return NULL;
 }
 
+// redis_context-3.
+static struct gr_token_key ticket_key(const struct gr_redis *session)
+{
+    struct gr_token_key key = *session->host.token_key(session->host.host);
+    key.cluster[0] ^= 0xff;
+    return key;
+}
+
+// BY and ID. False: failed.
+static bool read_count(const struct gr_redis *session, struct gr_redis_command *cmd,
+    struct gr_bytes word, struct gr_bytes value)
+{
+    int64_t by = 0;
+    if (gr_redis_is(word, "by")) {
+        bool good = gr_redis_integer(cmd, value, &by);
+        cmd->ask.amount = by * GR_NUMBER_ONE;
+        return good;
+    }
+    struct gr_token_key key = ticket_key(session);
+    struct gr_context one;
+    if (gr_token_decode(&key, &cmd->key[0], value, &cmd->arena, &one) != GR_OK ||
+        one.vv_count != 1) {
+        gr_redis_fail(cmd, "ERR that is no ticket that GR.TICKET has given for this key");
+        return false;
+    }
+    cmd->ask.once = one.vv[0];
+    return true;
+}
+
 // Options from arg[at] on; cmd->flag = WITHMETA. False: failed.
 static bool read_options(
     const struct gr_redis *session, struct gr_redis_command *cmd, uint32_t at, uint32_t may)
@@ -80,7 +111,7 @@ static bool read_options(
     cmd->flag = false;
     for (; at < cmd->arg_count; at++) {
         struct gr_bytes word = cmd->arg[at];
-        if ((may & (OPT_READ | OPT_WRITE)) && gr_redis_is(word, "withmeta")) {
+        if ((may & (OPT_READ | OPT_WRITE)) && !(may & OPT_COUNT) && gr_redis_is(word, "withmeta")) {
             cmd->flag = true;
             continue;
         }
@@ -95,6 +126,9 @@ static bool read_options(
                 return false;
         } else if (gr_redis_is(word, "timeout")) {
             if (!read_timeout(cmd, cmd->arg[at]))
+                return false;
+        } else if ((may & OPT_COUNT) && (gr_redis_is(word, "by") || gr_redis_is(word, "id"))) {
+            if (!read_count(session, cmd, word, cmd->arg[at]))
                 return false;
         } else if ((may & OPT_VALUE) && what != GR_REDIS_TIME_NONE &&
                    (time.what == GR_REDIS_TIME_NONE || time.what == what)) {
@@ -131,7 +165,7 @@ static bool read_context(const struct gr_redis *session, struct gr_redis_command
 
 // ---- printing ------------------------------------------------------------------------------
 
-enum { DOT_BYTES = 64 };
+enum { DOT_BYTES = 64, SIBLING_BYTES = 200 };
 
 // "store.run.random:counter", the store and the random part in hexadecimal.
 static void reply_dot(const struct gr_resp *resp, const struct gr_dot *dot)
@@ -170,12 +204,36 @@ static bool reply_token(struct gr_redis *session, struct gr_redis_command *cmd,
 GR_REDIS_PREPARE(gr_get)
 {
     cmd->ask.op = GR_OP_GET;
+    cmd->ask.scope = GR_SCOPE_ALL;
     (void)(read_options(session, cmd, 2, OPT_READ) && read_key(cmd));
+}
+
+// No context, for none can say what was seen of them; the fields or members; the type.
+static void reply_typed(
+    struct gr_redis *session, struct gr_redis_command *cmd, const struct gr_result *result)
+{
+    if (!gr_redis_room(session, cmd, gr_record_value_bytes(result->merged)))
+        return;
+    bool hash = result->value.type == GR_TYPE_HASH;
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    gr_resp_array(&resp, 3);
+    gr_resp_null(&resp);
+    gr_resp_array(&resp, (size_t)result->item_count * (1 + hash));
+    for (uint32_t i = 0; i < result->item_count; i++) {
+        gr_resp_bulk(&resp, result->item[i].name);
+        if (hash)
+            gr_resp_bulk(&resp, result->item[i].value);
+    }
+    gr_resp_text(&resp, gr_redis_type_name(result->value.type));
 }
 
 GR_REDIS_TAKE(gr_get)
 {
     (void)index;
+    if (result->item_count > 0) {
+        reply_typed(session, cmd, result);
+        return;
+    }
     const struct gr_record *record = &result->record;
     const struct gr_sibling **seen =
         gr_arena_array(&cmd->arena, const struct gr_sibling *, record->count);
@@ -237,6 +295,37 @@ GR_REDIS_TAKE(gr_put)
     }
 }
 
+// ---- GR.TICKET GR.INCR ---------------------------------------------------------------------
+
+GR_REDIS_PREPARE(gr_ticket)
+{
+    (void)session;
+    cmd->ask = (struct gr_request){.op = GR_OP_UPDATE, .verb = GR_VERB_ADD, .add = GR_ADD_TICKET};
+    (void)read_key(cmd);
+}
+
+GR_REDIS_TAKE(gr_ticket)
+{
+    (void)index;
+    struct gr_token_key key = ticket_key(session);
+    struct gr_context one = {.vv = &result->once, .vv_count = 1};
+    struct gr_writer token;
+    gr_writer_init(&token, GR_TOKEN_BYTES_MAX);
+    if (gr_token_encode(&key, &cmd->key[0], &one, &token) != GR_OK)
+        gr_unreachable("one dot is not too long");
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    gr_resp_bulk(&resp, gr_writer_bytes(&token));
+    gr_writer_deinit(&token);
+}
+
+// GR.INCR key [BY n] [ID ticket] [W n] [PW n] [DW n] [TIMEOUT ms]
+GR_REDIS_PREPARE(gr_incr)
+{
+    cmd->ask = (struct gr_request){
+        .op = GR_OP_UPDATE, .verb = GR_VERB_ADD, .add = GR_ADD_WHOLE, .amount = GR_NUMBER_ONE};
+    (void)(gr_redis_key(cmd) && read_options(session, cmd, 2, OPT_WRITE | OPT_COUNT));
+}
+
 // ---- GR.WHERE GR.EXPLAIN -------------------------------------------------------------------
 
 static void reply_node(const struct gr_redis *session, const struct gr_resp *resp, uint16_t member)
@@ -293,9 +382,43 @@ static void reply_dots(
         reply_dot(resp, &dot[i]);
 }
 
+// Of an element also its type and name; of a share what it is worth.
+static void reply_sibling(const struct gr_resp *resp, const struct gr_siblings *all)
+{
+    const struct gr_sibling *sibling = all->at;
+    gr_resp_map(resp, 4 + 2 * (all->in != NULL) + sibling->share);
+    gr_resp_text(resp, "dot");
+    reply_dot(resp, &sibling->dot);
+    gr_resp_entry_integer(resp, "origin", gr_hybrid_ms(sibling->origin.time));
+    gr_resp_entry_integer(resp, "touch", gr_hybrid_ms(sibling->touch));
+    gr_resp_text(resp, "expires");
+    reply_expiry(resp, sibling->expires);
+    if (all->in != NULL) {
+        enum gr_type type = all->in->type;
+        gr_resp_entry_text(resp, "of",
+            type == GR_TYPE_HASH  ? "field"
+            : type == GR_TYPE_SET ? "member"
+                                  : "end");
+        gr_resp_text(resp, "name");
+        gr_resp_bulk(resp, all->in->name);
+    }
+    if (sibling->share) {
+        char digits[GR_NUMBER_TEXT_BYTES];
+        struct gr_share share = gr_share_read(sibling);
+        gr_resp_text(resp, "share");
+        gr_resp_bulk(resp, gr_bytes(digits, gr_number_print(gr_share_worth(&share), digits)));
+    }
+}
+
 GR_REDIS_TAKE(gr_explain)
 {
     (void)index;
+    for (uint32_t i = 0; i < result->view_count; i++) {
+        const struct gr_record *record = &result->view[i].record;
+        if (!gr_redis_room(session, cmd,
+                gr_record_value_bytes(record) + (size_t)gr_record_elements(record) * SIBLING_BYTES))
+            return;
+    }
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_array(&resp, result->view_count);
     for (uint32_t i = 0; i < result->view_count; i++) {
@@ -305,19 +428,12 @@ GR_REDIS_TAKE(gr_explain)
         gr_resp_text(&resp, "answer");
         gr_resp_text(&resp, gr_err_info(view->err)->name);
         gr_resp_text(&resp, "siblings");
-        gr_resp_array(&resp, view->record.count);
-        for (uint32_t j = 0; j < view->record.count; j++) {
-            const struct gr_sibling *sibling = &view->record.sibling[j];
-            gr_resp_map(&resp, 4);
-            gr_resp_text(&resp, "dot");
-            reply_dot(&resp, &sibling->dot);
-            gr_resp_text(&resp, "origin");
-            gr_resp_integer(&resp, gr_hybrid_ms(sibling->origin.time));
-            gr_resp_text(&resp, "touch");
-            gr_resp_integer(&resp, gr_hybrid_ms(sibling->touch));
-            gr_resp_text(&resp, "expires");
-            reply_expiry(&resp, sibling->expires);
-        }
+        size_t count = 0;
+        for (struct gr_siblings all = {.of = &view->record}; gr_siblings_next(&all);)
+            count++;
+        gr_resp_array(&resp, count);
+        for (struct gr_siblings all = {.of = &view->record}; gr_siblings_next(&all);)
+            reply_sibling(&resp, &all);
         const struct gr_context *context = &view->record.context;
         reply_dots(&resp, "seen-up-to", context->vv, context->vv_count);
         reply_dots(&resp, "seen-also", context->cloud, context->cloud_count);

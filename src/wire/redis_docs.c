@@ -188,7 +188,8 @@ static const char *group_of(const struct gr_redis_spec *spec)
         return "connection";
     if (spec->flags & GR_REDIS_KEYSPACE)
         return "generic";
-    return spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE) ? "string" : "server";
+    return spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE) ? gr_redis_type_name(gr_redis_type(spec))
+                                                          : "server";
 }
 
 static void reply_docs(const struct gr_resp *resp, const struct gr_redis_spec *spec)

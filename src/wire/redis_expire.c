@@ -163,7 +163,7 @@ GR_REDIS_TAKE(ttl)
     const char *name = cmd->spec->name;
     bool ms = name[0] == 'p';
     bool absolute = strcmp(name + ms, "expiretime") == 0;
-    const struct gr_sibling *seen = gr_redis_visible(result);
+    const struct gr_value *seen = result->value.type == GR_TYPE_NONE ? NULL : &result->value;
     int64_t answer = -2;
     if (seen != NULL && seen->expires.ms == 0) {
         answer = -1;

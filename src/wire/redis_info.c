@@ -104,6 +104,8 @@ static void print_stats(const struct section *section)
         info->requests, info->requests_waiting, info->busy_total, info->late_total,
         info->foreground_p99_us, info->background_target_us, info->background_rate,
         info->background_slices_total);
+    gr_redis_print(
+        section->to, "gramme_type_conflicts_total:%" PRIu64 "\r\n", info->node.type_conflicts);
 }
 
 // What contexts cost, and who keeps them from getting smaller.

@@ -8,6 +8,7 @@
 
 #include "base/list.h"
 #include "base/map.h"
+#include "base/random.h"
 #include "wire/redis.h"
 #include "wire/resp.h"
 
@@ -26,6 +27,8 @@ enum gr_redis_flag {
     GR_REDIS_KEYSPACE = 1 << 6,   // said to clients only: about keys, not strings
     GR_REDIS_CONNECTION = 1 << 7, // said to clients only: about this connection
     GR_REDIS_TAKES = 1 << 8,      // the reply may hold what the write removed: it must not be lost
+    GR_REDIS_HASH = 1 << 9,       // its keys are hashes,
+    GR_REDIS_SET = 1 << 10,       // or sets; with neither, and not KEYSPACE, strings
 };
 
 struct gr_redis_command;
@@ -51,6 +54,7 @@ struct gr_redis_spec {
     bool (*close)(struct gr_redis *session, struct gr_redis_command *cmd);
     const struct gr_redis_spec *sub;
     uint8_t sub_count;
+    uint8_t counted; // not 0: that word says how many keys follow it
 };
 
 // One request of a command, found by its ticket (link.hash).
@@ -103,7 +107,8 @@ struct gr_redis_command {
     struct gr_bytes *answer; // of call i; data NULL = none
     size_t answer_bytes;
     struct gr_arena page;
-    struct gr_redis_walk *walk; // redis_scan.c
+    struct gr_redis_walk *walk;       // redis_scan.c
+    struct gr_redis_members *members; // redis_sets.c: of call i
 };
 
 // A write of which more acknowledgements may come: what WAIT and WAITAOF ask about.
@@ -126,6 +131,7 @@ struct gr_redis {
     const struct gr_redis_spec *last; // the newest command
     bool resp3, replies_off, skip_next, ending, input_ended, pumping;
     size_t output_max;
+    struct gr_random random;
 
     struct gr_resp_parser parser;
     struct gr_writer input; // bytes that could not be taken yet, from input_at on
@@ -215,14 +221,26 @@ bool gr_redis_write_acked(struct gr_redis *session, uint32_t ticket, uint8_t ack
 bool gr_redis_is(struct gr_bytes text, const char *word);
 // Redis' glob: * ? [a-z] [^a] and backslash.
 bool gr_redis_glob(struct gr_bytes pattern, struct gr_bytes text, bool any_case);
-// Keys arg[first], arg[first + step] ... become cmd->key and total, and with step 2 the words
+// Keys arg[first], arg[first + step] ... before arg[end] become cmd->key and total, and with step 2 the words
 // between them cmd->value; each key at most once if `once`, with its last value. False: failed.
-bool gr_redis_keys(struct gr_redis_command *cmd, uint32_t first, uint32_t step, bool once);
+bool gr_redis_keys(
+    struct gr_redis_command *cmd, uint32_t first, uint32_t end, uint32_t step, bool once);
 // arg[1] is the one key. False: failed.
 bool gr_redis_key(struct gr_redis_command *cmd);
 // False: failed.
 bool gr_redis_value_fits(struct gr_redis_command *cmd, struct gr_bytes value);
 bool gr_redis_integer(struct gr_redis_command *cmd, struct gr_bytes text, int64_t *ret);
+// The words are needed when results come.
+void gr_redis_keep_words(struct gr_redis_command *cmd);
+// arg[2], arg[2 + step] ... before arg[end] become cmd->ask.scope, and with step 2 the words between them its
+// values; of a name that stands twice the last. False: failed.
+bool gr_redis_names(struct gr_redis_command *cmd, uint32_t end, uint32_t step);
+// "string", "hash", "set", "none".
+const char *gr_redis_type_name(enum gr_type type);
+// The type that the command is for.
+enum gr_type gr_redis_type(const struct gr_redis_spec *spec);
+// The key that was read has it, or is not there. False: failed.
+bool gr_redis_typed(struct gr_redis_command *cmd, const struct gr_result *result);
 // What the plain face shows of a GET, or NULL.
 const struct gr_sibling *gr_redis_visible(const struct gr_result *result);
 // Writes the words of an error of the core: "TRYAGAIN 1 of R=2 replicas answered within 500 ms".
@@ -275,6 +293,27 @@ GR_REDIS_TAKE(add);
 GR_REDIS_PREPARE(getdel);
 GR_REDIS_PREPARE(getex);
 GR_REDIS_TAKE(getex);
+// redis_elements.c: one hash or set
+GR_REDIS_PREPARE(insert);
+GR_REDIS_PREPARE(remove);
+GR_REDIS_PREPARE(named);
+GR_REDIS_PREPARE(whole);
+GR_REDIS_PREPARE(matching);
+GR_REDIS_PREPARE(any);
+GR_REDIS_PREPARE(spop);
+GR_REDIS_TAKE(fields);
+GR_REDIS_TAKE(there);
+GR_REDIS_TAKE(hstrlen);
+GR_REDIS_TAKE(count);
+GR_REDIS_TAKE(whole);
+GR_REDIS_TAKE(matching);
+GR_REDIS_TAKE(any);
+GR_REDIS_TAKE(spop);
+// redis_sets.c: several sets
+GR_REDIS_PREPARE(sets);
+GR_REDIS_PREPARE(sintercard);
+GR_REDIS_TAKE(sets);
+GR_REDIS_CLOSE(sets);
 // redis_expire.c: times
 GR_REDIS_PREPARE(expire);
 GR_REDIS_PREPARE(persist);
@@ -311,6 +350,9 @@ GR_REDIS_TAKE(gr_get);
 GR_REDIS_PREPARE(gr_put);
 GR_REDIS_PREPARE(gr_del);
 GR_REDIS_TAKE(gr_put);
+GR_REDIS_PREPARE(gr_ticket);
+GR_REDIS_TAKE(gr_ticket);
+GR_REDIS_PREPARE(gr_incr);
 GR_REDIS_PREPARE(gr_explain);
 GR_REDIS_TAKE(gr_explain);
 GR_REDIS_RUN(gr_where);

@@ -40,6 +40,8 @@ static void reply_value(
 GR_REDIS_TAKE(get)
 {
     (void)index;
+    if (!gr_redis_typed(cmd, result))
+        return;
     const struct gr_sibling *seen = gr_redis_visible(result);
     reply_value(session, cmd, seen != NULL, seen == NULL ? gr_bytes(NULL, 0) : seen->value);
 }
@@ -47,6 +49,8 @@ GR_REDIS_TAKE(get)
 GR_REDIS_TAKE(strlen)
 {
     (void)index;
+    if (!gr_redis_typed(cmd, result))
+        return;
     const struct gr_sibling *seen = gr_redis_visible(result);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_integer(&resp, seen == NULL ? 0 : (int64_t)seen->value.size);
@@ -56,7 +60,7 @@ GR_REDIS_TAKE(type)
 {
     (void)index;
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    gr_resp_simple(&resp, gr_redis_visible(result) == NULL ? "none" : "string");
+    gr_resp_simple(&resp, gr_redis_type_name(result->value.type));
 }
 
 // ---- SET -----------------------------------------------------------------------------------
@@ -166,23 +170,24 @@ GR_REDIS_TAKE(integer)
     gr_resp_integer(&resp, result->integer);
 }
 
-// INCR key, DECR key, INCRBY key n, DECRBY key n, INCRBYFLOAT key n
+// INCR key, DECR key, INCRBY key n, DECRBY key n, INCRBYFLOAT key n; HINCRBY and HINCRBYFLOAT key field n
 GR_REDIS_PREPARE(add)
 {
     (void)session;
     const char *name = cmd->spec->name;
-    bool less = name[0] == 'd', decimal = strcmp(name, "incrbyfloat") == 0;
+    bool less = name[0] == 'd', decimal = strchr(name, 'f') != NULL;
+    struct gr_bytes by = cmd->arg[cmd->arg_count - 1];
     gr_number amount = GR_NUMBER_ONE;
     int64_t whole;
     cmd->ask.op = GR_OP_UPDATE;
     cmd->ask.verb = GR_VERB_ADD;
     cmd->ask.add = decimal ? GR_ADD_DECIMAL : GR_ADD_WHOLE;
-    if (decimal && !gr_number_read(cmd->arg[2], &amount)) {
+    if (decimal && !gr_number_read(by, &amount)) {
         gr_redis_fail(cmd, "ERR value is not a valid float");
         return;
     }
-    if (!decimal && cmd->arg_count == 3) {
-        if (!gr_redis_integer(cmd, cmd->arg[2], &whole))
+    if (!decimal && cmd->arg_count >= 3) {
+        if (!gr_redis_integer(cmd, by, &whole))
             return;
         if (less && whole == INT64_MIN) {
             gr_redis_fail(cmd, "ERR decrement would overflow");
@@ -191,7 +196,7 @@ GR_REDIS_PREPARE(add)
         amount = whole * GR_NUMBER_ONE;
     }
     cmd->ask.amount = less ? -amount : amount;
-    (void)gr_redis_key(cmd);
+    (void)((cmd->arg_count < 4 || gr_redis_names(cmd, 3, 1)) && gr_redis_key(cmd));
 }
 
 GR_REDIS_TAKE(add)

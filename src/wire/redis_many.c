@@ -24,7 +24,7 @@ GR_REDIS_PREPARE(mget)
 {
     (void)session;
     cmd->ask.op = GR_OP_GET;
-    if (gr_redis_keys(cmd, 1, 1, false))
+    if (gr_redis_keys(cmd, 1, cmd->arg_count, 1, false))
         cmd->answer = gr_arena_take_zero(&cmd->arena, cmd->total * sizeof(struct gr_bytes));
 }
 
@@ -61,7 +61,7 @@ GR_REDIS_PREPARE(mset)
         if (!gr_redis_value_fits(cmd, cmd->arg[i]))
             return;
     }
-    (void)gr_redis_keys(cmd, 1, 2, true);
+    (void)gr_redis_keys(cmd, 1, cmd->arg_count, 2, true);
 }
 
 GR_REDIS_TAKE(nothing)
@@ -81,13 +81,13 @@ GR_REDIS_PREPARE(exists)
 {
     (void)session;
     cmd->ask.op = GR_OP_GET;
-    (void)gr_redis_keys(cmd, 1, 1, false);
+    (void)gr_redis_keys(cmd, 1, cmd->arg_count, 1, false);
 }
 
 GR_REDIS_TAKE(exists)
 {
     (void)session, (void)index;
-    cmd->sum += gr_redis_visible(result) != NULL;
+    cmd->sum += result->value.type != GR_TYPE_NONE;
 }
 
 // DEL and UNLINK: a key that is named twice is deleted once.
@@ -96,7 +96,7 @@ GR_REDIS_PREPARE(del)
     (void)session;
     cmd->ask.op = GR_OP_UPDATE;
     cmd->ask.verb = GR_VERB_DELETE;
-    (void)gr_redis_keys(cmd, 1, 1, true);
+    (void)gr_redis_keys(cmd, 1, cmd->arg_count, 1, true);
 }
 
 GR_REDIS_TAKE(sum)

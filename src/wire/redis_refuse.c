@@ -25,7 +25,7 @@ static const struct {
     const char *names; // as in redis_table.c, a space before and after each
 } groups[] = {
     {"two sides of a split network could both succeed; use GR.PUT with a context",
-        " setnx msetnx renamenx hsetnx "},
+        " setnx msetnx renamenx "},
     {"there is no order of all writes that a transaction could take a place in; "
      "use GR.PUT with a context to replace exactly what was read",
         " multi exec discard watch unwatch "},
@@ -35,13 +35,11 @@ static const struct {
     {"messages are not kept and a split network would drop them; use a broker",
         " subscribe unsubscribe psubscribe punsubscribe ssubscribe sunsubscribe "
         "publish spublish pubsub "},
-    {"values are plain bytes, and two sides of a split network could change one structure in ways "
-     "that do not merge; keep the structure in the value and resolve siblings with GR.GET",
+    {"two sides of a split network could change this structure in ways that do not merge; "
+     "use a hash or a set, or keep it in a value and resolve siblings with GR.GET",
         " lpush rpush lpushx rpushx lpop rpop blpop brpop llen lrange lindex lset lrem ltrim "
-        "linsert lpos lmove blmove lmpop blmpop rpoplpush brpoplpush sadd srem smembers sismember "
-        "smismember scard spop srandmember smove sinter sinterstore sintercard sunion sunionstore "
-        "sdiff sdiffstore sscan hset hget hmset hmget hgetall hdel hexists hlen hkeys hvals "
-        "hincrby hincrbyfloat hstrlen hscan hrandfield zadd zrem zscore zmscore zincrby zcard "
+        "linsert lpos lmove blmove lmpop blmpop rpoplpush brpoplpush "
+        "zadd zrem zscore zmscore zincrby zcard "
         "zcount zrange zrangestore zrangebyscore zrevrangebyscore zrangebylex zrevrangebylex "
         "zrevrange zrank zrevrank zremrangebyrank zremrangebyscore zremrangebylex zlexcount "
         "zpopmin zpopmax bzpopmin bzpopmax zmpop bzmpop zrandmember zunion zunionstore zinter "
@@ -56,7 +54,7 @@ static const struct {
         " keys randomkey "},
     {"two keys live on different nodes and cannot change together; "
      "write the new key, then delete the old one",
-        " rename copy move swapdb migrate "},
+        " rename copy move swapdb migrate smove sinterstore sunionstore sdiffstore "},
     {"a record has siblings and a context that Redis' format cannot say; use GR.GET and GR.PUT",
         " dump restore restore-asking object "},
     {"it belongs to the port for cluster clients, which this version does not have; "

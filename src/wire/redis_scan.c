@@ -89,7 +89,11 @@ GR_REDIS_PREPARE(scan)
         } else if (!last && gr_redis_is(word, "match")) {
             walk->pattern = gr_arena_copy(&cmd->arena, cmd->arg[i + 1]);
         } else if (!last && gr_redis_is(word, "type")) {
-            walk->none = !gr_redis_is(cmd->arg[i + 1], "string");
+            cmd->ask.scope.type = GR_TYPE_NONE;
+            for (enum gr_type type = GR_TYPE_HASH; type <= GR_TYPE_STRING; type++)
+                if (gr_redis_is(cmd->arg[i + 1], gr_redis_type_name(type)))
+                    cmd->ask.scope.type = (uint8_t)type;
+            walk->none = cmd->ask.scope.type == GR_TYPE_NONE;
         } else {
             gr_redis_fail_syntax(cmd);
         }

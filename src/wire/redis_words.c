@@ -12,6 +12,7 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "wire/redis_inside.h"
@@ -139,9 +140,10 @@ bool gr_redis_key(struct gr_redis_command *cmd)
     return true;
 }
 
-bool gr_redis_keys(struct gr_redis_command *cmd, uint32_t first, uint32_t step, bool once)
+bool gr_redis_keys(
+    struct gr_redis_command *cmd, uint32_t first, uint32_t end, uint32_t step, bool once)
 {
-    uint32_t count = (cmd->arg_count - first + step - 1) / step;
+    uint32_t count = (end - first + step - 1) / step;
     if (count > GR_REDIS_KEYS_MAX) {
         gr_redis_fail(cmd, "ERR a command names at most %d keys", GR_REDIS_KEYS_MAX);
         return false;
@@ -177,7 +179,72 @@ bool gr_redis_keys(struct gr_redis_command *cmd, uint32_t first, uint32_t step, 
     return !cmd->failed;
 }
 
+void gr_redis_keep_words(struct gr_redis_command *cmd)
+{
+    for (uint32_t i = 0; i < cmd->arg_count && !cmd->kept; i++)
+        cmd->arg[i] = gr_arena_copy(&cmd->arena, cmd->arg[i]);
+    cmd->kept = true;
+}
+
+// By their bytes, then as they stand in the command.
+static int word_compare(const void *a, const void *b)
+{
+    const struct gr_bytes *first = *(const struct gr_bytes *const *)a;
+    const struct gr_bytes *second = *(const struct gr_bytes *const *)b;
+    int order = gr_bytes_compare(*first, *second);
+    return order != 0 ? order : (first > second) - (first < second);
+}
+
+bool gr_redis_names(struct gr_redis_command *cmd, uint32_t end, uint32_t step)
+{
+    uint32_t count = (end - 2) / step, kept = 0;
+    const struct gr_bytes **word = gr_arena_array(&cmd->arena, const struct gr_bytes *, count);
+    for (uint32_t i = 0; i < count; i++) {
+        word[i] = &cmd->arg[2 + i * step];
+        if (word[i]->size > GR_ELEMENT_NAME_BYTES_MAX) {
+            gr_redis_fail(cmd, "ERR a field's name or a member has at most %d KiB",
+                GR_ELEMENT_NAME_BYTES_MAX >> 10);
+            return false;
+        }
+    }
+    qsort(word, count, sizeof(const struct gr_bytes *), word_compare);
+    struct gr_bytes *name = gr_arena_array(&cmd->arena, struct gr_bytes, count * step);
+    for (uint32_t i = 0; i < count; i++) {
+        if (i + 1 < count && gr_bytes_equal(*word[i], *word[i + 1]))
+            continue;
+        if (step == 2)
+            name[count + kept] = word[i][1];
+        name[kept++] = *word[i];
+    }
+    cmd->ask.scope =
+        (struct gr_scope){.type = (uint8_t)gr_redis_type(cmd->spec), .name = name, .count = kept};
+    cmd->ask.values = step == 2 ? name + count : NULL;
+    return cmd->ask.verb != GR_VERB_INSERT || kept <= GR_ELEMENTS_MAX ||
+           fail_limit(cmd, GR_ERR_LIMIT_ELEMENTS);
+}
+
 // ---- results -------------------------------------------------------------------------------
+
+const char *gr_redis_type_name(enum gr_type type)
+{
+    return type == GR_TYPE_STRING ? "string"
+           : type == GR_TYPE_HASH ? "hash"
+           : type == GR_TYPE_SET  ? "set"
+                                  : "none";
+}
+
+enum gr_type gr_redis_type(const struct gr_redis_spec *spec)
+{
+    return spec->flags & GR_REDIS_HASH  ? GR_TYPE_HASH
+           : spec->flags & GR_REDIS_SET ? GR_TYPE_SET
+                                        : GR_TYPE_STRING;
+}
+
+bool gr_redis_typed(struct gr_redis_command *cmd, const struct gr_result *result)
+{
+    return result->value.type == GR_TYPE_NONE || result->value.type == gr_redis_type(cmd->spec) ||
+           fail_limit(cmd, GR_ERR_WRONG_TYPE);
+}
 
 const struct gr_sibling *gr_redis_visible(const struct gr_result *result)
 {
@@ -228,7 +295,7 @@ void gr_redis_result_text(struct gr_writer *to, const struct gr_result *result)
             info->resp, result->limit);
     } else {
         gr_redis_print(to, "%s %s", info->resp, info->text);
-        if (result->outcome == GR_INDETERMINATE)
+        if (result->outcome == GR_INDETERMINATE && result->err != GR_ERR_NO_TICKET)
             gr_redis_print(to, "; it may still take effect");
     }
 }

@@ -22,10 +22,13 @@
 
 #include <string.h>
 
+static void on_record(void *host, const struct gr_entry *entry);
+
 void gr_salvage_init(struct gr_salvage *salvage, uint32_t partitions)
 {
     gr_assert(partitions > 0 && partitions <= GR_PARTITIONS_MAX && GR_SLOTS % partitions == 0);
-    *salvage = (struct gr_salvage){.partitions = partitions};
+    *salvage = (struct gr_salvage){
+        .partitions = partitions, .gather = {.found = on_record, .host = salvage}};
     size_t bytes = partitions * sizeof(*salvage->partition);
     salvage->partition = gr_hook_memory(NULL, bytes);
     memset(salvage->partition, 0, bytes);
@@ -36,38 +39,24 @@ void gr_salvage_init(struct gr_salvage *salvage, uint32_t partitions)
 
 void gr_salvage_deinit(struct gr_salvage *salvage)
 {
+    gr_disk_gather_end(&salvage->gather);
     for (uint32_t p = 0; p < salvage->partitions; p++)
         gr_clock_deinit(&salvage->partition[p].owed);
     gr_hook_memory(salvage->partition, 0);
     salvage->partition = NULL;
 }
 
-// The record as one that relies on no clock (salvage-2).
-static struct gr_record unfilled(struct gr_arena *arena, const struct gr_record *stored)
-{
-    struct gr_record record = *stored;
-    struct gr_dot *dot = gr_arena_array(arena, struct gr_dot, stored->count);
-    for (uint32_t i = 0; i < stored->count; i++)
-        dot[i] = stored->sibling[i].dot;
-    struct gr_context own = gr_context_make(arena, NULL, 0, dot, stored->count);
-    record.context = gr_context_join(arena, &stored->context, &own);
-    return record;
-}
-
 static void keep_record(struct gr_salvage *salvage, struct gr_arena *arena,
     const struct gr_key *key, const struct gr_record *stored, const struct gr_disk_sink *sink)
 {
-    struct gr_record record = unfilled(arena, stored);
-    gr_assert(!gr_context_empty(&record.context));
+    struct gr_record record = gr_record_fill(arena, stored, &(struct gr_clock){0}); // salvage-2
+    gr_assert(gr_folder_has_context(&record));
     uint32_t number = key->slot / (GR_SLOTS / salvage->partitions);
     struct gr_salvage_partition *partition = &salvage->partition[number];
     partition->sum = gr_sum_add(partition->sum, gr_merkle_hash(arena, key, &record));
-    partition->count += record.count > 0;
-    struct gr_wall *due = gr_arena_array(arena, struct gr_wall, record.count);
-    uint32_t due_count = 0;
-    for (uint32_t i = 0; i < record.count; i++)
-        if (record.sibling[i].expires.ms != 0)
-            due[due_count++] = record.sibling[i].expires;
+    partition->count += gr_value_exists(&record);
+    struct gr_wall *due;
+    uint32_t due_count = gr_record_ends(arena, &record, &due);
     struct gr_store_write write = {
         .partition = number,
         .key = *key,
@@ -81,6 +70,17 @@ static void keep_record(struct gr_salvage *salvage, struct gr_arena *arena,
         .owed = &partition->owed,
     };
     gr_disk_write(&write, (struct gr_actor){0, 0}, sink);
+}
+
+static void on_record(void *host, const struct gr_entry *entry)
+{
+    struct gr_salvage *salvage = host;
+    struct gr_arena arena = {0};
+    if (!entry->unreadable)
+        keep_record(salvage, &arena, &entry->key, &entry->record, salvage->sink);
+    gr_arena_deinit(&arena);
+    salvage->records += !entry->unreadable;
+    salvage->unsound += entry->unreadable;
 }
 
 // What partition `number` owes so far.
@@ -119,16 +119,10 @@ bool gr_salvage_row(struct gr_salvage *salvage, struct gr_bytes row_key, struct 
 {
     uint8_t kind = row_key.size > 0 ? row_key.data[0] : 0;
     bool good = true;
+    uint64_t unsound = salvage->unsound;
     if (kind == GR_DISK_RECORD) {
-        struct gr_arena arena = {0};
-        struct gr_key key;
-        struct gr_record record;
-        good = gr_disk_read_record_key(row_key, &key) == GR_OK &&
-               gr_disk_read_record(row_key, value, false, &arena, &record) == GR_OK;
-        if (good)
-            keep_record(salvage, &arena, &key, &record, sink);
-        gr_arena_deinit(&arena);
-        salvage->records += good;
+        salvage->sink = sink;
+        good = gr_disk_gather_row(&salvage->gather, row_key, value) == GR_OK;
     } else if (kind == GR_DISK_CLOCK || kind == GR_DISK_OWED) {
         owe(salvage, row_key, value, sink);
     } else if (kind == GR_DISK_HINT) {
@@ -138,7 +132,7 @@ bool gr_salvage_row(struct gr_salvage *salvage, struct gr_bytes row_key, struct 
         salvage->hints += good;
     }
     salvage->unsound += !good;
-    return good;
+    return salvage->unsound == unsound;
 }
 
 void gr_salvage_end(const struct gr_salvage *salvage, const struct gr_disk_sink *sink)

@@ -16,18 +16,20 @@ struct gr_salvage {
         struct gr_sum sum;    // of leaf hashes
         struct gr_clock owed; // what the old clock had seen, as far as it can be read, and more
     } * partition;
-    uint64_t records, hints; // rows kept
-    uint64_t unsound;        // rows of records and hints that are not what was written
+    struct gr_disk_gather gather;
+    const struct gr_disk_sink *sink; // of the row that is being looked at
+    uint64_t records, hints;         // rows kept
+    uint64_t unsound;                // rows of records and hints that are not what was written
 };
 
 void gr_salvage_init(struct gr_salvage *salvage, uint32_t partitions);
 void gr_salvage_deinit(struct gr_salvage *salvage);
 
-// What becomes of one row. A record: the same with its left-over context joined with its siblings'
+// What becomes of one row. A record, once all its elements were met: the same with its left-over context joined with its siblings'
 // own dots, its index rows, and the partition's row so far. A clock row, or what was owed already:
 // what the partition owes so far (core/replica/damage.c). A hint: itself. Everything else: nothing,
-// because it is made anew. What goes to the sink belongs into one batch. Returns false,
-// with nothing given to the sink, for a record or hint that cannot be read.
+// because it is made anew. What goes to the sink belongs into one batch. Returns false
+// if a record or hint turned out not to be readable: nothing of that goes to the sink.
 bool gr_salvage_row(struct gr_salvage *salvage, struct gr_bytes row_key, struct gr_bytes value,
     const struct gr_disk_sink *sink);
 

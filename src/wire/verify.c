@@ -28,6 +28,7 @@ struct gr_verify {
     struct gr_verify_host host;
     struct partition *partition;
     struct gr_verify_summary summary;
+    struct gr_disk_gather gather;
     struct gr_arena arena; // of the row under way
 };
 
@@ -53,11 +54,15 @@ static uint32_t partition_of(const struct gr_verify *verify, uint16_t slot)
     return slot / (GR_SLOTS / verify->partitions);
 }
 
+static void on_record(void *host, const struct gr_entry *entry);
+
 struct gr_verify *gr_verify_new(uint32_t partitions, const struct gr_verify_host *host)
 {
     gr_assert(partitions > 0 && partitions <= GR_PARTITIONS_MAX && GR_SLOTS % partitions == 0);
     struct gr_verify *verify = gr_hook_memory(NULL, sizeof(*verify));
-    *verify = (struct gr_verify){.partitions = partitions, .host = *host};
+    *verify = (struct gr_verify){.partitions = partitions,
+        .host = *host,
+        .gather = {.bare = true, .found = on_record, .host = verify}};
     size_t bytes = partitions * sizeof(*verify->partition);
     verify->partition = gr_hook_memory(NULL, bytes);
     memset(verify->partition, 0, bytes);
@@ -138,10 +143,8 @@ static void holds_row(struct gr_verify *verify, struct gr_bytes row_key, struct 
 static bool read_named(
     struct gr_verify *verify, const struct gr_key *key, bool *ret_unsure, struct gr_record *ret)
 {
-    struct gr_bytes row_key = gr_disk_record_key(&verify->arena, key), value;
-    enum gr_err err = verify->host.get(verify->host.host, row_key, &verify->arena, &value);
-    if (err == GR_OK)
-        err = gr_disk_read_record(row_key, value, true, &verify->arena, ret);
+    struct gr_disk_source source = {.get = verify->host.get, .host = verify->host.host};
+    enum gr_err err = gr_disk_read(&source, key, &(struct gr_scope){0}, true, &verify->arena, ret);
     *ret_unsure = err != GR_OK && err != GR_ERR_NOT_FOUND;
     return err == GR_OK;
 }
@@ -159,7 +162,7 @@ static void leftover_row(struct gr_verify *verify, struct gr_bytes row_key)
         return;
     }
     bool there = read_named(verify, &key, &unsure, &record);
-    if (!unsure && (!there || gr_context_empty(&record.context)))
+    if (!unsure && (!there || !gr_folder_has_context(&record)))
         find(verify, (struct gr_verify_finding){.kind = GR_VERIFY_LEFTOVER_EXTRA,
                          .partition = number,
                          .key = key,
@@ -180,8 +183,8 @@ static void due_row(struct gr_verify *verify, struct gr_bytes row_key)
         return;
     }
     bool there = read_named(verify, &key, &unsure, &record);
-    for (uint32_t i = 0; there && i < record.count; i++) {
-        struct gr_wall expires = record.sibling[i].expires;
+    for (struct gr_siblings all = {.of = &record}; there && gr_siblings_next(&all);) {
+        struct gr_wall expires = all.at->expires;
         named |= expires.ms != 0 &&
                  gr_bytes_equal(gr_disk_due_key(&verify->arena, expires, &key), row_key);
     }
@@ -202,25 +205,32 @@ static bool is_indexed(struct gr_verify *verify, struct gr_bytes row_key)
 
 static void record_row(struct gr_verify *verify, struct gr_bytes row_key, struct gr_bytes value)
 {
-    struct gr_key key;
-    struct gr_record record;
     verify->summary.records++;
-    if (gr_disk_read_record_key(row_key, &key) != GR_OK ||
-        gr_disk_read_record(row_key, value, true, &verify->arena, &record) != GR_OK) {
+    if (gr_disk_gather_row(&verify->gather, row_key, value) != GR_OK)
+        bad_row(verify, GR_VERIFY_RECORD, row_key);
+}
+
+static void on_record(void *host, const struct gr_entry *entry)
+{
+    struct gr_verify *verify = host;
+    struct gr_key key = entry->key;
+    struct gr_record record = entry->record;
+    struct gr_bytes row_key = gr_disk_record_key(&verify->arena, &key);
+    if (entry->unreadable) {
         bad_row(verify, GR_VERIFY_RECORD, row_key);
         return;
     }
     uint32_t number = partition_of(verify, key.slot);
     struct partition *partition = &verify->partition[number];
-    partition->sums.count += record.count > 0;
+    partition->sums.count += gr_value_exists(&record);
     partition->sums.sum =
         gr_sum_add(partition->sums.sum, gr_merkle_hash(&verify->arena, &key, &record));
-    verify->summary.keys += record.count > 0;
+    verify->summary.keys += gr_value_exists(&record);
     struct gr_verify_finding finding = {.partition = number, .key = key, .row_key = row_key};
     bool seen = true, due = true;
-    for (uint32_t i = 0; i < record.count; i++) {
-        const struct gr_sibling *sibling = &record.sibling[i];
-        seen &= partition->clock_unsure || gr_context_covers(&record.context, &sibling->dot) ||
+    for (struct gr_siblings all = {.of = &record}; gr_siblings_next(&all);) {
+        const struct gr_sibling *sibling = all.at;
+        seen &= partition->clock_unsure || gr_record_saw(&record, &all) ||
                 gr_clock_has(&partition->clock, &sibling->dot);
         due &= sibling->expires.ms == 0 ||
                is_indexed(verify, gr_disk_due_key(&verify->arena, sibling->expires, &key));
@@ -232,7 +242,7 @@ static void record_row(struct gr_verify *verify, struct gr_bytes row_key, struct
     if (!due)
         find(verify, finding);
     finding.kind = GR_VERIFY_LEFTOVER_MISSING;
-    if (!gr_context_empty(&record.context) &&
+    if (gr_folder_has_context(&record) &&
         !is_indexed(verify, gr_disk_leftover_key(&verify->arena, number, &key)))
         find(verify, finding);
 }
@@ -329,6 +339,7 @@ void gr_verify_gap(struct gr_verify *verify, struct gr_bytes last, struct gr_byt
 
 struct gr_verify_summary gr_verify_end(struct gr_verify *verify)
 {
+    gr_disk_gather_end(&verify->gather);
     for (uint32_t i = 0; i < verify->partitions; i++) {
         struct partition *partition = &verify->partition[i];
         struct gr_verify_finding finding = {.partition = i};

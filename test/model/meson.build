@@ -73,3 +73,22 @@ foreach what, args : {'holds': ['150', '7000'], 'needed': ['--canaries', '40', '
         timeout: 240,
     )
 endforeach
+
+# Counters, hashes and sets: merging.py on src/core/data.
+types_replay = executable(
+    'types_replay',
+    files('replay_types.c'),
+    include_directories: [inc, inc_top],
+    dependencies: [gr_core_canaries_dep, test_hooks_dep],
+    build_by_default: false,
+)
+
+test(
+    'types',
+    find_program('python3'),
+    args: [files('replay_types.py'), types_replay],
+    depends: types_replay,
+    suite: 'model',
+    protocol: 'tap',
+    timeout: 240,
+)

@@ -50,10 +50,12 @@ static void read_draw(struct words *words, const struct line *line, struct gr_me
     m->key = words_key(words, word_at(line, 4));
     m->draw = (struct gr_draw){.plain = words_flag(line, "plain"),
         .remove = words_flag(line, "delete"),
-        .amount = words_number(words, words_option(line, "add", "0")) * GR_NUMBER_ONE,
         .bytes = (uint64_t)words_number(words, words_option(line, "bytes", "0")),
         .seen = words_context(words, words_option(line, "context", "{}"))};
-    m->draw.add = m->draw.amount != 0 ? GR_ADD_WHOLE : GR_ADD_NOTHING;
+    struct gr_increment *count = gr_arena_new(words->arena, struct gr_increment);
+    count->add = GR_ADD_WHOLE;
+    count->amount = words_number(words, words_option(line, "add", "0")) * GR_NUMBER_ONE;
+    m->draw.count = count->amount != 0 ? count : NULL;
 }
 
 static void read_drawn(struct words *words, const struct line *line, struct gr_message *m)

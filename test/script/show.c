@@ -138,8 +138,8 @@ static void show_message(struct text *text, struct words *words, const struct gr
     text_add(text, " ");
     text_bytes(text, m->key.key);
     if (m->type == GR_MSG_DRAW) {
-        if (m->draw.add != GR_ADD_NOTHING)
-            text_add(text, " add=%lld", (long long)(m->draw.amount / GR_NUMBER_ONE));
+        if (m->draw.count != NULL)
+            text_add(text, " add=%lld", (long long)(m->draw.count->amount / GR_NUMBER_ONE));
         text_add(text, "%s bytes=%d ", m->draw.remove ? " delete" : "", (int)m->draw.bytes);
         if (m->draw.plain)
             text_add(text, "plain");
@@ -393,6 +393,7 @@ void show_effect(struct words *words, struct effects *effects, const struct gr_e
             text_add(&text, " has=%llu", (unsigned long long)effect->word->has);
         break;
     case GR_EFFECT_NAMED:
+    case GR_EFFECT_SAW:
         return;
     case GR_EFFECT_LOG:
         text_add(&text, "log %s", effect->text);

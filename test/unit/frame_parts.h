@@ -166,11 +166,22 @@ static inline void add_draw(struct gr_random *random, struct gr_arena *arena, st
         m->draw = (struct gr_draw){.plain = gr_random_chance(random, 500),
             .remove = gr_random_chance(random, 500),
             .exact = gr_random_chance(random, 500),
-            .add = (enum gr_add)gr_random_below(random, 3),
             .bytes = gr_random_below(random, GR_VALUE_BYTES_MAX + 1),
             .seen = some_context(random, arena)};
-    if (m->type == GR_MSG_DRAW && m->draw.add != GR_ADD_NOTHING)
-        m->draw.amount = (gr_number)(int64_t)gr_random_next(random);
+    if (m->type == GR_MSG_DRAW && gr_random_chance(random, 660)) {
+        struct gr_increment *count = gr_arena_new(arena, struct gr_increment);
+        count->add = (enum gr_add)(1 + gr_random_below(random, 3));
+        count->amount = (gr_number)(int64_t)gr_random_next(random);
+        count->of_field = gr_random_chance(random, 500);
+        count->read = gr_random_chance(random, 500);
+        if (count->of_field)
+            count->field = some_bytes(random, arena, 0, 50);
+        else if (gr_random_chance(random, 500))
+            count->once = some_dot(random);
+        m->draw.count = count;
+    }
+    if (m->type == GR_MSG_DRAW && (m->draw.count == NULL || m->draw.count->read))
+        m->draw.shares = some_record(random, arena, SOME_ALL);
     if (m->type == GR_MSG_DRAWN && m->status == GR_OK) {
         m->dot = some_dot(random);
         m->above = gr_random_next(random);
@@ -260,9 +271,19 @@ static inline bool same_write(const struct gr_write *a, const struct gr_write *b
            a->w == b->w && a->pw == b->pw && a->dw == b->dw;
 }
 
+static inline bool same_count(const struct gr_increment *a, const struct gr_increment *b)
+{
+    if (a == NULL || b == NULL)
+        return a == b;
+    return a->add == b->add && a->amount == b->amount && a->of_field == b->of_field &&
+           a->read == b->read && gr_bytes_equal(a->field, b->field) &&
+           gr_dot_equal(&a->once, &b->once);
+}
+
 static inline bool same_draw(const struct gr_draw *a, const struct gr_draw *b)
 {
-    return a->plain == b->plain && a->remove == b->remove && a->bytes == b->bytes &&
+    return same_count(a->count, b->count) && gr_record_equal(&a->shares, &b->shares) &&
+           a->plain == b->plain && a->remove == b->remove && a->bytes == b->bytes &&
            gr_context_equal(&a->seen, &b->seen);
 }
 
@@ -290,7 +311,8 @@ static inline bool same_message(const struct gr_message *a, const struct gr_mess
                 a->primaries == b->primaries && a->durable_acks == b->durable_acks &&
                 a->owed_to == b->owed_to && a->settled == b->settled && a->durable == b->durable &&
                 a->bare == b->bare && same_key(&a->key, &b->key) &&
-                same_write(&a->write, &b->write) && same_draw(&a->draw, &b->draw) &&
+                (a->type == GR_MSG_DRAW ? same_draw(&a->draw, &b->draw)
+                                        : same_write(&a->write, &b->write)) &&
                 same_record(&a->record, &b->record) && gr_dot_equal(&a->dot, &b->dot) &&
                 gr_context_equal(&a->context, &b->context) && a->above == b->above &&
                 a->partition == b->partition && a->cursor == b->cursor && a->limit == b->limit &&

@@ -64,6 +64,8 @@ unit_tests = [
     ['storage_pages', gr_shell_dep],
     ['minimise', sim_plan_dep],
     ['pool', sim_plan_dep],
+    ['folder', trio_dep],
+    ['types', trio_dep],
     ['scan', gr_shell_dep],
     ['storage_damage', gr_shell_dep],
 ]

@@ -293,13 +293,15 @@ static void peer_asks(struct world *world)
     struct gr_context own = gr_context_make(&world->arena, NULL, 0, &m.dot, 1);
     m.record.context = gr_context_join(&world->arena, &m.record.context, &own);
     gr_hybrid time = gr_hybrid_from((struct gr_wall){world->wall_ms + below(world, 5000)});
-    m.write = (struct gr_write){.dot = {{1000 + ++world->drawn, 1}, 1},
+    struct gr_write write = {.dot = {{1000 + ++world->drawn, 1}, 1},
         .id = {1, time},
         .origin = {time, {1, time}},
         .remove = chance(world, 200),
         .plain = chance(world, 500),
         .value = gr_bytes("forwarded", 9),
         .w = (uint8_t)(1 + below(world, 3))};
+    if (m.type == GR_MSG_FORWARD)
+        m.write = write;
     uint16_t list[] = {1, 2};
     m.partition_list = list;
     m.partition_count = 2;

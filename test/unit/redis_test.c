@@ -200,9 +200,8 @@ static void refusals(void **state)
         "use GR.PUT with a context\r\n");
     ask("setnx a b", "-ERR SETNX is not offered: two sides of a split network could both succeed; "
                      "use GR.PUT with a context\r\n");
-    static const char *names[] = {"SETNX", "MULTI", "WATCH", "EVAL", "SUBSCRIBE", "LPUSH", "SADD",
-        "HSET", "ZADD", "XADD", "KEYS", "RENAME", "OBJECT", "GETSET", "GETRANGE", "CLUSTER",
-        "SAVE"};
+    static const char *names[] = {"SETNX", "MULTI", "WATCH", "EVAL", "SUBSCRIBE", "LPUSH", "SMOVE",
+        "ZADD", "XADD", "KEYS", "RENAME", "OBJECT", "GETSET", "GETRANGE", "CLUSTER", "SAVE"};
     for (size_t i = 0; i < GR_COUNT(names); i++) {
         assert_non_null(gr_redis_refusal(gr_bytes_text(names[i])));
         say(names[i]);

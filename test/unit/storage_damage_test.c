@@ -85,7 +85,7 @@ static struct gr_event wait_for(enum gr_event_type type)
 static void test_sound(void **state)
 {
     (void)state;
-    gr_storage_read(storage, 1, &key, false);
+    gr_storage_read(storage, 1, &key, &GR_SCOPE_ALL, false);
     assert_int_equal(wait_for(GR_EVENT_READ_DONE).status, GR_ERR_NOT_FOUND);
     assert_int_equal(gr_storage_failed(storage), GR_OK);
 }
@@ -98,7 +98,7 @@ static void test_a_row_is_damaged(void **state)
     gr_store_batch_put(batch, gr_disk_record_key(&arena, &key), gr_bytes("nonsense", 8));
     uint64_t number;
     assert_int_equal(gr_store_apply(gr_storage_store(storage), batch, &number), GR_OK);
-    gr_storage_read(storage, 1, &key, false);
+    gr_storage_read(storage, 1, &key, &GR_SCOPE_ALL, false);
     assert_int_equal(wait_for(GR_EVENT_READ_DONE).status, GR_ERR_CORRUPT);
     struct gr_effect scan = {.ticket = 2,
         .scan = GR_SCAN_RECORDS,
@@ -115,7 +115,7 @@ static void test_a_read_is_damaged(void **state)
 {
     (void)state;
     get_damaged = true;
-    gr_storage_read(storage, 1, &key, false);
+    gr_storage_read(storage, 1, &key, &GR_SCOPE_ALL, false);
     assert_int_equal(wait_for(GR_EVENT_READ_DONE).status, GR_ERR_CORRUPT);
     assert_int_equal(gr_storage_failed(storage), GR_ERR_CORRUPT);
     // The node is told, so that it takes no more writes.

@@ -253,7 +253,7 @@ static inline void put(const char *name, const char *value)
 static inline void read_key(uint64_t ticket, const char *name)
 {
     struct gr_key key = key_of(name);
-    gr_storage_read(storage, ticket, &key, false);
+    gr_storage_read(storage, ticket, &key, &GR_SCOPE_ALL, false);
 }
 
 // The next event, waiting for it; fails the test after 5 s.

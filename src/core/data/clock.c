@@ -73,11 +73,6 @@ uint64_t gr_context_horizon(const struct gr_context *context)
                : 0;
 }
 
-bool gr_context_empty(const struct gr_context *context)
-{
-    return context->vv_count == 0 && context->cloud_count == 0;
-}
-
 // The place of the first entry whose actor is not below `actor`.
 static uint32_t find_actor(const struct gr_dot *vv, uint32_t count, struct gr_actor actor)
 {
@@ -95,6 +90,10 @@ static uint32_t find_actor(const struct gr_dot *vv, uint32_t count, struct gr_ac
 bool gr_context_covers(const struct gr_context *context, const struct gr_dot *dot)
 {
     gr_assert(dot->counter > 0); // any entry of its actor would cover it
+    for (uint32_t i = 0; i < GR_MIN(context->vv_count, 4U); i++) // mostly these are all, and it is
+        if (context->vv[i].actor.store == dot->actor.store &&
+            context->vv[i].actor.run == dot->actor.run && dot->counter <= context->vv[i].counter)
+            return true;
     if (is_below(dot->actor, gr_context_horizon(context)))
         return true;
     uint32_t at = find_actor(context->vv, context->vv_count, dot->actor);
@@ -239,6 +238,28 @@ struct gr_context gr_context_join(
               GR_MAX(gr_context_horizon(a), gr_context_horizon(b))); // clock-3
     gr_assert(!gr_context_empty(&joined));                           // clock-3
     return joined;
+}
+
+struct gr_context gr_context_with(
+    struct gr_arena *arena, const struct gr_context *context, const struct gr_dot *dot)
+{
+    struct gr_context one = gr_context_make(arena, NULL, 0, dot, 1);
+    return gr_context_join(arena, context, &one);
+}
+
+struct gr_context gr_context_beyond(
+    struct gr_arena *arena, const struct gr_context *context, const struct gr_context *other)
+{
+    struct gr_context both = gr_context_join(arena, context, other);
+    struct gr_dot *dot = gr_arena_array(arena, struct gr_dot, both.vv_count + both.cloud_count);
+    uint32_t vv = 0, cloud = 0;
+    for (uint32_t i = 0; i < both.vv_count; i++)
+        if (!gr_context_includes(other, &(struct gr_context){.vv = &both.vv[i], .vv_count = 1}))
+            dot[vv++] = both.vv[i];
+    for (uint32_t i = 0; i < both.cloud_count; i++)
+        if (!gr_context_covers(other, &both.cloud[i]))
+            dot[vv + cloud++] = both.cloud[i];
+    return (struct gr_context){vv > 0 ? dot : NULL, cloud > 0 ? dot + vv : NULL, vv, cloud};
 }
 
 struct gr_context gr_context_copy(struct gr_arena *arena, const struct gr_context *context)

@@ -73,7 +73,11 @@ struct gr_context {
 
 #define GR_CONTEXT_NOTHING ((struct gr_context){0})
 
-bool gr_context_empty(const struct gr_context *context);
+static inline bool gr_context_empty(const struct gr_context *context)
+{
+    return context->vv_count == 0 && context->cloud_count == 0;
+}
+
 uint64_t gr_context_horizon(const struct gr_context *context); // 0: none
 bool gr_context_covers(const struct gr_context *context, const struct gr_dot *dot);
 // Sorted and normalised copy of any dots. `vv` may name an actor more than once.
@@ -81,6 +85,12 @@ struct gr_context gr_context_make(struct gr_arena *arena, const struct gr_dot *v
     uint32_t vv_count, const struct gr_dot *cloud, uint32_t cloud_count);
 struct gr_context gr_context_join(
     struct gr_arena *arena, const struct gr_context *a, const struct gr_context *b);
+// With one dot more.
+struct gr_context gr_context_with(
+    struct gr_arena *arena, const struct gr_context *context, const struct gr_dot *dot);
+// The entries of the join of both that `other` has not: the same for all contexts with the same join.
+struct gr_context gr_context_beyond(
+    struct gr_arena *arena, const struct gr_context *context, const struct gr_context *other);
 struct gr_context gr_context_copy(struct gr_arena *arena, const struct gr_context *context);
 bool gr_context_equal(const struct gr_context *a, const struct gr_context *b);
 // True if a covers every dot that b covers.

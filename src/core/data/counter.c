@@ -6,14 +6,19 @@
 // Who empties the counter takes no box away, for somebody may be putting something in: he notes on each how
 // much he saw in it, and from then on it counts for what is in there beyond that.
 //
-//   counter-1  A share is a sibling that keeps its dot for life. Only the run that opened it adds to it, and
+//   counter-1  A share is a sibling that keeps its dot for life. Only who holds it adds to it, and
 //       the later sum counts.
 //   counter-2  Who replaces a counter (SET, DEL, what is due) notes on each share the sum that he saw. A share
 //       is worth its sum less the latest sum that was seen so, whoever saw it.
-//   counter-3  A share that was seen whole is not shown. The run that opened it takes it away, once that is
-//       on its disk (replica/count.c).
+//   counter-3  A share that was seen whole is not shown. Who holds it takes it away, once that is
+//       on its disk (replica/spent.c).
 //   counter-4  A context that covers a share travels with it: else it would say that the share is gone.
 //   counter-5  The end of a counter is that of its text or of one of its shares, whichever was set last.
+//   counter-6  A run holds the share that it opened. Once the horizon stands for all earlier runs of its member
+//       nobody has a later sum of theirs, and it holds these too: with an increment it moves what they are worth
+//       into its own, and they travel with that from then on.
+//   counter-7  A share that was emptied so stays until the horizon stands for who emptied it: until then a note
+//       may come that takes back what was moved.
 //
 // Owns nothing: results live in the caller's arena.
 #include "core/data/counter.h"
@@ -26,6 +31,17 @@ enum { WORDS = GR_SHARE_BYTES / 8 };
 static gr_number number_of(uint64_t low, uint64_t high)
 {
     return (gr_number)((unsigned __int128)high << 64 | low);
+}
+
+// The sum of a share is never set back, so it may go round; what it is worth is right all the same.
+static gr_number plus(gr_number a, gr_number b)
+{
+    return (gr_number)((unsigned __int128)a + (unsigned __int128)b);
+}
+
+gr_number gr_share_worth(const struct gr_share *share)
+{
+    return (gr_number)((unsigned __int128)share->sum - (unsigned __int128)share->seen);
 }
 
 struct gr_share gr_share_read(const struct gr_sibling *sibling)
@@ -86,12 +102,21 @@ static bool has_shares(const struct gr_record *record)
     return false;
 }
 
+gr_hybrid gr_counter_written(const struct gr_record *record)
+{
+    gr_hybrid last = 0;
+    for (uint32_t i = 0; i < record->count; i++)
+        if (!record->sibling[i].share || gr_share_counts(&record->sibling[i]))
+            last = GR_MAX(last, GR_MAX(record->sibling[i].origin.time, 1));
+    return last;
+}
+
 struct gr_record gr_counter_view(
     struct gr_arena *arena, const struct gr_record *record, bool *ret_counts)
 {
     *ret_counts = false;
     if (!has_shares(record))
-        return *record;
+        return (struct gr_record){record->sibling, record->count, record->context, NULL};
     struct gr_sibling *text = gr_arena_array(arena, struct gr_sibling, record->count);
     struct gr_sibling shown = {0};
     gr_number number = 0;
@@ -104,7 +129,7 @@ struct gr_record gr_counter_view(
         }
         struct gr_share share = gr_share_read(sibling);
         *ret_counts |= gr_share_counts(sibling);
-        number += share.sum - share.seen;
+        number = plus(number, gr_share_worth(&share));
         shown.origin.time = GR_MAX(shown.origin.time, sibling->origin.time);
     }
     struct gr_record view = {
@@ -127,7 +152,8 @@ struct gr_record gr_counter_view(
         shown.expires = end->expires;
     }
     char digits[GR_NUMBER_TEXT_BYTES];
-    shown.value = gr_arena_copy(arena, gr_bytes(digits, gr_number_print(base + number, digits)));
+    shown.value =
+        gr_arena_copy(arena, gr_bytes(digits, gr_number_print(plus(base, number), digits)));
     struct gr_sibling *one = gr_arena_array(arena, struct gr_sibling, 1);
     *one = shown;
     return (struct gr_record){.sibling = one, .count = 1, .context = record->context};
@@ -153,7 +179,7 @@ struct gr_record gr_counter_reset(
     struct gr_record reset = gr_counter_touch(arena, shares, time, (struct gr_wall){0});
     struct gr_sibling *sibling = (struct gr_sibling *)reset.sibling;
     for (uint32_t i = 0; i < reset.count; i++) {
-        gr_assert(time >= sibling[i].origin.time); // counter-2
+        gr_assert(time == 0 || time >= sibling[i].origin.time); // counter-2
         struct gr_share share = gr_share_read(&sibling[i]);
         share.seen_at = sibling[i].origin.time;
         share.seen = share.sum;
@@ -178,9 +204,11 @@ struct gr_record gr_counter_touch(
 struct gr_record gr_counter_with(
     struct gr_arena *arena, const struct gr_record *record, const struct gr_record *shares)
 {
-    if (shares->count == 0)
-        return *record;
+    gr_assert(record->folder == NULL);
     struct gr_record both = *record;
+    both.folder = shares->folder;
+    if (shares->count == 0)
+        return both;
     struct gr_sibling *sibling =
         gr_arena_array(arena, struct gr_sibling, record->count + shares->count);
     uint32_t i = 0, k = 0;
@@ -195,4 +223,72 @@ struct gr_record gr_counter_with(
     both.sibling = sibling;
     both.count = i + k;
     return both;
+}
+
+// ---- counting --------------------------------------------------------------------------------
+
+const struct gr_sibling *gr_counter_own(const struct gr_record *record, const struct gr_pen *pen)
+{
+    for (uint32_t i = record->count; i-- > 0;)
+        if (record->sibling[i].share &&
+            gr_actor_compare(record->sibling[i].dot.actor, pen->actor) == 0)
+            return &record->sibling[i];
+    return NULL;
+}
+
+bool gr_pen_holds(const struct gr_pen *pen, const struct gr_sibling *share)
+{
+    gr_assert(share->share);
+    bool over = pen->over > 0 && gr_actor_number(share->dot.actor) <= pen->over;
+    return gr_actor_compare(share->dot.actor, pen->actor) == 0 ||
+           (share->origin.id.run == pen->member &&
+               (over || !GR_RULE_OF(pen->canary, FOLD_AT_ONCE)));
+}
+
+// It travels without its note: that is part of another write, which takes effect whole or not at all.
+static void write_sum(struct gr_arena *arena, struct gr_sibling *sibling, gr_number sum)
+{
+    sibling->value = gr_share_write(arena, &(struct gr_share){.sum = sum});
+}
+
+struct gr_record gr_counter_add(struct gr_arena *arena, const struct gr_record *record,
+    const struct gr_pen *pen, const struct gr_dot *dot, gr_hybrid time, gr_number amount,
+    bool *ret_takes)
+{
+    const struct gr_sibling *had = gr_counter_own(record, pen), *end = gr_record_end(record);
+    struct gr_sibling own = had != NULL ? *had : (struct gr_sibling){.dot = *dot, .share = true};
+    struct gr_share sum = had != NULL ? gr_share_read(had) : (struct gr_share){0};
+    struct gr_sibling *held = gr_arena_array(arena, struct gr_sibling, record->count + 1);
+    struct gr_dot *named = gr_arena_array(arena, struct gr_dot, record->count + 1);
+    uint32_t count = 0, names = 0;
+    struct gr_origin now = {time, {pen->member, gr_actor_number(pen->actor)}};
+    gr_assert(time >= own.origin.time); // counter-1
+    for (uint32_t i = 0; i < record->count && GR_RULE_OF(pen->canary, NEVER_FOLDED); i++) {
+        const struct gr_sibling *old = &record->sibling[i];
+        if (!old->share || old == had || !gr_pen_holds(pen, old) || !gr_share_counts(old))
+            continue;
+        struct gr_share share = gr_share_read(old);
+        gr_number moved = gr_share_worth(&share); // counter-6
+        named[names++] = old->dot;
+        amount = plus(amount, moved);
+        bool settled = old->origin.id.number <= pen->over || !GR_RULE_OF(pen->canary, FOLD_UNMET);
+        if ((moved == 0 && settled) || !GR_RULE_OF(pen->canary, FOLD_KILLS)) // counter-7
+            continue;
+        held[count] = *old;
+        held[count].origin = moved != 0 ? now : old->origin;
+        write_sum(arena, &held[count++], share.seen);
+    }
+    *ret_takes = names > count;
+    if (end != NULL && end->share) { // counter-5: that one may go
+        own.touch = end->touch;
+        own.expires = end->expires;
+    }
+    own.origin = now;
+    write_sum(arena, &own, plus(sum.sum, amount));
+    uint32_t at = count++;
+    for (; at > 0 && gr_dot_compare(&own.dot, &held[at - 1].dot) < 0; at--)
+        held[at] = held[at - 1];
+    held[at] = own;
+    named[names++] = own.dot;
+    return (struct gr_record){held, count, gr_context_make(arena, NULL, 0, named, names), NULL};
 }

@@ -2,10 +2,12 @@
 #ifndef GR_CORE_DATA_COUNTER_H
 #define GR_CORE_DATA_COUNTER_H
 
+#include "core/canary.h"
 #include "core/data/number.h"
 #include "core/data/record.h"
 
-// What a sibling that is a share says, beside its dot; `origin.time` is when the last increment was.
+// What a sibling that is a share says, beside its dot; `origin.time` is when the last increment was,
+// `origin.id.run` the member that holds it, `origin.id.number` the number of the actor that added last.
 struct gr_share {
     gr_number sum;     // of all its increments
     gr_number seen;    // the latest sum that somebody saw who replaced the counter,
@@ -16,6 +18,7 @@ enum { GR_SHARE_BYTES = 40 };
 
 struct gr_share gr_share_read(const struct gr_sibling *sibling);
 struct gr_bytes gr_share_write(struct gr_arena *arena, const struct gr_share *share);
+gr_number gr_share_worth(const struct gr_share *share); // counter-2
 // Both sides of a share: the later sum, and the later reset. `ret` has its end already.
 void gr_share_join(struct gr_arena *arena, const struct gr_sibling *a, const struct gr_sibling *b,
     struct gr_sibling *ret);
@@ -24,20 +27,41 @@ bool gr_share_lacks(const struct gr_sibling *share, const struct gr_sibling *oth
 // There is an increment that nobody who replaced the counter had seen.
 bool gr_share_counts(const struct gr_sibling *share);
 
+// When the last of its siblings that is shown was written or added to; 0: none is shown.
+gr_hybrid gr_counter_written(const struct gr_record *record);
+
 // The record as clients see it: without shares, but if one counts the only sibling is the number, with the
 // dot of the text that was SET (none: counter 0) and the end of the key. *ret_counts: it is one.
 struct gr_record gr_counter_view(
     struct gr_arena *arena, const struct gr_record *record, bool *ret_counts);
 // The shares alone.
 struct gr_record gr_counter_shares(struct gr_arena *arena, const struct gr_record *record);
-// The same, as who replaces the counter at that time leaves them.
+// The same, as who replaces the counter at that time leaves them; 0 for a field, which has no end.
 struct gr_record gr_counter_reset(
     struct gr_arena *arena, const struct gr_record *shares, gr_hybrid time);
 // The same with another end.
 struct gr_record gr_counter_touch(
     struct gr_arena *arena, const struct gr_record *shares, gr_hybrid time, struct gr_wall expires);
-// `record` and beside its siblings the shares, none of which it has.
+// `record` and beside its siblings the shares, none of which it has, with their folder.
 struct gr_record gr_counter_with(
     struct gr_arena *arena, const struct gr_record *record, const struct gr_record *shares);
+
+// Who counts.
+struct gr_pen {
+    struct gr_actor actor;
+    uint64_t member; // his id
+    uint64_t over;   // the horizon, once it stands for all his earlier runs; else 0
+    enum gr_canary canary;
+};
+
+// The share that this run has opened there, or NULL.
+const struct gr_sibling *gr_counter_own(const struct gr_record *record, const struct gr_pen *pen);
+// Nobody else adds to that share, or takes it away (counter-6).
+bool gr_pen_holds(const struct gr_pen *pen, const struct gr_sibling *share);
+// An increment as it travels: the shares that the pen holds. `dot` opens one, if he has none.
+// *ret_takes: its context takes an old one away.
+struct gr_record gr_counter_add(struct gr_arena *arena, const struct gr_record *record,
+    const struct gr_pen *pen, const struct gr_dot *dot, gr_hybrid time, gr_number amount,
+    bool *ret_takes);
 
 #endif

@@ -7,6 +7,7 @@
 //   merkle-1  Every cursor of a partition is in exactly one leaf, and leaves follow cursor order.
 //   merkle-2  Equal records add equal hashes on every node, whatever wrote them. A value that was
 //       touched since it was written is another one with another end.
+//   merkle-3  Each element adds its own hash: who changes one need not know the others.
 //
 // Source: §4.7. Owns: nothing. Bounds: 2^18 leaves.
 #include "core/data/merkle.h"
@@ -40,15 +41,16 @@ static uint8_t *put_dots(uint8_t *at, const struct gr_dot *dot, uint32_t count)
     return at;
 }
 
-struct gr_sum gr_merkle_hash(
-    struct gr_arena *arena, const struct gr_key *key, const struct gr_record *stored)
+// Of the key's own row, or of one element's.
+static struct gr_sum hash_row(struct gr_arena *arena, const struct gr_key *key,
+    const struct gr_element *element, const struct gr_record *stored)
 {
-    if (gr_record_empty(stored))
+    if (stored->count == 0 && gr_context_empty(&stored->context))
         return (struct gr_sum){0};
     const struct gr_context *context = &stored->context;
     size_t dots = (size_t)stored->count + context->vv_count + context->cloud_count;
     size_t room = 1 + key->bucket.size + 2 + key->key.size + 12 + dots * DOT_BYTES +
-                  stored->count * REST_BYTES;
+                  stored->count * REST_BYTES + (element == NULL ? 0 : 1 + element->name.size);
     uint8_t *bytes = gr_arena_take(arena, room);
     uint8_t *at = put_number(bytes, key->bucket.size, 1);
     memcpy(at, key->bucket.data, key->bucket.size);
@@ -74,9 +76,31 @@ struct gr_sum gr_merkle_hash(
     }
     at = put_dots(at, context->vv, context->vv_count);
     at = put_dots(at, context->cloud, context->cloud_count);
+    if (element != NULL) {
+        at = put_number(at, element->type, 1);
+        if (element->name.size > 0)
+            memcpy(at, element->name.data, element->name.size);
+        at += element->name.size;
+    }
     gr_assert((size_t)(at - bytes) <= room);
     struct gr_hash128 hash = gr_hash128(gr_bytes(bytes, (size_t)(at - bytes)));
     return (struct gr_sum){hash.low, hash.high};
+}
+
+struct gr_sum gr_merkle_hash(
+    struct gr_arena *arena, const struct gr_key *key, const struct gr_record *stored)
+{
+    struct gr_sum sum = hash_row(arena, key, NULL, stored);
+    if (stored->folder == NULL)
+        return sum;
+    struct gr_arena own = {0}; // or a long key would be there once for each element
+    for (uint32_t i = 0; i < stored->folder->count; i++) { // merkle-3
+        const struct gr_element *element = &stored->folder->element[i];
+        sum = gr_sum_add(sum, hash_row(&own, key, element, &element->record));
+        gr_arena_clear(&own);
+    }
+    gr_arena_deinit(&own);
+    return sum;
 }
 
 // How many bits of a cursor count within a leaf.

@@ -24,6 +24,7 @@
 #include "core/data/record.h"
 
 #include "core/data/counter.h"
+#include "core/data/folder.h"
 
 enum { SINGLE_DOTS_MAX = 32 };
 
@@ -67,37 +68,60 @@ static struct gr_sibling join(
     return both;
 }
 
-bool gr_record_empty(const struct gr_record *record)
+static const struct gr_record *row_of(const struct gr_record *record, const struct gr_siblings *all)
 {
-    return record->count == 0 && gr_context_empty(&record->context);
+    if (all->in == NULL)
+        return record;
+    return record == all->of ? &all->in->record
+                             : gr_folder_find(record, all->in->type, all->in->name);
+}
+
+const struct gr_sibling *gr_record_has(
+    const struct gr_record *record, const struct gr_siblings *all)
+{
+    return gr_record_find(row_of(record, all), &all->at->dot);
+}
+
+bool gr_record_saw(const struct gr_record *record, const struct gr_siblings *all)
+{
+    return gr_context_covers(&record->context, &all->at->dot) ||
+           (all->in != NULL && gr_context_covers(&row_of(record, all)->context, &all->at->dot));
 }
 
 // What a peer says was written must be covered by the context that it came with: else the clock
 // would learn dots whose effect is not in the record.
 bool gr_record_is_sound(const struct gr_record *record)
 {
-    for (uint32_t i = 0; i < record->count; i++)
-        if (record->sibling[i].bare ||
-            !gr_context_covers(&record->context, &record->sibling[i].dot))
+    for (struct gr_siblings all = {.of = record}; gr_siblings_next(&all);)
+        if (all.at->bare || !gr_record_saw(record, &all))
             return false;
-    return true;
+    return !gr_record_is_part(record); // folder-3
+}
+
+bool gr_record_is_write(const struct gr_record *record, const struct gr_dot *dot)
+{
+    return record->folder != NULL || (record->count > 0 && record->sibling[0].share) ||
+           gr_context_covers(&record->context, dot);
+}
+
+bool gr_sibling_lacks(const struct gr_sibling *sibling, const struct gr_sibling *other)
+{
+    return sibling == NULL || end_compare(sibling, other) < 0 ||
+           (sibling->share && other->share && gr_share_lacks(sibling, other));
 }
 
 bool gr_record_lacks(const struct gr_record *record, const struct gr_record *other)
 {
-    for (uint32_t i = 0; i < other->count; i++) {
-        const struct gr_sibling *found = gr_record_find(record, &other->sibling[i].dot);
-        if (found == NULL || end_compare(found, &other->sibling[i]) < 0 ||
-            (found->share && other->sibling[i].share && gr_share_lacks(found, &other->sibling[i])))
+    for (struct gr_siblings all = {.of = other}; gr_siblings_next(&all);)
+        if (gr_sibling_lacks(gr_record_has(record, &all), all.at))
             return true;
-    }
     return false;
 }
 
 bool gr_record_complete(const struct gr_record *record)
 {
-    for (uint32_t i = 0; i < record->count; i++)
-        if (record->sibling[i].bare)
+    for (struct gr_siblings all = {.of = record}; gr_siblings_next(&all);)
+        if (all.at->bare)
             return false;
     return true;
 }
@@ -105,9 +129,9 @@ bool gr_record_complete(const struct gr_record *record)
 size_t gr_record_value_bytes(const struct gr_record *record)
 {
     size_t bytes = 0;
-    for (uint32_t i = 0; i < record->count; i++) {
-        gr_assert(!record->sibling[i].bare || record->sibling[i].value.size == 0);
-        bytes += record->sibling[i].value.size;
+    for (struct gr_siblings all = {.of = record}; gr_siblings_next(&all);) {
+        gr_assert(!all.at->bare || all.at->value.size == 0);
+        bytes += all.at->value.size + (all.in == NULL ? 0 : all.in->name.size);
     }
     return bytes;
 }
@@ -119,11 +143,16 @@ static void check_order(const struct gr_sibling *sibling, uint32_t count)
         gr_assert(gr_dot_compare(&sibling[i - 1].dot, &sibling[i].dot) < 0);
 }
 
-struct gr_record gr_record_merge(
-    struct gr_arena *arena, const struct gr_record *a, const struct gr_record *b)
+static bool has_seen(
+    const struct gr_record *record, const struct gr_context *over, const struct gr_dot *dot)
 {
-    if (gr_record_empty(a) || gr_record_empty(b)) // record-2
-        return gr_record_empty(a) ? *b : *a;
+    return gr_context_covers(&record->context, dot) ||
+           (over != NULL && gr_context_covers(over, dot));
+}
+
+struct gr_record gr_record_merge_under(struct gr_arena *arena, const struct gr_record *a,
+    const struct gr_context *over_a, const struct gr_record *b, const struct gr_context *over_b)
+{
     struct gr_sibling *out = gr_arena_array(arena, struct gr_sibling, a->count + b->count);
     uint32_t count = 0, i = 0, k = 0;
     while (i < a->count || k < b->count) {
@@ -134,11 +163,11 @@ struct gr_record gr_record_merge(
             out[count++] = join(arena, &a->sibling[i], &b->sibling[k]);
             i++, k++;
         } else if (order < 0) {
-            if (!gr_context_covers(&b->context, &a->sibling[i].dot))
+            if (!has_seen(b, over_b, &a->sibling[i].dot))
                 out[count++] = a->sibling[i];
             i++;
         } else {
-            if (!gr_context_covers(&a->context, &b->sibling[k].dot))
+            if (!has_seen(a, over_a, &b->sibling[k].dot))
                 out[count++] = b->sibling[k];
             k++;
         }
@@ -149,6 +178,17 @@ struct gr_record gr_record_merge(
         .count = count,
         .context = gr_context_join(arena, &a->context, &b->context),
     };
+}
+
+struct gr_record gr_record_merge(
+    struct gr_arena *arena, const struct gr_record *a, const struct gr_record *b)
+{
+    if (gr_record_empty(a) || gr_record_empty(b)) // record-2
+        return gr_record_empty(a) ? *b : *a;
+    struct gr_record merged = gr_record_merge_under(arena, a, NULL, b, NULL);
+    if (a->folder != NULL || b->folder != NULL)
+        merged.folder = gr_folder_merge(arena, a, b);
+    return merged;
 }
 
 struct gr_record gr_record_fill(
@@ -165,6 +205,8 @@ struct gr_record gr_record_fill(
         filled.context = gr_context_join(arena, &filled.context, &own);
         gr_assert(gr_context_covers(&filled.context, &stored->sibling[i].dot));
     }
+    if (filled.folder != NULL)
+        filled.folder = gr_folder_fill(arena, &filled);
     return filled;
 }
 
@@ -211,6 +253,8 @@ struct gr_record gr_record_strip(
         .cloud = cloud_count > 0 ? cloud : NULL,
         .cloud_count = cloud_count,
     };
+    if (filled->folder != NULL)
+        stripped.folder = gr_folder_strip(arena, filled, clock);
     return stripped;
 }
 
@@ -229,6 +273,8 @@ struct gr_record gr_record_copy(struct gr_arena *arena, const struct gr_record *
         copy.sibling = out;
     }
     copy.context = gr_context_copy(arena, &record->context);
+    if (record->folder != NULL)
+        copy.folder = gr_folder_copy(arena, record->folder, bare);
     return copy;
 }
 
@@ -242,7 +288,23 @@ struct gr_record gr_record_borrow(struct gr_arena *arena, const struct gr_record
         copy.sibling = out;
     }
     copy.context = gr_context_copy(arena, &record->context);
+    if (record->folder != NULL)
+        copy.folder = gr_folder_borrow(arena, record->folder);
     return copy;
+}
+
+struct gr_record gr_record_spare(
+    struct gr_arena *arena, const struct gr_record *record, const struct gr_record *other)
+{
+    struct gr_record spare = gr_record_borrow(arena, record);
+    for (struct gr_siblings all = {.of = &spare}; gr_siblings_next(&all);) {
+        if (all.at->share || gr_record_has(other, &all) == NULL)
+            continue;
+        struct gr_sibling *own = (struct gr_sibling *)all.at;
+        own->bare = true;
+        own->value = gr_bytes(NULL, 0);
+    }
+    return spare;
 }
 
 const struct gr_sibling *gr_record_find(const struct gr_record *record, const struct gr_dot *dot)
@@ -260,7 +322,7 @@ bool gr_record_equal(const struct gr_record *a, const struct gr_record *b)
     for (uint32_t i = 0; i < a->count; i++)
         if (!gr_sibling_same(&a->sibling[i], &b->sibling[i]))
             return false;
-    return true;
+    return a->folder == b->folder || gr_folder_equal(a, b);
 }
 
 // ---- views ---------------------------------------------------------------------------------
@@ -319,18 +381,31 @@ uint32_t gr_record_values(
 gr_hybrid gr_record_time_max(const struct gr_record *record)
 {
     gr_hybrid max = 0;
-    for (uint32_t i = 0; i < record->count; i++) {
-        max = GR_MAX(max, record->sibling[i].origin.time);
-        max = GR_MAX(max, record->sibling[i].touch);
-    }
+    for (struct gr_siblings all = {.of = record}; gr_siblings_next(&all);)
+        max = GR_MAX(max, GR_MAX(all.at->origin.time, all.at->touch));
     return max;
+}
+
+uint32_t gr_record_ends(
+    struct gr_arena *arena, const struct gr_record *record, struct gr_wall **ret)
+{
+    uint32_t count = 0;
+    for (struct gr_siblings all = {.of = record}; gr_siblings_next(&all);)
+        count += all.at->expires.ms != 0;
+    *ret = NULL;
+    if (count == 0)
+        return 0;
+    struct gr_wall *end = *ret = gr_arena_array(arena, struct gr_wall, count);
+    for (struct gr_siblings all = {.of = record}; gr_siblings_next(&all);)
+        if (all.at->expires.ms != 0)
+            *end++ = all.at->expires;
+    return count;
 }
 
 bool gr_record_ends_in(const struct gr_record *record, struct gr_wall minute)
 {
-    for (uint32_t i = 0; i < record->count; i++)
-        if (record->sibling[i].expires.ms != 0 &&
-            gr_wall_minute(record->sibling[i].expires) == gr_wall_minute(minute))
+    for (struct gr_siblings all = {.of = record}; gr_siblings_next(&all);)
+        if (all.at->expires.ms != 0 && gr_wall_minute(all.at->expires) == gr_wall_minute(minute))
             return true;
     return false;
 }

@@ -54,6 +54,40 @@ struct gr_record {
     const struct gr_sibling *sibling;
     uint32_t count;
     struct gr_context context;
+    const struct gr_folder *folder; // the elements of a hash or set; NULL: there are none
+};
+
+// The numbers are stored and sent.
+enum gr_type {
+    GR_TYPE_NONE,
+    GR_TYPE_END, // of no key: the one element, without a name, that says when a hash or set ends
+    GR_TYPE_HASH,
+    GR_TYPE_SET,
+    GR_TYPE_STRING, // of no element: the siblings of the key itself
+};
+
+// A field of a hash, a member of a set, or their end. It has seen what its own context covers, and
+// what that of its key does (folder-2). Its record is not empty, and has no folder.
+struct gr_element {
+    enum gr_type type;
+    struct gr_bytes name;
+    struct gr_record record;
+};
+
+// What some elements add up to.
+struct gr_census {
+    uint32_t rows;            // all of them,
+    uint32_t fields, members; // those that have a value,
+    uint32_t contexts;        // those with a context of their own
+    uint64_t bytes;           // of names and values
+    uint64_t digest;          // equal where their siblings are
+};
+
+// Elements by type, then name. A record is a part if `rest` counts some that are left out.
+struct gr_folder {
+    const struct gr_element *element;
+    uint32_t count;
+    struct gr_census rest;
 };
 
 #define GR_RECORD_NOTHING ((struct gr_record){0})
@@ -65,23 +99,72 @@ enum {
     GR_SIBLINGS_MAX = 100,            // refused to client puts; merges never truncate
     GR_SIBLINGS_BYTES_MAX = 32 << 20, // of all values of a key, likewise
     GR_CONTEXT_BYTES_MAX = 64 << 10,
+    GR_ELEMENTS_MAX = 10000, // of a key, which have GR_VALUE_BYTES_MAX together; likewise
+    GR_ELEMENT_NAME_BYTES_MAX = 64 << 10,
 };
 
-bool gr_record_empty(const struct gr_record *record);
-// Bytes of all values.
+static inline bool gr_record_empty(const struct gr_record *record)
+{
+    return record->count == 0 && record->folder == NULL && gr_context_empty(&record->context);
+}
+
+static inline bool gr_record_is_part(const struct gr_record *record)
+{
+    return record->folder != NULL && record->folder->rest.rows > 0;
+}
+
+static inline uint32_t gr_record_elements(const struct gr_record *record)
+{
+    return record->folder == NULL ? 0 : record->folder->count;
+}
+
+// A walk over the siblings of a key, then over those of its elements:
+//     for (struct gr_siblings all = {.of = record}; gr_siblings_next(&all);) ... all.at ...
+struct gr_siblings {
+    const struct gr_record *of;
+    const struct gr_sibling *at;
+    const struct gr_element *in; // NULL: the key itself
+    uint32_t element, next;
+};
+
+static inline bool gr_siblings_next(struct gr_siblings *all)
+{
+    const struct gr_record *row = all->in == NULL ? all->of : &all->in->record;
+    while (all->next == row->count) {
+        if (all->element == gr_record_elements(all->of))
+            return false;
+        all->in = &all->of->folder->element[all->element++];
+        all->next = 0;
+        row = &all->in->record;
+    }
+    all->at = &row->sibling[all->next++];
+    return true;
+}
+
+// What another record says of the sibling where a walk stands: it has it (else NULL); it has seen it.
+const struct gr_sibling *gr_record_has(
+    const struct gr_record *record, const struct gr_siblings *all);
+bool gr_record_saw(const struct gr_record *record, const struct gr_siblings *all);
+// Bytes of all values, and of the names of elements.
 size_t gr_record_value_bytes(const struct gr_record *record);
 // Some sibling of `other` is not in `record`, or has a later end there; every sibling has its
 // value.
 bool gr_record_lacks(const struct gr_record *record, const struct gr_record *other);
 bool gr_record_complete(const struct gr_record *record);
-// Every sibling has its value, and is covered by the context that it came with.
+// It is no part; every sibling has its value, and is covered by the context that it came with.
 bool gr_record_is_sound(const struct gr_record *record);
+// It may be the write of that dot. One that counts, or changes elements, need not name its dot: a
+// context that kept each of those would grow for as long as the clock has a gap.
+bool gr_record_is_write(const struct gr_record *record, const struct gr_dot *dot);
 
 // Joins two filled states: associative, commutative, idempotent. A sibling stays if both have it,
 // with the later end, or if the other's context does not cover it. Result in `arena`; values are
 // borrowed from a and b.
 struct gr_record gr_record_merge(
     struct gr_arena *arena, const struct gr_record *a, const struct gr_record *b);
+// The same of one element's two records, each under the context of its key.
+struct gr_record gr_record_merge_under(struct gr_arena *arena, const struct gr_record *a,
+    const struct gr_context *over_a, const struct gr_record *b, const struct gr_context *over_b);
 // A stored record as its replica answers it: with the clock's base joined to its context. The clock
 // must be the clock of the very state that the record was read from.
 struct gr_record gr_record_fill(
@@ -93,8 +176,13 @@ struct gr_record gr_record_strip(
 struct gr_record gr_record_copy(struct gr_arena *arena, const struct gr_record *record, bool bare);
 // The same, but values stay borrowed from `record`.
 struct gr_record gr_record_borrow(struct gr_arena *arena, const struct gr_record *record);
+// The same, and bare where `other` has the sibling.
+struct gr_record gr_record_spare(
+    struct gr_arena *arena, const struct gr_record *record, const struct gr_record *other);
 // The same value with the same end.
 bool gr_sibling_same(const struct gr_sibling *a, const struct gr_sibling *b);
+// It is NULL, or the other, of the same dot, has a later end, sum or note.
+bool gr_sibling_lacks(const struct gr_sibling *sibling, const struct gr_sibling *other);
 const struct gr_sibling *gr_record_find(const struct gr_record *record, const struct gr_dot *dot);
 // Same dots and ends in the same order, and equal contexts.
 bool gr_record_equal(const struct gr_record *a, const struct gr_record *b);
@@ -111,6 +199,9 @@ uint32_t gr_record_values(
     const struct gr_record *record, struct gr_wall now, const struct gr_sibling **ret);
 // The largest origin time or touch among the siblings, 0 if none: what a new write must exceed.
 gr_hybrid gr_record_time_max(const struct gr_record *record);
+// When its values end, of those that do, in `arena`; how many.
+uint32_t gr_record_ends(
+    struct gr_arena *arena, const struct gr_record *record, struct gr_wall **ret);
 // One of its values ends in that minute, under which it has an index row (core/replica/replica.c).
 bool gr_record_ends_in(const struct gr_record *record, struct gr_wall minute);
 // Whose end is that of the key, if there are shares: whichever was set last. NULL: nobody's.

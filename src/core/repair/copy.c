@@ -25,8 +25,8 @@ static bool is_free(struct gr_node *node, const struct gr_entry *there)
     const struct gr_partition *p = &node->partition[node->repair->exchange.partition];
     bool free = node->store == GR_OK && !p->held && !p->dropping &&
                 gr_record_complete(&there->record) && gr_latch_find(node, &there->key) == NULL;
-    for (uint32_t i = 0; i < there->record.count && free; i++)
-        free = !gr_clock_has(&p->clock, &there->record.sibling[i].dot);
+    for (struct gr_siblings all = {.of = &there->record}; free && gr_siblings_next(&all);)
+        free = !gr_clock_has(&p->clock, &all.at->dot);
     return free || !GR_RULE(node, COPY_OVER);
 }
 
@@ -89,10 +89,9 @@ void gr_copy_bring(struct gr_node *node, struct gr_store_write *write)
         struct gr_keyop op = {
             .kind = GR_KEYOP_COPY, .key = copy->key, .partition = write->partition, .call = x->id};
         gr_tally_written(node, &op, &copy->record, none,
-            gr_tally_hash(node, &copy->key, &copy->record), copy->record.count > 0);
+            gr_tally_hash(node, &copy->key, &copy->record), gr_value_exists(&copy->record));
         gr_header_forget(node, &copy->key); // that nothing is there
-        if (!gr_context_empty(&copy->record.context))
-            gr_leftover_await(p, &copy->record.context);
+        gr_leftover_await(p, &copy->record);
     }
     write->copy = x->copy;
     write->copy_count = x->copy_count;

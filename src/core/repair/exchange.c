@@ -424,7 +424,8 @@ static void merge_pages(struct gr_node *node)
             gr_copy_keep(x, there);
         else if (order != 0 || !gr_record_equal(&here->record, &there->record))
             gr_offer_add(x, order <= 0 ? &here->key : &there->key,
-                order < 0 ? &nothing : &there->record, order <= 0 && here->record.count > 0);
+                order < 0 ? &nothing : &there->record,
+                order <= 0 && gr_value_exists(&here->record));
         x->here.at += order <= 0;
         x->there.at += order >= 0;
     }

@@ -89,7 +89,7 @@ static bool may_go(struct gr_node *node, const struct gr_result *result, struct 
     bool soon = all || !GR_RULE(node, REAP_SOON);
     struct gr_span wait = soon ? node->config.expire_rest : node->config.expire_patience;
     return (all || 2 * answered > result->view_count) &&
-           gr_record_due(ret, before(node->wall, wait));
+           gr_value_is_over(ret, before(node->wall, wait));
 }
 
 // The index row names a value that is not here, or has another end: its record was lost.
@@ -139,7 +139,7 @@ static void on_result(struct gr_node *node, const struct gr_asker *asker,
         op->to = &to_sweep;
         op->due = entry->due;
         if (goes) {
-            struct gr_record shares = gr_counter_shares(&node->scratch, &shown);
+            struct gr_record shares = gr_change_remains(&node->scratch, &shown);
             op->incoming = gr_record_copy(&op->arena, &shares, false);
             op->incoming.context = gr_context_copy(&op->arena, &shown.context);
         }

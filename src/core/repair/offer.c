@@ -29,6 +29,24 @@ static struct gr_exchange *exchange_of(struct gr_node *node)
     return &node->repair->exchange;
 }
 
+struct unknown {
+    struct gr_map_node link;
+    uint32_t index;
+};
+
+// A key that is written all the time is named as often, and offered once. False: it is the next item.
+static bool is_added(struct gr_exchange *x, const struct gr_key *key)
+{
+    for (struct gr_map_node *at = gr_map_first(&x->unknown, key->hash); at != NULL;
+         at = gr_map_again(at))
+        if (gr_key_equal(&x->item[GR_CONTAINER(at, struct unknown, link)->index].key, key))
+            return true;
+    struct unknown *unknown = gr_arena_new(&x->arena, struct unknown);
+    unknown->index = x->item_count;
+    gr_map_insert(&x->unknown, &unknown->link, key->hash);
+    return false;
+}
+
 void gr_offer_add(
     struct gr_exchange *x, const struct gr_key *key, const struct gr_record *there, bool had_values)
 {
@@ -38,6 +56,8 @@ void gr_offer_add(
         x->failed = true; // the next exchange finds the others
         return;
     }
+    if (there == NULL && is_added(x, key))
+        return;
     if (x->item_count == x->item_capacity) {
         x->item_capacity = GR_MAX(x->item_capacity * 2, 32);
         struct gr_exchange_item *more =
@@ -57,6 +77,7 @@ void gr_offer_add(
 
 void gr_offer_forget(struct gr_exchange *x)
 {
+    gr_map_deinit(&x->unknown);
     gr_arena_deinit(&x->arena);
     x->item = NULL;
     x->item_count = x->item_capacity = x->item_next = x->item_active = 0;
@@ -180,7 +201,7 @@ static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_er
         .index = index,
     };
     const struct gr_record *there = x->item[index].there;
-    bool vanished = x->item[index].had_values && filled->count == 0;
+    bool vanished = x->item[index].had_values && !gr_value_exists(filled);
     if (there != NULL && !vanished && !gr_absence_takes(there, filled)) {
         (void)gr_exchange_tell(node, &offer);
         return;
@@ -205,9 +226,9 @@ void gr_offer_on_offered(struct gr_node *node, const struct gr_message *message)
         item_refused(node, index, message->status);
         return;
     }
-    bool sound = true;
-    for (uint32_t i = 0; i < message->record.count; i++)
-        sound &= gr_context_covers(&message->record.context, &message->record.sibling[i].dot);
+    bool sound = !gr_record_is_part(&message->record);
+    for (struct gr_siblings all = {.of = &message->record}; gr_siblings_next(&all);)
+        sound &= gr_record_saw(&message->record, &all);
     size_t bytes = gr_record_value_bytes(&message->record);
     struct gr_keyop *op = NULL;
     if (sound)

@@ -144,6 +144,7 @@ struct gr_exchange {
     struct gr_exchange_page here, there;
     struct gr_arena arena; // of the items
     struct gr_exchange_item *item;
+    struct gr_map unknown; // those of which nothing is known there, by the hash of their key
     uint32_t item_count, item_capacity, item_next, item_active;
 };
 

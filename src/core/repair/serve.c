@@ -334,19 +334,8 @@ static void tell_outcome(struct gr_node *node, const struct gr_keyop *op, enum g
         .status = status,
         .verified = op->verified,
     };
-    if (status == GR_OK) {
-        struct gr_sibling *sibling =
-            gr_arena_array(&node->scratch, struct gr_sibling, merged->count);
-        for (uint32_t i = 0; i < merged->count; i++) {
-            sibling[i] = merged->sibling[i];
-            if (!sibling[i].share && gr_record_find(&op->incoming, &sibling[i].dot) != NULL) {
-                sibling[i].bare = true;
-                sibling[i].value = gr_bytes(NULL, 0);
-            }
-        }
-        taken.record = *merged;
-        taken.record.sibling = merged->count > 0 ? sibling : NULL;
-    }
+    if (status == GR_OK)
+        taken.record = gr_record_spare(&node->scratch, merged, &op->incoming);
     (void)gr_node_send(node, op->peer, &taken);
 }
 

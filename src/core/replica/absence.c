@@ -25,6 +25,7 @@
 //       offers and their outcomes, and for the merge that a get of an older release gives. An
 //       exchange offers such a key once more, verified.
 //   absence-7  A leaf that was summed anew after a loss was found says nothing of what was read before.
+//   absence-8  absence-1 is not asked of elements. A key that has lost one cannot be read (disk_folder-1).
 //
 //   the key was read -> held -> its leaf is read -page, page, end-> adds up: sent, or merged
 //                                                                \-> does not: damage
@@ -86,10 +87,8 @@ static bool is_hearsay(struct gr_node *node, const struct gr_keyop *op,
 // Every sibling that comes without its value is here, or replaced here.
 static bool has_values(const struct gr_record *filled, const struct gr_record *incoming)
 {
-    for (uint32_t i = 0; i < incoming->count; i++)
-        if (incoming->sibling[i].bare &&
-            gr_record_find(filled, &incoming->sibling[i].dot) == NULL &&
-            !gr_context_covers(&filled->context, &incoming->sibling[i].dot))
+    for (struct gr_siblings all = {.of = incoming}; gr_siblings_next(&all);)
+        if (all.at->bare && !gr_record_saw(filled, &all))
             return false;
     return true;
 }
@@ -115,9 +114,8 @@ bool gr_absence_is_known(struct gr_node *node, const struct gr_keyop *op,
 {
     gr_assert(op->kind == GR_KEYOP_OFFERED);
     const struct gr_clock *clock = &node->partition[op->partition].clock;
-    const struct gr_record *incoming = &op->incoming;
-    for (uint32_t i = 0; i < incoming->count; i++)
-        if (!gr_clock_has(clock, &incoming->sibling[i].dot))
+    for (struct gr_siblings all = {.of = &op->incoming}; gr_siblings_next(&all);)
+        if (!gr_clock_has(clock, &all.at->dot))
             return false;
     struct gr_record after = gr_record_strip(&node->scratch, merged, clock);
     return gr_record_equal(&after, stored);
@@ -170,9 +168,8 @@ static void lookup_free(struct gr_node *node, struct lookup *lookup)
 
 bool gr_absence_takes(const struct gr_record *shown, const struct gr_record *said)
 {
-    for (uint32_t i = 0; i < shown->count; i++)
-        if (gr_context_covers(&said->context, &shown->sibling[i].dot) &&
-            gr_record_find(said, &shown->sibling[i].dot) == NULL)
+    for (struct gr_siblings all = {.of = shown}; gr_siblings_next(&all);)
+        if (gr_record_saw(said, &all) && gr_record_has(said, &all) == NULL)
             return true;
     return false;
 }

@@ -67,7 +67,7 @@ static bool on_drawn(struct gr_node *node, struct gr_keyop *op, const struct gr_
     struct gr_record *ret, enum gr_err *ret_err)
 {
     (void)ret_err;
-    bool adds = op->draw.add != GR_ADD_NOTHING;
+    bool adds = op->draw.count != NULL && op->draw.count->add != GR_ADD_TICKET;
     struct gr_message answer = {.type = GR_MSG_DRAWN,
         .id = op->peer_call,
         .key = op->key,
@@ -141,6 +141,23 @@ void gr_replica_tell(
     }
 }
 
+// What the message says beside its key.
+static void take_over(struct gr_keyop *op, const struct gr_message *message)
+{
+    if (message->type == GR_MSG_READ) {
+        op->scope = gr_scope_copy(&op->arena, &message->scope);
+    } else if (message->type == GR_MSG_DRAW) {
+        op->draw = message->draw;
+        op->draw.seen = gr_context_copy(&op->arena, &message->draw.seen);
+        op->draw.shares = gr_record_copy(&op->arena, &message->draw.shares, false);
+        op->draw.count = gr_count_copy(&op->arena, message->draw.count);
+        op->scope = gr_dots_scope(&op->arena, &op->draw);
+    } else {
+        op->incoming = gr_record_copy(&op->arena, &message->record, false);
+        op->dot = message->type == GR_MSG_DELTA ? message->dot : (struct gr_dot){0};
+    }
+}
+
 void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     gr_assert(message->type == GR_MSG_READ || message->type == GR_MSG_DELTA ||
@@ -197,13 +214,7 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
     op->bare = message->bare;
     op->durable = message->durable;
     op->deadline = deadline;
-    if (draws) {
-        op->draw = message->draw;
-        op->draw.seen = gr_context_copy(&op->arena, &message->draw.seen);
-    } else if (!reads) {
-        op->incoming = gr_record_copy(&op->arena, &message->record, false);
-        op->dot = message->type == GR_MSG_DELTA ? message->dot : (struct gr_dot){0};
-    }
+    take_over(op, message);
     if (gr_replica_submit(node, op) != GR_OK)
         refuse(node, peer, message, GR_ERR_BUSY);
 }

@@ -1,178 +1,168 @@
-// Counting at an owner, and clearing up what was counted (counter.h; §4.4).
+// Counting at an owner (counter.h; §4.4).
 //
 // An increment is run by one owner, in the step that draws its dot: he adds it to his own share and writes that,
 // and whoever has the client sends it to the others like any write. Nobody else may be asked to run it again, for
-// he cannot know whether it was counted.
+// he cannot know whether it was counted; unless it has a ticket.
 //
-//   count-1  An increment adds to the share of this run, or opens it.
-//   count-2  The first increment of a key that is absent, or due, replaces what is left of it.
-//   count-3  A share that was seen whole goes by a write of the run that opened it, once what replaced the
-//       counter is on this disk: else a crash would bring the counter back without it. When that run is over
-//       and the horizon stands for it, by a write of whichever owner meets it.
+//   count-1  An increment adds to the share of this run, or opens it. A share travels without the write that
+//       opened it, so its dot names nothing else (folder-3).
+//   count-2  An owner removes nothing on his own word, for he may have missed a later end; nor does he answer by
+//       what he has while he may be behind. He has the key read at R first, and goes by both.
+//   count-3  A ticket is a dot that was given and is not written. Who gave it counts with it. Whose clock has it
+//       says that it was counted, and writes the shares again, so that this is said of W. All others cannot say.
+//   count-4  A damaged partition does not count: what it is given back of its own share may not be the latest.
 //
-// Owns: node->wholes. Bounds: WHOLES_MAX; of more the next write of their keys is waited for.
-#include "core/data/counter.h"
+// Owns nothing: what is drawn is in node->scratch.
 #include "core/replica/replica.h"
 
-enum { WHOLES_MAX = 4096 };
-
-// A key with a share of this run that nobody needs any more.
-struct whole {
-    struct gr_list_node link;
-    struct gr_arena arena;
-    struct gr_key key;
-    uint64_t number; // of the WRITE that must be durable before
-};
-
-static const struct gr_sibling *own_share(
-    const struct gr_node *node, const struct gr_record *record)
+struct gr_pen gr_count_pen(const struct gr_node *node, uint32_t partition)
 {
-    for (uint32_t i = 0; i < record->count; i++)
-        if (record->sibling[i].share &&
-            gr_actor_compare(record->sibling[i].dot.actor, node->config.actor) == 0)
-            return &record->sibling[i];
-    return NULL;
+    uint64_t horizon = gr_clock_horizon(&node->partition[partition].clock);
+    return (struct gr_pen){.actor = node->config.actor,
+        .member = node->ring->member[node->config.self].id,
+        .over = horizon >= node->horizon.first ? horizon : 0, // counter-6
+        .canary = node->config.canary};
 }
 
-static struct gr_record others_shares(
-    struct gr_node *node, const struct gr_record *filled, const struct gr_sibling *own)
+const struct gr_increment *gr_count_copy(struct gr_arena *arena, const struct gr_increment *count)
 {
-    struct gr_record shares = gr_counter_shares(&node->scratch, filled);
-    struct gr_sibling *sibling = (struct gr_sibling *)shares.sibling;
-    uint32_t kept = 0;
-    for (uint32_t i = 0; i < shares.count; i++)
-        if (own == NULL || !gr_dot_equal(&sibling[i].dot, &own->dot))
-            sibling[kept++] = sibling[i];
-    shares.count = kept;
-    return shares;
+    if (count == NULL)
+        return NULL;
+    struct gr_increment *copy = gr_arena_array(arena, struct gr_increment, 1);
+    *copy = *count;
+    if (count->of_field)
+        copy->field = gr_arena_copy(arena, count->field);
+    return copy;
 }
 
-// The number that an increment finds: 0 if the key is not there.
-static enum gr_err find_number(struct gr_node *node, enum gr_add add,
-    const struct gr_record *filled, gr_number *ret, bool *ret_absent)
+static enum gr_type type_of(const struct gr_increment *count)
 {
-    bool counts;
-    struct gr_record view = gr_counter_view(&node->scratch, filled, &counts);
-    const struct gr_sibling *shown = gr_record_winner(&view);
+    return count->of_field ? GR_TYPE_HASH : GR_TYPE_STRING;
+}
+
+// The number that an increment finds: 0 if it is not there.
+static enum gr_err find_number(struct gr_node *node, const struct gr_increment *count,
+    const struct gr_record *seen, const struct gr_value *value, gr_number *ret)
+{
     *ret = 0;
-    *ret_absent = shown == NULL || gr_sibling_due(shown, node->wall);
-    if (*ret_absent)
-        return GR_OK;
-    if (add == GR_ADD_WHOLE)
+    if (value->type != type_of(count))
+        return value->type == GR_TYPE_NONE ? GR_OK : GR_ERR_WRONG_TYPE;
+    const struct gr_sibling *shown =
+        gr_value_shown(&node->scratch, gr_folder_find(seen, value->type, count->field));
+    if (shown == NULL) {
+        bool full = value->count >= GR_ELEMENTS_MAX ||
+                    gr_folder_census(seen).bytes + count->field.size > GR_VALUE_BYTES_MAX;
+        return full ? GR_ERR_LIMIT_ELEMENTS : GR_OK;
+    }
+    if (count->add == GR_ADD_WHOLE)
         return gr_number_read_whole(shown->value, ret) ? GR_OK : GR_ERR_NO_INTEGER;
     return gr_number_read(shown->value, ret) ? GR_OK : GR_ERR_NO_FLOAT;
+}
+
+// count-3.
+static enum gr_err check_ticket(struct gr_node *node, const struct gr_keyop *op, bool *ret_counted)
+{
+    const struct gr_dot *once = &op->draw.count->once;
+    const struct gr_clock *clock = &node->partition[op->partition].clock;
+    *ret_counted = false;
+    if (once->counter == 0)
+        return GR_OK;
+    if (gr_clock_base(clock, once->actor) == UINT64_MAX)
+        return GR_ERR_OLD_TICKET;
+    bool has = gr_clock_has(clock, once);
+    *ret_counted = has && GR_RULE(node, TICKET_AGAIN);
+    bool gave = gr_dots_given(node, &op->key, once) != NULL || !GR_RULE(node, TICKET_ANYWHERE);
+    return has || gave ? GR_OK : GR_ERR_NO_TICKET;
+}
+
+static void write_again(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_record *filled, struct gr_drawn *ret)
+{
+    gr_probe(&node->probes, GR_PROBE_TICKET_COUNTED);
+    struct gr_record shares = gr_counter_shares(&node->scratch, filled);
+    ret->dot = gr_dot_draw(node, op->partition);
+    shares.context = gr_context_make(&node->scratch, NULL, 0, &ret->dot, 1);
+    for (uint32_t i = 0; i < shares.count; i++)
+        shares.context = gr_context_with(&node->scratch, &shares.context, &shares.sibling[i].dot);
+    ret->written = shares;
+}
+
+// count-1. `first`: what the write does before it counts.
+static void write_increment(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_record *filled, const struct gr_record *first, gr_hybrid time,
+    struct gr_drawn *ret)
+{
+    struct gr_arena *arena = &node->scratch;
+    const struct gr_increment *count = op->draw.count;
+    bool once = count->once.counter != 0, takes;
+    struct gr_pen pen = gr_count_pen(node, op->partition);
+    struct gr_record then = gr_record_merge(arena, filled, first);
+    const struct gr_record *row = gr_folder_find(&then, type_of(count), count->field);
+    bool opens = gr_counter_own(row, &pen) == NULL;
+    bool more = once || !gr_record_empty(first) || (pen.over != 0 && row->count > 0);
+    ret->dot = once ? count->once : gr_dot_draw(node, op->partition);
+    struct gr_dot share =
+        opens && more && GR_RULE(node, SHARE_NAMED) ? gr_dot_draw(node, op->partition) : ret->dot;
+    struct gr_record added = gr_counter_add(arena, row, &pen, &share, time, count->amount, &takes);
+    if (added.count > 1)
+        gr_probe(&node->probes, GR_PROBE_SHARE_FOLDED);
+    added = gr_change_at(arena, type_of(count), count->field, &added);
+    ret->written = gr_record_merge(arena, first, &added);
+    if (!gr_record_empty(first) || (takes && !count->of_field)) // change-4
+        ret->written.context = gr_context_with(arena, &ret->written.context, &ret->dot);
+}
+
+// count-2.
+static bool must_read(struct gr_node *node, const struct gr_keyop *op, const struct gr_record *seen,
+    const struct gr_value *value)
+{
+    if (!gr_value_tells(seen, value))
+        return true;
+    return !op->draw.count->read && GR_RULE(node, COUNT_ALONE) &&
+           (value->due || value->mixed || (value->type == GR_TYPE_NONE && seen->folder != NULL) ||
+               gr_board_may_lack(node, op->partition));
 }
 
 enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, struct gr_drawn *ret)
 {
-    const struct gr_draw *draw = &op->draw;
-    gr_number number;
-    bool absent;
-    enum gr_err err = find_number(node, draw->add, filled, &number, &absent);
+    const struct gr_increment *count = op->draw.count;
+    gr_assert(count->add != GR_ADD_NOTHING);
+    struct gr_record seen = gr_record_merge(&node->scratch, filled, &op->draw.shares);
+    if (node->partition[op->partition].damage != NULL)
+        return GR_ERR_LOADING; // count-4
+    if (!gr_horizon_signs(node, &seen.context))
+        return GR_ERR_BUSY;
+    if (count->add == GR_ADD_TICKET) {
+        ret->dot = gr_dot_draw(node, op->partition);
+        return GR_OK;
+    }
+    bool counted;
+    enum gr_err err = check_ticket(node, op, &counted);
     if (err != GR_OK)
         return err;
-    number += draw->amount;
-    if (!gr_number_fits(number, draw->add == GR_ADD_WHOLE))
-        return GR_ERR_OVERFLOW;
-    if (!gr_horizon_signs(node, &filled->context))
-        return GR_ERR_BUSY;
-    ret->dot = gr_dot_draw(node, op->partition);
-    gr_hybrid before = gr_node_hybrid(node, gr_record_time_max(filled));
-    const struct gr_sibling *own = own_share(node, filled);
-    struct gr_share sum = {0};
-    struct gr_sibling share = {.dot = ret->dot, .share = true};
-    if (own != NULL) { // count-1
-        share = *own;
-        sum = gr_share_read(own);
+    struct gr_value value = gr_value_of(&node->scratch, &seen, node->wall);
+    if (must_read(node, op, &seen, &value))
+        return GR_ERR_READ_FIRST;
+    gr_number number;
+    err = find_number(node, count, &seen, &value, &number);
+    if (counted) {
+        number = err == GR_OK ? number : 0; // it was replaced since
+        write_again(node, op, filled, ret);
+    } else if (err != GR_OK) {
+        return err;
+    } else {
+        number += count->amount;
+        if (!gr_number_fits(number, count->add == GR_ADD_WHOLE))
+            return GR_ERR_OVERFLOW;
+        gr_hybrid above =
+            GR_MAX(gr_record_time_max(&seen), count->read ? gr_record_time_max(filled) : 0);
+        gr_hybrid time = gr_node_hybrid(node, above);
+        struct gr_record first =
+            gr_change_begin(&node->scratch, &seen, &value, time, node->config.canary);
+        write_increment(node, op, filled, &first, time, ret);
     }
-    if (absent) { // count-2
-        sum.seen_at = share.origin.time;
-        sum.seen = sum.sum;
-        share.touch = before;
-        share.expires.ms = 0;
-    }
-    sum.sum += draw->amount;
-    share.origin.time = gr_node_hybrid(node, before);
-    share.value = gr_share_write(&node->scratch, &sum);
-    struct gr_sibling *one = gr_arena_new(&node->scratch, struct gr_sibling);
-    *one = share;
-    struct gr_record written = {.sibling = one, .count = 1};
-    struct gr_dot dots[] = {share.dot, ret->dot};
-    written.context = gr_context_make(&node->scratch, NULL, 0, dots, 2);
-    if (absent) {
-        struct gr_record others = others_shares(node, filled, own);
-        others = gr_counter_reset(&node->scratch, &others, before);
-        written.context = gr_context_join(&node->scratch, &filled->context, &written.context);
-        written = gr_counter_with(&node->scratch, &written, &others);
-    }
-    ret->written = written;
     char digits[GR_NUMBER_TEXT_BYTES];
     ret->shown = gr_arena_copy(&node->scratch, gr_bytes(digits, gr_number_print(number, digits)));
     return GR_OK;
-}
-
-// ---- clearing up -----------------------------------------------------------------------------
-
-static void forget(struct gr_node *node, struct whole *whole)
-{
-    gr_list_remove(&node->wholes, &whole->link);
-    gr_arena_deinit(&whole->arena);
-    gr_hook_memory(whole, 0);
-}
-
-// A share that counts no more, and to which nobody can add without this node knowing: it is of this run, or of one
-// that the horizon stands for.
-static const struct gr_sibling *spent_share(
-    const struct gr_node *node, uint32_t partition, const struct gr_record *record)
-{
-    const struct gr_clock *clock = &node->partition[partition].clock;
-    for (uint32_t i = 0; i < record->count; i++) {
-        const struct gr_sibling *sibling = &record->sibling[i];
-        if (sibling->share && !gr_share_counts(sibling) &&
-            (gr_actor_compare(sibling->dot.actor, node->config.actor) == 0 ||
-                gr_actor_number(sibling->dot.actor) <= gr_clock_horizon(clock)))
-            return sibling;
-    }
-    return NULL;
-}
-
-void gr_count_look(struct gr_node *node, const struct gr_key *key, const struct gr_record *record)
-{
-    uint32_t partition = gr_ring_partition(node->ring, key->slot);
-    if (spent_share(node, partition, record) == NULL || node->wholes.count == WHOLES_MAX)
-        return;
-    struct whole *whole = gr_hook_memory(NULL, sizeof *whole);
-    *whole = (struct whole){.number = node->writes};
-    whole->key = gr_key_copy(&whole->arena, key);
-    gr_list_append(&node->wholes, &whole->link);
-}
-
-struct gr_record gr_count_end(
-    struct gr_node *node, struct gr_keyop *op, const struct gr_record *filled)
-{
-    gr_assert(op->kind == GR_KEYOP_TIDY);
-    const struct gr_sibling *spent = spent_share(node, op->partition, filled);
-    if (spent == NULL || !gr_horizon_signs(node, &filled->context))
-        return GR_RECORD_NOTHING; // it counts again
-    op->dot = gr_dot_draw(node, op->partition);
-    struct gr_dot dots[] = {spent->dot, op->dot};
-    return (struct gr_record){.context = gr_context_make(&node->scratch, NULL, 0, dots, 2)};
-}
-
-bool gr_count_next(struct gr_node *node, struct gr_key *ret)
-{
-    struct gr_list_node *first = node->wholes.first;
-    struct whole *whole = first == NULL ? NULL : GR_CONTAINER(first, struct whole, link);
-    if (whole == NULL || (whole->number > node->synced && GR_RULE(node, SHARE_EARLY))) // count-3
-        return false;
-    *ret = gr_key_copy(&node->scratch, &whole->key);
-    forget(node, whole);
-    return true;
-}
-
-void gr_count_deinit(struct gr_node *node)
-{
-    while (node->wholes.first != NULL)
-        forget(node, GR_CONTAINER(node->wholes.first, struct whole, link));
 }

@@ -52,18 +52,22 @@ static void forget(struct gr_node *node, struct gr_given *given)
     gr_hook_memory(given, 0);
 }
 
+struct gr_given *gr_dots_given(
+    struct gr_node *node, const struct gr_key *key, const struct gr_dot *dot)
+{
+    struct gr_map_node *at = gr_map_first(&node->given, key->hash);
+    while (at != NULL && !gr_dot_equal(&GR_CONTAINER(at, struct gr_given, by_key)->dot, dot))
+        at = gr_map_again(at);
+    return at == NULL ? NULL : GR_CONTAINER(at, struct gr_given, by_key);
+}
+
 void gr_dots_came(struct gr_node *node, const struct gr_key *key, const struct gr_dot *dot)
 {
     if (node->givens.count == 0 || gr_actor_compare(dot->actor, node->config.actor) != 0)
         return;
-    for (struct gr_map_node *at = gr_map_first(&node->given, key->hash); at != NULL;
-         at = gr_map_again(at)) {
-        struct gr_given *given = GR_CONTAINER(at, struct gr_given, by_key);
-        if (gr_dot_equal(&given->dot, dot)) {
-            forget(node, given);
-            return;
-        }
-    }
+    struct gr_given *given = gr_dots_given(node, key, dot);
+    if (given != NULL)
+        forget(node, given);
 }
 
 // An exchange may have brought it.
@@ -93,7 +97,9 @@ void gr_dots_give(struct gr_node *node, const struct gr_keyop *op, const struct 
         make_room(node);
     struct gr_given *given = gr_hook_memory(NULL, sizeof *given);
     *given = (struct gr_given){.partition = op->partition, .dot = drawn->dot, .since = node->now};
-    given->seen = gr_context_copy(&given->arena, op->draw.plain ? &drawn->seen : &op->draw.seen);
+    struct gr_record seen = gr_record_empty(&op->draw.shares) ? drawn->shares : op->draw.shares;
+    seen.context = op->draw.plain ? drawn->seen : op->draw.seen;
+    given->seen = gr_record_copy(&given->arena, &seen, false);
     gr_map_insert(&node->given, &given->by_key, op->key.hash);
     gr_list_append(&node->givens, &given->link);
 }
@@ -110,27 +116,27 @@ uint32_t gr_dots_missing(const struct gr_node *node, struct gr_span age)
     return count;
 }
 
-// dots-2, dots-3.
-static struct gr_context all_named(struct gr_node *node, const struct gr_keyop *op,
+// dots-2, dots-3. What is here, as it will be when those have come, but for their values.
+static struct gr_record all_named(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, gr_hybrid *above)
 {
     const struct gr_partition *p = &node->partition[op->partition];
-    struct gr_context seen = filled->context;
-    struct gr_dot last = {node->config.actor, p->counter};
-    bool gap = p->counter > gr_clock_base(&p->clock, last.actor);
-    if (gap && !p->unsure) {
-        struct gr_context own = gr_context_make(&node->scratch, &last, 1, NULL, 0);
-        seen = gr_context_join(&node->scratch, &seen, &own);
-    }
+    struct gr_record seen = *filled;
     for (struct gr_map_node *at = gr_map_first(&node->given, op->key.hash); at != NULL;
          at = gr_map_again(at)) {
         const struct gr_given *given = GR_CONTAINER(at, struct gr_given, by_key);
         if (given->partition != op->partition || !GR_RULE(node, GIVEN_FORGOTTEN))
             continue;
-        struct gr_context dot = gr_context_make(&node->scratch, NULL, 0, &given->dot, 1);
-        seen = gr_context_join(&node->scratch, &seen, &dot);
-        seen = gr_context_join(&node->scratch, &seen, &given->seen);
-        *above = node->hybrid; // its node had a time above when it asked
+        seen = gr_record_merge(&node->scratch, &seen, &given->seen);
+        seen.context = gr_context_with(&node->scratch, &seen.context, &given->dot);
+        *above = GR_MAX(
+            node->hybrid, gr_record_time_max(&seen)); // its node had a time above when it asked
+    }
+    struct gr_dot last = {node->config.actor, p->counter};
+    bool gap = p->counter > gr_clock_base(&p->clock, last.actor);
+    if (gap && !p->unsure) {
+        struct gr_context own = gr_context_make(&node->scratch, &last, 1, NULL, 0);
+        seen.context = gr_context_join(&node->scratch, &seen.context, &own);
     }
     return seen;
 }
@@ -167,18 +173,25 @@ static struct judgement judge(const struct gr_record *filled, const struct gr_co
     return is;
 }
 
-// counter-2: what the write had not seen is none of its business.
-static struct gr_record seen_shares(
-    struct gr_node *node, const struct gr_record *filled, const struct gr_context *seen)
+struct gr_scope gr_dots_scope(struct gr_arena *arena, const struct gr_draw *draw)
 {
-    struct gr_record shares = gr_counter_shares(&node->scratch, filled);
-    struct gr_sibling *sibling = (struct gr_sibling *)shares.sibling;
-    uint32_t kept = 0;
-    for (uint32_t i = 0; i < shares.count; i++)
-        if (gr_context_covers(seen, &sibling[i].dot))
-            sibling[kept++] = sibling[i];
-    shares.count = kept;
-    return shares;
+    const struct gr_increment *count = draw->count;
+    if (count == NULL)
+        return (struct gr_scope){
+            .all = draw->plain || draw->exact || !gr_context_empty(&draw->seen)};
+    if (!count->of_field || (count->read && !gr_record_is_part(&draw->shares)))
+        return GR_SCOPE_ALL;
+    struct gr_scope field = {.type = GR_TYPE_HASH, .name = &count->field, .count = 1};
+    return gr_scope_copy(arena, &field);
+}
+
+// A context names dots: it says nothing of sums, nor of what elements have seen.
+static bool is_typed(struct gr_node *node, const struct gr_record *filled, bool counts)
+{
+    if (!counts && filled->folder == NULL)
+        return false;
+    enum gr_type type = gr_value_of(&node->scratch, filled, node->wall).type;
+    return counts || type == GR_TYPE_HASH || type == GR_TYPE_SET;
 }
 
 enum gr_err gr_dots_name(struct gr_node *node, const struct gr_keyop *op,
@@ -187,20 +200,29 @@ enum gr_err gr_dots_name(struct gr_node *node, const struct gr_keyop *op,
     gr_assert(op->kind == GR_KEYOP_PUT);
     const struct gr_draw *draw = &op->draw;
     *ret = (struct gr_drawn){.seen = draw->seen};
-    if (draw->add != GR_ADD_NOTHING) {
+    if (draw->count != NULL) {
         *ret_lacks = !gr_record_complete(filled);
         return *ret_lacks ? GR_OK : gr_count_add(node, op, filled, ret);
     }
-    if (draw->plain)
-        ret->seen = all_named(node, op, filled, &ret->above);
+    if (draw->plain) {
+        struct gr_record seen = all_named(node, op, filled, &ret->above);
+        ret->seen = seen.context;
+        ret->shares = gr_change_remains(&node->scratch, &seen);
+    }
     struct judgement is = judge(filled, &ret->seen);
     ret->above = GR_MAX(ret->above, is.above);
     if (!draw->remove && is.kept >= node->config.siblings_max)
         return GR_ERR_LIMIT_SIBLINGS;
-    if (is.counts && draw->exact)
+    if (draw->exact && is_typed(node, filled, is.counts))
         return GR_ERR_WRONG_TYPE;
-    if (is.shares)
-        ret->shares = seen_shares(node, filled, &ret->seen);
+    if (!draw->plain &&
+        (is.shares || (draw->exact && filled->folder !=
+                                          NULL))) { // what it had not seen is none of its business
+        struct gr_record remains = gr_change_remains(&node->scratch, filled);
+        ret->shares = gr_change_covered(&node->scratch, &remains, &ret->seen);
+    }
+    if (filled->folder != NULL) // value-1
+        ret->above = GR_MAX(ret->above, gr_record_time_max(filled));
     *ret_lacks = is.lacks_values;
     if (is.lacks_values)
         return GR_OK;

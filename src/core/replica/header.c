@@ -10,13 +10,14 @@
 //   remembered -> asked for: stays when others go -> in the way, and not asked for since: forgotten
 //
 // Which go: the second chance of Corbato, 1968; a hand goes round the buckets of the map. Owns:
-// node->headers. Bounds: header_bytes_max; a header of at most SIBLINGS_MAX siblings and DOTS_MAX dots.
+// node->headers. Bounds: header_bytes_max; a header of at most SIBLINGS_MAX siblings and DOTS_MAX dots,
+// and of no hash or set.
 #include "core/replica/replica.h"
 
 #include <string.h>
 
 enum {
-    SIBLINGS_MAX = 4, // a header larger than this is not worth remembering
+    SIBLINGS_MAX = 16, // a header larger than this is not worth remembering
     DOTS_MAX = 16,
     VALUE_BYTES_MAX = UINT16_MAX,
     MAP_BYTES = 16, // of the map and the allocator, for each
@@ -181,7 +182,8 @@ static void make_room(struct gr_node *node)
 static bool is_small(const struct gr_record *stored, bool bare)
 {
     const struct gr_context *context = &stored->context;
-    if (stored->count > SIBLINGS_MAX || context->vv_count + context->cloud_count > DOTS_MAX)
+    if (stored->folder != NULL || stored->count > SIBLINGS_MAX ||
+        context->vv_count + context->cloud_count > DOTS_MAX)
         return false;
     for (uint32_t i = 0; i < stored->count; i++) {
         int64_t expires = stored->sibling[i].expires.ms;

@@ -222,8 +222,8 @@ bool gr_horizon_admits(
     if ((op->kind != GR_KEYOP_DELTA && op->kind != GR_KEYOP_REPAIR) || op->unreadable)
         return true;
     bool late = is_late(node, op->partition, &op->dot);
-    for (uint32_t i = 0; i < incoming->count && !late; i++)
-        late = is_late(node, op->partition, &incoming->sibling[i].dot);
+    for (struct gr_siblings all = {.of = incoming}; !late && gr_siblings_next(&all);)
+        late = is_late(node, op->partition, &all.at->dot);
     return !late || !GR_RULE(node, HORIZON_LATE);
 }
 
@@ -268,6 +268,7 @@ void gr_horizon_on_called(struct gr_node *node, uint64_t number, struct gr_actor
         node->horizon.called_at = node->now;
     node->horizon.called = number;
     node->config.actor = actor;
+    node->horizon.first = GR_MIN(node->horizon.first, gr_actor_number(actor)); // horizon-7
     gr_dots_forget(node);
     for (uint32_t p = 0; p < node->ring->partitions; p++) {
         node->partition[p].counter = 0;
@@ -281,6 +282,7 @@ void gr_horizon_init(struct gr_node *node)
     uint64_t called = node->config.called;
     gr_assert(called == 0 || gr_actor_number(node->config.actor) > called); // horizon-1
     node->horizon = (struct gr_horizon){.called = called, .oldest = UINT64_MAX};
+    node->horizon.first = gr_actor_number(node->config.actor);
     node->horizon.closed = called; // as far as it may have said before
     node->horizon.timer.kind = GR_TIMER_HORIZON;
 }

@@ -14,9 +14,10 @@ uint32_t gr_leftover_present(const struct gr_node *node)
     return (node->sweep_partition - 1) % node->ring->partitions;
 }
 
-void gr_leftover_await(struct gr_partition *p, const struct gr_context *left)
+static void await(struct gr_partition *p, const struct gr_context *left)
 {
-    gr_assert(!gr_context_empty(left));
+    if (gr_context_empty(left))
+        return;
     // All of it must go before the record is rid of it: one entry is as good as another.
     const struct gr_dot *wait = left->vv_count > 0 ? &left->vv[0] : &left->cloud[0];
     for (uint32_t i = 0; i < p->awaited_count; i++) {
@@ -31,6 +32,13 @@ void gr_leftover_await(struct gr_partition *p, const struct gr_context *left)
         p->awaited = gr_hook_memory(p->awaited, p->awaited_capacity * sizeof *p->awaited);
     }
     p->awaited[p->awaited_count++] = *wait;
+}
+
+void gr_leftover_await(struct gr_partition *p, const struct gr_record *stored)
+{
+    await(p, &stored->context);
+    for (uint32_t i = 0; i < gr_record_elements(stored); i++)
+        await(p, &stored->folder->element[i].record.context);
 }
 
 void gr_leftover_soon(struct gr_node *node, struct gr_partition *p)

@@ -132,7 +132,7 @@ static void add_page(struct gr_node *node, struct gr_range *range, const struct 
         gr_cursor cursor = gr_cursor_of(entry->key.slot, entry->key.hash);
         gr_assert(cursor >= range->frontier && cursor < end);
         gr_tally_add(node, range, cursor, none, gr_tally_hash(node, &entry->key, &entry->record),
-            entry->record.count > 0);
+            gr_value_exists(&entry->record));
     }
     for (uint32_t i = 0; i < range->note_count; i++) {
         const struct gr_range_note *note = &range->note[i];

@@ -18,6 +18,8 @@
 //   replica-6  A state that shows a value which would be refused here, as seen and gone, waits with
 //       the pen until the leaf of its key was summed after the read (absence.c).
 //   replica-7  What was let go while it was read is not shown: the clock that it needs is gone.
+//   replica-8  A reader of elements that a write has overtaken reads again with the pen: no header answers
+//       him, and a key that is written all the time would never.
 //
 //   submit --busy--> freed
 //     | reader:  from its header, or READ -> gr_replica_on_read -> answered (replica-1)
@@ -48,7 +50,8 @@ struct gr_keyop *gr_keyop_new(
         node->memory + bytes > node->config.memory_max)
         return NULL;
     struct gr_keyop *op = gr_hook_memory(NULL, sizeof *op);
-    *op = (struct gr_keyop){.kind = kind, .since = node->arrived, .deadline = GR_NEVER};
+    *op = (struct gr_keyop){
+        .kind = kind, .scope.all = true, .since = node->arrived, .deadline = GR_NEVER};
     gr_arena_reserve(&op->arena, bytes + key->key.size + key->bucket.size + ONE_SIBLING_BYTES);
     op->key = gr_key_copy(&op->arena, key);
     op->partition = gr_ring_partition(node->ring, key->slot);
@@ -74,9 +77,11 @@ static void emit_read(struct gr_node *node, struct gr_keyop *op)
     op->version = op->latch->version;
     gr_map_insert(&node->keyops, &op->by_ticket, op->ticket);
     node->stats.replica_reads++;
-    gr_node_emit(
-        node, &(struct gr_effect){
-                  .type = GR_EFFECT_READ, .ticket = op->ticket, .key = op->key, .bare = op->bare});
+    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_READ,
+                           .ticket = op->ticket,
+                           .key = op->key,
+                           .bare = op->bare,
+                           .scope = &op->scope});
 }
 
 // Whoever asked still waits. A key that is written all the time must not keep a reader for ever.
@@ -87,6 +92,11 @@ static bool is_wanted(struct gr_node *node, const struct gr_keyop *op)
 }
 
 // ---- reading -------------------------------------------------------------------------------
+
+static bool is_reader(const struct gr_keyop *op)
+{
+    return op->kind == GR_KEYOP_READ || op->kind == GR_KEYOP_SHOW;
+}
 
 // The filled state of a record as it is stored now. `kept`: the partition may be shown (replica-7).
 static enum gr_err fill(struct gr_node *node, uint32_t partition, bool kept, bool reads,
@@ -113,7 +123,7 @@ bool gr_replica_glance(
 static void tell_state(
     struct gr_node *node, struct gr_keyop *op, enum gr_err status, const struct gr_record *stored)
 {
-    gr_assert(op->kind == GR_KEYOP_READ || op->kind == GR_KEYOP_SHOW);
+    gr_assert(is_reader(op));
     struct gr_record filled = GR_RECORD_NOTHING;
     bool reads = op->kind == GR_KEYOP_READ;
     bool kept = reads && !op->repairs ? gr_holder_shows(node, op->partition)
@@ -130,153 +140,18 @@ static void end_reader(
     if (op->kind == GR_KEYOP_READ && !op->repairs)
         gr_node_foreground(node, op->since);
     tell_state(node, op, status, stored);
+    bool holds = latch != NULL && latch->holder == op; // replica-8
     gr_keyop_free(node, op);
     if (latch == NULL) // it was answered at once
         return;
     // Telling may have started other work on the key: the reader has kept the latch until now.
     gr_assert(latch->readers > 0);
     latch->readers--;
-    gr_latch_rest(node, latch);
+    latch->holder = holds ? NULL : latch->holder;
+    run_queue(node, latch);
 }
 
 // ---- writing -------------------------------------------------------------------------------
-
-// What one write changes of the expiry index: the due minutes of siblings that came and went, or
-// have another end.
-static uint32_t due_of(struct gr_arena *arena, const struct gr_record *record,
-    const struct gr_record *other, const struct gr_wall **ret)
-{
-    struct gr_wall *due = gr_arena_array(arena, struct gr_wall, record->count);
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < record->count; i++) {
-        const struct gr_sibling *sibling = &record->sibling[i];
-        const struct gr_sibling *found = gr_record_find(other, &sibling->dot);
-        if (sibling->expires.ms != 0 && (found == NULL || found->expires.ms != sibling->expires.ms))
-            due[count++] = sibling->expires;
-    }
-    *ret = due;
-    return count;
-}
-
-// A removed sibling may share its minute with one that stays: the row must stay with it.
-static uint32_t due_gone(struct gr_arena *arena, const struct gr_record *before,
-    const struct gr_record *after, const struct gr_wall **ret)
-{
-    uint32_t count = due_of(arena, before, after, ret), kept = 0;
-    struct gr_wall *due = (struct gr_wall *)*ret;
-    for (uint32_t i = 0; i < count; i++) {
-        bool shared = false;
-        for (uint32_t k = 0; k < after->count && !shared; k++)
-            shared = after->sibling[k].expires.ms != 0 &&
-                     gr_wall_minute(after->sibling[k].expires) == gr_wall_minute(due[i]);
-        if (!shared)
-            due[kept++] = due[i];
-    }
-    return kept;
-}
-
-// The rows of the actors whose dots a write made seen; a few may stand twice, which does no harm.
-static uint32_t changed_rows(struct gr_node *node, const struct gr_clock *clock,
-    const struct gr_record *incoming, const struct gr_dot *dot,
-    const struct gr_clock_row *const **ret)
-{
-    uint32_t max = incoming->count + 1, count = 0;
-    const struct gr_clock_row **row =
-        gr_arena_array(&node->scratch, const struct gr_clock_row *, max);
-    for (uint32_t i = 0; i < max; i++) {
-        const struct gr_dot *seen = i < incoming->count ? &incoming->sibling[i].dot : dot;
-        const struct gr_clock_row *changed =
-            seen->counter == 0 ? NULL : gr_clock_row(clock, seen->actor);
-        gr_assert(changed != NULL || seen->counter == 0 || gr_clock_has(clock, seen)); // replica-2
-        if (changed != NULL && (count == 0 || row[count - 1] != changed))
-            row[count++] = changed;
-    }
-    *ret = row;
-    return count;
-}
-
-static bool learn(struct gr_partition *p, const struct gr_dot *dot)
-{
-    bool learned = gr_clock_add(&p->clock, dot);
-    if (learned)
-        gr_leftover_moved(p, dot->actor);
-    return learned;
-}
-
-static bool clock_learns(struct gr_node *node, uint32_t partition, const struct gr_key *key,
-    const struct gr_record *incoming, const struct gr_dot *dot)
-{
-    gr_assert(node->store == GR_OK); // it will hold what is learned
-    struct gr_partition *p = &node->partition[partition];
-    gr_assert(!p->dropping || (incoming->count == 0 && dot->counter == 0)); // drop-1
-    bool learned = false;
-    for (uint32_t i = 0; i < incoming->count; i++)
-        learned |= learn(p, &incoming->sibling[i].dot);
-    if (dot->counter != 0) {
-        learned |= learn(p, dot);
-        gr_dots_came(node, key, dot);
-    }
-    const struct gr_clock_row *row = gr_clock_row(&p->clock, dot->actor);
-    if (row != NULL && row->interval_count > 0)
-        gr_probe(&node->probes, GR_PROBE_CLOCK_GAP);
-    p->hashed &= !learned;
-    return learned;
-}
-
-// The index row that led here names a value that is not there: its record was lost.
-static bool is_stale(const struct gr_keyop *op, const struct gr_record *record)
-{
-    return op->kind == GR_KEYOP_EXPIRE && op->due.ms != 0 && !gr_record_ends_in(record, op->due);
-}
-
-static void emit_write(struct gr_node *node, struct gr_keyop *op, const struct gr_record *before,
-    const struct gr_record *after, const struct gr_record *incoming)
-{
-    gr_assert(op->latch->holder == op || !GR_RULE(node, NO_LATCH)); // replica-1
-    gr_assert(gr_record_complete(after));                           // absence-2
-    struct gr_partition *p = &node->partition[op->partition];
-    bool gone =
-        after->count == 0 && (gr_context_empty(&after->context) || !GR_RULE(node, BARE_DELETE));
-    gr_assert(gone || op->kind != GR_KEYOP_DROP);
-    // What is restripped stands in the index, whatever its row says: that may have been lost.
-    bool left_before = !gr_context_empty(&before->context) || op->kind == GR_KEYOP_RESTRIP;
-    bool left_after = !gone && !gr_context_empty(&after->context);
-    gr_assert(op->kind != GR_KEYOP_PUT || op->dot.counter > 0);
-    ++node->writes;
-    gr_tally_written(node, op, after, gr_tally_hash(node, &op->key, before),
-        gone ? (struct gr_sum){0} : gr_tally_hash(node, &op->key, after),
-        (after->count > 0) - (before->count > 0));
-    struct gr_store_write write = {
-        .number = node->writes,
-        .partition = op->partition,
-        .key = op->key,
-        .record = gone ? NULL : after,
-        .counter = gr_holder_counter(node, p),
-        .count = p->count,
-        .sum = p->sum,
-        .leftover = (int)left_after - (int)left_before,
-        .sync = gr_keyop_wants_sync(node, op),
-    };
-    write.row_count = changed_rows(node, &p->clock, incoming, &op->dot, &write.row);
-    write.due_add_count = due_of(&node->scratch, after, before, &write.due_add);
-    write.due_remove_count = due_gone(&node->scratch, before, after, &write.due_remove);
-    if (is_stale(op, before) && is_stale(op, after)) {
-        write.due_remove = &op->due;
-        write.due_remove_count = 1;
-    }
-    if (gone && before->count > 0)
-        gr_probe(&node->probes, GR_PROBE_RECORD_GONE);
-    if (after->count == 0 && left_after)
-        gr_probe(&node->probes, GR_PROBE_RECORD_MARKER);
-    node->stats.replica_writes++;
-    gr_holder_wrote(node);
-    op->latch->version++;
-    if (gone)
-        gr_header_remember(node, &op->key, &GR_RECORD_NOTHING);
-    else if (GR_RULE(node, OLD_CACHE))
-        gr_header_remember(node, &op->key, after);
-    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
-}
 
 // True if a sibling that would stay under this context has no value here.
 static bool lacks_values(const struct gr_record *record, const struct gr_context *context)
@@ -389,13 +264,16 @@ static enum applied apply(
         incoming = end_due(node, op);
     }
     if (op->kind == GR_KEYOP_TIDY) {
-        incoming = gr_count_end(node, op, &filled);
+        if (lacks_values(&filled, &GR_CONTEXT_NOTHING))
+            return NEEDS_VALUES;
+        incoming = gr_spent_end(node, op, &filled);
         if (op->dot.counter == 0)
             return APPLIED;
     }
     *ret_err = gr_absence_admit(node, op, &filled, &incoming);
     if (*ret_err != GR_OK)
         return APPLIED;
+    gr_assert(!gr_record_is_part(stored) || gr_context_empty(&incoming.context)); // folder-4
     struct gr_record merged = op->kind == GR_KEYOP_DROP
                                   ? GR_RECORD_NOTHING
                                   : gr_record_merge(&node->scratch, &filled, &incoming);
@@ -409,16 +287,15 @@ static enum applied apply(
         return WAITS;
     if (*ret_err != GR_OK)
         return APPLIED;
-    bool learned = clock_learns(node, op->partition, &op->key, &incoming, &op->dot);
+    bool learned = gr_write_learn(node, op, &incoming);
     struct gr_record after = gr_record_strip(&node->scratch, &merged, &p->clock);
-    bool changed = !gr_record_equal(&after, stored); // of a header, emit_write changes what it says
-    if (!gr_context_empty(&after.context))
-        gr_leftover_await(&node->partition[op->partition], &after.context);
-    bool stale = is_stale(op, stored) ||
-                 (op->kind == GR_KEYOP_RESTRIP && gr_context_empty(&stored->context));
+    bool changed = !gr_record_equal(&after, stored);
+    gr_leftover_await(p, &after);
+    bool stale = gr_write_is_stale(op, stored) ||
+                 (op->kind == GR_KEYOP_RESTRIP && !gr_folder_has_context(stored));
     if (learned || changed || op->unreadable || stale)
-        emit_write(node, op, stored, &after, &incoming);
-    gr_count_look(node, &op->key, &merged);
+        gr_write_emit(node, op, stored, &after, &incoming);
+    gr_spent_look(node, &op->key, &merged);
     op->write_number = node->writes;
     if (op->kind == GR_KEYOP_PUT && merged.count > 1)
         gr_probe(&node->probes, GR_PROBE_PUT_SIBLING);
@@ -470,7 +347,7 @@ static bool run_writer(struct gr_node *node, struct gr_keyop *op)
     gr_assert(latch->holder == op);
     enum gr_err err = GR_OK;
     struct gr_record stored;
-    bool known = gr_header_find(node, &op->key, GR_HEADER_ANY, &stored);
+    bool known = !is_reader(op) && gr_header_find(node, &op->key, GR_HEADER_ANY, &stored);
     enum applied done = known ? apply(node, op, &stored, &err) : NEEDS_VALUES;
     if (done == WAITS)
         return false;
@@ -503,8 +380,10 @@ static void run_queue(struct gr_node *node, struct gr_latch *latch)
 enum gr_err gr_replica_submit(struct gr_node *node, struct gr_keyop *op)
 {
     gr_assert(op->latch == NULL && op->kind < GR_KEYOP_COVERED);
+    if (op->incoming.folder != NULL && (op->kind == GR_KEYOP_DELTA || op->kind == GR_KEYOP_TIDY))
+        op->scope = gr_scope_of(&op->arena, &op->incoming);
     node->memory += op->arena.bytes;
-    bool reads = op->kind == GR_KEYOP_READ || op->kind == GR_KEYOP_SHOW;
+    bool reads = is_reader(op);
     struct gr_record stored;
     enum gr_header_values values = op->bare ? GR_HEADER_BARE : GR_HEADER_WHOLE;
     if (reads && gr_header_find(node, &op->key, values, &stored)) {
@@ -543,7 +422,12 @@ static void reader_done(
     bool changed = latch->version != op->version && GR_RULE(node, FILL_NOW);
     if (status == GR_OK && changed && is_wanted(node, op)) {
         gr_probe(&node->probes, GR_PROBE_GET_READ_AGAIN);
-        emit_read(node, op);
+        if (stored->folder == NULL || latch->holder == op) {
+            emit_read(node, op);
+            return;
+        }
+        gr_list_append(&latch->queue, &op->link); // replica-8
+        run_queue(node, latch);
         return;
     }
     if (status == GR_OK && changed)
@@ -627,7 +511,7 @@ void gr_replica_on_read(struct gr_node *node, const struct gr_event *event)
         stored = GR_RECORD_NOTHING;
         op->unreadable = true;
     }
-    if (op->kind == GR_KEYOP_READ || op->kind == GR_KEYOP_SHOW)
+    if (is_reader(op))
         reader_done(node, op, status, &stored);
     else
         writer_done(node, op, status, &stored);
@@ -687,7 +571,7 @@ void gr_replica_deinit(struct gr_node *node)
         }
     }
     gr_headers_forget(node);
-    gr_count_deinit(node);
+    gr_spent_deinit(node);
     gr_assert(node->keyops.count == 0 && node->latches.count == 0);
     gr_map_deinit(&node->keyops);
     gr_map_deinit(&node->latches);

@@ -2,6 +2,7 @@
 #ifndef GR_CORE_REPLICA_REPLICA_H
 #define GR_CORE_REPLICA_REPLICA_H
 
+#include "core/data/change.h"
 #include "core/placement/holder.h"
 
 // ---- latch.c --------------------------------------------------------------------------------
@@ -53,7 +54,7 @@ enum gr_keyop_kind {
     GR_KEYOP_OFFERED, // merge that answer
     GR_KEYOP_COPY,    // write a record as a peer's exchange has shown it (exchange-7)
     GR_KEYOP_DROP,    // remove the record: the partition goes (drop.c)
-    GR_KEYOP_TIDY,    // take away a share that nobody needs any more (count.c)
+    GR_KEYOP_TIDY,    // take away a share that nobody needs any more (spent.c)
     GR_KEYOP_COVERED, // of no key: tell a peer, once all that was written until now is durable
     // Without a latch, because a hint never changes: hint.c
     GR_KEYOP_HINT, // keep a write for an owner that does not answer
@@ -100,11 +101,12 @@ struct gr_keyop {
     uint32_t partition;
     struct gr_latch *latch;
     uint64_t version;        // of the latch when the read was emitted
+    struct gr_scope scope;   // what it reads of the key: all, unless who makes it says less
     bool bare;               // READ: values are not wanted
     bool repairs;            // READ: for `peer`, which is behind (absence.c)
     bool durable;            // PUT, DELTA, HINT: acknowledged once it is durable, whatever the mode
     bool told;               // it was acknowledged when it was applied; its arena is empty
-    struct gr_draw draw;     // PUT; `seen` is borrowed as long as it is wanted
+    struct gr_draw draw;     // PUT; what it points to is borrowed as long as it is wanted
     uint64_t call;           // id of the call here that wants it, or 0:
     uint16_t peer;           // the node that does,
     uint64_t peer_call;      // and its call
@@ -144,6 +146,17 @@ void gr_keyop_wait(struct gr_node *node, struct gr_keyop *op);
 // Tells whoever waits how it ended, and frees it.
 void gr_keyop_end(struct gr_node *node, struct gr_keyop *op, enum gr_err err);
 
+// ---- write.c --------------------------------------------------------------------------------
+
+// The clock learns the dots of what the keyop brings (replica-2). False: it knew them.
+bool gr_write_learn(
+    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *incoming);
+// The index row that led here names a value that is not there: its record was lost.
+bool gr_write_is_stale(const struct gr_keyop *op, const struct gr_record *record);
+// One WRITE: the record, and what follows from it for clock, sums and indices.
+void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_record *before,
+    const struct gr_record *after, const struct gr_record *incoming);
+
 // ---- answer.c -------------------------------------------------------------------------------
 
 // A peer's DELTA, READ, REPAIR or DRAW.
@@ -165,14 +178,22 @@ void gr_replica_tell(
 // The turn of an increment has come: draws its dot, and makes the write.
 GR_MUST_USE enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, struct gr_drawn *ret);
+// This run, as one who counts in that partition.
+struct gr_pen gr_count_pen(const struct gr_node *node, uint32_t partition);
+// A deep copy; NULL of NULL.
+const struct gr_increment *gr_count_copy(struct gr_arena *arena, const struct gr_increment *count);
+
+// ---- spent.c --------------------------------------------------------------------------------
+
 // That is stored of the key now.
-void gr_count_look(struct gr_node *node, const struct gr_key *key, const struct gr_record *merged);
-// The turn of a TIDY has come: the write, or nothing.
-struct gr_record gr_count_end(
+void gr_spent_look(struct gr_node *node, const struct gr_key *key, const struct gr_record *record);
+// The next key to be cleared up and its shares that go, if what replaced their counters is on the disk;
+// in node->scratch.
+bool gr_spent_next(struct gr_node *node, struct gr_key *ret, struct gr_record *ret_shares);
+// The turn of a TIDY that has such shares has come: the write, or nothing.
+struct gr_record gr_spent_end(
     struct gr_node *node, struct gr_keyop *op, const struct gr_record *filled);
-// The next key to be cleared up, if what replaced its counter is on the disk; in node->scratch.
-bool gr_count_next(struct gr_node *node, struct gr_key *ret);
-void gr_count_deinit(struct gr_node *node);
+void gr_spent_deinit(struct gr_node *node);
 
 // ---- durability.c ---------------------------------------------------------------------------
 
@@ -200,7 +221,7 @@ struct gr_given {
     struct gr_arena arena;     // of `seen`
     uint32_t partition;
     struct gr_dot dot;
-    struct gr_context seen; // what that write replaces
+    struct gr_record seen; // what that write replaces, and the shares that go with it
     struct gr_instant since;
 };
 
@@ -213,8 +234,13 @@ void gr_dot_take_back(struct gr_node *node, uint32_t partition, const struct gr_
 // The turn of a PUT has come. `filled`: what is here of its key. *ret_lacks: the values are needed.
 GR_MUST_USE enum gr_err gr_dots_name(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, bool *ret_lacks, struct gr_drawn *ret);
+// What has to be read for that, in `arena`.
+struct gr_scope gr_dots_scope(struct gr_arena *arena, const struct gr_draw *draw);
 // It is a peer's: remembered until that write comes.
 void gr_dots_give(struct gr_node *node, const struct gr_keyop *op, const struct gr_drawn *drawn);
+// That dot was given for this key, and its write has not come; else NULL.
+struct gr_given *gr_dots_given(
+    struct gr_node *node, const struct gr_key *key, const struct gr_dot *dot);
 // A write of that key and dot was taken here.
 void gr_dots_came(struct gr_node *node, const struct gr_key *key, const struct gr_dot *dot);
 // Writes that were given their dots so long ago and have not come: each is a gap in the clocks of its
@@ -256,8 +282,8 @@ void gr_horizon_init(struct gr_node *node);
 
 // The partition whose left-over contexts are being looked at.
 uint32_t gr_leftover_present(const struct gr_node *node);
-// What was written to the partition keeps a context.
-void gr_leftover_await(struct gr_partition *partition, const struct gr_context *left);
+// What was written to the partition may keep a context.
+void gr_leftover_await(struct gr_partition *partition, const struct gr_record *stored);
 // Left-over contexts of the partition may go, all at once.
 void gr_leftover_soon(struct gr_node *node, struct gr_partition *partition);
 // Left-over contexts of the partition are being looked through, or will be soon.
@@ -470,6 +496,8 @@ struct gr_pair *gr_board_pair(struct gr_node *node, uint32_t partition, uint16_t
 // How far from it the owner at this position is to have everything: 0 when that was seen, 2 when it was
 // seen to lack something; between them it has just begun.
 int gr_board_lag(const struct gr_node *node, uint32_t partition, uint32_t position);
+// This node was apart from all other owners that are up, and has not been seen to have caught up.
+bool gr_board_may_lack(struct gr_node *node, uint32_t partition);
 // A run of that peer has begun: what it has may be less than what the one before had.
 void gr_board_anew(struct gr_node *node, uint16_t peer);
 // The hash that clocks are compared by (compare.c).

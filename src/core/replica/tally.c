@@ -73,14 +73,14 @@ static void watch_write(
         return; // the peer has it as well
     bool brought = (op->kind == GR_KEYOP_OFFER && op->peer_call == watch->exchange) ||
                    (op->kind == GR_KEYOP_OFFERED && op->call == watch->exchange);
-    uint32_t noted = 0;
-    for (uint32_t i = 0; i < record->count && !brought; i++) {
-        if (gr_clock_has(&watch->clock, &record->sibling[i].dot))
+    const struct gr_dot *noted = &none;
+    for (struct gr_siblings all = {.of = record}; !brought && gr_siblings_next(&all);) {
+        if (gr_dot_equal(noted, &all.at->dot) || gr_clock_has(&watch->clock, &all.at->dot))
             continue;
-        note_write(watch, &op->key, &record->sibling[i].dot);
-        noted++;
+        noted = &all.at->dot;
+        note_write(watch, &op->key, noted);
     }
-    if (noted == 0)
+    if (noted == &none)
         note_write(watch, &op->key, &none);
 }
 

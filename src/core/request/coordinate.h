@@ -8,7 +8,10 @@
 
 struct gr_get_options {
     uint8_t r, pr;
-    bool explain;    // ask all, answer with what each holds
+    bool explain; // ask all, answer with what each holds
+    bool counted; // how many elements there are must be exact (get-4)
+    bool anyhow;  // where R cannot be had, what has come will do, and be it nothing
+    struct gr_scope scope;
     bool background; // no client waits for it: it is not counted
     struct gr_span timeout;
 };
@@ -68,6 +71,8 @@ struct gr_put {
     struct gr_quorum quorum;
     struct gr_context context; // what the client gets back: what it saw, and the new dot
     struct gr_bytes shown;     // of an increment: the sum
+    enum gr_add add;           // of `write.count`
+    bool doubted;              // its ticket may have been counted
     uint8_t own; // SENT: the position whose copy was written with the dot; `n` of the list: none
     struct gr_dot dot;      // of this write,
     struct gr_record delta; // and what travels; borrows from the arena
@@ -79,6 +84,11 @@ struct gr_put {
     struct gr_seat seat[GR_REPLICAS_MAX];
 };
 
+static inline bool gr_put_is_handed(const struct gr_put *put)
+{
+    return put->write.dot.counter != 0;
+}
+
 // Gets a dot for the write, and the write to its owners. Copies key and write. With a dot of its own
 // the write is one that elder.c was handed: it is run here or not at all.
 void gr_put_start(struct gr_node *node, const struct gr_asker *asker, const struct gr_key *key,
@@ -88,6 +98,19 @@ void gr_put_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t pe
 void gr_put_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 // After a vote: answers when the result is certain, frees when nobody is left to hear.
 void gr_put_count_votes(struct gr_node *node, struct gr_put *put);
+
+// ---- compose.c ------------------------------------------------------------------------------
+
+// A copy that shares nothing with `write`.
+struct gr_write gr_compose_copy(struct gr_arena *arena, const struct gr_write *write);
+// What an owner is asked; it borrows from the put.
+struct gr_draw gr_compose_draw(struct gr_put *put);
+// What this node reads of the key to draw the dot of an increment or of a change of elements, and to
+// write it; in `arena`.
+struct gr_scope gr_compose_scope(
+    struct gr_arena *arena, const struct gr_put *put, const struct gr_draw *draw);
+// What is sent to every owner, in node->scratch.
+struct gr_record gr_compose(struct gr_node *node, struct gr_put *put, const struct gr_drawn *drawn);
 
 // ---- elder.c --------------------------------------------------------------------------------
 
@@ -181,6 +204,15 @@ void gr_hint_reads_deinit(struct gr_node *node);
 // ---- update.c -------------------------------------------------------------------------------
 
 void gr_update_start(struct gr_node *node, const struct gr_request *request);
+
+// ---- edit.c ---------------------------------------------------------------------------------
+
+// What a command does to the hash or set that it has read: INSERT, REMOVE, POP; or EXPIRE and PERSIST,
+// whose condition holds. Fills in integer and items of *result, in `arena`; and, if something is to be
+// written, `inserts` and what goes with it of *write, in node->scratch.
+GR_MUST_USE enum gr_err gr_edit(struct gr_node *node, const struct gr_request *request,
+    const struct gr_result *read, struct gr_arena *arena, struct gr_write *write,
+    struct gr_result *result);
 
 // ---- keys.c ---------------------------------------------------------------------------------
 

@@ -16,6 +16,9 @@
 //       shows it is asked to look again and to send what it has (absence.c). The merge is not sent:
 //       it says too that writes are gone, and one who said so may have lost them, while the one who
 //       has them did not answer.
+//   get-4  Of a hash or set replicas show the part that is asked for. That will do if each part tells what the
+//       key is (value-3), and, where elements are counted, all leave out the same. Else the get begins anew, for
+//       all of the key; only such a one repairs.
 //
 //   start -> ASKING --R answered--> (COMPLETING -> ) answered -> late: repairs -> freed
 //              | a replica is slow: ask one more     | all asked have answered, or the deadline
@@ -52,6 +55,66 @@ static void explain(struct gr_node *node, struct gr_get *get, struct gr_result *
     result->view_count = get->list.n;
 }
 
+static void merge_all(struct gr_node *node, struct gr_get *get)
+{
+    gr_assert(get->stood_in >> get->list.n == 0);
+    gr_assert(get->substitute_count > 0 || get->stood_in == 0); // get-1
+    struct gr_record merged = GR_RECORD_NOTHING;
+    for (uint8_t i = 0; i < get->list.n; i++) {
+        if (get->state[i] == GR_GET_ANSWERED)
+            merged = gr_record_merge(&node->scratch, &merged, &get->record[i]);
+        if (get->stood_in >> i & 1)
+            merged = gr_record_merge(&node->scratch, &merged, &get->hints[i]);
+    }
+    // Values stay where they are: in the copies of the replicas' states.
+    get->merged = gr_record_borrow(&get->call.arena, &merged);
+}
+
+// get-4.
+static bool part_will_do(
+    const struct gr_get *get, const struct gr_record *part, const struct gr_value *value)
+{
+    return gr_record_is_part(part) && gr_value_tells(part, value) &&
+           (!get->options.counted || part->folder->rest.digest == get->merged.folder->rest.digest);
+}
+
+static bool parts_will_do(
+    struct gr_node *node, const struct gr_get *get, const struct gr_value *value)
+{
+    bool will = gr_value_tells(&get->merged, value);
+    for (uint8_t i = 0; i < get->list.n && GR_RULE(node, PART_BELIEVED); i++) {
+        will &= get->state[i] != GR_GET_ANSWERED || part_will_do(get, &get->record[i], value);
+        will &= !(get->stood_in >> i & 1) || part_will_do(get, &get->hints[i], value);
+    }
+    return will;
+}
+
+// What the key is to clients. False: all of it is being read, by another get, which answers.
+static bool show(struct gr_node *node, struct gr_get *get, struct gr_result *result)
+{
+    bool counts;
+    result->merged = &get->merged;
+    result->value = gr_value_of(&node->scratch, &get->merged, node->wall);
+    result->record = gr_counter_view(&node->scratch, &get->merged, &counts);
+    if (get->merged.folder == NULL)
+        return true;
+    if (gr_record_is_part(&get->merged) && !parts_will_do(node, get, &result->value)) {
+        gr_assert(!get->options.scope.all);
+        gr_probe(&node->probes, GR_PROBE_GET_WHOLE);
+        struct gr_get_options whole = get->options;
+        whole.scope = GR_SCOPE_ALL;
+        whole.background = true;
+        gr_get_start(node, &get->call.asker, &get->key, &whole);
+        return false;
+    }
+    if (result->value.type != GR_TYPE_STRING)
+        result->record = (struct gr_record){.context = get->merged.context};
+    struct gr_item *item;
+    result->item_count = gr_value_items(&node->scratch, &get->merged, result->value.type, &item);
+    result->item = item;
+    return true;
+}
+
 static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
 {
     gr_assert(!get->starting); // gr_get_start goes on with it
@@ -60,15 +123,15 @@ static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
     gr_assert(!merged || gr_record_complete(&get->merged)); // get-2
     gr_assert(!merged || gr_need_met(&get->need, gr_get_counted(get)) || !GR_RULE(node, ONE_READ));
     get->answered = true;
+    if (err == GR_ERR_READ_QUORUM && get->options.anyhow) {
+        merge_all(node, get);
+        get->merged = gr_record_complete(&get->merged) ? get->merged : GR_RECORD_NOTHING;
+        err = GR_OK;
+    }
     if (err != GR_OK)
         gr_probe(&node->probes, GR_PROBE_GET_FAILED);
     else if (get->merged.count > 1)
         gr_probe(&node->probes, GR_PROBE_GET_SIBLINGS);
-    bool counts = false;
-    struct gr_record view = GR_RECORD_NOTHING;
-    if (err == GR_OK)
-        view = gr_counter_view(&node->scratch, &get->merged, &counts);
-    bool shares = view.sibling != get->merged.sibling && get->merged.count > 0 && err == GR_OK;
     struct gr_result result = {
         .outcome = err == GR_OK ? GR_DONE : GR_REJECTED,
         .err = err,
@@ -81,12 +144,12 @@ static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
                        : gr_get_answers(get),
         .timeout = gr_call_waited(
             node, &get->call, (struct gr_span){get->call.deadline.ns - get->call.begun.ns}),
-        .record = view,
-        .counter = shares ? &get->merged : NULL,
         .now = node->wall,
     };
     if (get->options.explain)
         explain(node, get, &result);
+    else if (err == GR_OK && !show(node, get, &result))
+        return;
     gr_asker_tell(node, &get->call.asker, &result, true);
 }
 
@@ -95,12 +158,12 @@ static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
 static int who_gives(const struct gr_get *get, uint8_t position)
 {
     gr_assert(position < get->list.n);
-    for (uint32_t s = 0; s < get->merged.count; s++) {
-        struct gr_record one = {.sibling = &get->merged.sibling[s], .count = 1};
-        if (!gr_record_lacks(&get->record[position], &one))
+    for (struct gr_siblings all = {.of = &get->merged}; gr_siblings_next(&all);) {
+        if (!gr_sibling_lacks(gr_record_has(&get->record[position], &all), all.at))
             continue;
         for (uint8_t i = 0; i < get->list.n; i++)
-            if (get->state[i] == GR_GET_ANSWERED && !gr_record_lacks(&get->record[i], &one))
+            if (get->state[i] == GR_GET_ANSWERED &&
+                !gr_sibling_lacks(gr_record_has(&get->record[i], &all), all.at))
                 return i;
     }
     return -1;
@@ -128,27 +191,13 @@ static void repair(struct gr_node *node, struct gr_get *get, uint8_t position)
         (void)gr_node_send(node, owner[gives], &message);
 }
 
-static void merge_all(struct gr_node *node, struct gr_get *get)
-{
-    gr_assert(get->stood_in >> get->list.n == 0);
-    gr_assert(get->substitute_count > 0 || get->stood_in == 0); // get-1
-    struct gr_record merged = GR_RECORD_NOTHING;
-    for (uint8_t i = 0; i < get->list.n; i++) {
-        if (get->state[i] == GR_GET_ANSWERED)
-            merged = gr_record_merge(&node->scratch, &merged, &get->record[i]);
-        if (get->stood_in >> i & 1)
-            merged = gr_record_merge(&node->scratch, &merged, &get->hints[i]);
-    }
-    // Values stay where they are: in the copies of the replicas' states.
-    get->merged = gr_record_borrow(&get->call.arena, &merged);
-}
-
 // Everyone asked has answered, or time is up, and all is merged: give to those who were behind what
 // they lack (get-3).
 static void end(struct gr_node *node, struct gr_get *get)
 {
     gr_assert(get->answered);
-    for (uint8_t i = 0; i < get->list.n && !get->options.explain; i++)
+    for (uint8_t i = 0;
+         i < get->list.n && !get->options.explain && !gr_record_is_part(&get->merged); i++)
         if (get->state[i] == GR_GET_ANSWERED)
             repair(node, get, i);
     gr_call_free(node, &get->call);
@@ -167,12 +216,13 @@ static void end_late(struct gr_node *node, struct gr_get *get)
 static bool fetch_missing(struct gr_node *node, struct gr_get *get)
 {
     uint64_t id = get->call.id;
-    for (uint32_t s = 0; s < get->merged.count; s++) {
-        if (!get->merged.sibling[s].bare)
+    const struct gr_record merged = get->merged; // an answer at once would make another
+    for (struct gr_siblings all = {.of = &merged}; gr_siblings_next(&all);) {
+        if (!all.at->bare)
             continue;
         for (uint8_t i = 0; i < get->list.n; i++) {
             if (get->state[i] != GR_GET_ANSWERED || get->failed_fetch[i] ||
-                gr_record_find(&get->record[i], &get->merged.sibling[s].dot) == NULL)
+                gr_record_has(&get->record[i], &all) == NULL)
                 continue;
             gr_assert(!(get->fetching >> i & 1));
             get->fetching |= (uint8_t)(1u << i);
@@ -313,6 +363,7 @@ static void on_substitute(struct gr_node *node, struct gr_get *get, uint16_t mem
         get->stood_in |= (uint8_t)(1u << i);
         get->near |= (uint8_t)(near << i);
         struct gr_record both = gr_record_merge(&node->scratch, &get->hints[i], record);
+        both = gr_folder_part(&node->scratch, &both, &get->options.scope);
         get->hints[i] = gr_record_copy(&get->call.arena, &both, false);
         gr_call_account(node, &get->call);
     } else if (status != GR_OK && !get->answered) {
@@ -327,6 +378,8 @@ void gr_get_on_state(struct gr_node *node, struct gr_call *call, uint16_t member
 {
     gr_assert(call->kind == GR_CALL_GET);
     struct gr_get *get = (struct gr_get *)call;
+    if (get->options.scope.all && gr_record_is_part(record))
+        status = GR_ERR_MALFORMED;
     int position = gr_preference_voted(&get->list, member);
     if (position < 0) {
         on_substitute(node, get, member, status, record);
@@ -464,6 +517,8 @@ void gr_get_start(struct gr_node *node, const struct gr_asker *asker, const stru
     get->partition = gr_ring_partition(node->ring, key->slot);
     get->list = gr_holder_readers(node, get->partition);
     get->options = *options;
+    get->options.scope =
+        options->explain ? GR_SCOPE_ALL : gr_scope_copy(&get->call.arena, &options->scope);
     get->need = gr_site_need(node->ring, &get->list, options->r, node->config.self);
     gr_assert(gr_need_total(&get->need) <= get->list.n); // or nobody could be answered
     gr_assert(get->list.n <= GR_REPLICAS_MAX);

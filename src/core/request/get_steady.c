@@ -57,7 +57,7 @@ bool gr_get_steady_end(struct gr_node *node, struct gr_get *get, const struct gr
     int position = gr_preference_voted(&get->list, node->config.self);
     gr_assert(position >= 0 && get->state[position] == GR_GET_ANSWERED);
     const struct gr_record *own = &get->record[position];
-    bool same = own->count == other->count;
+    bool same = own->count == other->count && other->folder == NULL;
     for (uint32_t i = 0; i < own->count && same; i++)
         same = gr_sibling_same(&own->sibling[i], &other->sibling[i]);
     if (!same && GR_RULE(node, STEADY_BLIND))

@@ -103,6 +103,7 @@ bool gr_get_ask(struct gr_node *node, struct gr_get *get, uint8_t position, bool
             .deadline_ms = gr_node_remaining_ms(node, gr_call_end(&get->call)),
             .key = get->key,
             .bare = bare,
+            .scope = get->options.scope,
         };
         return gr_node_send(node, member, &read);
     }
@@ -112,6 +113,7 @@ bool gr_get_ask(struct gr_node *node, struct gr_get *get, uint8_t position, bool
     op->to = &to_get;
     op->call = get->call.id;
     op->bare = bare;
+    op->scope = gr_scope_copy(&op->arena, &get->options.scope);
     return gr_replica_submit(node, op) == GR_OK;
 }
 

@@ -45,8 +45,9 @@ struct delivery {
 size_t gr_hint_bytes(const struct gr_hint *hint)
 {
     size_t dots = hint->record.context.vv_count + hint->record.context.cloud_count;
-    return ROW_BYTES + hint->key.key.size + hint->key.bucket.size +
-           gr_record_value_bytes(&hint->record) + dots * sizeof(struct gr_dot);
+    return ROW_BYTES * (1 + (size_t)gr_record_elements(&hint->record)) + hint->key.key.size +
+           hint->key.bucket.size + gr_record_value_bytes(&hint->record) +
+           dots * sizeof(struct gr_dot);
 }
 
 struct gr_owed *gr_hint_owed(struct gr_node *node, uint64_t owner)
@@ -128,8 +129,8 @@ static void note_misaddressed(
 static uint64_t oldest_of(const struct gr_hint *hint)
 {
     uint64_t oldest = gr_actor_number(hint->dot.actor);
-    for (uint32_t i = 0; i < hint->record.count; i++)
-        oldest = GR_MIN(oldest, gr_actor_number(hint->record.sibling[i].dot.actor));
+    for (struct gr_siblings all = {.of = &hint->record}; gr_siblings_next(&all);)
+        oldest = GR_MIN(oldest, gr_actor_number(all.at->dot.actor));
     return GR_MAX(oldest, 1);
 }
 

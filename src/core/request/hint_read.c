@@ -65,19 +65,28 @@ enum gr_err gr_hint_show(struct gr_node *node, uint16_t peer, const struct gr_me
     return start_read(node, message->owed_to, &message->key, read) ? GR_OK : GR_ERR_BUSY;
 }
 
+// By halves: each may bring an element more, and one after the other would copy all before it.
+static struct gr_record merge_all(
+    struct gr_arena *arena, const struct gr_hint *hint, uint32_t count)
+{
+    if (count <= 1)
+        return count == 0 ? GR_RECORD_NOTHING : hint->record;
+    struct gr_record first = merge_all(arena, hint, count / 2);
+    struct gr_record second = merge_all(arena, hint + count / 2, count - count / 2);
+    return gr_record_merge(arena, &first, &second);
+}
+
 // hint-4. What is kept, merged; a page that is full may not be all of it.
 static enum gr_err merge_hints(struct gr_node *node, const struct hint_read *read,
     const struct gr_event *event, struct gr_record *ret)
 {
-    struct gr_record merged = GR_RECORD_NOTHING;
     if (event->status != GR_OK)
         return event->status;
     if (event->hint_count == 0 && GR_RULE(node, HINT_SILENT))
         return GR_ERR_NOT_FOUND;
     if (event->cursor != GR_CURSOR_END)
         return GR_ERR_BUSY;
-    for (uint32_t i = 0; i < event->hint_count; i++)
-        merged = gr_record_merge(&node->scratch, &merged, &event->hint[i].record);
+    struct gr_record merged = merge_all(&node->scratch, event->hint, event->hint_count);
     *ret = read->bare ? gr_record_copy(&node->scratch, &merged, true) : merged;
     return GR_OK;
 }

@@ -31,6 +31,7 @@ struct page {
 struct gr_keys {
     struct gr_call call;
     struct gr_bytes bucket;
+    enum gr_type type; // that is wanted; NONE: any
     uint32_t limit;
     uint8_t r;
     gr_cursor cursor, until;
@@ -185,10 +186,8 @@ static bool alive(struct gr_node *node, struct gr_keys *scan, const struct gr_ke
         held.context = gr_context_join(&node->scratch, &held.context, &page->fill);
         merged = gr_record_merge(&node->scratch, &merged, &held);
     }
-    bool counts;
-    merged = gr_counter_view(&node->scratch, &merged, &counts);
-    const struct gr_sibling *winner = gr_record_winner(&merged);
-    return winner != NULL && !gr_sibling_due(winner, node->wall);
+    enum gr_type type = gr_value_of(&node->scratch, &merged, node->wall).type;
+    return type != GR_TYPE_NONE && (scan->type == GR_TYPE_NONE || type == scan->type);
 }
 
 // R pages of a partition are here: show what they have in common range, and go on.
@@ -347,6 +346,7 @@ void gr_keys_start(struct gr_node *node, const struct gr_request *request)
     scan->bucket = gr_arena_copy(&scan->call.arena, request->key.bucket);
     scan->limit = GR_MIN(GR_MAX(request->limit, 1), LIMIT_MAX);
     scan->r = request->r;
+    scan->type = request->scope.type;
     gr_assert(scan->r > 0); // keys-3
     scan->cursor = request->cursor;
     scan->until = request->until == 0 ? GR_CURSOR_END : request->until;

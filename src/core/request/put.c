@@ -17,7 +17,7 @@
 //       replica takes whatever has one, and a touch keeps the value that is there, whatever they
 //       are by now.
 //   put-7  An increment is run by the owner who is asked for its dot. While he may have done so nobody else is
-//       asked, and if he does not say, it is INDETERMINATE.
+//       asked, and if he does not say, it is INDETERMINATE. With a ticket all are asked in turn (count-3).
 //
 //   start -> WAITING -- a dot --> SENT -- W votes: OK; lost or deadline: INDETERMINATE
 //              |                   |      (then late: until all have voted, the deadline, or eviction)
@@ -36,15 +36,10 @@ static struct gr_put *find(struct gr_node *node, uint64_t id)
     return gr_call_find(node, GR_CALL_PUT, id);
 }
 
-static bool is_handed(const struct gr_put *put)
-{
-    return put->write.dot.counter != 0;
-}
-
 // An increment: an owner runs it when he draws its dot (replica/count.c).
 static bool adds(const struct gr_put *put)
 {
-    return put->write.add != GR_ADD_NOTHING;
+    return put->add != GR_ADD_NOTHING;
 }
 
 // ---- answering -----------------------------------------------------------------------------
@@ -91,7 +86,8 @@ static void answer(struct gr_node *node, struct gr_put *put, enum gr_outcome out
         .durable = put->durable_told,
         .durable_needed = put->write.dw,
         .timeout = put->timeout,
-        .written = outcome == GR_DONE,
+        .written = outcome == GR_DONE && put->add != GR_ADD_TICKET,
+        .once = put->dot,
         .record = {.context = put->context},
         .now = node->wall,
         .expires = put->write.expires,
@@ -108,7 +104,7 @@ static void answer(struct gr_node *node, struct gr_put *put, enum gr_outcome out
 static void finish(struct gr_node *node, struct gr_put *put, enum gr_outcome outcome,
     enum gr_err err, uint8_t acks)
 {
-    gr_assert(outcome != GR_DONE);
+    gr_assert(outcome != GR_DONE || put->add == GR_ADD_TICKET);
     answer(node, put, outcome, err, acks, true);
     gr_call_free(node, &put->call);
 }
@@ -127,6 +123,8 @@ static void release(struct gr_node *node, struct gr_put *put)
     put->write.value = gr_bytes(NULL, 0);
     put->write.context = put->context = GR_CONTEXT_NOTHING;
     put->write.shares = GR_RECORD_NOTHING;
+    put->write.inserts = NULL;
+    put->write.count = NULL;
     put->shown = gr_bytes(NULL, 0);
     put->delta = GR_RECORD_NOTHING;
 }
@@ -158,62 +156,6 @@ void gr_put_count_votes(struct gr_node *node, struct gr_put *put)
 }
 
 // ---- the write ------------------------------------------------------------------------------
-
-// counter-4. What the client saw of the shares, or, of a plain write, the owner who drew its dot; an exact one
-// leaves them as they are.
-static struct gr_record with_shares(struct gr_node *node, struct gr_put *put,
-    const struct gr_drawn *drawn, gr_hybrid time, const struct gr_record *delta)
-{
-    struct gr_arena *arena = &put->call.arena;
-    const struct gr_write *write = &put->write;
-    const struct gr_record *seen = write->shares.count > 0 ? &write->shares : &drawn->shares;
-    if (seen->count == 0 || !GR_RULE(node, SHARES_TAKEN))
-        return *delta;
-    struct gr_record shares = gr_record_copy(arena, seen, false);
-    if (write->touch != 0)
-        shares = gr_counter_touch(arena, &shares, write->touch, write->expires);
-    else if (!write->exact)
-        shares = gr_counter_reset(arena, &shares, time);
-    return gr_counter_with(arena, delta, &shares);
-}
-
-// What is sent to every owner: the new sibling, and what it replaces.
-static struct gr_record compose(
-    struct gr_node *node, struct gr_put *put, const struct gr_drawn *drawn)
-{
-    gr_assert(put->state == GR_PUT_WAITING && !put->answered); // put-1
-    struct gr_write *write = &put->write;
-    gr_hybrid *time = write->touch != 0 ? &write->touch : &write->origin.time;
-    if (*time <= drawn->above) {
-        gr_probe(&node->probes, GR_PROBE_PUT_TIME_BEHIND);
-        *time = gr_node_hybrid(node, drawn->above);
-    }
-    gr_assert(*time > drawn->above || drawn->above == UINT64_MAX); // put-3
-    struct gr_sibling *sibling = gr_arena_new(&node->scratch, struct gr_sibling);
-    *sibling = (struct gr_sibling){.dot = write->touched.counter != 0 ? write->touched
-                                          : is_handed(put)            ? write->dot
-                                                                      : drawn->dot,
-        .origin = write->origin,
-        .touch = write->touch,
-        .renewed = write->touched.counter != 0,
-        .expires = write->expires,
-        .value = write->value};
-    bool all = write->plain || !GR_RULE(node, FILLED_DELTA);
-    struct gr_named named = {.key = put->key,
-        .dot = drawn->dot,
-        .id = write->id,
-        .seen = all ? drawn->seen : write->context,
-        .touched = sibling->renewed ? sibling : NULL};
-    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_NAMED, .named = &named});
-    struct gr_dot own[] = {drawn->dot, write->dot};
-    struct gr_context both = gr_context_make(&node->scratch, NULL, 0, own, is_handed(put) ? 2 : 1);
-    struct gr_record delta = {
-        .sibling = write->remove ? NULL : sibling,
-        .count = write->remove ? 0 : 1,
-        .context = gr_context_join(&node->scratch, &named.seen, &both),
-    };
-    return with_shares(node, put, drawn, *time, &delta);
-}
 
 // put-4. If it is lost there is a gap (dots-1).
 static void leave_unused(struct gr_node *node, const struct gr_put *put, const struct gr_key *key,
@@ -253,16 +195,22 @@ static bool on_own_drawn(struct gr_node *node, struct gr_keyop *op, const struct
 {
     struct gr_put *put = find(node, op->call);
     struct gr_drawn named = *drawn;
+    if (put->add == GR_ADD_TICKET) {
+        gr_dots_give(node, op, drawn);
+        put->dot = drawn->dot;
+        finish(node, put, GR_DONE, GR_OK, 0);
+        return false;
+    }
     if (adds(put)) {
         put->shown = gr_arena_copy(&put->call.arena, drawn->shown);
         op->dot = drawn->dot;
         *ret = gr_record_copy(&put->call.arena, &drawn->written, false);
         return true;
     }
-    if (is_handed(put) && !gr_elder_names(node, put, op, &named, ret_err))
+    if (gr_put_is_handed(put) && !gr_elder_names(node, put, op, &named, ret_err))
         return false;
     op->dot = named.dot;
-    *ret = compose(node, put, &named);
+    *ret = gr_compose(node, put, &named);
     return true;
 }
 
@@ -298,17 +246,6 @@ static const struct gr_keyop_to to_put = {.is_wanted = is_wanted,
     .written = on_own_written,
     .stored = on_own_stored};
 
-static struct gr_draw draw_of(const struct gr_write *write)
-{
-    return (struct gr_draw){.plain = write->plain,
-        .remove = write->remove,
-        .exact = write->exact,
-        .add = write->add,
-        .amount = write->amount,
-        .bytes = write->touch != 0 ? 0 : write->value.size, // put-6
-        .seen = write->plain ? GR_CONTEXT_NOTHING : write->context};
-}
-
 // This node owns the key, and may draw dots for it: it holds the partition. One that does not yet
 // knows too little of what a put replaces.
 static bool may_draw(const struct gr_node *node, const struct gr_preference *list)
@@ -328,7 +265,9 @@ static enum gr_err draw_here(struct gr_node *node, struct gr_put *put)
     op->to = &to_put;
     op->call = put->call.id;
     op->durable = put->write.dw > 0;
-    op->draw = draw_of(&put->write);
+    op->draw = gr_compose_draw(put);
+    if (adds(put) || put->write.inserts != NULL)
+        op->scope = gr_compose_scope(&op->arena, put, &op->draw);
     return gr_replica_submit(node, op); // may already have answered and freed the put
 }
 
@@ -383,7 +322,7 @@ static int best_owner(struct gr_node *node, const struct gr_put *put)
 {
     const uint16_t *owner = put->list.voter;
     int best = -1;
-    for (int i = 0; i < put->list.n && !is_handed(put); i++) {
+    for (int i = 0; i < put->list.n && !gr_put_is_handed(put); i++) {
         if ((put->tried >> i & 1) || !(put->list.held >> i & 1) || owner[i] == node->config.self ||
             !node->peer[owner[i]].up)
             continue;
@@ -403,7 +342,7 @@ static bool ask(struct gr_node *node, struct gr_put *put, int position)
         .id = put->call.id,
         .deadline_ms = gr_node_remaining_ms(node, put->call.deadline),
         .key = put->key,
-        .draw = draw_of(&put->write)};
+        .draw = gr_compose_draw(put)};
     bool sent = node->config.spoken < GR_SPOKEN_DRAWS ? gr_elder_ask(node, put, put->target)
                                                       : gr_node_send(node, put->target, &message);
     put->awaited |= (uint8_t)(sent << position);
@@ -413,7 +352,7 @@ static bool ask(struct gr_node *node, struct gr_put *put, int position)
 // No owner draws the dot. Not GR_OK: it is not drawn here either.
 static enum gr_err sign(struct gr_node *node, struct gr_put *put)
 {
-    if (is_handed(put) || may_draw(node, &put->list))
+    if (gr_put_is_handed(put) || may_draw(node, &put->list))
         return GR_ERR_UNREACHABLE; // an owner knows why it could not draw it
     if (!look_round(node, put->partition, &put->list, &put->write, &put->need).enough)
         return GR_ERR_QUORUM;
@@ -421,7 +360,7 @@ static enum gr_err sign(struct gr_node *node, struct gr_put *put)
         return GR_ERR_BUSY;
     gr_probe(&node->probes, GR_PROBE_PUT_SIGNED);
     struct gr_drawn drawn = {.dot = gr_dot_sign(node, put->partition)};
-    struct gr_record delta = compose(node, put, &drawn);
+    struct gr_record delta = gr_compose(node, put, &drawn);
     if (!GR_RULE(node, HINT_FOLD)) {
         struct gr_context all = gr_context_make(&node->scratch, &drawn.dot, 1, NULL, 0);
         delta.context = gr_context_join(&node->scratch, &delta.context, &all);
@@ -473,6 +412,11 @@ static void next_owner(struct gr_node *node, struct gr_put *put, enum gr_err why
 // put-7. The first owner that is there; another one only if it is certain that nothing was counted.
 static void next_counter(struct gr_node *node, struct gr_put *put, enum gr_err why)
 {
+    if (why == GR_ERR_READ_FIRST && put->write.count->read_first(node, put)) {
+        gr_call_free(node, &put->call);
+        return;
+    }
+    put->doubted |= why == GR_ERR_NO_TICKET;
     bool hopeless = gr_err_info(why)->class == GR_CLASS_CALLER || why == GR_ERR_TIMEOUT;
     for (uint8_t i = 0; i < put->list.n && !hopeless; i++) {
         uint16_t voter = put->list.voter[i];
@@ -493,7 +437,10 @@ static void next_counter(struct gr_node *node, struct gr_put *put, enum gr_err w
         put->awaited &= (uint8_t) ~(1u << i);
         why = err;
     }
-    finish(node, put, GR_REJECTED, why, 0);
+    if (put->doubted && why != GR_ERR_OLD_TICKET)
+        finish(node, put, GR_INDETERMINATE, GR_ERR_NO_TICKET, 0);
+    else
+        finish(node, put, GR_REJECTED, why, 0);
 }
 
 // The position of one who may still draw the dot, or -1.
@@ -521,6 +468,11 @@ void gr_put_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_messag
         next_owner(node, put, message->status);
         return;
     }
+    if (put->add == GR_ADD_TICKET) {
+        put->dot = message->dot;
+        finish(node, put, GR_DONE, GR_OK, 0);
+        return;
+    }
     struct gr_drawn drawn = {.dot = message->dot,
         .seen = message->context,
         .above = message->above,
@@ -528,7 +480,7 @@ void gr_put_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_messag
     if (adds(put))
         put->shown = gr_arena_copy(&put->call.arena, message->shown);
     struct gr_record delta = adds(put) ? gr_record_copy(&put->call.arena, &message->record, false)
-                                       : compose(node, put, &drawn);
+                                       : gr_compose(node, put, &drawn);
     gr_sloppy_start(node, put, put->list.n, &drawn.dot, &delta);
 }
 
@@ -544,7 +496,10 @@ void gr_put_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t pe
     if (position < 0)
         return;
     put->awaited &= (uint8_t) ~(1u << position);
-    if (adds(put) && GR_RULE(node, COUNT_AGAIN))
+    bool counts = adds(put) && put->add != GR_ADD_TICKET;
+    if (counts && put->write.count->once.counter != 0)
+        next_owner(node, put, GR_ERR_NO_TICKET);
+    else if (counts && GR_RULE(node, COUNT_AGAIN))
         finish(node, put, GR_INDETERMINATE, GR_ERR_WRITE_QUORUM, 0); // put-7
     else
         next_owner(node, put, GR_ERR_UNREACHABLE);
@@ -599,7 +554,8 @@ void gr_put_timer(struct gr_node *node, struct gr_call *call)
         gr_timer_set(&node->timers, &call->timer, call->deadline);
         return;
     }
-    bool asked = adds(put) && put->target != node->config.self; // put-7
+    bool asked = adds(put) && put->add != GR_ADD_TICKET &&
+                 (put->target != node->config.self || put->doubted); // put-7
     if (put->state == GR_PUT_SENT || asked)
         finish(node, put, GR_INDETERMINATE, GR_ERR_WRITE_QUORUM, put->quorum.yes);
     else
@@ -663,11 +619,8 @@ void gr_put_start(struct gr_node *node, const struct gr_asker *asker, const stru
     struct gr_put *put = gr_call_new(node, GR_CALL_PUT, sizeof *put, asker, timeout);
     gr_arena_reserve(&put->call.arena, write->value.size + key->key.size + key->bucket.size + 512);
     put->key = gr_key_copy(&put->call.arena, key);
-    put->write = *write;
-    put->write.value = gr_arena_copy(&put->call.arena, write->value);
-    put->write.context = gr_context_copy(&put->call.arena, &write->context);
-    if (write->shares.count > 0)
-        put->write.shares = gr_record_copy(&put->call.arena, &write->shares, false);
+    put->write = gr_compose_copy(&put->call.arena, write);
+    put->add = write->count == NULL ? GR_ADD_NOTHING : write->count->add;
     put->partition = partition;
     put->list = list;
     put->timeout = timeout;

@@ -414,7 +414,7 @@ void gr_sloppy_start(struct gr_node *node, struct gr_put *put, uint8_t own,
 {
     gr_assert(put->state == GR_PUT_WAITING && put->asked_count == 0);
     gr_assert(own <= put->list.n);
-    gr_assert(gr_context_covers(&delta->context, dot)); // or nobody takes it
+    gr_assert(gr_record_is_write(delta, dot)); // or nobody takes it
     gr_assert(put->quorum.yes == 0 && put->quorum.no == 0 && put->quorum.mute == 0);
     put->state = GR_PUT_SENT;
     put->own = own;

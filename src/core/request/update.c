@@ -11,6 +11,8 @@
 //       first. While some member reads no such touch, it draws the value's dot anew, and a delete
 //       beside it does not take it along.
 //   update-3  An absent or due value is left alone: nothing is written for it.
+//   update-4  What only adds to a key is written also where R cannot be had, over what could be read: it is
+//       always writable. An increment is read first only if an owner wants that (count-2).
 #include "core/request/coordinate.h"
 
 #include <string.h>
@@ -24,6 +26,8 @@ struct gr_update {
 
 static void on_result(struct gr_node *node, const struct gr_asker *asker,
     const struct gr_result *result, bool settled);
+static void start_add(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_request *request, const struct gr_record *read);
 
 static struct gr_asker asker_of(const struct gr_update *update)
 {
@@ -123,7 +127,10 @@ static struct effect compute(struct gr_update *update, const struct gr_sibling *
         expires.ms = 0;
         break;
     case GR_VERB_ADD:
-        gr_unreachable("an increment is not read first");
+    case GR_VERB_INSERT:
+    case GR_VERB_REMOVE:
+    case GR_VERB_POP:
+        return none; // edit.c
     case GR_VERB_GETEX:
         if (old == NULL || (request->persist && old->expires.ms == 0))
             return none;
@@ -152,6 +159,72 @@ static void touch(
         write->context = gr_context_make(&node->scratch, NULL, 0, &text->dot, 1);
 }
 
+static bool is_edit(enum gr_verb verb)
+{
+    return verb == GR_VERB_INSERT || verb == GR_VERB_REMOVE || verb == GR_VERB_POP;
+}
+
+static bool needs_string(const struct gr_request *request)
+{
+    return request->want_old || request->verb == GR_VERB_APPEND || request->verb == GR_VERB_GETEX ||
+           request->verb == GR_VERB_GETDEL;
+}
+
+static struct gr_write write_of(struct gr_node *node, const struct gr_request *request)
+{
+    struct gr_request_id id = gr_node_request_id(node, request->id);
+    return (struct gr_write){
+        .id = id, .origin.id = id, .w = request->w, .pw = request->pw, .dw = request->dw};
+}
+
+static void put(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_request *request, const struct gr_write *write)
+{
+    gr_put_start(node, asker, &request->key, write,
+        timeout_or(request->timeout, node->config.write_timeout));
+}
+
+// update-1. False: nothing is written; update->result says why.
+static bool decide(struct gr_node *node, struct gr_update *update, const struct gr_result *read,
+    struct gr_write *ret)
+{
+    const struct gr_request *request = &update->request;
+    struct gr_result *result = &update->result;
+    bool folder = read->value.type == GR_TYPE_HASH || read->value.type == GR_TYPE_SET;
+    const struct gr_sibling whole = {.expires = read->value.expires}; // to commands for any key
+    const struct gr_sibling *old = folder            ? &whole
+                                   : result->existed ? gr_record_winner(&read->record)
+                                                     : NULL;
+    struct effect effect = folder && needs_string(request)
+                               ? (struct effect){.err = GR_ERR_WRONG_TYPE}
+                               : compute(update, old);
+    gr_assert(old != NULL || !(effect.touch || effect.remove)); // update-3
+    gr_assert(effect.err == GR_OK || !effect.write);
+    result->err = effect.err;
+    result->integer = effect.integer;
+    result->expires = effect.write ? effect.expires : read->value.expires;
+    if (old != NULL)
+        result->old_value = gr_arena_copy(&update->call.arena, old->value);
+    if (!effect.write && !is_edit(request->verb))
+        return false;
+    *ret = write_of(node, request);
+    if (is_edit(request->verb) || (folder && effect.touch)) {
+        result->err = gr_edit(node, request, read, &update->call.arena, ret, result);
+        return ret->inserts != NULL;
+    }
+    ret->expires = effect.expires;
+    ret->remove = effect.remove;
+    ret->value = effect.value;
+    ret->context = read->record.context;
+    ret->shares = gr_change_remains(&node->scratch, read->merged);
+    gr_hybrid above = gr_record_time_max(read->merged);
+    if (effect.touch)
+        touch(node, ret, read->merged, above);
+    else
+        ret->origin.time = gr_node_hybrid(node, above);
+    return true;
+}
+
 static void on_read(struct gr_node *node, struct gr_update *update, const struct gr_result *read)
 {
     gr_assert(!update->writing);
@@ -162,58 +235,31 @@ static void on_read(struct gr_node *node, struct gr_update *update, const struct
         return;
     }
     const struct gr_request *request = &update->request;
-    const struct gr_sibling *winner = gr_record_winner(&read->record);
-    const struct gr_sibling *old =
-        winner != NULL && !gr_sibling_due(winner, node->wall) ? winner : NULL;
-    struct effect effect = compute(update, old);
-    gr_assert(old != NULL || !(effect.touch || effect.remove)); // update-3
-    gr_assert(effect.err == GR_OK || !effect.write);
+    if (request->verb == GR_VERB_ADD) {
+        start_add(node, &update->call.asker, request, read->merged);
+        gr_call_free(node, &update->call);
+        return;
+    }
+    gr_node_emit(node,
+        &(struct gr_effect){.type = GR_EFFECT_SAW, .ticket = request->ticket, .result = read});
     update->result = (struct gr_result){
-        .outcome = effect.err == GR_OK ? GR_DONE : GR_REJECTED,
-        .err = effect.err,
         .acks = read->acks,
         .primaries = read->primaries,
         .needed = read->needed,
         .quorum = read->quorum,
         .reached = read->reached,
         .timeout = read->timeout,
-        .existed = old != NULL,
-        .integer = effect.integer,
-        .old_value =
-            old == NULL ? gr_bytes(NULL, 0) : gr_arena_copy(&update->call.arena, old->value),
-        .expires = effect.write  ? effect.expires
-                   : old == NULL ? (struct gr_wall){0}
-                                 : old->expires,
+        .existed = read->value.type != GR_TYPE_NONE,
         .now = node->wall,
     };
-    if (!effect.write) {
-        finish(node, update, &update->result);
-        return;
-    }
-    update->writing = true;
-    struct gr_request_id request_id = gr_node_request_id(node, request->id);
-    const struct gr_record *raw = read->counter != NULL ? read->counter : &read->record;
-    struct gr_write write = {
-        .id = request_id,
-        .origin = {.id = request_id},
-        .expires = effect.expires,
-        .remove = effect.remove,
-        .value = effect.value,
-        .context = read->record.context,
-        .w = request->w,
-        .pw = request->pw,
-        .dw = request->dw,
-    };
-    if (read->counter != NULL)
-        write.shares = gr_counter_shares(&node->scratch, raw);
-    gr_hybrid above = gr_record_time_max(raw);
-    if (effect.touch)
-        touch(node, &write, raw, above);
-    else
-        write.origin.time = gr_node_hybrid(node, above);
+    struct gr_write write;
+    update->writing = decide(node, update, read, &write);
+    update->result.outcome = update->result.err == GR_OK ? GR_DONE : GR_REJECTED;
     struct gr_asker asker = asker_of(update);
-    gr_put_start(node, &asker, &request->key, &write,
-        timeout_or(request->timeout, node->config.write_timeout));
+    if (update->writing)
+        put(node, &asker, request, &write);
+    else
+        finish(node, update, &update->result);
 }
 
 static void on_result(struct gr_node *node, const struct gr_asker *asker,
@@ -248,63 +294,91 @@ static void refuse(struct gr_node *node, const struct gr_asker *asker, enum gr_e
     gr_asker_tell(node, asker, &refusal, true);
 }
 
-static void start_add(
-    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
+// `all`: of the key, whatever the request names.
+static void start_read(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request, bool all)
 {
-    struct gr_write write = {.id = gr_node_request_id(node, request->id),
-        .add = request->add,
+    if (!gr_node_has_room(node, gr_request_bytes(request))) {
+        refuse(node, asker, GR_ERR_BUSY);
+        return;
+    }
+    struct gr_update *update =
+        gr_call_new(node, GR_CALL_UPDATE, sizeof *update, asker, (struct gr_span){INT64_MAX / 4});
+    update->request = gr_request_copy(&update->call.arena, request);
+    gr_call_account(node, &update->call);
+    struct gr_get_options options = {
+        .r = request->r,
+        .pr = request->pr,
+        .scope = all ? GR_SCOPE_ALL : request->scope,
+        .anyhow = request->verb == GR_VERB_ADD ||
+                  (request->verb == GR_VERB_INSERT && !request->nx), // update-4
+        .timeout = timeout_or(request->timeout, node->config.read_timeout),
+    };
+    struct gr_asker inner = asker_of(update);
+    gr_get_start(node, &inner, &update->request.key, &options);
+}
+
+// update-4. Of a hash the field, and if that was not enough, all.
+static bool read_first(struct gr_node *node, const struct gr_put *put)
+{
+    const struct gr_write *write = &put->write;
+    const struct gr_increment *count = write->count;
+    if (count->read && !gr_record_is_part(&write->shares))
+        return false;
+    gr_probe(&node->probes, GR_PROBE_COUNT_READ);
+    struct gr_request request = {.op = GR_OP_UPDATE,
+        .verb = GR_VERB_ADD,
+        .id = write->id,
+        .key = put->key,
+        .scope = {.type = GR_TYPE_HASH, .name = &count->field, .count = count->of_field},
+        .add = count->add,
+        .amount = count->amount,
+        .once = count->once,
+        .r = node->config.r,
+        .w = write->w,
+        .pw = write->pw,
+        .dw = write->dw,
+        .timeout.ns = put->call.asker.timed ? put->timeout.ns : 0};
+    start_read(node, &put->call.asker, &request, count->read || !count->of_field);
+    return true;
+}
+
+// `read`: what R replicas show, or NULL.
+static void start_add(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_request *request, const struct gr_record *read)
+{
+    gr_assert(request->scope.count <= (request->once.counter == 0));
+    struct gr_increment count = {.add = request->add,
         .amount = request->amount,
-        .w = request->w,
-        .pw = request->pw,
-        .dw = request->dw};
-    if (node->config.spoken < GR_SPOKEN_COUNTS)
-        refuse(node, asker, GR_ERR_OLD_MEMBER);
-    else
-        gr_put_start(node, asker, &request->key, &write,
-            timeout_or(request->timeout, node->config.write_timeout));
+        .once = request->once,
+        .of_field = request->scope.count == 1,
+        .field = request->scope.count == 1 ? request->scope.name[0] : gr_bytes(NULL, 0),
+        .read = read != NULL,
+        .read_first = read_first};
+    struct gr_write write = write_of(node, request);
+    write.count = &count;
+    write.shares = read == NULL ? GR_RECORD_NOTHING : *read;
+    put(node, asker, request, &write);
 }
 
 void gr_update_start(struct gr_node *node, const struct gr_request *request)
 {
     gr_assert(request->op == GR_OP_UPDATE);
     struct gr_asker asker = gr_asker_client(node, request);
-    if (request->verb == GR_VERB_ADD) {
-        start_add(node, &asker, request);
-        return;
+    enum gr_verb verb = request->verb;
+    if (verb == GR_VERB_SET && !request->xx && !request->keep_ttl && !request->want_old) {
+        struct gr_write write = write_of(node, request);
+        write.origin.time = gr_node_hybrid(node, 0);
+        write.expires = request->expires;
+        write.plain = true;
+        write.value = request->value;
+        put(node, &asker, request, &write);
+    } else if ((verb == GR_VERB_ADD || is_edit(verb)) && node->config.spoken < GR_SPOKEN_COUNTS) {
+        refuse(node, &asker, GR_ERR_OLD_MEMBER);
+    } else if (verb == GR_VERB_ADD) {
+        start_add(node, &asker, request, NULL);
+    } else {
+        start_read(node, &asker, request,
+            verb == GR_VERB_SET || verb == GR_VERB_DELETE || verb == GR_VERB_POP);
     }
-    bool plain =
-        request->verb == GR_VERB_SET && !request->xx && !request->keep_ttl && !request->want_old;
-    if (plain) {
-        struct gr_request_id id = gr_node_request_id(node, request->id);
-        struct gr_write write = {
-            .id = id,
-            .origin = {gr_node_hybrid(node, 0), id},
-            .expires = request->expires,
-            .plain = true,
-            .value = request->value,
-            .w = request->w,
-            .pw = request->pw,
-            .dw = request->dw,
-        };
-        gr_put_start(node, &asker, &request->key, &write,
-            timeout_or(request->timeout, node->config.write_timeout));
-        return;
-    }
-    if (!gr_node_has_room(node, request->value.size)) {
-        refuse(node, &asker, GR_ERR_BUSY);
-        return;
-    }
-    struct gr_update *update =
-        gr_call_new(node, GR_CALL_UPDATE, sizeof *update, &asker, (struct gr_span){INT64_MAX / 4});
-    update->request = *request;
-    update->request.key = gr_key_copy(&update->call.arena, &request->key);
-    update->request.value = gr_arena_copy(&update->call.arena, request->value);
-    gr_call_account(node, &update->call);
-    struct gr_get_options options = {
-        .r = request->r,
-        .pr = request->pr,
-        .timeout = timeout_or(request->timeout, node->config.read_timeout),
-    };
-    struct gr_asker inner = asker_of(update);
-    gr_get_start(node, &inner, &update->request.key, &options);
 }

@@ -1,0 +1,31 @@
+#!/usr/bin/python3
+"""A page counter that counts each view once, whatever fails.
+
+Who gets no answer to INCR cannot know whether it counted. With a ticket he asks again, at any node.
+"""
+import sys
+import time
+from typing import Any
+
+import redis  # type: ignore
+
+
+def ask(stores: list[Any], *words: str) -> Any:
+    """The first answer of any node; the last error after some seconds."""
+    for store in stores * 30:
+        try:
+            return store.execute_command(*words)
+        except redis.RedisError:
+            time.sleep(0.02)
+    return stores[0].execute_command(*words)
+
+
+def view(stores: list[Any], page: str) -> int:
+    """Raises if the node that gave the ticket was lost with it: then the view counts once or not at all."""
+    ticket = ask(stores, "GR.TICKET", f"views:{page}")
+    return int(ask(stores, "GR.INCR", f"views:{page}", "ID", ticket))
+
+
+if __name__ == "__main__":
+    node = redis.Redis(port=int(sys.argv[1]) if sys.argv[1:] else 7379, decode_responses=True)
+    print(view([node], "/"), "views")

@@ -1,0 +1,168 @@
+// The typed clients: in every second run, beside the others, a counter, a hash and a set are written from
+// wherever a node is up, and one key as all of them. They wait for no answer, so much is concurrent.
+#include "sim/world.h"
+
+static const struct gr_bytes names[SIM_TYPED_NAMES] = {
+    {(const uint8_t *)"a", 1}, {(const uint8_t *)"b", 1}, {(const uint8_t *)"c", 1}};
+
+static uint32_t below(struct sim_typed *typed, uint32_t bound)
+{
+    return (uint32_t)gr_random_below(&typed->random, bound);
+}
+
+static int part_of(const struct sim_typed *typed, int all)
+{
+    return typed->late ? all : all * 3 / 4;
+}
+
+void sim_typed_init(struct sim *sim)
+{
+    static const char *const key[SIM_TYPED_KEYS] = {"count", "hash", "set", "mixed"};
+    static const uint32_t paces[] = {100, 300, 900}, removes[] = {0, 100, 300};
+    struct sim_typed *typed = &sim->typed;
+    typed->on = sim->plan.seed % 2 == 1;
+    sim_stream_init(&typed->random, sim->plan.seed, SIM_STREAM_COUNTS, 0);
+    for (int k = 0; k < SIM_TYPED_KEYS; k++)
+        typed->key[k] = gr_key_make(gr_bytes_text("typed"), gr_bytes_text(key[k]));
+    typed->pace = paces[below(typed, GR_COUNT(paces))];
+    typed->removes = removes[below(typed, GR_COUNT(removes))];
+}
+
+static enum gr_verb draw_verb(struct sim_typed *typed, enum gr_type type)
+{
+    static const enum gr_verb takes[][4] = {
+        [GR_TYPE_STRING] = {GR_VERB_DELETE, GR_VERB_DELETE, GR_VERB_SET, GR_VERB_SET},
+        [GR_TYPE_HASH] = {GR_VERB_DELETE, GR_VERB_REMOVE, GR_VERB_REMOVE, GR_VERB_INSERT},
+        [GR_TYPE_SET] = {GR_VERB_DELETE, GR_VERB_REMOVE, GR_VERB_REMOVE, GR_VERB_POP}};
+    if (gr_random_chance(&typed->random, typed->removes))
+        return takes[type][below(typed, 4)];
+    if (below(typed, 10) == 0)
+        return below(typed, 3) == 0 ? GR_VERB_PERSIST : GR_VERB_EXPIRE;
+    return type == GR_TYPE_SET || (type == GR_TYPE_HASH && below(typed, 4) == 0) ? GR_VERB_INSERT
+                                                                                 : GR_VERB_ADD;
+}
+
+// False: that name has had all its increments.
+static bool draw(struct sim_typed *typed, struct sim_typed_op *ret)
+{
+    static const enum gr_type types[] = {GR_TYPE_STRING, GR_TYPE_HASH, GR_TYPE_SET};
+    enum sim_typed_key key = below(typed, SIM_TYPED_KEYS);
+    enum gr_type type = types[key == SIM_KEY_MIXED ? below(typed, 3) : key];
+    uint32_t name = type == GR_TYPE_STRING ? 0 : below(typed, SIM_TYPED_NAMES);
+    *ret = (struct sim_typed_op){
+        .key = key, .type = type, .verb = draw_verb(typed, type), .names = (uint8_t)(1u << name)};
+    if (ret->verb == GR_VERB_INSERT || ret->verb == GR_VERB_REMOVE)
+        ret->names |= (uint8_t)(below(typed, 3) == 0 ? 1u << below(typed, SIM_TYPED_NAMES) : 0);
+    if (ret->verb == GR_VERB_DELETE || ret->verb == GR_VERB_POP)
+        ret->names = (1u << SIM_TYPED_NAMES) - 1;
+    if (ret->verb != GR_VERB_ADD)
+        return true;
+    ret->ticketed = type == GR_TYPE_STRING && below(typed, 4) == 0;
+    if (typed->digits[key][name] == part_of(typed, SIM_TYPED_DIGITS))
+        return false;
+    ret->digit = typed->digits[key][name]++;
+    return true;
+}
+
+static void send(struct sim *sim, int node, int number)
+{
+    static const char *const verbs[] = {[GR_VERB_SET] = "set",
+        [GR_VERB_DELETE] = "delete",
+        [GR_VERB_EXPIRE] = "expire",
+        [GR_VERB_PERSIST] = "persist",
+        [GR_VERB_ADD] = "add to",
+        [GR_VERB_INSERT] = "insert into",
+        [GR_VERB_REMOVE] = "remove from",
+        [GR_VERB_POP] = "pop from"};
+    struct sim_typed *typed = &sim->typed;
+    struct sim_typed_op *op = &typed->op[number];
+    struct gr_bytes name[SIM_TYPED_NAMES], zero = gr_bytes_text("0"), zeros[] = {zero, zero, zero};
+    bool asks = op->ticketed && op->once.counter == 0;
+    struct gr_request request = {.op = GR_OP_UPDATE,
+        .verb = op->verb,
+        .ticket = TYPED_TICKET + (uint64_t)number,
+        .id = {TYPED_TICKET, (uint64_t)number},
+        .key = typed->key[op->key],
+        .scope = {.type = (uint8_t)op->type, .name = name},
+        .value = zero,
+        .values = op->verb == GR_VERB_INSERT && op->type == GR_TYPE_HASH ? zeros : NULL,
+        .add = asks ? GR_ADD_TICKET : GR_ADD_WHOLE,
+        .amount = GR_NUMBER_ONE,
+        .once = op->once,
+        .limit = 1};
+    bool named =
+        op->verb == GR_VERB_INSERT || op->verb == GR_VERB_REMOVE || op->verb == GR_VERB_ADD;
+    for (int i = 0; i < SIM_TYPED_NAMES && named && op->type != GR_TYPE_STRING; i++)
+        if (op->names >> i & 1)
+            name[request.scope.count++] = names[i];
+    for (int i = 0; i < op->digit; i++)
+        request.amount *= 3;
+    if (op->verb == GR_VERB_EXPIRE)
+        request.expires.ms =
+            op->key == SIM_KEY_MIXED ? sim_wall(sim).ms + below(typed, 2000) + 1 : INT64_C(1) << 45;
+    op->sent += !asks;
+    sim_tell(sim, "typed %d: node %d is asked %sto %s %s, type %d, names %x, digit %d", number,
+        node, asks ? "for a ticket " : "", verbs[op->verb], (const char *)request.key.key.data,
+        op->type, op->names, op->digit);
+    (void)sim_submit(sim, node, &request);
+}
+
+void sim_typed_act(struct sim *sim)
+{
+    struct sim_typed *typed = &sim->typed;
+    int node = (int)below(typed, (uint32_t)sim->node_count);
+    if (!typed->on || !sim_node_up(sim, node) || !sim_clocks_know(sim, node))
+        return;
+    for (int i = 0; i < typed->count; i++) // whatever was answered, and whether or not
+        if (typed->op[i].once.counter != 0 && typed->op[i].sent < 3 &&
+            below(typed, 1 + 8 * (uint32_t)typed->op[i].sent) == 0)
+            send(sim, node, i);
+    if (typed->count < part_of(typed, SIM_TYPED_OPS_MAX) &&
+        gr_random_chance(&typed->random, typed->pace) && sim_node_up(sim, node) &&
+        draw(typed, &typed->op[typed->count]))
+        send(sim, node, typed->count++);
+}
+
+void sim_typed_go_on(struct sim *sim)
+{
+    struct sim_typed *typed = &sim->typed;
+    typed->late = true;
+    typed->pace = 1000;
+    for (int i = 0; i < SIM_TYPED_OPS_MAX / 4 && typed->on && sim->plan.seed % 4 == 3; i++) {
+        sim_run_until(sim, sim->now + (i % 10 == 0 ? 1000 : below(typed, 3)) * (int64_t)MS);
+        sim_typed_act(sim);
+    }
+}
+
+void sim_typed_result(struct sim *sim, const struct gr_result *result)
+{
+    int number = (int)(result->ticket - TYPED_TICKET);
+    struct sim_typed_op *op = &sim->typed.op[number];
+    sim_tell(sim, "typed %d is answered: %s, %lld", number, gr_err_info(result->err)->name,
+        (long long)result->integer);
+    if (op->sent == 0) {
+        op->once = result->err == GR_OK ? result->once : op->once;
+        return;
+    }
+    bool inserts = op->verb == GR_VERB_INSERT; // is done when it is said to be (edit-1)
+    op->done |= result->outcome == GR_DONE && (result->written || inserts);
+    op->rejected += result->outcome == GR_REJECTED || (result->outcome == GR_DONE && !op->done);
+    op->ended = sim->typed.count;
+    if (op->verb == GR_VERB_POP && result->item_count == 1)
+        op->names = (uint8_t)(1u << (result->item[0].name.data[0] - 'a'));
+}
+
+void sim_typed_ruin(
+    struct sim *sim, int node, const struct gr_key *beside, const struct sim_action *action)
+{
+    struct sim_typed *typed = &sim->typed;
+    struct sim_disk *disk = &sim->node[node].disk;
+    for (int k = 0; k < SIM_TYPED_KEYS; k++) {
+        const struct gr_key *key = &typed->key[k];
+        if (gr_ring_partition(&sim->ring, key->slot) != gr_ring_partition(&sim->ring, beside->slot))
+            continue;
+        sim_tell(sim, "node %d: a row of %s is ruined", node, (const char *)key->key.data);
+        (void)(action->fault == SIM_BIT_ROT ? sim_disk_rot(disk, key, action->draw[2])
+                                            : sim_disk_lose(disk, key, action->draw[2]));
+    }
+}

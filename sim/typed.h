@@ -1,0 +1,62 @@
+// The typed clients (typed.c), and what must be true of what they wrote (typed_oracle.c).
+#ifndef SIM_TYPED_H
+#define SIM_TYPED_H
+
+#include "sim/sim.h"
+
+// Their keys. The last is written as all types, and ends soon when it is told to.
+enum sim_typed_key { SIM_KEY_COUNTER, SIM_KEY_HASH, SIM_KEY_SET, SIM_KEY_MIXED, SIM_TYPED_KEYS };
+
+enum {
+    SIM_TYPED_OPS_MAX = 240,
+    SIM_TYPED_NAMES = 3, // "a", "b", "c"; a string has the first
+    SIM_TYPED_DIGITS =
+        36, // increments of one name: the n-th adds 3^n, so a sum says which are in it
+};
+
+// One command. Its number is that of its request, and stands in the origin of what it inserts.
+struct sim_typed_op {
+    enum sim_typed_key key;
+    enum gr_type type;
+    enum gr_verb verb;
+    uint8_t names;      // a bit each
+    int digit;          // ADD
+    struct gr_dot once; // ADD: its ticket
+    bool ticketed;      // ADD: it asks for one first, and is sent again
+    int sent, rejected; // how often, not counting that
+    bool done;          // it was written, and acknowledged
+    int ended;          // how many commands there were when it was answered; 0: it was not
+    // Of each command the names under which this one has read it.
+    uint8_t saw[SIM_TYPED_OPS_MAX];
+    bool read;          // it has,
+    enum gr_type shown; // and this is what the key was
+};
+
+struct sim_typed {
+    bool on;
+    struct gr_random random;
+    struct gr_key key[SIM_TYPED_KEYS];
+    int digits[SIM_TYPED_KEYS][SIM_TYPED_NAMES];
+    struct sim_typed_op op[SIM_TYPED_OPS_MAX];
+    int count;
+    bool late;              // what was kept for the time when all has healed may be used
+    uint32_t pace, removes; // of a thousand turns, and commands
+};
+
+struct sim_action;
+
+void sim_typed_init(struct sim *sim);
+void sim_typed_act(struct sim *sim);
+// All has healed, and horizons rise: some more, which meet the shares of runs that are over.
+void sim_typed_go_on(struct sim *sim);
+void sim_typed_result(struct sim *sim, const struct gr_result *result);
+// A row of that key goes or rots at a node: so does one of each typed key in its partition.
+void sim_typed_ruin(
+    struct sim *sim, int node, const struct gr_key *beside, const struct sim_action *action);
+
+// An update has read; of any client.
+void sim_typed_saw(struct sim *sim, uint64_t ticket, const struct gr_result *read);
+// All has healed.
+void sim_typed_audit(struct sim *sim);
+
+#endif

@@ -1,0 +1,164 @@
+// What must be true of counters, hashes and sets, without knowing how they merge.
+//
+// Every write can be told from all others where it is stored: an insert by its origin, an increment by
+// its digit in the sum. So it is known of each command which writes it had read. In the end, of each
+// counter, field and member:
+//
+//   typed_oracle-1  All owners have the same.
+//   typed_oracle-2  No increment counts twice, or less than not at all; nothing that was rejected is there.
+//   typed_oracle-3  What was acknowledged is there, unless a command that replaces it may have seen it.
+//   typed_oracle-4  What an acknowledged command has read and replaced is gone.
+//   typed_oracle-5  No share is left that is spent, of a run that is still there.
+//
+// Where a disk has lost what it had acknowledged, 3 and 4 are not asked; nor 3 of the key that has all types.
+#include "sim/world.h"
+
+// Of each command the names under which a record has it. False: typed_oracle-2.
+static bool decode_row(const struct sim_typed *typed, enum sim_typed_key key, enum gr_type type,
+    int name, const struct gr_record *row, uint8_t ret[SIM_TYPED_OPS_MAX])
+{
+    gr_number sum = 0;
+    for (uint32_t i = 0; i < row->count; i++) {
+        if (row->sibling[i].share) {
+            struct gr_share share = gr_share_read(&row->sibling[i]);
+            sum += gr_share_worth(&share) / GR_NUMBER_ONE;
+        } else {
+            ret[row->sibling[i].origin.id.number] |= (uint8_t)(1u << name);
+        }
+    }
+    for (int i = 0; i < typed->count && sum > 0; i++) { // by rising digits
+        const struct sim_typed_op *op = &typed->op[i];
+        if (op->verb != GR_VERB_ADD || op->key != key || op->names != 1u << name)
+            continue;
+        if (sum % 3 > (op->type == type))
+            return false;
+        ret[i] |= (uint8_t)((unsigned)(sum % 3) << name);
+        sum /= 3;
+    }
+    return sum == 0;
+}
+
+static bool decode(const struct sim_typed *typed, enum sim_typed_key key,
+    const struct gr_record *record, uint8_t ret[SIM_TYPED_OPS_MAX])
+{
+    bool sound = decode_row(typed, key, GR_TYPE_STRING, 0, record, ret);
+    for (uint32_t i = 0; i < gr_record_elements(record); i++) {
+        const struct gr_element *at = &record->folder->element[i];
+        if (at->type != GR_TYPE_END)
+            sound &= decode_row(typed, key, at->type, at->name.data[0] - 'a', &at->record, ret);
+    }
+    return sound;
+}
+
+static bool is_lossy(struct sim *sim)
+{
+    return sim_durability(sim) != GR_DURABILITY_COMMIT || sim_was_ruined(sim);
+}
+
+void sim_typed_saw(struct sim *sim, uint64_t ticket, const struct gr_result *read)
+{
+    if (ticket < TYPED_TICKET)
+        return;
+    int number = (int)(ticket - TYPED_TICKET);
+    struct sim_typed_op *op = &sim->typed.op[number];
+    op->read = true;
+    op->shown = read->value.type;
+    if (!decode(&sim->typed, op->key, read->merged, op->saw) && !is_lossy(sim))
+        sim_oracle_fail(&sim->oracle, "typed %d reads a sum that no increments make", number);
+}
+
+// `by` takes away what it has seen of that write under that name.
+static bool replaces(const struct sim_typed_op *by, const struct sim_typed_op *write, int name)
+{
+    bool named =
+        by->verb == GR_VERB_INSERT || by->verb == GR_VERB_REMOVE || by->verb == GR_VERB_POP;
+    bool hidden = by->read && by->shown != write->type; // or due
+    return by != write && by->key == write->key &&
+           (by->verb == GR_VERB_SET || by->verb == GR_VERB_DELETE || hidden ||
+               (named && by->type == write->type && (by->names >> name & 1)));
+}
+
+// What is wrong with that write being there, or not; NULL: nothing.
+static const char *judge(struct sim *sim, int number, int name, bool there)
+{
+    const struct sim_typed *typed = &sim->typed;
+    const struct sim_typed_op *write = &typed->op[number];
+    bool may_go = !write->done || write->key == SIM_KEY_MIXED, must_go = false;
+    for (int i = 0; i < typed->count; i++) {
+        const struct sim_typed_op *by = &typed->op[i];
+        if (!replaces(by, write, name))
+            continue;
+        bool saw = by->saw[number] >> name & 1;
+        // A SET reads nothing: it has seen at most what began before it ended.
+        bool blind = by->verb == GR_VERB_SET && (by->ended == 0 || number < by->ended);
+        may_go |= (saw || blind) && by->rejected == 0;
+        must_go |= saw && by->done;
+    }
+    if (there && write->rejected == write->sent)
+        return "is there, and was rejected";
+    if (is_lossy(sim))
+        return NULL;
+    if (there)
+        return must_go ? "is there, and was replaced" : NULL;
+    return may_go ? NULL : "is lost";
+}
+
+static void audit_writes(struct sim *sim, enum sim_typed_key key, const struct gr_record *stored)
+{
+    const struct sim_typed *typed = &sim->typed;
+    uint8_t there[SIM_TYPED_OPS_MAX] = {0};
+    if (!decode(typed, key, stored, there)) {
+        if (!is_lossy(sim))
+            sim_oracle_fail(&sim->oracle, "typed key %d has a sum that no increments make", key);
+        return;
+    }
+    for (int i = 0; i < typed->count; i++) {
+        const struct sim_typed_op *op = &typed->op[i];
+        bool writes =
+            op->verb == GR_VERB_ADD || op->verb == GR_VERB_INSERT || op->verb == GR_VERB_SET;
+        for (int name = 0; name < SIM_TYPED_NAMES && op->key == key && writes; name++) {
+            const char *wrong =
+                op->names >> name & 1 ? judge(sim, i, name, there[i] >> name & 1) : NULL;
+            if (wrong != NULL && !sim->oracle.failed)
+                sim_oracle_fail(
+                    &sim->oracle, "typed %d, under name %d of key %d, %s", i, name, key, wrong);
+        }
+    }
+}
+
+// typed_oracle-5.
+static bool has_spent(const struct gr_record *stored, struct gr_actor actor)
+{
+    for (struct gr_siblings all = {.of = stored}; gr_siblings_next(&all);)
+        if (all.at->share && !gr_share_counts(all.at) &&
+            gr_actor_compare(all.at->dot.actor, actor) == 0)
+            return true;
+    return false;
+}
+
+void sim_typed_audit(struct sim *sim)
+{
+    struct gr_arena arena = {0};
+    for (enum sim_typed_key k = 0; k < SIM_TYPED_KEYS && sim->typed.on; k++) {
+        const struct gr_key *key = &sim->typed.key[k];
+        const uint16_t *owner =
+            gr_ring_owners(&sim->ring, gr_ring_partition(&sim->ring, key->slot));
+        struct gr_record first = GR_RECORD_NOTHING;
+        for (uint8_t i = 0; i < sim->ring.n && !sim->oracle.failed; i++) {
+            struct sim_node *host = &sim->node[owner[i]];
+            struct gr_record stored = GR_RECORD_NOTHING;
+            enum gr_err err = sim_disk_read(&host->disk, key, &arena, &stored);
+            first = i == 0 ? stored : first;
+            if (err == GR_ERR_CORRUPT || gr_record_lacks(&first, &stored) ||
+                gr_record_lacks(&stored, &first))
+                sim_oracle_fail(
+                    &sim->oracle, "nodes %d and %d differ in typed key %d", owner[0], owner[i], k);
+            else if (has_spent(&stored, gr_node_config(host->node)->actor) && !is_lossy(sim))
+                sim_oracle_fail(
+                    &sim->oracle, "node %d keeps a spent share of typed key %d", owner[i], k);
+        }
+        if (!sim->oracle.failed)
+            audit_writes(sim, k, &first);
+    }
+    gr_arena_deinit(&arena);
+}

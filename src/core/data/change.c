@@ -1,0 +1,154 @@
+// Changes: what a write to a hash, a set or a counter says, as a record to be merged (§4.4).
+//
+// A write is a small state: the siblings that it adds, and contexts that say what it has seen and does
+// not keep. So it needs no rule of its own where it arrives, may come twice or late, and two changes
+// become one by the merge of all records.
+//
+//   change-1  A write to a name replaces what it has seen of that name, in the whole context in which it
+//       saw that. An add that a remove had not seen stays.
+//   change-2  The first write to a key that is not there removes what is left of it: what is due, and
+//       an end that nothing has.
+//   change-3  A write removes the hidden types that it has seen. Only the context of the key can remove
+//       a string, so that write brings along all that stays.
+//   change-4  A write with a context of the key has its own dot in it (absence-1).
+//
+// Owns nothing: results live in the caller's arena.
+#include "core/data/change.h"
+
+// counter-2, counter-4.
+static struct gr_record removed(struct gr_arena *arena, const struct gr_record *element)
+{
+    struct gr_record shares = gr_counter_shares(arena, element);
+    shares.context = element->context;
+    return shares.count == 0 ? shares : gr_counter_reset(arena, &shares, 0);
+}
+
+// All elements are removed but those of a hash or set that `stays`.
+static const struct gr_folder *all_but(
+    struct gr_arena *arena, const struct gr_record *seen, enum gr_type stays)
+{
+    if (seen->folder == NULL)
+        return NULL;
+    bool ends = stays == GR_TYPE_HASH || stays == GR_TYPE_SET;
+    struct gr_element *element = gr_arena_array(arena, struct gr_element, seen->folder->count);
+    for (uint32_t i = 0; i < seen->folder->count; i++) {
+        element[i] = seen->folder->element[i];
+        if (element[i].type != stays && !(ends && element[i].type == GR_TYPE_END))
+            element[i].record = removed(arena, &element[i].record);
+    }
+    return gr_folder_make(arena, element, seen->folder->count, NULL);
+}
+
+struct gr_record gr_change_remains(struct gr_arena *arena, const struct gr_record *seen)
+{
+    gr_assert(!gr_record_is_part(seen)); // counter-4
+    struct gr_record remains = gr_counter_shares(arena, seen);
+    remains.folder = all_but(arena, seen, GR_TYPE_NONE);
+    return remains;
+}
+
+static struct gr_record covered(
+    struct gr_arena *arena, const struct gr_record *row, const struct gr_context *context)
+{
+    struct gr_sibling *share = gr_arena_array(arena, struct gr_sibling, row->count);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < row->count; i++)
+        if (gr_context_covers(context, &row->sibling[i].dot))
+            share[count++] = row->sibling[i];
+    return (struct gr_record){.sibling = count > 0 ? share : NULL, .count = count};
+}
+
+struct gr_record gr_change_covered(
+    struct gr_arena *arena, const struct gr_record *remains, const struct gr_context *context)
+{
+    struct gr_record shares = covered(arena, remains, context);
+    uint32_t count = gr_record_elements(remains);
+    struct gr_element *element = gr_arena_array(arena, struct gr_element, count);
+    for (uint32_t i = 0; i < count; i++) {
+        element[i] = remains->folder->element[i];
+        element[i].record = covered(arena, &element[i].record, context);
+    }
+    shares.folder = gr_folder_make(arena, element, count, NULL);
+    return shares;
+}
+
+struct gr_record gr_change_clear(
+    struct gr_arena *arena, const struct gr_record *seen, gr_hybrid time)
+{
+    struct gr_record remains = gr_change_remains(arena, seen);
+    remains.context = seen->context;
+    return gr_counter_reset(arena, &remains, time);
+}
+
+struct gr_record gr_change_begin(struct gr_arena *arena, const struct gr_record *seen,
+    const struct gr_value *value, gr_hybrid time, enum gr_canary canary)
+{
+    struct gr_siblings any = {.of = seen};
+    if (value->type == GR_TYPE_NONE && gr_siblings_next(&any) && GR_RULE_OF(canary, LEFT_BEHIND))
+        return gr_change_clear(arena, seen, time); // change-2
+    if (!value->mixed || !GR_RULE_OF(canary, HIDDEN_STAY))
+        return GR_RECORD_NOTHING;
+    gr_assert(!gr_record_is_part(seen)); // change-3
+    struct gr_record change =
+        value->type == GR_TYPE_STRING ? *seen : gr_change_clear(arena, seen, time);
+    change.folder = all_but(arena, seen, value->type);
+    return change;
+}
+
+struct gr_record gr_change_remove(struct gr_arena *arena, const struct gr_record *seen,
+    const struct gr_scope *names, enum gr_canary canary)
+{
+    gr_assert(names->type > GR_TYPE_NONE && names->type < GR_TYPE_STRING);
+    struct gr_element *element = gr_arena_array(arena, struct gr_element, names->count);
+    for (uint32_t i = 0; i < names->count; i++) {
+        const struct gr_record *had = gr_folder_find(seen, names->type, names->name[i]);
+        struct gr_record left =
+            GR_RULE_OF(canary, SHARES_TAKEN) ? removed(arena, had) : GR_RECORD_NOTHING;
+        if (GR_RULE_OF(canary, THIN_WRITE))
+            left.context = gr_context_join(arena, &had->context, &seen->context); // change-1
+        for (uint32_t k = 0; k < had->count && !GR_RULE_OF(canary, THIN_WRITE); k++)
+            left.context = gr_context_with(arena, &left.context, &had->sibling[k].dot);
+        element[i] = (struct gr_element){names->type, names->name[i], left};
+    }
+    return (struct gr_record){.folder = gr_folder_make(arena, element, names->count, NULL)};
+}
+
+struct gr_record gr_change_insert(struct gr_arena *arena, const struct gr_scope *names,
+    const struct gr_bytes *value, const struct gr_sibling *like)
+{
+    gr_assert(names->type > GR_TYPE_NONE && names->type < GR_TYPE_STRING);
+    struct gr_element *element = gr_arena_array(arena, struct gr_element, names->count);
+    struct gr_sibling *sibling = gr_arena_array(arena, struct gr_sibling, names->count);
+    for (uint32_t i = 0; i < names->count; i++) {
+        sibling[i] = *like;
+        sibling[i].value = value == NULL ? gr_bytes(NULL, 0) : value[i];
+        element[i] =
+            (struct gr_element){names->type, names->name[i], {.sibling = &sibling[i], .count = 1}};
+    }
+    return (struct gr_record){.folder = gr_folder_make(arena, element, names->count, NULL)};
+}
+
+struct gr_record gr_change_sign(struct gr_arena *arena, const struct gr_record *removes,
+    const struct gr_record *inserts, const struct gr_dot *dot)
+{
+    gr_assert(inserts->count == 0 && dot->counter > 0);
+    struct gr_context own = gr_context_make(arena, NULL, 0, dot, 1);
+    struct gr_record added = gr_record_borrow(arena, inserts);
+    for (struct gr_siblings all = {.of = &added}; gr_siblings_next(&all) && all.in != NULL;) {
+        ((struct gr_sibling *)all.at)->dot = *dot;
+        ((struct gr_element *)all.in)->record.context = own;
+    }
+    if (!gr_context_empty(&removes->context))
+        added.context = own; // change-4
+    return gr_record_merge(arena, removes, &added);
+}
+
+struct gr_record gr_change_at(
+    struct gr_arena *arena, enum gr_type type, struct gr_bytes name, const struct gr_record *row)
+{
+    if (type == GR_TYPE_STRING)
+        return *row;
+    struct gr_element *element = gr_arena_array(arena, struct gr_element, 1);
+    *element = (struct gr_element){type, name, *row};
+    return (struct gr_record){.folder = gr_folder_make(arena, element, 1, NULL)};
+}

@@ -1,0 +1,36 @@
+// Changes: what a write to a hash, a set or a counter says, as a record to be merged.
+//
+// `seen` is the filled record that the writer has read, `value` what it is to clients, `time` above all
+// of it. Results are in `arena`, and borrow names and values.
+#ifndef GR_CORE_DATA_CHANGE_H
+#define GR_CORE_DATA_CHANGE_H
+
+#include "core/data/value.h"
+
+// What must travel with the context of a whole key: its shares as they are; those of its elements with
+// their notes, and what these have seen beyond the key. Without that context.
+struct gr_record gr_change_remains(struct gr_arena *arena, const struct gr_record *seen);
+// Of such remains the siblings that a context covers, and nothing else.
+struct gr_record gr_change_covered(
+    struct gr_arena *arena, const struct gr_record *remains, const struct gr_context *context);
+// Removes all that was seen.
+struct gr_record gr_change_clear(
+    struct gr_arena *arena, const struct gr_record *seen, gr_hybrid time);
+// What any write that adds to a key does first (change-2, change-3); mostly nothing.
+struct gr_record gr_change_begin(struct gr_arena *arena, const struct gr_record *seen,
+    const struct gr_value *value, gr_hybrid time, enum gr_canary canary);
+// Removes what was seen of the elements that `names` has.
+struct gr_record gr_change_remove(struct gr_arena *arena, const struct gr_record *seen,
+    const struct gr_scope *names, enum gr_canary canary);
+// An element for each name, with one sibling: `like`, and the value of that name if `value` is not NULL.
+// They have yet to be signed.
+struct gr_record gr_change_insert(struct gr_arena *arena, const struct gr_scope *names,
+    const struct gr_bytes *value, const struct gr_sibling *like);
+// The whole write of that dot: what it removes, and what it inserts.
+struct gr_record gr_change_sign(struct gr_arena *arena, const struct gr_record *removes,
+    const struct gr_record *inserts, const struct gr_dot *dot);
+// A record with `row` as that element; with GR_TYPE_STRING `row` itself.
+struct gr_record gr_change_at(
+    struct gr_arena *arena, enum gr_type type, struct gr_bytes name, const struct gr_record *row);
+
+#endif

@@ -1,0 +1,292 @@
+// Folders: the elements of a hash or set, each a record below its key (§4.4).
+//
+// Picture a folder with a sheet for each field. A sheet is a record like any other, merged by itself, so
+// two who write different sheets are never in each other's way. What is written on the cover counts for
+// every sheet: that is how one small write deletes ten thousand fields, and spares the one that it had
+// not seen. The cover also says what the sheets add up to, so who needs one sheet reads cover and sheet.
+// test/model/merging.py states the rules, executable.
+//
+//   folder-1  An element is a record, named by type and name, under the merge, strip and fill of all.
+//   folder-2  The context of a key counts for all its elements. An element stores what it has seen
+//       beyond that.
+//   folder-3  One dot names all that its write did to a key, and a clock learns dots from siblings. So
+//       replicas are given whole writes and whole keys, never a part.
+//   folder-4  A write without a context of the key changes the elements that it names, and no other:
+//       it may be merged into a part that has these.
+//
+// Owns nothing: results live in the caller's arena; names and values are borrowed from the inputs.
+#include "core/data/folder.h"
+
+#include <endian.h>
+
+#include "base/hash.h"
+#include "core/data/counter.h"
+
+static const struct gr_record nothing;
+
+// ---- names -----------------------------------------------------------------------------------
+
+int gr_element_compare(const struct gr_element *a, const struct gr_element *b)
+{
+    if (a->type != b->type)
+        return a->type < b->type ? -1 : 1;
+    return gr_bytes_compare(a->name, b->name);
+}
+
+const struct gr_folder *gr_folder_make(struct gr_arena *arena, struct gr_element *element,
+    uint32_t count, const struct gr_census *rest)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        gr_assert(element[i].record.folder == NULL); // folder-1
+        gr_assert(kept == 0 || gr_element_compare(&element[kept - 1], &element[i]) < 0);
+        if (!gr_record_empty(&element[i].record))
+            element[kept++] = element[i];
+    }
+    bool part = rest != NULL && rest->rows > 0;
+    if (kept == 0 && !part)
+        return NULL;
+    struct gr_folder *folder = gr_arena_array(arena, struct gr_folder, 1);
+    *folder = (struct gr_folder){element, kept, part ? *rest : (struct gr_census){0}};
+    return folder;
+}
+
+const struct gr_record *gr_folder_find(
+    const struct gr_record *record, enum gr_type type, struct gr_bytes name)
+{
+    if (type == GR_TYPE_STRING)
+        return record;
+    const struct gr_element wanted = {.type = type, .name = name};
+    for (uint32_t low = 0, high = gr_record_elements(record); low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+        int order = gr_element_compare(&record->folder->element[middle], &wanted);
+        if (order == 0)
+            return &record->folder->element[middle].record;
+        low = order < 0 ? middle + 1 : low;
+        high = order < 0 ? high : middle;
+    }
+    return &nothing;
+}
+
+bool gr_pairs_next(struct gr_pairs *both)
+{
+    const struct gr_record *a = both->of_a, *b = both->of_b;
+    both->a = both->next_a < gr_record_elements(a) ? &a->folder->element[both->next_a] : NULL;
+    both->b = both->next_b < gr_record_elements(b) ? &b->folder->element[both->next_b] : NULL;
+    int order = both->a == NULL || both->b == NULL ? 0 : gr_element_compare(both->a, both->b);
+    both->a = order > 0 ? NULL : both->a;
+    both->b = order < 0 ? NULL : both->b;
+    both->next_a += both->a != NULL;
+    both->next_b += both->b != NULL;
+    return both->a != NULL || both->b != NULL;
+}
+
+// ---- the census ------------------------------------------------------------------------------
+
+static struct gr_census census_of(const struct gr_element *element)
+{
+    const struct gr_record *record = &element->record;
+    bool there = gr_counter_written(record) != 0;
+    struct gr_census one = {.rows = 1,
+        .fields = there && element->type == GR_TYPE_HASH,
+        .members = there && element->type == GR_TYPE_SET,
+        .contexts = !gr_context_empty(&record->context),
+        .bytes = there ? element->name.size : 0};
+    uint64_t seed = gr_hash64(element->name, element->type);
+    for (uint32_t i = 0; i < record->count; i++) {
+        const struct gr_sibling *sibling = &record->sibling[i];
+        uint64_t word[] = {htole64(sibling->dot.actor.store), htole64(sibling->dot.actor.run),
+            htole64(sibling->dot.counter), htole64(sibling->origin.time),
+            htole64(sibling->share ? gr_share_read(sibling).seen_at : 0)};
+        one.digest += gr_hash64(gr_bytes(word, sizeof word), seed);
+        one.bytes += sibling->share ? 0 : sibling->value.size;
+    }
+    return one;
+}
+
+static void census_add(struct gr_census *census, const struct gr_element *element)
+{
+    struct gr_census one = census_of(element);
+    census->rows += one.rows;
+    census->fields += one.fields;
+    census->members += one.members;
+    census->contexts += one.contexts;
+    census->bytes += one.bytes;
+    census->digest += one.digest;
+}
+
+bool gr_census_take(struct gr_census *census, const struct gr_element *element)
+{
+    struct gr_census one = census_of(element);
+    if (census->rows < one.rows || census->fields < one.fields || census->members < one.members ||
+        census->contexts < one.contexts || census->bytes < one.bytes)
+        return false;
+    census->rows -= one.rows;
+    census->fields -= one.fields;
+    census->members -= one.members;
+    census->contexts -= one.contexts;
+    census->bytes -= one.bytes;
+    census->digest -= one.digest;
+    return census->rows > 0 || (census->fields | census->members | census->contexts |
+                                   census->bytes | census->digest) == 0;
+}
+
+struct gr_census gr_folder_census(const struct gr_record *record)
+{
+    struct gr_census census = record->folder == NULL ? (struct gr_census){0} : record->folder->rest;
+    for (uint32_t i = 0; i < gr_record_elements(record); i++)
+        census_add(&census, &record->folder->element[i]);
+    return census;
+}
+
+bool gr_folder_has_context(const struct gr_record *stored)
+{
+    bool has = !gr_context_empty(&stored->context);
+    for (uint32_t i = 0; i < gr_record_elements(stored) && !has; i++)
+        has = !gr_context_empty(&stored->folder->element[i].record.context);
+    return has || (stored->folder != NULL && stored->folder->rest.contexts > 0);
+}
+
+// ---- parts -----------------------------------------------------------------------------------
+
+struct gr_scope gr_scope_copy(struct gr_arena *arena, const struct gr_scope *scope)
+{
+    struct gr_scope copy = *scope;
+    if (scope->count == 0)
+        return copy;
+    struct gr_bytes *name = gr_arena_array(arena, struct gr_bytes, scope->count);
+    for (uint32_t i = 0; i < scope->count; i++) {
+        gr_assert(i == 0 || gr_bytes_compare(scope->name[i - 1], scope->name[i]) < 0);
+        name[i] = gr_arena_copy(arena, scope->name[i]);
+    }
+    copy.name = name;
+    return copy;
+}
+
+struct gr_scope gr_scope_of(struct gr_arena *arena, const struct gr_record *write)
+{
+    if (write->folder == NULL || write->count > 0 || !gr_context_empty(&write->context))
+        return GR_SCOPE_ALL;
+    struct gr_bytes *name = gr_arena_array(arena, struct gr_bytes, write->folder->count);
+    struct gr_scope scope = {.name = name};
+    for (uint32_t i = 0; i < write->folder->count; i++) {
+        const struct gr_element *element = &write->folder->element[i];
+        if (element->type == GR_TYPE_END)
+            continue;
+        if (scope.count > 0 && scope.type != element->type)
+            return GR_SCOPE_ALL;
+        scope.type = (uint8_t)element->type;
+        name[scope.count++] = element->name;
+    }
+    return scope;
+}
+
+struct gr_record gr_folder_part(
+    struct gr_arena *arena, const struct gr_record *whole, const struct gr_scope *scope)
+{
+    struct gr_record part = *whole;
+    if (scope->all || whole->folder == NULL)
+        return part;
+    struct gr_element *kept = gr_arena_array(arena, struct gr_element, scope->count + 1);
+    struct gr_census rest = whole->folder->rest;
+    uint32_t count = 0, at = 0;
+    for (uint32_t i = 0; i < whole->folder->count; i++) {
+        const struct gr_element *element = &whole->folder->element[i];
+        bool typed = element->type == scope->type;
+        while (typed && at < scope->count && gr_bytes_compare(scope->name[at], element->name) < 0)
+            at++;
+        if (element->type == GR_TYPE_END ||
+            (typed && at < scope->count && gr_bytes_equal(scope->name[at], element->name)))
+            kept[count++] = *element;
+        else
+            census_add(&rest, element);
+    }
+    gr_assert(count <= scope->count + 1);
+    part.folder = gr_folder_make(arena, kept, count, &rest);
+    return part;
+}
+
+// ---- the lattice -----------------------------------------------------------------------------
+
+// Of two parts nobody knows what their rests come to together: the larger stands for both.
+const struct gr_folder *gr_folder_merge(
+    struct gr_arena *arena, const struct gr_record *a, const struct gr_record *b)
+{
+    gr_assert(a->folder != NULL || b->folder != NULL);
+    struct gr_element *element =
+        gr_arena_array(arena, struct gr_element, gr_record_elements(a) + gr_record_elements(b));
+    uint32_t count = 0;
+    for (struct gr_pairs both = {.of_a = a, .of_b = b}; gr_pairs_next(&both); count++) {
+        element[count] = both.a != NULL ? *both.a : *both.b;
+        element[count].record = // folder-2
+            gr_record_merge_under(arena, both.a != NULL ? &both.a->record : &nothing, &a->context,
+                both.b != NULL ? &both.b->record : &nothing, &b->context);
+    }
+    bool of_b =
+        a->folder == NULL || (b->folder != NULL && b->folder->rest.rows > a->folder->rest.rows);
+    return gr_folder_make(arena, element, count, &(of_b ? b : a)->folder->rest);
+}
+
+static struct gr_element *elements_of(struct gr_arena *arena, const struct gr_folder *folder)
+{
+    struct gr_element *element = gr_arena_array(arena, struct gr_element, folder->count);
+    for (uint32_t i = 0; i < folder->count; i++)
+        element[i] = folder->element[i];
+    return element;
+}
+
+// The base is in the context of the key. A clock that began anew may not know the siblings' own dots.
+const struct gr_folder *gr_folder_fill(struct gr_arena *arena, const struct gr_record *filled)
+{
+    const struct gr_folder *folder = filled->folder;
+    struct gr_element *element = NULL;
+    for (struct gr_siblings all = {.of = filled}; gr_siblings_next(&all);) {
+        if (all.in == NULL || gr_record_saw(filled, &all))
+            continue;
+        element = element == NULL ? elements_of(arena, folder) : element;
+        struct gr_context *context = &element[all.in - folder->element].record.context;
+        *context = gr_context_with(arena, context, &all.at->dot);
+    }
+    return element == NULL ? folder : gr_folder_make(arena, element, folder->count, &folder->rest);
+}
+
+const struct gr_folder *gr_folder_strip(
+    struct gr_arena *arena, const struct gr_record *filled, const struct gr_clock *clock)
+{
+    struct gr_element *element = elements_of(arena, filled->folder);
+    for (uint32_t i = 0; i < filled->folder->count; i++) {
+        struct gr_record *record = &element[i].record;
+        if (gr_context_empty(&record->context))
+            continue;
+        record->context = gr_context_beyond(arena, &record->context, &filled->context); // folder-2
+        *record = gr_record_strip(arena, record, clock);
+    }
+    return gr_folder_make(arena, element, filled->folder->count, &filled->folder->rest);
+}
+
+const struct gr_folder *gr_folder_copy(
+    struct gr_arena *arena, const struct gr_folder *folder, bool bare)
+{
+    struct gr_element *element = elements_of(arena, folder);
+    for (uint32_t i = 0; i < folder->count; i++) {
+        element[i].name = gr_arena_copy(arena, element[i].name);
+        element[i].record = gr_record_copy(arena, &element[i].record, bare);
+    }
+    return gr_folder_make(arena, element, folder->count, &folder->rest);
+}
+
+const struct gr_folder *gr_folder_borrow(struct gr_arena *arena, const struct gr_folder *folder)
+{
+    struct gr_element *element = elements_of(arena, folder);
+    for (uint32_t i = 0; i < folder->count; i++)
+        element[i].record = gr_record_borrow(arena, &element[i].record);
+    return gr_folder_make(arena, element, folder->count, &folder->rest);
+}
+
+bool gr_folder_equal(const struct gr_record *a, const struct gr_record *b)
+{
+    for (struct gr_pairs both = {.of_a = a, .of_b = b}; gr_pairs_next(&both);)
+        if (both.a == NULL || both.b == NULL || !gr_record_equal(&both.a->record, &both.b->record))
+            return false;
+    return gr_record_is_part(a) == gr_record_is_part(b);
+}

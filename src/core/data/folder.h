@@ -1,0 +1,61 @@
+// Folders: the elements of a hash or set, each a record below its key (§4.4).
+#ifndef GR_CORE_DATA_FOLDER_H
+#define GR_CORE_DATA_FOLDER_H
+
+#include "core/data/record.h"
+
+// Which elements of a key are read: all, or its end and those of one type with these names, which are
+// sorted and none twice. The key's own siblings always are. Names are borrowed.
+struct gr_scope {
+    const struct gr_bytes *name;
+    uint32_t count;
+    uint8_t type; // enum gr_type
+    bool all;
+};
+
+#define GR_SCOPE_ALL ((struct gr_scope){.all = true})
+
+struct gr_scope gr_scope_copy(struct gr_arena *arena, const struct gr_scope *scope);
+// What must have been read of a key for this write to be merged into it (folder-4).
+struct gr_scope gr_scope_of(struct gr_arena *arena, const struct gr_record *write);
+
+// By type, then name.
+int gr_element_compare(const struct gr_element *a, const struct gr_element *b);
+// Takes over sorted elements and leaves out the empty ones; `rest` may be NULL. NULL: nothing is left.
+const struct gr_folder *gr_folder_make(struct gr_arena *arena, struct gr_element *element,
+    uint32_t count, const struct gr_census *rest);
+// The record of that element, which is empty if there is none; with GR_TYPE_STRING that of the key.
+const struct gr_record *gr_folder_find(
+    const struct gr_record *record, enum gr_type type, struct gr_bytes name);
+// What a reader with that scope is shown of a whole record.
+struct gr_record gr_folder_part(
+    struct gr_arena *arena, const struct gr_record *whole, const struct gr_scope *scope);
+
+// A walk over the elements of two records, name by name; NULL where one of them has none of that name.
+struct gr_pairs {
+    const struct gr_record *of_a, *of_b;
+    const struct gr_element *a, *b;
+    uint32_t next_a, next_b;
+};
+bool gr_pairs_next(struct gr_pairs *both);
+
+// Of all its elements, those too that a part leaves out. Bare values have no bytes.
+struct gr_census gr_folder_census(const struct gr_record *record);
+// Takes one out. False: it cannot have been counted there.
+GR_MUST_USE bool gr_census_take(struct gr_census *census, const struct gr_element *element);
+// The key, or one of its elements, is stored with a context.
+bool gr_folder_has_context(const struct gr_record *stored);
+
+// ---- for record.c: the folder of what its functions of these names return --------------------
+
+const struct gr_folder *gr_folder_merge(
+    struct gr_arena *arena, const struct gr_record *a, const struct gr_record *b);
+const struct gr_folder *gr_folder_fill(struct gr_arena *arena, const struct gr_record *filled);
+const struct gr_folder *gr_folder_strip(
+    struct gr_arena *arena, const struct gr_record *filled, const struct gr_clock *clock);
+const struct gr_folder *gr_folder_copy(
+    struct gr_arena *arena, const struct gr_folder *folder, bool bare);
+const struct gr_folder *gr_folder_borrow(struct gr_arena *arena, const struct gr_folder *folder);
+bool gr_folder_equal(const struct gr_record *a, const struct gr_record *b);
+
+#endif

@@ -1,0 +1,131 @@
+// What a key is to clients: its type, its end, its fields or members (§4.4).
+//
+// A merge drops nothing, so a key that two sides have written as two types has both. Like the winner
+// among siblings, its type is a view: the same at every node, and it removes nothing.
+//
+//   value-1  The type of a key is that of what was written last. The others are hidden.
+//   value-2  The end of a hash or set is an element, of whose siblings the latest counts. It ends
+//       fields too that it had not seen. A string has its end on its siblings.
+//   value-3  A part tells what its key is if what it leaves out has a value, all is of one type, and
+//       it is not due. Else the whole key has to be read.
+//
+// Owns nothing: results live in the caller's arena.
+#include "core/data/value.h"
+
+struct survey {
+    enum gr_type last; // value-1
+    uint32_t count[GR_TYPE_STRING + 1];
+};
+
+static struct survey survey(const struct gr_record *record)
+{
+    gr_hybrid last = gr_counter_written(record);
+    struct survey all = {.last = last != 0 ? GR_TYPE_STRING : GR_TYPE_NONE};
+    all.count[GR_TYPE_STRING] = last != 0;
+    if (record->folder == NULL)
+        return all;
+    all.count[GR_TYPE_HASH] = record->folder->rest.fields;
+    all.count[GR_TYPE_SET] = record->folder->rest.members;
+    for (uint32_t i = 0; i < record->folder->count; i++) {
+        const struct gr_element *element = &record->folder->element[i];
+        gr_assert(element->type > GR_TYPE_NONE && element->type < GR_TYPE_STRING);
+        gr_hybrid written = element->type == GR_TYPE_END ? 0 : gr_counter_written(&element->record);
+        all.count[element->type] += written != 0;
+        all.last = written > last ? element->type : all.last;
+        last = GR_MAX(last, written);
+    }
+    if (all.last == GR_TYPE_NONE && (all.count[GR_TYPE_HASH] > 0 || all.count[GR_TYPE_SET] > 0))
+        all.last = all.count[GR_TYPE_HASH] > 0 ? GR_TYPE_HASH : GR_TYPE_SET; // value-3
+    return all;
+}
+
+static bool is_mixed(const struct survey *all)
+{
+    const uint32_t *count = all->count;
+    return (count[GR_TYPE_STRING] > 0) + (count[GR_TYPE_HASH] > 0) + (count[GR_TYPE_SET] > 0) > 1;
+}
+
+// value-2.
+static const struct gr_sibling *end_of(const struct gr_record *record)
+{
+    return gr_record_winner(gr_folder_find(record, GR_TYPE_END, gr_bytes(NULL, 0)));
+}
+
+const struct gr_sibling *gr_value_shown(struct gr_arena *arena, const struct gr_record *record)
+{
+    bool counts;
+    struct gr_record view = gr_counter_view(arena, record, &counts);
+    return gr_record_winner(&view);
+}
+
+// counter-5.
+static const struct gr_sibling *end_of_string(
+    struct gr_arena *arena, const struct gr_record *record)
+{
+    const struct gr_sibling *text = gr_record_winner(record);
+    if (text == NULL)
+        return gr_record_end(record);
+    return record->count == 1 ? text : gr_value_shown(arena, record);
+}
+
+struct gr_value gr_value_of(
+    struct gr_arena *arena, const struct gr_record *record, struct gr_wall now)
+{
+    struct survey all = survey(record);
+    if (all.last == GR_TYPE_NONE)
+        return (struct gr_value){.type = GR_TYPE_NONE};
+    const struct gr_sibling *end =
+        all.last == GR_TYPE_STRING ? end_of_string(arena, record) : end_of(record);
+    if (end != NULL && gr_sibling_due(end, now))
+        return (struct gr_value){.type = GR_TYPE_NONE, .due = true};
+    return (struct gr_value){.type = all.last,
+        .mixed = is_mixed(&all),
+        .count = all.count[all.last],
+        .expires.ms = end == NULL ? 0 : end->expires.ms};
+}
+
+bool gr_value_tells(const struct gr_record *part, const struct gr_value *value)
+{
+    if (!gr_record_is_part(part))
+        return true;
+    const struct gr_census *rest = &part->folder->rest;
+    return !value->mixed && value->type != GR_TYPE_NONE &&
+           (rest->fields > 0) == (value->type == GR_TYPE_HASH) &&
+           (rest->members > 0) == (value->type == GR_TYPE_SET) && value->type != GR_TYPE_STRING;
+}
+
+bool gr_value_exists(const struct gr_record *record)
+{
+    return (record->count > 0 && !record->sibling[0].share) || survey(record).last != GR_TYPE_NONE;
+}
+
+bool gr_value_is_mixed(const struct gr_record *record)
+{
+    struct survey all = survey(record);
+    return is_mixed(&all);
+}
+
+bool gr_value_is_over(const struct gr_record *whole, struct gr_wall now)
+{
+    enum gr_type type = survey(whole).last;
+    const struct gr_sibling *end = type == GR_TYPE_STRING ? NULL : end_of(whole);
+    if (end != NULL)
+        return gr_sibling_due(end, now);
+    return type != GR_TYPE_HASH && type != GR_TYPE_SET && gr_record_due(whole, now);
+}
+
+uint32_t gr_value_items(
+    struct gr_arena *arena, const struct gr_record *record, enum gr_type type, struct gr_item **ret)
+{
+    struct gr_item *item = gr_arena_array(arena, struct gr_item, gr_record_elements(record));
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < gr_record_elements(record); i++) {
+        const struct gr_element *element = &record->folder->element[i];
+        const struct gr_sibling *shown =
+            element->type == type ? gr_value_shown(arena, &element->record) : NULL;
+        if (shown != NULL)
+            item[count++] = (struct gr_item){element->name, shown->value};
+    }
+    *ret = item;
+    return count;
+}

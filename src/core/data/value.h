@@ -1,0 +1,38 @@
+// What a key is to clients: its type, its end, its fields or members.
+#ifndef GR_CORE_DATA_VALUE_H
+#define GR_CORE_DATA_VALUE_H
+
+#include "core/data/counter.h"
+#include "core/data/folder.h"
+
+struct gr_value {
+    enum gr_type type;      // NONE: there is no such key, or it is due
+    bool due;               // it would be there but for its end
+    bool mixed;             // it was written as another type too, which is hidden
+    uint32_t count;         // of fields or members
+    struct gr_wall expires; // 0 = never
+};
+
+// A field with its value, or a member.
+struct gr_item {
+    struct gr_bytes name, value;
+};
+
+// Of a whole record, or of a part that tells.
+struct gr_value gr_value_of(
+    struct gr_arena *arena, const struct gr_record *record, struct gr_wall now);
+// value-3. True of every whole record.
+bool gr_value_tells(const struct gr_record *part, const struct gr_value *value);
+// Due or not: it counts as a key; as one of more than one type.
+bool gr_value_exists(const struct gr_record *record);
+bool gr_value_is_mixed(const struct gr_record *record);
+// All of it may go for good at that time.
+bool gr_value_is_over(const struct gr_record *whole, struct gr_wall now);
+// What is shown of the key's own siblings, or of an element's: the latest, with what was counted on
+// it. NULL: nothing.
+const struct gr_sibling *gr_value_shown(struct gr_arena *arena, const struct gr_record *record);
+// Its elements of that type, by name, in `arena`; how many.
+uint32_t gr_value_items(struct gr_arena *arena, const struct gr_record *record, enum gr_type type,
+    struct gr_item **ret);
+
+#endif

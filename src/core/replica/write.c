@@ -1,0 +1,143 @@
+// One write of a replica: the record, and all that follows from it, in one batch (§4.5, §5).
+//
+// replica.c has merged; here the clock learns what came, the sums and the indices of ends and of
+// left-over contexts follow, and the WRITE leaves. Of a hash or set the record may be a part, before and
+// after: all that is kept here is a sum over elements, so what was not read need not be known.
+//
+// Owns nothing: what a WRITE points to is in node->scratch.
+#include "core/replica/replica.h"
+
+// The ends of one record that the index of minutes does not have for the other. With `exact` those that
+// the other has not to the millisecond.
+static uint32_t due_of(struct gr_arena *arena, const struct gr_record *record,
+    const struct gr_record *other, bool exact, const struct gr_wall **ret)
+{
+    if (record->folder == NULL && record->count == 1 && record->sibling[0].expires.ms == 0)
+        return 0;
+    struct gr_wall *due, *others = NULL;
+    uint32_t count = gr_record_ends(arena, record, &due), kept = 0;
+    uint32_t other_count = count == 0 ? 0 : gr_record_ends(arena, other, &others);
+    for (uint32_t i = 0; i < count; i++) {
+        bool shared = false;
+        for (uint32_t k = 0; k < other_count && !shared; k++)
+            shared = exact ? others[k].ms == due[i].ms
+                           : gr_wall_minute(others[k]) == gr_wall_minute(due[i]);
+        if (!shared)
+            due[kept++] = due[i];
+    }
+    *ret = due;
+    return kept;
+}
+
+static uint32_t with_row(const struct gr_clock *clock, const struct gr_dot *seen,
+    const struct gr_clock_row **row, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++)
+        if (gr_actor_compare(row[i]->actor, seen->actor) == 0)
+            return count;
+    row[count] = gr_clock_row(clock, seen->actor);
+    gr_assert(row[count] != NULL || gr_clock_has(clock, seen)); // replica-2
+    return count + (row[count] != NULL);
+}
+
+// The rows of the actors whose dots a write made seen.
+static uint32_t changed_rows(struct gr_node *node, const struct gr_clock *clock,
+    const struct gr_record *incoming, const struct gr_dot *dot,
+    const struct gr_clock_row *const **ret)
+{
+    const struct gr_clock_row **row =
+        gr_arena_array(&node->scratch, const struct gr_clock_row *, clock->count + 1);
+    uint32_t count = 0;
+    for (struct gr_siblings all = {.of = incoming}; gr_siblings_next(&all);)
+        count = with_row(clock, &all.at->dot, row, count);
+    *ret = row;
+    return dot->counter == 0 ? count : with_row(clock, dot, row, count);
+}
+
+static bool learn(struct gr_partition *p, const struct gr_dot *dot)
+{
+    bool learned = gr_clock_add(&p->clock, dot);
+    if (learned)
+        gr_leftover_moved(p, dot->actor);
+    return learned;
+}
+
+bool gr_write_learn(
+    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *incoming)
+{
+    const struct gr_dot *dot = &op->dot;
+    gr_assert(node->store == GR_OK); // it will hold what is learned
+    struct gr_partition *p = &node->partition[op->partition];
+    gr_assert(!p->dropping || (incoming->count == 0 && dot->counter == 0)); // drop-1
+    bool learned = false;
+    gr_assert(!gr_record_is_part(incoming)); // folder-3
+    for (struct gr_siblings all = {.of = incoming}; gr_siblings_next(&all);)
+        learned |= learn(p, &all.at->dot);
+    if (dot->counter != 0) {
+        learned |= learn(p, dot);
+        gr_dots_came(node, &op->key, dot);
+    }
+    const struct gr_clock_row *row = gr_clock_row(&p->clock, dot->actor);
+    if (row != NULL && row->interval_count > 0)
+        gr_probe(&node->probes, GR_PROBE_CLOCK_GAP);
+    p->hashed &= !learned;
+    return learned;
+}
+
+bool gr_write_is_stale(const struct gr_keyop *op, const struct gr_record *record)
+{
+    return op->kind == GR_KEYOP_EXPIRE && op->due.ms != 0 && !gr_record_ends_in(record, op->due);
+}
+
+void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_record *before,
+    const struct gr_record *after, const struct gr_record *incoming)
+{
+    gr_assert(op->latch->holder == op || !GR_RULE(node, NO_LATCH)); // replica-1
+    gr_assert(gr_record_complete(after));                           // absence-2
+    struct gr_partition *p = &node->partition[op->partition];
+    bool gone = after->count == 0 && after->folder == NULL &&
+                (gr_context_empty(&after->context) || !GR_RULE(node, BARE_DELETE));
+    gr_assert(gone || op->kind != GR_KEYOP_DROP);
+    // What is restripped stands in the index, whatever its row says: that may have been lost.
+    bool left_before = gr_folder_has_context(before) || op->kind == GR_KEYOP_RESTRIP;
+    bool left_after = !gone && gr_folder_has_context(after);
+    gr_assert(op->kind != GR_KEYOP_PUT || op->dot.counter > 0);
+    ++node->writes;
+    gr_tally_written(node, op, after, gr_tally_hash(node, &op->key, before),
+        gone ? (struct gr_sum){0} : gr_tally_hash(node, &op->key, after),
+        gr_value_exists(after) - gr_value_exists(before));
+    struct gr_store_write write = {
+        .number = node->writes,
+        .partition = op->partition,
+        .key = op->key,
+        .record = gone ? NULL : after,
+        .before = before,
+        .anew = op->unreadable,
+        .counter = gr_holder_counter(node, p),
+        .count = p->count,
+        .sum = p->sum,
+        .leftover = (int)left_after - (int)left_before,
+        .sync = gr_keyop_wants_sync(node, op),
+    };
+    write.row_count = changed_rows(node, &p->clock, incoming, &op->dot, &write.row);
+    write.due_add_count = due_of(&node->scratch, after, before, true, &write.due_add);
+    write.due_remove_count = due_of(&node->scratch, before, after, false, &write.due_remove);
+    if (gr_write_is_stale(op, before) && gr_write_is_stale(op, after)) {
+        write.due_remove = &op->due;
+        write.due_remove_count = 1;
+    }
+    if (gone && before->count > 0)
+        gr_probe(&node->probes, GR_PROBE_RECORD_GONE);
+    if (after->count == 0 && left_after)
+        gr_probe(&node->probes, GR_PROBE_RECORD_MARKER);
+    node->stats.replica_writes++;
+    if (after->folder != NULL && gr_value_is_mixed(after) && !gr_value_is_mixed(before))
+        node->stats.type_conflicts++;
+    gr_holder_wrote(node);
+    op->latch->version++;
+    if (gone)
+        gr_header_remember(node, &op->key, &GR_RECORD_NOTHING);
+    else if (GR_RULE(node, OLD_CACHE))
+        gr_header_remember(node, &op->key, after);
+    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
+}

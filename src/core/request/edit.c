@@ -1,0 +1,131 @@
+// What commands do to a hash or set (§4.4; data/change.c has what their writes say).
+//
+// They are updates: read at R, compute here, put. One owner's word would not do, for he may have missed
+// the add that is to be removed. What is read is the end of the key and the names that the command has
+// (get-4), and what is written is these names: so it costs the same however large the key is.
+//
+//   edit-1  What is there is inserted again: a remove beside it has not seen this add.
+//   edit-2  Who removes the last element removes the key, with its end.
+//   edit-3  Limits are judged by what was read, and refuse only what lets a key grow. Two sides may pass
+//       them together: a merge drops nothing.
+//
+// Owns nothing.
+#include "core/request/coordinate.h"
+
+// Of some names those that are there, and the bytes that they count for.
+struct found {
+    struct gr_scope names;
+    uint64_t bytes;
+};
+
+static struct found find(
+    struct gr_node *node, const struct gr_result *read, const struct gr_scope *scope)
+{
+    struct gr_bytes *name = gr_arena_array(&node->scratch, struct gr_bytes, scope->count);
+    struct found found = {.names = {.type = scope->type, .name = name}};
+    for (uint32_t i = 0; i < scope->count && read->value.type != GR_TYPE_NONE; i++) {
+        const struct gr_record *row = gr_folder_find(read->merged, scope->type, scope->name[i]);
+        if (gr_counter_written(row) == 0)
+            continue;
+        name[found.names.count++] = scope->name[i];
+        found.bytes += scope->name[i].size;
+        for (uint32_t k = 0; k < row->count; k++)
+            found.bytes += row->sibling[k].share ? 0 : row->sibling[k].value.size;
+    }
+    return found;
+}
+
+// edit-3.
+static enum gr_err check_limits(const struct gr_node *node, const struct gr_request *request,
+    const struct gr_result *read, const struct found *found)
+{
+    uint64_t bytes = 0, added = request->scope.count - found->names.count;
+    for (uint32_t i = 0; i < request->scope.count; i++) {
+        size_t size = request->values == NULL ? 0 : request->values[i].size;
+        if (size > node->config.value_max)
+            return GR_ERR_LIMIT_VALUE;
+        bytes += request->scope.name[i].size + size;
+    }
+    uint64_t had = read->value.type == GR_TYPE_NONE ? 0 : gr_folder_census(read->merged).bytes;
+    gr_assert(had >= found->bytes);
+    bool many = added > 0 && read->value.count + added > GR_ELEMENTS_MAX;
+    bool large = bytes > found->bytes && had - found->bytes + bytes > GR_VALUE_BYTES_MAX;
+    return many || large ? GR_ERR_LIMIT_ELEMENTS : GR_OK;
+}
+
+// Any so many of all, each as likely as the others, in their order (Knuth's algorithm S).
+static struct gr_scope pick(struct gr_node *node, const struct gr_result *read, uint32_t wanted,
+    struct gr_arena *arena, struct gr_result *result)
+{
+    gr_assert(!gr_record_is_part(read->merged));
+    wanted = GR_MIN(wanted, read->item_count);
+    struct gr_bytes *name = gr_arena_array(&node->scratch, struct gr_bytes, wanted);
+    struct gr_item *item = gr_arena_array(arena, struct gr_item, wanted);
+    for (uint32_t i = 0, count = 0; count < wanted; i++) {
+        if (gr_random_below(&node->random, read->item_count - i) >= wanted - count)
+            continue;
+        name[count] = gr_arena_copy(arena, read->item[i].name);
+        item[count] = (struct gr_item){.name = name[count]};
+        count++;
+    }
+    result->item = item;
+    result->item_count = wanted;
+    return (struct gr_scope){.type = (uint8_t)read->value.type, .name = name, .count = wanted};
+}
+
+// The names are removed, and inserted anew if the command has something for them.
+static void replace(struct gr_node *node, const struct gr_request *request,
+    const struct gr_result *read, const struct gr_scope *names, struct gr_write *write)
+{
+    gr_assert(names->count > 0);
+    struct gr_arena *arena = &node->scratch;
+    const struct gr_record *seen = read->merged;
+    enum gr_canary canary = node->config.canary;
+    bool adds = request->verb == GR_VERB_INSERT || request->verb == GR_VERB_EXPIRE;
+    bool last = !adds && names->type != GR_TYPE_END && names->count == read->value.count;
+    gr_hybrid time = write->origin.time = gr_node_hybrid(node, gr_record_time_max(seen));
+    struct gr_record first = last && GR_RULE(node, END_STAYS) // edit-2
+                                 ? gr_change_clear(arena, seen, time)
+                                 : gr_change_begin(arena, seen, &read->value, time, canary);
+    struct gr_record removes = gr_change_remove(arena, seen, names, canary);
+    struct gr_record *inserts = gr_arena_new(arena, struct gr_record);
+    struct gr_sibling like = {.origin = write->origin, .expires = request->expires};
+    if (adds)
+        *inserts = gr_change_insert(arena, names, request->values, &like);
+    write->shares = gr_record_merge(arena, &first, &removes);
+    write->context = write->shares.context;
+    write->inserts = inserts;
+    write->remove = true;
+}
+
+enum gr_err gr_edit(struct gr_node *node, const struct gr_request *request,
+    const struct gr_result *read, struct gr_arena *arena, struct gr_write *write,
+    struct gr_result *result)
+{
+    gr_assert(gr_value_tells(read->merged, &read->value)); // get-4
+    if (request->verb == GR_VERB_EXPIRE || request->verb == GR_VERB_PERSIST) {
+        static const struct gr_bytes none;
+        struct gr_scope end = {.type = GR_TYPE_END, .name = &none, .count = 1}; // value-2
+        replace(node, request, read, &end, write);
+        return GR_OK;
+    }
+    if (read->value.type != GR_TYPE_NONE && read->value.type != request->scope.type)
+        return GR_ERR_WRONG_TYPE;
+    struct found found = find(node, read, &request->scope);
+    if (request->verb == GR_VERB_POP)
+        found.names = pick(node, read, request->limit, arena, result);
+    if (request->verb != GR_VERB_INSERT) {
+        result->integer = found.names.count;
+        if (found.names.count > 0)
+            replace(node, request, read, &found.names, write);
+        return GR_OK;
+    }
+    result->integer = request->scope.count - found.names.count;
+    bool known = result->integer == 0 && request->values == NULL;
+    if ((request->nx && found.names.count > 0) || (known && !GR_RULE(node, REMOVE_WINS))) // edit-1
+        return GR_OK;
+    enum gr_err err = check_limits(node, request, read, &found);
+    if (err == GR_OK)
+        replace(node, request, read, &request->scope, write);
+    return err;
+}

@@ -1,0 +1,369 @@
+// Three nodes in one process; see trio.h. Real sessions, frames and rows, on the simulator's disks.
+#include "test/trio.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/list.h"
+#include "sim/world.h"
+#include "wire/frame.h"
+#include "wire/redis.h"
+
+enum { PARTITIONS = 4, MEND_MS = 90000 };
+
+struct host {
+    struct gr_node *node;
+    struct gr_node_config config;
+    struct gr_redis *session;
+    struct sim_disk disk;
+};
+
+// An event that waits for its step.
+struct waiting {
+    struct gr_list_node link;
+    struct gr_arena arena;
+    struct gr_event event;
+    int node;
+};
+
+static struct {
+    struct host host[TRIO];
+    struct gr_ring ring;
+    struct gr_list queue;
+    struct gr_instant now;
+    struct gr_arena arena; // of what was handed out
+    bool up[TRIO][TRIO];
+    uint64_t number; // of the latest actor
+    char wrong[1024];
+} trio;
+
+static struct gr_wall wall(void *host)
+{
+    (void)host;
+    return (struct gr_wall){1700000000000 + trio.now.ns / 1000000};
+}
+
+// ---- events and effects ------------------------------------------------------------------------
+
+static struct waiting *push(int node, struct gr_event event)
+{
+    struct waiting *waiting = gr_hook_memory(NULL, sizeof *waiting);
+    *waiting = (struct waiting){.event = event, .node = node};
+    gr_list_append(&trio.queue, &waiting->link);
+    return waiting;
+}
+
+static void carry(int from, int to, const struct gr_message *message)
+{
+    struct waiting *next =
+        push(to, (struct gr_event){.type = GR_EVENT_MESSAGE, .peer = (uint16_t)from});
+    struct gr_message *came = gr_arena_new(&next->arena, struct gr_message);
+    struct gr_writer frame;
+    struct gr_bytes body;
+    size_t size;
+    gr_writer_init(&frame, GR_FRAME_BYTES_MAX);
+    gr_frame_encode(&frame, GR_FRAME_VERSION, message);
+    struct gr_bytes bytes = gr_arena_copy(&next->arena, gr_writer_bytes(&frame));
+    gr_writer_deinit(&frame);
+    if (gr_frame_split(bytes, GR_FRAME_BYTES_MAX, &body, &size) != GR_OK ||
+        gr_frame_decode(body, GR_FRAME_VERSION, &next->arena, came) != GR_OK)
+        gr_unreachable("a frame is read as it was written");
+    next->event.message = came;
+}
+
+static void emit(void *arg, const struct gr_effect *effect)
+{
+    struct host *host = arg;
+    int n = (int)(host - trio.host);
+    struct waiting *next;
+    if (effect->type == GR_EFFECT_SEND) {
+        carry(n, effect->peer, effect->message);
+    } else if (effect->type == GR_EFFECT_WRITE) {
+        sim_disk_write(&host->disk, effect->write, host->config.actor);
+        sim_disk_synced(&host->disk, effect->write->number);
+        push(n, (struct gr_event){.type = GR_EVENT_SYNCED, .number = effect->write->number});
+    } else if (effect->type == GR_EFFECT_READ) {
+        next = push(n, (struct gr_event){.type = GR_EVENT_READ_DONE, .ticket = effect->ticket});
+        next->event.status = sim_disk_read_part(
+            &host->disk, &effect->key, effect->scope, &next->arena, &next->event.record);
+    } else if (effect->type == GR_EFFECT_SCAN) {
+        next = push(n, (struct gr_event){.type = GR_EVENT_SCAN_DONE, .ticket = effect->ticket});
+        sim_disk_scan(&host->disk, PARTITIONS, effect, &next->arena, &next->event);
+    } else if (effect->type == GR_EFFECT_REPLY) {
+        gr_redis_result(host->session, effect->result);
+    }
+    for (int i = 1; i < TRIO && effect->type == GR_EFFECT_WORD; i++) {
+        next = push((n + i) % TRIO, (struct gr_event){.type = GR_EVENT_WORD, .peer = (uint16_t)n});
+        next->event.word =
+            memcpy(gr_arena_new(&next->arena, struct gr_word), effect->word, sizeof *effect->word);
+    }
+}
+
+static void settle(void)
+{
+    for (struct gr_list_node *link; (link = gr_list_take(&trio.queue)) != NULL;) {
+        struct waiting *next = GR_CONTAINER(link, struct waiting, link);
+        struct gr_sink sink = {emit, &trio.host[next->node]};
+        next->event.now = trio.now;
+        next->event.wall = wall(NULL);
+        gr_node_step(trio.host[next->node].node, &next->event, &sink);
+        gr_arena_deinit(&next->arena);
+        gr_hook_memory(next, 0);
+    }
+}
+
+void trio_pass(int64_t ms)
+{
+    for (int64_t end = trio.now.ns + ms * 1000000; trio.now.ns < end;) {
+        int64_t next = end;
+        for (int n = 0; n < TRIO; n++)
+            next = GR_MIN(next, gr_node_deadline(trio.host[n].node).ns);
+        trio.now.ns = GR_MAX(next, trio.now.ns + 1);
+        for (int n = 0; n < TRIO; n++)
+            push(n, (struct gr_event){.type = GR_EVENT_TICK});
+        settle();
+    }
+}
+
+// ---- what happens to them ----------------------------------------------------------------------
+
+void trio_link(int a, int b, bool up)
+{
+    for (int i = 0; i < 2; i++) {
+        int self = i == 0 ? a : b, peer = a + b - self;
+        if (trio.up[self][peer] != up)
+            push(self, (struct gr_event){.type = GR_EVENT_LINK,
+                           .peer = (uint16_t)peer,
+                           .up = up,
+                           .run = trio.host[peer].config.run});
+        trio.up[self][peer] = up;
+    }
+    settle();
+}
+
+void trio_cut(int node)
+{
+    trio_link(node, (node + 1) % TRIO, false);
+    trio_link(node, (node + 2) % TRIO, false);
+}
+
+void trio_heal(void)
+{
+    for (int n = 0; n < TRIO; n++)
+        trio_link(n, (n + 1) % TRIO, true);
+}
+
+void trio_mend(void)
+{
+    trio_heal();
+    trio_pass(MEND_MS);
+}
+
+static void start(struct host *host)
+{
+    host->config.run = ++trio.number;
+    host->config.actor.run = trio.number << 32;
+    host->node = gr_node_new(&host->config);
+    sim_disk_load(&host->disk, host->node);
+    host->config.blank = false;
+}
+
+void trio_restart(int node)
+{
+    struct host *host = &trio.host[node];
+    trio_cut(node);
+    gr_node_free(host->node);
+    sim_disk_crash(&host->disk, host->disk.applied);
+    start(host);
+    trio_heal();
+}
+
+void trio_horizon(void)
+{
+    uint64_t called = trio.number++;
+    for (int n = 0; n < TRIO; n++) {
+        struct gr_node_config *config = &trio.host[n].config;
+        config->called = called;
+        config->actor.run = trio.number << 32;
+        push(n,
+            (struct gr_event){.type = GR_EVENT_CALLED, .number = called, .actor = config->actor});
+    }
+    trio_mend();
+    trio_check(
+        gr_clock_horizon(gr_node_clock(trio.host[A].node, 0)) == called, "the horizon rises");
+}
+
+// ---- clients -----------------------------------------------------------------------------------
+
+static void submit(void *host, struct gr_redis *session, const struct gr_request *request)
+{
+    (void)session;
+    struct waiting *next =
+        push((int)((struct host *)host - trio.host), (struct gr_event){.type = GR_EVENT_REQUEST});
+    struct gr_request *copy = gr_arena_new(&next->arena, struct gr_request);
+    *copy = gr_request_copy(&next->arena, request);
+    next->event.request = copy;
+}
+
+static bool ready(void *host)
+{
+    return host != NULL;
+}
+
+static struct gr_instant instant(void *host)
+{
+    (void)host;
+    return trio.now;
+}
+
+static const struct gr_ring *ring(void *host)
+{
+    (void)host;
+    return &trio.ring;
+}
+
+static const struct gr_token_key *token_key(void *host)
+{
+    static const struct gr_token_key key = {.secret = "of a trio"};
+    (void)host;
+    return &key;
+}
+
+// One reply of RESP2, whose texts have no line ends. Returns what follows.
+static const char *shorten(const char *reply, struct gr_writer *out)
+{
+    const char *next = strchr(reply, '\n') + 1;
+    if ((reply[0] == '$' || reply[0] == '*') && reply[1] == '-') {
+        gr_write_bytes(out, gr_bytes_text("nil"));
+    } else if (reply[0] == '$') {
+        gr_write_bytes(out, gr_bytes(next, strcspn(next, "\r")));
+        next = strchr(next, '\n') + 1;
+    } else if (reply[0] == '*') {
+        gr_write_u8(out, '[');
+        for (long left = strtol(reply + 1, NULL, 10); left > 0; left--) {
+            next = shorten(next, out);
+            gr_write_bytes(out, gr_bytes(" ", left > 1));
+        }
+        gr_write_u8(out, ']');
+    } else {
+        reply += reply[0] != '-';
+        gr_write_bytes(out, gr_bytes(reply, strcspn(reply, " \r")));
+    }
+    return next;
+}
+
+const char *trio_ask(int node, const char *format, ...)
+{
+    char command[512];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(command, sizeof command, format, args);
+    va_end(args);
+    struct gr_redis *session = trio.host[node].session;
+    struct gr_writer *output = gr_redis_output(session), text;
+    gr_redis_input(session, gr_bytes_text(command));
+    gr_redis_input(session, gr_bytes_text("\r\n"));
+    do
+        trio_pass(1);
+    while (output->size == 0);
+    gr_write_u8(output, 0);
+    gr_writer_init(&text, 1 << 20);
+    (void)shorten((const char *)output->data, &text);
+    gr_write_u8(&text, 0);
+    const char *reply = (const char *)gr_arena_copy(&trio.arena, gr_writer_bytes(&text)).data;
+    gr_writer_deinit(&text);
+    gr_writer_consume(output, output->size);
+    gr_redis_flushed(session);
+    return reply;
+}
+
+void trio_check(bool good, const char *what)
+{
+    if (!good && trio.wrong[0] == 0)
+        snprintf(trio.wrong, sizeof trio.wrong, ": not so: %s", what);
+}
+
+void trio_expect(int node, const char *command, const char *reply)
+{
+    const char *came = trio_ask(node, "%s", command);
+    if (strcmp(came, reply) != 0 && trio.wrong[0] == 0)
+        snprintf(trio.wrong, sizeof trio.wrong, ": %c answers %s with %s, not %s", 'A' + node,
+            command, came, reply);
+}
+
+const struct gr_node *trio_node(int node)
+{
+    return trio.host[node].node;
+}
+
+struct gr_record trio_stored(int node, const char *key)
+{
+    struct gr_key named = gr_key_make(gr_bytes_text("default"), gr_bytes_text(key));
+    struct gr_record stored = GR_RECORD_NOTHING;
+    trio_check(sim_disk_read(&trio.host[node].disk, &named, &trio.arena, &stored) != GR_ERR_CORRUPT,
+        "it can be read");
+    return stored;
+}
+
+// ---- stories -----------------------------------------------------------------------------------
+
+static void play(const struct trio_story *story, enum gr_canary canary)
+{
+    memset(&trio, 0, sizeof trio);
+    trio.now.ns = 1;
+    gr_ring_init(&trio.ring, PARTITIONS, TRIO,
+        (struct gr_member[TRIO]){{.name = "a"}, {.name = "b"}, {.name = "c"}}, TRIO);
+    for (uint16_t i = 0; i < PARTITIONS * TRIO; i++)
+        trio.ring.owner[i] = i % TRIO;
+    for (uint16_t n = 0; n < TRIO; n++) {
+        struct host *host = &trio.host[n];
+        host->config = gr_node_config_default();
+        host->config.self = n;
+        host->config.seed = host->config.actor.store = n + 1U;
+        host->config.ring = &trio.ring;
+        host->config.blank = true;
+        host->config.r = host->config.w = story->quorum;
+        host->config.canary = canary;
+        sim_disk_init(&host->disk);
+        start(host);
+        struct gr_redis_host face = {.host = host,
+            .submit = submit,
+            .wall = wall,
+            .ready = ready,
+            .now = instant,
+            .ring = ring,
+            .token_key = token_key};
+        host->session =
+            gr_redis_new(&face, &(struct gr_redis_config){.id = 1, .address = "", .local = ""});
+    }
+    trio_mend();
+    story->tell();
+    for (int n = 0; n < TRIO; n++) {
+        trio_check(gr_node_stats(trio.host[n].node).damaged == 0, "nothing is damaged");
+        gr_redis_free(trio.host[n].session);
+        gr_node_free(trio.host[n].node);
+        sim_disk_deinit(&trio.host[n].disk);
+    }
+    gr_ring_deinit(&trio.ring);
+    gr_arena_deinit(&trio.arena);
+}
+
+int trio_tell(const struct trio_story *story, size_t count)
+{
+    int cases = 0, failed = 0;
+    for (const struct trio_story *at = story; at < story + count; at++) {
+        for (size_t i = 0;
+             i == 0 || (i <= GR_COUNT(at->notices) && at->notices[i - 1] != GR_CANARY_NONE); i++) {
+            play(at, i == 0 ? GR_CANARY_NONE : at->notices[i - 1]);
+            bool good = (trio.wrong[0] == 0) == (i == 0);
+            failed += !good;
+            printf("%s %d - %s%s%s%s\n", good ? "ok" : "not ok", ++cases, at->name,
+                i == 0 ? "" : " notices ", i == 0 ? "" : gr_canary_name(at->notices[i - 1]),
+                trio.wrong);
+        }
+    }
+    printf("1..%d\n", cases);
+    return failed != 0;
+}

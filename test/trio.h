@@ -1,0 +1,37 @@
+// Three nodes in one process, each with a Redis client: for stories that are told in commands.
+// All own every key, A first. Nothing is lost or late but by a link that is cut, and time passes only when it is told to.
+#ifndef GR_TEST_TRIO_H
+#define GR_TEST_TRIO_H
+
+#include "core/node.h"
+
+enum { A, B, C, TRIO };
+
+// The reply, until the story ends, in short: "OK", "12", "nil", "[a 1 b 2]", "-WRONGTYPE".
+__attribute__((format(printf, 2, 3))) const char *trio_ask(int node, const char *format, ...);
+void trio_expect(int node, const char *command, const char *reply);
+void trio_check(bool good, const char *what);
+
+void trio_link(int a, int b, bool up);
+void trio_cut(int node); // off from both others
+void trio_heal(void);    // all links are up, and nothing is compared yet
+void trio_pass(int64_t ms);
+void trio_mend(void); // heals, and lets time pass until all have compared
+void trio_restart(int node);
+void trio_horizon(void); // it comes to stand for all actors so far
+
+const struct gr_node *trio_node(int node);
+// What its disk has of a key; likewise.
+struct gr_record trio_stored(int node, const char *key);
+
+// One that passes, and fails with each of the rules left out that it names.
+struct trio_story {
+    const char *name;
+    void (*tell)(void);
+    uint8_t quorum; // R and W
+    enum gr_canary notices[4];
+};
+// Prints TAP; the exit code.
+int trio_tell(const struct trio_story *story, size_t count);
+
+#endif

@@ -1,0 +1,207 @@
+// Counters, hashes and sets on three nodes: what commands do beside each other, and each rule that it takes.
+#include <stdio.h>
+
+#include "test/trio.h"
+
+static void everywhere(const char *command, const char *reply)
+{
+    for (int n = A; n < TRIO; n++)
+        trio_expect(n, command, reply);
+}
+
+// The table of docs/types.md: before; at A; then at B, who is cut off from A; afterwards.
+static void both_sides(void)
+{
+    static const char *const table[][5] = {
+        {"INCR k", "INCRBY k 10", "INCRBY k 100", "GET k", "111"},
+        {"INCR k", "INCRBY k 10", "SET k 100", "GET k", "110"},
+        {"INCR k", "INCRBY k 10", "SET k abc", "GET k", "abc"},
+        {"INCR k", "INCRBY k 10", "DEL k", "GET k", "10"},
+        {"INCR k", "EXPIRE k 20", "INCR k", "GET k", "nil"},
+        {"HINCRBY k f 1", "HINCRBY k f 10", "HINCRBY k f 100", "HGETALL k", "[f 111]"},
+        {"HINCRBY k f 1", "HINCRBY k f 10", "HSET k f 5", "HGETALL k", "[f 15]"},
+        {"HINCRBY k f 1", "HINCRBY k f 10", "HDEL k f", "HGETALL k", "[f 10]"},
+        {"HINCRBY k f 1", "HINCRBY k f 10", "DEL k", "HGETALL k", "[f 10]"},
+        {"HSET k f 1", "HSET k g 2", "HSET k h 3", "HGETALL k", "[f 1 g 2 h 3]"},
+        {"HSET k f 1", "HSET k f 2", "HSET k f 3", "HGETALL k", "[f 3]"},
+        {"HSET k f 1 g 1", "HSET k f 2", "HDEL k f", "HGETALL k", "[f 2 g 1]"},
+        {"HSET k f 1 g 1", "HSET k f 2", "DEL k", "HGETALL k", "[f 2]"},
+        {"HSET k f 1 g 1", "HDEL k f", "HDEL k g", "EXISTS k", "0"},
+        {"SADD k m n", "SADD k m", "SREM k m", "SMEMBERS k", "[m n]"},
+        {"SADD k m", "EXPIRE k 20", "SADD k n", "EXISTS k", "0"},
+        {"SADD k m", "EXPIRE k 20", "SET k text", "GET k", "text"},
+        {"SADD k m", "EXPIRE k 20", "EXPIREAT k 1800000000", "EXPIRETIME k", "1800000000"},
+        {"SADD k m", "EXPIRE k 2000", "DEL k", "EXISTS k", "0"},
+        {"PING", "HSET k f 1", "SADD k m", "TYPE k", "set"},
+        {"PING", "HSET k f 1", "SET k text", "HGET k f", "-WRONGTYPE"},
+        {"PING", "INCR k", "HSET k f 1", "GET k", "-WRONGTYPE"},
+    };
+    for (size_t i = 0; i < GR_COUNT(table); i++) {
+        trio_ask(C, "%s", table[i][0]);
+        trio_cut(A);
+        trio_ask(A, "%s", table[i][1]);
+        trio_ask(B, "%s", table[i][2]);
+        trio_mend();
+        everywhere(table[i][3], table[i][4]);
+        trio_ask(C, "DEL k");
+    }
+}
+
+static void nothing_is_left(const char *key)
+{
+    trio_mend();
+    for (int n = A; n < TRIO; n++) {
+        struct gr_record stored = trio_stored(n, key);
+        trio_check(gr_record_empty(&stored), "nothing is left");
+    }
+}
+
+static void no_tombstones(void)
+{
+    trio_expect(A, "HINCRBY k f 1", "1");
+    trio_expect(B, "HSET k g 1", "1");
+    trio_expect(B, "EXPIRE k 10000", "1");
+    trio_expect(C, "HDEL k f g h", "2");
+    nothing_is_left("k");
+    trio_expect(A, "HINCRBY k f 1", "1");
+    trio_expect(B, "EXPIRE k 1", "1");
+    nothing_is_left("k");
+    everywhere("DBSIZE", "0");
+}
+
+static void after_the_end(void)
+{
+    trio_expect(A, "HSET k f 1 g 1", "2");
+    trio_expect(A, "PEXPIRE k 10", "1");
+    trio_pass(10);
+    trio_expect(B, "HSET k f 2", "1");
+    everywhere("HGETALL k", "[f 2]");
+    everywhere("TTL k", "-1");
+}
+
+static void two_types(void)
+{
+    trio_cut(A);
+    trio_expect(A, "SET k text", "OK");
+    trio_expect(B, "SADD k m", "1");
+    trio_mend();
+    trio_check(gr_node_stats(trio_node(C)).type_conflicts == 1, "it is counted");
+    trio_expect(A, "SADD k n", "1");
+    trio_check(trio_stored(C, "k").count == 0, "the text is gone");
+    everywhere("SMEMBERS k", "[m n]");
+}
+
+// R + W > N: what was acknowledged counts, also through a node that has missed it.
+static void one_is_behind(void)
+{
+    trio_expect(A, "SADD s a b c", "3");
+    trio_expect(A, "HSET cart milk 1 eggs 6", "2");
+    trio_expect(A, "EXPIRE cart 1", "1");
+    trio_cut(A);
+    trio_expect(B, "SREM s a b", "2");
+    trio_expect(B, "SADD t a b", "2");
+    trio_expect(B, "EXPIRE cart 1000", "1");
+    trio_expect(B, "INCRBY n 5", "5");
+    trio_pass(2000);
+    trio_heal();
+    trio_expect(A, "SCARD s", "1");
+    trio_expect(A, "SREM t a", "1");
+    trio_expect(C, "HINCRBY cart milk 1", "2");
+    trio_expect(C, "INCR n", "6");
+    trio_mend();
+    everywhere("HGETALL cart", "[eggs 6 milk 2]");
+    everywhere("SMEMBERS t", "[b]");
+}
+
+// C misses the increment that removes what is due, and meets its share in the next one.
+static void share_without_its_write(void)
+{
+    trio_expect(A, "HSET k old 1", "1");
+    trio_expect(A, "PEXPIRE k 10", "1");
+    trio_pass(10);
+    trio_cut(C);
+    trio_expect(A, "HINCRBY k f 1", "1");
+    trio_heal();
+    trio_expect(A, "HINCRBY k f 1", "2");
+    trio_mend();
+    struct gr_record stored = trio_stored(C, "k");
+    trio_check(gr_record_elements(&stored) == 1, "C is given what it missed");
+}
+
+static void restarts(void)
+{
+    trio_expect(A, "INCR k", "1");
+    trio_expect(A, "EXPIREAT k 1800000000", "1");
+    for (int i = 0; i < 10; i++) {
+        trio_restart(A);
+        trio_ask(B, "INCR k");
+        trio_horizon();
+        trio_ask(B, "INCR k");
+    }
+    everywhere("GET k", "21");
+    everywhere("EXPIRETIME k", "1800000000");
+    trio_check(trio_stored(C, "k").count == 3, "old shares go");
+}
+
+// While A moves what its old share is worth, the other side deletes the counter.
+static void moved_and_deleted(void)
+{
+    trio_expect(A, "INCRBY k 10", "10");
+    trio_restart(A);
+    trio_horizon();
+    trio_cut(A);
+    trio_expect(C, "DEL k", "1");
+    trio_expect(A, "INCR k", "11");
+    trio_expect(A, "INCR k", "12");
+    trio_mend();
+    everywhere("GET k", "2");
+}
+
+static void tickets(void)
+{
+    char first[200], second[200];
+    snprintf(first, sizeof first, "GR.INCR k BY 5 ID %s", trio_ask(B, "GR.TICKET k"));
+    snprintf(second, sizeof second, "GR.INCR k ID %s", trio_ask(A, "GR.TICKET k"));
+    everywhere(first, "5");
+    trio_cut(A);
+    trio_expect(B, first, "5");
+    trio_expect(B, second, "-INCOMPLETE");
+    trio_expect(A, second, "6");
+    trio_mend();
+    trio_restart(A);
+    everywhere(second, "6");
+    trio_horizon();
+    everywhere(second, "-ERR");
+    everywhere("GET k", "6");
+    snprintf(first, sizeof first, "GR.INCR other ID %s", trio_ask(B, "GR.TICKET k"));
+    trio_expect(A, first, "-ERR");
+    snprintf(first, sizeof first, "GR.INCR n ID %s", trio_ask(B, "GR.PUT n '' 1"));
+    trio_expect(A, first, "-ERR");
+}
+
+static void contexts(void)
+{
+    trio_expect(A, "HSET k f 1", "1");
+    trio_expect(B, "GR.GET k", "[nil [f 1] hash]");
+    trio_expect(B, "GR.PUT k '' text", "-WRONGTYPE");
+    trio_expect(C, "SCAN 0 TYPE hash", "[0 [k]]");
+    trio_expect(C, "SCAN 0 TYPE set", "[0 []]");
+}
+
+int main(void)
+{
+    static const struct trio_story stories[] = {
+        {"both sides", both_sides, 1, {GR_CANARY_REMOVE_WINS, GR_CANARY_SHARES_TAKEN}},
+        {"no tombstones", no_tombstones, 2, {GR_CANARY_END_STAYS, GR_CANARY_KEPT_SHARE}},
+        {"after the end", after_the_end, 2, {GR_CANARY_LEFT_BEHIND}},
+        {"two types", two_types, 1, {GR_CANARY_HIDDEN_STAY}},
+        {"one is behind", one_is_behind, 2, {GR_CANARY_PART_BELIEVED, GR_CANARY_COUNT_ALONE}},
+        {"a share without its write", share_without_its_write, 2, {GR_CANARY_SHARE_NAMED}},
+        {"restarts", restarts, 2, {GR_CANARY_NEVER_FOLDED}},
+        {"moved and deleted", moved_and_deleted, 1,
+            {GR_CANARY_FOLD_KILLS, GR_CANARY_FOLD_UNMET, GR_CANARY_ANYONE_REMOVES}},
+        {"tickets", tickets, 1, {GR_CANARY_TICKET_AGAIN, GR_CANARY_TICKET_ANYWHERE}},
+        {"contexts", contexts, 2, {GR_CANARY_NONE}},
+    };
+    return trio_tell(stories, GR_COUNT(stories));
+}
