@@ -45,10 +45,10 @@ struct gr_scope gr_compose_scope(
     const struct gr_write *write = &put->write;
     if (write->inserts == NULL || !gr_context_empty(&write->context))
         return gr_dots_scope(arena, draw);
-    // What inserts removes these names, and no others.
     struct gr_scope scope =
         gr_scope_of(arena, write->inserts->folder != NULL ? write->inserts : &write->shares);
-    return gr_scope_copy(arena, &scope);
+    struct gr_record named = gr_folder_part(arena, &write->shares, &scope);
+    return gr_record_is_part(&named) ? GR_SCOPE_ALL : gr_scope_copy(arena, &scope); // folder-4
 }
 
 // counter-4. What the client saw of the shares, or, of a plain write, the owner who drew its dot; an exact one
