@@ -59,6 +59,7 @@ crypto_dep = dependency('libcrypto', version: '>=3.0')
 ssl_dep = dependency('libssl', version: '>=3.0')
 # Used header-only, with XXH_INLINE_ALL.
 xxhash_dep = dependency('libxxhash').partial_dependency(compile_args: true, includes: true)
+lua_deps = [dependency('lua5.1'), dependency('lua5.1-cjson'), dependency('lua5.1-bitop')]
 cmocka_dep = dependency('cmocka', required: get_option('tests'))
 
 subdir('src/base')

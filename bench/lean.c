@@ -24,6 +24,7 @@ struct read {
 struct node {
     struct gr_node *core;
     struct gr_redis *session;
+    struct gr_redis_shared shared;
     struct gr_store *store;
     struct gr_store_batch *batch;
     struct gr_disk_scratch scratch;
@@ -287,6 +288,7 @@ static void begin(void)
         config.exchange_interval = config.scrub_interval = (struct gr_span){0};
         self->core = gr_node_new(&config);
         struct gr_redis_host host = {.host = self,
+            .shared = &self->shared,
             .submit = submit,
             .wall = wall,
             .ready = ready,

@@ -616,6 +616,15 @@ static bool load_owed(void *host, struct gr_bytes key, struct gr_bytes value)
     return true;
 }
 
+static bool load_floor(void *host, struct gr_bytes key, struct gr_bytes value)
+{
+    struct load *load = host;
+    struct gr_floor floor;
+    must(gr_disk_read_floor(key, value, load->arena, &floor));
+    gr_node_load_floor(load->node, &floor);
+    return true;
+}
+
 static bool load_hint(void *host, struct gr_bytes key, struct gr_bytes value)
 {
     struct load *load = host;
@@ -644,6 +653,7 @@ void sim_disk_load(struct sim_disk *disk, struct gr_node *node)
     walk(disk, gr_disk_range_kind(&arena, GR_DISK_HOLDS), &arena, load_holds, &load);
     walk(disk, gr_disk_range_kind(&arena, GR_DISK_LEFTOVER), &arena, load_leftover, &load);
     walk(disk, gr_disk_range_kind(&arena, GR_DISK_OWED), &arena, load_owed, &load);
+    walk(disk, gr_disk_range_kind(&arena, GR_DISK_FLOOR), &arena, load_floor, &load);
     walk(disk, gr_disk_range_kind(&arena, GR_DISK_HINT), &arena, load_hint, &load);
     gr_arena_deinit(&arena);
 }

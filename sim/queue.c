@@ -10,7 +10,7 @@ struct sim_event *sim_push(struct sim *sim, enum sim_event_kind kind, int node, 
 {
     if (sim->heap_count + 1 >= sim->heap_capacity) {
         sim->heap_capacity = GR_MAX(sim->heap_capacity * 2, 256);
-        sim->heap = gr_hook_memory(sim->heap, sim->heap_capacity * sizeof *sim->heap);
+        sim->heap = gr_hook_memory(sim->heap, sim->heap_capacity * sizeof(struct sim_event *));
     }
     struct sim_event *event = gr_hook_memory(NULL, sizeof *event);
     *event = (struct sim_event){.at = sim->now + delay,

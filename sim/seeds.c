@@ -223,13 +223,15 @@ static uint32_t stirred_by(enum gr_canary canary)
 // unused-untold there is a gap, which any lost message may leave too (put_next_owner.script). copy-over
 // takes a write in the moment between a page of copies and the join (exchange_copies.script), and the
 // clusters here are founded already (found-written: transfer_founded.script).
-// Of typed values the oracle knows what is lost, back or counted twice. What else their rules are for has a story
-// each (test/unit/types_test.c), or schedules of the model (test/model/replay_types.py).
+// Of typed values and floors the oracle knows what is lost, back or counted twice. What else their rules are for has a story
+// each (test/unit/types_test.c, flush_test.c), or schedules of the model (test/model/replay_types.py).
 static bool is_hunted(enum gr_canary canary)
 {
-    if (canary >= GR_CANARY_THIN_WRITE && canary <= GR_CANARY_TICKET_ANYWHERE)
+    if (canary >= GR_CANARY_THIN_WRITE && canary <= GR_CANARY_OVER_UNSEEN)
         return canary == GR_CANARY_REMOVE_WINS || canary == GR_CANARY_HIDDEN_STAY ||
-               canary == GR_CANARY_KEPT_SHARE || canary >= GR_CANARY_TICKET_AGAIN;
+               canary == GR_CANARY_KEPT_SHARE ||
+               (canary >= GR_CANARY_TICKET_AGAIN && canary <= GR_CANARY_ONE_BOOK) ||
+               canary == GR_CANARY_FLOOR_UNSWEPT;
     return canary != GR_CANARY_DAMAGE_ONCE && canary != GR_CANARY_DAMAGE_LACKING &&
            canary != GR_CANARY_LATE_COMPARE && canary != GR_CANARY_DOUBT_IGNORED &&
            canary != GR_CANARY_LATE_UNOFFERED && canary != GR_CANARY_ANY_SOURCE &&

@@ -1,5 +1,7 @@
 // The typed clients: in every second run, beside the others, a counter, a hash and a set are written from
-// wherever a node is up, and one key as all of them. They wait for no answer, so much is concurrent.
+// wherever a node is up, and one key as all of them. They wait for no answer, so much is concurrent; but
+// some come in batches. The keys have a bucket of their own, which is flushed in half of these runs: to the other
+// clients that must make no difference.
 #include "sim/world.h"
 
 static const struct gr_bytes names[SIM_TYPED_NAMES] = {
@@ -55,6 +57,7 @@ static bool draw(struct sim_typed *typed, struct sim_typed_op *ret)
         ret->names |= (uint8_t)(below(typed, 3) == 0 ? 1u << below(typed, SIM_TYPED_NAMES) : 0);
     if (ret->verb == GR_VERB_DELETE || ret->verb == GR_VERB_POP)
         ret->names = (1u << SIM_TYPED_NAMES) - 1;
+    ret->nx = ret->verb == GR_VERB_SET && below(typed, 3) == 0;
     if (ret->verb != GR_VERB_ADD)
         return true;
     ret->ticketed = type == GR_TYPE_STRING && below(typed, 4) == 0;
@@ -78,7 +81,8 @@ static void send(struct sim *sim, int node, int number)
     struct sim_typed_op *op = &typed->op[number];
     struct gr_bytes name[SIM_TYPED_NAMES], zero = gr_bytes_text("0"), zeros[] = {zero, zero, zero};
     bool asks = op->ticketed && op->once.counter == 0;
-    struct gr_request request = {.op = GR_OP_UPDATE,
+    struct gr_request request = {.op = op->flush ? GR_OP_FLUSH : GR_OP_UPDATE,
+        .nx = op->nx,
         .verb = op->verb,
         .ticket = TYPED_TICKET + (uint64_t)number,
         .id = {TYPED_TICKET, (uint64_t)number},
@@ -102,8 +106,8 @@ static void send(struct sim *sim, int node, int number)
             op->key == SIM_KEY_MIXED ? sim_wall(sim).ms + below(typed, 2000) + 1 : INT64_C(1) << 45;
     op->sent += !asks;
     sim_tell(sim, "typed %d: node %d is asked %sto %s %s, type %d, names %x, digit %d", number,
-        node, asks ? "for a ticket " : "", verbs[op->verb], (const char *)request.key.key.data,
-        op->type, op->names, op->digit);
+        node, asks ? "for a ticket " : "", op->flush ? "flush" : verbs[op->verb],
+        (const char *)request.key.key.data, op->type, op->names, op->digit);
     (void)sim_submit(sim, node, &request);
 }
 
@@ -117,10 +121,23 @@ void sim_typed_act(struct sim *sim)
         if (typed->op[i].once.counter != 0 && typed->op[i].sent < 3 &&
             below(typed, 1 + 8 * (uint32_t)typed->op[i].sent) == 0)
             send(sim, node, i);
-    if (typed->count < part_of(typed, SIM_TYPED_OPS_MAX) &&
-        gr_random_chance(&typed->random, typed->pace) && sim_node_up(sim, node) &&
-        draw(typed, &typed->op[typed->count]))
-        send(sim, node, typed->count++);
+    struct sim_typed_op *op = &typed->op[typed->count];
+    if (typed->batch > 0 && op[-1].ended == 0 && sim_node_up(sim, typed->batch_node) &&
+        below(typed, 20) > 0)
+        return;
+    node = typed->batch > 0 ? typed->batch_node : node;
+    bool goes_on = typed->batch > 0;
+    typed->batch -= goes_on;
+    if (typed->count == part_of(typed, SIM_TYPED_OPS_MAX) || !sim_node_up(sim, node) ||
+        !sim_clocks_know(sim, node) || !(goes_on || gr_random_chance(&typed->random, typed->pace)))
+        return;
+    if (sim->plan.seed % 8 > 4 && below(typed, 30) == 0)
+        *op = (struct sim_typed_op){.flush = true, .verb = GR_VERB_DELETE};
+    else if (!draw(typed, op))
+        return;
+    typed->batch += !goes_on && below(typed, 10) == 0 ? 3 : 0;
+    typed->batch_node = node;
+    send(sim, node, typed->count++);
 }
 
 void sim_typed_go_on(struct sim *sim)
@@ -145,7 +162,8 @@ void sim_typed_result(struct sim *sim, const struct gr_result *result)
         return;
     }
     bool inserts = op->verb == GR_VERB_INSERT; // is done when it is said to be (edit-1)
-    op->done |= result->outcome == GR_DONE && (result->written || inserts);
+    op->done |= result->outcome == GR_DONE && (result->written || inserts || op->flush);
+    op->heard = result->unheard == 0 && !sim_plan_has(&sim->plan, SIM_MEMBERS);
     op->rejected += result->outcome == GR_REJECTED || (result->outcome == GR_DONE && !op->done);
     op->ended = sim->typed.count;
     if (op->verb == GR_VERB_POP && result->item_count == 1)

@@ -19,6 +19,9 @@ struct sim_typed_op {
     enum sim_typed_key key;
     enum gr_type type;
     enum gr_verb verb;
+    bool flush; // instead: of the bucket of all these keys
+    bool heard; // by all members, of one ring
+    bool nx;
     uint8_t names;      // a bit each
     int digit;          // ADD
     struct gr_dot once; // ADD: its ticket
@@ -39,7 +42,9 @@ struct sim_typed {
     int digits[SIM_TYPED_KEYS][SIM_TYPED_NAMES];
     struct sim_typed_op op[SIM_TYPED_OPS_MAX];
     int count;
-    bool late;              // what was kept for the time when all has healed may be used
+    int batch,
+        batch_node; // so many commands follow each other there, each when the last is answered
+    bool late;      // what was kept for the time when all has healed may be used
     uint32_t pace, removes; // of a thousand turns, and commands
 };
 

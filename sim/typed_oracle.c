@@ -9,6 +9,9 @@
 //   typed_oracle-3  What was acknowledged is there, unless a command that replaces it may have seen it.
 //   typed_oracle-4  What an acknowledged command has read and replaced is gone.
 //   typed_oracle-5  No share is left that is spent, of a run that is still there.
+//   typed_oracle-6  A flush that all members have answered leaves nothing that was acknowledged before it began,
+//       but for sums that were moved meanwhile (counter-6). It takes nothing that began after it had ended; where not
+//       all have answered, increments may go with their shares (floor-2).
 //
 // Where a disk has lost what it had acknowledged, 3 and 4 are not asked; nor 3 of the key that has all types.
 #include "sim/world.h"
@@ -23,7 +26,7 @@ static bool decode_row(const struct sim_typed *typed, enum sim_typed_key key, en
             struct gr_share share = gr_share_read(&row->sibling[i]);
             sum += gr_share_worth(&share) / GR_NUMBER_ONE;
         } else {
-            ret[row->sibling[i].origin.id.number] |= (uint8_t)(1u << name);
+            ret[row->sibling[i].origin.id.number & ~GR_ORIGIN_CONDITIONAL] |= (uint8_t)(1u << name);
         }
     }
     for (int i = 0; i < typed->count && sum > 0; i++) { // by rising digits
@@ -78,6 +81,18 @@ static bool replaces(const struct sim_typed_op *by, const struct sim_typed_op *w
                (named && by->type == write->type && (by->names >> name & 1)));
 }
 
+// Some increment to that write's name was under way during a flush.
+static bool was_added_to(const struct sim_typed *typed, int flush, const struct sim_typed_op *write)
+{
+    for (int i = 0; i < typed->op[flush].ended; i++) {
+        const struct sim_typed_op *op = &typed->op[i];
+        if (op->verb == GR_VERB_ADD && op->key == write->key && op->names == write->names &&
+            op->rejected < op->sent && (!op->done || op->ended > flush))
+            return true;
+    }
+    return false;
+}
+
 // What is wrong with that write being there, or not; NULL: nothing.
 static const char *judge(struct sim *sim, int number, int name, bool there)
 {
@@ -86,11 +101,17 @@ static const char *judge(struct sim *sim, int number, int name, bool there)
     bool may_go = !write->done || write->key == SIM_KEY_MIXED, must_go = false;
     for (int i = 0; i < typed->count; i++) {
         const struct sim_typed_op *by = &typed->op[i];
-        if (!replaces(by, write, name))
+        if (by->flush && by->rejected == 0) { // typed_oracle-6
+            bool heard = by->done && by->heard, adds = write->verb == GR_VERB_ADD;
+            may_go |= by->ended == 0 || number < by->ended || (adds && !heard);
+            must_go |= heard && write->done && write->ended <= i &&
+                       !(adds && was_added_to(typed, i, write));
+        }
+        if (by->flush || !replaces(by, write, name))
             continue;
         bool saw = by->saw[number] >> name & 1;
         // A SET reads nothing: it has seen at most what began before it ended.
-        bool blind = by->verb == GR_VERB_SET && (by->ended == 0 || number < by->ended);
+        bool blind = by->verb == GR_VERB_SET && !by->nx && (by->ended == 0 || number < by->ended);
         may_go |= (saw || blind) && by->rejected == 0;
         must_go |= saw && by->done;
     }

@@ -352,6 +352,10 @@ void sim_tell_store(struct sim *sim, int n, enum gr_err status)
 
 void sim_crash(struct sim *sim, int n)
 {
+    // What it has said of a record that it had lost may be on its way, whatever disk it comes back with.
+    for (int key = 0; key < SIM_KEYS_MAX; key++)
+        if (sim->node[n].suspect[key])
+            sim->node[n].found[key] = sim_order(sim);
     struct sim_node *host = &sim->node[n];
     if (host->node == NULL)
         return;

@@ -34,6 +34,8 @@ struct host_asked {
 struct host {
     struct gr_redis *session;
     struct gr_ring ring;
+    struct gr_redis_shared shared;
+    bool refuses; // conditions
     struct gr_token_key token;
     struct gr_wall wall;
     bool loading, at_once, demo, peer_down;
@@ -120,7 +122,7 @@ static inline void host_update(struct host *host, const struct gr_request *reque
     bool meets = there;
     switch (request->verb) {
     case GR_VERB_SET:
-        result->written = there || !request->xx;
+        result->written = there ? !request->nx : !request->xx;
         if (result->written)
             host_store(host, key, request->value,
                 request->keep_ttl && there ? before : request->expires.ms);
@@ -169,6 +171,7 @@ static inline void host_update(struct host *host, const struct gr_request *reque
     case GR_VERB_INSERT: // the table has strings only; test/trio.c has all
     case GR_VERB_REMOVE:
     case GR_VERB_POP:
+    case GR_VERB_PATCH:
         result->outcome = GR_REJECTED;
         result->err = GR_ERR_WRONG_TYPE;
         break;
@@ -245,6 +248,10 @@ static inline void host_answer(struct host *host, const struct gr_request *reque
     case GR_OP_SCAN:
         host_scan(host, request, &result, &arena);
         break;
+    case GR_OP_FLUSH: // as beside a member that has no floors
+        result.outcome = GR_REJECTED;
+        result.err = GR_ERR_OLD_MEMBER;
+        break;
     case GR_OP_COUNT:
         for (size_t i = 0; i < HOST_KEYS_MAX; i++)
             result.count += host->entry[i].used;
@@ -258,6 +265,11 @@ static inline void host_answer(struct host *host, const struct gr_request *reque
     result.view_count = request->op == GR_OP_EXPLAIN ? 2 : 0;
     gr_redis_result(host->session, &result);
     gr_arena_deinit(&arena);
+}
+
+static inline uint32_t host_agreed(void *host, enum gr_agreed_key key)
+{
+    return key == GR_AGREED_DATABASES ? GR_DATABASES_DEFAULT : ((struct host *)host)->refuses;
 }
 
 static inline void host_submit(
@@ -441,6 +453,8 @@ static inline const char *host_link(
 static inline struct gr_redis *host_connect(struct host *host, const struct gr_redis_config *config)
 {
     struct gr_redis_host face = {.host = host,
+        .shared = &host->shared,
+        .agreed = host_agreed,
         .submit = host_submit,
         .wall = host_wall,
         .ready = host_ready,

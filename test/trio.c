@@ -17,6 +17,7 @@ struct host {
     struct gr_node *node;
     struct gr_node_config config;
     struct gr_redis *session;
+    struct gr_redis_shared shared;
     struct sim_disk disk;
 };
 
@@ -207,6 +208,12 @@ static void submit(void *host, struct gr_redis *session, const struct gr_request
     next->event.request = copy;
 }
 
+static uint32_t agreed(void *host, enum gr_agreed_key key)
+{
+    (void)host;
+    return key == GR_AGREED_DATABASES ? GR_DATABASES_DEFAULT : 0;
+}
+
 static bool ready(void *host)
 {
     return host != NULL;
@@ -254,6 +261,12 @@ static const char *shorten(const char *reply, struct gr_writer *out)
     return next;
 }
 
+void trio_begin(int node, const char *command)
+{
+    gr_redis_input(trio.host[node].session, gr_bytes_text(command));
+    gr_redis_input(trio.host[node].session, gr_bytes_text("\r\n"));
+}
+
 const char *trio_ask(int node, const char *format, ...)
 {
     char command[512];
@@ -263,8 +276,7 @@ const char *trio_ask(int node, const char *format, ...)
     va_end(args);
     struct gr_redis *session = trio.host[node].session;
     struct gr_writer *output = gr_redis_output(session), text;
-    gr_redis_input(session, gr_bytes_text(command));
-    gr_redis_input(session, gr_bytes_text("\r\n"));
+    trio_begin(node, command);
     do
         trio_pass(1);
     while (output->size == 0);
@@ -307,16 +319,31 @@ struct gr_record trio_stored(int node, const char *key)
     return stored;
 }
 
+void trio_everywhere(const char *command, const char *reply)
+{
+    for (int n = A; n < TRIO; n++)
+        trio_expect(n, command, reply);
+}
+
+void trio_nothing_is_left(const char *key)
+{
+    trio_mend();
+    for (int n = A; n < TRIO; n++) {
+        struct gr_record stored = trio_stored(n, key);
+        trio_check(gr_record_empty(&stored), "nothing is left");
+    }
+}
+
 // ---- stories -----------------------------------------------------------------------------------
 
-static void play(const struct trio_story *story, enum gr_canary canary)
+static void begin(uint8_t owners, uint8_t quorum, enum gr_canary canary)
 {
     memset(&trio, 0, sizeof trio);
     trio.now.ns = 1;
-    gr_ring_init(&trio.ring, PARTITIONS, TRIO,
+    gr_ring_init(&trio.ring, PARTITIONS, owners,
         (struct gr_member[TRIO]){{.name = "a"}, {.name = "b"}, {.name = "c"}}, TRIO);
-    for (uint16_t i = 0; i < PARTITIONS * TRIO; i++)
-        trio.ring.owner[i] = i % TRIO;
+    for (uint16_t i = 0; i < PARTITIONS * owners; i++)
+        trio.ring.owner[i] = i % owners;
     for (uint16_t n = 0; n < TRIO; n++) {
         struct host *host = &trio.host[n];
         host->config = gr_node_config_default();
@@ -324,11 +351,13 @@ static void play(const struct trio_story *story, enum gr_canary canary)
         host->config.seed = host->config.actor.store = n + 1U;
         host->config.ring = &trio.ring;
         host->config.blank = true;
-        host->config.r = host->config.w = story->quorum;
+        host->config.r = host->config.w = quorum;
         host->config.canary = canary;
         sim_disk_init(&host->disk);
         start(host);
         struct gr_redis_host face = {.host = host,
+            .shared = &host->shared,
+            .agreed = agreed,
             .submit = submit,
             .wall = wall,
             .ready = ready,
@@ -339,7 +368,10 @@ static void play(const struct trio_story *story, enum gr_canary canary)
             gr_redis_new(&face, &(struct gr_redis_config){.id = 1, .address = "", .local = ""});
     }
     trio_mend();
-    story->tell();
+}
+
+static void end(void)
+{
     for (int n = 0; n < TRIO; n++) {
         trio_check(gr_node_stats(trio.host[n].node).damaged == 0, "nothing is damaged");
         gr_redis_free(trio.host[n].session);
@@ -350,13 +382,22 @@ static void play(const struct trio_story *story, enum gr_canary canary)
     gr_arena_deinit(&trio.arena);
 }
 
+void trio_anew_with(uint8_t owners)
+{
+    struct gr_node_config config = trio.host[A].config;
+    end();
+    begin(owners, config.r, config.canary);
+}
+
 int trio_tell(const struct trio_story *story, size_t count)
 {
     int cases = 0, failed = 0;
     for (const struct trio_story *at = story; at < story + count; at++) {
         for (size_t i = 0;
              i == 0 || (i <= GR_COUNT(at->notices) && at->notices[i - 1] != GR_CANARY_NONE); i++) {
-            play(at, i == 0 ? GR_CANARY_NONE : at->notices[i - 1]);
+            begin(TRIO, at->quorum, i == 0 ? GR_CANARY_NONE : at->notices[i - 1]);
+            at->tell();
+            end();
             bool good = (trio.wrong[0] == 0) == (i == 0);
             failed += !good;
             printf("%s %d - %s%s%s%s\n", good ? "ok" : "not ok", ++cases, at->name,

@@ -10,6 +10,10 @@ enum { A, B, C, TRIO };
 // The reply, until the story ends, in short: "OK", "12", "nil", "[a 1 b 2]", "-WRONGTYPE".
 __attribute__((format(printf, 2, 3))) const char *trio_ask(int node, const char *format, ...);
 void trio_expect(int node, const char *command, const char *reply);
+void trio_everywhere(const char *command, const char *reply);
+// It runs beside what is asked next. Ask "" for its reply.
+void trio_begin(int node, const char *command);
+void trio_nothing_is_left(const char *key); // on any disk, when they have mended
 void trio_check(bool good, const char *what);
 
 void trio_link(int a, int b, bool up);
@@ -18,7 +22,8 @@ void trio_heal(void);    // all links are up, and nothing is compared yet
 void trio_pass(int64_t ms);
 void trio_mend(void); // heals, and lets time pass until all have compared
 void trio_restart(int node);
-void trio_horizon(void); // it comes to stand for all actors so far
+void trio_anew_with(uint8_t owners); // all begin again, and only the first so many own keys
+void trio_horizon(void);             // it comes to stand for all actors so far
 
 const struct gr_node *trio_node(int node);
 // What its disk has of a key; likewise.

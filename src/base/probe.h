@@ -72,6 +72,7 @@
     X(COUNT_READ, "an owner had a key read before it counted")                                     \
     X(SHARE_FOLDED, "a share of an earlier run was emptied")                                       \
     X(TICKET_COUNTED, "an increment came again, and its ticket was counted")                       \
+    X(FLOOR_CLEARED, "a row below a floor was cleared")                                            \
     X(HINT_OWN, "a node applied a hint that it kept of a partition of its own")                    \
     X(GET_STEADY, "a get was answered where nothing was wrong")                                    \
     X(GET_SUBSTITUTE, "a get was answered by a node that keeps hints for the key")                 \

@@ -10,6 +10,7 @@
 
 #include "base/guess.h"
 #include "bin/verb.h"
+#include "wire/redis_compat.h"
 
 #define ASKING (GR_TAKES(AT) | GR_TAKES(OUTPUT) | GR_TAKES(TIMEOUT))
 #define WRITING                                                                                    \
@@ -122,6 +123,8 @@ const struct gr_verb gr_verbs[] = {
         "    sync_interval   1ms to 1s: of the last two\n"
         "    value_max       1b to 8mb: of a value that is put\n"
         "    siblings_max    1 to 100: of values that a put may leave beside each other\n"
+        "    conditional     best-effort or refuse: SET NX, WATCH, scripts and their like\n"
+        "    databases       1 to 256: how many SELECT knows\n"
         "    n               1 to 7: how many replicas. Data move, so it is staged, as members are:\n"
         "                    gramme cluster plan, commit",
         ASKING, 2, 2, gr_verb_cluster_set},
@@ -188,7 +191,8 @@ const struct gr_verb gr_verbs[] = {
         "flags, and where each came from. -o json for programs.",
         0, 0, -1, gr_verb_config_show},
     {"help", "explain a verb", "[VERB]",
-        "Without a verb, lists them all. `gramme help man` prints the whole manual as a man page.",
+        "Without a verb, lists them all. `gramme help man` prints the whole manual as a man page,\n"
+        "`gramme help redis` every command of Redis and what it is here.",
         0, 0, 2, gr_verb_help},
 };
 const size_t gr_verb_count = GR_COUNT(gr_verbs);
@@ -275,6 +279,14 @@ int gr_verb_help(const struct gr_options *options, int argc, char **argv)
     (void)options;
     if (argc == 0) {
         print_overview();
+        return GR_EXIT_OK;
+    }
+    if (argc == 1 && strcmp(argv[0], "redis") == 0) {
+        struct gr_writer page;
+        gr_writer_init(&page, 1 << 20);
+        gr_redis_compat(&page);
+        fwrite(page.data, 1, page.size, stdout);
+        gr_writer_deinit(&page);
         return GR_EXIT_OK;
     }
     if (argc == 1 && strcmp(argv[0], "man") == 0) {

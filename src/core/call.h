@@ -43,6 +43,7 @@ enum gr_call_kind {
     GR_CALL_UPDATE,
     GR_CALL_SCAN,
     GR_CALL_COUNT,
+    GR_CALL_FLUSH,
     GR_CALL_HINT // one hint on its way to its owner
 };
 

@@ -62,6 +62,17 @@
     X(KEPT_SHARE, "kept-share", "nobody takes away a share that was seen whole")                   \
     X(TICKET_AGAIN, "ticket-again", "who has counted a ticket counts it again")                    \
     X(TICKET_ANYWHERE, "ticket-anywhere", "any owner counts a ticket that it has not seen")        \
+    X(ONE_BOOK, "one-book", "a flush goes by what its own node has")                               \
+    X(NO_TRAYS, "no-trays", "a flush asks nobody for his hints")                                   \
+    X(FLOOR_BASES, "floor-bases", "owners tell a flush what they have seen without a gap")         \
+    X(FLOOR_HIGHEST, "floor-highest", "the highest dot of an actor stands for all below it")       \
+    X(FLOOR_ONE_OWNER, "floor-one-owner", "a flush is done with fewer than R and W owners")        \
+    X(FLOOR_SILENT, "floor-silent", "what a replica says comes without its floors")                \
+    X(FLOOR_LEAKS, "floor-leaks", "what comes late is stored below a floor")                       \
+    X(FLOOR_UNSWEPT, "floor-unswept", "what is below a floor stays on the disk")                   \
+    X(FLOOR_PARTS, "floor-parts", "a part of a hash is believed that has elements below a floor")  \
+    X(OVER_UNSEEN, "over-unseen",                                                                  \
+        "a write that follows a condition replaces what that had not seen")                        \
     X(SHARE_EARLY, "share-early", "a share goes before what replaced its counter is on the disk")  \
     X(REAP_ALONE, "reap-alone", "who deletes a due value has not asked the other owners")          \
     X(REAP_SOON, "reap-soon", "most owners are enough at once to delete a due value")              \

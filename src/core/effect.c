@@ -71,6 +71,34 @@ void gr_node_count_given(struct gr_node *node, const struct gr_message *message,
     count(node, out, 1, bytes);
 }
 
+// floors-2.
+static struct gr_floors floors_of(struct gr_node *node, const struct gr_message *message)
+{
+    enum gr_message_type type = message->type;
+    if (type == GR_MSG_STATE || type == GR_MSG_REPAIR) {
+        const struct gr_partition *p =
+            &node->partition[gr_ring_partition(node->ring, message->key.slot)];
+        bool said = type == GR_MSG_STATE &&
+                    (message->key.key.size == 0 || gr_floor_is_in_base(&p->floors, &p->clock));
+        return said ? message->floors : p->floors;
+    }
+    if (type == GR_MSG_BEGIN || type == GR_MSG_BEGUN || type == GR_MSG_OFFER ||
+        type == GR_MSG_OFFERED)
+        return node->partition[message->partition].floors;
+    if (type != GR_MSG_COVER)
+        return message->floors;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < message->partition_count; i++)
+        count += node->partition[message->partition_list[i]].floors.count;
+    struct gr_floors all = {gr_arena_array(&node->scratch, struct gr_floor, count), 0};
+    for (uint32_t i = 0; i < message->partition_count; i++) {
+        const struct gr_floors *floors = &node->partition[message->partition_list[i]].floors;
+        for (uint32_t k = 0; k < floors->count; k++)
+            all.floor[all.count++] = floors->floor[k];
+    }
+    return all;
+}
+
 bool gr_node_send(struct gr_node *node, uint16_t peer, struct gr_message *message)
 {
     gr_assert(peer < node->ring->member_count);
@@ -83,6 +111,8 @@ bool gr_node_send(struct gr_node *node, uint16_t peer, struct gr_message *messag
     struct gr_peer *to = &node->peer[peer];
     if (!to->up)
         return false;
+    if (node->floored && GR_RULE(node, FLOOR_SILENT))
+        message->floors = floors_of(node, message);
     gr_node_count_given(node, message, true);
     message->run = node->config.run;
     message->to = to->run;

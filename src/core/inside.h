@@ -52,7 +52,10 @@ struct gr_partition {
     // reach before one of them can go (sweep.c).
     struct gr_dot *awaited;
     uint32_t awaited_count, awaited_capacity;
-    bool strippable; // it has, or what is awaited is not known
+    struct gr_floors floors; // owned; whether this node has the partition or not
+    bool unswept;            // some row may be below one
+    struct gr_clock tray;    // dots of the hints that were kept since there last was none
+    bool strippable;         // it has, or what is awaited is not known
 };
 
 enum gr_timer_kind {
@@ -67,6 +70,7 @@ enum gr_timer_kind {
     GR_TIMER_TRANSFER,
     GR_TIMER_LEAVE,
     GR_TIMER_DROP,
+    GR_TIMER_CLEAR,
     GR_TIMER_HORIZON,
 };
 
@@ -101,6 +105,16 @@ struct gr_headers {
     uint32_t hand; // the bucket where those that nobody asked for are looked for next
 };
 
+// Rows below floors go (repair/clear.c).
+struct gr_clear {
+    struct gr_timer timer;
+    uint32_t partition;
+    bool open;        // it is being gone through,
+    bool again;       // and that will not do
+    gr_cursor cursor; // of the next page
+    uint32_t pending; // the page, or its keyops
+};
+
 struct gr_node {
     struct gr_node_config config;
     const struct gr_ring *ring;
@@ -129,6 +143,9 @@ struct gr_node {
     uint64_t holds_number;      // of the last WRITE that changed what is held here, not told yet; 0
     struct gr_map calls, latches, keyops, pages, hint_reads;
     struct gr_horizon horizon;
+    struct gr_clear clear;
+    bool floored, trayed;   // some partition has a floor; a tray
+    uint8_t mixture;        // of all that was written or scrubbed in this run
     struct gr_list lookups; // absence.c
     struct gr_map given;    // dots of writes that have not come (dots.c),
     struct gr_list givens;  // the same, oldest first

@@ -2,6 +2,7 @@
 #ifndef GR_CORE_MESSAGE_H
 #define GR_CORE_MESSAGE_H
 
+#include "core/data/floor.h"
 #include "core/data/merkle.h"
 #include "core/request.h"
 
@@ -21,7 +22,7 @@ enum gr_message_type {
     GR_MSG_SCAN,        // one page of a partition: partition, cursor, limit
     GR_MSG_PAGE,        // it: status, context (the clock's fill), entry[], cursor (its end)
     GR_MSG_COUNT,       // how many keys have these partitions: partition list
-    GR_MSG_COUNTED,     // status, count
+    GR_MSG_COUNTED,     // status, count, mixture
     GR_MSG_ACKED,       // to 1a5eba2 after FORWARDED: acks and durable_acks so far, settled
     // Anti-entropy (§4.7): see core/repair/compare.c, core/repair/exchange.c and
     // core/repair/serve.c. `id` is the round's or the exchange's.
@@ -46,6 +47,10 @@ enum gr_message_type {
     GR_MSG_DRAW,    // draw the dot of a write that is sent from here: key, draw
     GR_MSG_DRAWN, // it: status, key, dot, context (a plain write's past), above, record (shares that
                   // the write replaces); of an increment record (the write) and shown (the sum)
+    // A flush (core/request/flush.c).
+    GR_MSG_BOOKS, // which dots have you: `bare`, of what you keep for others; else of what you show
+    GR_MSG_BOOKED, // these: bare, partition list, clock list
+    GR_MSG_FLOOR,  // floors. Answered with ACK, when they are durable
     GR_MSG_TYPE_COUNT
 };
 
@@ -57,6 +62,7 @@ enum {
     GR_SPOKEN_PARTING = 5, // a store says of what it holds whether it was owned
     GR_SPOKEN_ENDS = 5,    // a value that was touched keeps its dot (struct gr_sibling, `renewed`)
     GR_SPOKEN_DRAWS = 5,   // owners draw dots for others (GR_MSG_DRAW)
+    GR_SPOKEN_FLOORS = 5,  // core/data/floor.h
     GR_SPOKEN_COUNTS = 5,  // records may have shares and elements (core/data/value.h)
 };
 
@@ -169,6 +175,8 @@ struct gr_message {
     const uint16_t *partition_list;
     uint32_t partition_count;
     int64_t count;
+    uint8_t mixture;         // enum gr_mixture
+    struct gr_floors floors; // with any type (floors-2)
     uint64_t hash;
     const uint64_t *hash_list;
     uint32_t hash_count;

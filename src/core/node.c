@@ -49,69 +49,6 @@ struct gr_node_config gr_node_config_default(void)
     };
 }
 
-// ---- what the store held, told before the first step -----------------------------------------
-
-void gr_node_load_clock(
-    struct gr_node *node, uint32_t partition, struct gr_actor actor, struct gr_interval interval)
-{
-    gr_assert(partition < node->ring->partitions);
-    gr_assert(!node->begun);
-    struct gr_partition *p = &node->partition[partition];
-    gr_clock_add_interval(&p->clock, actor, interval);
-    // Only the canary same-actor loads dots of the actor that this run goes on with.
-    if (gr_actor_compare(actor, node->config.actor) == 0)
-        p->counter = GR_MAX(p->counter, interval.last);
-}
-
-void gr_node_load_partition(
-    struct gr_node *node, uint32_t partition, int64_t count, struct gr_sum sum)
-{
-    gr_assert(partition < node->ring->partitions);
-    gr_assert(!node->begun);
-    node->partition[partition].count = count;
-    node->partition[partition].sum = sum;
-}
-
-void gr_node_load_owed(struct gr_node *node, uint32_t partition, const struct gr_clock *owed)
-{
-    gr_assert(partition < node->ring->partitions);
-    gr_assert(!node->begun);
-    gr_damage_load(node, partition, owed);
-}
-
-void gr_node_load_leftover(struct gr_node *node, uint32_t partition)
-{
-    gr_assert(partition < node->ring->partitions);
-    gr_assert(!node->begun);
-    node->partition[partition].strippable = true;
-}
-
-void gr_node_load_holds(struct gr_node *node, const struct gr_holds *holds)
-{
-    gr_assert(!node->begun);
-    for (uint32_t p = 0; p < node->ring->partitions && p / 64 < holds->words; p++) {
-        node->partition[p].held = holds->held[p / 64] >> (p % 64) & 1;
-        node->partition[p].dropping = holds->dropping[p / 64] >> (p % 64) & 1;
-        gr_assert(!node->partition[p].held || !node->partition[p].dropping);
-        node->partition[p].passed = node->partition[p].held && !gr_holder_owns(node, p);
-        bool parting = holds->parting != NULL && (holds->parting[p / 64] >> (p % 64) & 1);
-        node->partition[p].slept = parting && gr_holder_owns(node, p); // holder-5
-    }
-}
-
-void gr_node_load_hint(struct gr_node *node, const struct gr_hint *hint)
-{
-    gr_assert(!node->begun);
-    struct gr_owed *debt = gr_hint_owed(node, hint->owner);
-    size_t bytes = gr_hint_bytes(hint);
-    if (debt->count++ == 0 || hint->since.ms < debt->oldest.ms)
-        debt->oldest = hint->since;
-    debt->bytes += bytes;
-    gr_hint_loaded(node, hint);
-    debt->misaddressed = debt->whole = true; // who owns what may have changed meanwhile
-    node->hint_bytes += bytes;
-}
-
 // ---- events --------------------------------------------------------------------------------
 
 static bool is_write(const struct gr_request *request)
@@ -190,6 +127,9 @@ static void on_request(struct gr_node *node, const struct gr_request *asked)
     case GR_OP_SCAN:
         gr_keys_start(node, &request);
         break;
+    case GR_OP_FLUSH:
+        gr_flush_start(node, &request);
+        break;
     case GR_OP_COUNT:
         gr_count_start(node, &request);
         break;
@@ -217,22 +157,13 @@ static void on_answer(struct gr_node *node, uint16_t peer, const struct gr_messa
         gr_keys_on_page(node, call, peer, message);
     else if (message->type == GR_MSG_COUNTED && call->kind == GR_CALL_COUNT)
         gr_count_on_counted(node, call, peer, message);
+    else if ((message->type == GR_MSG_BOOKED || message->type == GR_MSG_ACK) &&
+             call->kind == GR_CALL_FLUSH)
+        gr_flush_on_answer(node, call, peer, message);
 }
 
-static void on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+static void hand_on(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    gr_assert(peer < node->ring->member_count);
-    gr_assert(peer != node->config.self);
-    // node-4: the run that this was said to may have taken it already, and this one cannot know.
-    if (message->to != node->config.run && GR_RULE(node, ANY_RUN)) {
-        gr_probe(&node->probes, GR_PROBE_PEER_OTHER_RUN);
-        return;
-    }
-    if (!gr_peer_accept(&node->peer[peer], message->run, message->sequence) &&
-        GR_RULE(node, NO_DEDUPE))
-        return;
-    gr_node_adopt_hybrid(node, message->hybrid);
-    gr_node_count_given(node, message, false);
     switch (message->type) {
     case GR_MSG_FORWARD:
         gr_elder_on_forward(node, peer, message);
@@ -256,6 +187,10 @@ static void on_message(struct gr_node *node, uint16_t peer, const struct gr_mess
     case GR_MSG_COUNT:
         gr_keys_on_message(node, peer, message);
         break;
+    case GR_MSG_BOOKS:
+    case GR_MSG_FLOOR:
+        gr_flush_on_message(node, peer, message);
+        break;
     case GR_MSG_FORWARDED:
     case GR_MSG_ACKED:
         break; // nothing is forwarded from here
@@ -263,6 +198,7 @@ static void on_message(struct gr_node *node, uint16_t peer, const struct gr_mess
     case GR_MSG_STATE:
     case GR_MSG_PAGE:
     case GR_MSG_COUNTED:
+    case GR_MSG_BOOKED:
         on_answer(node, peer, message);
         break;
     case GR_MSG_PROBE:
@@ -292,6 +228,25 @@ static void on_message(struct gr_node *node, uint16_t peer, const struct gr_mess
     }
 }
 
+static void on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+{
+    gr_assert(peer < node->ring->member_count);
+    gr_assert(peer != node->config.self);
+    // node-4: the run that this was said to may have taken it already, and this one cannot know.
+    if (message->to != node->config.run && GR_RULE(node, ANY_RUN)) {
+        gr_probe(&node->probes, GR_PROBE_PEER_OTHER_RUN);
+        return;
+    }
+    if (!gr_peer_accept(&node->peer[peer], message->run, message->sequence) &&
+        GR_RULE(node, NO_DEDUPE))
+        return;
+    gr_node_adopt_hybrid(node, message->hybrid);
+    gr_node_count_given(node, message, false);
+    if (message->floors.count > 0) // floors-2
+        gr_floors_raise(node, &message->floors, message->type == GR_MSG_FLOOR);
+    hand_on(node, peer, message);
+}
+
 static void call_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer)
 {
     gr_assert(!node->peer[peer].up); // or the call would ask it again
@@ -307,6 +262,9 @@ static void call_link_down(struct gr_node *node, struct gr_call *call, uint16_t 
         break;
     case GR_CALL_COUNT:
         gr_count_on_link_down(node, call, peer);
+        break;
+    case GR_CALL_FLUSH:
+        gr_flush_on_link_down(node, call, peer);
         break;
     case GR_CALL_HINT:
         gr_hint_on_link_down(node, call, peer);
@@ -365,6 +323,9 @@ static void call_timer(struct gr_node *node, struct gr_call *call)
         break;
     case GR_CALL_COUNT:
         gr_count_timer(node, call);
+        break;
+    case GR_CALL_FLUSH:
+        gr_flush_timer(node, call);
         break;
     case GR_CALL_HINT:
         gr_hint_failed(node, call);
@@ -426,6 +387,9 @@ static void on_timer(struct gr_node *node, struct gr_timer *timer)
         break;
     case GR_TIMER_DROP:
         gr_drop_timer(node);
+        break;
+    case GR_TIMER_CLEAR:
+        gr_clear_timer(node);
         break;
     case GR_TIMER_HORIZON:
         gr_horizon_look(node);

@@ -190,6 +190,7 @@ struct gr_store_write {
     struct gr_sum sum; // the sum of its records' leaf hashes, both after this write
     const struct gr_wall *due_add, *due_remove; // expiry index rows, by minute
     uint32_t due_add_count, due_remove_count;
+    struct gr_floors floors;     // that changed, of any partitions
     const struct gr_clock *owed; // with owed_changed: what the partition owes since it was damaged;
     bool owed_changed;           // NULL: nothing any more
     const struct gr_holds *holds; // what the store holds from now on; NULL: as before
@@ -268,6 +269,7 @@ void gr_node_load_partition(
     struct gr_node *node, uint32_t partition, int64_t count, struct gr_sum sum);
 // What the partition owes (core/replica/damage.c). The clock is borrowed.
 void gr_node_load_owed(struct gr_node *node, uint32_t partition, const struct gr_clock *owed);
+void gr_node_load_floor(struct gr_node *node, const struct gr_floor *floor);
 void gr_node_load_leftover(struct gr_node *node, uint32_t partition);
 void gr_node_load_holds(struct gr_node *node, const struct gr_holds *holds);
 void gr_node_load_hint(struct gr_node *node, const struct gr_hint *hint);
@@ -337,7 +339,10 @@ struct gr_node_stats {
     size_t header_bytes; // what those that are only remembered take
     uint64_t gets, puts, busy, rejected, indeterminate;
     uint64_t replica_reads, replica_writes;
-    uint64_t type_conflicts; // keys that came to have two types here
+    uint64_t conditional_conflicts; // writes that met another here, one of them with a condition
+    uint64_t cleared;               // keys that were below a floor
+    uint32_t uncleared;             // partitions that may have rows below a floor
+    uint64_t type_conflicts;        // keys that came to have two types here
     // Anti-entropy. Partitions: held here, not yet read once in this run, not what was written, and
     // found behind in the last round with any peer.
     uint32_t partitions, unread, damaged, behind;

@@ -10,6 +10,11 @@ struct gr_request gr_request_copy(struct gr_arena *arena, const struct gr_reques
     copy.value = gr_arena_copy(arena, request->value);
     copy.context = gr_context_copy(arena, &request->context);
     copy.scope = gr_scope_copy(arena, &request->scope);
+    if (request->over != NULL) {
+        struct gr_record *over = gr_arena_new(arena, struct gr_record);
+        *over = gr_record_copy(arena, request->over, false);
+        copy.over = over;
+    }
     if (request->values == NULL)
         return copy;
     struct gr_bytes *values = gr_arena_array(arena, struct gr_bytes, request->scope.count);

@@ -13,6 +13,7 @@ enum gr_op {
     GR_OP_UPDATE,  // the plain face: see enum gr_verb
     GR_OP_SCAN,    // one page of keys
     GR_OP_COUNT,   // how many keys, as one holder of each partition counts them
+    GR_OP_FLUSH,   // all keys of a bucket go
     GR_OP_EXPLAIN, // what each replica of a key holds; answered as soon as all have answered
 };
 
@@ -20,9 +21,10 @@ enum gr_op {
 // XX, KEEPTTL and GET is written over whatever the coordinator holds; everything else reads at R
 // first, computes here, and writes with the context of what it read.
 enum gr_verb {
-    GR_VERB_SET,     // value, expires; options xx, keep_ttl, want_old
+    GR_VERB_SET,     // value, expires; options nx, xx, keep_ttl, want_old
     GR_VERB_DELETE,  // integer = 1 if there was a value
     GR_VERB_APPEND,  // value; integer = new length; keeps the expiry
+    GR_VERB_PATCH,   // likewise, from byte `limit` on
     GR_VERB_EXPIRE,  // expires; `condition`; integer = 1 if it was set (0: no key, or condition)
     GR_VERB_PERSIST, // integer = 1 if an expiry was removed
     GR_VERB_GETEX,   // answers the value and sets expires, or removes it with `persist`
@@ -56,7 +58,7 @@ struct gr_request {
     uint64_t ticket; // the host's own word; comes back in the result
     enum gr_op op;
     struct gr_request_id id; // of a write; {0, 0}: the node gives it one
-    struct gr_key key;       // GET PUT UPDATE EXPLAIN; SCAN and COUNT: only bucket
+    struct gr_key key;       // GET PUT UPDATE EXPLAIN; SCAN, FLUSH: only bucket, empty for all
     uint8_t r, pr;           // 0 = the cluster's R; 0 = none
     uint8_t w, pw, dw;       // 0 = the cluster's W; 0 = none; 0 = none
                              // r and w may be GR_QUORUM_LOCAL or GR_QUORUM_EACH
@@ -72,6 +74,9 @@ struct gr_request {
     enum gr_verb verb;         // UPDATE
     enum gr_expire_condition condition;
     bool nx, xx, keep_ttl, want_old, persist;
+    // A plain SET, or a DELETE, follows from a read of its key: its context and remains (change.h). It
+    // replaces that, and nothing that came since (update-5). NULL: it does not.
+    const struct gr_record *over;
     enum gr_add add;
     gr_number amount;
     struct gr_dot once;            // a ticket: with it an increment counts once; counter 0: none
@@ -92,6 +97,10 @@ enum gr_outcome {
     GR_REJECTED,      // it did not happen and left no trace
     GR_INDETERMINATE, // some replicas have it; it may still become visible
 };
+
+// What may be among the keys that were counted, beside those of GR_BUCKET_FIRST that are there.
+enum gr_mixture { GR_MIXED_BUCKETS = 1, GR_MIXED_FLUSHED = 2, GR_MIXED_DUE = 4 };
+#define GR_BUCKET_FIRST "default"
 
 // What one replica holds of a key, for EXPLAIN.
 struct gr_replica_view {
@@ -137,7 +146,9 @@ struct gr_result {
     uint32_t key_count;
     gr_cursor cursor;
 
-    int64_t count; // COUNT
+    int64_t count;    // COUNT; FLUSH: of the partitions, how many are not done
+    uint8_t mixture;  // COUNT
+    uint16_t unheard; // FLUSH: members that did not answer
 
     const struct gr_replica_view *view; // EXPLAIN, in preference-list order
     uint32_t view_count;

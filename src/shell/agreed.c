@@ -27,6 +27,10 @@ static uint32_t otherwise(const struct gr_cluster *cluster, enum gr_agreed_key k
         return GR_VALUE_BYTES_MAX;
     case GR_AGREED_SIBLINGS_MAX:
         return GR_SIBLINGS_MAX;
+    case GR_AGREED_CONDITIONAL:
+        return 0;
+    case GR_AGREED_DATABASES:
+        return GR_DATABASES_DEFAULT;
     case GR_AGREED_KEYS:
         break;
     }

@@ -233,7 +233,7 @@ void gr_face_timer(void *host, struct gr_redis *session, struct gr_span span)
     if (span.ns <= 0)
         uv_timer_stop(&client->timer);
     else
-        uv_timer_start(&client->timer, on_timer, (uint64_t)((span.ns + 999999) / 1000000), 0);
+        uv_timer_start(&client->timer, on_timer, (uint64_t)((span.ns + 999998) / 1000000), 0);
 }
 
 void gr_face_sessions(void *host, void (*visit)(void *arg, struct gr_redis *session), void *arg)
@@ -318,6 +318,7 @@ static void on_connection(uv_stream_t *listener, int status)
 void gr_clients_init(struct gr_server *server)
 {
     struct gr_clients *clients = &server->clients;
+    gr_scripts_init(&clients->scripts);
     clients->host = gr_face_host(server);
     gr_assert(uv_tcp_init(&server->loop, &clients->listener) == 0);
     clients->listener.data = server;
@@ -361,6 +362,7 @@ void gr_clients_deinit(struct gr_server *server)
 {
     gr_assert(server->clients.all.count == 0);
     gr_map_deinit(&server->clients.by_id);
+    gr_scripts_deinit(&server->clients.scripts);
 }
 
 // ---- from the turn ---------------------------------------------------------------------------

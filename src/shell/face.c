@@ -139,7 +139,7 @@ static uint64_t resident_bytes(void)
     return pages * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
-static int64_t held_keys(const struct gr_server *server)
+int64_t gr_face_keys(const struct gr_server *server)
 {
     int64_t keys = 0;
     if (server->node == NULL)
@@ -172,7 +172,13 @@ static void info(void *host, struct gr_redis_info *ret_info)
         stats = gr_node_stats(server->node);
         horizon = gr_node_horizon(server->node);
     }
+    uv_rusage_t used = {0};
+    (void)uv_getrusage(&used);
     *ret_info = (struct gr_redis_info){
+        .cpu_user_us = (uint64_t)(used.ru_utime.tv_sec * 1000000 + used.ru_utime.tv_usec),
+        .cpu_system_us = (uint64_t)(used.ru_stime.tv_sec * 1000000 + used.ru_stime.tv_usec),
+        .run_id = server->this_run,
+        .scripts = clients->scripts.known.count,
         .horizon = horizon,
         .horizon_s = (uv_now(&server->loop) - server->called.at_ms) / 1000,
         .horizon_twice =
@@ -191,7 +197,7 @@ static void info(void *host, struct gr_redis_info *ret_info)
         .bytes_out_total = server->pool.bytes_out,
         .memory_bytes = resident_bytes(),
         .memory_max_bytes = 0,
-        .keys = held_keys(server),
+        .keys = gr_face_keys(server),
         .r = (uint8_t)agreed[GR_AGREED_R],
         .w = (uint8_t)agreed[GR_AGREED_W],
         .hint_bytes_max = (uint64_t)gr_config_number(server->config, GR_SETTING_HINT_BYTES_MAX),
@@ -276,10 +282,22 @@ static const char *link_action(
     return NULL;
 }
 
+static uint32_t agreed(void *host, enum gr_agreed_key key)
+{
+    struct gr_server *server = host;
+    struct gr_agreed known = {.value = server->roster.agreed[key]};
+    if (server->roster.agreed[GR_AGREED_R] == 0) // none is in force yet
+        gr_roster_agreed(server, key, &known);
+    return known.value;
+}
+
 struct gr_redis_host gr_face_host(struct gr_server *server)
 {
     return (struct gr_redis_host){
         .host = server,
+        .shared = &server->clients.shared,
+        .scripts = &server->clients.scripts.face,
+        .agreed = agreed,
         .submit = submit,
         .wall = wall,
         .ready = ready,

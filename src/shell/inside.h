@@ -31,6 +31,7 @@
 #include "shell/datadir.h"
 #include "shell/listen.h"
 #include "shell/salvage.h"
+#include "shell/script.h"
 #include "shell/storage.h"
 #include "shell/stream.h"
 #include "wire/handshake.h"
@@ -310,6 +311,8 @@ void gr_staged_said(struct gr_server *server);
 struct gr_client;
 
 struct gr_clients {
+    struct gr_redis_shared shared;
+    struct gr_scripts scripts;
     uv_tcp_t listener;
     struct gr_redis_host host;
     struct gr_map by_id;
@@ -343,6 +346,7 @@ uint64_t gr_clients_commands(const struct gr_server *server);
 // ---- face.c ----------------------------------------------------------------------------------
 
 struct gr_redis_host gr_face_host(struct gr_server *server);
+int64_t gr_face_keys(const struct gr_server *server); // of the partitions that it owns
 void gr_face_timer(void *host, struct gr_redis *session, struct gr_span span); // client.c
 void gr_face_sessions(
     void *host, void (*visit)(void *arg, struct gr_redis *session), void *arg); // client.c
@@ -411,6 +415,8 @@ struct gr_server {
     uint64_t this_run; // its number in the high 32 bits, random in the low 32; 0: there was none
     struct gr_actor actor; // called.c
     uint64_t run_started_ms;
+    uint64_t reclaimed,
+        reclaimed_ms;     // keys that this run had cleared when the store was last told; when
     uint32_t run_wait_ms; // before the next new run
     bool run_ending;      // the store has failed, and `run` is set
     bool run_said;        // that a new run cannot begin was logged

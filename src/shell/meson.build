@@ -24,6 +24,9 @@ gr_shell_sources = files(
     'rows.c',
     'salvage.c',
     'scan.c',
+    'script.c',
+    'script_box.c',
+    'script_redis.c',
     'server.c',
     'staged.c',
     'storage.c',
@@ -46,6 +49,7 @@ gr_shell_deps = [
     ssl_dep,
     crypto_dep,
     thread_dep,
+    lua_deps,
 ]
 if gr_shell_sources.length() > 0
     gr_shell_lib = static_library(

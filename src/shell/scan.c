@@ -271,6 +271,16 @@ static enum gr_err feed_owed(struct gr_node *node, uint32_t partitions, struct g
     return GR_OK;
 }
 
+static enum gr_err feed_floor(struct gr_node *node, uint32_t partitions, struct gr_bytes key,
+    struct gr_bytes value, struct gr_arena *arena)
+{
+    struct gr_floor floor;
+    if (gr_disk_read_floor(key, value, arena, &floor) != GR_OK || floor.partition >= partitions)
+        return GR_ERR_CORRUPT;
+    gr_node_load_floor(node, &floor);
+    return GR_OK;
+}
+
 static enum gr_err feed_holds(struct gr_node *node, uint32_t partitions, struct gr_bytes key,
     struct gr_bytes value, struct gr_arena *arena)
 {
@@ -311,6 +321,8 @@ static enum gr_err feed_kind(struct gr_store *store, struct gr_store_snapshot *s
             err = feed_partition(node, partitions, key, value);
         else if (kind == GR_DISK_HOLDS)
             err = feed_holds(node, partitions, key, value, &arena);
+        else if (kind == GR_DISK_FLOOR)
+            err = feed_floor(node, partitions, key, value, &arena);
         else if (kind == GR_DISK_OWED)
             err = feed_owed(node, partitions, key, value, &arena);
         else if (kind == GR_DISK_HINT)
@@ -333,7 +345,7 @@ enum gr_err gr_scan_load(struct gr_store *store, uint32_t partitions, struct gr_
         const char *name;
     } kinds[] = {{GR_DISK_CLOCK, "clock"}, {GR_DISK_PARTITION, "partition"},
         {GR_DISK_HOLDS, "holder's"}, {GR_DISK_LEFTOVER, "left-over context"},
-        {GR_DISK_OWED, "damage"}, {GR_DISK_HINT, "hint"}};
+        {GR_DISK_OWED, "damage"}, {GR_DISK_FLOOR, "floor"}, {GR_DISK_HINT, "hint"}};
     struct gr_store_snapshot *snapshot = gr_store_snapshot_open(store);
     enum gr_err err = GR_OK;
     for (size_t i = 0; err == GR_OK && i < GR_COUNT(kinds); i++) {

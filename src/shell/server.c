@@ -47,6 +47,7 @@ enum {
     RUN_WAIT_MS_MIN = 1000,
     RUN_WAIT_MS_MAX = 60000,
     RUN_GOOD_MS = 60000, // a run that lasted so long was no quick failure
+    RECLAIM_MS = 30000,  // between two at least
     ASLEEP_MS = 2500,    // between two looks that should be a second apart
     GRACE_MS = 1000,     // for links to come up before a node that is alone serves nevertheless
     FIRST_GRACE_MS =
@@ -241,6 +242,7 @@ static enum gr_err open_run(struct gr_server *server, char *ret_why, size_t why_
     server->storage = storage;
     server->node = node;
     uv_update_time(&server->loop); // The start may have taken long.
+    server->reclaimed = 0;
     server->run_started_ms = uv_now(&server->loop);
     server->run_ending = false;
     gr_log(GR_LOG_INFO, "run %u of store %016llx begins", (unsigned)(server->this_run >> 32),
@@ -473,6 +475,21 @@ static void stop(struct gr_server *server)
     uv_timer_start(&server->stop, on_stop_look, 0, STOP_LOOK_MS);
 }
 
+// When flushes have taken a fifth of the keys, it is worth a copy of the others.
+static void reclaim(struct gr_server *server, uint64_t now)
+{
+    if (server->node == NULL || now - server->reclaimed_ms < RECLAIM_MS ||
+        gr_storage_state(server->storage) != GR_OK)
+        return;
+    struct gr_node_stats stats = gr_node_stats(server->node);
+    uint64_t gone = stats.cleared - server->reclaimed;
+    if (gone > 0 && stats.uncleared == 0 && 4 * (int64_t)gone >= gr_face_keys(server) &&
+        gr_store_reclaim(gr_storage_store(server->storage))) {
+        server->reclaimed = stats.cleared;
+        server->reclaimed_ms = now;
+    }
+}
+
 static void on_second(uv_timer_t *timer)
 {
     struct gr_server *server = timer->data;
@@ -485,6 +502,7 @@ static void on_second(uv_timer_t *timer)
     gr_clients_look(server);
     gr_switch_look(server);
     gr_called_look(server);
+    reclaim(server, now);
 }
 
 // ---- starting --------------------------------------------------------------------------------

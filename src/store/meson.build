@@ -8,6 +8,7 @@ gr_store_sources = files(
     'rocksdb.c',
     'rocksdb_batch.c',
     'rocksdb_options.c',
+    'rocksdb_reclaim.c',
     'rocksdb_scan.c',
     'status.c',
     'store.c',

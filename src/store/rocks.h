@@ -33,9 +33,15 @@ struct gr_rocks {
     pthread_mutex_t log_lock; // taken after sync_lock
     size_t log_buffered;      // under log_lock: what the log's buffer holds, or more
     uint64_t errors;          // of work in the background, as they were counted last
+    pthread_t reclaimer;
+    bool reclaims; // that thread is yet to be joined
     pthread_mutex_t trouble_lock;
     char trouble[GR_ROCKS_TROUBLE_BYTES];
 };
+
+// rocksdb_reclaim.c
+bool gr_rocks_reclaim(struct gr_store *store);
+void gr_rocks_reclaim_stop(struct gr_rocks *rocks);
 
 // rocksdb_options.c: those of a store, in rocks->options and beside it; what every read and every
 // iterator goes by.

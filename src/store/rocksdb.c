@@ -104,6 +104,7 @@ static const char *rocks_trouble(struct gr_store *store)
 
 static void rocks_free(struct gr_rocks *rocks)
 {
+    gr_rocks_reclaim_stop(rocks);
     if (rocks->db != NULL)
         rocksdb_close(rocks->db);
     gr_journal_deinit(&rocks->journal);
@@ -545,6 +546,7 @@ const struct gr_store_engine gr_store_rocksdb = {
     .checkpoint = rocks_checkpoint,
     .keep = rocks_keep,
     .settle = rocks_settle,
+    .reclaim = gr_rocks_reclaim,
     .rescue = gr_rescue_rocksdb,
     .trouble = rocks_trouble,
 };

@@ -71,6 +71,11 @@ enum gr_err gr_store_look(struct gr_store *store)
     return store->engine->look(store);
 }
 
+bool gr_store_reclaim(struct gr_store *store)
+{
+    return store->engine->reclaim == NULL || store->engine->reclaim(store);
+}
+
 void gr_store_keep(struct gr_store *store, const char *first)
 {
     if (store->engine->keep != NULL)

@@ -77,6 +77,7 @@ struct gr_store_engine {
     void (*keep)(struct gr_store *store, const char *first);
     enum gr_err (*settle)(struct gr_store *store, struct gr_bytes from, struct gr_bytes to);
     // NULL: an engine without files.
+    bool (*reclaim)(struct gr_store *store);
     enum gr_err (*rescue)(const char *dir, const char *copy, char *ret_why, size_t why_size);
     // Why the last failure happened, in the engine's words; "" when none did. Valid until the next
     // call on the store.
@@ -172,6 +173,10 @@ void gr_store_keep(struct gr_store *store, const char *first);
 // the next batch. Fails as gr_store_apply does.
 GR_MUST_USE enum gr_err gr_store_settle(
     struct gr_store *store, struct gr_bytes from, struct gr_bytes to);
+
+// Much was deleted: the room shall come back, in the background, though nothing more is written. It costs a copy of what
+// is left. False: not now, it is still at that. From the thread that closes.
+bool gr_store_reclaim(struct gr_store *store);
 
 // ---- snapshots and scans -------------------------------------------------------------------
 

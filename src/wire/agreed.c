@@ -138,6 +138,11 @@ bool gr_agreed_read(enum gr_agreed_key key, struct gr_bytes text, uint32_t *ret_
         if (!read_number(text, sizes, &value))
             return false;
         break;
+    case GR_AGREED_CONDITIONAL:
+        if (is(text, "best-effort") || is(text, "refuse"))
+            value = is(text, "refuse");
+        break;
+    case GR_AGREED_DATABASES:
     case GR_AGREED_SIBLINGS_MAX:
         if (!read_number(text, counts, &value))
             return false;
@@ -181,6 +186,10 @@ void gr_agreed_print(enum gr_agreed_key key, uint32_t value, char ret[GR_AGREED_
     case GR_AGREED_VALUE_MAX:
         print_number(value, sizes, ret);
         return;
+    case GR_AGREED_CONDITIONAL:
+        snprintf(ret, GR_AGREED_TEXT, "%s", value ? "refuse" : "best-effort");
+        return;
+    case GR_AGREED_DATABASES:
     case GR_AGREED_SIBLINGS_MAX:
         print_number(value, counts, ret);
         return;
@@ -199,6 +208,8 @@ const char *gr_agreed_possible(enum gr_agreed_key key)
         [GR_AGREED_SYNC_INTERVAL] = "a time from 1ms to 1s",
         [GR_AGREED_VALUE_MAX] = "a size from 1b to 8mb (b, kb, mb)",
         [GR_AGREED_SIBLINGS_MAX] = "a number from 1 to 100",
+        [GR_AGREED_CONDITIONAL] = "best-effort or refuse",
+        [GR_AGREED_DATABASES] = "a number from 1 to 256",
     };
     gr_assert(key > 0 && key < GR_AGREED_KEYS);
     return words[key];

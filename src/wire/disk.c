@@ -7,6 +7,7 @@
 //      x minute slot hash len bucket key    ->
 //      o partition slot hash len bucket key ->
 //      d partition                          -> format, sum, clock
+//      f partition bucket                   -> format, sum, swept, clock
 //      w                                    -> format, sum, what is held, what is being dropped
 //      i owner slot hash len bucket key dot -> format, sum, since, delta
 //      m name                               -> the shell's
@@ -413,6 +414,21 @@ static void write_owed(struct gr_arena *arena, struct gr_writer *value,
     value_end(value, row_key, sink);
 }
 
+static void write_floor(struct gr_arena *arena, struct gr_writer *value,
+    const struct gr_floor *floor, const struct gr_disk_sink *sink)
+{
+    struct gr_writer row = key_begin(arena, GR_DISK_FLOOR, 2 + floor->bucket.size);
+    gr_write_u16_big(&row, (uint16_t)floor->partition);
+    gr_write_bytes(&row, floor->bucket);
+    value_begin(value);
+    gr_write_u8(value, floor->swept);
+    struct gr_field_out fields;
+    gr_field_out_init(&fields, value, UINT32_MAX);
+    gr_field_write_clock(&fields, &floor->below);
+    gr_field_out_deinit(&fields);
+    value_end(value, key_end(&row), sink);
+}
+
 static void write_holds(struct gr_arena *arena, struct gr_writer *value,
     const struct gr_holds *holds, const struct gr_disk_sink *sink)
 {
@@ -440,6 +456,8 @@ void gr_disk_write(
         write_indices(arena, w, sink);
     }
     write_copies(arena, value, w, sink);
+    for (uint32_t i = 0; i < w->floors.count; i++)
+        write_floor(arena, value, &w->floors.floor[i], sink);
     if (w->owed_changed)
         write_owed(arena, value, w, sink);
     for (uint32_t i = 0; i < w->hint_count; i++)

@@ -26,6 +26,7 @@ enum gr_disk_kind {
     GR_DISK_DUE = 'x',       // minute, slot, hash, bucket, key -> nothing
     GR_DISK_LEFTOVER = 'o',  // partition, slot, hash, bucket, key -> nothing
     GR_DISK_OWED = 'd',      // partition -> the clock that it owes since it was damaged
+    GR_DISK_FLOOR = 'f',     // partition, bucket -> is it swept, the clock that is below it
     GR_DISK_HINT = 'i',      // owner, slot, hash, bucket, key, dot, stood in -> since, the delta
     GR_DISK_HOLDS = 'w',     // (one row) -> of each partition: is it held, is it being dropped
     GR_DISK_META = 'm',      // a name -> whatever the shell keeps there
@@ -142,6 +143,9 @@ GR_MUST_USE enum gr_err gr_disk_read_hint(
 
 GR_MUST_USE enum gr_err gr_disk_read_holds(
     struct gr_bytes row_key, struct gr_bytes value, struct gr_arena *arena, struct gr_holds *ret);
+// The bucket is borrowed from row_key; the clock's rows are in `arena`.
+GR_MUST_USE enum gr_err gr_disk_read_floor(
+    struct gr_bytes row_key, struct gr_bytes value, struct gr_arena *arena, struct gr_floor *ret);
 // The clock's rows are in `arena`.
 GR_MUST_USE enum gr_err gr_disk_read_owed(struct gr_bytes row_key, struct gr_bytes value,
     struct gr_arena *arena, uint32_t *ret_partition, struct gr_clock *ret_owed);

@@ -256,3 +256,22 @@ enum gr_err gr_disk_read_holds(
         (struct gr_holds){.words = words, .held = held, .dropping = dropping, .parting = parting};
     return GR_OK;
 }
+
+enum gr_err gr_disk_read_floor(
+    struct gr_bytes row_key, struct gr_bytes value, struct gr_arena *arena, struct gr_floor *ret)
+{
+    struct gr_reader key = open_key(row_key, GR_DISK_FLOOR);
+    struct gr_floor floor = {.partition = read_partition(&key)};
+    floor.bucket = gr_read_bytes(&key, GR_MIN(gr_reader_left(&key), (size_t)GR_BUCKET_BYTES_MAX));
+    struct gr_bytes content = content_of(row_key, value);
+    if (!gr_reader_done(&key) || content.size == 0)
+        return GR_ERR_CORRUPT;
+    struct gr_field_in in;
+    gr_field_in_init(&in, content, arena, UINT32_MAX);
+    floor.swept = gr_field_read_u8(&in, 1);
+    floor.below = gr_field_read_clock(&in);
+    if (!gr_reader_done(&in.reader) || floor.below.count == 0)
+        return GR_ERR_CORRUPT;
+    *ret = floor;
+    return GR_OK;
+}

@@ -29,6 +29,7 @@ enum {
     READ_BARE = 1,
     READ_SCOPE = 2,            // follows
     BODY_BYTES_MIN = 2,        // version, type
+    TYPE_FLOORS = 128,         // added to a type: floors follow its fields
     TYPE_TALK = 255,           // in place of a message's
     ENTRY_BYTES_MIN = 7,       // bucket, key: a length and a byte each; no siblings, no context
     JOIN_BYTES_MAX = 64 << 10, // of a frame that one more message goes into
@@ -294,11 +295,12 @@ static void write_fields(struct gr_field_out *out, uint8_t version, const struct
         return;
     case GR_MSG_COUNTED:
         write_count(out, m->count);
+        if (version >= 5)
+            gr_write_u8(w, m->mixture);
         return;
     default:
-        break;
+        gr_frame_write_flush(out, m);
     }
-    gr_unreachable("a message without a type");
 }
 
 static void read_fields(struct gr_field_in *in, uint8_t version, struct gr_message *m)
@@ -358,11 +360,11 @@ static void read_fields(struct gr_field_in *in, uint8_t version, struct gr_messa
         return;
     case GR_MSG_COUNTED:
         m->count = read_count(in);
+        m->mixture = version >= 5 ? gr_read_u8(&in->reader) : 0;
         return;
     default:
-        break;
+        gr_frame_read_flush(in, m);
     }
-    gr_unreachable("a type that was not looked at");
 }
 
 // Head, to be filled in, version and type.
@@ -406,13 +408,15 @@ static bool joins(const struct gr_writer *out, const struct gr_frame_open *frame
 static bool write_message(struct gr_writer *out, const struct gr_frame_open *frame, uint8_t version,
     const struct gr_message *m)
 {
+    bool floors = version >= 5 && m->floors.count > 0;
+    uint8_t type = (uint8_t)(m->type | (floors ? TYPE_FLOORS : 0));
     size_t start = out->size;
     if (frame->open) {
-        gr_write_u8(out, (uint8_t)m->type);
+        gr_write_u8(out, type);
         gr_write_varint(out, m->id);
         gr_write_varint(out, m->hybrid - frame->hybrid);
     } else {
-        begin(out, version, (uint8_t)m->type);
+        begin(out, version, type);
         gr_write_varint(out, m->id);
         gr_write_u64(out, m->run);
         gr_write_u64(out, m->to);
@@ -423,6 +427,8 @@ static bool write_message(struct gr_writer *out, const struct gr_frame_open *fra
     struct gr_field_out fields;
     gr_field_out_init(&fields, out, GR_FRAME_ITEMS_MAX);
     write_fields(&fields, version, m);
+    if (floors)
+        gr_frame_write_floors(&fields, &m->floors);
     gr_field_out_deinit(&fields);
     if (out->size - frame->start > GR_FRAME_BYTES_MAX)
         out->bad = true;
@@ -556,6 +562,8 @@ enum gr_err gr_frame_next(
     from->left = gr_bytes(NULL, 0);
     if (!same || reader->bad || type < GR_MSG_FORWARD || type == TYPE_TALK)
         return GR_ERR_MALFORMED;
+    bool floors = from->version >= 5 && type > TYPE_FLOORS;
+    type -= floors ? TYPE_FLOORS : 0;
     if (type >= GR_MSG_TYPE_COUNT)
         return GR_ERR_FORMAT;
     *ret = (struct gr_message){.type = (enum gr_message_type)type};
@@ -565,6 +573,8 @@ enum gr_err gr_frame_next(
         read_further(from, reader, ret);
     ret->deadline_ms = (uint32_t)gr_field_read_varint(&in, UINT32_MAX);
     read_fields(&in, from->version, ret);
+    if (floors)
+        ret->floors = gr_frame_read_floors(&in);
     if (reader->bad || (from->version < 5 && !gr_reader_done(reader)))
         return GR_ERR_MALFORMED;
     from->left = gr_bytes(reader->at, gr_reader_left(reader));

@@ -17,4 +17,10 @@ void gr_frame_read_entropy(struct gr_field_in *in, uint8_t version, struct gr_me
 void gr_frame_write_elder(struct gr_field_out *out, const struct gr_message *m);
 void gr_frame_read_elder(struct gr_field_in *in, struct gr_message *m);
 
+// frame_flush.c: BOOKS, BOOKED and FLOOR; and the floors behind any message.
+void gr_frame_write_flush(struct gr_field_out *out, const struct gr_message *m);
+void gr_frame_read_flush(struct gr_field_in *in, struct gr_message *m);
+void gr_frame_write_floors(struct gr_field_out *out, const struct gr_floors *floors);
+struct gr_floors gr_frame_read_floors(struct gr_field_in *in);
+
 #endif

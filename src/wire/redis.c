@@ -23,6 +23,8 @@
 //   redis-6  No command starts while output + held + what readers will likely bring is over
 //       output_max; no answer is kept that would take output + held over twice that, except what a
 //       command has removed from the store, of which at most TAKING_MAX are under way.
+//   redis-7  While a batch or a script runs, commands come from there and not from the input, each when the one
+//       before has left the queue.
 //
 // Owns: input, output, commands. Bounds: GR_REDIS_WINDOW commands, GR_REDIS_CALLS_MAX calls of
 // each, the parser's limits, redis-6.
@@ -38,7 +40,6 @@ enum {
     LARGE_KEYS = 1000, // a command of more runs alone, so that their bookkeeping is there only once
     REPLY_SLACK = TAKING_MAX * GR_VALUE_BYTES_MAX + (64 << 20), // replies of no kept answer
     BUFFER_IDLE_BYTES = 256 << 10, // larger buffers are given back when empty
-    WITHHELD_BYTES_MAX = 4 << 10,  // no client takes that for one reply
 };
 
 // ---- prepare -------------------------------------------------------------------------------
@@ -138,9 +139,15 @@ static void prepare(struct gr_redis *session, struct gr_redis_command *cmd)
     cmd->sum = 0;
     cmd->option = 0;
     cmd->answer = NULL;
+    cmd->denied = cmd->in_turn = false;
+    cmd->database = session->database;
     look_up(cmd);
-    if (!cmd->failed && cmd->spec->prepare != NULL)
+    bool known = !cmd->failed;
+    if (known && (!(cmd->spec->flags & GR_REDIS_CONDITION) || gr_redis_condition(session, cmd)) &&
+        cmd->spec->prepare != NULL)
         cmd->spec->prepare(session, cmd);
+    if (session->batch.open && known && !cmd->denied && !(cmd->spec->flags & GR_REDIS_BATCH))
+        gr_redis_batch_queue(cmd);
     if (cmd->failed) {
         cmd->total = cmd->key_count = 0;
         return;
@@ -160,6 +167,19 @@ static void keep_words(struct gr_redis *session, struct gr_redis_command *cmd)
         prepare(session, cmd);
 }
 
+struct gr_redis_command *gr_redis_command_of(
+    struct gr_redis *session, const struct gr_bytes *word, uint32_t count)
+{
+    struct gr_redis_command *cmd = gr_redis_command_new(session);
+    cmd->inner = true;
+    cmd->arg_count = count;
+    cmd->arg = gr_arena_array(&cmd->arena, struct gr_bytes, count);
+    for (uint32_t i = 0; i < count; i++)
+        cmd->arg[i] = word[i];
+    keep_words(session, cmd);
+    return cmd;
+}
+
 // ---- starting ------------------------------------------------------------------------------
 
 static bool in_conflict(const struct gr_redis *session, const struct gr_redis_command *cmd)
@@ -174,8 +194,12 @@ static bool in_conflict(const struct gr_redis *session, const struct gr_redis_co
     return false;
 }
 
-static bool may_start(const struct gr_redis *session, const struct gr_redis_command *cmd)
+static bool may_start(struct gr_redis *session, struct gr_redis_command *cmd)
 {
+    if (cmd->turn != NULL) // all else allowed it, and others wait behind it
+        return gr_redis_turn_take(session, cmd);
+    if (cmd->called) // likewise
+        return true;
     if (session->queue.count >= GR_REDIS_WINDOW)
         return false;
     if (session->queue.count > 0 && (cmd->barrier || gr_redis_first(session)->barrier))
@@ -185,13 +209,17 @@ static bool may_start(const struct gr_redis *session, const struct gr_redis_comm
         return false;
     if (cmd->takes && session->taking >= TAKING_MAX)
         return false;
-    return !in_conflict(session, cmd);
+    return !in_conflict(session, cmd) && (!cmd->in_turn || gr_redis_turn_take(session, cmd));
 }
 
 static void start(struct gr_redis *session, struct gr_redis_command *cmd)
 {
-    cmd->mute = session->replies_off || session->skip_next;
-    session->skip_next = false;
+    if (!cmd->inner) {
+        cmd->mute = session->replies_off || session->skip_next;
+        session->skip_next = false;
+        if (session->notes_arena.bytes > 0)
+            gr_redis_notes_forget(session);
+    }
     gr_list_append(&session->queue, &cmd->link);
     session->last = cmd->spec;
     gr_redis_follow(session, cmd);
@@ -309,6 +337,21 @@ static struct gr_redis_command *read_command(struct gr_redis *session)
     }
 }
 
+static bool runs_inner(const struct gr_redis *session)
+{
+    return session->run.script != NULL || session->batch.running;
+}
+
+// redis-7. False: it has to wait.
+static bool park_inner(struct gr_redis *session)
+{
+    if (session->queue.count > 0 || session->run.rests)
+        return false;
+    session->parked =
+        session->run.script != NULL ? gr_redis_script_next(session) : gr_redis_batch_next(session);
+    return true;
+}
+
 // Starts all that may start. Nothing in here is entered twice: a result that arrives within a
 // submit only marks its command.
 void gr_redis_pump(struct gr_redis *session)
@@ -319,6 +362,11 @@ void gr_redis_pump(struct gr_redis *session)
     while (!session->ending) {
         struct gr_redis_command *cmd = session->parked;
         bool fresh = cmd == NULL;
+        if (fresh && runs_inner(session)) {
+            if (!park_inner(session))
+                break;
+            continue;
+        }
         if (fresh) {
             cmd = read_command(session);
             if (cmd == NULL)
@@ -350,7 +398,8 @@ void gr_redis_input(struct gr_redis *session, struct gr_bytes bytes)
     if (session->ending || session->input_ended || bytes.size == 0)
         return;
     session->active = session->host.wall(session->host.host);
-    if (session->queue.count == 0 && session->parked == NULL && session->input.size == 0) {
+    if (session->queue.count == 0 && session->parked == NULL && session->input.size == 0 &&
+        !runs_inner(session)) {
         session->burst = 0;
         session->open = false;
     }
@@ -390,17 +439,16 @@ void gr_redis_flushed(struct gr_redis *session)
 
 bool gr_redis_withholds(const struct gr_redis *session)
 {
-    const struct gr_resp_parser *parser = &session->parser;
-    bool more = unread(session).size > 0 || parser->drop > 0 || parser->drop_args > 0;
-    return session->multi && more && session->output.size < WITHHELD_BYTES_MAX &&
-           !session->ending && !session->input_ended;
+    return session->batch.running &&
+           session->output.size < GR_MIN(session->output_max / 2, (size_t)BUFFER_IDLE_BYTES);
 }
 
 bool gr_redis_wants_input(const struct gr_redis *session)
 {
     if (session->ending || session->input_ended)
         return false;
-    return session->parked == NULL || unread(session).size < GR_REDIS_INPUT_SLACK;
+    return (session->parked == NULL && !runs_inner(session)) ||
+           unread(session).size < GR_REDIS_INPUT_SLACK;
 }
 
 bool gr_redis_closing(const struct gr_redis *session)
@@ -409,7 +457,8 @@ bool gr_redis_closing(const struct gr_redis *session)
         return true;
     if (session->queue.count > 0)
         return false;
-    return session->ending || (session->input_ended && session->parked == NULL);
+    return session->ending ||
+           (session->input_ended && session->parked == NULL && !runs_inner(session));
 }
 
 // ---- the session ---------------------------------------------------------------------------
@@ -444,6 +493,9 @@ void gr_redis_free(struct gr_redis *session)
         session->spare = (struct gr_redis_command *)cmd->link.after;
         gr_redis_command_destroy(cmd);
     }
+    gr_redis_script_end(session);
+    gr_redis_batch_end(session);
+    gr_redis_notes_forget(session);
     gr_map_deinit(&session->calls);
     gr_map_deinit(&session->holds);
     gr_resp_parser_deinit(&session->parser);
@@ -477,6 +529,7 @@ size_t gr_redis_memory(const struct gr_redis *session)
 {
     size_t bytes = sizeof *session + session->input.capacity + session->output.capacity;
     bytes += session->parser.capacity * sizeof(struct gr_resp_place);
+    bytes += session->batch.arena.bytes + session->notes_arena.bytes;
     bytes += session->write_capacity * sizeof(struct gr_redis_write);
     for (const struct gr_list_node *link = session->queue.first; link != NULL; link = link->after) {
         const struct gr_redis_command *cmd = GR_CONTAINER(link, struct gr_redis_command, link);

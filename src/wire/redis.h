@@ -16,6 +16,7 @@
 #define GR_WIRE_REDIS_H
 
 #include "base/bytes.h"
+#include "base/map.h"
 #include "core/members/agreed.h"
 #include "core/members/members.h"
 #include "core/node.h"
@@ -29,7 +30,6 @@ struct gr_redis;
 
 enum {
     GR_REDIS_WINDOW = 128,           // commands of one connection under way at once
-    GR_REDIS_KEYS_MAX = 100000,      // keys that one command may name
     GR_REDIS_CALLS_MAX = 64,         // requests of one command under way at once
     GR_REDIS_INPUT_SLACK = 64 << 10, // unread bytes kept while commands wait their turn
 };
@@ -49,6 +49,9 @@ struct gr_redis_info {
     uint64_t connections_total, connections_refused;
     uint64_t commands_total;
     uint64_t bytes_in_total, bytes_out_total;
+    uint64_t cpu_user_us, cpu_system_us;
+    uint64_t run_id;
+    uint32_t scripts;          // that it knows
     uint64_t memory_bytes;     // resident
     uint64_t memory_max_bytes; // 0 = no limit is set
     int64_t keys;              // with values, in the partitions that this node holds
@@ -105,10 +108,45 @@ struct gr_cluster_view {
     struct gr_agreed agreed[GR_AGREED_KEYS];
 };
 
+// What all sessions of a node have in common. Zeroed at first; it owns nothing when they are all freed.
+struct gr_redis_shared {
+    struct gr_map lines;   // of those who wait for their turn with a key (redis_condition.c)
+    uint64_t hits, misses; // of reads
+};
+
+enum { GR_SCRIPT_NAME_BYTES = 40, GR_SCRIPT_WHY_BYTES = 400 };
+
+// A script that runs has come so far. Borrowed until its next step.
+struct gr_script;
+struct gr_script_news {
+    enum { GR_SCRIPT_CALLS, GR_SCRIPT_RESTS, GR_SCRIPT_DONE, GR_SCRIPT_FAILED } what;
+    const struct gr_bytes *word; // CALLS: a command, whose reply the next step brings
+    uint32_t count;
+    struct gr_span rest;  // RESTS: so long, that others may work
+    struct gr_bytes text; // DONE: its reply, in RESP. FAILED: an error, with its first word
+};
+
+// Who keeps and runs scripts (shell/script.h). A name is the SHA-1 of the source, in lower case.
+struct gr_redis_scripts {
+    void *host;
+    // False: `why` (GR_SCRIPT_WHY_BYTES) has an error.
+    bool (*load)(void *host, struct gr_bytes source, char *ret_name, char *why);
+    bool (*has)(void *host, const char *name);
+    void (*flush)(void *host);
+    // One that it has. The first `keys` of the words are keys; all are copied. NULL: there is no room.
+    struct gr_script *(*start)(void *host, const char *name, const struct gr_bytes *word,
+        uint32_t keys, uint32_t count, bool resp3);
+    struct gr_script_news (*step)(struct gr_script *script, struct gr_bytes reply); // in RESP2
+    void (*end)(struct gr_script *script); // wherever it stands
+};
+
 // What a session asks of its host. Every function gets `host`. None may free the session; submit
 // and link may call gr_redis_result and gr_redis_acked back before they return.
 struct gr_redis_host {
     void *host;
+    struct gr_redis_shared *shared;
+    const struct gr_redis_scripts *scripts;                 // NULL: this host runs none
+    uint32_t (*agreed)(void *host, enum gr_agreed_key key); // as it is in force
 
     // Takes a request in: everything in it is borrowed for the call. request->ticket is the
     // session's own number, in the low 32 bits; the host adds the connection's in the high 32 bits.
@@ -117,7 +155,7 @@ struct gr_redis_host {
     struct gr_wall (*wall)(void *host); // the cluster's time, not that of the machine
     // False while the node is loading: commands that touch data are answered with -LOADING.
     bool (*ready)(void *host);
-    // Sets this session's one timer, replacing what was set; 0 ns stops it. When it fires:
+    // Sets this session's one timer, replacing what was set; 0 ns stops it, 1 ns is as soon as can be. When it fires:
     // gr_redis_timer(session).
     void (*timer)(void *host, struct gr_redis *session, struct gr_span span);
 
@@ -199,8 +237,7 @@ void gr_redis_timer(struct gr_redis *session);
 // business.
 struct gr_writer *gr_redis_output(struct gr_redis *session);
 void gr_redis_flushed(struct gr_redis *session);
-// True while the output shall wait: part of a command behind a refused MULTI is still on its way
-// (redis_refuse-3).
+// True while the output shall wait: a batch runs, and who has sent it and hung up would end it half done.
 bool gr_redis_withholds(const struct gr_redis *session);
 // False while commands wait for others to end, or for output to leave: stop reading.
 bool gr_redis_wants_input(const struct gr_redis *session);

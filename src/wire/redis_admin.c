@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "wire/agreed.h"
 #include "wire/redis_inside.h"
 
 GR_REDIS_RUN(ok)
@@ -159,19 +160,22 @@ GR_REDIS_RUN(auth)
 GR_REDIS_RUN(select)
 {
     int64_t number;
-    snprintf(session->database, sizeof session->database, "%.*s",
-        (int)GR_MIN(cmd->arg[1].size, sizeof session->database - 1),
-        cmd->arg[1].size == 0 ? "" : (const char *)cmd->arg[1].data);
-    if (session->database[0] == 0)
-        snprintf(session->database, sizeof session->database, "''");
-    if (!gr_redis_integer(cmd, cmd->arg[1], &number))
-        return;
-    if (number != 0) {
-        gr_redis_fail(cmd, "ERR DB index is out of range: there is only database 0; "
-                           "nothing is done with keys until SELECT 0");
-        return;
+    uint32_t databases = session->host.agreed(session->host.host, GR_AGREED_DATABASES);
+    if (gr_redis_integer(cmd, cmd->arg[1], &number) && (number < 0 || number >= databases))
+        gr_redis_fail(cmd,
+            "ERR DB index is out of range: there are databases 0 to %u; "
+            "nothing is done with keys until one of them is selected",
+            databases - 1);
+    if (cmd->failed && !cmd->called) { // redis_refuse-2
+        struct gr_bytes name = cmd->arg[1].size == 0 ? gr_bytes_text("''") : cmd->arg[1];
+        snprintf(session->unselected, sizeof session->unselected, "%.*s",
+            (int)GR_MIN(name.size, sizeof session->unselected - 1),
+            name.data[0] == 0 ? "?" : (const char *)name.data);
     }
-    session->database[0] = 0;
+    if (cmd->failed)
+        return;
+    session->unselected[0] = 0;
+    session->database = (uint32_t)number;
     gr_redis_run_ok(session, cmd);
 }
 
@@ -183,8 +187,10 @@ GR_REDIS_RUN(quit)
 
 GR_REDIS_RUN(reset)
 {
-    session->resp3 = session->replies_off = session->multi = cmd->mute = false;
-    session->name[0] = session->database[0] = 0;
+    session->resp3 = session->replies_off = cmd->mute = false;
+    session->name[0] = session->unselected[0] = 0;
+    session->database = 0;
+    gr_redis_batch_end(session);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_simple(&resp, "RESET");
 }
@@ -234,11 +240,14 @@ static void print_client(struct gr_writer *to, const struct gr_redis *client, st
         client->address, client->local, client->name, (now.ms - client->born.ms) / 1000,
         (now.ms - client->active.ms) / 1000);
     gr_redis_print(to,
-        " flags=%s db=0 sub=0 psub=0 ssub=0 multi=-1 qbuf=%zu qbuf-free=%zu argv-mem=0 multi-mem=0 "
+        " flags=%s db=%u sub=0 psub=0 ssub=0 multi=%d qbuf=%zu qbuf-free=%zu argv-mem=0 multi-mem=0 "
         "rbs=0 rbp=0 obl=%zu oll=0 omem=0 tot-mem=%zu events=%s cmd=%s",
-        client->waiting != NULL ? "b" : "N", client->input.size,
-        client->input.capacity - client->input.size, client->output.size, gr_redis_memory(client),
-        gr_redis_wants_input(client) ? "r" : "w",
+        client->waiting != NULL ? "b"
+        : client->batch.open    ? "x"
+                                : "N",
+        client->database, client->batch.open ? (int)client->batch.commands.count : -1,
+        client->input.size, client->input.capacity - client->input.size, client->output.size,
+        gr_redis_memory(client), gr_redis_wants_input(client) ? "r" : "w",
         client->last == NULL ? "NULL" : client->last->name);
     gr_redis_print(to, " user=default redir=-1 resp=%d lib-name=%s lib-ver=%s\n",
         client->resp3 ? 3 : 2, client->lib_name, client->lib_version);
@@ -339,8 +348,15 @@ static const struct {
     const char *name, *value;
 } redis_settings[] = {
     {"appendonly", "yes"},
-    {"databases", "1"},
+    {"cluster-enabled", "no"},
+    {"maxmemory", "0"},
+    {"maxmemory-policy", "noeviction"},
+    {"notify-keyspace-events", ""},
+    {"proto-max-bulk-len", "8388608"},
+    {"replica-read-only", "no"},
     {"save", ""},
+    {"slave-read-only", "no"},
+    {"timeout", "0"},
 };
 
 struct config_get {
@@ -369,6 +385,11 @@ static void visit_settings(struct gr_redis *session, struct config_get *get)
     session->host.settings(session->host.host, visit_setting, get);
     for (size_t i = 0; i < GR_COUNT(redis_settings); i++)
         visit_setting(get, redis_settings[i].name, redis_settings[i].value);
+    for (enum gr_agreed_key key = GR_AGREED_CONDITIONAL; key <= GR_AGREED_DATABASES; key++) {
+        char value[GR_AGREED_TEXT];
+        gr_agreed_print(key, session->host.agreed(session->host.host, key), value);
+        visit_setting(get, gr_agreed_name(key), value);
+    }
 }
 
 GR_REDIS_RUN(config_get)

@@ -70,6 +70,7 @@ static void drop_holds(struct gr_redis *session, struct gr_redis_command *cmd)
 
 void gr_redis_command_destroy(struct gr_redis_command *cmd)
 {
+    gr_redis_turn_leave(&cmd->turn);
     gr_writer_deinit(&cmd->reply);
     gr_arena_deinit(&cmd->page);
     gr_arena_deinit(&cmd->arena);
@@ -169,13 +170,13 @@ static void send_error(struct gr_redis *session, const struct gr_redis_command *
     } words[] = {{"TRYAGAIN ", "NOTDONE "}, {"LOADING ", "NOTDONE "}, {"BUSY ", "NOTDONE "},
         {"NOREPLICAS ", "INCOMPLETE "}, {"INCOMPLETE ", "INCOMPLETE "}};
     struct gr_bytes error = cmd->error;
-    bool company = session->burst > 1 || gr_redis_has_more(session);
+    bool company = session->batch.running || session->burst > 1 || gr_redis_has_more(session);
     for (size_t i = 0; i < GR_COUNT(words); i++) {
         size_t size = strlen(words[i].known);
         if (error.size < size || memcmp(error.data, words[i].known, size) != 0)
             continue;
         // After BUSY only what failed too is repeated: that matters if it may have been done.
-        bool tell = words[i].known[0] == 'B' ? session->open : company;
+        bool tell = words[i].known[0] == 'B' ? session->open || session->batch.running : company;
         session->open |= words[i].unknown[0] == 'I';
         if (!tell)
             break;
@@ -204,6 +205,8 @@ static void send_done(struct gr_redis *session)
         }
         if (cmd->refused && !cmd->mute)
             send_error(session, cmd);
+        if (cmd->called)
+            gr_redis_script_answered(session, cmd);
         gr_list_remove(&session->queue, &cmd->link);
         gr_redis_remember_writes(session, cmd);
         drop_calls(session, cmd);
@@ -225,6 +228,8 @@ void gr_redis_finish(struct gr_redis *session, struct gr_redis_command *cmd)
     if (cmd->takes)
         session->taking--;
     drop_holds(session, cmd);
+    if (cmd->turn != NULL)
+        gr_redis_turn_leave(&cmd->turn);
     session->held += cmd->reply.size;
     cmd->done = true;
     send_done(session);
@@ -233,6 +238,7 @@ void gr_redis_finish(struct gr_redis *session, struct gr_redis_command *cmd)
 void gr_redis_finish_with_error(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     cmd->refused = true;
+    gr_redis_batch_failed(session, cmd);
     gr_redis_finish(session, cmd);
 }
 
@@ -253,6 +259,8 @@ static void submit(struct gr_redis *session, struct gr_redis_command *cmd)
         request.cursor = cmd->from[i];
         request.until = cmd->from[i + 1];
     }
+    if (session->notes.count > 0)
+        gr_redis_note_use(session, &request);
     gr_map_insert(&session->calls, &call->link, request.ticket);
     cmd->pending++;
     session->host.submit(session->host.host, session, &request);
@@ -321,9 +329,10 @@ static void fail_with(struct gr_redis_command *cmd, const struct gr_result *resu
 static void count_done(struct gr_redis_command *cmd)
 {
     char done[64] = "";
-    if (cmd->key_count > 1 && !(cmd->spec->flags & GR_REDIS_SET))
+    if (cmd->key_count > 1 && cmd->spec->last < 0 && !(cmd->spec->flags & GR_REDIS_SET))
         snprintf(done, sizeof done, "%u of %u keys were done", cmd->answered, cmd->total);
-    else if (cmd->writes && cmd->spec->close != NULL && cmd->key_count == 0)
+    else if (cmd->writes && cmd->spec->close != NULL && cmd->key_count == 0 &&
+             cmd->ask.op != GR_OP_FLUSH)
         snprintf(done, sizeof done, "%lld keys were done", (long long)cmd->sum);
     struct gr_bytes error = cmd->error;
     const uint8_t *space = memchr(error.data, ' ', error.size);
@@ -358,9 +367,16 @@ void gr_redis_result(struct gr_redis *session, const struct gr_result *result)
     bool unsure = result->outcome == GR_INDETERMINATE && !cmd->unsure;
     cmd->unsure |= unsure;
     cmd->wrote |= unsure;
-    if (result->err == GR_OK) {
+    if (result->op == GR_OP_FLUSH && result->err == GR_ERR_OLD_MEMBER) {
+        cmd->spec->take(session, cmd, call->index, result); // it has another way
+    } else if (result->err == GR_OK) {
+        if (result->op == GR_OP_GET)
+            ++*(result->value.type != GR_TYPE_NONE ? &session->host.shared->hits
+                                                   : &session->host.shared->misses);
+        if (result->op == GR_OP_GET && cmd->notes)
+            gr_redis_note(session, &cmd->key[call->index], result);
         call->wrote = result->op == GR_OP_PUT || (result->op == GR_OP_UPDATE && result->written);
-        cmd->wrote |= call->wrote;
+        cmd->wrote |= call->wrote || result->op == GR_OP_FLUSH;
         bool failed_before = cmd->failed;
         if (!failed_before)
             cmd->spec->take(session, cmd, call->index, result);
@@ -392,9 +408,10 @@ void gr_redis_acked(struct gr_redis *session, uint64_t ticket, uint8_t acks, uin
 
 void gr_redis_timer(struct gr_redis *session)
 {
-    if (session->waiting == NULL)
-        return;
-    session->waiting->flag = true; // the time is over
-    session->waiting->spec->run(session, session->waiting);
+    session->run.rests = false;
+    if (session->waiting != NULL) {
+        session->waiting->flag = true; // the time is over
+        session->waiting->spec->run(session, session->waiting);
+    }
     gr_redis_pump(session);
 }

@@ -186,6 +186,8 @@ static const char *group_of(const struct gr_redis_spec *spec)
         return "gramme";
     if (spec->flags & GR_REDIS_CONNECTION)
         return "connection";
+    if (spec->flags & (GR_REDIS_SCRIPT | GR_REDIS_BATCH))
+        return spec->flags & GR_REDIS_SCRIPT ? "scripting" : "transactions";
     if (spec->flags & GR_REDIS_KEYSPACE)
         return "generic";
     return spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE) ? gr_redis_type_name(gr_redis_type(spec))

@@ -32,6 +32,7 @@ static void print_server(const struct section *section)
         GR_REDIS_VERSION, info->version, 8 * sizeof(void *), info->process_id, info->port,
         host->wall(host->host).ms * 1000, info->uptime_s, info->uptime_s / 86400,
         info->config_file);
+    gr_redis_print(section->to, "os:Linux\r\nrun_id:%040" PRIx64 "\r\n", info->run_id);
     if (host->clock_ahead(host->host, host->self(host->host), &ahead))
         gr_redis_print(section->to, "gramme_clock_ahead_ms:%" PRId64 "\r\n", ahead);
 }
@@ -58,6 +59,8 @@ static void print_memory(const struct section *section)
         "gramme_client_bytes:%" PRIu64 "\r\ngramme_client_bytes_max:%" PRIu64 "\r\n",
         section->info->memory_bytes, section->info->memory_bytes, section->info->memory_max_bytes,
         section->info->request_bytes, section->info->client_bytes, section->info->client_bytes_max);
+    gr_redis_print(section->to, "used_memory_human:%.2fM\r\nnumber_of_cached_scripts:%u\r\n",
+        (double)section->info->memory_bytes / (1 << 20), section->info->scripts);
 }
 
 static void print_persistence(const struct section *section)
@@ -69,6 +72,8 @@ static void print_persistence(const struct section *section)
         store = gr_err_info(info->store)->name;
     gr_redis_print(section->to, "loading:%d\r\nasync_loading:0\r\ngramme_salvaging:%d\r\n",
         ready ? 0 : 1, info->salvaging);
+    gr_redis_print(
+        section->to, "rdb_bgsave_in_progress:0\r\naof_enabled:1\r\naof_rewrite_in_progress:0\r\n");
     if (info->set_aside != NULL)
         gr_redis_print(section->to,
             "gramme_set_aside:%s\r\ngramme_salvaged_rows:%" PRIu64 "\r\n"
@@ -104,8 +109,18 @@ static void print_stats(const struct section *section)
         info->requests, info->requests_waiting, info->busy_total, info->late_total,
         info->foreground_p99_us, info->background_target_us, info->background_rate,
         info->background_slices_total);
-    gr_redis_print(
-        section->to, "gramme_type_conflicts_total:%" PRIu64 "\r\n", info->node.type_conflicts);
+    const struct gr_redis_shared *shared = section->session->host.shared;
+    gr_redis_print(section->to,
+        "keyspace_hits:%" PRIu64 "\r\nkeyspace_misses:%" PRIu64 "\r\nevicted_keys:0\r\n"
+        "gramme_type_conflicts_total:%" PRIu64 "\r\ngramme_conditional_conflicts_total:%" PRIu64
+        "\r\n",
+        shared->hits, shared->misses, info->node.type_conflicts, info->node.conditional_conflicts);
+}
+
+static void print_cpu(const struct section *section)
+{
+    gr_redis_print(section->to, "used_cpu_sys:%.6f\r\nused_cpu_user:%.6f\r\n",
+        (double)section->info->cpu_system_us / 1e6, (double)section->info->cpu_user_us / 1e6);
 }
 
 // What contexts cost, and who keeps them from getting smaller.
@@ -244,6 +259,7 @@ static void print_entropy(const struct section *section)
         "keys_offered:%" PRIu64 "\r\nkeys_taken:%" PRIu64 "\r\npasses:%" PRIu64 "\r\n",
         stats->partitions, stats->unread, stats->damaged, stats->behind, stats->exchanges,
         stats->exchanges_failed, stats->keys_offered, stats->keys_taken, stats->passes);
+    gr_redis_print(section->to, "partitions_uncleared:%u\r\n", stats->uncleared);
     const struct gr_redis_host *host = &section->session->host;
     struct gr_repair_view view = {.left_s = GR_PACE_UNKNOWN};
     if (host->node(host->host) != NULL)
@@ -269,6 +285,7 @@ static const struct {
     {"persistence", "Persistence", print_persistence},
     {"stats", "Stats", print_stats},
     {"replication", "Replication", print_replication},
+    {"cpu", "CPU", print_cpu},
     {"cluster", "Cluster", print_cluster},
     {"members", "Members", print_members},
     {"entropy", "Entropy", print_entropy},

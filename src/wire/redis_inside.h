@@ -29,6 +29,9 @@ enum gr_redis_flag {
     GR_REDIS_TAKES = 1 << 8,      // the reply may hold what the write removed: it must not be lost
     GR_REDIS_HASH = 1 << 9,       // its keys are hashes,
     GR_REDIS_SET = 1 << 10,       // or sets; with neither, and not KEYSPACE, strings
+    GR_REDIS_CONDITION = 1 << 11, // it has one (redis_condition.c)
+    GR_REDIS_BATCH = 1 << 12,     // is not queued behind MULTI
+    GR_REDIS_SCRIPT = 1 << 13,    // about scripts
 };
 
 struct gr_redis_command;
@@ -84,6 +87,13 @@ struct gr_redis_command {
     bool ends;    // the connection ends with this reply
     bool refused; // `error` is the reply
     bool barrier, writes, takes;
+    bool inner;                 // of a batch or a script, which has waited for the one before
+    bool called;                // by a script, which is given the reply
+    bool denied;                // it has failed for its condition
+    bool notes;                 // what it reads is noted (redis_condition-3)
+    bool in_turn;               // it needs the turn with its keys,
+    struct gr_redis_turn *turn; // and waits for it, or has it
+    uint32_t database;
     bool wrote, unsure; // something was written, or may have been; the latter
 
     // Set by prepare.
@@ -109,6 +119,8 @@ struct gr_redis_command {
     struct gr_arena page;
     struct gr_redis_walk *walk;       // redis_scan.c
     struct gr_redis_members *members; // redis_sets.c: of call i
+    struct gr_redis_moved *moved;     // redis_rename.c
+    uint64_t *marks;                  // redis_batch.c: of call i
 };
 
 // A write of which more acknowledgements may come: what WAIT and WAITAOF ask about.
@@ -116,6 +128,26 @@ struct gr_redis_write {
     uint32_t ticket;
     uint8_t acks, durable;
     struct gr_instant at;
+};
+
+// What stands behind WATCH and MULTI (redis_batch.c).
+struct gr_redis_batch {
+    bool open;  // commands are queued
+    bool wrong; // one of them, or a WATCH, was refused
+    bool running, mute;
+    struct gr_arena arena;
+    struct gr_list commands, watched;
+    struct gr_redis_turn *turn;
+};
+
+// The script that runs (redis_script.c).
+struct gr_redis_run {
+    struct gr_script *script; // NULL: none does
+    struct gr_writer reply;   // to what it has called last
+    bool rests, reads_only, wrote, mute;
+    bool resp3; // of the session, and
+    uint32_t database;
+    struct gr_redis_turn *turn;
 };
 
 struct gr_redis {
@@ -157,10 +189,12 @@ struct gr_redis {
     uint64_t synced[GR_REPLICAS_MAX + 1]; // and durable ones
     bool told;                            // a WAIT has run out of time for these
 
-    // What was asked for and is not offered: until it is taken back, nothing that relies on it is
-    // done (redis_refuse.c).
-    bool multi;
-    char database[24]; // as SELECT named it; empty: the one that there is
+    uint32_t database;
+    char unselected[24]; // as a SELECT named it that was refused (redis_refuse-2); else empty
+    struct gr_redis_batch batch;
+    struct gr_redis_run run;
+    struct gr_map notes; // what a condition has read, by the hash of its key
+    struct gr_arena notes_arena;
 };
 
 // ---- redis.c ---------------------------------------------------------------------------------
@@ -169,6 +203,39 @@ struct gr_redis {
 void gr_redis_pump(struct gr_redis *session);
 // Something came behind the newest command that was read.
 bool gr_redis_has_more(const struct gr_redis *session);
+
+// A command of a batch or a script, prepared. The words are copied.
+struct gr_redis_command *gr_redis_command_of(
+    struct gr_redis *session, const struct gr_bytes *word, uint32_t count);
+
+// ---- redis_condition.c -----------------------------------------------------------------------
+
+// From `prepare`: the command has a condition. False: it has failed, for the cluster refuses them.
+bool gr_redis_condition(struct gr_redis *session, struct gr_redis_command *cmd);
+// True if it is the command's turn with all its keys. Else it waits, and its session's timer will fire.
+bool gr_redis_turn_take(struct gr_redis *session, struct gr_redis_command *cmd);
+// Had or waited for; *turn may be NULL, and is afterwards.
+void gr_redis_turn_leave(struct gr_redis_turn **turn);
+void gr_redis_note(
+    struct gr_redis *session, const struct gr_key *key, const struct gr_result *read);
+// A write is about to be submitted.
+void gr_redis_note_use(struct gr_redis *session, struct gr_request *request);
+void gr_redis_notes_forget(struct gr_redis *session);
+
+// ---- redis_batch.c, redis_script.c -----------------------------------------------------------
+
+// A command behind MULTI that was understood becomes one that queues it.
+void gr_redis_batch_queue(struct gr_redis_command *cmd);
+// Any command is answered with an error.
+void gr_redis_batch_failed(struct gr_redis *session, const struct gr_redis_command *cmd);
+// While one runs, and no command is under way: its next. NULL: it has ended, or the script rests.
+struct gr_redis_command *gr_redis_batch_next(struct gr_redis *session);
+struct gr_redis_command *gr_redis_script_next(struct gr_redis *session);
+// What the script has called is done.
+void gr_redis_script_answered(struct gr_redis *session, const struct gr_redis_command *cmd);
+// Whatever there is of them goes.
+void gr_redis_batch_end(struct gr_redis *session);
+void gr_redis_script_end(struct gr_redis *session);
 
 // ---- redis_calls.c: for redis.c --------------------------------------------------------------
 
@@ -225,6 +292,8 @@ bool gr_redis_glob(struct gr_bytes pattern, struct gr_bytes text, bool any_case)
 // between them cmd->value; each key at most once if `once`, with its last value. False: failed.
 bool gr_redis_keys(
     struct gr_redis_command *cmd, uint32_t first, uint32_t end, uint32_t step, bool once);
+// The bucket of the command's database.
+struct gr_bytes gr_redis_bucket(struct gr_redis_command *cmd);
 // arg[1] is the one key. False: failed.
 bool gr_redis_key(struct gr_redis_command *cmd);
 // False: failed.
@@ -261,6 +330,14 @@ const struct gr_redis_spec *gr_redis_find_sub(
     const struct gr_redis_spec *spec, struct gr_bytes name);
 // Likewise, or of "client|id".
 const struct gr_redis_spec *gr_redis_find_full(struct gr_bytes name);
+// Commands, and a sentence on them. A list of these ends with NULL.
+struct gr_redis_group {
+    const char *text;
+    const char *names; // as in redis_table.c, a space before and after each
+};
+extern const struct gr_redis_group gr_redis_refused[];
+// Whatever its case.
+bool gr_redis_group_has(const struct gr_redis_group *group, struct gr_bytes word);
 // Why a Redis command is not offered, or NULL if Redis has no such command either.
 const char *gr_redis_refusal(struct gr_bytes name);
 // Of a command that starts: what was refused before it may refuse it too.
@@ -293,6 +370,13 @@ GR_REDIS_TAKE(add);
 GR_REDIS_PREPARE(getdel);
 GR_REDIS_PREPARE(getex);
 GR_REDIS_TAKE(getex);
+GR_REDIS_PREPARE(setnx);
+GR_REDIS_PREPARE(getrange);
+GR_REDIS_PREPARE(setrange);
+GR_REDIS_PREPARE(object);
+GR_REDIS_TAKE(setnx);
+GR_REDIS_TAKE(getrange);
+GR_REDIS_TAKE(object);
 // redis_elements.c: one hash or set
 GR_REDIS_PREPARE(insert);
 GR_REDIS_PREPARE(remove);
@@ -330,8 +414,8 @@ GR_REDIS_TAKE(exists);
 GR_REDIS_PREPARE(del);
 GR_REDIS_TAKE(sum);
 GR_REDIS_CLOSE(sum);
-GR_REDIS_PREPARE(dbsize);
-GR_REDIS_TAKE(dbsize);
+GR_REDIS_PREPARE(msetnx);
+GR_REDIS_CLOSE(msetnx);
 GR_REDIS_PREPARE(flush);
 GR_REDIS_TAKE(flush);
 GR_REDIS_CLOSE(flush);
@@ -339,6 +423,33 @@ GR_REDIS_CLOSE(flush);
 GR_REDIS_PREPARE(scan);
 GR_REDIS_TAKE(scan);
 GR_REDIS_CLOSE(scan);
+GR_REDIS_PREPARE(keys);
+GR_REDIS_PREPARE(randomkey);
+GR_REDIS_PREPARE(dbsize);
+GR_REDIS_TAKE(dbsize);
+GR_REDIS_CLOSE(keys);
+GR_REDIS_CLOSE(randomkey);
+GR_REDIS_CLOSE(dbsize);
+// redis_rename.c
+GR_REDIS_PREPARE(rename);
+GR_REDIS_TAKE(rename);
+GR_REDIS_CLOSE(rename);
+// redis_batch.c
+GR_REDIS_RUN(multi);
+GR_REDIS_RUN(discard);
+GR_REDIS_RUN(unwatch);
+GR_REDIS_RUN(exec);
+GR_REDIS_PREPARE(watch);
+GR_REDIS_PREPARE(exec);
+GR_REDIS_TAKE(watch);
+GR_REDIS_TAKE(exec);
+GR_REDIS_CLOSE(exec);
+// redis_script.c
+GR_REDIS_PREPARE(eval);
+GR_REDIS_RUN(eval);
+GR_REDIS_RUN(script_load);
+GR_REDIS_RUN(script_exists);
+GR_REDIS_RUN(script_flush);
 // redis_wait.c: all replicas
 GR_REDIS_PREPARE(wait);
 GR_REDIS_RUN(wait);

@@ -110,11 +110,9 @@ GR_REDIS_PREPARE(set)
     if (options.time.what != GR_REDIS_TIME_NONE &&
         !gr_redis_time_read(session, cmd, &options.time, &cmd->ask.expires))
         return;
-    if (options.set & OPT_NX) {
-        gr_redis_fail(cmd, "ERR SET NX is not offered: two sides of a split network could both "
-                           "succeed; use GR.PUT with a context");
+    cmd->ask.nx = options.set & OPT_NX;
+    if (cmd->ask.nx && !gr_redis_condition(session, cmd))
         return;
-    }
     cmd->ask.op = GR_OP_UPDATE;
     cmd->ask.verb = GR_VERB_SET;
     cmd->ask.value = cmd->arg[2];
@@ -146,10 +144,72 @@ GR_REDIS_TAKE(set)
         return;
     }
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    if (cmd->ask.xx && !result->written)
+    if ((cmd->ask.xx || cmd->ask.nx) && !result->written)
         gr_resp_null(&resp);
     else
         gr_resp_simple(&resp, "OK");
+}
+
+// SETNX key value, GETSET key value
+GR_REDIS_PREPARE(setnx)
+{
+    gr_redis_prepare_set(session, cmd);
+    cmd->ask.nx = cmd->spec->flags & GR_REDIS_CONDITION;
+    cmd->ask.want_old = !cmd->ask.nx;
+}
+
+GR_REDIS_TAKE(setnx)
+{
+    (void)index;
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    gr_resp_integer(&resp, result->written);
+}
+
+// ---- parts of a value ----------------------------------------------------------------------
+
+static bool read_range(struct gr_redis_command *cmd, int64_t *ret_first, int64_t *ret_last)
+{
+    return gr_redis_integer(cmd, cmd->arg[2], ret_first) &&
+           gr_redis_integer(cmd, cmd->arg[3], ret_last);
+}
+
+GR_REDIS_PREPARE(getrange)
+{
+    int64_t first, last;
+    gr_redis_keep_words(cmd);
+    if (read_range(cmd, &first, &last))
+        gr_redis_prepare_get(session, cmd);
+}
+
+GR_REDIS_TAKE(getrange)
+{
+    (void)index;
+    int64_t first, last;
+    if (!gr_redis_typed(cmd, result) || !read_range(cmd, &first, &last))
+        return;
+    const struct gr_sibling *seen = gr_redis_visible(result);
+    int64_t size = seen == NULL || (first < 0 && first > last) ? 0 : (int64_t)seen->value.size;
+    first = first < 0 ? GR_MAX(first + size, 0) : first;
+    last = GR_MIN(last < 0 ? GR_MAX(last + size, 0) : last, size - 1);
+    reply_value(session, cmd, true,
+        first > last ? gr_bytes("", 0)
+                     : gr_bytes(seen->value.data + first, (size_t)(last - first + 1)));
+}
+
+GR_REDIS_PREPARE(setrange)
+{
+    (void)session;
+    int64_t offset;
+    if (!gr_redis_integer(cmd, cmd->arg[2], &offset))
+        return;
+    cmd->ask = (struct gr_request){.op = GR_OP_UPDATE,
+        .verb = GR_VERB_PATCH,
+        .value = cmd->arg[3],
+        .limit = (uint32_t)GR_MIN(offset, (int64_t)GR_VALUE_BYTES_MAX)};
+    if (offset < 0)
+        gr_redis_fail(cmd, "ERR offset is out of range");
+    else
+        (void)gr_redis_key(cmd);
 }
 
 // ---- the others ----------------------------------------------------------------------------
@@ -248,4 +308,30 @@ GR_REDIS_TAKE(getex)
         gr_redis_take_get(session, cmd, index, result);
     else
         reply_value(session, cmd, result->existed, result->old_value);
+}
+
+// OBJECT ENCODING key, OBJECT REFCOUNT key
+GR_REDIS_PREPARE(object)
+{
+    (void)session;
+    cmd->ask.op = GR_OP_GET;
+    (void)gr_redis_keys(cmd, 2, 3, 1, false);
+}
+
+GR_REDIS_TAKE(object)
+{
+    enum { EMBEDDED_BYTES_MAX = 44 };
+    (void)index;
+    int64_t number;
+    const struct gr_sibling *text = gr_redis_visible(result);
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    if (result->value.type == GR_TYPE_NONE)
+        gr_resp_null(&resp);
+    else if (strcmp(cmd->spec->name, "object|refcount") == 0)
+        gr_resp_integer(&resp, 1);
+    else
+        gr_resp_text(&resp, text == NULL                             ? "hashtable"
+                            : gr_decimal_read(text->value, &number)  ? "int"
+                            : text->value.size <= EMBEDDED_BYTES_MAX ? "embstr"
+                                                                     : "raw");
 }

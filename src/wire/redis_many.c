@@ -2,7 +2,7 @@
 //
 // There is no operation over several keys inside: MGET is as many GETs, MSET as many SETs, each of
 // which succeeds or fails alone. The first error ends the command, and its text says how many keys
-// were done. FLUSHALL is a walk: a page of keys, their deletes, the next page.
+// were done. A flush is one request; only while a member runs a release that has no floors it is a walk: a page of keys, their deletes, the next page.
 //
 // Source: redis.io/commands; texts and order of checks as redis-server 7.0 has them.
 //
@@ -10,9 +10,10 @@
 //       not ordered.
 //   redis_many-2  A page of FLUSHALL is given back before the next one is asked for.
 //
-// Owns nothing: see redis.c. Bounds: GR_REDIS_KEYS_MAX keys of a command, FLUSH_PAGE of a page.
+// Owns nothing: see redis.c. Bounds: FLUSH_PAGE keys of a page.
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "wire/redis_inside.h"
 
@@ -62,6 +63,27 @@ GR_REDIS_PREPARE(mset)
             return;
     }
     (void)gr_redis_keys(cmd, 1, cmd->arg_count, 2, true);
+}
+
+// All keys are read, and if none is there (cmd->sum), written.
+GR_REDIS_PREPARE(msetnx)
+{
+    gr_redis_keep_words(cmd);
+    gr_redis_prepare_mset(session, cmd);
+    cmd->ask.op = GR_OP_GET;
+    cmd->notes = true;
+}
+
+GR_REDIS_CLOSE(msetnx)
+{
+    if (cmd->ask.op == GR_OP_GET && cmd->sum == 0) {
+        cmd->ask.op = GR_OP_UPDATE;
+        cmd->answered = 0;
+        gr_redis_more(session, cmd, cmd->total, false);
+        return false;
+    }
+    cmd->sum = cmd->ask.op == GR_OP_UPDATE;
+    return gr_redis_close_sum(session, cmd);
 }
 
 GR_REDIS_TAKE(nothing)
@@ -114,30 +136,7 @@ GR_REDIS_CLOSE(sum)
 
 // ---- all keys ------------------------------------------------------------------------------
 
-static void ask_page(struct gr_redis_command *cmd, gr_cursor cursor, uint32_t limit)
-{
-    cmd->ask = (struct gr_request){.op = GR_OP_SCAN, .cursor = cursor, .limit = limit};
-    cmd->ask.key.bucket = gr_bytes_text("default");
-    cmd->key = NULL;
-    cmd->total = 1;
-}
-
-GR_REDIS_PREPARE(dbsize)
-{
-    (void)session;
-    cmd->ask.op = GR_OP_COUNT;
-    cmd->ask.key.bucket = gr_bytes_text("default");
-    cmd->total = 1;
-}
-
-GR_REDIS_TAKE(dbsize)
-{
-    (void)index;
-    struct gr_resp resp = gr_redis_reply(session, cmd);
-    gr_resp_integer(&resp, result->count);
-}
-
-// FLUSHALL and FLUSHDB [ASYNC|SYNC]: both wait for the deletes.
+// FLUSHALL and FLUSHDB [ASYNC|SYNC]: both wait until it is done.
 GR_REDIS_PREPARE(flush)
 {
     (void)session;
@@ -146,13 +145,20 @@ GR_REDIS_PREPARE(flush)
         gr_redis_fail_syntax(cmd);
         return;
     }
-    ask_page(cmd, 0, FLUSH_PAGE);
+    cmd->ask = (struct gr_request){.op = GR_OP_FLUSH, .limit = FLUSH_PAGE};
+    if (strcmp(cmd->spec->name, "flushdb") == 0)
+        cmd->ask.key.bucket = gr_redis_bucket(cmd);
+    cmd->total = 1;
 }
 
 // cmd->ask.cursor is where the next page begins, once this page has come.
 GR_REDIS_TAKE(flush)
 {
     (void)session, (void)index;
+    if (result->op == GR_OP_FLUSH) {
+        cmd->ask.cursor = result->err == GR_OK ? GR_CURSOR_END : 0;
+        return;
+    }
     if (result->op == GR_OP_UPDATE) {
         cmd->sum += result->integer;
         return;
@@ -174,7 +180,8 @@ GR_REDIS_CLOSE(flush)
     }
     if (cmd->ask.cursor >= GR_CURSOR_END)
         return gr_redis_close_ok(session, cmd);
-    ask_page(cmd, cmd->ask.cursor, FLUSH_PAGE);
+    cmd->ask.op = GR_OP_SCAN;
+    cmd->key = NULL;
     gr_redis_more(session, cmd, 1, true);
     return false;
 }

@@ -7,56 +7,42 @@
 // Source: redis.io/commands (the list); Dynamo §2.3, §4.4 (why an always writable store cannot).
 //
 //   redis_refuse-1  A command that redis_table.c has is not here (asserted by the test).
-//   redis_refuse-2  Clients send what relies on a word before they have read its answer. So where
-//       MULTI or a database is refused, what follows is refused too, until the client takes it
-//       back. After any other word it means the same as without it: WATCH matters to EXEC only,
-//       ASKING chooses among nodes that all serve, HELLO leaves the protocol as it was, AUTH the
-//       one user that there is, CLIENT REPLY whether there are replies, and a refused SUBSCRIBE
-//       brings no messages.
-//   redis_refuse-3  go-redis reads no further when its MULTI is refused, and uses the connection
-//       again unless more has come by then: the next who asks would be told what was meant for
-//       others. So the refusal of MULTI leaves together with those of what was sent with it.
+//   redis_refuse-2  Clients send what relies on a word before they have read its answer. So where a database is refused, commands
+//       on keys are refused too, until the client selects another; and where a WATCH is, its batch (redis_batch-1).
+//       After any other word they mean the same as without it: ASKING chooses among nodes that all serve, HELLO
+//       leaves the protocol as it was, AUTH the one user that there is, CLIENT REPLY whether there are replies, and
+//       a refused SUBSCRIBE brings no messages.
 //
 // Owns nothing.
 #include "wire/redis_inside.h"
 
-static const struct {
-    const char *reason;
-    const char *names; // as in redis_table.c, a space before and after each
-} groups[] = {
-    {"two sides of a split network could both succeed; use GR.PUT with a context",
-        " setnx msetnx renamenx "},
-    {"there is no order of all writes that a transaction could take a place in; "
-     "use GR.PUT with a context to replace exactly what was read",
-        " multi exec discard watch unwatch "},
-    {"a script would run against one replica's view and could not be repeated at the others; "
-     "read, compute in the client, and use GR.PUT with a context",
-        " eval evalsha eval_ro evalsha_ro script fcall fcall_ro function "},
+const struct gr_redis_group gr_redis_refused[] = {
+    {"a library of functions would have to be the same on all nodes; use EVAL",
+        " fcall fcall_ro function "},
+    {"a script holds up nobody and ends by itself at its bounds; redis.log shows what it does",
+        " script|kill script|debug "},
     {"messages are not kept and a split network would drop them; use a broker",
-        " subscribe unsubscribe psubscribe punsubscribe ssubscribe sunsubscribe "
-        "publish spublish pubsub "},
-    {"two sides of a split network could change this structure in ways that do not merge; "
-     "use a hash or a set, or keep it in a value and resolve siblings with GR.GET",
-        " lpush rpush lpushx rpushx lpop rpop blpop brpop llen lrange lindex lset lrem ltrim "
-        "linsert lpos lmove blmove lmpop blmpop rpoplpush brpoplpush "
-        "zadd zrem zscore zmscore zincrby zcard "
-        "zcount zrange zrangestore zrangebyscore zrevrangebyscore zrangebylex zrevrangebylex "
-        "zrevrange zrank zrevrank zremrangebyrank zremrangebyscore zremrangebylex zlexcount "
-        "zpopmin zpopmax bzpopmin bzpopmax zmpop bzmpop zrandmember zunion zunionstore zinter "
-        "zinterstore zintercard zdiff zdiffstore zscan xadd xread xreadgroup xrange xrevrange xlen "
-        "xdel xtrim xack xclaim xautoclaim xgroup xinfo xpending xsetid pfadd pfcount pfmerge "
-        "pfdebug pfselftest geoadd geodist geohash geopos geosearch geosearchstore georadius "
-        "georadius_ro georadiusbymember georadiusbymember_ro sort sort_ro "},
-    {"values are read and written whole; use GET and SET",
-        " getrange setrange substr getbit setbit bitcount bitpos bitop bitfield bitfield_ro lcs "},
-    {"it is an old spelling; use SET with GET", " getset "},
-    {"it would walk all keys of all nodes in one answer; use SCAN (redis-cli --scan)",
-        " keys randomkey "},
-    {"two keys live on different nodes and cannot change together; "
-     "write the new key, then delete the old one",
-        " rename copy move swapdb migrate smove sinterstore sunionstore sdiffstore "},
+        " subscribe unsubscribe psubscribe punsubscribe ssubscribe sunsubscribe publish spublish pubsub "},
+    {"two sides of a split network would each have their own order of a list; use a hash or a set, or a broker for queues",
+        " lpush rpush lpushx rpushx lpop rpop llen lrange lindex lset lrem ltrim linsert lpos lmove lmpop rpoplpush "},
+    {"two sides of a split network would both hand out what is waited for; use a broker",
+        " blpop brpop blmove blmpop brpoplpush bzpopmin bzpopmax bzmpop "},
+    {"ranks need one order of all writes; keep scores in a hash (HSET, HINCRBY) and sort in the client",
+        " zadd zrem zscore zmscore zincrby zcard zcount zrange zrangestore zrangebyscore zrevrangebyscore zrangebylex zrevrangebylex zrevrange zrank zrevrank zremrangebyrank zremrangebyscore zremrangebylex zlexcount zpopmin zpopmax zmpop zrandmember zunion zunionstore zinter zinterstore zintercard zdiff zdiffstore zscan geoadd geodist geohash geopos geosearch geosearchstore georadius georadius_ro georadiusbymember georadiusbymember_ro sort sort_ro "},
+    {"a stream needs one order of all writes; use a broker or a log",
+        " xadd xread xreadgroup xrange xrevrange xlen xdel xtrim xack xclaim xautoclaim xgroup xinfo xpending xsetid "},
+    {"bits of a string that two sides change would not merge; use a set, or counters in a hash",
+        " getbit setbit bitcount bitpos bitop bitfield bitfield_ro pfadd pfcount pfmerge pfdebug pfselftest "},
+    {"two keys live on different nodes and cannot be read or changed together; read with one command and write with another",
+        " copy move migrate smove sinterstore sunionstore sdiffstore lcs "},
+    {"the keys of two databases live on all nodes and cannot change places at once; let clients SELECT the other one",
+        " swapdb "},
+    {"nobody notes when a key is read, and nothing is evicted; give keys an end with EXPIRE",
+        " object|idletime object|freq "},
+    {"a node sees only its own clients, and holds none of them up; end the client, or stop the node",
+        " client|kill client|pause client|unpause client|unblock client|no-evict "},
     {"a record has siblings and a context that Redis' format cannot say; use GR.GET and GR.PUT",
-        " dump restore restore-asking object "},
+        " dump restore restore-asking "},
     {"it belongs to the port for cluster clients, which this version does not have; "
      "any node serves any key, see GR.WHERE",
         " cluster asking "},
@@ -64,20 +50,23 @@ static const struct {
      "GR.CLUSTER SET changes those of the whole cluster",
         " config|set config|rewrite "},
     {"nobody would tell the client what others change, and what it keeps would stay old",
-        " client|tracking client|caching "},
+        " client|tracking client|caching client|getredir client|trackinginfo "},
     {"each node shows how it is in INFO, and `gramme status` all of them",
-        " latency slowlog memory debug monitor role "},
+        " latency slowlog memory debug monitor role lolwut config|resetstat "},
     {"there is one user, default, without a password", " acl "},
     {"a node ends when its process is told to, by SIGTERM; in a demo by `gramme demo stop`",
         " shutdown "},
     {"every node is alike and keeps its data itself; see `gramme help`",
         " save bgsave bgrewriteaof lastsave replicaof slaveof replconf sync "
         "psync failover module "},
+    {"COMMAND GETKEYS names the keys, and COMMAND INFO how they are used",
+        " command|getkeysandflags "},
+    {NULL, NULL},
 };
 
-// Whether `word` is one of the names, whatever its case.
-static bool has_word(const char *names, struct gr_bytes word)
+bool gr_redis_group_has(const struct gr_redis_group *group, struct gr_bytes word)
 {
+    const char *names = group->names;
     char name[32];
     while (*names != 0) {
         size_t size = 0;
@@ -94,48 +83,18 @@ static bool has_word(const char *names, struct gr_bytes word)
 
 const char *gr_redis_refusal(struct gr_bytes name)
 {
-    for (size_t i = 0; i < GR_COUNT(groups); i++) {
-        if (has_word(groups[i].names, name))
-            return groups[i].reason;
-    }
-    return NULL;
+    const struct gr_redis_group *group = gr_redis_refused;
+    while (group->names != NULL && !gr_redis_group_has(group, name))
+        group++;
+    return group->text;
 }
 
-// ---- what follows a refused word -----------------------------------------------------------
-
-// EXEC and DISCARD end what MULTI would have begun; QUIT and RESET do what they do in Redis.
-static void follow_multi(struct gr_redis *session, struct gr_redis_command *cmd)
-{
-    static const struct gr_redis_spec discard = {"discard", 1, .run = gr_redis_run_ok};
-    struct gr_bytes name = cmd->arg[0];
-    if (gr_redis_is(name, "quit") || gr_redis_is(name, "reset"))
-        return;
-    if (gr_redis_is(name, "exec")) {
-        session->multi = false;
-        gr_redis_fail(cmd, "EXECABORT nothing was done: MULTI is not offered");
-    } else if (gr_redis_is(name, "discard")) {
-        session->multi = false;
-        cmd->spec = &discard;
-        cmd->failed = false;
-    } else if (!cmd->failed) {
-        gr_redis_fail(cmd, "ERR this was not done: the MULTI before it is not offered; "
-                           "DISCARD ends what it began");
-    }
-}
-
+// redis_refuse-2.
 void gr_redis_follow(struct gr_redis *session, struct gr_redis_command *cmd)
 {
-    if (cmd->arg_count == 0)
-        return;
-    if (session->multi) {
-        follow_multi(session, cmd);
-        return;
-    }
-    session->multi = cmd->spec == NULL && gr_redis_is(cmd->arg[0], "multi");
-    if (session->database[0] != 0 && !cmd->failed &&
-        (cmd->spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE)))
+    if (session->unselected[0] != 0 && !cmd->failed &&
+        (cmd->spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE | GR_REDIS_CONDITION)))
         gr_redis_fail(cmd,
-            "ERR this was not done: database %s was selected, "
-            "and there is only database 0; SELECT 0 goes on",
-            session->database);
+            "ERR this was not done: database %s was selected, which is not there; SELECT 0 goes on",
+            session->unselected);
 }

@@ -1,4 +1,4 @@
-// The Redis face: SCAN, a page of the keys.
+// The Redis face: SCAN, a page of the keys; and KEYS, RANDOMKEY and DBSIZE, which walk likewise.
 //
 // The core walks one partition after the other, and each is a round trip to other nodes: an empty
 // store would be as many round trips as there are partitions. So a page begins with one partition,
@@ -13,12 +13,20 @@
 //   redis_scan-1  The cursor of the reply is where the keys shown end: what was learnt of keys
 //       behind it is forgotten, and asked for again.
 //   redis_scan-2  The call at the cursor is always used, so each round comes further.
+//   redis_scan-3  Holders count all keys alike. DBSIZE believes them if all are of the first database and none was
+//       flushed, and if none can be due or there are over KEYS_MAX. Else it walks.
 //
 // Owns: the keys shown, in the command's arena. Bounds: SIDE_BY_SIDE calls of COUNT_MAX keys, and
 // of those ahead no more than there is room for.
 #include "wire/redis_inside.h"
 
-enum { COUNT_DEFAULT = 10, COUNT_MAX = 1000, SIDE_BY_SIDE = 32, PATIENCE_MS = 200 };
+enum {
+    COUNT_DEFAULT = 10,
+    COUNT_MAX = 1000,
+    SIDE_BY_SIDE = 32,
+    PATIENCE_MS = 200,
+    KEYS_MAX = 100000
+};
 
 // What one call brought.
 struct part {
@@ -32,7 +40,7 @@ struct gr_redis_walk {
     struct gr_bytes pattern; // data NULL: any
     bool none;               // of a type that no key has
     uint32_t count;          // keys to meet
-    uint32_t met, partitions;
+    uint32_t met, shown, partitions;
     struct gr_instant enough; // from then on, what there is will do
     gr_cursor cursor;
     struct part *first, **last; // the reply
@@ -58,8 +66,20 @@ static void ask_parts(struct gr_redis *session, struct gr_redis_command *cmd, ui
     } while (calls < width && at < GR_CURSOR_END);
     walk->from[calls] = at;
     cmd->from = walk->from;
-    cmd->ask.limit = walk->count - walk->met;
+    cmd->ask.limit = GR_MIN(walk->count - walk->met, (uint32_t)COUNT_MAX);
     cmd->total = calls;
+}
+
+static void begin(struct gr_redis *session, struct gr_redis_command *cmd,
+    struct gr_redis_walk *walk, uint32_t count, struct gr_instant enough)
+{
+    walk->count = count;
+    walk->last = &walk->first;
+    walk->enough = enough;
+    cmd->walk = walk;
+    cmd->ask.op = GR_OP_SCAN;
+    cmd->ask.key.bucket = gr_redis_bucket(cmd);
+    ask_parts(session, cmd, 1);
 }
 
 static bool read_cursor(struct gr_redis_command *cmd, struct gr_bytes text, gr_cursor *ret)
@@ -100,14 +120,9 @@ GR_REDIS_PREPARE(scan)
         if (cmd->failed)
             return;
     }
-    walk->count = (uint32_t)GR_MIN(count, COUNT_MAX);
-    walk->last = &walk->first;
     struct gr_instant now = session->host.now(session->host.host);
-    walk->enough = gr_instant_after(now, gr_span_ms(PATIENCE_MS));
-    cmd->walk = walk;
-    cmd->ask.op = GR_OP_SCAN;
-    cmd->ask.key.bucket = gr_bytes_text("default");
-    ask_parts(session, cmd, 1);
+    begin(session, cmd, walk, (uint32_t)GR_MIN(count, COUNT_MAX),
+        gr_instant_after(now, gr_span_ms(PATIENCE_MS)));
 }
 
 static bool shows(const struct gr_redis_walk *walk, const struct gr_key *key)
@@ -152,6 +167,7 @@ static bool join_parts(struct gr_redis_command *cmd)
         walk->last = &part->next;
         walk->cursor = part->end;
         walk->met += part->met;
+        walk->shown += part->shown;
         walk->partitions++;
         if (part->end < walk->from[i + 1])
             return false;
@@ -159,38 +175,123 @@ static bool join_parts(struct gr_redis_command *cmd)
     return true;
 }
 
-static void reply_walk(struct gr_redis *session, struct gr_redis_command *cmd)
+static void reply_keys(const struct gr_resp *resp, const struct gr_redis_walk *walk)
 {
-    const struct gr_redis_walk *walk = cmd->walk;
-    char cursor[GR_DECIMAL_BYTES];
-    int64_t next = walk->cursor >= GR_CURSOR_END ? 0 : (int64_t)walk->cursor;
-    struct gr_resp resp = gr_redis_reply(session, cmd);
-    gr_resp_array(&resp, 2);
-    gr_resp_bulk(&resp, gr_bytes(cursor, gr_decimal(next, cursor)));
-    size_t count = 0;
-    for (const struct part *part = walk->first; part != NULL; part = part->next)
-        count += part->shown;
-    gr_resp_array(&resp, count);
+    gr_resp_array(resp, walk->shown);
     for (const struct part *part = walk->first; part != NULL; part = part->next) {
         for (uint32_t i = 0; i < part->shown; i++)
-            gr_resp_bulk(&resp, part->key[i]);
+            gr_resp_bulk(resp, part->key[i]);
     }
 }
 
-GR_REDIS_CLOSE(scan)
+// All calls of a round are answered. False: the next one is asked for.
+static bool is_over(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     struct gr_redis_walk *walk = cmd->walk;
     uint32_t width = join_parts(cmd) ? GR_MIN(2 * cmd->total, SIDE_BY_SIDE) : 1;
-    if (walk->cursor >= GR_CURSOR_END || walk->met >= walk->count ||
-        session->host.now(session->host.host).ns >= walk->enough.ns) {
-        reply_walk(session, cmd);
+    if (walk->cursor >= GR_CURSOR_END || walk->met >= walk->count || walk->shown > KEYS_MAX ||
+        session->host.now(session->host.host).ns >= walk->enough.ns)
         return true;
-    }
     if (walk->met > 0) {
-        uint32_t needed = (walk->count - walk->met) * walk->partitions / walk->met + 1;
-        width = GR_MIN(width, needed);
+        uint64_t needed = (uint64_t)(walk->count - walk->met) * walk->partitions / walk->met + 1;
+        width = (uint32_t)GR_MIN((uint64_t)width, needed);
     }
     ask_parts(session, cmd, width);
     gr_redis_more(session, cmd, cmd->total, true);
     return false;
+}
+
+GR_REDIS_CLOSE(scan)
+{
+    if (!is_over(session, cmd))
+        return false;
+    char cursor[GR_DECIMAL_BYTES];
+    int64_t next = cmd->walk->cursor >= GR_CURSOR_END ? 0 : (int64_t)cmd->walk->cursor;
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    gr_resp_array(&resp, 2);
+    gr_resp_bulk(&resp, gr_bytes(cursor, gr_decimal(next, cursor)));
+    reply_keys(&resp, cmd->walk);
+    return true;
+}
+
+// ---- the others that walk --------------------------------------------------------------------
+
+GR_REDIS_PREPARE(keys)
+{
+    begin(session, cmd, gr_arena_new(&cmd->arena, struct gr_redis_walk), UINT32_MAX, GR_NEVER);
+    cmd->walk->pattern = gr_arena_copy(&cmd->arena, cmd->arg[1]);
+}
+
+GR_REDIS_CLOSE(keys)
+{
+    if (!is_over(session, cmd))
+        return false;
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    if (cmd->walk->shown > KEYS_MAX)
+        gr_redis_fail(cmd, "ERR over %d keys match; use SCAN (redis-cli --scan)", KEYS_MAX);
+    else
+        reply_keys(&resp, cmd->walk);
+    return !cmd->failed;
+}
+
+// The first behind any place; if there is none (cmd->option), the first of all.
+GR_REDIS_PREPARE(randomkey)
+{
+    struct gr_redis_walk *walk = gr_arena_new(&cmd->arena, struct gr_redis_walk);
+    walk->cursor = cmd->option > 0 ? 0 : gr_random_below(&session->random, GR_CURSOR_END);
+    begin(session, cmd, walk, 1, GR_NEVER);
+}
+
+GR_REDIS_CLOSE(randomkey)
+{
+    if (!is_over(session, cmd))
+        return false;
+    const struct part *part = cmd->walk->first;
+    while (part != NULL && part->shown == 0)
+        part = part->next;
+    if (part == NULL && cmd->option++ == 0) {
+        gr_redis_prepare_randomkey(session, cmd);
+        gr_redis_more(session, cmd, cmd->total, true);
+        return false;
+    }
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    if (part == NULL)
+        gr_resp_null(&resp);
+    else
+        gr_resp_bulk(&resp, part->key[0]);
+    return true;
+}
+
+GR_REDIS_PREPARE(dbsize)
+{
+    (void)session;
+    cmd->ask.op = GR_OP_COUNT;
+    cmd->ask.key.bucket = gr_redis_bucket(cmd);
+    cmd->total = 1;
+}
+
+// redis_scan-3. cmd->flag: it has to walk.
+GR_REDIS_TAKE(dbsize)
+{
+    if (result->op == GR_OP_SCAN) {
+        gr_redis_take_scan(session, cmd, index, result);
+        return;
+    }
+    cmd->sum = cmd->database == 0 || (result->mixture & GR_MIXED_BUCKETS) ? result->count : 0;
+    cmd->flag = cmd->sum > 0 && result->mixture != 0 &&
+                (result->mixture != GR_MIXED_DUE || cmd->sum <= KEYS_MAX);
+}
+
+GR_REDIS_CLOSE(dbsize)
+{
+    if (cmd->flag && cmd->ask.op == GR_OP_COUNT) {
+        begin(session, cmd, gr_arena_new(&cmd->arena, struct gr_redis_walk), UINT32_MAX, GR_NEVER);
+        cmd->walk->none = true;
+        gr_redis_more(session, cmd, cmd->total, true);
+        return false;
+    }
+    if (cmd->flag && !is_over(session, cmd))
+        return false;
+    cmd->sum = cmd->flag ? cmd->walk->met : cmd->sum;
+    return gr_redis_close_sum(session, cmd);
 }

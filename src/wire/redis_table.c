@@ -23,6 +23,9 @@
 #define KEYS (GR_REDIS_KEYSPACE)
 #define HASH (GR_REDIS_HASH)
 #define SET (GR_REDIS_SET)
+#define IF (GR_REDIS_CONDITION)
+#define BATCH (GR_REDIS_BATCH | GR_REDIS_BARRIER)
+#define SCRIPT (GR_REDIS_SCRIPT | GR_REDIS_BARRIER)
 #define TAKES (GR_REDIS_TAKES)
 #define CONN (GR_REDIS_CONNECTION | GR_REDIS_LOADING)
 #define ADMIN (GR_REDIS_ADMIN | GR_REDIS_LOADING)
@@ -30,6 +33,7 @@
 #define ONE_KEY .first = 1, .last = 1, .step = 1
 #define ALL_KEYS .first = 1, .last = -1, .step = 1
 #define COUNTED_KEYS(at) .counted = at, .first = 0, .last = 0, .step = 0
+#define KEYS_AT(from, to) .first = from, .last = to, .step = 1
 #define DO_CALL(p, t) .prepare = gr_redis_prepare_##p, .take = gr_redis_take_##t
 #define DO_CALLS(p, t, c) DO_CALL(p, t), .close = gr_redis_close_##c
 #define DO_RUN(r) .run = gr_redis_run_##r
@@ -95,6 +99,22 @@ static const struct gr_redis_spec gr_cluster_subs[] = {
         TEXT("0.2.0", "What this node has yet to take over, and to hand over")},
 };
 
+static const struct gr_redis_spec object_subs[] = {
+    {"object|encoding", 3, READ | KEYS, KEYS_AT(2, 2), 'r', DO_CALL(object, object),
+        HOW("key"), TEXT("2.2.3", "Redis' name for such a value")},
+    {"object|refcount", 3, READ | KEYS, KEYS_AT(2, 2), 'r', DO_CALL(object, object),
+        HOW("key"), TEXT("2.2.3", "1: no value is shared")},
+};
+
+static const struct gr_redis_spec script_subs[] = {
+    {"script|exists", -3, SCRIPT, DO_RUN(script_exists),
+        HOW("sha1..."), TEXT("2.6.0", "Which scripts this node knows")},
+    {"script|flush", -2, SCRIPT, DO_RUN(script_flush),
+        HOW("[ASYNC|SYNC]"), TEXT("2.6.0", "Let this node forget all scripts")},
+    {"script|load", 3, SCRIPT | IF, DO_RUN(script_load),
+        HOW("script"), TEXT("2.6.0", "Tell this node a script")},
+};
+
 const struct gr_redis_spec gr_redis_table[] = {
     {"append", 3, WRITE | FAST, ONE_KEY, 'w', DO_CALL(append, integer),
         HOW("key value"), TEXT("2.0.0", "Append to the value of a key")},
@@ -104,8 +124,8 @@ const struct gr_redis_spec gr_redis_table[] = {
     {"client", -2, LOADING, SUBS(client_subs), TEXT("2.4.0", "About connections")},
     {"command", -1, LOADING, DO_RUN(command), SUBS(command_subs), TEXT("2.8.13", "About commands")},
     {"config", -2, LOADING, SUBS(config_subs), TEXT("2.0.0", "About settings")},
-    {"dbsize", 1, READ | FAST | BARRIER | KEYS, DO_CALL(dbsize, dbsize),
-        TEXT("1.0.0", "How many keys there are, as one holder of each partition counts")},
+    {"dbsize", 1, READ | FAST | BARRIER | KEYS, DO_CALLS(dbsize, dbsize, dbsize),
+        TEXT("1.0.0", "How many keys the database has")},
     {"decr", 2, WRITE | FAST, ONE_KEY, 'w', DO_CALL(add, add),
         HOW("key"), TEXT("1.0.0", "Subtract one; what is counted apart adds up")},
     {"decrby", 3, WRITE | FAST, ONE_KEY, 'w', DO_CALL(add, add),
@@ -113,7 +133,20 @@ const struct gr_redis_spec gr_redis_table[] = {
     {"del", -2, WRITE | KEYS, ALL_KEYS, 'd', DO_CALLS(del, sum, sum),
         HOW("key..."),
         TEXT("1.0.0", "Delete keys")},
+    {"discard", 1, BATCH | FAST | LOADING, DO_RUN(discard),
+        TEXT("2.0.0", "Forget what is queued")},
     {"echo", 2, CONN | FAST, DO_RUN(echo), HOW("message"), TEXT("1.0.0", "Say the same")},
+    {"eval", -3, SCRIPT | IF, COUNTED_KEYS(2), 'w', .prepare = gr_redis_prepare_eval, DO_RUN(eval),
+        HOW("script numkeys [key...] [arg...]"), TEXT("2.6.0", "Run a Lua script")},
+    {"eval_ro", -3, SCRIPT | IF, COUNTED_KEYS(2), 'r', .prepare = gr_redis_prepare_eval, DO_RUN(eval),
+        HOW("script numkeys [key...] [arg...]"), TEXT("7.0.0", "Run a script that only reads")},
+    {"evalsha", -3, SCRIPT | IF, COUNTED_KEYS(2), 'w', .prepare = gr_redis_prepare_eval, DO_RUN(eval),
+        HOW("sha1 numkeys [key...] [arg...]"), TEXT("2.6.0", "Run a script that this node knows")},
+    {"evalsha_ro", -3, SCRIPT | IF, COUNTED_KEYS(2), 'r', .prepare = gr_redis_prepare_eval, DO_RUN(eval),
+        HOW("sha1 numkeys [key...] [arg...]"),
+        TEXT("7.0.0", "Run a known script that only reads")},
+    {"exec", 1, BATCH, DO_CALLS(exec, exec, exec), DO_RUN(exec),
+        TEXT("1.2.0", "Run what is queued, one after the other")},
     {"exists", -2, READ | FAST | KEYS, ALL_KEYS, 'r', DO_CALLS(exists, exists, sum),
         HOW("key..."), TEXT("1.0.0", "How many of the keys there are")},
     {"expire", -3, WRITE | FAST | KEYS, ONE_KEY, 'w', DO_CALL(expire, integer),
@@ -124,9 +157,9 @@ const struct gr_redis_spec gr_redis_table[] = {
     {"expiretime", 2, READ | FAST | KEYS, ONE_KEY, 'r', DO_CALL(get, ttl),
         HOW("key"), TEXT("7.0.0", "When a key expires, in seconds")},
     {"flushall", -1, WRITE | BARRIER | KEYS, DO_CALLS(flush, flush, flush),
-        HOW("[ASYNC|SYNC]"), TEXT("1.0.0", "Delete all keys, one by one")},
+        HOW("[ASYNC|SYNC]"), TEXT("1.0.0", "Delete all keys of all databases")},
     {"flushdb", -1, WRITE | BARRIER | KEYS, DO_CALLS(flush, flush, flush),
-        HOW("[ASYNC|SYNC]"), TEXT("1.0.0", "Delete all keys, one by one")},
+        HOW("[ASYNC|SYNC]"), TEXT("1.0.0", "Delete all keys of the database")},
     {"get", 2, READ | FAST, ONE_KEY, 'r', DO_CALL(get, get),
         HOW("key"),
         TEXT("1.0.0", "The value of a key")},
@@ -136,6 +169,10 @@ const struct gr_redis_spec gr_redis_table[] = {
         HOW("key [EX seconds|PX milliseconds|EXAT unix-time-seconds|"
             "PXAT unix-time-milliseconds|PERSIST]"),
         TEXT("6.2.0", "The value of a key, and when it shall expire")},
+    {"getrange", 4, READ, ONE_KEY, 'r', DO_CALL(getrange, getrange),
+        HOW("key start end"), TEXT("2.4.0", "A part of the value")},
+    {"getset", 3, WRITE | FAST | TAKES, ONE_KEY, 'w', DO_CALL(setnx, set),
+        HOW("key value"), TEXT("1.0.0", "Set a key, and show what it was")},
     {"gr.cluster", -2, LOADING, SUBS(gr_cluster_subs), TEXT("0.2.0", "About members and the ring")},
     {"gr.del", -3, WRITE, ONE_KEY, 'd', DO_CALL(gr_del, gr_put),
         HOW("key context [W n] [PW n] [DW n] [TIMEOUT ms] [WITHMETA]"),
@@ -194,7 +231,7 @@ const struct gr_redis_spec gr_redis_table[] = {
         TEXT("2.8.0", "Fields and their values, in one page")},
     {"hset", -4, WRITE | FAST | HASH, ONE_KEY, 'w', DO_CALL(insert, integer),
         HOW("key (field value)..."), TEXT("2.0.0", "Set fields of a hash")},
-    {"hsetnx", 4, WRITE | FAST | HASH, ONE_KEY, 'w', DO_CALL(insert, integer),
+    {"hsetnx", 4, WRITE | IF | FAST | HASH, ONE_KEY, 'w', DO_CALL(insert, integer),
         HOW("key field value"), TEXT("2.0.0", "Set a field that is not there")},
     {"hstrlen", 3, READ | FAST | HASH, ONE_KEY, 'r', DO_CALL(named, hstrlen),
         HOW("key field"), TEXT("3.2.0", "How many bytes a field's value has")},
@@ -209,10 +246,18 @@ const struct gr_redis_spec gr_redis_table[] = {
     {"info", -1, LOADING, DO_RUN(info),
         HOW("[section...]"),
         TEXT("1.0.0", "What is known of the server")},
+    {"keys", 2, READ | BARRIER | KEYS, DO_CALLS(keys, scan, keys),
+        HOW("pattern"), TEXT("1.0.0", "All keys that match")},
     {"mget", -2, READ | FAST, ALL_KEYS, 'r', DO_CALLS(mget, mget, mget),
         HOW("key..."), TEXT("1.0.0", "The values of keys, each read by itself")},
     {"mset", -3, WRITE, .first = 1, .last = -1, .step = 2, 'o', DO_CALLS(mset, nothing, ok),
         HOW("(key value)..."), TEXT("1.0.1", "Set keys, each by itself")},
+    {"msetnx", -3, WRITE | BARRIER | IF, .first = 1, .last = -1, .step = 2, 'o', DO_CALLS(msetnx, exists, msetnx),
+        HOW("(key value)..."), TEXT("1.0.1", "Set keys if none of them is there")},
+    {"multi", 1, BATCH | FAST | LOADING, DO_RUN(multi),
+        TEXT("1.2.0", "Queue the commands that follow")},
+    {"object", -2, LOADING, SUBS(object_subs),
+        TEXT("2.2.3", "About values")},
     {"persist", 2, WRITE | FAST | KEYS, ONE_KEY, 'w', DO_CALL(persist, integer),
         HOW("key"), TEXT("2.2.0", "Let a key not expire")},
     {"pexpire", -3, WRITE | FAST | KEYS, ONE_KEY, 'w', DO_CALL(expire, integer),
@@ -229,10 +274,16 @@ const struct gr_redis_spec gr_redis_table[] = {
         TEXT("2.6.0", "Set a key that expires in some milliseconds")},
     {"pttl", 2, READ | FAST | KEYS, ONE_KEY, 'r', DO_CALL(get, ttl),
         HOW("key"), TEXT("2.6.0", "In how many milliseconds a key expires")},
-    {"quit", -1, CONN | FAST | BARRIER, DO_RUN(quit), TEXT("1.0.0", "Close the connection")},
+    {"quit", -1, CONN | FAST | BATCH, DO_RUN(quit), TEXT("1.0.0", "Close the connection")},
+    {"randomkey", 1, READ | BARRIER | KEYS, DO_CALLS(randomkey, scan, randomkey),
+        TEXT("1.0.0", "Any key")},
     {"readonly", 1, CONN | FAST, DO_RUN(ok), TEXT("3.0.0", "Accepted: any node serves reads")},
     {"readwrite", 1, CONN | FAST, DO_RUN(ok), TEXT("3.0.0", "Accepted: any node serves writes")},
-    {"reset", 1, CONN | FAST | BARRIER, DO_RUN(reset), TEXT("6.2.0", "As if just connected")},
+    {"rename", 3, WRITE | BARRIER | KEYS, KEYS_AT(1, 2), 'w', DO_CALLS(rename, rename, rename),
+        HOW("key newkey"), TEXT("1.0.0", "Copy a key, then delete it")},
+    {"renamenx", 3, WRITE | BARRIER | KEYS | IF, KEYS_AT(1, 2), 'w', DO_CALLS(rename, rename, rename),
+        HOW("key newkey"), TEXT("1.0.0", "Rename a key to one that is not there")},
+    {"reset", 1, CONN | FAST | BATCH, DO_RUN(reset), TEXT("6.2.0", "As if just connected")},
     {"sadd", -3, WRITE | FAST | SET, ONE_KEY, 'w', DO_CALL(insert, integer),
         HOW("key member..."), TEXT("1.0.0", "Add members to a set")},
     {"scan", -2, READ | BARRIER | KEYS, DO_CALLS(scan, scan, scan),
@@ -240,17 +291,23 @@ const struct gr_redis_spec gr_redis_table[] = {
         TEXT("2.8.0", "A page of the keys")},
     {"scard", 2, READ | FAST | SET, ONE_KEY, 'r', DO_CALL(get, count),
         HOW("key"), TEXT("1.0.0", "How many members a set has")},
+    {"script", -2, SCRIPT, SUBS(script_subs),
+        TEXT("2.6.0", "About scripts")},
     {"sdiff", -2, READ | SET, ALL_KEYS, 'r', DO_CALLS(sets, sets, sets),
         HOW("key..."), TEXT("1.0.0", "The members that only the first set has")},
     {"select", 2, CONN | FAST | BARRIER, DO_RUN(select),
         HOW("index"),
-        TEXT("1.0.0", "There is one database: 0")},
+        TEXT("1.0.0", "Choose a database")},
     {"set", -3, WRITE, ONE_KEY, 'w', DO_CALL(set, set),
-        HOW("key value [XX] [GET] [EX seconds|PX milliseconds|EXAT unix-time-seconds|"
+        HOW("key value [NX|XX] [GET] [EX seconds|PX milliseconds|EXAT unix-time-seconds|"
             "PXAT unix-time-milliseconds|KEEPTTL]"),
         TEXT("1.0.0", "Set the value of a key")},
     {"setex", 4, WRITE, ONE_KEY, 'o', DO_CALL(setex, set),
         HOW("key seconds value"), TEXT("2.0.0", "Set a key that expires in some seconds")},
+    {"setnx", 3, WRITE | FAST | IF, ONE_KEY, 'o', DO_CALL(setnx, setnx),
+        HOW("key value"), TEXT("1.0.0", "Set a key that is not there")},
+    {"setrange", 4, WRITE, ONE_KEY, 'w', DO_CALL(setrange, integer),
+        HOW("key offset value"), TEXT("2.2.0", "Replace a part of the value")},
     {"sinter", -2, READ | SET, ALL_KEYS, 'r', DO_CALLS(sets, sets, sets),
         HOW("key..."), TEXT("1.0.0", "The members that all sets have")},
     {"sintercard", -3, READ | SET, COUNTED_KEYS(1), 'r', DO_CALLS(sintercard, sets, sets),
@@ -271,6 +328,8 @@ const struct gr_redis_spec gr_redis_table[] = {
         HOW("key cursor [MATCH pattern] [COUNT count]"), TEXT("2.8.0", "Members, in one page")},
     {"strlen", 2, READ | FAST, ONE_KEY, 'r', DO_CALL(get, strlen),
         HOW("key"), TEXT("2.2.0", "How many bytes the value has")},
+    {"substr", 4, READ, ONE_KEY, 'r', DO_CALL(getrange, getrange),
+        HOW("key start end"), TEXT("1.0.0", "A part of the value")},
     {"sunion", -2, READ | SET, ALL_KEYS, 'r', DO_CALLS(sets, sets, sets),
         HOW("key..."), TEXT("1.0.0", "The members that any set has")},
     {"time", 1, LOADING | FAST, DO_RUN(time),
@@ -283,6 +342,8 @@ const struct gr_redis_spec gr_redis_table[] = {
         HOW("key"), TEXT("1.0.0", "string, hash, set, or none")},
     {"unlink", -2, WRITE | FAST | KEYS, ALL_KEYS, 'd', DO_CALLS(del, sum, sum),
         HOW("key..."), TEXT("4.0.0", "Delete keys")},
+    {"unwatch", 1, BARRIER | FAST | LOADING, DO_RUN(unwatch),
+        TEXT("2.2.0", "Watch no keys")},
     {"wait", 3, BARRIER | GR_REDIS_CONNECTION, .prepare = gr_redis_prepare_wait, DO_RUN(wait),
         HOW("numreplicas timeout"),
         TEXT("3.0.0", "Wait until more replicas have this connection's writes")},
@@ -290,6 +351,9 @@ const struct gr_redis_spec gr_redis_table[] = {
         DO_RUN(waitaof),
         HOW("numlocal numreplicas timeout"),
         TEXT("7.2.0", "Wait until more disks have this connection's writes")},
+    {"watch", -2, BATCH | FAST | IF, ALL_KEYS, 'r', DO_CALLS(watch, watch, ok),
+        HOW("key..."),
+        TEXT("2.2.0", "Let EXEC do nothing if it sees that these keys have changed")},
 };
 // clang-format on
 

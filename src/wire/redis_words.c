@@ -123,11 +123,19 @@ bool gr_redis_value_fits(struct gr_redis_command *cmd, struct gr_bytes value)
     return value.size <= GR_VALUE_BYTES_MAX || fail_limit(cmd, GR_ERR_LIMIT_VALUE);
 }
 
+struct gr_bytes gr_redis_bucket(struct gr_redis_command *cmd)
+{
+    if (cmd->database == 0)
+        return gr_bytes(GR_BUCKET_FIRST, sizeof GR_BUCKET_FIRST - 1);
+    char name[2 + GR_DECIMAL_BYTES] = "db";
+    return gr_arena_copy(&cmd->arena, gr_bytes(name, 2 + gr_decimal(cmd->database, name + 2)));
+}
+
 static bool make_key(struct gr_redis_command *cmd, struct gr_bytes text, struct gr_key *ret)
 {
     if (text.size == 0 || text.size > GR_KEY_BYTES_MAX)
         return fail_limit(cmd, GR_ERR_LIMIT_KEY);
-    *ret = gr_key_make(gr_bytes_text("default"), text);
+    *ret = gr_key_make(gr_redis_bucket(cmd), text);
     return true;
 }
 
@@ -144,10 +152,6 @@ bool gr_redis_keys(
     struct gr_redis_command *cmd, uint32_t first, uint32_t end, uint32_t step, bool once)
 {
     uint32_t count = (end - first + step - 1) / step;
-    if (count > GR_REDIS_KEYS_MAX) {
-        gr_redis_fail(cmd, "ERR a command names at most %d keys", GR_REDIS_KEYS_MAX);
-        return false;
-    }
     cmd->key = gr_arena_array(&cmd->arena, struct gr_key, count);
     if (step == 2)
         cmd->value = gr_arena_array(&cmd->arena, struct gr_bytes, count);
@@ -270,7 +274,12 @@ void gr_redis_result_text(struct gr_writer *to, const struct gr_result *result)
     char owners[32] = "";
     if (result->primaries < result->acks && !gr_quorum_by_site(result->quorum))
         snprintf(owners, sizeof owners, ", %u of them owners", result->primaries);
-    if (result->err == GR_ERR_READ_QUORUM) {
+    if (result->op == GR_OP_FLUSH && result->outcome == GR_INDETERMINATE) {
+        gr_redis_print(to,
+            "%s %" PRId64
+            " partitions are flushed at fewer than W owners; the others may still follow",
+            info->resp, result->count);
+    } else if (result->err == GR_ERR_READ_QUORUM) {
         gr_redis_print(to, "%s ", info->resp);
         print_replicas(to, result, "R");
         gr_redis_print(to, " answered%s", owners);

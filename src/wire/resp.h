@@ -11,7 +11,7 @@
 // ---- commands in ---------------------------------------------------------------------------
 
 enum {
-    GR_RESP_ARGS_MAX = 200 << 10,      // of one command
+    GR_RESP_ARGS_MAX = 2 << 20,        // of one command
     GR_RESP_LINE_BYTES_MAX = 64 << 10, // an inline command, or the line before a bulk
 };
 

@@ -15,7 +15,7 @@
 //   salvage-4  Count and sum of a partition are those of the records kept, so the new store's first
 //       pass agrees with it. Its last dot is nobody's (store 0, counter 0).
 //   salvage-5  Every record is in the index of left-over context until a clock's base covers it.
-//       Hints are kept as they are.
+//       Hints are kept as they are; floors as unswept, for rows may have come back.
 //
 // Owns: count and sum per partition. Bounds: as for one write.
 #include "wire/salvage.h"
@@ -114,6 +114,21 @@ static void owe(struct gr_salvage *salvage, struct gr_bytes row_key, struct gr_b
     gr_arena_deinit(&arena);
 }
 
+static bool keep_floor(const struct gr_salvage *salvage, struct gr_bytes row_key,
+    struct gr_bytes value, const struct gr_disk_sink *sink)
+{
+    struct gr_arena arena = {0};
+    struct gr_floor floor;
+    bool good = gr_disk_read_floor(row_key, value, &arena, &floor) == GR_OK &&
+                floor.partition < salvage->partitions;
+    floor.swept = false; // salvage-5
+    if (good)
+        gr_disk_write(
+            &(struct gr_store_write){.floors = {&floor, 1}}, (struct gr_actor){0, 0}, sink);
+    gr_arena_deinit(&arena);
+    return good;
+}
+
 bool gr_salvage_row(struct gr_salvage *salvage, struct gr_bytes row_key, struct gr_bytes value,
     const struct gr_disk_sink *sink)
 {
@@ -125,6 +140,8 @@ bool gr_salvage_row(struct gr_salvage *salvage, struct gr_bytes row_key, struct 
         good = gr_disk_gather_row(&salvage->gather, row_key, value) == GR_OK;
     } else if (kind == GR_DISK_CLOCK || kind == GR_DISK_OWED) {
         owe(salvage, row_key, value, sink);
+    } else if (kind == GR_DISK_FLOOR) {
+        good = keep_floor(salvage, row_key, value, sink);
     } else if (kind == GR_DISK_HINT) {
         good = gr_disk_is_sound(row_key, value);
         if (good)

@@ -6,8 +6,10 @@ id however the test ends, and takes its nodes with it. Nothing here waits by sle
 says on stdout, and the return of `gramme demo kill 2`, are the events.
 """
 import atexit
+import fcntl
 import json
 import os
+import re
 import selectors
 import shutil
 import signal
@@ -127,6 +129,32 @@ def run(*command, stdin=None, timeout=120, env=None):
 
 def gramme(*words, **more):
     return run(GRAMME, *words, **more)
+
+
+def npm_install():
+    """Installs what node/package-lock.json names; why that cannot be done, or None."""
+    for program in ("node", "npm"):
+        if not shutil.which(program):
+            return f"{program} is not installed"
+    here = os.path.join(os.path.dirname(os.path.abspath(__file__)), "node")
+    installed = os.path.join(here, "node_modules", ".package-lock.json")
+    lock = open(os.path.join(here, "package-lock.json"))
+    fcntl.flock(lock, fcntl.LOCK_EX)  # until this returns: suites run side by side
+    if os.path.exists(installed) and os.path.getmtime(installed) >= os.path.getmtime(lock.name):
+        return None
+    try:
+        done = subprocess.run(
+            ["npm", "ci", "--no-audit", "--no-fund", "--fetch-retries=1", "--fetch-timeout=20000"],
+            cwd=here, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=180,
+        )
+    except subprocess.TimeoutExpired:
+        return "npm ci did not end within 180 s"
+    if done.returncode == 0:
+        return None
+    # npm 9 says "npm ERR!", npm 11 "npm error"; the line that names the request says most.
+    errors = [line for line in done.stderr.splitlines() if re.match("npm err", line, re.I)]
+    errors.sort(key=lambda line: "request to" not in line)
+    return "npm ci failed: " + (errors[0] if errors else done.stderr.strip()[-200:] or "no reason given")
 
 
 def hints(at):

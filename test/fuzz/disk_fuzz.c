@@ -206,6 +206,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         read_clock(&arena, row, sealed(&arena, row, rest, left));
         row = hint_key(&arena);
         read_hint(&arena, row, sealed(&arena, row, rest, left));
+        row = gr_bytes("f\0\5b", 4);
+        struct gr_floor floor;
+        if (gr_disk_read_floor(row, sealed(&arena, row, rest, left), &arena, &floor) == GR_OK)
+            gr_assert(floor.partition == 5 && floor.below.count > 0);
+        salvage_and_verify(&arena, row, sealed(&arena, row, rest, left));
         row = gr_disk_partition_key(&arena, 5);
         read_all(&arena, row, sealed(&arena, row, rest, left));
     }

@@ -491,8 +491,8 @@ class World:
     def command(self, node: Any, key: str, verb: Any, name: Name, data: Any, amount: Any, dot: Any = None) -> None:
         state = node.state(key)
         shown = show(*look(state), self.now)
-        there: Named
-        kind, _, there = shown or (None, None, {})
+        nothing: Named = {}
+        kind, _, there = shown or (None, None, nothing)
         adds, counts = {}, {}
         if verb == "reap":
             if look(state)[0].get(END, (0, self.now))[1] > self.now - LATE:

@@ -92,3 +92,6 @@ test(
     protocol: 'tap',
     timeout: 240,
 )
+
+# Flushing: the rules hold, and each is needed.
+test('floors', find_program('python3'), args: files('floors.py'), suite: 'model', timeout: 240)

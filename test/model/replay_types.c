@@ -58,7 +58,7 @@ static struct gr_context context(void)
 static void read_value(struct gr_sibling *sibling, enum gr_type type)
 {
     sibling->value = text();
-    if (type == GR_TYPE_END)
+    if (type == GR_TYPE_END && sibling->value.data != NULL)
         sibling->expires.ms = strtoll((const char *)sibling->value.data, NULL, 10);
 }
 

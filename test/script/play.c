@@ -415,7 +415,7 @@ static void on_peer(struct player *player, const struct line *line)
 {
     static const char *const type[GR_MSG_TYPE_COUNT] = {"", "forward", "forwarded", "delta", "ack",
         "read", "state", "repair", "scan", "page", "count", "counted",
-        "acked", [GR_MSG_DRAW] = "draw", [GR_MSG_DRAWN] = "drawn"};
+        "acked", [GR_MSG_DRAW] = "draw", [GR_MSG_DRAWN] = "drawn", "books", "booked", "floor"};
     struct words *words = &player->words;
     struct gr_message m = {.type = GR_MSG_TYPE_COUNT};
     uint16_t peer = (uint16_t)(words_number(words, word(line, 1)) % GR_MEMBERS_MAX);

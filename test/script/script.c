@@ -112,7 +112,7 @@ static void test(const char *path)
 
 // All but those that only the simulator can notice: same-actor and clock-salvaged, which a host
 // commits, and those of machines of their own: members (sim/crowd.c), time
-// (test/model/replay_time.py). Those of typed values take several nodes (test/unit/types_test.c), or the model
+// (test/model/replay_time.py). Those of typed values and floors take several nodes (test/unit/types_test.c, flush_test.c), or the model
 // (test/model/replay_types.py).
 static bool all_named(void)
 {
@@ -123,7 +123,7 @@ static bool all_named(void)
         bool of_members = c == GR_CANARY_UNCOMPARED || c == GR_CANARY_UNREFUTED ||
                           c == GR_CANARY_DOWN_UNCALLED || c == GR_CANARY_FORGET_A_BAN;
         bool of_time = c >= GR_CANARY_OWN_CLOCK && c <= GR_CANARY_OWN_START;
-        bool of_types = c >= GR_CANARY_THIN_WRITE && c <= GR_CANARY_TICKET_ANYWHERE;
+        bool of_types = c >= GR_CANARY_THIN_WRITE && c <= GR_CANARY_OVER_UNSEEN;
         if (!named[c] && !of_types && !of_host && !of_members && !of_time) {
             fprintf(stderr, "no script names %s\n", gr_canary_name((enum gr_canary)c));
             all = false;

@@ -42,6 +42,9 @@ static const char *const type_name[GR_MSG_TYPE_COUNT] = {
     [GR_MSG_ACKED] = "acked",
     [GR_MSG_DRAW] = "draw",
     [GR_MSG_DRAWN] = "drawn",
+    [GR_MSG_BOOKS] = "books",
+    [GR_MSG_BOOKED] = "booked",
+    [GR_MSG_FLOOR] = "floor",
 };
 
 // How many of them are durable is said where that is not all.
@@ -334,6 +337,8 @@ static void show_result(struct text *text, struct words *words, const struct gr_
         }
         text_add(text, " next=");
         text_cursor(text, words, r->cursor);
+        break;
+    case GR_OP_FLUSH:
         break;
     case GR_OP_COUNT:
         text_add(text, " %lld", (long long)r->count);

@@ -257,6 +257,12 @@ static inline struct gr_message some_message(
         add_partitions(random, arena, &m);
     if (type == GR_MSG_COUNTED)
         m.count = (int64_t)gr_random_below(random, ((uint64_t)1 << 54) + 1) - ((int64_t)1 << 53);
+    if (type == GR_MSG_BOOKS || type == GR_MSG_BOOKED)
+        m.bare = gr_random_chance(random, 500);
+    if (type == GR_MSG_BOOKED) {
+        add_partitions(random, arena, &m);
+        add_clocks(random, arena, &m, m.partition_count);
+    }
     add_entropy(random, arena, &m);
     return m;
 }
@@ -326,6 +332,12 @@ static inline bool same_message(const struct gr_message *a, const struct gr_mess
                same_record(&a->entry[i].record, &b->entry[i].record);
     for (uint32_t i = 0; same && i < a->partition_count; i++)
         same = a->partition_list[i] == b->partition_list[i];
+    same = same && a->floors.count == b->floors.count;
+    for (uint32_t i = 0; same && i < a->floors.count; i++) {
+        const struct gr_floor *x = &a->floors.floor[i], *y = &b->floors.floor[i];
+        same = x->partition == y->partition && gr_bytes_equal(x->bucket, y->bucket) &&
+               gr_clock_equal(&x->below, &y->below);
+    }
     return same && same_entropy(a, b);
 }
 

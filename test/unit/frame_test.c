@@ -19,6 +19,7 @@ static void check_round_trip(
     struct gr_message want = *m, back;
     if (version < 5) {
         want.passed = false;
+        want.floors.count = 0;
         want.done = want.view = 0;
     }
     struct gr_bytes body;
@@ -46,6 +47,10 @@ static void test_round_trip(void **state)
     for (int round = 0; round < 300; round++)
         for (int type = GR_MSG_FORWARD; type < GR_MSG_TYPE_COUNT; type++) {
             struct gr_message m = some_message(&random, &arena, (enum gr_message_type)type);
+            struct gr_floor floor = {.partition = (uint32_t)round,
+                .bucket = some_bytes(&random, &arena, 0, 8),
+                .below = some_clock(&random, &arena)};
+            m.floors = (struct gr_floors){&floor, floor.below.count > 4};
             for (uint8_t v = GR_FRAME_VERSION_MIN; v <= GR_FRAME_VERSION; v++)
                 check_round_trip(&out, &arena, v, &m);
             gr_arena_clear(&arena);

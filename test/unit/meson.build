@@ -66,6 +66,7 @@ unit_tests = [
     ['pool', sim_plan_dep],
     ['folder', trio_dep],
     ['types', trio_dep],
+    ['flush', trio_dep],
     ['scan', gr_shell_dep],
     ['storage_damage', gr_shell_dep],
 ]

@@ -179,17 +179,13 @@ static void del_keys(uint32_t count, uint32_t last)
 static void most_keys(void **state)
 {
     (void)state;
-    del_keys(GR_REDIS_KEYS_MAX, 1);
+    del_keys(300000, 1);
     assert_int_equal(host_waiting(&host), 2); // a key that is named twice is deleted once
     host_answer_all(&host);
     expect(":0\r\n");
-    del_keys(GR_REDIS_KEYS_MAX + 1, UINT32_MAX);
-    expect("-ERR a command names at most 100000 keys\r\n");
-    del_keys(300000, UINT32_MAX);
-    expect("-ERR a command has at most 204800 words; this one has 300001\r\n");
     ask("PING", "+PONG\r\n");
     // One that is very large runs alone.
-    del_keys(GR_REDIS_KEYS_MAX, UINT32_MAX);
+    del_keys(300000, UINT32_MAX);
     assert_int_equal(host_waiting(&host), GR_REDIS_CALLS_MAX);
     say("GET a\r\n");
     assert_int_equal(host_waiting(&host), GR_REDIS_CALLS_MAX);

@@ -120,6 +120,7 @@ static void globs(void **state)
     assert_true(gr_redis_glob(gr_bytes_text("aB[c-d]"), gr_bytes_text("AbD"), true));
 }
 
+// Beside a member that has no floors.
 static void flush(void **state)
 {
     (void)state;
@@ -140,11 +141,12 @@ static void flush(void **state)
         if (host_waiting(&host) == 0)
             host_forget(&host);
     }
-    assert_int_equal(asked, 1200 + 3);
+    assert_int_equal(asked, 1 + 1200 + 3);
     expect("+OK\r\n+PONG\r\n");
     ask("FLUSHALL FOO", "-ERR syntax error\r\n");
     ask("MSET a 1 b 2", "+OK\r\n");
     say("FLUSHALL\r\n");
+    host_answer(&host, host_take(&host));
     host_answer(&host, host_take(&host));
     assert_int_equal(host_waiting(&host), 2);
     host_answer(&host, host_take(&host));

@@ -118,67 +118,47 @@ static void following(void **state)
 {
     (void)state;
     ask("SET a 1", "+OK\r\n");
-    ask("DISCARD",
-        "-ERR DISCARD is not offered: there is no order of all writes that a transaction could "
-        "take a place in; use GR.PUT with a context to replace exactly what was read\r\n");
-    say("MULTI\r\nSET a 2\r\nPING\r\nFOO\r\nEXEC\r\nGET a\r\n");
-    host_answer_all(&host);
-    expect("-ERR MULTI is not offered: there is no order of all writes that a transaction could "
-           "take a place in; use GR.PUT with a context to replace exactly what was read\r\n"
-           "-ERR this was not done: the MULTI before it is not offered; "
-           "DISCARD ends what it began\r\n"
-           "-ERR this was not done: the MULTI before it is not offered; "
-           "DISCARD ends what it began\r\n"
-           "-ERR unknown command 'FOO', with args beginning with: \r\n"
-           "-EXECABORT nothing was done: MULTI is not offered\r\n$1\r\n1\r\n");
-    say("MULTI\r\nDEL a\r\nDISCARD\r\n");
-    struct gr_writer *output = gr_redis_output(host.session);
-    assert_non_null(memmem(output->data, output->size, "began\r\n+OK\r\n", 12));
-    gr_writer_clear(output);
-    ask("MULTI\r\nRESET\r\nGET a",
-        "-ERR MULTI is not offered: "
-        "there is no order of all writes that a transaction could take a place in; "
-        "use GR.PUT with a context to replace exactly what was read\r\n+RESET\r\n$1\r\n1\r\n");
+    host.refuses = true;
+    static const char *const batches[] = {"MULTI\r\nSET a 2\r\nFOO\r\n",
+        "MULTI\r\nSET a 2\r\nLPUSH l x\r\n", "MULTI\r\nSET a 2\r\nSET b 1 NX\r\n",
+        "MULTI\r\nSET a 2\r\nSETNX b 1\r\n", "WATCH a\r\nMULTI\r\nSET a 2\r\n"};
+    for (size_t i = 0; i < GR_COUNT(batches); i++) {
+        say(batches[i]);
+        gr_writer_clear(gr_redis_output(host.session));
+        ask("EXEC", "-EXECABORT Transaction discarded because of previous errors.\r\n");
+    }
+    ask("MULTI\r\nDEL a\r\nRESET\r\nGET a", "+OK\r\n+QUEUED\r\n+RESET\r\n$1\r\n1\r\n");
 }
 
 #define NO_DATABASE(name)                                                                          \
-    "-ERR this was not done: database " name " was selected, and there is only database 0; "       \
-    "SELECT 0 goes on\r\n"
+    "-ERR this was not done: database " name                                                       \
+    " was selected, which is not there; SELECT 0 goes on\r\n"
 
-// Who reads no further than to the refusal of MULTI must see that there is more.
+// Who hangs up after EXEC has his batch done whole.
 static void withheld(void **state)
 {
     (void)state;
-    struct gr_writer *output = gr_redis_output(host.session);
-    say("*1\r\n$5\r\nMULTI\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$5\r\nhe");
-    assert_true(output->size > 0 && gr_redis_withholds(host.session));
-    say("llo\r\n*1\r\n");
-    assert_true(gr_redis_withholds(host.session));
-    say("$4\r\nEXEC\r\n*1\r\n");
+    say("MULTI\r\nSET a 1\r\nGET a\r\n");
     assert_false(gr_redis_withholds(host.session));
-    say("$4\r\nPING\r\n");
-    gr_writer_clear(output);
-    // Somebody who types has sent all, and is answered.
-    say("MULTI\r\n");
-    assert_false(gr_redis_withholds(host.session));
-    // What is too large and read over is on its way too; unless the client has hung up.
-    say("*2\r\n$3\r\nGET\r\n$100000000\r\nxxx");
-    assert_true(gr_redis_withholds(host.session));
+    say("EXEC\r\n");
     gr_redis_input_end(host.session);
+    assert_true(gr_redis_withholds(host.session) && !gr_redis_closing(host.session));
+    host_answer_all(&host);
     assert_false(gr_redis_withholds(host.session));
+    expect("+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n+OK\r\n$1\r\n1\r\n");
 }
 
 static void databases(void **state)
 {
     (void)state;
-    static const char refused[] = "-ERR DB index is out of range: there is only database 0; "
-                                  "nothing is done with keys until SELECT 0\r\n";
+    static const char refused[] = "-ERR DB index is out of range: there are databases 0 to 15; "
+                                  "nothing is done with keys until one of them is selected\r\n";
     ask("SET a 1", "+OK\r\n");
-    ask("SELECT 1", refused);
-    ask("FLUSHDB", NO_DATABASE("1"));
-    ask("GET a", NO_DATABASE("1"));
-    ask("GR.GET a", NO_DATABASE("1"));
-    ask("DBSIZE", NO_DATABASE("1"));
+    ask("SELECT 16", refused);
+    ask("FLUSHDB", NO_DATABASE("16"));
+    ask("GET a", NO_DATABASE("16"));
+    ask("GR.GET a", NO_DATABASE("16"));
+    ask("DBSIZE", NO_DATABASE("16"));
     ask("GET", "-ERR wrong number of arguments for 'get' command\r\n");
     ask("PING", "+PONG\r\n");
     ask("CLIENT ID", ":5\r\n");
@@ -195,13 +175,8 @@ static void databases(void **state)
 static void refusals(void **state)
 {
     (void)state;
-    ask("SET a b NX",
-        "-ERR SET NX is not offered: two sides of a split network could both succeed; "
-        "use GR.PUT with a context\r\n");
-    ask("setnx a b", "-ERR SETNX is not offered: two sides of a split network could both succeed; "
-                     "use GR.PUT with a context\r\n");
-    static const char *names[] = {"SETNX", "MULTI", "WATCH", "EVAL", "SUBSCRIBE", "LPUSH", "SMOVE",
-        "ZADD", "XADD", "KEYS", "RENAME", "OBJECT", "GETSET", "GETRANGE", "CLUSTER", "SAVE"};
+    static const char *names[] = {
+        "SUBSCRIBE", "LPUSH", "SMOVE", "ZADD", "XADD", "SWAPDB", "CLUSTER", "SAVE"};
     for (size_t i = 0; i < GR_COUNT(names); i++) {
         assert_non_null(gr_redis_refusal(gr_bytes_text(names[i])));
         say(names[i]);
@@ -229,6 +204,7 @@ static void loading(void **state)
     struct gr_writer *output = gr_redis_output(host.session);
     static const char persistence[] =
         "# Persistence\r\nloading:1\r\nasync_loading:0\r\ngramme_salvaging:0\r\n"
+        "rdb_bgsave_in_progress:0\r\naof_enabled:1\r\naof_rewrite_in_progress:0\r\n"
         "gramme_durability:interval\r\n"
         "gramme_sync_interval_ms:100\r\ngramme_store:NO_SPACE\r\ngramme_store_run:3\r\n"
         "gramme_store_run_seen:4\r\ngramme_disk_free_bytes:4096\r\n";
@@ -246,7 +222,7 @@ static void table(void **state)
         assert_true(i == 0 || strcmp(gr_redis_table[i - 1].name, spec->name) < 0);
         assert_ptr_equal(gr_redis_find(gr_bytes_text(spec->name)), spec);
         assert_null(gr_redis_refusal(gr_bytes_text(spec->name)));
-        assert_true((spec->take != NULL) != (spec->run != NULL) || spec->sub_count > 0);
+        assert_true(spec->take != NULL || spec->run != NULL || spec->sub_count > 0);
         assert_true(spec->take == NULL || spec->prepare != NULL);
         assert_non_null(spec->summary);
     }
@@ -336,7 +312,7 @@ static void clients(void **state)
 static void settings(void **state)
 {
     (void)state;
-    ask("CONFIG GET save max* save",
+    ask("CONFIG GET save maxc* save",
         "*4\r\n$10\r\nmaxclients\r\n$5\r\n10000\r\n$4\r\nsave\r\n$0\r\n\r\n");
     ask("CONFIG GET nothing", "*0\r\n");
     ask("CONFIG GET", "-ERR wrong number of arguments for 'config|get' command\r\n");

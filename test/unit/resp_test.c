@@ -138,7 +138,7 @@ static void large_commands(void **state)
 {
     (void)state;
     struct gr_writer input;
-    gr_writer_init(&input, 1 << 22);
+    gr_writer_init(&input, 1 << 24);
     gr_write_bytes(&input, gr_bytes_text("*4\r\n$3\r\nSET\r\n$1\r\na\r\n$1001\r\n"));
     memset(gr_writer_reserve(&input, 1001), '*', 1001);
     input.size += 1001;
@@ -159,18 +159,19 @@ static void large_commands(void **state)
         "? ERR a command has at most 200000 bytes; this one has more\n<PING>\n");
 
     gr_writer_clear(&input);
-    gr_write_bytes(&input, gr_bytes_text("*204801\r\n"));
-    for (int i = 0; i < 204801; i++)
+    gr_write_bytes(&input, gr_bytes_text("*2097153\r\n"));
+    for (int i = 0; i < 2097153; i++)
         gr_write_bytes(&input, gr_bytes_text("$1\r\na\r\n"));
     gr_write_bytes(&input, gr_bytes_text("PING\r\n"));
     check_bytes(gr_writer_bytes(&input),
-        "? ERR a command has at most 204800 words; this one has 204801\n<PING>\n");
+        "? ERR a command has at most 2097152 words; this one has 2097153\n<PING>\n");
     gr_writer_deinit(&input);
 
     check("*2\r\n$1001\r\nshort\r\nFLUSHALL\r\n",
         "? ERR a value has at most 1000 bytes; this one has 1001\n");
-    check("*99999999\r\n:1\r\n", "? ERR a command has at most 204800 words; this one has 99999999\n"
-                                 "! ERR Protocol error: expected '$', got ':'");
+    check("*99999999\r\n:1\r\n",
+        "? ERR a command has at most 2097152 words; this one has 99999999\n"
+        "! ERR Protocol error: expected '$', got ':'");
 }
 
 // Where an announced size is wrong, what is read over does not become a command.

@@ -3,12 +3,6 @@
 
 #include "test/trio.h"
 
-static void everywhere(const char *command, const char *reply)
-{
-    for (int n = A; n < TRIO; n++)
-        trio_expect(n, command, reply);
-}
-
 // The table of docs/types.md: before; at A; then at B, who is cut off from A; afterwards.
 static void both_sides(void)
 {
@@ -42,17 +36,8 @@ static void both_sides(void)
         trio_ask(A, "%s", table[i][1]);
         trio_ask(B, "%s", table[i][2]);
         trio_mend();
-        everywhere(table[i][3], table[i][4]);
+        trio_everywhere(table[i][3], table[i][4]);
         trio_ask(C, "DEL k");
-    }
-}
-
-static void nothing_is_left(const char *key)
-{
-    trio_mend();
-    for (int n = A; n < TRIO; n++) {
-        struct gr_record stored = trio_stored(n, key);
-        trio_check(gr_record_empty(&stored), "nothing is left");
     }
 }
 
@@ -62,11 +47,11 @@ static void no_tombstones(void)
     trio_expect(B, "HSET k g 1", "1");
     trio_expect(B, "EXPIRE k 10000", "1");
     trio_expect(C, "HDEL k f g h", "2");
-    nothing_is_left("k");
+    trio_nothing_is_left("k");
     trio_expect(A, "HINCRBY k f 1", "1");
     trio_expect(B, "EXPIRE k 1", "1");
-    nothing_is_left("k");
-    everywhere("DBSIZE", "0");
+    trio_nothing_is_left("k");
+    trio_everywhere("DBSIZE", "0");
 }
 
 static void after_the_end(void)
@@ -75,8 +60,8 @@ static void after_the_end(void)
     trio_expect(A, "PEXPIRE k 10", "1");
     trio_pass(10);
     trio_expect(B, "HSET k f 2", "1");
-    everywhere("HGETALL k", "[f 2]");
-    everywhere("TTL k", "-1");
+    trio_everywhere("HGETALL k", "[f 2]");
+    trio_everywhere("TTL k", "-1");
 }
 
 static void two_types(void)
@@ -88,7 +73,18 @@ static void two_types(void)
     trio_check(gr_node_stats(trio_node(C)).type_conflicts == 1, "it is counted");
     trio_expect(A, "SADD k n", "1");
     trio_check(trio_stored(C, "k").count == 0, "the text is gone");
-    everywhere("SMEMBERS k", "[m n]");
+    trio_everywhere("SMEMBERS k", "[m n]");
+}
+
+// A ticket leaves a gap before all dots: so what removes the hidden type has no context of the key.
+static void two_types_behind_a_gap(void)
+{
+    trio_ask(A, "GR.TICKET k");
+    trio_begin(A, "SADD k a");
+    trio_expect(C, "HINCRBY k f 1", "1");
+    trio_expect(A, "", "1");
+    trio_expect(B, "SADD k b", "1");
+    trio_everywhere("SMEMBERS k", "[a b]");
 }
 
 // R + W > N: what was acknowledged counts, also through a node that has missed it.
@@ -109,8 +105,8 @@ static void one_is_behind(void)
     trio_expect(C, "HINCRBY cart milk 1", "2");
     trio_expect(C, "INCR n", "6");
     trio_mend();
-    everywhere("HGETALL cart", "[eggs 6 milk 2]");
-    everywhere("SMEMBERS t", "[b]");
+    trio_everywhere("HGETALL cart", "[eggs 6 milk 2]");
+    trio_everywhere("SMEMBERS t", "[b]");
 }
 
 // C misses the increment that removes what is due, and meets its share in the next one.
@@ -138,8 +134,8 @@ static void restarts(void)
         trio_horizon();
         trio_ask(B, "INCR k");
     }
-    everywhere("GET k", "21");
-    everywhere("EXPIRETIME k", "1800000000");
+    trio_everywhere("GET k", "21");
+    trio_everywhere("EXPIRETIME k", "1800000000");
     trio_check(trio_stored(C, "k").count == 3, "old shares go");
 }
 
@@ -154,7 +150,7 @@ static void moved_and_deleted(void)
     trio_expect(A, "INCR k", "11");
     trio_expect(A, "INCR k", "12");
     trio_mend();
-    everywhere("GET k", "2");
+    trio_everywhere("GET k", "2");
 }
 
 static void tickets(void)
@@ -162,17 +158,17 @@ static void tickets(void)
     char first[200], second[200];
     snprintf(first, sizeof first, "GR.INCR k BY 5 ID %s", trio_ask(B, "GR.TICKET k"));
     snprintf(second, sizeof second, "GR.INCR k ID %s", trio_ask(A, "GR.TICKET k"));
-    everywhere(first, "5");
+    trio_everywhere(first, "5");
     trio_cut(A);
     trio_expect(B, first, "5");
     trio_expect(B, second, "-INCOMPLETE");
     trio_expect(A, second, "6");
     trio_mend();
     trio_restart(A);
-    everywhere(second, "6");
+    trio_everywhere(second, "6");
     trio_horizon();
-    everywhere(second, "-ERR");
-    everywhere("GET k", "6");
+    trio_everywhere(second, "-ERR");
+    trio_everywhere("GET k", "6");
     snprintf(first, sizeof first, "GR.INCR other ID %s", trio_ask(B, "GR.TICKET k"));
     trio_expect(A, first, "-ERR");
     snprintf(first, sizeof first, "GR.INCR n ID %s", trio_ask(B, "GR.PUT n '' 1"));
@@ -195,6 +191,7 @@ int main(void)
         {"no tombstones", no_tombstones, 2, {GR_CANARY_END_STAYS, GR_CANARY_KEPT_SHARE}},
         {"after the end", after_the_end, 2, {GR_CANARY_LEFT_BEHIND}},
         {"two types", two_types, 1, {GR_CANARY_HIDDEN_STAY}},
+        {"two types behind a gap", two_types_behind_a_gap, 2, {GR_CANARY_NONE}},
         {"one is behind", one_is_behind, 2, {GR_CANARY_PART_BELIEVED, GR_CANARY_COUNT_ALONE}},
         {"a share without its write", share_without_its_write, 2, {GR_CANARY_SHARE_NAMED}},
         {"restarts", restarts, 2, {GR_CANARY_NEVER_FOLDED}},

@@ -25,6 +25,9 @@ struct gr_request_id {
     uint64_t run, number;
 };
 
+// In the number of an origin: the write had a condition.
+#define GR_ORIGIN_CONDITIONAL ((uint64_t)1 << 62)
+
 // The put that made a value. Siblings of one origin are one value.
 struct gr_origin {
     gr_hybrid time;

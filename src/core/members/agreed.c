@@ -12,6 +12,8 @@ const char *gr_agreed_name(enum gr_agreed_key key)
         [GR_AGREED_SYNC_INTERVAL] = "sync_interval",
         [GR_AGREED_VALUE_MAX] = "value_max",
         [GR_AGREED_SIBLINGS_MAX] = "siblings_max",
+        [GR_AGREED_CONDITIONAL] = "conditional",
+        [GR_AGREED_DATABASES] = "databases",
     };
     gr_assert(key > 0 && key < GR_AGREED_KEYS);
     return name[key];
@@ -31,6 +33,10 @@ bool gr_agreed_fits(enum gr_agreed_key key, uint32_t value)
         return value > 0 && value <= GR_VALUE_BYTES_MAX;
     case GR_AGREED_SIBLINGS_MAX:
         return value > 0 && value <= GR_SIBLINGS_MAX;
+    case GR_AGREED_CONDITIONAL:
+        return value <= 1;
+    case GR_AGREED_DATABASES:
+        return value > 0 && value <= GR_DATABASES_MAX;
     case GR_AGREED_KEYS:
         break;
     }

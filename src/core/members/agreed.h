@@ -18,10 +18,14 @@ enum gr_agreed_key {
     GR_AGREED_SYNC_INTERVAL, // ms
     GR_AGREED_VALUE_MAX,     // bytes of a value that a client puts; and
     GR_AGREED_SIBLINGS_MAX,  // siblings that it may leave: judged by whoever coordinates
+    GR_AGREED_CONDITIONAL,   // 0: conditions are tested as well as can be; 1: they are refused
+    GR_AGREED_DATABASES,     // that Redis clients may select
     GR_AGREED_KEYS
 };
-#define GR_AGREED_NAMES "r, w, durability, sync_interval, value_max and siblings_max"
+#define GR_AGREED_NAMES                                                                            \
+    "r, w, durability, sync_interval, value_max, siblings_max, conditional and databases"
 enum { GR_SYNC_INTERVAL_MS_DEFAULT = 100, GR_SYNC_INTERVAL_MS_MAX = 1000 };
+enum { GR_DATABASES_DEFAULT = 16, GR_DATABASES_MAX = 256 };
 
 // GR_FACT_SETTING, key: one of these.
 struct gr_agreed {

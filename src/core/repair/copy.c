@@ -24,7 +24,8 @@ static bool is_free(struct gr_node *node, const struct gr_entry *there)
 {
     const struct gr_partition *p = &node->partition[node->repair->exchange.partition];
     bool free = node->store == GR_OK && !p->held && !p->dropping &&
-                gr_record_complete(&there->record) && gr_latch_find(node, &there->key) == NULL;
+                gr_record_complete(&there->record) && gr_latch_find(node, &there->key) == NULL &&
+                !gr_floor_hits(&p->floors, there->key.bucket, &there->record);
     for (struct gr_siblings all = {.of = &there->record}; free && gr_siblings_next(&all);)
         free = !gr_clock_has(&p->clock, &all.at->dot);
     return free || !GR_RULE(node, COPY_OVER);
@@ -90,6 +91,7 @@ void gr_copy_bring(struct gr_node *node, struct gr_store_write *write)
             .kind = GR_KEYOP_COPY, .key = copy->key, .partition = write->partition, .call = x->id};
         gr_tally_written(node, &op, &copy->record, none,
             gr_tally_hash(node, &copy->key, &copy->record), gr_value_exists(&copy->record));
+        gr_tally_mix(node, &copy->key, &copy->record);
         gr_header_forget(node, &copy->key); // that nothing is there
         gr_leftover_await(p, &copy->record);
     }

@@ -263,4 +263,8 @@ void gr_repair_deinit(struct gr_node *node);
 // More is on the disk.
 void gr_tidy(struct gr_node *node);
 
+// ---- clear.c --------------------------------------------------------------------------------
+
+void gr_clear_timer(struct gr_node *node);
+
 #endif

@@ -149,8 +149,10 @@ static void on_page(
         rest(node);
         return;
     }
-    for (uint32_t i = 0; i < event->entry_count && err == GR_OK; i++)
+    for (uint32_t i = 0; i < event->entry_count && err == GR_OK; i++) {
         gr_spent_look(node, &event->entry[i].key, &event->entry[i].record);
+        gr_tally_mix(node, &event->entry[i].key, &event->entry[i].record);
+    }
     if (err == GR_ERR_CORRUPT && !is_being_summed(node, p))
         gr_damage_partition(node, range->partition, "the store cannot read a partition");
     else if (err == GR_OK && at_end)

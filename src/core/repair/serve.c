@@ -134,6 +134,7 @@ static void begin(struct gr_node *node, uint16_t peer, const struct gr_message *
     uint64_t done = gr_horizon_shut(node, message->view, message->done);
     struct gr_message begun = {
         .type = GR_MSG_BEGUN,
+        .partition = message->partition,
         .id = message->id,
         .doubtful = p->doubtful,
         .lacking = gr_damage_lacks(node, message->partition),
@@ -333,6 +334,7 @@ static void tell_outcome(struct gr_node *node, const struct gr_keyop *op, enum g
         .index = op->index,
         .status = status,
         .verified = op->verified,
+        .partition = op->partition,
     };
     if (status == GR_OK)
         taken.record = gr_record_spare(&node->scratch, merged, &op->incoming);

@@ -89,14 +89,14 @@ static void write_again(struct gr_node *node, const struct gr_keyop *op,
 
 // count-1. `first`: what the write does before it counts.
 static void write_increment(struct gr_node *node, const struct gr_keyop *op,
-    const struct gr_record *filled, const struct gr_record *first, gr_hybrid time,
+    const struct gr_record *seen, const struct gr_record *first, gr_hybrid time,
     struct gr_drawn *ret)
 {
     struct gr_arena *arena = &node->scratch;
     const struct gr_increment *count = op->draw.count;
     bool once = count->once.counter != 0, takes;
     struct gr_pen pen = gr_count_pen(node, op->partition);
-    struct gr_record then = gr_record_merge(arena, filled, first);
+    struct gr_record then = gr_record_merge(arena, seen, first);
     const struct gr_record *row = gr_folder_find(&then, type_of(count), count->field);
     bool opens = gr_counter_own(row, &pen) == NULL;
     bool more = once || !gr_record_empty(first) || (pen.over != 0 && row->count > 0);
@@ -129,6 +129,7 @@ enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_increment *count = op->draw.count;
     gr_assert(count->add != GR_ADD_NOTHING);
     struct gr_record seen = gr_record_merge(&node->scratch, filled, &op->draw.shares);
+    gr_floors_cut(node, op->partition, &op->key, &seen);
     if (node->partition[op->partition].damage != NULL)
         return GR_ERR_LOADING; // count-4
     if (!gr_horizon_signs(node, &seen.context))
@@ -160,7 +161,7 @@ enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop *op,
         gr_hybrid time = gr_node_hybrid(node, above);
         struct gr_record first =
             gr_change_begin(&node->scratch, &seen, &value, time, node->config.canary);
-        write_increment(node, op, filled, &first, time, ret);
+        write_increment(node, op, &seen, &first, time, ret);
     }
     char digits[GR_NUMBER_TEXT_BYTES];
     ret->shown = gr_arena_copy(&node->scratch, gr_bytes(digits, gr_number_print(number, digits)));

@@ -99,8 +99,8 @@ static bool is_reader(const struct gr_keyop *op)
 }
 
 // The filled state of a record as it is stored now. `kept`: the partition may be shown (replica-7).
-static enum gr_err fill(struct gr_node *node, uint32_t partition, bool kept, bool reads,
-    const struct gr_record *stored, struct gr_record *ret)
+static enum gr_err fill(struct gr_node *node, uint32_t partition, const struct gr_key *key,
+    bool kept, bool reads, const struct gr_record *stored, struct gr_record *ret)
 {
     const struct gr_partition *p = &node->partition[partition];
     if (!kept && GR_RULE(node, SHOWN_GONE))
@@ -108,6 +108,7 @@ static enum gr_err fill(struct gr_node *node, uint32_t partition, bool kept, boo
     if (reads && p->damage != NULL && GR_RULE(node, DAMAGE_VOTES))
         return GR_ERR_CORRUPT; // unknown, never absent (damage-2)
     *ret = GR_RULE(node, NO_FILL) ? gr_record_fill(&node->scratch, stored, &p->clock) : *stored;
+    gr_floors_cut(node, partition, key, ret);
     return GR_OK;
 }
 
@@ -117,7 +118,8 @@ bool gr_replica_glance(
     uint32_t partition = gr_ring_partition(node->ring, key->slot);
     struct gr_record stored;
     return gr_header_find(node, key, bare ? GR_HEADER_BARE : GR_HEADER_WHOLE, &stored) &&
-           fill(node, partition, gr_holder_shows(node, partition), true, &stored, ret) == GR_OK;
+           fill(node, partition, key, gr_holder_shows(node, partition), true, &stored, ret) ==
+               GR_OK;
 }
 
 static void tell_state(
@@ -129,7 +131,7 @@ static void tell_state(
     bool kept = reads && !op->repairs ? gr_holder_shows(node, op->partition)
                                       : gr_holder_has(node, op->partition);
     if (status == GR_OK)
-        status = fill(node, op->partition, kept, reads, stored, &filled);
+        status = fill(node, op->partition, &op->key, kept, reads, stored, &filled);
     op->to->shown(node, op, status, &filled);
 }
 
@@ -240,50 +242,32 @@ static bool admits(const struct gr_node *node, const struct gr_keyop *op)
     return write && !op->unreadable ? gr_holder_takes(node, op->partition) : !dropping;
 }
 
-// The write itself: merge into what is stored, and let the clock learn in the same step
-// (replica-2).
-static enum applied apply(
-    struct gr_node *node, struct gr_keyop *op, const struct gr_record *stored, enum gr_err *ret_err)
+// The write itself: merge into what is stored, and let the clock learn in the same step (replica-2).
+static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
+    const struct gr_record *stored, const struct gr_record *filled, const struct gr_record *brought,
+    enum gr_err *ret_err)
 {
-    if (node->store != GR_OK || !admits(node, op)) {
-        // A clock must not learn what the store will not hold.
-        *ret_err = node->store != GR_OK ? node->store : GR_ERR_NOT_OWNER;
-        return APPLIED;
-    }
     struct gr_partition *p = &node->partition[op->partition];
-    struct gr_record filled = gr_record_fill(&node->scratch, stored, &p->clock);
-    struct gr_record incoming = op->incoming;
-    bool write = true;
-    if (op->kind == GR_KEYOP_PUT && !name(node, op, &filled, &incoming, &write, ret_err))
-        return NEEDS_VALUES;
-    if (!write)
-        return APPLIED;
-    if (op->kind == GR_KEYOP_EXPIRE) {
-        if (lacks_values(&filled, &op->incoming.context))
-            return NEEDS_VALUES;
-        incoming = end_due(node, op);
-    }
-    if (op->kind == GR_KEYOP_TIDY) {
-        if (lacks_values(&filled, &GR_CONTEXT_NOTHING))
-            return NEEDS_VALUES;
-        incoming = gr_spent_end(node, op, &filled);
-        if (op->dot.counter == 0)
-            return APPLIED;
-    }
-    *ret_err = gr_absence_admit(node, op, &filled, &incoming);
+    struct gr_record incoming = *brought;
+    if (GR_RULE(node, FLOOR_LEAKS))
+        gr_floors_cut(node, op->partition, &op->key, &incoming);
+    *ret_err = gr_absence_admit(node, op, filled, &incoming);
     if (*ret_err != GR_OK)
         return APPLIED;
-    gr_assert(!gr_record_is_part(stored) || gr_context_empty(&incoming.context)); // folder-4
+    if (gr_record_is_part(stored)) { // folder-4
+        struct gr_record named = gr_folder_part(&node->scratch, &incoming, &op->scope);
+        gr_assert(gr_context_empty(&incoming.context) && !gr_record_is_part(&named));
+    }
     struct gr_record merged = op->kind == GR_KEYOP_DROP
                                   ? GR_RECORD_NOTHING
-                                  : gr_record_merge(&node->scratch, &filled, &incoming);
+                                  : gr_record_merge(&node->scratch, filled, &incoming);
     if (op->kind == GR_KEYOP_OFFERED && gr_absence_is_known(node, op, stored, &merged))
         return APPLIED;
     if (lacks_values(&merged, &GR_CONTEXT_NOTHING)) {
         gr_assert(op->kind != GR_KEYOP_PUT);
         return NEEDS_VALUES;
     }
-    if (waits_for_witness(node, op, stored, &filled, ret_err))
+    if (waits_for_witness(node, op, stored, filled, ret_err))
         return WAITS;
     if (*ret_err != GR_OK)
         return APPLIED;
@@ -302,8 +286,41 @@ static enum applied apply(
     if (op->kind == GR_KEYOP_RESTRIP && changed)
         gr_probe(&node->probes, GR_PROBE_RECORD_RESTRIPPED);
     if (op->to != NULL && op->to->written != NULL)
-        op->to->written(node, op, op->kind == GR_KEYOP_OFFER ? &merged : &incoming);
+        op->to->written(node, op, op->kind == GR_KEYOP_OFFER ? &merged : brought);
     return APPLIED;
+}
+
+// The turn of a writer has come: finds what it brings, and merges that.
+static enum applied apply(
+    struct gr_node *node, struct gr_keyop *op, const struct gr_record *stored, enum gr_err *ret_err)
+{
+    if (node->store != GR_OK || !admits(node, op)) {
+        // A clock must not learn what the store will not hold.
+        *ret_err = node->store != GR_OK ? node->store : GR_ERR_NOT_OWNER;
+        return APPLIED;
+    }
+    struct gr_partition *p = &node->partition[op->partition];
+    struct gr_record filled = gr_record_fill(&node->scratch, stored, &p->clock);
+    gr_floors_cut(node, op->partition, &op->key, &filled);
+    struct gr_record incoming = op->incoming;
+    bool write = true;
+    if (op->kind == GR_KEYOP_PUT && !name(node, op, &filled, &incoming, &write, ret_err))
+        return NEEDS_VALUES;
+    if (!write)
+        return APPLIED;
+    if (op->kind == GR_KEYOP_EXPIRE) {
+        if (lacks_values(&filled, &op->incoming.context))
+            return NEEDS_VALUES;
+        incoming = end_due(node, op);
+    }
+    if (op->kind == GR_KEYOP_TIDY) {
+        if (lacks_values(&filled, &GR_CONTEXT_NOTHING))
+            return NEEDS_VALUES;
+        incoming = gr_spent_end(node, op, &filled);
+        if (op->dot.counter == 0)
+            return APPLIED;
+    }
+    return merge_in(node, op, stored, &filled, &incoming, ret_err);
 }
 
 // The write is durable, or failed: tells whoever waits and frees the op.
@@ -504,6 +521,12 @@ void gr_replica_on_read(struct gr_node *node, const struct gr_event *event)
         emit_read(node, op);
         return;
     }
+    if (status == GR_OK && gr_record_is_part(&stored) && node->partition[op->partition].unswept &&
+        GR_RULE(node, FLOOR_PARTS)) {
+        op->scope = GR_SCOPE_ALL; // floors-3
+        emit_read(node, op);
+        return;
+    }
     if (status == GR_ERR_CORRUPT && !op->unreadable)
         gr_replica_unreadable(node, &op->key);
     if (status == GR_ERR_CORRUPT && op->kind != GR_KEYOP_READ) { // what is there says nothing
@@ -572,6 +595,7 @@ void gr_replica_deinit(struct gr_node *node)
     }
     gr_headers_forget(node);
     gr_spent_deinit(node);
+    gr_floors_deinit(node);
     gr_assert(node->keyops.count == 0 && node->latches.count == 0);
     gr_map_deinit(&node->keyops);
     gr_map_deinit(&node->latches);

@@ -55,6 +55,7 @@ enum gr_keyop_kind {
     GR_KEYOP_COPY,    // write a record as a peer's exchange has shown it (exchange-7)
     GR_KEYOP_DROP,    // remove the record: the partition goes (drop.c)
     GR_KEYOP_TIDY,    // take away a share that nobody needs any more (spent.c)
+    GR_KEYOP_CLEAR,   // take away what is below a floor (repair/clear.c)
     GR_KEYOP_COVERED, // of no key: tell a peer, once all that was written until now is durable
     // Without a latch, because a hint never changes: hint.c
     GR_KEYOP_HINT, // keep a write for an owner that does not answer
@@ -250,6 +251,26 @@ uint32_t gr_dots_missing(const struct gr_node *node, struct gr_span age);
 void gr_dots_forget(struct gr_node *node);
 void gr_dots_deinit(struct gr_node *node);
 
+// ---- floors.c --------------------------------------------------------------------------------
+
+// This node's floors rise to these. `sync`: somebody waits for the disk.
+void gr_floors_raise(struct gr_node *node, const struct gr_floors *floors, bool sync);
+// No row of the partition is below its floors any more.
+void gr_floors_swept(struct gr_node *node, uint32_t partition);
+// A hint is kept; none is any more.
+void gr_floors_tray(struct gr_node *node, const struct gr_hint *hint);
+void gr_floors_tray_empty(struct gr_node *node);
+void gr_floors_deinit(struct gr_node *node);
+
+// floors-1. What is left is in node->scratch.
+static inline void gr_floors_cut(
+    struct gr_node *node, uint32_t partition, const struct gr_key *key, struct gr_record *record)
+{
+    if (node->floored)
+        *record =
+            gr_floor_cut(&node->scratch, &node->partition[partition].floors, key->bucket, record);
+}
+
 // ---- horizon.c -------------------------------------------------------------------------------
 
 // The ring, a life, or what is kept here has changed.
@@ -299,6 +320,7 @@ struct gr_page {
     struct gr_map_node by_ticket;
     void (*on_read)(struct gr_node *node, const struct gr_page *page, const struct gr_event *event);
     struct gr_range *range; // NULL: it was closed, the page is for nobody
+    uint32_t partition;
     uint64_t call;
     uint16_t peer;
     uint64_t peer_call;
@@ -352,6 +374,8 @@ void gr_range_ask(struct gr_node *node, struct gr_range *range, uint32_t limit);
 // Something came (`before` nothing), went or changed in what the range has read.
 void gr_tally_add(struct gr_node *node, struct gr_range *range, gr_cursor cursor,
     struct gr_sum before, struct gr_sum after, int counted);
+// That is among the keys that this node counts.
+void gr_tally_mix(struct gr_node *node, const struct gr_key *key, const struct gr_record *stored);
 // The leaf hash of a record as it is stored here.
 struct gr_sum gr_tally_hash(
     struct gr_node *node, const struct gr_key *key, const struct gr_record *stored);

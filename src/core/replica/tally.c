@@ -142,6 +142,15 @@ struct gr_sum gr_tally_hash(
     return gr_merkle_hash(&node->scratch, key, &hashed);
 }
 
+void gr_tally_mix(struct gr_node *node, const struct gr_key *key, const struct gr_record *stored)
+{
+    if (key->bucket.size != sizeof GR_BUCKET_FIRST - 1 ||
+        memcmp(key->bucket.data, GR_BUCKET_FIRST, sizeof GR_BUCKET_FIRST - 1) != 0)
+        node->mixture |= GR_MIXED_BUCKETS;
+    for (struct gr_siblings all = {.of = stored}; gr_siblings_next(&all);)
+        node->mixture |= all.at->expires.ms != 0 ? GR_MIXED_DUE : 0;
+}
+
 static void take_note(struct gr_range *range, const struct gr_range_note *note)
 {
     gr_assert(range->note_count == 0 || range->note[range->note_count - 1].number <= note->number);

@@ -89,6 +89,22 @@ bool gr_write_is_stale(const struct gr_keyop *op, const struct gr_record *record
     return op->kind == GR_KEYOP_EXPIRE && op->due.ms != 0 && !gr_record_ends_in(record, op->due);
 }
 
+// update-5. A value that is new stands beside another.
+static bool is_contested(const struct gr_record *before, const struct gr_record *after)
+{
+    for (struct gr_siblings all = {.of = after}; gr_siblings_next(&all);) {
+        const struct gr_record *row = all.in == NULL ? after : &all.in->record;
+        if (row->count == 1 || all.at->share || gr_record_has(before, &all) != NULL)
+            continue;
+        for (const struct gr_sibling *other = row->sibling; other < row->sibling + row->count;
+             other++)
+            if (other != all.at && !other->share &&
+                ((other->origin.id.number | all.at->origin.id.number) & GR_ORIGIN_CONDITIONAL))
+                return true;
+    }
+    return false;
+}
+
 void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_record *before,
     const struct gr_record *after, const struct gr_record *incoming)
 {
@@ -133,6 +149,10 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
     node->stats.replica_writes++;
     if (after->folder != NULL && gr_value_is_mixed(after) && !gr_value_is_mixed(before))
         node->stats.type_conflicts++;
+    if (after->count > 1 || after->folder != NULL)
+        node->stats.conditional_conflicts += is_contested(before, after);
+    if (before->count == 0 || write.due_add_count > 0)
+        gr_tally_mix(node, &op->key, after);
     gr_holder_wrote(node);
     op->latch->version++;
     if (gone)

@@ -169,7 +169,7 @@ GR_MUST_USE enum gr_err gr_hint_keep(struct gr_node *node, const struct gr_messa
 void gr_hint_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 // What is owed to the member of that id; made if there is none.
 struct gr_owed *gr_hint_owed(struct gr_node *node, uint64_t owner);
-// One was there when this run began.
+// One is kept, or was there when this run began.
 void gr_hint_loaded(struct gr_node *node, const struct gr_hint *hint);
 // False if the ticket is not of this file.
 bool gr_hint_on_done(struct gr_node *node, const struct gr_event *event);
@@ -213,6 +213,17 @@ void gr_update_start(struct gr_node *node, const struct gr_request *request);
 GR_MUST_USE enum gr_err gr_edit(struct gr_node *node, const struct gr_request *request,
     const struct gr_result *read, struct gr_arena *arena, struct gr_write *write,
     struct gr_result *result);
+
+// ---- flush.c --------------------------------------------------------------------------------
+
+void gr_flush_start(struct gr_node *node, const struct gr_request *request);
+void gr_flush_timer(struct gr_node *node, struct gr_call *call);
+void gr_flush_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
+// BOOKED, or ACK.
+void gr_flush_on_answer(
+    struct gr_node *node, struct gr_call *call, uint16_t member, const struct gr_message *message);
+// A peer's BOOKS; or FLOOR, whose floors were raised.
+void gr_flush_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 
 // ---- keys.c ---------------------------------------------------------------------------------
 

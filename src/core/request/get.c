@@ -66,6 +66,7 @@ static void merge_all(struct gr_node *node, struct gr_get *get)
         if (get->stood_in >> i & 1)
             merged = gr_record_merge(&node->scratch, &merged, &get->hints[i]);
     }
+    gr_floors_cut(node, get->partition, &get->key, &merged);
     // Values stay where they are: in the copies of the replicas' states.
     get->merged = gr_record_borrow(&get->call.arena, &merged);
 }

@@ -137,6 +137,7 @@ static uint64_t oldest_of(const struct gr_hint *hint)
 void gr_hint_loaded(struct gr_node *node, const struct gr_hint *hint)
 {
     gr_horizon_kept(node, oldest_of(hint));
+    gr_floors_tray(node, hint);
 }
 
 // All have gone: none names an actor any more.
@@ -145,8 +146,10 @@ static void note_gone(struct gr_node *node)
     uint64_t count = 0;
     for (uint32_t i = 0; i < node->owed_count; i++)
         count += node->owed[i]->count;
-    if (count == 0)
-        node->horizon.oldest = UINT64_MAX;
+    if (count > 0)
+        return;
+    node->horizon.oldest = UINT64_MAX;
+    gr_floors_tray_empty(node);
 }
 
 static void count_kept(struct gr_node *node, const struct gr_hint *hint)
@@ -155,7 +158,7 @@ static void count_kept(struct gr_node *node, const struct gr_hint *hint)
     struct gr_owed *owed = gr_hint_owed(node, hint->owner);
     size_t bytes = gr_hint_bytes(hint);
     owed->count++;
-    gr_horizon_kept(node, oldest_of(hint));
+    gr_hint_loaded(node, hint);
     note_misaddressed(node, owed, hint);
     owed->oldest = earlier(owed->oldest, hint->since);
     owed->walked = earlier(owed->walked, hint->since); // the walk may have passed its place

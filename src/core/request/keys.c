@@ -59,6 +59,7 @@ static void on_read(struct gr_node *node, const struct gr_page *read, const stru
         .entry = event->entry,
         .entry_count = event->entry_count,
         .cursor = event->cursor,
+        .floors = node->partition[read->partition].floors,
     };
     if (read->call == 0) {
         (void)gr_node_send(node, read->peer, &page);
@@ -74,6 +75,7 @@ static void read_page(
 {
     gr_assert(partition < node->ring->partitions);
     want.on_read = on_read;
+    want.partition = partition;
     (void)gr_page_ask(
         node, &want, &(struct gr_effect){.partition = partition, .cursor = cursor, .limit = limit});
 }
@@ -87,11 +89,19 @@ static int64_t count_partitions(
     return keys;
 }
 
+// Of a partition that was not scrubbed yet nothing is known.
+static uint8_t mixture_of(const struct gr_node *node)
+{
+    return (uint8_t)(node->mixture | (node->stats.uncleared > 0 ? GR_MIXED_FLUSHED : 0) |
+                     (node->stats.unread > 0 ? GR_MIXED_BUCKETS | GR_MIXED_DUE : 0));
+}
+
 void gr_keys_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     gr_assert(message->type == GR_MSG_SCAN || message->type == GR_MSG_COUNT);
     if (message->type == GR_MSG_COUNT) {
-        struct gr_message counted = {.type = GR_MSG_COUNTED, .id = message->id};
+        struct gr_message counted = {
+            .type = GR_MSG_COUNTED, .id = message->id, .mixture = mixture_of(node)};
         for (uint32_t i = 0; i < message->partition_count; i++)
             if (message->partition_list[i] >= node->ring->partitions)
                 counted.status = GR_ERR_INVALID;
@@ -142,7 +152,7 @@ static void answer(struct gr_node *node, struct gr_keys *scan, enum gr_err err)
 
 static void show(struct gr_keys *scan, const struct gr_key *key)
 {
-    if (!gr_bytes_equal(key->bucket, scan->bucket))
+    if (scan->bucket.size > 0 && !gr_bytes_equal(key->bucket, scan->bucket))
         return;
     gr_assert(scan->key_count <= scan->key_capacity);
     if (scan->key_count == scan->key_capacity) {
@@ -186,6 +196,7 @@ static bool alive(struct gr_node *node, struct gr_keys *scan, const struct gr_ke
         held.context = gr_context_join(&node->scratch, &held.context, &page->fill);
         merged = gr_record_merge(&node->scratch, &merged, &held);
     }
+    gr_floors_cut(node, scan->partition, key, &merged);
     enum gr_type type = gr_value_of(&node->scratch, &merged, node->wall).type;
     return type != GR_TYPE_NONE && (scan->type == GR_TYPE_NONE || type == scan->type);
 }
@@ -360,6 +371,7 @@ void gr_keys_start(struct gr_node *node, const struct gr_request *request)
 struct gr_count {
     struct gr_call call;
     int64_t keys;
+    uint8_t mixture;
     bool *asked; // by member: it has not counted yet
     uint16_t members;
     uint32_t waiting; // how many
@@ -375,6 +387,7 @@ static void answer_count(struct gr_node *node, struct gr_count *count, enum gr_e
         .timeout = gr_call_waited(node, &count->call, node->config.read_timeout),
         .now = node->wall,
         .count = count->keys,
+        .mixture = count->mixture | mixture_of(node),
     };
     gr_asker_tell(node, &count->call.asker, &result, true);
     gr_call_free(node, &count->call);
@@ -394,6 +407,7 @@ void gr_count_on_counted(
         return;
     }
     count->keys += message->count;
+    count->mixture |= message->mixture;
     if (--count->waiting == 0)
         answer_count(node, count, GR_OK);
 }

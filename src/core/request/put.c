@@ -93,6 +93,7 @@ static void answer(struct gr_node *node, struct gr_put *put, enum gr_outcome out
         .expires = put->write.expires,
         .hybrid_needed = put->time_needed,
         .old_value = put->shown,
+        .integer = put->write.remove && !put->write.exact,
     };
     gr_number sum;
     if (adds(put) && gr_number_read_whole(put->shown, &sum))

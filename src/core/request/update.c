@@ -13,6 +13,8 @@
 //   update-3  An absent or due value is left alone: nothing is written for it.
 //   update-4  What only adds to a key is written also where R cannot be had, over what could be read: it is
 //       always writable. An increment is read first only if an owner wants that (count-2).
+//   update-5  A condition is tested against what R replicas show, so two writes may both find it true. Neither
+//       replaces the other (update-1); they are marked, and replicas count when one meets a sibling.
 #include "core/request/coordinate.h"
 
 #include <string.h>
@@ -83,18 +85,22 @@ static struct effect append(struct gr_update *update, const struct gr_sibling *o
 {
     struct gr_bytes add = update->request.value;
     size_t old_size = old == NULL ? 0 : old->value.size;
-    if (old_size + add.size > GR_VALUE_BYTES_MAX)
+    bool patch = update->request.verb == GR_VERB_PATCH;
+    size_t at = patch ? update->request.limit : old_size, size = GR_MAX(old_size, at + add.size);
+    if (patch && add.size == 0)
+        return (struct effect){.integer = (int64_t)old_size};
+    if (size > GR_VALUE_BYTES_MAX)
         return (struct effect){.err = GR_ERR_LIMIT_VALUE};
-    uint8_t *bytes = gr_arena_take(&update->call.arena, old_size + add.size);
+    uint8_t *bytes = gr_arena_take_zero(&update->call.arena, size);
     if (old_size > 0)
         memcpy(bytes, old->value.data, old_size);
     if (add.size > 0)
-        memcpy(bytes + old_size, add.data, add.size);
+        memcpy(bytes + at, add.data, add.size);
     return (struct effect){
         .write = true,
-        .value = gr_bytes(bytes, old_size + add.size),
+        .value = gr_bytes(bytes, size),
         .expires = old == NULL ? (struct gr_wall){0} : old->expires,
-        .integer = (int64_t)(old_size + add.size),
+        .integer = (int64_t)size,
     };
 }
 
@@ -107,12 +113,13 @@ static struct effect compute(struct gr_update *update, const struct gr_sibling *
     struct effect none = {0};
     switch (request->verb) {
     case GR_VERB_SET:
-        if (request->xx && old == NULL)
+        if (old == NULL ? request->xx : request->nx)
             return none;
         if (request->keep_ttl && old != NULL)
             expires = old->expires;
         return (struct effect){.write = true, .value = request->value, .expires = expires};
     case GR_VERB_APPEND:
+    case GR_VERB_PATCH:
         return append(update, old);
     case GR_VERB_DELETE:
     case GR_VERB_GETDEL:
@@ -166,15 +173,19 @@ static bool is_edit(enum gr_verb verb)
 
 static bool needs_string(const struct gr_request *request)
 {
-    return request->want_old || request->verb == GR_VERB_APPEND || request->verb == GR_VERB_GETEX ||
-           request->verb == GR_VERB_GETDEL;
+    return request->want_old || request->verb == GR_VERB_APPEND || request->verb == GR_VERB_PATCH ||
+           request->verb == GR_VERB_GETEX || request->verb == GR_VERB_GETDEL;
 }
 
 static struct gr_write write_of(struct gr_node *node, const struct gr_request *request)
 {
     struct gr_request_id id = gr_node_request_id(node, request->id);
-    return (struct gr_write){
-        .id = id, .origin.id = id, .w = request->w, .pw = request->pw, .dw = request->dw};
+    uint64_t mark = request->nx || request->over != NULL ? GR_ORIGIN_CONDITIONAL : 0; // update-5
+    return (struct gr_write){.id = id,
+        .origin.id = {id.run, id.number | mark},
+        .w = request->w,
+        .pw = request->pw,
+        .dw = request->dw};
 }
 
 static void put(struct gr_node *node, const struct gr_asker *asker,
@@ -366,12 +377,19 @@ void gr_update_start(struct gr_node *node, const struct gr_request *request)
     gr_assert(request->op == GR_OP_UPDATE);
     struct gr_asker asker = gr_asker_client(node, request);
     enum gr_verb verb = request->verb;
-    if (verb == GR_VERB_SET && !request->xx && !request->keep_ttl && !request->want_old) {
+    const struct gr_record *over = GR_RULE(node, OVER_UNSEEN) ? request->over : NULL;
+    bool asks = request->nx || request->xx || request->keep_ttl || request->want_old;
+    if ((verb == GR_VERB_SET && !asks) || (verb == GR_VERB_DELETE && over != NULL)) {
         struct gr_write write = write_of(node, request);
-        write.origin.time = gr_node_hybrid(node, 0);
+        write.origin.time = gr_node_hybrid(node, over == NULL ? 0 : gr_record_time_max(over));
         write.expires = request->expires;
-        write.plain = true;
+        write.plain = over == NULL;
+        write.remove = verb == GR_VERB_DELETE;
         write.value = request->value;
+        if (over != NULL) {
+            write.shares = *over;
+            write.context = over->context;
+        }
         put(node, &asker, request, &write);
     } else if ((verb == GR_VERB_ADD || is_edit(verb)) && node->config.spoken < GR_SPOKEN_COUNTS) {
         refuse(node, &asker, GR_ERR_OLD_MEMBER);

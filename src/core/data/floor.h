@@ -1,0 +1,32 @@
+// Floors: all of a bucket that was there at some moment is gone.
+#ifndef GR_CORE_DATA_FLOOR_H
+#define GR_CORE_DATA_FLOOR_H
+
+#include "core/data/folder.h"
+
+struct gr_floor {
+    uint32_t partition;
+    struct gr_bytes bucket; // empty: every bucket
+    struct gr_clock below;  // the writes that are gone
+    bool swept;             // of a store's own: none of its rows is below it
+    bool unwritten;         // of a node's own: its store took no writes when it came
+};
+
+// Borrowed, but for those of a node's partition.
+struct gr_floors {
+    struct gr_floor *floor;
+    uint32_t count;
+};
+
+// Of floors of the record's partition: one of its siblings is below one.
+bool gr_floor_hits(
+    const struct gr_floors *floors, struct gr_bytes bucket, const struct gr_record *record);
+// The record without those, in `arena`. Its contexts stay as they are.
+struct gr_record gr_floor_cut(struct gr_arena *arena, const struct gr_floors *floors,
+    struct gr_bytes bucket, const struct gr_record *record);
+// What is filled with that clock says all that the floors do.
+bool gr_floor_is_in_base(const struct gr_floors *floors, const struct gr_clock *clock);
+// The same on every node that has these floors; 0 of none.
+uint64_t gr_floor_hash(const struct gr_floors *floors);
+
+#endif

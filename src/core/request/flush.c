@@ -1,0 +1,296 @@
+// One flush: all keys of a bucket go, in three rounds, however many they are (data/floor.c).
+//
+//   flush-1  The floor of a partition is the join of the dots that all who answer have, those behind gaps too.
+//       R of its owners must be among them, for every partition; else nothing is done.
+//   flush-2  What is on its way to owners (hints, a partition that changes hands) is asked for before they are:
+//       else it could leave the one after the other has answered.
+//   flush-3  It is done when W owners of each partition have their floors on the disk. It waits for all members
+//       that are up, so that in a cluster where nothing is wrong none shows anything afterwards.
+//
+//   start -> TRAYS -all have answered, or time is up-> BOOKS -likewise-> FLOORS -likewise-> answered
+//
+// Owns: a clock for each partition, in the call's arena. Bounds: those; three times the write timeout.
+#include "core/request/coordinate.h"
+
+#include <string.h>
+
+enum round { TRAYS, BOOKS, FLOORS };
+enum member { LEFT_OUT, ASKED, ANSWERED };
+
+struct flush {
+    struct gr_call call;
+    enum round round;
+    uint8_t r, w;
+    uint8_t *member; // enum member
+    uint16_t members;
+    uint32_t waiting;
+    struct gr_floor *floor; // by partition,
+    uint8_t *read;          // and the positions whose books it has, a bit each
+};
+
+// ---- who is asked ------------------------------------------------------------------------------
+
+// In `arena`: never changed, never freed.
+static struct gr_clock kept(struct gr_arena *arena, const struct gr_clock *clock)
+{
+    struct gr_clock copy = {
+        gr_arena_array(arena, struct gr_clock_row, clock->count), clock->count, clock->count};
+    for (uint32_t i = 0; i < clock->count; i++) {
+        struct gr_clock_row *row = &copy.row[i];
+        *row = clock->row[i];
+        row->interval_capacity = row->interval_count;
+        struct gr_bytes bytes =
+            gr_bytes(row->interval, row->interval_count * sizeof *row->interval);
+        row->interval = bytes.size == 0 ? NULL : (void *)gr_arena_copy(arena, bytes).data;
+    }
+    return copy;
+}
+
+static void join(struct gr_arena *arena, struct gr_clock *clock, const struct gr_clock *other)
+{
+    if (clock->count == 0) {
+        *clock = kept(arena, other);
+    } else if (!gr_clock_includes(clock, other)) {
+        struct gr_clock both = gr_clock_copy(clock);
+        gr_clock_join(&both, other);
+        *clock = kept(arena, &both);
+        gr_clock_deinit(&both);
+    }
+}
+
+// The canaries of flush-1.
+static struct gr_clock without_gaps(struct gr_node *node, const struct gr_clock *clock)
+{
+    struct gr_clock said = kept(&node->scratch, clock);
+    said.count = 0;
+    for (const struct gr_clock_row *row = clock->row; row < clock->row + clock->count; row++) {
+        bool highest = row->interval_count > 0 && !GR_RULE(node, FLOOR_HIGHEST);
+        uint64_t base = highest ? row->interval[row->interval_count - 1].last : row->base;
+        if (base > 0)
+            said.row[said.count++] = (struct gr_clock_row){.actor = row->actor, .base = base};
+    }
+    return said;
+}
+
+static struct gr_message books(struct gr_node *node, uint64_t id, bool trays)
+{
+    uint16_t *partition = gr_arena_array(&node->scratch, uint16_t, node->ring->partitions);
+    struct gr_clock *clock =
+        gr_arena_array(&node->scratch, struct gr_clock, node->ring->partitions);
+    uint32_t count = 0;
+    for (uint32_t at = 0; at < node->ring->partitions; at++) {
+        const struct gr_partition *p = &node->partition[at];
+        bool shows = gr_holder_shows(node, at) && p->damage == NULL;
+        clock[count] = trays && shows && gr_holder_owns(node, at) ? (struct gr_clock){0} : p->clock;
+        if (trays && p->tray.count > 0 && GR_RULE(node, NO_TRAYS))
+            join(&node->scratch, &clock[count], &p->tray);
+        if (clock[count].count > 0 &&
+            (!GR_RULE(node, FLOOR_BASES) || !GR_RULE(node, FLOOR_HIGHEST)))
+            clock[count] = without_gaps(node, &clock[count]);
+        partition[count] = (uint16_t)at;
+        count += trays ? clock[count].count > 0 : shows;
+    }
+    return (struct gr_message){.type = GR_MSG_BOOKED,
+        .id = id,
+        .bare = trays,
+        .partition_list = partition,
+        .partition_count = count,
+        .clock_list = clock,
+        .clock_count = count};
+}
+
+static void on_durable(
+    struct gr_node *node, const struct gr_keyop *op, enum gr_err err, bool durable)
+{
+    struct gr_message ack = {
+        .type = GR_MSG_ACK, .id = op->peer_call, .status = err, .durable = durable};
+    struct gr_call *own =
+        op->peer == node->config.self ? gr_call_find(node, GR_CALL_FLUSH, ack.id) : NULL;
+    if (op->peer != node->config.self)
+        (void)gr_node_send(node, op->peer, &ack);
+    else if (own != NULL)
+        gr_flush_on_answer(node, own, op->peer, &ack);
+}
+
+static const struct gr_keyop_to to_asker = {.stored = on_durable};
+
+// flush-3. `member` may be this node.
+static void acknowledge(struct gr_node *node, uint16_t member, uint64_t id)
+{
+    struct gr_keyop *op =
+        node->store != GR_OK ? NULL : gr_keyop_new(node, GR_KEYOP_COVERED, &(struct gr_key){0}, 0);
+    if (op == NULL) {
+        on_durable(node, &(struct gr_keyop){.peer = member, .peer_call = id}, GR_ERR_BUSY, false);
+        return;
+    }
+    node->memory += op->arena.bytes;
+    op->to = &to_asker;
+    op->peer = member;
+    op->peer_call = id;
+    op->durable = true;
+    op->write_number = node->writes;
+    gr_keyop_wait(node, op);
+}
+
+void gr_flush_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+{
+    if (message->type == GR_MSG_FLOOR) {
+        acknowledge(node, peer, message->id);
+        return;
+    }
+    struct gr_message booked = books(node, message->id, message->bare);
+    (void)gr_node_send(node, peer, &booked);
+}
+
+// ---- who asks ----------------------------------------------------------------------------------
+
+static void answer(struct gr_node *node, struct flush *flush, uint32_t undone)
+{
+    bool written = flush->round == FLOORS;
+    gr_assert(written || undone > 0);
+    struct gr_result result = {.outcome = undone == 0 ? GR_DONE
+                                          : written   ? GR_INDETERMINATE
+                                                      : GR_REJECTED,
+        .err = undone == 0 ? GR_OK
+               : written   ? GR_ERR_WRITE_QUORUM
+                           : GR_ERR_QUORUM,
+        .count = undone,
+        .now = node->wall};
+    for (uint16_t m = 0; m < flush->members; m++)
+        result.unheard += flush->member[m] != ANSWERED && !node->ring->member[m].gone;
+    gr_asker_tell(node, &flush->call.asker, &result, true);
+    gr_call_free(node, &flush->call);
+}
+
+// flush-1, flush-3. Partitions of which too few have answered this round, or are there for the next.
+static uint32_t count_undone(struct gr_node *node, const struct flush *flush)
+{
+    uint32_t undone = 0;
+    for (uint32_t p = 0; p < node->ring->partitions && GR_RULE(node, FLOOR_ONE_OWNER); p++) {
+        struct gr_preference list = gr_holder_list(node, p);
+        struct gr_need r = gr_site_need(node->ring, &list, flush->r, node->config.self);
+        struct gr_need w = gr_site_need(node->ring, &list, flush->w, node->config.self);
+        unsigned there = 0;
+        for (uint8_t i = 0; i < list.n; i++)
+            there |= (unsigned)(list.voter[i] < flush->members &&
+                                flush->member[list.voter[i]] == ANSWERED)
+                     << i;
+        undone += !gr_need_met(&r, flush->read[p]) || !gr_need_met(&w, (uint8_t)there);
+    }
+    return undone;
+}
+
+// Who has answered the round before is waited for. Floors go to the others too.
+static void ask(struct gr_node *node, struct flush *flush, enum round round)
+{
+    gr_assert(flush->waiting == 0);
+    struct gr_message message = {.type = round == FLOORS ? GR_MSG_FLOOR : GR_MSG_BOOKS,
+        .id = flush->call.id,
+        .bare = round == TRAYS};
+    message.floors.floor = flush->floor;
+    for (uint32_t p = 0; p < node->ring->partitions && round == FLOORS; p++)
+        if (flush->floor[p].below.count > 0)
+            flush->floor[message.floors.count++] = flush->floor[p];
+    flush->round = round;
+    for (uint16_t m = 0; m < flush->members; m++) {
+        bool waited = flush->member[m] == ANSWERED;
+        bool sent = m == node->config.self ||
+                    ((waited || round == FLOORS) && gr_node_send(node, m, &message));
+        flush->member[m] = waited && sent ? ASKED : LEFT_OUT;
+        flush->waiting += waited && sent;
+    }
+    flush->call.deadline = gr_instant_after(node->now, flush->call.timeout);
+    gr_timer_set(&node->timers, &flush->call.timer, flush->call.deadline);
+    if (round == FLOORS) {
+        gr_floors_raise(node, &message.floors, true);
+        acknowledge(node, node->config.self, flush->call.id);
+        return;
+    }
+    struct gr_message own = books(node, flush->call.id, round == TRAYS);
+    gr_flush_on_answer(node, &flush->call, node->config.self, &own);
+}
+
+static void end_round(struct gr_node *node, struct flush *flush)
+{
+    flush->waiting = 0;
+    uint32_t undone = flush->round == TRAYS ? 0 : count_undone(node, flush);
+    if (flush->round == FLOORS || undone > 0)
+        answer(node, flush, undone);
+    else
+        ask(node, flush, flush->round + 1); // flush-2
+}
+
+static bool is_asked(const struct flush *flush, uint16_t member)
+{
+    return member < flush->members && flush->member[member] == ASKED;
+}
+
+static void one_less(struct gr_node *node, struct flush *flush, uint16_t member, enum member state)
+{
+    gr_assert(is_asked(flush, member) && flush->waiting > 0);
+    flush->member[member] = (uint8_t)state;
+    if (--flush->waiting == 0)
+        end_round(node, flush);
+}
+
+void gr_flush_on_answer(
+    struct gr_node *node, struct gr_call *call, uint16_t member, const struct gr_message *message)
+{
+    gr_assert(call->kind == GR_CALL_FLUSH);
+    struct flush *flush = (struct flush *)call;
+    enum round of = message->type == GR_MSG_ACK ? FLOORS : message->bare ? TRAYS : BOOKS;
+    if (!is_asked(flush, member) || of != flush->round)
+        return;
+    for (uint32_t i = 0; i < message->partition_count && of != FLOORS; i++) {
+        uint32_t p = message->partition_list[i];
+        if (p >= node->ring->partitions)
+            continue;
+        struct gr_preference list = gr_holder_list(node, p);
+        int position = gr_preference_voted(&list, member);
+        if (of == BOOKS && position >= 0)
+            flush->read[p] |= (uint8_t)(1U << position);
+        if (member == node->config.self || GR_RULE(node, ONE_BOOK))
+            join(&call->arena, &flush->floor[p].below, &message->clock_list[i]);
+    }
+    gr_call_account(node, call);
+    one_less(node, flush, member, message->status == GR_OK ? ANSWERED : LEFT_OUT);
+}
+
+void gr_flush_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer)
+{
+    gr_assert(call->kind == GR_CALL_FLUSH);
+    if (is_asked((struct flush *)call, peer))
+        one_less(node, (struct flush *)call, peer, LEFT_OUT);
+}
+
+void gr_flush_timer(struct gr_node *node, struct gr_call *call)
+{
+    gr_assert(call->kind == GR_CALL_FLUSH);
+    end_round(node, (struct flush *)call);
+}
+
+void gr_flush_start(struct gr_node *node, const struct gr_request *request)
+{
+    gr_assert(request->key.bucket.size <= GR_BUCKET_BYTES_MAX);
+    struct gr_asker asker = gr_asker_client(node, request);
+    bool old = node->config.spoken < GR_SPOKEN_FLOORS;
+    if (old || !gr_node_has_room(node, node->ring->partitions * sizeof(struct gr_floor))) {
+        struct gr_result refusal = {
+            .outcome = GR_REJECTED, .err = old ? GR_ERR_OLD_MEMBER : GR_ERR_BUSY};
+        gr_asker_tell(node, &asker, &refusal, true);
+        return;
+    }
+    struct flush *flush =
+        gr_call_new(node, GR_CALL_FLUSH, sizeof *flush, &asker, node->config.write_timeout);
+    struct gr_arena *arena = &flush->call.arena;
+    struct gr_bytes bucket = gr_arena_copy(arena, request->key.bucket);
+    flush->r = request->r;
+    flush->w = request->w;
+    flush->members = node->ring->member_count;
+    flush->member = memset(gr_arena_take(arena, flush->members), ANSWERED, flush->members);
+    flush->read = gr_arena_take_zero(arena, node->ring->partitions);
+    flush->floor = gr_arena_array(arena, struct gr_floor, node->ring->partitions);
+    for (uint32_t p = 0; p < node->ring->partitions; p++)
+        flush->floor[p] = (struct gr_floor){.partition = p, .bucket = bucket};
+    ask(node, flush, TRAYS);
+}

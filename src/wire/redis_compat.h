@@ -1,0 +1,9 @@
+// Every command of Redis and what it is here, as Markdown (docs/redis-compat.md).
+#ifndef GR_WIRE_REDIS_COMPAT_H
+#define GR_WIRE_REDIS_COMPAT_H
+
+#include "base/bytes.h"
+
+void gr_redis_compat(struct gr_writer *to);
+
+#endif

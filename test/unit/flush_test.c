@@ -1,0 +1,155 @@
+// Databases, flushes and conditions on three nodes, and each rule that they take.
+#include <stdio.h>
+
+#include "test/trio.h"
+
+static void databases(void)
+{
+    trio_expect(A, "MSET k 0 only 0", "OK");
+    trio_expect(B, "SELECT 1", "OK");
+    trio_expect(B, "HSET k f 1", "1");
+    trio_expect(B, "DBSIZE", "1");
+    trio_expect(C, "DBSIZE", "2");
+    trio_expect(A, "FLUSHDB", "OK");
+    trio_expect(C, "KEYS *", "[]");
+    trio_expect(C, "DBSIZE", "0");
+    trio_nothing_is_left("k");
+    trio_expect(B, "HGETALL k", "[f 1]");
+    trio_expect(B, "SCAN 0", "[0 [k]]");
+    trio_expect(A, "FLUSHALL", "OK");
+    trio_expect(B, "EXISTS k", "0");
+}
+
+static void through_one_who_has_missed_it(void)
+{
+    trio_cut(C);
+    trio_expect(A, "SET k 1", "OK");
+    trio_heal();
+    trio_expect(C, "FLUSHALL", "OK");
+    trio_everywhere("GET k", "nil");
+}
+
+static void one_is_away(void)
+{
+    trio_expect(A, "SET k 1", "OK");
+    trio_expect(A, "INCRBY n 5", "5");
+    trio_cut(C);
+    trio_expect(C, "FLUSHALL", "-TRYAGAIN");
+    trio_expect(A, "GET k", "1");
+    trio_expect(A, "FLUSHALL", "OK");
+    trio_pass(10000);
+    trio_heal();
+    trio_expect(C, "GET k", "nil");
+    trio_expect(C, "INCR n", "1");
+    for (int n = A; n < TRIO; n++)
+        trio_restart(n);
+    trio_nothing_is_left("k");
+    trio_everywhere("GET n", "1");
+}
+
+static void only_a_hint_has_it(void)
+{
+    trio_anew_with(2);
+    trio_cut(B);
+    trio_check(trio_ask(A, "GR.PUT k '' v W 2")[0] != '-', "C stands in");
+    trio_cut(A);
+    trio_link(B, C, true);
+    trio_expect(B, "FLUSHALL", "OK");
+    trio_nothing_is_left("k");
+}
+
+// B has the third write of A, and not the second.
+static void gaps(void)
+{
+    trio_expect(A, "SADD k first", "1");
+    trio_cut(A);
+    trio_expect(A, "SADD k second", "1");
+    trio_heal();
+    trio_expect(A, "SADD k third", "1");
+    trio_cut(A);
+    trio_expect(B, "FLUSHALL", "OK");
+    trio_mend();
+    trio_everywhere("SMEMBERS k", "[second]");
+}
+
+// C has the floor, and is then sent what lies below it by one who has not.
+static void late(void)
+{
+    trio_cut(C);
+    trio_expect(A, "SET k old", "OK");
+    trio_cut(A);
+    trio_link(B, C, true);
+    trio_expect(B, "FLUSHALL", "OK");
+    trio_pass(100);
+    trio_link(A, C, true);
+    trio_expect(A, "EXPIRE k 1000", "1");
+    trio_check(trio_stored(C, "k").count == 0, "it is not stored");
+    trio_nothing_is_left("k");
+}
+
+// Before the rows have gone.
+static void at_once(void)
+{
+    for (int i = 0; i < 20000; i++)
+        trio_ask(A, "SET %d v", i);
+    for (int i = 0; i < 8; i++)
+        trio_ask(A, "HSET h%d a 1 b 2", i);
+    trio_expect(A, "FLUSHALL", "OK");
+    for (int i = 0; i < 8; i++) {
+        trio_check(trio_ask(B, "HLEN h%d", i)[0] == '0', "it is empty");
+        trio_check(trio_ask(B, "HSET h%d a 3", i)[0] == '1', "the field is new");
+        trio_check(trio_ask(C, "HLEN h%d", i)[0] == '1', "it is the only one");
+    }
+    trio_check(gr_node_stats(trio_node(A)).uncleared > 0, "rows are left");
+    trio_everywhere("DBSIZE", "8");
+    trio_restart(A);
+    trio_mend();
+    trio_check(gr_node_stats(trio_node(A)).uncleared == 0, "a restart does not end the clearing");
+    trio_everywhere("HGETALL h0", "[a 3]");
+}
+
+static void both_succeed(void)
+{
+    trio_cut(A);
+    trio_expect(A, "SET lock a NX", "OK");
+    trio_expect(B, "SETNX lock b", "1");
+    trio_expect(C, "SETNX lock c", "0");
+    trio_mend();
+    trio_everywhere("GET lock", "b");
+    trio_check(trio_stored(C, "lock").count == 2, "both are kept");
+    trio_check(gr_node_stats(trio_node(C)).conditional_conflicts == 1, "it is counted");
+}
+
+static void both_watch(void)
+{
+    trio_expect(A, "SET k 0", "OK");
+    for (int n = A; n < TRIO; n++) {
+        trio_expect(n, "WATCH k", "OK");
+        trio_expect(n, "MULTI", "OK");
+        if (n == B)
+            trio_ask(n, "GET meanwhile");
+        trio_ask(n, "SET k %d", n + 1);
+    }
+    trio_begin(A, "EXEC");
+    trio_expect(B, "EXEC", "[nil OK]");
+    trio_expect(A, "", "[OK]");
+    trio_expect(C, "EXEC", "nil");
+    trio_check(trio_stored(C, "k").count == 2, "both are kept");
+    trio_check(gr_node_stats(trio_node(C)).conditional_conflicts == 1, "it is counted");
+}
+
+int main(void)
+{
+    static const struct trio_story stories[] = {
+        {"databases", databases, 2, {GR_CANARY_FLOOR_UNSWEPT}},
+        {"through one who has missed it", through_one_who_has_missed_it, 2, {GR_CANARY_ONE_BOOK}},
+        {"one is away", one_is_away, 2, {GR_CANARY_FLOOR_ONE_OWNER, GR_CANARY_FLOOR_SILENT}},
+        {"only a hint has it", only_a_hint_has_it, 1, {GR_CANARY_NO_TRAYS}},
+        {"gaps", gaps, 1, {GR_CANARY_FLOOR_BASES, GR_CANARY_FLOOR_HIGHEST}},
+        {"late", late, 1, {GR_CANARY_FLOOR_LEAKS}},
+        {"at once", at_once, 2, {GR_CANARY_FLOOR_PARTS}},
+        {"both succeed", both_succeed, 1, {GR_CANARY_NONE}},
+        {"both watch", both_watch, 2, {GR_CANARY_OVER_UNSEEN}},
+    };
+    return trio_tell(stories, GR_COUNT(stories));
+}
