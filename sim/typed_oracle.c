@@ -14,6 +14,7 @@
 //       all have answered, increments may go with their shares (floor-2).
 //
 // Where a disk has lost what it had acknowledged, 3 and 4 are not asked; nor 3 of the key that has all types.
+// Nor 4 of a text that was touched beside a member of frames 4: that is a new write, with the origin of the old.
 #include "sim/world.h"
 
 // Of each command the names under which a record has it. False: typed_oracle-2.
@@ -98,9 +99,11 @@ static const char *judge(struct sim *sim, int number, int name, bool there)
 {
     const struct sim_typed *typed = &sim->typed;
     const struct sim_typed_op *write = &typed->op[number];
-    bool may_go = !write->done || write->key == SIM_KEY_MIXED, must_go = false;
+    bool may_go = !write->done || write->key == SIM_KEY_MIXED, must_go = false, copied = false;
     for (int i = 0; i < typed->count; i++) {
         const struct sim_typed_op *by = &typed->op[i];
+        copied |= by->redraws && by->key == write->key && write->verb == GR_VERB_SET &&
+                  (by->ended == 0 || number < by->ended);
         if (by->flush && by->rejected == 0) { // typed_oracle-6
             bool heard = by->done && by->heard, adds = write->verb == GR_VERB_ADD;
             may_go |= by->ended == 0 || number < by->ended || (adds && !heard);
@@ -120,7 +123,7 @@ static const char *judge(struct sim *sim, int number, int name, bool there)
     if (is_lossy(sim))
         return NULL;
     if (there)
-        return must_go ? "is there, and was replaced" : NULL;
+        return must_go && !copied ? "is there, and was replaced" : NULL;
     return may_go ? NULL : "is lost";
 }
 

@@ -26,7 +26,8 @@
 //       too. Nobody waits for the answer; if it is not kept, an exchange brings the write. A site
 //       that is cut off from all others has more owners to remember than nodes to spare.
 //   sloppy_quorum-9  One who stood in for an owner that has voted after all is spare: before another
-//       seat is given up, one that does not keep a hint for its owner yet does, and votes there.
+//       seat is given up, one that does not keep a hint for its owner yet does, and votes there. The seat
+//       waits while somebody may still come to be spare.
 //
 //   seat: owner asked --ack--> voted
 //           | passed on by another (sloppy_quorum-7), hedge delay over: asked from here
@@ -308,19 +309,23 @@ static void keep_too(struct gr_node *node, struct gr_put *put, uint8_t position)
     put->seat[position].keeper = keeper->member;
 }
 
-// sloppy_quorum-9. False: nobody is spare.
+// sloppy_quorum-9. False: nobody is spare, or may come to be.
 static bool ask_spare(struct gr_node *node, struct gr_put *put, uint8_t position)
 {
     gr_assert(!is_voted(put, position) && !is_waiting(put, position));
+    bool hope = false;
     for (int i = 0; i < put->asked_count && !put->answered; i++) {
         struct gr_asked *asked = &put->asked[i];
         uint8_t seat = asked->position;
         const struct gr_asked *voter = find_asked(put, put->list.voter[seat]);
+        if (seat == position || voter == NULL || voter == asked || is_newcomer(put, asked) ||
+            asked->member == put->seat[position].keeper) // whose hint would be the same
+            continue;
         // Both have said all that they will: what comes from now on is for the other seat.
-        if (seat == position || !asked->durable || voter == NULL || voter == asked ||
-            !voter->durable || is_newcomer(put, asked) ||
-            asked->member == put->seat[position].keeper || // whose hint would be the same
-            !send_delta(node, put, asked->member, position, NULL, 0))
+        bool spare = asked->durable && voter->durable;
+        hope |=
+            !spare && (asked->durable || !asked->answered) && (voter->durable || !voter->answered);
+        if (!spare || !send_delta(node, put, asked->member, position, NULL, 0))
             continue;
         gr_probe(&node->probes, GR_PROBE_PUT_SPARE);
         put->seat[seat].asked = (int)(voter - put->asked);
@@ -331,7 +336,7 @@ static bool ask_spare(struct gr_node *node, struct gr_put *put, uint8_t position
             .asked_at = node->now};
         return true;
     }
-    return false;
+    return hope;
 }
 
 // Asks the next healthy node of the walk to stand in. When nobody is left, and nobody who was asked
@@ -361,6 +366,14 @@ static void stand_in(struct gr_node *node, struct gr_put *put, uint8_t position)
         return;
     (void)gr_quorum_vote(
         &put->quorum, position, seat->doubtful ? GR_VOTE_MUTE : GR_VOTE_NO, GR_VOTER_AWAY, false);
+}
+
+// sloppy_quorum-9. Somebody has answered, or never will.
+static void look_for_spares(struct gr_node *node, struct gr_put *put)
+{
+    for (uint8_t i = 0; i < put->quorum.n; i++)
+        if (put->seat[i].closed && !is_voted(put, i))
+            stand_in(node, put, i);
 }
 
 bool gr_sloppy_open(const struct gr_put *put)
@@ -462,6 +475,7 @@ static void on_answer(
     } else if (first && !is_voted(put, position) && position != put->own) {
         stand_in(node, put, position);
     }
+    look_for_spares(node, put);
     gr_put_count_votes(node, put);
 }
 
@@ -489,6 +503,7 @@ void gr_sloppy_on_link_down(struct gr_node *node, struct gr_put *put, uint16_t p
             !is_voted(put, behind->position) && !bypass(node, put, behind->position))
             stand_in(node, put, behind->position);
     }
+    look_for_spares(node, put);
     gr_put_count_votes(node, put);
 }
 
