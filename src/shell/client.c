@@ -44,6 +44,7 @@ struct gr_client {
     uv_timer_t timer;
     int handles;
     bool ended;               // the other side will send no more
+    bool lost;                // nor read: it is kept until its batch or script has ended
     size_t held;              // as clients->held counts it
     size_t unsent_last;       // at the last look
     uint64_t unsent_since_ms; // when it last changed
@@ -199,7 +200,8 @@ static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
 static void on_end(struct gr_stream *stream, const char *why)
 {
     struct gr_client *client = (struct gr_client *)stream;
-    if (why != NULL || client->session == NULL) {
+    client->lost |= why != NULL;
+    if (client->session == NULL || (client->lost && !gr_redis_is_midway(client->session))) {
         client_close(client);
         return;
     }
@@ -394,7 +396,8 @@ static void settle(struct gr_client *client)
     account(client, gr_redis_held(client->session));
     if (out->size > 0 && !stream->writing && !gr_redis_withholds(client->session))
         touch(client); // Answers that needed no step: the next round sends them.
-    if (gr_redis_closing(client->session) && gr_stream_unsent(stream, out) == 0)
+    if ((gr_redis_closing(client->session) && gr_stream_unsent(stream, out) == 0) ||
+        (client->lost && !gr_redis_is_midway(client->session)))
         client_close(client);
     else
         gr_stream_read(stream, wants_input(client));
@@ -408,8 +411,11 @@ bool gr_clients_flush(struct gr_server *server)
         if (client->stream.closing || client->session == NULL)
             continue;
         gr_list_append(&clients->flushed, at);
-        if (!gr_redis_withholds(client->session))
-            gr_stream_flush(&client->stream, gr_redis_output(client->session));
+        struct gr_writer *out = gr_redis_output(client->session);
+        if (client->lost)
+            out->size = client->stream.taken = 0;
+        else if (!gr_redis_withholds(client->session))
+            gr_stream_flush(&client->stream, out);
     }
     // Only when all have been sent: from here on sessions may step the node again (turn-1).
     for (struct gr_list_node *at; (at = gr_list_take(&clients->flushed)) != NULL;) {

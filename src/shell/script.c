@@ -46,6 +46,8 @@ __attribute__((weak, visibility("default"))) void __sanitizer_start_switch_fiber
     void **fake, const void *bottom, size_t size);
 __attribute__((weak, visibility("default"))) void __sanitizer_finish_switch_fiber(
     void *fake, const void **bottom, size_t *size);
+__attribute__((weak, visibility("default"))) void __asan_unpoison_memory_region(
+    const volatile void *from, size_t size);
 // NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
 
 // ---- what is known ---------------------------------------------------------------------------
@@ -288,6 +290,8 @@ static void end(struct gr_script *script)
     if (script->lua != NULL)
         lua_close(script->lua);
     gr_assert(script->bytes == 0);
+    if (script->stack != NULL && __asan_unpoison_memory_region != NULL)
+        __asan_unpoison_memory_region(script->stack, STACK_BYTES); // calls that never returned
     if (script->stack != NULL && scripts->stacks < GR_SCRIPT_STACKS_KEPT)
         scripts->stack[scripts->stacks++] = script->stack;
     else if (script->stack != NULL)

@@ -237,7 +237,9 @@ void gr_redis_timer(struct gr_redis *session);
 // business.
 struct gr_writer *gr_redis_output(struct gr_redis *session);
 void gr_redis_flushed(struct gr_redis *session);
-// True while the output shall wait: a batch runs, and who has sent it and hung up would end it half done.
+// A batch or a script has begun: to free the session would leave it half done.
+bool gr_redis_is_midway(const struct gr_redis *session);
+// True while the output shall wait: a batch runs, whose reply is one.
 bool gr_redis_withholds(const struct gr_redis *session);
 // False while commands wait for others to end, or for output to leave: stop reading.
 bool gr_redis_wants_input(const struct gr_redis *session);
