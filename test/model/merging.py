@@ -32,7 +32,7 @@ the merge, strip and fill that every key has. Nothing is new but the rules below
 One partition, three owners, up to two guests; random schedules of typed commands with splits, crashes
 that lose the unsynced tail, new pens, lost, late and doubled messages, hints, repairs, exchanges, and
 horizons (as a set of pens: bounded_clock.py has the rules). An oracle knows what every command had
-truly seen and says what must be shown. Four schedules in a hundred are directed. It is asked
+truly seen and says what must be shown. Five schedules in a hundred are directed. It is asked
 
   view      whenever a node knows the whole past of all that it knows, and at the end;
   lost      whether all that was on a disk is still known;
@@ -681,6 +681,16 @@ class World:
                 a.sync()
         a.crash()
 
+    def sum_without_its_dot(self) -> None:
+        """An increment reaches another owner by a repair only, and who counted it loses it."""
+        a, b, c = self.owners
+        for reached in (2, 0):
+            self.to = [b, c][:reached]
+            a.sync()
+            self.command(a, "k0", "incr", TEXT, None, 10)
+        b.receive(("k0", a.state("k0"), None, a.known["k0"]))
+        a.crash()
+
     def reset_lost(self) -> None:
         """An owner removes the share that his SET has reset, and loses the SET, which nobody else got."""
         a, b, c = self.owners
@@ -810,7 +820,7 @@ class World:
 
 def run(seed: int, steps: int = 100) -> list[str]:
     world = World(seed)
-    stories = {96: world.reset_lost, 97: world.half_repaired, 98: world.lost_between,
+    stories = {95: world.sum_without_its_dot, 96: world.reset_lost, 97: world.half_repaired, 98: world.lost_between,
                99: world.folded_meanwhile}
     if seed % 100 in stories:
         world.fields = ""

@@ -448,11 +448,23 @@ static void end(struct world *world)
 
 static struct world world;
 
+// GR_PROBE_COUNT: none.
+static enum gr_probe first_unreached(const struct gr_probes *reached)
+{
+    int p = 0;
+    while (p < GR_PROBE_COUNT &&
+           (reached->reached[p] > 0 || (p >= GR_PROBE_RING_ADOPTED && p <= GR_PROBE_HINT_OWN)))
+        p++;
+    return (enum gr_probe)p;
+}
+
 static void test_whatever_happens(void **state)
 {
     (void)state;
     struct gr_probes reached = {0};
-    for (uint64_t seed = 1; seed <= 300; seed++) {
+    for (uint64_t seed = 1; seed <= 300 || first_unreached(&reached) < GR_PROBE_COUNT; seed++) {
+        if (seed > 1500) // this test would show little
+            fail_msg("never reached: %s", gr_probe_text(first_unreached(&reached)));
         begin(&world, seed);
         for (int i = 0; i < 6000; i++)
             any_event(&world);
@@ -469,9 +481,6 @@ static void test_whatever_happens(void **state)
             reached.reached[p] += gr_node_probes(world.node)->reached[p];
         end(&world);
     }
-    for (int p = 0; p < GR_PROBE_COUNT; p++) // else this test would show little
-        if (reached.reached[p] == 0 && (p < GR_PROBE_RING_ADOPTED || p > GR_PROBE_HINT_OWN))
-            fail_msg("never reached: %s", gr_probe_text((enum gr_probe)p));
 }
 
 // A node may be freed in the middle of everything.

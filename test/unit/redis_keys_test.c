@@ -256,7 +256,7 @@ static void siblings(void **state)
         .acks = 2,
         .needed = 2,
         .now = host.wall,
-        .record = {sibling, 2, {.vv = seen, .vv_count = 2}}};
+        .record = {sibling, 2, {.vv = seen, .vv_count = 2}, NULL}};
     for (int due = 0; due < 2; due++) {
         sibling[0].expires.ms = due ? host.wall.ms : 0;
         say("GET a\r\nGR.GET a\r\n");
