@@ -128,6 +128,7 @@ struct gr_node {
     struct gr_instant back;    // when it last went on after a break: node-6
     struct gr_instant stored;  // when its store last answered
     struct gr_wall wall;
+    bool unsure; // of that
     gr_hybrid hybrid;
     uint64_t run;                     // random: names this run's requests
     enum gr_err store;                // GR_OK, or why the store takes no writes

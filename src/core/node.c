@@ -494,6 +494,7 @@ void gr_node_step(struct gr_node *node, const struct gr_event *event, struct gr_
     node->now = event->now;
     node->arrived = node->counted = (struct gr_instant){event->now.ns - event->waited.ns};
     node->wall = event->wall;
+    node->unsure = event->unsure;
     gr_arena_clear(&node->scratch);
     take(node, event);
     node->arrived = node->counted = node->now;

@@ -112,6 +112,7 @@ struct gr_event {
     enum gr_event_type type;
     struct gr_instant now; // never goes back
     struct gr_wall wall;   // may jump
+    bool unsure;           // of that time (time-6): nothing goes for good by it
     // REQUEST, MESSAGE: how long it has waited at this host before this step. Deadlines count from
     // its arrival, and what comes too late is refused (a request) or dropped (a peer's question).
     struct gr_span waited;

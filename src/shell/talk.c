@@ -82,6 +82,26 @@ bool gr_talks_ahead(const struct gr_server *server, uint16_t member, int64_t *re
     return gr_time_ahead(&server->talks.members.time, member == 0 ? 0 : machine_id(host), ret_ms);
 }
 
+// time-6: this one, and those of owners, but for programs that tell no time. Without a ring there may be any number.
+static void count_machines(struct gr_server *server)
+{
+    const struct gr_ring *ring = &server->roster.ring;
+    uint64_t machine[GR_MEMBERS_MAX] = {server->talks.members.time.machine};
+    uint16_t count = 1;
+    for (uint16_t m = 1; m < ring->member_count; m++) {
+        uint8_t version = gr_links_version(server, m);
+        if (ring->member[m].out || (version > 0 && version < TELLS_TIME))
+            continue;
+        uint16_t at = 0;
+        machine[count] = machine_id(ring->member[m].host);
+        while (machine[at] != machine[count])
+            at++;
+        count += at == count;
+    }
+    server->talks.members.time.machines =
+        server->roster.layout.version > 0 ? count : GR_MEMBERS_MAX;
+}
+
 // talk-2.
 bool gr_talks_know_time(struct gr_server *server)
 {
@@ -141,6 +161,7 @@ static void arm(struct gr_server *server)
 static void on_timer(uv_timer_t *timer)
 {
     struct gr_server *server = timer->data;
+    count_machines(server);
     gr_members_tick(&server->talks.members, instant_now());
     look_at_clock(server, 0);
     arm(server);
@@ -164,6 +185,7 @@ void gr_talks_init(struct gr_server *server)
 void gr_talks_begin(struct gr_server *server)
 {
     server->talks.members.time.machine = machine_id(server->roster.card.host);
+    count_machines(server);
     arm(server);
 }
 

@@ -114,6 +114,7 @@ static void step(struct gr_server *server, struct gr_event *event, struct gr_ins
     // talk-2: by 0 nothing has ended yet.
     event->wall =
         time->knows ? gr_time_at(time, gr_instant_after(now, turn->slept)) : (struct gr_wall){0};
+    event->unsure = !time->sure;
     event->waited.ns = GR_MAX(event->now.ns - arrived.ns, 0);
     turn->stepping = true;
     gr_node_step(server->node, event, &sink);

@@ -81,7 +81,7 @@ void gr_talk_encode(struct gr_writer *out, const struct gr_talk *talk)
         gr_write_u64(out, (uint64_t)talk->told.clock.ms);
         gr_write_u64(out, (uint64_t)talk->told.time.ms);
         gr_write_varint(out, (uint64_t)talk->told.ran_ms);
-        gr_write_u8(out, talk->told.knows);
+        gr_write_u8(out, (uint8_t)(talk->told.knows | talk->told.sure << 1));
         break;
     case GR_TALK_COUNT:
         gr_unreachable("a type of talk");
@@ -120,8 +120,9 @@ static struct gr_time_told read_told(struct gr_reader *in)
     told.time.ms = read_ms(in, gr_read_u64(in));
     told.ran_ms = read_ms(in, gr_read_varint(in));
     uint8_t knows = gr_read_u8(in);
-    told.knows = knows == 1;
-    if (told.machine == 0 || knows > 1)
+    told.knows = knows & 1;
+    told.sure = knows & 2;
+    if (told.machine == 0 || knows > 3)
         gr_reader_fail(in);
     return told;
 }

@@ -423,12 +423,56 @@ static void test_time_of_who_knows(void **state)
     const struct gr_wall right = {CLOCK_MS}, wrong = {CLOCK_MS + 86400000};
     gr_time_init(&time, now, wrong, GR_CANARY_NONE);
     time.machine = 1;
-    gr_time_hear(&time, &(struct gr_time_told){2, wrong, wrong, 100, false}, now, now);
+    gr_time_hear(&time, &(struct gr_time_told){2, wrong, wrong, 100, false, false}, now, now);
     assert_true(gr_time_at(&time, now).ms == wrong.ms && !time.was_told);
     assert_false(gr_time_tell(&time, now, wrong).knows);
-    gr_time_hear(&time, &(struct gr_time_told){3, right, right, 0, true}, now, now);
+    gr_time_hear(&time, &(struct gr_time_told){3, right, right, 0, true, false}, now, now);
     assert_true(gr_time_at(&time, now).ms == right.ms && time.was_told);
     gr_time_deinit(&time);
+}
+
+// Fewer than half of the clocks are wrong, and they are heard in any order. False: the node is not sure or not right
+// when it should be.
+static bool starts_right(struct gr_random *random, enum gr_canary canary)
+{
+    const struct gr_instant now = {4000000};
+    const struct gr_wall right = {CLOCK_MS},
+                         wrong = {
+                             CLOCK_MS + (gr_random_chance(random, 500) ? 86400000 : -86400000)};
+    uint16_t machines = (uint16_t)(3 + gr_random_below(random, 7));
+    int wrongs = (machines - 1) / 2 - 1;
+    bool good = true, was_told = false;
+    struct gr_time time;
+    gr_time_init(&time, now, wrong, canary);
+    time.machine = 1;
+    time.machines = machines;
+    for (uint64_t other = 2; other <= machines; other++) {
+        struct gr_wall clock = gr_random_chance(random, 600) && wrongs-- > 0 ? wrong : right;
+        bool sure = gr_random_chance(random, 300);
+        gr_time_hear(&time,
+            &(struct gr_time_told){
+                other, clock, sure ? right : wrong, 100, gr_random_chance(random, 500), sure},
+            now, now);
+        gr_time_look(&time, now, wrong);
+        was_told |= sure;
+        good &= time.sure ? gr_time_at(&time, now).ms == right.ms : !was_told && other < machines;
+    }
+    gr_time_deinit(&time);
+    return good;
+}
+
+// time-6.
+static void test_who_is_sure_is_right(void **state)
+{
+    (void)state;
+    struct gr_random random;
+    bool noticed = false;
+    gr_random_init(&random, 6);
+    for (int i = 0; i < 10000; i++) {
+        assert_true(starts_right(&random, GR_CANARY_NONE));
+        noticed |= !starts_right(&random, GR_CANARY_OWN_START);
+    }
+    assert_true(noticed);
 }
 
 // time-1: the way back takes long for a while, then the way there. Clocks are right, and so is the
@@ -445,7 +489,7 @@ static void test_time_over_slow_ways(void **state)
         int64_t there = i >= 200 ? 700 : 1, back = i >= 100 && i < 200 ? 900 : 1;
         for (uint64_t machine = 2; machine <= 3; machine++) {
             struct gr_wall clock = {CLOCK_MS + ms + there};
-            struct gr_time_told told = {machine, clock, clock, ms, true};
+            struct gr_time_told told = {machine, clock, clock, ms, true, false};
             gr_time_hear(&time, &told, (struct gr_instant){ms * 1000000},
                 (struct gr_instant){(ms + there + back) * 1000000});
         }
@@ -456,7 +500,7 @@ static void test_time_over_slow_ways(void **state)
         assert_true(off >= -2 && off <= 2);
     }
     struct gr_wall jumped = {CLOCK_MS + ms + 60000};
-    gr_time_hear(&time, &(struct gr_time_told){2, jumped, jumped, ms, true},
+    gr_time_hear(&time, &(struct gr_time_told){2, jumped, jumped, ms, true, false},
         (struct gr_instant){ms * 1000000}, (struct gr_instant){ms * 1000000});
     assert_true(gr_time_ahead(&time, 2, &off) && off >= 59998 && off <= 60002);
     gr_time_deinit(&time);
@@ -483,6 +527,7 @@ int main(void)
         cmocka_unit_test(test_turns),
         cmocka_unit_test(test_time),
         cmocka_unit_test(test_time_of_who_knows),
+        cmocka_unit_test(test_who_is_sure_is_right),
         cmocka_unit_test(test_time_over_slow_ways),
     };
     return cmocka_run_group_tests_name("members", tests, NULL, nothing_is_left);

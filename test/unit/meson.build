@@ -20,7 +20,7 @@ unit_tests = [
     ['assign', gr_core_dep],
     ['placement', gr_core_dep],
     ['facts', gr_core_dep],
-    ['members', gr_core_dep],
+    ['members', gr_core_canaries_dep],
     ['quorum', gr_core_dep],
     ['merkle', gr_core_dep],
     ['peer', gr_core_dep],

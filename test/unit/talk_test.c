@@ -51,7 +51,8 @@ static struct gr_talk draw(struct gr_random *random, enum gr_talk_type type, str
         talk.told = (struct gr_time_told){1 + gr_random_next(random) / 2,
             {(int64_t)gr_random_below(random, GR_TALK_MS_MAX + 1)},
             {(int64_t)gr_random_below(random, GR_TALK_MS_MAX + 1)},
-            (int64_t)gr_random_below(random, GR_TALK_MS_MAX + 1), gr_random_chance(random, 500)};
+            (int64_t)gr_random_below(random, GR_TALK_MS_MAX + 1), gr_random_chance(random, 500),
+            gr_random_chance(random, 500)};
     talk.fact_list = facts;
     talk.want_list = wants;
     return talk;
@@ -85,10 +86,10 @@ static void test_round_trip(void **state)
         assert_int_equal(heard.type, said.type);
         assert_true(heard.id == said.id && heard.digest == said.digest && heard.mask == said.mask &&
                     heard.member == said.member);
-        assert_true(heard.told.machine == said.told.machine &&
-                    heard.told.clock.ms == said.told.clock.ms &&
-                    heard.told.time.ms == said.told.time.ms &&
-                    heard.told.ran_ms == said.told.ran_ms && heard.told.knows == said.told.knows);
+        assert_true(
+            heard.told.machine == said.told.machine && heard.told.clock.ms == said.told.clock.ms &&
+            heard.told.time.ms == said.told.time.ms && heard.told.ran_ms == said.told.ran_ms &&
+            heard.told.knows == said.told.knows && heard.told.sure == said.told.sure);
         assert_int_equal(heard.bucket_count, said.bucket_count);
         if (heard.bucket_count > 0)
             assert_memory_equal(heard.bucket_list, buckets, sizeof buckets);

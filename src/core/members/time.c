@@ -16,6 +16,9 @@
 //       time.
 //   time-5  A node that starts takes over the time of the first who knows it. Its host says when it
 //       may be taken to know it itself, and lets nothing end before.
+//   time-6  The first clocks that a node hears may be the wrong ones. It is sure of its time once
+//       those not heard could not change it, or when it has it from one who is sure. From then on
+//       a machine that was not heard votes for the time as it stands.
 //
 // Source: test/model/expiry.py. Owns: the votes. Bounds: GR_MEMBERS_MAX machines.
 #include "core/members/time.h"
@@ -82,8 +85,11 @@ void gr_time_hear(struct gr_time *time, const struct gr_time_told *told, struct 
     gr_assert(time->count > 0 || !GR_RULE_OF(time->canary, HEARD_LAST)); // time-1
     bool is_older = time->count == 1 && told->ran_ms > ms_of(heard) - time->born_ms; // time-4
     bool is_first = told->knows && !time->was_told && !time->knows;                  // time-5
-    if ((is_older || is_first) && GR_RULE_OF(time->canary, OWN_START))
+    bool takes = time->sure == told->sure ? is_older || is_first : told->sure;       // time-6
+    if (takes && GR_RULE_OF(time->canary, OWN_START)) {
         time->stands_ms = narrowed(time->stands_ms, told->time.ms, asked, heard);
+        time->sure = told->sure;
+    }
     time->was_told |= told->knows;
     if (!GR_RULE_OF(time->canary, HEARD_LAST))
         time->count = 0;
@@ -96,16 +102,30 @@ void gr_time_hear(struct gr_time *time, const struct gr_time_told *told, struct 
     take(time, told->machine, narrowed(known, told->clock.ms, asked, heard));
 }
 
+// time-2. Where the votes put the time, if `unheard` more say `theirs`.
+static int64_t middle(const struct gr_time *time, int unheard, int64_t theirs)
+{
+    int all = time->count + unheard, place[2] = {(all - 1) / 2, all / 2};
+    int64_t ms[2];
+    gr_assert(unheard >= 0);
+    for (int i = 0; i < 2; i++) {
+        ms[i] = place[i] < time->count ? GR_MIN(theirs, time->vote[place[i]].ms) : theirs;
+        if (place[i] >= unheard)
+            ms[i] = GR_MAX(ms[i], time->vote[place[i] - unheard].ms);
+    }
+    gr_assert(ms[0] <= ms[1]);
+    return GR_MIN(GR_MAX(time->stands_ms, ms[0]), ms[1]);
+}
+
 void gr_time_look(struct gr_time *time, struct gr_instant now, struct gr_wall clock)
 {
     int64_t own = clock.ms - ms_of(now);
     take(time, 0, own);
     gr_assert(time->count > 0); // time-1
-    int64_t low = time->vote[(time->count - 1) / 2].ms, high = time->vote[time->count / 2].ms;
-    gr_assert(low <= high);
-    int64_t to = GR_MIN(GR_MAX(time->stands_ms, low), high); // time-2
+    int unheard = GR_MAX(time->machines - time->count, 0);
+    int64_t to = middle(time, time->sure ? unheard : 0, time->stands_ms); // time-6
     if (!GR_RULE_OF(time->canary, MIDDLE_LOW))
-        to = low;
+        to = time->vote[(time->count - 1) / 2].ms;
     if (!GR_RULE_OF(time->canary, OWN_CLOCK))
         to = own;
     int64_t jump = GR_MAX(to - time->stands_ms, time->stands_ms - to);
@@ -119,6 +139,9 @@ void gr_time_look(struct gr_time *time, struct gr_instant now, struct gr_wall cl
         return;
     time->stands_ms = to;
     time->since = GR_NEVER;
+    time->sure |=
+        time->machines > 0 && unheard < time->count && // time-6
+        middle(time, unheard, INT64_MAX) - middle(time, unheard, INT64_MIN) <= GR_TIME_NEAR_MS;
 }
 
 struct gr_wall gr_time_at(const struct gr_time *time, struct gr_instant now)
@@ -137,6 +160,7 @@ struct gr_time_told gr_time_tell(
         .time = gr_time_at(time, now),
         .ran_ms = ms_of(now) - time->born_ms,
         .knows = time->knows,
+        .sure = time->sure,
     };
 }
 

@@ -1,4 +1,4 @@
-// Time: what a node goes by, whatever the clock of its machine says (time-1 to time-5).
+// Time: what a node goes by, whatever the clock of its machine says (time-1 to time-6).
 #ifndef GR_CORE_MEMBERS_TIME_H
 #define GR_CORE_MEMBERS_TIME_H
 
@@ -14,6 +14,7 @@ struct gr_time_told {
     struct gr_wall time;  // that the node goes by
     int64_t ran_ms;       // how long it has run
     bool knows;           // it was told the time itself, or has found it with all the others
+    bool sure;            // time-6
 };
 
 // How far the clock of a machine is from the steady one of this node.
@@ -33,6 +34,8 @@ struct gr_time {
     struct gr_instant since; // when a jump of its own was seen that is not followed yet
     bool was_told;           // by one who knows the time
     bool knows;              // the host says so, and lets nothing end before
+    uint16_t machines;       // that the cluster has, as the host says; 0: it does not say
+    bool sure;               // time-6: before that the host lets nothing go for good
 };
 
 void gr_time_init(

@@ -7,7 +7,7 @@
 //
 //   expire-1  A key goes when each of its values has been due for `expire_rest` at every owner;
 //       where some cannot be asked, when more than half of the owners say so and it has been due
-//       for `expire_patience`.
+//       for `expire_patience`. A node that is not sure of the time (time-6) lets none go.
 //
 //   expire-2  The first owner that is up does it, the next ones a minute later each: one delete is
 //       enough.
@@ -31,6 +31,8 @@ static struct gr_wall before(struct gr_wall now, struct gr_span span)
 // expire-1. Whoever owns something may own what is due.
 struct gr_wall gr_expire_until(const struct gr_node *node)
 {
+    if (node->unsure)
+        return (struct gr_wall){0};
     bool all = GR_RULE(node, REAP_ALONE);
     for (uint16_t m = 0; m < node->ring->member_count && all; m++)
         if (!node->ring->member[m].out && !node->ring->member[m].gone && !gr_node_peer_up(node, m))
