@@ -337,9 +337,12 @@ static struct gr_redis_command *read_command(struct gr_redis *session)
     }
 }
 
+// Or may, once EXEC has read the watched keys.
 static bool runs_inner(const struct gr_redis *session)
 {
-    return session->run.script != NULL || session->batch.running;
+    return session->run.script != NULL || session->batch.running ||
+           (session->batch.open && session->last != NULL &&
+               session->last->run == gr_redis_run_exec);
 }
 
 // redis-7. False: it has to wait.
