@@ -60,6 +60,7 @@ ssl_dep = dependency('libssl', version: '>=3.0')
 # Used header-only, with XXH_INLINE_ALL.
 xxhash_dep = dependency('libxxhash').partial_dependency(compile_args: true, includes: true)
 lua_deps = [dependency('lua5.1'), dependency('lua5.1-cjson'), dependency('lua5.1-bitop')]
+argon2_dep = dependency('libargon2')
 cmocka_dep = dependency('cmocka', required: get_option('tests'))
 
 subdir('src/base')

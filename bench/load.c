@@ -28,8 +28,6 @@
 // Latency is from just before the write that carries the request to just after the read that
 // carries the end of its reply. All buffers are allocated at the start and never grow.
 #include <errno.h>
-#include <fcntl.h>
-#include <netinet/tcp.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -45,6 +43,7 @@
 #include "bench/histogram.h"
 #include "bench/options.h"
 #include "bench/seconds.h"
+#include "bench/socket.h"
 
 enum {
     KEY_BYTES = 14, // "key:" and ten digits
@@ -52,7 +51,6 @@ enum {
     REQUEST_EXTRA_BYTES = 160, // of a SET and its WAIT, without the value
     READ_BYTES = 1 << 16,
     EVENTS = 256,
-    CONNECT_S = 5,
     DRAIN_MS = 5000,
     PACE_NS = 100000,
     ERROR_WORDS = 16,
@@ -65,7 +63,7 @@ struct sent {
 };
 
 struct connection {
-    int fd; // -1 = lost
+    struct gr_socket socket; // -1 = lost
     bool wants_out;
     // The replies of the first operation that have come: its SET's (load-3), and whether that
     // failed.
@@ -241,8 +239,7 @@ static void lose(struct load *load, struct connection *connection, const char *w
     int64_t at_ns = now_ns();
     while (connection->count > 0)
         finish(load, connection, at_ns, gr_bytes_text(word));
-    close(connection->fd);
-    connection->fd = -1;
+    gr_socket_close(&connection->socket);
     load->open--;
 }
 
@@ -431,7 +428,7 @@ static void watch(struct load *load, struct connection *connection, int change)
 {
     struct epoll_event event = {
         .events = EPOLLIN | (connection->wants_out ? EPOLLOUT : 0), .data = {.ptr = connection}};
-    if (epoll_ctl(load->epoll, change, connection->fd, &event) != 0)
+    if (epoll_ctl(load->epoll, change, connection->socket.fd, &event) != 0)
         gr_hook_panic(__FILE__, __LINE__, strerror(errno));
 }
 
@@ -439,8 +436,8 @@ static void watch(struct load *load, struct connection *connection, int change)
 static bool flush(struct load *load, struct connection *connection)
 {
     while (connection->out_done < connection->out_size) {
-        ssize_t size = send(connection->fd, connection->out + connection->out_done,
-            connection->out_size - connection->out_done, MSG_NOSIGNAL);
+        ssize_t size = gr_socket_send(&connection->socket, connection->out + connection->out_done,
+            connection->out_size - connection->out_done);
         if (size < 0 && errno == EINTR)
             continue;
         if (size < 0 && errno != EAGAIN)
@@ -464,8 +461,8 @@ static bool flush(struct load *load, struct connection *connection)
 static void on_event(struct load *load, struct connection *connection, uint32_t events)
 {
     if ((events & (EPOLLIN | EPOLLHUP | EPOLLERR)) != 0) {
-        ssize_t size = recv(connection->fd, connection->in + connection->in_size,
-            load->in_bytes - connection->in_size, 0);
+        ssize_t size = gr_socket_receive(&connection->socket, connection->in + connection->in_size,
+            load->in_bytes - connection->in_size);
         if (size == 0 || (size < 0 && errno != EAGAIN && errno != EINTR)) {
             lose(load, connection, "CLOSED");
             return;
@@ -497,9 +494,9 @@ static void pace(struct load *load)
         if (due_ns(load) > at_ns || is_all_issued(load, at_ns))
             return;
         struct connection *connection = &load->connection[load->turn++ % load->options.connections];
-        if (connection->fd >= 0 && connection->out_size == 0)
+        if (connection->socket.fd >= 0 && connection->out_size == 0)
             top_up(load, connection);
-        if (connection->fd >= 0 && !flush(load, connection))
+        if (connection->socket.fd >= 0 && !flush(load, connection))
             lose(load, connection, "CLOSED");
     }
 }
@@ -538,7 +535,7 @@ static void run(struct load *load)
             on_event(load, event[i].data.ptr, event[i].events);
     }
     for (uint32_t i = 0; i < load->options.connections; i++) {
-        if (load->connection[i].fd >= 0)
+        if (load->connection[i].socket.fd >= 0)
             lose(load, &load->connection[i], "UNANSWERED");
     }
     for (; load->options.rate > 0 && !is_all_issued(load, now_ns()); load->issued++) {
@@ -553,18 +550,10 @@ static bool open_connection(struct load *load, uint32_t i)
 {
     struct connection *connection = &load->connection[i];
     const struct sockaddr_in *address = &load->options.address[i % load->options.addresses];
-    const struct timeval limit = {.tv_sec = CONNECT_S};
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), on = 1;
-    // The limit is for connect, and forgotten once the socket no longer blocks.
-    if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit)) != 0 ||
-        setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)) != 0 ||
-        connect(fd, (const struct sockaddr *)address, sizeof(*address)) != 0 ||
-        fcntl(fd, F_SETFL, O_NONBLOCK) != 0) {
-        fprintf(stderr, "load: cannot connect to port %d: %s\n", ntohs(address->sin_port),
-            strerror(errno));
+    struct gr_socket socket;
+    if (!gr_socket_open(&socket, address, load->options.tls_ca))
         return false;
-    }
-    *connection = (struct connection){.fd = fd,
+    *connection = (struct connection){.socket = socket,
         .sent = gr_hook_memory(NULL, load->options.pipeline * sizeof(struct sent)),
         .out = gr_hook_memory(NULL, load->out_bytes),
         .in = gr_hook_memory(NULL, load->in_bytes)};

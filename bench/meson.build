@@ -1,9 +1,9 @@
 # The load generator that bench/run drives. Built by `make bench` and by the tests, not by `make build`.
 executable(
     'load',
-    [gr_shell_hooks] + files('histogram.c', 'load.c', 'options.c', 'seconds.c'),
+    [gr_shell_hooks] + files('histogram.c', 'load.c', 'options.c', 'seconds.c', 'socket.c'),
     include_directories: [inc, inc_top],
-    dependencies: gr_base_dep,
+    dependencies: [gr_base_dep, ssl_dep],
     build_by_default: false,
 )
 

@@ -174,6 +174,8 @@ bool gr_load_options_parse(int argc, char **argv, struct gr_load_options *ret_op
             good = (options.seconds_file = value) != NULL;
         else if (strcmp(name, "--done-file") == 0)
             good = (options.done_file = value) != NULL;
+        else if (strcmp(name, "--tls-ca") == 0)
+            good = (options.tls_ca = value) != NULL;
         else if (strcmp(name, "-o") == 0)
             good = set_choice(name, value, "table", "json", &options.json);
         else
@@ -201,6 +203,7 @@ void gr_load_options_help(void)
     puts(
         "    --seconds-file FILE for each second a line of latencies and their counts\n"
         "    --done-file FILE    the number of each key whose SET was answered OK, one a line\n"
+        "    --tls-ca FILE       with TLS, trusting these CAs\n"
         "    -o table|json       one line for people, or for programs (table)\n"
         "\n"
         "Exit code: 0 all operations succeeded, 1 some did not, 2 the command line means nothing.");

@@ -30,6 +30,7 @@ struct gr_load_options {
     uint32_t seconds_max;
     const char *seconds_file; // what each second was like (seconds.h); NULL: nobody asks
     const char *done_file;    // keys of SETs that were answered OK; NULL: nobody asks
+    const char *tls_ca;       // NULL: plain text
     bool get;                 // else set
     bool fill;                // keys one after the other instead of at random
     bool json;

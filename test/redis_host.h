@@ -48,6 +48,8 @@ struct host {
     bool owes;
     const struct gr_node *node; // for GR.REPAIR; NULL: there is none
     struct gr_repair_ask repaired;
+    bool slow, hashing; // passwords are hashed by host_hashed; one waits for that
+    struct gr_digest hash;
 };
 
 static inline struct host_entry *host_find(struct host *host, struct gr_bytes key, bool make)
@@ -450,9 +452,67 @@ static inline const char *host_link(
     return host->peer_down ? "no such member" : NULL;
 }
 
+// Quick, and still another for each user.
+static inline bool host_hash(void *arg, struct gr_redis *session,
+    const struct gr_redis_password *password, struct gr_digest *ret_hash)
+{
+    struct host *host = arg;
+    gr_assert(session == host->session && !host->hashing);
+    host->hash = password->digest;
+    host->hash.byte[0] ^= (uint8_t)gr_user_id(password->user) | 1;
+    host->hashing = host->slow;
+    if (!host->slow)
+        *ret_hash = host->hash;
+    return !host->slow;
+}
+
+static inline void host_hashed(struct host *host)
+{
+    while (host->hashing) {
+        host->hashing = false;
+        gr_redis_hashed(host->session, &host->hash);
+    }
+}
+
+static inline bool host_has_room(void *arg, struct gr_bytes name)
+{
+    (void)name;
+    return ((struct host *)arg)->shared.users.count < GR_USERS_MAX;
+}
+
+static inline bool host_keep_users(
+    void *arg, const struct gr_bytes *name, uint32_t count, struct gr_bytes value, char *why)
+{
+    struct host *host = arg;
+    why[0] = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        gr_users_take(&host->shared.users, gr_user_id(name[i]), value);
+        gr_assert((gr_users_find(&host->shared.users, name[i]) != NULL) == (value.size > 0));
+    }
+    gr_redis_users_changed(host->session);
+    return true;
+}
+
+static inline void host_audit(void *arg, const struct gr_audit_event *event)
+{
+    (void)arg;
+    gr_assert(event->what.size > 0);
+}
+
+static inline bool host_ask_guard(
+    void *arg, enum gr_guard_ask what, int64_t number, const struct gr_resp *resp, char *why)
+{
+    (void)arg, (void)what, (void)number, (void)resp;
+    snprintf(why, GR_GUARD_WHY_BYTES, "ERR this host has neither TLS nor an audit");
+    return false;
+}
+
 static inline struct gr_redis *host_connect(struct host *host, const struct gr_redis_config *config)
 {
+    static const struct gr_redis_guard guard = {
+        host_hash, host_has_room, host_keep_users, host_audit, host_ask_guard};
     struct gr_redis_host face = {.host = host,
+        .guard = &guard,
         .shared = &host->shared,
         .agreed = host_agreed,
         .submit = host_submit,
@@ -499,6 +559,7 @@ static inline void host_close(struct host *host)
 {
     gr_redis_free(host->session);
     host_forget(host);
+    gr_redis_shared_deinit(&host->shared);
     gr_ring_deinit(&host->ring);
     gr_hook_memory(host->asked, 0);
     gr_hook_memory(host->entry, 0);

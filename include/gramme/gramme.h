@@ -76,6 +76,13 @@ GRAMME_API struct gramme_bytes gramme_text(const char *text);
 // 0 means 5000. Never NULL.
 GRAMME_API struct gramme *gramme_open(const char *address, unsigned timeout_ms);
 
+// From now on connections use TLS. The node's certificate must name the host of the address, and be of a CA in the PEM file
+// `ca_file`, or if that is NULL of one that the system trusts. If the file cannot be used, this call and all later ones are GRAMME_REJECTED, until one like it succeeds.
+GRAMME_API enum gramme_outcome gramme_use_tls(struct gramme *client, const char *ca_file);
+
+// From now on each connection logs in first. `user` may be NULL: "default". Both are copied. A wrong one is told by the next call, as WRONGPASS.
+GRAMME_API void gramme_use_login(struct gramme *client, const char *user, const char *password);
+
 // Closes the connection and frees everything the client owns. NULL is allowed.
 GRAMME_API void gramme_close(struct gramme *client);
 
@@ -86,6 +93,7 @@ GRAMME_API const char *gramme_error(const struct gramme *client);
 // NOREPLICAS, of Redis' own commands INCOMPLETE, BUSY, LOADING, BADCONTEXT, ERR ...); words that
 // the client adds:
 //     UNREACHABLE  nothing was sent: the address is wrong or nobody listens there
+//     TLS          nothing was sent: the node's certificate is refused, or it has no TLS
 //     LOST         the connection ended, or the time-out passed, after the request was sent
 //     PROTOCOL     the answer was no RESP, or not the answer that the command has
 //     LIMIT        the request or the reply is larger than a client holds

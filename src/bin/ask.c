@@ -22,9 +22,19 @@ int gr_complain(int code, const char *format, ...)
     return code;
 }
 
+struct gramme *gr_ask_open_at(const struct gr_options *options, const char *address)
+{
+    struct gramme *client = gramme_open(address, (unsigned)options->timeout_ms);
+    if (options->tls || options->tls_ca != NULL)
+        (void)gramme_use_tls(client, options->tls_ca); // the first call tells
+    if (options->user != NULL || options->password != NULL)
+        gramme_use_login(client, options->user, options->password != NULL ? options->password : "");
+    return client;
+}
+
 struct gramme *gr_ask_open(const struct gr_options *options)
 {
-    return gramme_open(options->at, (unsigned)options->timeout_ms);
+    return gr_ask_open_at(options, options->at);
 }
 
 static bool is_word(const struct gramme *client, const char *word)
@@ -36,6 +46,14 @@ int gr_ask_failed(
     const struct gr_options *options, const struct gramme *client, enum gramme_outcome outcome)
 {
     const char *error = gramme_error(client);
+    bool login = is_word(client, "NOAUTH") || is_word(client, "WRONGPASS");
+    if (login || is_word(client, "TLS") || is_word(client, "DENIED"))
+        return gr_complain(GR_EXIT_ERROR,
+            "%s\n  %s; else they are those of %s (--credentials FILE; '' for none).",
+            is_word(client, "NOAUTH") ? "the node wants a user and a password" : error,
+            login ? "--user NAME and GRAMME_PASSWORD say who you are"
+                  : "--tls-ca FILE names the CAs to trust",
+            options->credentials != NULL ? options->credentials : "a file");
     if (is_word(client, "UNREACHABLE"))
         return gr_complain(GR_EXIT_UNREACHABLE,
             "%s\n  No node answers there. `gramme demo` starts a cluster on this machine; "
@@ -204,5 +222,14 @@ int gr_ask_cluster(
     if (code == GR_EXIT_OK && *ret_count == 0)
         code = gr_complain(
             GR_EXIT_ERROR, "%s is no Gramme node: its INFO names no members", options->at);
+    return code;
+}
+
+int gr_ask_may(const struct gr_options *options, const char *command, const char *sub)
+{
+    struct gramme *client = gr_ask_open(options);
+    enum gramme_outcome outcome = gr_ask(client, NULL, command, sub, NULL);
+    int code = is_word(client, "NOPERM") ? gr_ask_failed(options, client, outcome) : GR_EXIT_OK;
+    gramme_close(client);
     return code;
 }

@@ -9,6 +9,8 @@
 
 // A client of the node that --at names. Close it with gramme_close.
 struct gramme *gr_ask_open(const struct gr_options *options);
+struct gramme *gr_ask_open_at(
+    const struct gr_options *options, const char *address); // or of another
 
 // Says on stderr why the last call of `client` did not end well and what to do about it, and
 // returns the exit code for it.
@@ -48,6 +50,8 @@ struct gr_ask_member {
 // after it was said why not.
 int gr_ask_cluster(
     const struct gr_options *options, struct gr_ask_member *ret_member, int max, int *ret_count);
+// Before each member is asked for that (`sub` may be NULL): may this user? 0, or an exit code after it was said that not.
+int gr_ask_may(const struct gr_options *options, const char *command, const char *sub);
 // The members of the cluster, in the order of the ring; at most `max` of them.
 enum gramme_outcome gr_ask_members(
     struct gramme *client, struct gr_ask_member *ret_member, int max, int *ret_count);

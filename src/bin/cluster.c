@@ -346,7 +346,7 @@ static struct transfers ask_node(
     const struct gr_options *options, const struct gr_ask_member *member, bool json)
 {
     struct transfers said = {.wanted = -1, .left = -1};
-    struct gramme *client = gramme_open(member->address, (unsigned)options->timeout_ms);
+    struct gramme *client = gr_ask_open_at(options, member->address);
     const struct gramme_reply *reply = NULL;
     bool answered = gr_ask(client, &reply, "HELLO", "3", NULL) == GRAMME_OK &&
                     gr_ask(client, &reply, "GR.CLUSTER", "TRANSFERS", NULL) == GRAMME_OK;
@@ -436,6 +436,8 @@ int gr_verb_transfers(const struct gr_options *options, int argc, char **argv)
     for (;;) {
         int count = 0;
         int code = gr_ask_cluster(options, member, GR_MEMBERS_MAX, &count);
+        if (code == GR_EXIT_OK)
+            code = gr_ask_may(options, "GR.CLUSTER", "TRANSFERS");
         if (code != GR_EXIT_OK)
             return code;
         int64_t open = show_transfers(options, member, count);

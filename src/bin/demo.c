@@ -21,6 +21,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "bin/credentials.h"
+
 // How often the nodes are asked about their links while somebody waits for that.
 enum { LINKS_POLL_MS = 50 };
 
@@ -171,8 +173,23 @@ static void say_try(const struct gr_demo *demo, const struct gr_options *options
         snprintf(at, sizeof(at), " --at %s", member[0].resp);
     if (options->dir != NULL)
         snprintf(dir, sizeof(dir), " --dir %s", demo->dir);
-    gr_demo_say("\nTry, in another terminal:\n"
-                "    redis-cli -p %s SET cart milk && redis-cli -p %s GET cart\n"
+    if (demo->asks.tls_ca != NULL) {
+        gr_demo_say(
+            "\nIt takes only TLS and users. Try, in another terminal:\n"
+            "    export GRAMME_CREDENTIALS=%s\n"
+            "    %s acl setuser shop on '>sesame' '~cart*' +@read +@write\n"
+            "    redis-cli -p %s --tls --cacert %s --user shop --pass sesame SET cart milk\n"
+            "    redis-cli -p %s GET cart    (refused)\n"
+            "    %s token create    (lets one more node in)\n"
+            "    %s audit",
+            demo->credentials, gramme, last_port, demo->asks.tls_ca, first_port, gramme, gramme);
+        return;
+    }
+    char usual[PATH_MAX];
+    gr_demo_say("\nTry, in another terminal:");
+    if (gr_credentials_path(usual) && access(usual, F_OK) == 0)
+        gr_demo_say("    export GRAMME_CREDENTIALS=    (or gramme asks the cluster of %s)", usual);
+    gr_demo_say("    redis-cli -p %s SET cart milk && redis-cli -p %s GET cart\n"
                 "    %s put%s cart 'milk and eggs' && %s get%s cart",
         first_port, last_port, gramme, at, gramme, at);
     if (demo->count >= 3)
@@ -240,8 +257,9 @@ int gr_verb_demo(const struct gr_options *options, int argc, char **argv)
 {
     if (argc == 0)
         return run(options);
-    if (options->nodes != 0 || options->port_base != 0 || options->engine != NULL)
+    if (options->nodes != 0 || options->port_base != 0 || options->engine != NULL || options->tls)
         return gr_complain(GR_EXIT_USAGE,
-            "--nodes, --port-base and --engine are for starting a demo, not for `%s`", argv[0]);
+            "--nodes, --port-base, --engine and --tls are for starting a demo, not for `%s`",
+            argv[0]);
     return gr_demo_control_call(options, argc, argv);
 }

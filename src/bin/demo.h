@@ -50,9 +50,11 @@ struct gr_demo_caller {
 // Owned by demo.c's run; nothing here is shared with another process.
 struct gr_demo {
     char dir[GR_DEMO_DIR_MAX];
-    const char *engine; // NULL = the server's default
-    bool reused;        // the directory held a demo before
-    int lock;           // held as long as this demo runs
+    const char *engine;     // NULL = the server's default
+    struct gr_options asks; // how its nodes are asked; with TLS it has `credentials`
+    char credentials[GR_DEMO_PATH_MAX];
+    bool reused; // the directory held a demo before
+    int lock;    // held as long as this demo runs
     int signals, listener;
     struct gr_cluster cluster;
     struct gr_card member[GR_DEMO_NODES_MAX]; // of all nodes; the cluster's founders come first

@@ -12,6 +12,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -22,7 +23,7 @@
 #include "bin/demo.h"
 #include "shell/server.h"
 
-enum { ASK_MS = 2000, LOG_BYTES = 4096, LOG_LINES = 10 };
+enum { LOG_BYTES = 4096, LOG_LINES = 10 };
 
 static const char *name_of(const struct gr_demo *demo, int i)
 {
@@ -72,6 +73,8 @@ _Noreturn static void become_server(
         argv[words++] = "--join";
         argv[words++] = join;
     }
+    if (demo->asks.credentials != NULL)
+        (void)setenv("GRAMME_TLS", "required", 0);
     sigset_t none;
     sigemptyset(&none);
     int in = open("/dev/null", O_RDONLY);
@@ -263,7 +266,7 @@ bool gr_demo_node_cut(const struct gr_demo *demo, int i)
     // One that is not up is told as soon as it is.
     if (!node->up)
         return true;
-    struct gramme *client = gramme_open(demo->member[i].resp, ASK_MS);
+    struct gramme *client = gr_ask_open_at(&demo->asks, demo->member[i].resp);
     struct gramme_bytes word[2 + GR_DEMO_NODES_MAX] = {gramme_text("GR.LINK"), gramme_text("HEAL")};
     bool good = command(client, word, 2, name_of(demo, i));
     int count = 1;
@@ -289,7 +292,7 @@ static bool should_see(const struct gr_demo *demo, int i, int k)
 static int find_wrong(const struct gr_demo *demo, int i)
 {
     struct gr_ask_member seen[GR_DEMO_NODES_MAX];
-    struct gramme *client = gramme_open(demo->member[i].resp, ASK_MS);
+    struct gramme *client = gr_ask_open_at(&demo->asks, demo->member[i].resp);
     int count = 0;
     int wrong = i;
     if (gr_ask_members(client, seen, GR_DEMO_NODES_MAX, &count) == GRAMME_OK && count > 0) {
@@ -302,6 +305,11 @@ static int find_wrong(const struct gr_demo *demo, int i)
                 wrong = k;
         }
     }
+    // Somebody has changed the users: it answers, and no more can be known.
+    const char *word = gramme_error_word(client);
+    if (strcmp(word, "NOAUTH") == 0 || strcmp(word, "NOPERM") == 0 ||
+        strcmp(word, "WRONGPASS") == 0)
+        wrong = -1;
     gramme_close(client);
     return wrong;
 }

@@ -3,6 +3,7 @@
 //
 //     DIR/cluster     members, secret, N, R, W; made once
 //     DIR/n1, n2 ...  a node's data and its log
+//     DIR/credentials   with TLS: the user and its password
 //     DIR/lock        held by the running demo; its process id
 //     DIR/control     the socket for `gramme demo kill 2` and its kin
 //
@@ -20,9 +21,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "bin/credentials.h"
 #include "bin/demo.h"
+#include "shell/config.h"
+#include "shell/datadir.h"
+#include "shell/setup.h"
 
-enum { PORT_STEP = 100, PORT_PEER = 11, PORT_DEFAULT = 7379, PARTITIONS = 1024 };
+enum { PORT_STEP = 100, PORT_PEER = 11, PORT_DEFAULT = 7379, PARTITIONS = 1024, ASK_MS = 2000 };
 
 bool gr_demo_dir(const struct gr_options *options, char *ret_dir, size_t size)
 {
@@ -221,6 +226,46 @@ static int check_ports(const struct gr_demo *demo)
     return GR_EXIT_OK;
 }
 
+// ---- TLS -------------------------------------------------------------------------------------
+
+// What `gramme tls init` makes, for all nodes at once. Those that are added ask for it.
+static int set_up_tls(const struct gr_demo *demo)
+{
+    char why[GR_WHY_BYTES], password[GR_PASSWORD_BYTES], data[GR_DEMO_PATH_MAX],
+        ca[GR_DATADIR_PATH_BYTES];
+    struct gr_setup setup;
+    snprintf(data, sizeof data, "%s/%.63s/data", demo->dir, demo->member[0].name);
+    gr_datadir_file(data, GR_FILE_CA, ca);
+    bool good = gr_setup_open(&setup, data, &demo->cluster, why);
+    gr_credentials_invent(password);
+    gr_setup_ca(&setup);
+    gr_setup_admin(&setup, password);
+    gr_setup_shut(&setup);
+    for (int i = 0; good && i < demo->count; i++) {
+        snprintf(data, sizeof data, "%s/%.63s", demo->dir, demo->member[i].name);
+        (void)mkdir(data, 0700); // writing tells what is wrong
+        snprintf(data, sizeof data, "%s/%.63s/data", demo->dir, demo->member[i].name);
+        good = gr_setup_write(&setup, data, why);
+    }
+    gr_setup_close(&setup);
+    struct gr_options filed = {
+        .at = demo->member[0].resp, .user = GR_SETUP_USER, .password = password, .tls_ca = ca};
+    return good && gr_credentials_write(demo->credentials, &filed, why)
+               ? GR_EXIT_OK
+               : gr_complain(GR_EXIT_ERROR, "%s", why);
+}
+
+// A demo that had TLS keeps it. One without needs a password once its `default` user has one.
+static int find_credentials(struct gr_demo *demo, bool tls)
+{
+    snprintf(demo->credentials, sizeof demo->credentials, "%s/credentials", demo->dir);
+    bool had = access(demo->credentials, F_OK) == 0;
+    demo->asks = (struct gr_options){
+        .timeout_ms = ASK_MS, .credentials = had || tls ? demo->credentials : ""};
+    int code = tls && !had ? set_up_tls(demo) : GR_EXIT_OK;
+    return code != GR_EXIT_OK ? code : gr_credentials_load(&demo->asks);
+}
+
 // ---- open and close --------------------------------------------------------------------------
 
 static int open_locked(struct gr_demo *demo, const struct gr_options *options)
@@ -236,6 +281,8 @@ static int open_locked(struct gr_demo *demo, const struct gr_options *options)
     if (code == GR_EXIT_OK && changed &&
         gr_cluster_write(path, &demo->cluster, why, sizeof(why)) != GR_OK)
         code = gr_complain(GR_EXIT_ERROR, "%s", why);
+    if (code == GR_EXIT_OK)
+        code = find_credentials(demo, options->tls);
     if (code != GR_EXIT_OK)
         gr_cluster_deinit(&demo->cluster);
     return code;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "bin/ask.h"
 #include "bin/output.h"
@@ -27,6 +28,7 @@ struct asked {
     // Actors that clocks name, and who keeps old names there, for how long, and because its store
     // was put back.
     char names[16], horizon[64], horizon_s[24], horizon_restored[4];
+    char tls[12], insecure[4], plain_links[8], tls_left_s[24], tls_soon[4], tls_rotating[4];
     bool waits_known;        // an old program does not say
     char waits[WAITS_BYTES]; // names, with a space between
 };
@@ -38,11 +40,21 @@ static void copy_info(struct gramme_bytes info, const char *name, char *ret_text
         ret_text, size, "%.*s", (int)value.size, value.size > 0 ? (const char *)value.data : "");
 }
 
+static void copy_security(struct gramme_bytes info, struct asked *ret)
+{
+    copy_info(info, "gramme_tls", ret->tls, sizeof(ret->tls));
+    copy_info(info, "gramme_insecure", ret->insecure, sizeof(ret->insecure));
+    copy_info(info, "gramme_plain_links", ret->plain_links, sizeof(ret->plain_links));
+    copy_info(info, "gramme_tls_expires_in_seconds", ret->tls_left_s, sizeof(ret->tls_left_s));
+    copy_info(info, "gramme_tls_expires_soon", ret->tls_soon, sizeof(ret->tls_soon));
+    copy_info(info, "gramme_tls_rotating", ret->tls_rotating, sizeof(ret->tls_rotating));
+}
+
 static void ask_member(
     const struct gr_options *options, const struct gr_ask_member *member, struct asked *ret_asked)
 {
     *ret_asked = (struct asked){.answered = false};
-    struct gramme *client = gramme_open(member->address, (unsigned)options->timeout_ms);
+    struct gramme *client = gr_ask_open_at(options, member->address);
     const struct gramme_reply *reply = NULL;
     if (gr_ask(client, &reply, "INFO", NULL) == GRAMME_OK) {
         char keyspace[64];
@@ -83,6 +95,9 @@ static void ask_member(
         bool some = strncmp(keyspace, "keys=", 5) == 0;
         snprintf(ret_asked->keys, sizeof(ret_asked->keys), "%.*s",
             some ? (int)strcspn(keyspace + 5, ",") : 1, some ? keyspace + 5 : "0");
+        if (strstr(reply->text.data, "# Keyspace") == NULL) // not for this user
+            ret_asked->keys[0] = 0;
+        copy_security(reply->text, ret_asked);
     } else {
         snprintf(ret_asked->error, sizeof(ret_asked->error), "%s", gramme_error(client));
     }
@@ -114,7 +129,8 @@ static void print_member_json(const struct gr_ask_member *member, const struct a
         {"uptime_s", asked->uptime}, {"process", asked->process}, {"store_run", asked->run},
         {"store_run_seen", asked->run_seen}, {"disk_free_bytes", asked->disk_free},
         {"frame_version", asked->frames}, {"clock_ahead_ms", asked->clock_ahead},
-        {"clock_names", asked->names}};
+        {"clock_names", asked->names}, {"plain_links", asked->plain_links},
+        {"tls_expires_in_s", asked->tls_left_s}};
     printf("{\"name\": ");
     gr_json_text(member->name);
     printf(", \"address\": ");
@@ -133,6 +149,10 @@ static void print_member_json(const struct gr_ask_member *member, const struct a
         gr_json_text(asked->durability);
         for (size_t i = 0; i < GR_COUNT(number); i++)
             printf(", \"%s\": %s", number[i][0], number[i][1][0] != 0 ? number[i][1] : "null");
+        if (asked->tls[0] != 0) {
+            printf(", \"insecure\": %s, \"tls\": ", asked->insecure[0] == '1' ? "true" : "false");
+            gr_json_text(asked->tls);
+        }
         if (asked->waits_known)
             print_waits_json(asked->waits);
         if (asked->names[0] != 0) {
@@ -166,7 +186,7 @@ static void add_member_row(
     gr_table_row(
         table, (const char *const[]){member->name, member->address, member->up ? "up" : "down",
                    member->status, state_of(asked), asked->answered ? asked->version : "-",
-                   asked->answered ? asked->keys : "-", asked->answered ? asked->clients : "-",
+                   asked->keys[0] != 0 ? asked->keys : "-", asked->answered ? asked->clients : "-",
                    store_of(asked), uptime});
 }
 
@@ -187,6 +207,35 @@ static void add_note(
                                "It is not followed; put it right.",
                                member->name, gr_table_seconds(note, (off + 500) / 1000),
                                ahead < 0 ? "behind" : "ahead")});
+}
+
+// In red on a terminal.
+static void add_alarm(struct gr_table *note, const char *name, const char *text)
+{
+    bool red = isatty(STDOUT_FILENO) && getenv("NO_COLOR") == NULL;
+    gr_table_row(note, (const char *const[]){gr_table_format(note, "%s%s: %s%s",
+                           red ? "\033[31m" : "", name, text, red ? "\033[0m" : "")});
+}
+
+static void add_security_notes(struct gr_table *note, const char *name, const struct asked *asked)
+{
+    int64_t left = strtoll(asked->tls_left_s, NULL, 10);
+    if (asked->insecure[0] == '1')
+        add_alarm(note, name,
+            "insecure = yes: other machines may come without TLS and without a password.");
+    else if (strcmp(asked->tls, "optional") == 0)
+        add_alarm(note, name,
+            "tls = optional: other machines may come without TLS and without a password.");
+    if (asked->tls_soon[0] == '1')
+        add_alarm(note, name,
+            gr_table_format(note, "a certificate that nobody renews %s %s; its log says which.",
+                left > 0 ? "expires in" : "has been expired for",
+                gr_table_seconds(note, llabs(left))));
+    if (asked->tls_rotating[0] == '1')
+        gr_table_row(note, (const char *const[]){gr_table_format(note,
+                               "%s: the former CA is trusted until `gramme tls retire`.", name)});
+    if (strstr(asked->error, "TLS: ") != NULL)
+        add_alarm(note, name, asked->error);
 }
 
 // For whom the cluster waits: one node that waits for nobody is enough, so the shortest list
@@ -258,6 +307,7 @@ int gr_verb_status(const struct gr_options *options, int argc, char **argv)
         } else {
             add_member_row(&table, &member[i], &asked);
             add_note(&note, &member[i], &asked);
+            add_security_notes(&note, member[i].name, &asked);
             add_waits(&waits, &asked);
             if (strtol(asked.names, NULL, 10) > strtol(most.names, NULL, 10))
                 most = asked;
@@ -319,7 +369,7 @@ static int show_hints(const struct gr_options *options, const struct gr_ask_memb
     for (int i = 0; i < count; i++) {
         if (name != NULL && strcmp(name, member[i].name) != 0)
             continue;
-        struct gramme *client = gramme_open(member[i].address, (unsigned)options->timeout_ms);
+        struct gramme *client = gr_ask_open_at(options, member[i].address);
         const struct gramme_reply *reply = NULL;
         if (gr_ask(client, &reply, "HELLO", "3", NULL) != GRAMME_OK ||
             gr_ask(client, &reply, "GR.HINTS", NULL) != GRAMME_OK)
@@ -352,6 +402,8 @@ int gr_verb_hints(const struct gr_options *options, int argc, char **argv)
     static struct gr_ask_member member[GR_MEMBERS_MAX];
     int count = 0;
     int code = gr_ask_cluster(options, member, GR_MEMBERS_MAX, &count);
+    if (code == GR_EXIT_OK)
+        code = gr_ask_may(options, "GR.HINTS", NULL);
     return code != GR_EXIT_OK ? code
                               : show_hints(options, member, count, argc > 0 ? argv[0] : NULL);
 }

@@ -9,10 +9,13 @@
 #include <string.h>
 
 #include "base/guess.h"
+#include "bin/credentials.h"
 #include "bin/verb.h"
 #include "wire/redis_compat.h"
 
-#define ASKING (GR_TAKES(AT) | GR_TAKES(OUTPUT) | GR_TAKES(TIMEOUT))
+#define ASKING                                                                                     \
+    (GR_TAKES(AT) | GR_TAKES(OUTPUT) | GR_TAKES(TIMEOUT) | GR_TAKES(USER) | GR_TAKES(TLS) |        \
+        GR_TAKES(TLS_CA) | GR_TAKES(CREDENTIALS))
 #define WRITING                                                                                    \
     (ASKING | GR_TAKES(W) | GR_TAKES(PW) | GR_TAKES(DW) | GR_TAKES(CONTEXT) | GR_TAKES(BLIND))
 
@@ -20,6 +23,7 @@ const struct gr_verb gr_verbs[] = {
     {"demo", "run a whole cluster on this machine", "[ACTION]",
         "Starts a cluster of nodes on loopback, says how to use it, and stays until Ctrl-C, which\n"
         "stops every node cleanly. What was written is there again the next time.\n"
+        "With --tls it has a CA of its own and a user, and takes nobody without both.\n"
         "\n"
         "From another terminal, to see what the cluster makes of it:\n"
         "    gramme demo kill 2       end node 2 at once, as `kill -9` does\n"
@@ -32,17 +36,50 @@ const struct gr_verb gr_verbs[] = {
         "    gramme demo status       the nodes, their addresses and processes\n"
         "    gramme demo end          stop the demo, as Ctrl-C does\n"
         "Each returns once it has happened.",
-        GR_TAKES(NODES) | GR_TAKES(DIR) | GR_TAKES(PORT_BASE) | GR_TAKES(ENGINE), 0, 2,
-        gr_verb_demo},
+        GR_TAKES(NODES) | GR_TAKES(DIR) | GR_TAKES(PORT_BASE) | GR_TAKES(ENGINE) | GR_TAKES(TLS), 0,
+        2, gr_verb_demo},
     {"server", "run one node", "[--config FILE] [--KEY VALUE]...",
         "Runs one node until SIGTERM. Its settings come from the file that --config names\n"
         "(lines `key = value`), from variables GRAMME_KEY, and from flags --key, the later winning.\n"
-        "It needs three: --name (its name in the cluster file), --data (its directory) and\n"
-        "--cluster (the cluster file, the same for every node; `gramme demo` makes one).\n"
-        "A node that is new to a cluster which runs needs --join too: the peer address of\n"
-        "any node there, or several with commas between. `gramme config show` lists all\n"
-        "settings.",
+        "It needs --name (its own in the cluster), --data (its directory) and a cluster file: that\n"
+        "of --cluster, or what `gramme tls init` or a token has left in its directory. A node that\n"
+        "is new to a cluster which runs needs --join: a token, or with the cluster file the peer\n"
+        "address of any node there, or several with commas between. SIGHUP loads certificates anew.\n"
+        "`gramme config show` lists all settings.",
         0, 0, -1, gr_verb_server},
+    {"tls init", "make the cluster's CA and its first user", "[--config FILE] [--KEY VALUE]...",
+        "Once for a cluster, on one node, with the settings and as the account of its server. Makes the\n"
+        "CA, unless tls_cert is set, and the user admin, whose password goes into your file of\n"
+        "credentials; where there is no cluster file, also a cluster of this node alone. The node takes\n"
+        "them up when it starts, or on SIGHUP, and tells the others.\n"
+        "\n"
+        "GRAMME_PASSWORD, if it is set, becomes the password of admin, also in place of a lost one.",
+        0, 0, -1, gr_verb_tls_init},
+    {"tls ca", "print the certificates that clients are to trust", "",
+        "In PEM. Each node has the same as ca.pem in its data directory.", ASKING, 0, 0,
+        gr_verb_tls},
+    {"tls rotate", "begin to replace the cluster's CA", "",
+        "Makes a new CA, and prints it with the former. Nodes take new certificates at once, which are\n"
+        "good for whoever trusts either of the two. No connection ends. When all clients have the new\n"
+        "one: `gramme tls retire`.",
+        ASKING, 0, 0, gr_verb_tls},
+    {"tls retire", "trust the former CA no longer", "",
+        "Prints the CA that stays. All nodes must be up.", ASKING, 0, 0, gr_verb_tls},
+    {"token create", "print a token that lets one node in", "",
+        "`gramme server --join TOKEN` gets the cluster file, the CA and the users with it. It can be used\n"
+        "once, within an hour or --ttl, while the node that was asked runs. Keep it secret until then.",
+        ASKING | GR_TAKES(TTL), 0, 0, gr_verb_token_create},
+    {"acl", "show and change users", "SUBCOMMAND [WORD]...",
+        "Sends Redis' ACL command, which holds for the whole cluster:\n"
+        "    gramme acl setuser shop on '>PASSWORD' '~shop:*' +@all -@dangerous\n"
+        "    gramme acl list\n"
+        "    gramme acl deluser shop\n"
+        "    gramme acl help",
+        ASKING | GR_TAKES_DASHES, 1, INT_MAX, gr_verb_acl},
+    {"audit", "show who logged in and who changed what", "[COUNT]",
+        "The last COUNT (100) events of all nodes: logins, refusals, and changes of members, settings,\n"
+        "users and the CA. -o json prints a line for each. Ends with 1 if a node could not be asked.",
+        ASKING, 0, 1, gr_verb_audit},
     {"get", "print a key's value", "KEY",
         "Prints the value and a newline. A key that was written by people who did not know of each\n"
         "other has several values, siblings: each is printed, numbered, and stderr says how to make\n"
@@ -335,7 +372,8 @@ static int run_verb(const struct gr_verb *verb, int argc, char **argv)
             argc < verb->words_min ? "few" : "many", verb->name, verb->usage[0] != 0 ? " " : "",
             verb->usage, verb->name);
     options.verb = strchr(verb->name, ' ') != NULL ? strchr(verb->name, ' ') + 1 : verb->name;
-    return verb->run(&options, argc, argv);
+    int code = verb->options & GR_TAKES(AT) ? gr_credentials_load(&options) : GR_EXIT_OK;
+    return code != GR_EXIT_OK ? code : verb->run(&options, argc, argv);
 }
 
 static int run(int argc, char **argv)

@@ -26,7 +26,12 @@ static const char files[] =
     "    $XDG_RUNTIME_DIR/gramme-demo, or ${TMPDIR:-/tmp}/gramme-demo-UID\n"
     "\n"
     "There a demo keeps its cluster file, the nodes' data and their logs, unless --dir names another\n"
-    "place.\n";
+    "place.\n"
+    "\n"
+    "    ${XDG_CONFIG_HOME:-~/.config}/gramme/credentials, or $GRAMME_CREDENTIALS\n"
+    "\n"
+    "Lines `key = value` for at, user, password and tls_ca; mode 600. GRAMME_USER, GRAMME_PASSWORD and\n"
+    "GRAMME_TLS_CA win over it, and options over both.\n";
 
 static const char examples[] = "    gramme demo &\n"
                                "    redis-cli -p 7379 SET cart milk\n"

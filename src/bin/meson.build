@@ -1,7 +1,9 @@
 # gramme: one program, server and tool.
 gramme_sources = [gr_shell_hooks] + files(
     'ask.c',
+    'audit.c',
     'cluster.c',
+    'credentials.c',
     'data.c',
     'demo.c',
     'demo_control.c',
@@ -14,6 +16,7 @@ gramme_sources = [gr_shell_hooks] + files(
     'output.c',
     'repair.c',
     'server.c',
+    'tls.c',
     'verify.c',
 )
 

@@ -43,7 +43,7 @@ static const struct option table[GR_OPTION_COUNT] = {
     [GR_OPTION_PW] = {"--pw", "", KIND_COUNT, PLACE(pw), 1, 7, "N", "of them owners of the key"},
     [GR_OPTION_DW] = {"--dw", "", KIND_COUNT, PLACE(dw), 1, 7, "N", "of them with it on disk"},
     [GR_OPTION_TTL] = {"--ttl", "", KIND_SPAN, PLACE(ttl_ms), 1, INT64_C(3155760000000), "SPAN",
-        "the value expires after so long (30s, 5m, 2h, 7d)"},
+        "it expires after so long (30s, 5m, 2h, 7d)"},
     [GR_OPTION_CONTEXT] = {"--context", "", KIND_TEXT, PLACE(context), 0, 0, "C",
         "replace what this context stands for"},
     [GR_OPTION_BLIND] = {"--blind", "", KIND_FLAG, PLACE(blind), 0, 0, "",
@@ -61,6 +61,13 @@ static const struct option table[GR_OPTION_COUNT] = {
         "ask for it and do not wait for its end"},
     [GR_OPTION_WATCH] = {"--watch", "", KIND_FLAG, PLACE(watch), 0, 0, "",
         "again every second until it is done"},
+    [GR_OPTION_USER] = {"--user", "", KIND_TEXT, PLACE(user), 0, 0, "NAME",
+        "log in as this user, with GRAMME_PASSWORD"},
+    [GR_OPTION_TLS] = {"--tls", "", KIND_FLAG, PLACE(tls), 0, 0, "", "with TLS"},
+    [GR_OPTION_TLS_CA] = {"--tls-ca", "", KIND_TEXT, PLACE(tls_ca), 0, 0, "FILE",
+        "with TLS, trusting these CAs and not the system's"},
+    [GR_OPTION_CREDENTIALS] = {"--credentials", "", KIND_TEXT, PLACE(credentials), 0, 0, "FILE",
+        "at, user, password, tls_ca (~/.config/gramme/credentials)"},
 };
 
 // "500ms", "30s", "5m", "2h", "7d" to milliseconds; false when it is none of these.
@@ -198,7 +205,7 @@ static void say_unknown(uint32_t allowed, const char *word, char *ret_why, size_
 bool gr_options_parse(uint32_t allowed, int *argc, char **argv, struct gr_options *ret_options,
     char *ret_why, size_t why_size)
 {
-    struct gr_options options = {.at = "127.0.0.1:7379"};
+    struct gr_options options = {0};
     int words = 0;
     bool only_words = false;
     for (int i = 0; i < *argc; i++) {
@@ -214,6 +221,10 @@ bool gr_options_parse(uint32_t allowed, int *argc, char **argv, struct gr_option
         }
         const char *value = NULL;
         const struct option *option = find(allowed, word, &value);
+        if (option == NULL && (allowed & GR_TAKES_DASHES) && word[1] != '-') {
+            argv[words++] = word;
+            continue;
+        }
         if (option == NULL) {
             say_unknown(allowed, word, ret_why, why_size);
             return false;

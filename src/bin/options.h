@@ -13,8 +13,10 @@ enum gr_output {
 
 // Texts are borrowed from argv. A number that was not given is 0.
 struct gr_options {
-    const char *verb; // its last word
-    const char *at;   // host:port of the node to ask
+    const char *verb;                                   // its last word
+    const char *at;                                     // host:port of the node to ask
+    const char *user, *password, *tls_ca, *credentials; // NULL = none; see credentials.h
+    bool tls;
     enum gr_output output;
     int64_t timeout_ms;
     int64_t r, pr, w, pw, dw;
@@ -48,10 +50,16 @@ enum gr_option {
     GR_OPTION_ENGINE,
     GR_OPTION_NO_WAIT,
     GR_OPTION_WATCH,
+    GR_OPTION_USER,
+    GR_OPTION_TLS,
+    GR_OPTION_TLS_CA,
+    GR_OPTION_CREDENTIALS,
     GR_OPTION_COUNT
 };
 
 #define GR_TAKES(option) (UINT32_C(1) << GR_OPTION_##option)
+// No option: words may begin with one dash, as rules of users do.
+#define GR_TAKES_DASHES GR_TAKES(COUNT)
 
 // Sorts argv[0..*argc) into options, which fill *ret_options, and words, which stay in argv in
 // their order while *argc becomes their number. `--key value`, `--key=value` and, where there is

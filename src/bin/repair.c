@@ -297,6 +297,8 @@ static int show_all(const struct gr_options *options)
     static struct gr_ask_member member[GR_MEMBERS_MAX];
     int count = 0, silent = 0;
     int code = gr_ask_cluster(options, member, GR_MEMBERS_MAX, &count);
+    if (code == GR_EXIT_OK)
+        code = gr_ask_may(options, "GR.REPAIR", "STATUS");
     if (code != GR_EXIT_OK)
         return code;
     bool json = options->output == GR_OUTPUT_JSON;
@@ -305,8 +307,8 @@ static int show_all(const struct gr_options *options)
     gr_table_row(&table, (const char *const[]){"NODE", "PARTITIONS", "WHOLE", "BEHIND", "UNKNOWN",
                              "DAMAGED", "READ", "LEFT"});
     for (int i = 0; i < count; i++) {
-        struct asked asked = {.options = *options,
-            .client = gramme_open(member[i].address, (unsigned)options->timeout_ms)};
+        struct asked asked = {
+            .options = *options, .client = gr_ask_open_at(options, member[i].address)};
         const struct gramme_reply *reply = NULL;
         if (ask(&asked, "STATUS", &reply) != GRAMME_OK)
             reply = NULL;

@@ -20,10 +20,10 @@ _Static_assert((int)GR_EXIT_OK == (int)GR_SERVER_OK &&
 
 static struct gr_config config;
 
-static int load(int argc, char **argv)
+int gr_verb_settings(struct gr_config *ret, int argc, char **argv)
 {
     char why[GR_WHY_BYTES];
-    enum gr_err err = gr_config_load(&config, argc, argv, environ, why, sizeof(why));
+    enum gr_err err = gr_config_load(ret, argc, argv, environ, why, sizeof(why));
     if (err == GR_OK)
         return GR_EXIT_OK;
     return gr_complain(err == GR_ERR_INVALID ? GR_EXIT_USAGE : GR_EXIT_ERROR,
@@ -54,7 +54,7 @@ int gr_verb_server(const struct gr_options *options, int argc, char **argv)
 {
     (void)options;
     begin_with_large_pages(argc, argv);
-    int code = load(argc, argv);
+    int code = gr_verb_settings(&config, argc, argv);
     return code != GR_EXIT_OK ? code : gr_server_run(&config);
 }
 
@@ -64,7 +64,7 @@ int gr_verb_config_show(const struct gr_options *options, int argc, char **argv)
     bool json = false;
     if (!gr_options_take_output(&argc, argv, &json))
         return gr_complain(GR_EXIT_USAGE, "--output is table or json");
-    int code = load(argc, argv);
+    int code = gr_verb_settings(&config, argc, argv);
     if (code != GR_EXIT_OK)
         return code;
     if (config.strange[0] != '\0')

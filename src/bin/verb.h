@@ -69,6 +69,15 @@ int gr_verb_repair_run(const struct gr_options *options, int argc, char **argv);
 int gr_verb_repair_scrub(const struct gr_options *options, int argc, char **argv);
 int gr_verb_key_where(const struct gr_options *options, int argc, char **argv);
 int gr_verb_key_explain(const struct gr_options *options, int argc, char **argv);
+int gr_verb_tls_init(const struct gr_options *options, int argc, char **argv);
+int gr_verb_tls(const struct gr_options *options, int argc, char **argv);
+int gr_verb_token_create(const struct gr_options *options, int argc, char **argv);
+int gr_verb_acl(const struct gr_options *options, int argc, char **argv);
+int gr_verb_audit(const struct gr_options *options, int argc, char **argv);
+
+// The settings of a server, from these flags, its file and the environment. Returns an exit code, having said why.
+struct gr_config;
+int gr_verb_settings(struct gr_config *ret, int argc, char **argv);
 
 // Prints "gramme: " and one sentence to stderr, and returns `code`.
 __attribute__((format(printf, 2, 3))) int gr_complain(int code, const char *format, ...);

@@ -55,6 +55,7 @@ void gramme_close(struct gramme *client)
         return;
     gr_client_disconnect(client);
     gr_writer_deinit(&client->request);
+    gr_client_forget(client);
     gr_arena_deinit(&client->arena);
     gr_hook_memory(client, 0);
 }
@@ -133,6 +134,25 @@ void gr_client_number(struct gramme *client, uint64_t number)
     gr_client_word(client, gr_bytes(text, (size_t)size));
 }
 
+static enum gramme_outcome ask(
+    struct gramme *client, const struct gr_writer *request, const struct gr_reply **ret_reply)
+{
+    enum gramme_outcome outcome = gr_client_exchange(client, gr_writer_bytes(request), ret_reply);
+    return outcome == GRAMME_OK && (*ret_reply)->type == GR_REPLY_ERROR
+               ? fail_with(client, (*ret_reply)->text)
+               : outcome;
+}
+
+// However that fails, the request behind it was not sent.
+static enum gramme_outcome log_in(struct gramme *client)
+{
+    const struct gr_reply *reply = NULL;
+    if (ask(client, &client->login, &reply) == GRAMME_OK)
+        return GRAMME_OK;
+    gr_client_disconnect(client);
+    return GRAMME_REJECTED;
+}
+
 enum gramme_outcome gr_client_end(struct gramme *client, const struct gr_reply **ret_reply)
 {
     if (client->request.bad)
@@ -140,10 +160,11 @@ enum gramme_outcome gr_client_end(struct gramme *client, const struct gr_reply *
             GR_CLIENT_BYTES_MAX >> 20);
     gr_arena_clear(&client->arena);
     enum gramme_outcome outcome = gr_client_connect(client);
+    if (outcome == GRAMME_OK && client->fresh && client->login.size > 0)
+        outcome = log_in(client);
+    client->fresh = false;
     if (outcome == GRAMME_OK)
-        outcome = gr_client_exchange(client, ret_reply);
-    if (outcome == GRAMME_OK && (*ret_reply)->type == GR_REPLY_ERROR)
-        outcome = fail_with(client, (*ret_reply)->text);
+        outcome = ask(client, &client->request, ret_reply);
     // A large value must not stay with a client that never sends one again.
     if (client->request.capacity > 1 << 20)
         gr_writer_deinit(&client->request);

@@ -43,6 +43,75 @@ static int wait_for(int fd, short events, int64_t deadline_ms)
     }
 }
 
+// ---- bytes -----------------------------------------------------------------------------------
+
+// 0 when all was handed to the system, else an errno.
+static int send_all(struct gramme *client, struct gr_bytes bytes, int64_t deadline_ms)
+{
+    size_t sent = 0;
+    while (sent < bytes.size) {
+        ssize_t size = send(client->fd, bytes.data + sent, bytes.size - sent, MSG_NOSIGNAL);
+        if (size >= 0) {
+            sent += (size_t)size;
+            continue;
+        }
+        int error = errno == EAGAIN ? wait_for(client->fd, POLLOUT, deadline_ms) : errno;
+        if (error != 0 && error != EINTR)
+            return error;
+    }
+    return 0;
+}
+
+// Some bytes; 0 at the end of the connection, negative errno on failure.
+static ssize_t receive(struct gramme *client, uint8_t *to, size_t room, int64_t deadline_ms)
+{
+    for (;;) {
+        ssize_t size = recv(client->fd, to, room, 0);
+        if (size >= 0)
+            return size;
+        int error = errno == EAGAIN ? wait_for(client->fd, POLLIN, deadline_ms) : errno;
+        if (error != 0 && error != EINTR)
+            return -error;
+    }
+}
+
+static int send_sealed(struct gramme *client, int64_t deadline_ms)
+{
+    int error = send_all(client, gr_writer_bytes(&client->tls->out), deadline_ms);
+    gr_writer_clear(&client->tls->out);
+    return error;
+}
+
+// As send_all and receive, through TLS if there is any.
+static int send_plain(struct gramme *client, struct gr_bytes bytes, int64_t deadline_ms)
+{
+    if (client->tls == NULL)
+        return send_all(client, bytes, deadline_ms);
+    int error = 0;
+    for (size_t at = 0; at < bytes.size && error == 0; at += GR_TLS_PIECE_BYTES) {
+        struct gr_bytes piece =
+            gr_bytes(bytes.data + at, GR_MIN(bytes.size - at, GR_TLS_PIECE_BYTES));
+        error = gr_tls_write(client->tls, piece) ? send_sealed(client, deadline_ms) : EBADMSG;
+    }
+    return error;
+}
+
+// There is room for all that one read, and a record that was begun before, can bring. -EAGAIN: that was nothing yet.
+static ssize_t receive_plain(struct gramme *client, uint8_t to[PIECE_BYTES], int64_t deadline_ms)
+{
+    struct gr_tls *tls = client->tls;
+    uint8_t sealed[PIECE_BYTES / 4];
+    if (tls == NULL)
+        return receive(client, to, PIECE_BYTES, deadline_ms);
+    ssize_t size = tls->ended ? 0 : receive(client, sealed, sizeof sealed, deadline_ms);
+    if (size <= 0)
+        return size;
+    tls->in = gr_bytes(sealed, (size_t)size);
+    size = (ssize_t)gr_tls_read(tls, to, PIECE_BYTES);
+    tls->in = gr_bytes(NULL, 0);
+    return tls->error[0] != 0 ? -EBADMSG : size > 0 ? size : -EAGAIN;
+}
+
 // ---- connecting ------------------------------------------------------------------------------
 
 // A socket connected to one address, or -1 with errno.
@@ -78,6 +147,27 @@ static bool is_alive(const struct gramme *client)
     return client->fd >= 0 && poll(&poll_fd, 1, 0) == 0;
 }
 
+// Its last flight leaves with the first request.
+static enum gramme_outcome shake_hands(struct gramme *client, int64_t deadline_ms)
+{
+    uint8_t none[PIECE_BYTES];
+    int error = EAGAIN;
+    gr_client_tls_begin(client);
+    while (error == EAGAIN && !client->tls->ready) {
+        error = send_sealed(client, deadline_ms);
+        if (error == 0)
+            error = (int)-receive_plain(client, none, deadline_ms);
+    }
+    if (error == EAGAIN)
+        return GRAMME_OK;
+    (void)send_sealed(client, deadline_ms); // the node logs why
+    (void)gr_client_fail(client, GRAMME_REJECTED, error == EBADMSG ? "TLS" : "UNREACHABLE",
+        "%s: %s", client->address,
+        error == EBADMSG ? client->tls->error : strerror(error > 0 ? error : ECONNRESET));
+    gr_client_disconnect(client);
+    return GRAMME_REJECTED;
+}
+
 enum gramme_outcome gr_client_connect(struct gramme *client)
 {
     if (is_alive(client))
@@ -99,50 +189,21 @@ enum gramme_outcome gr_client_connect(struct gramme *client)
         return gr_client_fail(client, GRAMME_REJECTED, "UNREACHABLE", "%s cannot be reached: %s",
             client->address, strerror(error));
     gr_reply_parser_init(&client->parser, &client->arena, GR_CLIENT_BYTES_MAX);
-    return GRAMME_OK;
+    client->fresh = true;
+    return client->context != NULL ? shake_hands(client, deadline_ms) : GRAMME_OK;
 }
 
 void gr_client_disconnect(struct gramme *client)
 {
     if (client->fd < 0)
         return;
+    gr_client_tls_end(client);
     close(client->fd);
     client->fd = -1;
     gr_reply_parser_deinit(&client->parser);
 }
 
 // ---- one request, one reply ------------------------------------------------------------------
-
-// 0 when all of the request was handed to the system, else an errno.
-static int send_request(struct gramme *client, int64_t deadline_ms)
-{
-    size_t sent = 0;
-    while (sent < client->request.size) {
-        ssize_t size = send(
-            client->fd, client->request.data + sent, client->request.size - sent, MSG_NOSIGNAL);
-        if (size >= 0) {
-            sent += (size_t)size;
-            continue;
-        }
-        int error = errno == EAGAIN ? wait_for(client->fd, POLLOUT, deadline_ms) : errno;
-        if (error != 0 && error != EINTR)
-            return error;
-    }
-    return 0;
-}
-
-// Some bytes of the reply; 0 at the end of the connection, negative errno on failure.
-static ssize_t receive(struct gramme *client, uint8_t *to, size_t room, int64_t deadline_ms)
-{
-    for (;;) {
-        ssize_t size = recv(client->fd, to, room, 0);
-        if (size >= 0)
-            return size;
-        int error = errno == EAGAIN ? wait_for(client->fd, POLLIN, deadline_ms) : errno;
-        if (error != 0 && error != EINTR)
-            return -error;
-    }
-}
 
 // Reads until there is a reply. 0, or an errno: EPROTO for bytes that are no RESP, EPIPE for the
 // end of the connection.
@@ -151,7 +212,9 @@ static int receive_reply(
 {
     uint8_t piece[PIECE_BYTES];
     for (;;) {
-        ssize_t size = receive(client, piece, sizeof(piece), deadline_ms);
+        ssize_t size = receive_plain(client, piece, deadline_ms);
+        if (size == -EAGAIN)
+            continue;
         if (size <= 0)
             return size < 0 ? (int)-size : EPIPE;
         struct gr_bytes rest = gr_bytes(piece, (size_t)size);
@@ -176,10 +239,11 @@ static int receive_reply(
     }
 }
 
-enum gramme_outcome gr_client_exchange(struct gramme *client, const struct gr_reply **ret_reply)
+enum gramme_outcome gr_client_exchange(
+    struct gramme *client, struct gr_bytes request, const struct gr_reply **ret_reply)
 {
     int64_t deadline_ms = now_ms() + client->timeout_ms;
-    int unsent = send_request(client, deadline_ms);
+    int unsent = send_plain(client, request, deadline_ms);
     // A node that refuses a request closes, which may be noticed while sending; it said why first.
     int error = unsent != ETIMEDOUT ? receive_reply(client, deadline_ms, ret_reply) : unsent;
     if (error == 0 && unsent == 0)

@@ -2,10 +2,13 @@
 #ifndef GR_CLIENT_INSIDE_H
 #define GR_CLIENT_INSIDE_H
 
+#include <openssl/ssl.h>
+
 #include "base/arena.h"
 #include "base/bytes.h"
 #include "gramme/gramme.h"
 #include "wire/resp_reply.h"
+#include "wire/tls.h"
 
 enum {
     GR_CLIENT_BYTES_MAX = 64 << 20, // of a request, and of a reply
@@ -20,10 +23,15 @@ struct gramme {
     char host[GR_CLIENT_ADDRESS_BYTES];
     char port[8];
     int timeout_ms;
-    int fd; // -1: not connected
+    int fd;     // -1: not connected
+    bool fresh; // nothing was asked on this connection
     char word[GR_CLIENT_WORD_BYTES];
     char error[GR_CLIENT_ERROR_BYTES];
     struct gr_writer request;
+    struct gr_writer login; // the request that each connection begins with, if any
+    SSL_CTX *context;       // NULL: plain text
+    SSL_SESSION *resumed;   // by the next connection
+    struct gr_tls *tls;
     struct gr_arena arena; // what the last call handed out
     struct gr_reply_parser parser;
 };
@@ -52,7 +60,15 @@ enum gramme_outcome gr_client_end(struct gramme *client, const struct gr_reply *
 // Connects unless there is a connection that looks alive.
 enum gramme_outcome gr_client_connect(struct gramme *client);
 void gr_client_disconnect(struct gramme *client);
-// Sends client->request and reads one reply that is no push.
-enum gramme_outcome gr_client_exchange(struct gramme *client, const struct gr_reply **ret_reply);
+// Sends a request and reads one reply that is no push.
+enum gramme_outcome gr_client_exchange(
+    struct gramme *client, struct gr_bytes request, const struct gr_reply **ret_reply);
+
+// ---- TLS (secure.c) --------------------------------------------------------------------------
+
+// Makes client->tls for a new connection, and frees it.
+void gr_client_tls_begin(struct gramme *client);
+void gr_client_tls_end(struct gramme *client);
+void gr_client_forget(struct gramme *client); // the CA and the password
 
 #endif

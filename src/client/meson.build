@@ -4,6 +4,7 @@ gr_client_sources = files(
     'call.c',
     'connection.c',
     'keys.c',
+    'secure.c',
 )
 gr_client_shared_sources = files(
     'hooks.c',

@@ -6,6 +6,8 @@
 #include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "base/hash.h"
 #include <strings.h>
 
 static bool parse_port(const char *text, uint16_t *ret_port)
@@ -133,4 +135,14 @@ void gr_address_format(const struct sockaddr *address, char ret[GR_ADDRESS_TEXT_
         if (inet_ntop(AF_INET6, &in6.sin6_addr, host, sizeof(host)) != NULL)
             snprintf(ret, GR_ADDRESS_TEXT_BYTES, "[%s]:%u", host, ntohs(in6.sin6_port));
     }
+}
+
+uint64_t gr_address_source(const char *text)
+{
+    struct gr_address address;
+    struct in6_addr v6;
+    if (!gr_address_parse(text, &address))
+        return 0;
+    bool wide = inet_pton(AF_INET6, address.host, &v6) == 1 && !IN6_IS_ADDR_V4MAPPED(&v6);
+    return gr_hash64(wide ? gr_bytes(&v6, 8) : gr_bytes_text(address.host), 0);
 }

@@ -34,5 +34,7 @@ bool gr_address_is_loopback(const struct sockaddr *address);
 bool gr_address_is_any(const struct sockaddr *address);
 // "127.0.0.1:7379", "[::1]:7379"; "?" when it is neither v4 nor v6.
 void gr_address_format(const struct sockaddr *address, char ret[GR_ADDRESS_TEXT_BYTES]);
+// Of such a text: the same number for all ports of a v4 address, or of a v6 network of 64 bits.
+uint64_t gr_address_source(const char *text);
 
 #endif

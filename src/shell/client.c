@@ -10,6 +10,9 @@
 //       nothing, so that short commands go on, and one that does, so that long ones end one after
 //       the other; over it by a quarter only that one. What was taken in is never dropped; the one
 //       that keeps the others waiting and does not go on is closed.
+//   client-5  A stranger has STRANGER_MS to log in. When there is no room, one who has had a second gives way.
+//   client-6  Loopback has NEAR_MIN places, whatever others take. Who finds none is told so, if need be behind its
+//       handshake, for which SPARE_MAX more are let in.
 //
 // A ticket is the connection's id in the high 32 bits and the session's number in the low 32; a
 // result whose connection is gone is dropped.
@@ -29,6 +32,10 @@ enum {
     SLOW_MS = 30000,
     PRESSED_BYTES = 64 << 10, // the same under pressure (client-4)
     PRESSED_MS = 5000,
+    STRANGER_MS = 10000,
+    GIVES_WAY_MS = 1000,
+    NEAR_MIN = 16,
+    SPARE_MAX = 16,
     BACKLOG = 511,
     HANDLES = 2, // the socket and the timer
 };
@@ -36,7 +43,9 @@ enum {
 struct gr_client {
     struct gr_stream stream; // first: callbacks get it
     struct gr_server *server;
-    struct gr_list_node in_all, in_dirty;
+    struct gr_list_node in_all, in_dirty, in_strangers;
+    uint64_t stranger_ms; // since when
+    bool spare;           // client-6
     struct gr_map_node by_id;
     uint64_t id;
     struct gr_redis *session; // NULL: refused, only the words why are sent
@@ -51,6 +60,9 @@ struct gr_client {
     size_t unread_last;
     uint64_t unread_since_ms;
 };
+
+static const char full[] =
+    "ERR max number of clients reached"; // the words of Redis, which clients know
 
 static void touch(struct gr_client *client)
 {
@@ -153,6 +165,9 @@ static void release(struct gr_client *client)
     if (client->session != NULL) {
         clients->commands_gone += gr_redis_commands(client->session);
         gr_list_remove(&clients->all, &client->in_all);
+        clients->near -= client->stream.loopback && !client->spare;
+        clients->spare -= client->spare;
+        clients->plain -= client->stream.open && client->stream.tls == NULL;
         gr_map_remove(&clients->by_id, &client->by_id);
         gr_redis_free(client->session);
     }
@@ -178,11 +193,107 @@ static void client_close(struct gr_client *client)
     account(client, 0);
     if (client->server->clients.favoured == client)
         client->server->clients.favoured = NULL;
+    if (client->in_strangers.in)
+        gr_list_remove(&client->server->clients.strangers, &client->in_strangers);
     gr_stream_close(&client->stream);
     uv_close((uv_handle_t *)&client->timer, on_timer_closed);
 }
 
+// ---- strangers -------------------------------------------------------------------------------
+
+static void say_refused(struct gr_client *client, const char *why)
+{
+    const char *address = gr_redis_address(client->session);
+    gr_log(GR_LOG_WARN, "redis client %s: refused: %s", address, why);
+    gr_audit_refused(client->server, address, why);
+}
+
+static void send_away(struct gr_client *client, const char *error)
+{
+    if (client->stream.first != 0 && !client->spare) // else it only looked whether somebody listens
+        say_refused(client, strchr(error, ' ') + 1);
+    gr_redis_send_away(client->session, error);
+    gr_stream_flush(&client->stream, gr_redis_output(client->session));
+    client_close(client);
+}
+
+static struct gr_client *oldest_stranger(const struct gr_server *server, uint64_t age_ms)
+{
+    struct gr_list_node *link = server->clients.strangers.first;
+    struct gr_client *client =
+        link == NULL ? NULL : GR_CONTAINER(link, struct gr_client, in_strangers);
+    return client != NULL && uv_now(&server->loop) - client->stranger_ms >= age_ms ? client : NULL;
+}
+
+// client-5.
+static void on_patience(uv_timer_t *timer)
+{
+    struct gr_server *server = timer->data;
+    struct gr_client *client;
+    while ((client = oldest_stranger(server, STRANGER_MS)) != NULL)
+        send_away(
+            client, client->spare ? full : "NOAUTH Authentication required within 10 seconds.");
+    if ((client = oldest_stranger(server, 0)) != NULL)
+        uv_timer_start(
+            timer, on_patience, client->stranger_ms + STRANGER_MS - uv_now(&server->loop), 0);
+}
+
+static void note_stranger(struct gr_client *client)
+{
+    struct gr_clients *clients = &client->server->clients;
+    bool is = client->spare || gr_redis_is_stranger(client->session);
+    if (is == client->in_strangers.in || client->stream.closing)
+        return;
+    if (!is) {
+        gr_list_remove(&clients->strangers, &client->in_strangers);
+        return;
+    }
+    client->stranger_ms = uv_now(&client->server->loop);
+    gr_list_append(&clients->strangers, &client->in_strangers);
+    if (clients->strangers.count == 1 && !client->server->stopping)
+        uv_timer_start(&clients->patience, on_patience, STRANGER_MS, 0);
+}
+
+bool gr_clients_has(const struct gr_server *server, uint64_t id)
+{
+    const struct gr_client *client = find(&server->clients, (uint32_t)id);
+    return client != NULL && !client->stream.closing;
+}
+
+void gr_clients_hashed(struct gr_server *server, uint64_t id, const struct gr_digest *hash)
+{
+    struct gr_client *client = find(&server->clients, (uint32_t)id);
+    if (client == NULL || client->stream.closing)
+        return;
+    gr_redis_hashed(client->session, hash);
+    note_stranger(client);
+    touch(client);
+}
+
+void gr_clients_users_changed(struct gr_server *server)
+{
+    for (struct gr_list_node *at = server->clients.all.first; at != NULL; at = at->after) {
+        struct gr_client *client = GR_CONTAINER(at, struct gr_client, in_all);
+        gr_redis_users_changed(client->session);
+        if (gr_redis_is_stranger(client->session))
+            touch(client);
+    }
+}
+
 // ---- from the socket -------------------------------------------------------------------------
+
+static void on_opened(struct gr_stream *stream)
+{
+    struct gr_client *client = (struct gr_client *)stream;
+    client->server->clients.plain += stream->tls == NULL;
+    if (client->spare)
+        send_away(client, full);
+    else if (stream->tls == NULL && stream->first == GR_TLS_FIRST_BYTE)
+        send_away(client, "ERR TLS is not set up at this node: see `gramme help tls init`");
+    else if (stream->tls == NULL && !gr_guard_takes_plain(client->server, stream->loopback))
+        send_away(client,
+            "DENIED plain text is refused here: connect with TLS, as `redis-cli --tls --cacert ca.pem` and rediss:// do");
+}
 
 static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
 {
@@ -190,6 +301,8 @@ static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
     if (client->session == NULL)
         return;
     gr_redis_input(client->session, bytes);
+    if (client->in_strangers.in)
+        note_stranger(client);
     touch(client);
     account(client, gr_redis_held(client->session));
     press(client->server);
@@ -200,6 +313,11 @@ static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
 static void on_end(struct gr_stream *stream, const char *why)
 {
     struct gr_client *client = (struct gr_client *)stream;
+    if (stream->tls != NULL && why == stream->tls->error && !client->lost)
+        say_refused(client, why);
+    else if (stream->tls != NULL && !stream->open && !client->lost)
+        say_refused(client,
+            "TLS: it hung up within the handshake; does it trust the CA, and is its name for this node in the certificate?");
     client->lost |= why != NULL;
     if (client->session == NULL || (client->lost && !gr_redis_is_midway(client->session))) {
         client_close(client);
@@ -215,7 +333,8 @@ static void on_drained(struct gr_stream *stream)
     touch((struct gr_client *)stream);
 }
 
-static const struct gr_stream_calls stream_calls = {on_bytes, on_end, on_drained, on_closed};
+static const struct gr_stream_calls stream_calls = {
+    on_opened, on_bytes, on_end, on_drained, on_closed};
 
 static void on_timer(uv_timer_t *timer)
 {
@@ -275,30 +394,46 @@ static void client_begin(struct gr_client *client)
 {
     struct gr_clients *clients = &client->server->clients;
     char address[64];
-    gr_stream_tune(&client->stream);
     gr_stream_address(&client->stream, true, address, sizeof(address));
-    clients->accepted++;
+    clients->accepted += !client->spare;
+    clients->near += client->stream.loopback && !client->spare;
+    clients->spare += client->spare;
     client->id = new_id(clients);
     struct gr_redis_config config = {
         .id = client->id,
         .address = address,
         .local = clients->local,
         .output_max = OUTPUT_BYTES_MAX,
+        .far = gr_guard_is_far(client->server, client->stream.loopback),
     };
     gr_list_append(&clients->all, &client->in_all);
     gr_map_insert(&clients->by_id, &client->by_id, (uint32_t)client->id);
     client->session = gr_redis_new(&clients->host, &config);
-    gr_stream_read(&client->stream, true);
+    note_stranger(client);
+    gr_stream_answer(&client->stream, &client->server->trust.clients);
 }
 
-// In the words of Redis, which clients know.
 static void client_refuse(struct gr_client *client)
 {
-    client->server->clients.refused++;
     gr_writer_init(&client->refusal, 256);
-    gr_write_bytes(&client->refusal, gr_bytes_text("-ERR max number of clients reached\r\n"));
+    gr_resp_error(&(struct gr_resp){.to = &client->refusal}, gr_bytes_text(full));
     gr_stream_flush(&client->stream, &client->refusal);
     client_close(client);
+}
+
+// client-5, client-6.
+static bool find_room(struct gr_server *server, bool loopback)
+{
+    const struct gr_clients *clients = &server->clients;
+    if (clients->all.count - clients->spare < clients->max ||
+        (loopback && clients->near < GR_MIN(clients->max, NEAR_MIN)))
+        return true;
+    for (struct gr_client *stranger; (stranger = oldest_stranger(server, GIVES_WAY_MS)) != NULL;) {
+        send_away(stranger, full);
+        if (!stranger->spare)
+            return true;
+    }
+    return false;
 }
 
 static void on_connection(uv_stream_t *listener, int status)
@@ -309,9 +444,14 @@ static void on_connection(uv_stream_t *listener, int status)
         return;
     }
     struct gr_client *client = client_new(server);
-    if (uv_accept(listener, (uv_stream_t *)&client->stream.tcp) != 0 || server->stopping)
+    if (uv_accept(listener, (uv_stream_t *)&client->stream.tcp) != 0 || server->stopping) {
         client_close(client);
-    else if (server->clients.all.count >= server->clients.max)
+        return;
+    }
+    gr_stream_tune(&client->stream);
+    client->spare = !find_room(server, client->stream.loopback);
+    server->clients.refused += client->spare;
+    if (client->spare && (server->trust.clients == NULL || server->clients.spare >= SPARE_MAX))
         client_refuse(client);
     else
         client_begin(client);
@@ -323,7 +463,8 @@ void gr_clients_init(struct gr_server *server)
     gr_scripts_init(&clients->scripts);
     clients->host = gr_face_host(server);
     gr_assert(uv_tcp_init(&server->loop, &clients->listener) == 0);
-    clients->listener.data = server;
+    gr_assert(uv_timer_init(&server->loop, &clients->patience) == 0);
+    clients->listener.data = clients->patience.data = server;
 }
 
 const char *gr_clients_listen(struct gr_server *server, const struct sockaddr *address)
@@ -337,8 +478,10 @@ const char *gr_clients_listen(struct gr_server *server, const struct sockaddr *a
 
 void gr_clients_stop_listening(struct gr_server *server)
 {
-    if (!uv_is_closing((uv_handle_t *)&server->clients.listener))
-        uv_close((uv_handle_t *)&server->clients.listener, NULL);
+    if (uv_is_closing((uv_handle_t *)&server->clients.listener))
+        return;
+    uv_close((uv_handle_t *)&server->clients.patience, NULL);
+    uv_close((uv_handle_t *)&server->clients.listener, NULL);
 }
 
 void gr_clients_drain(struct gr_server *server)
@@ -364,6 +507,7 @@ void gr_clients_deinit(struct gr_server *server)
 {
     gr_assert(server->clients.all.count == 0);
     gr_map_deinit(&server->clients.by_id);
+    gr_redis_shared_deinit(&server->clients.shared);
     gr_scripts_deinit(&server->clients.scripts);
 }
 
@@ -393,6 +537,7 @@ static void settle(struct gr_client *client)
     struct gr_stream *stream = &client->stream;
     struct gr_writer *out = gr_redis_output(client->session);
     gr_redis_flushed(client->session);
+    note_stranger(client);
     account(client, gr_redis_held(client->session));
     if (out->size > 0 && !stream->writing && !gr_redis_withholds(client->session))
         touch(client); // Answers that needed no step: the next round sends them.

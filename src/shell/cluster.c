@@ -355,39 +355,44 @@ static void print_label(struct gr_writer *out, const char *name, const char *val
         print(out, " %s=%s", name, value);
 }
 
-enum gr_err gr_cluster_write(
-    const char *path, const struct gr_cluster *cluster, char *ret_why, size_t why_size)
+void gr_cluster_print(struct gr_writer *out, const struct gr_cluster *cluster)
 {
     char id[2 * GR_CLUSTER_ID_BYTES + 1], secret[2 * GR_CLUSTER_SECRET_BYTES + 1];
     gr_text_format_hex(cluster->id, sizeof(cluster->id), id);
     gr_text_format_hex(cluster->secret, sizeof(cluster->secret), secret);
-    struct gr_writer out;
-    gr_writer_init(&out, GR_CLUSTER_FILE_BYTES_MAX);
-    print(&out,
+    print(out,
         "# Gramme cluster file: the same at every member, and secret.\n"
         "# These members found the cluster; who comes later is not here. Their order is that\n"
         "# of the first ring: do not change it.\n");
-    print(&out, "format = %d\ncluster = %s\nsecret = %s\n", FORMAT, id, secret);
-    print(&out, "partitions = %u\nn = %u\n", cluster->partitions, cluster->n);
-    print_quorum(&out, "r", cluster->r);
-    print_quorum(&out, "w", cluster->w);
-    print(&out, "durability = %s\nsync_interval = %lldms\n",
-        gr_durability_name(cluster->durability), (long long)(cluster->sync_interval.ns / 1000000));
-    print(&out, "# member = name host peer-address redis-address\n");
+    print(out, "format = %d\ncluster = %s\nsecret = %s\n", FORMAT, id, secret);
+    print(out, "partitions = %u\nn = %u\n", cluster->partitions, cluster->n);
+    print_quorum(out, "r", cluster->r);
+    print_quorum(out, "w", cluster->w);
+    print(out, "durability = %s\nsync_interval = %lldms\n", gr_durability_name(cluster->durability),
+        (long long)(cluster->sync_interval.ns / 1000000));
+    print(out, "# member = name host peer-address redis-address\n");
     for (uint16_t i = 0; i < cluster->member_count; i++) {
         const struct gr_card *member = &cluster->member[i];
-        print(&out, "member = %s %s %s %s", member->name, member->host, member->peer, member->resp);
-        print_label(&out, "site", member->site);
-        print_label(&out, "rack", member->rack);
+        print(out, "member = %s %s %s %s", member->name, member->host, member->peer, member->resp);
+        print_label(out, "site", member->site);
+        print_label(out, "rack", member->rack);
         if (member->weight > 1)
-            print(&out, " weight=%u", member->weight);
-        print(&out, "\n");
+            print(out, " weight=%u", member->weight);
+        print(out, "\n");
     }
+    explicit_bzero(secret, sizeof(secret));
+}
+
+enum gr_err gr_cluster_write(
+    const char *path, const struct gr_cluster *cluster, char *ret_why, size_t why_size)
+{
+    struct gr_writer out;
+    gr_writer_init(&out, GR_CLUSTER_FILE_BYTES_MAX);
+    gr_cluster_print(&out, cluster);
     gr_write_u8(&out, 0);
     gr_assert(!out.bad);
     enum gr_err err = gr_file_write(path, (const char *)out.data, 0600, ret_why, why_size);
     explicit_bzero(out.data, out.size);
-    explicit_bzero(secret, sizeof(secret));
     gr_writer_deinit(&out);
     return err;
 }

@@ -28,6 +28,7 @@
 #ifndef GR_SHELL_CLUSTER_H
 #define GR_SHELL_CLUSTER_H
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "core/placement/layout.h"
 
@@ -59,6 +60,8 @@ void gr_cluster_deinit(struct gr_cluster *cluster);
 // GR_ERR_NOT_FOUND, GR_ERR_IO, GR_ERR_INVALID, GR_ERR_FORMAT (made by a newer program).
 GR_MUST_USE enum gr_err gr_cluster_read(
     const char *path, struct gr_cluster *ret_cluster, char *ret_why, size_t why_size);
+// Appends the text of the file.
+void gr_cluster_print(struct gr_writer *out, const struct gr_cluster *cluster);
 // Written beside, synced, and moved into place: a reader sees the old file or the new one, whole.
 GR_MUST_USE enum gr_err gr_cluster_write(
     const char *path, const struct gr_cluster *cluster, char *ret_why, size_t why_size);

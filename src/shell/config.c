@@ -16,10 +16,12 @@
 
 #include "base/guess.h"
 #include "shell/address.h"
+#include "shell/datadir.h"
 #include "shell/file.h"
 #include "shell/lines.h"
 #include "shell/machine.h"
 #include "wire/frame.h"
+#include "wire/join.h"
 
 enum {
     FILE_BYTES_MAX = 64 << 10,
@@ -152,6 +154,25 @@ static bool are_places(const char *text)
     return all;
 }
 
+bool gr_config_is_host(const char *text)
+{
+    size_t size = 0;
+    while (isalnum((unsigned char)text[size]) ||
+           (text[size] != 0 && strchr("-_.*:", text[size]) != NULL))
+        size++;
+    bool has_port = strchr(text, ':') != NULL && strchr(text, ':') == strrchr(text, ':');
+    return size > 0 && text[size] == 0 && !has_port;
+}
+
+static bool are_hosts(const char *text)
+{
+    char host[GR_CONFIG_TEXT_MAX];
+    bool all = strlen(text) <= GR_CONFIG_HOSTS_BYTES_MAX;
+    for (uint32_t i = 0; all && gr_config_place(text, i, host); i++)
+        all = gr_config_is_host(host);
+    return all;
+}
+
 // Says what is allowed; called when it is not what was found.
 static void say_allowed(const struct gr_setting_info *info, char *ret, size_t size)
 {
@@ -178,7 +199,13 @@ static void say_allowed(const struct gr_setting_info *info, char *ret, size_t si
         snprintf(ret, size, "an address like 127.0.0.1:7379 or [::1]:7379");
         break;
     case GR_CONFIG_PLACES:
-        snprintf(ret, size, "an address like 127.0.0.1:7390, or several with commas between");
+        snprintf(ret, size,
+            "an address like 127.0.0.1:7390, or several with commas between, or a whole token");
+        break;
+    case GR_CONFIG_HOSTS:
+        snprintf(ret, size,
+            "names or addresses without a port, with commas between, %d bytes at most",
+            GR_CONFIG_HOSTS_BYTES_MAX);
         break;
     case GR_CONFIG_WORD:
         snprintf(
@@ -203,7 +230,9 @@ static bool parse_value(const struct gr_setting_info *info, const char *text, in
     case GR_CONFIG_PATH:
         return strlen(text) < GR_CONFIG_TEXT_MAX && text[0] != '~' && text[0] != '$';
     case GR_CONFIG_PLACES:
-        return are_places(text);
+        return are_places(text) || gr_join_token_read(text, &(struct gr_join_token){0});
+    case GR_CONFIG_HOSTS:
+        return are_hosts(text);
     case GR_CONFIG_LISTEN:
         return gr_address_parse(text, &address);
     case GR_CONFIG_CHOICE:
@@ -366,7 +395,7 @@ enum gr_err gr_config_read_environment(
         snprintf(name, sizeof(name), "%s", origin + strlen(prefix));
         for (char *at = name; *at != '\0'; at++)
             *at = (char)tolower((unsigned char)*at);
-        if (strcmp(name, "config") == 0)
+        if (is_choice("config user password credentials", name)) // of the program, not the node
             continue;
         if (!is_setting_of(name, equals + 1)) {
             add_strange(config, origin);
@@ -498,4 +527,40 @@ struct gr_span gr_config_span(const struct gr_config *config, enum gr_setting se
 const char *gr_config_origin(const struct gr_config *config, enum gr_setting setting)
 {
     return config->value[setting].origin;
+}
+
+bool gr_config_is(const struct gr_config *config, enum gr_setting setting, const char *text)
+{
+    return strcmp(gr_config_text(config, setting), text) == 0;
+}
+
+bool gr_config_is_lenient(const struct gr_config *config)
+{
+    return gr_config_flag(config, GR_SETTING_INSECURE) ||
+           gr_config_is(config, GR_SETTING_TLS, "optional");
+}
+
+void gr_config_find_cluster(struct gr_config *config)
+{
+    char path[GR_DATADIR_PATH_BYTES];
+    gr_datadir_file(gr_config_text(config, GR_SETTING_DATA), GR_FILE_CLUSTER, path);
+    if (gr_config_is(config, GR_SETTING_CLUSTER, "") && strlen(path) < GR_CONFIG_TEXT_MAX)
+        memcpy(config->value[GR_SETTING_CLUSTER].text, path, strlen(path) + 1);
+}
+
+enum gr_err gr_config_check_address(
+    enum gr_setting setting, const char *text, char *ret_why, size_t why_size)
+{
+    struct gr_address address;
+    struct gr_addresses found;
+    const char *name = gr_setting_info(setting)->name;
+    if (strlen(text) <= GR_NAME_BYTES_MAX && gr_address_parse(text, &address) &&
+        (gr_address_find(&address, &found) != NULL ||
+            !gr_address_is_any((const struct sockaddr *)&found.at[0])))
+        return GR_OK;
+    snprintf(ret_why, why_size,
+        "The others cannot reach this node at %.200s: "
+        "set %s to the address, of at most %d bytes, at which they can.",
+        text, name, GR_NAME_BYTES_MAX);
+    return GR_ERR_INVALID;
 }

@@ -14,7 +14,8 @@ enum gr_config_kind {
     GR_CONFIG_PATH,   // a file or directory
     GR_CONFIG_WORD,   // a name: up to GR_NAME_BYTES_MAX printable letters, without spaces
     GR_CONFIG_LISTEN, // host:port, a host with colons in brackets; port 0 is not allowed
-    GR_CONFIG_PLACES, // several of these, with commas between
+    GR_CONFIG_PLACES, // several of these, with commas between; or a token
+    GR_CONFIG_HOSTS,  // names and addresses without a port, with commas between
     GR_CONFIG_CHOICE, // one of the words in `choices`
     GR_CONFIG_FLAG,   // yes or no; or true, on, 1, false, off, 0
     GR_CONFIG_COUNT,  // a whole number
@@ -26,11 +27,12 @@ enum gr_config_kind {
 #define GR_SETTINGS(X)                                                                             \
     X(NAME, "name", WORD, "", 0, 0, "", "this node's name, its own in the cluster")                \
     X(DATA, "data", PATH, "", 0, 0, "", "directory for this node's data")                          \
-    X(CLUSTER, "cluster", PATH, "", 0, 0, "", "the cluster file: founders, secret, replicas")      \
+    X(CLUSTER, "cluster", PATH, "", 0, 0, "",                                                      \
+        "the cluster file: founders, secret, replicas; by default in the data directory")          \
     X(RESP, "resp", LISTEN, "127.0.0.1:7379", 0, 0, "", "address for Redis clients")               \
     X(PEER, "peer", LISTEN, "127.0.0.1:7390", 0, 0, "", "address for the other nodes")             \
     X(JOIN, "join", PLACES, "", 0, 0, "",                                                          \
-        "peer addresses of members, with commas between: any of them lets this node in")           \
+        "a token, or peer addresses of members with commas between: lets this node in")            \
     X(HOST, "host", WORD, "", 0, 0, "", "machine that this node is on, if not this one's name")    \
     X(RACK, "rack", WORD, "", 0, 0, "", "rack of its machine")                                     \
     X(SITE, "site", WORD, "", 0, 0, "", "site of its rack")                                        \
@@ -40,7 +42,20 @@ enum gr_config_kind {
     X(ANNOUNCE_RESP, "announce_resp", LISTEN, "", 0, 0, "",                                        \
         "where Redis clients reach it, if not at resp")                                            \
     X(ENGINE, "engine", CHOICE, "rocksdb", 0, 0, "rocksdb memory", "storage engine")               \
-    X(INSECURE, "insecure", FLAG, "no", 0, 1, "", "listen beyond loopback without encryption")     \
+    X(INSECURE, "insecure", FLAG, "no", 0, 1, "",                                                  \
+        "serve beyond loopback without TLS and passwords")                                         \
+    X(TLS, "tls", CHOICE, "auto", 0, 0, "auto optional required off",                              \
+        "plain text beside TLS: on loopback (auto), anywhere (optional), nowhere (required)")      \
+    X(TLS_CERT, "tls_cert", PATH, "", 0, 0, "",                                                    \
+        "this node's certificate, if not of the cluster's CA")                                     \
+    X(TLS_KEY, "tls_key", PATH, "", 0, 0, "", "the key of tls_cert")                               \
+    X(TLS_CA, "tls_ca", PATH, "", 0, 0, "", "CAs of the other nodes' certificates")                \
+    X(TLS_NAMES, "tls_names", HOSTS, "", 0, 0, "",                                                 \
+        "more names for its certificate of the cluster's CA, as a load balancer's")                \
+    X(TLS_LIFETIME, "tls_lifetime", SPAN, "2160h", 5000, 31536000000, "",                          \
+        "of that certificate, which is renewed after a third")                                     \
+    X(AUDIT_LOG, "audit_log", PATH, "", 0, 0, "",                                                  \
+        "a file that also gets the audit, as JSON lines")                                          \
     X(MAXCLIENTS, "maxclients", COUNT, "10000", 1, 1000000, "", "Redis connections at most")       \
     X(CACHE, "cache", SIZE, "64mb", 1 << 20, (int64_t)1 << 40, "", "block cache of the store")     \
     X(HEADER_CACHE, "header_cache", SIZE, "128mb", 0, (int64_t)1 << 40, "",                        \
@@ -90,6 +105,7 @@ struct gr_setting_info {
 };
 
 enum { GR_CONFIG_TEXT_MAX = 1024, GR_CONFIG_ORIGIN_MAX = 256, GR_WHY_BYTES = 512 };
+enum { GR_CONFIG_HOSTS_BYTES_MAX = 700 };
 
 struct gr_config_value {
     char text[GR_CONFIG_TEXT_MAX];     // as written; a CHOICE in small letters
@@ -140,6 +156,16 @@ bool gr_config_place(const char *list, uint32_t turn, char ret[GR_CONFIG_TEXT_MA
 const char *gr_config_text(const struct gr_config *config, enum gr_setting setting);
 int64_t gr_config_number(const struct gr_config *config, enum gr_setting setting);
 bool gr_config_flag(const struct gr_config *config, enum gr_setting setting);
+bool gr_config_is(const struct gr_config *config, enum gr_setting setting, const char *text);
+// Other machines are treated as this one is (guard-1).
+bool gr_config_is_lenient(const struct gr_config *config);
+// It has the letters of a name of the DNS, or of an address.
+bool gr_config_is_host(const char *text);
+// Others could reach a node there: it does not mean all addresses of its machine. Else GR_ERR_INVALID, and what to set.
+GR_MUST_USE enum gr_err gr_config_check_address(
+    enum gr_setting setting, const char *text, char *ret_why, size_t why_size);
+// Names the cluster file in the data directory, if no other is named.
+void gr_config_find_cluster(struct gr_config *config);
 // A span as a span.
 struct gr_span gr_config_span(const struct gr_config *config, enum gr_setting setting);
 const char *gr_config_origin(const struct gr_config *config, enum gr_setting setting);

@@ -32,7 +32,7 @@ struct identity {
     struct gr_datadir_about about;
 };
 
-static void path_of(const char *dir, const char *name, char ret[GR_DATADIR_PATH_BYTES])
+void gr_datadir_file(const char *dir, const char *name, char ret[GR_DATADIR_PATH_BYTES])
 {
     int size = snprintf(ret, GR_DATADIR_PATH_BYTES, "%s/%s", dir, name);
     gr_assert(size > 0 && size < GR_DATADIR_PATH_BYTES);
@@ -52,7 +52,7 @@ static enum gr_err take_lock(
     const char *dir, int flags, int *ret_lock, char *ret_why, size_t why_size)
 {
     char path[GR_DATADIR_PATH_BYTES];
-    path_of(dir, "LOCK", path);
+    gr_datadir_file(dir, "LOCK", path);
     int lock = open(path, flags | O_CLOEXEC, 0600);
     if (lock < 0) {
         snprintf(ret_why, why_size, "Cannot open %.300s: %s.", path, strerror(errno));
@@ -195,7 +195,8 @@ static enum gr_err check_empty(const char *dir, char *ret_why, size_t why_size)
     char other[256] = "";
     const struct dirent *item;
     while ((item = readdir(list)) != NULL) {
-        static const char *const known[] = {".", "..", "LOCK", "IDENTITY.new", "lost+found"};
+        static const char *const known[] = {".", "..", "LOCK", "IDENTITY.new", "lost+found",
+            GR_FILE_ACCESS, GR_FILE_CA, GR_FILE_CLUSTER};
         bool is_known = false;
         for (size_t i = 0; i < GR_COUNT(known); i++)
             is_known |= strcmp(item->d_name, known[i]) == 0;
@@ -212,11 +213,19 @@ static enum gr_err check_empty(const char *dir, char *ret_why, size_t why_size)
     return GR_ERR_INVALID;
 }
 
+enum gr_err gr_datadir_prepare(const char *path, char *ret_why, size_t why_size)
+{
+    char identity[GR_DATADIR_PATH_BYTES];
+    gr_datadir_file(path, "IDENTITY", identity);
+    enum gr_err err = gr_file_make_dir(path, 0700, ret_why, why_size);
+    return err != GR_OK || access(identity, F_OK) == 0 ? err : check_empty(path, ret_why, why_size);
+}
+
 static enum gr_err load_identity(const char *dir, struct identity *wanted,
     struct gr_datadir *datadir, char *ret_why, size_t why_size)
 {
     char path[GR_DATADIR_PATH_BYTES], *text = NULL;
-    path_of(dir, "IDENTITY", path);
+    gr_datadir_file(dir, "IDENTITY", path);
     enum gr_err err = gr_file_read(path, IDENTITY_BYTES_MAX, &text, ret_why, why_size);
     if (err == GR_ERR_NOT_FOUND) {
         datadir->created = true;
@@ -275,7 +284,7 @@ enum gr_err gr_datadir_open(const char *path, const struct gr_cluster *cluster, 
         gr_datadir_close(&datadir);
         return err;
     }
-    path_of(path, "store", datadir.store_path);
+    gr_datadir_file(path, "store", datadir.store_path);
     snprintf(datadir.path, sizeof(datadir.path), "%s", path);
     *ret = datadir;
     return GR_OK;
@@ -286,7 +295,7 @@ enum gr_err gr_datadir_new_store(struct gr_datadir *datadir, const struct gr_clu
 {
     char path[GR_DATADIR_PATH_BYTES];
     struct identity wanted = identity_of(datadir->format, cluster, name, engine);
-    path_of(datadir->path, "IDENTITY", path);
+    gr_datadir_file(datadir->path, "IDENTITY", path);
     return write_identity(path, &wanted, datadir, ret_why, why_size);
 }
 
@@ -296,7 +305,7 @@ enum gr_err gr_datadir_raise(struct gr_datadir *datadir, char *ret_why, size_t w
 {
     static const char line[] = "\nformat = ";
     char path[GR_DATADIR_PATH_BYTES], *text = NULL;
-    path_of(datadir->path, "IDENTITY", path);
+    gr_datadir_file(datadir->path, "IDENTITY", path);
     enum gr_err err = gr_file_read(path, IDENTITY_BYTES_MAX, &text, ret_why, why_size);
     if (err != GR_OK)
         return err;
@@ -330,7 +339,7 @@ enum gr_err gr_datadir_inspect(const char *path, struct gr_datadir *ret,
         snprintf(ret_why, why_size, "The path %.60s... is too long.", path);
         return GR_ERR_INVALID;
     }
-    path_of(path, "IDENTITY", file);
+    gr_datadir_file(path, "IDENTITY", file);
     enum gr_err err = gr_file_read(file, IDENTITY_BYTES_MAX, &text, ret_why, why_size);
     if (err == GR_OK)
         err = take_lock(path, O_RDONLY, &datadir.lock, ret_why, why_size);
@@ -345,8 +354,8 @@ enum gr_err gr_datadir_inspect(const char *path, struct gr_datadir *ret,
         gr_datadir_close(&datadir);
         return err;
     }
-    path_of(path, "store", datadir.store_path);
-    path_of(path, "", datadir.path);
+    gr_datadir_file(path, "store", datadir.store_path);
+    gr_datadir_file(path, "", datadir.path);
     datadir.format = found.format;
     *ret = datadir;
     *ret_about = found.about;

@@ -4,6 +4,10 @@
 //     LOCK       held with flock while the process lives
 //     store/     the engine's files
 //     FACTS      what this node knew of the cluster when it last ran; see facts.h
+//     ACCESS     users and the CA, until the node has taken them into FACTS; see guard.c
+//     ca.pem     what clients are to trust, if the cluster has a CA of its own
+//     cluster    the cluster file, unless the settings name another
+//     audit-*    see audit.c
 //     SALVAGE, SALVAGED, store.new, store.rescue, store.damaged-*    see salvage.h
 #ifndef GR_SHELL_DATADIR_H
 #define GR_SHELL_DATADIR_H
@@ -18,6 +22,10 @@ enum {
     GR_DATADIR_PATH_BYTES = 1200,
 };
 
+#define GR_FILE_ACCESS  "ACCESS"
+#define GR_FILE_CA      "ca.pem"
+#define GR_FILE_CLUSTER "cluster"
+
 struct gr_datadir {
     uint64_t format;
     int lock;          // file descriptor
@@ -27,6 +35,9 @@ struct gr_datadir {
     char store_path[GR_DATADIR_PATH_BYTES];
 };
 
+void gr_datadir_file(const char *dir, const char *name, char ret[GR_DATADIR_PATH_BYTES]);
+// For files that come before a node's first start: it is a data directory, or is made to become one. Errors as below.
+GR_MUST_USE enum gr_err gr_datadir_prepare(const char *path, char *ret_why, size_t why_size);
 // Opens the directory for the member `name` of the cluster, or makes it (one level) when it is not
 // there or empty. A store that forgets everything (engine "memory") gets a new store id each time.
 // On failure nothing is held and ret_why holds one sentence that says what to do: GR_ERR_LOCKED

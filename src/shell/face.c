@@ -224,6 +224,7 @@ static void info(void *host, struct gr_redis_info *ret_info)
         .background_target_us = (uint64_t)(stats.background_target.ns / 1000),
         .node = stats,
     };
+    gr_guard_info(server, ret_info);
 }
 
 static int by_name(const void *a, const void *b)
@@ -296,6 +297,7 @@ struct gr_redis_host gr_face_host(struct gr_server *server)
     return (struct gr_redis_host){
         .host = server,
         .shared = &server->clients.shared,
+        .guard = &gr_guard_face,
         .scripts = &server->clients.scripts.face,
         .agreed = agreed,
         .submit = submit,

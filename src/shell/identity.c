@@ -51,6 +51,7 @@ static const char *const advice[GR_REFUSAL_COUNT] = {
     [GR_REFUSAL_WRONG_MEMBER] = "check the peer addresses in the cluster file",
     [GR_REFUSAL_SECRET] = "give both the same cluster file",
     [GR_REFUSAL_FOUNDERS] = "give both one cluster file, and one a new data directory",
+    [GR_REFUSAL_PLAIN] = "set tls = optional there until all have TLS",
     [GR_REFUSAL_DURABILITY] = "gramme cluster set durability MODE at one of them",
 };
 

@@ -13,6 +13,7 @@
 //   staged.c   and what two of them stage at once
 //   client.c   the Redis listener and its connections
 //   face.c     what the Redis face asks of its host: settings, numbers, cutting links
+//   guard.h    who gets in: TLS, users, tokens, the audit
 //
 // One thread. Callbacks of libuv step the node when bytes arrive and leave marks for everything
 // else; gr_turn, which runs before and after the loop waits, does the rest.
@@ -29,6 +30,7 @@
 #include "shell/cluster.h"
 #include "shell/config.h"
 #include "shell/datadir.h"
+#include "shell/guard.h"
 #include "shell/listen.h"
 #include "shell/salvage.h"
 #include "shell/script.h"
@@ -55,6 +57,7 @@ struct gr_peer_link {
     bool cut;
     bool down; // the cluster takes it for down, and that was logged
     bool resolving;
+    bool plain;       // it has no TLS: the next dial is without (link-5)
     uv_timer_t retry; // the next dial
     uv_getaddrinfo_t lookup;
     uint32_t backoff_ms;
@@ -76,6 +79,7 @@ struct gr_links {
     // The way in, while no link is up: the setting `join`.
     uv_timer_t seek;
     uv_getaddrinfo_t lookup;
+    bool plain;             // as of a member
     bool seeking;           // looking up
     struct gr_conn *sought; // on its way there
     uint32_t turn;          // of the addresses
@@ -104,8 +108,9 @@ void gr_links_flush(struct gr_server *server);
 // Once a second: keepalives and deadlines.
 void gr_links_look(struct gr_server *server);
 void gr_links_cut(struct gr_server *server, uint16_t member, bool cut);
-bool gr_links_sent(const struct gr_server *server);   // nothing waits to leave
-uint16_t gr_links_up(const struct gr_server *server); // how many
+bool gr_links_sent(const struct gr_server *server);      // nothing waits to leave
+uint16_t gr_links_up(const struct gr_server *server);    // how many
+uint16_t gr_links_plain(const struct gr_server *server); // of them without TLS
 // The version of frames that the link to that member speaks, 0: there is none; of itself, the
 // highest that this node speaks.
 uint8_t gr_links_version(const struct gr_server *server, uint16_t member);
@@ -320,7 +325,9 @@ struct gr_clients {
     struct gr_list dirty;   // touched since the last flush
     struct gr_list flushed; // within a flush: sent, and not yet told so
     uint64_t last_id;
-    uint32_t max;
+    struct gr_list strangers;         // that have yet to log in, oldest first
+    uv_timer_t patience;              // with them
+    uint32_t max, spare, near, plain; // connections at most; over that; of loopback; without TLS
     uint64_t accepted, refused, commands_gone;
     size_t held, held_max;      // bytes of commands and replies on their way: clients.c, client-4
     int pressure;               // 0: room; 1: over held_max; 2: over it by a quarter
@@ -338,6 +345,10 @@ void gr_clients_deinit(struct gr_server *server);
 // A REPLY or an ACKED effect.
 void gr_clients_result(struct gr_server *server, const struct gr_result *result);
 void gr_clients_acked(struct gr_server *server, uint64_t ticket, uint8_t acks, uint8_t durable);
+// Of the connection of that id: it is still there; the hash that it waits for.
+bool gr_clients_has(const struct gr_server *server, uint64_t id);
+void gr_clients_hashed(struct gr_server *server, uint64_t id, const struct gr_digest *hash);
+void gr_clients_users_changed(struct gr_server *server);
 // True if sessions have more to send at once, or there is something to step.
 bool gr_clients_flush(struct gr_server *server);
 void gr_clients_look(struct gr_server *server);
@@ -399,7 +410,7 @@ struct gr_server {
     struct gr_datadir datadir;
     struct gr_token_key token_key;
     uv_loop_t loop;
-    uv_signal_t signal[2];
+    uv_signal_t signal[3];
     uv_timer_t second; // once a second
     uv_timer_t run;    // the next attempt at a new run
     uv_timer_t grace;  // until then the node waits for the links to come up
@@ -444,6 +455,10 @@ struct gr_server {
     struct gr_called called;
     struct gr_plan plan;
     struct gr_clients clients;
+    struct gr_trust trust;
+    struct gr_logins logins;
+    struct gr_audit audit;
+    struct gr_tokens tokens;
 };
 
 // Links may be: there is a node, or it waits to be told of a ring. server.c
@@ -454,7 +469,7 @@ void gr_server_removed(struct gr_server *server);
 void gr_server_told(struct gr_server *server);
 // prepare.c: each returns an exit code, having said why.
 int gr_prepare_complain(int code, const char *why);
-int gr_prepare_settings(const struct gr_config *config);
+int gr_prepare_settings(struct gr_config *config); // and completes them
 int gr_prepare_cluster(struct gr_server *server);
 // The address of a listener: the setting, or where the others are told that this member is.
 int gr_prepare_address(const struct gr_server *server, enum gr_setting setting,

@@ -21,6 +21,8 @@
 //       makes him a member, who owns nothing until a plan says otherwise. One who has no run yet,
 //       and who dialled though the other should have (dial-3), only talks (a visit): the node hears
 //       nothing of it.
+//   link-5  A node that has a certificate dials with TLS. Only where the other side has none, and plain text is taken
+//       from there (guard-1), it dials once without. Within TLS the secret is proven too, for that connection alone.
 //
 // Ownership: a gr_conn is in links->conns until its socket is gone; peer->conn and peer->dialled
 // borrow it, and forget it when it begins to close.
@@ -86,11 +88,14 @@ static void mark_dirty(struct gr_conn *conn)
 // Who connects and goes without a word only looked whether somebody listens.
 static void say_stranger(struct gr_conn *conn, const char *why)
 {
+    bool looked = conn->heard_ms == 0 && conn->stream.tls == NULL && conn->ended;
     if (why != NULL && conn->dialled)
         gr_link_say(conn->server->links.said, conn->from, why);
     else if (why != NULL)
-        gr_log(conn->heard_ms == 0 && conn->ended ? GR_LOG_DEBUG : GR_LOG_WARN, "peer %s: %s",
-            conn->from, why);
+        gr_log(looked ? GR_LOG_DEBUG : GR_LOG_WARN, "peer %s: %s", conn->from, why);
+    if (why != NULL && !conn->dialled &&
+        (!conn->ended || (conn->stream.tls != NULL && why == conn->stream.tls->error)))
+        gr_audit_refused(conn->server, conn->from, why);
 }
 
 // `why` is NULL when it is our own wish.
@@ -124,7 +129,7 @@ void gr_conn_close(struct gr_conn *conn, const char *why)
     }
     if (peer->dialled == conn) {
         peer->dialled = NULL;
-        peer->turn++; // it was not there: dial-2
+        peer->turn += !peer->plain; // it was not there: dial-2
     }
     gr_dial_later(peer);
 }
@@ -138,10 +143,23 @@ static void on_closed(struct gr_stream *stream)
     gr_hook_memory(conn, 0);
 }
 
+// link-5.
+static bool *dials_plain(struct gr_conn *conn)
+{
+    return conn->peer != NULL ? &conn->peer->plain : &conn->server->links.plain;
+}
+
 static void on_end(struct gr_stream *stream, const char *why)
 {
     struct gr_conn *conn = (struct gr_conn *)stream;
     conn->ended = true;
+    if (stream->tls != NULL && stream->tls->plain) {
+        bool again = *dials_plain(conn) = gr_guard_takes_plain(conn->server, stream->loopback);
+        if (again && conn->peer != NULL)
+            conn->peer->backoff_ms = 0;
+        gr_conn_close(conn, again ? NULL : "it has no TLS; set tls = optional here until all have");
+        return;
+    }
     if (why == NULL && conn->dialled && !(conn->peer != NULL && gr_link_is_up(conn->peer)))
         why = "the other side closed it; see its log";
     gr_conn_close(conn, why != NULL ? why : "the other side closed it");
@@ -208,6 +226,11 @@ static void attach(struct gr_conn *conn, struct gr_peer_link *peer)
 {
     struct gr_server *server = conn->server;
     const struct gr_handshake_peer *other = &conn->handshake.peer;
+    if (conn->stream.tls != NULL &&
+        !gr_trust_names(conn->stream.tls, &server->roster.ring.member[peer->member])) {
+        gr_conn_close(conn, "TLS: its certificate is for another name");
+        return;
+    }
     conn->visit =
         conn->dialled != gr_dial_is_ours(peer) || other->run == 0 || server->this_run == 0;
     conn->peer = peer;
@@ -230,8 +253,8 @@ static void attach(struct gr_conn *conn, struct gr_peer_link *peer)
     peer->dialled = NULL;
     if (!conn->visit) {
         peer->said[0] = '\0';
-        gr_log(GR_LOG_INFO, "peer %s: link is up, frame version %u", gr_link_name(peer),
-            gr_conn_version(conn));
+        gr_log(GR_LOG_INFO, "peer %s: link is up, frame version %u%s", gr_link_name(peer),
+            gr_conn_version(conn), conn->stream.tls != NULL ? ", TLS" : "");
         gr_called_greeted(server, peer->member, other);
         tell(peer, true);
     }
@@ -305,10 +328,16 @@ void gr_conn_guest(struct gr_conn *conn, struct gr_bytes talk)
     int place = -1;
     if (gr_talks_meet(server, other->member, talk))
         place = gr_ring_find(&server->roster.ring, other->member);
-    if (place >= 0)
-        attach(conn, server->links.peer[place]);
-    else
+    if (place < 0) {
         gr_conn_close(conn, "it did not say who it is, or there are too many members");
+        return;
+    }
+    char what[2 * GR_NAME_BYTES_MAX];
+    snprintf(what, sizeof what, "%s is a member", other->name);
+    if (!conn->dialled)
+        gr_audit_change(server, &(struct gr_audit_event){
+                                    "members", gr_bytes_text(""), conn->from, gr_bytes_text(what)});
+    attach(conn, server->links.peer[place]);
 }
 
 static size_t take_handshake(struct gr_conn *conn, struct gr_bytes input)
@@ -326,6 +355,22 @@ static size_t take_handshake(struct gr_conn *conn, struct gr_bytes input)
 
 // ---- bytes -----------------------------------------------------------------------------------
 
+static void on_opened(struct gr_stream *stream)
+{
+    struct gr_conn *conn = (struct gr_conn *)stream;
+    if (stream->tls != NULL) { // link-5
+        uint8_t binding[GR_TLS_BINDING_BYTES];
+        gr_tls_binding(stream->tls, binding);
+        gr_handshake_bind(&conn->handshake, gr_bytes(binding, sizeof binding));
+        conn->joins = !conn->dialled && !gr_trust_is_shown(stream->tls);
+    } else if (!conn->dialled && !gr_guard_takes_plain(conn->server, stream->loopback)) {
+        gr_handshake_refuse_plain(&conn->handshake, &conn->out);
+        on_refused(conn);
+    }
+    if (conn->dialled)
+        (void)take_handshake(conn, gr_bytes(NULL, 0)); // Our HELLO.
+}
+
 static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
 {
     struct gr_conn *conn = (struct gr_conn *)stream;
@@ -337,7 +382,11 @@ static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
         input = gr_writer_bytes(&conn->in);
     }
     size_t taken = 0;
-    if (!conn->done)
+    if (conn->joins) {
+        conn->answered = conn->answered || gr_admit_take(conn, input);
+        gr_stream_read(stream, !conn->answered);
+        mark_dirty(conn);
+    } else if (!conn->done)
         taken = take_handshake(conn, input);
     if (conn->done && !stream->closing)
         taken += gr_frames_take(conn, gr_bytes(input.data + taken, input.size - taken));
@@ -355,7 +404,8 @@ static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
         gr_writer_deinit(&conn->in);
 }
 
-static const struct gr_stream_calls stream_calls = {on_bytes, on_end, on_drained, on_closed};
+static const struct gr_stream_calls stream_calls = {
+    on_opened, on_bytes, on_end, on_drained, on_closed};
 
 // ---- new connections -------------------------------------------------------------------------
 
@@ -390,9 +440,13 @@ static void conn_begin(struct gr_conn *conn)
 {
     gr_stream_tune(&conn->stream);
     gr_stream_address(&conn->stream, true, conn->from, sizeof(conn->from));
-    if (conn->dialled)
-        (void)take_handshake(conn, gr_bytes(NULL, 0)); // Our HELLO.
-    gr_stream_read(&conn->stream, true);
+    if (!conn->dialled) {
+        gr_stream_answer(&conn->stream, &conn->server->trust.peers);
+        return;
+    }
+    bool plain = *dials_plain(conn) && gr_guard_takes_plain(conn->server, conn->stream.loopback);
+    *dials_plain(conn) = false;
+    gr_stream_call(&conn->stream, plain ? NULL : conn->server->trust.peers);
 }
 
 static void on_connection(uv_stream_t *listener, int status)
@@ -419,6 +473,7 @@ static void on_connect(uv_connect_t *connect, int status)
     struct gr_conn *conn = connect->data;
     if (conn->stream.closing)
         return;
+    *dials_plain(conn) &= status == 0;
     if (status < 0)
         gr_conn_close(conn, uv_strerror(status));
     else
@@ -566,6 +621,8 @@ void gr_links_flush(struct gr_server *server)
         if (conn->out.size > 0)
             conn->sent_ms = now;
         flush(conn);
+        if (conn->answered && gr_stream_unsent(&conn->stream, &conn->out) == 0)
+            gr_conn_close(conn, NULL);
     }
 }
 
@@ -636,4 +693,13 @@ uint16_t gr_links_up(const struct gr_server *server)
     for (uint16_t i = 0; i < server->links.count; i++)
         up += gr_link_is_up(server->links.peer[i]) && !server->roster.ring.member[i].out;
     return up;
+}
+
+uint16_t gr_links_plain(const struct gr_server *server)
+{
+    uint16_t plain = 0;
+    for (uint16_t i = 0; i < server->links.count; i++)
+        plain +=
+            gr_link_is_up(server->links.peer[i]) && server->links.peer[i]->conn->stream.tls == NULL;
+    return plain;
 }

@@ -11,8 +11,9 @@ struct gr_conn {
     struct gr_list_node in_all, in_dirty;
     struct gr_peer_link *peer; // whom it was dialled for, or who has shown to be there; or NULL
     bool dialled, done;
-    bool ended; // by the other side
-    bool visit; // link-4
+    bool ended;           // by the other side
+    bool joins, answered; // it shows no certificate: admit.c
+    bool visit;           // link-4
     struct gr_handshake handshake;
     struct gr_writer in, out;
     struct gr_frame_open frame; // in `out`

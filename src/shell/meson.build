@@ -1,7 +1,10 @@
-# The only room with sockets, threads, clocks and TLS.
+# The only room with sockets, threads, clocks and certificates.
 gr_shell_sources = files(
     'address.c',
+    'admit.c',
     'agreed.c',
+    'audit.c',
+    'authority.c',
     'called.c',
     'client.c',
     'cluster.c',
@@ -12,12 +15,16 @@ gr_shell_sources = files(
     'facts.c',
     'file.c',
     'frames.c',
+    'guard.c',
     'identity.c',
     'lines.c',
     'link.c',
     'listen.c',
     'log.c',
+    'logins.c',
     'machine.c',
+    'newcomer.c',
+    'password.c',
     'plan.c',
     'prepare.c',
     'roster.c',
@@ -28,11 +35,13 @@ gr_shell_sources = files(
     'script_box.c',
     'script_redis.c',
     'server.c',
+    'setup.c',
     'staged.c',
     'storage.c',
     'stream.c',
     'switch.c',
     'talk.c',
+    'trust.c',
     'turn.c',
     'verify.c',
     'writes.c',
@@ -50,6 +59,7 @@ gr_shell_deps = [
     crypto_dep,
     thread_dep,
     lua_deps,
+    argon2_dep,
 ]
 if gr_shell_sources.length() > 0
     gr_shell_lib = static_library(

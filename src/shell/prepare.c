@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "shell/address.h"
 #include "shell/inside.h"
@@ -22,9 +23,9 @@ int gr_prepare_complain(int code, const char *why)
     return code;
 }
 
-int gr_prepare_settings(const struct gr_config *config)
+int gr_prepare_settings(struct gr_config *config)
 {
-    static const enum gr_setting needed[] = {GR_SETTING_NAME, GR_SETTING_DATA, GR_SETTING_CLUSTER};
+    static const enum gr_setting needed[] = {GR_SETTING_NAME, GR_SETTING_DATA};
     if (config->strange[0] != '\0')
         gr_log(GR_LOG_WARN,
             "these variables are no settings, "
@@ -39,6 +40,14 @@ int gr_prepare_settings(const struct gr_config *config)
         fprintf(stderr, "gramme: the setting %s is missing: %s.\n", info->name, info->help);
         return GR_SERVER_USAGE;
     }
+    char why[GR_WHY_BYTES];
+    bool named = !gr_config_is(config, GR_SETTING_CLUSTER, "");
+    gr_config_find_cluster(config);
+    if (!gr_join_by_token(config, why))
+        return gr_prepare_complain(GR_SERVER_FAILED, why);
+    if (!named && access(gr_config_text(config, GR_SETTING_CLUSTER), F_OK) != 0)
+        return gr_prepare_complain(GR_SERVER_USAGE,
+            "the setting cluster is missing, and the data directory has no cluster file: `gramme tls init` makes a cluster, and `gramme token create` a token for --join.");
     return GR_SERVER_OK;
 }
 
@@ -76,13 +85,7 @@ int gr_prepare_address(const struct gr_server *server, enum gr_setting setting,
             why, sizeof(why), "%s = %.200s: the host cannot be found: %s.", name, text, failed);
         return gr_prepare_complain(GR_SERVER_FAILED, why);
     }
-    if (gr_addresses_are_loopback(ret) || gr_config_flag(config, GR_SETTING_INSECURE))
-        return GR_SERVER_OK;
-    snprintf(why, sizeof(why),
-        "%s = %.200s can be reached from other machines, and there is neither encryption nor a "
-        "password yet: listen on 127.0.0.1, or set insecure = yes if you trust that network.",
-        name, text);
-    return gr_prepare_complain(GR_SERVER_USAGE, why);
+    return GR_SERVER_OK;
 }
 
 // It is found, and other machines may have it.

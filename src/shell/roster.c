@@ -383,6 +383,10 @@ void gr_roster_learned(struct gr_server *server, const struct gr_fact *fact)
     case GR_FACT_WORD:
         gr_called_learned(server, fact);
         return;
+    case GR_FACT_USER:
+    case GR_FACT_AUTHORITY:
+        gr_guard_learned(server, fact);
+        break;
     case GR_FACT_STATUS:
         return;
     default:
@@ -463,24 +467,6 @@ static const char *set_text(const struct gr_config *config, enum gr_setting sett
     return is_set(config, setting) ? gr_config_text(config, setting) : "";
 }
 
-// Where others reach this node: not at an address that means all of this machine's.
-static enum gr_err check_address(
-    enum gr_setting setting, const char *text, char *ret_why, size_t why_size)
-{
-    struct gr_address address;
-    struct gr_addresses found;
-    const char *name = gr_setting_info(setting)->name;
-    if (strlen(text) <= GR_NAME_BYTES_MAX && gr_address_parse(text, &address) &&
-        (gr_address_find(&address, &found) != NULL ||
-            !gr_address_is_any((const struct sockaddr *)&found.at[0])))
-        return GR_OK;
-    snprintf(ret_why, why_size,
-        "The others cannot reach this node at %.200s: "
-        "set %s to the address, of at most %d bytes, at which they can.",
-        text, name, GR_NAME_BYTES_MAX);
-    return GR_ERR_INVALID;
-}
-
 // What this node is, from its settings, its line in the cluster file, and what it said before.
 static enum gr_err make_card(struct gr_server *server, char *ret_why, size_t why_size)
 {
@@ -512,9 +498,10 @@ static enum gr_err make_card(struct gr_server *server, char *ret_why, size_t why
                    : line->weight > 0                ? line->weight
                    : said.weight > 0                 ? said.weight
                                                      : weight;
-    enum gr_err err = check_address(GR_SETTING_ANNOUNCE_PEER, card->peer, ret_why, why_size);
+    enum gr_err err =
+        gr_config_check_address(GR_SETTING_ANNOUNCE_PEER, card->peer, ret_why, why_size);
     if (err == GR_OK)
-        err = check_address(GR_SETTING_ANNOUNCE_RESP, card->resp, ret_why, why_size);
+        err = gr_config_check_address(GR_SETTING_ANNOUNCE_RESP, card->resp, ret_why, why_size);
     return err;
 }
 

@@ -19,7 +19,7 @@
 //      run again, under a new actor; while that fails it is tried every second
 //
 //      SIGINT, SIGTERM: no new clients; what is under way is answered, for STOP_MS at most; synced;
-//      closed. A second signal: closed at once.
+//      closed. A second signal: closed at once. SIGHUP: certificates are loaded anew.
 //
 //   server-1  A node is stepped only with the store and the actor of its own run: a store that has
 //       failed is never written to again by the node that saw it fail.
@@ -435,6 +435,8 @@ static void finish(struct gr_server *server)
     gr_clients_stop_listening(server);
     gr_links_close(server);
     gr_roster_close(server);
+    gr_logins_close(server);
+    gr_audit_look(server);
     gr_talks_close(server);
     gr_turn_close(server);
     for (size_t i = 0; i < GR_COUNT(server->signal); i++)
@@ -458,6 +460,10 @@ static void on_stop_look(uv_timer_t *timer)
 static void on_signal(uv_signal_t *handle, int number)
 {
     struct gr_server *server = handle->data;
+    if (number == SIGHUP) {
+        gr_guard_reload(server);
+        return;
+    }
     if (server->stopping) {
         finish(server);
         return;
@@ -502,6 +508,9 @@ static void on_second(uv_timer_t *timer)
     gr_clients_look(server);
     gr_switch_look(server);
     gr_called_look(server);
+    gr_trust_look(server);
+    gr_logins_look(server);
+    gr_audit_look(server);
     reclaim(server, now);
 }
 
@@ -515,7 +524,7 @@ static void init_timer(struct gr_server *server, uv_timer_t *timer)
 
 static void init_loop(struct gr_server *server)
 {
-    static const int numbers[] = {SIGINT, SIGTERM};
+    static const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
     uint64_t seed = 0;
     gr_assert(getrandom(&seed, sizeof(seed), 0) == (ssize_t)sizeof(seed));
     gr_random_init(&server->random, seed);
@@ -537,6 +546,7 @@ static void init_loop(struct gr_server *server)
     gr_talks_init(server);
     gr_roster_init(server);
     gr_clients_init(server);
+    gr_logins_init(server);
 }
 
 static int listen_both(struct gr_server *server)
@@ -551,6 +561,11 @@ static int listen_both(struct gr_server *server)
         return code;
     gr_address_format((const struct sockaddr *)&resp.at[0], server->clients.local);
     gr_address_format((const struct sockaddr *)&peer.at[0], server->links.local);
+    code = gr_guard_open(server, !gr_addresses_are_loopback(&resp)   ? server->clients.local
+                                 : !gr_addresses_are_loopback(&peer) ? server->links.local
+                                                                     : NULL);
+    if (code != GR_SERVER_OK)
+        return code;
     const char *name = "peer", *failed = gr_links_listen(server, &peer, at);
     if (failed == NULL) {
         name = "resp";
@@ -628,6 +643,8 @@ static int serve(struct gr_server *server)
         gr_log(GR_LOG_INFO, "stopped");
     gr_assert(uv_loop_close(&server->loop) == 0);
     gr_clients_deinit(server);
+    gr_logins_deinit(&server->logins);
+    gr_trust_deinit(&server->trust);
     gr_links_deinit(server);
     gr_roster_deinit(server);
     gr_plan_deinit(server);
@@ -635,7 +652,7 @@ static int serve(struct gr_server *server)
     return server->removed ? GR_SERVER_REMOVED : code;
 }
 
-int gr_server_run(const struct gr_config *config)
+int gr_server_run(struct gr_config *config)
 {
     gr_log_level(gr_log_level_named(gr_config_text(config, GR_SETTING_LOG_LEVEL)));
     int code = gr_prepare_settings(config);

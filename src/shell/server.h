@@ -30,6 +30,6 @@ enum gr_server_exit {
 //
 // With `demo = yes` the command GR.LINK of the Redis face closes and refuses the links to the
 // members that it names (wire/redis.h), until it heals them or the process ends. Cut both ends.
-int gr_server_run(const struct gr_config *config);
+int gr_server_run(struct gr_config *config);
 
 #endif

@@ -1,4 +1,4 @@
-// One TCP connection: bytes in through a callback, bytes out from a writer, closed once.
+// One TCP connection: bytes in through a callback, bytes out from a writer, closed once. Its owner sees the same with TLS and without.
 //
 // A stream is embedded in what owns it (a peer's connection, a client). Callbacks never come after
 // `closed`, and only there may the owner free it.
@@ -7,7 +7,7 @@
 
 #include <uv.h>
 
-#include "base/bytes.h"
+#include "wire/tls.h"
 
 enum { GR_STREAM_READ_BYTES = 64 << 10 };
 
@@ -15,10 +15,13 @@ enum { GR_STREAM_READ_BYTES = 64 << 10 };
 struct gr_stream_pool {
     uint64_t bytes_in, bytes_out;
     uint8_t buffer[GR_STREAM_READ_BYTES]; // one read at a time, so one buffer is enough
+    uint8_t plain[GR_STREAM_READ_BYTES];  // what TLS makes of it
 };
 
 struct gr_stream;
 struct gr_stream_calls {
+    // Before any bytes: it is plain text, which begins with `first` if it was accepted, or the handshake of TLS is done.
+    void (*opened)(struct gr_stream *stream);
     // Borrowed for the call.
     void (*bytes)(struct gr_stream *stream, struct gr_bytes bytes);
     // Nothing more will come: NULL at the end of file, else why in the system's words.
@@ -36,6 +39,10 @@ struct gr_stream {
     const struct gr_stream_calls *calls;
     size_t taken;             // of the owner's buffer: sent, or in `sending`
     struct gr_writer sending; // the piece that waits for the socket to take more
+    SSL_CTX *const *offered;  // to one that was accepted; may point to NULL
+    struct gr_tls *tls;       // NULL: plain text, or not known yet
+    uint8_t first;
+    bool open, loopback;
     bool writing, reading, closing;
     uint64_t progress_ms; // uv_now when bytes last left, or when there were none to send
 };
@@ -43,8 +50,11 @@ struct gr_stream {
 // A stream that is not connected yet: then uv_accept or uv_tcp_connect on stream->tcp.
 void gr_stream_init(struct gr_stream *stream, uv_loop_t *loop, struct gr_stream_pool *pool,
     const struct gr_stream_calls *calls);
-// Small writes leave at once (TCP_NODELAY); a dead other end is noticed within minutes.
+// It is connected. Small writes leave at once (TCP_NODELAY); a dead other end is noticed within minutes.
 void gr_stream_tune(struct gr_stream *stream);
+// Then one of these, which begin to read. The first byte tells whether the other side speaks TLS; *context is looked at then.
+void gr_stream_answer(struct gr_stream *stream, SSL_CTX *const *context);
+void gr_stream_call(struct gr_stream *stream, SSL_CTX *context); // NULL: in plain text
 // Starts or stops reading; nothing happens when it is so already or the stream is closing.
 void gr_stream_read(struct gr_stream *stream, bool wanted);
 // Sends what `out` holds, always the same writer. What the socket takes at once is dropped from it;

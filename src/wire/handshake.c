@@ -433,6 +433,20 @@ void gr_handshake_init(struct gr_handshake *h, const struct gr_handshake_identit
     memcpy(h->nonce, nonce, sizeof h->nonce);
 }
 
+void gr_handshake_bind(struct gr_handshake *h, struct gr_bytes binding)
+{
+    uint8_t bound[GR_MAC_BYTES];
+    gr_mac(h->self.secret, "gramme handshake 6 within TLS", binding, bound);
+    memcpy(h->self.secret, bound, sizeof bound);
+    OPENSSL_cleanse(bound, sizeof bound);
+}
+
+void gr_handshake_refuse_plain(struct gr_handshake *h, struct gr_writer *out)
+{
+    refuse_with(
+        h, GR_REFUSAL_PLAIN, out, "%s takes no plain text from there, only TLS", h->self.name);
+}
+
 // The next whole message. False when there is none: more bytes are needed, or what is there cannot
 // be the beginning of one and the handshake is over.
 static bool next_message(struct gr_handshake *h, struct gr_bytes input, struct gr_writer *out,

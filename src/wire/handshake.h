@@ -72,6 +72,7 @@ enum gr_handshake_refusal {
     GR_REFUSAL_SECRET = 9,       // the other does not know the cluster secret
     GR_REFUSAL_DURABILITY = 10,  // files with other modes of acknowledging, and none was set
     GR_REFUSAL_FOUNDERS = 11,    // founded with another list of members
+    GR_REFUSAL_PLAIN = 12,       // TLS is needed
     GR_REFUSAL_COUNT
 };
 
@@ -105,6 +106,11 @@ struct gr_handshake {
 // *self is copied. self->name is 1..63 printable bytes without spaces.
 void gr_handshake_init(struct gr_handshake *h, const struct gr_handshake_identity *self,
     bool dialled, const uint8_t nonce[GR_HANDSHAKE_NONCE_BYTES]);
+
+// Before the first feed, within TLS: proofs hold for the connection of that binding (wire/tls.h) alone.
+void gr_handshake_bind(struct gr_handshake *h, struct gr_bytes binding);
+// Instead of the first feed: says that this side does not talk in plain text.
+void gr_handshake_refuse_plain(struct gr_handshake *h, struct gr_writer *out);
 
 // Takes in what was received and not yet consumed; appends what is to be sent to `out` (in every
 // state: after a refusal send it, then close). *ret_consumed of the input's bytes are used up: keep

@@ -1,6 +1,7 @@
-# Bytes to structs and back; libcrypto authenticates contexts.
+# Bytes to structs and back; OpenSSL authenticates contexts, and speaks TLS.
 gr_wire_sources = files(
     'agreed.c',
+    'base64.c',
     'disk.c',
     'disk_folder.c',
     'disk_read.c',
@@ -10,9 +11,11 @@ gr_wire_sources = files(
     'frame_entropy.c',
     'frame_flush.c',
     'handshake.c',
+    'join.c',
     'layout.c',
     'mac.c',
     'redis.c',
+    'redis_acl.c',
     'redis_admin.c',
     'redis_batch.c',
     'redis_calls.c',
@@ -24,9 +27,12 @@ gr_wire_sources = files(
     'redis_docs.c',
     'redis_elements.c',
     'redis_expire.c',
+    'redis_guard.c',
     'redis_info.c',
     'redis_keys.c',
+    'redis_login.c',
     'redis_many.c',
+    'redis_permit.c',
     'redis_refuse.c',
     'redis_repair.c',
     'redis_scan.c',
@@ -39,12 +45,15 @@ gr_wire_sources = files(
     'resp.c',
     'resp_reply.c',
     'salvage.c',
+    'selector.c',
     'talk.c',
+    'tls.c',
     'token.c',
+    'user.c',
     'verify.c',
 )
 
-gr_wire_deps = [gr_base_dep, gr_core_dep, crypto_dep]
+gr_wire_deps = [gr_base_dep, gr_core_dep, crypto_dep, ssl_dep]
 if gr_wire_sources.length() > 0
     gr_wire_lib = static_library(
         'gr_wire',

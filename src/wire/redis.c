@@ -105,9 +105,11 @@ static const struct gr_redis_spec *look_up_sub(
 }
 
 // Finds the line of the table for the words, or fails.
-static void look_up(struct gr_redis_command *cmd)
+static void look_up(struct gr_redis *session, struct gr_redis_command *cmd)
 {
-    cmd->spec = gr_redis_find(cmd->arg[0]);
+    if (session->found == NULL || !gr_redis_is(cmd->arg[0], session->found->name))
+        session->found = gr_redis_find(cmd->arg[0]);
+    cmd->spec = cmd->top = session->found;
     if (cmd->spec == NULL) {
         char name[32];
         struct gr_bytes word = cmd->arg[0];
@@ -122,8 +124,7 @@ static void look_up(struct gr_redis_command *cmd)
         if (cmd->spec == NULL)
             return;
     }
-    int arity = cmd->spec->arity;
-    if (arity > 0 ? cmd->arg_count != (uint32_t)arity : cmd->arg_count < (uint32_t)-arity)
+    if (!gr_redis_arity_fits(cmd->spec, cmd->arg_count))
         gr_redis_fail_arity(cmd);
 }
 
@@ -141,8 +142,8 @@ static void prepare(struct gr_redis *session, struct gr_redis_command *cmd)
     cmd->answer = NULL;
     cmd->denied = cmd->in_turn = false;
     cmd->database = session->database;
-    look_up(cmd);
-    bool known = !cmd->failed;
+    look_up(session, cmd);
+    bool known = !cmd->failed && (session->user->unlimited || gr_redis_permit(session, cmd));
     if (known && (!(cmd->spec->flags & GR_REDIS_CONDITION) || gr_redis_condition(session, cmd)) &&
         cmd->spec->prepare != NULL)
         cmd->spec->prepare(session, cmd);
@@ -212,6 +213,26 @@ static bool may_start(struct gr_redis *session, struct gr_redis_command *cmd)
     return !in_conflict(session, cmd) && (!cmd->in_turn || gr_redis_turn_take(session, cmd));
 }
 
+void gr_redis_run(struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    cmd->spec->run(session, cmd);
+    if (cmd->failed)
+        gr_redis_finish_with_error(session, cmd);
+    else if (!cmd->waiting)
+        gr_redis_finish(session, cmd);
+}
+
+static void note_denial(struct gr_redis *session, const struct gr_redis_command *cmd)
+{
+    if (cmd->denial.why == GR_DENIED_NOT || gr_redis_is_stranger(session))
+        return;
+    gr_redis_note_denial(session, &cmd->denial, session->user->name);
+    // Libraries select the first database without being asked to.
+    if (cmd->spec->run == gr_redis_run_select && !session->batch.open &&
+        (session->database != 0 || !gr_redis_is(cmd->arg[1], "0")))
+        gr_redis_unselect(session, cmd);
+}
+
 static void start(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     if (!cmd->inner) {
@@ -231,16 +252,13 @@ static void start(struct gr_redis *session, struct gr_redis_command *cmd)
     if (cmd->failed) {
         cmd->total = cmd->key_count = 0;
         cmd->takes = false;
+        note_denial(session, cmd);
         gr_redis_finish_with_error(session, cmd);
         return;
     }
     session->taking += cmd->takes;
     if (cmd->total == 0) {
-        cmd->spec->run(session, cmd);
-        if (cmd->failed)
-            gr_redis_finish_with_error(session, cmd);
-        else if (!cmd->waiting)
-            gr_redis_finish(session, cmd);
+        gr_redis_run(session, cmd);
         return;
     }
     session->reading += !cmd->writes || cmd->takes;
@@ -299,12 +317,32 @@ static bool is_http(const struct gr_redis_command *cmd)
     return gr_redis_is(cmd->arg[0], "post") || gr_redis_is(cmd->arg[0], "host:");
 }
 
+// redis_login-1.
+static enum gr_resp_parsed parse_stranger(struct gr_redis *session, struct gr_bytes input)
+{
+    struct gr_resp_parser *parser = &session->parser;
+    size_t left = GR_STRANGER_BYTES_MAX - session->login.bytes;
+    enum gr_resp_parsed parsed = GR_RESP_MORE;
+    if (GR_MAX(parser->seen, parser->at) <= left) // more was read if it has only just become one
+        parsed = gr_resp_parse(parser, gr_bytes(input.data, GR_MIN(input.size, left)));
+    if (parsed != GR_RESP_MORE) {
+        session->login.bytes += parser->at;
+    } else if (input.size > left) {
+        snprintf(parser->error, sizeof parser->error,
+            "NOAUTH Authentication required within the first %d KiB.", GR_STRANGER_BYTES_MAX >> 10);
+        parsed = GR_RESP_BROKEN;
+    }
+    return parsed;
+}
+
 // The next command, prepared, or NULL if there is none yet. Its words are still in the input.
 static struct gr_redis_command *read_command(struct gr_redis *session)
 {
     for (;;) {
         struct gr_bytes input = unread(session);
-        enum gr_resp_parsed parsed = gr_resp_parse(&session->parser, input);
+        enum gr_resp_parsed parsed = session->user == &gr_redis_stranger
+                                         ? parse_stranger(session, input)
+                                         : gr_resp_parse(&session->parser, input);
         if (parsed == GR_RESP_MORE)
             return NULL;
         bool empty = parsed == GR_RESP_COMMAND && session->parser.count == 0;
@@ -362,7 +400,7 @@ void gr_redis_pump(struct gr_redis *session)
     if (session->pumping)
         return;
     session->pumping = true;
-    while (!session->ending) {
+    while (!session->ending && session->login.hashing == NULL) {
         struct gr_redis_command *cmd = session->parked;
         bool fresh = cmd == NULL;
         if (fresh && runs_inner(session)) {
@@ -377,7 +415,7 @@ void gr_redis_pump(struct gr_redis *session)
         }
         bool starts = may_start(session, cmd);
         if (starts) {
-            if (!fresh && cmd->arg_count > 0)
+            if (!fresh && cmd->arg_count > 0 && cmd->denial.why == GR_DENIED_NOT)
                 prepare(session, cmd); // again: time has passed, and times are counted from now
             session->parked = NULL;
             session->ending = cmd->ends;
@@ -428,6 +466,13 @@ void gr_redis_input_end(struct gr_redis *session)
     gr_redis_timer(session);
 }
 
+void gr_redis_send_away(struct gr_redis *session, const char *error)
+{
+    if (!session->ending)
+        gr_resp_error(&(struct gr_resp){.to = &session->output}, gr_bytes_text(error));
+    session->ending = true;
+}
+
 struct gr_writer *gr_redis_output(struct gr_redis *session)
 {
     return &session->output;
@@ -442,18 +487,18 @@ void gr_redis_flushed(struct gr_redis *session)
 
 bool gr_redis_is_midway(const struct gr_redis *session)
 {
-    return runs_inner(session);
+    return runs_inner(session) && !session->ending;
 }
 
 bool gr_redis_withholds(const struct gr_redis *session)
 {
-    return session->batch.running &&
+    return session->batch.running && !session->ending &&
            session->output.size < GR_MIN(session->output_max / 2, (size_t)BUFFER_IDLE_BYTES);
 }
 
 bool gr_redis_wants_input(const struct gr_redis *session)
 {
-    if (session->ending || session->input_ended)
+    if (session->ending || session->input_ended || session->login.hashing != NULL)
         return false;
     return (session->parked == NULL && !runs_inner(session)) ||
            unread(session).size < GR_REDIS_INPUT_SLACK;
@@ -475,7 +520,8 @@ struct gr_redis *gr_redis_new(
     const struct gr_redis_host *host, const struct gr_redis_config *config)
 {
     struct gr_redis *session = gr_hook_memory(NULL, sizeof *session);
-    *session = (struct gr_redis){.host = *host, .id = config->id};
+    *session = (struct gr_redis){.host = *host, .id = config->id, .login.far = config->far};
+    gr_redis_log_out(session);
     snprintf(session->address, sizeof session->address, "%s", config->address);
     snprintf(session->local, sizeof session->local, "%s", config->local);
     session->born = session->active = host->wall(host->host);
@@ -511,6 +557,17 @@ void gr_redis_free(struct gr_redis *session)
     gr_writer_deinit(&session->output);
     gr_hook_memory(session->write, 0);
     gr_hook_memory(session, 0);
+}
+
+void gr_redis_shared_deinit(struct gr_redis_shared *shared)
+{
+    gr_users_deinit(&shared->users);
+    gr_redis_forget_denials(shared);
+}
+
+const char *gr_redis_address(const struct gr_redis *session)
+{
+    return session->address;
 }
 
 uint64_t gr_redis_id(const struct gr_redis *session)

@@ -21,7 +21,9 @@
 #include "core/members/members.h"
 #include "core/node.h"
 #include "core/placement/stage.h"
+#include "wire/resp.h"
 #include "wire/token.h"
+#include "wire/user.h"
 
 struct gr_redis;
 
@@ -29,9 +31,10 @@ struct gr_redis;
 #define GR_REDIS_VERSION "7.0.0"
 
 enum {
-    GR_REDIS_WINDOW = 128,           // commands of one connection under way at once
-    GR_REDIS_CALLS_MAX = 64,         // requests of one command under way at once
-    GR_REDIS_INPUT_SLACK = 64 << 10, // unread bytes kept while commands wait their turn
+    GR_REDIS_WINDOW = 128,            // commands of one connection under way at once
+    GR_REDIS_CALLS_MAX = 64,          // requests of one command under way at once
+    GR_REDIS_INPUT_SLACK = 64 << 10,  // unread bytes kept while commands wait their turn
+    GR_STRANGER_BYTES_MAX = 16 << 10, // of commands before a connection has logged in
 };
 
 // What this process knows and INFO shows; everything else INFO derives from the ring. Texts are
@@ -73,6 +76,12 @@ struct gr_redis_info {
     uint64_t busy_total, late_total;
     uint32_t background_rate;
     uint64_t background_slices_total, foreground_p99_us, background_target_us;
+    // Who gets in.
+    const char *tls; // off, optional, on (plain text on loopback only), required
+    bool insecure;   // the setting
+    uint32_t plain_links, plain_clients;
+    struct gr_wall tls_ends; // of the first certificate that nobody renews; 0: there is none
+    bool tls_ends_soon, tls_rotating;
 };
 
 // What an operator asks of the members (core/placement/stage.h).
@@ -108,10 +117,50 @@ struct gr_cluster_view {
     struct gr_agreed agreed[GR_AGREED_KEYS];
 };
 
-// What all sessions of a node have in common. Zeroed at first; it owns nothing when they are all freed.
+enum gr_denied { GR_DENIED_NOT, GR_DENIED_AUTH, GR_DENIED_COMMAND, GR_DENIED_KEY, GR_DENIED_KINDS };
+
+// What all sessions of a node have in common. Zeroed at first.
 struct gr_redis_shared {
     struct gr_map lines;   // of those who wait for their turn with a key (redis_condition.c)
     uint64_t hits, misses; // of reads
+    struct gr_users
+        users; // the host changes them, then calls gr_redis_users_changed for every session
+    struct gr_list denials; // ACL LOG
+    uint64_t denied[GR_DENIED_KINDS];
+};
+void gr_redis_shared_deinit(struct gr_redis_shared *shared); // when all sessions are freed
+
+// A password of which the slow hash is wanted.
+struct gr_redis_password {
+    struct gr_bytes user;
+    struct gr_digest digest;
+    bool logs_in, far; // else it is being set; as in struct gr_redis_config
+};
+
+struct gr_audit_event {
+    const char *event; // one word
+    struct gr_bytes user;
+    const char *address;
+    struct gr_bytes what;
+};
+
+enum gr_guard_ask { GR_GUARD_AUDIT, GR_GUARD_TOKEN, GR_GUARD_CA, GR_GUARD_ROTATE, GR_GUARD_RETIRE };
+enum { GR_GUARD_WHY_BYTES = 512 };
+
+// Who keeps users, certificates and the audit (shell/guard.h). Where one returns false, `why` has an error with its
+// first word, which is ERR if nothing was done.
+struct gr_redis_guard {
+    // False: gr_redis_hashed brings it, later. Logins are slowed down and put on record there.
+    bool (*hash)(void *host, struct gr_redis *session, const struct gr_redis_password *password,
+        struct gr_digest *ret_hash);
+    bool (*has_room)(void *host, struct gr_bytes name);
+    // These users are so from now on (gr_user_encode).
+    bool (*keep)(
+        void *host, const struct gr_bytes *name, uint32_t count, struct gr_bytes value, char *why);
+    void (*record)(void *host, const struct gr_audit_event *event);
+    // Writes the reply. `number`: of events; of milliseconds that a token lasts.
+    bool (*ask)(
+        void *host, enum gr_guard_ask what, int64_t number, const struct gr_resp *resp, char *why);
 };
 
 enum { GR_SCRIPT_NAME_BYTES = 40, GR_SCRIPT_WHY_BYTES = 400 };
@@ -145,6 +194,7 @@ struct gr_redis_scripts {
 struct gr_redis_host {
     void *host;
     struct gr_redis_shared *shared;
+    const struct gr_redis_guard *guard;
     const struct gr_redis_scripts *scripts;                 // NULL: this host runs none
     uint32_t (*agreed)(void *host, enum gr_agreed_key key); // as it is in force
 
@@ -206,6 +256,7 @@ struct gr_redis_config {
     const char *local;   // of the listener, "ip:port"
     size_t command_max;  // bytes of one command; 0 = 32 MiB
     size_t output_max;   // see gr_redis_output; 0 = 64 MiB
+    bool far;            // not of this machine, nor of a network that is trusted (user-1)
 };
 
 // `host` is copied; what it points to outlives the session. Never NULL.
@@ -227,6 +278,11 @@ void gr_redis_result(struct gr_redis *session, const struct gr_result *result);
 // so far, the coordinator included; `durable` of them are synced.
 void gr_redis_acked(struct gr_redis *session, uint64_t ticket, uint8_t acks, uint8_t durable);
 void gr_redis_timer(struct gr_redis *session);
+void gr_redis_hashed(struct gr_redis *session, const struct gr_digest *hash);
+// May be called within any other call. The session ends if its user is gone.
+void gr_redis_users_changed(struct gr_redis *session);
+// The session ends with this error, if it does not end already.
+void gr_redis_send_away(struct gr_redis *session, const char *error);
 
 // The bytes to send. Two ways to take them: send some and gr_writer_consume them; or move the
 // whole struct away and gr_writer_init a new one with the old size_max. Call gr_redis_flushed
@@ -249,6 +305,9 @@ bool gr_redis_closing(const struct gr_redis *session);
 // ---- looking -------------------------------------------------------------------------------
 
 uint64_t gr_redis_id(const struct gr_redis *session);
+const char *gr_redis_address(const struct gr_redis *session);
+// It has yet to log in.
+bool gr_redis_is_stranger(const struct gr_redis *session);
 // Commands that were taken in so far.
 uint64_t gr_redis_commands(const struct gr_redis *session);
 // Bytes that the client sent and no command has taken up yet; and with them the replies that have

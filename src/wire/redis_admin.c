@@ -54,16 +54,7 @@ GR_REDIS_RUN(time)
     gr_resp_bulk(&resp, gr_bytes(digits, gr_decimal(ms % 1000 * 1000, digits)));
 }
 
-// ---- HELLO AUTH SELECT QUIT RESET ----------------------------------------------------------
-
-// There is one user, "default", who needs no password.
-static bool check_user(struct gr_redis_command *cmd, struct gr_bytes user)
-{
-    if (gr_bytes_equal(user, gr_bytes_text("default")))
-        return true;
-    gr_redis_fail(cmd, "WRONGPASS invalid username-password pair or user is disabled.");
-    return false;
-}
+// ---- HELLO SELECT QUIT RESET ---------------------------------------------------------------
 
 static bool is_printable(struct gr_bytes text)
 {
@@ -91,24 +82,30 @@ static bool set_name(struct gr_redis_command *cmd, const char *what, struct gr_b
     return true;
 }
 
+// Of an option that stands twice the last counts. False: failed, or it waits.
 static bool read_hello_options(struct gr_redis *session, struct gr_redis_command *cmd)
 {
+    uint32_t user = 0, name = 0;
     for (uint32_t i = 2; i < cmd->arg_count; i++) {
         uint32_t more = cmd->arg_count - 1 - i;
         if (gr_redis_is(cmd->arg[i], "auth") && more >= 2) {
-            if (!check_user(cmd, cmd->arg[i + 1]))
-                return false;
+            user = i + 1;
             i += 2;
         } else if (gr_redis_is(cmd->arg[i], "setname") && more >= 1) {
-            if (!set_name(cmd, "Client names", cmd->arg[++i], session->name))
-                return false;
+            name = ++i;
         } else {
             gr_redis_fail(cmd, "ERR Syntax error in HELLO option '%.*s'",
                 (int)GR_MIN(cmd->arg[i].size, 128), (const char *)cmd->arg[i].data);
             return false;
         }
     }
-    return true;
+    if (user > 0 && !gr_redis_log_in(session, cmd, cmd->arg[user], cmd->arg[user + 1]))
+        return false;
+    if (gr_redis_is_stranger(session))
+        gr_redis_fail(cmd,
+            "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time");
+    return !cmd->failed &&
+           (name == 0 || set_name(cmd, "Client names", cmd->arg[name], session->name));
 }
 
 GR_REDIS_RUN(hello)
@@ -145,17 +142,6 @@ GR_REDIS_RUN(hello)
     gr_resp_array(&resp, 0);
 }
 
-GR_REDIS_RUN(auth)
-{
-    if (cmd->arg_count > 3)
-        gr_redis_fail_syntax(cmd);
-    else if (cmd->arg_count == 2)
-        gr_redis_fail(cmd, "ERR AUTH <password> called without any password configured for the "
-                           "default user. Are you sure your configuration is correct?");
-    else if (check_user(cmd, cmd->arg[1]))
-        gr_redis_run_ok(session, cmd);
-}
-
 // A client that was refused its database may go on as if it had it: see redis_refuse-2.
 GR_REDIS_RUN(select)
 {
@@ -166,14 +152,10 @@ GR_REDIS_RUN(select)
             "ERR DB index is out of range: there are databases 0 to %u; "
             "nothing is done with keys until one of them is selected",
             databases - 1);
-    if (cmd->failed && !cmd->called) { // redis_refuse-2
-        struct gr_bytes name = cmd->arg[1].size == 0 ? gr_bytes_text("''") : cmd->arg[1];
-        snprintf(session->unselected, sizeof session->unselected, "%.*s",
-            (int)GR_MIN(name.size, sizeof session->unselected - 1),
-            name.data[0] == 0 ? "?" : (const char *)name.data);
-    }
-    if (cmd->failed)
+    if (cmd->failed) {
+        gr_redis_unselect(session, cmd);
         return;
+    }
     session->unselected[0] = 0;
     session->database = (uint32_t)number;
     gr_redis_run_ok(session, cmd);
@@ -191,6 +173,7 @@ GR_REDIS_RUN(reset)
     session->name[0] = session->unselected[0] = 0;
     session->database = 0;
     gr_redis_batch_end(session);
+    gr_redis_log_out(session);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_simple(&resp, "RESET");
 }
@@ -233,7 +216,7 @@ GR_REDIS_RUN(client_setinfo)
 }
 
 // The line of one client, in the fields and order that Redis has.
-static void print_client(struct gr_writer *to, const struct gr_redis *client, struct gr_wall now)
+void gr_redis_print_client(struct gr_writer *to, const struct gr_redis *client, struct gr_wall now)
 {
     gr_redis_print(to,
         "id=%" PRIu64 " addr=%s laddr=%s fd=-1 name=%s age=%" PRId64 " idle=%" PRId64, client->id,
@@ -249,8 +232,10 @@ static void print_client(struct gr_writer *to, const struct gr_redis *client, st
         client->input.size, client->input.capacity - client->input.size, client->output.size,
         gr_redis_memory(client), gr_redis_wants_input(client) ? "r" : "w",
         client->last == NULL ? "NULL" : client->last->name);
-    gr_redis_print(to, " user=default redir=-1 resp=%d lib-name=%s lib-ver=%s\n",
-        client->resp3 ? 3 : 2, client->lib_name, client->lib_version);
+    gr_redis_print(to, " user=");
+    gr_write_bytes(to, client->user->name);
+    gr_redis_print(to, " redir=-1 resp=%d lib-name=%s lib-ver=%s\n", client->resp3 ? 3 : 2,
+        client->lib_name, client->lib_version);
 }
 
 struct client_list {
@@ -269,7 +254,7 @@ static void list_client(void *arg, struct gr_redis *client)
         wanted |= gr_decimal_read(list->cmd->arg[i], &id) && (uint64_t)id == client->id;
     }
     if (wanted)
-        print_client(&list->text, client, list->now);
+        gr_redis_print_client(&list->text, client, list->now);
 }
 
 static struct client_list client_list_of(

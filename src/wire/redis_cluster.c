@@ -13,6 +13,7 @@
 //   redis_cluster-1  What is not known is nil, never a number.
 //
 // Owns nothing: see redis.c. Bounds: those of core/placement/layout.h.
+#include <stdio.h>
 #include <string.h>
 
 #include "wire/agreed.h"
@@ -253,11 +254,19 @@ static void ask(
     struct gr_redis *session, struct gr_redis_command *cmd, const struct gr_stage_ask *what)
 {
     char why[GR_PLAN_WHY_BYTES] = "";
+    char more[GR_PLAN_WHY_BYTES] = "";
+    const struct gr_staged *staged =
+        what->what == GR_STAGE_COMMIT ? session->host.cluster(session->host.host)->staged : NULL;
+    if (staged != NULL)
+        snprintf(more, sizeof more, "%s", staged->what);
     const char *failed = session->host.stage(session->host.host, what, why);
-    if (failed != NULL)
+    if (failed != NULL) {
         gr_redis_fail(cmd, "ERR %s", failed);
-    else
-        gr_redis_run_ok(session, cmd);
+        return;
+    }
+    gr_redis_audit(session, cmd,
+        what->what == GR_STAGE_SET || what->what == GR_STAGE_N ? "settings" : "members", more);
+    gr_redis_run_ok(session, cmd);
 }
 
 GR_REDIS_RUN(gr_cluster_cancel)

@@ -46,33 +46,53 @@ static void reply_flags(const struct gr_resp *resp, const struct gr_redis_spec *
     reply_words(resp, &words);
 }
 
+const struct gr_redis_category gr_redis_category_list[GR_REDIS_CATEGORIES] = {
+    {"@keyspace", GR_REDIS_KEYSPACE}, {"@read", GR_REDIS_READ}, {"@write", GR_REDIS_WRITE},
+    {"@set", GR_REDIS_SET}, {"@sortedset", GR_REDIS_EMPTY}, {"@list", GR_REDIS_EMPTY},
+    {"@hash", GR_REDIS_HASH}, {"@string", GR_REDIS_STRING}, {"@bitmap", GR_REDIS_EMPTY},
+    {"@hyperloglog", GR_REDIS_EMPTY}, {"@geo", GR_REDIS_EMPTY}, {"@stream", GR_REDIS_EMPTY},
+    {"@pubsub", GR_REDIS_EMPTY}, {"@admin", GR_REDIS_ADMIN}, {"@fast", GR_REDIS_FAST},
+    {"@slow", GR_REDIS_SLOW}, {"@blocking", GR_REDIS_EMPTY}, {"@dangerous", GR_REDIS_DANGEROUS},
+    {"@connection", GR_REDIS_CONNECTION}, {"@transaction", GR_REDIS_TRANSACTION},
+    {"@scripting", GR_REDIS_SCRIPT}};
+
+uint32_t gr_redis_category(struct gr_bytes name)
+{
+    for (size_t i = 0; i < GR_REDIS_CATEGORIES; i++)
+        if (gr_redis_is(name, gr_redis_category_list[i].name + 1))
+            return gr_redis_category_list[i].flag;
+    return 0;
+}
+
+uint32_t gr_redis_categories(const struct gr_redis_spec *spec)
+{
+    uint32_t flags = spec->flags;
+    if ((flags & (GR_REDIS_READ | GR_REDIS_WRITE)) &&
+        !(flags & (GR_REDIS_KEYSPACE | GR_REDIS_HASH | GR_REDIS_SET)))
+        flags |= GR_REDIS_STRING;
+    if (flags & GR_REDIS_ADMIN)
+        flags |= GR_REDIS_DANGEROUS;
+    return flags & GR_REDIS_FAST ? flags : flags | GR_REDIS_SLOW;
+}
+
 static void reply_categories(const struct gr_resp *resp, const struct gr_redis_spec *spec)
 {
     struct words words = {.count = 0};
-    bool keys = spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE);
-    add(&words, spec->flags & GR_REDIS_KEYSPACE, "@keyspace");
-    add(&words, spec->flags & GR_REDIS_READ, "@read");
-    add(&words, spec->flags & GR_REDIS_WRITE, "@write");
-    add(&words, keys && !(spec->flags & GR_REDIS_KEYSPACE),
-        spec->flags & GR_REDIS_HASH  ? "@hash"
-        : spec->flags & GR_REDIS_SET ? "@set"
-                                     : "@string");
-    add(&words, spec->flags & GR_REDIS_ADMIN, "@admin");
-    add(&words, true, spec->flags & GR_REDIS_FAST ? "@fast" : "@slow");
-    add(&words, spec->flags & GR_REDIS_ADMIN, "@dangerous");
-    add(&words, spec->flags & GR_REDIS_CONNECTION, "@connection");
+    for (size_t i = 0; i < GR_REDIS_CATEGORIES; i++)
+        add(&words, gr_redis_categories(spec) & gr_redis_category_list[i].flag,
+            gr_redis_category_list[i].name);
     reply_words(resp, &words);
 }
 
 static void reply_key_use(const struct gr_resp *resp, char use)
 {
     struct words words = {.count = 0};
-    add(&words, use == 'r', "RO");
+    add(&words, use == 'r' || use == 'e', "RO");
     add(&words, use == 'o', "OW");
-    add(&words, use == 'w', "RW");
+    add(&words, use == 'w' || use == 'u', "RW");
     add(&words, use == 'd', "RM");
     add(&words, use == 'r' || use == 'w', "access");
-    add(&words, use == 'o' || use == 'w', "update");
+    add(&words, use == 'o' || use == 'w' || use == 'u', "update");
     add(&words, use == 'd', "delete");
     reply_words(resp, &words);
 }
@@ -189,6 +209,20 @@ GR_REDIS_RUN(command_list)
     }
 }
 
+bool gr_redis_places(const struct gr_redis_spec *spec, const struct gr_bytes *word, uint32_t words,
+    struct gr_redis_places *ret)
+{
+    uint32_t last = spec->last > 0 ? (uint32_t)spec->last : words - 1;
+    uint32_t first = spec->counted > 0 ? spec->counted + 1u : (uint32_t)spec->first;
+    uint32_t step = (uint32_t)GR_MAX(spec->step, 1);
+    int64_t count = first == 0 ? 0 : (last - first) / step + 1;
+    if (spec->counted > 0 &&
+        (!gr_decimal_read(word[spec->counted], &count) || count < 0 || count > words - first))
+        return false;
+    *ret = (struct gr_redis_places){first, step, (uint32_t)count};
+    return true;
+}
+
 GR_REDIS_RUN(command_getkeys)
 {
     uint32_t words = cmd->arg_count - 2;
@@ -201,21 +235,17 @@ GR_REDIS_RUN(command_getkeys)
         gr_redis_fail(cmd, "ERR The command has no key arguments");
         return;
     }
-    if (spec->arity > 0 ? words != (uint32_t)spec->arity : words < (uint32_t)-spec->arity) {
+    if (!gr_redis_arity_fits(spec, words)) {
         gr_redis_fail(cmd, "ERR Invalid number of arguments specified for command");
         return;
     }
-    uint32_t last = spec->last > 0 ? (uint32_t)spec->last : words - 1;
-    uint32_t first = spec->counted > 0 ? spec->counted + 1u : (uint32_t)spec->first;
-    uint32_t step = (uint32_t)GR_MAX(spec->step, 1);
-    int64_t count = (last - first) / step + 1;
-    if (spec->counted > 0 && (!gr_decimal_read(cmd->arg[2 + spec->counted], &count) || count < 0 ||
-                                 count > words - first)) {
+    struct gr_redis_places keys;
+    if (!gr_redis_places(spec, cmd->arg + 2, words, &keys)) {
         gr_redis_fail(cmd, "ERR Invalid arguments specified for command");
         return;
     }
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    gr_resp_array(&resp, (size_t)count);
-    for (uint32_t i = 0; i < count; i++)
-        gr_resp_bulk(&resp, cmd->arg[2 + first + i * step]);
+    gr_resp_array(&resp, keys.count);
+    for (uint32_t i = 0; i < keys.count; i++)
+        gr_resp_bulk(&resp, cmd->arg[2 + keys.first + i * keys.step]);
 }

@@ -117,6 +117,26 @@ static void print_stats(const struct section *section)
         shared->hits, shared->misses, info->node.type_conflicts, info->node.conditional_conflicts);
 }
 
+static void print_security(const struct section *section)
+{
+    const struct gr_redis_info *info = section->info;
+    const struct gr_redis_host *host = &section->session->host;
+    const uint64_t *denied = host->shared->denied;
+    gr_redis_print(section->to,
+        "gramme_tls:%s\r\ngramme_insecure:%d\r\ngramme_plain_links:%u\r\ngramme_plain_clients:%u\r\n",
+        info->tls, info->insecure, info->plain_links, info->plain_clients);
+    if (info->tls_ends.ms != 0)
+        gr_redis_print(section->to,
+            "gramme_tls_expires_in_seconds:%" PRId64
+            "\r\ngramme_tls_expires_soon:%d\r\ngramme_tls_rotating:%d\r\n",
+            (info->tls_ends.ms - host->wall(host->host).ms) / 1000, info->tls_ends_soon,
+            info->tls_rotating);
+    gr_redis_print(section->to,
+        "acl_access_denied_auth:%" PRIu64 "\r\nacl_access_denied_cmd:%" PRIu64
+        "\r\nacl_access_denied_key:%" PRIu64 "\r\n",
+        denied[GR_DENIED_AUTH], denied[GR_DENIED_COMMAND], denied[GR_DENIED_KEY]);
+}
+
 static void print_cpu(const struct section *section)
 {
     gr_redis_print(section->to, "used_cpu_sys:%.6f\r\nused_cpu_user:%.6f\r\n",
@@ -278,19 +298,21 @@ static void print_entropy(const struct section *section)
 static const struct {
     const char *name, *title;
     void (*print)(const struct section *section);
+    bool counts; // it tells of all keys (redis_permit-2)
 } sections[] = {
-    {"server", "Server", print_server},
-    {"clients", "Clients", print_clients},
-    {"memory", "Memory", print_memory},
-    {"persistence", "Persistence", print_persistence},
-    {"stats", "Stats", print_stats},
-    {"replication", "Replication", print_replication},
-    {"cpu", "CPU", print_cpu},
-    {"cluster", "Cluster", print_cluster},
-    {"members", "Members", print_members},
-    {"entropy", "Entropy", print_entropy},
-    {"hints", "Hints", print_hints},
-    {"keyspace", "Keyspace", print_keyspace},
+    {"server", "Server", print_server, false},
+    {"clients", "Clients", print_clients, false},
+    {"memory", "Memory", print_memory, true},
+    {"persistence", "Persistence", print_persistence, false},
+    {"stats", "Stats", print_stats, true},
+    {"replication", "Replication", print_replication, false},
+    {"cpu", "CPU", print_cpu, true},
+    {"cluster", "Cluster", print_cluster, false},
+    {"members", "Members", print_members, false},
+    {"security", "Security", print_security, false},
+    {"entropy", "Entropy", print_entropy, true},
+    {"hints", "Hints", print_hints, true},
+    {"keyspace", "Keyspace", print_keyspace, true},
 };
 
 static bool is_wanted(const struct gr_redis_command *cmd, const char *name)
@@ -305,14 +327,19 @@ static bool is_wanted(const struct gr_redis_command *cmd, const char *name)
 
 GR_REDIS_RUN(info)
 {
-    struct gr_redis_info info = {.version = "", .config_file = "", .durability = ""};
+    struct gr_redis_info info = {.version = "", .config_file = "", .durability = "", .tls = "off"};
     session->host.info(session->host.host, &info);
+    bool sees_all = gr_redis_sees(session, cmd, NULL);
+    if (!sees_all) {
+        info.disk_free_bytes = UINT64_MAX;
+        info.set_aside = NULL;
+    }
     struct gr_writer text;
     // A line per member, of which there are at most GR_MEMBERS_MAX.
     gr_writer_init(&text, 512 << 10);
     struct section section = {session, &info, &text};
     for (size_t i = 0; i < GR_COUNT(sections); i++) {
-        if (!is_wanted(cmd, sections[i].name))
+        if (!is_wanted(cmd, sections[i].name) || (sections[i].counts && !sees_all))
             continue;
         gr_redis_print(&text, "%s# %s\r\n", text.size > 0 ? "\r\n" : "", sections[i].title);
         sections[i].print(&section);

@@ -20,18 +20,26 @@ enum {
 enum gr_redis_flag {
     GR_REDIS_READ = 1 << 0,       // looks at keys
     GR_REDIS_WRITE = 1 << 1,      // changes keys
-    GR_REDIS_FAST = 1 << 2,       // said to clients only
+    GR_REDIS_FAST = 1 << 2,       // a category
     GR_REDIS_LOADING = 1 << 3,    // answered while the node is loading
     GR_REDIS_BARRIER = 1 << 4,    // starts after all before it, and all after it wait
-    GR_REDIS_ADMIN = 1 << 5,      // said to clients only
-    GR_REDIS_KEYSPACE = 1 << 6,   // said to clients only: about keys, not strings
-    GR_REDIS_CONNECTION = 1 << 7, // said to clients only: about this connection
+    GR_REDIS_ADMIN = 1 << 5,      // a category
+    GR_REDIS_KEYSPACE = 1 << 6,   // a category: about keys, not strings
+    GR_REDIS_CONNECTION = 1 << 7, // a category: about this connection
     GR_REDIS_TAKES = 1 << 8,      // the reply may hold what the write removed: it must not be lost
     GR_REDIS_HASH = 1 << 9,       // its keys are hashes,
     GR_REDIS_SET = 1 << 10,       // or sets; with neither, and not KEYSPACE, strings
     GR_REDIS_CONDITION = 1 << 11, // it has one (redis_condition.c)
     GR_REDIS_BATCH = 1 << 12,     // is not queued behind MULTI
     GR_REDIS_SCRIPT = 1 << 13,    // about scripts
+    GR_REDIS_DANGEROUS = 1 << 14, // a category, as all of ADMIN are
+    GR_REDIS_TRANSACTION = 1 << 15, // a category
+    GR_REDIS_OPEN = 1 << 16,        // to everybody, strangers too
+    GR_REDIS_WHOLE = 1 << 17,       // counts or removes keys that it does not name (redis_permit-2)
+    // Categories that follow from the others, and those of Redis that have no command here.
+    GR_REDIS_STRING = 1 << 18,
+    GR_REDIS_SLOW = 1 << 19,
+    GR_REDIS_EMPTY = 1 << 20,
 };
 
 struct gr_redis_command;
@@ -40,9 +48,10 @@ struct gr_redis_command;
 struct gr_redis_spec {
     const char *name;         // lower case; a subcommand is "client|id"
     int8_t arity;             // words, its own included; -n = n or more
-    uint16_t flags;           // enum gr_redis_flag
+    uint32_t flags;           // enum gr_redis_flag
     int8_t first, last, step; // its keys among the words; last -1 = the last word
-    char key_use; // how it uses them: r reads, o overwrites, w reads and writes, d deletes
+    char
+        key_use; // how it uses them: r reads, e looks but shows no value, o overwrites, u changes but shows no value, w reads and writes, d deletes
     const char *since, *summary;
     const char *syntax; // its words, as redis_docs.c reads them; NULL: it has none
     // Turns the words into cmd->ask, key, value and total. May be called more than once for a
@@ -75,9 +84,17 @@ struct gr_redis_hold {
     const struct gr_redis_command *cmd;
 };
 
+// Why a user may not run a command.
+struct gr_redis_denial {
+    enum gr_denied why;
+    struct gr_bytes object; // the command's name, or the key; borrowed
+};
+
 struct gr_redis_command {
     struct gr_list_node link;
     const struct gr_redis_spec *spec; // NULL: not a command that is offered; `error` says why
+    const struct gr_redis_spec *top;  // the same, or what it is a subcommand of
+    struct gr_redis_denial denial;
     struct gr_arena arena;
     struct gr_writer reply; // what comes before its turn
     struct gr_bytes *arg;   // the words; borrowed from the input until gr_redis_keep_words
@@ -121,6 +138,7 @@ struct gr_redis_command {
     struct gr_redis_members *members; // redis_sets.c: of call i
     struct gr_redis_moved *moved;     // redis_rename.c
     uint64_t *marks;                  // redis_batch.c: of call i
+    struct gr_redis_hash *hashes;     // redis_login.c
 };
 
 // A write of which more acknowledgements may come: what WAIT and WAITAOF ask about.
@@ -150,6 +168,16 @@ struct gr_redis_run {
     struct gr_redis_turn *turn;
 };
 
+// Who has logged in (redis_login.c).
+struct gr_redis_login {
+    struct gr_redis_command *hashing; // waits for the host
+    size_t bytes;                     // that it has sent as a stranger
+    bool far, early;                  // user-1, redis_login-3
+    uint64_t born;                    // by which its user is found again
+    size_t name_size;
+    uint8_t name[GR_USER_NAME_BYTES_MAX];
+};
+
 struct gr_redis {
     struct gr_redis_host host;
     uint64_t id;
@@ -158,9 +186,10 @@ struct gr_redis {
     char lib_name[GR_REDIS_NAME_BYTES_MAX + 1], lib_version[GR_REDIS_NAME_BYTES_MAX + 1];
     struct gr_wall born, active;
     uint64_t commands;
-    uint32_t burst;                   // commands since nothing was under way, nor anything unread
-    bool open;                        // of one of them it was said that it may have been done
-    const struct gr_redis_spec *last; // the newest command
+    uint32_t burst;                    // commands since nothing was under way, nor anything unread
+    bool open;                         // of one of them it was said that it may have been done
+    const struct gr_redis_spec *last;  // the newest command
+    const struct gr_redis_spec *found; // in the table last: the next is often the same
     bool resp3, replies_off, skip_next, ending, input_ended, pumping;
     size_t output_max;
     struct gr_random random;
@@ -191,6 +220,8 @@ struct gr_redis {
 
     uint32_t database;
     char unselected[24]; // as a SELECT named it that was refused (redis_refuse-2); else empty
+    const struct gr_user *user;
+    struct gr_redis_login login;
     struct gr_redis_batch batch;
     struct gr_redis_run run;
     struct gr_map notes; // what a condition has read, by the hash of its key
@@ -207,6 +238,62 @@ bool gr_redis_has_more(const struct gr_redis *session);
 // A command of a batch or a script, prepared. The words are copied.
 struct gr_redis_command *gr_redis_command_of(
     struct gr_redis *session, const struct gr_bytes *word, uint32_t count);
+
+// Of a command without calls: runs it, and finishes it unless it waits.
+void gr_redis_run(struct gr_redis *session, struct gr_redis_command *cmd);
+
+// ---- redis_login.c, redis_permit.c, redis_acl.c, redis_guard.c -------------------------------
+
+extern const struct gr_user gr_redis_stranger; // the user of a session that has none
+// As a new connection is.
+void gr_redis_log_out(struct gr_redis *session);
+// From `run` of a barrier. False, NULL: the command has failed, or waits and is run again.
+bool gr_redis_log_in(struct gr_redis *session, struct gr_redis_command *cmd, struct gr_bytes name,
+    struct gr_bytes password);
+const struct gr_digest *gr_redis_hash(struct gr_redis *session, struct gr_redis_command *cmd,
+    const struct gr_redis_password *password);
+
+struct gr_redis_denial gr_redis_judge(const struct gr_user *user, const struct gr_attempt *attempt);
+// False: failed.
+bool gr_redis_permit(struct gr_redis *session, struct gr_redis_command *cmd);
+// The command may show that the key is there; NULL: that of every key.
+bool gr_redis_sees(
+    const struct gr_redis *session, const struct gr_redis_command *cmd, const struct gr_bytes *key);
+void gr_redis_note_denial(
+    struct gr_redis *session, const struct gr_redis_denial *denial, struct gr_bytes user);
+void gr_redis_forget_denials(struct gr_redis_shared *shared);
+
+bool gr_redis_is_password(struct gr_bytes rule);
+// The subcommand has at most one argument. False: failed.
+bool gr_redis_acl_has_one(struct gr_redis_command *cmd);
+// The command goes on record, with `more` behind it.
+void gr_redis_audit(struct gr_redis *session, const struct gr_redis_command *cmd, const char *event,
+    const char *more);
+// Its line of CLIENT LIST (redis_admin.c).
+void gr_redis_print_client(struct gr_writer *to, const struct gr_redis *client, struct gr_wall now);
+
+// ---- redis_command.c: what follows from a line of the table ----------------------------------
+
+// A category is one of enum gr_redis_flag.
+enum { GR_REDIS_CATEGORIES = 21 };
+extern const struct gr_redis_category {
+    const char *name; // with its @
+    uint32_t flag;
+} gr_redis_category_list[GR_REDIS_CATEGORIES];
+uint32_t gr_redis_category(struct gr_bytes name); // without its @; 0: there is none
+uint32_t gr_redis_categories(const struct gr_redis_spec *spec);
+
+static inline bool gr_redis_arity_fits(const struct gr_redis_spec *spec, uint32_t words)
+{
+    return spec->arity > 0 ? words == (uint32_t)spec->arity : words >= (uint32_t)-spec->arity;
+}
+
+// Which of the words of a command, whose arity fits, are keys. False: their number is wrong.
+struct gr_redis_places {
+    uint32_t first, step, count;
+};
+bool gr_redis_places(const struct gr_redis_spec *spec, const struct gr_bytes *word, uint32_t words,
+    struct gr_redis_places *ret);
 
 // ---- redis_condition.c -----------------------------------------------------------------------
 
@@ -286,6 +373,8 @@ bool gr_redis_write_acked(struct gr_redis *session, uint32_t ticket, uint8_t ack
 
 // Equal but for ASCII case. `word` is lower case.
 bool gr_redis_is(struct gr_bytes text, const char *word);
+// White space, or a zero byte.
+bool gr_redis_has_space(struct gr_bytes text);
 // Redis' glob: * ? [a-z] [^a] and backslash.
 bool gr_redis_glob(struct gr_bytes pattern, struct gr_bytes text, bool any_case);
 // Keys arg[first], arg[first + step] ... before arg[end] become cmd->key and total, and with step 2 the words
@@ -340,6 +429,8 @@ extern const struct gr_redis_group gr_redis_refused[];
 bool gr_redis_group_has(const struct gr_redis_group *group, struct gr_bytes word);
 // Why a Redis command is not offered, or NULL if Redis has no such command either.
 const char *gr_redis_refusal(struct gr_bytes name);
+// The command is a SELECT that was refused.
+void gr_redis_unselect(struct gr_redis *session, const struct gr_redis_command *cmd);
 // Of a command that starts: what was refused before it may refuse it too.
 void gr_redis_follow(struct gr_redis *session, struct gr_redis_command *cmd);
 
@@ -486,7 +577,6 @@ GR_REDIS_RUN(ping);
 GR_REDIS_RUN(echo);
 GR_REDIS_RUN(time);
 GR_REDIS_RUN(hello);
-GR_REDIS_RUN(auth);
 GR_REDIS_RUN(select);
 GR_REDIS_RUN(quit);
 GR_REDIS_RUN(reset);
@@ -499,6 +589,21 @@ GR_REDIS_RUN(client_info);
 GR_REDIS_RUN(client_list);
 GR_REDIS_RUN(client_reply);
 GR_REDIS_RUN(config_get);
+// redis_login.c, redis_acl.c, redis_permit.c, redis_guard.c: who gets in
+GR_REDIS_PREPARE(acl_setuser);
+GR_REDIS_RUN(auth);
+GR_REDIS_RUN(acl_cat);
+GR_REDIS_RUN(acl_deluser);
+GR_REDIS_RUN(acl_dryrun);
+GR_REDIS_RUN(acl_genpass);
+GR_REDIS_RUN(acl_getuser);
+GR_REDIS_RUN(acl_list);
+GR_REDIS_RUN(acl_log);
+GR_REDIS_RUN(acl_setuser);
+GR_REDIS_RUN(acl_whoami);
+GR_REDIS_RUN(gr_audit);
+GR_REDIS_RUN(gr_tls);
+GR_REDIS_RUN(gr_token);
 // redis_info.c
 GR_REDIS_RUN(info);
 // redis_docs.c: what commands do

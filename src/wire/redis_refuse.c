@@ -10,10 +10,12 @@
 //   redis_refuse-2  Clients send what relies on a word before they have read its answer. So where a database is refused, commands
 //       on keys are refused too, until the client selects another; and where a WATCH is, its batch (redis_batch-1).
 //       After any other word they mean the same as without it: ASKING chooses among nodes that all serve, HELLO
-//       leaves the protocol as it was, AUTH the one user that there is, CLIENT REPLY whether there are replies, and
+//       leaves the protocol as it was, AUTH the user, CLIENT REPLY whether there are replies, and
 //       a refused SUBSCRIBE brings no messages.
 //
 // Owns nothing.
+#include <stdio.h>
+
 #include "wire/redis_inside.h"
 
 const struct gr_redis_group gr_redis_refused[] = {
@@ -53,7 +55,8 @@ const struct gr_redis_group gr_redis_refused[] = {
         " client|tracking client|caching client|getredir client|trackinginfo "},
     {"each node shows how it is in INFO, and `gramme status` all of them",
         " latency slowlog memory debug monitor role lolwut config|resetstat "},
-    {"there is one user, default, without a password", " acl "},
+    {"there is no file of users: every node keeps them as soon as they change",
+        " acl|load acl|save "},
     {"a node ends when its process is told to, by SIGTERM; in a demo by `gramme demo stop`",
         " shutdown "},
     {"every node is alike and keeps its data itself; see `gramme help`",
@@ -66,19 +69,14 @@ const struct gr_redis_group gr_redis_refused[] = {
 
 bool gr_redis_group_has(const struct gr_redis_group *group, struct gr_bytes word)
 {
-    const char *names = group->names;
-    char name[32];
-    while (*names != 0) {
-        size_t size = 0;
-        for (names++; *names != ' ' && *names != 0; names++) {
-            gr_assert(size < sizeof name - 1);
-            name[size++] = *names;
-        }
-        name[size] = 0;
-        if (size > 0 && gr_redis_is(word, name))
-            return true;
-    }
-    return false;
+    char name[32] = " ";
+    if (word.size > sizeof name - 3 || gr_redis_has_space(word))
+        return false;
+    for (size_t i = 0; i < word.size; i++)
+        name[i + 1] = (char)(word.data[i] >= 'A' && word.data[i] <= 'Z' ? word.data[i] - 'A' + 'a'
+                                                                        : word.data[i]);
+    name[word.size + 1] = ' ';
+    return strstr(group->names, name) != NULL;
 }
 
 const char *gr_redis_refusal(struct gr_bytes name)
@@ -89,12 +87,21 @@ const char *gr_redis_refusal(struct gr_bytes name)
     return group->text;
 }
 
+void gr_redis_unselect(struct gr_redis *session, const struct gr_redis_command *cmd)
+{
+    struct gr_bytes name = cmd->arg[1].size == 0 ? gr_bytes_text("''") : cmd->arg[1];
+    if (!cmd->called)
+        snprintf(session->unselected, sizeof session->unselected, "%.*s",
+            (int)GR_MIN(name.size, sizeof session->unselected - 1),
+            name.data[0] == 0 ? "?" : (const char *)name.data);
+}
+
 // redis_refuse-2.
 void gr_redis_follow(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     if (session->unselected[0] != 0 && !cmd->failed &&
         (cmd->spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE | GR_REDIS_CONDITION)))
         gr_redis_fail(cmd,
-            "ERR this was not done: database %s was selected, which is not there; SELECT 0 goes on",
+            "ERR this was not done: database %s was selected, which was refused; SELECT 0 goes on",
             session->unselected);
 }

@@ -15,6 +15,8 @@
 //   redis_scan-2  The call at the cursor is always used, so each round comes further.
 //   redis_scan-3  Holders count all keys alike. DBSIZE believes them if all are of the first database and none was
 //       flushed, and if none can be due or there are over KEYS_MAX. Else it walks.
+//   redis_scan-4  A user meets only keys that it may read. If that is not all, a page ends only where a partition does:
+//       any other cursor would tell of the key that stands there.
 //
 // Owns: the keys shown, in the command's arena. Bounds: SIDE_BY_SIDE calls of COUNT_MAX keys, and
 // of those ahead no more than there is room for.
@@ -39,6 +41,7 @@ struct part {
 struct gr_redis_walk {
     struct gr_bytes pattern; // data NULL: any
     bool none;               // of a type that no key has
+    bool narrow, midway;     // redis_scan-4: it is for such a user; and within a partition
     uint32_t count;          // keys to meet
     uint32_t met, shown, partitions;
     struct gr_instant enough; // from then on, what there is will do
@@ -66,7 +69,8 @@ static void ask_parts(struct gr_redis *session, struct gr_redis_command *cmd, ui
     } while (calls < width && at < GR_CURSOR_END);
     walk->from[calls] = at;
     cmd->from = walk->from;
-    cmd->ask.limit = GR_MIN(walk->count - walk->met, (uint32_t)COUNT_MAX);
+    cmd->ask.limit =
+        walk->narrow ? COUNT_MAX : GR_MIN(walk->count - walk->met, (uint32_t)COUNT_MAX);
     cmd->total = calls;
 }
 
@@ -74,6 +78,7 @@ static void begin(struct gr_redis *session, struct gr_redis_command *cmd,
     struct gr_redis_walk *walk, uint32_t count, struct gr_instant enough)
 {
     walk->count = count;
+    walk->narrow = !gr_redis_sees(session, cmd, NULL);
     walk->last = &walk->first;
     walk->enough = enough;
     cmd->walk = walk;
@@ -125,6 +130,12 @@ GR_REDIS_PREPARE(scan)
         gr_instant_after(now, gr_span_ms(PATIENCE_MS)));
 }
 
+static bool meets(
+    const struct gr_redis *session, const struct gr_redis_command *cmd, const struct gr_key *key)
+{
+    return !cmd->walk->narrow || gr_redis_sees(session, cmd, &key->key);
+}
+
 static bool shows(const struct gr_redis_walk *walk, const struct gr_key *key)
 {
     return !walk->none &&
@@ -135,9 +146,12 @@ GR_REDIS_TAKE(scan)
 {
     struct gr_redis_walk *walk = cmd->walk;
     struct part *part = &walk->part[index];
-    *part = (struct part){.met = result->key_count, .end = result->cursor};
+    *part = (struct part){.end = result->cursor};
     size_t bytes = 0;
     for (uint32_t i = 0; i < result->key_count; i++) {
+        if (!meets(session, cmd, &result->key[i]))
+            continue;
+        part->met++;
         if (shows(walk, &result->key[i])) {
             part->shown++;
             bytes += result->key[i].key.size;
@@ -151,7 +165,7 @@ GR_REDIS_TAKE(scan)
         return;
     part->key = gr_arena_array(&cmd->arena, struct gr_bytes, part->shown);
     for (uint32_t i = 0, at = 0; i < result->key_count; i++) {
-        if (shows(walk, &result->key[i]))
+        if (meets(session, cmd, &result->key[i]) && shows(walk, &result->key[i]))
             part->key[at++] = gr_arena_copy(&cmd->arena, result->key[i].key);
     }
 }
@@ -160,7 +174,7 @@ GR_REDIS_TAKE(scan)
 static bool join_parts(struct gr_redis_command *cmd)
 {
     struct gr_redis_walk *walk = cmd->walk;
-    for (uint32_t i = 0; i < cmd->total && walk->met < walk->count; i++) {
+    for (uint32_t i = 0; i < cmd->total && (walk->midway || walk->met < walk->count); i++) {
         struct part *part = gr_arena_new(&cmd->arena, struct part);
         *part = walk->part[i];
         *walk->last = part;
@@ -169,6 +183,7 @@ static bool join_parts(struct gr_redis_command *cmd)
         walk->met += part->met;
         walk->shown += part->shown;
         walk->partitions++;
+        walk->midway = walk->narrow && part->end < walk->from[i + 1];
         if (part->end < walk->from[i + 1])
             return false;
     }
@@ -189,10 +204,11 @@ static bool is_over(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     struct gr_redis_walk *walk = cmd->walk;
     uint32_t width = join_parts(cmd) ? GR_MIN(2 * cmd->total, SIDE_BY_SIDE) : 1;
-    if (walk->cursor >= GR_CURSOR_END || walk->met >= walk->count || walk->shown > KEYS_MAX ||
-        session->host.now(session->host.host).ns >= walk->enough.ns)
+    bool enough = walk->met >= walk->count || walk->shown > KEYS_MAX ||
+                  session->host.now(session->host.host).ns >= walk->enough.ns;
+    if (walk->cursor >= GR_CURSOR_END || (enough && !walk->midway))
         return true;
-    if (walk->met > 0) {
+    if (walk->met > 0 && !enough) {
         uint64_t needed = (uint64_t)(walk->count - walk->met) * walk->partitions / walk->met + 1;
         width = (uint32_t)GR_MIN((uint64_t)width, needed);
     }
@@ -280,6 +296,7 @@ GR_REDIS_TAKE(dbsize)
     cmd->sum = cmd->database == 0 || (result->mixture & GR_MIXED_BUCKETS) ? result->count : 0;
     cmd->flag = cmd->sum > 0 && result->mixture != 0 &&
                 (result->mixture != GR_MIXED_DUE || cmd->sum <= KEYS_MAX);
+    cmd->flag |= !gr_redis_sees(session, cmd, NULL); // redis_scan-4
 }
 
 GR_REDIS_CLOSE(dbsize)

@@ -157,8 +157,7 @@ static const char *forbidden(const struct gr_redis *session, const struct gr_red
     if (spec == NULL)
         return gr_redis_refusal(cmd->arg[0]) == NULL ? "Unknown Redis command called from script"
                                                      : NULL;
-    if (spec->arity > 0 ? cmd->arg_count != (uint32_t)spec->arity
-                        : cmd->arg_count < (uint32_t)-spec->arity)
+    if (!gr_redis_arity_fits(spec, cmd->arg_count))
         return "Wrong number of args calling Redis command from script";
     if (!(spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE)) &&
         !gr_redis_group_has(&harmless, cmd->arg[0]))

@@ -32,6 +32,15 @@ bool gr_redis_is(struct gr_bytes text, const char *word)
     return i == text.size && word[i] == 0;
 }
 
+bool gr_redis_has_space(struct gr_bytes text)
+{
+    for (size_t i = 0; i < text.size; i++)
+        if (text.data[i] == ' ' || text.data[i] == 0 ||
+            (text.data[i] >= '\t' && text.data[i] <= '\r'))
+            return true;
+    return false;
+}
+
 // ---- glob ----------------------------------------------------------------------------------
 
 static uint8_t folded(uint8_t byte, bool any_case)

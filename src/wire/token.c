@@ -10,6 +10,7 @@
 // Owns: nothing. Bounds: GR_TOKEN_BYTES_MAX of text, so three quarters of that of content.
 #include "wire/token.h"
 
+#include "wire/base64.h"
 #include "wire/field.h"
 #include "wire/mac.h"
 
@@ -19,67 +20,6 @@ enum {
     // The most bytes whose text is not over GR_TOKEN_BYTES_MAX.
     BINARY_BYTES_MAX = GR_TOKEN_BYTES_MAX / 4 * 3,
 };
-
-// ---- base64 (RFC 4648 §5, URL-safe, without padding) -----------------------------------------
-
-static void write_base64(struct gr_writer *out, struct gr_bytes from)
-{
-    static const char alphabet[] =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-    uint8_t *to = gr_writer_reserve(out, (from.size * 4 + 2) / 3);
-    if (to == NULL)
-        return;
-    uint32_t bits = 0;
-    int have = 0;
-    for (size_t i = 0; i < from.size; i++) {
-        bits = bits << 8 | from.data[i];
-        for (have += 8; have >= 6; have -= 6)
-            *to++ = (uint8_t)alphabet[bits >> (have - 6) & 63];
-    }
-    if (have > 0)
-        *to++ = (uint8_t)alphabet[bits << (6 - have) & 63];
-    out->size = (size_t)(to - out->data);
-}
-
-static int sextet(uint8_t letter)
-{
-    if (letter >= 'A' && letter <= 'Z')
-        return letter - 'A';
-    if (letter >= 'a' && letter <= 'z')
-        return letter - 'a' + 26;
-    if (letter >= '0' && letter <= '9')
-        return letter - '0' + 52;
-    if (letter == '-')
-        return 62;
-    return letter == '_' ? 63 : -1;
-}
-
-// Empty when the text is not what write_base64 writes: token-2 needs the bits that fill up the last
-// letter to be zero.
-static struct gr_bytes read_base64(struct gr_arena *arena, struct gr_bytes text)
-{
-    const struct gr_bytes nothing = gr_bytes(NULL, 0);
-    if (text.size % 4 == 1)
-        return nothing;
-    uint8_t *to = gr_arena_take(arena, text.size * 3 / 4 + 1);
-    size_t size = 0;
-    uint32_t bits = 0;
-    int have = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        int value = sextet(text.data[i]);
-        if (value < 0)
-            return nothing;
-        bits = bits << 6 | (uint32_t)value;
-        have += 6;
-        if (have >= 8) {
-            have -= 8;
-            to[size++] = (uint8_t)(bits >> have);
-        }
-    }
-    if ((bits & ((1u << have) - 1)) != 0)
-        return nothing;
-    return gr_bytes(to, size);
-}
 
 // ---- the stamp -------------------------------------------------------------------------------
 
@@ -114,7 +54,7 @@ enum gr_err gr_token_encode(const struct gr_token_key *token_key, const struct g
         make_tag(token_key, key, gr_writer_bytes(&binary), tag);
         binary.size_max = BINARY_BYTES_MAX;
         gr_write_bytes(&binary, gr_bytes(tag, TAG_BYTES));
-        write_base64(out, gr_writer_bytes(&binary));
+        gr_base64_write(out, gr_writer_bytes(&binary));
         err = GR_OK;
     }
     gr_writer_deinit(&binary);
@@ -130,7 +70,7 @@ enum gr_err gr_token_decode(const struct gr_token_key *token_key, const struct g
     }
     if (text.size > GR_TOKEN_BYTES_MAX)
         return GR_ERR_BAD_CONTEXT;
-    struct gr_bytes binary = read_base64(arena, text);
+    struct gr_bytes binary = gr_base64_read(arena, text);
     if (binary.size <= HEAD_BYTES + TAG_BYTES || binary.data[0] != GR_TOKEN_VERSION ||
         binary.data[1] != token_key->number)
         return GR_ERR_BAD_CONTEXT;

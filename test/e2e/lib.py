@@ -7,6 +7,7 @@ says on stdout, and the return of `gramme demo kill 2`, are the events.
 """
 import atexit
 import fcntl
+import functools
 import json
 import os
 import re
@@ -25,9 +26,16 @@ GRAMME = os.environ.get("GRAMME") or os.path.join(ROOT, "build/release/src/bin/g
 READY_S_MAX = 90
 
 
+@functools.cache
+def config_home():
+    return temporary_dir()
+
+
 def environment():
-    """The environment without GRAMME_ variables, which are settings of the server."""
-    return {name: value for name, value in os.environ.items() if not name.startswith("GRAMME")}
+    """The environment without GRAMME_ variables, which are settings of the server, and without the
+    credentials of whoever runs the tests."""
+    kept = {name: value for name, value in os.environ.items() if not name.startswith("GRAMME")}
+    return {**kept, "XDG_CONFIG_HOME": config_home()}
 
 
 # ---- cases ---------------------------------------------------------------------------------------
@@ -342,9 +350,9 @@ def encode(*words):
 class Resp:
     """A connection to one node. Replies are bytes, int, None, lists, or RespError values."""
 
-    def __init__(self, port, timeout=60):
+    def __init__(self, port, timeout=60, host="127.0.0.1", source="", wrap=lambda plain: plain):
         self.port = port
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout)
+        self.socket = wrap(socket.create_connection((host, port), timeout, (source, 0) if source else None))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.file = self.socket.makefile("rb", buffering=1 << 16)
 

@@ -1,4 +1,5 @@
-# One line per parser: its name and what it links. The source is <name>_fuzz.c with
+# One line per parser: its name, what it links, and fewer mutations if it is slow.
+# The source is <name>_fuzz.c with
 # LLVMFuzzerTestOneInput; corpus/<name>/ holds its first inputs and every input that once broke it.
 #
 # In build/fuzz each becomes a libFuzzer program (make fuzz). Elsewhere replay.c drives the same
@@ -7,7 +8,11 @@ fuzzers = [
     ['frame', gr_wire_dep],
     ['disk', gr_wire_dep],
     ['token', gr_wire_dep],
-    ['handshake', gr_wire_dep],
+    ['peer_port', gr_wire_dep],
+    ['client_port', gr_wire_dep],
+    ['tls', gr_wire_dep, 300],
+    ['user', gr_wire_dep],
+    ['authority', gr_shell_dep, 200],
     ['resp', gr_wire_dep],
     ['resp_reply', gr_wire_dep],
     ['redis', gr_wire_dep],
@@ -34,6 +39,7 @@ foreach fuzzer : fuzzers
             executable(
                 fuzzer[0] + '_replay',
                 [fuzz_source, fuzz_replay],
+                c_args: '-DMUTATIONS=@0@'.format(fuzzer.get(2, 4000)),
                 include_directories: [inc, inc_top],
                 dependencies: [fuzzer[1], test_hooks_dep],
                 build_by_default: false,

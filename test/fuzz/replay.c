@@ -11,7 +11,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 enum {
     INPUT_SIZE_MAX = 64 * 1024,
     INPUTS_MAX = 4096,
-    MUTATIONS = 4000,
 };
 
 struct input {

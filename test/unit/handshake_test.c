@@ -8,6 +8,7 @@
 #include "base/random.h"
 #include "test/hooks.h"
 #include "wire/handshake.h"
+#include "wire/join.h"
 
 // A run that says whose store was asked about.
 static uint64_t seen_run(void *host, uint64_t store)
@@ -92,6 +93,37 @@ static bool is_wiped(const struct gr_handshake *h)
         if (h->self.secret[i] != 0)
             return false;
     return true;
+}
+
+// One who stands between has two connections of TLS, with a binding each.
+static void test_nobody_stands_between(void **state)
+{
+    (void)state;
+    struct gr_handshake_identity a = identity(0), b = identity(1);
+    for (uint8_t between = 0; between < 2; between++) {
+        const struct gr_join_key key[2] = {{a.secret, {0}}, {a.secret, {between}}};
+        struct pair pair;
+        pair_init(&pair, &a, &b);
+        for (int i = 0; i < 2; i++)
+            gr_handshake_bind(&pair.end[i].h, gr_bytes(key[i].binding, sizeof key[i].binding));
+        run(&pair);
+        assert_int_equal(pair.end[1].h.state, between ? GR_HANDSHAKE_REFUSED : GR_HANDSHAKE_DONE);
+
+        struct gr_writer *asked = &pair.end[1].in, *answer = &pair.end[0].in;
+        struct gr_join_request request;
+        struct gr_facts facts = {0};
+        struct gr_bytes file;
+        char reason[GR_JOIN_REASON_BYTES];
+        gr_join_ask(asked, &key[0], "a");
+        assert_int_equal(gr_join_read_request(gr_writer_bytes(asked), &request), GR_OK);
+        assert_int_equal(gr_join_proves(&request, &key[1]), !between);
+        gr_join_welcome(answer, &key[1], gr_bytes_text("file"), &facts);
+        assert_int_equal(
+            gr_join_read_answer(gr_writer_bytes(answer), &key[0], &file, &facts, reason), !between);
+        memcpy(answer->data + 1, request.proof, sizeof request.proof); // nor is an echo a proof
+        assert_false(gr_join_read_answer(gr_writer_bytes(answer), &key[0], &file, &facts, reason));
+        pair_deinit(&pair);
+    }
 }
 
 static void test_meets(void **state)
@@ -570,6 +602,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_meets),
+        cmocka_unit_test(test_nobody_stands_between),
         cmocka_unit_test(test_durability_was_set),
         cmocka_unit_test(test_any_pieces),
         cmocka_unit_test(test_refusals),

@@ -132,7 +132,7 @@ static void following(void **state)
 
 #define NO_DATABASE(name)                                                                          \
     "-ERR this was not done: database " name                                                       \
-    " was selected, which is not there; SELECT 0 goes on\r\n"
+    " was selected, which was refused; SELECT 0 goes on\r\n"
 
 // Who hangs up after EXEC has his batch done whole.
 static void withheld(void **state)

@@ -1,0 +1,228 @@
+// gramme tls, token create and acl: the way to a safe cluster.
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "bin/ask.h"
+#include "bin/credentials.h"
+#include "bin/output.h"
+#include "shell/config.h"
+#include "shell/datadir.h"
+#include "shell/setup.h"
+#include "wire/join.h"
+
+// ---- tls init --------------------------------------------------------------------------------
+
+enum { PARTITIONS = 1024 };
+
+static struct gr_config config;
+
+static const char *setting(enum gr_setting which, const char *otherwise)
+{
+    return gr_config_is(&config, which, "") ? otherwise : gr_config_text(&config, which);
+}
+
+static bool copy_address(
+    enum gr_setting announced, enum gr_setting heard, char ret[GR_NAME_BYTES_MAX + 1], char *why)
+{
+    const char *text = setting(announced, gr_config_text(&config, heard));
+    snprintf(ret, GR_NAME_BYTES_MAX + 1, "%s", text);
+    return gr_config_check_address(announced, text, why, GR_WHY_BYTES) == GR_OK;
+}
+
+// Where there is no cluster file, this node founds a cluster alone.
+static bool find_cluster(struct gr_cluster *ret, char *why)
+{
+    const char *path = gr_config_text(&config, GR_SETTING_CLUSTER);
+    char machine[GR_NAME_BYTES_MAX + 1] = "", identity[GR_DATADIR_PATH_BYTES];
+    enum gr_err err = gr_cluster_read(path, ret, why, GR_WHY_BYTES);
+    gr_datadir_file(gr_config_text(&config, GR_SETTING_DATA), "IDENTITY", identity);
+    if (err != GR_ERR_NOT_FOUND || access(identity, F_OK) == 0)
+        return err == GR_OK;
+    struct gr_card card = {.weight = (uint32_t)gr_config_number(&config, GR_SETTING_WEIGHT)};
+    (void)gethostname(machine, sizeof machine - 1);
+    snprintf(card.name, sizeof card.name, "%s", setting(GR_SETTING_NAME, ""));
+    snprintf(card.host, sizeof card.host, "%s", setting(GR_SETTING_HOST, machine));
+    snprintf(card.rack, sizeof card.rack, "%s", setting(GR_SETTING_RACK, ""));
+    snprintf(card.site, sizeof card.site, "%s", setting(GR_SETTING_SITE, ""));
+    if (!copy_address(GR_SETTING_ANNOUNCE_PEER, GR_SETTING_PEER, card.peer, why) ||
+        !copy_address(GR_SETTING_ANNOUNCE_RESP, GR_SETTING_RESP, card.resp, why))
+        return false;
+    gr_cluster_make(ret, PARTITIONS, 1, 1, 1, &card, 1);
+    if (gr_cluster_write(path, ret, why, GR_WHY_BYTES) != GR_OK)
+        return false;
+    printf(
+        "Made a cluster of %s alone: %s\n  It keeps ONE copy of each key until others have joined and you have set n, r and w: `gramme help cluster set`.\n",
+        card.name, path);
+    return true;
+}
+
+// A file that is there is somebody's key to something, and stays.
+static bool leave_credentials(const struct gr_cluster *cluster, const char *password, char *why)
+{
+    char usual[PATH_MAX], path[PATH_MAX + 16], found[PATH_MAX], ca[PATH_MAX + 16];
+    bool of_files = !gr_config_is(&config, GR_SETTING_TLS_CERT, "");
+    const char *near = gr_config_text(&config, of_files ? GR_SETTING_TLS_CA : GR_SETTING_DATA);
+    if (!gr_credentials_path(usual)) {
+        snprintf(why, GR_WHY_BYTES,
+            "There is no place for the password: set HOME, GRAMME_CREDENTIALS or GRAMME_PASSWORD.");
+        return password == NULL;
+    }
+    if (realpath(near, found) == NULL) {
+        snprintf(why, GR_WHY_BYTES, "tls_ca = %.300s names no file.", near);
+        return false;
+    }
+    snprintf(ca, sizeof ca, "%s%s", found, of_files ? "" : "/" GR_FILE_CA);
+    snprintf(path, sizeof path, "%s", usual);
+    for (int i = 2; access(path, F_OK) == 0; i++)
+        snprintf(path, sizeof path, "%s-%d", usual, i);
+    int line = gr_cluster_find(cluster, gr_config_text(&config, GR_SETTING_NAME));
+    const char *at = setting(GR_SETTING_ANNOUNCE_RESP,
+        line >= 0 ? cluster->member[line].resp : gr_config_text(&config, GR_SETTING_RESP));
+    if (!gr_credentials_write(path,
+            &(struct gr_options){
+                .at = at, .user = GR_SETUP_USER, .password = password, .tls_ca = ca},
+            why))
+        return false;
+    printf("Wrote what `gramme` needs to log in%s: %s\n",
+        password != NULL ? ", with the password" : "", path);
+    if (strcmp(path, usual) != 0)
+        printf("  %s was there before: name the new file with --credentials.\n", usual);
+    return true;
+}
+
+static bool set_up(struct gr_setup *setup, char *why)
+{
+    char invented[GR_PASSWORD_BYTES];
+    const char *data = gr_config_text(&config, GR_SETTING_DATA), *given = getenv("GRAMME_PASSWORD");
+    bool is_given = given != NULL && given[0] != 0, lenient = gr_config_is_lenient(&config);
+    bool ca = !setup->has_ca && gr_config_is(&config, GR_SETTING_TLS_CERT, ""),
+         admin = !setup->has_password || is_given;
+    if (!ca && !admin) {
+        printf("TLS and a user with a password are set up already; nothing was changed.\n");
+        return true;
+    }
+    gr_credentials_invent(invented);
+    if (!setup->has_password && !leave_credentials(setup->cluster, is_given ? NULL : invented, why))
+        return false;
+    if (ca)
+        gr_setup_ca(setup);
+    if (admin)
+        gr_setup_admin(setup, is_given ? given : invented);
+    if (!setup->has_password && !lenient)
+        gr_setup_shut(setup);
+    if (!gr_setup_write(setup, data, why))
+        return false;
+    if (ca)
+        printf(
+            "Made the cluster's CA, which clients are to trust: %s/%s\n  Each node gets its certificate from it when it starts.\n",
+            data, GR_FILE_CA);
+    if (admin)
+        printf("Made the user %s, who may do everything%s.\n", GR_SETUP_USER,
+            is_given ? ", with GRAMME_PASSWORD" : "");
+    if (!setup->has_password)
+        printf(lenient ? "Clients without a password go on until: gramme acl setuser default off\n"
+                       : "Clients without a password are refused.\n");
+    printf("\nStart this node, or send it SIGHUP. Then, for each new one: gramme token create\n");
+    return true;
+}
+
+int gr_verb_tls_init(const struct gr_options *options, int argc, char **argv)
+{
+    (void)options;
+    char why[GR_WHY_BYTES];
+    struct gr_cluster cluster = {0};
+    struct gr_setup setup = {0};
+    int code = gr_verb_settings(&config, argc, argv);
+    if (code != GR_EXIT_OK)
+        return code;
+    if (gr_config_is(&config, GR_SETTING_NAME, "") || gr_config_is(&config, GR_SETTING_DATA, ""))
+        return gr_complain(GR_EXIT_USAGE,
+            "tls init needs the settings of this node's server: --config FILE, or at least --name and --data");
+    const char *data = gr_config_text(&config, GR_SETTING_DATA);
+    gr_config_find_cluster(&config);
+    bool good = gr_datadir_prepare(data, why, sizeof why) == GR_OK && find_cluster(&cluster, why) &&
+                gr_setup_open(&setup, data, &cluster, why) && set_up(&setup, why);
+    gr_setup_close(&setup);
+    gr_cluster_deinit(&cluster);
+    return good ? GR_EXIT_OK : gr_complain(GR_EXIT_ERROR, "%s", why);
+}
+
+// ---- what a node is asked for ----------------------------------------------------------------
+
+// A list has a line for each item, and a map one for each entry.
+static void print_reply(struct gr_arena *arena, const struct gramme_reply *reply, bool top)
+{
+    if (reply->kind == GRAMME_INTEGER)
+        printf("%lld", (long long)reply->integer);
+    else if (reply->text.size > 0)
+        printf("%s", gr_text_shown(arena, gr_ask_bytes(reply->text)));
+    for (size_t i = 0; i < reply->count; i++) {
+        printf("%s", i == 0                                    ? ""
+                     : reply->kind == GRAMME_MAP && i % 2 == 1 ? ": "
+                     : top                                     ? "\n"
+                                                               : ", ");
+        print_reply(arena, &reply->item[i], false);
+    }
+}
+
+// Sends `command` with these words, and prints the reply.
+static int relay(
+    const struct gr_options *options, const char *command, int argc, const char *const *argv)
+{
+    struct gr_arena arena = {0};
+    struct gramme_bytes *word = gr_arena_array(&arena, struct gramme_bytes, (size_t)argc + 1);
+    for (int i = 0; i <= argc; i++)
+        word[i] = gramme_text(i == 0 ? command : argv[i - 1]);
+    struct gramme *client = gr_ask_open(options);
+    const struct gramme_reply *reply = NULL;
+    enum gramme_outcome outcome = gr_ask(client, NULL, "HELLO", "3", NULL);
+    if (outcome == GRAMME_OK)
+        outcome = gramme_command(client, argc + 1, word, &reply);
+    int code = GR_EXIT_OK;
+    if (outcome != GRAMME_OK)
+        code = gr_ask_failed(options, client, outcome);
+    else if (reply->kind == GRAMME_NIL)
+        code = gr_complain(GR_EXIT_NOT_FOUND, "there is no such user");
+    else if (options->output == GR_OUTPUT_JSON)
+        gr_ask_print_json(reply);
+    else if (strcmp(command, "GR.TLS") == 0)
+        printf("%.*s", (int)reply->text.size - 1, (const char *)reply->text.data);
+    else
+        print_reply(&arena, reply, true);
+    if (code == GR_EXIT_OK)
+        printf("\n");
+    gramme_close(client);
+    gr_arena_deinit(&arena);
+    return code;
+}
+
+// tls ca, tls rotate, tls retire
+int gr_verb_tls(const struct gr_options *options, int argc, char **argv)
+{
+    (void)argc, (void)argv;
+    int code = relay(options, "GR.TLS", 1, &options->verb);
+    if (code == GR_EXIT_OK && strcmp(options->verb, "rotate") == 0)
+        return gr_complain(
+            code, "Give these two certificates to all clients, then: gramme tls retire");
+    return code;
+}
+
+int gr_verb_token_create(const struct gr_options *options, int argc, char **argv)
+{
+    (void)argc, (void)argv;
+    char ms[24];
+    snprintf(ms, sizeof ms, "%lld", (long long)options->ttl_ms);
+    if (options->ttl_ms > GR_JOIN_TOKEN_MS_MAX)
+        return gr_complain(GR_EXIT_USAGE, "a token lasts 7d at most");
+    int code = relay(options, "GR.TOKEN", options->ttl_ms > 0, (const char *const[]){ms});
+    return code != GR_EXIT_OK
+               ? code
+               : gr_complain(code,
+                     "It lets one node in. There: gramme server --name NAME --data DIR --join TOKEN");
+}
+
+int gr_verb_acl(const struct gr_options *options, int argc, char **argv)
+{
+    return relay(options, "ACL", argc, (const char *const *)argv);
+}

@@ -1,0 +1,130 @@
+"""Machines of a test's own, each with an address that is not loopback: network namespaces on one bridge, which leads
+nowhere. Where these cannot be made they are 127.0.0.2 and on, and `tls = required` makes loopback as strict."""
+from __future__ import annotations
+
+import atexit
+import json
+import os
+import ssl
+import subprocess
+import sys
+import time
+from typing import Any
+
+from cluster import wait_until
+from lib import GRAMME, Lines, Resp, environment, free_port_base, run, temporary_dir
+
+WAIT_S = 60
+os.environ["PATH"] += ":/usr/sbin:/sbin"
+
+
+def has_network() -> bool:
+    return "E2E_OWN_NETWORK" in os.environ
+
+
+def own_network() -> None:
+    """Goes on in a network namespace that ends with this process; to be called before anything else."""
+    unshare = ["unshare", "-n" if os.geteuid() == 0 else "-rn"]
+    bridge = "ip link add name wire type bridge && ip address add 10.0.0.100/24 dev wire && ip link set wire up"
+    if has_network():
+        subprocess.run(["sh", "-c", f"{bridge} && ip link set lo up"], check=True)
+    elif subprocess.run([*unshare, "sh", "-c", f"{bridge} && ip link add type veth"],
+                        capture_output=True).returncode == 0:
+        os.execvpe("unshare", [*unshare, sys.executable, *sys.argv], {**os.environ, "E2E_OWN_NETWORK": "yes"})
+
+
+def connect(host: str, port: int, ca: str | ssl.SSLContext, *login: str, **more: Any) -> Resp:
+    context = ssl.create_default_context(cafile=ca) if isinstance(ca, str) else ca
+    context.verify_flags |= ssl.VERIFY_X509_STRICT
+    more.setdefault("server_hostname", host)
+    connection = Resp(port, host=host, wrap=lambda plain: context.wrap_socket(plain, **more))
+    if login and (said := connection.ask("AUTH", *login)) != b"OK":
+        raise RuntimeError(f"{login[0]} at {host}: {said}")
+    return connection
+
+
+def credentials(path: str = "") -> dict[str, str]:
+    with open(path or environment()["XDG_CONFIG_HOME"] + "/gramme/credentials") as file:
+        return dict(line.strip().split(" = ") for line in file if " = " in line)
+
+
+def info(connection: Resp) -> dict[str, str]:
+    return dict(line.split(":", 1) for line in connection.ask("INFO").decode().splitlines() if ":" in line)
+
+
+def audit(*options: str) -> list[dict[str, str]]:
+    return [json.loads(line) for line in run(GRAMME, "audit", "9999", "-o", "json", *options).stdout.splitlines()]
+
+
+class Machine:
+    """It runs one node, named after its number."""
+
+    def __init__(self, number: int) -> None:
+        self.name, self.dir = f"n{number}", temporary_dir()
+        self.data = f"{self.dir}/data"
+        self.host = f"10.0.0.{number}" if has_network() else f"127.0.0.{number + 1}"
+        self.port = 7379 if has_network() else free_port_base(1)
+        self.at, self.peer = f"{self.host}:{self.port}", f"{self.host}:{self.port + 11}"
+        self.places = ["--resp", self.at, "--peer", self.peer]
+        self.settings = ["--name", self.name, "--data", self.data]
+        self.there: list[str] = []
+        if has_network():
+            self.plug_in(number)
+        else:
+            self.settings += [*self.places, "--tls", "required"]
+
+    def plug_in(self, number: int) -> None:
+        self.holder = subprocess.Popen(["unshare", "-n", "sh", "-c", "echo; exec cat"],
+                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        Lines(self.holder.stdout).next(time.monotonic() + WAIT_S)
+        self.there = ["nsenter", f"--net=/proc/{self.holder.pid}/ns/net"]
+        cable = f"ip link add name to{number} up master wire type veth peer eth0 netns {self.holder.pid}"
+        subprocess.run(cable.split(), check=True)
+        for words in (f"address add {self.host}/24 dev eth0", "link set eth0 up", "link set lo up"):
+            subprocess.run([*self.there, "ip", *words.split()], check=True)
+
+    def gramme(self, verb: str, *options: str, **more: Any) -> Any:
+        """With the node's settings, to its end."""
+        return run(*self.there, GRAMME, *verb.split(), *self.settings, *options, **more)
+
+    def launch(self, *options: str, program: str = GRAMME) -> None:
+        with open(f"{self.dir}/log", "w") as log:
+            self.process = subprocess.Popen([*self.there, program, "server", *self.settings, *options],
+                                            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log,
+                                            env=environment())
+        atexit.register(self.process.kill)
+
+    def wait_ready(self) -> None:
+        if Lines(self.process.stdout).next(time.monotonic() + WAIT_S) is None:
+            raise RuntimeError(f"{self.name} has ended: {self.log()}")
+
+    def start(self, *options: str) -> None:
+        self.launch(*options)
+        self.wait_ready()
+
+    def stop(self) -> None:
+        self.process.terminate()
+        if self.process.wait(WAIT_S) != 0:
+            raise RuntimeError(f"{self.name} has not ended well: {self.log()}")
+
+    def log(self) -> str:
+        with open(f"{self.dir}/log") as file:
+            return file.read()
+
+    def logs(self, text: str) -> bool:
+        """By now, or soon."""
+        try:
+            return bool(wait_until(lambda: text in self.log(), 20, text))
+        except TimeoutError:
+            print(self.log())
+            return False
+
+
+def write_cluster(path: str, founders: list[Machine]) -> str:
+    """Returns its secret."""
+    secret = os.urandom(32).hex()
+    with os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT, 0o600), "w") as file:
+        file.write(f"format = 1\ncluster = {os.urandom(16).hex()}\nsecret = {secret}\n"
+                   "partitions = 64\nn = 3\nr = 2\nw = 2\n")
+        file.writelines(f"member = {each.name} {each.name} {each.peer} {each.at}\n" for each in founders)
+    return secret

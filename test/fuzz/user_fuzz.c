@@ -1,0 +1,49 @@
+// Users: any bytes as a fact, and any lines as rules. What is kept of a user allows just what the user did.
+#include "test/hooks.h"
+#include "wire/redis_inside.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void assert_kept(const struct gr_user *user)
+{
+    const struct gr_bytes one = gr_bytes_text("1"), key = gr_bytes_text("app:a"),
+                          word[] = {one, key, one, key, key, key};
+    struct gr_writer value;
+    struct gr_user kept;
+    gr_writer_init(&value, GR_USER_BYTES_MAX);
+    gr_user_encode(&value, user);
+    if (!value.bad) {
+        gr_assert(gr_user_decode(gr_writer_bytes(&value), &kept));
+        gr_assert(kept.on == user->on && kept.nopass == user->nopass &&
+                  kept.selector_count == user->selector_count);
+        for (uint32_t i = 0; i < gr_redis_table_count; i++) {
+            const struct gr_redis_spec *top = &gr_redis_table[i];
+            const struct gr_attempt attempt = {
+                top->sub_count > 0 ? top->sub : top, top, word, GR_COUNT(word)};
+            enum gr_denied why = gr_redis_judge(user, &attempt).why;
+            gr_assert(why == gr_redis_judge(&kept, &attempt).why &&
+                      (!kept.unlimited || why == GR_DENIED_NOT));
+        }
+        gr_user_deinit(&kept);
+    }
+    gr_writer_deinit(&value);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct gr_user user;
+    if (gr_user_decode(gr_bytes(data, size), &user)) {
+        assert_kept(&user);
+        gr_user_deinit(&user);
+    }
+    gr_user_init(&user, gr_bytes_text("ann"), 1);
+    for (size_t at = 0, from = 0; at < size; at++)
+        if (data[at] == '\n') {
+            (void)gr_user_apply(&user, gr_bytes(data + from, at - from));
+            from = at + 1;
+        }
+    assert_kept(&user);
+    gr_user_deinit(&user);
+    gr_assert(gr_test_blocks() == 0);
+    return 0;
+}
