@@ -398,7 +398,7 @@ static void test_time(void **state)
     desk.ms += 500; // in the middle of which this was said
     struct gr_talk ahead = {.type = GR_TALK_TIME,
         .id = id,
-        .told = {8, {CLOCK_MS + 5250 + 60000}, {CLOCK_MS + 5250}, 100, false}};
+        .told = {8, {CLOCK_MS + 5250 + 60000}, {CLOCK_MS + 5250}, 100, false, false}};
     int64_t ms = 0;
     assert_false(gr_time_ahead(&desk.members.time, 8, &ms));
     hear(&desk, 1, &ahead);
