@@ -104,6 +104,12 @@ static bool bit_of(const uint8_t *bits, uint32_t at)
     return (bits[at / 8] >> (at % 8) & 1) != 0;
 }
 
+static void log_failure(struct gr_store *store, enum gr_err err, const char *what)
+{
+    gr_log(GR_LOG_ERROR, "store: %s failed: %s (%s)", what, gr_err_info(err)->text,
+        gr_store_trouble(store));
+}
+
 // ---- the sync thread -------------------------------------------------------------------------
 
 // Under sync_lock. How long the next sync may still wait, in nanoseconds.
@@ -123,6 +129,9 @@ static void sync_all(struct gr_writes *writes)
     uint64_t number = 0;
     enum gr_err err = gr_store_sync(writes->store, &number);
     atomic_fetch_add(&writes->syncs, 1);
+    // The loop may meet the broken store before it hears of this, and cannot tell what broke it.
+    if (err != GR_OK)
+        log_failure(writes->store, err, "a sync");
     uv_mutex_lock(&writes->sync_lock);
     if (err == GR_OK)
         writes->synced = number;
@@ -289,8 +298,7 @@ void gr_writes_fail(struct gr_writes *writes, enum gr_err err, const char *what)
     if (writes->failed != GR_OK)
         return;
     writes->failed = err;
-    gr_log(GR_LOG_ERROR, "store: %s failed: %s (%s)", what, gr_err_info(err)->text,
-        gr_store_trouble(writes->store));
+    log_failure(writes->store, err, what);
 }
 
 // What became of a batch: it is applied, or never will be (writes-3, writes-4).
@@ -374,7 +382,7 @@ static void look(struct gr_writes *writes, bool wrote)
         writes->stopped = err == GR_ERR_STALLED;
         writes->slow = writes->stopped || err == GR_ERR_BUSY;
         if (err != GR_OK && !writes->slow)
-            gr_writes_fail(writes, err, "its own work");
+            gr_writes_fail(writes, err, "its engine");
     }
     bool lasts = writes->handed != NULL && now - writes->handed_at >= TELL_NS;
     writes->stalled = lasts || (writes->stalled && writes->stopped);
@@ -443,8 +451,8 @@ static uint64_t take_synced(struct gr_writes *writes)
     uint64_t synced = writes->synced;
     enum gr_err err = writes->sync_failed;
     uv_mutex_unlock(&writes->sync_lock);
-    if (err != GR_OK)
-        gr_writes_fail(writes, err, "a sync");
+    if (writes->failed == GR_OK)
+        writes->failed = err;
     uint64_t number = 0;
     while (writes->group_count > 0 && writes->group[writes->group_first].store_number <= synced) {
         number = writes->group[writes->group_first].node_number;

@@ -60,6 +60,7 @@ unit_tests = [
     ['rows', gr_shell_dep],
     ['verify', gr_shell_dep],
     ['salvage', gr_shell_dep],
+    ['writes', gr_shell_dep],
     ['storage', gr_shell_dep],
     ['storage_pages', gr_shell_dep],
     ['minimise', sim_plan_dep],
