@@ -611,6 +611,10 @@ static bool start(struct load *load)
         if (!open_connection(load, i))
             return false;
     }
+    if (options->ready_fd > 0 && write((int)options->ready_fd, "\n", 1) != 1) {
+        fprintf(stderr, "load: --ready-fd: %s\n", strerror(errno));
+        return false;
+    }
     return true;
 }
 

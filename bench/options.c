@@ -95,6 +95,8 @@ static const struct count {
     {"--first", PLACE(first), false, 0, 1000000000, "the number of the first of them (0)"},
     {"--seed", PLACE(seed), false, 1, 1000000000,
         "which keys at random: another number, other keys (1)"},
+    {"--ready-fd", PLACE(ready_fd), false, 3, 1000000,
+        "a descriptor that gets a line when all connections are open (none)"},
     {"--ttl", PLACE(ttl), false, 0, 100000000,
         "SETs expire after so many seconds, with EX (0: never)"},
     {"--wait", PLACE(wait), false, 0, 1000,

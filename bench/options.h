@@ -28,6 +28,7 @@ struct gr_load_options {
     uint32_t wait;        // replicas that WAIT asks for after each SET; 0 = no WAIT
     uint32_t rate;        // operations due per second; 0 = the next when one is answered
     uint32_t seconds_max;
+    uint32_t ready_fd;        // 0: nobody asks
     const char *seconds_file; // what each second was like (seconds.h); NULL: nobody asks
     const char *done_file;    // keys of SETs that were answered OK; NULL: nobody asks
     const char *tls_ca;       // NULL: plain text
