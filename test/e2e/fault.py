@@ -114,10 +114,10 @@ class Faults:
         node, disk = next(iter(self.small_disks.items()))
         since = self.cluster.log_end(node)
         self.cluster.lose(f"n{node} has a full disk", nodes=[node])
-        disk.fill()
         with Resp(self.cluster.port(node)) as connection:
             # Files take room before they use it: more is written than that, until one write fails.
             for number in range(BULK_MAX):
+                disk.fill()  # also what a compaction has freed meanwhile
                 connection.ask("SET", f"bulk:{number % 8}", b"%d" % number * (BULK_BYTES // 4))
                 if self.cluster.has_logged(node, "disk is full", since):
                     break
