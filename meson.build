@@ -66,6 +66,7 @@ cmocka_dep = dependency('cmocka', required: get_option('tests'))
 subdir('src/base')
 subdir('src/core')
 subdir('src/wire')
+subdir('src/redis')
 subdir('src/store')
 subdir('src/shell')
 subdir('src/client')
@@ -80,7 +81,7 @@ subdir('bench')
 
 # What `make build` builds: everything but the tests, which Ninja's own `all` includes.
 programs = []
-foreach room : ['base', 'core', 'wire', 'store', 'shell', 'client']
+foreach room : ['base', 'core', 'wire', 'redis', 'store', 'shell', 'client']
     if is_variable('gr_' + room + '_lib')
         programs += get_variable('gr_' + room + '_lib')
     endif

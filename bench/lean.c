@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "redis/redis.h"
 #include "store/store.h"
-#include "wire/disk.h"
-#include "wire/frame.h"
-#include "wire/redis.h"
+#include "wire/disk/disk.h"
+#include "wire/peer/frame.h"
 
 enum { NODES = 3, PARTITIONS = 64, KEYS = 1000, OPERATIONS = 2000, QUEUE_MAX = 4096, VALUE = 100 };
 

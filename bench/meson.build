@@ -53,7 +53,7 @@ lean_exe = executable(
     'lean',
     [gr_shell_hooks] + files('lean.c'),
     include_directories: [inc, inc_top],
-    dependencies: [gr_core_dep, gr_wire_dep, gr_store_dep],
+    dependencies: [gr_core_dep, gr_redis_dep, gr_store_dep],
     build_by_default: false,
 )
 if get_option('b_sanitize') == 'none' and not get_option('fuzz')

@@ -21,8 +21,8 @@
 #include <string.h>
 
 #include "core/members/members.h"
-#include "wire/frame.h"
-#include "wire/talk.h"
+#include "wire/peer/frame.h"
+#include "wire/peer/talk.h"
 
 enum {
     LOSS_PER_MILLE = 10,

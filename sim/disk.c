@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "sim/world.h"
-#include "wire/disk.h"
+#include "wire/disk/disk.h"
 
 static struct gr_bytes own(struct gr_bytes bytes)
 {

@@ -7,7 +7,7 @@
 //   faults-1  Nothing here draws from a generator: an action's numbers are the plan's.
 //   faults-2  A healed core is all up, all connected and never struck again.
 #include "sim/world.h"
-#include "wire/frame.h"
+#include "wire/peer/frame.h"
 
 bool sim_strikes(struct sim *sim, enum sim_fault fault, uint64_t place, uint64_t n)
 {

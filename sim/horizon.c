@@ -3,7 +3,7 @@
 //   sim-horizon-1  Time is hundredths of a second here, so that many calls fit into a run.
 //   sim-horizon-2  Nobody calls before every program reads what a horizon is.
 #include "sim/world.h"
-#include "wire/frame.h"
+#include "wire/peer/frame.h"
 
 enum { ALONE_MS = 1000 };
 #define TICK_NS (10 * MS)

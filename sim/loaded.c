@@ -25,7 +25,7 @@
 #include "base/hash.h"
 #include "base/list.h"
 #include "base/map.h"
-#include "wire/frame.h"
+#include "wire/peer/frame.h"
 
 enum {
     SLOWER = 8,

@@ -14,7 +14,7 @@
 
 #include "base/hash.h"
 #include "sim/world.h"
-#include "wire/frame.h"
+#include "wire/peer/frame.h"
 
 enum { SLOW_US_MAX = 400000, LATE_US_MIN = 800000, LATE_US_MAX = 5000000 };
 

@@ -6,7 +6,7 @@
 //   quiet     everything heals, nobody asks, what is under way ends
 //   audit     nothing may be missing, nothing may be back
 #include "sim/world.h"
-#include "wire/frame.h"
+#include "wire/peer/frame.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "sim/world.h"
-#include "wire/frame.h"
+#include "wire/peer/frame.h"
 
 bool sim_replaced(struct sim *sim, int n, const struct sim_op *op)
 {

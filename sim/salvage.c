@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "sim/world.h"
-#include "wire/salvage.h"
-#include "wire/verify.h"
+#include "wire/disk/salvage.h"
+#include "wire/disk/verify.h"
 
 static void must(enum gr_err err)
 {

@@ -16,7 +16,7 @@
 #include <string.h>
 
 #include "base/hash.h"
-#include "wire/frame.h"
+#include "wire/peer/frame.h"
 
 // Milliseconds until a crashed node starts, asks again for space, or tries its links again.
 enum { RESTART_MS = 200, SPACE_MS = 100, RELINK_MS = 500, SYNC_INTERVAL_MS = 100 };

@@ -30,7 +30,7 @@ trio_dep = declare_dependency(
         include_directories: [inc, inc_top],
         build_by_default: false,
     ),
-    dependencies: [gr_core_canaries_dep, gr_wire_dep, gr_store_dep],
+    dependencies: [gr_core_canaries_dep, gr_redis_dep, gr_store_dep],
 )
 
 subdir('unit')

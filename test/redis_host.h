@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "redis/redis.h"
 #include "test/hooks.h"
-#include "wire/redis.h"
 
 #ifndef HOST_KEYS_MAX
 #define HOST_KEYS_MAX 4096

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "base/list.h"
+#include "redis/redis.h"
 #include "sim/world.h"
-#include "wire/frame.h"
-#include "wire/redis.h"
+#include "wire/peer/frame.h"
 
 enum { PARTITIONS = 4, MEND_MS = 90000 };
 

@@ -11,7 +11,7 @@
 #include "base/guess.h"
 #include "bin/credentials.h"
 #include "bin/verb.h"
-#include "wire/redis_compat.h"
+#include "redis/admin/redis_compat.h"
 
 #define ASKING                                                                                     \
     (GR_TAKES(AT) | GR_TAKES(OUTPUT) | GR_TAKES(TIMEOUT) | GR_TAKES(USER) | GR_TAKES(TLS) |        \

@@ -29,6 +29,7 @@ if gramme_sources.length() > 0
             gr_base_dep,
             gr_core_dep,
             gr_wire_dep,
+            gr_redis_dep,
             gr_store_dep,
             gr_shell_dep,
             gr_client_dep,

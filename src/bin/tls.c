@@ -9,7 +9,7 @@
 #include "shell/config.h"
 #include "shell/datadir.h"
 #include "shell/setup.h"
-#include "wire/join.h"
+#include "wire/peer/join.h"
 
 // ---- tls init --------------------------------------------------------------------------------
 

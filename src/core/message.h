@@ -1,4 +1,4 @@
-// What nodes say to each other. wire/frame turns these into bytes and back.
+// What nodes say to each other. wire/peer/frame turns these into bytes and back.
 #ifndef GR_CORE_MESSAGE_H
 #define GR_CORE_MESSAGE_H
 

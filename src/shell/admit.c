@@ -1,4 +1,4 @@
-// Tokens, and letting a newcomer in (wire/join.h); see guard.h.
+// Tokens, and letting a newcomer in (wire/peer/join.h); see guard.h.
 //
 //   admit-1  A token is known to the process that made it, and to nobody else. So it is used once, in a split cluster too.
 //

@@ -10,7 +10,7 @@
 
 #include "shell/inside.h"
 #include "shell/log.h"
-#include "wire/agreed.h"
+#include "wire/peer/agreed.h"
 
 static uint32_t otherwise(const struct gr_cluster *cluster, enum gr_agreed_key key)
 {

@@ -21,8 +21,8 @@
 #include "shell/inside.h"
 #include "shell/log.h"
 #include "shell/switch.h"
-#include "wire/frame.h"
-#include "wire/layout.h"
+#include "wire/peer/frame.h"
+#include "wire/peer/layout.h"
 
 #define CALLED_MAX      ((uint64_t)4200000000) // in the year 2103: what comes behind has room
 #define NUMBER_OF(when) ((uint64_t)GR_MAX((when).ms, (int64_t)0) / 1000)

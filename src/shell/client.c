@@ -1,4 +1,4 @@
-// The Redis listener and its connections: bytes between sockets and sessions (wire/redis.h).
+// The Redis listener and its connections: bytes between sockets and sessions (redis/redis.h).
 //
 //   client-1  A session is freed only when its socket is gone, so no call into a session can free
 //       it.
@@ -17,7 +17,7 @@
 // A ticket is the connection's id in the high 32 bits and the session's number in the low 32; a
 // result whose connection is gone is dropped.
 //
-// Bounds: clients->max connections; a session's input and output (wire/redis.h, OUTPUT_BYTES_MAX);
+// Bounds: clients->max connections; a session's input and output (redis/redis.h, OUTPUT_BYTES_MAX);
 // of all together held_max, a quarter, and what one may hold; who leaves more than SLOW_BYTES
 // unread for SLOW_MS is closed, and who has HARD_BYTES_MAX unread at once.
 #include <string.h>

@@ -14,7 +14,7 @@
 #include "shell/address.h"
 #include "shell/file.h"
 #include "shell/lines.h"
-#include "wire/agreed.h"
+#include "wire/peer/agreed.h"
 
 enum { FORMAT = 1 };
 

@@ -20,8 +20,8 @@
 #include "shell/file.h"
 #include "shell/lines.h"
 #include "shell/machine.h"
-#include "wire/frame.h"
-#include "wire/join.h"
+#include "wire/peer/frame.h"
+#include "wire/peer/join.h"
 
 enum {
     FILE_BYTES_MAX = 64 << 10,

@@ -23,7 +23,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "shell/file.h"
-#include "wire/disk.h"
+#include "wire/disk/disk.h"
 
 enum { IDENTITY_BYTES_MAX = 4096, RUN_ROW_BYTES = 1 + 4 + 8 };
 

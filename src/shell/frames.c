@@ -5,7 +5,7 @@
 //
 // Bounds: AHEAD messages.
 #include "shell/link.h"
-#include "wire/frame.h"
+#include "wire/peer/frame.h"
 
 enum { AHEAD = 8 };
 

@@ -13,9 +13,9 @@
 
 #include <uv.h>
 
+#include "redis/redis.h"
 #include "shell/config.h"
-#include "wire/join.h"
-#include "wire/redis.h"
+#include "wire/peer/join.h"
 
 struct gr_server;
 struct gr_conn;

@@ -1,4 +1,4 @@
-// What this node shows of itself in a handshake (wire/handshake.h).
+// What this node shows of itself in a handshake (wire/peer/handshake.h).
 #include <stdio.h>
 #include <string.h>
 

@@ -27,6 +27,7 @@
 #include "base/random.h"
 #include "core/members/agreed.h"
 #include "core/placement/layout.h"
+#include "redis/redis.h"
 #include "shell/cluster.h"
 #include "shell/config.h"
 #include "shell/datadir.h"
@@ -36,9 +37,8 @@
 #include "shell/script.h"
 #include "shell/storage.h"
 #include "shell/stream.h"
-#include "wire/handshake.h"
-#include "wire/redis.h"
-#include "wire/talk.h"
+#include "wire/peer/handshake.h"
+#include "wire/peer/talk.h"
 #include "wire/token.h"
 
 struct gr_server;

@@ -39,7 +39,7 @@
 #include "shell/link.h"
 #include "shell/log.h"
 #include "shell/switch.h"
-#include "wire/frame.h"
+#include "wire/peer/frame.h"
 
 enum {
     HANDSHAKE_MS = 5000,

@@ -3,7 +3,7 @@
 #define GR_SHELL_LINK_H
 
 #include "shell/inside.h"
-#include "wire/frame.h"
+#include "wire/peer/frame.h"
 
 struct gr_conn {
     struct gr_stream stream; // first: callbacks get it

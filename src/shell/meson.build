@@ -53,6 +53,7 @@ gr_shell_deps = [
     gr_base_dep,
     gr_core_dep,
     gr_wire_dep,
+    gr_redis_dep,
     gr_store_dep,
     uv_dep,
     ssl_dep,

@@ -1,4 +1,4 @@
-// The newcomer's side of joining (wire/join.h); see guard.h. It is done before the loop runs, and waits.
+// The newcomer's side of joining (wire/peer/join.h); see guard.h. It is done before the loop runs, and waits.
 //
 //   newcomer-1  A token is shown only to one whose certificate is of the CA that it names.
 //   newcomer-2  What can be wrong here is looked at before a token is used up.

@@ -1,4 +1,4 @@
-// Argon2id of a password's SHA-256; see password.h. The costs are part of a user's format (wire/user.c).
+// Argon2id of a password's SHA-256; see password.h. The costs are part of a user's format (redis/admin/user.c).
 #include "shell/password.h"
 
 #include <argon2.h>

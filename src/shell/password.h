@@ -2,8 +2,8 @@
 #ifndef GR_SHELL_PASSWORD_H
 #define GR_SHELL_PASSWORD_H
 
+#include "redis/admin/user.h"
 #include "shell/cluster.h"
-#include "wire/user.h"
 
 // Another for each user and cluster, and secret: a hash is of no use to who lacks the cluster file.
 struct gr_digest gr_password_salt(const struct gr_cluster *cluster, struct gr_bytes user);

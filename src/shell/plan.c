@@ -25,8 +25,8 @@
 #include "base/hash.h"
 #include "shell/inside.h"
 #include "shell/log.h"
-#include "wire/agreed.h"
-#include "wire/layout.h"
+#include "wire/peer/agreed.h"
+#include "wire/peer/layout.h"
 
 enum { NOTES_MAX = 32, NOTE_BYTES = 400, NAMES_BYTES = 200 };
 // What taking over a partition costs, however little is in it: questions, answers and a sync.

@@ -25,8 +25,8 @@
 #include "shell/inside.h"
 #include "shell/log.h"
 #include "shell/switch.h"
-#include "wire/frame.h"
-#include "wire/layout.h"
+#include "wire/peer/frame.h"
+#include "wire/peer/layout.h"
 
 enum { SAVE_SOON_MS = 200, SAVE_LATER_MS = 10000 };
 

@@ -21,7 +21,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "wire/disk.h"
+#include "wire/disk/disk.h"
 
 enum { POSITION_BYTES = 8 };
 

@@ -37,7 +37,7 @@
 #include "shell/file.h"
 #include "shell/log.h"
 #include "shell/rows.h"
-#include "wire/salvage.h"
+#include "wire/disk/salvage.h"
 
 enum {
     MARK_BYTES_MAX = 4096,

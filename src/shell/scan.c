@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "wire/disk.h"
+#include "wire/disk/disk.h"
 
 // Entries and dots that grow in an arena: doubled, the old half is left to the arena.
 static void *grow(

@@ -3,7 +3,7 @@
 #define GR_SHELL_SCRIPT_H
 
 #include "base/list.h"
-#include "wire/redis.h"
+#include "redis/redis.h"
 
 enum { GR_SCRIPT_STACKS_KEPT = 16 };
 

@@ -29,7 +29,7 @@ enum gr_server_exit {
 // needs `join` to be let in, once.
 //
 // With `demo = yes` the command GR.LINK of the Redis face closes and refuses the links to the
-// members that it names (wire/redis.h), until it heals them or the process ends. Cut both ends.
+// members that it names (redis/redis.h), until it heals them or the process ends. Cut both ends.
 int gr_server_run(struct gr_config *config);
 
 #endif

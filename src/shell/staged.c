@@ -11,7 +11,7 @@
 // Owns: the copy. Bounds: GR_FACT_BYTES_MAX.
 #include "shell/inside.h"
 #include "shell/log.h"
-#include "wire/layout.h"
+#include "wire/peer/layout.h"
 
 // False: it does not parse.
 static bool read_sheet(

@@ -27,7 +27,7 @@
 #include "shell/log.h"
 #include "shell/scan.h"
 #include "shell/writes.h"
-#include "wire/disk.h"
+#include "wire/disk/disk.h"
 
 enum {
     READERS = 3,

@@ -29,7 +29,7 @@
 
 #include "shell/inside.h"
 #include "shell/log.h"
-#include "wire/frame.h"
+#include "wire/peer/frame.h"
 
 bool gr_switch_is_over(const struct gr_server *server)
 {

@@ -15,7 +15,7 @@
 //       result in is copied and stepped afterwards.
 //   turn-3  No request is refused because many wait. They begin in the order in which they came,
 //       while what has begun leaves half of requests_max and memory_max to what peers ask of this
-//       node. A connection has a window of commands (wire/redis.h) and is not read beyond it; what
+//       node. A connection has a window of commands (redis/redis.h) and is not read beyond it; what
 //       waits counts as its clients' memory (client-4).
 //   turn-4  Under overload work that is already paid for goes first: a request that comes when the
 //       loop is late, or when others wait, waits too; peers' messages, which are stepped as they

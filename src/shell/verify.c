@@ -1,10 +1,10 @@
 // The look at a stopped node's store that `gramme verify` takes; see verify.h.
 //
 // The directory's lock is held, so that no node starts meanwhile; the store is opened without
-// changing a byte of it, and every row handed to wire/verify. What wire/verify finds is put into
+// changing a byte of it, and every row handed to wire/disk/verify. What wire/disk/verify finds is put into
 // words here.
 //
-// Owns: the store and one snapshot of it while it looks. Bounds: as wire/verify.
+// Owns: the store and one snapshot of it while it looks. Bounds: as wire/disk/verify.
 #include "shell/verify.h"
 
 #include <stdio.h>
@@ -13,7 +13,7 @@
 #include "shell/datadir.h"
 #include "shell/rows.h"
 #include "shell/salvage.h"
-#include "wire/verify.h"
+#include "wire/disk/verify.h"
 
 enum { WHERE_BYTES = 640, PART_BYTES = 256 };
 

@@ -37,7 +37,7 @@
 #include <string.h>
 
 #include "shell/log.h"
-#include "wire/disk.h"
+#include "wire/disk/disk.h"
 
 enum {
     GROUPS_MAX = 1024,

@@ -4,9 +4,9 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
-#include "wire/disk.h"
-#include "wire/salvage.h"
-#include "wire/verify.h"
+#include "wire/disk/disk.h"
+#include "wire/disk/salvage.h"
+#include "wire/disk/verify.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

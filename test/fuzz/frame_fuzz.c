@@ -5,7 +5,7 @@
 // same: that is what lets a node pass on what it heard from a node that is not upgraded yet.
 #include <string.h>
 
-#include "wire/frame.h"
+#include "wire/peer/frame.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

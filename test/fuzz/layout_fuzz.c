@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "base/hash.h"
-#include "wire/agreed.h"
-#include "wire/layout.h"
+#include "wire/peer/agreed.h"
+#include "wire/peer/layout.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

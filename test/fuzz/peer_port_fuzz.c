@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "test/fuzz/tunnel.h"
-#include "wire/handshake.h"
-#include "wire/join.h"
+#include "wire/peer/handshake.h"
+#include "wire/peer/join.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

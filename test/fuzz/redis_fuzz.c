@@ -5,8 +5,8 @@
 #define HOST_ASKED_MAX (GR_REDIS_WINDOW * GR_REDIS_CALLS_MAX)
 
 #include "base/random.h"
+#include "redis/redis_inside.h"
 #include "test/redis_host.h"
-#include "wire/redis_inside.h"
 #include "wire/resp_reply.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

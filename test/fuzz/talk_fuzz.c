@@ -1,7 +1,7 @@
 // Talk of members: whatever is read can be said again, and reads as the same.
 #include <string.h>
 
-#include "wire/talk.h"
+#include "wire/peer/talk.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

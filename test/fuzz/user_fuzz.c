@@ -1,6 +1,6 @@
 // Users: any bytes as a fact, and any lines as rules. What is kept of a user allows just what the user did.
+#include "redis/redis_inside.h"
 #include "test/hooks.h"
-#include "wire/redis_inside.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,4 +1,4 @@
-// wire/agreed.h: values of settings as bytes and as words, of every key.
+// wire/peer/agreed.h: values of settings as bytes and as words, of every key.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -8,7 +8,7 @@
 
 #include "base/random.h"
 #include "test/hooks.h"
-#include "wire/agreed.h"
+#include "wire/peer/agreed.h"
 
 static void check_bytes(enum gr_agreed_key key, struct gr_bytes bytes, enum gr_err wanted)
 {

@@ -13,7 +13,7 @@
 #include "base/bytes.h"
 #include "shell/datadir.h"
 #include "test/hooks.h"
-#include "wire/disk.h"
+#include "wire/disk/disk.h"
 
 static char root[64], dir[96], why[512];
 static struct gr_cluster cluster, stranger;

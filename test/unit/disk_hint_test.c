@@ -1,4 +1,4 @@
-// wire/disk.h: the rows of hints come back as they were written, and tell when they lie.
+// wire/disk/disk.h: the rows of hints come back as they were written, and tell when they lie.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-// A store that is a list, random hints, and ranges, for the tests of wire/disk.h.
+// A store that is a list, random hints, and ranges, for the tests of wire/disk/disk.h.
 #ifndef GR_TEST_UNIT_DISK_ROWS_H
 #define GR_TEST_UNIT_DISK_ROWS_H
 
@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "test/unit/wire_parts.h"
-#include "wire/disk.h"
+#include "wire/disk/disk.h"
 
 struct row {
     struct gr_bytes key, value;

@@ -1,4 +1,4 @@
-// wire/disk.h: rows come back as they were written, sort as they should, and tell when they lie.
+// wire/disk/disk.h: rows come back as they were written, sort as they should, and tell when they lie.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

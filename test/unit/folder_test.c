@@ -7,7 +7,7 @@
 
 #include "core/data/change.h"
 #include "sim/world.h"
-#include "wire/disk.h"
+#include "wire/disk/disk.h"
 #include "wire/field.h"
 
 enum { SEEDS = 150, STEPS = 40, REPLICAS = 3 };

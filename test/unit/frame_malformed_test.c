@@ -1,4 +1,4 @@
-// wire/frame.h: bodies and envelopes that no encoder writes, one by one. What an honest encoder
+// wire/peer/frame.h: bodies and envelopes that no encoder writes, one by one. What an honest encoder
 // writes is in frame_test.c.
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "test/hooks.h"
-#include "wire/frame.h"
+#include "wire/peer/frame.h"
 
 static void begin(struct gr_writer *body, uint8_t type)
 {

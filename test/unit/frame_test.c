@@ -1,4 +1,4 @@
-// wire/frame.h: what is encoded comes back, and nothing that a peer can send does any harm.
+// wire/peer/frame.h: what is encoded comes back, and nothing that a peer can send does any harm.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -8,7 +8,7 @@
 
 #include "test/hooks.h"
 #include "test/unit/frame_parts.h"
-#include "wire/frame.h"
+#include "wire/peer/frame.h"
 
 // In that version: all comes back, but for what it leaves out.
 static void check_round_trip(

@@ -1,4 +1,4 @@
-// wire/handshake.h: two that know the secret meet, and nobody else gets in.
+// wire/peer/handshake.h: two that know the secret meet, and nobody else gets in.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <string.h>
@@ -7,8 +7,8 @@
 
 #include "base/random.h"
 #include "test/hooks.h"
-#include "wire/handshake.h"
-#include "wire/join.h"
+#include "wire/peer/handshake.h"
+#include "wire/peer/join.h"
 
 // A run that says whose store was asked about.
 static uint64_t seen_run(void *host, uint64_t store)

@@ -1,4 +1,4 @@
-// wire/layout.h: what is not as core/placement/layout.h says is refused (wire/layout-3), and leaves the
+// wire/peer/layout.h: what is not as core/placement/layout.h says is refused (wire/layout-3), and leaves the
 // result alone.
 #include <setjmp.h>
 #include <stdarg.h>
@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "test/hooks.h"
-#include "wire/layout.h"
+#include "wire/peer/layout.h"
 
 // `size` bytes at `at` are changed to `to`.
 struct damage {

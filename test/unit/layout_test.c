@@ -1,4 +1,4 @@
-// wire/layout.h: what was written comes back as it was and in the same bytes (wire/layout-1), nothing
+// wire/peer/layout.h: what was written comes back as it was and in the same bytes (wire/layout-1), nothing
 // shorter or longer is one, and a layout of the promised size fits a fact.
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,7 +10,7 @@
 #include "base/hash.h"
 #include "base/random.h"
 #include "test/hooks.h"
-#include "wire/layout.h"
+#include "wire/peer/layout.h"
 
 enum { MEMBERS_MAX = 300, PARTITIONS_MAX = 256, LIST_MAX = PARTITIONS_MAX * GR_REPLICAS_MAX };
 

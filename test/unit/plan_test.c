@@ -12,7 +12,7 @@
 #include "base/hash.h"
 #include "base/random.h"
 #include "test/hooks.h"
-#include "wire/layout.h"
+#include "wire/peer/layout.h"
 
 enum { PEOPLE_MAX = 320, PLANS = 24, PARTITIONS_MAX = 256 };
 

@@ -12,8 +12,8 @@
 
 #include <cmocka.h>
 
+#include "redis/redis_inside.h"
 #include "test/redis_host.h"
-#include "wire/redis_inside.h"
 
 static struct host host;
 

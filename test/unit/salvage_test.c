@@ -16,7 +16,7 @@
 #include "shell/salvage.h"
 #include "shell/verify.h"
 #include "test/hooks.h"
-#include "wire/disk.h"
+#include "wire/disk/disk.h"
 
 enum { PARTITIONS = 16, KEYS = 2000, VALUE_BYTES = 200 };
 

@@ -8,7 +8,7 @@
 
 #include "shell/scan.h"
 #include "test/hooks.h"
-#include "wire/disk.h"
+#include "wire/disk/disk.h"
 
 enum { PARTITIONS = 16 };
 

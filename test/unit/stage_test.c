@@ -8,7 +8,7 @@
 
 #include "base/random.h"
 #include "test/hooks.h"
-#include "wire/layout.h"
+#include "wire/peer/layout.h"
 
 enum { FOUNDERS = 4 };
 

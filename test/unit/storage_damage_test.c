@@ -11,7 +11,7 @@
 #include "shell/log.h"
 #include "shell/storage.h"
 #include "test/hooks.h"
-#include "wire/disk.h"
+#include "wire/disk/disk.h"
 
 enum { PARTITIONS = 16 };
 static const struct gr_actor self = {7, (uint64_t)1 << 32 | 99};

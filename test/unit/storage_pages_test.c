@@ -11,7 +11,7 @@
 #include "shell/storage.h"
 #include "test/hooks.h"
 #include "test/unit/storage_parts.h"
-#include "wire/disk.h"
+#include "wire/disk/disk.h"
 
 static uint32_t fill_partition(uint32_t partition, uint32_t count)
 {

@@ -12,7 +12,7 @@
 #include "shell/storage.h"
 #include "test/hooks.h"
 #include "test/unit/storage_parts.h"
-#include "wire/disk.h"
+#include "wire/disk/disk.h"
 
 static void test_reads_see_what_was_written_before(void **state)
 {

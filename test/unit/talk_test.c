@@ -1,4 +1,4 @@
-// wire/talk.h: what was said comes back as it was (wire/talk-1), and nothing that is not well formed is
+// wire/peer/talk.h: what was said comes back as it was (wire/talk-1), and nothing that is not well formed is
 // read (wire/talk-2).
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,8 +8,8 @@
 
 #include "base/random.h"
 #include "test/hooks.h"
-#include "wire/frame.h"
-#include "wire/talk.h"
+#include "wire/peer/frame.h"
+#include "wire/peer/talk.h"
 
 enum { LIST_MAX = 40 };
 

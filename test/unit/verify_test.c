@@ -1,4 +1,4 @@
-// wire/verify.h: a store as a node writes it is sound, and each kind of damage is found and named.
+// wire/disk/verify.h: a store as a node writes it is sound, and each kind of damage is found and named.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -9,8 +9,8 @@
 #include "base/bytes.h"
 #include "store/store.h"
 #include "test/hooks.h"
-#include "wire/salvage.h"
-#include "wire/verify.h"
+#include "wire/disk/salvage.h"
+#include "wire/disk/verify.h"
 
 enum { PARTITIONS = 16, MINUTE_MS = 60000 };
 

@@ -28,7 +28,7 @@ enum gr_fact_kind {
     GR_FACT_CALLED,     // key 0, no value. Version: actors numbered up to this are over, for good
     GR_FACT_WORD,       // key: the member. What it says of these (core/replica/horizon.c)
     GR_FACT_TWICE,      // key: a store that others knew in a later run than it knows itself
-    GR_FACT_USER,      // key: hash of a name. Its passwords and rules (wire/user.h); empty: deleted
+    GR_FACT_USER, // key: hash of a name. Its passwords and rules (redis/admin/user.h); empty: deleted
     GR_FACT_AUTHORITY, // key 0. The cluster's own CA (shell/authority.h)
     GR_FACT_KINDS      // those from here on are of later programs
 };

@@ -2,7 +2,7 @@
 // (core/members/facts.h).
 //
 // Everything here names members by id, or by a place in a list that stands beside: never by a place
-// in a node's own table. wire/layout turns them into bytes and back, and holds to what is said here
+// in a node's own table. wire/peer/layout turns them into bytes and back, and holds to what is said here
 // of each field. Texts are printable ASCII without spaces, and may be empty, unless said otherwise.
 #ifndef GR_CORE_PLACEMENT_LAYOUT_H
 #define GR_CORE_PLACEMENT_LAYOUT_H

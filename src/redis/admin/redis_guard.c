@@ -1,0 +1,82 @@
+// The Redis face: what operators ask of the host's guard: GR.TLS, GR.TOKEN, GR.AUDIT; and what goes on record there.
+//
+//   redis_guard-1  No password and no token is on record.
+//
+// Owns nothing. Bounds: WORDS_BYTES_MAX of a command on record.
+#include "redis/redis_inside.h"
+#include "wire/peer/join.h"
+
+enum {
+    WORDS_BYTES_MAX = 128 << 10,
+
+    EVENTS = 100
+};
+
+void gr_redis_audit(struct gr_redis *session, const struct gr_redis_command *cmd, const char *event,
+    const char *more)
+{
+    struct gr_writer text;
+    gr_writer_init(&text, WORDS_BYTES_MAX);
+    for (uint32_t i = 0; i < cmd->arg_count; i++) {
+        if (i > 0)
+            gr_write_u8(&text, ' ');
+        if (i > 2 && cmd->spec->run == gr_redis_run_acl_setuser &&
+            gr_redis_is_password(cmd->arg[i]))
+            gr_redis_print(&text, "%c***", cmd->arg[i].data[0]); // redis_guard-1
+        else
+            gr_write_bytes(&text, cmd->arg[i]);
+    }
+    if (more[0] != 0)
+        gr_redis_print(&text, ": %s", more);
+    session->host.guard->record(
+        session->host.host, &(struct gr_audit_event){event, session->user->name, session->address,
+                                gr_writer_bytes(&text)});
+    gr_writer_deinit(&text);
+}
+
+// `event` NULL: it changes nothing.
+static void ask(struct gr_redis *session, struct gr_redis_command *cmd, enum gr_guard_ask what,
+    int64_t number, const char *event)
+{
+    char why[GR_GUARD_WHY_BYTES];
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    if (!session->host.guard->ask(session->host.host, what, number, &resp, why))
+        gr_redis_fail(cmd, "%s", why);
+    if (event != NULL && (!cmd->failed || strncmp(why, "ERR ", 4) != 0))
+        gr_redis_audit(session, cmd, event, "");
+}
+
+// The only argument, if there is one. False: failed.
+static bool read_number(struct gr_redis_command *cmd, int64_t most, int64_t *number)
+{
+    if (cmd->arg_count > 2)
+        gr_redis_fail_arity(cmd);
+    else if (cmd->arg_count == 2 && gr_redis_integer(cmd, cmd->arg[1], number) &&
+             (*number < 1 || *number > most))
+        gr_redis_fail(
+            cmd, "ERR value is out of range, must be between 1 and %lld", (long long)most);
+    return !cmd->failed;
+}
+
+GR_REDIS_RUN(gr_audit)
+{
+    int64_t count = EVENTS;
+    if (read_number(cmd, INT32_MAX, &count))
+        ask(session, cmd, GR_GUARD_AUDIT, count, NULL);
+}
+
+GR_REDIS_RUN(gr_token)
+{
+    int64_t ms = GR_JOIN_TOKEN_MS;
+    if (read_number(cmd, GR_JOIN_TOKEN_MS_MAX, &ms))
+        ask(session, cmd, GR_GUARD_TOKEN, ms, "members");
+}
+
+GR_REDIS_RUN(gr_tls)
+{
+    if (gr_redis_is(cmd->arg[1], "ca"))
+        ask(session, cmd, GR_GUARD_CA, 0, NULL);
+    else
+        ask(session, cmd, gr_redis_is(cmd->arg[1], "rotate") ? GR_GUARD_ROTATE : GR_GUARD_RETIRE, 0,
+            "tls");
+}

@@ -1,0 +1,187 @@
+// The Redis face: commands of many keys, and of all keys.
+//
+// There is no operation over several keys inside: MGET is as many GETs, MSET as many SETs, each of
+// which succeeds or fails alone. The first error ends the command, and its text says how many keys
+// were done. A flush is one request; only while a member runs a release that has no floors it is a walk: a page of keys, their deletes, the next page.
+//
+// Source: redis.io/commands; texts and order of checks as redis-server 7.0 has them.
+//
+//   redis_many-1  DEL and MSET ask once for a key that is named twice: two calls of one command are
+//       not ordered.
+//   redis_many-2  A page of FLUSHALL is given back before the next one is asked for.
+//
+// Owns nothing: see redis.c. Bounds: FLUSH_PAGE keys of a page.
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "redis/redis_inside.h"
+
+enum { FLUSH_PAGE = 500 };
+
+// ---- many keys -----------------------------------------------------------------------------
+
+GR_REDIS_PREPARE(mget)
+{
+    (void)session;
+    cmd->ask.op = GR_OP_GET;
+    if (gr_redis_keys(cmd, 1, cmd->arg_count, 1, false))
+        cmd->answer = gr_arena_take_zero(&cmd->arena, cmd->total * sizeof(struct gr_bytes));
+}
+
+GR_REDIS_TAKE(mget)
+{
+    const struct gr_sibling *seen = gr_redis_visible(result);
+    if (seen != NULL)
+        gr_redis_keep_answer(session, cmd, index, seen->value);
+}
+
+GR_REDIS_CLOSE(mget)
+{
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    gr_resp_array(&resp, cmd->total);
+    for (uint32_t i = 0; i < cmd->total; i++) {
+        if (cmd->answer[i].data == NULL)
+            gr_resp_null(&resp);
+        else
+            gr_resp_bulk(&resp, cmd->answer[i]);
+    }
+    return true;
+}
+
+GR_REDIS_PREPARE(mset)
+{
+    (void)session;
+    cmd->ask.op = GR_OP_UPDATE;
+    cmd->ask.verb = GR_VERB_SET;
+    if (cmd->arg_count % 2 == 0) {
+        gr_redis_fail_arity(cmd);
+        return;
+    }
+    for (uint32_t i = 2; i < cmd->arg_count; i += 2) {
+        if (!gr_redis_value_fits(cmd, cmd->arg[i]))
+            return;
+    }
+    (void)gr_redis_keys(cmd, 1, cmd->arg_count, 2, true);
+}
+
+// All keys are read, and if none is there (cmd->sum), written.
+GR_REDIS_PREPARE(msetnx)
+{
+    gr_redis_keep_words(cmd);
+    gr_redis_prepare_mset(session, cmd);
+    cmd->ask.op = GR_OP_GET;
+    cmd->notes = true;
+}
+
+GR_REDIS_CLOSE(msetnx)
+{
+    if (cmd->ask.op == GR_OP_GET && cmd->sum == 0) {
+        cmd->ask.op = GR_OP_UPDATE;
+        cmd->answered = 0;
+        gr_redis_more(session, cmd, cmd->total, false);
+        return false;
+    }
+    cmd->sum = cmd->ask.op == GR_OP_UPDATE;
+    return gr_redis_close_sum(session, cmd);
+}
+
+GR_REDIS_TAKE(nothing)
+{
+    (void)session, (void)cmd, (void)index, (void)result;
+}
+
+GR_REDIS_CLOSE(ok)
+{
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    gr_resp_simple(&resp, "OK");
+    return true;
+}
+
+// EXISTS and TOUCH: a key that is named twice counts twice.
+GR_REDIS_PREPARE(exists)
+{
+    (void)session;
+    cmd->ask.op = GR_OP_GET;
+    (void)gr_redis_keys(cmd, 1, cmd->arg_count, 1, false);
+}
+
+GR_REDIS_TAKE(exists)
+{
+    (void)session, (void)index;
+    cmd->sum += result->value.type != GR_TYPE_NONE;
+}
+
+// DEL and UNLINK: a key that is named twice is deleted once.
+GR_REDIS_PREPARE(del)
+{
+    (void)session;
+    cmd->ask.op = GR_OP_UPDATE;
+    cmd->ask.verb = GR_VERB_DELETE;
+    (void)gr_redis_keys(cmd, 1, cmd->arg_count, 1, true);
+}
+
+GR_REDIS_TAKE(sum)
+{
+    (void)session, (void)index;
+    cmd->sum += result->integer;
+}
+
+GR_REDIS_CLOSE(sum)
+{
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    gr_resp_integer(&resp, cmd->sum);
+    return true;
+}
+
+// ---- all keys ------------------------------------------------------------------------------
+
+// FLUSHALL and FLUSHDB [ASYNC|SYNC]: both wait until it is done.
+GR_REDIS_PREPARE(flush)
+{
+    (void)session;
+    if (cmd->arg_count > 2 || (cmd->arg_count == 2 && !gr_redis_is(cmd->arg[1], "async") &&
+                                  !gr_redis_is(cmd->arg[1], "sync"))) {
+        gr_redis_fail_syntax(cmd);
+        return;
+    }
+    cmd->ask = (struct gr_request){.op = GR_OP_FLUSH, .limit = FLUSH_PAGE};
+    if (strcmp(cmd->spec->name, "flushdb") == 0)
+        cmd->ask.key.bucket = gr_redis_bucket(cmd);
+    cmd->total = 1;
+}
+
+// cmd->ask.cursor is where the next page begins, once this page has come.
+GR_REDIS_TAKE(flush)
+{
+    (void)session, (void)index;
+    if (result->op == GR_OP_FLUSH) {
+        cmd->ask.cursor = result->err == GR_OK ? GR_CURSOR_END : 0;
+        return;
+    }
+    if (result->op == GR_OP_UPDATE) {
+        cmd->sum += result->integer;
+        return;
+    }
+    cmd->ask.cursor = result->cursor;
+    cmd->option = result->key_count;
+    cmd->key = gr_arena_array(&cmd->page, struct gr_key, result->key_count);
+    for (uint32_t i = 0; i < result->key_count; i++)
+        cmd->key[i] = gr_key_copy(&cmd->page, &result->key[i]);
+}
+
+GR_REDIS_CLOSE(flush)
+{
+    if (cmd->ask.op == GR_OP_SCAN && cmd->option > 0) {
+        cmd->ask.op = GR_OP_UPDATE;
+        cmd->ask.verb = GR_VERB_DELETE;
+        gr_redis_more(session, cmd, cmd->option, false);
+        return false;
+    }
+    if (cmd->ask.cursor >= GR_CURSOR_END)
+        return gr_redis_close_ok(session, cmd);
+    cmd->ask.op = GR_OP_SCAN;
+    cmd->key = NULL;
+    gr_redis_more(session, cmd, 1, true);
+    return false;
+}

@@ -1,0 +1,314 @@
+// The Redis face: SCAN, a page of the keys; and KEYS, RANDOMKEY and DBSIZE, which walk likewise.
+//
+// The core walks one partition after the other, and each is a round trip to other nodes: an empty
+// store would be as many round trips as there are partitions. So a page begins with one partition,
+// and as long as it lacks keys the next partitions are asked side by side, twice as many each time,
+// but no more than are likely to be needed:
+//
+//     [ 1 ][ 2 ][ 3 ][ 4 ][ 5 ][ 6 ][ 7 ] ...       a bracket is a call, a partition or its rest
+//     first  second    third                        of each only what joins on to the one before
+//
+// Source: redis.io/commands/scan; texts and order of checks as redis-server 7.0 has them.
+//
+//   redis_scan-1  The cursor of the reply is where the keys shown end: what was learnt of keys
+//       behind it is forgotten, and asked for again.
+//   redis_scan-2  The call at the cursor is always used, so each round comes further.
+//   redis_scan-3  Holders count all keys alike. DBSIZE believes them if all are of the first database and none was
+//       flushed, and if none can be due or there are over KEYS_MAX. Else it walks.
+//   redis_scan-4  A user meets only keys that it may read. If that is not all, a page ends only where a partition does:
+//       any other cursor would tell of the key that stands there.
+//
+// Owns: the keys shown, in the command's arena. Bounds: SIDE_BY_SIDE calls of COUNT_MAX keys, and
+// of those ahead no more than there is room for.
+#include "redis/redis_inside.h"
+
+enum {
+    COUNT_DEFAULT = 10,
+    COUNT_MAX = 1000,
+    SIDE_BY_SIDE = 32,
+    PATIENCE_MS = 200,
+    KEYS_MAX = 100000
+};
+
+// What one call brought.
+struct part {
+    struct part *next; // the one behind it
+    struct gr_bytes *key;
+    uint32_t shown, met; // keys that the client wants to see; all
+    gr_cursor end;
+};
+
+struct gr_redis_walk {
+    struct gr_bytes pattern; // data NULL: any
+    bool none;               // of a type that no key has
+    bool narrow, midway;     // redis_scan-4: it is for such a user; and within a partition
+    uint32_t count;          // keys to meet
+    uint32_t met, shown, partitions;
+    struct gr_instant enough; // from then on, what there is will do
+    gr_cursor cursor;
+    struct part *first, **last; // the reply
+    struct part part[SIDE_BY_SIDE];
+    gr_cursor from[SIDE_BY_SIDE + 1];
+};
+
+// The next calls: `width` partitions from the cursor on.
+static void ask_parts(struct gr_redis *session, struct gr_redis_command *cmd, uint32_t width)
+{
+    const struct gr_ring *ring = session->host.ring(session->host.host);
+    struct gr_redis_walk *walk = cmd->walk;
+    gr_cursor at = walk->cursor;
+    uint32_t calls = 0;
+    do {
+        walk->from[calls++] = at;
+        if (at < GR_CURSOR_END && ring->partitions > 0) {
+            uint32_t partition = gr_ring_partition(ring, (uint16_t)(at >> 38));
+            at = (gr_cursor)gr_ring_first_slot(ring, partition + 1) << 38;
+        } else {
+            at = GR_CURSOR_END;
+        }
+    } while (calls < width && at < GR_CURSOR_END);
+    walk->from[calls] = at;
+    cmd->from = walk->from;
+    cmd->ask.limit =
+        walk->narrow ? COUNT_MAX : GR_MIN(walk->count - walk->met, (uint32_t)COUNT_MAX);
+    cmd->total = calls;
+}
+
+static void begin(struct gr_redis *session, struct gr_redis_command *cmd,
+    struct gr_redis_walk *walk, uint32_t count, struct gr_instant enough)
+{
+    walk->count = count;
+    walk->narrow = !gr_redis_sees(session, cmd, NULL);
+    walk->last = &walk->first;
+    walk->enough = enough;
+    cmd->walk = walk;
+    cmd->ask.op = GR_OP_SCAN;
+    cmd->ask.key.bucket = gr_redis_bucket(cmd);
+    ask_parts(session, cmd, 1);
+}
+
+static bool read_cursor(struct gr_redis_command *cmd, struct gr_bytes text, gr_cursor *ret)
+{
+    int64_t number;
+    if (!gr_decimal_read(text, &number) || number < 0) {
+        gr_redis_fail(cmd, "ERR invalid cursor");
+        return false;
+    }
+    *ret = GR_MIN((gr_cursor)number, GR_CURSOR_END);
+    return true;
+}
+
+// SCAN cursor [MATCH pattern] [COUNT n] [TYPE type]
+GR_REDIS_PREPARE(scan)
+{
+    struct gr_redis_walk *walk = gr_arena_new(&cmd->arena, struct gr_redis_walk);
+    int64_t count = COUNT_DEFAULT;
+    if (!read_cursor(cmd, cmd->arg[1], &walk->cursor))
+        return;
+    for (uint32_t i = 2; i < cmd->arg_count; i += 2) {
+        struct gr_bytes word = cmd->arg[i];
+        bool last = i + 1 == cmd->arg_count;
+        if (!last && gr_redis_is(word, "count")) {
+            if (gr_redis_integer(cmd, cmd->arg[i + 1], &count) && count < 1)
+                gr_redis_fail_syntax(cmd);
+        } else if (!last && gr_redis_is(word, "match")) {
+            walk->pattern = gr_arena_copy(&cmd->arena, cmd->arg[i + 1]);
+        } else if (!last && gr_redis_is(word, "type")) {
+            cmd->ask.scope.type = GR_TYPE_NONE;
+            for (enum gr_type type = GR_TYPE_HASH; type <= GR_TYPE_STRING; type++)
+                if (gr_redis_is(cmd->arg[i + 1], gr_redis_type_name(type)))
+                    cmd->ask.scope.type = (uint8_t)type;
+            walk->none = cmd->ask.scope.type == GR_TYPE_NONE;
+        } else {
+            gr_redis_fail_syntax(cmd);
+        }
+        if (cmd->failed)
+            return;
+    }
+    struct gr_instant now = session->host.now(session->host.host);
+    begin(session, cmd, walk, (uint32_t)GR_MIN(count, COUNT_MAX),
+        gr_instant_after(now, gr_span_ms(PATIENCE_MS)));
+}
+
+static bool meets(
+    const struct gr_redis *session, const struct gr_redis_command *cmd, const struct gr_key *key)
+{
+    return !cmd->walk->narrow || gr_redis_sees(session, cmd, &key->key);
+}
+
+static bool shows(const struct gr_redis_walk *walk, const struct gr_key *key)
+{
+    return !walk->none &&
+           (walk->pattern.data == NULL || gr_redis_glob(walk->pattern, key->key, false));
+}
+
+GR_REDIS_TAKE(scan)
+{
+    struct gr_redis_walk *walk = cmd->walk;
+    struct part *part = &walk->part[index];
+    *part = (struct part){.end = result->cursor};
+    size_t bytes = 0;
+    for (uint32_t i = 0; i < result->key_count; i++) {
+        if (!meets(session, cmd, &result->key[i]))
+            continue;
+        part->met++;
+        if (shows(walk, &result->key[i])) {
+            part->shown++;
+            bytes += result->key[i].key.size;
+        }
+    }
+    if (index > 0 && session->output.size + cmd->answer_bytes + bytes > session->output_max) {
+        *part = (struct part){.end = walk->from[index]}; // not begun
+        return;
+    }
+    if (!gr_redis_room(session, cmd, bytes))
+        return;
+    part->key = gr_arena_array(&cmd->arena, struct gr_bytes, part->shown);
+    for (uint32_t i = 0, at = 0; i < result->key_count; i++) {
+        if (meets(session, cmd, &result->key[i]) && shows(walk, &result->key[i]))
+            part->key[at++] = gr_arena_copy(&cmd->arena, result->key[i].key);
+    }
+}
+
+// Takes what joins on to the cursor. False: something is missing there.
+static bool join_parts(struct gr_redis_command *cmd)
+{
+    struct gr_redis_walk *walk = cmd->walk;
+    for (uint32_t i = 0; i < cmd->total && (walk->midway || walk->met < walk->count); i++) {
+        struct part *part = gr_arena_new(&cmd->arena, struct part);
+        *part = walk->part[i];
+        *walk->last = part;
+        walk->last = &part->next;
+        walk->cursor = part->end;
+        walk->met += part->met;
+        walk->shown += part->shown;
+        walk->partitions++;
+        walk->midway = walk->narrow && part->end < walk->from[i + 1];
+        if (part->end < walk->from[i + 1])
+            return false;
+    }
+    return true;
+}
+
+static void reply_keys(const struct gr_resp *resp, const struct gr_redis_walk *walk)
+{
+    gr_resp_array(resp, walk->shown);
+    for (const struct part *part = walk->first; part != NULL; part = part->next) {
+        for (uint32_t i = 0; i < part->shown; i++)
+            gr_resp_bulk(resp, part->key[i]);
+    }
+}
+
+// All calls of a round are answered. False: the next one is asked for.
+static bool is_over(struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    struct gr_redis_walk *walk = cmd->walk;
+    uint32_t width = join_parts(cmd) ? GR_MIN(2 * cmd->total, SIDE_BY_SIDE) : 1;
+    bool enough = walk->met >= walk->count || walk->shown > KEYS_MAX ||
+                  session->host.now(session->host.host).ns >= walk->enough.ns;
+    if (walk->cursor >= GR_CURSOR_END || (enough && !walk->midway))
+        return true;
+    if (walk->met > 0 && !enough) {
+        uint64_t needed = (uint64_t)(walk->count - walk->met) * walk->partitions / walk->met + 1;
+        width = (uint32_t)GR_MIN((uint64_t)width, needed);
+    }
+    ask_parts(session, cmd, width);
+    gr_redis_more(session, cmd, cmd->total, true);
+    return false;
+}
+
+GR_REDIS_CLOSE(scan)
+{
+    if (!is_over(session, cmd))
+        return false;
+    char cursor[GR_DECIMAL_BYTES];
+    int64_t next = cmd->walk->cursor >= GR_CURSOR_END ? 0 : (int64_t)cmd->walk->cursor;
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    gr_resp_array(&resp, 2);
+    gr_resp_bulk(&resp, gr_bytes(cursor, gr_decimal(next, cursor)));
+    reply_keys(&resp, cmd->walk);
+    return true;
+}
+
+// ---- the others that walk --------------------------------------------------------------------
+
+GR_REDIS_PREPARE(keys)
+{
+    begin(session, cmd, gr_arena_new(&cmd->arena, struct gr_redis_walk), UINT32_MAX, GR_NEVER);
+    cmd->walk->pattern = gr_arena_copy(&cmd->arena, cmd->arg[1]);
+}
+
+GR_REDIS_CLOSE(keys)
+{
+    if (!is_over(session, cmd))
+        return false;
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    if (cmd->walk->shown > KEYS_MAX)
+        gr_redis_fail(cmd, "ERR over %d keys match; use SCAN (redis-cli --scan)", KEYS_MAX);
+    else
+        reply_keys(&resp, cmd->walk);
+    return !cmd->failed;
+}
+
+// The first behind any place; if there is none (cmd->option), the first of all.
+GR_REDIS_PREPARE(randomkey)
+{
+    struct gr_redis_walk *walk = gr_arena_new(&cmd->arena, struct gr_redis_walk);
+    walk->cursor = cmd->option > 0 ? 0 : gr_random_below(&session->random, GR_CURSOR_END);
+    begin(session, cmd, walk, 1, GR_NEVER);
+}
+
+GR_REDIS_CLOSE(randomkey)
+{
+    if (!is_over(session, cmd))
+        return false;
+    const struct part *part = cmd->walk->first;
+    while (part != NULL && part->shown == 0)
+        part = part->next;
+    if (part == NULL && cmd->option++ == 0) {
+        gr_redis_prepare_randomkey(session, cmd);
+        gr_redis_more(session, cmd, cmd->total, true);
+        return false;
+    }
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    if (part == NULL)
+        gr_resp_null(&resp);
+    else
+        gr_resp_bulk(&resp, part->key[0]);
+    return true;
+}
+
+GR_REDIS_PREPARE(dbsize)
+{
+    (void)session;
+    cmd->ask.op = GR_OP_COUNT;
+    cmd->ask.key.bucket = gr_redis_bucket(cmd);
+    cmd->total = 1;
+}
+
+// redis_scan-3. cmd->flag: it has to walk.
+GR_REDIS_TAKE(dbsize)
+{
+    if (result->op == GR_OP_SCAN) {
+        gr_redis_take_scan(session, cmd, index, result);
+        return;
+    }
+    cmd->sum = cmd->database == 0 || (result->mixture & GR_MIXED_BUCKETS) ? result->count : 0;
+    cmd->flag = cmd->sum > 0 && result->mixture != 0 &&
+                (result->mixture != GR_MIXED_DUE || cmd->sum <= KEYS_MAX);
+    cmd->flag |= !gr_redis_sees(session, cmd, NULL); // redis_scan-4
+}
+
+GR_REDIS_CLOSE(dbsize)
+{
+    if (cmd->flag && cmd->ask.op == GR_OP_COUNT) {
+        begin(session, cmd, gr_arena_new(&cmd->arena, struct gr_redis_walk), UINT32_MAX, GR_NEVER);
+        cmd->walk->none = true;
+        gr_redis_more(session, cmd, cmd->total, true);
+        return false;
+    }
+    if (cmd->flag && !is_over(session, cmd))
+        return false;
+    cmd->sum = cmd->flag ? cmd->walk->met : cmd->sum;
+    return gr_redis_close_sum(session, cmd);
+}

@@ -1,0 +1,116 @@
+// The Redis face: what several sets have in common, and what not.
+//
+// The sets live on different nodes. Each is read by itself, and they are compared here.
+//
+// Source: redis.io/commands, group "set"; texts and order of checks as redis-server 7.0 has them.
+//
+// Owns: a copy of each set, in the command's page. Bounds: what a connection may keep of answers (redis-6).
+#include <string.h>
+
+#include "redis/redis_inside.h"
+
+// Sorted.
+struct gr_redis_members {
+    struct gr_bytes *name;
+    size_t count;
+};
+
+// Which members of two sets stay.
+enum { OF_FIRST = 1, OF_SECOND = 2, OF_BOTH = 4, OF_ANY = 7 };
+
+static void ask_sets(struct gr_redis_command *cmd, uint32_t first, uint32_t end)
+{
+    cmd->ask.op = GR_OP_GET;
+    cmd->ask.scope = GR_SCOPE_ALL;
+    if (gr_redis_keys(cmd, first, end, 1, false))
+        cmd->members = gr_arena_array(&cmd->arena, struct gr_redis_members, cmd->total);
+}
+
+// SINTER, SUNION, SDIFF
+GR_REDIS_PREPARE(sets)
+{
+    (void)session;
+    ask_sets(cmd, 1, cmd->arg_count);
+}
+
+// SINTERCARD numkeys key... [LIMIT n]; cmd->sum is the limit.
+GR_REDIS_PREPARE(sintercard)
+{
+    (void)session;
+    int64_t keys;
+    if (!gr_decimal_read(cmd->arg[1], &keys) || keys < 1) {
+        gr_redis_fail(cmd, "ERR numkeys should be greater than 0");
+        return;
+    }
+    if (keys > cmd->arg_count - 2) {
+        gr_redis_fail(cmd, "ERR Number of keys can't be greater than number of args");
+        return;
+    }
+    uint32_t end = 2 + (uint32_t)keys;
+    for (uint32_t i = end; i < cmd->arg_count && !cmd->failed; i += 2) {
+        if (i + 1 == cmd->arg_count || !gr_redis_is(cmd->arg[i], "limit"))
+            gr_redis_fail_syntax(cmd);
+        else if (!gr_decimal_read(cmd->arg[i + 1], &cmd->sum) || cmd->sum < 0)
+            gr_redis_fail(cmd, "ERR LIMIT can't be negative");
+    }
+    if (!cmd->failed)
+        ask_sets(cmd, 2, end);
+}
+
+GR_REDIS_TAKE(sets)
+{
+    if (!gr_redis_typed(cmd, result))
+        return;
+    struct gr_bytes *name = gr_arena_array(&cmd->page, struct gr_bytes, result->item_count);
+    for (uint32_t i = 0; i < result->item_count; i++)
+        name[i] = gr_arena_copy(&cmd->page, result->item[i].name);
+    cmd->members[index] = (struct gr_redis_members){name, result->item_count};
+    cmd->answer_bytes = 0; // all that is kept so far is judged each time
+    (void)gr_redis_room(session, cmd, cmd->page.bytes);
+}
+
+static struct gr_redis_members combine(
+    struct gr_arena *arena, struct gr_redis_members a, struct gr_redis_members b, unsigned stay)
+{
+    struct gr_redis_members both = {.name = a.name}; // in place, unless it grows
+    if (stay & OF_SECOND)
+        both.name = gr_arena_array(arena, struct gr_bytes, a.count + b.count);
+    for (size_t i = 0, k = 0; i < a.count || k < b.count;) {
+        int order = i == a.count ? 1 : k == b.count ? -1 : gr_bytes_compare(a.name[i], b.name[k]);
+        if (stay & (order < 0 ? OF_FIRST : order > 0 ? OF_SECOND : OF_BOTH))
+            both.name[both.count++] = order > 0 ? b.name[k] : a.name[i];
+        i += order <= 0;
+        k += order >= 0;
+    }
+    return both;
+}
+
+// Two by two, so that many small sets are not each held against one large one.
+static struct gr_redis_members combine_all(
+    struct gr_arena *arena, struct gr_redis_members *set, uint32_t count, unsigned stay)
+{
+    for (uint32_t step = 1; step < count; step *= 2)
+        for (uint32_t i = 0; i + step < count; i += 2 * step)
+            set[i] = combine(arena, set[i], set[i + step], stay);
+    return count == 0 ? (struct gr_redis_members){0} : set[0];
+}
+
+GR_REDIS_CLOSE(sets)
+{
+    bool less = strcmp(cmd->spec->name, "sdiff") == 0, any = strcmp(cmd->spec->name, "sunion") == 0;
+    struct gr_redis_members all = combine_all(
+        &cmd->page, cmd->members + less, cmd->total - less, less || any ? OF_ANY : OF_BOTH);
+    if (less)
+        all = combine(&cmd->page, cmd->members[0], all, OF_FIRST);
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    if (cmd->spec->counted > 0) {
+        gr_resp_integer(
+            &resp, cmd->sum > 0 ? GR_MIN(cmd->sum, (int64_t)all.count) : (int64_t)all.count);
+    } else {
+        gr_resp_set(&resp, all.count);
+        for (size_t i = 0; i < all.count; i++)
+            gr_resp_bulk(&resp, all.name[i]);
+    }
+    gr_arena_deinit(&cmd->page);
+    return true;
+}

@@ -1,0 +1,417 @@
+// The Redis face: a command under way, from its first request to its reply.
+//
+// A command asks the core once or many times (its calls) and keeps what it learns until all calls
+// are answered; then its reply is written, straight to the output if the command is the oldest one,
+// else beside it until its turn comes.
+//
+// Source: redis.io/docs (pipelining, WAIT); invariants I1-redis-6.
+//
+//   redis_calls-1  At most GR_REDIS_CALLS_MAX calls of a command are under way; after the first
+//       error no further one is made, and the reply is written when those under way have ended.
+//   redis_calls-2  Results may arrive within submit: they mark their command, and the loop that
+//       submitted goes on.
+//   redis_calls-3  Client libraries repeat a command by themselves after certain first words of an
+//       error. These are said only where nothing was written; else the word is one that none of
+//       them knows.
+//   redis_calls-4  Some repeat with it all that they sent together. So what came in company is told
+//       a word that none of them knows, whatever became of it (docs/PROTOCOL.md, Errors, has who
+//       does what).
+//
+// Where the libraries' sources say so:
+//      go-redis    error.go (shouldRetry), redis.go (pipelineReadCmds, initConn)
+//      Redisson    CommandDecoder.java, RedisExecutor.java, RedisCommonBatchExecutor.java
+//      redis-py    _parsers/base.py, retry.py, client.py
+//      Lettuce     ExceptionFactory.java, RedisHandshake.java
+//      ioredis     built/Redis.js, built/redis/event_handler.js
+//      node-redis  dist/lib/client/socket.js, dist/lib/multi-db/error-filter.js
+//
+// Owns: the reply and the arena of each command, which hold copies of all that outlives a result.
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "redis/redis_inside.h"
+
+enum { SPARE_MAX = 16, ARENA_IDLE_BYTES = 4 << 10 };
+
+// ---- commands: made and given back ---------------------------------------------------------
+
+struct gr_redis_command *gr_redis_command_new(struct gr_redis *session)
+{
+    struct gr_redis_command *cmd = session->spare;
+    if (cmd != NULL) {
+        session->spare = (struct gr_redis_command *)cmd->link.after;
+        session->spare_count--;
+        struct gr_arena arena = cmd->arena;
+        *cmd = (struct gr_redis_command){.arena = arena};
+    } else {
+        cmd = gr_hook_memory(NULL, sizeof *cmd);
+        *cmd = (struct gr_redis_command){0};
+    }
+    gr_writer_init(&cmd->reply, session->output.size_max);
+    return cmd;
+}
+
+static void drop_calls(struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    gr_assert(cmd->pending == 0);
+    for (uint32_t i = 0; i < cmd->next; i++)
+        gr_map_remove(&session->calls, &cmd->call[i].link);
+    cmd->next = 0;
+}
+
+static void drop_holds(struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    for (uint32_t i = 0; cmd->hold != NULL && i < cmd->key_count; i++)
+        gr_map_remove(&session->holds, &cmd->hold[i].link);
+    cmd->hold = NULL;
+}
+
+void gr_redis_command_destroy(struct gr_redis_command *cmd)
+{
+    gr_redis_turn_leave(&cmd->turn);
+    gr_writer_deinit(&cmd->reply);
+    gr_arena_deinit(&cmd->page);
+    gr_arena_deinit(&cmd->arena);
+    gr_hook_memory(cmd, 0);
+}
+
+void gr_redis_command_free(struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    if (session->spare_count == SPARE_MAX) {
+        gr_redis_command_destroy(cmd);
+        return;
+    }
+    gr_writer_deinit(&cmd->reply);
+    gr_arena_deinit(&cmd->page);
+    if (cmd->arena.bytes > ARENA_IDLE_BYTES)
+        gr_arena_deinit(&cmd->arena);
+    else
+        gr_arena_clear(&cmd->arena);
+    cmd->link.after = (struct gr_list_node *)session->spare;
+    session->spare = cmd;
+    session->spare_count++;
+}
+
+// ---- errors --------------------------------------------------------------------------------
+
+void gr_redis_fail(struct gr_redis_command *cmd, const char *format, ...)
+{
+    char text[512];
+    va_list args;
+    va_start(args, format);
+    int size = vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    gr_assert(size > 0);
+    cmd->failed = true;
+    cmd->error = gr_arena_copy(&cmd->arena, gr_bytes(text, GR_MIN((size_t)size, sizeof text - 1)));
+}
+
+void gr_redis_fail_syntax(struct gr_redis_command *cmd)
+{
+    gr_redis_fail(cmd, "ERR syntax error");
+}
+
+void gr_redis_fail_integer(struct gr_redis_command *cmd)
+{
+    gr_redis_fail(cmd, "ERR value is not an integer or out of range");
+}
+
+void gr_redis_fail_arity(struct gr_redis_command *cmd)
+{
+    gr_redis_fail(cmd, "ERR wrong number of arguments for '%s' command", cmd->spec->name);
+}
+
+// ---- answering -----------------------------------------------------------------------------
+
+struct gr_redis_command *gr_redis_first(const struct gr_redis *session)
+{
+    struct gr_list_node *link = session->queue.first;
+    return link == NULL ? NULL : GR_CONTAINER(link, struct gr_redis_command, link);
+}
+
+struct gr_resp gr_redis_reply(struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    bool now = cmd == gr_redis_first(session) && !cmd->mute;
+    return (struct gr_resp){now ? &session->output : &cmd->reply, session->resp3};
+}
+
+bool gr_redis_room(struct gr_redis *session, struct gr_redis_command *cmd, size_t bytes)
+{
+    cmd->answer_bytes += bytes;
+    session->guess = GR_MAX(session->guess, cmd->answer_bytes);
+    size_t limit = 2 * session->output_max;
+    if (cmd->takes || session->output.size + session->held + bytes <= limit)
+        return true;
+    if (cmd->answer_bytes > limit)
+        gr_redis_fail(cmd, "ERR the reply is over %zu MiB; ask for less at a time", limit >> 20);
+    else
+        gr_redis_fail(
+            cmd, "BUSY over %zu MiB of replies wait to be read on this connection", limit >> 20);
+    return false;
+}
+
+void gr_redis_keep_answer(
+    struct gr_redis *session, struct gr_redis_command *cmd, uint32_t index, struct gr_bytes bytes)
+{
+    gr_assert(index < cmd->total);
+    if (!gr_redis_room(session, cmd, bytes.size))
+        return;
+    session->held += bytes.size;
+    cmd->answer[index] = gr_arena_copy(&cmd->arena, bytes);
+}
+
+// redis_calls-4. By now all that was sent with this command is here, or has been answered.
+static void send_error(struct gr_redis *session, const struct gr_redis_command *cmd)
+{
+    static const struct {
+        const char *known, *unknown;
+    } words[] = {{"TRYAGAIN ", "NOTDONE "}, {"LOADING ", "NOTDONE "}, {"BUSY ", "NOTDONE "},
+        {"NOREPLICAS ", "INCOMPLETE "}, {"INCOMPLETE ", "INCOMPLETE "}};
+    struct gr_bytes error = cmd->error;
+    bool company = session->batch.running || session->burst > 1 || gr_redis_has_more(session);
+    for (size_t i = 0; i < GR_COUNT(words); i++) {
+        size_t size = strlen(words[i].known);
+        if (error.size < size || memcmp(error.data, words[i].known, size) != 0)
+            continue;
+        // After BUSY only what failed too is repeated: that matters if it may have been done.
+        bool tell = words[i].known[0] == 'B' ? session->open || session->batch.running : company;
+        session->open |= words[i].unknown[0] == 'I';
+        if (!tell)
+            break;
+        struct gr_writer text;
+        gr_writer_init(&text, error.size + 16);
+        gr_write_bytes(&text, gr_bytes_text(words[i].unknown));
+        gr_write_bytes(&text, gr_bytes(error.data + size, error.size - size));
+        gr_resp_error(&(struct gr_resp){&session->output, session->resp3}, gr_writer_bytes(&text));
+        gr_writer_deinit(&text);
+        return;
+    }
+    gr_resp_error(&(struct gr_resp){&session->output, session->resp3}, error);
+}
+
+// Sends what is done at the head of the queue.
+static void send_done(struct gr_redis *session)
+{
+    for (;;) {
+        struct gr_redis_command *cmd = gr_redis_first(session);
+        if (cmd == NULL || !cmd->done)
+            return;
+        if (cmd->reply.size > 0) {
+            session->held -= cmd->reply.size;
+            if (!cmd->mute)
+                gr_write_bytes(&session->output, gr_writer_bytes(&cmd->reply));
+        }
+        if (cmd->refused && !cmd->mute)
+            send_error(session, cmd);
+        if (cmd->called)
+            gr_redis_script_answered(session, cmd);
+        gr_list_remove(&session->queue, &cmd->link);
+        gr_redis_remember_writes(session, cmd);
+        drop_calls(session, cmd);
+        gr_redis_command_free(session, cmd);
+    }
+}
+
+// The reply is written, to the output or to cmd->reply.
+void gr_redis_finish(struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    gr_assert(!cmd->done && cmd->pending == 0);
+    for (uint32_t i = 0; cmd->answer != NULL && i < cmd->total; i++)
+        session->held -= cmd->answer[i].size;
+    cmd->answer = NULL;
+    if (cmd->total > 0 && (!cmd->writes || cmd->takes)) {
+        session->reading--;
+        session->guess -= (session->guess - GR_MIN(session->guess, cmd->answer_bytes)) / 8;
+    }
+    if (cmd->takes)
+        session->taking--;
+    drop_holds(session, cmd);
+    if (cmd->turn != NULL)
+        gr_redis_turn_leave(&cmd->turn);
+    session->held += cmd->reply.size;
+    cmd->done = true;
+    send_done(session);
+}
+
+void gr_redis_finish_with_error(struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    cmd->refused = true;
+    gr_redis_batch_failed(session, cmd);
+    gr_redis_finish(session, cmd);
+}
+
+// ---- calls ---------------------------------------------------------------------------------
+
+static void submit(struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    uint32_t i = cmd->next++;
+    struct gr_redis_call *call = &cmd->call[i];
+    *call = (struct gr_redis_call){.cmd = cmd, .index = i, .in = true};
+    struct gr_request request = cmd->ask;
+    request.ticket = ++session->ticket;
+    if (cmd->key != NULL)
+        request.key = cmd->key[i];
+    if (cmd->value != NULL)
+        request.value = cmd->value[i];
+    if (cmd->from != NULL) {
+        request.cursor = cmd->from[i];
+        request.until = cmd->from[i + 1];
+    }
+    if (session->notes.count > 0)
+        gr_redis_note_use(session, &request);
+    gr_map_insert(&session->calls, &call->link, request.ticket);
+    cmd->pending++;
+    session->host.submit(session->host.host, session, &request);
+}
+
+// Submits what may be submitted, and finishes the command when all is answered. Results may arrive
+// within submit: then `going` leaves the rest to the outer loop.
+void gr_redis_go_on(struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    if (cmd->going)
+        return;
+    cmd->going = true;
+    for (;;) {
+        while (!cmd->failed && cmd->next < cmd->total && cmd->pending < GR_REDIS_CALLS_MAX)
+            submit(session, cmd);
+        if (cmd->pending > 0) {
+            cmd->going = false;
+            return;
+        }
+        if (cmd->failed) {
+            gr_redis_finish_with_error(session, cmd);
+            return;
+        }
+        if (cmd->next < cmd->total)
+            continue;
+        if (cmd->spec->close == NULL || cmd->spec->close(session, cmd)) {
+            gr_redis_finish(session, cmd);
+            return;
+        }
+    }
+}
+
+void gr_redis_more(
+    struct gr_redis *session, struct gr_redis_command *cmd, uint32_t total, bool clear)
+{
+    gr_redis_remember_writes(session, cmd);
+    drop_calls(session, cmd);
+    if (clear)
+        gr_arena_clear(&cmd->page);
+    cmd->total = total;
+    cmd->call = gr_arena_array(&cmd->page, struct gr_redis_call, total);
+}
+
+void gr_redis_finish_wait(struct gr_redis *session)
+{
+    struct gr_redis_command *cmd = session->waiting;
+    session->waiting = NULL;
+    gr_redis_finish(session, cmd);
+}
+
+static void fail_with(struct gr_redis_command *cmd, const struct gr_result *result)
+{
+    bool whole = result->err == GR_ERR_NO_INTEGER;
+    if ((cmd->spec->flags & GR_REDIS_HASH) && (whole || result->err == GR_ERR_NO_FLOAT)) {
+        gr_redis_fail(cmd, "ERR hash value is not %s", whole ? "an integer" : "a float");
+        return;
+    }
+    struct gr_writer text;
+    gr_writer_init(&text, 512);
+    gr_redis_result_text(&text, result);
+    gr_redis_fail(cmd, "%.*s", (int)text.size, (const char *)text.data);
+    gr_writer_deinit(&text);
+}
+
+// "First error wins and says how many keys were done": once all calls that were under way ended.
+static void count_done(struct gr_redis_command *cmd)
+{
+    char done[64] = "";
+    if (cmd->key_count > 1 && cmd->spec->last < 0 && !(cmd->spec->flags & GR_REDIS_SET))
+        snprintf(done, sizeof done, "%u of %u keys were done", cmd->answered, cmd->total);
+    else if (cmd->writes && cmd->spec->close != NULL && cmd->key_count == 0 &&
+             cmd->ask.op != GR_OP_FLUSH)
+        snprintf(done, sizeof done, "%lld keys were done", (long long)cmd->sum);
+    struct gr_bytes error = cmd->error;
+    const uint8_t *space = memchr(error.data, ' ', error.size);
+    if (!cmd->wrote || space == NULL) {
+        if (done[0] != 0)
+            gr_redis_fail(cmd, "%.*s; %s", (int)error.size, (const char *)error.data, done);
+        return;
+    }
+    // redis_calls-3. Programs with the first libgramme know one word for it, and say GR.PUT and GR.DEL only.
+    const char *word = cmd->ask.op == GR_OP_PUT ? "NOREPLICAS" : "INCOMPLETE";
+    size_t rest = error.size - (size_t)(space + 1 - error.data);
+    gr_redis_fail(cmd, "%s %s%s%.*s", word, done, done[0] != 0 ? "; then: " : "", (int)rest,
+        (const char *)space + 1);
+}
+
+static struct gr_redis_call *find_call(const struct gr_redis *session, uint32_t ticket)
+{
+    struct gr_map_node *link = gr_map_first(&session->calls, ticket);
+    return link == NULL ? NULL : GR_CONTAINER(link, struct gr_redis_call, link);
+}
+
+void gr_redis_result(struct gr_redis *session, const struct gr_result *result)
+{
+    struct gr_redis_call *call = find_call(session, (uint32_t)result->ticket);
+    if (call == NULL || !call->in)
+        return;
+    struct gr_redis_command *cmd = call->cmd;
+    call->in = false;
+    call->acks = GR_MAX(call->acks, result->acks);
+    call->durable = GR_MAX(call->durable, result->durable);
+    cmd->pending--;
+    bool unsure = result->outcome == GR_INDETERMINATE && !cmd->unsure;
+    cmd->unsure |= unsure;
+    cmd->wrote |= unsure;
+    if (result->op == GR_OP_FLUSH && result->err == GR_ERR_OLD_MEMBER) {
+        cmd->spec->take(session, cmd, call->index, result); // it has another way
+    } else if (result->err == GR_OK) {
+        if (result->op == GR_OP_GET)
+            ++*(result->value.type != GR_TYPE_NONE ? &session->host.shared->hits
+                                                   : &session->host.shared->misses);
+        if (result->op == GR_OP_GET && cmd->notes)
+            gr_redis_note(session, &cmd->key[call->index], result);
+        call->wrote = result->op == GR_OP_PUT || (result->op == GR_OP_UPDATE && result->written);
+        cmd->wrote |= call->wrote || result->op == GR_OP_FLUSH;
+        bool failed_before = cmd->failed;
+        if (!failed_before)
+            cmd->spec->take(session, cmd, call->index, result);
+        cmd->answered += failed_before || !cmd->failed;
+    } else if (!cmd->failed || unsure) { // of what is refused, nothing else needs to be known
+        fail_with(cmd, result);
+    }
+    if (cmd->failed && cmd->pending == 0)
+        count_done(cmd);
+    gr_redis_go_on(session, cmd);
+    gr_redis_pump(session);
+}
+
+void gr_redis_acked(struct gr_redis *session, uint64_t ticket, uint8_t acks, uint8_t durable)
+{
+    struct gr_redis_call *call = find_call(session, (uint32_t)ticket);
+    if (call != NULL) {
+        call->acks = GR_MAX(call->acks, acks);
+        call->durable = GR_MAX(call->durable, durable);
+        return;
+    }
+    if (!gr_redis_write_acked(session, (uint32_t)ticket, acks, durable))
+        return;
+    if (session->waiting != NULL) {
+        session->waiting->spec->run(session, session->waiting);
+        gr_redis_pump(session);
+    }
+}
+
+void gr_redis_timer(struct gr_redis *session)
+{
+    session->run.rests = false;
+    if (session->waiting != NULL) {
+        session->waiting->flag = true; // the time is over
+        session->waiting->spec->run(session, session->waiting);
+    }
+    gr_redis_pump(session);
+}

@@ -1,0 +1,619 @@
+// Inside the Redis face: what its chapters (redis.c, redis_table.c, redis_keys.c ...) share.
+//
+// A command's life: it is read (parser), looked up (table), prepared (its arguments become a
+// request, or an error), started when nothing under way is in conflict with it, answered call by
+// call, and its reply is sent when all replies before it are.
+#ifndef GR_WIRE_REDIS_INSIDE_H
+#define GR_WIRE_REDIS_INSIDE_H
+
+#include "base/list.h"
+#include "base/map.h"
+#include "base/random.h"
+#include "redis/redis.h"
+#include "wire/resp.h"
+
+enum {
+    GR_REDIS_NAME_BYTES_MAX = 255,
+    GR_REDIS_ADDRESS_BYTES = 80,
+};
+
+enum gr_redis_flag {
+    GR_REDIS_READ = 1 << 0,       // looks at keys
+    GR_REDIS_WRITE = 1 << 1,      // changes keys
+    GR_REDIS_FAST = 1 << 2,       // a category
+    GR_REDIS_LOADING = 1 << 3,    // answered while the node is loading
+    GR_REDIS_BARRIER = 1 << 4,    // starts after all before it, and all after it wait
+    GR_REDIS_ADMIN = 1 << 5,      // a category
+    GR_REDIS_KEYSPACE = 1 << 6,   // a category: about keys, not strings
+    GR_REDIS_CONNECTION = 1 << 7, // a category: about this connection
+    GR_REDIS_TAKES = 1 << 8,      // the reply may hold what the write removed: it must not be lost
+    GR_REDIS_HASH = 1 << 9,       // its keys are hashes,
+    GR_REDIS_SET = 1 << 10,       // or sets; with neither, and not KEYSPACE, strings
+    GR_REDIS_CONDITION = 1 << 11, // it has one (redis_condition.c)
+    GR_REDIS_BATCH = 1 << 12,     // is not queued behind MULTI
+    GR_REDIS_SCRIPT = 1 << 13,    // about scripts
+    GR_REDIS_DANGEROUS = 1 << 14, // a category, as all of ADMIN are
+    GR_REDIS_TRANSACTION = 1 << 15, // a category
+    GR_REDIS_OPEN = 1 << 16,        // to everybody, strangers too
+    GR_REDIS_WHOLE = 1 << 17,       // counts or removes keys that it does not name (redis_permit-2)
+    // Categories that follow from the others, and those of Redis that have no command here.
+    GR_REDIS_STRING = 1 << 18,
+    GR_REDIS_SLOW = 1 << 19,
+    GR_REDIS_EMPTY = 1 << 20,
+};
+
+struct gr_redis_command;
+
+// One line of the table of commands.
+struct gr_redis_spec {
+    const char *name;         // lower case; a subcommand is "client|id"
+    int8_t arity;             // words, its own included; -n = n or more
+    uint32_t flags;           // enum gr_redis_flag
+    int8_t first, last, step; // its keys among the words; last -1 = the last word
+    char
+        key_use; // how it uses them: r reads, e looks but shows no value, o overwrites, u changes but shows no value, w reads and writes, d deletes
+    const char *since, *summary;
+    const char *syntax; // its words, as redis_docs.c reads them; NULL: it has none
+    // Turns the words into cmd->ask, key, value and total. May be called more than once for a
+    // command; changes nothing but *cmd. Errors: gr_redis_fail.
+    void (*prepare)(struct gr_redis *session, struct gr_redis_command *cmd);
+    // A command without calls (total is 0): writes the reply, or sets cmd->waiting.
+    void (*run)(struct gr_redis *session, struct gr_redis_command *cmd);
+    // One call succeeded. The result is borrowed. Writes the reply if there is no `close`.
+    void (*take)(struct gr_redis *session, struct gr_redis_command *cmd, uint32_t index,
+        const struct gr_result *result);
+    // All calls succeeded: writes the reply and returns true; or gr_redis_more and false.
+    bool (*close)(struct gr_redis *session, struct gr_redis_command *cmd);
+    const struct gr_redis_spec *sub;
+    uint8_t sub_count;
+    uint8_t counted; // not 0: that word says how many keys follow it
+};
+
+// One request of a command, found by its ticket (link.hash).
+struct gr_redis_call {
+    struct gr_map_node link;
+    struct gr_redis_command *cmd;
+    uint32_t index;
+    uint8_t acks, durable; // replicas that acknowledged, when it wrote; that have synced it
+    bool in, wrote;
+};
+
+// One key that a command under way touches, found by the key's hash.
+struct gr_redis_hold {
+    struct gr_map_node link;
+    const struct gr_redis_command *cmd;
+};
+
+// Why a user may not run a command.
+struct gr_redis_denial {
+    enum gr_denied why;
+    struct gr_bytes object; // the command's name, or the key; borrowed
+};
+
+struct gr_redis_command {
+    struct gr_list_node link;
+    const struct gr_redis_spec *spec; // NULL: not a command that is offered; `error` says why
+    const struct gr_redis_spec *top;  // the same, or what it is a subcommand of
+    struct gr_redis_denial denial;
+    struct gr_arena arena;
+    struct gr_writer reply; // what comes before its turn
+    struct gr_bytes *arg;   // the words; borrowed from the input until gr_redis_keep_words
+    uint32_t arg_count;
+    struct gr_bytes error; // said instead of a result; empty = none
+    bool mute, kept, done, waiting, going, failed;
+    bool ends;    // the connection ends with this reply
+    bool refused; // `error` is the reply
+    bool barrier, writes, takes;
+    bool inner;                 // of a batch or a script, which has waited for the one before
+    bool called;                // by a script, which is given the reply
+    bool denied;                // it has failed for its condition
+    bool notes;                 // what it reads is noted (redis_condition-3)
+    bool in_turn;               // it needs the turn with its keys,
+    struct gr_redis_turn *turn; // and waits for it, or has it
+    uint32_t database;
+    bool wrote, unsure; // something was written, or may have been; the latter
+
+    // Set by prepare.
+    struct gr_request ask;  // of every call, but for:
+    struct gr_key *key;     // of call i, or NULL
+    struct gr_bytes *value; // of call i, or NULL
+    gr_cursor *from;        // call i walks from from[i] until from[i + 1]; or NULL
+    uint32_t key_count;     // keys that this command touches
+    uint32_t total;         // calls
+
+    // The calls.
+    struct gr_redis_call *call;
+    struct gr_redis_hold *hold;
+    uint32_t next, pending, answered;
+
+    // What chapters keep between calls.
+    int64_t sum;
+    uint32_t option;
+    struct gr_bytes text;
+    bool flag;
+    struct gr_bytes *answer; // of call i; data NULL = none
+    size_t answer_bytes;
+    struct gr_arena page;
+    struct gr_redis_walk *walk;       // redis_scan.c
+    struct gr_redis_members *members; // redis_sets.c: of call i
+    struct gr_redis_moved *moved;     // redis_rename.c
+    uint64_t *marks;                  // redis_batch.c: of call i
+    struct gr_redis_hash *hashes;     // redis_login.c
+};
+
+// A write of which more acknowledgements may come: what WAIT and WAITAOF ask about.
+struct gr_redis_write {
+    uint32_t ticket;
+    uint8_t acks, durable;
+    struct gr_instant at;
+};
+
+// What stands behind WATCH and MULTI (redis_batch.c).
+struct gr_redis_batch {
+    bool open;  // commands are queued
+    bool wrong; // one of them, or a WATCH, was refused
+    bool running, mute;
+    struct gr_arena arena;
+    struct gr_list commands, watched;
+    struct gr_redis_turn *turn;
+};
+
+// The script that runs (redis_script.c).
+struct gr_redis_run {
+    struct gr_script *script; // NULL: none does
+    struct gr_writer reply;   // to what it has called last
+    bool rests, reads_only, wrote, mute;
+    bool resp3; // of the session, and
+    uint32_t database;
+    struct gr_redis_turn *turn;
+};
+
+// Who has logged in (redis_login.c).
+struct gr_redis_login {
+    struct gr_redis_command *hashing; // waits for the host
+    size_t bytes;                     // that it has sent as a stranger
+    bool far, early;                  // user-1, redis_login-3
+    uint64_t born;                    // by which its user is found again
+    size_t name_size;
+    uint8_t name[GR_USER_NAME_BYTES_MAX];
+};
+
+struct gr_redis {
+    struct gr_redis_host host;
+    uint64_t id;
+    char address[GR_REDIS_ADDRESS_BYTES], local[GR_REDIS_ADDRESS_BYTES];
+    char name[GR_REDIS_NAME_BYTES_MAX + 1];
+    char lib_name[GR_REDIS_NAME_BYTES_MAX + 1], lib_version[GR_REDIS_NAME_BYTES_MAX + 1];
+    struct gr_wall born, active;
+    uint64_t commands;
+    uint32_t burst;                    // commands since nothing was under way, nor anything unread
+    bool open;                         // of one of them it was said that it may have been done
+    const struct gr_redis_spec *last;  // the newest command
+    const struct gr_redis_spec *found; // in the table last: the next is often the same
+    bool resp3, replies_off, skip_next, ending, input_ended, pumping;
+    size_t output_max;
+    struct gr_random random;
+
+    struct gr_resp_parser parser;
+    struct gr_writer input; // bytes that could not be taken yet, from input_at on
+    size_t input_at;
+    struct gr_bytes direct; // the caller's bytes, while they are taken; then `input` is empty
+    size_t starting;        // bytes of the command that starts, while they are among the unread
+    struct gr_writer output;
+
+    struct gr_list queue;             // commands that are started and not yet answered
+    struct gr_redis_command *parked;  // the next one, which may not start yet
+    struct gr_redis_command *waiting; // a WAIT or WAITAOF
+    struct gr_redis_command *spare;   // free commands, by link.after
+    uint32_t spare_count;
+    struct gr_map calls, holds;
+    uint32_t ticket;
+    uint32_t reading, taking; // commands under way that read; that have GR_REDIS_TAKES
+    size_t held;              // bytes of answers kept until their turn
+    size_t guess;             // bytes that a reading command is likely to answer
+
+    struct gr_redis_write *write; // those from write_first to write_end, by rising tickets
+    uint32_t write_first, write_end, write_capacity;
+    uint64_t acked[GR_REPLICAS_MAX + 1];  // of all writes, how many have so many acknowledgements,
+    uint64_t synced[GR_REPLICAS_MAX + 1]; // and durable ones
+    bool told;                            // a WAIT has run out of time for these
+
+    uint32_t database;
+    char unselected[24]; // as a SELECT named it that was refused (redis_refuse-2); else empty
+    const struct gr_user *user;
+    struct gr_redis_login login;
+    struct gr_redis_batch batch;
+    struct gr_redis_run run;
+    struct gr_map notes; // what a condition has read, by the hash of its key
+    struct gr_arena notes_arena;
+};
+
+// ---- redis.c ---------------------------------------------------------------------------------
+
+// Starts all commands that may start now.
+void gr_redis_pump(struct gr_redis *session);
+// Something came behind the newest command that was read.
+bool gr_redis_has_more(const struct gr_redis *session);
+
+// A command of a batch or a script, prepared. The words are copied.
+struct gr_redis_command *gr_redis_command_of(
+    struct gr_redis *session, const struct gr_bytes *word, uint32_t count);
+
+// Of a command without calls: runs it, and finishes it unless it waits.
+void gr_redis_run(struct gr_redis *session, struct gr_redis_command *cmd);
+
+// ---- redis_login.c, redis_permit.c, redis_acl.c, redis_guard.c -------------------------------
+
+extern const struct gr_user gr_redis_stranger; // the user of a session that has none
+// As a new connection is.
+void gr_redis_log_out(struct gr_redis *session);
+// From `run` of a barrier. False, NULL: the command has failed, or waits and is run again.
+bool gr_redis_log_in(struct gr_redis *session, struct gr_redis_command *cmd, struct gr_bytes name,
+    struct gr_bytes password);
+const struct gr_digest *gr_redis_hash(struct gr_redis *session, struct gr_redis_command *cmd,
+    const struct gr_redis_password *password);
+
+struct gr_redis_denial gr_redis_judge(const struct gr_user *user, const struct gr_attempt *attempt);
+// False: failed.
+bool gr_redis_permit(struct gr_redis *session, struct gr_redis_command *cmd);
+// The command may show that the key is there; NULL: that of every key.
+bool gr_redis_sees(
+    const struct gr_redis *session, const struct gr_redis_command *cmd, const struct gr_bytes *key);
+void gr_redis_note_denial(
+    struct gr_redis *session, const struct gr_redis_denial *denial, struct gr_bytes user);
+void gr_redis_forget_denials(struct gr_redis_shared *shared);
+
+bool gr_redis_is_password(struct gr_bytes rule);
+// The subcommand has at most one argument. False: failed.
+bool gr_redis_acl_has_one(struct gr_redis_command *cmd);
+// The command goes on record, with `more` behind it.
+void gr_redis_audit(struct gr_redis *session, const struct gr_redis_command *cmd, const char *event,
+    const char *more);
+// Its line of CLIENT LIST (redis_admin.c).
+void gr_redis_print_client(struct gr_writer *to, const struct gr_redis *client, struct gr_wall now);
+
+// ---- redis_command.c: what follows from a line of the table ----------------------------------
+
+// A category is one of enum gr_redis_flag.
+enum { GR_REDIS_CATEGORIES = 21 };
+extern const struct gr_redis_category {
+    const char *name; // with its @
+    uint32_t flag;
+} gr_redis_category_list[GR_REDIS_CATEGORIES];
+uint32_t gr_redis_category(struct gr_bytes name); // without its @; 0: there is none
+uint32_t gr_redis_categories(const struct gr_redis_spec *spec);
+
+static inline bool gr_redis_arity_fits(const struct gr_redis_spec *spec, uint32_t words)
+{
+    return spec->arity > 0 ? words == (uint32_t)spec->arity : words >= (uint32_t)-spec->arity;
+}
+
+// Which of the words of a command, whose arity fits, are keys. False: their number is wrong.
+struct gr_redis_places {
+    uint32_t first, step, count;
+};
+bool gr_redis_places(const struct gr_redis_spec *spec, const struct gr_bytes *word, uint32_t words,
+    struct gr_redis_places *ret);
+
+// ---- redis_condition.c -----------------------------------------------------------------------
+
+// From `prepare`: the command has a condition. False: it has failed, for the cluster refuses them.
+bool gr_redis_condition(struct gr_redis *session, struct gr_redis_command *cmd);
+// True if it is the command's turn with all its keys. Else it waits, and its session's timer will fire.
+bool gr_redis_turn_take(struct gr_redis *session, struct gr_redis_command *cmd);
+// Had or waited for; *turn may be NULL, and is afterwards.
+void gr_redis_turn_leave(struct gr_redis_turn **turn);
+void gr_redis_note(
+    struct gr_redis *session, const struct gr_key *key, const struct gr_result *read);
+// A write is about to be submitted.
+void gr_redis_note_use(struct gr_redis *session, struct gr_request *request);
+void gr_redis_notes_forget(struct gr_redis *session);
+
+// ---- redis_batch.c, redis_script.c -----------------------------------------------------------
+
+// A command behind MULTI that was understood becomes one that queues it.
+void gr_redis_batch_queue(struct gr_redis_command *cmd);
+// Any command is answered with an error.
+void gr_redis_batch_failed(struct gr_redis *session, const struct gr_redis_command *cmd);
+// While one runs, and no command is under way: its next. NULL: it has ended, or the script rests.
+struct gr_redis_command *gr_redis_batch_next(struct gr_redis *session);
+struct gr_redis_command *gr_redis_script_next(struct gr_redis *session);
+// What the script has called is done.
+void gr_redis_script_answered(struct gr_redis *session, const struct gr_redis_command *cmd);
+// Whatever there is of them goes.
+void gr_redis_batch_end(struct gr_redis *session);
+void gr_redis_script_end(struct gr_redis *session);
+
+// ---- redis_calls.c: for redis.c --------------------------------------------------------------
+
+struct gr_redis_command *gr_redis_command_new(struct gr_redis *session);
+// Back to the session's spares.
+void gr_redis_command_free(struct gr_redis *session, struct gr_redis_command *cmd);
+void gr_redis_command_destroy(struct gr_redis_command *cmd);
+// The oldest command that is not answered, or NULL.
+struct gr_redis_command *gr_redis_first(const struct gr_redis *session);
+// The reply is written: the command leaves when it is the oldest. May free it.
+void gr_redis_finish(struct gr_redis *session, struct gr_redis_command *cmd);
+// With cmd->error as its reply.
+void gr_redis_finish_with_error(struct gr_redis *session, struct gr_redis_command *cmd);
+// Makes the calls that may be made; finishes the command when all are answered.
+void gr_redis_go_on(struct gr_redis *session, struct gr_redis_command *cmd);
+
+// ---- redis_calls.c: for commands -------------------------------------------------------------
+
+// Where the reply of this command goes now.
+struct gr_resp gr_redis_reply(struct gr_redis *session, struct gr_redis_command *cmd);
+// The command is answered with this error: "ERR ..." in printf's language.
+__attribute__((format(printf, 2, 3))) void gr_redis_fail(
+    struct gr_redis_command *cmd, const char *format, ...);
+void gr_redis_fail_syntax(struct gr_redis_command *cmd);
+void gr_redis_fail_integer(struct gr_redis_command *cmd);
+void gr_redis_fail_arity(struct gr_redis_command *cmd);
+// From `close`: `total` further calls; cmd->ask, key and value are set. With `clear`, what was
+// taken from cmd->page is given back first.
+void gr_redis_more(
+    struct gr_redis *session, struct gr_redis_command *cmd, uint32_t total, bool clear);
+// A waiting command has written its reply.
+void gr_redis_finish_wait(struct gr_redis *session);
+// True if that many more bytes of answers may be kept for this connection. False: the command has
+// failed, and says so.
+bool gr_redis_room(struct gr_redis *session, struct gr_redis_command *cmd, size_t bytes);
+// Copies an answer until all calls are done; data NULL = none.
+void gr_redis_keep_answer(
+    struct gr_redis *session, struct gr_redis_command *cmd, uint32_t index, struct gr_bytes bytes);
+
+// ---- redis_wait.c ----------------------------------------------------------------------------
+
+// The calls of this command are over: WAIT will ask about what they wrote.
+void gr_redis_remember_writes(struct gr_redis *session, struct gr_redis_command *cmd);
+// False: the write is not known any more.
+bool gr_redis_write_acked(struct gr_redis *session, uint32_t ticket, uint8_t acks, uint8_t durable);
+
+// ---- redis_words.c: looking at words ---------------------------------------------------------
+
+// Equal but for ASCII case. `word` is lower case.
+bool gr_redis_is(struct gr_bytes text, const char *word);
+// White space, or a zero byte.
+bool gr_redis_has_space(struct gr_bytes text);
+// Redis' glob: * ? [a-z] [^a] and backslash.
+bool gr_redis_glob(struct gr_bytes pattern, struct gr_bytes text, bool any_case);
+// Keys arg[first], arg[first + step] ... before arg[end] become cmd->key and total, and with step 2 the words
+// between them cmd->value; each key at most once if `once`, with its last value. False: failed.
+bool gr_redis_keys(
+    struct gr_redis_command *cmd, uint32_t first, uint32_t end, uint32_t step, bool once);
+// The bucket of the command's database.
+struct gr_bytes gr_redis_bucket(struct gr_redis_command *cmd);
+// arg[1] is the one key. False: failed.
+bool gr_redis_key(struct gr_redis_command *cmd);
+// False: failed.
+bool gr_redis_value_fits(struct gr_redis_command *cmd, struct gr_bytes value);
+bool gr_redis_integer(struct gr_redis_command *cmd, struct gr_bytes text, int64_t *ret);
+// The words are needed when results come.
+void gr_redis_keep_words(struct gr_redis_command *cmd);
+// arg[2], arg[2 + step] ... before arg[end] become cmd->ask.scope, and with step 2 the words between them its
+// values; of a name that stands twice the last. False: failed.
+bool gr_redis_names(struct gr_redis_command *cmd, uint32_t end, uint32_t step);
+// "string", "hash", "set", "none".
+const char *gr_redis_type_name(enum gr_type type);
+// The type that the command is for.
+enum gr_type gr_redis_type(const struct gr_redis_spec *spec);
+// The key that was read has it, or is not there. False: failed.
+bool gr_redis_typed(struct gr_redis_command *cmd, const struct gr_result *result);
+// What the plain face shows of a GET, or NULL.
+const struct gr_sibling *gr_redis_visible(const struct gr_result *result);
+// Writes the words of an error of the core: "TRYAGAIN 1 of R=2 replicas answered within 500 ms".
+// The first one changes if something was written (redis_calls-3).
+void gr_redis_result_text(struct gr_writer *to, const struct gr_result *result);
+
+// printf into a writer.
+__attribute__((format(printf, 2, 3))) void gr_redis_print(
+    struct gr_writer *to, const char *format, ...);
+
+// ---- redis_table.c, redis_refuse.c -----------------------------------------------------------
+
+extern const struct gr_redis_spec gr_redis_table[];
+extern const uint32_t gr_redis_table_count;
+// NULL if there is none. `name` as the client spelled it.
+const struct gr_redis_spec *gr_redis_find(struct gr_bytes name);
+const struct gr_redis_spec *gr_redis_find_sub(
+    const struct gr_redis_spec *spec, struct gr_bytes name);
+// Likewise, or of "client|id".
+const struct gr_redis_spec *gr_redis_find_full(struct gr_bytes name);
+// Commands, and a sentence on them. A list of these ends with NULL.
+struct gr_redis_group {
+    const char *text;
+    const char *names; // as in redis_table.c, a space before and after each
+};
+extern const struct gr_redis_group gr_redis_refused[];
+// Whatever its case.
+bool gr_redis_group_has(const struct gr_redis_group *group, struct gr_bytes word);
+// Why a Redis command is not offered, or NULL if Redis has no such command either.
+const char *gr_redis_refusal(struct gr_bytes name);
+// The command is a SELECT that was refused.
+void gr_redis_unselect(struct gr_redis *session, const struct gr_redis_command *cmd);
+// Of a command that starts: what was refused before it may refuse it too.
+void gr_redis_follow(struct gr_redis *session, struct gr_redis_command *cmd);
+
+// ---- what the table names --------------------------------------------------------------------
+
+#define GR_REDIS_PREPARE(name)                                                                     \
+    void gr_redis_prepare_##name(struct gr_redis *session, struct gr_redis_command *cmd)
+#define GR_REDIS_RUN(name)                                                                         \
+    void gr_redis_run_##name(struct gr_redis *session, struct gr_redis_command *cmd)
+#define GR_REDIS_TAKE(name)                                                                        \
+    void gr_redis_take_##name(struct gr_redis *session, struct gr_redis_command *cmd,              \
+        uint32_t index, const struct gr_result *result)
+#define GR_REDIS_CLOSE(name)                                                                       \
+    bool gr_redis_close_##name(struct gr_redis *session, struct gr_redis_command *cmd)
+
+// redis_keys.c: one key
+GR_REDIS_PREPARE(get);
+GR_REDIS_TAKE(get);
+GR_REDIS_TAKE(strlen);
+GR_REDIS_TAKE(type);
+GR_REDIS_PREPARE(set);
+GR_REDIS_PREPARE(setex);
+GR_REDIS_TAKE(set);
+GR_REDIS_PREPARE(append);
+GR_REDIS_TAKE(integer);
+GR_REDIS_PREPARE(add);
+GR_REDIS_TAKE(add);
+GR_REDIS_PREPARE(getdel);
+GR_REDIS_PREPARE(getex);
+GR_REDIS_TAKE(getex);
+GR_REDIS_PREPARE(setnx);
+GR_REDIS_PREPARE(getrange);
+GR_REDIS_PREPARE(setrange);
+GR_REDIS_PREPARE(object);
+GR_REDIS_TAKE(setnx);
+GR_REDIS_TAKE(getrange);
+GR_REDIS_TAKE(object);
+// redis_elements.c: one hash or set
+GR_REDIS_PREPARE(insert);
+GR_REDIS_PREPARE(remove);
+GR_REDIS_PREPARE(named);
+GR_REDIS_PREPARE(whole);
+GR_REDIS_PREPARE(matching);
+GR_REDIS_PREPARE(any);
+GR_REDIS_PREPARE(spop);
+GR_REDIS_TAKE(fields);
+GR_REDIS_TAKE(there);
+GR_REDIS_TAKE(hstrlen);
+GR_REDIS_TAKE(count);
+GR_REDIS_TAKE(whole);
+GR_REDIS_TAKE(matching);
+GR_REDIS_TAKE(any);
+GR_REDIS_TAKE(spop);
+// redis_sets.c: several sets
+GR_REDIS_PREPARE(sets);
+GR_REDIS_PREPARE(sintercard);
+GR_REDIS_TAKE(sets);
+GR_REDIS_CLOSE(sets);
+// redis_expire.c: times
+GR_REDIS_PREPARE(expire);
+GR_REDIS_PREPARE(persist);
+GR_REDIS_TAKE(ttl);
+// redis_many.c: many keys
+GR_REDIS_PREPARE(mget);
+GR_REDIS_TAKE(mget);
+GR_REDIS_CLOSE(mget);
+GR_REDIS_PREPARE(mset);
+GR_REDIS_TAKE(nothing);
+GR_REDIS_CLOSE(ok);
+GR_REDIS_PREPARE(exists);
+GR_REDIS_TAKE(exists);
+GR_REDIS_PREPARE(del);
+GR_REDIS_TAKE(sum);
+GR_REDIS_CLOSE(sum);
+GR_REDIS_PREPARE(msetnx);
+GR_REDIS_CLOSE(msetnx);
+GR_REDIS_PREPARE(flush);
+GR_REDIS_TAKE(flush);
+GR_REDIS_CLOSE(flush);
+// redis_scan.c: a page of keys
+GR_REDIS_PREPARE(scan);
+GR_REDIS_TAKE(scan);
+GR_REDIS_CLOSE(scan);
+GR_REDIS_PREPARE(keys);
+GR_REDIS_PREPARE(randomkey);
+GR_REDIS_PREPARE(dbsize);
+GR_REDIS_TAKE(dbsize);
+GR_REDIS_CLOSE(keys);
+GR_REDIS_CLOSE(randomkey);
+GR_REDIS_CLOSE(dbsize);
+// redis_rename.c
+GR_REDIS_PREPARE(rename);
+GR_REDIS_TAKE(rename);
+GR_REDIS_CLOSE(rename);
+// redis_batch.c
+GR_REDIS_RUN(multi);
+GR_REDIS_RUN(discard);
+GR_REDIS_RUN(unwatch);
+GR_REDIS_RUN(exec);
+GR_REDIS_PREPARE(watch);
+GR_REDIS_PREPARE(exec);
+GR_REDIS_TAKE(watch);
+GR_REDIS_TAKE(exec);
+GR_REDIS_CLOSE(exec);
+// redis_script.c
+GR_REDIS_PREPARE(eval);
+GR_REDIS_RUN(eval);
+GR_REDIS_RUN(script_load);
+GR_REDIS_RUN(script_exists);
+GR_REDIS_RUN(script_flush);
+// redis_wait.c: all replicas
+GR_REDIS_PREPARE(wait);
+GR_REDIS_RUN(wait);
+GR_REDIS_PREPARE(waitaof);
+GR_REDIS_RUN(waitaof);
+// redis_context.c: our own
+GR_REDIS_PREPARE(gr_get);
+GR_REDIS_TAKE(gr_get);
+GR_REDIS_PREPARE(gr_put);
+GR_REDIS_PREPARE(gr_del);
+GR_REDIS_TAKE(gr_put);
+GR_REDIS_PREPARE(gr_ticket);
+GR_REDIS_TAKE(gr_ticket);
+GR_REDIS_PREPARE(gr_incr);
+GR_REDIS_PREPARE(gr_explain);
+GR_REDIS_TAKE(gr_explain);
+GR_REDIS_RUN(gr_where);
+GR_REDIS_RUN(gr_hints);
+GR_REDIS_RUN(gr_link);
+// redis_repair.c
+GR_REDIS_RUN(gr_repair);
+// redis_cluster.c
+GR_REDIS_RUN(gr_cluster_cancel);
+GR_REDIS_RUN(gr_cluster_commit);
+GR_REDIS_RUN(gr_cluster_history);
+GR_REDIS_RUN(gr_cluster_plan);
+GR_REDIS_RUN(gr_cluster_set);
+GR_REDIS_RUN(gr_cluster_settings);
+GR_REDIS_RUN(gr_cluster_show);
+GR_REDIS_RUN(gr_cluster_stage);
+GR_REDIS_RUN(gr_cluster_transfers);
+// redis_admin.c: the connection
+GR_REDIS_RUN(ping);
+GR_REDIS_RUN(echo);
+GR_REDIS_RUN(time);
+GR_REDIS_RUN(hello);
+GR_REDIS_RUN(select);
+GR_REDIS_RUN(quit);
+GR_REDIS_RUN(reset);
+GR_REDIS_RUN(ok);
+GR_REDIS_RUN(client_id);
+GR_REDIS_RUN(client_setname);
+GR_REDIS_RUN(client_getname);
+GR_REDIS_RUN(client_setinfo);
+GR_REDIS_RUN(client_info);
+GR_REDIS_RUN(client_list);
+GR_REDIS_RUN(client_reply);
+GR_REDIS_RUN(config_get);
+// redis_login.c, redis_acl.c, redis_permit.c, redis_guard.c: who gets in
+GR_REDIS_PREPARE(acl_setuser);
+GR_REDIS_RUN(auth);
+GR_REDIS_RUN(acl_cat);
+GR_REDIS_RUN(acl_deluser);
+GR_REDIS_RUN(acl_dryrun);
+GR_REDIS_RUN(acl_genpass);
+GR_REDIS_RUN(acl_getuser);
+GR_REDIS_RUN(acl_list);
+GR_REDIS_RUN(acl_log);
+GR_REDIS_RUN(acl_setuser);
+GR_REDIS_RUN(acl_whoami);
+GR_REDIS_RUN(gr_audit);
+GR_REDIS_RUN(gr_tls);
+GR_REDIS_RUN(gr_token);
+// redis_info.c
+GR_REDIS_RUN(info);
+// redis_docs.c: what commands do
+GR_REDIS_RUN(command_docs);
+GR_REDIS_RUN(help);
+// redis_command.c: COMMAND
+GR_REDIS_RUN(command);
+GR_REDIS_RUN(command_count);
+GR_REDIS_RUN(command_info);
+GR_REDIS_RUN(command_list);
+GR_REDIS_RUN(command_getkeys);
+
+#endif

@@ -1,0 +1,126 @@
+// The Redis face: whose connection it is.
+//
+//     stranger --AUTH, HELLO AUTH--> the host hashes the password --right--> user --deleted--> the end
+//        ^                              | wrong: as before                    |
+//        '------------------------------'---------------- RESET --------------'
+//
+// While `default` needs no password a connection begins as that user.
+//
+//   redis_login-1  A stranger may run AUTH, HELLO, QUIT and RESET, within GR_STRANGER_BYTES_MAX bytes.
+//   redis_login-2  While a password is hashed nothing behind its command is read. Then that command runs again from
+//       its beginning, with the users as they are by then.
+//   redis_login-3  A node that does not serve yet may not have heard of the users: who was taken for `default` then
+//       stays so only as long as a new connection would be.
+//
+// Owns: the hashes of a command, in its arena.
+#include "redis/redis_inside.h"
+
+const struct gr_user gr_redis_stranger = {.name = {(const uint8_t *)"default", 7}};
+
+struct gr_redis_hash {
+    struct gr_redis_hash *before;
+    struct gr_digest digest, hash;
+};
+
+static void become(struct gr_redis *session, const struct gr_user *user)
+{
+    struct gr_redis_login *login = &session->login;
+    session->user = user;
+    login->born = user->born;
+    login->name_size = user->name.size;
+    if (user->name.size > 0)
+        memcpy(login->name, user->name.data, user->name.size);
+    if (user != &gr_redis_stranger)
+        login->bytes = 0;
+}
+
+void gr_redis_log_out(struct gr_redis *session)
+{
+    const struct gr_user *user = gr_users_default(&session->host.shared->users);
+    bool admits = gr_user_admits(user, NULL, session->login.far);
+    become(session, admits ? user : &gr_redis_stranger);
+    session->login.early = admits && !session->host.ready(session->host.host);
+}
+
+void gr_redis_users_changed(struct gr_redis *session)
+{
+    const struct gr_redis_login *login = &session->login;
+    if (gr_redis_is_stranger(session))
+        return;
+    const struct gr_user *user =
+        gr_users_find(&session->host.shared->users, gr_bytes(login->name, login->name_size));
+    bool gone = user == NULL || user->born != login->born;
+    session->ending |= gone;
+    gone |= login->early && !gr_user_admits(user, NULL, login->far); // redis_login-3
+    become(session, gone ? &gr_redis_stranger : user);
+}
+
+bool gr_redis_is_stranger(const struct gr_redis *session)
+{
+    return session->user == &gr_redis_stranger;
+}
+
+const struct gr_digest *gr_redis_hash(struct gr_redis *session, struct gr_redis_command *cmd,
+    const struct gr_redis_password *password)
+{
+    for (const struct gr_redis_hash *at = cmd->hashes; at != NULL; at = at->before)
+        if (memcmp(&at->digest, &password->digest, sizeof at->digest) == 0)
+            return &at->hash;
+    struct gr_redis_hash *made = gr_arena_new(&cmd->arena, struct gr_redis_hash);
+    *made = (struct gr_redis_hash){.before = cmd->hashes, .digest = password->digest};
+    cmd->hashes = made;
+    if (session->host.guard->hash(session->host.host, session, password, &made->hash))
+        return &made->hash;
+    gr_redis_keep_words(cmd);
+    cmd->waiting = true;
+    session->login.hashing = cmd;
+    return NULL;
+}
+
+// redis_login-2.
+void gr_redis_hashed(struct gr_redis *session, const struct gr_digest *hash)
+{
+    struct gr_redis_command *cmd = session->login.hashing;
+    gr_assert(cmd != NULL && cmd->barrier);
+    session->login.hashing = NULL;
+    cmd->hashes->hash = *hash;
+    cmd->waiting = false;
+    if (gr_redis_permit(session, cmd))
+        gr_redis_run(session, cmd);
+    else
+        gr_redis_finish_with_error(session, cmd);
+    gr_redis_pump(session);
+}
+
+bool gr_redis_log_in(struct gr_redis *session, struct gr_redis_command *cmd, struct gr_bytes name,
+    struct gr_bytes password)
+{
+    struct gr_redis_password asked = {
+        .user = name, .digest = gr_digest_of(password), .logs_in = true, .far = session->login.far};
+    const struct gr_digest *hash = gr_redis_hash(session, cmd, &asked);
+    if (hash == NULL)
+        return false;
+    const struct gr_user *user = gr_users_find(&session->host.shared->users, name);
+    if (!gr_user_admits(user, hash, asked.far)) {
+        gr_redis_note_denial(
+            session, &(struct gr_redis_denial){GR_DENIED_AUTH, gr_bytes_text("AUTH")}, name);
+        gr_redis_fail(cmd, "WRONGPASS invalid username-password pair or user is disabled.");
+        return false;
+    }
+    become(session, user);
+    session->login.early = user->nopass && !session->host.ready(session->host.host);
+    return true;
+}
+
+GR_REDIS_RUN(auth)
+{
+    const struct gr_user *usual = gr_users_default(&session->host.shared->users);
+    if (cmd->arg_count > 3)
+        gr_redis_fail_syntax(cmd);
+    else if (cmd->arg_count == 2 && usual->nopass)
+        gr_redis_fail(cmd, "ERR AUTH <password> called without any password configured for the "
+                           "default user. Are you sure your configuration is correct?");
+    else if (gr_redis_log_in(session, cmd, cmd->arg_count == 2 ? usual->name : cmd->arg[1],
+                 cmd->arg[cmd->arg_count - 1]))
+        gr_redis_run_ok(session, cmd);
+}

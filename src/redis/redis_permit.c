@@ -1,0 +1,219 @@
+// The Redis face: may this user run this command? And ACL LOG, of the times that it might not.
+//
+// Source: redis.io/docs (ACL); texts as redis-server 7.0 has them.
+//
+//   redis_permit-1  Every command passes here when it is prepared, those of batches and scripts too. One selector of
+//       the user must allow the command and all its keys.
+//   redis_permit-2  Unlike in Redis, keys that a user may not read do not exist for it: what walks over keys leaves
+//       them out (redis_scan-4), and what counts or removes all at once needs all.
+//
+// Owns: the log. Bounds: LOG_MAX entries, of TEXT_BYTES_MAX a text.
+#include "redis/redis_inside.h"
+
+enum { LOG_MAX = 128, LIKE_MAX = 10, LIKE_MS = 60000, TEXT_BYTES_MAX = 2048 };
+
+// What the command needs of the key that is that word.
+static unsigned access_to(const struct gr_attempt *attempt, uint32_t at)
+{
+    const struct gr_redis_spec *spec = attempt->spec;
+    bool reads = spec->key_use == 'w' || (spec->flags & GR_REDIS_TAKES);
+    if (spec->key_use == 'e' || spec->key_use == 'r')
+        return spec->key_use == 'r' ? GR_ACCESS_READ : 0;
+    if (spec->prepare == gr_redis_prepare_rename)
+        reads = at == 1;
+    if (spec->prepare == gr_redis_prepare_set) {
+        reads = false;
+        for (uint32_t i = 3; i < attempt->count; i++)
+            reads |= gr_redis_is(attempt->word[i], "get");
+    }
+    return reads ? GR_ACCESS_BOTH : GR_ACCESS_WRITE;
+}
+
+// The first key that the selector does not reach; NULL: there is none.
+static const struct gr_bytes *find_closed(
+    const struct gr_selector *selector, const struct gr_attempt *attempt)
+{
+    static const struct gr_bytes every = {(const uint8_t *)"*", 1};
+    uint32_t flags = attempt->spec->flags;
+    struct gr_redis_places keys;
+    if ((flags & GR_REDIS_WHOLE) && !gr_selector_reaches(selector, NULL,
+                                        flags & GR_REDIS_WRITE ? GR_ACCESS_WRITE : GR_ACCESS_READ))
+        return &every; // redis_permit-2
+    if (!gr_redis_places(attempt->spec, attempt->word, attempt->count, &keys))
+        return NULL; // it fails for its words
+    for (uint32_t i = 0, at = keys.first; i < keys.count; i++, at += keys.step)
+        if (!gr_selector_reaches(selector, &attempt->word[at], access_to(attempt, at)))
+            return &attempt->word[at];
+    return NULL;
+}
+
+struct gr_redis_denial gr_redis_judge(const struct gr_user *user, const struct gr_attempt *attempt)
+{
+    const struct gr_bytes *key = NULL;
+    if (attempt->spec->flags & GR_REDIS_OPEN)
+        return (struct gr_redis_denial){0};
+    for (uint8_t i = 0; i < user->selector_count; i++) {
+        if (!gr_selector_runs(&user->selector[i], attempt))
+            continue;
+        const struct gr_bytes *closed = find_closed(&user->selector[i], attempt);
+        if (closed == NULL)
+            return (struct gr_redis_denial){0};
+        key = key == NULL || closed > key ? closed : key;
+    }
+    if (key != NULL)
+        return (struct gr_redis_denial){GR_DENIED_KEY, *key};
+    return (struct gr_redis_denial){GR_DENIED_COMMAND, gr_bytes_text(attempt->spec->name)};
+}
+
+static void fail_denied(const struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    bool key = cmd->denial.why == GR_DENIED_KEY;
+    const char *exec =
+        cmd->spec->run == gr_redis_run_exec ? "EXECABORT Transaction discarded because of: " : "";
+    if (gr_redis_is_stranger(session))
+        gr_redis_fail(cmd, "%sNOAUTH Authentication required.", exec);
+    else if (session->run.script != NULL)
+        gr_redis_fail(cmd, "ERR The user executing the script can't %s",
+            key ? "access at least one of the keys mentioned in the command arguments"
+                : "run this command or subcommand");
+    else if (cmd->inner)
+        gr_redis_fail(cmd,
+            "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This command is no longer allowed for the following reason: no permission to %s",
+            key ? "touch the specified keys" : "execute the command or subcommand");
+    else if (key && (cmd->spec->flags & GR_REDIS_WHOLE))
+        gr_redis_fail(cmd,
+            "NOPERM this user has no permissions to access all keys, which the '%s' command needs",
+            cmd->spec->name);
+    else if (key)
+        gr_redis_fail(
+            cmd, "NOPERM this user has no permissions to access one of the keys used as arguments");
+    else
+        gr_redis_fail(cmd, "%sNOPERM this user has no permissions to run the '%s' command", exec,
+            cmd->spec->name);
+}
+
+bool gr_redis_permit(struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    cmd->denial = gr_redis_judge(
+        session->user, &(struct gr_attempt){cmd->spec, cmd->top, cmd->arg, cmd->arg_count});
+    if (cmd->denial.why != GR_DENIED_NOT)
+        fail_denied(session, cmd);
+    return cmd->denial.why == GR_DENIED_NOT;
+}
+
+// redis_permit-2.
+bool gr_redis_sees(
+    const struct gr_redis *session, const struct gr_redis_command *cmd, const struct gr_bytes *key)
+{
+    const struct gr_attempt attempt = {.spec = cmd->spec, .top = cmd->top};
+    for (uint8_t i = 0; i < session->user->selector_count; i++) {
+        const struct gr_selector *selector = &session->user->selector[i];
+        if (gr_selector_reaches(selector, key, GR_ACCESS_READ) &&
+            gr_selector_runs(selector, &attempt))
+            return true;
+    }
+    return false;
+}
+
+// ---- ACL LOG ---------------------------------------------------------------------------------
+
+struct entry {
+    struct gr_list_node link; // the newest is the last
+    struct gr_arena arena;
+    struct gr_redis_denial denial;
+    const char *context;
+    struct gr_bytes user, client;
+    int64_t count;
+    struct gr_wall at;
+};
+
+static void drop(struct gr_list *log, struct gr_list_node *link)
+{
+    gr_list_remove(log, link);
+    gr_arena_deinit(&((struct entry *)link)->arena);
+    gr_hook_memory(link, 0);
+}
+
+void gr_redis_forget_denials(struct gr_redis_shared *shared)
+{
+    while (shared->denials.first != NULL)
+        drop(&shared->denials, shared->denials.first);
+}
+
+static struct gr_bytes keep(struct entry *entry, struct gr_bytes text)
+{
+    return gr_arena_copy(&entry->arena, gr_bytes(text.data, GR_MIN(text.size, TEXT_BYTES_MAX)));
+}
+
+static bool is_like(const struct entry *old, const struct entry *new)
+{
+    return old->denial.why == new->denial.why &&strcmp(old->context, new->context) == 0 &&
+           new->at.ms - old->at.ms <=
+               LIKE_MS &&gr_bytes_equal(old->denial.object, new->denial.object) &&
+           gr_bytes_equal(old->user, new->user);
+}
+
+void gr_redis_note_denial(
+    struct gr_redis *session, const struct gr_redis_denial *denial, struct gr_bytes user)
+{
+    struct gr_list *log = &session->host.shared->denials;
+    struct entry *entry = gr_hook_memory(NULL, sizeof *entry);
+    *entry = (struct entry){
+        .denial.why = denial->why, .count = 1, .at = session->host.wall(session->host.host)};
+    entry->context = session->run.script != NULL                     ? "lua"
+                     : session->batch.open || session->batch.running ? "multi"
+                                                                     : "toplevel";
+    entry->denial.object = keep(entry, denial->object);
+    entry->user = keep(entry, user);
+    struct gr_writer line;
+    gr_writer_init(&line, TEXT_BYTES_MAX);
+    gr_redis_print_client(&line, session, entry->at);
+    entry->client = keep(entry, gr_bytes(line.data, line.size - 1));
+    gr_writer_deinit(&line);
+    struct gr_list_node *at = log->last;
+    for (int i = 0; at != NULL && i < LIKE_MAX; i++, at = at->before)
+        if (is_like((struct entry *)at, entry)) {
+            entry->count += ((struct entry *)at)->count;
+            drop(log, at);
+            break;
+        }
+    gr_list_append(log, &entry->link);
+    if (log->count > LOG_MAX)
+        drop(log, log->first);
+    session->host.shared->denied[denial->why]++;
+}
+
+static void reply_entry(const struct gr_resp *resp, const struct entry *entry, struct gr_wall now)
+{
+    static const char *const reason[GR_DENIED_KINDS] = {"", "auth", "command", "key"};
+    gr_resp_map(resp, 7);
+    gr_resp_entry_integer(resp, "count", entry->count);
+    gr_resp_entry_text(resp, "reason", reason[entry->denial.why]);
+    gr_resp_entry_text(resp, "context", entry->context);
+    gr_resp_text(resp, "object");
+    gr_resp_bulk(resp, entry->denial.object);
+    gr_resp_text(resp, "username");
+    gr_resp_bulk(resp, entry->user);
+    gr_resp_text(resp, "age-seconds");
+    gr_resp_double(resp, (double)(now.ms - entry->at.ms) / 1000);
+    gr_resp_text(resp, "client-info");
+    gr_resp_bulk(resp, entry->client);
+}
+
+GR_REDIS_RUN(acl_log)
+{
+    const struct gr_list *log = &session->host.shared->denials;
+    int64_t count = 10;
+    if (!gr_redis_acl_has_one(cmd))
+        return;
+    if (cmd->arg_count == 3 && gr_redis_is(cmd->arg[2], "reset")) {
+        gr_redis_forget_denials(session->host.shared);
+        gr_redis_run_ok(session, cmd);
+    } else if (cmd->arg_count == 2 || gr_redis_integer(cmd, cmd->arg[2], &count)) {
+        struct gr_resp resp = gr_redis_reply(session, cmd);
+        count = GR_MIN(GR_MAX(count, 0), (int64_t)log->count);
+        gr_resp_array(&resp, (size_t)count);
+        for (const struct gr_list_node *at = log->last; count-- > 0; at = at->before)
+            reply_entry(&resp, (const struct entry *)at, session->host.wall(session->host.host));
+    }
+}

@@ -1,0 +1,219 @@
+// The Redis face: EVAL and SCRIPT. The host runs the Lua (shell/script.c).
+//
+// To its session a script is where commands come from for a while (redis-7). Each is one of ours and waits for its
+// quorum, while the node serves others; its reply goes to the script instead of the client.
+//
+// Source: redis.io/docs (scripting); texts as redis-server 7.0 has them.
+//
+//   redis_script-1  A script has the turn with the keys that it names, from its start to its end.
+//   redis_script-2  The error of a script that has written does not begin with a word after which libraries would
+//       run it again (redis_calls-3).
+//   redis_script-3  It leaves the connection as it found it.
+//
+// Owns: the session's run.
+#include <string.h>
+
+#include "redis/redis_inside.h"
+
+// NULL: failed.
+static const struct gr_redis_scripts *scripts_of(
+    struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    if (session->host.scripts == NULL)
+        gr_redis_fail(cmd, "ERR this program runs no scripts");
+    return session->host.scripts;
+}
+
+static bool is_known(const struct gr_redis_scripts *scripts, struct gr_bytes word, char *ret_name)
+{
+    if (word.size != GR_SCRIPT_NAME_BYTES)
+        return false;
+    for (size_t i = 0; i < word.size; i++)
+        ret_name[i] = (char)(word.data[i] >= 'A' && word.data[i] <= 'F' ? word.data[i] - 'A' + 'a'
+                                                                        : word.data[i]);
+    return scripts->has(scripts->host, ret_name);
+}
+
+// False: failed.
+static bool load(const struct gr_redis_scripts *scripts, struct gr_redis_command *cmd,
+    struct gr_bytes source, char *ret_name)
+{
+    char why[GR_SCRIPT_WHY_BYTES];
+    if (!scripts->load(scripts->host, source, ret_name, why))
+        gr_redis_fail(cmd, "%s", why);
+    return !cmd->failed;
+}
+
+GR_REDIS_RUN(script_load)
+{
+    const struct gr_redis_scripts *scripts = scripts_of(session, cmd);
+    char name[GR_SCRIPT_NAME_BYTES + 1];
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    if (scripts != NULL && load(scripts, cmd, cmd->arg[2], name))
+        gr_resp_text(&resp, name);
+}
+
+GR_REDIS_RUN(script_exists)
+{
+    const struct gr_redis_scripts *scripts = scripts_of(session, cmd);
+    if (scripts == NULL)
+        return;
+    char name[GR_SCRIPT_NAME_BYTES + 1] = "";
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    gr_resp_array(&resp, cmd->arg_count - 2);
+    for (uint32_t i = 2; i < cmd->arg_count; i++)
+        gr_resp_integer(&resp, is_known(scripts, cmd->arg[i], name));
+}
+
+GR_REDIS_RUN(script_flush)
+{
+    const struct gr_redis_scripts *scripts = scripts_of(session, cmd);
+    if (cmd->arg_count > 3 || (cmd->arg_count == 3 && !gr_redis_is(cmd->arg[2], "async") &&
+                                  !gr_redis_is(cmd->arg[2], "sync"))) {
+        gr_redis_fail(cmd, "ERR SCRIPT FLUSH only support SYNC|ASYNC option");
+    } else if (scripts != NULL) {
+        scripts->flush(scripts->host);
+        gr_redis_run_ok(session, cmd);
+    }
+}
+
+// ---- running ---------------------------------------------------------------------------------
+
+// EVAL, EVALSHA, EVAL_RO, EVALSHA_RO
+GR_REDIS_PREPARE(eval)
+{
+    (void)session;
+    int64_t keys;
+    if (!gr_redis_integer(cmd, cmd->arg[2], &keys))
+        return;
+    if (keys > cmd->arg_count - 3)
+        gr_redis_fail(cmd, "ERR Number of keys can't be greater than number of args");
+    else if (keys < 0)
+        gr_redis_fail(cmd, "ERR Number of keys can't be negative");
+    else
+        (void)gr_redis_keys(cmd, 3, 3 + (uint32_t)keys, 1, false);
+    cmd->total = 0;
+}
+
+// It answers nothing yet.
+GR_REDIS_RUN(eval)
+{
+    const struct gr_redis_scripts *scripts = scripts_of(session, cmd);
+    char name[GR_SCRIPT_NAME_BYTES + 1] = "";
+    bool named = strstr(cmd->spec->name, "sha") != NULL;
+    if (scripts == NULL || (!named && !load(scripts, cmd, cmd->arg[1], name)))
+        return;
+    if (named && !is_known(scripts, cmd->arg[1], name)) {
+        gr_redis_fail(cmd, "NOSCRIPT No matching script. Please use EVAL.");
+        return;
+    }
+    struct gr_script *script = scripts->start(
+        scripts->host, name, cmd->arg + 3, cmd->key_count, cmd->arg_count - 3, session->resp3);
+    if (script == NULL) {
+        gr_redis_fail(cmd,
+            "BUSY scripts have no memory left for this one and its arguments; nothing was done");
+        return;
+    }
+    session->run = (struct gr_redis_run){.script = script,
+        .reads_only = cmd->spec->key_use == 'r',
+        .mute = cmd->mute,
+        .resp3 = session->resp3,
+        .database = session->database,
+        .turn = cmd->turn};
+    gr_writer_init(&session->run.reply, session->output.size_max);
+    cmd->turn = NULL; // redis_script-1
+    session->resp3 = false;
+}
+
+void gr_redis_script_end(struct gr_redis *session)
+{
+    struct gr_redis_run *run = &session->run;
+    if (run->script == NULL)
+        return;
+    session->host.scripts->end(run->script);
+    session->resp3 = run->resp3; // redis_script-3
+    session->database = run->database;
+    session->unselected[0] = 0;
+    gr_redis_turn_leave(&run->turn);
+    gr_writer_deinit(&run->reply);
+    *run = (struct gr_redis_run){0};
+}
+
+void gr_redis_script_answered(struct gr_redis *session, const struct gr_redis_command *cmd)
+{
+    struct gr_redis_run *run = &session->run;
+    run->wrote |= cmd->wrote;
+    if (cmd->refused)
+        gr_resp_error(&(struct gr_resp){.to = &run->reply}, cmd->error);
+    else
+        gr_write_bytes(&run->reply, gr_writer_bytes(&cmd->reply));
+}
+
+// Why a script may not call that; NULL: it may.
+static const char *forbidden(const struct gr_redis *session, const struct gr_redis_command *cmd)
+{
+    static const struct gr_redis_group harmless = {.names = " ping echo select time info "};
+    const struct gr_redis_spec *spec = cmd->spec;
+    if (spec == NULL)
+        return gr_redis_refusal(cmd->arg[0]) == NULL ? "Unknown Redis command called from script"
+                                                     : NULL;
+    if (!gr_redis_arity_fits(spec, cmd->arg_count))
+        return "Wrong number of args calling Redis command from script";
+    if (!(spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE)) &&
+        !gr_redis_group_has(&harmless, cmd->arg[0]))
+        return "This Redis command is not allowed from script";
+    if ((spec->flags & GR_REDIS_WRITE) && session->run.reads_only)
+        return "Write commands are not allowed from read-only scripts.";
+    return NULL;
+}
+
+static struct gr_redis_command *call(struct gr_redis *session, const struct gr_script_news *news)
+{
+    gr_assert(news->count > 0);
+    struct gr_redis_command *cmd = gr_redis_command_of(session, news->word, news->count);
+    const char *why = forbidden(session, cmd);
+    cmd->called = cmd->mute = cmd->notes = true;
+    if (why != NULL) {
+        gr_redis_fail(cmd, "ERR %s", why);
+        cmd->arg_count = 0; // it is not prepared again
+    }
+    return cmd;
+}
+
+// redis_script-2. A command that is nothing but its error.
+static struct gr_redis_command *failure(struct gr_redis *session, struct gr_bytes text)
+{
+    static const struct gr_redis_group again = {.names = " tryagain busy loading noreplicas "};
+    struct gr_redis_command *cmd = gr_redis_command_of(session, NULL, 0);
+    const uint8_t *space = memchr(text.data, ' ', text.size);
+    struct gr_bytes word = gr_bytes(text.data, space == NULL ? 0 : (size_t)(space - text.data));
+    cmd->mute = session->run.mute;
+    cmd->failed = true;
+    cmd->error = gr_arena_copy(&cmd->arena, text);
+    if (session->run.wrote && gr_redis_group_has(&again, word))
+        gr_redis_fail(cmd, "INCOMPLETE the script has written; then:%.*s",
+            (int)(text.size - word.size), (const char *)text.data + word.size);
+    return cmd;
+}
+
+struct gr_redis_command *gr_redis_script_next(struct gr_redis *session)
+{
+    struct gr_redis_run *run = &session->run;
+    gr_assert(run->script != NULL && !run->rests && session->queue.count == 0); // redis-7
+    struct gr_script_news news =
+        session->host.scripts->step(run->script, gr_writer_bytes(&run->reply));
+    gr_writer_clear(&run->reply);
+    if (news.what == GR_SCRIPT_CALLS)
+        return call(session, &news);
+    if (news.what == GR_SCRIPT_RESTS) {
+        run->rests = true;
+        session->host.timer(session->host.host, session, news.rest);
+        return NULL;
+    }
+    struct gr_redis_command *cmd =
+        news.what == GR_SCRIPT_FAILED ? failure(session, news.text) : NULL;
+    if (cmd == NULL && !run->mute)
+        gr_write_bytes(&session->output, news.text);
+    gr_redis_script_end(session);
+    return cmd;
+}

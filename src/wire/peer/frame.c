@@ -1,0 +1,595 @@
+// Peer frames: what nodes say to each other, as bytes.
+//
+// A frame is an envelope with letters. The envelope has a length and a checksum, and is looked at
+// first (gr_frame_split); each letter is a message, and is read only when the envelope is whole
+// (gr_frame_next). Writing and reading of each message type stand side by side, because they must
+// agree field by field: those of requests below, those of anti-entropy in frame_entropy.c.
+//
+//   frame-1  What decodes is valid: no field is outside its type, no array is out of order, and no
+//       sibling lacks a value where a value is going to be stored.
+//   frame-2  A frame is in the writer whole or not at all.
+//   frame-3  One encoding: the same message gives the same bytes, in one version.
+//
+// Owns: nothing. Bounds: GR_FRAME_BYTES_MAX, GR_FRAME_ITEMS_MAX.
+#include "wire/peer/frame.h"
+
+#include "base/hash.h"
+#include "wire/peer/frame_inside.h"
+#include "wire/peer/talk.h"
+
+enum {
+    DRAW_REMOVE = 1,
+    DRAW_PLAIN = 2,
+    DRAW_EXACT = 4,
+    DRAW_ADDS = 8,     // how, and how much, follows
+    DRAW_FIELD = 16,   // then its name,
+    DRAW_ONCE = 32,    // or a ticket
+    DRAW_READ = 64,    // its record is what R replicas show
+    DRAW_RECORD = 128, // one follows the context
+    READ_BARE = 1,
+    READ_SCOPE = 2,            // follows
+    BODY_BYTES_MIN = 2,        // version, type
+    TYPE_FLOORS = 128,         // added to a type: floors follow its fields
+    TYPE_TALK = 255,           // in place of a message's
+    ENTRY_BYTES_MIN = 7,       // bucket, key: a length and a byte each; no siblings, no context
+    JOIN_BYTES_MAX = 64 << 10, // of a frame that one more message goes into
+};
+
+// Further from zero than any count of keys, near enough that thousands of them can be added.
+static const uint64_t count_max = (uint64_t)1 << 53;
+
+static uint32_t checksum_of(struct gr_bytes body)
+{
+    return (uint32_t)gr_hash64(body, 0);
+}
+
+// ---- a write on its way to replicas ----------------------------------------------------------
+
+static void write_relay(struct gr_field_out *out, const struct gr_message *m)
+{
+    gr_write_varint(out->writer, m->asked_by);
+    gr_assert(m->relay_count < GR_REPLICAS_MAX);
+    gr_write_u8(out->writer, (uint8_t)m->relay_count);
+    for (uint32_t i = 0; i < m->relay_count; i++)
+        gr_write_varint(out->writer, m->relay_list[i]);
+}
+
+static void read_relay(struct gr_field_in *in, struct gr_message *m)
+{
+    m->asked_by = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
+    m->relay_count = gr_field_read_u8(in, GR_REPLICAS_MAX - 1);
+    if ((m->owed_to != 0) + (m->asked_by != 0) + (m->relay_count != 0) > 1)
+        gr_reader_fail(&in->reader);
+    uint64_t *list =
+        m->relay_count > 0 ? gr_arena_array(in->arena, uint64_t, m->relay_count) : NULL;
+    for (uint32_t i = 0; i < m->relay_count; i++) {
+        list[i] = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
+        if (list[i] == 0)
+            gr_reader_fail(&in->reader);
+    }
+    m->relay_list = list;
+}
+
+static void write_delta(struct gr_field_out *out, const struct gr_message *m)
+{
+    gr_write_varint(out->writer, m->owed_to);
+    gr_write_u8(out->writer, m->durable);
+    write_relay(out, m);
+    gr_field_write_dot(out, &m->dot);
+    gr_field_write_record(out, &m->record, false);
+}
+
+static void read_delta(struct gr_field_in *in, struct gr_message *m)
+{
+    m->owed_to = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
+    m->durable = gr_field_read_u8(in, 1);
+    read_relay(in, m);
+    m->dot = gr_field_read_dot(in);
+    m->record = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
+}
+
+// ---- a dot that is asked for -------------------------------------------------------------------
+
+static void write_draw(struct gr_field_out *out, const struct gr_draw *draw)
+{
+    const struct gr_increment *count = draw->count;
+    unsigned flags = (draw->remove ? DRAW_REMOVE : 0) | (draw->plain ? DRAW_PLAIN : 0) |
+                     (draw->exact ? DRAW_EXACT : 0) |
+                     (gr_record_empty(&draw->shares) ? 0 : DRAW_RECORD);
+    if (count != NULL)
+        flags |= DRAW_ADDS | (count->of_field ? DRAW_FIELD : 0) |
+                 (count->once.counter != 0 ? DRAW_ONCE : 0) | (count->read ? DRAW_READ : 0);
+    gr_write_u8(out->writer, (uint8_t)flags);
+    if (count != NULL) {
+        gr_write_u8(out->writer, (uint8_t)count->add);
+        gr_write_u64(out->writer, (uint64_t)count->amount);
+        gr_write_u64(out->writer, (uint64_t)(count->amount >> 64));
+        if (count->of_field)
+            gr_write_block(out->writer, count->field);
+        if (count->once.counter != 0)
+            gr_field_write_dot(out, &count->once);
+    }
+    gr_write_varint(out->writer, draw->bytes);
+    gr_field_write_context(out, &draw->seen);
+    if (flags & DRAW_RECORD)
+        gr_field_write_record(out, &draw->shares, false);
+}
+
+static const struct gr_increment *read_increment(struct gr_field_in *in, uint8_t flags)
+{
+    struct gr_increment *count = gr_arena_new(in->arena, struct gr_increment);
+    count->add = (enum gr_add)gr_field_read_u8(in, GR_ADD_TICKET);
+    uint64_t low = gr_read_u64(&in->reader), high = gr_read_u64(&in->reader);
+    count->amount = (gr_number)((unsigned __int128)high << 64 | low);
+    count->of_field = flags & DRAW_FIELD;
+    count->read = flags & DRAW_READ;
+    if (count->of_field)
+        count->field = gr_read_block(&in->reader, GR_ELEMENT_NAME_BYTES_MAX);
+    if (flags & DRAW_ONCE)
+        count->once = gr_field_read_dot(in);
+    if (count->add == GR_ADD_NOTHING || (count->of_field && (flags & DRAW_ONCE)) ||
+        !gr_number_fits(count->amount, count->add == GR_ADD_WHOLE) ||
+        ((flags & DRAW_RECORD) && !count->read))
+        gr_reader_fail(&in->reader);
+    in->parts = count->of_field && count->add != GR_ADD_TICKET;
+    return count;
+}
+
+static struct gr_draw read_draw(struct gr_field_in *in)
+{
+    uint8_t flags = gr_read_u8(&in->reader);
+    struct gr_draw draw = {
+        .remove = flags & DRAW_REMOVE, .plain = flags & DRAW_PLAIN, .exact = flags & DRAW_EXACT};
+    if (flags & DRAW_ADDS)
+        draw.count = read_increment(in, flags);
+    else if (flags & (DRAW_FIELD | DRAW_ONCE | DRAW_READ))
+        gr_reader_fail(&in->reader);
+    draw.bytes = gr_field_read_varint(in, GR_VALUE_BYTES_MAX);
+    draw.seen = gr_field_read_context(in);
+    if (flags & DRAW_RECORD)
+        draw.shares = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
+    return draw;
+}
+
+// ---- a key that is asked for -------------------------------------------------------------------
+
+// Where version 4 is spoken no key has elements.
+static void write_read(struct gr_field_out *out, uint8_t version, const struct gr_message *m)
+{
+    bool scope = version >= 5 && (m->scope.all || m->scope.count > 0);
+    gr_write_u8(out->writer, (uint8_t)((m->bare ? READ_BARE : 0) | (scope ? READ_SCOPE : 0)));
+    gr_write_varint(out->writer, m->owed_to);
+    if (scope)
+        gr_field_write_scope(out, &m->scope);
+}
+
+static void read_read(struct gr_field_in *in, uint8_t version, struct gr_message *m)
+{
+    uint8_t flags = gr_field_read_u8(in, version < 5 ? READ_BARE : READ_BARE | READ_SCOPE);
+    m->bare = flags & READ_BARE;
+    m->owed_to = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
+    if (flags & READ_SCOPE)
+        m->scope = gr_field_read_scope(in);
+}
+
+// ---- a page of a partition -------------------------------------------------------------------
+
+static void write_page(struct gr_field_out *out, uint8_t version, const struct gr_message *m)
+{
+    gr_field_write_context(out, &m->context);
+    gr_write_varint(out->writer, m->cursor);
+    gr_field_spend(out, m->entry_count);
+    gr_write_varint(out->writer, m->entry_count);
+    for (uint32_t i = 0; i < m->entry_count && !out->writer->bad; i++) {
+        gr_field_write_key(out, &m->entry[i].key);
+        gr_field_write_record(out, &m->entry[i].record, version < 5);
+    }
+}
+
+static void read_page(struct gr_field_in *in, uint8_t version, struct gr_message *m)
+{
+    m->context = gr_field_read_context(in);
+    m->cursor = gr_field_read_varint(in, GR_CURSOR_END);
+    m->entry_count = gr_field_read_count(in, ENTRY_BYTES_MIN);
+    if (m->entry_count == 0)
+        return;
+    struct gr_entry *entry = gr_arena_array(in->arena, struct gr_entry, m->entry_count);
+    for (uint32_t i = 0; i < m->entry_count && !in->reader.bad; i++) {
+        entry[i].key = gr_field_read_key(in);
+        entry[i].record =
+            gr_field_read_record(in, version < 5 ? GR_FIELD_VALUES_NONE : GR_FIELD_VALUES_ANY);
+    }
+    m->entry = entry;
+}
+
+// ---- counting --------------------------------------------------------------------------------
+
+// Zigzag, because a count that is wrong may be below zero: 0, -1, 1, -2 ... are 0, 1, 2, 3 ...
+static void write_count(struct gr_field_out *out, int64_t count)
+{
+    int64_t max = (int64_t)count_max;
+    count = GR_MAX(GR_MIN(count, max), -max);
+    gr_write_varint(out->writer, count < 0 ? 2 * (uint64_t)-count - 1 : 2 * (uint64_t)count);
+}
+
+static int64_t read_count(struct gr_field_in *in)
+{
+    uint64_t zigzag = gr_field_read_varint(in, 2 * count_max);
+    return zigzag & 1 ? -(int64_t)(zigzag / 2) - 1 : (int64_t)(zigzag / 2);
+}
+
+// ---- all types -------------------------------------------------------------------------------
+
+static bool is_entropy(enum gr_message_type type)
+{
+    return type >= GR_MSG_PROBE && type <= GR_MSG_VERIFY;
+}
+
+static bool has_status(enum gr_message_type type)
+{
+    return type == GR_MSG_FORWARDED || type == GR_MSG_ACK || type == GR_MSG_STATE ||
+           type == GR_MSG_DRAWN || type == GR_MSG_PAGE || type == GR_MSG_COUNTED ||
+           type == GR_MSG_BEGUN || type == GR_MSG_LEAVES || type == GR_MSG_OFFERED ||
+           type == GR_MSG_JOINED;
+}
+
+static bool has_key(enum gr_message_type type)
+{
+    return type == GR_MSG_FORWARD || type == GR_MSG_DELTA || type == GR_MSG_READ ||
+           type == GR_MSG_REPAIR || type == GR_MSG_OFFER || type == GR_MSG_VERIFY ||
+           type == GR_MSG_DRAW || type == GR_MSG_DRAWN;
+}
+
+static void write_fields(struct gr_field_out *out, uint8_t version, const struct gr_message *m)
+{
+    struct gr_writer *w = out->writer;
+    if (has_status(m->type))
+        gr_write_u8(w, (uint8_t)m->status);
+    if (has_key(m->type))
+        gr_field_write_key(out, &m->key);
+    if (is_entropy(m->type)) {
+        gr_frame_write_entropy(out, version, m);
+        return;
+    }
+    switch (m->type) {
+    case GR_MSG_FORWARD:
+    case GR_MSG_FORWARDED:
+    case GR_MSG_ACKED:
+        gr_frame_write_elder(out, m);
+        return;
+    case GR_MSG_DRAW:
+        write_draw(out, &m->draw);
+        return;
+    case GR_MSG_DRAWN:
+        if (m->status != GR_OK)
+            return;
+        gr_field_write_dot(out, &m->dot);
+        gr_write_u64(w, m->above);
+        gr_field_write_context(out, &m->context);
+        gr_field_write_record(out, &m->record, false);
+        gr_write_block(w, m->shown);
+        return;
+    case GR_MSG_DELTA:
+        write_delta(out, m);
+        return;
+    case GR_MSG_ACK:
+        gr_write_u8(w, m->durable);
+        return;
+    case GR_MSG_READ:
+        write_read(out, version, m);
+        return;
+    case GR_MSG_STATE:
+    case GR_MSG_REPAIR:
+        gr_field_write_record(out, &m->record, false);
+        return;
+    case GR_MSG_SCAN:
+        gr_write_varint(w, m->partition);
+        gr_write_varint(w, m->cursor);
+        gr_write_varint(w, m->limit);
+        return;
+    case GR_MSG_PAGE:
+        write_page(out, version, m);
+        return;
+    case GR_MSG_COUNT:
+        gr_frame_write_partitions(out, m);
+        return;
+    case GR_MSG_COUNTED:
+        write_count(out, m->count);
+        if (version >= 5)
+            gr_write_u8(w, m->mixture);
+        return;
+    default:
+        gr_frame_write_flush(out, m);
+    }
+}
+
+static void read_fields(struct gr_field_in *in, uint8_t version, struct gr_message *m)
+{
+    if (has_status(m->type))
+        m->status = (enum gr_err)gr_field_read_u8(in, GR_ERR_COUNT - 1);
+    if (has_key(m->type))
+        m->key = gr_field_read_key(in);
+    if (is_entropy(m->type)) {
+        gr_frame_read_entropy(in, version, m);
+        return;
+    }
+    switch (m->type) {
+    case GR_MSG_FORWARD:
+    case GR_MSG_FORWARDED:
+    case GR_MSG_ACKED:
+        gr_frame_read_elder(in, m);
+        return;
+    case GR_MSG_DRAW:
+        m->draw = read_draw(in);
+        return;
+    case GR_MSG_DRAWN:
+        if (m->status != GR_OK)
+            return;
+        m->dot = gr_field_read_dot(in);
+        m->above = gr_read_u64(&in->reader);
+        m->context = gr_field_read_context(in);
+        m->record = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
+        m->shown = gr_read_block(&in->reader, GR_NUMBER_TEXT_BYTES);
+        return;
+    case GR_MSG_DELTA:
+        read_delta(in, m);
+        return;
+    case GR_MSG_ACK:
+        m->durable = gr_field_read_u8(in, 1);
+        return;
+    case GR_MSG_READ:
+        read_read(in, version, m);
+        return;
+    case GR_MSG_STATE:
+        in->parts = true;
+        m->record = gr_field_read_record(in, GR_FIELD_VALUES_ANY);
+        return;
+    case GR_MSG_REPAIR:
+        m->record = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
+        return;
+    case GR_MSG_SCAN:
+        m->partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
+        m->cursor = gr_field_read_varint(in, GR_CURSOR_END);
+        m->limit = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
+        return;
+    case GR_MSG_PAGE:
+        read_page(in, version, m);
+        return;
+    case GR_MSG_COUNT:
+        gr_frame_read_partitions(in, m);
+        return;
+    case GR_MSG_COUNTED:
+        m->count = read_count(in);
+        m->mixture = version >= 5 ? gr_read_u8(&in->reader) : 0;
+        return;
+    default:
+        gr_frame_read_flush(in, m);
+    }
+}
+
+// Head, to be filled in, version and type.
+static void begin(struct gr_writer *out, uint8_t version, uint8_t type)
+{
+    gr_write_u32(out, 0);
+    gr_write_u32(out, 0);
+    gr_write_u8(out, version);
+    gr_write_u8(out, type);
+}
+
+// Fills in the head of the frame that begins at `start`, or takes it back (frame-2).
+static void finish(struct gr_writer *out, size_t start)
+{
+    if (out->size - start > GR_FRAME_BYTES_MAX)
+        out->bad = true;
+    if (out->bad) {
+        out->size = start;
+        return;
+    }
+    struct gr_bytes body =
+        gr_bytes(out->data + start + GR_FRAME_HEAD_BYTES, out->size - start - GR_FRAME_HEAD_BYTES);
+    uint32_t head[2] = {(uint32_t)body.size, checksum_of(body)};
+    for (int i = 0; i < GR_FRAME_HEAD_BYTES; i++)
+        out->data[start + (size_t)i] = (uint8_t)(head[i / 4] >> (8 * (i % 4)));
+}
+
+// ---- messages in a frame -----------------------------------------------------------------------
+//
+// The first says whose it is and when it was said; those behind it go on from there.
+
+static bool joins(const struct gr_writer *out, const struct gr_frame_open *frame, uint8_t version,
+    const struct gr_message *m)
+{
+    return frame->open && version >= 5 && out->size - frame->start < JOIN_BYTES_MAX &&
+           m->run == frame->run && m->to == frame->to && m->sequence == frame->sequence + 1 &&
+           m->hybrid >= frame->hybrid;
+}
+
+// Whole, or not at all: then `out` is bad.
+static bool write_message(struct gr_writer *out, const struct gr_frame_open *frame, uint8_t version,
+    const struct gr_message *m)
+{
+    bool floors = version >= 5 && m->floors.count > 0;
+    uint8_t type = (uint8_t)(m->type | (floors ? TYPE_FLOORS : 0));
+    size_t start = out->size;
+    if (frame->open) {
+        gr_write_u8(out, type);
+        gr_write_varint(out, m->id);
+        gr_write_varint(out, m->hybrid - frame->hybrid);
+    } else {
+        begin(out, version, type);
+        gr_write_varint(out, m->id);
+        gr_write_u64(out, m->run);
+        gr_write_u64(out, m->to);
+        gr_write_varint(out, m->sequence);
+        gr_write_u64(out, m->hybrid);
+    }
+    gr_write_varint(out, m->deadline_ms);
+    struct gr_field_out fields;
+    gr_field_out_init(&fields, out, GR_FRAME_ITEMS_MAX);
+    write_fields(&fields, version, m);
+    if (floors)
+        gr_frame_write_floors(&fields, &m->floors);
+    gr_field_out_deinit(&fields);
+    if (out->size - frame->start > GR_FRAME_BYTES_MAX)
+        out->bad = true;
+    if (out->bad)
+        out->size = start;
+    return !out->bad;
+}
+
+void gr_frame_close(struct gr_writer *out, struct gr_frame_open *frame)
+{
+    if (frame->open)
+        finish(out, frame->start);
+    frame->open = false;
+}
+
+void gr_frame_add(
+    struct gr_writer *out, struct gr_frame_open *frame, uint8_t version, const struct gr_message *m)
+{
+    gr_assert(m->type >= GR_MSG_FORWARD && m->type < GR_MSG_TYPE_COUNT);
+    gr_assert(m->status < GR_ERR_COUNT);
+    gr_assert(version >= GR_FRAME_VERSION_MIN && version <= GR_FRAME_VERSION);
+    if (out->bad)
+        return;
+    if (!joins(out, frame, version, m) || !write_message(out, frame, version, m)) {
+        out->bad = false; // it may fit into a frame of its own
+        gr_frame_close(out, frame);
+        frame->start = out->size;
+        if (!write_message(out, frame, version, m))
+            return;
+    }
+    *frame = (struct gr_frame_open){true, frame->start, m->run, m->to, m->sequence, m->hybrid};
+}
+
+void gr_frame_encode(struct gr_writer *out, uint8_t version, const struct gr_message *m)
+{
+    struct gr_frame_open frame = {0};
+    gr_frame_add(out, &frame, version, m);
+    gr_frame_close(out, &frame);
+}
+
+void gr_frame_talk(struct gr_writer *out, uint8_t version, const struct gr_talk *talk)
+{
+    if (out->bad)
+        return;
+    size_t start = out->size;
+    begin(out, version, TYPE_TALK);
+    gr_talk_encode(out, talk);
+    finish(out, start);
+}
+
+bool gr_frame_is_talk(struct gr_bytes frame_body, uint8_t version, struct gr_bytes *ret_talk)
+{
+    struct gr_reader reader = gr_reader_of(frame_body);
+    bool same = gr_read_u8(&reader) == version;
+    if (gr_read_u8(&reader) != TYPE_TALK || !same || reader.bad)
+        return false;
+    *ret_talk = gr_read_bytes(&reader, gr_reader_left(&reader));
+    return true;
+}
+
+void gr_frame_keepalive(struct gr_writer *out)
+{
+    if (gr_writer_reserve(out, GR_FRAME_HEAD_BYTES) == NULL)
+        return;
+    gr_write_u32(out, 0);
+    gr_write_u32(out, checksum_of(gr_bytes(NULL, 0)));
+}
+
+enum gr_err gr_frame_split(
+    struct gr_bytes input, size_t frame_bytes_max, struct gr_bytes *ret_body, size_t *ret_consumed)
+{
+    *ret_consumed = 0;
+    if (input.size < GR_FRAME_HEAD_BYTES)
+        return GR_ERR_NOT_FOUND;
+    struct gr_reader reader = gr_reader_of(input);
+    size_t length = gr_read_u32(&reader);
+    uint32_t checksum = gr_read_u32(&reader);
+    size_t whole = length + GR_FRAME_HEAD_BYTES;
+    bool keepalive = length == 0;
+    if ((length < BODY_BYTES_MIN && !keepalive) ||
+        whole > GR_MIN(frame_bytes_max, (size_t)GR_FRAME_BYTES_MAX))
+        return GR_ERR_MALFORMED;
+    if (input.size >= whole) {
+        struct gr_bytes body = gr_read_bytes(&reader, length);
+        if (checksum_of(body) != checksum)
+            return GR_ERR_MALFORMED;
+        *ret_body = body;
+        *ret_consumed = whole;
+        return GR_OK;
+    }
+    *ret_consumed = whole;
+    return GR_ERR_NOT_FOUND;
+}
+
+// Version and type are there.
+static void read_first(
+    struct gr_frame_messages *from, struct gr_reader *reader, struct gr_message *m)
+{
+    m->id = gr_read_varint(reader);
+    m->run = from->run = gr_read_u64(reader);
+    m->to = from->to = gr_read_u64(reader);
+    m->sequence = from->sequence = gr_read_varint(reader);
+    m->hybrid = from->hybrid = gr_read_u64(reader);
+}
+
+static void read_further(
+    struct gr_frame_messages *from, struct gr_reader *reader, struct gr_message *m)
+{
+    m->id = gr_read_varint(reader);
+    uint64_t later = gr_read_varint(reader);
+    if (later > UINT64_MAX - from->hybrid || from->sequence == UINT64_MAX)
+        gr_reader_fail(reader);
+    m->run = from->run;
+    m->to = from->to;
+    m->sequence = ++from->sequence;
+    m->hybrid = from->hybrid += later;
+}
+
+enum gr_err gr_frame_next(
+    struct gr_frame_messages *from, struct gr_arena *arena, struct gr_message *ret)
+{
+    gr_assert(from->version >= GR_FRAME_VERSION_MIN && from->version <= GR_FRAME_VERSION);
+    if (from->left.size == 0)
+        return from->begun ? GR_ERR_NOT_FOUND : GR_ERR_MALFORMED;
+    struct gr_field_in in;
+    gr_field_in_init(&in, from->left, arena, GR_FRAME_ITEMS_MAX);
+    struct gr_reader *reader = &in.reader;
+    bool first = !from->begun, same = !first || gr_read_u8(reader) == from->version;
+    uint8_t type = gr_read_u8(reader);
+    from->begun = true;
+    from->left = gr_bytes(NULL, 0);
+    if (!same || reader->bad || type < GR_MSG_FORWARD || type == TYPE_TALK)
+        return GR_ERR_MALFORMED;
+    bool floors = from->version >= 5 && type > TYPE_FLOORS;
+    type -= floors ? TYPE_FLOORS : 0;
+    if (type >= GR_MSG_TYPE_COUNT)
+        return GR_ERR_FORMAT;
+    *ret = (struct gr_message){.type = (enum gr_message_type)type};
+    if (first)
+        read_first(from, reader, ret);
+    else
+        read_further(from, reader, ret);
+    ret->deadline_ms = (uint32_t)gr_field_read_varint(&in, UINT32_MAX);
+    read_fields(&in, from->version, ret);
+    if (floors)
+        ret->floors = gr_frame_read_floors(&in);
+    if (reader->bad || (from->version < 5 && !gr_reader_done(reader)))
+        return GR_ERR_MALFORMED;
+    from->left = gr_bytes(reader->at, gr_reader_left(reader));
+    return GR_OK;
+}
+
+enum gr_err gr_frame_decode(
+    struct gr_bytes frame_body, uint8_t version, struct gr_arena *arena, struct gr_message *ret)
+{
+    struct gr_frame_messages from = {.left = frame_body, .version = version};
+    struct gr_message m;
+    enum gr_err err = gr_frame_next(&from, arena, &m);
+    if (err == GR_OK && from.left.size > 0)
+        return GR_ERR_MALFORMED;
+    if (err == GR_OK)
+        *ret = m;
+    return err;
+}

@@ -1,0 +1,59 @@
+// The messages of a flush, and floors, as bytes; the rules are those of frame.c.
+//
+// Owns nothing.
+#include "wire/peer/frame_inside.h"
+
+enum { FLOOR_BYTES_MIN = 6 }; // partition, bucket, a clock with one row
+
+void gr_frame_write_flush(struct gr_field_out *out, const struct gr_message *m)
+{
+    gr_assert(m->type >= GR_MSG_BOOKS && m->type <= GR_MSG_FLOOR);
+    if (m->type != GR_MSG_FLOOR)
+        gr_write_u8(out->writer, m->bare);
+    if (m->type != GR_MSG_BOOKED)
+        return;
+    gr_assert(m->clock_count == m->partition_count);
+    gr_frame_write_partitions(out, m);
+    for (uint32_t i = 0; i < m->clock_count; i++)
+        gr_field_write_clock(out, &m->clock_list[i]);
+}
+
+void gr_frame_read_flush(struct gr_field_in *in, struct gr_message *m)
+{
+    gr_assert(m->type >= GR_MSG_BOOKS && m->type <= GR_MSG_FLOOR);
+    m->bare = m->type != GR_MSG_FLOOR && gr_field_read_u8(in, 1);
+    if (m->type != GR_MSG_BOOKED)
+        return;
+    gr_frame_read_partitions(in, m);
+    struct gr_clock *clock = gr_arena_array(in->arena, struct gr_clock, m->partition_count);
+    for (uint32_t i = 0; i < m->partition_count; i++)
+        clock[i] = gr_field_read_clock(in);
+    m->clock_list = clock;
+    m->clock_count = m->partition_count;
+}
+
+void gr_frame_write_floors(struct gr_field_out *out, const struct gr_floors *floors)
+{
+    gr_field_spend(out, floors->count);
+    gr_write_varint(out->writer, floors->count);
+    for (uint32_t i = 0; i < floors->count; i++) {
+        gr_write_varint(out->writer, floors->floor[i].partition);
+        gr_write_block(out->writer, floors->floor[i].bucket);
+        gr_field_write_clock(out, &floors->floor[i].below);
+    }
+}
+
+struct gr_floors gr_frame_read_floors(struct gr_field_in *in)
+{
+    struct gr_floors floors = {.count = gr_field_read_count(in, FLOOR_BYTES_MIN)};
+    floors.floor = gr_arena_array(in->arena, struct gr_floor, floors.count);
+    for (struct gr_floor *floor = floors.floor; floor < floors.floor + floors.count; floor++) {
+        *floor = (struct gr_floor){
+            .partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1)};
+        floor->bucket = gr_read_block(&in->reader, GR_BUCKET_BYTES_MAX);
+        floor->below = gr_field_read_clock(in);
+        if (floor->below.count == 0)
+            gr_reader_fail(&in->reader);
+    }
+    return floors;
+}

@@ -1,0 +1,26 @@
+// Shared by frame.c, frame_elder.c and frame_entropy.c.
+#ifndef GR_WIRE_FRAME_INSIDE_H
+#define GR_WIRE_FRAME_INSIDE_H
+
+#include "wire/field.h"
+#include "wire/peer/frame.h"
+
+// What PROBED, COVER, COVERED and COUNT have: partition list.
+void gr_frame_write_partitions(struct gr_field_out *out, const struct gr_message *m);
+void gr_frame_read_partitions(struct gr_field_in *in, struct gr_message *m);
+
+// What a message of anti-entropy (PROBE to WITNESS) has behind its status and its key.
+void gr_frame_write_entropy(struct gr_field_out *out, uint8_t version, const struct gr_message *m);
+void gr_frame_read_entropy(struct gr_field_in *in, uint8_t version, struct gr_message *m);
+
+// What FORWARD, FORWARDED and ACKED have there.
+void gr_frame_write_elder(struct gr_field_out *out, const struct gr_message *m);
+void gr_frame_read_elder(struct gr_field_in *in, struct gr_message *m);
+
+// frame_flush.c: BOOKS, BOOKED and FLOOR; and the floors behind any message.
+void gr_frame_write_flush(struct gr_field_out *out, const struct gr_message *m);
+void gr_frame_read_flush(struct gr_field_in *in, struct gr_message *m);
+void gr_frame_write_floors(struct gr_field_out *out, const struct gr_floors *floors);
+struct gr_floors gr_frame_read_floors(struct gr_field_in *in);
+
+#endif
