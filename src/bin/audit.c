@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "bin/ask.h"
-#include "shell/file.h"
+#include "shell/os/file.h"
 
 struct event {
     const struct gramme_reply *fields; // of its node's client

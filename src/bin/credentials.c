@@ -11,9 +11,9 @@
 #include <sys/stat.h>
 
 #include "bin/ask.h"
-#include "shell/config.h"
-#include "shell/file.h"
-#include "shell/lines.h"
+#include "shell/config/config.h"
+#include "shell/os/file.h"
+#include "shell/os/lines.h"
 
 enum key { AT, USER, PASSWORD, TLS_CA, KEYS };
 enum { FILE_BYTES_MAX = 16 << 10 };

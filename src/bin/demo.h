@@ -7,7 +7,7 @@
 #include <sys/types.h>
 
 #include "bin/verb.h"
-#include "shell/cluster.h"
+#include "shell/config/cluster.h"
 
 enum {
     GR_DEMO_NODES_MAX = 32,

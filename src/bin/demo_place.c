@@ -23,9 +23,9 @@
 
 #include "bin/credentials.h"
 #include "bin/demo.h"
-#include "shell/config.h"
-#include "shell/datadir.h"
-#include "shell/setup.h"
+#include "shell/config/config.h"
+#include "shell/config/datadir.h"
+#include "shell/security/setup.h"
 
 enum { PORT_STEP = 100, PORT_PEER = 11, PORT_DEFAULT = 7379, PARTITIONS = 1024, ASK_MS = 2000 };
 

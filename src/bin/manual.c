@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "bin/verb.h"
-#include "shell/config.h"
+#include "shell/config/config.h"
 
 static const char description[] =
     "Gramme keeps keys and values on several nodes. Any node takes any request, reads and writes go\n"

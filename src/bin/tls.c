@@ -6,9 +6,9 @@
 #include "bin/ask.h"
 #include "bin/credentials.h"
 #include "bin/output.h"
-#include "shell/config.h"
-#include "shell/datadir.h"
-#include "shell/setup.h"
+#include "shell/config/config.h"
+#include "shell/config/datadir.h"
+#include "shell/security/setup.h"
 #include "wire/peer/join.h"
 
 // ---- tls init --------------------------------------------------------------------------------

@@ -8,8 +8,8 @@
 
 #include "bin/output.h"
 #include "bin/verb.h"
-#include "shell/config.h"
-#include "shell/verify.h"
+#include "shell/config/config.h"
+#include "shell/storage/verify.h"
 
 enum { EXIT_SOUND = 0, EXIT_DAMAGED = 1, EXIT_UNKNOWN = 2, FINDINGS_SHOWN_MAX = 1000 };
 

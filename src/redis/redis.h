@@ -147,7 +147,7 @@ struct gr_audit_event {
 enum gr_guard_ask { GR_GUARD_AUDIT, GR_GUARD_TOKEN, GR_GUARD_CA, GR_GUARD_ROTATE, GR_GUARD_RETIRE };
 enum { GR_GUARD_WHY_BYTES = 512 };
 
-// Who keeps users, certificates and the audit (shell/guard.h). Where one returns false, `why` has an error with its
+// Who keeps users, certificates and the audit (shell/security/guard.h). Where one returns false, `why` has an error with its
 // first word, which is ERR if nothing was done.
 struct gr_redis_guard {
     // False: gr_redis_hashed brings it, later. Logins are slowed down and put on record there.
@@ -175,7 +175,7 @@ struct gr_script_news {
     struct gr_bytes text; // DONE: its reply, in RESP. FAILED: an error, with its first word
 };
 
-// Who keeps and runs scripts (shell/script.h). A name is the SHA-1 of the source, in lower case.
+// Who keeps and runs scripts (shell/lua/script.h). A name is the SHA-1 of the source, in lower case.
 struct gr_redis_scripts {
     void *host;
     // False: `why` (GR_SCRIPT_WHY_BYTES) has an error.

@@ -1,4 +1,4 @@
-// The Redis face: EVAL and SCRIPT. The host runs the Lua (shell/script.c).
+// The Redis face: EVAL and SCRIPT. The host runs the Lua (shell/lua/script.c).
 //
 // To its session a script is where commands come from for a while (redis-7). Each is one of ours and waits for its
 // quorum, while the node serves others; its reply goes to the script instead of the client.

@@ -6,9 +6,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "shell/address.h"
 #include "shell/inside.h"
-#include "shell/log.h"
+#include "shell/os/address.h"
+#include "shell/os/log.h"
 #include "shell/server.h"
 #include "wire/mac.h"
 

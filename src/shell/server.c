@@ -34,10 +34,10 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#include "shell/address.h"
 #include "shell/inside.h"
-#include "shell/log.h"
-#include "shell/switch.h"
+#include "shell/membership/switch.h"
+#include "shell/os/address.h"
+#include "shell/os/log.h"
 #include "store/dir.h"
 #include "wire/mac.h"
 

@@ -6,7 +6,7 @@
 #ifndef GR_SHELL_SERVER_H
 #define GR_SHELL_SERVER_H
 
-#include "shell/config.h"
+#include "shell/config/config.h"
 
 // What the program ends with.
 enum gr_server_exit {

@@ -26,7 +26,7 @@
 // large values does not keep the others from their sockets; client_memory for what waits.
 
 #include "shell/inside.h"
-#include "shell/log.h"
+#include "shell/os/log.h"
 
 enum {
     ROUNDS_MAX = 16,

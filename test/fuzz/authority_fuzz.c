@@ -1,6 +1,6 @@
 // The cluster's CA as a fact, while it is being replaced: each three bytes of the input say where it is changed and how,
 // and two more where it ends. Whatever is taken has the cluster's key, and can sign.
-#include "shell/authority.h"
+#include "shell/security/authority.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,5 +1,5 @@
 // Engine `rocksdb` with many tables below level 0, each of which begins with a damaged block in
-// turn: a scan never passes over what it cannot read, and a walk (shell/rows.h) keeps the rest.
+// turn: a scan never passes over what it cannot read, and a walk (shell/storage/rows.h) keeps the rest.
 //
 // A scan goes from table to table there, and RocksDB 7.8 can lose the error of the next one's first
 // block in between: rocksdb-6.
@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
-#include "shell/rows.h"
+#include "shell/storage/rows.h"
 #include "test/hooks.h"
 #include "test/store/support.h"
 

@@ -1,11 +1,11 @@
-// shell/address.h: what is an address, and which ones only this machine can reach.
+// shell/os/address.h: what is an address, and which ones only this machine can reach.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <string.h>
 
 #include <cmocka.h>
 
-#include "shell/address.h"
+#include "shell/os/address.h"
 
 static void test_parse(void **state)
 {

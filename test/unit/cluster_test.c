@@ -1,4 +1,4 @@
-// shell/cluster.h: what is written is read back, and whatever is wrong is refused with its line.
+// shell/config/cluster.h: what is written is read back, and whatever is wrong is refused with its line.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "shell/cluster.h"
+#include "shell/config/cluster.h"
 #include "test/hooks.h"
 
 static char dir[64], path[96], why[512];

@@ -1,4 +1,4 @@
-// shell/config.h: what each source sets, which one wins, and what errors say.
+// shell/config/config.h: what each source sets, which one wins, and what errors say.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "shell/config.h"
+#include "shell/config/config.h"
 
 static struct gr_config config;
 static char why[GR_WHY_BYTES];

@@ -1,4 +1,4 @@
-// shell/datadir.h: one process, one cluster, one member, one engine; and a new actor for each run.
+// shell/config/datadir.h: one process, one cluster, one member, one engine; and a new actor for each run.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/bytes.h"
-#include "shell/datadir.h"
+#include "shell/config/datadir.h"
 #include "test/hooks.h"
 #include "wire/disk/disk.h"
 

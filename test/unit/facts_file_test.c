@@ -1,4 +1,4 @@
-// shell/facts.h: what was known is known again; a file that is not what was written is noticed,
+// shell/membership/facts.h: what was known is known again; a file that is not what was written is noticed,
 // wherever it differs (shell/facts-1).
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,8 +13,8 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/random.h"
-#include "shell/facts.h"
-#include "shell/file.h"
+#include "shell/membership/facts.h"
+#include "shell/os/file.h"
 #include "test/hooks.h"
 
 static char dir[64], path[96], why[600];

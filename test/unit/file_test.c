@@ -1,4 +1,4 @@
-// shell/file.h: whole files, written so that a reader sees the old one or the new one; and the
+// shell/os/file.h: whole files, written so that a reader sees the old one or the new one; and the
 // texts that settings are made of.
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "shell/file.h"
+#include "shell/os/file.h"
 #include "test/hooks.h"
 
 static char dir[64], path[96], why[512];

@@ -1,4 +1,4 @@
-// shell/log.h: what repeats itself does not fill the disk, and hides nothing else.
+// shell/os/log.h: what repeats itself does not fill the disk, and hides nothing else.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/base.h"
-#include "shell/log.h"
+#include "shell/os/log.h"
 
 static const uint64_t minute = 60000;
 

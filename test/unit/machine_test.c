@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "shell/machine.h"
+#include "shell/os/machine.h"
 
 static char root[] = "/tmp/gramme-machine-XXXXXX";
 

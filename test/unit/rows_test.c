@@ -1,4 +1,4 @@
-// shell/rows.h: every row that can be read is visited once, in order, whatever lies between.
+// shell/storage/rows.h: every row that can be read is visited once, in order, whatever lies between.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/bytes.h"
-#include "shell/rows.h"
+#include "shell/storage/rows.h"
 #include "test/hooks.h"
 
 enum { ROWS = 1000, BAD_MAX = 4 };

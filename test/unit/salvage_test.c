@@ -1,4 +1,4 @@
-// shell/salvage.h over RocksDB in a directory of its own: what is kept of a damaged store, and that
+// shell/storage/salvage.h over RocksDB in a directory of its own: what is kept of a damaged store, and that
 // a salvage goes on wherever it was broken off.
 #include <dirent.h>
 #include <setjmp.h>
@@ -12,9 +12,9 @@
 #include <cmocka.h>
 
 #include "base/bytes.h"
-#include "shell/log.h"
-#include "shell/salvage.h"
-#include "shell/verify.h"
+#include "shell/os/log.h"
+#include "shell/storage/salvage.h"
+#include "shell/storage/verify.h"
 #include "test/hooks.h"
 #include "wire/disk/disk.h"
 

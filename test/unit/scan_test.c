@@ -1,4 +1,4 @@
-// shell/scan.h: pages of hints from a store, and what a node is fed of them at the start. Pages of
+// shell/storage/scan.h: pages of hints from a store, and what a node is fed of them at the start. Pages of
 // records and indices are in storage_test.c.
 #include <setjmp.h>
 #include <stdarg.h>
@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "shell/scan.h"
+#include "shell/storage/scan.h"
 #include "test/hooks.h"
 #include "wire/disk/disk.h"
 

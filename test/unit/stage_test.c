@@ -176,7 +176,7 @@ static bool are_equal(const struct gr_staged *a, const struct gr_staged *b, bool
     return equal;
 }
 
-// A fact as a node has it: what is staged, and whether it answers for it (shell/staged.c).
+// A fact as a node has it: what is staged, and whether it answers for it (shell/membership/staged.c).
 struct desk {
     struct gr_sheet sheet;
     bool answers;

@@ -1,4 +1,4 @@
-// shell/storage.h over an engine that reports damage: the run ends with it; a row whose own sum is
+// shell/storage/storage.h over an engine that reports damage: the run ends with it; a row whose own sum is
 // wrong is an answer like any other.
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "shell/log.h"
-#include "shell/storage.h"
+#include "shell/os/log.h"
+#include "shell/storage/storage.h"
 #include "test/hooks.h"
 #include "wire/disk/disk.h"
 

@@ -1,4 +1,4 @@
-// Scans through shell/storage.h: pages of records and indexes, and what a node is loaded with.
+// Scans through shell/storage/storage.h: pages of records and indexes, and what a node is loaded with.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "shell/log.h"
-#include "shell/storage.h"
+#include "shell/os/log.h"
+#include "shell/storage/storage.h"
 #include "test/hooks.h"
 #include "test/unit/storage_parts.h"
 #include "wire/disk/disk.h"

@@ -6,7 +6,7 @@
 #include <stdatomic.h>
 #include <uv.h>
 
-#include "shell/storage.h"
+#include "shell/storage/storage.h"
 #include "test/hooks.h"
 
 struct faulty {

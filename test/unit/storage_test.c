@@ -1,4 +1,4 @@
-// shell/storage.h over the memory engine, and over an engine that stalls, fails and waits when
+// shell/storage/storage.h over the memory engine, and over an engine that stalls, fails and waits when
 // told.
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "shell/log.h"
-#include "shell/storage.h"
+#include "shell/os/log.h"
+#include "shell/storage/storage.h"
 #include "test/hooks.h"
 #include "test/unit/storage_parts.h"
 #include "wire/disk/disk.h"

@@ -1,4 +1,4 @@
-// shell/writes.h: a sync that fails is logged as such, whoever meets the broken store first.
+// shell/storage/writes.h: a sync that fails is logged as such, whoever meets the broken store first.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "shell/writes.h"
+#include "shell/storage/writes.h"
 
 // A store that its first sync breaks. That sync returns when the test says so.
 struct fragile {

@@ -30,7 +30,7 @@
 //     -words of all-> the horizon rises
 //
 // Who calls, and how a store that was put back to an older copy is kept from signing with an actor
-// that is over, is the host's business (shell/called.c).
+// that is over, is the host's business (shell/membership/called.c).
 //
 // Owns: node->horizon, and a word of each member. Bounds: those.
 #include "core/replica/replica.h"

@@ -15,7 +15,7 @@ enum {
     GR_USER_SELECTORS_MAX = 16,
 };
 
-// The SHA-256 of a password, or the slow hash that the host makes of that (shell/password.h).
+// The SHA-256 of a password, or the slow hash that the host makes of that (shell/security/password.h).
 struct gr_digest {
     uint8_t byte[32];
 };

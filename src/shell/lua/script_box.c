@@ -1,0 +1,268 @@
+// The sandbox of a script: the libraries that Redis gives it, less what could leave it or hold up the loop.
+//
+//   script_box-1  A script reaches no file, no clock and no other script, and loads no code.
+//   script_box-2  Lua counts no steps inside a function of C. So those that can work for long on little memory are
+//       asked first how long, or are given something to call that counts.
+//
+// Owns nothing. Bounds: below.
+#include <lualib.h>
+#include <string.h>
+
+#include "shell/lua/script_inside.h"
+
+int luaopen_cjson(lua_State *lua);
+int luaopen_bit(lua_State *lua);
+
+enum {
+    PATTERN_BYTES_MAX = 4096,
+    MATCH_STEPS_MAX = 100000000,
+    JSON_DEPTH_MAX = 1000,
+    JSON_BYTES_MAX = 8 << 20,
+    UNPACK_MAX = 8000
+};
+
+// Calls the function that this one stands before.
+static int go_on(lua_State *lua)
+{
+    lua_pushvalue(lua, lua_upvalueindex(1));
+    lua_insert(lua, 1);
+    lua_call(lua, lua_gettop(lua) - 1, LUA_MULTRET);
+    gr_script_work(lua, 1);
+    return lua_gettop(lua);
+}
+
+// `before` takes the place of that function of the table on the stack.
+static void guard(lua_State *lua, const char *name, lua_CFunction before)
+{
+    lua_getfield(lua, -1, name);
+    lua_pushcclosure(lua, before, 1);
+    lua_setfield(lua, -2, name);
+}
+
+// ---- script_box-2 ----------------------------------------------------------------------------
+
+// Behind the single character, class or set that begins there.
+static const char *item_end(const char *at)
+{
+    if (*at != '[')
+        return at + (at[0] == '%' && at[1] != 0 ? 2 : 1);
+    at += at[1] == '^' ? 2 : 1;
+    for (bool first = true; *at != 0 && (first || *at != ']'); first = false)
+        at += at[0] == '%' && at[1] != 0 ? 2 : 1;
+    return at + (*at == ']');
+}
+
+// At worst a match tries each way to spread the text over its start and the repetitions that something follows.
+static double match_steps(const char *pattern, size_t size)
+{
+    double ways = pattern[0] == '^' ? 1 : (double)size + 1;
+    int spread = pattern[0] != '^', items = 1;
+    for (const char *at = pattern + (pattern[0] == '^'); *at != 0; items++) {
+        bool balanced = at[0] == '%' && at[1] == 'b' && at[2] != 0 && at[3] != 0;
+        bool runs = balanced || (at[0] == '%' && at[1] >= '1' && at[1] <= '9');
+        bool single = !runs && *at != '(' && *at != ')';
+        at = balanced ? at + 4 : item_end(at);
+        ways *= single && *at == '?' ? 2 : 1;
+        bool repeats = single && *at != 0 && strchr("*+-", *at) != NULL;
+        at += repeats || (single && *at == '?');
+        if (runs || (repeats && at[strspn(at, ")")] != 0)) {
+            spread++;
+            ways *= (double)size / spread + 1;
+        }
+    }
+    return ways * items;
+}
+
+static int check_match(lua_State *lua, bool plain)
+{
+    size_t size, pattern_size;
+    luaL_checklstring(lua, 1, &size);
+    const char *pattern = luaL_checklstring(lua, 2, &pattern_size);
+    if (pattern_size > PATTERN_BYTES_MAX ||
+        (!plain && match_steps(pattern, size) > MATCH_STEPS_MAX))
+        return luaL_error(lua,
+            "this pattern could take too long on a text of %d bytes; begin it with ^, or use fewer repetitions",
+            (int)size);
+    return go_on(lua);
+}
+
+static int before_match(lua_State *lua)
+{
+    return check_match(lua, false);
+}
+
+static int before_find(lua_State *lua)
+{
+    return check_match(lua, lua_toboolean(lua, 4));
+}
+
+// All its memory at once, so that too much is refused at once.
+static int repeat(lua_State *lua)
+{
+    size_t size;
+    const char *piece = luaL_checklstring(lua, 1, &size);
+    double times = luaL_checknumber(lua, 2);
+    size_t all = times >= 1 ? size * (size_t)GR_MIN(times, (double)GR_SCRIPT_BYTES_MAX) : 0;
+    char *text = lua_newuserdata(lua, all);
+    memcpy(text, piece, GR_MIN(size, all));
+    for (size_t done = size; done < all; done *= 2) {
+        memcpy(text + done, text, GR_MIN(done, all - done));
+        gr_script_work(lua, 1);
+    }
+    lua_pushlstring(lua, text, all);
+    return 1;
+}
+
+static int less(lua_State *lua)
+{
+    if (!lua_isnil(lua, lua_upvalueindex(1)))
+        return go_on(lua);
+    gr_script_work(lua, 1);
+    lua_pushboolean(lua, lua_lessthan(lua, 1, 2));
+    return 1;
+}
+
+static int before_sort(lua_State *lua)
+{
+    lua_settop(lua, 2);
+    lua_pushcclosure(lua, less, 1);
+    return go_on(lua);
+}
+
+// A few entries can make a table seem that long.
+static int before_shift(lua_State *lua)
+{
+    luaL_checktype(lua, 1, LUA_TTABLE);
+    double at = lua_gettop(lua) > 2 ? luaL_checknumber(lua, 2) : 1;
+    if (!(at >= 0 && at < GR_SCRIPT_BYTES_MAX) || lua_objlen(lua, 1) > GR_SCRIPT_BYTES_MAX / 16)
+        return luaL_error(lua, "position out of bounds");
+    return go_on(lua);
+}
+
+static int before_unpack(lua_State *lua)
+{
+    luaL_checktype(lua, 1, LUA_TTABLE);
+    if ((int64_t)luaL_optint(lua, 3, (int)lua_objlen(lua, 1)) - luaL_optint(lua, 2, 1) >=
+        UNPACK_MAX)
+        return luaL_error(lua, "too many results to unpack");
+    return go_on(lua);
+}
+
+static int before_hex(lua_State *lua)
+{
+    double digits = luaL_optnumber(lua, 2, 8);
+    lua_settop(lua, 1);
+    lua_pushnumber(lua, digits < -8 ? -8 : digits < 8 ? digits : 8);
+    return go_on(lua);
+}
+
+// cjson writes into memory of its own, and a table that stands in many places is written as often.
+static void weigh(lua_State *lua, int depth, size_t *bytes)
+{
+    *bytes += 4 + (lua_type(lua, -1) == LUA_TSTRING ? lua_objlen(lua, -1) : 0);
+    if (*bytes > JSON_BYTES_MAX || depth > JSON_DEPTH_MAX || !lua_checkstack(lua, 3))
+        luaL_error(lua, "Cannot serialise, over %d MiB or excessive nesting", JSON_BYTES_MAX >> 20);
+    if (!lua_istable(lua, -1))
+        return;
+    for (lua_pushnil(lua); lua_next(lua, -2); weigh(lua, depth + 1, bytes)) {
+        gr_script_work(lua, 1);
+        weigh(lua, depth + 1, bytes);
+        lua_pop(lua, 1);
+    }
+}
+
+static int before_encode(lua_State *lua)
+{
+    size_t bytes = 0;
+    luaL_checkany(lua, 1);
+    weigh(lua, 0, &bytes);
+    return go_on(lua);
+}
+
+// ---- globals ---------------------------------------------------------------------------------
+
+// Without its settings, which would undo what `weigh` relies on.
+static void push_json(lua_State *lua)
+{
+    static const char *const kept[] = {"encode", "decode", "null"};
+    lua_pushcfunction(lua, luaopen_cjson);
+    lua_call(lua, 0, 1);
+    lua_newtable(lua);
+    for (size_t i = 0; i < GR_COUNT(kept); i++) {
+        lua_getfield(lua, -2, kept[i]);
+        lua_setfield(lua, -2, kept[i]);
+    }
+    guard(lua, "encode", before_encode);
+    guard(lua, "decode", go_on);
+}
+
+// cjson takes longer to open than most scripts run.
+static int on_unknown(lua_State *lua)
+{
+    const char *name = luaL_checkstring(lua, 2);
+    if (strcmp(name, "cmsgpack") == 0 || strcmp(name, "struct") == 0)
+        return luaL_error(lua, "%s is not offered; use cjson", name);
+    if (strcmp(name, "cjson") != 0)
+        return luaL_error(lua, "Script attempted to access nonexistent global variable '%s'", name);
+    push_json(lua);
+    lua_pushvalue(lua, 2);
+    lua_pushvalue(lua, -2);
+    lua_rawset(lua, LUA_GLOBALSINDEX);
+    return 1;
+}
+
+static int on_new(lua_State *lua)
+{
+    return luaL_error(lua, "Attempt to modify a readonly table");
+}
+
+// Leaves it on the stack, without the functions named.
+static void open_library(lua_State *lua, lua_CFunction open, const char *const *without)
+{
+    lua_pushcfunction(lua, open);
+    lua_call(lua, 0, 1);
+    for (; without != NULL && *without != NULL; without++) {
+        lua_pushnil(lua);
+        lua_setfield(lua, -2, *without);
+    }
+}
+
+// As in Redis, the error of a command that is caught is its text.
+static int catch_error(lua_State *lua)
+{
+    int results = go_on(lua);
+    if (lua_toboolean(lua, 1) || !lua_istable(lua, 2))
+        return results;
+    lua_getfield(lua, 2, "err");
+    lua_remove(lua, lua_isstring(lua, 3) ? 2 : 3);
+    return 2;
+}
+
+void gr_box_open(lua_State *lua)
+{
+    open_library(lua, luaopen_base,
+        (const char *[]){"dofile", "loadfile", "load", "loadstring", "print", "newproxy", "getfenv",
+            "setfenv", "coroutine", NULL}); // script_box-1
+    guard(lua, "unpack", before_unpack);
+    guard(lua, "pcall", catch_error);
+    guard(lua, "collectgarbage", go_on);
+    open_library(lua, luaopen_string, (const char *[]){"dump", "gfind", NULL});
+    guard(lua, "find", before_find);
+    guard(lua, "match", before_match);
+    guard(lua, "gmatch", before_match);
+    guard(lua, "gsub", before_match);
+    guard(lua, "rep", repeat);
+    open_library(lua, luaopen_table, (const char *[]){"foreach", "foreachi", NULL});
+    guard(lua, "sort", before_sort);
+    guard(lua, "insert", before_shift);
+    guard(lua, "remove", before_shift);
+    guard(lua, "concat", go_on);
+    guard(lua, "maxn", go_on);
+    open_library(lua, luaopen_math, NULL);
+    open_library(lua, luaopen_bit, NULL);
+    guard(lua, "tohex", before_hex);
+    lua_newtable(lua);
+    guard(lua, "__index", on_unknown);
+    guard(lua, "__newindex", on_new);
+    lua_setmetatable(lua, LUA_GLOBALSINDEX);
+}

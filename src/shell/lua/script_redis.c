@@ -1,0 +1,302 @@
+// The library `redis` of a script, and how values pass between Lua and RESP.
+//
+// Source: redis.io/docs (Lua API reference); texts as redis-server 7.0 has them.
+//
+//   integer <-> number     bulk <-> string     array <-> table     nil <-> false     true -> 1
+//   status <-> {ok = ...}     error <-> {err = ...}
+//
+// Owns nothing. Bounds: DEPTH_MAX tables in a result; LOGS_MAX lines of a run.
+#include <stdio.h>
+#include <string.h>
+
+#include "shell/lua/script_inside.h"
+#include "shell/os/log.h"
+#include "wire/resp.h"
+#include "wire/resp_reply.h"
+
+enum { DEPTH_MAX = 64, LOGS_MAX = 100, TEXT_BYTES = 1024 };
+
+static struct gr_bytes bytes_at(lua_State *lua, int index)
+{
+    size_t size = 0;
+    const char *data = lua_tolstring(lua, index, &size);
+    return gr_bytes(data, size);
+}
+
+// One line of it, whatever it has.
+static void line_of(struct gr_bytes text, char ret[TEXT_BYTES])
+{
+    size_t size = GR_MIN(text.size, (size_t)TEXT_BYTES - 1);
+    for (size_t i = 0; i < size; i++)
+        ret[i] = (char)(text.data[i] < ' ' ? ' ' : text.data[i]);
+    ret[size] = 0;
+}
+
+// ---- from RESP -------------------------------------------------------------------------------
+
+static int push_named(lua_State *lua, const char *name, struct gr_bytes text)
+{
+    lua_createtable(lua, 0, 1);
+    lua_pushlstring(lua, (const char *)text.data, text.size);
+    lua_setfield(lua, -2, name);
+    return 1;
+}
+
+static void push_reply(lua_State *lua, const struct gr_reply *reply)
+{
+    luaL_checkstack(lua, 3, "a reply");
+    if (reply->type == GR_REPLY_SIMPLE || reply->type == GR_REPLY_ERROR)
+        push_named(lua, reply->type == GR_REPLY_SIMPLE ? "ok" : "err", reply->text);
+    else if (reply->type == GR_REPLY_INTEGER)
+        lua_pushnumber(lua, (double)reply->integer);
+    else if (reply->type == GR_REPLY_BULK)
+        lua_pushlstring(lua, (const char *)reply->text.data, reply->text.size);
+    else if (reply->type == GR_REPLY_ARRAY)
+        lua_createtable(lua, (int)reply->count, 0);
+    else
+        lua_pushboolean(lua, false);
+    for (uint32_t i = 0; i < reply->count; i++) {
+        push_reply(lua, &reply->value[i]);
+        lua_rawseti(lua, -2, (int)i + 1);
+    }
+}
+
+static bool refuse(lua_State *lua, const char *text)
+{
+    return !push_named(lua, "err", gr_bytes_text(text));
+}
+
+// Leaves the reply on the stack. False: it is an error.
+static bool ask(lua_State *lua)
+{
+    struct gr_arena *arena = &gr_script_of(lua)->arena;
+    int count = lua_gettop(lua);
+    size_t bytes = 0;
+    gr_arena_clear(arena);
+    struct gr_bytes *word = gr_arena_array(arena, struct gr_bytes, count);
+    if (count == 0)
+        return refuse(lua, "ERR Please specify at least one argument for this redis lib call");
+    for (int i = 0; i < count; i++) {
+        char number[32];
+        if (lua_type(lua, i + 1) == LUA_TNUMBER) {
+            snprintf(number, sizeof number, "%.17g", lua_tonumber(lua, i + 1));
+            word[i] = gr_arena_copy(arena, gr_bytes_text(number));
+        } else if (lua_type(lua, i + 1) == LUA_TSTRING) {
+            word[i] = bytes_at(lua, i + 1);
+        } else {
+            return refuse(lua, "ERR Lua redis lib command arguments must be strings or integers");
+        }
+        bytes += word[i].size;
+        if (word[i].size > GR_VALUE_BYTES_MAX || bytes > GR_SCRIPT_BYTES_MAX)
+            return refuse(lua, "ERR a value has at most 8 MiB, a command 32 MiB");
+    }
+    struct gr_bytes answer = gr_script_call(lua, word, (uint32_t)count);
+    struct gr_reply_parser parser;
+    const struct gr_reply *reply;
+    gr_reply_parser_init(&parser, arena, GR_SCRIPT_BYTES_MAX);
+    bool whole = gr_reply_parse(&parser, answer, &bytes, &reply) == GR_REPLY_WHOLE;
+    gr_reply_parser_deinit(&parser);
+    if (!whole)
+        return refuse(lua, "ERR the reply is too large for a script");
+    push_reply(lua, reply);
+    return reply->type != GR_REPLY_ERROR;
+}
+
+// ---- the library -----------------------------------------------------------------------------
+
+static int call(lua_State *lua)
+{
+    return ask(lua) ? 1 : lua_error(lua);
+}
+
+static int call_protected(lua_State *lua)
+{
+    (void)ask(lua);
+    return 1;
+}
+
+static int status_reply(lua_State *lua)
+{
+    if (lua_gettop(lua) != 1 || lua_type(lua, 1) != LUA_TSTRING)
+        return push_named(lua, "err", gr_bytes_text("ERR wrong number or type of arguments"));
+    return push_named(lua, "ok", bytes_at(lua, 1));
+}
+
+// An error has a first word for programs.
+static int error_reply(lua_State *lua)
+{
+    if (lua_gettop(lua) != 1 || lua_type(lua, 1) != LUA_TSTRING)
+        return status_reply(lua);
+    const char *text = lua_tostring(lua, 1);
+    lua_pushfstring(lua, "%s%s", strchr(text, ' ') == NULL ? "ERR " : "", text + (text[0] == '-'));
+    return push_named(lua, "err", bytes_at(lua, -1));
+}
+
+static int sha1hex(lua_State *lua)
+{
+    char name[GR_SCRIPT_NAME_BYTES + 1];
+    if (lua_gettop(lua) != 1) {
+        refuse(lua, "ERR wrong number of arguments");
+        return lua_error(lua);
+    }
+    gr_script_sha1(bytes_at(lua, 1), name);
+    gr_script_work(lua, 1);
+    lua_pushstring(lua, name);
+    return 1;
+}
+
+static int log_line(lua_State *lua)
+{
+    static const enum gr_log_level levels[] = {
+        GR_LOG_DEBUG, GR_LOG_DEBUG, GR_LOG_INFO, GR_LOG_WARN};
+    struct gr_script *script = gr_script_of(lua);
+    int level = luaL_checkint(lua, 1), count = lua_gettop(lua);
+    if (level < 0 || level >= (int)GR_COUNT(levels) || count < 2)
+        return luaL_error(lua, "redis.log() takes a level and a text");
+    lua_pushliteral(lua, "");
+    for (int i = 2; i <= count; i++) {
+        lua_pushfstring(lua, " %s", lua_isstring(lua, i) ? lua_tostring(lua, i) : "");
+        lua_concat(lua, 2);
+    }
+    char line[TEXT_BYTES];
+    line_of(bytes_at(lua, -1), line);
+    if (script->logs++ < LOGS_MAX)
+        gr_log(levels[level], "script %.8s:%s", script->name, line);
+    return 0;
+}
+
+// What is replicated is always what a script writes.
+static int replicate_commands(lua_State *lua)
+{
+    lua_pushboolean(lua, true);
+    return 1;
+}
+
+static int setresp(lua_State *lua)
+{
+    return luaL_checkint(lua, 1) == 2 ? 0 : luaL_error(lua, "scripts are answered in RESP2 only");
+}
+
+void gr_box_redis(lua_State *lua)
+{
+    static const luaL_Reg functions[] = {{"call", call}, {"pcall", call_protected},
+        {"error_reply", error_reply}, {"status_reply", status_reply}, {"sha1hex", sha1hex},
+        {"log", log_line}, {"replicate_commands", replicate_commands}, {"setresp", setresp},
+        {NULL, NULL}};
+    static const char *const levels[] = {"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING"};
+    lua_setfield(lua, LUA_REGISTRYINDEX, "script");
+    luaL_register(lua, "redis", functions);
+    for (size_t i = 0; i < GR_COUNT(levels); i++) {
+        lua_pushinteger(lua, (lua_Integer)i);
+        lua_setfield(lua, -2, levels[i]);
+    }
+    lua_pushliteral(lua, GR_REDIS_VERSION);
+    lua_setfield(lua, -2, "REDIS_VERSION");
+}
+
+// ---- to RESP ---------------------------------------------------------------------------------
+
+// What is on the stack is a table with a text of that name.
+static bool has_text(lua_State *lua, const char *name, char ret[TEXT_BYTES])
+{
+    if (!lua_istable(lua, -1))
+        return false;
+    lua_pushstring(lua, name);
+    lua_rawget(lua, -2);
+    bool has = lua_type(lua, -1) == LUA_TSTRING;
+    if (has)
+        line_of(bytes_at(lua, -1), ret);
+    lua_pop(lua, 1);
+    return has;
+}
+
+// Up to the first nil.
+static int length_of(lua_State *lua)
+{
+    int count = 0;
+    for (lua_rawgeti(lua, -1, 1); !lua_isnil(lua, -1); lua_rawgeti(lua, -1, ++count + 1))
+        lua_pop(lua, 1);
+    lua_pop(lua, 1);
+    return count;
+}
+
+static void write_value(lua_State *lua, const struct gr_resp *resp, int depth)
+{
+    char text[TEXT_BYTES];
+    gr_script_work(lua, 1);
+    if (depth > DEPTH_MAX || !lua_checkstack(lua, 2))
+        luaL_error(lua, "the result has over %d tables in each other", DEPTH_MAX);
+    if (lua_type(lua, -1) == LUA_TSTRING) {
+        gr_resp_bulk(resp, bytes_at(lua, -1));
+    } else if (lua_type(lua, -1) == LUA_TNUMBER) {
+        double number = lua_tonumber(lua, -1);
+        gr_resp_integer(resp, number > -0x1p63 && number < 0x1p63 ? (int64_t)number : INT64_MIN);
+    } else if (has_text(lua, "err", text)) {
+        gr_resp_error(resp, gr_bytes_text(text));
+    } else if (has_text(lua, "ok", text)) {
+        gr_resp_simple(resp, text);
+    } else if (lua_istable(lua, -1)) {
+        int count = length_of(lua);
+        gr_resp_array(resp, (size_t)count);
+        for (int i = 1; i <= count; i++) {
+            lua_rawgeti(lua, -1, i);
+            write_value(lua, resp, depth + 1);
+            lua_pop(lua, 1);
+        }
+    } else if (lua_isboolean(lua, -1) && lua_toboolean(lua, -1)) {
+        gr_resp_integer(resp, 1);
+    } else {
+        gr_resp_null(resp);
+    }
+    if (resp->to->bad)
+        luaL_error(lua, "the result is over %d MiB", GR_SCRIPT_BYTES_MAX >> 20);
+}
+
+static int note_line(lua_State *lua)
+{
+    lua_Debug where = {.currentline = 0};
+    for (int level = 1; where.currentline <= 0 && lua_getstack(lua, level, &where); level++)
+        lua_getinfo(lua, "l", &where);
+    gr_script_of(lua)->line = where.currentline;
+    return 1;
+}
+
+__attribute__((format(printf, 2, 3))) static void fail(
+    struct gr_script *script, const char *format, ...)
+{
+    char text[2 * TEXT_BYTES];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    script->news = (struct gr_script_news){
+        .what = GR_SCRIPT_FAILED, .text = gr_arena_copy(&script->arena, gr_bytes_text(text))};
+}
+
+static int run(lua_State *lua)
+{
+    struct gr_script *script = gr_script_of(lua);
+    char text[TEXT_BYTES] = "unknown error";
+    lua_pushcfunction(lua, note_line);
+    lua_getfield(lua, LUA_REGISTRYINDEX, "script");
+    bool thrown = lua_pcall(lua, 0, 1, -2) != 0, worded = has_text(lua, "err", text);
+    if (thrown && lua_isstring(lua, -1))
+        line_of(bytes_at(lua, -1), text);
+    if (thrown) {
+        fail(script, "%s%s script: %s, on @user_script:%d.", worded ? "" : "ERR ", text,
+            script->name, script->line);
+    } else if (worded) {
+        fail(script, "%s", text);
+    } else {
+        write_value(lua, &(struct gr_resp){&script->result, script->resp3}, 0);
+        script->news = (struct gr_script_news){
+            .what = GR_SCRIPT_DONE, .text = gr_writer_bytes(&script->result)};
+    }
+    return 0;
+}
+
+void gr_box_run(struct gr_script *script)
+{
+    if (lua_cpcall(script->lua, run, NULL) != 0)
+        fail(script, "ERR %s", lua_tostring(script->lua, -1));
+}

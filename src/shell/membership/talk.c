@@ -1,0 +1,261 @@
+// Talk of members: the machine of core/members/members.h on this loop, over the links to the other
+// members.
+//
+// It lives as long as the process, and stands still between two runs: then there are no links, and
+// nobody is to blame for that.
+//
+//   talk-1  A member has the same place in the machine's table and in the ring (roster-1); one that
+//       was just heard of is in the first sooner, and has no link until it is in the other.
+//   talk-2  A node that starts has only the clock of its machine, which may be wrong. It serves,
+//       and lets values end, when all whom it reaches have told it the time and one of them knew
+//       it, or when all members have; ALONE_MS later if it reaches nobody, after TOLD_MS_MAX in any
+//       case.
+#include <sys/random.h>
+#include <time.h>
+
+#include "base/hash.h"
+#include "shell/inside.h"
+#include "shell/os/log.h"
+
+enum { PERIOD_MS = 1000, TIMEOUT_MS = 400, HOUR_MS = 3600000, MINUTE_MS = 60000 };
+enum { ALONE_MS = 1000, TOLD_MS_MAX = 5000 };
+enum { TELLS_TIME = 5 }; // the version of frames whose programs do
+
+// One that goes on while the machine sleeps; the loop's does not.
+static struct gr_instant instant_now(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_BOOTTIME, &now);
+    return (struct gr_instant){(int64_t)now.tv_sec * 1000000000 + now.tv_nsec};
+}
+
+static struct gr_wall read_clock(void *host)
+{
+    (void)host;
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    return (struct gr_wall){(int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000};
+}
+
+static bool send_talk(void *host, uint16_t to, struct gr_talk *talk)
+{
+    return gr_links_talk(host, to, talk);
+}
+
+static void learned(void *host, const struct gr_fact *fact)
+{
+    struct gr_server *server = host;
+    gr_roster_learned(server, fact);
+    int place = gr_members_find(&server->talks.members, fact->key);
+    if (fact->kind != GR_FACT_STATUS || place <= 0 || place >= server->links.count)
+        return;
+    enum gr_status status = gr_members_status(&server->talks.members, (uint16_t)place);
+    bool *down = &server->links.peer[place]->down;
+    if (status == GR_STATUS_SUSPECT || *down == (status == GR_STATUS_DOWN))
+        return;
+    *down = status == GR_STATUS_DOWN;
+    gr_log(*down ? GR_LOG_WARN : GR_LOG_INFO, "peer %s: the cluster takes it for %s",
+        server->roster.ring.member[place].name, gr_status_name(status));
+}
+
+// ---- time --------------------------------------------------------------------------------------
+
+struct gr_wall gr_talks_time(const struct gr_server *server)
+{
+    return gr_time_at(&server->talks.members.time, instant_now());
+}
+
+struct gr_span gr_talks_slept(void)
+{
+    return (struct gr_span){instant_now().ns - (int64_t)uv_hrtime()};
+}
+
+// Machines are told apart by the names of hosts; 0 is none.
+static uint64_t machine_id(const char *host)
+{
+    return gr_hash64(gr_bytes_text(host), 0) | 1;
+}
+
+bool gr_talks_ahead(const struct gr_server *server, uint16_t member, int64_t *ret_ms)
+{
+    const char *host = server->roster.ring.member[member].host;
+    return gr_time_ahead(&server->talks.members.time, member == 0 ? 0 : machine_id(host), ret_ms);
+}
+
+// time-6: this one, and those of owners, but for programs that tell no time. Without a ring there may be any number.
+static void count_machines(struct gr_server *server)
+{
+    const struct gr_ring *ring = &server->roster.ring;
+    uint64_t machine[GR_MEMBERS_MAX] = {server->talks.members.time.machine};
+    uint16_t count = 1;
+    for (uint16_t m = 1; m < ring->member_count; m++) {
+        uint8_t version = gr_links_version(server, m);
+        if (ring->member[m].out || (version > 0 && version < TELLS_TIME))
+            continue;
+        uint16_t at = 0;
+        machine[count] = machine_id(ring->member[m].host);
+        while (machine[at] != machine[count])
+            at++;
+        count += at == count;
+    }
+    server->talks.members.time.machines =
+        server->roster.layout.version > 0 ? count : GR_MEMBERS_MAX;
+}
+
+// talk-2.
+bool gr_talks_know_time(struct gr_server *server)
+{
+    struct gr_talks *talks = &server->talks;
+    struct gr_time *time = &talks->members.time;
+    uint64_t ran_ms = uv_now(&server->loop) - server->run_started_ms;
+    bool reaches = false, all_linked = true, all = true;
+    for (uint16_t m = 1; m < server->links.count && !time->knows; m++) {
+        uint8_t version = gr_links_version(server, m);
+        int64_t ahead;
+        bool told = talks->told[m] && gr_talks_ahead(server, m, &ahead);
+        reaches |= version > 0;
+        all_linked &= told || version < TELLS_TIME;
+        all &= told || (version > 0 && version < TELLS_TIME) || server->roster.ring.member[m].out;
+    }
+    time->knows |=
+        (all_linked && time->was_told) || all || ran_ms >= (reaches ? TOLD_MS_MAX : ALONE_MS);
+    return time->knows;
+}
+
+// Told once when it goes wrong, and once when it is right again. Before this node serves, it may be
+// its own that is wrong.
+static void look_at_clock(struct gr_server *server, uint16_t member)
+{
+    int64_t ahead = 0;
+    bool *wrong = &server->talks.wrong[member];
+    if (!server->serving || !gr_talks_ahead(server, member, &ahead))
+        return;
+    int64_t ms = ahead < 0 ? -ahead : ahead;
+    if (*wrong ? ms > GR_TIME_NEAR_MS / 2 : ms <= GR_TIME_NEAR_MS)
+        return;
+    *wrong = !*wrong;
+    const char *name = server->roster.ring.member[member].name;
+    int64_t unit = ms >= 2 * HOUR_MS ? HOUR_MS : ms >= 2 * MINUTE_MS ? MINUTE_MS : 1000;
+    if (*wrong)
+        gr_log(GR_LOG_WARN, "%s: its clock is %lld %s %s; not followed", name,
+            (long long)((ms + unit / 2) / unit),
+            unit == HOUR_MS     ? "h"
+            : unit == MINUTE_MS ? "min"
+                                : "s",
+            ahead < 0 ? "behind" : "ahead");
+    else
+        gr_log(GR_LOG_INFO, "%s: its clock agrees with the others again", name);
+}
+
+// ---- the loop ----------------------------------------------------------------------------------
+
+static void on_timer(uv_timer_t *timer);
+
+static void arm(struct gr_server *server)
+{
+    int64_t away = gr_members_deadline(&server->talks.members).ns - instant_now().ns;
+    uint64_t ms = away > 0 ? (uint64_t)(away / 1000000) + 1 : 0;
+    uv_timer_start(&server->talks.timer, on_timer, ms, 0);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct gr_server *server = timer->data;
+    count_machines(server);
+    gr_members_tick(&server->talks.members, instant_now());
+    look_at_clock(server, 0);
+    arm(server);
+}
+
+void gr_talks_init(struct gr_server *server)
+{
+    struct gr_talks *talks = &server->talks;
+    struct gr_members_config config = {
+        .self = gr_member_id(gr_bytes_text(gr_config_text(server->config, GR_SETTING_NAME))),
+        .period = gr_span_ms(PERIOD_MS),
+        .timeout = gr_span_ms(TIMEOUT_MS),
+    };
+    gr_assert(getrandom(&config.seed, sizeof(config.seed), 0) == (ssize_t)sizeof(config.seed));
+    struct gr_members_host host = {server, send_talk, learned, read_clock};
+    gr_members_init(&talks->members, &config, &host, instant_now());
+    gr_assert(uv_timer_init(&server->loop, &talks->timer) == 0);
+    talks->timer.data = server;
+}
+
+void gr_talks_begin(struct gr_server *server)
+{
+    server->talks.members.time.machine = machine_id(server->roster.card.host);
+    count_machines(server);
+    arm(server);
+}
+
+void gr_talks_end(struct gr_server *server)
+{
+    uv_timer_stop(&server->talks.timer);
+}
+
+void gr_talks_close(struct gr_server *server)
+{
+    uv_close((uv_handle_t *)&server->talks.timer, NULL);
+}
+
+void gr_talks_deinit(struct gr_server *server)
+{
+    gr_members_deinit(&server->talks.members);
+    gr_arena_deinit(&server->talks.arena);
+}
+
+void gr_talks_greet(struct gr_server *server, uint16_t member)
+{
+    gr_members_greet(&server->talks.members, member, instant_now());
+}
+
+bool gr_talks_say(struct gr_server *server, const struct gr_fact *fact)
+{
+    bool taken = gr_members_say(&server->talks.members, fact);
+    if (gr_server_talks(server))
+        arm(server);
+    return taken;
+}
+
+bool gr_talks_meet(struct gr_server *server, uint64_t id, struct gr_bytes bytes)
+{
+    struct gr_talks *talks = &server->talks;
+    struct gr_talk talk;
+    gr_arena_clear(&talks->arena);
+    if (gr_talk_decode(bytes, &talks->arena, &talk) != GR_OK || talk.type != GR_TALK_FACTS)
+        return false;
+    for (uint32_t i = 0; i < talk.fact_count; i++)
+        if (talk.fact_list[i].kind == GR_FACT_MEMBER && talk.fact_list[i].key == id) {
+            (void)gr_talks_say(server, &talk.fact_list[i]);
+            gr_members_meet(&talks->members, id); // it may have been an old card
+            server->roster.news = true;
+            (void)gr_roster_settle(server);
+            return true;
+        }
+    return false;
+}
+
+bool gr_talks_take(struct gr_server *server, uint16_t member, struct gr_bytes bytes)
+{
+    struct gr_talks *talks = &server->talks;
+    struct gr_talk talk;
+    gr_arena_clear(&talks->arena);
+    enum gr_err err = gr_talk_decode(bytes, &talks->arena, &talk);
+    if (err != GR_OK)
+        return err == GR_ERR_FORMAT; // a later program's: it is as if it had been lost
+    gr_members_on_message(&talks->members, member, &talk, instant_now());
+    if (talk.type == GR_TALK_TIME) {
+        talks->told[member] = true;
+        gr_server_look(server); // it may have waited for that
+        look_at_clock(server, member);
+    }
+    arm(server);
+    (void)gr_roster_settle(server);
+    return true;
+}
+
+enum gr_status gr_talks_status(const struct gr_server *server, uint16_t member)
+{
+    return gr_members_status(&server->talks.members, member);
+}

@@ -1,0 +1,315 @@
+// One TCP connection; see stream.h.
+//
+//   stream-1  Bytes leave in the order in which they were written: a flush does nothing while an
+//       earlier buffer is under way.
+//   stream-2  uv_close is called once, and the owner's memory lives until `closed`.
+//
+//   stream-3  What has not left stays in the owner's buffer, but for one piece of PIECE_BYTES that
+//       libuv holds until the socket can take more: so the owner's own limit says how much waits.
+//   stream-4  With TLS the owner's bytes are encrypted a piece at a time, when the socket has taken the one before.
+//       All that was read is decrypted at once: no event would come for what is left.
+//
+// Bounds: the owner's buffer, within its maximum, and one piece. A buffer that was larger than
+// KEEP_BYTES_MAX is given back when it is empty, so one large reply does not stay.
+#include "shell/os/stream.h"
+
+#include <stdio.h>
+
+#include "shell/os/address.h"
+
+enum {
+    KEEP_BYTES_MAX = 256 << 10,
+    KEEPALIVE_S = 300,
+    PIECE_BYTES = GR_TLS_PIECE_BYTES,
+    SEALED_KEEP_BYTES = 32 << 10,
+    WRITE_BYTES_MAX = 1 << 30,
+};
+
+void gr_stream_init(struct gr_stream *stream, uv_loop_t *loop, struct gr_stream_pool *pool,
+    const struct gr_stream_calls *calls)
+{
+    *stream = (struct gr_stream){.pool = pool, .calls = calls};
+    gr_assert(uv_tcp_init(loop, &stream->tcp) == 0);
+    stream->tcp.data = stream;
+    stream->progress_ms = uv_now(loop);
+}
+
+void gr_stream_tune(struct gr_stream *stream)
+{
+    // Either may fail on a connection that is already gone; its end is reported by the next read.
+    (void)uv_tcp_nodelay(&stream->tcp, 1);
+    (void)uv_tcp_keepalive(&stream->tcp, 1, KEEPALIVE_S);
+    struct sockaddr_storage address;
+    int size = sizeof address;
+    stream->loopback = uv_tcp_getpeername(&stream->tcp, (struct sockaddr *)&address, &size) == 0 &&
+                       gr_address_is_loopback((const struct sockaddr *)&address);
+}
+
+// ---- in --------------------------------------------------------------------------------------
+
+static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret_buffer)
+{
+    (void)suggested;
+    struct gr_stream *stream = handle->data;
+    *ret_buffer = uv_buf_init((char *)stream->pool->buffer, sizeof(stream->pool->buffer));
+}
+
+static bool send_sealed(struct gr_stream *stream);
+
+static void say_open(struct gr_stream *stream)
+{
+    stream->open = true;
+    stream->calls->opened(stream);
+}
+
+// stream-4.
+static void unseal(struct gr_stream *stream, struct gr_bytes bytes)
+{
+    struct gr_tls *tls = stream->tls;
+    tls->in = bytes;
+    do {
+        size_t size = gr_tls_read(tls, stream->pool->plain, sizeof stream->pool->plain);
+        if (tls->ready && !stream->open)
+            say_open(stream);
+        if (size > 0 && !stream->closing)
+            stream->calls->bytes(stream, gr_bytes(stream->pool->plain, size));
+    } while (!stream->closing && gr_tls_has_more(tls));
+    tls->in = gr_bytes(NULL, 0);
+    if (stream->closing)
+        return;
+    if (tls->ended) {
+        gr_stream_read(stream, false);
+        stream->calls->end(stream, tls->error[0] != 0 ? tls->error : NULL);
+    } else if (!stream->open) {
+        (void)send_sealed(stream);
+    } else if (tls->out.size > 0) {
+        stream->calls->drained(stream);
+    }
+}
+
+static void take(struct gr_stream *stream, struct gr_bytes bytes)
+{
+    if (!stream->open && stream->tls == NULL) {
+        stream->first = bytes.data[0];
+        if (stream->first == GR_TLS_FIRST_BYTE && *stream->offered != NULL)
+            stream->tls = gr_tls_new(*stream->offered, false);
+        else
+            say_open(stream);
+    }
+    if (stream->tls != NULL)
+        unseal(stream, bytes);
+    else if (!stream->closing)
+        stream->calls->bytes(stream, bytes);
+}
+
+void gr_stream_answer(struct gr_stream *stream, SSL_CTX *const *context)
+{
+    stream->offered = context;
+    gr_stream_read(stream, true);
+}
+
+void gr_stream_call(struct gr_stream *stream, SSL_CTX *context)
+{
+    if (context == NULL) {
+        say_open(stream);
+    } else {
+        stream->tls = gr_tls_new(context, true);
+        unseal(stream, gr_bytes(NULL, 0));
+    }
+    gr_stream_read(stream, true);
+}
+
+static void on_read(uv_stream_t *handle, ssize_t size, const uv_buf_t *buffer)
+{
+    struct gr_stream *stream = handle->data;
+    if (size == 0 || stream->closing)
+        return;
+    if (size > 0) {
+        stream->pool->bytes_in += (uint64_t)size;
+        take(stream, gr_bytes(buffer->base, (size_t)size));
+        return;
+    }
+    gr_stream_read(stream, false);
+    stream->calls->end(stream, size == UV_EOF ? NULL : uv_strerror((int)size));
+}
+
+void gr_stream_read(struct gr_stream *stream, bool wanted)
+{
+    if (stream->closing || stream->reading == wanted)
+        return;
+    stream->reading = wanted;
+    if (!wanted) {
+        uv_read_stop((uv_stream_t *)&stream->tcp);
+        return;
+    }
+    int failed = uv_read_start((uv_stream_t *)&stream->tcp, on_alloc, on_read);
+    if (failed != 0) {
+        stream->reading = false;
+        stream->calls->end(stream, uv_strerror(failed));
+    }
+}
+
+// ---- out -------------------------------------------------------------------------------------
+
+static void on_written(uv_write_t *write, int status)
+{
+    struct gr_stream *stream = write->handle->data;
+    stream->writing = false;
+    gr_writer_deinit(&stream->sending);
+    if (stream->closing)
+        return;
+    if (status != 0) {
+        stream->calls->end(stream, uv_strerror(status));
+        return;
+    }
+    stream->progress_ms = uv_now(stream->tcp.loop);
+    stream->calls->drained(stream);
+}
+
+// Drops what was taken from the front of the owner's buffer: all of it, or when that is as much as
+// would have to be moved, so that a byte is moved at most once on average.
+static void drop_taken(struct gr_stream *stream, struct gr_writer *out)
+{
+    if (stream->taken == out->size) {
+        if (out->capacity > KEEP_BYTES_MAX)
+            gr_writer_deinit(out);
+        else
+            gr_writer_clear(out);
+    } else if (stream->taken >= out->size - stream->taken) {
+        gr_writer_consume(out, stream->taken);
+    } else {
+        return;
+    }
+    stream->taken = 0;
+}
+
+// As much as the socket takes at once. Negative when the connection is broken.
+static int write_now(struct gr_stream *stream, const uint8_t *data, size_t size)
+{
+    uv_buf_t buffer = uv_buf_init((char *)data, (unsigned)GR_MIN(size, (size_t)WRITE_BYTES_MAX));
+    int written = uv_try_write((uv_stream_t *)&stream->tcp, &buffer, 1);
+    if (written == UV_EAGAIN)
+        return 0;
+    if (written < 0 && !stream->closing)
+        stream->calls->end(stream, uv_strerror(written));
+    if (written > 0) {
+        stream->pool->bytes_out += (uint64_t)written;
+        stream->progress_ms = uv_now(stream->tcp.loop);
+    }
+    return written;
+}
+
+// Leaves a piece with libuv, which says when it has gone.
+static void write_later(struct gr_stream *stream, struct gr_bytes piece)
+{
+    gr_writer_init(&stream->sending, piece.size);
+    gr_write_bytes(&stream->sending, piece);
+    stream->pool->bytes_out += piece.size;
+    uv_buf_t buffer = uv_buf_init((char *)stream->sending.data, (unsigned)piece.size);
+    stream->writing = true;
+    int failed = uv_write(&stream->write, (uv_stream_t *)&stream->tcp, &buffer, 1, on_written);
+    if (failed != 0) {
+        stream->writing = false;
+        gr_writer_deinit(&stream->sending);
+        stream->calls->end(stream, uv_strerror(failed));
+    }
+}
+
+static struct gr_bytes take_piece(struct gr_stream *stream, const struct gr_writer *out)
+{
+    struct gr_bytes piece =
+        gr_bytes(out->data + stream->taken, GR_MIN(out->size - stream->taken, (size_t)PIECE_BYTES));
+    stream->taken += piece.size;
+    return piece;
+}
+
+// True: the socket has taken all that TLS had to send.
+static bool send_sealed(struct gr_stream *stream)
+{
+    struct gr_writer *sealed = &stream->tls->out;
+    if (stream->writing || sealed->size == 0)
+        return !stream->writing;
+    size_t size = sealed->size;
+    int written = write_now(stream, sealed->data, size);
+    if (written >= 0 && (size_t)written < size && !stream->closing)
+        write_later(stream, gr_bytes(sealed->data + written, size - (size_t)written));
+    gr_writer_clear(sealed);
+    return written >= 0 && (size_t)written == size;
+}
+
+// stream-4.
+static void seal(struct gr_stream *stream, const struct gr_writer *out)
+{
+    struct gr_tls *tls = stream->tls;
+    do {
+        if (tls->ready && stream->taken < out->size &&
+            !gr_tls_write(tls, take_piece(stream, out))) {
+            stream->calls->end(stream, tls->error);
+            return;
+        }
+    } while (send_sealed(stream) && tls->ready && stream->taken < out->size);
+    if (tls->out.capacity > SEALED_KEEP_BYTES)
+        gr_writer_deinit(&tls->out);
+}
+
+void gr_stream_flush(struct gr_stream *stream, struct gr_writer *out)
+{
+    gr_assert(stream->taken <= out->size);
+    if (stream->closing || stream->writing)
+        return;
+    if (stream->tls != NULL) {
+        seal(stream, out);
+    } else if (out->size > 0) {
+        int written = write_now(stream, out->data + stream->taken, out->size - stream->taken);
+        if (written < 0)
+            return;
+        stream->taken += (size_t)written;
+        if (stream->taken < out->size)
+            write_later(stream, take_piece(stream, out));
+    }
+    if (stream->taken > 0)
+        drop_taken(stream, out);
+}
+
+size_t gr_stream_unsent(const struct gr_stream *stream, const struct gr_writer *out)
+{
+    size_t under_way =
+        stream->writing ? uv_stream_get_write_queue_size((const uv_stream_t *)&stream->tcp) : 0;
+    return under_way + out->size - stream->taken;
+}
+
+// ---- the end ---------------------------------------------------------------------------------
+
+static void on_closed(uv_handle_t *handle)
+{
+    struct gr_stream *stream = handle->data;
+    // A write under way was cancelled, and said so, before.
+    gr_assert(!stream->writing);
+    gr_tls_free(stream->tls);
+    stream->calls->closed(stream);
+}
+
+void gr_stream_close(struct gr_stream *stream)
+{
+    if (stream->closing)
+        return;
+    stream->closing = true;
+    stream->reading = false;
+    if (stream->tls != NULL) { // its last words, if the socket takes them
+        gr_tls_end(stream->tls);
+        (void)send_sealed(stream);
+    }
+    uv_close((uv_handle_t *)&stream->tcp, on_closed);
+}
+
+void gr_stream_address(const struct gr_stream *stream, bool peer, char *ret, size_t size)
+{
+    struct sockaddr_storage address = {0};
+    char text[GR_ADDRESS_TEXT_BYTES] = "?";
+    int length = sizeof(address);
+    int failed = peer ? uv_tcp_getpeername(&stream->tcp, (struct sockaddr *)&address, &length)
+                      : uv_tcp_getsockname(&stream->tcp, (struct sockaddr *)&address, &length);
+    if (failed == 0)
+        gr_address_format((const struct sockaddr *)&address, text);
+    snprintf(ret, size, "%s", text);
+}

@@ -1,0 +1,114 @@
+// What comes over a link: frames, each a message for the node or talk of members.
+//
+// Messages are read a few ahead of their steps, so that what the node remembers of their keys comes from
+// memory meanwhile. They are stepped in the order in which they came, and before any talk behind them.
+//
+// Bounds: AHEAD messages.
+#include "shell/peer/link.h"
+#include "wire/peer/frame.h"
+
+enum { AHEAD = 8 };
+
+// Messages that were read, and wait for their step while what they ask for comes from memory.
+struct ahead {
+    struct gr_message message[AHEAD];
+    uint32_t count;
+};
+
+static void step_ahead(struct gr_conn *conn, struct ahead *ahead)
+{
+    struct gr_server *server = conn->server;
+    for (uint32_t i = 0; i < ahead->count; i++)
+        gr_node_expect(server->node, &ahead->message[i].key, true);
+    for (uint32_t i = 0; i < ahead->count && !conn->stream.closing; i++) {
+        struct gr_event event = {
+            .type = GR_EVENT_MESSAGE, .peer = conn->peer->member, .message = &ahead->message[i]};
+        gr_turn_step(server, &event);
+    }
+    ahead->count = 0;
+    gr_arena_clear(&server->links.arena);
+}
+
+static void take_other(struct gr_conn *conn, bool is_talk, struct gr_bytes talk)
+{
+    struct gr_server *server = conn->server;
+    if (conn->peer == NULL) {
+        gr_conn_guest(conn, is_talk ? talk : gr_bytes(NULL, 0));
+        return;
+    }
+    if (!gr_talks_take(server, conn->peer->member, talk))
+        gr_conn_close(conn, "it sent talk that does not parse");
+}
+
+// False: no more comes of it.
+static bool take_message(struct gr_conn *conn, struct gr_frame_messages *from, struct ahead *ahead)
+{
+    struct gr_server *server = conn->server;
+    struct gr_message *message = &ahead->message[ahead->count];
+    enum gr_err err = gr_frame_next(from, &server->links.arena, message);
+    if (err == GR_ERR_NOT_FOUND)
+        return false;
+    if (err == GR_ERR_FORMAT) { // a later program's: it is as if it had been lost
+        gr_link_say(conn->peer->said, gr_link_name(conn->peer),
+            "it sent a message of a type that is not known here, which was dropped");
+        return false;
+    }
+    if (err != GR_OK) {
+        step_ahead(conn, ahead);
+        gr_conn_close(conn, "it sent a message that does not parse");
+        return false;
+    }
+    if (conn->visit)
+        return true;
+    gr_node_expect(server->node, &message->key, false);
+    if (++ahead->count == AHEAD)
+        step_ahead(conn, ahead);
+    return true;
+}
+
+static void take_frame(struct gr_conn *conn, struct gr_bytes body, struct ahead *ahead)
+{
+    if (body.size == 0)
+        return; // A keepalive.
+    struct gr_bytes talk = {0};
+    bool is_talk = gr_frame_is_talk(body, gr_conn_version(conn), &talk);
+    if (conn->peer == NULL || is_talk) {
+        step_ahead(conn, ahead);
+        if (!conn->stream.closing)
+            take_other(conn, is_talk, talk);
+        return;
+    }
+    struct gr_frame_messages from = {.left = body, .version = gr_conn_version(conn)};
+    while (!conn->stream.closing && take_message(conn, &from, ahead))
+        continue;
+}
+
+size_t gr_frames_take(struct gr_conn *conn, struct gr_bytes input)
+{
+    size_t taken = 0;
+    struct ahead ahead;
+    ahead.count = 0;
+    while (!conn->stream.closing) {
+        struct gr_bytes body;
+        size_t size = 0;
+        enum gr_err err = gr_frame_split(
+            gr_bytes(input.data + taken, input.size - taken), GR_FRAME_BYTES_MAX, &body, &size);
+        if (err == GR_ERR_NOT_FOUND)
+            break;
+        if (err != GR_OK) {
+            step_ahead(conn, &ahead);
+            gr_conn_close(conn, "it sent a frame that is damaged or too long");
+            break;
+        }
+        take_frame(conn, body, &ahead);
+        taken += size;
+    }
+    step_ahead(conn, &ahead);
+    return taken;
+}
+
+uint8_t gr_conn_version(const struct gr_conn *conn)
+{
+    gr_assert(conn->done);
+    return conn->handshake.peer.frame_version;
+}

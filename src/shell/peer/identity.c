@@ -1,0 +1,61 @@
+// What this node shows of itself in a handshake (wire/peer/handshake.h).
+#include <stdio.h>
+#include <string.h>
+
+#include "shell/inside.h"
+#include "shell/membership/switch.h"
+
+// The highest that this node speaks. As every program speaks one before its own, the setting makes
+// it what a node of the version before is to the others.
+uint8_t gr_identity_version(const struct gr_server *server)
+{
+    return (uint8_t)gr_config_number(server->config, GR_SETTING_FRAME_VERSION);
+}
+
+static uint64_t seen(void *host, uint64_t store)
+{
+    return gr_roster_run(host, store);
+}
+
+void gr_identity_fill(
+    struct gr_server *server, uint64_t expected, struct gr_handshake_identity *ret)
+{
+    struct gr_agreed durability;
+    gr_roster_agreed(server, GR_AGREED_DURABILITY, &durability);
+    *ret = (struct gr_handshake_identity){
+        .partitions = server->cluster.partitions,
+        .origin = server->roster.layout.version == 0 ? 0 : gr_layout_origin(&server->roster.layout),
+        .durability = durability.version > 0 ? GR_HANDSHAKE_AGREED : (uint8_t)durability.value,
+        .store = server->this_run == 0 ? 0 : server->datadir.store_id,
+        .run = server->this_run,
+        .called = gr_called_known(server),
+        .seen = seen,
+        .host = server,
+        .frame_version_min = gr_switch_spoken(server),
+        .frame_version_max = gr_identity_version(server),
+        .expected = expected,
+    };
+    memcpy(ret->cluster, server->cluster.id, sizeof(ret->cluster));
+    memcpy(ret->secret, server->cluster.secret, sizeof(ret->secret));
+    snprintf(ret->name, sizeof(ret->name), "%s", server->roster.ring.member[0].name);
+}
+
+// What to do about a refusal; indexed by enum gr_handshake_refusal.
+static const char *const advice[GR_REFUSAL_COUNT] = {
+    [GR_REFUSAL_NOT_A_PEER] = "check the addresses in the cluster file",
+    [GR_REFUSAL_VERSION] = "upgrade it, or leave its frame_version out",
+    [GR_REFUSAL_CLUSTER] = "give both the same cluster file",
+    [GR_REFUSAL_PARTITIONS] = "give both the same cluster file",
+    [GR_REFUSAL_ITSELF] = "check the peer addresses in the cluster file",
+    [GR_REFUSAL_SAME_MEMBER] = "stop one of the two, or give it its own name",
+    [GR_REFUSAL_WRONG_MEMBER] = "check the peer addresses in the cluster file",
+    [GR_REFUSAL_SECRET] = "give both the same cluster file",
+    [GR_REFUSAL_FOUNDERS] = "give both one cluster file, and one a new data directory",
+    [GR_REFUSAL_PLAIN] = "set tls = optional there until all have TLS",
+    [GR_REFUSAL_DURABILITY] = "gramme cluster set durability MODE at one of them",
+};
+
+const char *gr_identity_advice(enum gr_handshake_refusal refusal)
+{
+    return advice[refusal] != NULL ? advice[refusal] : "see the other's log";
+}

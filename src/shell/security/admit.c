@@ -1,0 +1,85 @@
+// Tokens, and letting a newcomer in (wire/peer/join.h); see guard.h.
+//
+//   admit-1  A token is known to the process that made it, and to nobody else. So it is used once, in a split cluster too.
+//
+// Bounds: GR_TOKENS_MAX.
+#include <stdio.h>
+#include <sys/random.h>
+
+#include "shell/os/log.h"
+#include "shell/peer/link.h"
+
+void gr_admit_token(
+    struct gr_server *server, struct gr_span lifetime, char ret[GR_JOIN_TOKEN_BYTES])
+{
+    struct gr_token_given *given = &server->tokens.given[server->tokens.count++ % GR_TOKENS_MAX];
+    struct gr_join_token token = {.ends = {gr_talks_time(server).ms + lifetime.ns / 1000000}};
+    gr_assert(getrandom(token.secret, sizeof token.secret, 0) == (ssize_t)sizeof token.secret);
+    memcpy(token.address, server->roster.card.peer, sizeof token.address);
+    memcpy(token.fingerprint, server->trust.fingerprint, sizeof token.fingerprint);
+    *given = (struct gr_token_given){.ends = token.ends};
+    memcpy(given->secret, token.secret, sizeof given->secret);
+    gr_join_token_print(&token, ret);
+}
+
+// NULL: it has proven key->secret. Else why it is refused.
+static const char *judge(
+    struct gr_server *server, const struct gr_join_request *request, struct gr_join_key *key)
+{
+    key->secret = server->cluster.secret;
+    if (gr_join_proves(request, key))
+        return NULL;
+    for (uint64_t i = 0; i < GR_MIN(server->tokens.count, GR_TOKENS_MAX); i++) {
+        struct gr_token_given *given = &server->tokens.given[i];
+        key->secret = given->secret;
+        if (!gr_join_proves(request, key))
+            continue;
+        int place = gr_ring_find(&server->roster.ring, gr_member_id(gr_bytes_text(request->name)));
+        if (given->used)
+            return "the token was used already; `gramme token create` makes another";
+        if (given->ends.ms < gr_talks_time(server).ms)
+            return "the token has expired; `gramme token create` makes another";
+        if (place >= 0 && gr_links_version(server, (uint16_t)place) > 0)
+            return "a node of that name is running; the token stays good for another name";
+        given->used = true;
+        return NULL;
+    }
+    return "that is neither the cluster's secret nor a token that this node has made since it started";
+}
+
+static void welcome(struct gr_conn *conn, const struct gr_join_key *key, const char *name)
+{
+    struct gr_server *server = conn->server;
+    struct gr_writer file;
+    char what[GR_JOIN_REASON_BYTES];
+    snprintf(what, sizeof what, "%s is let in by %s", name,
+        key->secret == server->cluster.secret ? "the cluster's secret" : "a token");
+    gr_log(GR_LOG_INFO, "peer %s: %s", conn->from, what);
+    gr_audit_change(server,
+        &(struct gr_audit_event){"members", gr_bytes_text(""), conn->from, gr_bytes_text(what)});
+    gr_writer_init(&file, GR_CLUSTER_FILE_BYTES_MAX);
+    gr_cluster_print(&file, &server->cluster);
+    gr_join_welcome(&conn->out, key, gr_writer_bytes(&file), &server->talks.members.facts);
+    explicit_bzero(file.data, file.size);
+    gr_writer_deinit(&file);
+}
+
+bool gr_admit_take(struct gr_conn *conn, struct gr_bytes input)
+{
+    struct gr_join_request request;
+    struct gr_join_key key;
+    enum gr_err err = gr_join_read_request(input, &request);
+    if (err == GR_ERR_NOT_FOUND)
+        return false;
+    gr_tls_binding(conn->stream.tls, key.binding);
+    const char *why = err != GR_OK ? "it shows no certificate, and does not ask to join"
+                                   : judge(conn->server, &request, &key);
+    if (why == NULL) {
+        welcome(conn, &key, request.name);
+        return true;
+    }
+    gr_log(GR_LOG_WARN, "peer %s: refused: %s", conn->from, why);
+    gr_audit_refused(conn->server, conn->from, why);
+    gr_join_refuse(&conn->out, why);
+    return true;
+}

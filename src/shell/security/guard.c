@@ -1,0 +1,268 @@
+// What is let in from where; and users and the CA as facts. See guard.h.
+//
+//   guard-1  From beyond loopback come only TLS and passwords, unless `insecure = yes` or `tls = optional`. With
+//       `tls = required` no plain text comes from anywhere.
+//   guard-2  A node that others can reach does not start without a certificate and a user with a password, unless
+//       `insecure = yes`. What it lacks it first asks of the others.
+//   guard-3  Of two changes of one user, or of the CA, the later stays, whole: versions are the cluster's time.
+//   guard-4  The former CA goes only while every member can hear of it.
+#include <stdio.h>
+#include <unistd.h>
+
+#include "shell/inside.h"
+#include "shell/membership/facts.h"
+#include "shell/os/file.h"
+#include "shell/os/log.h"
+#include "shell/security/authority.h"
+#include "shell/server.h"
+
+static bool tls_is(const struct gr_server *server, const char *choice)
+{
+    return gr_config_is(server->config, GR_SETTING_TLS, choice);
+}
+
+bool gr_guard_is_far(const struct gr_server *server, bool loopback)
+{
+    return !loopback && !gr_config_is_lenient(server->config);
+}
+
+bool gr_guard_takes_plain(const struct gr_server *server, bool loopback)
+{
+    return !gr_guard_is_far(server, loopback) && !tls_is(server, "required");
+}
+
+void gr_guard_info(const struct gr_server *server, struct gr_redis_info *info)
+{
+    info->tls = server->trust.peers == NULL           ? "off"
+                : tls_is(server, "required")          ? "required"
+                : gr_guard_takes_plain(server, false) ? "optional"
+                                                      : "on";
+    info->insecure = gr_config_flag(server->config, GR_SETTING_INSECURE);
+    info->plain_links = gr_links_plain(server);
+    info->plain_clients = server->clients.plain;
+    info->tls_ends = server->trust.ends;
+    info->tls_ends_soon = gr_trust_ends_soon(server);
+    info->tls_rotating = server->trust.rotating;
+}
+
+// ---- news ------------------------------------------------------------------------------------
+
+void gr_guard_learned(struct gr_server *server, const struct gr_fact *fact)
+{
+    char why[GR_WHY_BYTES];
+    if (fact->kind == GR_FACT_USER) {
+        gr_users_take(&server->clients.shared.users, fact->key, fact->value);
+        gr_clients_users_changed(server);
+    } else if (!gr_trust_load(server, why)) {
+        gr_log(GR_LOG_ERROR, "%s", why);
+    }
+}
+
+// What `gramme tls init`, or joining, has left for this node.
+static bool take_access(struct gr_server *server, char *why)
+{
+    char path[GR_DATADIR_PATH_BYTES];
+    struct gr_arena arena = {0};
+    struct gr_fact *fact = NULL;
+    uint32_t count = 0;
+    gr_datadir_file(server->datadir.path, GR_FILE_ACCESS, path);
+    enum gr_err err = gr_facts_read(path, &arena, &fact, &count, why, GR_WHY_BYTES);
+    for (uint32_t i = 0; i < count; i++)
+        (void)gr_talks_say(server, &fact[i]);
+    gr_arena_deinit(&arena);
+    if (err == GR_OK && gr_roster_save_now(server, why, GR_WHY_BYTES) == GR_OK)
+        (void)unlink(path); // else it is old news at the next start
+    return err == GR_OK || err == GR_ERR_NOT_FOUND;
+}
+
+void gr_guard_reload(struct gr_server *server)
+{
+    char why[GR_WHY_BYTES];
+    if (!take_access(server, why) || !gr_trust_load(server, why))
+        gr_log(GR_LOG_ERROR, "SIGHUP: %s The certificate stays as it was", why);
+    else
+        gr_log(GR_LOG_INFO, "SIGHUP: %s",
+            server->trust.peers != NULL ? "the certificates are loaded anew"
+                                        : "there are no certificates to load");
+}
+
+// ---- the start -------------------------------------------------------------------------------
+
+// guard-2. NULL: nothing.
+static const char *lacks(const struct gr_server *server, const char *exposed)
+{
+    bool guarded = exposed != NULL && !gr_config_flag(server->config, GR_SETTING_INSECURE);
+    if (server->trust.peers == NULL && (guarded || tls_is(server, "required")))
+        return tls_is(server, "off") ? "tls = off" : "TLS is not set up";
+    return guarded && !gr_users_have_password(&server->clients.shared.users)
+               ? "no user has a password"
+               : NULL;
+}
+
+static int refuse(const char *exposed, const char *lack, const char *asked)
+{
+    fprintf(stderr,
+        "gramme: %s%s, and %s.\n"
+        "  On the cluster's first node, with the settings of the server:  gramme tls init\n"
+        "  For each other node, once that one runs:                       gramme token create\n"
+        "  and start it with --join TOKEN. Or listen on 127.0.0.1, or set insecure = yes if you trust that network.\n",
+        exposed != NULL ? exposed : "tls = required",
+        exposed != NULL ? " can be reached from other machines" : "", lack);
+    if (asked[0] != 0)
+        fprintf(stderr, "  %s\n", asked);
+    return GR_SERVER_USAGE;
+}
+
+int gr_guard_open(struct gr_server *server, const char *exposed)
+{
+    char why[GR_WHY_BYTES], asked[GR_WHY_BYTES] = "";
+    gr_users_load(&server->clients.shared.users, &server->talks.members.facts);
+    if (!gr_audit_open(server, why) || !gr_trust_load(server, why))
+        return gr_prepare_complain(GR_SERVER_USAGE, why);
+    // One that is put back from a copy may know only a CA that is gone.
+    bool asks = server->trust.made.ms != 0 && !gr_config_is(server->config, GR_SETTING_JOIN, "");
+    bool good = take_access(server, why);
+    asks |= lacks(server, exposed) != NULL ||
+            (server->trust.peers == NULL && tls_is(server, "optional"));
+    if (good && asks && !tls_is(server, "off") && gr_join_by_secret(server, asked))
+        good = take_access(server, why);
+    if (!good)
+        return gr_prepare_complain(GR_SERVER_FAILED, why);
+    if (lacks(server, exposed) != NULL)
+        return refuse(exposed, lacks(server, exposed), asked);
+    if (exposed != NULL && gr_guard_takes_plain(server, false))
+        gr_log(GR_LOG_WARN, "%s: other machines may talk to this node in plain text",
+            tls_is(server, "optional") ? "tls = optional" : "insecure = yes");
+    return GR_SERVER_OK;
+}
+
+// ---- for the Redis face ----------------------------------------------------------------------
+
+static bool fail(char *why, const char *word, const char *text)
+{
+    snprintf(why, GR_GUARD_WHY_BYTES, "%s %.400s", word, text);
+    return false;
+}
+
+// guard-3.
+static bool say(struct gr_server *server, enum gr_fact_kind kind, uint64_t key,
+    struct gr_bytes value, char *why)
+{
+    const struct gr_known *known = gr_facts_find(&server->talks.members.facts, kind, key);
+    uint64_t now = (uint64_t)gr_talks_time(server).ms,
+             next = known != NULL ? known->version + 1 : 1;
+    struct gr_fact fact = gr_fact_make(kind, key, GR_MAX(now, next), value);
+    if (fact.version > GR_FACT_VERSION_MAX || !gr_talks_say(server, &fact))
+        return fail(why, "ERR", "the cluster has no room for more facts");
+    // At once, and to all: whoever is told OK goes on at any node.
+    for (uint16_t m = 1; m < server->talks.members.count; m++)
+        gr_gossip_tell(
+            &server->talks.members, m, gr_facts_find(&server->talks.members.facts, kind, key));
+    return true;
+}
+
+static bool save(struct gr_server *server, char *why)
+{
+    char trouble[GR_WHY_BYTES];
+    if (gr_roster_save_now(server, trouble, sizeof trouble) == GR_OK)
+        return true;
+    gr_roster_save(server, 1000);
+    return fail(why, "INCOMPLETE it is in force, but not on this node's disk yet:", trouble);
+}
+
+static bool has_room(void *host, struct gr_bytes name)
+{
+    const struct gr_facts *facts = &((struct gr_server *)host)->talks.members.facts;
+    uint32_t count = 0;
+    for (const struct gr_known *user = NULL;
+         (user = gr_facts_next(facts, GR_FACT_USER, user)) != NULL;)
+        count++;
+    return (count < GR_USERS_MAX && facts->map.count < GR_FACTS_MAX) ||
+           gr_facts_find(facts, GR_FACT_USER, gr_user_id(name)) != NULL;
+}
+
+static bool keep(
+    void *host, const struct gr_bytes *name, uint32_t count, struct gr_bytes value, char *why)
+{
+    struct gr_server *server = host;
+    for (uint32_t i = 0; i < count; i++)
+        if ((value.size > 0 || gr_users_find(&server->clients.shared.users, name[i]) != NULL) &&
+            !say(server, GR_FACT_USER, gr_user_id(name[i]), value, why))
+            return false;
+    return save(server, why);
+}
+
+// guard-4.
+static bool may_retire(const struct gr_server *server, char *why)
+{
+    const struct gr_ring *ring = &server->roster.ring;
+    for (uint16_t m = 1; m < ring->member_count; m++)
+        if (!ring->member[m].out && gr_links_version(server, m) == 0) {
+            snprintf(why, GR_GUARD_WHY_BYTES,
+                "ERR %s is away, and may know only the former CA: start it, or remove it",
+                ring->member[m].name);
+            return false;
+        }
+    return true;
+}
+
+static bool change_authority(
+    struct gr_server *server, struct gr_authority *authority, bool rotates, char *why)
+{
+    if (rotates == (authority->former != NULL))
+        return fail(why, "ERR",
+            rotates ? "the CA before is still trusted: `gramme tls retire` comes first"
+                    : "there is no former CA: `gramme tls rotate` comes first");
+    if (rotates)
+        gr_authority_advance(authority, &server->cluster, gr_talks_time(server));
+    else if (may_retire(server, why))
+        gr_authority_retire(authority);
+    else
+        return false;
+    struct gr_writer value;
+    gr_writer_init(&value, GR_FACT_BYTES_MAX);
+    gr_authority_encode(&value, authority);
+    bool good =
+        say(server, GR_FACT_AUTHORITY, 0, gr_writer_bytes(&value), why) && save(server, why);
+    gr_writer_deinit(&value);
+    return good;
+}
+
+static bool ask_authority(
+    struct gr_server *server, enum gr_guard_ask what, const struct gr_resp *resp, char *why)
+{
+    const struct gr_known *known =
+        gr_facts_find(&server->talks.members.facts, GR_FACT_AUTHORITY, 0);
+    struct gr_authority authority;
+    struct gr_writer text;
+    if (known == NULL ||
+        !gr_authority_decode(gr_bytes(known->value, known->size), &server->cluster, &authority))
+        return fail(why, "ERR", "the cluster has no CA of its own: `gramme tls init` makes one");
+    bool good =
+        what == GR_GUARD_CA || change_authority(server, &authority, what == GR_GUARD_ROTATE, why);
+    gr_writer_init(&text, GR_FACT_BYTES_MAX);
+    gr_authority_print(&text, &authority);
+    if (good)
+        gr_resp_verbatim(resp, gr_writer_bytes(&text));
+    gr_writer_deinit(&text);
+    gr_authority_deinit(&authority);
+    return good;
+}
+
+static bool ask(
+    void *host, enum gr_guard_ask what, int64_t number, const struct gr_resp *resp, char *why)
+{
+    struct gr_server *server = host;
+    char text[GR_WHY_BYTES];
+    if (what == GR_GUARD_AUDIT)
+        return gr_audit_reply(server, number, resp, text) || fail(why, "ERR", text);
+    if (what != GR_GUARD_TOKEN)
+        return ask_authority(server, what, resp, why);
+    if (server->trust.peers == NULL)
+        return fail(why, "ERR", "a token needs TLS, which is not set up: see `gramme tls init`");
+    gr_admit_token(server, gr_span_ms(number), text);
+    gr_resp_text(resp, text);
+    return true;
+}
+
+const struct gr_redis_guard gr_guard_face = {gr_logins_hash, has_room, keep, gr_audit_change, ask};

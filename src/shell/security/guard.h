@@ -1,0 +1,122 @@
+// Who gets in. Private to the shell.
+//
+//   guard.c    what is let in from where; users and the CA as facts
+//   trust.c    this node's certificate, and whose it trusts
+//   logins.c   passwords: off the loop, and ever more slowly for who guesses
+//   audit.c    who did what
+//   admit.c    tokens, and letting a newcomer in
+//   newcomer.c the newcomer's side of that
+//
+// Where a function returns false, `why` (GR_WHY_BYTES) has one sentence.
+#ifndef GR_SHELL_GUARD_H
+#define GR_SHELL_GUARD_H
+
+#include <uv.h>
+
+#include "redis/redis.h"
+#include "shell/config/config.h"
+#include "wire/peer/join.h"
+
+struct gr_server;
+struct gr_conn;
+
+// ---- guard.c ---------------------------------------------------------------------------------
+
+extern const struct gr_redis_guard gr_guard_face;
+
+// Behind gr_roster_open. `exposed`: an address at which it will listen and that other machines reach, or NULL.
+// Returns an exit code, having said why.
+int gr_guard_open(struct gr_server *server, const char *exposed);
+void gr_guard_reload(struct gr_server *server); // SIGHUP
+void gr_guard_learned(struct gr_server *server, const struct gr_fact *fact);
+// guard-1, for one who is on `loopback` or not.
+bool gr_guard_is_far(const struct gr_server *server, bool loopback);
+bool gr_guard_takes_plain(const struct gr_server *server, bool loopback);
+void gr_guard_info(const struct gr_server *server, struct gr_redis_info *info);
+
+// ---- trust.c ---------------------------------------------------------------------------------
+
+struct gr_trust {
+    SSL_CTX *clients, *peers;                  // NULL: TLS is not set up
+    uint8_t fingerprint[GR_FINGERPRINT_BYTES]; // of the last certificate that it shows
+    struct gr_wall made;                       // when it signed its own; 0: it is of a file
+    struct gr_wall ends, warned;               // trust-3
+    bool rotating;
+};
+
+// From the files, or the cluster's CA; there may be neither. If it fails all stays as it was.
+bool gr_trust_load(struct gr_server *server, char *why);
+void gr_trust_look(struct gr_server *server); // once a second
+void gr_trust_deinit(struct gr_trust *trust);
+bool gr_trust_ends_soon(const struct gr_server *server);
+// The other side has shown a certificate, which was good; and it is one for that member (trust-2).
+bool gr_trust_is_shown(const struct gr_tls *tls);
+bool gr_trust_names(const struct gr_tls *tls, const struct gr_member *member);
+
+// ---- logins.c --------------------------------------------------------------------------------
+
+enum { GR_LOGINS_KNOWN = 2048 };
+
+struct gr_logins {
+    uv_timer_t timer;
+    uv_work_t work;
+    struct gr_login *hashed; // by a thread, at present
+    struct gr_list waiting, sources;
+    struct gr_map by_address;
+    struct gr_login_known {
+        struct gr_digest mark, hash;
+        uint32_t failures;
+    } known[2][GR_LOGINS_KNOWN]; // passwords that were wrong, and right
+};
+
+void gr_logins_init(struct gr_server *server);
+void gr_logins_close(struct gr_server *server);
+void gr_logins_deinit(struct gr_logins *logins);
+void gr_logins_look(struct gr_server *server); // once a second
+bool gr_logins_hash(void *host, struct gr_redis *session, const struct gr_redis_password *password,
+    struct gr_digest *ret_hash);
+
+// ---- audit.c ---------------------------------------------------------------------------------
+
+struct gr_audit {
+    struct gr_map by_mark;
+    struct gr_list repeats; // oldest first
+};
+
+// A change: on the disk when this returns.
+void gr_audit_change(void *host, const struct gr_audit_event *event);
+void gr_audit_login(struct gr_server *server, struct gr_bytes user, const char *address, bool good);
+void gr_audit_refused(struct gr_server *server, const char *address, const char *why);
+// The setting audit_log names nothing, or a file that can be written.
+bool gr_audit_open(const struct gr_server *server, char *why);
+// Once a second, and when the server has `stopped`.
+void gr_audit_look(struct gr_server *server);
+// The last events, oldest first.
+bool gr_audit_reply(
+    const struct gr_server *server, int64_t count, const struct gr_resp *resp, char *why);
+
+// ---- admit.c, newcomer.c ---------------------------------------------------------------------
+
+enum { GR_TOKENS_MAX = 256 };
+
+struct gr_tokens {
+    struct gr_token_given {
+        uint8_t secret[GR_MAC_SECRET_BYTES];
+        struct gr_wall ends;
+        bool used;
+    } given[GR_TOKENS_MAX];
+    uint64_t count; // the newest takes the place of the oldest
+};
+
+void gr_admit_token(
+    struct gr_server *server, struct gr_span lifetime, char ret[GR_JOIN_TOKEN_BYTES]);
+// All that has come from one who showed no certificate. True: it is answered.
+bool gr_admit_take(struct gr_conn *conn, struct gr_bytes input);
+
+// Before all else. If `join` is a token it is used, unless that was done at an earlier start, and is its address
+// from then on.
+bool gr_join_by_token(struct gr_config *config, char *why);
+// Asks those of `join`, else the other founders, for the CA and the users: these are then in the file ACCESS.
+bool gr_join_by_secret(const struct gr_server *server, char *why);
+
+#endif

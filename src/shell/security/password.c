@@ -1,0 +1,23 @@
+// Argon2id of a password's SHA-256; see password.h. The costs are part of a user's format (redis/admin/user.c).
+#include "shell/security/password.h"
+
+#include <argon2.h>
+
+#include "wire/mac.h"
+
+enum { PASSES = 2, MEMORY_KIB = 19 << 10, LANES = 1 };
+
+struct gr_digest gr_password_salt(const struct gr_cluster *cluster, struct gr_bytes user)
+{
+    struct gr_digest salt;
+    gr_mac(cluster->secret, "gramme passwords 1", user, salt.byte);
+    return salt;
+}
+
+struct gr_digest gr_password_hash(const struct gr_digest *salt, const struct gr_digest *digest)
+{
+    struct gr_digest hash;
+    gr_assert(argon2id_hash_raw(PASSES, MEMORY_KIB, LANES, digest, sizeof *digest, salt,
+                  sizeof *salt, &hash, sizeof hash) == ARGON2_OK);
+    return hash;
+}

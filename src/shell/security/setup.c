@@ -1,0 +1,114 @@
+// The first CA and the first user; see setup.h.
+//
+//   setup-1  What is made where nothing was known loses against whatever a cluster has: its version is below any time
+//       in milliseconds (guard-3), and the lower the later it is made.
+#include "shell/security/setup.h"
+
+#include <time.h>
+
+#include "shell/config/config.h"
+#include "shell/config/datadir.h"
+#include "shell/membership/facts.h"
+#include "shell/os/file.h"
+#include "shell/security/authority.h"
+#include "shell/security/password.h"
+
+static bool read_file(struct gr_setup *setup, const char *data, const char *name, char *why)
+{
+    char path[GR_DATADIR_PATH_BYTES];
+    struct gr_arena arena = {0};
+    struct gr_fact *fact = NULL;
+    uint32_t count = 0;
+    gr_datadir_file(data, name, path);
+    enum gr_err err = gr_facts_read(path, &arena, &fact, &count, why, GR_WHY_BYTES);
+    for (uint32_t i = 0; i < count; i++)
+        if (fact[i].kind == GR_FACT_USER || fact[i].kind == GR_FACT_AUTHORITY)
+            (void)gr_facts_take(&setup->facts, &fact[i], false);
+    gr_arena_deinit(&arena);
+    return err == GR_OK || err == GR_ERR_NOT_FOUND;
+}
+
+bool gr_setup_open(
+    struct gr_setup *setup, const char *data, const struct gr_cluster *cluster, char *why)
+{
+    struct gr_users users = {0};
+    *setup = (struct gr_setup){.cluster = cluster};
+    bool good = read_file(setup, data, GR_FILE_ACCESS, why) && read_file(setup, data, "FACTS", why);
+    gr_users_load(&users, &setup->facts);
+    setup->has_password = gr_users_have_password(&users);
+    setup->has_ca = gr_facts_find(&setup->facts, GR_FACT_AUTHORITY, 0) != NULL;
+    gr_users_deinit(&users);
+    return good;
+}
+
+void gr_setup_close(struct gr_setup *setup)
+{
+    gr_facts_deinit(&setup->facts);
+}
+
+// Frees the value.
+static void add(
+    struct gr_setup *setup, enum gr_fact_kind kind, uint64_t key, struct gr_writer *value)
+{
+    const struct gr_known *known = gr_facts_find(&setup->facts, kind, key);
+    uint64_t now_s = (uint64_t)time(NULL);
+    uint64_t version = known != NULL ? GR_MAX(known->version + 1, now_s * 1000)
+                                     : ((uint64_t)1 << 36) - now_s; // setup-1
+    struct gr_fact fact = gr_fact_make(kind, key, version, gr_writer_bytes(value));
+    gr_assert(!value->bad && gr_facts_take(&setup->facts, &fact, false));
+    gr_writer_deinit(value);
+}
+
+void gr_setup_ca(struct gr_setup *setup)
+{
+    struct gr_authority authority = {0};
+    struct gr_writer value;
+    gr_writer_init(&value, GR_FACT_BYTES_MAX);
+    gr_authority_advance(&authority, setup->cluster, (struct gr_wall){time(NULL) * 1000});
+    gr_authority_encode(&value, &authority);
+    gr_authority_deinit(&authority);
+    add(setup, GR_FACT_AUTHORITY, 0, &value);
+}
+
+// One who may do everything; without a password it is off.
+static void add_user(struct gr_setup *setup, const char *name, const char *password)
+{
+    struct gr_user user;
+    struct gr_writer value;
+    gr_user_init(&user, gr_bytes_text(name), 0);
+    user.selector[0] = (struct gr_selector){.all = {true, true, true}};
+    if (password != NULL) {
+        struct gr_digest salt = gr_password_salt(setup->cluster, user.name),
+                         digest = gr_digest_of(gr_bytes_text(password));
+        user.password[user.password_count++] = gr_password_hash(&salt, &digest);
+        user.on = true;
+    }
+    gr_writer_init(&value, GR_USER_BYTES_MAX);
+    gr_user_encode(&value, &user);
+    add(setup, GR_FACT_USER, gr_user_id(user.name), &value);
+    gr_user_deinit(&user);
+}
+
+void gr_setup_admin(struct gr_setup *setup, const char *password)
+{
+    add_user(setup, GR_SETUP_USER, password);
+}
+
+void gr_setup_shut(struct gr_setup *setup)
+{
+    add_user(setup, "default", NULL);
+}
+
+bool gr_setup_write(const struct gr_setup *setup, const char *data, char *why)
+{
+    const struct gr_known *known = gr_facts_find(&setup->facts, GR_FACT_AUTHORITY, 0);
+    struct gr_authority authority = {0};
+    char path[GR_DATADIR_PATH_BYTES];
+    bool good = gr_datadir_prepare(data, why, GR_WHY_BYTES) == GR_OK;
+    if (good && known != NULL &&
+        gr_authority_decode(gr_bytes(known->value, known->size), setup->cluster, &authority))
+        good = gr_authority_save(&authority, data, why);
+    gr_authority_deinit(&authority);
+    gr_datadir_file(data, GR_FILE_ACCESS, path);
+    return good && gr_facts_write(path, &setup->facts, why, GR_WHY_BYTES) == GR_OK;
+}

@@ -1,0 +1,562 @@
+// The store as a node sees it: effects in, events out, and the disk waits on other threads.
+//
+// Writes go their own way (writes.h). Reads are tried on the loop from memory; what only the disk
+// knows goes to three threads; scans go to one of their own with a snapshot, so they never hold up
+// a read.
+//
+//   storage-1  A read sees every write that was emitted before it: in the store, or in a batch that
+//       waits for it. A scan begins when they are all applied.
+//   storage-2  After a read whose damage the engine itself reports nothing more is written in this
+//       run.
+//   storage-3  Keys of which a write was lost are mute: reads of them end with GR_ERR_IO. (Scans
+//       speak: they are filled from rows of their own snapshot.)
+//   storage-4  The rows of a hash or set are read as of one moment: on the loop while no write of the key
+//       waits, else from a snapshot.
+//
+// Ownership: a job owns its arena, its snapshot and its value; it belongs to one list at a time
+// (waiting, ready, a thread's queue, finished) and to `delivered` while its event is being stepped.
+//
+// Bounds: jobs are as many as the node has reads and scans under way, which its calls_max bounds.
+#include "shell/storage/storage.h"
+
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/list.h"
+#include "shell/os/log.h"
+#include "shell/storage/scan.h"
+#include "shell/storage/writes.h"
+#include "wire/disk/disk.h"
+
+enum {
+    READERS = 3,
+    LOOP_NAMES_MAX = 64, // more elements than these are not read on the loop
+    SPARE_JOBS_MAX = 1024,
+    TURN_MS = 50, // while something waits the loop turns so often at least
+};
+
+struct job {
+    struct gr_list_node link;
+    struct gr_arena arena;
+    uint64_t ticket;
+    bool is_scan;
+    bool engine_corrupt; // the engine said so, not the sum of a row
+    enum gr_err status;
+    // A read.
+    bool bare;
+    struct gr_key key;
+    struct gr_scope scope;
+    struct gr_bytes row_key;
+    struct gr_store_value value;
+    bool has_value;
+    struct gr_record record;
+    // A scan.
+    struct gr_scan_page page;
+    struct gr_store_snapshot *snapshot;
+};
+
+// Threads that take jobs from one queue, and the lock of that queue.
+struct crew {
+    struct gr_storage *storage;
+    uv_thread_t thread[READERS];
+    uint32_t threads;
+    uv_mutex_t lock;
+    uv_cond_t ready;
+    struct gr_list queue;
+    bool stop;
+};
+
+struct gr_storage {
+    struct gr_store *store;
+    uint32_t partitions;
+    uv_async_t async;
+    uv_timer_t timer;
+    int open_handles;
+
+    struct gr_writes *writes;
+
+    struct gr_list waiting, ready, spare;
+    uint32_t out; // jobs with a crew, or finished and not delivered
+    struct job *delivered;
+
+    struct crew readers, scanner;
+    uv_mutex_t finished_lock;
+    struct gr_list finished;
+    atomic_bool finished_news;
+    struct gr_storage_stats stats;
+};
+
+// ---- jobs ------------------------------------------------------------------------------------
+
+static struct job *job_new(struct gr_storage *storage, uint64_t ticket)
+{
+    struct gr_list_node *link = gr_list_take(&storage->spare);
+    struct job *job = NULL;
+    struct gr_arena arena = {0};
+    if (link != NULL) {
+        job = GR_CONTAINER(link, struct job, link);
+        arena = job->arena;
+    } else {
+        job = gr_hook_memory(NULL, sizeof(*job));
+    }
+    *job = (struct job){.arena = arena, .ticket = ticket};
+    return job;
+}
+
+static void job_end(struct gr_storage *storage, struct job *job)
+{
+    if (job->has_value)
+        gr_store_value_done(storage->store, &job->value);
+    if (job->snapshot != NULL)
+        gr_store_snapshot_close(storage->store, job->snapshot);
+    job->has_value = false;
+    job->snapshot = NULL;
+    if (storage->spare.count < SPARE_JOBS_MAX) {
+        gr_arena_clear(&job->arena);
+        gr_list_append(&storage->spare, &job->link);
+        return;
+    }
+    gr_arena_deinit(&job->arena);
+    gr_hook_memory(job, 0);
+}
+
+// Rows for a job: of a snapshot, or without one those that memory has.
+struct source {
+    struct gr_store *store;
+    struct job *job;
+    struct gr_store_snapshot *snapshot;
+    struct gr_store_scan *scan;
+};
+
+static enum gr_err source_get(
+    void *host, struct gr_bytes row_key, struct gr_arena *arena, struct gr_bytes *ret_value)
+{
+    struct source *from = host;
+    struct gr_store_value value;
+    if (from->snapshot == NULL && gr_bytes_equal(row_key, from->job->row_key)) {
+        *ret_value = from->job->value.bytes;
+        return GR_OK;
+    }
+    enum gr_err err = from->snapshot == NULL
+                          ? gr_store_get(from->store, row_key, GR_STORE_READ_CACHED, &value)
+                          : gr_store_snapshot_get(from->store, from->snapshot, row_key, &value);
+    from->job->engine_corrupt |= err == GR_ERR_CORRUPT;
+    if (err != GR_OK)
+        return err;
+    *ret_value = gr_arena_copy(arena, value.bytes);
+    gr_store_value_done(from->store, &value);
+    return GR_OK;
+}
+
+static enum gr_err source_next(void *host, const struct gr_disk_range *range,
+    struct gr_bytes *ret_key, struct gr_bytes *ret_value)
+{
+    struct source *from = host;
+    if (from->scan == NULL)
+        from->scan = gr_store_scan_open(from->store, from->snapshot, range->from, range->to);
+    enum gr_err err = gr_store_scan_next(from->scan, ret_key, ret_value);
+    from->job->engine_corrupt |= err == GR_ERR_CORRUPT;
+    return err;
+}
+
+// storage-4. The key's own row was read, and says that there are elements.
+static enum gr_err read_folder(struct gr_store *store, struct job *job, enum gr_store_read mode)
+{
+    struct source from = {.store = store, .job = job};
+    if (mode == GR_STORE_READ_ANY)
+        from.snapshot = gr_store_snapshot_open(store);
+    else if (job->scope.all || job->scope.count > LOOP_NAMES_MAX)
+        return GR_ERR_WOULD_BLOCK;
+    struct gr_disk_source source = {source_get, source_next, &from};
+    enum gr_err err =
+        gr_disk_read(&source, &job->key, &job->scope, job->bare, &job->arena, &job->record);
+    if (from.scan != NULL)
+        gr_store_scan_close(from.scan);
+    if (from.snapshot != NULL)
+        gr_store_snapshot_close(store, from.snapshot);
+    return err;
+}
+
+// GR_ERR_WOULD_BLOCK only in cached mode.
+static enum gr_err job_read(struct gr_store *store, struct job *job, enum gr_store_read mode)
+{
+    if (job->has_value) // the loop has come so far
+        return read_folder(store, job, mode);
+    enum gr_err err = gr_store_get(store, job->row_key, mode, &job->value);
+    job->engine_corrupt = err == GR_ERR_CORRUPT;
+    if (err != GR_OK)
+        return err;
+    job->has_value = true;
+    err = gr_disk_read_record(job->row_key, job->value.bytes, job->bare, &job->arena, &job->record);
+    // A row of a later format is as unreadable as a damaged one; neither is "not found".
+    if (err != GR_OK)
+        return GR_ERR_CORRUPT;
+    return job->record.folder == NULL ? GR_OK : read_folder(store, job, mode);
+}
+
+static void job_run(struct gr_storage *storage, struct job *job)
+{
+    if (job->is_scan)
+        job->status = gr_scan_run(
+            storage->store, job->snapshot, storage->partitions, &job->arena, &job->page);
+    else
+        job->status = job_read(storage->store, job, GR_STORE_READ_ANY);
+}
+
+// ---- the crews -------------------------------------------------------------------------------
+
+static void crew_main(void *arg)
+{
+    struct crew *crew = arg;
+    struct gr_storage *storage = crew->storage;
+    uv_mutex_lock(&crew->lock);
+    for (;;) {
+        struct gr_list_node *link = gr_list_take(&crew->queue);
+        if (link == NULL) {
+            if (crew->stop)
+                break;
+            uv_cond_wait(&crew->ready, &crew->lock);
+            continue;
+        }
+        uv_mutex_unlock(&crew->lock);
+        job_run(storage, GR_CONTAINER(link, struct job, link));
+        uv_mutex_lock(&storage->finished_lock);
+        gr_list_append(&storage->finished, link);
+        uv_mutex_unlock(&storage->finished_lock);
+        atomic_store(&storage->finished_news, true);
+        uv_async_send(&storage->async);
+        uv_mutex_lock(&crew->lock);
+    }
+    uv_mutex_unlock(&crew->lock);
+}
+
+static void crew_start(struct crew *crew, struct gr_storage *storage, uint32_t threads)
+{
+    crew->storage = storage;
+    gr_assert(uv_mutex_init(&crew->lock) == 0 && uv_cond_init(&crew->ready) == 0);
+    for (; crew->threads < threads; crew->threads++)
+        gr_assert(uv_thread_create(&crew->thread[crew->threads], crew_main, crew) == 0);
+}
+
+static void crew_stop(struct crew *crew)
+{
+    uv_mutex_lock(&crew->lock);
+    crew->stop = true;
+    uv_cond_broadcast(&crew->ready);
+    uv_mutex_unlock(&crew->lock);
+    for (uint32_t i = 0; i < crew->threads; i++)
+        uv_thread_join(&crew->thread[i]);
+    uv_cond_destroy(&crew->ready);
+    uv_mutex_destroy(&crew->lock);
+}
+
+static void crew_give(struct crew *crew, struct job *job)
+{
+    uv_mutex_lock(&crew->lock);
+    gr_list_append(&crew->queue, &job->link);
+    uv_cond_signal(&crew->ready);
+    uv_mutex_unlock(&crew->lock);
+    crew->storage->out++;
+}
+
+// ---- opening and closing ---------------------------------------------------------------------
+
+static void on_wake(uv_async_t *async)
+{
+    (void)async; // That the loop turns is all that is wanted.
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    (void)timer;
+}
+
+enum gr_err gr_storage_open(const struct gr_storage_config *config, struct gr_storage **ret_storage,
+    char *ret_why, size_t why_size)
+{
+    struct gr_store_options options = {.cache_bytes = config->cache_bytes, .create = true};
+    struct gr_store *store = NULL;
+    enum gr_err err =
+        gr_store_open(config->engine, config->dir, &options, &store, ret_why, why_size);
+    if (err != GR_OK)
+        return err;
+    struct gr_storage *storage = gr_hook_memory(NULL, sizeof(*storage));
+    memset(storage, 0, sizeof(*storage));
+    storage->store = store;
+    storage->partitions = config->partitions;
+    gr_assert(uv_async_init(config->loop, &storage->async, on_wake) == 0);
+    gr_assert(uv_timer_init(config->loop, &storage->timer) == 0);
+    storage->open_handles = 2;
+    storage->writes = gr_writes_new(store, &storage->async, config->sync_interval);
+    gr_assert(uv_mutex_init(&storage->finished_lock) == 0);
+    crew_start(&storage->readers, storage, READERS);
+    crew_start(&storage->scanner, storage, 1);
+    *ret_storage = storage;
+    return GR_OK;
+}
+
+void gr_storage_set_interval(struct gr_storage *storage, struct gr_span interval)
+{
+    gr_writes_set_interval(storage->writes, interval);
+}
+
+struct gr_store *gr_storage_store(struct gr_storage *storage)
+{
+    return storage->store;
+}
+
+void gr_storage_begin(struct gr_storage *storage, struct gr_actor self)
+{
+    gr_writes_begin(storage->writes, self);
+}
+
+void gr_storage_sign(struct gr_storage *storage, struct gr_actor self)
+{
+    gr_writes_sign(storage->writes, self);
+}
+
+void gr_storage_keep(struct gr_storage *storage)
+{
+    gr_store_keep(storage->store, GR_DISK_BUSY);
+}
+
+static void end_all(struct gr_storage *storage, struct gr_list *list)
+{
+    for (struct gr_list_node *link; (link = gr_list_take(list)) != NULL;)
+        job_end(storage, GR_CONTAINER(link, struct job, link));
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    struct gr_storage *storage = handle->data;
+    if (--storage->open_handles == 0)
+        gr_hook_memory(storage, 0);
+}
+
+void gr_storage_close(struct gr_storage *storage)
+{
+    crew_stop(&storage->readers);
+    crew_stop(&storage->scanner);
+    gr_writes_free(storage->writes);
+    if (storage->delivered != NULL)
+        job_end(storage, storage->delivered);
+    end_all(storage, &storage->waiting);
+    end_all(storage, &storage->ready);
+    end_all(storage, &storage->finished);
+    for (struct gr_list_node *link; (link = gr_list_take(&storage->spare)) != NULL;) {
+        struct job *job = GR_CONTAINER(link, struct job, link);
+        gr_arena_deinit(&job->arena);
+        gr_hook_memory(job, 0);
+    }
+    gr_store_close(storage->store);
+    uv_mutex_destroy(&storage->finished_lock);
+    storage->async.data = storage->timer.data = storage;
+    uv_close((uv_handle_t *)&storage->async, on_closed);
+    uv_close((uv_handle_t *)&storage->timer, on_closed);
+}
+
+enum gr_err gr_storage_load(
+    struct gr_storage *storage, struct gr_node *node, char *ret_why, size_t why_size)
+{
+    return gr_scan_load(storage->store, storage->partitions, node, ret_why, why_size);
+}
+
+// ---- collecting ------------------------------------------------------------------------------
+
+void gr_storage_write(struct gr_storage *storage, const struct gr_store_write *write)
+{
+    gr_assert(write->partition < storage->partitions);
+    gr_writes_add(storage->writes, write);
+}
+
+void gr_storage_read(struct gr_storage *storage, uint64_t ticket, const struct gr_key *key,
+    const struct gr_scope *scope, bool bare)
+{
+    struct job *job = job_new(storage, ticket);
+    job->bare = bare;
+    job->key = gr_key_copy(&job->arena, key);
+    job->scope = gr_scope_copy(&job->arena, scope);
+    job->row_key = gr_disk_record_key(&job->arena, key);
+    gr_list_append(&storage->waiting, &job->link);
+}
+
+void gr_storage_scan(struct gr_storage *storage, const struct gr_effect *effect)
+{
+    struct job *job = job_new(storage, effect->ticket);
+    job->is_scan = true;
+    job->page = (struct gr_scan_page){
+        .kind = effect->scan,
+        .partition = effect->partition,
+        .cursor = effect->cursor,
+        .cursor_end = effect->cursor_end,
+        .whole = effect->whole,
+        .lenient = effect->lenient,
+        .limit = effect->limit,
+        .wall = effect->wall,
+        .due = effect->due,
+        .owner = effect->owner,
+    };
+    if (effect->key.key.size > 0)
+        job->page.key = gr_key_copy(&job->arena, &effect->key);
+    gr_list_append(&storage->waiting, &job->link);
+}
+
+// ---- committing ------------------------------------------------------------------------------
+
+// The snapshot will show the clock with which a page of records is filled. False: not yet.
+static bool settles_clock(struct gr_storage *storage, struct job *job)
+{
+    if (job->page.kind != GR_SCAN_RECORDS)
+        return true;
+    struct gr_disk_range range = gr_disk_range_clock(&job->arena, job->page.partition);
+    return gr_store_settle(storage->store, range.from, range.to) == GR_OK;
+}
+
+void gr_storage_commit(struct gr_storage *storage)
+{
+    gr_writes_commit(storage->writes);
+    bool waits = gr_writes_waiting(storage->writes);
+    if (waits && !uv_is_active((uv_handle_t *)&storage->timer))
+        uv_timer_start(&storage->timer, on_timer, TURN_MS, TURN_MS);
+    else if (!waits)
+        uv_timer_stop(&storage->timer);
+    uint64_t number = 0;
+    bool all_applied = gr_writes_all_applied(storage->writes, &number);
+    struct gr_list later = {0};
+    for (struct gr_list_node *link; (link = gr_list_take(&storage->waiting)) != NULL;) {
+        struct job *job = GR_CONTAINER(link, struct job, link);
+        if (!job->is_scan) {
+            gr_list_append(&storage->ready, link);
+            continue;
+        }
+        if (!all_applied || !settles_clock(storage, job)) { // storage-1
+            gr_list_append(&later, link);
+            continue;
+        }
+        job->snapshot = gr_store_snapshot_open(storage->store);
+        job->page.number = number;
+        storage->stats.scans++;
+        crew_give(&storage->scanner, job);
+    }
+    storage->waiting = later;
+}
+
+// ---- delivering ------------------------------------------------------------------------------
+
+static void deliver(struct gr_storage *storage, struct job *job, struct gr_event *ret_event)
+{
+    storage->delivered = job;
+    // The store is to be replaced: nothing more goes into it. The answer is what it is.
+    if (job->engine_corrupt || (job->is_scan && job->page.engine_corrupt))
+        gr_writes_fail(storage->writes, GR_ERR_CORRUPT, job->is_scan ? "a scan" : "a read");
+    ret_event->ticket = job->ticket;
+    ret_event->status = job->status;
+    if (job->is_scan) {
+        ret_event->type = GR_EVENT_SCAN_DONE;
+        ret_event->context = job->page.context;
+        ret_event->entry = job->page.entry;
+        ret_event->entry_count = job->page.entry_count;
+        ret_event->cursor = job->page.end;
+        ret_event->number = job->page.number;
+        ret_event->hint = job->page.hint;
+        ret_event->hint_count = job->page.hint_count;
+        return;
+    }
+    ret_event->type = GR_EVENT_READ_DONE;
+    if (gr_writes_mute(storage->writes, job->key.slot)) // storage-3
+        ret_event->status = GR_ERR_IO;
+    if (ret_event->status == GR_OK)
+        ret_event->record = job->record;
+}
+
+static struct job *next_finished(struct gr_storage *storage)
+{
+    if (!atomic_load(&storage->finished_news))
+        return NULL;
+    uv_mutex_lock(&storage->finished_lock);
+    struct gr_list_node *link = gr_list_take(&storage->finished);
+    if (storage->finished.count == 0)
+        atomic_store(&storage->finished_news, false);
+    uv_mutex_unlock(&storage->finished_lock);
+    if (link == NULL)
+        return NULL;
+    storage->out--;
+    return GR_CONTAINER(link, struct job, link);
+}
+
+// storage-1.
+static enum gr_err read_waiting(const struct gr_storage *storage, struct job *job)
+{
+    struct gr_bytes value = {0};
+    enum gr_err err = gr_writes_find(storage->writes, job->key.slot, job->row_key, &value);
+    if (err != GR_OK)
+        return err;
+    value = gr_arena_copy(&job->arena, value);
+    return gr_disk_read_record(job->row_key, value, job->bare, &job->arena, &job->record);
+}
+
+// The next read that memory can answer; those that it cannot are handed on.
+static struct job *next_cached(struct gr_storage *storage)
+{
+    for (struct gr_list_node *link; (link = gr_list_take(&storage->ready)) != NULL;) {
+        struct job *job = GR_CONTAINER(link, struct job, link);
+        job->status = read_waiting(storage, job);
+        if (job->status == GR_OK && job->record.folder != NULL) { // storage-4
+            gr_list_append(&storage->waiting, link);
+            continue;
+        }
+        if (job->status == GR_ERR_WOULD_BLOCK)
+            job->status = job_read(storage->store, job, GR_STORE_READ_CACHED);
+        if (job->status != GR_ERR_WOULD_BLOCK) {
+            storage->stats.reads_cached++;
+            return job;
+        }
+        storage->stats.reads_waited++;
+        crew_give(&storage->readers, job);
+    }
+    return NULL;
+}
+
+bool gr_storage_next(struct gr_storage *storage, struct gr_event *ret_event)
+{
+    if (storage->delivered != NULL)
+        job_end(storage, storage->delivered);
+    storage->delivered = NULL;
+    if (gr_writes_next(storage->writes, ret_event))
+        return true;
+    *ret_event = (struct gr_event){0};
+    struct job *job = next_finished(storage);
+    if (job == NULL)
+        job = next_cached(storage);
+    if (job == NULL)
+        return false;
+    deliver(storage, job, ret_event);
+    return true;
+}
+
+enum gr_err gr_storage_failed(const struct gr_storage *storage)
+{
+    return gr_writes_failed(storage->writes);
+}
+
+enum gr_err gr_storage_state(const struct gr_storage *storage)
+{
+    enum gr_err err = gr_writes_failed(storage->writes);
+    return err == GR_OK && gr_writes_stalled(storage->writes) ? GR_ERR_STALLED : err;
+}
+
+bool gr_storage_quiet(const struct gr_storage *storage)
+{
+    if (gr_writes_failed(storage->writes) != GR_OK)
+        return true;
+    return gr_writes_quiet(storage->writes) && storage->waiting.count == 0 &&
+           storage->ready.count == 0 && storage->out == 0;
+}
+
+struct gr_storage_stats gr_storage_stats(const struct gr_storage *storage)
+{
+    struct gr_storage_stats stats = storage->stats;
+    stats.writes = gr_writes_stats(storage->writes);
+    return stats;
+}
