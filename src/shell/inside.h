@@ -345,10 +345,6 @@ void gr_clients_deinit(struct gr_server *server);
 // A REPLY or an ACKED effect.
 void gr_clients_result(struct gr_server *server, const struct gr_result *result);
 void gr_clients_acked(struct gr_server *server, uint64_t ticket, uint8_t acks, uint8_t durable);
-// Of the connection of that id: it is still there; the hash that it waits for.
-bool gr_clients_has(const struct gr_server *server, uint64_t id);
-void gr_clients_hashed(struct gr_server *server, uint64_t id, const struct gr_digest *hash);
-void gr_clients_users_changed(struct gr_server *server);
 // True if sessions have more to send at once, or there is something to step.
 bool gr_clients_flush(struct gr_server *server);
 void gr_clients_look(struct gr_server *server);
@@ -455,6 +451,7 @@ struct gr_server {
     struct gr_called called;
     struct gr_plan plan;
     struct gr_clients clients;
+    struct gr_guard_clients guard_clients;
     struct gr_trust trust;
     struct gr_logins logins;
     struct gr_audit audit;

@@ -254,13 +254,13 @@ static void note_stranger(struct gr_client *client)
         uv_timer_start(&clients->patience, on_patience, STRANGER_MS, 0);
 }
 
-bool gr_clients_has(const struct gr_server *server, uint64_t id)
+static bool is_open(const struct gr_server *server, uint64_t id)
 {
     const struct gr_client *client = find(&server->clients, (uint32_t)id);
     return client != NULL && !client->stream.closing;
 }
 
-void gr_clients_hashed(struct gr_server *server, uint64_t id, const struct gr_digest *hash)
+static void on_hashed(struct gr_server *server, uint64_t id, const struct gr_digest *hash)
 {
     struct gr_client *client = find(&server->clients, (uint32_t)id);
     if (client == NULL || client->stream.closing)
@@ -270,7 +270,7 @@ void gr_clients_hashed(struct gr_server *server, uint64_t id, const struct gr_di
     touch(client);
 }
 
-void gr_clients_users_changed(struct gr_server *server)
+static void on_users_changed(struct gr_server *server)
 {
     for (struct gr_list_node *at = server->clients.all.first; at != NULL; at = at->after) {
         struct gr_client *client = GR_CONTAINER(at, struct gr_client, in_all);
@@ -460,6 +460,8 @@ static void on_connection(uv_stream_t *listener, int status)
 void gr_clients_init(struct gr_server *server)
 {
     struct gr_clients *clients = &server->clients;
+    server->guard_clients = (struct gr_guard_clients){
+        .is_open = is_open, .hashed = on_hashed, .users_changed = on_users_changed};
     gr_scripts_init(&clients->scripts);
     clients->host = gr_face_host(server);
     gr_assert(uv_tcp_init(&server->loop, &clients->listener) == 0);

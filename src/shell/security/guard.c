@@ -52,7 +52,7 @@ void gr_guard_learned(struct gr_server *server, const struct gr_fact *fact)
     char why[GR_WHY_BYTES];
     if (fact->kind == GR_FACT_USER) {
         gr_users_take(&server->clients.shared.users, fact->key, fact->value);
-        gr_clients_users_changed(server);
+        server->guard_clients.users_changed(server);
     } else if (!gr_trust_load(server, why)) {
         gr_log(GR_LOG_ERROR, "%s", why);
     }

@@ -24,6 +24,14 @@ struct gr_conn;
 
 extern const struct gr_redis_guard gr_guard_face;
 
+// Callbacks to the client connections, which gr_clients_init registers. `id` is a connection id.
+struct gr_guard_clients {
+    bool (*is_open)(const struct gr_server *server, uint64_t id);
+    // Delivers the password hash that the connection waits for. A closed connection ignores it.
+    void (*hashed)(struct gr_server *server, uint64_t id, const struct gr_digest *hash);
+    void (*users_changed)(struct gr_server *server);
+};
+
 // Behind gr_roster_open. `exposed`: an address at which it will listen and that other machines reach, or NULL.
 // Returns an exit code, having said why.
 int gr_guard_open(struct gr_server *server, const char *exposed);

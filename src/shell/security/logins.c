@@ -165,7 +165,7 @@ static bool answer(struct gr_server *server, struct gr_login *login)
     struct gr_digest made = login->hash;
     uint64_t client = login->client;
     conclude(server, login);
-    gr_clients_hashed(server, client, &made);
+    server->guard_clients.hashed(server, client, &made);
     return true;
 }
 
@@ -182,7 +182,8 @@ static void go_on(uv_timer_t *timer)
         struct source *source = login->source;
         bool waits = true;
         after = at->after;
-        if (login != logins->hashed && !login->has_hash && !gr_clients_has(server, login->client)) {
+        if (login != logins->hashed && !login->has_hash &&
+            !server->guard_clients.is_open(server, login->client)) {
             drop(logins, login);
             continue;
         }
