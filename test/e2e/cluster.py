@@ -24,11 +24,10 @@ import subprocess
 import sys
 import time
 
-from lib import GRAMME, Lines, Resp, RespError, environment, free_port_base, temporary_dir
+from lib import GRAMME, LONG_TIMEOUTS, LOOK_S, Lines, Resp, RespError, environment, free_port_base, temporary_dir
 
 RELAY = os.path.join(os.path.dirname(os.path.abspath(__file__)), "relay", "relay.py")
 READY_S_MAX = 60
-LOOK_S = 0.02  # between two questions whether it is so already
 PORT_PEER, PORT_LANES = 11, 21
 NOWHERE = "127.0.0.1:1"
 
@@ -81,13 +80,14 @@ class Cluster:
     """Nodes are numbered 1, 2, 3 ... and named n1, n2, n3 ...; use it with `with`."""
 
     def __init__(self, nodes=3, n=3, r=2, w=2, partitions=64, options=(), data=None, sites=None,
-                 more=()):
+                 more=(), timeouts=LONG_TIMEOUTS):
         """`sites`: the label of each node's site; r and w may then be "local" and "each" too.
-        `more`: lines of the cluster file besides, "durability = interval"."""
+        `more`: lines of the cluster file besides, "durability = interval".
+        `timeouts`: GRAMME_ variables; {} for a suite that tests the default timeouts."""
         self.nodes = range(1, nodes + 1)
         self.sites = sites or {}
         self.n, self.r, self.w, self.partitions = n, r, w, partitions
-        self.options, self.more = list(options), list(more)
+        self.options, self.more, self.timeouts = list(options), list(more), timeouts
         self.program = {node: GRAMME for node in self.nodes}
         self.own_options = {node: [] for node in self.nodes}
         self.dir = temporary_dir()
@@ -199,7 +199,7 @@ class Cluster:
         self.process[node] = subprocess.Popen(
             [self.program[node], "server", "--name", f"n{node}", "--data", self.data[node],
              "--cluster", self.path(node, "cluster"), *self.places(node), *self.options, *self.own_options[node]],
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log, env=environment(),
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log, env={**self.timeouts, **environment()},
         )
         log.close()
 

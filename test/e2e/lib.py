@@ -8,6 +8,7 @@ says on stdout, and the return of `gramme demo kill 2`, are the events.
 import atexit
 import fcntl
 import functools
+import itertools
 import json
 import os
 import re
@@ -24,6 +25,13 @@ import traceback
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 GRAMME = os.environ.get("GRAMME") or os.path.join(ROOT, "build/release/src/bin/gramme")
 READY_S_MAX = 90
+LOOK_S = 0.02  # between two polls
+PORT_FIRST, PORT_BLOCK, PORT_BLOCKS = 20000, 1400, 9  # all below the ephemeral ports
+# A busy machine can stall a node for longer than the default timeouts.
+LONG_TIMEOUTS = {"GRAMME_READ_TIMEOUT": "10s", "GRAMME_WRITE_TIMEOUT": "20s"}
+LOG_BYTES_MAX = 64 << 20  # of one file that a failed suite keeps
+
+temporary_dirs = []
 
 
 @functools.cache
@@ -60,6 +68,13 @@ class Cases:
     def equal(self, got, wanted, what):
         return self.ok(got == wanted, what, f"got    {got!r}\nwanted {wanted!r}")
 
+    def timed(self, good, what, detail=""):
+        """An upper bound on wall-clock time. Only `make proof` asserts it, because it needs an idle machine."""
+        if os.environ.get("E2E_TIMED"):
+            self.ok(good, what, detail)
+        else:
+            self.note(f"timed, {'met' if good else 'not met'}: {what} ({detail})")
+
     def skip(self, what, why):
         self.skipped += 1
         print(f"ok - {what} # SKIP {why}", flush=True)
@@ -82,6 +97,8 @@ def main(test):
             cases.ok(False, f"there is a program {GRAMME}", "`make build` makes it")
     except Exception:  # a test that breaks down is a failed case, with the reason
         cases.ok(False, "the test runs to its end", traceback.format_exc())
+    if cases.failed:
+        keep_logs()
     skipped = f", {cases.skipped} skipped" if cases.skipped else ""
     print(f"{cases.passed} passed, {cases.failed} failed{skipped}", flush=True)
     sys.exit(1 if cases.failed else 0)
@@ -94,16 +111,43 @@ def temporary_dir():
     """A new directory, removed when the test ends."""
     path = tempfile.mkdtemp(prefix="gramme-e2e-")
     atexit.register(shutil.rmtree, path, ignore_errors=True)
+    temporary_dirs.append(path)
     return path
+
+
+def keep_logs():
+    """Copies the nodes' logs out of the temporary directories, to where tools/runner.py asks."""
+    suite = os.path.basename(os.path.dirname(os.path.abspath(sys.argv[0])))
+    target = os.environ.get("E2E_FAILED_LOGS") or os.path.join(ROOT, "build/log/failed", f"e2e-{suite}")
+    for number, top in enumerate(temporary_dirs):
+        for folder, _, names in os.walk(top):
+            # The store's write-ahead logs have numbers as names.
+            for name in (name for name in names if re.fullmatch(r"log|.*\D.*\.log", name)):
+                kept = os.path.join(target, str(number), os.path.relpath(folder, top))
+                os.makedirs(kept, exist_ok=True)
+                with open(os.path.join(folder, name), "rb") as source, open(os.path.join(kept, name), "wb") as copy:
+                    source.seek(max(0, os.fstat(source.fileno()).st_size - LOG_BYTES_MAX))
+                    copy.write(source.read())
+
+
+@functools.cache
+def port_block():
+    """The number of a block of ports that no other suite on this machine uses while this process lives."""
+    lock = socket.socket(socket.AF_UNIX)
+    atexit.register(lock.close)
+    for block in itertools.cycle(range(PORT_BLOCKS)):
+        try:
+            lock.bind(f"\0gramme-e2e-ports-{block}")
+            return block
+        except OSError:
+            time.sleep(LOOK_S)
 
 
 def free_port_base(nodes, offsets=(0, 11)):
     """A port base for --port-base such that every port of the demo is free right now; `offsets` are
-    the ports of a node, from its own base on, which is 100 above that of the node before. Tests that run
-    side by side (tools/test-all) have lanes, so that neither takes what the other has just found free."""
-    first = 20000 + 5500 * int(os.environ.get("E2E_LANE", "0"))
-    begin = first + os.getpid() % 45 * 100
-    for base in list(range(begin, first + 4500, 37)) + list(range(first, begin, 37)):
+    the ports of a node, from its own base on, which is 100 above that of the node before."""
+    first = PORT_FIRST + PORT_BLOCK * port_block()
+    for base in range(first, first + PORT_BLOCK - 100 * nodes, 37):
         if all(is_port_free(base + 100 * i + more) for i in range(nodes) for more in offsets):
             return base
     raise RuntimeError("no free ports")
@@ -184,6 +228,7 @@ def drained(at, away=None, seconds=60):
         kept = {node: owed for node, owed in kept.items() if owed != {}}
         if not kept or time.monotonic() >= deadline:
             return kept
+        time.sleep(LOOK_S)
 
 
 def redis_cli(port, *words, **more):
@@ -237,7 +282,7 @@ class Demo:
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
-            env={**environment(), **self.settings},
+            env={**environment(), **LONG_TIMEOUTS, **self.settings},
         )
         atexit.register(self.stop)
         self.lines = Lines(self.process.stdout)

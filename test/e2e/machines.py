@@ -12,7 +12,7 @@ import time
 from typing import Any
 
 from cluster import wait_until
-from lib import GRAMME, Lines, Resp, environment, free_port_base, run, temporary_dir
+from lib import GRAMME, LONG_TIMEOUTS, Lines, Resp, environment, free_port_base, run, temporary_dir
 
 WAIT_S = 60
 os.environ["PATH"] += ":/usr/sbin:/sbin"
@@ -91,7 +91,7 @@ class Machine:
         with open(f"{self.dir}/log", "w") as log:
             self.process = subprocess.Popen([*self.there, program, "server", *self.settings, *options],
                                             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log,
-                                            env=environment())
+                                            env={**environment(), **LONG_TIMEOUTS})
         atexit.register(self.process.kill)
 
     def wait_ready(self) -> None:
