@@ -4,6 +4,7 @@ SEEDS   = 1000
 FIRST   = 1
 SECONDS = 60
 RELEASE = build/release
+SELECT  = $(if $(ONLY),--only '$(ONLY)') $(if $(REPEAT),--repeat '$(REPEAT)') $(if $(LIST),--list)
 C_FILES = $(shell find src include sim test bench -name "*.[ch]" 2>/dev/null)
 
 build: ## compile a release into build/release (this is what plain `make` does)
@@ -14,15 +15,19 @@ build: ## compile a release into build/release (this is what plain `make` does)
 run: build ## start a cluster of three nodes on this machine
 	@exec $(RELEASE)/src/bin/gramme demo
 
-test: ## everything that asserts: checks, unit, simulator, end to end; ends with the sum
+quick: ## run the fast tests; ONLY=name selects any test, REPEAT=n repeats it, LIST=1 lists them
 	@tools/install-deps test
-	@tools/test-all test
+	@tools/test-all quick $(SELECT)
 
-proof: ## what takes long or measures time: many seeds, canaries, benchmarks
+test: ## run all tests that CI runs; takes ONLY, REPEAT and LIST
 	@tools/install-deps test
-	@tools/test-all proof --seeds $(SEEDS) --first $(FIRST)
+	@tools/test-all test $(SELECT)
 
-check: build ## the style checker
+proof: ## run the long and timed checks and the benchmarks; takes ONLY, REPEAT and LIST
+	@tools/install-deps test
+	@tools/test-all proof --seeds $(SEEDS) --first $(FIRST) $(SELECT)
+
+check: build ## check the style and the dependency rules
 	@tools/install-deps test
 	@tools/check
 
@@ -32,20 +37,20 @@ fmt: ## format every C file
 # Comments that it has just broken are aligned by a second pass only.
 	@clang-format -i $(C_FILES)
 
-sim: build ## run SEEDS seeds of the simulator from FIRST on, or SEED=N alone; MINIMISE=1 shrinks it
+sim: build ## run SEEDS simulator seeds starting at FIRST, or only SEED=N; MINIMISE=1 shrinks a failure
 	@ninja --quiet -C $(RELEASE) sim/gramme-sim
 	@$(RELEASE)/sim/gramme-sim $(if $(SEED),--seed $(SEED) $(if $(MINIMISE),--minimise), \
 		--first $(FIRST) --seeds $(SEEDS))
 
-sim-canaries: build ## leave out one rule at a time; the audit must notice each
+sim-canaries: build ## run the mutation tests: the simulator must detect each disabled rule
 	@ninja --quiet -C $(RELEASE) sim/gramme-sim
 	@$(RELEASE)/sim/gramme-sim --canaries
 
-sim-crowd: build ## 1,000 members that only gossip, for more than three node-months; SEED=N
+sim-crowd: build ## simulate gossip among 1,000 nodes for three node-months; SEED=N
 	@ninja --quiet -C $(RELEASE) sim/gramme-sim
 	@$(RELEASE)/sim/gramme-sim --crowd --minutes 132 --seed $(or $(SEED),1)
 
-sim-overload: build ## half to three times the load a cluster can carry, in invented time; SEED=N
+sim-overload: build ## simulate half to three times the load that a cluster can serve; SEED=N
 	@ninja --quiet -C $(RELEASE) sim/gramme-sim
 	@$(RELEASE)/sim/gramme-sim --overload --seed $(or $(SEED),1)
 
@@ -59,17 +64,17 @@ bench: build ## measure throughput and latency, beside Redis on the same machine
 	@tools/install-deps test
 	@bench/run
 
-sessions: build ## a session store across three sites of three nodes, a cut and its healing; SMALL=1
+sessions: build ## benchmark a session store on three sites with a network partition; SMALL=1
 	@tools/install-deps test
 	@bench/sessions $(if $(SMALL),--small)
 
-scale: build ## what operations cost with up to ten million keys (an hour), and docs/scale.svg
+scale: build ## measure operations with up to ten million keys (one hour) and draw docs/scale.svg
 	@tools/install-deps test
 	@tools/install-deps figure
 	@bench/scale
 	@gnuplot -e "table='$(RELEASE)/scale.txt'; picture='docs/scale.svg'" bench/scale.gnuplot
 
-figure8: build ## the paper's comparison of partitioning strategies: its table, and docs/figure8.svg
+figure8: build ## compare the paper's partitioning strategies and draw docs/figure8.svg
 	@tools/install-deps figure
 	@ninja --quiet -C $(RELEASE) bench/figure8
 	@$(RELEASE)/bench/figure8 >$(RELEASE)/figure8.txt
@@ -85,7 +90,7 @@ install: ## install under PREFIX, within DESTDIR if given
 clean: ## remove everything that was built
 	@rm -rf build
 
-help: ## this list
+help: ## print this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## /\1\t/p' Makefile | expand -t 14
 
-.PHONY: build run test proof check fmt sim sim-canaries sim-crowd sim-overload fuzz bench sessions scale figure8 install clean help
+.PHONY: build run quick test proof check fmt sim sim-canaries sim-crowd sim-overload fuzz bench sessions scale figure8 install clean help

@@ -42,6 +42,13 @@ sim_plan_dep = declare_dependency(
     dependencies: gr_base_dep,
 )
 
+random_seeds = '200'
+if get_option('optimization') == '0'
+    random_seeds = '10'
+elif get_option('b_sanitize') != 'none'
+    random_seeds = '60'
+endif
+
 if sim_sources.length() > 0
     sim_exe = executable(
         'gramme-sim',
@@ -51,9 +58,9 @@ if sim_sources.length() > 0
         build_by_default: false,
     )
     test(
-        'sim',
+        'sim random',
         sim_exe,
-        args: ['--tap', '--first', '1', '--seeds', get_option('b_sanitize') == 'none' ? '200' : '60'],
+        args: ['--tap', '--first', '1', '--seeds', random_seeds],
         suite: 'sim',
         protocol: 'tap',
         timeout: 300,

@@ -1,0 +1,78 @@
+#!/usr/bin/env python3
+"""Tests tools/runner.py: no kind of failure is counted as a pass, and failed parts keep their logs."""
+from __future__ import annotations
+
+import contextlib
+import io
+import os
+import sys
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path[:0] = [os.path.join(HERE, "..", "e2e"), os.path.join(HERE, "..", "..", "tools")]
+from lib import Cases, main, temporary_dir, wait_gone  # noqa: E402
+from runner import Counts, Part, Runner, count_closing_line, count_exit_code, count_tap  # noqa: E402
+
+OUTCOMES = [
+    ("a closing line", "echo 3 passed, 0 failed, 1 skipped", count_closing_line, Counts(3, 0, 1)),
+    ("a failed case", "echo 3 passed, 2 failed; exit 1", count_closing_line, Counts(3, 2)),
+    ("a crash after the closing line", "echo 3 passed, 0 failed; kill -9 $$", count_closing_line, Counts(3, 1)),
+    ("no closing line", "true", count_closing_line, Counts(0, 1)),
+    ("an exit status", "exit 3", count_exit_code, Counts(0, 1)),
+    ("TAP", r"printf '1..3\nok 1\nnot ok 2\nok 3 # SKIP\n'", count_tap, Counts(1, 1, 1)),
+    ("TAP that ends early", r"printf '1..2\nok 1\n'", count_tap, Counts(1, 1)),
+    ("TAP without a plan", "echo ok 1", count_tap, Counts(1, 1)),
+    ("TAP without a case", "echo 1..0", count_tap, Counts(0, 1)),
+]
+FAILING_SUITE = f"""
+import sys
+sys.path.insert(0, {os.path.join(HERE, "..", "e2e")!r})
+import lib
+def test(cases):
+    open(lib.temporary_dir() + "/log", "w").write("a node's log")
+    cases.ok(False, "on purpose")
+lib.main(test)
+"""
+
+
+def shell(name: str, script: str, needs: list[Part] | None = None) -> Part:
+    return Part(name, ["sh", "-c", script], 300, count_exit_code, needs=needs or [])
+
+
+def run(*parts: Part) -> tuple[int, Runner, str]:
+    runner, output = Runner({"cpu": 2}, temporary_dir()), io.StringIO()
+    with contextlib.redirect_stdout(output):
+        return runner.run(list(parts)), runner, output.getvalue()
+
+
+def test(cases: Cases) -> None:
+    for what, script, count, wanted in OUTCOMES:
+        status, _, output = run(Part(what, ["sh", "-c", script], 300, count))
+        cases.equal((status, output.splitlines()[-1]), (int(wanted.failed > 0), str(wanted)), what)
+
+    output = run(Part("hangs", ["sleep", "300"], 0.1))[2]
+    cases.ok("timed out" in output and output.endswith("0 passed, 1 failed\n"), "a hang is a failure", output)
+    cases.equal(run(Part("missing", ["/no/such/program"], 300))[0], 1, "a missing program is a failure")
+
+    place = Path(temporary_dir())
+    broken = shell("build", "exit 1")
+    output = run(broken, shell("test", f"touch {place}/ran", [broken]))[2]
+    cases.ok(output.endswith("0 passed, 2 failed\n") and not (place / "ran").exists(),
+             "a part whose prerequisite failed does not run, and fails", output)
+
+    os.mkfifo(place / "fifo")  # each end blocks until the other is open
+    cases.equal(run(shell("reads", f"cat {place}/fifo"), shell("writes", f"echo >{place}/fifo"))[0], 0,
+                "parts run in parallel")
+
+    run(shell("forgets", f"sleep 300 & echo $! >{place}/pid"))
+    cases.ok(wait_gone([int((place / "pid").read_text())], 60), "a process that a part leaves behind is killed")
+
+    runner = run(Part("suite", [sys.executable, "-B", "-c", FAILING_SUITE], 300), shell("good", "true"))[1]
+    kept = {path.name: path.read_text() for path in Path(runner.log_dir, "failed").rglob("*") if path.is_file()}
+    cases.equal(kept, {"output.txt": "not ok - on purpose\n0 passed, 1 failed\n", "log": "a node's log"},
+                "only the failed suite keeps its output and its nodes' logs")
+
+
+if __name__ == "__main__":
+    main(test)

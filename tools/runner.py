@@ -1,0 +1,194 @@
+"""Runs the parts of a test plan in parallel and counts their cases. tools/test-all defines the plans.
+
+A part is one command. It fails if it reports a failed case, crashes, times out or reports no case.
+It runs in its own process group, which is killed when the part ends, so no process outlives it.
+A failed part is never retried. Its output and the logs of its nodes stay under build/log/failed.
+"""
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import signal
+import subprocess
+import threading
+import time
+from dataclasses import dataclass, field
+from typing import Callable, NamedTuple
+
+ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+CLOSING = re.compile(r"^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$", re.M)
+OUTPUT_SHOWN_MAX = 200_000  # characters of a failed part; the rest stays in its log
+SLOWEST_SHOWN = 8
+# With autogroups, Linux schedules whole sessions, so the session needs the nice value too.
+LOW_PRIORITY = ["sh", "-c", '{ echo 10 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 10 "$@"', "sh"]
+
+
+class Counts(NamedTuple):
+    passed: int = 0
+    failed: int = 0
+    skipped: int = 0
+
+    def __str__(self) -> str:
+        return f"{self.passed} passed, {self.failed} failed" + (f", {self.skipped} skipped" if self.skipped else "")
+
+
+def count_exit_code(code: int, _output: str) -> Counts:
+    """One case, for a command that succeeds or fails as a whole."""
+    return Counts(passed=int(code == 0), failed=int(code != 0))
+
+
+def count_closing_line(_code: int, output: str) -> Counts:
+    lines = CLOSING.findall(output)
+    return Counts(*(int(number or 0) for number in lines[-1])) if lines else Counts()
+
+
+def count_tap(_code: int, output: str) -> Counts:
+    """The cases of TAP output. A missing or unmet plan is one more failure."""
+    # The skip() of cmocka 1.1.5 prints "not ok", so it counts as a failure.
+    failed = len(re.findall(r"^not ok\b", output, re.M))
+    good = re.findall(r"^ok\b(.*)", output, re.M)
+    skipped = sum(bool(re.search(r"#\s*skip", rest, re.I)) for rest in good)
+    plans = [int(number) for number in re.findall(r"^1\.\.(\d+)\s*(?:#.*)?$", output, re.M)]
+    if not plans or sum(plans) != len(good) + failed:
+        return Counts(len(good) - skipped, failed + 1, skipped)
+    return Counts(len(good) - skipped, failed, skipped or int(sum(plans) == 0 and "skip" in output.lower()))
+
+
+@dataclass(eq=False)
+class Part:
+    name: str
+    command: list[str]
+    limit_s: float
+    count: Callable[[int, str], Counts] = count_closing_line
+    queue: str = "cpu"
+    needs: list[Part] = field(default_factory=list)  # these must pass first
+    env: dict[str, str] = field(default_factory=dict)
+    cwd: str = ROOT
+    low_priority: bool = False
+
+
+class Result(NamedTuple):
+    counts: Counts
+    seconds: float = 0.0
+    cpu_seconds: float = 0.0
+    output: str = ""
+
+
+def kill_group(group: int) -> None:
+    try:
+        os.killpg(group, signal.SIGKILL)
+    except ProcessLookupError:
+        pass
+
+
+class Runner:
+    """Starts parts in the order given, as their queues have free slots and their prerequisites have passed."""
+
+    def __init__(self, slots: dict[str, int], log_dir: str) -> None:
+        self.free, self.log_dir = dict(slots), log_dir
+        self.results: dict[Part, Result] = {}
+        self.failures: list[str] = []
+        self.groups: set[int] = set()
+        self.changed = threading.Condition()
+
+    def on_signal(self, number: int, _frame: object) -> None:
+        for group in list(self.groups):
+            kill_group(group)
+        print(f"interrupted by {signal.Signals(number).name}", flush=True)
+        os._exit(128 + number)
+
+    def run(self, parts: list[Part]) -> int:
+        """Returns the exit status, after the summary and the closing line."""
+        shutil.rmtree(os.path.join(self.log_dir, "failed"), ignore_errors=True)
+        os.makedirs(self.log_dir, exist_ok=True)
+        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+            signal.signal(number, self.on_signal)
+        began, waiting = time.monotonic(), list(parts)
+        with self.changed:
+            while len(self.results) < len(parts):
+                part = next((part for part in waiting if self.can_start(part)), None)
+                if part is None:
+                    self.changed.wait()
+                    continue
+                waiting.remove(part)
+                self.free[part.queue] -= 1
+                threading.Thread(target=self.work, args=(part,), daemon=True).start()
+        return self.summarize(time.monotonic() - began)
+
+    def can_start(self, part: Part) -> bool:
+        return self.free[part.queue] > 0 and all(need in self.results for need in part.needs)
+
+    def work(self, part: Part) -> None:
+        stem = re.sub(r"\W+", "-", part.name).strip("-")
+        log, kept = os.path.join(self.log_dir, f"{stem}.txt"), os.path.join(self.log_dir, "failed", stem)
+        broken = [need.name for need in part.needs if self.results[need].counts.failed]
+        try:
+            result = Result(Counts(failed=1), output=f"not run, because {broken[0]} failed") if broken \
+                else self.execute(part, log, kept)
+            if result.counts.failed and not broken:
+                os.makedirs(kept, exist_ok=True)
+                shutil.copy(log, os.path.join(kept, "output.txt"))
+                result = result._replace(output=f"{result.output.rstrip()}\nlogs: {os.path.relpath(kept, ROOT)}")
+        except OSError as error:
+            result = Result(Counts(failed=1), output=f"{part.name}: {error}")
+        with self.changed:
+            self.report(part, result, quiet=bool(broken))
+            self.results[part] = result
+            self.free[part.queue] += 1
+            self.changed.notify()
+
+    def execute(self, part: Part, log: str, kept: str) -> Result:
+        began = time.monotonic()
+        with open(log, "wb") as file:
+            process = subprocess.Popen(
+                LOW_PRIORITY * part.low_priority + part.command, cwd=part.cwd, start_new_session=True,
+                env={**os.environ, **part.env, "E2E_FAILED_LOGS": kept},
+                stdin=subprocess.DEVNULL, stdout=file, stderr=subprocess.STDOUT)
+        self.groups.add(process.pid)
+        timed_out = threading.Event()
+
+        def stop() -> None:
+            timed_out.set()
+            kill_group(process.pid)
+
+        timer = threading.Timer(part.limit_s, stop)
+        timer.start()
+        _, status, used = os.wait4(process.pid, 0)
+        timer.cancel()
+        kill_group(process.pid)
+        self.groups.remove(process.pid)
+        code = process.returncode = os.waitstatus_to_exitcode(status)
+        with open(log, errors="replace") as text:
+            output = text.read()
+        counts, problem = part.count(code, output), ""
+        if timed_out.is_set():
+            problem = f"timed out after {part.limit_s:g} s"
+        elif code != 0 and not counts.failed:
+            problem = f"killed by {signal.Signals(-code).name}" if code < 0 else f"exited with status {code}"
+        elif not any(counts):
+            problem = "reported no case"
+        if problem:
+            counts, output = counts._replace(failed=counts.failed + 1), f"{output}\nnot ok - {problem}"
+        return Result(counts, time.monotonic() - began, used.ru_utime + used.ru_stime, output)
+
+    def report(self, part: Part, result: Result, quiet: bool) -> None:
+        counts = result.counts
+        mark = "FAIL" if counts.failed else "ok" if counts.passed else "skip"
+        detail = result.output if quiet else f"{counts!s:<32} {result.seconds:6.1f} s, {result.cpu_seconds:6.1f} s CPU"
+        print(f"{mark:<5} {part.name:<36} {detail}", flush=True)
+        if counts.failed and not quiet:
+            # Each "not ok" line, with the indented lines that explain it.
+            cases = re.findall(r"^not ok\b.*(?:\n[ \t]+\S.*){0,12}", result.output, re.M)
+            self.failures += [f"{part.name}: {case}" for case in cases or ["failed"]]
+        if mark != "ok" and not quiet:
+            print(result.output[-OUTPUT_SHOWN_MAX:].rstrip() + "\n", flush=True)
+
+    def summarize(self, seconds: float) -> int:
+        cpu_seconds = sum(result.cpu_seconds for result in self.results.values())
+        print(f"\n{seconds:.0f} s, {cpu_seconds:.0f} s CPU. The slowest parts:")
+        for part, result in sorted(self.results.items(), key=lambda item: -item[1].seconds)[:SLOWEST_SHOWN]:
+            print(f"      {part.name:<36} {result.seconds:6.1f} s, {result.cpu_seconds:6.1f} s CPU")
+        total = Counts(*map(sum, zip(*(result.counts for result in self.results.values()))))
+        print("".join(f"{failure}\n" for failure in self.failures) + str(total))
+        return 1 if total.failed or not total.passed else 0
