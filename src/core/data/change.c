@@ -1,18 +1,23 @@
-// Changes: what a write to a hash, a set or a counter says, as a record to be merged (§4.4).
+// Builds the delta that a write to a hash, a set or a counter consists of (§4.4).
 //
-// A write is a small state: the siblings that it adds, and contexts that say what it has seen and does
-// not keep. So it needs no rule of its own where it arrives, may come twice or late, and two changes
-// become one by the merge of all records.
+// A delta ("change") is a small record. It has the siblings that the write adds, and contexts that
+// cover the siblings that the write has seen and removes. A replica therefore applies it with the
+// ordinary record merge, and it may arrive late or more than once. The same merge combines two
+// deltas into one.
 //
-//   change-1  A write to a name replaces what it has seen of that name, in the whole context in which it
-//       saw that. An add that a remove had not seen stays.
-//   change-2  The first write to a key that is not there removes what is left of it: what is due, and
-//       an end that nothing has.
-//   change-3  A write removes the hidden types that it has seen. Only the context of the key can remove
-//       a string, so that write brings along all that stays.
-//   change-4  A write with a context of the key has its own dot in it (absence-1).
+//   change-1  A write to an element (a field or member) replaces the siblings of that element that
+//       the writer has seen. It carries the whole context in which the writer saw them: the
+//       element's context joined with the key's. An add that a remove has not seen survives the
+//       remove.
+//   change-2  The first write to a key that does not exist removes the remnants of that key:
+//       expired data, and an expiry time that applies to no element.
+//   change-3  A write removes the data of the hidden types (value-1) that it has seen. Only the
+//       key's context can remove a string, and that context also covers the elements (folder-2). A
+//       write that removes a hidden string therefore carries all elements that must survive.
+//   change-4  If a write has a key-level context, that context includes the write's own dot. A
+//       replica can then tell the removal from data loss (absence-1).
 //
-// Owns nothing: results live in the caller's arena.
+// Owns: nothing. Results live in the caller's arena.
 #include "core/data/change.h"
 
 // counter-2, counter-4.

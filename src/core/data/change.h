@@ -1,7 +1,8 @@
-// Changes: what a write to a hash, a set or a counter says, as a record to be merged.
+// Deltas ("changes"): a write to a hash, a set or a counter, as a record to be merged.
 //
-// `seen` is the filled record that the writer has read, `value` what it is to clients, `time` above all
-// of it. Results are in `arena`, and borrow names and values.
+// In these functions, `seen` is the filled record that the writer has read, `value` is the client's
+// view of that record, and `time` is later than every timestamp in it. Results are allocated in
+// `arena` and borrow names and values.
 #ifndef GR_CORE_DATA_CHANGE_H
 #define GR_CORE_DATA_CHANGE_H
 

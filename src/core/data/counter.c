@@ -1,26 +1,35 @@
-// Counters: what is counted apart adds up (§4.4).
+// The counter CRDT: concurrent increments on different replicas add up (§4.4).
 //
-// Picture a collecting box for each of those who collect. A counter is the number that was SET, or 0, and what
-// is in all boxes. Each owner has boxes of his own, the shares, and nobody else puts anything in. So of two
-// looks into one box the later has seen more, and boxes that were apart need only be put beside each other.
-// Who empties the counter takes no box away, for somebody may be putting something in: he notes on each how
-// much he saw in it, and from then on it counts for what is in there beyond that.
+// The value of a counter is the number that was SET, or 0, plus the value of all its shares. A
+// share is one actor's part of the counter. Each incarnation (`run`) of an owner has its own actor
+// (struct gr_pen), and no other actor adds to its share. Of two states of one share, the later
+// therefore includes the earlier, and different shares merge by union.
 //
-//   counter-1  A share is a sibling that keeps its dot for life. Only who holds it adds to it, and
-//       the later sum counts.
-//   counter-2  Who replaces a counter (SET, DEL, what is due) notes on each share the sum that he saw. A share
-//       is worth its sum less the latest sum that was seen so, whoever saw it.
-//   counter-3  A share that was seen whole is not shown. Who holds it takes it away, once that is
-//       on its disk (replica/spent.c).
-//   counter-4  A context that covers a share travels with it: else it would say that the share is gone.
-//   counter-5  The end of a counter is that of its text or of one of its shares, whichever was set last.
-//   counter-6  A run holds the share that it opened. Once the horizon stands for all earlier runs of its member
-//       nobody has a later sum of theirs, and it holds these too: with an increment it moves what they are worth
-//       into its own, and they travel with that from then on.
-//   counter-7  A share that was emptied so stays until the horizon stands for who emptied it: until then a note
-//       may come that takes back what was moved.
+// A write that replaces a counter must not remove its shares, because an increment may be
+// concurrent with that write. Instead it puts a reset mark (`seen`, `seen_at`) on each share: the
+// sum that it saw there. From then on the share contributes only the increments after the mark.
 //
-// Owns nothing: results live in the caller's arena.
+//   counter-1  A share is a sibling that keeps its dot for its whole lifetime. Only the actor that
+//       holds the share adds to it. When two states of a share merge, the later sum wins.
+//   counter-2  A write that replaces a counter (SET, DEL or expiry) marks each share with the sum
+//       that it saw. The value of a share is its sum minus the latest marked sum, regardless of
+//       which write set that mark.
+//   counter-3  A share is fully reset when its mark includes all its increments. Such a share is
+//       invisible to clients. Its holder removes it once the reset is on the holder's disk
+//       (replica/spent.c).
+//   counter-4  A context that covers a share is always sent together with that share. On its own,
+//       the context would mean that the share has been removed.
+//   counter-5  The expiry time of a counter is that of its SET value or that of one of its shares,
+//       whichever was set last.
+//   counter-6  An incarnation holds the share that it created. Once the pruning horizon
+//       (replica/horizon.c) covers all earlier incarnations of the same member, no replica can have
+//       a later sum for their shares, and the current incarnation holds those too. Its next
+//       increment moves their value into its own share. From then on the emptied shares are sent
+//       together with its own.
+//   counter-7  A share that was emptied under counter-6 is kept until the horizon covers the actor
+//       that emptied it. Until then a reset mark can still arrive that cancels the amount moved.
+//
+// Owns: nothing. Results live in the caller's arena.
 #include "core/data/counter.h"
 
 #include <endian.h>

@@ -1,4 +1,4 @@
-// Counters: what is counted apart adds up (§4.4).
+// The counter CRDT: one share per actor, so that concurrent increments add up (§4.4).
 #ifndef GR_CORE_DATA_COUNTER_H
 #define GR_CORE_DATA_COUNTER_H
 

@@ -1,18 +1,21 @@
-// Floors: all of a bucket that was there at some moment is gone (FLUSHDB; the paper has no such thing).
+// Flush watermarks: they delete everything that a bucket contained at one moment.
 //
-// A shop clears out one department. Nobody carries off article after article: a note on the door says
-// "all that stood in our books this morning is gone", with the numbers. Who comes in reads the note
-// first, and the shelves are emptied at leisure. The numbers are dots, so no time is compared, and what
-// the books did not have stays. test/model/floors.py states the rules, executable.
+// They implement FLUSHDB, which has no counterpart in the paper. A flush does not delete keys one
+// by one. It records a watermark (struct gr_floor): the set of dots that existed at the time of the
+// flush. Every read applies the watermark first, and the rows are removed later in the background.
+// Because a watermark consists of dots, no timestamps are compared, and a write whose dot is not in
+// the set survives. A dot in the set is "below" the watermark. test/model/floors.py is the
+// executable specification.
 //
-//   floor-1  A floor is a clock, of one partition and one bucket. Floors are joined as clocks are, and
-//       never sink: there is one for each bucket, which the horizon keeps small.
-//   floor-2  A sibling whose dot is below a floor is gone, with whatever changes it and leaves it its dot:
-//       a touch, and an increment to a share.
-//   floor-3  Neither clocks nor contexts learn anything from a floor: its dots name writes of other
-//       buckets too.
+//   floor-1  A watermark is a clock (a set of dots) for one partition and one bucket. Watermarks
+//       are joined like partition clocks and never shrink. A partition therefore has one per
+//       bucket, and version-vector pruning (replica/horizon.c) keeps it small.
+//   floor-2  A sibling whose dot is below a watermark is deleted. So is every update that changes
+//       the sibling but keeps its dot: a TTL update, or an increment of a counter share.
+//   floor-3  The dots of a watermark are never added to a partition clock or to a context, because
+//       they also identify writes to other buckets.
 //
-// Owns nothing: results live in the caller's arena.
+// Owns: nothing. Results live in the caller's arena.
 #include "core/data/floor.h"
 
 #include "base/hash.h"

@@ -1,4 +1,4 @@
-// Floors: all of a bucket that was there at some moment is gone.
+// Flush watermarks ("floors"): they delete everything that a bucket contained at one moment.
 #ifndef GR_CORE_DATA_FLOOR_H
 #define GR_CORE_DATA_FLOOR_H
 

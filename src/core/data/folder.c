@@ -1,20 +1,25 @@
-// Folders: the elements of a hash or set, each a record below its key (§4.4).
+// Collections: the elements of a hash or set, each stored as a record under its key (§4.4).
 //
-// Picture a folder with a sheet for each field. A sheet is a record like any other, merged by itself, so
-// two who write different sheets are never in each other's way. What is written on the cover counts for
-// every sheet: that is how one small write deletes ten thousand fields, and spares the one that it had
-// not seen. The cover also says what the sheets add up to, so who needs one sheet reads cover and sheet.
-// test/model/merging.py states the rules, executable.
+// A collection (struct gr_folder) has one record for each field or member. Each is merged on its
+// own like any other record, so writes to different elements never conflict. The key's context
+// applies to every element. One small write can thus delete ten thousand fields and still spare a
+// field that it has not seen.
 //
-//   folder-1  An element is a record, named by type and name, under the merge, strip and fill of all.
-//   folder-2  The context of a key counts for all its elements. An element stores what it has seen
-//       beyond that.
-//   folder-3  One dot names all that its write did to a key, and a clock learns dots from siblings. So
-//       replicas are given whole writes and whole keys, never a part.
-//   folder-4  A write without a context of the key changes the elements that it names, and no other:
-//       it may be merged into a part that has these.
+// The key also has an element summary (struct gr_census) with totals over all elements. A request
+// for one element therefore reads only the key's row and that element's row. The result of such a
+// read is a partial record ("part"). test/model/merging.py is the executable specification.
 //
-// Owns nothing: results live in the caller's arena; names and values are borrowed from the inputs.
+//   folder-1  An element is a record, identified by type and name. Merge, strip and fill (record.c)
+//       apply to it as to any record.
+//   folder-2  The context of a key applies to all its elements. An element stores only the dots
+//       that it has seen beyond that context.
+//   folder-3  One dot identifies everything that its write did to a key, and a partition clock
+//       learns dots from siblings. A replica that received only some elements would claim the whole
+//       write. Replicas are therefore sent whole writes and whole keys, never partial records.
+//   folder-4  A write without a key-level context changes only the elements that it names. It may
+//       be merged into a partial record that includes those elements.
+//
+// Owns: nothing. Results live in the caller's arena and borrow names and values from the inputs.
 #include "core/data/folder.h"
 
 #include <endian.h>

@@ -1,4 +1,4 @@
-// Folders: the elements of a hash or set, each a record below its key (§4.4).
+// Collections ("folders"): the elements of a hash or set, each a record under its key (§4.4).
 #ifndef GR_CORE_DATA_FOLDER_H
 #define GR_CORE_DATA_FOLDER_H
 

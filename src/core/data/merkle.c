@@ -1,15 +1,19 @@
-// Merkle trees: which leaf a key is in, and what a record adds to it (§4.7).
+// Merkle trees: maps a key to its leaf, and computes the hash that a record adds to it (§4.7).
 //
-// A partition's records stand in the order of (slot, hash). A tree cuts that order into pieces of
-// equal width, its leaves, so a leaf is one contiguous range of the store and a scan can read it.
-// Nothing else is clever here: a leaf is a sum, and whoever changes a record changes its leaf.
+// The records of a partition are ordered by cursor, that is by (slot, key hash). The tree divides
+// that order into leaves of equal width, so a leaf is one contiguous range of the store and one
+// scan can read it. The value of a leaf is the sum of the hashes of its records. Every write of a
+// record also updates its leaf.
 //
-//   merkle-1  Every cursor of a partition is in exactly one leaf, and leaves follow cursor order.
-//   merkle-2  Equal records add equal hashes on every node, whatever wrote them. A value that was
-//       touched since it was written is another one with another end.
-//   merkle-3  Each element adds its own hash: who changes one need not know the others.
+//   merkle-1  Every cursor of a partition belongs to exactly one leaf, and leaves are in cursor
+//       order.
+//   merkle-2  Equal records have equal hashes on every node, regardless of how they were written.
+//       If a value has had a TTL update (`touch`), its expiry is part of the hash: the same value
+//       with another expiry is a different record.
+//   merkle-3  Each element of a hash or set adds its own hash, so a write to one element need not
+//       read the others.
 //
-// Source: §4.7. Owns: nothing. Bounds: 2^18 leaves.
+// Source: §4.7. Owns: nothing. Limits: 2^18 leaves.
 #include "core/data/merkle.h"
 
 #include <endian.h>

@@ -1,11 +1,13 @@
-// Decimal numbers: text to number and back.
+// Fixed-point decimal numbers: parsing and formatting.
 //
-// Redis reads and adds with the processor's long doubles, whose last digit depends on the order of adding. These
-// are whole numbers of a small unit, so there is no order.
+// Redis parses and adds with the processor's long double, so the last digit of a sum depends on the
+// order of the additions. A gr_number is an integer multiple of 10^-17, so every order gives the
+// same sum.
 //
-//   number-1  What is printed is read again as the same number.
+//   number-1  Parsing a formatted number returns the same number.
 //
-// Bounds: a number that is shown is below NUMBER_MAX; a sum of as many shares as a key may have still fits.
+// Limits: the magnitude of a number that clients see is below number_max (10^20). That leaves
+// enough headroom for the sum of all shares of a counter.
 #include "core/data/number.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-// Decimal numbers that counters add up: exactly, so that all nodes come to the same sum in any order.
+// Exact decimal numbers for counters: every node computes the same sum, in any order of addition.
 #ifndef GR_CORE_DATA_NUMBER_H
 #define GR_CORE_DATA_NUMBER_H
 

@@ -1,26 +1,31 @@
-// Records: the siblings of one key, merged exactly, and the views taken of them (§4.4).
+// Records: the siblings of one key, their exact merge, and the views derived from them (§4.4).
 //
-// A record is a set of siblings, each named by its dot, and a context that says which dots this key
-// has seen. Merging two records asks of each sibling one question: does the other side have it, or
-// has it never seen it? If it saw it and no longer has it, it was replaced.
+// A record is a set of siblings, each identified by its dot, and a context: the set of dots that
+// the key has seen. A merge keeps a sibling if the other record also has it, or has never seen it.
+// If the other record has seen the dot but does not have the sibling, the sibling was replaced.
 //
-// A touch (EXPIRE, PERSIST, GETEX) changes when a value ends and nothing else. It travels as the
-// value with its new end, so a value that was seen and is gone is refused, whoever touched it.
+// A TTL update (`touch`: EXPIRE, PERSIST, GETEX) changes the expiry time of a value and nothing
+// else. It is sent as the same value, with the same dot and the new expiry. A replica that has seen
+// the value replaced or deleted therefore discards it, regardless of which node updated the TTL.
 //
-// Strip on write, fill on read: what the partition clock's base covers need not be stored with
-// every record. In the steady state a record stores only its siblings' dots, and a deleted key
-// stores nothing at all.
+// Each replica has a partition clock, the set of all dots that it has seen in the partition. The
+// base of that clock is each actor's gap-free prefix. Dots in the base need not be stored with
+// every record: "strip" removes them from the context on write, and "fill" adds them back on read.
+// In the steady state a record stores only the dots of its siblings, and a deleted key stores
+// nothing.
 //
-//   record-1  Siblings are sorted by dot and none stands twice.
-//   record-2  merge is associative, commutative and idempotent on filled records.
-//   record-3  fill(strip(x, clock), clock) covers exactly what x and the clock's base cover.
-//   record-4  Views never change a record.
-//   record-5  A value keeps its dot for life, and its end is that of the latest touch that is
-//       known.
-//   record-6  What is stored of a context beyond the base is single dots: a range begins with 1, and
-//       would go on saying what the base says when that has turned out to be wrong (damage.c).
+//   record-1  Siblings are sorted by dot, and no dot occurs twice.
+//   record-2  On filled records, merge is associative, commutative and idempotent.
+//   record-3  fill(strip(x, clock), clock) covers exactly the dots that x or the clock's base
+//       covers.
+//   record-4  A view, such as the choice of a winner among siblings, never changes a record.
+//   record-5  A value keeps its dot for its whole lifetime. Its expiry time is that of the latest
+//       known TTL update.
+//   record-6  The part of a context beyond the base is stored as single dots, not as a range. A
+//       range starts at counter 1, so it would still claim the dots of the base after corruption
+//       has invalidated the base (damage.c). single_dots lists the exceptions.
 //
-// Owns nothing: results live in the caller's arena, values are borrowed from the inputs.
+// Owns: nothing. Results live in the caller's arena and borrow values from the inputs.
 #include "core/data/record.h"
 
 #include "core/data/counter.h"

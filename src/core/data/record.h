@@ -1,4 +1,4 @@
-// Records: the siblings of one key and what they have replaced (§4.4), and the views taken of them.
+// Records: the siblings of one key, the context of the writes they replaced (§4.4), and views.
 #ifndef GR_CORE_DATA_RECORD_H
 #define GR_CORE_DATA_RECORD_H
 

@@ -1,15 +1,18 @@
-// What a key is to clients: its type, its end, its fields or members (§4.4).
+// The client's view of a key: its type, its expiry time, and its fields or members (§4.4).
 //
-// A merge drops nothing, so a key that two sides have written as two types has both. Like the winner
-// among siblings, its type is a view: the same at every node, and it removes nothing.
+// A merge discards no concurrent write, so a key that was written concurrently as two types
+// contains both. Like the winner among siblings, the type is a view: every node derives the same
+// type from the same record, and no data is removed.
 //
-//   value-1  The type of a key is that of what was written last. The others are hidden.
-//   value-2  The end of a hash or set is an element, of whose siblings the latest counts. It ends
-//       fields too that it had not seen. A string has its end on its siblings.
-//   value-3  A part tells what its key is if what it leaves out has a value, all is of one type, and
-//       it is not due. Else the whole key has to be read.
+//   value-1  The type of a key is the type of its latest write. Data of other types is hidden.
+//   value-2  The expiry time of a hash or set is stored as an element of its own (GR_TYPE_END),
+//       whose latest sibling wins. It also expires the fields that its writer had not seen. A
+//       string stores its expiry time on its siblings.
+//   value-3  A partial record (folder.c) is enough to determine the type and existence of its key
+//       if three conditions hold: an element that it omits has a value, all data is of one type,
+//       and the key has not expired. Otherwise the whole key must be read.
 //
-// Owns nothing: results live in the caller's arena.
+// Owns: nothing. Results live in the caller's arena.
 #include "core/data/value.h"
 
 struct survey {

@@ -1,4 +1,4 @@
-// What a key is to clients: its type, its end, its fields or members.
+// The client's view of a key: its type, its expiry time, and its fields or members.
 #ifndef GR_CORE_DATA_VALUE_H
 #define GR_CORE_DATA_VALUE_H
 
