@@ -1,36 +1,48 @@
-// Absence: may it be believed that a value is gone (§4.7)?
+// Decides whether a replica's claim that a value was removed can be trusted (§4.7).
 //
-// A put travels as one write; a state says everything that a replica holds of a key, and with it
-// what it does not hold. So it can take away. Nearly always the value was replaced, and whoever
-// shows it is only behind. But a replica that has lost the record says just the same, and would
-// take away what the others still have. So what a state takes away is weighed, and looked up again:
-// nothing goes until the leaf of the tree that the key belongs to was read from the disk and is
-// what was written.
+// A put is sent as a single write. Repair instead sends a state: everything that a replica has for
+// a key. A state whose context covers a dot but that lacks the sibling claims that the sibling was
+// removed. This is an "absence", and merging it deletes the sibling at the receiver.
 //
-//   absence-1  An absence is believed only from one that has seen a write which is not known here;
-//       from one that has seen no more, it is a loss. That holds where nothing was lost before. A
-//       replica that lost records knows writes again without knowing what they replaced, and so
-//       does whoever gets them from it: from then on a partition is doubtful, and an absence is
-//       believed because the leaf of who says it adds up, and for no other reason. So it is where
-//       two go by different horizons: the later one may stand for a write that caused it.
-//   absence-2  No clock learns a dot whose sibling came without its value and is not here.
-//   absence-3  Nothing is taken away on the word of a replica that has not summed the key's leaf
-//       after it has read the key: what is lost between the two is found, whichever comes first.
-//   absence-4  A leaf that does not add up is damage (damage.c): nothing is taken away, and nothing
-//       is merged, or the record would say from then on what the clock does not say any more.
-//   absence-5  A repair is background work: what the throttle or the bound refuses is left to the
-//       exchanges.
-//   absence-6  What nobody has looked up again takes nothing from whom it comes to: by then he may
-//       show what he did not show when it was found that it would take nothing. That goes for
-//       offers and their outcomes, and for the merge that a get of an older release gives. An
-//       exchange offers such a key once more, verified.
-//   absence-7  A leaf that was summed anew after a loss was found says nothing of what was read before.
-//   absence-8  absence-1 is not asked of elements. A key that has lost one cannot be read (disk_folder-1).
+// Almost always the value really was replaced, and the replica that still has it is behind. But a
+// replica that has lost the record makes the same claim, and would delete the surviving copies. An
+// absence is therefore checked for plausibility and then verified. To verify it, the replica that
+// makes the claim rereads the key's Merkle leaf from disk and compares the checksum with the one
+// that its writes maintained. Nothing is deleted until they match.
 //
-//   the key was read -> held -> its leaf is read -page, page, end-> adds up: sent, or merged
-//                                                                \-> does not: damage
+//   absence-1  An absence is trusted only from a replica that has seen a write unknown to the
+//       replica that has the value. If it has seen nothing more, no write can have removed the
+//       value, and the absence is data loss. (Values with a TTL are exempt; see shows_more.) This
+//       test is valid only if no data was lost earlier. A replica that has lost records relearns
+//       writes without learning what they replaced, and so does every replica that gets those
+//       writes from it. From then on the partition is `doubtful`, and an absence is trusted solely
+//       because the claimant's leaf checksum matches. The same applies when the two replicas have
+//       different pruning horizons (horizon.c), because the later horizon may cover the write that
+//       removed the value.
+//   absence-2  A partition clock never learns the dot of a sibling that arrived without its value
+//       and is not stored here.
+//   absence-3  A replica's claim deletes nothing unless that replica checksummed the key's leaf
+//       after it read the key. In this order a lost record is detected whether it was lost before
+//       or after the read.
+//   absence-4  A leaf checksum mismatch is corruption (damage.c). Nothing is deleted. Nothing is
+//       merged either, because the record would keep claiming dots that the reset partition clock
+//       has stopped claiming.
+//   absence-5  Repair is background work. A repair that the throttle or a limit rejects is left to
+//       anti-entropy.
+//   absence-6  An unverified state deletes nothing at its receiver. The sender skipped verification
+//       because the state would delete nothing, but the receiver may have gained a value since
+//       then. This applies to anti-entropy offers, to their replies, and to the merged state that
+//       read repair sends in an older release. Anti-entropy offers such a key once more, verified.
+//   absence-7  A leaf checksum that was recomputed after a loss was detected does not verify a key
+//       that was read before.
+//   absence-8  The test of absence-1 is not applied to the elements of a hash or set. A key that
+//       has lost an element is unreadable as a whole (disk_folder-1).
 //
-// Owns: node->lookups, and copies of what they hold. Bounds: LOOKUPS_MAX messages, memory_max.
+//   key read -> state held back -> leaf read page by page -> checksum matches: sent, or merged
+//                                                        '-> mismatch: corruption
+//
+// Owns: node->lookups, and copies of the messages that they hold back. Limits: LOOKUPS_MAX
+// messages, memory_max.
 #include "core/replica/replica.h"
 
 static bool shows_more(const struct gr_record *held, const struct gr_record *shown)

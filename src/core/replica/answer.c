@@ -1,10 +1,15 @@
-// What peers ask of a replica: a READ, DELTA, REPAIR or DRAW becomes a keyop, or is refused (§4.5).
+// Handles peer requests to a replica: READ, DELTA, REPAIR and DRAW (§4.5).
 //
-// A DELTA from another site may name others of this one. It is passed on to them before anything
-// else, whether it is taken here or not; each of them answers the one whose call it is, as if that
-// had asked it, and what comes twice is one write, because its dot is one (sloppy_quorum-7).
+// A DELTA carries one write, and a DRAW asks for a dot. Each request becomes a key operation
+// (struct gr_keyop) or is rejected.
 //
-// Owns: nothing; a keyop is the replica's once it is submitted. Bounds: calls_max keyops of peers.
+// A DELTA from another site may list further replicas at this site. This node relays it to them
+// first, whether or not it accepts the write itself. Each of them replies directly to the
+// coordinator, as if the coordinator had sent the DELTA. A write that arrives twice takes effect
+// once, because both copies have the same dot (sloppy_quorum-7).
+//
+// Owns: nothing. A key operation belongs to replica.c once it is submitted. Limits: 2 * calls_max
+// key operations on the node, including its own.
 #include "core/replica/replica.h"
 
 static void refuse(

@@ -1,14 +1,19 @@
-// The board: what is known of each replica (§4.7).
+// The repair status table ("board"): which replicas are known to be in sync (§4.7).
 //
-// A row for each partition, a column for each of its other owners: what comparing with that one
-// showed last, and when. The board decides nothing but which of two equally near owners a get asks first.
+// The table has a row for each partition and a column for each of its other owners. An entry
+// (struct gr_pair) records the result and the time of the last comparison with that owner. WHOLE
+// means in sync. The table is mainly for status reports. Requests use it for two decisions: which
+// of two equally near owners a get asks first, and whether an increment needs a quorum read first
+// (count-2).
 //
-//   board-1  A pair is WHOLE only if clocks were compared and showed it, or a complete exchange
-//       joined them; a loss makes it BEHIND at once. What was never compared is UNKNOWN, not whole.
-//   board-2  A partition is WHOLE if it was read in this run, is not damaged, and has what every
-//       other owner had; BEHIND if it is damaged or lacks something of somebody's.
+//   board-1  An entry is WHOLE only if a comparison of partition clocks showed it, or if a complete
+//       anti-entropy exchange joined the clocks. Data loss makes it BEHIND at once. An entry that
+//       was never compared is UNKNOWN, not WHOLE.
+//   board-2  A partition is WHOLE if it has been scrubbed since the node started, is not corrupt,
+//       and has everything that each other owner had. It is BEHIND if it is corrupt or is missing
+//       data that another node has.
 //
-// Owns: a row per partition and owner. Bounds: those.
+// Owns: one entry per partition and owner. Limits: the size of that table.
 #include "core/progress.h"
 
 #include "core/replica/replica.h"

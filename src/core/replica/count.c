@@ -1,18 +1,25 @@
-// Counting at an owner (counter.h; §4.4).
+// Executes a counter increment on an owner (counter.h; §4.4).
 //
-// An increment is run by one owner, in the step that draws its dot: he adds it to his own share and writes that,
-// and whoever has the client sends it to the others like any write. Nobody else may be asked to run it again, for
-// he cannot know whether it was counted; unless it has a ticket.
+// One owner executes an increment, in the step in which it assigns the dot. It adds the amount to
+// its own share and writes the share. The coordinator then sends that write to the other replicas
+// like any other. An increment must not be retried on another owner, which cannot know whether it
+// was already counted. The exception is an increment with an idempotency token ("ticket", `once`).
 //
-//   count-1  An increment adds to the share of this run, or opens it. A share travels without the write that
-//       opened it, so its dot names nothing else (folder-3).
-//   count-2  An owner removes nothing on his own word, for he may have missed a later end; nor does he answer by
-//       what he has while he may be behind. He has the key read at R first, and goes by both.
-//   count-3  A ticket is a dot that was given and is not written. Who gave it counts with it. Whose clock has it
-//       says that it was counted, and writes the shares again, so that this is said of W. All others cannot say.
-//   count-4  A damaged partition does not count: what it is given back of its own share may not be the latest.
+//   count-1  An increment adds to the share of the current incarnation, and creates the share if
+//       necessary. A share is later sent without the write that created it, so its dot must
+//       identify nothing but the share (folder-3).
+//   count-2  An owner never removes data, such as an expired value, based on its own copy alone,
+//       because it may have missed a later TTL update. Nor does it reply from its own copy while it
+//       may be behind. In both cases it has the coordinator read the key at quorum R first, and
+//       uses the merge of that result and its own copy.
+//   count-3  An idempotency token is a dot that has been assigned but not yet written. The owner
+//       that assigned it executes the increment under that dot. An owner whose partition clock has
+//       the dot reports that the increment was already counted, and writes the shares again so that
+//       W replicas back this reply. Any other owner cannot tell.
+//   count-4  A replica whose partition is corrupt executes no increments, because the copy of its
+//       own share that repair restores may not be the latest.
 //
-// Owns nothing: what is drawn is in node->scratch.
+// Owns: nothing. Results (struct gr_drawn) are in node->scratch.
 #include "core/replica/replica.h"
 
 struct gr_pen gr_count_pen(const struct gr_node *node, uint32_t partition)

@@ -1,20 +1,27 @@
-// Dots: who names a write (§4.4).
+// Assigns ("draws") the dot that identifies a write (§4.4).
 //
-// A context names all who drew dots, so few should: the owners of the partition. A node that has a
-// client and is no owner asks one of them for a dot, and sends the write to all owners itself. So an
-// owner may have drawn a dot and not have its write yet. Dots are counted for a partition, and a
-// context speaks of one key: whoever draws them knows for which keys such dots are, and that he has
-// seen all others that he drew, although his clock has a gap where that write will be.
+// A context has an entry for every actor that assigned dots, so few nodes should assign them: the
+// owners of the partition. A coordinator that is not an owner asks an owner for a dot, and then
+// sends the write to all owners itself. An owner may therefore have assigned a dot whose write it
+// has not received yet (struct gr_given), and its partition clock has a gap there.
 //
-//   dots-1  A dot is drawn once, for one write. If that write never comes, the dot is a gap, until
-//       the horizon stands for it.
-//   dots-2  A plain write replaces all that is here, and all of its key that was named here before,
-//       with what that replaces: as if they had come in the order in which they were named.
-//   dots-3  So it replaces every dot of this run that names a write of its key. It says so of all up
-//       to the last one drawn, unless the clock began anew since the first, one names a write that this
-//       node sent without looking at what it has, or one that was given is forgotten.
+// Dot counters are per partition, but a context applies to one key. The owner knows which key each
+// outstanding dot is for, and it has seen every other dot that it assigned. So despite the gap it
+// can state exactly what a new write replaces. That matters for a plain write: one without a client
+// context, such as SET.
 //
-// Owns: node->given. Bounds: GIVEN_MAX writes that have not come.
+//   dots-1  A dot is assigned once, to one write. If that write never arrives, the dot remains a
+//       gap until the pruning horizon covers it (horizon.c).
+//   dots-2  A plain write replaces everything stored here for its key. It also replaces every write
+//       of that key to which this node assigned a dot earlier, and everything that those writes
+//       replace. The result is as if the writes had arrived in the order of their dots.
+//   dots-3  A plain write thus replaces every write of its key that has a dot of this incarnation.
+//       Its context states this as one range, up to the last dot assigned. The range is not used
+//       (`unsure`) in three cases: the partition clock was reset since the first dot; this node
+//       assigned a dot to a write without reading the key locally; or it has evicted the entry of
+//       an outstanding dot.
+//
+// Owns: node->given. Limits: GIVEN_MAX outstanding dots.
 #include "core/replica/replica.h"
 
 enum { GIVEN_MAX = 4096 };

@@ -1,14 +1,16 @@
-// The floors that a node knows, of all partitions (data/floor.c).
+// The flush watermarks ("floors") that this node knows, for all partitions (data/floor.c).
 //
-//   floors-1  What is below a floor is not shown, not merged and not stored again: by a replica, nor by the node
-//       that merges what replicas say.
-//   floors-2  A floor has no dot. It travels with whatever says that something is gone: with states and pages,
-//       unless their fill says the same, and with all that replicas compare. Who hears of one keeps it, before
-//       he looks at the rest.
-//   floors-3  Until its partition is swept (repair/clear.c) a census may count elements that are below a floor:
-//       keys are read whole.
+//   floors-1  Data below a watermark is never returned, merged or stored again. This applies to
+//       replicas, and to a coordinator that merges their replies.
+//   floors-2  A watermark has no dot, so it is attached to every message that could show data as
+//       deleted. Key states and scan pages carry it, unless their filled context already implies
+//       it. All anti-entropy comparisons include it. The receiver records the watermark before it
+//       processes the rest of the message.
+//   floors-3  Until a partition has been purged (`swept`, repair/clear.c), an element summary may
+//       count elements that are below a watermark. Keys are read whole during that time.
 //
-// Owns: floors and tray of each partition. Bounds: a clock for each bucket that was ever flushed.
+// Owns: the watermarks of each partition, and its `tray` (the dots of the hints stored for it).
+// Limits: per partition, one clock for each bucket that was ever flushed.
 #include "core/replica/replica.h"
 
 #include <string.h>

@@ -1,17 +1,19 @@
-// Headers: what is remembered of stored records, so that most requests need not read the store.
+// The record cache, which lets most requests avoid a read of the store.
 //
-// A header is the record as it was written last: dots, ends and context, and the values too if they
-// are small. It lies in one piece behind its key, because what a request costs here is the memory that
-// it touches. Whoever asks is given a copy.
+// An entry ("header") is the record as it was last written: its dots, expiry times and context, and
+// also its values if they are small. The entry and its key are in one allocation, because the cost
+// of a request here is the memory that it touches. A lookup returns a copy.
 //
-//   header-1  A header is the stored record, with all its values or with none; or there is none. It
-//       changes in the step that emits the record's write.
+//   header-1  If a key has an entry, the entry equals the stored record, with either all its values
+//       or none. The entry is updated in the step that emits the write of the record.
 //
-//   remembered -> asked for: stays when others go -> in the way, and not asked for since: forgotten
+// Eviction uses the second-chance (CLOCK) algorithm of Corbato, 1968. The hand moves over the
+// buckets of the hash map:
 //
-// Which go: the second chance of Corbato, 1968; a hand goes round the buckets of the map. Owns:
-// node->headers. Bounds: header_bytes_max; a header of at most SIBLINGS_MAX siblings and DOTS_MAX dots,
-// and of no hash or set.
+//   cached -> used: survives one pass of the hand -> not used since, and space is needed: evicted
+//
+// Owns: node->headers. Limits: header_bytes_max in total. An entry has at most SIBLINGS_MAX
+// siblings and DOTS_MAX context dots. Hashes and sets are not cached.
 #include "core/replica/replica.h"
 
 #include <string.h>

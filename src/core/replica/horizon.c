@@ -1,38 +1,49 @@
-// The horizon: one number for all actors that are over (§4.4; causal stability, as in pure op-based
-// CRDTs, Baquero et al. 2017). test/model/bounded_clock.py states it, executable.
+// Version-vector pruning: replaces the entries of all retired actors with one number (§4.4).
 //
-// Each start of a node takes a new actor, so what is remembered of actors would grow for ever. But
-// an actor that is over writes no more. So now and then all are called in, up to some number: each
-// node takes a later one, and says so once nothing that was written under the others is left with
-// it. If then, while nobody's store begins another life, the owners of a partition compare it, each
-// with each, they have all that those ever wrote, and the number stands for all their names.
+// That number is the horizon. The idea is causal stability, as in pure operation-based CRDTs
+// (Baquero et al. 2017). test/model/bounded_clock.py is the executable specification.
 //
-//   horizon-1  A node signs with no actor up to the number that was called. From when it says that
-//       it is done it takes in no write of one to keep it for others.
-//   horizon-2  It is done up to that number when it has nothing of partitions that are not its own,
-//       and no hint that names one of those actors; else up to below the oldest that one names.
-//   horizon-3  Words and comparisons count together only in one view: the same ring, and the same
-//       life of every member. A life ends with the run, and with damage.
-//   horizon-4  Once all were done up to a number, a new dot of such an actor comes to an owner by
-//       exchanges alone: what a message brings so late may have been left behind elsewhere.
-//   horizon-5  A member has all up to a number when in one view all were done up to it, and every
-//       other owner of each of its partitions has since shown that this one has all that he had,
-//       and it is on the disk. When all members have said that, the horizon rises to the number at
-//       each, once he has heard it.
-//   horizon-6  A hint may bring a value that is older than its write (a touch). Who said that he is
-//       done and keeps one begins another life.
+// Each incarnation (`run`) of a node assigns dots as a new actor, so clocks and contexts would grow
+// without limit. But a retired actor writes nothing more. Actors are numbered by their creation
+// time, and periodically the cluster retires all actors up to a cutoff (`called`). Each node
+// switches to an actor above the cutoff. It reports that it is `done` once it has no write of a
+// retired actor left to pass on. The owners of each partition then compare it pairwise. If no store
+// starts a new epoch (`life`) meanwhile, each owner has everything that the retired actors ever
+// wrote, and the cutoff can stand for all their dots. Members publish their progress in a status
+// report (struct gr_word).
 //
-//   horizon-7  The store may have been put back to an older copy, and its clock be slow: then what it
-//       signs could count as seen by all. So who does not know what was called adds a year. He knows
-//       when he has met, since he started, one who does, or all members.
+//   horizon-1  A node assigns no dots as an actor whose number is at or below the cutoff. Once it
+//       has reported that it is done, it accepts no write of such an actor as a hint.
+//   horizon-2  A node is done up to the cutoff when it has no data of partitions that it does not
+//       own, and no hint that names a retired actor. If it has such hints, it is done only up to
+//       the number below the oldest actor that they name.
+//   horizon-3  Status reports and comparisons can be combined only if they belong to the same view:
+//       the same ring, and the same store epoch of every member. An epoch ends with the
+//       incarnation, and when corruption is detected.
+//   horizon-4  Once all members have been done up to a number, an owner accepts an unknown dot of
+//       an actor up to that number only through anti-entropy. A write or read repair that arrives
+//       so late is rejected, because the other owners may never receive it.
+//   horizon-5  A member is complete (`has`) up to a number when three conditions hold in one view.
+//       All members were done up to that number. Since then, a comparison with every other owner of
+//       each of its partitions has shown that the member has everything that owner had. And that
+//       data is on the member's disk. When all members have reported this, each member raises its
+//       horizon to the number as soon as it has their reports.
+//   horizon-6  A hint can carry a value whose dot is older than the hint's own write, as a TTL
+//       update does. A node that stores such a hint after it has reported that it is done up to
+//       that value's actor starts a new epoch.
+//   horizon-7  A store may have been restored from an older copy, on a machine whose clock is
+//       behind. Its new actor could then be below the horizon, and its writes would count as
+//       already seen by all replicas. A node that does not know the current cutoff therefore adds
+//       one year to its actor number. It knows the cutoff once it has contacted, since it started,
+//       either a node that knows it or all members.
 //
-//   called -> later actor -> done -words of all-> compared with each owner -> has all
-//     -words of all-> the horizon rises
+//   cutoff announced -> new actor -> done -all report done-> compared with each owner -> complete
+//     -all report complete-> the horizon rises
 //
-// Who calls, and how a store that was put back to an older copy is kept from signing with an actor
-// that is over, is the host's business (shell/membership/called.c).
+// The host decides which node announces a cutoff, and keeps a store that was restored from an older
+// copy from writing as a retired actor (shell/membership/called.c).
 //
-// Owns: node->horizon, and a word of each member. Bounds: those.
+// Owns: node->horizon, and one status report per member. Limits: the size of those.
 #include "core/replica/replica.h"
 
 #include <string.h>

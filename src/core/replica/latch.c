@@ -1,8 +1,10 @@
-// Latches: one pen per page (replica-1), as long as something is under way there (§4.5).
+// Per-key latches, which admit one writer at a time (replica-1; §4.5).
 //
-//   made by the first op -> (writer, queue, readers) -> nothing is under way -> freed
+// A latch exists only while an operation on its key is in flight:
 //
-// Owns: latches and their keys. Bounds: as many as there are keyops.
+//   created by the first operation -> (writer, queue, readers) -> nothing in flight -> freed
+//
+// Owns: the latches and their keys. Limits: at most one latch per key operation.
 #include "core/replica/replica.h"
 
 #include <string.h>

@@ -1,11 +1,12 @@
-// Left-over contexts: what records keep as long as the clock has a gap (§4.4).
+// Tracks leftover contexts, which records must store while the partition clock has a gap (§4.4).
 //
-// A record that was written while the clock had a gap carries a context; once the base has moved
-// past the gap the sweep (repair/sweep.c) strips it, and a deleted key that stayed as a marker
-// leaves nothing. A partition notes for each actor the least counter that is waited for: while a
-// replica is filled again there are as many contexts as keys, and nothing to strip.
+// A record that is written while the clock has a gap keeps part of its context, and a deleted key
+// remains as a tombstone. Once the clock's base has advanced past the gap, the sweep
+// (repair/sweep.c) strips the context and removes the tombstone. For each actor, a partition
+// records the lowest counter that a leftover context waits for. This avoids useless sweeps: while a
+// replica is being rebuilt, every key has a leftover context and none can be stripped yet.
 //
-// Owns: p->awaited. Bounds: an entry for each actor.
+// Owns: p->awaited. Limits: one entry per actor.
 #include "core/replica/replica.h"
 
 // The partition whose left-over contexts are being looked at.

@@ -1,20 +1,21 @@
-// Ranges: reads a range of the store page by page while writes go on, and knows at every moment
-// what everything read so far adds up to (§4.7).
+// Scans a range of the store page by page, and keeps its checksums exact during writes (§4.7).
 //
-// Behind the frontier every change is seen and corrected in the sums; ahead of it nothing counts
-// yet. A change in the page that is being read may or may not be in it: it is noted, and when the
-// page comes it says which of the notes it knew (tally.c keeps the sums).
+// The frontier is the position that the scan has reached. A write behind the frontier corrects the
+// checksums at once. A write ahead of it is ignored, because a later page will include it. A write
+// during the read of a page may or may not be in that page, so it is recorded as a note. When the
+// page arrives, it shows which of the noted writes it includes. tally.c maintains the checksums.
 //
-//   range-1  The sums hold exactly the records below the frontier, as they are after all writes
-//       emitted so far.
-//   range-2  A page says which writes its snapshot contains; those noted while it was under way
-//       that it does not contain are applied when it comes.
-//   range-3  The frontier only stands where a page ended, never inside one cursor value.
+//   range-1  The checksums cover exactly the records below the frontier, in their state after all
+//       writes emitted so far.
+//   range-2  A page reports which writes its snapshot contains. Writes that were noted while the
+//       page was in flight, and that it does not contain, are applied when it arrives.
+//   range-3  The frontier is always at the end of a page, never between records with the same
+//       cursor value.
 //
-//   open -> ask -> page: frontier moves -> ask ... -> frontier = end -> close
+//   open -> request page -> page: frontier advances -> request ... -> frontier = end -> close
 //
-// Owns: its leaf sums and notes, until closed. Bounds: GR_RANGE_NOTES_MAX notes, over which the
-// page is read again; GR_RANGE_PAGE_KEYS keys a page.
+// Owns: the leaf checksums and notes of a range, until it is closed. Limits: GR_RANGE_NOTES_MAX
+// notes, beyond which the page is read again; GR_RANGE_PAGE_KEYS keys per page.
 #include "core/replica/replica.h"
 
 #include <string.h>

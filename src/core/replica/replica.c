@@ -1,36 +1,40 @@
-// What a holder does with one key: read it, merge into it, write it, acknowledge it (§4.5, §5).
+// A replica's operations on one key: read, merge, write and acknowledge (§4.5, §5).
 //
-// Picture a ledger with one page per key and one pen per page. Whoever wants to write a page takes
-// its pen (the latch), looks at the page, writes, and hands the pen on; a reader looks without the
-// pen, and looks again if the page was written meanwhile. What the ledger's index (the partition
-// clock) says is true of the pages at every moment, because both change in one batch.
+// Each is a key operation (struct gr_keyop). A writer takes the key's latch, reads the record,
+// merges, writes, and passes the latch to the next writer. A reader does not take the latch, and
+// reads again if the key was written in the meantime. The partition clock is consistent with the
+// records at all times, because both change in one atomic batch.
 //
-//   replica-1  One moment: between a writer's read and its write no other writer touches the key,
-//       and a record is filled only while it is what the store holds.
-//   replica-2  The clock learns a dot from the write that carries it, never from the context of
-//       another. It learns it, and a counter is drawn, in the step that emits the record's
-//       write.
-//   replica-3  A dot is acknowledged to others only after the write that holds it is durable, or,
-//       where the cluster's mode lets clients have it sooner, applied; and then it says that it is
-//       not durable yet. What lets another node forget always waits for the disk (`durable`).
-//   replica-4  What is remembered of a record is what is stored (header-1).
-//   replica-5  A record that cannot be read is an error, never an absence.
-//   replica-6  A state that shows a value which would be refused here, as seen and gone, waits with
-//       the pen until the leaf of its key was summed after the read (absence.c).
-//   replica-7  What was let go while it was read is not shown: the clock that it needs is gone.
-//   replica-8  A reader of elements that a write has overtaken reads again with the pen: no header answers
-//       him, and a key that is written all the time would never.
+//   replica-1  No other writer accesses a key between a writer's read and its write. A record is
+//       filled from the partition clock (data/record.c) only while it equals the stored record, so
+//       that record and clock describe the same moment.
+//   replica-2  The partition clock learns a dot from the write that carries it, never from the
+//       context of another write. It learns the dot in the step that emits the write of the record.
+//       A dot that this node assigns to its own write is taken from the counter in that same step.
+//   replica-3  A dot is acknowledged to other nodes only after its write is durable. If the
+//       cluster's durability mode allows an earlier reply to clients, it is acknowledged once the
+//       write is applied, and the acknowledgement is marked as not yet durable. An acknowledgement
+//       that lets another node discard data always waits for the disk (`durable`).
+//   replica-4  A cached record equals the stored record (header-1).
+//   replica-5  An unreadable record is an error. It is never reported as absent.
+//   replica-6  An incoming state may contain a value that this replica would discard as seen and
+//       removed. That operation keeps the latch and waits until the key's Merkle leaf has been
+//       checksummed, after the read of the key (absence.c).
+//   replica-7  A record is not returned if the node gave up its partition during the read, because
+//       the partition clock that is needed to fill it is gone.
+//   replica-8  A read of a hash or set that overlaps a write is repeated under the latch. The cache
+//       cannot answer it, so a key that is written continuously would starve the reader.
 //
 //   submit --busy--> freed
-//     | reader:  from its header, or READ -> gr_replica_on_read -> answered (replica-1)
+//     | reader:  from the cache, or READ -> gr_replica_on_read -> answered (replica-1)
 //     | writer:  waits in latch->queue -> run_writer -> (READ -> gr_replica_on_read) -> apply
 //                (-> on_verified -> apply)
 //                -> node->unsynced -> gr_replica_on_synced -> acknowledged, freed
-//                   modes but COMMIT: node->unapplied -> gr_replica_on_applied -> acknowledged,
-//                   then node->unsynced as above, and acknowledged again
+//                   modes other than COMMIT: node->unapplied -> gr_replica_on_applied
+//                   -> acknowledged, then node->unsynced as above, and acknowledged again
 //
-// Owns: every keyop from submit to its end, and the latches. Bounds: latch_queue_max writers wait
-// for one key; calls_max keyops of peers.
+// Owns: every key operation from submission to completion, and the latches. Limits: latch_queue_max
+// waiting writers per key; 2 * calls_max key operations, for peers and for this node together.
 #include "core/replica/replica.h"
 
 #include <string.h>

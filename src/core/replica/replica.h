@@ -1,4 +1,4 @@
-// What a holder does with one key, and what it knows of its part of the store.
+// The replica module: operations on one key, and the state of this node's stored partitions.
 #ifndef GR_CORE_REPLICA_REPLICA_H
 #define GR_CORE_REPLICA_REPLICA_H
 

@@ -1,14 +1,18 @@
-// Spent shares: a counter that was deleted leaves nothing (counter-3; §4.4).
+// Finds fully reset ("spent") shares, so that a deleted counter leaves no data (counter-3; §4.4).
 //
-// Who replaces a counter only notes what he saw. So its shares are still there, worth nothing, until
-// somebody who knows that nothing is being added to one takes it away, by a write (repair/tidy.c).
+// A write that replaces a counter only puts a reset mark on each share. The shares remain, with the
+// value 0. A node that knows that no increment of a share can be in flight removes it with a write
+// (repair/tidy.c).
 //
-//   spent-1  A share that was seen whole goes by a write of who holds it. Of a member that has the partition
-//       no more, once the horizon stands for who added last, by a write of whichever owner meets it.
-//   spent-2  It goes once what replaced the counter is on this disk, and if nothing was added since: else a crash
-//       would bring the counter back without it.
+//   spent-1  A fully reset share is removed by a write of the actor that holds it. If the share
+//       belongs to a member that has stopped being a replica of the partition, any owner that
+//       encounters it removes it, once the pruning horizon covers the actor that last added to it.
+//   spent-2  A share is removed only once the write that replaced the counter is on this node's
+//       disk, and only if nothing has been added to the share since. Otherwise a crash could bring
+//       the counter back without the share.
 //
-// Owns: node->spent. Bounds: KEYS_MAX; of more the next write of their keys, or a scrub, is waited for.
+// Owns: node->spent. Limits: KEYS_MAX queued keys. Further keys are found again by their next write
+// or by a scrub.
 #include "core/replica/replica.h"
 
 enum { KEYS_MAX = 4096 };

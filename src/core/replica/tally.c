@@ -1,15 +1,15 @@
-// Tallies: what the records of a partition add up to, after each write (§4.7).
+// Updates the key count, checksum and Merkle tree of a partition after each write (§4.7).
 //
-// The partition keeps a count, a sum and a tree. A range that is being read (range.c) keeps its
-// own: behind its frontier every change is corrected at once, ahead of it nothing counts yet, and
-// what changes in the page under way is noted until the page says which writes it knew. An exchange
-// watches besides which keys were written since it copied the clock.
+// A range that is being scanned (range.c) has its own totals. A write behind its frontier corrects
+// them at once, and a write ahead of it is ignored. A write during the read of a page is noted
+// until the page shows which writes it includes. In addition, an anti-entropy exchange has a watch
+// (struct gr_watch), which lists the keys written since the exchange copied the partition clock.
 //
-//   tally-1  The sums of a range hold exactly the records below the frontier, as they are after all
-//       writes emitted so far.
+//   tally-1  The totals of a range cover exactly the records below its frontier, in their state
+//       after all writes emitted so far.
 //
-// Owns: notes and watches, until closed. Bounds: GR_RANGE_NOTES_MAX notes, GR_WATCH_BYTES_MAX of
-// keys.
+// Owns: notes and watches, until they are closed. Limits: GR_RANGE_NOTES_MAX notes per range, and
+// GR_WATCH_BYTES_MAX bytes of keys per watch.
 #include "core/replica/replica.h"
 
 #include <string.h>

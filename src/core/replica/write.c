@@ -1,10 +1,11 @@
-// One write of a replica: the record, and all that follows from it, in one batch (§4.5, §5).
+// Emits one replica write: the record and all state derived from it, in one batch (§4.5, §5).
 //
-// replica.c has merged; here the clock learns what came, the sums and the indices of ends and of
-// left-over contexts follow, and the WRITE leaves. Of a hash or set the record may be a part, before and
-// after: all that is kept here is a sum over elements, so what was not read need not be known.
+// replica.c has already merged the record. This file adds the incoming dots to the partition clock,
+// updates the checksums, the expiry index and the index of leftover contexts, and emits the WRITE
+// effect. For a hash or set, the record before and after the write may be partial. All derived
+// state is a sum over elements, so the elements that were not read are not needed.
 //
-// Owns nothing: what a WRITE points to is in node->scratch.
+// Owns: nothing. The data that a WRITE points to is in node->scratch.
 #include "core/replica/replica.h"
 
 // The ends of one record that the index of minutes does not have for the other. With `exact` those that

@@ -1,9 +1,10 @@
-// What a put says: to the owner who draws its dot, and then to all of them (§4.5).
+// Builds the messages of a put: the request for a dot, and the write for all owners (§4.5).
 //
-// put.c finds who is there and counts their answers. Here a write and its dot become the one record that
-// travels (put-2): the new sibling or the new elements, and what they replace.
+// put.c selects the nodes and counts their replies. This file combines a write and its dot into the
+// one record that is sent to every replica (put-2). The record has the new sibling or the new
+// elements, and the context of the data that they replace.
 //
-// Owns nothing: what outlives the step is in the put's arena.
+// Owns: nothing. Data that outlives the step is in the put's arena.
 #include "core/request/coordinate.h"
 
 struct gr_write gr_compose_copy(struct gr_arena *arena, const struct gr_write *write)

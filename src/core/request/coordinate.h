@@ -1,4 +1,4 @@
-// What the node where a request lands does: gets, puts, and writes kept for owners that are away.
+// The coordinator, the node that receives a request: gets, puts and hinted handoff.
 #ifndef GR_CORE_REQUEST_COORDINATE_H
 #define GR_CORE_REQUEST_COORDINATE_H
 

@@ -1,15 +1,19 @@
-// What commands do to a hash or set (§4.4; data/change.c has what their writes say).
+// Computes the effect of a command on a hash or set (§4.4). data/change.c builds the write.
 //
-// They are updates: read at R, compute here, put. One owner's word would not do, for he may have missed
-// the add that is to be removed. What is read is the end of the key and the names that the command has
-// (get-4), and what is written is these names: so it costs the same however large the key is.
+// These commands are updates (update.c): read at quorum R, compute on the coordinator, put. Reading
+// one owner would not be enough, because it may have missed the add that the command must remove. A
+// command reads the key's expiry time and the elements that it names (get-4), and writes only those
+// elements. Its cost is therefore independent of the size of the key. SPOP is the exception: it
+// reads the whole set.
 //
-//   edit-1  What is there is inserted again: a remove beside it has not seen this add.
-//   edit-2  Who removes the last element removes the key, with its end.
-//   edit-3  Limits are judged by what was read, and refuse only what lets a key grow. Two sides may pass
-//       them together: a merge drops nothing.
+//   edit-1  Adding an element that already exists writes it again. A concurrent remove has not seen
+//       this add, so the element survives.
+//   edit-2  A command that removes the last element removes the key, including its expiry time.
+//   edit-3  Limits are checked against the data that was read, and reject only commands that make
+//       the key grow. Concurrent writes can exceed a limit together, because a merge discards
+//       nothing.
 //
-// Owns nothing.
+// Owns: nothing.
 #include "core/request/coordinate.h"
 
 // Of some names those that are there, and the bytes that they count for.

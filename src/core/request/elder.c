@@ -1,14 +1,20 @@
-// Puts beside members that run release 1a5eba2. Goes when no release that is in use speaks with it.
+// Puts in a cluster that has members of release 0.1.0.
 //
-// Such a member draws no dots for others. Its puts have a dot already when they land, and are handed
-// to an owner, who is to run them (FORWARD); if that one is slow, the member runs the same put too, as
-// a hint. So both runs have to be one write.
+// This file can be deleted once no release in use interoperates with 0.1.0.
 //
-//   elder-1  What is run here has the dot that it came with. What a plain one replaces has another
-//       dot: the other run replaces nothing, and who has only that one must not be taken for having
-//       seen what this one replaced.
-//   elder-2  Its time is fixed where it landed: if it is too early it is sent back for a later one.
-//   elder-3  Who asks such a member for a dot reads what it holds, and draws the dot itself.
+// A 0.1.0 member ("elder") does not assign dots for other nodes. It gives a put a dot when it
+// receives the request, and forwards the put to an owner for execution (FORWARD). If that owner is
+// slow, the member also executes the put itself, as a hint. The two executions must amount to one
+// write.
+//
+//   elder-1  A forwarded put is executed under the dot that it arrived with. If it is a plain write
+//       (dots.c), the replacement of the existing values gets a second dot. The other execution
+//       replaces nothing, and a replica that has only that one must not appear to have seen the
+//       values that this one replaced.
+//   elder-2  The timestamp of a forwarded put is fixed by the node that received the request. If it
+//       is too early (put-3), the put is sent back for a later timestamp.
+//   elder-3  A coordinator that needs a dot from a 0.1.0 member reads that member's record and
+//       assigns the dot itself.
 //
 // Owns: nothing.
 #include "core/request/coordinate.h"

@@ -1,15 +1,23 @@
-// One flush: all keys of a bucket go, in three rounds, however many they are (data/floor.c).
+// Coordinates a flush, which deletes all keys of a bucket in three rounds (data/floor.c).
 //
-//   flush-1  The floor of a partition is the join of the dots that all who answer have, those behind gaps too.
-//       R of its owners must be among them, for every partition; else nothing is done.
-//   flush-2  What is on its way to owners (hints, a partition that changes hands) is asked for before they are:
-//       else it could leave the one after the other has answered.
-//   flush-3  It is done when W owners of each partition have their floors on the disk. It waits for all members
-//       that are up, so that in a cluster where nothing is wrong none shows anything afterwards.
+// The number of rounds does not depend on the number of keys. TRAYS collects the dots of writes
+// that are on their way to the owners. BOOKS collects the partition clocks of the replicas. FLOORS
+// distributes the resulting flush watermarks ("floors").
 //
-//   start -> TRAYS -all have answered, or time is up-> BOOKS -likewise-> FLOORS -likewise-> answered
+//   flush-1  The watermark of a partition is the union of the dots of all nodes that reply,
+//       including dots beyond gaps in their clocks. For every partition, R of its voters must be
+//       among those nodes. Otherwise the flush is rejected and has no effect.
+//   flush-2  Writes on their way to the owners (hints, and partitions being transferred) are
+//       collected before the owners are asked. In the opposite order, a write could move to an
+//       owner that has already replied from a node that has not, and be missed by both.
+//   flush-3  A flush succeeds when W voters of each partition have the watermarks on disk. It waits
+//       for all members that are up, so that in a healthy cluster no node returns flushed data
+//       afterward.
 //
-// Owns: a clock for each partition, in the call's arena. Bounds: those; three times the write timeout.
+//   start -> TRAYS -all replied, or timeout-> BOOKS -likewise-> FLOORS -likewise-> answered
+//
+// Owns: one clock per partition, in the call's arena. Limits: the size of those clocks; three times
+// the write timeout.
 #include "core/request/coordinate.h"
 
 #include <string.h>

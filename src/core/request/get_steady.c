@@ -1,14 +1,14 @@
-// A get where nothing is wrong: this node remembers the key, and the nearest other owner shows the
-// same (§4.5).
+// The fast path of a get: the key is cached here, and the nearest other owner agrees (§4.5).
 //
-// It goes through the states of every get and makes no rule of its own. But what get.c and
-// get_targets.c would find out is known before: R = 2 are this node and its nearest fellow, and the
-// merge of two equal states is either of them. At the first doubt get.c goes on from where it stands.
+// The fast path uses the states of an ordinary get and adds no rules. It skips the work of get.c
+// and get_targets.c whose result is known in advance: the R = 2 replicas are this node and the
+// nearest other owner, and the merge of two equal states is either of them. On any deviation, get.c
+// continues from the current state.
 //
-//   start -> this node ANSWERED, one other ASKED -- shows the same --> answered, freed
-//              | shows something else, refuses, is late or lost: get.c
+//   start -> this node ANSWERED, one other ASKED -- same siblings --> answered, freed
+//              | different siblings, an error, a late reply or a lost link: get.c
 //
-// Owns: nothing; the get is get.c's.
+// Owns: nothing. The get belongs to get.c.
 #include "core/request/get.h"
 
 // The nearest of the other owners; -1 if any of them cannot be asked.

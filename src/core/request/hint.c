@@ -1,36 +1,39 @@
-// Standing in for an owner: keep what it has not got, and hand it over when it is back (§4.6).
+// Hinted handoff: stores writes for an unreachable owner, and delivers them when it is back (§4.6).
 //
-// A hint is one write, as it travelled: the new sibling, its dot, and what its writer had seen. It
-// never changes, so nothing needs to be read before one is kept, and an owner that acknowledges it
-// acknowledges exactly that write.
+// A hint is one write as it was sent: the new sibling, its dot, and the writer's context. A hint is
+// immutable. A fallback node can therefore store it without reading anything, and the owner's
+// acknowledgement refers to exactly that write.
 //
-//   hint-1  A hint goes only when its owner's disk has that write (a durable ACK to the delivery),
-//       or when it is kept for all current owners because its own is none any more (hint-7). Age
-//       never removes one.
-//   hint-2  What a hint says of the past is the writer's context and single dots, never a range:
-//       this node has no clock for the partition. The owner learns each dot with the record it
-//       names.
-//   hint-3  Over hint_bytes_max the node refuses to stand in; it drops nothing.
-//   hint-4  A node votes in a get for the owner it stands in for only if it keeps a hint for the
-//       key.
-//   hint-5  One page of hints per owner is on its way at a time, and each begins only when the
-//       throttle admits it (§6.5); what fails stays and is tried again.
-//   hint-6  What this node wrote standing in, and what an owner that ran the same put after all
-//       asks it to keep, have one dot and two contexts: two hints, and neither replaces the other.
-//   hint-7  When the ring has changed every hint is looked at once: one for a member that does not
-//       own the partition any more is kept for all who do, first, and then no longer for that
-//       member.
-//   hint-8  One of a partition that this node owns and does not hold yet is kept for this node too,
-//       and applied here like any write: once it holds, nobody asks it for hints.
+//   hint-1  A hint is deleted in only two cases: its write is on the owner's disk (a durable ACK of
+//       the delivery), or its target has stopped being an owner and it has been stored again for
+//       all current owners (hint-7). A hint is never deleted because of its age.
+//   hint-2  The causal history in a hint consists of the writer's context and single dots. The
+//       fallback node never adds a range, because it has no clock for the partition. The owner
+//       learns each dot together with the record that the dot identifies.
+//   hint-3  A node rejects a new hint that would exceed hint_bytes_max. It never drops a stored
+//       hint to free space.
+//   hint-4  In a get, a fallback node votes in place of an owner only if it has a hint for the key.
+//   hint-5  At most one page of hints per owner is in flight, and each page starts only when the
+//       throttle admits it (§6.5). A hint whose delivery fails is kept and retried.
+//   hint-6  A put that is executed twice (elder.c) can leave two hints on one node: the one that
+//       the node wrote as the fallback (`stood_in`, written only by release 0.1.0), and the one
+//       from an owner that executed the put after all. They have the same dot but different
+//       contexts. They are separate hints, and neither replaces the other.
+//   hint-7  After a ring change every hint is examined once. If its target is not an owner of the
+//       partition in the new ring, the hint is first stored for all current owners, and only then
+//       deleted for that target.
+//   hint-8  If this node owns the partition of a hint but does not hold it yet, it also stores the
+//       hint for itself and applies it locally like any write. Once the node holds the partition,
+//       no get asks it for hints.
 //
-//   per owner:  rest --link up, hint kept--> timer, admitted -> page -> deltas -> acks -> page
-//                ^                                              \-- all failed: RETRY_MS -/
-//                +-- nothing is owed
+//   per owner:  idle --link up, hint stored--> timer, admitted -> page -> deltas -> acks -> page
+//                ^                                                '-- all failed: RETRY_MS --'
+//                +-- no hints left
 //
-// What is kept is shown to gets by hint_read.c.
+// hint_read.c serves stored hints to gets.
 //
-// Owns: node->owed, and one call for each hint on its way. Bounds: PAGE hints per owner and page,
-// hint_bytes_max bytes kept.
+// Owns: node->owed, and one call for each hint in flight. Limits: PAGE hints in flight per owner;
+// hint_bytes_max bytes of stored hints.
 #include "core/request/coordinate.h"
 
 enum { PAGE = 32, RETRY_MS = 1000, SPREAD_MS = 200, ROW_BYTES = 64 };

@@ -1,9 +1,10 @@
-// Showing what is kept of a key for an owner: to a get here, or to a peer's (§4.6).
+// Reads the hints stored for one key and owner, for a local get or a peer's (§4.6).
 //
-// While an owner is away its newest writes are with those who stand in for it, so a get may ask
-// them. One page of the store is read, and what it holds is merged into one state (hint-4).
+// While an owner is unreachable, its newest writes are on its fallback nodes, so a get may ask
+// them. The fallback node reads one page of the store and merges the hints in it into one state
+// (hint-4).
 //
-// Owns: node->hint_reads. Bounds: calls_max reads, READ_PAGE hints of a key.
+// Owns: node->hint_reads. Limits: calls_max concurrent reads; READ_PAGE hints per key.
 #include "core/request/coordinate.h"
 
 enum { READ_PAGE = 1024 };

@@ -1,31 +1,33 @@
-// One put, from the node where it lands to the last acknowledgement (§4.5, §4.6, §5).
+// Coordinates one put, from its arrival to the last acknowledgement (§4.5, §4.6, §5).
 //
-// It needs a dot, which an owner draws (replica/dots.c): this node, if it is one, and writes its own
-// copy in the same step; else one that it asks. Then it is sent to all owners from here
-// (sloppy_quorum.c), and the client is answered when W have acknowledged. If no owner answers, this
-// node draws the dot itself, and says of the past only what the client saw.
+// A put needs a dot, which an owner assigns (replica/dots.c). If the coordinator is an owner, it
+// assigns the dot and writes its own copy in the same step. Otherwise it asks an owner. The
+// coordinator then sends the write to all owners (sloppy_quorum.c), and replies to the client after
+// W acknowledgements. If no owner replies, the coordinator assigns the dot itself. The write then
+// replaces only what the client has seen.
 //
-//   put-1  REJECTED is said only while the write was sent to nobody, and is not written here. From
-//       then on it is OK or INDETERMINATE.
-//   put-2  A write has one dot, and one context wherever it is shown. So however often it comes, it
-//       is one write.
-//   put-3  Its time is above that of everything that it replaces.
-//   put-4  A dot that comes when it is not needed any more is told to all owners as a write of
-//       nothing.
-//   put-5  The client is told exactly once; acknowledgements that come later are reported apart.
-//   put-6  Limits are judged by the node where a put lands and by the one that draws its dot; a
-//       replica takes whatever has one, and a touch keeps the value that is there, whatever they
-//       are by now.
-//   put-7  An increment is run by the owner who is asked for its dot. While he may have done so nobody else is
-//       asked, and if he does not say, it is INDETERMINATE. With a ticket all are asked in turn (count-3).
+//   put-1  The outcome can be REJECTED only while the write has been neither sent to any node nor
+//       written locally. After that it is OK or INDETERMINATE.
+//   put-2  A write has one dot, and the same context in every copy. It therefore takes effect once,
+//       however often it is delivered.
+//   put-3  The timestamp of a write is later than that of everything it replaces.
+//   put-4  A dot that arrives when it is not needed any more is sent to all owners as an empty
+//       write, which closes the gap in their clocks.
+//   put-5  The client receives exactly one reply. Later acknowledgements are reported separately.
+//   put-6  Limits are checked by the coordinator and by the node that assigns the dot. A replica
+//       accepts any write that has a dot, and a TTL update keeps the existing value, whatever the
+//       limits are by then.
+//   put-7  An increment is executed by the owner that is asked for its dot. No other owner is asked
+//       while that owner may have executed it. If that owner does not reply, the outcome is
+//       INDETERMINATE. With an idempotency token, all owners are asked in turn (count-3).
 //
-//   start -> WAITING -- a dot --> SENT -- W votes: OK; lost or deadline: INDETERMINATE
-//              |                   |      (then late: until all have voted, the deadline, or eviction)
-//              |                 freed
-//              | refused, link down, hedge delay over: the next owner; none is left: draws it here
-//              \ refused for good, deadline: REJECTED
+//   start -> WAITING -- dot --> SENT -- W votes: OK; W impossible, or deadline: INDETERMINATE
+//              |                 |      (then late: until all votes, the deadline, or eviction)
+//              |               freed
+//              | rejected, link down, hedge delay over: next owner; none left: dot assigned here
+//              '- permanent error, or deadline: REJECTED
 //
-// Owns: the call's arena holds copies of key, value and context. Bounds: calls_max, memory_max.
+// Owns: copies of the key, value and context, in the call's arena. Limits: calls_max, memory_max.
 #include "core/request/coordinate.h"
 
 static void next_owner(struct gr_node *node, struct gr_put *put, enum gr_err why);

@@ -1,20 +1,27 @@
-// The plain face: one value per key, as Redis users expect it (§5 for the reads and writes below).
+// Redis-style updates, which present one value per key (§5 for the underlying gets and puts).
 //
-// A plain SET is one put over whatever its coordinator holds. Everything whose answer or effect
-// depends on the old value is three steps: read at R, compute here, put with the context of what
-// was read. The put carries the computed value, so whoever coordinates it only has to store it.
+// A plain SET is a single put that replaces everything known to the owner that assigns its dot. A
+// command whose reply or effect depends on the old value takes three steps: read at quorum R,
+// compute on this node, and put with the context that was read. The put carries the computed value,
+// so the replicas only have to store it.
 //
-//   update-1  A command writes with the context of exactly what it read: a write that it did not
-//       see survives as a sibling, and the view of all siblings is the largest origin.
-//   update-2  A touch (EXPIRE, PERSIST, GETEX) writes the value that it touches, dot and origin
-//       included, with a new end: it revives nothing that was replaced or deleted, whichever comes
-//       first. While some member reads no such touch, it draws the value's dot anew, and a delete
-//       beside it does not take it along.
-//   update-3  An absent or due value is left alone: nothing is written for it.
-//   update-4  What only adds to a key is written also where R cannot be had, over what could be read: it is
-//       always writable. An increment is read first only if an owner wants that (count-2).
-//   update-5  A condition is tested against what R replicas show, so two writes may both find it true. Neither
-//       replaces the other (update-1); they are marked, and replicas count when one meets a sibling.
+//   update-1  A command writes with the context of exactly what it read. A write that it did not
+//       see survives as a sibling. Among siblings, clients see the one with the largest origin
+//       (timestamp, then request id): last-write-wins.
+//   update-2  A TTL update (`touch`: EXPIRE, PERSIST, GETEX) writes the existing value, with its
+//       dot and origin, and a new expiry time. It never revives a value that was replaced or
+//       deleted, in whichever order the writes arrive. The exception is a cluster in which some
+//       member's peer protocol version lacks such updates (GR_SPOKEN_ENDS). There the value gets a
+//       new dot, and survives a concurrent delete.
+//   update-3  A command that acts on an existing value writes nothing if the value is absent or
+//       expired.
+//   update-4  A command that only adds to a key stays available without a read quorum: it is
+//       written on top of whatever could be read. An increment is preceded by a read only if the
+//       owner asks for one (count-2).
+//   update-5  The condition of a conditional write is tested against the state of R replicas, so
+//       two concurrent writes can both find it true. Neither replaces the other (update-1). Such
+//       writes are marked (GR_ORIGIN_CONDITIONAL), and a replica counts a conflict when one of them
+//       becomes a sibling of another value.
 #include "core/request/coordinate.h"
 
 #include <string.h>
