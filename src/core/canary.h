@@ -1,5 +1,5 @@
 // Canaries: each is a rule of core that can be left out, so that it can be shown that somebody
-// would notice (docs/DESIGN.md, "The simulator").
+// would notice (docs/internals/testing.md).
 #ifndef GR_CORE_CANARY_H
 #define GR_CORE_CANARY_H
 

@@ -1,4 +1,5 @@
-// One node as a deterministic machine: one event in, effects out (docs/DESIGN.md).
+// One node as a deterministic machine: one event in, effects out
+// (docs/internals/architecture.md).
 //
 // The host (the shell, the simulator, a golden script) owns sockets, clock, disk and randomness. It
 // calls gr_node_step with one event at a time, from one thread, and carries out every effect that
