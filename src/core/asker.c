@@ -1,17 +1,20 @@
-// Telling whoever asked: a client, or a chapter here.
+// Delivers the result of a call to its requester: a client, or another module of this node.
 //
-// Who asked is written on the call when it begins, so whoever ends the call need not know what kind
-// of asker that is; and when the question arrived: what a client waited is what the throttle goes
-// by (§6.5).
+// The requester (struct gr_asker) is recorded on the call when the call starts, so the code that
+// completes a call does not depend on the kind of requester. The arrival time of the request is
+// recorded too. The latency that clients observe is the input of the throttle, which limits
+// background work (§6.5).
 //
-//   asker-1  The throttle hears of every read and write of a key that was tried, and of every BUSY;
-//       a request that was refused for another reason says nothing of how the foreground fares.
-//   asker-2  stats.busy counts the clients' requests that were answered BUSY, and nothing else.
-//   asker-3  Replicas tell it too what others asked of them; not of a write that waits for the disk
-//       when the mode does not make it wait. That has DW, and its client is heard (asker-1), or it
-//       is a hint: that background work is slow is no reason to slow background work.
+//   asker-1  The throttle receives a sample for every client read or write of a key that was
+//       attempted, and for every BUSY reply. A request that was rejected for another reason is not
+//       sampled, because it says nothing about foreground latency.
+//   asker-2  stats.busy counts the client requests that were answered BUSY, and nothing else.
+//   asker-3  A replica also samples the requests that it serves for other nodes. The exception is a
+//       write that waits for the disk although the durability mode does not require it. Such a
+//       write either has DW set, and is then sampled as a client request (asker-1), or it delivers
+//       a hint. Slow background work is no reason to throttle background work.
 //
-// Owns: nothing; a result is borrowed while it is told.
+// Owns: nothing. A result is borrowed while it is delivered.
 #include "core/inside.h"
 
 struct gr_asker gr_asker_client(const struct gr_node *node, const struct gr_request *request)

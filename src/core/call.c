@@ -1,15 +1,18 @@
-// A call: something that this node coordinates, from its first step until nothing more can come.
+// Calls: the operations that this node coordinates, from their start until no reply can follow.
 //
-// Gets, puts, updates, scans and deliveries of hints have this in common: an id under which answers
-// find them, a deadline, memory that counts, and somebody who asked (asker.c). Once that one has
-// been told a call may go on listening; such late ones are forgotten when there are too many.
+// Gets, puts, updates, scans and hint deliveries are all calls. Each has an id that routes replies
+// to it, a deadline, memory that counts against the node's limit, and a requester (asker.c). After
+// the requester has its result, a call may stay open for further replies. Such calls are "late",
+// and the oldest is evicted when there are too many.
 //
-//   call-1  A timeout says how long silence is borne. At its deadline a get or a put goes on if
-//       somebody it waits for, this node's store too, was heard since: that one works through what
-//       came before, or the answer is on its way. It gives up when nobody was heard for the
-//       timeout, and after PATIENCE timeouts. A timeout that the client has set is the whole time.
+//   call-1  A timeout limits silence, not total time. At its deadline, a get or put continues if a
+//       node that it waits for, or the local store, has shown activity within the last timeout:
+//       that party is working through earlier requests, or its reply is in flight. The call fails
+//       after one full timeout without such activity, and after PATIENCE timeouts at the latest. A
+//       timeout that the client has set is the exception: it limits the total time.
 //
-// Owns: each call, and its arena. Bounds: calls_max, and as many late ones; memory_max.
+// Owns: each call and its arena. Limits: calls_max unanswered calls, as many late calls, and
+// memory_max bytes.
 #include "core/inside.h"
 
 enum { PATIENCE = 10 };

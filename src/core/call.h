@@ -1,4 +1,4 @@
-// Calls: what this node coordinates, and who is told how it ended. Private to core.
+// Calls (the operations that this node coordinates) and their requesters. Private to core.
 #ifndef GR_CORE_CALL_H
 #define GR_CORE_CALL_H
 

@@ -1,6 +1,7 @@
-// What every chapter may ask of the node: ids, time, and a way out.
+// Node services for every core module: ids, timestamps, and the output of effects and messages.
 //
-//   effect-1  Hybrid time never goes back, and does not follow a peer that is more than 60 s ahead.
+//   effect-1  The node's hybrid logical clock never goes backward. It does not adopt a peer's
+//       timestamp that is more than 60 s ahead of the node's own time.
 //
 // Owns: nothing.
 #include "core/inside.h"

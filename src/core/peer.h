@@ -1,4 +1,4 @@
-// What is known of the other nodes: links, answer times, frames seen. Private to core.
+// Per-peer state: link status, response times and duplicate detection. Private to core.
 #ifndef GR_CORE_PEER_H
 #define GR_CORE_PEER_H
 

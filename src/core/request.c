@@ -1,6 +1,6 @@
-// Requests that have to wait: for their turn in the host, or for what they read first.
+// Copies of requests that must wait, either in the host's queue or for a preliminary read.
 //
-// Owns nothing: copies live in the caller's arena.
+// Owns: nothing. Copies live in the caller's arena.
 #include "core/request.h"
 
 struct gr_request gr_request_copy(struct gr_arena *arena, const struct gr_request *request)

@@ -1,4 +1,4 @@
-// What may be looked at from outside: faces, status pages and audits read it, and change nothing.
+// Read-only accessors of node state, for the client protocols, status reports and audits.
 #include "core/handover/handover.h"
 
 enum { MISSING_MS = 60000 }; // from then on nobody waits for it

@@ -1,18 +1,19 @@
-// Adopting a ring, or what else the cluster has agreed on: what a node does when that has changed
-// (§4.8.1, §6.2).
+// Applies a new ring, or new cluster-wide configuration, to a running node (§4.8.1, §6.2).
 //
-// A request under way keeps the list that it began with. Everything that outlives a request is
-// looked at here: what is kept by position of a list is carried over to the new positions, or
-// forgotten where it can be learned again.
+// A request in flight keeps the preference list that it started with. This file updates all state
+// that outlives a request. State that is indexed by preference-list position is moved to the new
+// positions, or discarded if it can be learned again.
 //
-//   adopt-1  Members keep their places: a new ring's table begins with the one before.
-//   adopt-2  What comparing with a peer showed is kept as long as both own the partition.
-//   adopt-3  R and W of requests that do not say otherwise fit the ring: of more than N all are
-//       asked.
-//   adopt-4  Durability that was raised is that of whatever this node answers from then on, puts
-//       that are under way too. What was answered before keeps what was promised then.
+//   adopt-1  Members keep their indexes: the member table of a new ring starts with the table of
+//       the previous ring.
+//   adopt-2  The result of an anti-entropy comparison with a peer is kept for as long as both nodes
+//       own the partition.
+//   adopt-3  The default R and W always fit the ring: a value above N is reduced to N.
+//   adopt-4  A raised durability mode applies to every reply that this node sends afterward,
+//       including replies to puts already in flight. Earlier replies keep the guarantee under which
+//       they were sent.
 //
-// Source: §4.8.1. Owns: nothing. Bounds: GR_MEMBERS_MAX members.
+// Source: §4.8.1. Owns: nothing. Limits: GR_MEMBERS_MAX members.
 #include "core/handover/handover.h"
 
 void gr_adopt_members(struct gr_node *node, uint16_t count)

@@ -1,4 +1,4 @@
-// How partitions change hands.
+// The rebalancing module: adopts a new ring, transfers partitions, and drops former ones.
 #ifndef GR_CORE_HANDOVER_HANDOVER_H
 #define GR_CORE_HANDOVER_HANDOVER_H
 

@@ -1,33 +1,37 @@
-// Transfer: how an owner comes to hold what the ring gives it (§4.9).
+// Partition transfer: how a new owner obtains the data that the ring assigns to it (§4.9).
 //
-// The new owner exchanges the whole partition with the one whose place it takes, and votes only
-// after that; writes go to both meanwhile. If that one is gone, or has missed writes, all who hold
-// the partition give what they have; and if nobody ever held it, every member must have said so.
+// The new owner runs an anti-entropy exchange of the whole partition with the holder that it
+// replaces, and votes only afterward. Meanwhile writes go to both. If that holder is gone or has
+// missed writes, all holders of the partition send what they have. If the partition has never had a
+// holder, every member must first confirm that.
 //
-// There is no machinery of its own: a transfer is a complete exchange (exchange.c), begun here, and
-// so it has one source and one clock copy, resumes where trees are equal by now, and yields to
-// requests. This file says with whom, and when that is enough.
+// A transfer has no protocol of its own. It is a complete exchange (exchange.c) that this node
+// starts. It therefore has one source and one clock copy, skips ranges whose Merkle trees already
+// match when it resumes, and is throttled in favor of client requests. This file chooses the peer
+// and decides when the node may set its `held` flag (placement/holder.c).
 //
-//   transfer-1  The flag is set only after a complete exchange with all who are to give the
-//       partition (source-1); where nobody holds it, also after every member of the ring has said
-//       so in its present run (transfer-5).
-//   transfer-2  It counts only if the other side said, when the exchange began, that it holds the
-//       partition and lacks nothing itself (damage-3).
-//   transfer-3  A hint that is kept here of a partition that this node owns is in its own store
-//       first: no get asks an owner for hints.
-//   transfer-4  The flag is written after everything that it stands for, and told once it is
-//       durable.
-//   transfer-5  Of those who make a cluster together, one is the first to have heard all others,
-//       and holds before a third has heard what it said before: news overtakes news. So with what
-//       it holds each says in which ring it last held nothing. Who holds goes on holding until all
-//       owners do (leave-3): whoever held nothing in this ring, and was given and has written nothing
-//       since, has come to hold only what was nobody's, and this node has as good a right to it.
+//   transfer-1  The flag is set only after a complete exchange with every source of the partition
+//       (source-1). If the partition has no holder, every member of the ring must also have
+//       reported, in its current incarnation, that it does not hold it (transfer-5).
+//   transfer-2  An exchange counts only if the peer reported at its start that it holds the
+//       partition and is not missing data itself (damage-3). source-2 has the exception.
+//   transfer-3  Hints stored on this node for a partition that it owns are applied to its own store
+//       before the flag is set, because a get never asks an owner for hints.
+//   transfer-4  The flag is written after all the data that it vouches for, and is announced once
+//       it is durable.
+//   transfer-5  When the initial members form a cluster, one of them is the first to hear from all
+//       the others, and becomes a holder. Its report that it holds the partition can overtake its
+//       earlier report that it held nothing, so a third member may never see the earlier one. Each
+//       report therefore includes the last ring version in which the node held nothing (`bare_in`).
+//       A holder keeps a partition until all owners hold it (leave-3). So if a node held nothing in
+//       the current ring, and has neither been transferred data nor written any since, it holds
+//       only partitions that had no holder. This node may then claim such a partition on the same
+//       grounds.
 //
-//   owner, not held -> exchange with its source -joined-> (transfer-3) -> held -> told
-//                        ^-- failed: again in AGAIN_MS --'
+//   owner, not held -> exchange with its source -clocks joined-> (transfer-3) -> held -> announced
+//                        ^-- failed: retry after AGAIN_MS --'
 //
-// Source: §4.9. Owns: p->given. Bounds: one exchange at a time, each admitted by the
-// throttle.
+// Source: §4.9. Owns: p->given. Limits: one exchange at a time, each admitted by the throttle.
 #include "core/handover/handover.h"
 
 enum { LOOK_MS = 200, AGAIN_MS = 1000 };

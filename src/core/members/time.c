@@ -1,26 +1,31 @@
-// Time: what a node goes by, whatever the clock of its machine says.
+// Cluster time: the time that a node uses, even if the wall clock of its machine is wrong.
 //
-// A machine's steady clock never jumps and knows no date; its wall clock knows the date and may be
-// wrong by any amount. So a node keeps how far each machine's wall clock is from its own steady
-// clock, and goes by the middle one. A node that has just started asks one that has run for longer.
+// A monotonic clock never jumps but has no date. A wall clock has the date but can be wrong by any
+// amount. A node therefore records the offset of each machine's wall clock from its own monotonic
+// clock, and uses the median. A node that has just started takes the time from a node with a longer
+// uptime.
 //
-//   time-1  A node keeps, for each machine that it heard in this run, its own among them, how far
-//       that clock is from the node's steady one. One vote a machine, however many nodes it runs,
-//       and also while it cannot be heard. An answer changes what is known only if it rules that
-//       out: one that took long says little, for nobody knows which way took so long.
-//   time-2  The node's time is its steady clock, set by the middle one of these. Of an even number
-//       there are two: it stays where it is between them, or goes to the nearer one.
-//   time-3  A node that has heard no other machine follows a jump of its own only when it has stood
-//       HOLD_MS.
-//   time-4  A node that hears its first other, one who has run for longer, takes over that one's
-//       time.
-//   time-5  A node that starts takes over the time of the first who knows it. Its host says when it
-//       may be taken to know it itself, and lets nothing end before.
-//   time-6  The first clocks that a node hears may be the wrong ones. It is sure of its time once
-//       those not heard could not change it, or when it has it from one who is sure. From then on
-//       a machine that was not heard votes for the time as it stands.
+//   time-1  A node keeps one offset (struct gr_time_vote) for each machine that it has heard from
+//       since it started, including its own. A machine has one vote regardless of how many nodes it
+//       runs, and keeps it while it is unreachable. A reply changes the recorded offset only if it
+//       rules that offset out. A slow reply rules out little, because the delay may have been in
+//       either direction.
+//   time-2  The node's time is its monotonic clock plus the median offset. With an even number of
+//       votes there are two middle values. The offset in use then stays unchanged if it lies
+//       between them, and otherwise moves to the nearer one.
+//   time-3  A node that has heard from no other machine follows a jump of its own wall clock only
+//       after the jump has persisted for HOLD_MS.
+//   time-4  A node that has heard from no other machine yet adopts the time of the peer that
+//       replies, if that peer has a longer uptime.
+//   time-5  A starting node adopts the time of the first peer that knows the time (`knows`). The
+//       host (the shell or the simulator) decides when the node knows the time itself, and lets
+//       nothing expire before that.
+//   time-6  The first clocks that a node hears from may be the skewed ones. A node is certain of
+//       its time (`sure`) once the machines not yet heard from could not change it, or once it has
+//       adopted the time of a peer that is certain. From then on, a machine that has not been heard
+//       from counts as a vote for the node's current time.
 //
-// Source: test/model/expiry.py. Owns: the votes. Bounds: GR_MEMBERS_MAX machines.
+// Source: test/model/expiry.py. Owns: the votes. Limits: GR_MEMBERS_MAX machines.
 #include "core/members/time.h"
 
 #include "core/data/ring.h"

@@ -1,4 +1,4 @@
-// Time: what a node goes by, whatever the clock of its machine says (time-1 to time-6).
+// Cluster time: the time that a node uses despite clock skew (time-1 to time-6).
 #ifndef GR_CORE_MEMBERS_TIME_H
 #define GR_CORE_MEMBERS_TIME_H
 

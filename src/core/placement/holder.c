@@ -1,30 +1,37 @@
-// Holders: who holds a partition completely, who votes for it, and who is told of its writes
-// (§4.9).
+// Tracks which nodes hold a partition, which vote for it, and which receive its writes (§4.9).
 //
-// Owning and holding are two things: while a partition moves, the new owner is told of every write,
-// and the old one answers until the new one has everything. The ring says who is to own a
-// partition; a flag of each store says what it holds completely, and only that store's node sets
-// it. Whoever coordinates a request goes by both.
+// An owner is a node that the ring assigns the partition to. A holder is a node that has all its
+// data. A voter is a holder whose reply counts toward R or W. These differ during rebalancing: the
+// new owner receives every write, but the previous holder keeps voting until the new owner has all
+// the data. Each store has a `held` flag per partition, which only its own node sets. A coordinator
+// uses both the ring and the flags.
 //
-//   holder-1  Each position of the preference list has one vote. Its owner casts it if it holds the
-//       partition; else the one who held it before and was to make room for that owner, as long as
-//       that one holds. An owner that does not hold is told of every write, and shows nothing.
-//   holder-2  What this node shows, takes and votes for goes by its own flags, never by what others
-//       say of it: a wrong guess elsewhere costs a message.
-//   holder-3  A flag is told to others once it is durable, and after what it stands for.
-//   holder-4  Who joins a list at a ring change takes the place of who leaves it at that change:
-//       the first of the one for the first of the other, in the order of the lists. Of older ones
-//       that still hold, the one with the least id takes the first place that is open.
-//   holder-5  Who owns a partition again has missed what was written while others owned it. If
-//       somebody else holds it, this node does not, until it was given that (transfer.c). Whoever
-//       slept through a ring cannot know what it owned meanwhile: so the store says of what is held
-//       whether it was owned.
-//   holder-6  Who owns a partition no more is told of no writes, and refuses all requests, once
-//       others vote for all positions: also when one of them has lost what it held. Only if nobody
-//       else holds the partition it votes again. It gives what it has, and says that writes may
-//       have gone past it: whoever began in this state cannot know (source.c, leave.c).
+//   holder-1  Each preference-list position has one vote. The owner of the position casts it if it
+//       holds the partition. Otherwise the previous holder that this owner replaces casts it, for
+//       as long as that node holds the partition. An owner that is not yet a holder receives every
+//       write and serves no reads.
+//   holder-2  A node decides from its own flags which reads it serves, which writes it accepts and
+//       where it votes, never from what other nodes believe about it. Stale information on another
+//       node therefore costs only a message.
+//   holder-3  A flag is announced to other nodes only once it is durable, and after the data that
+//       it vouches for.
+//   holder-4  At a ring change, the nodes that join a preference list replace the nodes that leave
+//       it, paired in list order: the first to join replaces the first to leave, and so on. Among
+//       the remaining former owners that still hold the partition, the one with the lowest id votes
+//       for the first position that has no voter.
+//   holder-5  A node that becomes an owner again has missed the writes made while it was not one.
+//       If another node holds the partition, this node clears its flag until those writes have been
+//       transferred to it (transfer.c). A node that was down during a ring version cannot know what
+//       it owned in that version. The store therefore records, for each held partition, whether the
+//       node owned it.
+//   holder-6  Once other nodes vote for all positions, a former owner receives no writes and
+//       rejects all requests for the partition (`leaving`). This remains so if one of those voters
+//       loses its data. The former owner votes again only if no other node holds the partition. It
+//       still transfers the data that it has, and reports that it may have missed writes
+//       (`passed`). A node that starts up as a holder but not an owner reports the same, because it
+//       cannot know (source.c, leave.c).
 //
-// Source: §4.9. Owns: node->holding. Bounds: Q bits for each member.
+// Source: §4.9. Owns: node->holding. Limits: Q bits (one per partition) for each member.
 #include "core/placement/holder.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-// Who holds a partition, who votes for it and who stands in; from whom an owner is given it.
+// The holders, voters and fallback nodes of a partition, and the sources of its transfer.
 #ifndef GR_CORE_PLACEMENT_HOLDER_H
 #define GR_CORE_PLACEMENT_HOLDER_H
 

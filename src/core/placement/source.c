@@ -1,14 +1,17 @@
-// From whom an owner is given a partition that it does not hold yet (§4.9).
+// Selects the nodes from which an owner must fetch a partition that it does not hold yet (§4.9).
 //
-//   source-1  By the one who votes for its position. Where nobody does, by every other one who
-//       holds the partition. If writes may have gone past one of these (holder-6), by every other
-//       owner too: who gave up holding it still has it (holder-5). If nobody holds it any more, by
-//       every other member: who was its owner for a while has what was written then.
-//   source-2  What is given counts only if the giver said, when the exchange began, that it lacks
-//       nothing itself (damage-3). But of an owner who does not hold the partition either all that
-//       it has is enough: two would wait for each other.
+//   source-1  The source is the node that votes for the owner's preference-list position. If that
+//       position has no voter, every other holder is a source. If one of these sources may have
+//       missed writes (holder-6), every other owner is a source too, because an owner that has
+//       cleared its `held` flag still has its data (holder-5). If no holder is left, every other
+//       member is a source, because a node that was an owner for a while has the writes of that
+//       period.
+//   source-2  A transfer from a source counts only if the source reported, at the start of the
+//       exchange, that it is not missing data itself (damage-3). The exception is an owner that
+//       does not hold the partition either: whatever it has is enough. Otherwise two such owners
+//       would wait for each other.
 //
-// Owns: p->given, while the partition is not held.
+// Owns: p->given (the sources that are done), while the partition is not held.
 #include "core/placement/holder.h"
 
 // It is to be held here, and is not.

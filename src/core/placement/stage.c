@@ -1,20 +1,27 @@
-// Staging; see stage.h.
+// Staged membership changes, and the merge of changes staged concurrently. See stage.h.
 //
-//   stage-1  Members stand by ascending id; whoever leaves or is removed stays in the list, out, so
-//       that the layout that is made of it can name him as an owner before.
-//   stage-2  A change that changes nothing is refused: what is staged says only what will be
-//       different.
-//   stage-3  N is at most as many members as own anything. Who is staged to leave afterwards may
-//       make that untrue again: then it cannot be planned (gr_layout_plan).
-//   stage-4  Each change adds its words and one to the version, so the version less the number of
-//       changes says from which nothing a sheet was built up: its base. Of two with one base,
-//       neither of which has all words of the other, whoever meets both makes the same one: that
-//       with the lower words, and the changes that it lacks as if they had come later.
-//   stage-5  A cancel, or a commit, leaves nothing, one version later, which is the base of what
-//       comes next. It had seen the changes of older bases up to the version before it, and no
-//       later ones: those are made again, to what is there now, by whoever answers for them.
+// The staged changes are gossiped as one versioned value (struct gr_sheet). It has the intended
+// members, the intended replication factor, and a description (`what`) with one entry per change,
+// such as "join n4, N to 5".
 //
-// Source: §4.8.1. Owns: nothing. Bounds: GR_MEMBERS_MAX members, GR_LAYOUT_WHAT_BYTES of words.
+//   stage-1  Members are sorted by ascending id. A member that is decommissioned or removed stays
+//       in the list, marked `out`, so that the resulting layout can name it as a previous owner.
+//   stage-2  A change without effect is rejected, so the staged changes list only real differences.
+//   stage-3  The replication factor N is at most the number of members that own data. A
+//       decommission that is staged later can violate this. Planning then fails (gr_layout_plan).
+//   stage-4  Each change appends one entry to the description and increments the version. The
+//       version minus the number of entries is therefore the version of the empty sheet on which
+//       the changes were staged: the sheet's base. Two sheets conflict if they have the same base
+//       and neither has all entries of the other. Every node that sees both computes the same
+//       merge: it takes the sheet whose description sorts first and appends the missing changes, as
+//       if they had been staged later.
+//   stage-5  A cancel or a commit produces an empty sheet with the next version, which is the base
+//       of later changes. Of the changes on older bases, it has seen those up to the preceding
+//       version and no later ones. The later ones are staged again, on top of the current state, by
+//       the node that acknowledged them to the operator (`answers`).
+//
+// Source: §4.8.1. Owns: nothing. Limits: GR_MEMBERS_MAX members, and a description of
+// GR_LAYOUT_WHAT_BYTES.
 #include "core/placement/stage.h"
 
 #include <string.h>

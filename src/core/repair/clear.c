@@ -1,14 +1,15 @@
-// Clearing: rows that are below a floor go, in the background (data/floor.c).
+// Purges the rows that are below a flush watermark ("floor"), in the background (data/floor.c).
 //
-// Nobody is told and no dot is drawn: each replica has the floor, or is given it with whatever shows that a
-// row has gone (floors-2).
+// A purge sends no messages and assigns no dots. Every replica either has the watermark already, or
+// receives it with any message that shows a row as deleted (floors-2).
 //
-//   clear-1  A partition is swept when all of it was gone through, and no floor of it has risen meanwhile.
-//   clear-2  One page and its keys at a time, when the throttle admits it.
+//   clear-1  A partition is purged (`swept`) after a complete scan during which none of its
+//       watermarks rose.
+//   clear-2  One page and its keys are processed at a time, when the throttle admits the page.
 //
-//   idle -a floor rises-> page -> its keys -> page ... -end-> swept -> the next partition, or idle
+//   idle -watermark rises-> page -> its keys -> page ... -end-> purged -> next partition, or idle
 //
-// Owns: node->clear. Bounds: a page of GR_RANGE_PAGE_KEYS keys.
+// Owns: node->clear. Limits: one page of GR_RANGE_PAGE_KEYS keys.
 #include "core/repair/repair.h"
 
 enum { RETRY_MS = 1000 };

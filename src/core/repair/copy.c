@@ -1,18 +1,20 @@
-// Copies: what an owner that is given a partition takes over as it is, page by page (exchange-7, §4.9).
+// Bulk copy for partition transfers: a new owner stores a peer's records as is (exchange-7, §4.9).
 //
-// With equal partitions, moving one is copying it: what the new owner has nothing of needs no comparing.
-// So its pages come with values. A record is stored without what the clock of its partition says; so the
-// copies wait here, and are written with that clock, in one batch. What is written to one of their keys
-// meanwhile, or is about to be, has the record merged into it instead, as any that differs.
+// Partitions have equal, fixed ranges, so moving one means copying it. Records that the new owner
+// does not have at all need no comparison, so the peer's pages include their values. But a stored
+// record omits the context that its partition clock implies. The copies are therefore buffered
+// here, and written in the same batch that joins the peer's clock. If a key is written locally in
+// the meantime, or is about to be, its record is merged instead, like any other record that
+// differs.
 //
-//   copy-1  A copy is written only where nothing was: no record, nothing under way, and no value that was
-//       here before and is gone.
+//   copy-1  A copy is written only for a key without local history: it has no record, no operation
+//       in flight, and no value that this replica has seen and removed.
 //
-//   page -keep-> waiting -bring, with the join-> written
-//                   '--- overtaken: offered (offer.c)
+//   page -gr_copy_keep-> buffered -gr_copy_bring, with the clock join-> written
+//                           '--- overtaken by a local write: offered (offer.c)
 //
-// Source: §4.9, §6.2. Owns: the copies of node's exchange. Bounds: COPY_BYTES_MAX of them; what does not
-// fit is offered.
+// Source: §4.9, §6.2. Owns: the copies of this node's anti-entropy exchange. Limits: COPY_BYTES_MAX
+// bytes of copies. Records that do not fit are offered.
 #include "core/repair/repair.h"
 
 #include <string.h>

@@ -1,24 +1,24 @@
-// How a value that is due goes for good (§4.4).
+// Permanently deletes expired ("due") values (§4.4).
 //
-// A due value is hidden at once, by whoever reads it; but somebody may have touched it where this
-// node cannot see that yet. So an owner asks all of them, and what it then takes away goes as if a
-// client had deleted what it was shown: by a write with a dot. A touch that nobody knew of is seen
-// to have come too late, and a replica that missed the delete is seen to have missed it.
+// Every reader hides an expired value at once. But its TTL may have been updated on a replica that
+// this node has not heard from yet. An owner therefore asks all owners first. It then deletes the
+// key as a client would delete what it had read: with a write that has a dot. A TTL update that
+// none of them knew about is then recognized as too late, and a replica that missed the delete is
+// recognized as behind.
 //
-//   expire-1  A key goes when each of its values has been due for `expire_rest` at every owner;
-//       where some cannot be asked, when more than half of the owners say so and it has been due
-//       for `expire_patience`. A node that is not sure of the time (time-6) lets none go.
+//   expire-1  A key is deleted when each of its values has been expired for `expire_rest` on every
+//       owner. If some owners are unreachable, more than half of the owners must confirm the
+//       expiry, and the key must have been expired for `expire_patience`. A node that is not
+//       certain of the time (time-6) deletes nothing.
+//   expire-2  The first owner that is up performs the delete. Each further owner waits one minute
+//       longer than the one before, because one delete is enough.
+//   expire-3  No hint is stored for the delete, and no acknowledgement is awaited. A replica that
+//       misses it has its own expiry index row, and its partition clock shows the missing dot.
 //
-//   expire-2  The first owner that is up does it, the next ones a minute later each: one delete is
-//       enough.
+//   index row (sweep.c) -> ask all owners -all expired-> delete here -> send to the other owners
+//                                         '-otherwise-> the row stays for a later sweep
 //
-//   expire-3  The delete is kept for nobody, and nobody says that it came: whoever missed it has an
-//       index row of his own, and a clock that shows it.
-//
-//   index row (sweep.c) -> all owners are asked -all due-> delete here -> told to the others
-//                                               '-else-> the row stays, for another time
-//
-// Owns: nothing; a key is in the sweep's page until all of that are done.
+// Owns: nothing. A key stays in the sweep's page until all keys of that page are done.
 #include "core/repair/repair.h"
 
 enum { MINUTE_MS = 60 * 1000 };

@@ -1,19 +1,18 @@
-// What an operator asked for: partitions that are read again, and exchanges before their turn
-// (§4.7).
+// Repair jobs that an operator requests: scrubs and anti-entropy exchanges out of turn (§4.7).
 //
-// An operator may put a mark on the board (replica/board.c): "compare this one now", "read it
-// again". Compares and scrubs do what is marked first.
+// A request sets marks in the repair status table (replica/board.c): "compare this partition now"
+// or "read this partition again". Anti-entropy and the scrub process marked entries first.
 //
-//   job-1  What was asked for is done with the same exchanges and scrubs as everything else, one at
-//       a time and each admitted by the throttle.
-//   job-2  An exchange that was asked for ends: it joins, or fails after TRIES tries, or at once
-//       when there is no link or the store takes no writes.
-//   job-3  A partition counts as read again only by a reading that began after it was asked for.
+//   job-1  A job uses the same exchanges and scrubs as automatic repair. They run one at a time,
+//       and the throttle admits each.
+//   job-2  A requested exchange always terminates. It succeeds (the clocks are joined), or fails
+//       after TRIES attempts. It fails at once if the peer has no link or the store rejects writes.
+//   job-3  Only a scrub that started after the request satisfies the request.
 //
-//   asked, scrub -> wanted --read--> waits --an exchange joined--> done
-//   asked, run --------------------> waits --TRIES, or no link---> failed
+//   scrub requested -> wanted --scrubbed--> waiting --an exchange succeeded--> done
+//   run requested ------------------------> waiting --TRIES, or no link------> failed
 //
-// Owns: the marks on the board.
+// Owns: the marks in the repair status table.
 #include "core/repair/repair.h"
 
 enum { TRIES = 5, AGAIN_MS = 1000, LOOK_MS = 100 };

@@ -1,4 +1,4 @@
-// How replicas become equal without anybody asking.
+// The repair module: anti-entropy, scrubbing and background cleanup, which make replicas converge.
 #ifndef GR_CORE_REPAIR_REPAIR_H
 #define GR_CORE_REPAIR_REPAIR_H
 

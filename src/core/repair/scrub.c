@@ -1,20 +1,22 @@
-// The scrub: reads every partition once after a start, and again and again while the node lives.
+// The scrub: reads and verifies every partition once after startup, and then periodically.
 //
-// After a start nobody knows whether the store still holds what was written: a row may have rotted,
-// or a tool may have removed it. One scrub over a partition adds up its leaf hashes, compares the
-// sum with the one that every write kept, and leaves the tree behind that exchanges need. Then
-// the scrub goes on: it reads once more, with sums of its own, slowly, compared with the tree in
-// memory.
+// After a start it is unknown whether the store still has what was written: a row may be corrupt,
+// or a tool may have removed it. The first scrub of a partition sums the hashes of its records and
+// compares the result with the checksum that every write maintained. It also builds the Merkle tree
+// that anti-entropy needs. Later scrubs read slowly, compute their own leaf checksums, and compare
+// them with the tree in memory.
 //
-//   scrub-1  A partition is not exchanged, drawn from or counted as covering before its first
-//       scrub. Only what is in a store that was made just now needs none: there is nothing in it.
-//   scrub-2  One page at a time; between pages as long a rest as the page took, or longer.
-//   scrub-3  A difference is damage (damage.c); a page that could not be read for lack of time or
-//       memory proves nothing and is read again later.
+//   scrub-1  Before its first scrub, a partition takes no part in anti-entropy exchanges, is not a
+//       source for other replicas, and does not count as covering a peer's clock. Only a newly
+//       created store needs no first scrub, because it is empty.
+//   scrub-2  One page is read at a time. The pause between pages is at least as long as the last
+//       page took.
+//   scrub-3  A mismatch is corruption (damage.c). A page that could not be read for lack of time or
+//       memory proves nothing, and is read again later.
 //
-//   idle -timer-> range open -page-> rest -timer-> page ... -end-> compared, next partition
+//   idle -timer-> range open -page-> pause -timer-> page ... -end-> compared, next partition
 //
-// Source: §4.7. Owns: one range. Bounds: one page of GR_RANGE_PAGE_KEYS keys.
+// Source: §4.7. Owns: one range. Limits: one page of GR_RANGE_PAGE_KEYS keys.
 #include "core/repair/repair.h"
 
 enum { REST_MS_MAX = 1000 };

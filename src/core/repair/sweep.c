@@ -1,22 +1,23 @@
-// What a holder does by itself: due values go, and left-over contexts are stripped (§4.4, §4.7).
+// The sweep: a replica's background scan for expired values and leftover contexts (§4.4, §4.7).
 //
-// A due value is hidden from the moment that it is due; how it goes for good is in expire.c, and
-// here it is found, by an index of minutes. A record that was written while the clock had a gap
-// carries a context; once the base has moved past the gap it is stripped again, and a deleted key
-// that stayed as a marker leaves nothing. A partition is looked through only when a base has come
-// to where one of its contexts waits for it: while a replica is filled again there are as many
-// contexts as keys, and nothing to strip.
+// An expired ("due") value is hidden from the moment it expires. The sweep finds it through the
+// expiry index, which is ordered by minute, and expire.c deletes it permanently.
 //
-//   sweep-1  One scan and its keys at a time, and each only when the throttle admits it
-//       (throttle.c): housekeeping never crowds out clients.
-//   sweep-2  A page goes on after the last entry of the one before. What must stay (a value that
-//       somebody touched elsewhere, a context behind a gap) is met again in the next sweep, not in
-//       a circle.
-//   sweep-3  The index of minutes is read once in `expire_rest`: what comes due, comes by the
-//       minute.
+// A record that was written while the partition clock had a gap keeps a leftover context, and a
+// deleted key remains as a tombstone. Once the clock's base has advanced past the gap, the sweep
+// strips the context and removes the tombstone. It scans a partition only when the base has reached
+// a counter that one of those contexts waits for. This avoids useless scans: while a replica is
+// being rebuilt, every key has a leftover context and none can be stripped yet.
 //
-//   idle -timer-> due page -> keys -> (full page: again) -> left-over page -> keys -> idle
-//                 (before a page: -timer-> until it is admitted)
+//   sweep-1  One scan and its keys are processed at a time, each only when the throttle admits it
+//       (throttle.c). Housekeeping never crowds out client requests.
+//   sweep-2  Each page starts after the last entry of the previous page. An entry that must stay (a
+//       value whose TTL was updated elsewhere, or a context beyond a gap) is revisited by the next
+//       sweep, so the current sweep cannot loop on it.
+//   sweep-3  The expiry index is read once per `expire_rest`, because its resolution is one minute.
+//
+//   idle -timer-> expiry page -> keys -> (page was full: again) -> leftover page -> keys -> idle
+//                 (before each page: -timer-> until the throttle admits it)
 #include "core/repair/repair.h"
 
 enum { PAGE = 128, INTERVAL_MS = 1000 };

@@ -1,8 +1,8 @@
-// Clearing up after counters: a share that nobody needs goes by a write (spent-1).
+// Removes fully reset counter shares, each with a write (spent-1).
 //
-//   noted when it was seen whole -> that is on the disk -> its key's turn -> told to all owners
+//   share fully reset: queued -> reset on disk -> key's latch taken -> write sent to all owners
 //
-// Owns: nothing; node->spent is spent.c's.
+// Owns: nothing. node->spent belongs to spent.c.
 #include "core/repair/repair.h"
 
 static void on_written(
