@@ -82,7 +82,8 @@ static bool judge(struct gr_node *node, struct gr_keyop *op, const struct gr_rec
     if (op->kind == GR_KEYOP_REPAIR)
         return false; // who sends it may be in doubt: an exchange says
     gr_probe(&node->probes, GR_PROBE_EXCHANGE_LOST);
-    gr_damage_partition(node, op->partition, "a peer shows a value that was lost here");
+    gr_damage_partition(
+        node, op->partition, "data loss: this replica lost a value that a peer has");
     return false;
 }
 
