@@ -1,8 +1,10 @@
-// What one SET, GET, INCR or HSET costs, in instructions and bytes: three nodes in one process, from the client's bytes to
-// its answer. Real sessions, steps, frames, rows and engine; no sockets, no threads, no clock. So the same
-// build takes the same instructions each time, however busy the machine is.
+// Measures the cost of one SET, GET, INCR or HSET in instructions and bytes.
 //
-//     lean COMMAND PIPELINE    bench/lean_test runs it under callgrind, which counts in `measured`
+// Three nodes run in one process, from the bytes of the client's request to the reply. Sessions, core
+// steps, frames, rows and the storage engine are real. There are no sockets, threads or clocks, so one
+// build always executes the same instructions, regardless of the load on the machine.
+//
+//     lean COMMAND PIPELINE    bench/lean_test runs this under callgrind, which counts inside `measured`
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

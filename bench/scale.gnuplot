@@ -1,4 +1,4 @@
-# The picture of bench/scale: what an operation and a key cost as keys become more. Called as
+# Draws the results of bench/scale: the cost of an operation and of a key, by number of keys. Usage:
 #   gnuplot -e "table='FILE'; picture='FILE'" bench/scale.gnuplot
 set terminal svg size 960,400 font "sans-serif,12" background rgb "white"
 set output picture

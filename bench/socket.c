@@ -1,4 +1,4 @@
-// A socket of `load`; see socket.h.
+// The load generator's sockets; see socket.h.
 #include "bench/socket.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-// A socket of `load`, with TLS or without. Results are those of send(2) and recv(2).
+// A load generator socket, with or without TLS. Return values follow send(2) and recv(2).
 #ifndef GR_BENCH_SOCKET_H
 #define GR_BENCH_SOCKET_H
 

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""A shopping cart: a hash with a counter for each good.
+"""A shopping cart, stored as a hash with one counter per item.
 
-What is put in through different nodes adds up, also on both sides of a split. A good that is taken out stays out,
-but for what somebody put in meanwhile.
+Quantities that are added through different nodes are summed, even across a network partition. Removing an item is
+permanent, but a quantity that was added concurrently remains.
 """
 import sys
 from typing import Any

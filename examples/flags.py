@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Feature flags with the commands that Flipper sends: a set of features, and a hash of gates for each.
+"""Feature flags with the commands that Flipper sends: a set of features, and a hash of gates for each feature.
 
-Gates that are opened through different nodes are fields of their own, so none overwrites another.
+Each gate is a separate hash field, so gates that are enabled through different nodes do not overwrite each other.
 """
 import sys
 from typing import Any

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""Log out everywhere: a set has the sessions of each user.
+"""Logging a user out everywhere, with a set that lists the user's sessions.
 
-A session enters the set before it exists and leaves it after it is gone, so none is ever there unlisted. SREM takes
-out those that were ended; a login at the same moment stays listed.
+A session is added to the set before it is created and removed after it is deleted, so every live session is listed.
+SREM removes only the sessions that were ended. A concurrent login stays in the set.
 """
 import secrets
 import sys

@@ -1,7 +1,8 @@
 #!/usr/bin/python3
-"""A page counter that counts each view once, whatever fails.
+"""A page view counter that never counts a view twice, even when requests are retried.
 
-Who gets no answer to INCR cannot know whether it counted. With a ticket he asks again, at any node.
+A client that gets no reply to INCR cannot know whether the increment was applied. With an idempotency token from
+GR.TICKET, it can safely retry at any node.
 """
 import sys
 import time

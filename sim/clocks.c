@@ -1,17 +1,18 @@
-// The clocks of the machines, and what time their nodes make of them (core/members/time.h).
+// Simulates the hosts' wall clocks and the cluster time that nodes derive from them
+// (core/members/time.h).
 //
-// Right clocks differ by a second at most. In some runs machines have one that is hours off for a
-// while; what they tell each other here takes no time, for members_test.c looks at what does.
+// Correct clocks differ by at most one second. In some runs, a host's clock is temporarily wrong by
+// hours. Time messages arrive without delay here; members_test.c tests delayed ones.
 //
-//   clocks-1  Whatever the clocks say, every node's time is as right as a right clock.
-//   clocks-2  Of the clocks that a node has heard in this run most are right, and one that starts
-//       where it reaches nobody has a right one: else no rule could help. Where that would end,
-//       somebody puts the clock right just before.
-//   clocks-3  A node that starts goes by 0 until one who knows the time has told it, or nobody has
-//       for a while (shell/talk-2).
+//   clocks-1  Regardless of the hosts' clocks, every node's time is as accurate as a correct clock.
+//   clocks-2  A majority of the clocks that a node has heard in its current incarnation are correct,
+//       and a node that starts while it can reach no other node has a correct clock. No algorithm
+//       could work otherwise. The simulator corrects a clock just before it would violate this.
+//   clocks-3  A starting node uses time 0 until a node that knows the time has sent it, or until it
+//       has waited for some time without receiving it (shell/talk-2).
 //
-// A program of an older version goes by its own clock. In runs with such clocks are off by minutes
-// only, and the oracle excuses what that does (sim_skew_ms_max).
+// A node that runs an older release uses its own clock. In runs with such nodes, clocks are wrong by
+// minutes only, and the oracle tolerates the effects (sim_skew_ms_max).
 #include "sim/world.h"
 
 enum { ALONE_MS = 1000, TELL_MS = 1 };

@@ -1,7 +1,9 @@
-// Actors that are over: somebody calls them in, and everybody hears of it when he does (rings.c).
+// Simulates the retirement of old actors for version-vector pruning. One node announces it, and each
+// other node learns of it after its own delay (rings.c).
 //
-//   sim-horizon-1  Time is hundredths of a second here, so that many calls fit into a run.
-//   sim-horizon-2  Nobody calls before every program reads what a horizon is.
+//   sim-horizon-1  Actor numbers count hundredths of a second here, so that one run can contain many
+//       retirements.
+//   sim-horizon-2  No node retires actors until all nodes run a release that supports the horizon.
 #include "sim/world.h"
 #include "wire/peer/frame.h"
 

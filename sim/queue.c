@@ -1,4 +1,4 @@
-// The queue of events: all that is going to happen in the invented world, the earliest first.
+// The simulator's event queue: all future events, ordered by simulated time.
 #include "sim/world.h"
 
 static bool before(const struct sim_event *a, const struct sim_event *b)

@@ -1,7 +1,11 @@
-// The typed clients: in every second run, beside the others, a counter, a hash and a set are written from
-// wherever a node is up, and one key as all of them. They wait for no answer, so much is concurrent; but
-// some come in batches. The keys have a bucket of their own, which is flushed in half of these runs: to the other
-// clients that must make no difference.
+// Simulated clients for counters, hashes and sets.
+//
+// In every second run, these clients run alongside the string clients. They write one counter, one hash,
+// one set and one key of mixed types through any node that is up. They do not wait for replies, so many
+// writes are concurrent, although some commands are sent in batches.
+//
+// The keys have their own bucket, which is flushed in half of these runs. The flush must not affect the
+// other clients.
 #include "sim/world.h"
 
 static const struct gr_bytes names[SIM_TYPED_NAMES] = {

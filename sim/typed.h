@@ -1,4 +1,4 @@
-// The typed clients (typed.c), and what must be true of what they wrote (typed_oracle.c).
+// The clients for counters, hashes and sets (typed.c) and their oracle (typed_oracle.c).
 #ifndef SIM_TYPED_H
 #define SIM_TYPED_H
 

@@ -1,20 +1,24 @@
-// What must be true of counters, hashes and sets, without knowing how they merge.
+// Checks counters, hashes and sets without relying on their merge algorithm.
 //
-// Every write can be told from all others where it is stored: an insert by its origin, an increment by
-// its digit in the sum. So it is known of each command which writes it had read. In the end, of each
-// counter, field and member:
+// Each write is identifiable in the stored data: an insert by its origin, and an increment by its own
+// digit in the sum. The oracle therefore knows which writes each command had read. At the end of a run,
+// these rules hold for each counter, field and member:
 //
-//   typed_oracle-1  All owners have the same.
-//   typed_oracle-2  No increment counts twice, or less than not at all; nothing that was rejected is there.
-//   typed_oracle-3  What was acknowledged is there, unless a command that replaces it may have seen it.
-//   typed_oracle-4  What an acknowledged command has read and replaced is gone.
-//   typed_oracle-5  No share is left that is spent, of a run that is still there.
-//   typed_oracle-6  A flush that all members have answered leaves nothing that was acknowledged before it began,
-//       but for sums that were moved meanwhile (counter-6). It takes nothing that began after it had ended; where not
-//       all have answered, increments may go with their shares (floor-2).
+//   typed_oracle-1  All owners have the same state.
+//   typed_oracle-2  No increment is counted twice or a negative number of times. No rejected write is
+//       present.
+//   typed_oracle-3  An acknowledged write is present, unless a command that replaces it may have seen it.
+//   typed_oracle-4  A write that an acknowledged command read and replaced is absent.
+//   typed_oracle-5  No spent share (one that a reset has fully observed) remains for an incarnation that
+//       is still running.
+//   typed_oracle-6  A flush that all members answered removes everything that was acknowledged before it
+//       began, except sums that moved to another share in the meantime (counter-6). It removes no write
+//       that began after it ended. If some members did not answer, increments may be removed together
+//       with their shares (floor-2).
 //
-// Where a disk has lost what it had acknowledged, 3 and 4 are not asked; nor 3 of the key that has all types.
-// Nor 4 of a text that was touched beside a member of frames 4: that is a new write, with the origin of the old.
+// Rules 3 and 4 are not checked if a disk lost acknowledged writes. Rule 3 is not checked for the key of
+// mixed types. Rule 4 is not checked for a string whose TTL was updated while a member used peer protocol
+// version 4: such an update is a new write with the origin of the old one.
 #include "sim/world.h"
 
 // Of each command the names under which a record has it. False: typed_oracle-2.

@@ -1,4 +1,4 @@
-// Three nodes in one process; see trio.h. Real sessions, frames and rows, on the simulator's disks.
+// Three nodes in one process; see trio.h. They use real sessions, frames and rows on simulated disks.
 #include "test/trio.h"
 
 #include <stdarg.h>

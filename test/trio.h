@@ -1,5 +1,7 @@
-// Three nodes in one process, each with a Redis client: for stories that are told in commands.
-// All own every key, A first. Nothing is lost or late but by a link that is cut, and time passes only when it is told to.
+// Three nodes in one process, each with a Redis client, for test scenarios that are written as commands.
+//
+// All three nodes own every key, and node A is the first owner. Messages are lost or delayed only on a link
+// that the test has cut. Time advances only when the test advances it.
 #ifndef GR_TEST_TRIO_H
 #define GR_TEST_TRIO_H
 

@@ -1,5 +1,7 @@
-// The cluster's CA as a fact, while it is being replaced: each three bytes of the input say where it is changed and how,
-// and two more where it ends. Whatever is taken has the cluster's key, and can sign.
+// Fuzzes the decoder of the cluster CA's metadata entry, starting from a valid entry during a CA rotation.
+//
+// Each group of three input bytes selects a position and an XOR mask. Two remaining bytes truncate the
+// entry. Any entry that is accepted must have the cluster's key and must be able to sign a certificate.
 #include "shell/security/authority.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,7 +1,10 @@
-// The port for clients, as a stranger reaches it: RESP, AUTH and HELLO. Each input is sent with TLS off and on, and is
-// answered alike. Without the password nobody logs in, nothing is asked of the node, and the bytes are bounded.
+// Fuzzes the client port as an unauthenticated connection: RESP, AUTH and HELLO.
 //
-// The first byte is the size of the pieces. The second says how often the rest is repeated, and whether hashing waits.
+// Each input is sent with and without TLS and must get the same replies. Without the password, no login
+// may succeed, no request may reach the node, and the number of accepted bytes must stay within its limit.
+//
+// The first input byte sets the chunk size. The second sets how often the rest is repeated, and whether
+// password hashing is deferred.
 #define HOST_KEYS_MAX  1
 #define HOST_ASKED_MAX 1
 

@@ -1,8 +1,9 @@
-// TLS itself: any bytes, to either end, at any point of the handshake or behind it. They never finish a handshake and
-// never say anything, and an error can be printed.
+// Fuzzes the TLS layer by sending arbitrary bytes to either endpoint, during or after the handshake.
 //
-// The first byte chooses the point and the end, the second the size of the pieces. The rest takes the place of the
-// honest bytes that would come next, or is laid over them.
+// The bytes must never complete a handshake or yield application data, and any error must be printable.
+//
+// The first input byte selects the handshake stage and the endpoint. The second sets the chunk size. The
+// rest either replaces the valid bytes that would come next or is overlaid on them.
 #include "test/fuzz/tunnel.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

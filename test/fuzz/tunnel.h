@@ -1,4 +1,4 @@
-// Both ends of a TLS connection in memory, for the fuzzers of what strangers reach.
+// Both endpoints of an in-memory TLS connection, for fuzzing what unauthenticated connections can reach.
 #ifndef GR_TEST_FUZZ_TUNNEL_H
 #define GR_TEST_FUZZ_TUNNEL_H
 

@@ -1,4 +1,6 @@
-// Users: any bytes as a fact, and any lines as rules. What is kept of a user allows just what the user did.
+// Fuzzes users: arbitrary bytes as a user's metadata entry, and arbitrary lines as ACL rules.
+//
+// The stored form of a user must grant exactly the permissions of the original.
 #include "redis/redis_inside.h"
 #include "test/hooks.h"
 

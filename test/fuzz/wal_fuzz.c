@@ -1,4 +1,4 @@
-// Logs and manifests of RocksDB, whatever they hold, in blocks as they are read.
+// Fuzzes the reader of RocksDB write-ahead logs and manifests with arbitrary contents, block by block.
 #include "store/wal.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

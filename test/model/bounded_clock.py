@@ -1,60 +1,60 @@
 #!/usr/bin/env python3
-"""Executable specification: clocks that stay small for ever, for ONE partition.
+"""Executable specification of version-vector pruning, for ONE partition.
 
-Picture an office with a register. Whoever writes in it signs with his pen, and a note says what its
-reader had seen as "pen a up to line 7, pen b up to line 3". Each start of a node takes a new pen, so
-notes would grow for ever. But a pen that lies in the drawer writes no more. So now and then all pens
-are called in: each clerk lays his down, empties his tray of what he was to pass on, and says so. If
-then, while nobody leaves the room, those who keep the books compare them, each with each, they have
-seen all that those pens ever wrote. From there on one number, the HORIZON, stands for all their names.
+Each start of a node creates a new actor (`Pen` in the code), so contexts would grow without limit. However, a retired
+actor writes nothing more. The cluster therefore periodically retires all actors up to some number. Each member
+switches to a new actor, delivers its hints for the old ones, and announces that it is done. If the owners then
+complete pairwise exchanges while the membership stays the same, they have seen every write of those actors. From then
+on one number, the HORIZON, replaces all their entries.
 
-  H1 pens      A dot is (pen, counter). A pen is (number, node, random), new in every run, its number
-               above that up to which its node is done. Who has not yet heard of every member since he
-               started adds a year: his disk may be an old copy. An owner of the partition draws the
-               dots; the node that has the client takes one from him and sends the write to all owners
-               itself. Only if no owner answers it signs with its own pen. A plain put replaces also
-               all of its key that its owner gave dots to before, with what that replaces. So it may
-               name all of his pen's dots of that key by one number, unless his clock began anew
-               since he took the pen.
-  H2 contexts  (horizon, vv, cloud): every dot of a pen numbered up to the horizon, and those named.
-  H3 done      A member is done up to n when it signs with no pen up to n any more, takes in no hint
-               for one, keeps none, and has no data of a partition that is not its own. It says so; if
-               it keeps hints, up to below the oldest.
-  H4 one view  Words and exchanges count together only if they were of one view: the same ring, and the
-               same run of every member. A run ends with the program, and with damage. Who hears of a
-               later run under his name begins another. Once all were done up to n in one view, an
-               owner takes new dots up to n from an exchange with an owner only.
-  H5 horizon   An owner raises its horizon to n when, in one view, all were done up to n and it has
-               since completed an exchange with each other owner. Clocks are joined with their horizons.
-  H6 touches   A value keeps its dot for life; beside it stands its last touch: the later one counts. A
-               touch has a dot of its own and brings the value along, but none that H3 or H4 refuse:
-               then it is kept alone, as a hint, by an owner too, until he has seen the value.
-  H7 doubles   Two processes may run from one store: a copy was started, or put back. What one of them
-               took alone the other has not, and no horizon may rise over it. So both say nothing of H3
-               until an operator says that the other is over. A store knows that it is a copy, for its
-               files lie elsewhere than when it was last opened. And it remembers the last run of its
-               own that others have heard of: whoever hears of a later one under his name that is not
-               his has a double.
+  H1 actors    A dot is (actor, counter). An actor is (number, node, random) and is new in every incarnation. Its
+               number is above the number up to which its node is done. A node that has not heard from every member
+               since it started adds a year to the number, because its disk may be an old copy. An owner of the
+               partition assigns dots. The coordinator obtains one from an owner and sends the write to all owners
+               itself. It uses its own actor only if no owner responds. A plain put also replaces all writes of its
+               key to which its owner assigned dots earlier, and everything that those replace. It may therefore
+               cover all dots of that owner's actor for that key with one counter, unless the owner's clock was reset
+               after the actor was created.
+  H2 contexts  A context is (horizon, vv, cloud). It covers every dot of an actor numbered up to the horizon, and the
+               dots that it lists.
+  H3 done      A member is done up to n when it uses no actor up to n, accepts no hint for such an actor, stores no
+               such hint, and has no data of a partition that it does not own. It announces this. If it stores hints,
+               it announces a number below that of the oldest actor in them.
+  H4 one view  Announcements and exchanges count together only if they belong to one view: the same ring, and the
+               same incarnation of every member. An incarnation ends when the process ends or corruption is detected.
+               A node that learns of a later incarnation under its own name starts a new one. Once all members were
+               done up to n in one view, an owner accepts new dots of actors up to n only from an exchange with an
+               owner.
+  H5 horizon   An owner raises its horizon to n when, within one view, all members were done up to n and it has since
+               completed an exchange with each other owner. Joining two clocks also joins their horizons.
+  H6 touches   A value keeps its dot for its lifetime. Its last TTL update (touch) is stored with it, and the later
+               update wins. A TTL update has its own dot and carries the value, unless H3 or H4 refuse that value. In
+               that case the update alone is stored as a hint, even by an owner, until the owner has seen the value.
+  H7 doubles   Two processes may run from one store, because a copy was started or restored. Writes that only one of
+               them accepted are missing from the other, and no horizon may rise above them. Neither process
+               therefore makes H3 announcements until an operator confirms that the other has ended. A store detects
+               that it is a copy because its files are in a different location than when it was last opened. It also
+               records its last incarnation that other nodes have heard of. A node that learns of a later incarnation
+               under its name that is not its own has a double.
 
-It is attacked with random schedules: lost, late and doubled messages, crashes that lose the unsynced
-tail, lost disks, stores put back from a copy, damaged stores, wrong clocks, nodes that take writes
-before they hear anybody, doubles that are reached in turn, partitions that change hands, members that
-are removed, networks that split, dots never used, touches, old client tokens, and members that still run
-the program from before. An oracle that knows the TRUE past of every write checks, once all is healed and
-quiet, that
+Random schedules test these rules with: lost, delayed and duplicated messages; crashes that lose unsynced writes; lost
+disks; stores restored from a copy; corrupt stores; clock skew; nodes that accept writes before they hear from any
+other; doubles that are reached alternately; partition transfers; removed members; network partitions; unused dots;
+TTL updates; old context tokens; and members that run the previous release. An oracle knows the TRUE causal past of
+every write. After all faults are healed and the cluster is idle, it checks:
 
-  lost       no write that any surviving disk held vanishes, unless a write that took effect saw it,
-  zombie     no write that a surviving later write saw is alive: no resurrection, no false sibling,
-  converge   all owners hold the same siblings and touches,
-  empty      a deleted key leaves nothing, a live key no context: whatever crashed meanwhile,
-  bound      no pen is left in any clock but those that are in use.
+  lost       No write that a surviving disk held disappears, unless a write that took effect had seen it.
+  zombie     No write is live if a later surviving write had seen it: no resurrection and no false sibling.
+  converge   All owners hold the same siblings and TTL updates.
+  empty      A deleted key leaves nothing and a live key stores no context, regardless of crashes.
+  bound      Clocks contain only actors that are still in use.
 
-    python3 bounded_clock.py [runs] [first_seed]      attack the rules
-    python3 bounded_clock.py --canaries [runs]        leave one rule out at a time: the oracle must notice
-    python3 bounded_clock.py --exhaustive [steps]     every schedule of so many steps in tiny worlds
-    python3 bounded_clock.py --growth                 how many entries contexts have, restart by restart
+    python3 bounded_clock.py [runs] [first_seed]      test the rules with random schedules
+    python3 bounded_clock.py --canaries [runs]        disable one rule at a time; the oracle must detect each
+    python3 bounded_clock.py --exhaustive [steps]     run every schedule of that length in very small clusters
+    python3 bounded_clock.py --growth                 print the number of context entries after each restart
 
-Sources: partition_clock.py (the lattice), expiry.py (touches); Baquero, Almeida, Shoker, pure op-based
+Sources: partition_clock.py (the lattice), expiry.py (TTL updates); Baquero, Almeida, Shoker, pure op-based
 CRDTs (causal stability); Fraser, Practical lock-freedom (epochs); Goncalves et al., DottedDB.
 """
 from __future__ import annotations

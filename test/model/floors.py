@@ -1,14 +1,17 @@
 #!/usr/bin/env python3
-"""The rules of flushing, executable (src/core/data/floor.c, replica/floors.c, request/flush.c).
+"""Executable specification of flush watermarks (src/core/data/floor.c, replica/floors.c, request/flush.c).
 
-One partition, two buckets, three owners, and a tray of hints; R = W = 2. A write is its dot: what writes do to each
-other is the matter of partition_clock.py. Messages come late, twice or never. Each read of R owners is checked:
+The model has one partition, two buckets, three owners and one store of hints (the "tray"), with R = W = 2. A write is
+represented by its dot alone; partition_clock.py covers how writes replace each other. Messages can be delayed,
+duplicated or lost. Each read of R owners is checked:
 
-    revived   what W nodes held when a flush began, one of whom it asked, is never seen after its OK;
-    lost      what nobody had whom a flush of its bucket asked stays;
-    and in the end all owners hold the same, and nothing below a floor.
+    revived   If W nodes held a write when a flush began, and the flush asked one of them, the write is never seen
+              after the flush returns OK.
+    lost      A write remains if no node that a flush of its bucket asked had it.
 
-    floors.py [RUNS]    attacks the rules, then leaves out one at a time: each has to be noticed
+At the end, all owners must hold the same writes, and none below a watermark ("floor").
+
+    floors.py [RUNS]    tests the rules, then disables one at a time; each must cause a failure
 """
 import random
 import sys

@@ -1,47 +1,48 @@
 #!/usr/bin/env python3
-"""Executable specification of how typed values merge: counters, hashes, sets, and when they end.
+"""Executable specification of how counters, hashes and sets merge and expire.
 
-A key with elements is a folder of records. A field of a hash, a member of a set, a counter's shares
-and the key's end are each a record of their own below the key, with siblings and a context, under
-the merge, strip and fill that every key has. Nothing is new but the rules below.
+A key with elements is a collection of records. Each hash field, each set member, the shares of a counter and the
+key's expiry are separate records under the key. Each has siblings and a context, and uses the same merge, strip and
+fill operations as any key. Only the following rules are added.
 
-  M1  A record's name is (type, field). What is written to one name replaces what its owner had of
-      that name, in the owner's whole context. An add that a remove had not seen stays.
-  M2  A context of the key itself counts for all its records. SET and DEL write one, and so does the
-      first write to a key that is not there (absent, or due): it removes what is left of it.
-  M3  A clock learns the dots of siblings, wherever they come from. So replicas are given whole writes
-      and whole keys, never a part; and a share, which travels with other writes, has a dot of its own.
-      A sum has no dot: now and then an exchange looks at records although the clocks are equal.
-  C1  A share is a value that keeps its dot for life. Only the pen that opened it adds to it, and
-      writes the new sum beside the dot: the later sum counts. A counter is the text that was SET, or
-      0, and the sum of its shares.
-  C2  Whoever resets a counter notes on each share the sum that it saw. A share is worth its sum less
-      the latest sum that a reset saw.
-  C3  A share that was reset whole is not shown. Its holder removes it, once the reset is on its disk.
-  C4  After a restart the horizon comes to stand over a store's old pens. Then the store's new pen holds
-      their shares too: with its next increment it moves what they are worth to its own share, and
-      removes them once the horizon is over the pen that did so. A share that a guest
-      opens names the owner who is to hold it.
-  C5  A ticket is a dot. Who sends an increment again sends it with its ticket: an owner whose clock
-      has the dot says that it counted; only the pen of the ticket can count it; all others refuse.
-  T1  The type of a key is that of the record written last. Others are hidden, and removed by the next
-      write that saw them.
-  E1  The end of a key is a record as well, and the latest counts; after a later SET it does not. (Here
-      text has its end there too; expiry.py gives it a register of its own.)
+  M1  A record is named (type, field). A write to a name replaces what its owner had under that name, using the
+      owner's whole context. An add survives a remove that had not seen it.
+  M2  The context of the key itself applies to all its records. SET and DEL write such a context. So does the first
+      write to an absent or expired key, which removes any remains of that key.
+  M3  A clock learns the dots of siblings from any source. Replicas therefore receive whole writes and whole keys,
+      never parts. For the same reason a share, which is sent with other writes, has its own dot. A sum has no dot,
+      so an exchange periodically compares records even when the clocks are equal.
+  C1  A share is a value that keeps its dot for its lifetime. Only the actor that created it increments it, and stores
+      the new sum with the same dot. The later sum wins. The value of a counter is the string that was SET, or 0, plus
+      the sum of its shares.
+  C2  A write that resets a counter records on each share the sum that it saw. A share contributes its sum minus the
+      latest sum that a reset saw.
+  C3  A fully reset share is hidden. Its holder removes it once the reset is on the holder's disk.
+  C4  After a restart, the horizon eventually covers the old actors of a store. The store's new actor then holds their
+      shares as well. With its next increment it moves their contributions into its own share. It removes them once
+      the horizon covers the actor that moved them. A share that a non-owner ("guest") creates names the owner that
+      will hold it.
+  C5  An idempotency token (ticket) is a dot. A client that retries an increment sends the same token. An owner whose
+      clock contains the dot replies that the increment was counted. Only the token's actor can apply the increment.
+      All others refuse it.
+  T1  The type of a key is that of the record that was written last. Records of other types are hidden, and the next
+      write that has seen them removes them.
+  E1  The expiry of a key is also a record, and the latest one wins. It does not apply after a later SET. (This model
+      stores the expiry of a string there as well; expiry.py gives it a separate register.)
 
-One partition, three owners, up to two guests; random schedules of typed commands with splits, crashes
-that lose the unsynced tail, new pens, lost, late and doubled messages, hints, repairs, exchanges, and
-horizons (as a set of pens: bounded_clock.py has the rules). An oracle knows what every command had
-truly seen and says what must be shown. Five schedules in a hundred are directed. It is asked
+The model has one partition, three owners and up to two guests. Random schedules of commands include network
+partitions, crashes that lose unsynced writes, new actors ("pens"), lost, delayed and duplicated messages, hints,
+repairs, exchanges and horizons. A horizon is a set of actors here; bounded_clock.py has its rules. Five percent of the
+schedules are directed. An oracle knows what each command had really seen, computes the expected result, and checks:
 
-  view      whenever a node knows the whole past of all that it knows, and at the end;
-  lost      whether all that was on a disk is still known;
-  converge  whether owners have the same records;
-  shares    whether a counter has at most two shares for each owner after all was folded;
-  grows     whether a record, a context or an end is left after all was deleted.
+  view      A node shows the expected result whenever it knows the complete past of all its writes, and at the end.
+  lost      Every write that was on a disk is still known.
+  converge  All owners have the same records.
+  shares    After all old shares are folded, a counter has at most two shares per owner.
+  grows     After everything is deleted, no record, context or expiry remains.
 
-    python3 merging.py [runs] [first_seed]        attack the rules
-    python3 merging.py --canaries [runs]          leave one rule out at a time
+    python3 merging.py [runs] [first_seed]        test the rules with random schedules
+    python3 merging.py --canaries [runs]          disable one rule at a time
 """
 import random
 import sys

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""The merges of random schedules of expiry.py, replayed on src/core/data/record.c, as a TAP test.
+"""Replays the merges of random expiry.py schedules against src/core/data/record.c. Prints TAP.
 
     python3 replay_ends.py path/to/replay_merges [RUNS [FIRST_SEED]]
 
-First the comparison itself: each pair of states that the model merges, with the ends of their values, gives
-what the model says, in either order. Then a model that lacks the rule about ends must be noticed.
+For each pair of states that the model merges, including the expiries of their values, the C code must give the model's
+result in both orders. The comparison must then fail for a model without the rule for merging expiries.
 """
 import string
 import sys

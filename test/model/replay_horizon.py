@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""The merges of random schedules of bounded_clock.py, replayed on src/core/data/record.c, as a TAP test.
+"""Replays the merges of random bounded_clock.py schedules against src/core/data/record.c. Prints TAP.
 
     python3 replay_horizon.py path/to/replay_merges [RUNS [FIRST_SEED]]
 
-First the comparison itself: each pair of states that the model merges, with their horizons, gives what the model
-says, in either order. Then a model that forgets what its horizons stand for must be noticed.
+For each pair of states that the model merges, including their horizons, the C code must give the model's result in
+both orders. The comparison must then fail for a model that ignores the dots that a horizon covers.
 """
 import string
 import sys

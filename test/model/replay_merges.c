@@ -1,9 +1,9 @@
-// Replays the merges of the models' schedules on core/data/record.c: see replay_ends.py and
-// replay_horizon.py, which write them.
+// Replays a trace of a model's merges against core/data/record.c. replay_ends.py and replay_horizon.py
+// generate the traces.
 //
 //     replay_merges <trace
 //
-// Exits 1 at the first record that is not the model's.
+// Exits with status 1 at the first record that differs from the model's.
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

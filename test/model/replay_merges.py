@@ -1,4 +1,4 @@
-"""What replay_ends.py and replay_horizon.py share: a model's merges, given to replay_merges.c, as a TAP test."""
+"""Shared code of replay_ends.py and replay_horizon.py: passes a model's merges to replay_merges.c and prints TAP."""
 import subprocess
 from typing import Callable
 

@@ -1,9 +1,9 @@
-// Replays the clocks of the model's schedules on core/members/time.c: see replay_time.py, which
-// writes them.
+// Replays a trace of the model's clock events against core/members/time.c. replay_time.py generates the
+// trace.
 //
 //     replay_time [CANARY] <trace
 //
-// Exits 1 at the first time that is not the model's.
+// Exits with status 1 at the first time that differs from the model's.
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

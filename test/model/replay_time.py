@@ -1,16 +1,16 @@
 #!/usr/bin/env python3
-"""The clocks of random schedules of expiry.py, replayed on src/core/members/time.c, as a TAP test.
+"""Replays the clock events of random expiry.py schedules against src/core/members/time.c. Prints TAP.
 
     python3 replay_time.py path/to/replay_time [RUNS [FIRST_SEED]]
 
-First the comparison itself. Then each rule is left out of the C code, which must show.
+The C code must give the model's times. Each rule of the C code is then disabled in turn, and the comparison must fail.
 
-The lines of a schedule, times in milliseconds:
+A trace has these lines, with times in milliseconds:
 
-    run SEED                                       a new schedule begins
-    begin NODE CLOCK                               a run of a node, at 0 of its steady clock
-    hear NODE AT MACHINE CLOCK TIME OLDER          another one says so; OLDER: it has run for longer
-    time NODE AT CLOCK TIME                        what its own clock says, and what time it is there
+    run SEED                                   starts a new schedule
+    begin NODE CLOCK                           starts an incarnation of NODE, with its monotonic clock at 0
+    hear NODE AT MACHINE CLOCK TIME OLDER      another node reports its clock and time; OLDER: it has run for longer
+    time NODE AT CLOCK TIME                    the wall clock of NODE, and the time that NODE must compute
 """
 import subprocess
 import sys

@@ -1,4 +1,5 @@
-// Does to typed values what replay_types.py has written down of the model's schedules, and compares.
+// Applies the counter, hash and set operations that replay_types.py recorded from the model, and compares
+// the results with the model's.
 //
 //     replay_types CANARY <steps
 #include <stdio.h>

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
-"""The schedules of merging.py, on src/core/data: its merges, views, removals and increments are written down as
-numbers, and replay_types.c has to come to the same. With a rule of the C code left out it must not. Prints TAP.
+"""Replays the schedules of merging.py against src/core/data. Prints TAP.
+
+The model's merges, views, removals and increments are recorded as numbers, and replay_types.c must compute the same
+results. With a rule of the C code disabled, the results must differ.
 
     replay_types.py PROGRAM [runs] [first_seed]
 """

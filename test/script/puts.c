@@ -1,4 +1,5 @@
-// What peers say of puts: DRAW and DRAWN, and what release 1a5eba2 forwards and is answered.
+// Golden script syntax for the peer messages of a put: DRAW and DRAWN, and the forwarded puts of release
+// 0.1.0 with their responses.
 #include <ctype.h>
 #include <string.h>
 

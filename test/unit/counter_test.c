@@ -1,7 +1,8 @@
-// core/data/counter.h against what is true: replicas that add, set and delete, and merge when they meet.
+// Tests core/data/counter.h against a reference model, with replicas that increment, set, delete and merge.
 //
-// The truth of a replica is the set of commands that it knows of. A set or a delete takes away what it had seen:
-// what is left are the increments that none of them had seen, and the last number that was set.
+// The reference state of a replica is the set of commands that it knows. A set or delete cancels the
+// commands that it had seen. The expected value is the last number that was set, plus the increments that
+// no set or delete had seen.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
-// The horizon against the plainest thing it could be: a number, and a set of dots of which those of
-// actors up to that number count as seen (clock-4).
+// Tests the horizon against a minimal reference model: a number and a set of dots. All dots of actors up
+// to that number count as seen (clock-4).
 //
-// Four actors, numbered 1 to 4, with counters 1 to 6 make 24 bits. What the C code says of contexts
-// and clocks must be what the bits say, once those below the horizon are all set.
+// Four actors, numbered 1 to 4, with counters 1 to 6 give a set of 24 bits. The results of the C code for
+// contexts and clocks must match these bits after all bits that the horizon covers have been set.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

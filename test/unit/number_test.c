@@ -1,4 +1,4 @@
-// core/data/number.h: exact sums, and texts that are read as they were printed.
+// Tests core/data/number.h: sums are exact, and parsing a printed number returns the same number.
 #include <inttypes.h>
 #include <setjmp.h>
 #include <stdarg.h>
