@@ -76,7 +76,7 @@ static bool fail_refused(struct gr_redis_command *cmd, char *name)
     if (reason == NULL)
         return false;
     to_upper(name);
-    gr_redis_fail(cmd, "ERR %s is not offered: %s", name, reason);
+    gr_redis_fail(cmd, "ERR %s is not supported: %s", name, reason);
     return true;
 }
 

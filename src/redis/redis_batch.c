@@ -41,7 +41,9 @@ void gr_redis_batch_end(struct gr_redis *session)
 static bool has_room(const struct gr_redis *session, struct gr_redis_command *cmd)
 {
     if (session->batch.arena.bytes > BYTES_MAX)
-        gr_redis_fail(cmd, "ERR a batch has at most %d MiB", BYTES_MAX >> 20);
+        gr_redis_fail(cmd,
+            "ERR MULTI/EXEC block exceeds the limit of %d MiB; split it into smaller blocks",
+            BYTES_MAX >> 20);
     return !cmd->failed;
 }
 

@@ -14,7 +14,7 @@
 //       error. These are said only where nothing was written; else the word is one that none of
 //       them knows.
 //   redis_calls-4  Some repeat with it all that they sent together. So what came in company is told
-//       a word that none of them knows, whatever became of it (docs/PROTOCOL.md, Errors, has who
+//       a word that none of them knows, whatever became of it (docs/errors.md has who
 //       does what).
 //
 // Where the libraries' sources say so:
@@ -145,10 +145,12 @@ bool gr_redis_room(struct gr_redis *session, struct gr_redis_command *cmd, size_
     if (cmd->takes || session->output.size + session->held + bytes <= limit)
         return true;
     if (cmd->answer_bytes > limit)
-        gr_redis_fail(cmd, "ERR the reply is over %zu MiB; ask for less at a time", limit >> 20);
+        gr_redis_fail(cmd, "ERR reply exceeds the limit of %zu MiB; request less data at a time",
+            limit >> 20);
     else
-        gr_redis_fail(
-            cmd, "BUSY over %zu MiB of replies wait to be read on this connection", limit >> 20);
+        gr_redis_fail(cmd,
+            "BUSY unread replies on this connection exceed %zu MiB; read them, then try again",
+            limit >> 20);
     return false;
 }
 
@@ -330,10 +332,12 @@ static void count_done(struct gr_redis_command *cmd)
 {
     char done[64] = "";
     if (cmd->key_count > 1 && cmd->spec->last < 0 && !(cmd->spec->flags & GR_REDIS_SET))
-        snprintf(done, sizeof done, "%u of %u keys were done", cmd->answered, cmd->total);
+        snprintf(done, sizeof done, "%u of %u keys were processed", cmd->answered, cmd->total);
     else if (cmd->writes && cmd->spec->close != NULL && cmd->key_count == 0 &&
              cmd->ask.op != GR_OP_FLUSH)
-        snprintf(done, sizeof done, "%lld keys were done", (long long)cmd->sum);
+        snprintf(done, sizeof done, "%lld keys were processed", (long long)cmd->sum);
+    else if (cmd->wrote && !cmd->unsure) // the error of a later step may say "nothing was done"
+        snprintf(done, sizeof done, "the command was partly applied");
     struct gr_bytes error = cmd->error;
     const uint8_t *space = memchr(error.data, ' ', error.size);
     if (!cmd->wrote || space == NULL) {
@@ -344,8 +348,8 @@ static void count_done(struct gr_redis_command *cmd)
     // redis_calls-3. Programs with the first libgramme know one word for it, and say GR.PUT and GR.DEL only.
     const char *word = cmd->ask.op == GR_OP_PUT ? "NOREPLICAS" : "INCOMPLETE";
     size_t rest = error.size - (size_t)(space + 1 - error.data);
-    gr_redis_fail(cmd, "%s %s%s%.*s", word, done, done[0] != 0 ? "; then: " : "", (int)rest,
-        (const char *)space + 1);
+    gr_redis_fail(cmd, "%s %s%s%.*s", word, done,
+        done[0] != 0 ? "; another operation failed: " : "", (int)rest, (const char *)space + 1);
 }
 
 static struct gr_redis_call *find_call(const struct gr_redis *session, uint32_t ticket)

@@ -22,8 +22,8 @@ bool gr_redis_condition(struct gr_redis *session, struct gr_redis_command *cmd)
     cmd->in_turn = !cmd->denied;
     if (cmd->denied) // redis_condition-1
         gr_redis_fail(cmd,
-            "ERR conditions and scripts are refused (conditional = refuse): two at once could "
-            "both succeed; use GR.PUT with a context");
+            "ERR conditional writes and scripts are disabled (conditional = refuse), because two "
+            "concurrent ones could both succeed; use GR.PUT with a context");
     return !cmd->denied;
 }
 

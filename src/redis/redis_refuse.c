@@ -19,50 +19,62 @@
 #include "redis/redis_inside.h"
 
 const struct gr_redis_group gr_redis_refused[] = {
-    {"a library of functions would have to be the same on all nodes; use EVAL",
+    {"function libraries would have to be identical on all nodes; use EVAL",
         " fcall fcall_ro function "},
-    {"a script holds up nobody and ends by itself at its bounds; redis.log shows what it does",
+    {"scripts do not block the node and are terminated at their resource limits; use "
+     "redis.log for debugging",
         " script|kill script|debug "},
-    {"messages are not kept and a split network would drop them; use a broker",
+    {"Pub/Sub messages are not stored, so a network partition would drop them; use a "
+     "message broker",
         " subscribe unsubscribe psubscribe punsubscribe ssubscribe sunsubscribe publish spublish pubsub "},
-    {"two sides of a split network would each have their own order of a list; use a hash or a set, or a broker for queues",
+    {"each side of a network partition would order a list differently; use a hash or a "
+     "set, or a message broker for queues",
         " lpush rpush lpushx rpushx lpop rpop llen lrange lindex lset lrem ltrim linsert lpos lmove lmpop rpoplpush "},
-    {"two sides of a split network would both hand out what is waited for; use a broker",
+    {"both sides of a network partition could deliver the same element; use a message "
+     "broker",
         " blpop brpop blmove blmpop brpoplpush bzpopmin bzpopmax bzmpop "},
-    {"ranks need one order of all writes; keep scores in a hash (HSET, HINCRBY) and sort in the client",
+    {"ranks need a total order of writes; store scores in a hash (HSET, HINCRBY) and sort "
+     "in the client",
         " zadd zrem zscore zmscore zincrby zcard zcount zrange zrangestore zrangebyscore zrevrangebyscore zrangebylex zrevrangebylex zrevrange zrank zrevrank zremrangebyrank zremrangebyscore zremrangebylex zlexcount zpopmin zpopmax zmpop zrandmember zunion zunionstore zinter zinterstore zintercard zdiff zdiffstore zscan geoadd geodist geohash geopos geosearch geosearchstore georadius georadius_ro georadiusbymember georadiusbymember_ro sort sort_ro "},
-    {"a stream needs one order of all writes; use a broker or a log",
+    {"streams need a total order of writes; use a message broker or a log service",
         " xadd xread xreadgroup xrange xrevrange xlen xdel xtrim xack xclaim xautoclaim xgroup xinfo xpending xsetid "},
-    {"bits of a string that two sides change would not merge; use a set, or counters in a hash",
+    {"concurrent changes to the bits of a string cannot be merged; use a set, or counters "
+     "in a hash",
         " getbit setbit bitcount bitpos bitop bitfield bitfield_ro pfadd pfcount pfmerge pfdebug pfselftest "},
-    {"two keys live on different nodes and cannot be read or changed together; read with one command and write with another",
+    {"keys on different nodes cannot be read or changed atomically; use separate read and "
+     "write commands",
         " copy move migrate smove sinterstore sunionstore sdiffstore lcs "},
-    {"the keys of two databases live on all nodes and cannot change places at once; let clients SELECT the other one",
+    {"databases are spread over all nodes and cannot be swapped atomically; have clients "
+     "SELECT the other database",
         " swapdb "},
-    {"nobody notes when a key is read, and nothing is evicted; give keys an end with EXPIRE",
+    {"key accesses are not tracked and keys are never evicted; set a TTL with EXPIRE",
         " object|idletime object|freq "},
-    {"a node sees only its own clients, and holds none of them up; end the client, or stop the node",
+    {"a node sees only its own clients and does not pause them; stop the client or the "
+     "node",
         " client|kill client|pause client|unpause client|unblock client|no-evict "},
-    {"a record has siblings and a context that Redis' format cannot say; use GR.GET and GR.PUT",
+    {"Redis' serialization format cannot represent siblings and contexts; use GR.GET and "
+     "GR.PUT",
         " dump restore restore-asking "},
-    {"it belongs to the port for cluster clients, which this version does not have; "
-     "any node serves any key, see GR.WHERE",
+    {"Gramme does not implement Redis Cluster mode; use a standalone client with any "
+     "node, and GR.WHERE to find the owners of a key",
         " cluster asking "},
-    {"a node's settings stand in its file and are read when it starts, see `gramme config show`; "
-     "GR.CLUSTER SET changes those of the whole cluster",
+    {"a node reads its configuration file at startup (see `gramme config show`); use "
+     "GR.CLUSTER SET for cluster-wide settings",
         " config|set config|rewrite "},
-    {"nobody would tell the client what others change, and what it keeps would stay old",
+    {"invalidation messages are not sent, so a client-side cache would become stale",
         " client|tracking client|caching client|getredir client|trackinginfo "},
-    {"each node shows how it is in INFO, and `gramme status` all of them",
+    {"use INFO for the state and metrics of one node, or `gramme status` for the cluster",
         " latency slowlog memory debug monitor role lolwut config|resetstat "},
-    {"there is no file of users: every node keeps them as soon as they change",
+    {"there is no ACL file; every node persists changes to users automatically",
         " acl|load acl|save "},
-    {"a node ends when its process is told to, by SIGTERM; in a demo by `gramme demo stop`",
+    {"send SIGTERM to the node's process, or use `gramme demo stop` in a demo cluster",
         " shutdown "},
-    {"every node is alike and keeps its data itself; see `gramme help`",
-        " save bgsave bgrewriteaof lastsave replicaof slaveof replconf sync "
-        "psync failover module "},
-    {"COMMAND GETKEYS names the keys, and COMMAND INFO how they are used",
+    {"writes are persisted continuously. See docs/backup.md",
+        " save bgsave bgrewriteaof lastsave "},
+    {"there are no primaries, and replication is automatic. See docs/membership.md",
+        " replicaof slaveof replconf sync psync failover "},
+    {"Gramme cannot load Redis modules", " module "},
+    {"use COMMAND GETKEYS for the keys and COMMAND INFO for their flags",
         " command|getkeysandflags "},
     {NULL, NULL},
 };
@@ -102,6 +114,7 @@ void gr_redis_follow(struct gr_redis *session, struct gr_redis_command *cmd)
     if (session->unselected[0] != 0 && !cmd->failed &&
         (cmd->spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE | GR_REDIS_CONDITION)))
         gr_redis_fail(cmd,
-            "ERR this was not done: database %s was selected, which was refused; SELECT 0 goes on",
+            "ERR command not executed: the preceding SELECT %s failed; select a valid database, "
+            "such as SELECT 0, to continue",
             session->unselected);
 }

@@ -20,7 +20,7 @@ static const struct gr_redis_scripts *scripts_of(
     struct gr_redis *session, struct gr_redis_command *cmd)
 {
     if (session->host.scripts == NULL)
-        gr_redis_fail(cmd, "ERR this program runs no scripts");
+        gr_redis_fail(cmd, "ERR Lua scripts are not available on this server");
     return session->host.scripts;
 }
 
@@ -111,7 +111,7 @@ GR_REDIS_RUN(eval)
         scripts->host, name, cmd->arg + 3, cmd->key_count, cmd->arg_count - 3, session->resp3);
     if (script == NULL) {
         gr_redis_fail(cmd,
-            "BUSY scripts have no memory left for this one and its arguments; nothing was done");
+            "BUSY not enough script memory for this script and its arguments; nothing was done");
         return;
     }
     session->run = (struct gr_redis_run){.script = script,
@@ -191,7 +191,7 @@ static struct gr_redis_command *failure(struct gr_redis *session, struct gr_byte
     cmd->failed = true;
     cmd->error = gr_arena_copy(&cmd->arena, text);
     if (session->run.wrote && gr_redis_group_has(&again, word))
-        gr_redis_fail(cmd, "INCOMPLETE the script has written; then:%.*s",
+        gr_redis_fail(cmd, "INCOMPLETE the script failed after writing:%.*s",
             (int)(text.size - word.size), (const char *)text.data + word.size);
     return cmd;
 }

@@ -215,7 +215,7 @@ bool gr_redis_names(struct gr_redis_command *cmd, uint32_t end, uint32_t step)
     for (uint32_t i = 0; i < count; i++) {
         word[i] = &cmd->arg[2 + i * step];
         if (word[i]->size > GR_ELEMENT_NAME_BYTES_MAX) {
-            gr_redis_fail(cmd, "ERR a field's name or a member has at most %d KiB",
+            gr_redis_fail(cmd, "ERR field name or set member exceeds the limit of %d KiB",
                 GR_ELEMENT_NAME_BYTES_MAX >> 10);
             return false;
         }
@@ -286,7 +286,8 @@ void gr_redis_result_text(struct gr_writer *to, const struct gr_result *result)
     if (result->op == GR_OP_FLUSH && result->outcome == GR_INDETERMINATE) {
         gr_redis_print(to,
             "%s %" PRId64
-            " partitions are flushed at fewer than W owners; the others may still follow",
+            " partitions were flushed on fewer than W owners; the flush may still take effect on "
+            "the other owners",
             info->resp, result->count);
     } else if (result->err == GR_ERR_READ_QUORUM) {
         gr_redis_print(to, "%s ", info->resp);
@@ -295,7 +296,7 @@ void gr_redis_result_text(struct gr_writer *to, const struct gr_result *result)
         if (ms > 0)
             gr_redis_print(to, " within %" PRId64 " ms", ms);
         else
-            gr_redis_print(to, "; no other can be asked now");
+            gr_redis_print(to, "; no other replica is available");
     } else if (result->err == GR_ERR_WRITE_QUORUM) {
         gr_redis_print(to, "%s write reached ", info->resp);
         print_replicas(to, result, "W");
@@ -304,12 +305,13 @@ void gr_redis_result_text(struct gr_writer *to, const struct gr_result *result)
             gr_redis_print(to, ", %u of DW=%u synced", result->durable, result->durable_needed);
         gr_redis_print(to, "; it may still take effect");
     } else if (result->err == GR_ERR_LIMIT_VALUE && result->limit > 0) {
-        gr_redis_print(
-            to, "%s a value has at most %" PRIu32 " bytes (value_max)", info->resp, result->limit);
+        gr_redis_print(to, "%s value exceeds the limit of %" PRIu32 " bytes (value_max)",
+            info->resp, result->limit);
     } else if (result->err == GR_ERR_LIMIT_SIBLINGS && result->limit > 0) {
         gr_redis_print(to,
-            "%s the key has %" PRIu32 " siblings (siblings_max), or 32 MiB of them; "
-            "read it and write with its context",
+            "%s the key has reached the limit of %" PRIu32
+            " siblings (siblings_max) or 32 MiB of siblings; read the key, then write with the "
+            "returned context",
             info->resp, result->limit);
     } else {
         gr_redis_print(to, "%s %s", info->resp, info->text);

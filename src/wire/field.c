@@ -1,5 +1,5 @@
 // The parts that frames, rows and tokens are made of; see field.h for the one idea (actors by
-// number) and docs/PROTOCOL.md, "Fields", for the bytes.
+// number) and docs/internals/peer-protocol.md, "Fields", for the bytes.
 //
 //   field-1  A writer and a reader that are given the same fields in the same order number actors
 //       alike.

@@ -301,7 +301,7 @@ static enum gr_resp_parsed read_over(struct gr_resp_parser *parser, struct gr_by
     for (uint64_t last = 1; last <= GR_MIN(parser->drop, 2); last++) {
         uint64_t at = parser->drop - last;
         if (at < input.size && input.data[at] != (last == 1 ? '\n' : '\r'))
-            return broken(parser, "expected a line end after the bulk");
+            return broken(parser, "expected CRLF after the bulk string");
     }
     parser->at = GR_MIN(parser->drop, input.size);
     parser->drop -= parser->at;
@@ -320,7 +320,7 @@ static enum gr_resp_parsed parse_head(struct gr_resp_parser *parser, struct gr_b
         return found;
     if (count > GR_RESP_ARGS_MAX) {
         snprintf(parser->error, sizeof parser->error,
-            "ERR a command has at most %d words; this one has %lld", GR_RESP_ARGS_MAX,
+            "ERR command exceeds the limit of %d arguments; it has %lld", GR_RESP_ARGS_MAX,
             (long long)count);
         return refuse(parser, -1, count);
     }
@@ -339,13 +339,13 @@ static enum gr_resp_parsed parse_argument(struct gr_resp_parser *parser, struct 
             return found;
         if ((uint64_t)size > parser->bulk_max) {
             snprintf(parser->error, sizeof parser->error,
-                "ERR a value has at most %zu bytes; this one has %lld", parser->bulk_max,
+                "ERR value exceeds the limit of %zu bytes; it has %lld", parser->bulk_max,
                 (long long)size);
             return refuse(parser, size, parser->left - 1);
         }
         if (parser->at + (size_t)size + 2 > parser->command_max) {
             snprintf(parser->error, sizeof parser->error,
-                "ERR a command has at most %zu bytes; this one has more", parser->command_max);
+                "ERR command exceeds the limit of %zu bytes", parser->command_max);
             return refuse(parser, size, parser->left - 1);
         }
         parser->bulk = size;
@@ -355,7 +355,7 @@ static enum gr_resp_parsed parse_argument(struct gr_resp_parser *parser, struct 
         return GR_RESP_MORE;
     const uint8_t *end = input.data + parser->at + size;
     if (end[0] != '\r' || end[1] != '\n')
-        return broken(parser, "expected a line end after the bulk");
+        return broken(parser, "expected CRLF after the bulk string");
     add_place(parser, parser->at, size);
     parser->at += size + 2;
     parser->seen = parser->at;

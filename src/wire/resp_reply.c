@@ -89,13 +89,13 @@ static enum gr_reply_parsed open_array(
     if (count == -1 && mark == '*')
         return place(parser, (struct gr_reply){.type = GR_REPLY_NULL}, ret);
     if (count < 0 || count > GR_REPLY_VALUES_MAX)
-        return broken(parser, "a count is out of range");
+        return broken(parser, "element count is out of range");
     enum gr_reply_type type = types[strchr(marks, mark) - marks];
     uint32_t wanted = (uint32_t)count * (type == GR_REPLY_MAP ? 2 : 1);
     if (wanted == 0)
         return mark == '|' ? GR_REPLY_MORE : place(parser, (struct gr_reply){.type = type}, ret);
     if (parser->depth == GR_REPLY_DEPTH_MAX)
-        return broken(parser, "arrays are nested too deep");
+        return broken(parser, "arrays are nested too deeply");
     parser->frame[parser->depth++] =
         (struct gr_reply_frame){.type = type, .wanted = wanted, .attribute = mark == '|'};
     return GR_REPLY_MORE;
@@ -107,7 +107,7 @@ static enum gr_reply_parsed open_bulk(
     if (size == -1 && mark == '$')
         return place(parser, (struct gr_reply){.type = GR_REPLY_NULL}, ret);
     if (size < 0 || (uint64_t)size > parser->bytes_max || (mark == '=' && size < 4))
-        return broken(parser, "a size is out of range");
+        return broken(parser, "bulk length is out of range");
     parser->bulk_mark = mark;
     parser->bulk_size = (size_t)size;
     parser->bulk = size + 2;
@@ -131,18 +131,18 @@ static enum gr_reply_parsed take_line(
     struct gr_reply_parser *parser, struct gr_bytes line, const struct gr_reply **ret)
 {
     if (line.size == 0)
-        return broken(parser, "an empty line");
+        return broken(parser, "empty line");
     char mark = (char)line.data[0];
     struct gr_bytes rest = gr_bytes(line.data + 1, line.size - 1);
     struct gr_reply value = {0};
     if (++parser->values > GR_REPLY_VALUES_MAX)
-        return broken(parser, "a reply of too many values");
+        return broken(parser, "reply has too many values");
     switch (mark) {
     case '$':
     case '!':
     case '=':
         if (!gr_decimal_read(rest, &value.integer))
-            return broken(parser, "a size is not a number");
+            return broken(parser, "bulk length is not a number");
         return open_bulk(parser, mark, value.integer, ret);
     case '*':
     case '%':
@@ -150,28 +150,28 @@ static enum gr_reply_parsed take_line(
     case '>':
     case '|':
         if (!gr_decimal_read(rest, &value.integer))
-            return broken(parser, "a count is not a number");
+            return broken(parser, "element count is not a number");
         return open_array(parser, mark, value.integer, ret);
     case ':':
         value.type = GR_REPLY_INTEGER;
         if (!gr_decimal_read(rest, &value.integer))
-            return broken(parser, "an integer is not one");
+            return broken(parser, "invalid integer");
         break;
     case '#':
         value.type = GR_REPLY_BOOL;
         if (rest.size != 1 || (rest.data[0] != 't' && rest.data[0] != 'f'))
-            return broken(parser, "a boolean is neither t nor f");
+            return broken(parser, "invalid boolean");
         value.integer = rest.data[0] == 't';
         break;
     case '_':
         if (rest.size != 0)
-            return broken(parser, "a null is not empty");
+            return broken(parser, "invalid null");
         break;
     case ',':
         value.type = GR_REPLY_DOUBLE;
         value.text = gr_arena_copy(parser->arena, rest);
         if (!read_double(parser, rest, &value.number))
-            return broken(parser, "a double is not a number");
+            return broken(parser, "invalid double");
         break;
     case '+':
     case '-':
@@ -180,7 +180,7 @@ static enum gr_reply_parsed take_line(
         value.text = gr_arena_copy(parser->arena, rest);
         break;
     default:
-        return broken(parser, "an element of an unknown type");
+        return broken(parser, "unknown element type");
     }
     return place(parser, value, ret);
 }
@@ -191,7 +191,7 @@ static enum gr_reply_parsed take_bulk(
 {
     size_t size = parser->bulk_size;
     if (bytes.data[size] != '\r' || bytes.data[size + 1] != '\n')
-        return broken(parser, "a bulk does not end where it should");
+        return broken(parser, "bulk string does not end with CRLF");
     struct gr_reply value = {.type = GR_REPLY_BULK};
     size_t skip = 0;
     if (parser->bulk_mark == '!')
@@ -199,7 +199,7 @@ static enum gr_reply_parsed take_bulk(
     if (parser->bulk_mark == '=') {
         value.type = GR_REPLY_VERBATIM;
         if (bytes.data[3] != ':')
-            return broken(parser, "a verbatim string names no format");
+            return broken(parser, "verbatim string has no format prefix");
         skip = 4;
     }
     value.text = gr_arena_copy(parser->arena, gr_bytes(bytes.data + skip, size - skip));
@@ -241,11 +241,11 @@ static enum gr_reply_parsed read_line(
         line = gr_writer_bytes(&parser->line);
     }
     if (parser->line.bad || line.size > GR_REPLY_LINE_BYTES_MAX)
-        return broken(parser, "a line is too long");
+        return broken(parser, "line is too long");
     if (found == NULL)
         return GR_REPLY_MORE;
     if (line.size < 2 || line.data[line.size - 2] != '\r')
-        return broken(parser, "a line does not end with CR LF");
+        return broken(parser, "line does not end with CRLF");
     line.size -= 2;
     enum gr_reply_parsed taken = take_line(parser, line, ret);
     if (aside)
@@ -266,7 +266,7 @@ enum gr_reply_parsed gr_reply_parse(struct gr_reply_parser *parser, struct gr_by
         if (parsed == GR_REPLY_MORE) {
             parser->bytes += before - rest.size;
             if (parser->bytes > parser->bytes_max)
-                parsed = broken(parser, "a reply is too long");
+                parsed = broken(parser, "reply is too long");
         }
     }
     *ret_used = input.size - rest.size;

@@ -102,7 +102,7 @@ const char *gr_tls_reason(void)
     const char *reason =
         ERR_SYSTEM_ERROR(error) ? strerror(ERR_GET_REASON(error)) : ERR_reason_error_string(error);
     ERR_clear_error();
-    return reason != NULL ? reason : "no reason is given";
+    return reason != NULL ? reason : "unknown error";
 }
 
 static void fail(struct gr_tls *tls, const char *what, const char *detail)
@@ -115,19 +115,19 @@ static void fail_certificate(struct gr_tls *tls, long verdict)
 {
     switch (verdict) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
-        fail(tls, "its certificate has expired", "");
+        fail(tls, "the remote certificate has expired", "");
         break;
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
-        fail(tls, "its certificate is for another name", "");
+        fail(tls, "the remote certificate does not match the host name or address", "");
         break;
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-        fail(tls, "its certificate is of a CA that is not trusted here", "");
+        fail(tls, "the remote certificate is signed by an untrusted CA", "");
         break;
     default:
-        fail(tls, "its certificate is refused: ", X509_verify_cert_error_string(verdict));
+        fail(tls, "the remote certificate was rejected: ", X509_verify_cert_error_string(verdict));
     }
 }
 
@@ -138,10 +138,10 @@ static void fail_call(struct gr_tls *tls)
     if (code == SSL_R_CERTIFICATE_VERIFY_FAILED)
         fail_certificate(tls, SSL_get_verify_result(tls->ssl));
     else if (code == SSL_R_UNSUPPORTED_PROTOCOL)
-        fail(tls, "it does not speak version 1.3", "");
+        fail(tls, "the remote side does not support TLS 1.3", "");
     else if (code >= SSL_AD_REASON_OFFSET && code < SSL_AD_REASON_OFFSET + 256)
-        fail(tls,
-            "the other side refuses: ", SSL_alert_desc_string_long(code - SSL_AD_REASON_OFFSET));
+        fail(tls, "the remote side sent an alert: ",
+            SSL_alert_desc_string_long(code - SSL_AD_REASON_OFFSET));
     else
         fail(tls, reason, "");
 }
@@ -155,7 +155,9 @@ static void stalled(struct gr_tls *tls)
     else if (SSL_get_shutdown(tls->ssl) & SSL_RECEIVED_SHUTDOWN)
         tls->ended = true;
     else if (tls->in.size > 0)
-        fail(tls, tls->ready ? "it sends too much that says nothing" : "its handshake is too long",
+        fail(tls,
+            tls->ready ? "the remote side sent too many bytes without application data"
+                       : "the handshake exceeds the size limit",
             "");
 }
 
@@ -168,7 +170,7 @@ static void shake(struct gr_tls *tls)
         tls->plain = tls->in.data[0] != GR_TLS_FIRST_BYTE && tls->in.data[0] != ALERT;
     }
     if (tls->plain) {
-        fail(tls, "it answers in plain text", "");
+        fail(tls, "the remote side uses plaintext", "");
         return;
     }
     tls->ready = SSL_do_handshake(tls->ssl) == 1;

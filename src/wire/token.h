@@ -1,4 +1,4 @@
-// The context token that clients are handed and hand back (docs/PROTOCOL.md, "Context
+// The context token that clients are handed and hand back (docs/internals/peer-protocol.md, "Context
 // tokens"): opaque, printable, of one key of one cluster, and proof against invention.
 //
 // A context with a forged counter could erase writes to come, so nothing is believed that does not

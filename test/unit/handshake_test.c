@@ -264,21 +264,20 @@ static void test_refusals(void **state)
         const char *reason;
     } table[] = {
         {other_cluster, GR_REFUSAL_CLUSTER, 1,
-            "b is of cluster 636c7573746572206f66207465737473 and "
-            "a of cluster 636c7573746572206f66207465737472"},
-        {other_partitions, GR_REFUSAL_PARTITIONS, 1, "b has 64 partitions and a has 128"},
-        {other_founders, GR_REFUSAL_FOUNDERS, 1,
-            "b and a were founded with different lists of members"},
+            "b is in cluster 636c7573746572206f66207465737473, "
+            "a in cluster 636c7573746572206f66207465737472"},
+        {other_partitions, GR_REFUSAL_PARTITIONS, 1, "b has 64 partitions but a has 128"},
+        {other_founders, GR_REFUSAL_FOUNDERS, 1, "b and a have different initial member lists"},
         {other_durability, GR_REFUSAL_DURABILITY, 1,
-            "b has durability = commit and a has buffered"},
+            "b has durability = commit but a has buffered"},
         {newer_frames, GR_REFUSAL_VERSION, 1,
-            "b is to be upgraded: it speaks frame versions 1 to 1, and a speaks 2 to 3"},
+            "b must be upgraded: it supports peer protocol 1 to 1; a supports 2 to 3"},
         {older_frames, GR_REFUSAL_VERSION, 1,
-            "a is to be upgraded: it speaks frame versions 0 to 0, and b speaks 1 to 1"},
-        {other_secret, GR_REFUSAL_SECRET, 0, "a and b do not have the same cluster secret"},
-        {another_expected, GR_REFUSAL_WRONG_MEMBER, 1, "a expected another member, and found b"},
-        {itself, GR_REFUSAL_ITSELF, 1, "b talks to itself"},
-        {same_member, GR_REFUSAL_SAME_MEMBER, 1, "two nodes say that they are b"},
+            "a must be upgraded: it supports peer protocol 0 to 0; b supports 1 to 1"},
+        {other_secret, GR_REFUSAL_SECRET, 0, "a and b have different cluster secrets"},
+        {another_expected, GR_REFUSAL_WRONG_MEMBER, 1, "a expected another member but reached b"},
+        {itself, GR_REFUSAL_ITSELF, 1, "b connected to itself"},
+        {same_member, GR_REFUSAL_SAME_MEMBER, 1, "two nodes use the name b"},
     };
     for (size_t i = 0; i < GR_COUNT(table); i++) {
         struct gr_handshake_identity a = identity(0), b = identity(1);
@@ -292,7 +291,7 @@ static void test_refusals(void **state)
             assert_int_equal(h->refusal, table[i].refusal);
             assert_int_equal(h->refused_by_peer, k != table[i].by);
             assert_true(is_wiped(h));
-            char want[300] = "the other side refused: ";
+            char want[300] = "rejected by the peer: ";
             size_t start = h->refused_by_peer ? strlen(want) : 0;
             memcpy(want + start, table[i].reason, strlen(table[i].reason) + 1);
             assert_string_equal(h->reason, want);
@@ -512,7 +511,8 @@ static void test_negotiates(void **state)
                         assert_int_equal(h->peer.frame_version, common);
                         if (common > 0)
                             assert_int_equal(h->peer.frame_version_min, i == 0 ? b_min : a_min);
-                        const char *old = a_max < b_min ? "a is to be" : "b is to be";
+                        const char *old =
+                            a_max < b_min ? "a must be upgraded" : "b must be upgraded";
                         if (common == 0)
                             assert_non_null(strstr(h->reason, old));
                     }
@@ -528,9 +528,9 @@ static void test_other_versions(void **state)
         const char *hello, *reason;
     } table[] = {
         {"Gr\x01\x02\x00\x04\x03",
-            "a node is to be upgraded: it speaks handshake version 4, and b speaks 5 to 6"},
-        {"Gr\x01\x02\x00\x08\x07", "b is to be upgraded: it speaks handshake versions 5 to 6, and "
-                                   "another node 7 to 8"},
+            "a node must be upgraded: it uses handshake version 4; b supports 5 to 6"},
+        {"Gr\x01\x02\x00\x08\x07", "b must be upgraded: it supports handshake versions 5 to 6, "
+                                   "the other node 7 to 8"},
     };
     for (size_t i = 0; i < GR_COUNT(table); i++) {
         struct gr_handshake_identity b = identity(1);
@@ -593,7 +593,7 @@ static void test_reason_is_cleaned(void **state)
     assert_true(strlen(h.reason) < GR_HANDSHAKE_REASON_BYTES);
     for (const char *at = h.reason; *at != 0; at++)
         assert_in_range(*at, ' ', '~');
-    assert_non_null(strstr(h.reason, "refused: ????"));
+    assert_non_null(strstr(h.reason, "rejected by the peer: ????"));
     gr_writer_deinit(&out);
     gr_writer_deinit(&in);
 }

@@ -26,7 +26,7 @@ static void strings(void **state)
     ask("GET a b", "-ERR wrong number of arguments for 'get' command\r\n");
     ask("SET a b FOO", "-ERR syntax error\r\n");
     ask("SET a b NX XX", "-ERR syntax error\r\n");
-    ask("GET \"\"", "-ERR a key has 1 to 4096 bytes\r\n");
+    ask("GET \"\"", "-ERR key length must be 1 to 4096 bytes\r\n");
 }
 
 static void requests(void **state)
@@ -226,20 +226,20 @@ static void contexts(void **state)
     snprintf(text, sizeof text, "-ERR %s\r\n", gr_err_info(GR_ERR_LIMIT_SIBLINGS)->text);
     expect(text);
     snprintf(text, sizeof text, "GR.DEL b %s", token);
-    const char *bad = "-BADCONTEXT the context was not made by this cluster for this key; "
+    const char *bad = "-BADCONTEXT the context was not issued by this cluster for this key; "
                       "read the key again\r\n";
     ask(text, bad);
     ask("GR.PUT a zzz v", bad);
-    ask("GR.GET a R 0", "-ERR R is a number of replicas from 1 to N=3, LOCAL or EACH\r\n");
-    ask("GR.GET a R 4", "-ERR R is a number of replicas from 1 to N=3, LOCAL or EACH\r\n");
-    ask("GR.GET a PR LOCAL", "-ERR PR is a number of replicas from 0 to N=3\r\n");
-    ask("GR.GET a PR 4", "-ERR PR is a number of replicas from 0 to N=3\r\n");
+    ask("GR.GET a R 0", "-ERR R must be a replica count from 1 to N=3, LOCAL or EACH\r\n");
+    ask("GR.GET a R 4", "-ERR R must be a replica count from 1 to N=3, LOCAL or EACH\r\n");
+    ask("GR.GET a PR LOCAL", "-ERR PR must be a replica count from 0 to N=3\r\n");
+    ask("GR.GET a PR 4", "-ERR PR must be a replica count from 0 to N=3\r\n");
     ask("GR.GET a W 2", "-ERR syntax error\r\n");
     ask("GR.GET a R", "-ERR syntax error\r\n");
     ask("GR.PUT a '' v R 2", "-ERR syntax error\r\n");
     ask("GR.PUT a '' v EX 0", "-ERR invalid expire time in 'gr.put' command\r\n");
     ask("GR.DEL a '' EX 10", "-ERR syntax error\r\n");
-    ask("GR.GET a TIMEOUT 0", "-ERR TIMEOUT is a number of milliseconds from 1 to 600000\r\n");
+    ask("GR.GET a TIMEOUT 0", "-ERR TIMEOUT must be from 1 to 600000 milliseconds\r\n");
     ask("GR.PUT a ''", "-ERR wrong number of arguments for 'gr.put' command\r\n");
 }
 
@@ -345,7 +345,7 @@ static void no_demo(void **state)
     host.demo = false;
     struct gr_redis_config config = {.id = 6, .address = "a", .local = "b"};
     host_connect(&host, &config);
-    ask("GR.LINK HEAL", "-ERR GR.LINK needs the setting demo = yes\r\n");
+    ask("GR.LINK HEAL", "-ERR GR.LINK requires the setting demo = yes\r\n");
 }
 
 static void wait_for(void **state)

@@ -74,17 +74,17 @@ static void test_refused(void **state)
     ask("GR.REPAIR FIX", "-ERR syntax error\r\n");
     ask("GR.REPAIR RUN 1 2", "-ERR syntax error\r\n");
     const char *none =
-        "-ERR there is no such partition: they are 0 to 7; GR.WHERE names a key's\r\n";
+        "-ERR invalid partition: valid partitions are 0 to 7; GR.WHERE shows the partition of a key\r\n";
     ask("GR.REPAIR STATUS 8", none);
     ask("GR.REPAIR RUN -1", none);
     ask("GR.REPAIR SCRUB x", none);
     say_partition("GR.REPAIR RUN %u\r\n", partition(false));
-    expect_part("is not held by this node but by n2, n3: ask one of them");
+    expect_part("is not held by this node; use one of its owners: n2, n3\r\n");
     host.peer_down = true; // as the host plays it, too much is waiting
-    ask("GR.REPAIR RUN", "-BUSY too much was asked for at once; try again\r\n");
+    ask("GR.REPAIR RUN", "-BUSY too many repair requests are pending; try again\r\n");
     step((struct gr_event){.type = GR_EVENT_STORE, .status = GR_ERR_NO_SPACE});
     say("GR.REPAIR SCRUB\r\n");
-    expect_part("-ERR the store takes no writes, so nothing can be repaired: the disk is full");
+    expect_part("-ERR cannot repair while the store rejects writes: the disk is full");
     say("GR.REPAIR STATUS\r\n");
     expect_part("$5\r\nstore\r\n$8\r\nNO_SPACE\r\n");
     host.loading = true;

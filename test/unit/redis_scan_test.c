@@ -1,4 +1,4 @@
-// The Redis face, commands of all keys: SCAN and FLUSHALL.
+// Tests of the Redis commands that cover all keys: SCAN and FLUSHALL.
 #include "test/unit/redis_parts.h"
 
 static void scan(void **state)
@@ -151,8 +151,8 @@ static void flush(void **state)
     assert_int_equal(host_waiting(&host), 2);
     host_answer(&host, host_take(&host));
     refuse(host_take(&host), GR_ERR_WRITE_QUORUM, 1, 2);
-    expect("-INCOMPLETE 1 keys were done; then: write reached 1 of W=2 replicas; "
-           "it may still take effect\r\n");
+    expect("-INCOMPLETE 1 keys were processed; another operation failed: "
+           "write reached 1 of W=2 replicas; it may still take effect\r\n");
 }
 
 int main(void)

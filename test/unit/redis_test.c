@@ -26,7 +26,7 @@ static void result_errors(void **state)
     expect("-NOREPLICAS write reached 3 of W=EACH (4) replicas; it may still take effect\r\n");
     say("SET a b\r\n");
     refuse(host_take(&host), GR_ERR_BUSY, 0, 0);
-    expect("-BUSY the node is overloaded and did nothing; try again\r\n");
+    expect("-BUSY the node is overloaded; nothing was done, try again\r\n");
     // The first error wins; what was asked already is waited for, and nothing more is asked.
     say("MGET a b c d\r\nPING\r\n");
     const struct gr_request *a = host_take(&host), *b = host_take(&host), *c = host_take(&host),
@@ -36,8 +36,8 @@ static void result_errors(void **state)
     refuse(d, GR_ERR_BUSY, 0, 2);
     expect("");
     host_answer(&host, c);
-    expect("-NOTDONE 0 of R=2 replicas answered; no other can be asked now; "
-           "2 of 4 keys were done\r\n+PONG\r\n");
+    expect("-NOTDONE 0 of R=2 replicas answered; no other replica is available; "
+           "2 of 4 keys were processed\r\n+PONG\r\n");
 }
 
 // Some libraries repeat all commands that they sent together when one is answered with such a word.
@@ -70,15 +70,15 @@ static void company_of_open_writes(void **state)
     refuse(host_take(&host), GR_ERR_BUSY, 0, 0);
     refuse(put, GR_ERR_WRITE_QUORUM, 1, 2);
     expect("$-1\r\n-INCOMPLETE write reached 1 of W=2 replicas; it may still take effect\r\n"
-           "-NOTDONE the node is overloaded and did nothing; try again\r\n");
+           "-NOTDONE the node is overloaded; nothing was done, try again\r\n");
     say("GET a\r\nGET b\r\n");
     host_answer(&host, host_take(&host));
     refuse(host_take(&host), GR_ERR_BUSY, 0, 0);
-    expect("$-1\r\n-BUSY the node is overloaded and did nothing; try again\r\n");
+    expect("$-1\r\n-BUSY the node is overloaded; nothing was done, try again\r\n");
     host.loading = true;
-    ask("GET a\r\nGET b", "-NOTDONE the node is not ready to serve yet\r\n"
-                          "-NOTDONE the node is not ready to serve yet\r\n");
-    ask("GET a", "-LOADING the node is not ready to serve yet\r\n");
+    ask("GET a\r\nGET b", "-NOTDONE the node is not ready to serve requests yet\r\n"
+                          "-NOTDONE the node is not ready to serve requests yet\r\n");
+    ask("GET a", "-LOADING the node is not ready to serve requests yet\r\n");
 }
 
 // Libraries repeat a command after TRYAGAIN, BUSY or NOREPLICAS: said only if nothing was written.
@@ -88,19 +88,28 @@ static void first_words(void **state)
     say("MSET a 1 b 2\r\n");
     host_answer(&host, host_take(&host));
     refuse(host_take(&host), GR_ERR_BUSY, 0, 0);
-    expect("-INCOMPLETE 1 of 2 keys were done; then: "
-           "the node is overloaded and did nothing; try again\r\n");
+    expect("-INCOMPLETE 1 of 2 keys were processed; another operation failed: "
+           "the node is overloaded; nothing was done, try again\r\n");
     // Of two errors the one is told that may have written.
     say("MSET a 1 b 2\r\n");
     refuse(host_take(&host), GR_ERR_QUORUM, 0, 0);
     refuse(host_take(&host), GR_ERR_WRITE_QUORUM, 1, 2);
-    expect("-INCOMPLETE 0 of 2 keys were done; then: write reached 1 of W=2 replicas; "
-           "it may still take effect\r\n");
+    expect(
+        "-INCOMPLETE 0 of 2 keys were processed; another operation failed: write reached 1 of W=2 replicas; "
+        "it may still take effect\r\n");
     // A key that was not there leaves nothing behind.
     say("DEL none b\r\n");
     host_answer(&host, host_take(&host));
     refuse(host_take(&host), GR_ERR_BUSY, 0, 0);
-    expect("-BUSY the node is overloaded and did nothing; try again; 1 of 2 keys were done\r\n");
+    expect(
+        "-BUSY the node is overloaded; nothing was done, try again; 1 of 2 keys were processed\r\n");
+    // The copy of a RENAME stays if its delete is rejected.
+    say("RENAME a c\r\n");
+    host_answer(&host, host_take(&host));
+    host_answer(&host, host_take(&host));
+    refuse(host_take(&host), GR_ERR_QUORUM, 0, 0);
+    expect("-INCOMPLETE the command was partly applied; another operation failed: "
+           "too few nodes are up; nothing was done\r\n");
     // Programs with the first libgramme know one word for it.
     say("GR.PUT a '' v\r\n");
     const struct gr_request *put = host_take(&host);
@@ -110,7 +119,8 @@ static void first_words(void **state)
         .err = GR_ERR_TIMEOUT,
         .now = host.wall};
     gr_redis_result(host.session, &late);
-    expect("-NOREPLICAS the deadline passed before an answer came; it may still take effect\r\n");
+    expect(
+        "-NOREPLICAS the request timed out before a reply arrived; it may still take effect\r\n");
 }
 
 // What relies on a refused word is refused: clients send it before they read the answer.
@@ -131,8 +141,8 @@ static void following(void **state)
 }
 
 #define NO_DATABASE(name)                                                                          \
-    "-ERR this was not done: database " name                                                       \
-    " was selected, which was refused; SELECT 0 goes on\r\n"
+    "-ERR command not executed: the preceding SELECT " name                                        \
+    " failed; select a valid database, such as SELECT 0, to continue\r\n"
 
 // Who hangs up after EXEC has his batch done whole.
 static void withheld(void **state)
@@ -151,8 +161,8 @@ static void withheld(void **state)
 static void databases(void **state)
 {
     (void)state;
-    static const char refused[] = "-ERR DB index is out of range: there are databases 0 to 15; "
-                                  "nothing is done with keys until one of them is selected\r\n";
+    static const char refused[] = "-ERR DB index is out of range: valid databases are 0 to 15; "
+                                  "commands on keys are rejected until a SELECT succeeds\r\n";
     ask("SET a 1", "+OK\r\n");
     ask("SELECT 16", refused);
     ask("FLUSHDB", NO_DATABASE("16"));
@@ -182,7 +192,7 @@ static void refusals(void **state)
         say(names[i]);
         say(" x\r\n");
         struct gr_writer *output = gr_redis_output(host.session);
-        assert_non_null(memmem(output->data, output->size, " is not offered: ", 17));
+        assert_non_null(memmem(output->data, output->size, " is not supported: ", 19));
         gr_writer_clear(output);
     }
     assert_null(gr_redis_refusal(gr_bytes_text("")));
@@ -196,8 +206,8 @@ static void loading(void **state)
 {
     (void)state;
     host.loading = true;
-    ask("GET a", "-LOADING the node is not ready to serve yet\r\n");
-    ask("PING", "-LOADING the node is not ready to serve yet\r\n");
+    ask("GET a", "-LOADING the node is not ready to serve requests yet\r\n");
+    ask("PING", "-LOADING the node is not ready to serve requests yet\r\n");
     ask("CLIENT ID", ":5\r\n");
     ask("FOO", "-ERR unknown command 'FOO', with args beginning with: \r\n");
     say("INFO persistence\r\n");
@@ -317,8 +327,8 @@ static void settings(void **state)
     ask("CONFIG GET nothing", "*0\r\n");
     ask("CONFIG GET", "-ERR wrong number of arguments for 'config|get' command\r\n");
     ask("CONFIG set save ''",
-        "-ERR CONFIG SET is not offered: a node's settings stand in its file and are read when it "
-        "starts, see `gramme config show`; GR.CLUSTER SET changes those of the whole cluster\r\n");
+        "-ERR CONFIG SET is not supported: a node reads its configuration file at startup "
+        "(see `gramme config show`); use GR.CLUSTER SET for cluster-wide settings\r\n");
     ask("GR.CLUSTER foo", "-ERR unknown subcommand 'foo'. Try GR.CLUSTER HELP.\r\n");
     ask("CONFIG FOO", "-ERR unknown subcommand 'FOO'. Try CONFIG HELP.\r\n");
     ask("INFO nothing", "$0\r\n\r\n");
@@ -369,12 +379,12 @@ static void commands(void **state)
     ask("COMMAND LIST FILTERBY PATTERN pex*",
         "*3\r\n$7\r\npexpire\r\n$9\r\npexpireat\r\n$11\r\npexpiretime\r\n");
     ask("COMMAND DOCS ttl nothing",
-        "*2\r\n$3\r\nttl\r\n*8\r\n$7\r\nsummary\r\n$33\r\nIn how many seconds a key expires\r\n"
+        "*2\r\n$3\r\nttl\r\n*8\r\n$7\r\nsummary\r\n$31\r\nGet the TTL of a key in seconds\r\n"
         "$5\r\nsince\r\n$5\r\n1.0.0\r\n$5\r\ngroup\r\n$7\r\ngeneric\r\n"
         "$9\r\narguments\r\n*1\r\n*6\r\n$4\r\nname\r\n$3\r\nkey\r\n$4\r\ntype\r\n$3\r\nkey\r\n"
         "$12\r\ndisplay_text\r\n$3\r\nkey\r\n");
     ask("CONFIG HELP", "*3\r\n+CONFIG <subcommand> [<argument> ...]. Subcommands are:\r\n"
-                       "+GET pattern...\r\n+    Settings and their values\r\n");
+                       "+GET pattern...\r\n+    Get the values of configuration settings\r\n");
     say("COMMAND\r\nCOMMAND DOCS\r\nCOMMAND INFO\r\nCOMMAND LIST\r\n");
     assert_true(gr_redis_output(host.session)->size > 10000);
     gr_writer_clear(gr_redis_output(host.session));
@@ -491,7 +501,8 @@ static void full_output(void **state)
     say("MGET");
     for (int i = 0; i < 30; i++)
         say(" a");
-    ask("", "-ERR the reply is over 0 MiB; ask for less at a time; 29 of 30 keys were done\r\n");
+    ask("",
+        "-ERR reply exceeds the limit of 0 MiB; request less data at a time; 29 of 30 keys were processed\r\n");
 }
 
 static void split_input(void **state)

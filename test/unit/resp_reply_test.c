@@ -98,22 +98,22 @@ static void resp3(void **state)
 static void refused(void **state)
 {
     (void)state;
-    check("?\r\n", "!an element of an unknown type");
-    check("\r\n", "!an empty line");
-    check(":x\r\n", "!an integer is not one");
-    check("$x\r\n", "!a size is not a number");
-    check("$-2\r\n", "!a size is out of range");
-    check("$1001\r\n", "!a size is out of range");
-    check("*-2\r\n", "!a count is out of range");
-    check("*1048577\r\n", "!a count is out of range");
-    check("$1\r\nabc", "!a bulk does not end where it should");
-    check("+a\n", "!a line does not end with CR LF");
-    check(",\r\n", "!a double is not a number");
-    check("#x\r\n", "!a boolean is neither t nor f");
-    check("=4\r\ntxtx\r\n", "!a verbatim string names no format");
+    check("?\r\n", "!unknown element type");
+    check("\r\n", "!empty line");
+    check(":x\r\n", "!invalid integer");
+    check("$x\r\n", "!bulk length is not a number");
+    check("$-2\r\n", "!bulk length is out of range");
+    check("$1001\r\n", "!bulk length is out of range");
+    check("*-2\r\n", "!element count is out of range");
+    check("*1048577\r\n", "!element count is out of range");
+    check("$1\r\nabc", "!bulk string does not end with CRLF");
+    check("+a\n", "!line does not end with CRLF");
+    check(",\r\n", "!invalid double");
+    check("#x\r\n", "!invalid boolean");
+    check("=4\r\ntxtx\r\n", "!verbatim string has no format prefix");
     check("*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n"
           "*1\r\n*1\r\n*1\r\n:1\r\n",
-        "!arrays are nested too deep");
+        "!arrays are nested too deeply");
 }
 
 // A huge count costs nothing until its elements come, and bytes_max ends a reply that goes on.
@@ -132,7 +132,7 @@ static void bounded(void **state)
     for (int i = 0; i < 300 && parsed == GR_REPLY_MORE; i++)
         parsed = gr_reply_parse(&parser, gr_bytes_text(":1\r\n"), &used, &reply);
     assert_int_equal(parsed, GR_REPLY_BROKEN);
-    assert_string_equal(parser.error, "a reply is too long");
+    assert_string_equal(parser.error, "reply is too long");
     assert_int_equal(
         gr_reply_parse(&parser, gr_bytes_text(":1\r\n"), &used, &reply), GR_REPLY_BROKEN);
     gr_reply_parser_deinit(&parser);

@@ -106,7 +106,7 @@ static void broken(void **state)
     check("*1\rx", "! ERR Protocol error: invalid multibulk length");
     check("*1\r\n:1\r\n", "! ERR Protocol error: expected '$', got ':'");
     check("*1\r\n$-1\r\n", "! ERR Protocol error: invalid bulk length");
-    check("*1\r\n$1\r\nabc", "! ERR Protocol error: expected a line end after the bulk");
+    check("*1\r\n$1\r\nabc", "! ERR Protocol error: expected CRLF after the bulk string");
     check("PING\r\n*1\r\n$x\r\n", "<PING>\n! ERR Protocol error: invalid bulk length");
 }
 
@@ -144,7 +144,7 @@ static void large_commands(void **state)
     input.size += 1001;
     gr_write_bytes(&input, gr_bytes_text("\r\n$2\r\nXX\r\n*1\r\n$4\r\nPING\r\n"));
     check_bytes(gr_writer_bytes(&input),
-        "? ERR a value has at most 1000 bytes; this one has 1001\n<PING>\n");
+        "? ERR value exceeds the limit of 1000 bytes; it has 1001\n<PING>\n");
 
     gr_writer_clear(&input);
     gr_write_bytes(&input, gr_bytes_text("*300\r\n"));
@@ -155,8 +155,8 @@ static void large_commands(void **state)
         gr_write_bytes(&input, gr_bytes_text("\r\n"));
     }
     gr_write_bytes(&input, gr_bytes_text("PING\r\n"));
-    check_bytes(gr_writer_bytes(&input),
-        "? ERR a command has at most 200000 bytes; this one has more\n<PING>\n");
+    check_bytes(
+        gr_writer_bytes(&input), "? ERR command exceeds the limit of 200000 bytes\n<PING>\n");
 
     gr_writer_clear(&input);
     gr_write_bytes(&input, gr_bytes_text("*2097153\r\n"));
@@ -164,13 +164,13 @@ static void large_commands(void **state)
         gr_write_bytes(&input, gr_bytes_text("$1\r\na\r\n"));
     gr_write_bytes(&input, gr_bytes_text("PING\r\n"));
     check_bytes(gr_writer_bytes(&input),
-        "? ERR a command has at most 2097152 words; this one has 2097153\n<PING>\n");
+        "? ERR command exceeds the limit of 2097152 arguments; it has 2097153\n<PING>\n");
     gr_writer_deinit(&input);
 
     check("*2\r\n$1001\r\nshort\r\nFLUSHALL\r\n",
-        "? ERR a value has at most 1000 bytes; this one has 1001\n");
+        "? ERR value exceeds the limit of 1000 bytes; it has 1001\n");
     check("*99999999\r\n:1\r\n",
-        "? ERR a command has at most 2097152 words; this one has 99999999\n"
+        "? ERR command exceeds the limit of 2097152 arguments; it has 99999999\n"
         "! ERR Protocol error: expected '$', got ':'");
 }
 
@@ -185,8 +185,8 @@ static void large_and_wrong(void **state)
     input.size += 1002;
     gr_write_bytes(&input, gr_bytes_text("\r\nFLUSHALL\r\n"));
     check_bytes(gr_writer_bytes(&input),
-        "? ERR a value has at most 1000 bytes; this one has 1001\n"
-        "! ERR Protocol error: expected a line end after the bulk");
+        "? ERR value exceeds the limit of 1000 bytes; it has 1001\n"
+        "! ERR Protocol error: expected CRLF after the bulk string");
     gr_writer_deinit(&input);
 }
 

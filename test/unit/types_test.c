@@ -3,7 +3,7 @@
 
 #include "test/trio.h"
 
-// The table of docs/types.md: before; at A; then at B, who is cut off from A; afterwards.
+// The table of docs/conflicts.md: before; at A; then at B, who is cut off from A; afterwards.
 static void both_sides(void)
 {
     static const char *const table[][5] = {

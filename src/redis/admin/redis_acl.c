@@ -115,8 +115,7 @@ GR_REDIS_PREPARE(acl_setuser)
     else if (gr_redis_has_space(cmd->arg[2]))
         gr_redis_fail(cmd, "ERR Usernames can't contain spaces or null characters");
     else if (bytes > RULES_BYTES_MAX || hashes > HASHES_MAX)
-        gr_redis_fail(cmd,
-            "ERR ACL SETUSER takes at most %d KiB of rules, %d of them with passwords",
+        gr_redis_fail(cmd, "ERR ACL SETUSER accepts at most %d KiB of rules and %d password rules",
             RULES_BYTES_MAX >> 10, HASHES_MAX);
 }
 
@@ -145,10 +144,12 @@ GR_REDIS_RUN(acl_setuser)
         gr_writer_clear(&value);
         gr_user_encode(&value, &user);
         if (value.bad)
-            gr_redis_fail(cmd, "ERR a user has at most %d KiB of rules", GR_USER_BYTES_MAX >> 10);
+            gr_redis_fail(
+                cmd, "ERR the user's rules exceed the limit of %d KiB", GR_USER_BYTES_MAX >> 10);
         else if (!session->host.guard->has_room(session->host.host, user.name))
             gr_redis_fail(cmd,
-                "ERR a cluster has at most %d names of users, deleted ones included; use one of these again",
+                "ERR the cluster has reached the limit of %d usernames, including deleted users; "
+                "reuse one of these names",
                 GR_USERS_MAX);
         else
             keep(session, cmd, &user.name, 1, gr_writer_bytes(&value));

@@ -149,8 +149,8 @@ GR_REDIS_RUN(select)
     uint32_t databases = session->host.agreed(session->host.host, GR_AGREED_DATABASES);
     if (gr_redis_integer(cmd, cmd->arg[1], &number) && (number < 0 || number >= databases))
         gr_redis_fail(cmd,
-            "ERR DB index is out of range: there are databases 0 to %u; "
-            "nothing is done with keys until one of them is selected",
+            "ERR DB index is out of range: valid databases are 0 to %u; commands on keys are "
+            "rejected until a SELECT succeeds",
             databases - 1);
     if (cmd->failed) {
         gr_redis_unselect(session, cmd);

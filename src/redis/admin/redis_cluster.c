@@ -229,7 +229,7 @@ GR_REDIS_RUN(gr_cluster_transfers)
 {
     const struct gr_node *of = session->host.node(session->host.host);
     if (of == NULL) {
-        gr_redis_fail(cmd, "LOADING this node has no run yet");
+        gr_redis_fail(cmd, "LOADING the node has not finished starting");
         return;
     }
     struct gr_transfer_view view = gr_node_transfers(of);
@@ -282,7 +282,9 @@ static bool take_word(struct gr_redis_command *cmd, struct gr_bytes word, bool n
     for (size_t i = 0; i < word.size && good; i++)
         good = word.data[i] > ' ' && word.data[i] <= '~';
     if (!good) {
-        gr_redis_fail(cmd, "ERR a name or label is a word of at most %d printable letters",
+        gr_redis_fail(cmd,
+            "ERR a name or label must be at most %d printable ASCII characters without spaces, "
+            "and a name must not be empty",
             GR_NAME_BYTES_MAX);
         return false;
     }
@@ -296,7 +298,7 @@ static bool take_weight(struct gr_redis_command *cmd, struct gr_bytes word, uint
 {
     int64_t weight = 0;
     if (!gr_decimal_read(word, &weight) || weight < 1 || weight > GR_WEIGHT_MAX) {
-        gr_redis_fail(cmd, "ERR a weight is a number from 1 to %d", GR_WEIGHT_MAX);
+        gr_redis_fail(cmd, "ERR weight must be a number from 1 to %d", GR_WEIGHT_MAX);
         return false;
     }
     *ret_weight = (uint32_t)weight;
@@ -396,7 +398,8 @@ static void set_n(struct gr_redis *session, struct gr_redis_command *cmd)
     if (gr_decimal_read(cmd->arg[3], &n) && n > 0 && n <= GR_REPLICAS_MAX)
         ask(session, cmd, &(struct gr_stage_ask){.what = GR_STAGE_N, .value = (uint32_t)n});
     else
-        gr_redis_fail(cmd, "ERR n is a number from 1 to %d", GR_REPLICAS_MAX);
+        gr_redis_fail(
+            cmd, "ERR n (the replication factor) must be a number from 1 to %d", GR_REPLICAS_MAX);
 }
 
 GR_REDIS_RUN(gr_cluster_set)
@@ -410,9 +413,10 @@ GR_REDIS_RUN(gr_cluster_set)
         if (gr_redis_is(cmd->arg[2], gr_agreed_name((enum gr_agreed_key)key)))
             what.key = (enum gr_agreed_key)key;
     if (what.key == 0)
-        gr_redis_fail(cmd, "ERR there is no such setting; there are n, " GR_AGREED_NAMES);
+        gr_redis_fail(cmd, "ERR unknown cluster setting; valid settings are n, " GR_AGREED_NAMES);
     else if (!gr_agreed_read(what.key, cmd->arg[3], &what.value))
-        gr_redis_fail(cmd, "ERR %s is %s", gr_agreed_name(what.key), gr_agreed_possible(what.key));
+        gr_redis_fail(
+            cmd, "ERR %s must be %s", gr_agreed_name(what.key), gr_agreed_possible(what.key));
     else
         ask(session, cmd, &what);
 }

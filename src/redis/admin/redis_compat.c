@@ -10,44 +10,66 @@
 #include "redis/redis_inside.h"
 
 static const struct gr_redis_group differences[] = {
-    {"With `NX` it is a [condition](applications.md#conditions).", " set "},
-    {"Reads at R first, then writes: of two at once through different nodes the later is shown, and `GR.GET` has both.",
+    {"With `NX`, this is a [conditional write](../transactions.md#conditional-writes).", " set "},
+    {"Reads from R replicas, then writes. After two concurrent calls through different "
+     "nodes, `GET` returns the later result and `GR.GET` returns both.",
         " append setrange getset "},
-    {"Two at once may both get the value.", " getdel spop "},
-    {"Each key is done by itself; the first error is the reply and says how many were.",
+    {"Two concurrent calls may return the same value.", " getdel spop "},
+    {"Not atomic: each key is processed separately. On failure, the reply is the first "
+     "error and states how many keys were processed.",
         " mget mset msetnx del unlink exists touch "},
-    {"Each set is read by itself.", " sinter sunion sdiff sintercard "},
-    {"The sum is that of one owner, and [adds up](types.md) with what others count.",
+    {"Not atomic: each set is read separately.", " sinter sunion sdiff sintercard "},
+    {"The reply is the total known to one owner. Concurrent changes on other owners are "
+     "[merged](../conflicts.md).",
         " incr incrby decr decrby incrbyfloat hincrby hincrbyfloat "},
-    {"At most 10,000 elements and 8 MiB a key; two at once may both call an element new.",
+    {"A key is limited to 10,000 elements and 8 MiB. Two concurrent calls may both count "
+     "an element as new.",
         " hset hmset sadd "},
-    {"What is added at the same time stays.", " hdel srem del unlink "},
-    {"Sorted by name.", " hgetall hkeys hvals "},
-    {"All in one page.", " hscan sscan "},
-    {"A page has at most about 1,000 keys, and fewer if it would take over 200 ms.", " scan "},
-    {"Walks all keys; refused if over 100,000 match.", " keys "},
-    {"Not every key is as likely as the others.", " randomkey "},
-    {"[May walk all keys](applications.md#databases).", " dbsize "},
-    {"[What no node that answers has seen stays](applications.md#flushing).", " flushall flushdb "},
-    {"After one that is refused no command on keys is done, until another succeeds.", " select "},
-    {"A copy, then a delete: others may see both keys; of a hash or set also the new one absent, or without its end.",
+    {"Data that is added concurrently is not removed.", " hdel srem del unlink "},
+    {"Results are sorted by field name.", " hgetall hkeys hvals "},
+    {"Returns all results in one page.", " hscan sscan "},
+    {"A page has at most about 1,000 keys, and fewer if collecting them would take more "
+     "than 200 ms.",
+        " scan "},
+    {"Scans all keys. Fails if more than 100,000 keys match.", " keys "},
+    {"The distribution is not uniform.", " randomkey "},
+    {"[May scan all keys](../transactions.md#databases).", " dbsize "},
+    {"Writes that no responding node has seen [survive the "
+     "flush](../transactions.md#flushdb-and-flushall).",
+        " flushall flushdb "},
+    {"After a failed `SELECT`, commands on keys are rejected until a `SELECT` succeeds or "
+     "the connection is reset.",
+        " select "},
+    {"Not atomic: copies the key, then deletes it. Other clients may see both keys. For a "
+     "hash or set, they may also see the new key missing or without its TTL.",
         " rename renamenx "},
-    {"Others may see a [batch](applications.md#batches) half done.", " multi exec "},
-    {"Others may see a [script](applications.md#scripts) half done.",
+    {"Not atomic: other clients may see a partly executed [MULTI/EXEC "
+     "block](../transactions.md#multiexec).",
+        " multi exec "},
+    {"Not atomic: other clients may see a partly executed "
+     "[script](../transactions.md#lua-scripts).",
         " eval evalsha eval_ro evalsha_ro "},
-    {"Of this node only.", " script|load script|exists script|flush client|list info acl|log "},
-    {"Counts replicas of each key [that have this connection's writes](PROTOCOL.md#resp).",
+    {"Applies to this node only.",
+        " script|load script|exists script|flush client|list info acl|log "},
+    {"Counts the replicas of each key that have all of this connection's writes. See "
+     "[Consistency and durability guarantees](../consistency.md).",
         " wait waitaof "},
-    {"Wrong passwords [slow their address down](access.md#strangers).", " auth "},
-    {"For the [whole cluster](access.md#users).", " acl|setuser acl|deluser "},
-    {"Shows salted, slow hashes, and rules for commands in the order in which they were said.",
+    {"Failed logins are [rate limited](../security.md#login-rate-limiting) per client "
+     "address.",
+        " auth "},
+    {"Applies to the [whole cluster](../security.md#users-and-acls).", " acl|setuser acl|deluser "},
+    {"Shows salted, slow password hashes. Command rules appear in the order in which they "
+     "were given.",
         " acl|getuser acl|list "},
-    {"Knows only commands that are offered.", " acl|cat acl|dryrun "},
-    {"Leaves out keys that the user may not read.", " scan keys randomkey dbsize "},
-    {"Needs a user who may write all keys.", " flushall flushdb "},
-    {"Gramme's settings, and those of Redis that libraries ask for.", " config|get "},
-    {"Hashes and sets are always `hashtable`.", " object|encoding "},
-    {"Changes nothing: every node serves both.", " readonly readwrite "},
+    {"Covers supported commands only.", " acl|cat acl|dryrun "},
+    {"Omits keys that the user may not read.", " scan keys randomkey dbsize "},
+    {"Requires write permission for all keys.", " flushall flushdb "},
+    {"In the keyspace section, `expires` and `avg_ttl` are always 0. See [Metrics](metrics.md).",
+        " info "},
+    {"Returns Gramme's settings and the Redis settings that client libraries query.",
+        " config|get "},
+    {"Hashes and sets are always reported as `hashtable`.", " object|encoding "},
+    {"Has no effect: every node serves reads and writes.", " readonly readwrite "},
     {NULL, NULL},
 };
 
@@ -77,8 +99,10 @@ static void print_spec(struct gr_writer *to, const struct gr_redis_spec *spec, b
         gr_redis_print(to, "%s\n", spec->summary);
         return;
     }
-    gr_redis_print(
-        to, "| %s", condition ? "Follows [`conditional`](applications.md#conditions). " : "");
+    gr_redis_print(to, "| %s",
+        condition
+            ? "Subject to the [`conditional` setting](../transactions.md#conditional-writes). "
+            : "");
     for (const struct gr_redis_group *group = differences; group->names != NULL; group++)
         if (gr_redis_group_has(group, gr_bytes_text(spec->name)))
             gr_redis_print(to, "%s ", group->text);
@@ -98,13 +122,22 @@ static void print_table(struct gr_writer *to, bool differs)
 void gr_redis_compat(struct gr_writer *to)
 {
     gr_redis_print(to,
-        "# The commands of Redis 7\n\nThis page is what `gramme help redis` prints. All reads show what R replicas show, and all writes are\n"
-        "answered when W have them. Commands with subcommands have `HELP`.\n\n## As in Redis\n\n");
+        "# Redis compatibility\n\n"
+        "This page lists every Redis 7 command and how Gramme supports it. It is generated by `gramme help redis`.\n\n"
+        "Gramme is eventually consistent, and this applies to every command on keys. A read returns the merged state of R\n"
+        "replicas. A write is acknowledged when W replicas have it. See\n"
+        "[Consistency and durability guarantees](../consistency.md) and [Conflict resolution and CRDTs](../conflicts.md).\n\n"
+        "Every supported command with subcommands also accepts `HELP`. Gramme's own commands are described in\n"
+        "[GR commands](gr-commands.md).\n\n"
+        "## Commands that work as in Redis\n\n");
     print_table(to, false);
-    gr_redis_print(to, "\n## With a difference\n\n| command | difference |\n|---|---|\n");
+    gr_redis_print(
+        to, "\n## Commands that differ from Redis\n\n| Command | Difference |\n|---|---|\n");
     print_table(to, true);
     gr_redis_print(to,
-        "\n## Refused\n\nWith all their subcommands. The error has the reason, and nothing is done.\n\n| commands | reason |\n|---|---|\n");
+        "\n## Unsupported commands\n\n"
+        "Gramme rejects these commands and all their subcommands. The error states the reason, and nothing is executed.\n\n"
+        "| Commands | Reason |\n|---|---|\n");
     for (const struct gr_redis_group *group = gr_redis_refused; group->names != NULL; group++) {
         gr_redis_print(to, "| ");
         for (const char *name = group->names + 1; *name != 0; name += strcspn(name, " ") + 1)

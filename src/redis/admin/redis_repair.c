@@ -294,21 +294,22 @@ static bool may(struct gr_redis *session, struct gr_redis_command *cmd, const st
         return true;
     case GR_ERR_NOT_FOUND:
         gr_redis_fail(cmd,
-            "ERR there is no such partition: they are 0 to %u; GR.WHERE names a key's",
+            "ERR invalid partition: valid partitions are 0 to %u; GR.WHERE shows the partition "
+            "of a key",
             ring_of(session)->partitions - 1);
         return false;
     case GR_ERR_NOT_OWNER:
         list_owners(session, partition, names, sizeof names);
-        gr_redis_fail(cmd, "ERR partition %u is not held by this node but by %s: ask one of them",
+        gr_redis_fail(cmd, "ERR partition %u is not held by this node; use one of its owners: %s",
             partition, names);
         return false;
     case GR_ERR_INVALID:
-        gr_redis_fail(cmd, "ERR anti-entropy is switched off on this node");
+        gr_redis_fail(cmd, "ERR anti-entropy is disabled on this node");
         return false;
     default:
         if (!changes)
             return true;
-        gr_redis_fail(cmd, "%s the store takes no writes, so nothing can be repaired: %s",
+        gr_redis_fail(cmd, "%s cannot repair while the store rejects writes: %s",
             gr_err_info(err)->resp, gr_err_info(err)->text);
         return false;
     }
@@ -320,8 +321,8 @@ static void ask(struct gr_redis *session, struct gr_redis_command *cmd, const st
     const struct gr_redis_host *host = &session->host;
     uint64_t asked = host->repair(host->host, &what);
     if (asked == 0) {
-        gr_redis_fail(
-            cmd, "%s too much was asked for at once; try again", gr_err_info(GR_ERR_BUSY)->resp);
+        gr_redis_fail(cmd, "%s too many repair requests are pending; try again",
+            gr_err_info(GR_ERR_BUSY)->resp);
         return;
     }
     struct gr_repair_view view;

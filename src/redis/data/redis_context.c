@@ -38,7 +38,7 @@ static bool read_replicas(const struct gr_redis *session, struct gr_redis_comman
         return true;
     }
     if (!gr_decimal_read(number, &value) || value < least || value > ring->n) {
-        gr_redis_fail(cmd, "ERR %.*s is a number of replicas from %" PRId64 " to N=%u%s",
+        gr_redis_fail(cmd, "ERR %.*s must be a replica count from %" PRId64 " to N=%u%s",
             (int)word.size, (const char *)word.data, least, ring->n,
             by_site ? ", LOCAL or EACH" : "");
         return false;
@@ -51,7 +51,7 @@ static bool read_timeout(struct gr_redis_command *cmd, struct gr_bytes number)
 {
     int64_t ms;
     if (!gr_decimal_read(number, &ms) || ms < 1 || ms > TIMEOUT_MS_MAX) {
-        gr_redis_fail(cmd, "ERR TIMEOUT is a number of milliseconds from 1 to %d", TIMEOUT_MS_MAX);
+        gr_redis_fail(cmd, "ERR TIMEOUT must be from 1 to %d milliseconds", TIMEOUT_MS_MAX);
         return false;
     }
     cmd->ask.timeout = gr_span_ms(ms);
@@ -96,7 +96,8 @@ static bool read_count(const struct gr_redis *session, struct gr_redis_command *
     struct gr_context one;
     if (gr_token_decode(&key, &cmd->key[0], value, &cmd->arena, &one) != GR_OK ||
         one.vv_count != 1) {
-        gr_redis_fail(cmd, "ERR that is no ticket that GR.TICKET has given for this key");
+        gr_redis_fail(cmd,
+            "ERR invalid idempotency token: ID must be a token that GR.TICKET issued for this key");
         return false;
     }
     cmd->ask.once = one.vv[0];
@@ -478,7 +479,7 @@ GR_REDIS_RUN(gr_link)
         return;
     }
     if (session->host.link == NULL) {
-        gr_redis_fail(cmd, "ERR GR.LINK needs the setting demo = yes");
+        gr_redis_fail(cmd, "ERR GR.LINK requires the setting demo = yes");
         return;
     }
     const char *why = session->host.link(

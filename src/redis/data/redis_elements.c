@@ -257,7 +257,8 @@ GR_REDIS_PREPARE(any)
     if (cmd->arg_count > 3 && !values)
         gr_redis_fail_syntax(cmd);
     else if (cmd->sum < -ANY_MAX)
-        gr_redis_fail(cmd, "ERR value is out of range: at most %d are drawn", ANY_MAX);
+        gr_redis_fail(cmd,
+            "ERR value is out of range: a negative count can return at most %d elements", ANY_MAX);
     else
         gr_redis_prepare_whole(session, cmd);
 }

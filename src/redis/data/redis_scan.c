@@ -244,7 +244,7 @@ GR_REDIS_CLOSE(keys)
         return false;
     struct gr_resp resp = gr_redis_reply(session, cmd);
     if (cmd->walk->shown > KEYS_MAX)
-        gr_redis_fail(cmd, "ERR over %d keys match; use SCAN (redis-cli --scan)", KEYS_MAX);
+        gr_redis_fail(cmd, "ERR more than %d keys match; use SCAN (redis-cli --scan)", KEYS_MAX);
     else
         reply_keys(&resp, cmd->walk);
     return !cmd->failed;

@@ -1,4 +1,4 @@
-// The store's rows: what a node's changes look like on disk (docs/PROTOCOL.md, "Disk format").
+// The store's rows: what a node's changes look like on disk (docs/internals/disk-format.md).
 //
 // Knows bytes, not stores: changes go out through a sink, rows come in as key and value. Every key
 // sorts by memcmp; every key and range returned here lives in the caller's arena. Records stand in

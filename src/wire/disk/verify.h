@@ -11,38 +11,47 @@
 // symbol, name (stable, for programs), what is wrong, what follows from it and what to do
 #define GR_VERIFY_FINDINGS(X)                                                                      \
     X(ENGINE, "unreadable-range", "the storage engine cannot read these rows",                     \
-        "start the node: it makes a new store of what can be read, and the others bring the rest") \
-    X(STRANGE, "strange-row", "a row of a kind that this program does not know",                   \
-        "it is ignored; a newer program may have written it")                                      \
-    X(RECORD, "record", "a record is not what was written",                                        \
-        "this replica does not answer for the key, the others do")                                 \
-    X(CLOCK, "clock", "a clock row is not what was written",                                       \
-        "start the node: it makes a new store of the records, and the others bring the rest")      \
-    X(PARTITION, "partition", "a partition's row is not what was written",                         \
-        "start the node: it makes a new store of the records, and the others bring the rest")      \
-    X(META, "meta", "a row of the node itself is not what was written",                            \
-        "start the node: it makes a new store of the records, and the others bring the rest")      \
-    X(HINT, "hint", "a hint is not what was written",                                              \
-        "what was kept there for another node reaches it from the other replicas")                 \
+        "start the node: it salvages readable data into a new store and repairs the rest "         \
+        "from other replicas")                                                                     \
+    X(STRANGE, "strange-row", "the row type is unknown to this release",                           \
+        "the row is ignored; a newer release may have written it")                                 \
+    X(RECORD, "record", "a record is corrupt",                                                     \
+        "this replica does not serve the key; other replicas do")                                  \
+    X(CLOCK, "clock", "a clock row is corrupt",                                                    \
+        "start the node: it salvages readable data into a new store and repairs the rest "         \
+        "from other replicas")                                                                     \
+    X(PARTITION, "partition", "a partition row is corrupt",                                        \
+        "start the node: it salvages readable data into a new store and repairs the rest "         \
+        "from other replicas")                                                                     \
+    X(META, "meta", "a node metadata row is corrupt",                                              \
+        "start the node: it salvages readable data into a new store and repairs the rest "         \
+        "from other replicas")                                                                     \
+    X(HINT, "hint", "a hint is corrupt",                                                           \
+        "the target node receives the hinted write from other replicas")                           \
     X(INDEX, "index", "an index row cannot be read",                                               \
-        "start the node: it makes a new store of the records, and the others bring the rest")      \
-    X(KEYS, "count", "the partition has not as many keys as were counted",                         \
-        "a record was lost: the node leaves the partition out of anti-entropy as soon as it has "  \
-        "read it, so that the others do not lose it too")                                          \
-    X(SUM, "sum", "the records of the partition do not add up to what was written",                \
-        "a record was lost or changed: the node leaves the partition out of anti-entropy as soon " \
-        "as it has read it, so that the others do not lose it too")                                \
-    X(UNSEEN, "clock-lacks", "a write is here, and neither clock nor context has seen it",         \
-        "clock rows were lost: make an empty file SALVAGE in the data directory and start the "    \
-        "node, it makes a new store of the records, and the others bring the rest")                \
-    X(DUE_MISSING, "expiry-missing", "a value that expires is not in the expiry index",            \
-        "it is hidden when its time has come, but stays on the disk until the key is written")     \
-    X(DUE_EXTRA, "expiry-extra", "the expiry index names a value that is not there",               \
-        "it costs a look when its time has come; if the record was lost, count and sum say so")    \
-    X(LEFTOVER_MISSING, "context-missing", "a record with context is not in its index",            \
-        "the context stays until the key is written")                                              \
-    X(LEFTOVER_EXTRA, "context-extra", "the index of contexts names a record that has none",       \
-        "it costs a look; if the record was lost, count and sum say so")
+        "start the node: it salvages readable data into a new store and repairs the rest "         \
+        "from other replicas")                                                                     \
+    X(KEYS, "count", "the number of keys in the partition differs from the stored count",          \
+        "a record was lost: the node excludes the partition from anti-entropy as soon as it "      \
+        "has scanned it, so that the loss does not spread to other replicas")                      \
+    X(SUM, "sum", "checksum mismatch in the records of the partition",                             \
+        "a record was lost or changed: the node excludes the partition from anti-entropy as "      \
+        "soon as it has scanned it, so that the loss does not spread to other replicas")           \
+    X(UNSEEN, "clock-lacks", "a stored write is missing from both the clock and the context",      \
+        "clock rows were lost: create an empty file named SALVAGE in the data directory and "      \
+        "start the node; it salvages readable data into a new store and repairs the rest "         \
+        "from other replicas")                                                                     \
+    X(DUE_MISSING, "expiry-missing", "a value with a TTL is missing from the expiry index",        \
+        "the value is hidden when it expires, but stays on disk until the key is written")         \
+    X(DUE_EXTRA, "expiry-extra", "the expiry index refers to a value that does not exist",         \
+        "this costs one extra lookup at expiry; if the record was lost, a count or sum "           \
+        "finding reports it")                                                                      \
+    X(LEFTOVER_MISSING, "context-missing",                                                         \
+        "a record with a context is missing from the context index",                               \
+        "the context stays on disk until the key is written")                                      \
+    X(LEFTOVER_EXTRA, "context-extra", "the context index refers to a record without a context",   \
+        "this costs one extra lookup; if the record was lost, a count or sum finding reports "     \
+        "it")
 
 enum gr_verify_kind {
 #define X(symbol, name, what, then) GR_VERIFY_##symbol,

@@ -205,7 +205,7 @@ const char *gr_agreed_possible(enum gr_agreed_key key)
         [GR_AGREED_R] = "1 to N, local or each",
         [GR_AGREED_W] = "1 to N, local or each",
         [GR_AGREED_DURABILITY] = "commit, interval or buffered",
-        [GR_AGREED_SYNC_INTERVAL] = "a time from 1ms to 1s",
+        [GR_AGREED_SYNC_INTERVAL] = "a duration from 1ms to 1s",
         [GR_AGREED_VALUE_MAX] = "a size from 1b to 8mb (b, kb, mb)",
         [GR_AGREED_SIBLINGS_MAX] = "a number from 1 to 100",
         [GR_AGREED_CONDITIONAL] = "best-effort or refuse",

@@ -1,4 +1,4 @@
-// Peer frames: struct gr_message as bytes and back (docs/PROTOCOL.md, "Peer frames").
+// Peer frames: struct gr_message as bytes and back (docs/internals/peer-protocol.md, "Frames").
 //
 // A connection carries, after the handshake, one frame after the other. The reader keeps what it
 // has received in one buffer, asks gr_frame_split for the next whole frame, decodes its body, and

@@ -45,7 +45,7 @@ enum {
     HEAD_BYTES = 5, // 'G' 'r', type, length of the body
     BODY_BYTES_MAX = GR_HANDSHAKE_BYTES_MAX - HEAD_BYTES,
     PROOF_BYTES = GR_MAC_BYTES + 8,
-    SENT_REASON_BYTES_MAX = 200, // leaves room for "the other side refused: "
+    SENT_REASON_BYTES_MAX = 200, // leaves room for "rejected by the peer: "
 };
 
 static const uint8_t magic[2] = {'G', 'r'};
@@ -96,7 +96,7 @@ static void refuse(struct gr_handshake *h, enum gr_handshake_refusal why, struct
 static void refuse_stranger(struct gr_handshake *h, struct gr_writer *out, const char *what)
 {
     refuse_with(
-        h, GR_REFUSAL_NOT_A_PEER, out, "not a Gramme peer, or damaged on the way: %s", what);
+        h, GR_REFUSAL_NOT_A_PEER, out, "not a Gramme peer, or corrupted in transit: %s", what);
 }
 
 static int own_role(const struct gr_handshake *h)
@@ -225,7 +225,7 @@ static void refuse_old(struct gr_handshake *h, const char *old, unsigned old_min
     const char *new, unsigned new_min, unsigned new_max, struct gr_writer *out)
 {
     refuse_with(h, GR_REFUSAL_VERSION, out,
-        "%s is to be upgraded: it speaks frame versions %u to %u, and %s speaks %u to %u", old,
+        "%s must be upgraded: it supports peer protocol %u to %u; %s supports %u to %u", old,
         old_min, old_max, new, new_min, new_max);
 }
 
@@ -237,25 +237,25 @@ static bool check_cluster(struct gr_handshake *h, const struct hello *peer, stru
         char ours[CLUSTER_TEXT], theirs[CLUSTER_TEXT];
         id_text(self->cluster, ours);
         id_text(peer->cluster, theirs);
-        refuse_with(h, GR_REFUSAL_CLUSTER, out, "%s is of cluster %s and %s of cluster %s",
-            self->name, ours, peer->name, theirs);
+        refuse_with(h, GR_REFUSAL_CLUSTER, out, "%s is in cluster %s, %s in cluster %s", self->name,
+            ours, peer->name, theirs);
         return false;
     }
     if (peer->partitions != self->partitions) {
-        refuse_with(h, GR_REFUSAL_PARTITIONS, out, "%s has %u partitions and %s has %u", self->name,
+        refuse_with(h, GR_REFUSAL_PARTITIONS, out, "%s has %u partitions but %s has %u", self->name,
             (unsigned)self->partitions, peer->name, (unsigned)peer->partitions);
         return false;
     }
     if (peer->origin != 0 && self->origin != 0 && peer->origin != self->origin) {
-        refuse_with(h, GR_REFUSAL_FOUNDERS, out,
-            "%s and %s were founded with different lists of members", self->name, peer->name);
+        refuse_with(h, GR_REFUSAL_FOUNDERS, out, "%s and %s have different initial member lists",
+            self->name, peer->name);
         return false;
     }
     // Of two cluster files nobody can say which is right. Once one was set, it is.
     bool is_set =
         peer->durability == GR_HANDSHAKE_AGREED || self->durability == GR_HANDSHAKE_AGREED;
     if (!is_set && peer->durability != self->durability) {
-        refuse_with(h, GR_REFUSAL_DURABILITY, out, "%s has durability = %s and %s has %s",
+        refuse_with(h, GR_REFUSAL_DURABILITY, out, "%s has durability = %s but %s has %s",
             self->name, gr_durability_name((enum gr_durability)self->durability), peer->name,
             gr_durability_name((enum gr_durability)peer->durability));
         return false;
@@ -277,8 +277,8 @@ static bool check_cluster(struct gr_handshake *h, const struct hello *peer, stru
 static void refuse_wrong(
     struct gr_handshake *h, const char *seeker, const char *found, struct gr_writer *out)
 {
-    refuse_with(
-        h, GR_REFUSAL_WRONG_MEMBER, out, "%s expected another member, and found %s", seeker, found);
+    refuse_with(h, GR_REFUSAL_WRONG_MEMBER, out, "%s expected another member but reached %s",
+        seeker, found);
 }
 
 // Is this the member that was meant, and another one than ourselves?
@@ -288,11 +288,11 @@ static bool check_member(struct gr_handshake *h, const struct hello *peer, struc
     uint64_t own = gr_member_id(gr_bytes_text(self->name));
     bool echo = memcmp(peer->nonce, h->nonce, sizeof h->nonce) == 0;
     if (echo || (peer->member == own && peer->run == self->run)) {
-        refuse_with(h, GR_REFUSAL_ITSELF, out, "%s talks to itself", self->name);
+        refuse_with(h, GR_REFUSAL_ITSELF, out, "%s connected to itself", self->name);
         return false;
     }
     if (peer->member == own) {
-        refuse_with(h, GR_REFUSAL_SAME_MEMBER, out, "two nodes say that they are %s", self->name);
+        refuse_with(h, GR_REFUSAL_SAME_MEMBER, out, "two nodes use the name %s", self->name);
         return false;
     }
     if (self->expected != 0 && self->expected != peer->member) {
@@ -312,14 +312,14 @@ static bool check_handshake(
 {
     if (version < GR_HANDSHAKE_VERSION_MIN) {
         refuse_with(h, GR_REFUSAL_VERSION, out,
-            "a node is to be upgraded: it speaks handshake version %u, and %s speaks %u to %u",
-            version, h->self.name, GR_HANDSHAKE_VERSION_MIN, GR_HANDSHAKE_VERSION);
+            "a node must be upgraded: it uses handshake version %u; %s supports %u to %u", version,
+            h->self.name, GR_HANDSHAKE_VERSION_MIN, GR_HANDSHAKE_VERSION);
         return false;
     }
     if (version_min > GR_HANDSHAKE_VERSION) {
         refuse_with(h, GR_REFUSAL_VERSION, out,
-            "%s is to be upgraded: it speaks handshake versions %u to %u, "
-            "and another node %u to %u",
+            "%s must be upgraded: it supports handshake versions %u to %u, the other node %u to "
+            "%u",
             h->self.name, GR_HANDSHAKE_VERSION_MIN, GR_HANDSHAKE_VERSION, version_min, version);
         return false;
     }
@@ -334,7 +334,7 @@ static void take_hello(struct gr_handshake *h, struct gr_bytes body, struct gr_w
     if (!reader.bad && !check_handshake(h, version, version_min, out))
         return;
     if (!parse_hello(&reader, version, &peer)) {
-        refuse_stranger(h, out, "its HELLO does not parse");
+        refuse_stranger(h, out, "malformed HELLO");
         return;
     }
     if (!check_cluster(h, &peer, out) || !check_member(h, &peer, out))
@@ -367,7 +367,7 @@ static void take_proof(struct gr_handshake *h, struct gr_bytes body, struct gr_w
     uint8_t mac[GR_MAC_BYTES];
     make_proof(h, !h->dialled, seen, mac); // handshake-1: the other role's label
     if (!gr_reader_done(&reader) || !gr_mac_equal(mac, claimed.data, sizeof mac)) {
-        refuse_with(h, GR_REFUSAL_SECRET, out, "%s and %s do not have the same cluster secret",
+        refuse_with(h, GR_REFUSAL_SECRET, out, "%s and %s have different cluster secrets",
             h->self.name, h->peer.name);
         return;
     }
@@ -387,7 +387,7 @@ static void take_refused(struct gr_handshake *h, struct gr_bytes body)
     struct gr_reader reader = gr_reader_of(body);
     uint8_t why = gr_read_u8(&reader);
     struct gr_bytes text = gr_read_bytes(&reader, gr_reader_left(&reader));
-    size_t size = (size_t)snprintf(h->reason, sizeof h->reason, "the other side refused: ");
+    size_t size = (size_t)snprintf(h->reason, sizeof h->reason, "rejected by the peer: ");
     size_t room = GR_MIN(SENT_REASON_BYTES_MAX, sizeof h->reason - 1 - size);
     for (size_t i = 0; i < text.size && i < room; i++) {
         bool printable = text.data[i] >= ' ' && text.data[i] <= '~'; // handshake-4
@@ -412,7 +412,7 @@ static void take(struct gr_handshake *h, uint8_t type, struct gr_bytes body, str
     else if (type == MESSAGE_WELCOME && h->step == STEP_WELCOME && body.size == 0)
         end(h, GR_HANDSHAKE_DONE);
     else
-        refuse_stranger(h, out, "a message out of order");
+        refuse_stranger(h, out, "unexpected message");
 }
 
 // ---- the machine -----------------------------------------------------------------------------
@@ -443,8 +443,8 @@ void gr_handshake_bind(struct gr_handshake *h, struct gr_bytes binding)
 
 void gr_handshake_refuse_plain(struct gr_handshake *h, struct gr_writer *out)
 {
-    refuse_with(
-        h, GR_REFUSAL_PLAIN, out, "%s takes no plain text from there, only TLS", h->self.name);
+    refuse_with(h, GR_REFUSAL_PLAIN, out, "%s requires TLS for connections from this address",
+        h->self.name);
 }
 
 // The next whole message. False when there is none: more bytes are needed, or what is there cannot
@@ -456,7 +456,7 @@ static bool next_message(struct gr_handshake *h, struct gr_bytes input, struct g
         return false;
     for (size_t i = 0; i < GR_MIN(input.size, sizeof magic); i++)
         if (input.data[i] != magic[i]) {
-            refuse_stranger(h, out, "it does not begin a message as one");
+            refuse_stranger(h, out, "invalid message header");
             return false;
         }
     if (input.size < HEAD_BYTES)
@@ -466,7 +466,7 @@ static bool next_message(struct gr_handshake *h, struct gr_bytes input, struct g
     uint8_t type = gr_read_u8(&reader);
     size_t length = gr_read_u16(&reader);
     if (length > BODY_BYTES_MAX) {
-        refuse_stranger(h, out, "a message is too long");
+        refuse_stranger(h, out, "message is too long");
         return false;
     }
     if (gr_reader_left(&reader) < length)

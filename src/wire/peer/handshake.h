@@ -1,5 +1,6 @@
 // The handshake of two peers: before the first frame each proves to the other that it knows the
-// cluster secret, and both find out whether they can live together (docs/PROTOCOL.md, "Handshake").
+// cluster secret, and both find out whether they can live together
+// (docs/internals/peer-protocol.md, "Handshake").
 //
 //      dialler                      acceptor
 //      HELLO           ---->                          who I am, a nonce

@@ -139,7 +139,7 @@ bool gr_join_read_answer(struct gr_bytes input, const struct gr_join_key *key,
     }
     if (!is_proof(gr_reader_take(&in, GR_MAC_BYTES), key, member)) { // join-1
         snprintf(ret_reason, GR_JOIN_REASON_BYTES,
-            "it does not prove that it is a member of the cluster");
+            "the remote node failed to prove that it is a member of the cluster");
         return false;
     }
     *ret_cluster_file = gr_read_block(&in, input.size);
@@ -152,6 +152,6 @@ bool gr_join_read_answer(struct gr_bytes input, const struct gr_join_key *key,
         else
             (void)gr_facts_take(facts, &fact, false);
     }
-    snprintf(ret_reason, GR_JOIN_REASON_BYTES, "its answer is not whole");
+    snprintf(ret_reason, GR_JOIN_REASON_BYTES, "the response is truncated or malformed");
     return gr_reader_done(&in);
 }
