@@ -1,9 +1,10 @@
-// What somebody may have meant: the name that the fewest slips of a finger make of the word.
+// Spelling suggestions: finds the known name with the smallest edit distance to a mistyped word.
 //
-// Source: Damerau (1964), Levenshtein (1966); a swapped pair is touched no further.
+// Source: Damerau (1964), Levenshtein (1966). This is the restricted distance: a transposed pair of
+// characters is not edited again.
 //
-//   guess-1  Fewer than half of the letters may be wrong, and not more than two: else it is another
-//       word.
+//   guess-1  A name is suggested only if the distance is at most two, and less than half the length
+//       of the longer string.
 #include "base/guess.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-// What somebody may have meant who typed a name that there is not.
+// Spelling suggestions ("did you mean") for unknown names.
 #ifndef GR_BASE_GUESS_H
 #define GR_BASE_GUESS_H
 

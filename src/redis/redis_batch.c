@@ -1,18 +1,21 @@
-// The Redis face: MULTI, EXEC and WATCH, as batches.
+// MULTI, EXEC and WATCH. The code calls a MULTI/EXEC block a batch.
 //
-// There is no order of all writes in which a transaction could take a place. What can be kept is the rest: commands
-// are queued and checked, then run one after the other, and answered together. Others may see a batch half done.
+// Writes have no total order, so a block cannot be atomic or isolated. The other properties of a
+// Redis transaction hold: commands are queued and validated, run in order, and answered together.
+// Other clients may see a partly executed block.
 //
-//     WATCH ... -> MULTI -> queued, queued -> EXEC -watched keys are read again-> running -> ended
-//                    '-> DISCARD; one was wrong: EXECABORT      '-one has changed: nil
+//     WATCH ... -> MULTI -> commands are queued -> EXEC -watched keys are reread-> running -> ended
+//                    '-> DISCARD; one was rejected: EXECABORT   '-one has changed: nil
 //
-// Source: redis.io/docs (transactions); texts as redis-server 7.0 has them.
+// Source: redis.io/docs (transactions). Error texts match redis-server 7.0.
 //
-//   redis_batch-1  Nothing of a batch is done if one of its commands, or a WATCH before it, was refused.
-//   redis_batch-2  A watched key has changed if R owners show other writes of it than they did. The batch has the
-//       turn with these keys from that test to its end (redis_condition-2).
+//   redis_batch-1  No command of a block is executed if one of its commands, or a preceding WATCH,
+//       was rejected.
+//   redis_batch-2  A watched key has changed if R owners return different writes for it than they
+//       did at WATCH. The block holds the node-local locks on the watched keys from that check
+//       until it ends (redis_condition-2).
 //
-// Owns: the words and watched keys of a session's batch. Bounds: BYTES_MAX of them.
+// Owns: the queued arguments and watched keys of a session's block. Limits: BYTES_MAX in total.
 #include "base/hash.h"
 #include "redis/redis_inside.h"
 

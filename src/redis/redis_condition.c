@@ -1,16 +1,20 @@
-// The Redis face: conditions, as well as a store can keep them that never refuses a write.
+// Best-effort conditional writes for an always-writable store.
 //
-// "Only if it is not there", "only if it has not changed" and whatever a script compares are tested against what R
-// owners show. Between the test and the write another node may do the same.
+// "Only if the key does not exist", "only if the key has not changed" and comparisons in scripts
+// are evaluated against the state that R owners return. Another node may pass the same check
+// between this node's check and its write. The code calls a node-local key lock a turn, and its
+// queue a line.
 //
-//   redis_condition-1  A cluster that is set to refuse conditions does nothing of a command that has one.
-//   redis_condition-2  On one node those that name the same key take turns, in the order of their coming. Each
-//       enters the lines of all its keys at once, and who has a turn waits for no other: so nobody waits in a circle.
-//   redis_condition-3  What a condition has read is noted, and the SET or DEL that follows replaces that and nothing
-//       newer (update-5).
+//   redis_condition-1  If the cluster is configured to refuse conditional writes, no part of a
+//       conditional command is executed.
+//   redis_condition-2  On one node, conditional commands that name the same key run one at a time,
+//       in arrival order. A command queues on all its keys at once, and a lock holder never waits
+//       for another lock, so these locks cannot deadlock.
+//   redis_condition-3  The version that a condition read is recorded in a note. The following SET
+//       or DEL replaces that version and nothing newer (update-5).
 //
-// Owns: a turn its places, and the last of a line that line; a session its notes. Bounds: NOTES_BYTES_MAX, beyond
-// which a write is a plain one.
+// Owns: a lock owns its queue entries, the last entry of a queue owns the queue, and a session owns
+// its notes. Limits: NOTES_BYTES_MAX of notes; beyond that, a write is an ordinary write.
 #include "core/data/change.h"
 #include "redis/redis_inside.h"
 

@@ -1,8 +1,8 @@
-// Inside the Redis face: what its chapters (redis.c, redis_table.c, redis_keys.c ...) share.
+// Internal declarations shared by the Redis server (redis.c, redis_table.c, redis_keys.c ...).
 //
-// A command's life: it is read (parser), looked up (table), prepared (its arguments become a
-// request, or an error), started when nothing under way is in conflict with it, answered call by
-// call, and its reply is sent when all replies before it are.
+// A command is parsed, looked up in the command table, and prepared: its arguments become a request
+// or an error. It starts when it conflicts with no command in flight. Its results arrive call by
+// call, and its reply is sent after all earlier replies.
 #ifndef GR_WIRE_REDIS_INSIDE_H
 #define GR_WIRE_REDIS_INSIDE_H
 

@@ -1,18 +1,20 @@
-// The Redis face: whose connection it is.
+// Authentication of Redis connections. The code calls an unauthenticated connection a stranger.
 //
-//     stranger --AUTH, HELLO AUTH--> the host hashes the password --right--> user --deleted--> the end
-//        ^                              | wrong: as before                    |
-//        '------------------------------'---------------- RESET --------------'
+//     unauthenticated --AUTH, HELLO AUTH--> host hashes password --valid--> user --deleted--> closed
+//        ^                                     | invalid: state unchanged    |
+//        '-------------------------------------'------------ RESET ----------'
 //
-// While `default` needs no password a connection begins as that user.
+// While `default` needs no password, a new connection starts as that user.
 //
-//   redis_login-1  A stranger may run AUTH, HELLO, QUIT and RESET, within GR_STRANGER_BYTES_MAX bytes.
-//   redis_login-2  While a password is hashed nothing behind its command is read. Then that command runs again from
-//       its beginning, with the users as they are by then.
-//   redis_login-3  A node that does not serve yet may not have heard of the users: who was taken for `default` then
-//       stays so only as long as a new connection would be.
+//   redis_login-1  An unauthenticated connection may run AUTH, HELLO, QUIT and RESET, within
+//       GR_STRANGER_BYTES_MAX bytes.
+//   redis_login-2  While a password is being hashed, no input after its command is read. The
+//       command then runs again from the start, against the current users.
+//   redis_login-3  A node that is not serving yet may not have received the users. A connection
+//       admitted as `default` during that time stays authenticated only while a new connection
+//       would be admitted too.
 //
-// Owns: the hashes of a command, in its arena.
+// Owns: the password hashes of a command, in the command's arena.
 #include "redis/redis_inside.h"
 
 const struct gr_user gr_redis_stranger = {.name = {(const uint8_t *)"default", 7}};

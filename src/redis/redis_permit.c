@@ -1,13 +1,15 @@
-// The Redis face: may this user run this command? And ACL LOG, of the times that it might not.
+// ACL permission checks for commands, and ACL LOG, which records denials.
 //
-// Source: redis.io/docs (ACL); texts as redis-server 7.0 has them.
+// Source: redis.io/docs (ACL). Error texts match redis-server 7.0.
 //
-//   redis_permit-1  Every command passes here when it is prepared, those of batches and scripts too. One selector of
-//       the user must allow the command and all its keys.
-//   redis_permit-2  Unlike in Redis, keys that a user may not read do not exist for it: what walks over keys leaves
-//       them out (redis_scan-4), and what counts or removes all at once needs all.
+//   redis_permit-1  Every command is checked here when it is prepared, including commands in
+//       MULTI/EXEC blocks and scripts. A single selector of the user must allow the command and all
+//       its keys.
+//   redis_permit-2  Unlike in Redis, keys that a user may not read are invisible to that user.
+//       Commands that scan keys omit them (redis_scan-4). Commands that count or remove all keys at
+//       once require access to all keys.
 //
-// Owns: the log. Bounds: LOG_MAX entries, of TEXT_BYTES_MAX a text.
+// Owns: the log. Limits: LOG_MAX entries, TEXT_BYTES_MAX per text.
 #include "redis/redis_inside.h"
 
 enum { LOG_MAX = 128, LIKE_MAX = 10, LIKE_MS = 60000, TEXT_BYTES_MAX = 2048 };

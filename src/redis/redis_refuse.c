@@ -1,17 +1,18 @@
-// The Redis face: what is not offered, and why.
+// Unsupported Redis commands and the reason for each.
 //
-// Redis keeps one copy of a key in one place at a time; Gramme keeps N and never refuses a write.
-// So some of Redis' promises cannot be kept, and an answer that looks like success would be a lie.
-// The error says in one sentence what would go wrong and what to do instead.
+// Redis keeps one authoritative copy of a key. Gramme keeps N replicas and is designed to stay
+// writable, so it cannot provide some of Redis' guarantees, and a success reply would be
+// misleading. Each error states what would go wrong and what to use instead.
 //
-// Source: redis.io/commands (the list); Dynamo §2.3, §4.4 (why an always writable store cannot).
+// Source: redis.io/commands (the list); Dynamo §2.3, §4.4 (the limits of an always-writable store).
 //
-//   redis_refuse-1  A command that redis_table.c has is not here (asserted by the test).
-//   redis_refuse-2  Clients send what relies on a word before they have read its answer. So where a database is refused, commands
-//       on keys are refused too, until the client selects another; and where a WATCH is, its batch (redis_batch-1).
-//       After any other word they mean the same as without it: ASKING chooses among nodes that all serve, HELLO
-//       leaves the protocol as it was, AUTH the user, CLIENT REPLY whether there are replies, and
-//       a refused SUBSCRIBE brings no messages.
+//   redis_refuse-1  No command in redis_table.c is listed here. The unit test asserts this.
+//   redis_refuse-2  Clients pipeline commands that depend on an earlier command before they read
+//       its reply. After a rejected SELECT, commands on keys are therefore rejected too, until the
+//       client selects another database. A rejected WATCH aborts its MULTI/EXEC block
+//       (redis_batch-1). No other rejection changes the meaning of later commands: ASKING chooses
+//       among nodes that all serve the key; a rejected HELLO, AUTH or CLIENT REPLY leaves the
+//       protocol, user or reply mode unchanged; and a rejected SUBSCRIBE delivers no messages.
 //
 // Owns nothing.
 #include <stdio.h>

@@ -1,16 +1,17 @@
-// The Redis face: EVAL and SCRIPT. The host runs the Lua (shell/lua/script.c).
+// EVAL and SCRIPT. The host runs the Lua interpreter (shell/lua/script.c).
 //
-// To its session a script is where commands come from for a while (redis-7). Each is one of ours and waits for its
-// quorum, while the node serves others; its reply goes to the script instead of the client.
+// While a script runs, it replaces the client as the session's source of commands (redis-7). Each
+// is an ordinary command that waits for its quorum while the node serves other clients. Its reply
+// goes to the script instead of the client.
 //
-// Source: redis.io/docs (scripting); texts as redis-server 7.0 has them.
+// Source: redis.io/docs (scripting). Error texts match redis-server 7.0.
 //
-//   redis_script-1  A script has the turn with the keys that it names, from its start to its end.
-//   redis_script-2  The error of a script that has written does not begin with a word after which libraries would
-//       run it again (redis_calls-3).
-//   redis_script-3  It leaves the connection as it found it.
+//   redis_script-1  A script holds the node-local locks on its declared keys from start to end.
+//   redis_script-2  If a script has written, its error never has a prefix that makes client
+//       libraries retry it (redis_calls-3).
+//   redis_script-3  A script leaves the state of the connection unchanged.
 //
-// Owns: the session's run.
+// Owns: the state of the session's running script (session->run).
 #include <string.h>
 
 #include "redis/redis_inside.h"

@@ -1,14 +1,14 @@
-// The Redis face: the table of commands.
+// The table of supported Redis commands.
 //
-// One line for each command that is offered: how many words, what it does to which keys, and the
-// functions that carry it out. COMMAND shows this table to clients; redis_refuse.c has the commands
-// of Redis that are not offered, and why.
+// Each entry gives a command's arity, its keys and how it uses them, and the functions that
+// implement it. COMMAND exposes this table to clients. redis_refuse.c lists the unsupported
+// commands with the reasons.
 //
 // Source: redis.io/commands.
 //
-//   redis_table-1  The table is sorted by name: it is searched by halves (asserted by its test).
-//   redis_table-2  A line has `prepare` and `take`, or `run`; what may have more than one call has
-//       `close`.
+//   redis_table-1  The table is sorted by name for binary search. The unit test asserts this.
+//   redis_table-2  An entry has `prepare` and `take`, or `run`. A command that may make more than
+//       one call also has `close`.
 //
 // Owns nothing.
 #include <string.h>

@@ -1,19 +1,19 @@
-// The Redis face: WAIT and WAITAOF, and the writes that they ask about.
+// WAIT and WAITAOF, and the acknowledgement tracking behind them.
 //
-// A write is answered at W; the other replicas acknowledge it later. How many have all that this
-// connection wrote is how many have the write that fewest have. So of each write its level is
-// counted, as on a staircase: an acknowledgement moves one write up, and the lowest step where
-// somebody stands is the answer.
+// A write is answered after W acknowledgements, and the other replicas acknowledge it later. WAIT
+// reports the lowest acknowledgement count among all writes of the connection. The session keeps a
+// histogram of writes by acknowledgement count. An acknowledgement moves one write to a higher
+// bucket, and the lowest non-empty bucket is the result.
 //
-// Source: redis.io/commands/wait, waitaof: all writes of the connection before it.
+// Source: redis.io/commands/wait, waitaof: both cover all earlier writes of the connection.
 //
-//   redis_wait-1  acked[k] and synced[k] count the writes with k acknowledgements, also those that
-//       are not listed any more because nothing more will be heard of them.
-//   redis_wait-2  Where a WAIT ran out of time, the client was told, and what it writes next is
-//       counted anew: a replica that was away is given what it lacks by other ways, which nobody
-//       reports here.
+//   redis_wait-1  acked[k] and synced[k] count the writes with k acknowledgements. They include
+//       writes that were dropped from the list because no further acknowledgement is expected.
+//   redis_wait-2  After a WAIT has timed out and reported its count, the next write restarts the
+//       counts. A replica that was down receives the missing writes by other mechanisms, which are
+//       not reported here.
 //
-// Owns: session->write. Bounds: writes of the last WRITE_KEPT_MS.
+// Owns: session->write. Limits: the writes of the last WRITE_KEPT_MS.
 #include <string.h>
 
 #include "redis/redis_inside.h"

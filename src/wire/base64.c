@@ -1,4 +1,4 @@
-// Bytes as letters; see base64.h.
+// Base64 encoding and decoding. See base64.h.
 #include "wire/base64.h"
 
 void gr_base64_write(struct gr_writer *out, struct gr_bytes from)

@@ -1,4 +1,4 @@
-// Base64 as in RFC 4648 §5: safe in URLs, and without padding.
+// URL-safe Base64 without padding (RFC 4648 §5).
 #ifndef GR_WIRE_BASE64_H
 #define GR_WIRE_BASE64_H
 

@@ -1,10 +1,13 @@
-// TLS over memory; see tls.h. OpenSSL reads from tls->in and writes to tls->out, through a BIO that keeps nothing.
+// TLS over memory buffers. See tls.h. OpenSSL reads from tls->in and writes to tls->out through a
+// BIO that has no buffer of its own.
 //
-//   tls-1  Only TLS 1.3, and no data before the handshake is done: these could be replayed.
-//   tls-2  Who dials may send HANDSHAKE_BYTES_MAX until it is done. Nobody may send more than IDLE_BYTES_MAX that say
-//       nothing.
+//   tls-1  Only TLS 1.3 is allowed. No data is accepted before the handshake completes, because
+//       early data could be replayed.
+//   tls-2  The connecting side may send at most HANDSHAKE_BYTES_MAX before the handshake completes.
+//       Neither side may send more than IDLE_BYTES_MAX without application data.
 //
-// Owns: the SSL and `out`. Bounds: OUT_BYTES_MAX, and OpenSSL's two buffers of a record each.
+// Owns: the SSL object and `out`. Limits: OUT_BYTES_MAX, and OpenSSL's two buffers of one record
+// each.
 #include "wire/tls.h"
 
 #include <openssl/err.h>

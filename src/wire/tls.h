@@ -1,4 +1,5 @@
-// TLS 1.3 as a machine: bytes of the network in and out, and no socket. For nodes and for libgramme.
+// TLS 1.3 as a state machine without a socket: the caller passes network bytes in and out. Used by
+// nodes and by libgramme.
 #ifndef GR_WIRE_TLS_H
 #define GR_WIRE_TLS_H
 

@@ -1,4 +1,4 @@
-// Databases, flushes and conditions on three nodes, and each rule that they take.
+// Tests of databases, flushes and conditional writes on three nodes, and of each rule they rely on.
 #include <stdio.h>
 
 #include "test/trio.h"

@@ -1,4 +1,5 @@
-// Folders: random histories of three replicas of one key, and what must hold of every state that they come to.
+// Property tests of collections (hashes and sets): runs random histories on three replicas of one
+// key and checks the invariants in every state.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <string.h>

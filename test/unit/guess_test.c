@@ -1,4 +1,4 @@
-// guess.h: what somebody may have meant.
+// Tests of spelling suggestions (guess.h).
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,5 @@
-// Counters, hashes and sets on three nodes: what commands do beside each other, and each rule that it takes.
+// Tests of counters, hashes and sets on three nodes: the results of concurrent commands, and each
+// rule they rely on.
 #include <stdio.h>
 
 #include "test/trio.h"

@@ -1,12 +1,13 @@
-// The Redis face: ACL. The host keeps the users, for the whole cluster.
+// The ACL command. The host stores users for the whole cluster.
 //
-// Source: redis.io/commands/acl; texts as redis-server 7.0 has them.
+// Source: redis.io/commands/acl. Error texts match redis-server 7.0.
 //
-//   redis_acl-1  SETUSER changes a copy, which takes the user's place only if every rule was good.
-//   redis_acl-2  What is shown of a password is its slow hash. `#` and `!` take the SHA-256 of a password, as in Redis,
-//       or a hash that the user is shown to have.
+//   redis_acl-1  SETUSER modifies a copy of the user. The copy replaces the user only if every rule
+//       is valid.
+//   redis_acl-2  Replies show a password only as its slow hash. The `#` and `!` rules accept the
+//       SHA-256 of a password, as in Redis, or one of the hashes shown for that user.
 //
-// Owns nothing. Bounds: RULES_BYTES_MAX and HASHES_MAX of a SETUSER.
+// Owns nothing. Limits: RULES_BYTES_MAX and HASHES_MAX per SETUSER.
 #include <openssl/rand.h>
 
 #include "redis/redis_inside.h"

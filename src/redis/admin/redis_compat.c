@@ -1,6 +1,7 @@
-// The Redis face: every command of Redis and what it is here, for people (`gramme help redis`).
+// Generates the Redis compatibility reference that `gramme help redis` prints.
 //
-// Made of the table of commands, the differences below and the refusals, so it cannot say other than the program does.
+// The page is built from the command table, the differences below and the list of unsupported
+// commands, so it lists exactly the commands that the server implements.
 //
 // Owns nothing.
 #include "redis/admin/redis_compat.h"

@@ -1,4 +1,4 @@
-// Every command of Redis and what it is here, as Markdown (docs/redis-compat.md).
+// The Redis compatibility reference as Markdown (docs/reference/redis-compatibility.md).
 #ifndef GR_WIRE_REDIS_COMPAT_H
 #define GR_WIRE_REDIS_COMPAT_H
 

@@ -1,14 +1,14 @@
-// The Redis face: what commands do, for people. COMMAND DOCS, from which redis-cli makes its hints,
-// and the HELP of commands that have subcommands.
+// Command documentation: COMMAND DOCS, which redis-cli uses for its hints, and the HELP subcommand.
 //
-// The table has the words of a command in one line, as a manual would:
+// The command table gives the syntax of each command as a one-line synopsis:
 //
 //     key value [EX seconds|PX milliseconds] [GET]     (key value)...
 //
-// A lower-case word stands for what the client says, one in capitals for itself; brackets for what
-// may be left out, a bar for a choice, dots for once or more. Here that becomes Redis' tree.
+// A lower-case word is a placeholder and an upper-case word is a literal token. Brackets mark
+// optional arguments, a bar separates alternatives, and dots mean one or more. This file converts
+// the synopsis to Redis' argument tree.
 //
-// Source: redis.io/docs/reference/command-arguments; the shape is that of redis-server 7.0.
+// Source: redis.io/docs/reference/command-arguments. The reply format matches redis-server 7.0.
 //
 //   redis_docs-1  Brackets and parentheses do not nest.
 //

@@ -1,8 +1,9 @@
-// The Redis face: what operators ask of the host's guard: GR.TLS, GR.TOKEN, GR.AUDIT; and what goes on record there.
+// GR.TLS, GR.TOKEN and GR.AUDIT, and the audit events of commands. The host's security module
+// (struct gr_redis_guard) does the work.
 //
-//   redis_guard-1  No password and no token is on record.
+//   redis_guard-1  The audit log never contains a password or a token.
 //
-// Owns nothing. Bounds: WORDS_BYTES_MAX of a command on record.
+// Owns nothing. Limits: WORDS_BYTES_MAX per audited command.
 #include "redis/redis_inside.h"
 #include "wire/peer/join.h"
 

@@ -1,14 +1,14 @@
-// Selectors: which commands a user may run, on which keys; see user.h.
+// ACL selectors: the commands that a user may run and the keys that it may access. See user.h.
 //
-// Source: redis.io/docs (ACL); texts as redis-server 7.0 has them.
+// Source: redis.io/docs (ACL). Error texts match redis-server 7.0.
 //
-//   selector-1  Of the rules that name a command the last one decides. They are kept as they were said, so that a
-//       category takes in the commands of a later program.
-//   selector-2  One pattern must give all the access that a command needs to a key.
-//   selector-3  Rules for channels, and for commands that are not offered, are kept and mean nothing: what was written
-//       for Redis is taken as it is.
+//   selector-1  The last rule that matches a command decides. Rules are stored as given, so a
+//       category also covers commands that a later release adds.
+//   selector-2  A single pattern must grant all the access that a command needs to a key.
+//   selector-3  Rules for channels and for unsupported commands are stored but have no effect, so
+//       ACLs written for Redis are accepted unchanged.
 //
-// Owns: nothing; rules are in their user's arena. Bounds: RULES_MAX of each kind.
+// Owns nothing: rules are in their user's arena. Limits: RULES_MAX rules of each kind.
 #include "redis/redis_inside.h"
 
 enum { RULES_MAX = 1024 };

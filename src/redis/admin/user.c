@@ -1,12 +1,14 @@
-// Users, and their bytes in a fact; see user.h.
+// ACL users and their encoding in cluster metadata. See user.h.
 //
-// Source: redis.io/docs (ACL); texts as redis-server 7.0 has them.
+// Source: redis.io/docs (ACL). Error texts match redis-server 7.0.
 //
-//   user-1  A user who is on is let in by any of its passwords, or by none if it is `nopass`. But `default`, who is
-//       that by nobody's choice, never comes from afar without one.
-//   user-2  A user whose bytes are not understood is not there; `default` is then off.
+//   user-1  An enabled user authenticates with any of its passwords, or without one if it is
+//       `nopass`. The exception is `default`, which is `nopass` unless configured otherwise: it is
+//       never admitted without a password from outside this host and the trusted networks.
+//   user-2  A user that cannot be decoded is treated as absent. If that user is `default`, it is
+//       disabled.
 //
-// Owns: the users of a table. Bounds: see user.h.
+// Owns: the users of a table. Limits: see user.h.
 #include "redis/admin/user.h"
 
 #include <openssl/sha.h>

@@ -1,4 +1,4 @@
-// Users as Redis has them: who may log in, and run which commands on which keys.
+// Redis-compatible ACL users: credentials, and permissions for commands and keys.
 #ifndef GR_WIRE_USER_H
 #define GR_WIRE_USER_H
 

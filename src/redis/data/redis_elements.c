@@ -1,14 +1,16 @@
-// The Redis face: commands of one hash or set.
+// Redis commands on a single hash or set.
 //
-// To the core both are the same: names, with values or without (core/request/edit.c). A command asks for
-// the names that it has, for none if it only counts, or for all. Fields and members come sorted by name.
+// The core treats both types as collections of named elements, with or without values
+// (core/request/edit.c). A command requests the elements that it names, no elements if it only
+// counts them, or all elements. Fields and members are returned sorted by name.
 //
-// Source: redis.io/commands, groups "hash" and "set"; texts and order of checks as redis-server 7.0 has them.
+// Source: redis.io/commands, groups "hash" and "set". Error texts and the order of checks match
+// redis-server 7.0.
 //
-//   redis_elements-1  HSCAN and SSCAN show all in one page, as Redis does of small keys: each further page
-//       would read the whole key again.
+//   redis_elements-1  HSCAN and SSCAN return all elements in one page, as Redis does for small
+//       keys, because each further page would read the whole key again.
 //
-// Owns nothing: see redis.c. Bounds: ANY_MAX that may come more than once.
+// Owns nothing: see redis.c. Limits: ANY_MAX random elements when repeats are allowed.
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,16 +1,19 @@
-// The Redis face: commands of many keys, and of all keys.
+// Redis commands on multiple keys, and FLUSHDB and FLUSHALL.
 //
-// There is no operation over several keys inside: MGET is as many GETs, MSET as many SETs, each of
-// which succeeds or fails alone. The first error ends the command, and its text says how many keys
-// were done. A flush is one request; only while a member runs a release that has no floors it is a walk: a page of keys, their deletes, the next page.
+// The core has no multi-key operation. MGET is one GET per key and MSET is one SET per key, and
+// each succeeds or fails independently. The first error ends the command, and its text states how
+// many keys were processed.
 //
-// Source: redis.io/commands; texts and order of checks as redis-server 7.0 has them.
+// A flush is a single request. While a member runs a release without flush watermarks, the flush
+// falls back to a scan: it reads a page of keys, deletes them, and reads the next page.
 //
-//   redis_many-1  DEL and MSET ask once for a key that is named twice: two calls of one command are
-//       not ordered.
-//   redis_many-2  A page of FLUSHALL is given back before the next one is asked for.
+// Source: redis.io/commands. Error texts and the order of checks match redis-server 7.0.
 //
-// Owns nothing: see redis.c. Bounds: FLUSH_PAGE keys of a page.
+//   redis_many-1  DEL and MSET submit one request for a key that is listed twice, because the calls
+//       of one command are not ordered.
+//   redis_many-2  FLUSHALL frees each page before it requests the next.
+//
+// Owns nothing: see redis.c. Limits: FLUSH_PAGE keys per page.
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,15 +1,15 @@
-// The Redis face: RENAME, as a copy and then a delete.
+// RENAME and RENAMENX, implemented as a copy followed by a delete.
 //
-// The two keys live on different nodes, so others may see both for a moment. Of a hash or set they may also see the
-// new key absent, and then without its end.
+// The two keys are on different nodes, so other clients may briefly see both. For a hash or set,
+// they may also see the new key missing, and then without its TTL. The END step sets the TTL.
 //
 //     READ -a string-> COPY -----------------------> DELETE the old key
 //       '-elements-> CLEAR the new key -> COPY -> END -'
 //
-//   redis_rename-1  The old key goes last, and only as it was read (redis_condition-3): whatever fails, or is
-//       written to it meanwhile, nothing is lost.
+//   redis_rename-1  The old key is deleted last, and only the version that was read is deleted
+//       (redis_condition-3). Neither a failure nor a concurrent write to the old key loses data.
 //
-// Owns: what was read, in the command's arena.
+// Owns: the value that was read, in the command's arena.
 #include "redis/redis_inside.h"
 
 enum step { READ, CLEAR, COPY, END, DELETE };

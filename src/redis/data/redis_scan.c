@@ -1,25 +1,28 @@
-// The Redis face: SCAN, a page of the keys; and KEYS, RANDOMKEY and DBSIZE, which walk likewise.
+// SCAN, and the commands that scan keys in the same way: KEYS, RANDOMKEY and DBSIZE.
 //
-// The core walks one partition after the other, and each is a round trip to other nodes: an empty
-// store would be as many round trips as there are partitions. So a page begins with one partition,
-// and as long as it lacks keys the next partitions are asked side by side, twice as many each time,
-// but no more than are likely to be needed:
+// The core scans one partition at a time, and each costs a round trip to other nodes. A sequential
+// scan of an empty store would take one round trip per partition. A page therefore starts with one
+// partition. While it needs more keys, it requests the following partitions in parallel. Each round
+// doubles their number, up to the number likely to be needed:
 //
-//     [ 1 ][ 2 ][ 3 ][ 4 ][ 5 ][ 6 ][ 7 ] ...       a bracket is a call, a partition or its rest
-//     first  second    third                        of each only what joins on to the one before
+//     [ 1 ][ 2 ][ 3 ][ 4 ][ 5 ][ 6 ][ 7 ] ...     a bracket is one call: a partition or its remainder
+//     first  second    third                      only results contiguous with the cursor are used
 //
-// Source: redis.io/commands/scan; texts and order of checks as redis-server 7.0 has them.
+// Source: redis.io/commands/scan. Error texts and the order of checks match redis-server 7.0.
 //
-//   redis_scan-1  The cursor of the reply is where the keys shown end: what was learnt of keys
-//       behind it is forgotten, and asked for again.
-//   redis_scan-2  The call at the cursor is always used, so each round comes further.
-//   redis_scan-3  Holders count all keys alike. DBSIZE believes them if all are of the first database and none was
-//       flushed, and if none can be due or there are over KEYS_MAX. Else it walks.
-//   redis_scan-4  A user meets only keys that it may read. If that is not all, a page ends only where a partition does:
-//       any other cursor would tell of the key that stands there.
+//   redis_scan-1  The returned cursor is the position where the returned keys end. Results beyond
+//       it are discarded and requested again later.
+//   redis_scan-2  The result of the call at the cursor is always used, so every round makes
+//       progress.
+//   redis_scan-3  Holders keep one count for all keys. DBSIZE uses these counts if all keys are in
+//       database 0 and none was flushed, and either no key can have expired or there are more than
+//       KEYS_MAX. Otherwise it scans.
+//   redis_scan-4  A scan covers only the keys that the user may read. If the user may not read all
+//       keys, a page ends only at a partition boundary, because any other cursor would leak
+//       information about the key at that position.
 //
-// Owns: the keys shown, in the command's arena. Bounds: SIDE_BY_SIDE calls of COUNT_MAX keys, and
-// of those ahead no more than there is room for.
+// Owns: the returned keys, in the command's arena. Limits: SIDE_BY_SIDE calls of COUNT_MAX keys
+// each; read-ahead results are kept only while they fit within the output limit.
 #include "redis/redis_inside.h"
 
 enum {

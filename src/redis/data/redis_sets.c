@@ -1,10 +1,12 @@
-// The Redis face: what several sets have in common, and what not.
+// Intersection, union and difference of sets: SINTER, SINTERCARD, SUNION and SDIFF.
 //
-// The sets live on different nodes. Each is read by itself, and they are compared here.
+// The sets are on different nodes. Each is read separately, and the result is computed here.
 //
-// Source: redis.io/commands, group "set"; texts and order of checks as redis-server 7.0 has them.
+// Source: redis.io/commands, group "set". Error texts and the order of checks match redis-server
+// 7.0.
 //
-// Owns: a copy of each set, in the command's page. Bounds: what a connection may keep of answers (redis-6).
+// Owns: a copy of each set, in the command's page arena. Limits: the connection's limit on buffered
+// results (redis-6).
 #include <string.h>
 
 #include "redis/redis_inside.h"

@@ -1,18 +1,20 @@
-// The rows of a hash or set: one for each element, and the key's own, which says what they add up to.
+// The disk rows of a collection (a hash or set; "folder" in the code). Each element has a row, and
+// the key's own row holds a summary of the elements (the "census").
 //
 //      r slot hash 0 len bucket len key type name -> format, sum, record
 //      r slot hash len bucket key                 -> format, sum, record, census
 //
-// No bucket has the length 0, so elements stand right before the row of their key, and a walk over
-// records has met them all when it comes to that. Keys of one hash share the place: the elements of all
-// of them come first.
+// No bucket name has length 0, so element rows sort directly before the row of their key. A scan
+// has therefore read all elements when it reaches that row. If several keys have the same hash, the
+// elements of all of them come first.
 //
-//   disk_folder-1  A key is read whole or not at all: with an element lost, the dot of another would tell
-//       every clock that it was deleted (folder-3). So a key whose elements are not what its census says is
-//       unreadable, and so are elements without a key.
-//   disk_folder-2  A write touches the rows of the elements that change, and the key's own.
+//   disk_folder-1  A key is read completely or not at all. If one element were lost, the dot of
+//       another would tell every clock that the lost element was deleted (folder-3). A key whose
+//       elements do not match its summary is therefore unreadable, and so are elements without a
+//       key row.
+//   disk_folder-2  A write modifies the rows of the changed elements and the key's own row.
 //
-// Owns: a gather's arena, which holds the keys of one hash. Bounds: those of a key.
+// Owns: the arena of a gather, which holds the keys with one hash value. Limits: those of a key.
 #include <string.h>
 
 #include "wire/disk/disk_inside.h"

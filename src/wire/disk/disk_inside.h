@@ -1,4 +1,4 @@
-// What the chapters of the store's rows share (disk.c, disk_read.c, disk_folder.c).
+// Internal declarations shared by the disk row codecs (disk.c, disk_read.c, disk_folder.c).
 #ifndef GR_WIRE_DISK_INSIDE_H
 #define GR_WIRE_DISK_INSIDE_H
 

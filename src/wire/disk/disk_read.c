@@ -1,6 +1,6 @@
-// The store's rows, read: each is checked whole before anything of it is believed (disk-1 to disk-3).
+// Decoding of disk rows. Each row is fully validated before any of it is used (disk-1 to disk-3).
 //
-// Owns nothing: what is read is in the caller's arena, or borrowed from the row.
+// Owns nothing: results are in the caller's arena or borrowed from the row.
 #include "wire/disk/disk_inside.h"
 #include "wire/field.h"
 

@@ -1,16 +1,17 @@
-// Peer frames: what nodes say to each other, as bytes.
+// Encoding and decoding of peer frames, which carry the messages between nodes.
 //
-// A frame is an envelope with letters. The envelope has a length and a checksum, and is looked at
-// first (gr_frame_split); each letter is a message, and is read only when the envelope is whole
-// (gr_frame_next). Writing and reading of each message type stand side by side, because they must
-// agree field by field: those of requests below, those of anti-entropy in frame_entropy.c.
+// A frame has a length, a checksum and a sequence of messages. The length and checksum are checked
+// first (gr_frame_split). Messages are decoded only from a complete, valid frame (gr_frame_next).
+// The encoder and decoder of each message type are adjacent because they must agree field by field.
+// Request messages are in this file, and anti-entropy messages are in frame_entropy.c.
 //
-//   frame-1  What decodes is valid: no field is outside its type, no array is out of order, and no
-//       sibling lacks a value where a value is going to be stored.
-//   frame-2  A frame is in the writer whole or not at all.
-//   frame-3  One encoding: the same message gives the same bytes, in one version.
+//   frame-1  A decoded message is valid: every field is within the range of its type, every array
+//       is in order, and every sibling that will be stored with a value has one.
+//   frame-2  A frame is appended to the writer completely or not at all.
+//   frame-3  The encoding is canonical: within one protocol version, the same message always gives
+//       the same bytes.
 //
-// Owns: nothing. Bounds: GR_FRAME_BYTES_MAX, GR_FRAME_ITEMS_MAX.
+// Owns nothing. Limits: GR_FRAME_BYTES_MAX, GR_FRAME_ITEMS_MAX.
 #include "wire/peer/frame.h"
 
 #include "base/hash.h"

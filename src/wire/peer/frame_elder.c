@@ -1,7 +1,7 @@
-// The frames of release 1a5eba2's puts (core/request/elder.c): FORWARD, which it sends, FORWARDED and
-// ACKED, which it is answered.
+// The write messages of release 0.1.0 (core/request/elder.c). A 0.1.0 node sends FORWARD and
+// receives FORWARDED and ACKED in reply.
 //
-// Owns: nothing.
+// Owns nothing.
 #include "wire/peer/frame_inside.h"
 
 enum { WRITE_REMOVE = 1, WRITE_PLAIN = 2 };

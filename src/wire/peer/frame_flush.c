@@ -1,4 +1,5 @@
-// The messages of a flush, and floors, as bytes; the rules are those of frame.c.
+// Encoding and decoding of flush messages and flush watermarks ("floors" in the code). The rules of
+// frame.c apply.
 //
 // Owns nothing.
 #include "wire/peer/frame_inside.h"

@@ -1,4 +1,4 @@
-// Shared by frame.c, frame_elder.c and frame_entropy.c.
+// Internal declarations shared by frame.c, frame_elder.c, frame_entropy.c and frame_flush.c.
 #ifndef GR_WIRE_FRAME_INSIDE_H
 #define GR_WIRE_FRAME_INSIDE_H
 

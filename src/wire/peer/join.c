@@ -1,6 +1,7 @@
-// Tokens, and the two messages of joining; see join.h.
+// Join tokens and the two messages of the join protocol. See join.h.
 //
-//   join-1  A request has a fixed size. Nothing of an answer is believed before its proof.
+//   join-1  A request has a fixed size. No data in a response is trusted until its proof is
+//       verified.
 //
 // Owns nothing.
 #include "wire/peer/join.h"

@@ -1,11 +1,13 @@
-// How a node without a certificate is let in (docs/PROTOCOL.md, "Joining").
+// The join protocol, which admits a node that has no certificate yet
+// (docs/internals/peer-protocol.md, "Joining").
 //
-//      newcomer                            member, at its port for peers, within TLS
-//      its name, a proof of a key  ---->
-//                                  <----   a proof of the same key, the cluster file, the CA and the users;
-//                                          or a sentence why not
+//      joining node                        member, on its peer port, over TLS
+//      its name, proof of a key    ---->
+//                                  <----   proof of the same key, the cluster file, the CA and
+//                                          the users; or the reason for rejection
 //
-// The key is a token's secret, or the cluster's. A proof holds for one connection only, so nobody can stand between.
+// The key is the secret of a join token or the cluster secret. A proof is valid for one connection
+// only, which prevents man-in-the-middle attacks.
 #ifndef GR_WIRE_JOIN_H
 #define GR_WIRE_JOIN_H
 
