@@ -1,17 +1,18 @@
-// The Redis face: what is not offered, and why.
+// Unsupported Redis commands and the reason for each.
 //
-// Redis keeps one copy of a key in one place at a time; Gramme keeps N and never refuses a write.
-// So some of Redis' promises cannot be kept, and an answer that looks like success would be a lie.
-// The error says in one sentence what would go wrong and what to do instead.
+// Redis keeps one authoritative copy of a key. Gramme keeps N replicas and is designed to stay
+// writable, so it cannot provide some of Redis' guarantees, and a success reply would be
+// misleading. Each error states what would go wrong and what to use instead.
 //
-// Source: redis.io/commands (the list); Dynamo §2.3, §4.4 (why an always writable store cannot).
+// Source: redis.io/commands (the list); Dynamo §2.3, §4.4 (the limits of an always-writable store).
 //
-//   redis_refuse-1  A command that redis_table.c has is not here (asserted by the test).
-//   redis_refuse-2  Clients send what relies on a word before they have read its answer. So where a database is refused, commands
-//       on keys are refused too, until the client selects another; and where a WATCH is, its batch (redis_batch-1).
-//       After any other word they mean the same as without it: ASKING chooses among nodes that all serve, HELLO
-//       leaves the protocol as it was, AUTH the user, CLIENT REPLY whether there are replies, and
-//       a refused SUBSCRIBE brings no messages.
+//   redis_refuse-1  No command in redis_table.c is listed here. The unit test asserts this.
+//   redis_refuse-2  Clients pipeline commands that depend on an earlier command before they read
+//       its reply. After a rejected SELECT, commands on keys are therefore rejected too, until the
+//       client selects another database. A rejected WATCH aborts its MULTI/EXEC block
+//       (redis_batch-1). No other rejection changes the meaning of later commands: ASKING chooses
+//       among nodes that all serve the key; a rejected HELLO, AUTH or CLIENT REPLY leaves the
+//       protocol, user or reply mode unchanged; and a rejected SUBSCRIBE delivers no messages.
 //
 // Owns nothing.
 #include <stdio.h>
@@ -19,50 +20,62 @@
 #include "redis/redis_inside.h"
 
 const struct gr_redis_group gr_redis_refused[] = {
-    {"a library of functions would have to be the same on all nodes; use EVAL",
+    {"function libraries would have to be identical on all nodes; use EVAL",
         " fcall fcall_ro function "},
-    {"a script holds up nobody and ends by itself at its bounds; redis.log shows what it does",
+    {"scripts do not block the node and are terminated at their resource limits; use "
+     "redis.log for debugging",
         " script|kill script|debug "},
-    {"messages are not kept and a split network would drop them; use a broker",
+    {"Pub/Sub messages are not stored, so a network partition would drop them; use a "
+     "message broker",
         " subscribe unsubscribe psubscribe punsubscribe ssubscribe sunsubscribe publish spublish pubsub "},
-    {"two sides of a split network would each have their own order of a list; use a hash or a set, or a broker for queues",
+    {"each side of a network partition would order a list differently; use a hash or a "
+     "set, or a message broker for queues",
         " lpush rpush lpushx rpushx lpop rpop llen lrange lindex lset lrem ltrim linsert lpos lmove lmpop rpoplpush "},
-    {"two sides of a split network would both hand out what is waited for; use a broker",
+    {"both sides of a network partition could deliver the same element; use a message "
+     "broker",
         " blpop brpop blmove blmpop brpoplpush bzpopmin bzpopmax bzmpop "},
-    {"ranks need one order of all writes; keep scores in a hash (HSET, HINCRBY) and sort in the client",
+    {"ranks need a total order of writes; store scores in a hash (HSET, HINCRBY) and sort "
+     "in the client",
         " zadd zrem zscore zmscore zincrby zcard zcount zrange zrangestore zrangebyscore zrevrangebyscore zrangebylex zrevrangebylex zrevrange zrank zrevrank zremrangebyrank zremrangebyscore zremrangebylex zlexcount zpopmin zpopmax zmpop zrandmember zunion zunionstore zinter zinterstore zintercard zdiff zdiffstore zscan geoadd geodist geohash geopos geosearch geosearchstore georadius georadius_ro georadiusbymember georadiusbymember_ro sort sort_ro "},
-    {"a stream needs one order of all writes; use a broker or a log",
+    {"streams need a total order of writes; use a message broker or a log service",
         " xadd xread xreadgroup xrange xrevrange xlen xdel xtrim xack xclaim xautoclaim xgroup xinfo xpending xsetid "},
-    {"bits of a string that two sides change would not merge; use a set, or counters in a hash",
+    {"concurrent changes to the bits of a string cannot be merged; use a set, or counters "
+     "in a hash",
         " getbit setbit bitcount bitpos bitop bitfield bitfield_ro pfadd pfcount pfmerge pfdebug pfselftest "},
-    {"two keys live on different nodes and cannot be read or changed together; read with one command and write with another",
+    {"keys on different nodes cannot be read or changed atomically; use separate read and "
+     "write commands",
         " copy move migrate smove sinterstore sunionstore sdiffstore lcs "},
-    {"the keys of two databases live on all nodes and cannot change places at once; let clients SELECT the other one",
+    {"databases are spread over all nodes and cannot be swapped atomically; have clients "
+     "SELECT the other database",
         " swapdb "},
-    {"nobody notes when a key is read, and nothing is evicted; give keys an end with EXPIRE",
+    {"key accesses are not tracked and keys are never evicted; set a TTL with EXPIRE",
         " object|idletime object|freq "},
-    {"a node sees only its own clients, and holds none of them up; end the client, or stop the node",
+    {"a node sees only its own clients and does not pause them; stop the client or the "
+     "node",
         " client|kill client|pause client|unpause client|unblock client|no-evict "},
-    {"a record has siblings and a context that Redis' format cannot say; use GR.GET and GR.PUT",
+    {"Redis' serialization format cannot represent siblings and contexts; use GR.GET and "
+     "GR.PUT",
         " dump restore restore-asking "},
-    {"it belongs to the port for cluster clients, which this version does not have; "
-     "any node serves any key, see GR.WHERE",
+    {"Gramme does not implement Redis Cluster mode; use a standalone client with any "
+     "node, and GR.WHERE to find the owners of a key",
         " cluster asking "},
-    {"a node's settings stand in its file and are read when it starts, see `gramme config show`; "
-     "GR.CLUSTER SET changes those of the whole cluster",
+    {"a node reads its configuration file at startup (see `gramme config show`); use "
+     "GR.CLUSTER SET for cluster-wide settings",
         " config|set config|rewrite "},
-    {"nobody would tell the client what others change, and what it keeps would stay old",
+    {"invalidation messages are not sent, so a client-side cache would become stale",
         " client|tracking client|caching client|getredir client|trackinginfo "},
-    {"each node shows how it is in INFO, and `gramme status` all of them",
+    {"use INFO for the state and metrics of one node, or `gramme status` for the cluster",
         " latency slowlog memory debug monitor role lolwut config|resetstat "},
-    {"there is no file of users: every node keeps them as soon as they change",
+    {"there is no ACL file; every node persists changes to users automatically",
         " acl|load acl|save "},
-    {"a node ends when its process is told to, by SIGTERM; in a demo by `gramme demo stop`",
+    {"send SIGTERM to the node's process, or use `gramme demo stop` in a demo cluster",
         " shutdown "},
-    {"every node is alike and keeps its data itself; see `gramme help`",
-        " save bgsave bgrewriteaof lastsave replicaof slaveof replconf sync "
-        "psync failover module "},
-    {"COMMAND GETKEYS names the keys, and COMMAND INFO how they are used",
+    {"writes are persisted continuously. See docs/backup.md",
+        " save bgsave bgrewriteaof lastsave "},
+    {"there are no primaries, and replication is automatic. See docs/membership.md",
+        " replicaof slaveof replconf sync psync failover "},
+    {"Gramme cannot load Redis modules", " module "},
+    {"use COMMAND GETKEYS for the keys and COMMAND INFO for their flags",
         " command|getkeysandflags "},
     {NULL, NULL},
 };
@@ -102,6 +115,7 @@ void gr_redis_follow(struct gr_redis *session, struct gr_redis_command *cmd)
     if (session->unselected[0] != 0 && !cmd->failed &&
         (cmd->spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE | GR_REDIS_CONDITION)))
         gr_redis_fail(cmd,
-            "ERR this was not done: database %s was selected, which was refused; SELECT 0 goes on",
+            "ERR command not executed: the preceding SELECT %s failed; select a valid database, "
+            "such as SELECT 0, to continue",
             session->unselected);
 }

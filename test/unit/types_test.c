@@ -1,9 +1,10 @@
-// Counters, hashes and sets on three nodes: what commands do beside each other, and each rule that it takes.
+// Tests of counters, hashes and sets on three nodes: the results of concurrent commands, and each
+// rule they rely on.
 #include <stdio.h>
 
 #include "test/trio.h"
 
-// The table of docs/types.md: before; at A; then at B, who is cut off from A; afterwards.
+// The table of docs/conflicts.md: before; at A; then at B, who is cut off from A; afterwards.
 static void both_sides(void)
 {
     static const char *const table[][5] = {

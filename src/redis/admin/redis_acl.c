@@ -1,12 +1,13 @@
-// The Redis face: ACL. The host keeps the users, for the whole cluster.
+// The ACL command. The host stores users for the whole cluster.
 //
-// Source: redis.io/commands/acl; texts as redis-server 7.0 has them.
+// Source: redis.io/commands/acl. Error texts match redis-server 7.0.
 //
-//   redis_acl-1  SETUSER changes a copy, which takes the user's place only if every rule was good.
-//   redis_acl-2  What is shown of a password is its slow hash. `#` and `!` take the SHA-256 of a password, as in Redis,
-//       or a hash that the user is shown to have.
+//   redis_acl-1  SETUSER modifies a copy of the user. The copy replaces the user only if every rule
+//       is valid.
+//   redis_acl-2  Replies show a password only as its slow hash. The `#` and `!` rules accept the
+//       SHA-256 of a password, as in Redis, or one of the hashes shown for that user.
 //
-// Owns nothing. Bounds: RULES_BYTES_MAX and HASHES_MAX of a SETUSER.
+// Owns nothing. Limits: RULES_BYTES_MAX and HASHES_MAX per SETUSER.
 #include <openssl/rand.h>
 
 #include "redis/redis_inside.h"
@@ -115,8 +116,7 @@ GR_REDIS_PREPARE(acl_setuser)
     else if (gr_redis_has_space(cmd->arg[2]))
         gr_redis_fail(cmd, "ERR Usernames can't contain spaces or null characters");
     else if (bytes > RULES_BYTES_MAX || hashes > HASHES_MAX)
-        gr_redis_fail(cmd,
-            "ERR ACL SETUSER takes at most %d KiB of rules, %d of them with passwords",
+        gr_redis_fail(cmd, "ERR ACL SETUSER accepts at most %d KiB of rules and %d password rules",
             RULES_BYTES_MAX >> 10, HASHES_MAX);
 }
 
@@ -145,10 +145,12 @@ GR_REDIS_RUN(acl_setuser)
         gr_writer_clear(&value);
         gr_user_encode(&value, &user);
         if (value.bad)
-            gr_redis_fail(cmd, "ERR a user has at most %d KiB of rules", GR_USER_BYTES_MAX >> 10);
+            gr_redis_fail(
+                cmd, "ERR the user's rules exceed the limit of %d KiB", GR_USER_BYTES_MAX >> 10);
         else if (!session->host.guard->has_room(session->host.host, user.name))
             gr_redis_fail(cmd,
-                "ERR a cluster has at most %d names of users, deleted ones included; use one of these again",
+                "ERR the cluster has reached the limit of %d usernames, including deleted users; "
+                "reuse one of these names",
                 GR_USERS_MAX);
         else
             keep(session, cmd, &user.name, 1, gr_writer_bytes(&value));
