@@ -176,7 +176,7 @@ enum gramme_outcome gr_client_connect(struct gramme *client)
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *list = NULL;
     int code = getaddrinfo(client->host, client->port, &hints, &list);
     if (code != 0)
-        return gr_client_fail(client, GRAMME_REJECTED, "UNREACHABLE", "%s cannot be looked up: %s",
+        return gr_client_fail(client, GRAMME_REJECTED, "UNREACHABLE", "cannot resolve %s: %s",
             client->address, gai_strerror(code));
     int64_t deadline_ms = now_ms() + client->timeout_ms;
     int error = 0;
@@ -254,15 +254,15 @@ enum gramme_outcome gr_client_exchange(
         return GRAMME_OK;
     if (unsent != 0)
         return gr_client_fail(client, GRAMME_REJECTED, "UNREACHABLE",
-            "%s took only a part of the request: %s", client->address, strerror(unsent));
+            "could not send the whole request to %s: %s", client->address, strerror(unsent));
     if (error == EPROTO)
         return gr_client_fail(client, GRAMME_INDETERMINATE, "PROTOCOL",
-            "%s does not answer as a Redis server does: %s", client->address,
+            "%s sent an invalid Redis protocol reply: %s", client->address,
             broken != NULL ? broken : "more replies than requests");
     if (error == ETIMEDOUT)
         return gr_client_fail(client, GRAMME_INDETERMINATE, "LOST",
             "no answer from %s within %d ms", client->address, client->timeout_ms);
     return gr_client_fail(client, GRAMME_INDETERMINATE, "LOST",
-        "the connection to %s ended before the answer: %s", client->address,
+        "the connection to %s was lost before the reply: %s", client->address,
         error == EPIPE ? "closed by the node" : strerror(error));
 }

@@ -6,7 +6,7 @@
 
 void gr_hook_panic(const char *file, int line, const char *what)
 {
-    fprintf(stderr, "libgramme: stopped at %s:%d: %s\n", file, line, what);
+    fprintf(stderr, "libgramme: fatal error at %s:%d: %s\n", file, line, what);
     abort();
 }
 

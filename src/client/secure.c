@@ -1,4 +1,4 @@
-// Whom a client trusts, and who it says that it is.
+// TLS and authentication for libgramme: the CAs that a client trusts, and its login credentials.
 #include "client/inside.h"
 
 static void forget_login(struct gramme *client)
@@ -46,8 +46,8 @@ enum gramme_outcome gramme_use_tls(struct gramme *client, const char *ca_file)
                         : SSL_CTX_set_default_verify_paths(client->context))
         return GRAMME_OK;
     return gr_client_fail(client, GRAMME_REJECTED, "TLS",
-        "%s cannot be used as certificates in PEM: %s",
-        ca_file != NULL ? ca_file : "the system's CAs", gr_tls_reason());
+        "cannot load PEM certificates from %s: %s", ca_file != NULL ? ca_file : "the system's CAs",
+        gr_tls_reason());
 }
 
 void gr_client_tls_begin(struct gramme *client)
