@@ -4,6 +4,8 @@ gr_shell_sources = files(
     'clients/face.c',
     'config/cluster.c',
     'config/config.c',
+    'config/config_doc.c',
+    'config/config_text.c',
     'config/datadir.c',
     'lua/script.c',
     'lua/script_box.c',

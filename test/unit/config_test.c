@@ -9,7 +9,10 @@
 
 #include <cmocka.h>
 
+#include "shell/config/cluster.h"
 #include "shell/config/config.h"
+#include "shell/config/config_doc.h"
+#include "wire/peer/agreed.h"
 
 static struct gr_config config;
 static char why[GR_WHY_BYTES];
@@ -179,7 +182,7 @@ static void test_refused(void **state)
             fail_msg("%s = %s was taken", bad[i][0], bad[i][1]);
         assert_memory_equal(&before, &config, sizeof(config));
         expect_why("test: ");
-        expect_why("allowed is ");
+        expect_why("is invalid; expected ");
     }
 }
 
@@ -188,7 +191,7 @@ static void test_errors_name_the_line(void **state)
     (void)state;
     assert_int_equal(read_text("name = a\n\ncahce = 64mb\n"), GR_ERR_INVALID);
     expect_why(path);
-    expect_why(":3: there is no setting \"cahce\"");
+    expect_why(":3: unknown setting \"cahce\"");
     expect_why("cache");
 
     assert_int_equal(read_text("cache = 64mb\nname = a\ncache = 32mb\n"), GR_ERR_INVALID);
@@ -198,7 +201,7 @@ static void test_errors_name_the_line(void **state)
     expect_why(":1: \"name n1\" is no `key = value` line");
 
     assert_int_equal(read_text("read_timeout = soon\n"), GR_ERR_INVALID);
-    expect_why("allowed is a time from 1ms to 1m");
+    expect_why("expected a duration from 1ms to 1m");
 
     gr_config_init(&config);
     assert_int_equal(
@@ -285,7 +288,7 @@ static void test_frames_left_behind(void **state)
     assert_int_equal(gr_config_number(&config, GR_SETTING_FRAME_VERSION), 4);
     assert_string_equal(gr_config_text(&config, GR_SETTING_FRAME_VERSION), "4");
     assert_non_null(strstr(config.raised, path));
-    assert_non_null(strstr(config.raised, ":2: frame_version = 3 is taken as 4"));
+    assert_non_null(strstr(config.raised, ":2: frame_version = 3 is treated as 4"));
     const char *const later[] = {"GRAMME_FRAME_VERSION=5", NULL};
     assert_int_equal(gr_config_read_environment(&config, words(later), why, sizeof(why)), GR_OK);
     assert_int_equal(gr_config_number(&config, GR_SETTING_FRAME_VERSION), 5);
@@ -295,7 +298,7 @@ static void test_frames_left_behind(void **state)
         assert_int_equal(
             gr_config_set(&config, "frame_version", never[i], "--frame-version", why, sizeof(why)),
             GR_ERR_INVALID);
-        expect_why("a whole number from 4 to 5");
+        expect_why("an integer from 4 to 5");
     }
 }
 
@@ -337,7 +340,7 @@ static void test_flags(void **state)
     const char *const word[] = {"cache"};
     assert_int_equal(
         gr_config_read_flags(&config, 1, words(word), why, sizeof(why)), GR_ERR_INVALID);
-    expect_why("\"cache\" is not understood");
+    expect_why("unexpected argument \"cache\"");
     const char *const lonely[] = {"--cache"};
     assert_int_equal(
         gr_config_read_flags(&config, 1, words(lonely), why, sizeof(why)), GR_ERR_INVALID);
@@ -345,7 +348,7 @@ static void test_flags(void **state)
     const char *const unknown[] = {"--frobnicate"};
     assert_int_equal(
         gr_config_read_flags(&config, 1, words(unknown), why, sizeof(why)), GR_ERR_INVALID);
-    expect_why("there is no setting \"frobnicate\"");
+    expect_why("unknown setting \"frobnicate\"");
 }
 
 static void test_rising_order(void **state)
@@ -372,6 +375,54 @@ static void test_rising_order(void **state)
     unlink(path);
 }
 
+static bool find_doc(enum gr_config_scope scope, const char *name, struct gr_config_doc *ret)
+{
+    for (int i = 0; gr_config_doc(scope, i, ret); i++)
+        if (strcmp(ret->name, name) == 0)
+            return true;
+    return false;
+}
+
+// config_doc-1
+static void test_every_setting_is_documented(void **state)
+{
+    (void)state;
+    struct gr_config_doc doc;
+    for (int i = 0; i < GR_SETTING_COUNT; i++) {
+        const struct gr_setting_info *info = gr_setting_info((enum gr_setting)i);
+        assert_true(find_doc(GR_CONFIG_SCOPE_NODE, info->name, &doc));
+        assert_non_null(strstr(doc.initial, info->initial));
+    }
+    assert_true(find_doc(GR_CONFIG_SCOPE_CLUSTER, "n", &doc));
+    for (enum gr_agreed_key key = GR_AGREED_R; key < GR_AGREED_KEYS; key++)
+        assert_true(find_doc(GR_CONFIG_SCOPE_CLUSTER, gr_agreed_name(key), &doc));
+}
+
+static void test_every_cluster_file_key_is_documented(void **state)
+{
+    (void)state;
+    struct gr_card member = {.name = "n1", .host = "h1", .peer = "h1:7390", .resp = "h1:7379"};
+    struct gr_cluster cluster;
+    struct gr_writer out;
+    gr_cluster_make(&cluster, 8, 1, 1, 1, &member, 1);
+    gr_writer_init(&out, GR_CLUSTER_FILE_BYTES_MAX);
+    gr_cluster_print(&out, &cluster);
+    gr_write_u8(&out, 0);
+    struct gr_config_doc doc;
+    int keys = 0;
+    for (char *rest = (char *)out.data, *line; (line = strsep(&rest, "\n")) != NULL;) {
+        if (line[0] == '#' || line[0] == '\0')
+            continue;
+        line[strcspn(line, " ")] = '\0';
+        if (!find_doc(GR_CONFIG_SCOPE_FILE, line, &doc))
+            fail_msg("the key %s is not documented", line);
+        keys++;
+    }
+    assert_false(gr_config_doc(GR_CONFIG_SCOPE_FILE, keys, &doc));
+    gr_writer_deinit(&out);
+    gr_cluster_deinit(&cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -386,6 +437,8 @@ int main(void)
         cmocka_unit_test(test_frames_left_behind),
         cmocka_unit_test(test_flags),
         cmocka_unit_test(test_rising_order),
+        cmocka_unit_test(test_every_setting_is_documented),
+        cmocka_unit_test(test_every_cluster_file_key_is_documented),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

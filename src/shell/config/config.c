@@ -87,8 +87,7 @@ static bool parse_number(const char *text, const struct unit *units, int64_t *re
     return true;
 }
 
-// The largest unit that divides the number.
-static void format_number(int64_t number, enum gr_config_kind kind, char *ret, size_t size)
+void gr_config_format(int64_t number, enum gr_config_kind kind, char *ret, size_t size)
 {
     const struct unit *unit = kind == GR_CONFIG_SIZE ? sizes : spans;
     if (kind == GR_CONFIG_COUNT) {
@@ -173,12 +172,11 @@ static bool are_hosts(const char *text)
     return all;
 }
 
-// Says what is allowed; called when it is not what was found.
-static void say_allowed(const struct gr_setting_info *info, char *ret, size_t size)
+void gr_config_allowed(const struct gr_setting_info *info, char *ret, size_t size)
 {
     char least[32], most[32];
-    format_number(info->least, info->kind, least, sizeof(least));
-    format_number(info->most, info->kind, most, sizeof(most));
+    gr_config_format(info->least, info->kind, least, sizeof(least));
+    gr_config_format(info->most, info->kind, most, sizeof(most));
     switch (info->kind) {
     case GR_CONFIG_FLAG:
         snprintf(ret, size, "yes or no");
@@ -187,32 +185,33 @@ static void say_allowed(const struct gr_setting_info *info, char *ret, size_t si
         snprintf(ret, size, "one of: %s", info->choices);
         break;
     case GR_CONFIG_COUNT:
-        snprintf(ret, size, "a whole number from %s to %s", least, most);
+        snprintf(ret, size, "an integer from %s to %s", least, most);
         break;
     case GR_CONFIG_SIZE:
-        snprintf(ret, size, "a size from %s to %s, like 64mb (b, kb, mb, gb, tb)", least, most);
+        snprintf(ret, size, "a size from %s to %s (units: b, kb, mb, gb, tb)", least, most);
         break;
     case GR_CONFIG_SPAN:
-        snprintf(ret, size, "a time from %s to %s, like 500ms (ms, s, m, h)", least, most);
+        snprintf(ret, size, "a duration from %s to %s (units: ms, s, m, h)", least, most);
         break;
     case GR_CONFIG_LISTEN:
-        snprintf(ret, size, "an address like 127.0.0.1:7379 or [::1]:7379");
+        snprintf(ret, size, "an address such as 127.0.0.1:7379 or [::1]:7379");
         break;
     case GR_CONFIG_PLACES:
         snprintf(ret, size,
-            "an address like 127.0.0.1:7390, or several with commas between, or a whole token");
+            "a complete join token, or comma-separated addresses such as 127.0.0.1:7390");
         break;
     case GR_CONFIG_HOSTS:
         snprintf(ret, size,
-            "names or addresses without a port, with commas between, %d bytes at most",
+            "comma-separated host names or IP addresses without ports, at most %d bytes",
             GR_CONFIG_HOSTS_BYTES_MAX);
         break;
     case GR_CONFIG_WORD:
         snprintf(
-            ret, size, "a word of at most %d printable letters, without spaces", GR_NAME_BYTES_MAX);
+            ret, size, "at most %d printable ASCII characters, without spaces", GR_NAME_BYTES_MAX);
         break;
     case GR_CONFIG_PATH:
-        snprintf(ret, size, "a path of at most %d bytes, where ~ and $ mean nothing",
+        snprintf(ret, size,
+            "a path of at most %d bytes that does not start with ~ or $ (they are not expanded)",
             GR_CONFIG_TEXT_MAX - 1);
         break;
     }
@@ -270,7 +269,7 @@ static enum gr_err say_unknown(const char *name, const char *origin, char *ret_w
     for (int i = 0; i < GR_SETTING_COUNT; i++)
         gr_guess_name(&guess, settings[i].name);
     bool like = guess.name != NULL;
-    snprintf(ret_why, why_size, "%.200s: there is no setting \"%.40s\"%s%s%s", origin, name,
+    snprintf(ret_why, why_size, "%.200s: unknown setting \"%.40s\"%s%s%s", origin, name,
         like ? "; did you mean " : "", like ? guess.name : "", like ? "?" : ".");
     return GR_ERR_INVALID;
 }
@@ -285,8 +284,8 @@ static const char *raise_frames(struct gr_config *config, const char *text, cons
         number >= GR_FRAME_VERSION_MIN)
         return text;
     snprintf(config->raised, sizeof(config->raised),
-        "%.200s: frame_version = %.60s is taken as %s, the lowest that this program speaks", origin,
-        text, lowest);
+        "%.200s: frame_version = %.60s is treated as %s, the lowest version this release supports",
+        origin, text, lowest);
     return lowest;
 }
 
@@ -301,9 +300,9 @@ enum gr_err gr_config_set(struct gr_config *config, const char *name, const char
     int64_t number = 0;
     if (!parse_value(&settings[setting], text, &number)) {
         char allowed[128];
-        say_allowed(&settings[setting], allowed, sizeof(allowed));
-        snprintf(ret_why, why_size, "%.200s: %s = \"%.60s\" is not understood; allowed is %s.",
-            origin, name, text, allowed);
+        gr_config_allowed(&settings[setting], allowed, sizeof(allowed));
+        snprintf(ret_why, why_size, "%.200s: %s = \"%.60s\" is invalid; expected %s.", origin, name,
+            text, allowed);
         return GR_ERR_INVALID;
     }
     struct gr_config_value *value = &config->value[setting];
@@ -353,7 +352,7 @@ enum gr_err gr_config_read_file(
         int setting = find_setting(lines.key);
         if (setting >= 0 && line_of[setting] != 0) {
             snprintf(ret_why, why_size,
-                "%.200s: %s is already set in line %d; keep one of the two.", lines.origin,
+                "%.200s: %s is already set in line %d; remove one of the two lines.", lines.origin,
                 lines.key, line_of[setting]);
             err = GR_ERR_INVALID;
             break;
@@ -419,7 +418,7 @@ static int take_flag(int argc, char *const *argv, char *ret_name, size_t name_si
     const char **ret_value, char *ret_why, size_t why_size)
 {
     if (strncmp(argv[0], "--", 2) != 0 || argv[0][2] == '\0') {
-        snprintf(ret_why, why_size, "\"%.60s\" is not understood; settings look like --key value.",
+        snprintf(ret_why, why_size, "unexpected argument \"%.60s\"; write settings as --key value.",
             argv[0]);
         return 0;
     }
@@ -443,7 +442,7 @@ static int take_flag(int argc, char *const *argv, char *ret_name, size_t name_si
         if (setting < 0 && strcmp(ret_name, "config") != 0)
             (void)say_unknown(ret_name, argv[0], ret_why, why_size);
         else
-            snprintf(ret_why, why_size, "%.60s needs a value after it.", argv[0]);
+            snprintf(ret_why, why_size, "%.60s needs a value.", argv[0]);
         return 0;
     }
     *ret_value = argv[1];
@@ -559,8 +558,8 @@ enum gr_err gr_config_check_address(
             !gr_address_is_any((const struct sockaddr *)&found.at[0])))
         return GR_OK;
     snprintf(ret_why, why_size,
-        "The others cannot reach this node at %.200s: "
-        "set %s to the address, of at most %d bytes, at which they can.",
+        "Other hosts cannot reach this node at %.200s: "
+        "set %s to a reachable address of at most %d bytes.",
         text, name, GR_NAME_BYTES_MAX);
     return GR_ERR_INVALID;
 }

@@ -23,70 +23,73 @@ enum gr_config_kind {
     GR_CONFIG_SPAN,   // milliseconds
 };
 
-// symbol, name, kind, default, least, most, choices, help
+// symbol, name, kind, default, least, most, choices, help. Each also needs an entry in config_text.c.
 #define GR_SETTINGS(X)                                                                             \
-    X(NAME, "name", WORD, "", 0, 0, "", "this node's name, its own in the cluster")                \
-    X(DATA, "data", PATH, "", 0, 0, "", "directory for this node's data")                          \
+    X(NAME, "name", WORD, "", 0, 0, "", "name of this node, unique in the cluster")                \
+    X(DATA, "data", PATH, "", 0, 0, "", "data directory of this node")                             \
     X(CLUSTER, "cluster", PATH, "", 0, 0, "",                                                      \
-        "the cluster file: founders, secret, replicas; by default in the data directory")          \
-    X(RESP, "resp", LISTEN, "127.0.0.1:7379", 0, 0, "", "address for Redis clients")               \
-    X(PEER, "peer", LISTEN, "127.0.0.1:7390", 0, 0, "", "address for the other nodes")             \
+        "path of the cluster file (default: in the data directory)")                               \
+    X(RESP, "resp", LISTEN, "127.0.0.1:7379", 0, 0, "", "listen address for Redis clients")        \
+    X(PEER, "peer", LISTEN, "127.0.0.1:7390", 0, 0, "", "listen address for other nodes")          \
     X(JOIN, "join", PLACES, "", 0, 0, "",                                                          \
-        "a token, or peer addresses of members with commas between: lets this node in")            \
-    X(HOST, "host", WORD, "", 0, 0, "", "machine that this node is on, if not this one's name")    \
-    X(RACK, "rack", WORD, "", 0, 0, "", "rack of its machine")                                     \
-    X(SITE, "site", WORD, "", 0, 0, "", "site of its rack")                                        \
-    X(WEIGHT, "weight", COUNT, "1", 1, 1000, "", "share of the data that it asks for")             \
+        "join token, or comma-separated peer addresses of members")                                \
+    X(HOST, "host", WORD, "", 0, 0, "",                                                            \
+        "host label for replica placement (default: the hostname)")                                \
+    X(RACK, "rack", WORD, "", 0, 0, "", "rack label for replica placement")                        \
+    X(SITE, "site", WORD, "", 0, 0, "", "data center or availability zone")                        \
+    X(WEIGHT, "weight", COUNT, "1", 1, 1000, "", "relative share of the partitions")               \
     X(ANNOUNCE_PEER, "announce_peer", LISTEN, "", 0, 0, "",                                        \
-        "where nodes reach it, if not at peer")                                                    \
+        "peer address advertised to other nodes")                                                  \
     X(ANNOUNCE_RESP, "announce_resp", LISTEN, "", 0, 0, "",                                        \
-        "where Redis clients reach it, if not at resp")                                            \
+        "client address advertised to other nodes and tools")                                      \
     X(ENGINE, "engine", CHOICE, "rocksdb", 0, 0, "rocksdb memory", "storage engine")               \
     X(INSECURE, "insecure", FLAG, "no", 0, 1, "",                                                  \
-        "serve beyond loopback without TLS and passwords")                                         \
+        "allow remote connections without TLS or a password")                                      \
     X(TLS, "tls", CHOICE, "auto", 0, 0, "auto optional required off",                              \
-        "plain text beside TLS: on loopback (auto), anywhere (optional), nowhere (required)")      \
-    X(TLS_CERT, "tls_cert", PATH, "", 0, 0, "",                                                    \
-        "this node's certificate, if not of the cluster's CA")                                     \
-    X(TLS_KEY, "tls_key", PATH, "", 0, 0, "", "the key of tls_cert")                               \
-    X(TLS_CA, "tls_ca", PATH, "", 0, 0, "", "CAs of the other nodes' certificates")                \
+        "TLS mode: where plaintext connections are accepted")                                      \
+    X(TLS_CERT, "tls_cert", PATH, "", 0, 0, "", "node certificate from an external CA")            \
+    X(TLS_KEY, "tls_key", PATH, "", 0, 0, "", "private key for tls_cert")                          \
+    X(TLS_CA, "tls_ca", PATH, "", 0, 0, "", "CAs that issued the other nodes' certificates")       \
     X(TLS_NAMES, "tls_names", HOSTS, "", 0, 0, "",                                                 \
-        "more names for its certificate of the cluster's CA, as a load balancer's")                \
+        "additional names in the certificate issued by the cluster CA")                            \
     X(TLS_LIFETIME, "tls_lifetime", SPAN, "2160h", 5000, 31536000000, "",                          \
-        "of that certificate, which is renewed after a third")                                     \
-    X(AUDIT_LOG, "audit_log", PATH, "", 0, 0, "",                                                  \
-        "a file that also gets the audit, as JSON lines")                                          \
-    X(MAXCLIENTS, "maxclients", COUNT, "10000", 1, 1000000, "", "Redis connections at most")       \
-    X(CACHE, "cache", SIZE, "64mb", 1 << 20, (int64_t)1 << 40, "", "block cache of the store")     \
+        "lifetime of the certificate issued by the cluster CA")                                    \
+    X(AUDIT_LOG, "audit_log", PATH, "", 0, 0, "", "file that receives audit events as JSON lines") \
+    X(MAXCLIENTS, "maxclients", COUNT, "10000", 1, 1000000, "",                                    \
+        "maximum number of client connections")                                                    \
+    X(CACHE, "cache", SIZE, "64mb", 1 << 20, (int64_t)1 << 40, "",                                 \
+        "size of the storage engine's block cache")                                                \
     X(HEADER_CACHE, "header_cache", SIZE, "128mb", 0, (int64_t)1 << 40, "",                        \
-        "what is remembered of keys, to spare reads; an eighth of the memory if that is more")     \
+        "size of the cache of key metadata and small values")                                      \
     X(READ_TIMEOUT, "read_timeout", SPAN, "500ms", 1, 60000, "",                                   \
-        "how long a read waits for R while no replica is heard")                                   \
+        "time a read waits for unresponsive replicas")                                             \
     X(WRITE_TIMEOUT, "write_timeout", SPAN, "2s", 1, 60000, "",                                    \
-        "how long a write waits for W while no replica is heard")                                  \
+        "time a write waits for unresponsive replicas")                                            \
     X(EXCHANGE_INTERVAL, "exchange_interval", SPAN, "10s", 10, 86400000, "",                       \
-        "how often a peer's clocks are compared with ours")                                        \
+        "interval between anti-entropy checks of each peer")                                       \
     X(EXCHANGE_GRACE, "exchange_grace", SPAN, "10s", 1, 86400000, "",                              \
-        "how long clocks may differ before keys are compared")                                     \
+        "time replicas may differ before anti-entropy repairs them")                               \
     X(SCRUB_INTERVAL, "scrub_interval", SPAN, "24h", 1000, 8640000000, "",                         \
-        "how long one round of re-reading and comparing everything takes")                         \
+        "duration of one full background scan for corruption")                                     \
     X(HORIZON_INTERVAL, "horizon_interval", SPAN, "10m", 1000, 86400000, "",                       \
-        "how often names of runs that are over leave the contexts of keys")                        \
-    X(REQUESTS_MAX, "requests_max", COUNT, "10000", 16, 1000000, "", "requests under way at most") \
+        "interval between prunings of old node incarnations from causal contexts")                 \
+    X(REQUESTS_MAX, "requests_max", COUNT, "10000", 16, 1000000, "",                               \
+        "maximum number of requests in flight")                                                    \
     X(MEMORY_MAX, "memory_max", SIZE, "256mb", 32 << 20, (int64_t)1 << 40, "",                     \
-        "memory that requests under way may take")                                                 \
+        "memory limit for requests in flight")                                                     \
     X(HINT_BYTES_MAX, "hint_bytes_max", SIZE, "1gb", 0, (int64_t)1 << 50, "",                      \
-        "hints kept for nodes that are away; over it others stand in")                             \
+        "maximum size of the hints stored for unreachable nodes")                                  \
     X(CLIENT_MEMORY, "client_memory", SIZE, "256mb", 64 << 20, (int64_t)1 << 40, "",               \
-        "memory for commands and replies on their way, all clients together")                      \
+        "memory limit for the command and reply buffers of all clients")                           \
     X(QUEUE_WAIT_MAX, "queue_wait_max", SPAN, "5s", 1, 60000, "",                                  \
-        "a request that waited longer to be begun is BUSY")                                        \
+        "maximum queueing time before a request fails with BUSY")                                  \
     X(BACKGROUND_TARGET, "background_target", SPAN, "50ms", 1, 60000, "",                          \
-        "p99 of requests above which background work yields")                                      \
+        "p99 request latency above which background work is throttled")                            \
     X(FRAME_VERSION, "frame_version", COUNT, "5", GR_FRAME_VERSION_MIN, GR_FRAME_VERSION, "",      \
-        "highest version of frames that it speaks to nodes")                                       \
-    X(LOG_LEVEL, "log_level", CHOICE, "info", 0, 0, "error warn info debug", "what is logged")     \
-    X(DEMO, "demo", FLAG, "no", 0, 1, "", "let GR.LINK cut and heal links")
+        "highest peer protocol version that this node uses")                                       \
+    X(LOG_LEVEL, "log_level", CHOICE, "info", 0, 0, "error warn info debug",                       \
+        "minimum severity of log messages")                                                        \
+    X(DEMO, "demo", FLAG, "no", 0, 1, "", "enable GR.LINK, which simulates network partitions")
 
 enum gr_setting {
 #define X(symbol, name, kind, initial, least, most, choices, help) GR_SETTING_##symbol,
@@ -122,6 +125,10 @@ struct gr_config {
 };
 
 const struct gr_setting_info *gr_setting_info(enum gr_setting setting);
+// Describes the values that a setting accepts, such as "an integer from 1 to 1000".
+void gr_config_allowed(const struct gr_setting_info *info, char *ret, size_t size);
+// Formats a COUNT, SIZE or SPAN in the largest unit that divides it, such as "64mb".
+void gr_config_format(int64_t number, enum gr_config_kind kind, char *ret, size_t size);
 
 // Every setting at its default.
 void gr_config_init(struct gr_config *config);

@@ -1,0 +1,439 @@
+// Assembles the descriptions of all settings; see config_doc.h. The texts of the node settings are in
+// config_text.c.
+#include "shell/config/config_doc.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "shell/config/cluster.h"
+#include "shell/config/config_text.h"
+#include "wire/peer/agreed.h"
+
+static const struct {
+    const char *title, *intro;
+} scopes[GR_CONFIG_SCOPE_COUNT] = {
+    [GR_CONFIG_SCOPE_NODE] = {"Node settings",
+        "Node settings apply to one node and are read at startup, so a change requires a "
+        "restart. They come from three sources. Each source overrides those before it:\n\n"
+        "- The configuration file that `--config` or `GRAMME_CONFIG` names. There is no "
+        "default file. Example: `read_timeout = 1s`.\n"
+        "- Environment variables: `GRAMME_` followed by the name in upper case. Example: "
+        "`GRAMME_READ_TIMEOUT=1s`.\n"
+        "- Flags of `gramme server`. Example: `--read-timeout 1s` or `--read_timeout=1s`.\n\n"
+        "`gramme config show`, given the same file, variables and flags, prints every value "
+        "and its origin. An unknown name in the file or in a flag is an error. An unknown "
+        "`GRAMME_` variable is ignored with a warning, because Kubernetes and Docker define "
+        "such variables for a service named `gramme`.\n\n"
+        "The file has one `key = value` line per setting, and a key can appear only once. "
+        "Empty lines and lines that start with `#` are ignored. Do not quote a value or put a "
+        "comment after it; both are errors. Keys are case-insensitive, and `-` is equivalent "
+        "to `_`. For example:\n\n"
+        "    # /etc/gramme/node.conf\n"
+        "    name = n1\n"
+        "    data = /var/lib/gramme\n"
+        "    cluster = /etc/gramme/cluster.conf\n\n"
+        "Values have the following syntax. Units, booleans and choices are case-insensitive.\n\n"
+        "- A size is an integer with the unit `b`, `kb`, `mb`, `gb` or `tb`. Each unit is "
+        "1024 times the previous one. Forms such as `64m` and `64MiB` are also accepted.\n"
+        "- A duration is an integer with the unit `ms`, `s`, `m` or `h`.\n"
+        "- A boolean is `yes` or `no`, `true` or `false`, `on` or `off`, or `1` or `0`. A "
+        "boolean flag without a value, such as `--insecure`, means `yes`.\n"
+        "- An address is `HOST:PORT`, with an IPv6 address in brackets. The port cannot be 0."},
+    [GR_CONFIG_SCOPE_CLUSTER] = {"Cluster-wide settings",
+        "Cluster-wide settings have the same value on every node. Change them through any "
+        "node:\n\n"
+        "    gramme cluster set durability interval\n"
+        "    gramme cluster settings\n\n"
+        "A change reaches all connected nodes within about a second, without a restart, and "
+        "is persistent. The exception is `n`, which is staged and needs a commit. A value set "
+        "this way overrides the cluster file, and the cluster file overrides the built-in "
+        "default. `gramme cluster settings` prints every value and its origin.\n\n"
+        "Sizes take the unit `b`, `kb` or `mb`, and durations `ms` or `s`, with no space "
+        "before the unit."},
+    [GR_CONFIG_SCOPE_FILE] = {"Cluster file",
+        "The cluster file defines the identity of the cluster, its initial members and its "
+        "initial settings. It must be the same on every node. It contains the cluster secret, "
+        "so give it mode 600. `gramme tls init` creates a file for a single-node cluster if "
+        "none exists, and a join token copies the file to a new node.\n\n"
+        "The syntax is the same as in the configuration file. Every key except `member` can "
+        "appear only once. This command creates the file for a three-node cluster:\n\n"
+        "    (umask 077; cat >/etc/gramme/cluster.conf) <<END\n"
+        "    format = 1\n"
+        "    cluster = $(openssl rand -hex 16)\n"
+        "    secret = $(openssl rand -hex 32)\n"
+        "    partitions = 1024\n"
+        "    n = 3\n"
+        "    r = 2\n"
+        "    w = 2\n"
+        "    member = n1 host1 10.0.0.1:7390 10.0.0.1:7379\n"
+        "    member = n2 host2 10.0.0.2:7390 10.0.0.2:7379\n"
+        "    member = n3 host3 10.0.0.3:7390 10.0.0.3:7379\n"
+        "    END"},
+};
+
+// ---- node settings ---------------------------------------------------------------------------
+
+static const char *type_of(enum gr_config_kind kind)
+{
+    switch (kind) {
+    case GR_CONFIG_PATH:
+        return "path";
+    case GR_CONFIG_WORD:
+        return "string";
+    case GR_CONFIG_LISTEN:
+        return "address";
+    case GR_CONFIG_PLACES:
+        return "token or address list";
+    case GR_CONFIG_HOSTS:
+        return "host list";
+    case GR_CONFIG_CHOICE:
+        return "choice";
+    case GR_CONFIG_FLAG:
+        return "boolean";
+    case GR_CONFIG_COUNT:
+        return "integer";
+    case GR_CONFIG_SIZE:
+        return "size";
+    case GR_CONFIG_SPAN:
+        return "duration";
+    }
+    gr_unreachable("kind of setting");
+}
+
+static struct gr_config_doc doc_of(const struct gr_config_text *text)
+{
+    struct gr_config_doc doc = {.name = text->name,
+        .type = text->type,
+        .effect = text->effect,
+        .when = text->when,
+        .page = text->page};
+    snprintf(doc.initial, sizeof doc.initial, "%s", text->initial != NULL ? text->initial : "none");
+    return doc;
+}
+
+static struct gr_config_doc describe_node(enum gr_setting setting)
+{
+    const struct gr_setting_info *info = gr_setting_info(setting);
+    const char *computed = gr_config_node_texts[setting].initial;
+    struct gr_config_doc doc = doc_of(&gr_config_node_texts[setting]);
+    doc.name = info->name;
+    doc.type = type_of(info->kind);
+    if (info->initial[0] != '\0')
+        snprintf(doc.initial, sizeof doc.initial, "`%s`%s%s", info->initial,
+            computed != NULL ? ", " : "", computed != NULL ? computed : "");
+    if (info->kind == GR_CONFIG_COUNT || info->kind == GR_CONFIG_SIZE ||
+        info->kind == GR_CONFIG_SPAN) {
+        char least[32], most[32];
+        gr_config_format(info->least, info->kind, least, sizeof least);
+        gr_config_format(info->most, info->kind, most, sizeof most);
+        snprintf(doc.allowed, sizeof doc.allowed, "`%s` to `%s`", least, most);
+    } else {
+        gr_config_allowed(info, doc.allowed, sizeof doc.allowed);
+    }
+    return doc;
+}
+
+// ---- cluster-wide settings -------------------------------------------------------------------
+
+// N belongs to the ring and has no gr_agreed_key. It takes the index that no key uses.
+enum { REPLICATION_FACTOR = 0 };
+_Static_assert(GR_AGREED_R == REPLICATION_FACTOR + 1, "the keys follow N");
+
+static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
+    [REPLICATION_FACTOR] =
+        {
+            .type = "integer",
+            .initial = "the value in the cluster file",
+            .effect = "The replication factor: the number of nodes that own each key. It cannot "
+                      "exceed the number of nodes that own data, and cannot be lower than `r` or "
+                      "`w`. Changing it moves data, so `gramme cluster set n` only stages the "
+                      "change. Apply it with `gramme cluster commit`.",
+            .when = "Raise it to tolerate more failures, and after adding nodes to a single-node "
+                    "cluster. Raise `r` and `w` immediately after the commit, so that R + W stays "
+                    "greater than N.\n\n"
+                    "After lowering it, lower `r` and `w` only when `gramme transfers` shows that "
+                    "rebalancing is complete. A large reduction therefore takes several steps: to "
+                    "go from 5 to 1, go to 3 first.",
+            .page = "membership.md",
+        },
+    [GR_AGREED_R] =
+        {
+            .type = "quorum",
+            .initial = "the value in the cluster file",
+            .effect = "The read quorum: the number of replicas that must answer a read, unless "
+                      "the request specifies its own. `local` requires a majority of the key's "
+                      "owners at the site of the node that received the request. `each` requires "
+                      "a majority at every site that has owners.\n\n"
+                      "If R + W is greater than N, a read overlaps every acknowledged write as "
+                      "long as only owners take part. Quorums are sloppy: fallback nodes count "
+                      "while owners are unreachable, so a read can then miss an acknowledged "
+                      "write.",
+            .when = "Lower it for lower read latency and higher availability, at the cost of "
+                    "stale reads. Use `local` to avoid waiting for other sites.\n\n"
+                    "If you raise `w` and lower `r`, reads can miss older writes until `gramme "
+                    "repair status` shows all partitions as whole.",
+            .page = "consistency.md",
+        },
+    [GR_AGREED_W] =
+        {
+            .type = "quorum",
+            .initial = "the value in the cluster file",
+            .effect = "The write quorum: the number of replicas that must acknowledge a write, "
+                      "unless the request specifies its own. Fallback nodes count toward it. "
+                      "`local` and `each` have the same meaning as for `r`; a fallback node then "
+                      "counts only at the site of the owner it replaces.",
+            .when = "Raise it to have more copies of a write before it is acknowledged. Lower it "
+                    "for lower write latency and higher availability.\n\n"
+                    "With `local`, both sides keep accepting writes when a site is cut off. With "
+                    "`each`, writes then fail. For either, give each site one more node than it "
+                    "has replicas, so that a local fallback node exists.",
+            .page = "consistency.md",
+        },
+    [GR_AGREED_DURABILITY] =
+        {
+            .type = "choice",
+            .effect = "Determines when a replica acknowledges a write.\n\n"
+                      "- `commit`: after it has synced the write to disk. An acknowledged write "
+                      "is on the disks of W replicas.\n"
+                      "- `interval`: after it has applied the write in memory. Replicas sync "
+                      "every `sync_interval`. An acknowledged write is lost if all replicas that "
+                      "have it crash within that time.\n"
+                      "- `buffered`: like `interval`, but the replica that coordinates the write "
+                      "syncs it first.\n\n"
+                      "A change applies to writes that are acknowledged after `gramme_durability` "
+                      "in `INFO` shows it on every node. A single write can require more, with "
+                      "the `DW` option of `GR.PUT` or a following `WAITAOF`.",
+            .when = "Use `interval` or `buffered` if write latency matters more than the most "
+                    "recent writes, as for a cache.",
+            .page = "consistency.md",
+        },
+    [GR_AGREED_SYNC_INTERVAL] =
+        {
+            .type = "duration",
+            .effect = "The longest time that a write waits for a disk sync when `durability` is "
+                      "`interval` or `buffered`. It has no effect with `commit`.",
+            .when = "Lower it to lose fewer writes in a crash. Raise it to sync less often.",
+            .page = "consistency.md",
+        },
+    [GR_AGREED_VALUE_MAX] =
+        {
+            .type = "size",
+            .effect = "The largest value that a client may write. Larger values that are already "
+                      "stored remain readable.",
+            .when = "Lower it to protect the cluster from applications that write unexpectedly "
+                    "large values.",
+            .page = "reference/limits.md",
+        },
+    [GR_AGREED_SIBLINGS_MAX] =
+        {
+            .type = "integer",
+            .effect = "The maximum number of siblings that a client's write may leave on a key. A "
+                      "write that would exceed it is rejected. Replication and repair never drop "
+                      "siblings, so a key can have more. Siblings that are already stored remain.",
+            .when = "Lower it to detect applications that write without a causal context and "
+                    "never resolve conflicts.",
+            .page = "conflicts.md",
+        },
+    [GR_AGREED_CONDITIONAL] =
+        {
+            .type = "choice",
+            .effect = "Controls conditional writes: `SET NX`, `SETNX`, `MSETNX`, `HSETNX`, "
+                      "`RENAMENX`, `WATCH` and Lua scripts.\n\n"
+                      "- `best-effort`: the condition is tested against a quorum read. Two "
+                      "concurrent conditional writes can both succeed if they use different nodes "
+                      "or different sides of a network partition.\n"
+                      "- `refuse`: these commands return an error and have no effect.",
+            .when = "Use `refuse` to prevent applications from relying on these commands for "
+                    "locks or uniqueness. Check your frameworks first: Django and redis-rack need "
+                    "them for sessions, and Laravel with phpredis treats the error as a rate "
+                    "limit that has not been reached.",
+            .page = "transactions.md",
+        },
+    [GR_AGREED_DATABASES] =
+        {
+            .type = "integer",
+            .effect = "The number of databases that `SELECT` accepts, numbered from 0. If you "
+                      "lower it, the keys in the higher databases remain stored until `FLUSHALL`.",
+            .when = "Raise it if applications use higher database numbers.",
+            .page = "transactions.md",
+        },
+};
+
+// The value that applies when neither the cluster file nor `gramme cluster set` gives one.
+static uint32_t built_in(enum gr_agreed_key key)
+{
+    switch (key) {
+    case GR_AGREED_DURABILITY:
+        return GR_DURABILITY_COMMIT;
+    case GR_AGREED_SYNC_INTERVAL:
+        return GR_SYNC_INTERVAL_MS_DEFAULT;
+    case GR_AGREED_VALUE_MAX:
+        return GR_VALUE_BYTES_MAX;
+    case GR_AGREED_SIBLINGS_MAX:
+        return GR_SIBLINGS_MAX;
+    case GR_AGREED_CONDITIONAL:
+        return 0;
+    case GR_AGREED_DATABASES:
+        return GR_DATABASES_DEFAULT;
+    case GR_AGREED_R:
+    case GR_AGREED_W:
+    case GR_AGREED_KEYS:
+        break;
+    }
+    gr_unreachable("a setting with a built-in default");
+}
+
+static struct gr_config_doc describe_cluster(int index)
+{
+    struct gr_config_doc doc = doc_of(&cluster_texts[index]);
+    if (index == REPLICATION_FACTOR) {
+        doc.name = "n";
+        snprintf(doc.allowed, sizeof doc.allowed, "`1` to `%d`", GR_REPLICAS_MAX);
+        return doc;
+    }
+    enum gr_agreed_key key = (enum gr_agreed_key)index;
+    doc.name = gr_agreed_name(key);
+    snprintf(doc.allowed, sizeof doc.allowed, "%s", gr_agreed_possible(key));
+    if (cluster_texts[index].initial == NULL) {
+        char value[GR_AGREED_TEXT];
+        gr_agreed_print(key, built_in(key), value);
+        snprintf(doc.initial, sizeof doc.initial, "`%s`", value);
+    }
+    return doc;
+}
+
+// ---- keys of the cluster file ----------------------------------------------------------------
+
+// These keys are followed by the cluster-wide settings from N to sync_interval.
+enum { KEY_FORMAT, KEY_CLUSTER, KEY_SECRET, KEY_PARTITIONS, KEY_MEMBER, KEY_COUNT };
+enum { FILE_KEYS = KEY_COUNT + GR_AGREED_SYNC_INTERVAL + 1 };
+
+static const struct gr_config_text file_texts[KEY_COUNT] = {
+    [KEY_FORMAT] =
+        {
+            .name = "format",
+            .type = "integer",
+            .initial = "none (required)",
+            .effect = "The version of the file format. A node refuses a file with a newer format "
+                      "than it supports.",
+            .when = "Never.",
+        },
+    [KEY_CLUSTER] =
+        {
+            .name = "cluster",
+            .type = "hexadecimal string",
+            .initial = "none (required)",
+            .effect = "The cluster ID. Generate it with `openssl rand -hex 16`. Nodes with "
+                      "different IDs do not connect to each other.",
+            .when = "Never. The data directory records the ID.",
+        },
+    [KEY_SECRET] =
+        {
+            .name = "secret",
+            .type = "hexadecimal string",
+            .initial = "none (required)",
+            .effect = "The shared secret with which nodes authenticate each other and sign causal "
+                      "contexts. Generate it with `openssl rand -hex 32`. Anyone who knows it can "
+                      "join the cluster.",
+            .when = "Choose it when you create the cluster. Nodes with different secrets do not "
+                    "connect to each other.",
+            .page = "security.md",
+        },
+    [KEY_PARTITIONS] =
+        {
+            .name = "partitions",
+            .type = "integer",
+            .initial = "none (required)",
+            .effect = "The number of partitions into which the key space is divided. A partition "
+                      "is the unit of placement, rebalancing and repair. `gramme tls init` and "
+                      "`gramme demo` use 1024.",
+            .when = "Choose it when you create the cluster; it cannot be changed later. More "
+                    "partitions per node spread the data more evenly.",
+            .page = "deployment.md",
+        },
+    [KEY_MEMBER] =
+        {
+            .name = "member",
+            .type = "list of fields",
+            .initial = "none (required)",
+            .effect = "Declares an initial member, with one line per node. The fields are the "
+                      "node's name, its host, its peer address and its client address. Names and "
+                      "peer addresses must be unique. There must be at least `n` members. The "
+                      "order of the lines determines the first ring and must be the same on every "
+                      "node. Nodes that join later are not listed.",
+            .when = "Update the line if the address of an initial member changes. Do not add, "
+                    "remove or reorder lines; change the membership with `gramme cluster` "
+                    "commands.",
+            .page = "membership.md",
+        },
+};
+
+static struct gr_config_doc describe_initial_value(int index)
+{
+    struct gr_config_doc doc = describe_cluster(index);
+    if (cluster_texts[index].initial != NULL)
+        snprintf(doc.initial, sizeof doc.initial, "none (required)");
+    doc.effect = "The initial value of the cluster-wide setting with the same name.";
+    if (index == GR_AGREED_DURABILITY)
+        doc.effect = "The initial value of the cluster-wide setting with the same name. Nodes "
+                     "whose files differ in this value do not connect to each other, unless it has "
+                     "been set with `gramme cluster set`.";
+    doc.when = "Choose it when you create the cluster. Afterwards, use `gramme cluster set`.";
+    doc.page = NULL;
+    return doc;
+}
+
+static struct gr_config_doc describe_file(int index)
+{
+    if (index >= KEY_COUNT)
+        return describe_initial_value(index - KEY_COUNT);
+    struct gr_config_doc doc = doc_of(&file_texts[index]);
+    size_t size = sizeof doc.allowed;
+    if (index == KEY_FORMAT)
+        snprintf(doc.allowed, size, "`1`");
+    else if (index == KEY_CLUSTER)
+        snprintf(doc.allowed, size, "%d hexadecimal digits", 2 * GR_CLUSTER_ID_BYTES);
+    else if (index == KEY_SECRET)
+        snprintf(doc.allowed, size, "%d hexadecimal digits", 2 * GR_CLUSTER_SECRET_BYTES);
+    else if (index == KEY_PARTITIONS)
+        snprintf(doc.allowed, size, "a power of two from `1` to `%d`", GR_PARTITIONS_MAX);
+    else if (index == KEY_MEMBER)
+        snprintf(doc.allowed, size,
+            "`NAME HOST PEER_ADDRESS CLIENT_ADDRESS [site=SITE] [rack=RACK] [weight=WEIGHT]`; "
+            "up to %d lines, %d bytes per name or address, and a weight from 1 to %d",
+            GR_MEMBERS_MAX, GR_NAME_BYTES_MAX, GR_WEIGHT_MAX);
+    return doc;
+}
+
+// ---- all scopes ------------------------------------------------------------------------------
+
+bool gr_config_doc(enum gr_config_scope scope, int index, struct gr_config_doc *ret)
+{
+    gr_assert(index >= 0);
+    if (scope == GR_CONFIG_SCOPE_NODE && index < GR_SETTING_COUNT)
+        *ret = describe_node((enum gr_setting)index);
+    else if (scope == GR_CONFIG_SCOPE_CLUSTER && index < GR_AGREED_KEYS)
+        *ret = describe_cluster(index);
+    else if (scope == GR_CONFIG_SCOPE_FILE && index < FILE_KEYS)
+        *ret = describe_file(index);
+    else
+        return false;
+    gr_assert(ret->name != NULL && ret->type != NULL && ret->allowed[0] != '\0');
+    gr_assert(ret->effect != NULL && ret->when != NULL); // config_doc-1
+    // A text that fills its buffer may have been truncated.
+    gr_assert(strlen(ret->initial) + 1 < sizeof ret->initial);
+    gr_assert(strlen(ret->allowed) + 1 < sizeof ret->allowed);
+    return true;
+}
+
+const char *gr_config_doc_title(enum gr_config_scope scope)
+{
+    gr_assert((unsigned)scope < GR_CONFIG_SCOPE_COUNT);
+    return scopes[scope].title;
+}
+
+const char *gr_config_doc_intro(enum gr_config_scope scope)
+{
+    gr_assert((unsigned)scope < GR_CONFIG_SCOPE_COUNT);
+    return scopes[scope].intro;
+}
