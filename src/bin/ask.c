@@ -49,27 +49,27 @@ int gr_ask_failed(
     bool login = is_word(client, "NOAUTH") || is_word(client, "WRONGPASS");
     if (login || is_word(client, "TLS") || is_word(client, "DENIED"))
         return gr_complain(GR_EXIT_ERROR,
-            "%s\n  %s; else they are those of %s (--credentials FILE; '' for none).",
-            is_word(client, "NOAUTH") ? "the node wants a user and a password" : error,
-            login ? "--user NAME and GRAMME_PASSWORD say who you are"
-                  : "--tls-ca FILE names the CAs to trust",
-            options->credentials != NULL ? options->credentials : "a file");
+            "%s\n  %s. The default comes from %s (--credentials FILE selects another file, '' none).",
+            is_word(client, "NOAUTH") ? "the node requires a user name and password" : error,
+            login ? "Log in with --user NAME and GRAMME_PASSWORD"
+                  : "Specify the CAs to trust with --tls-ca FILE",
+            options->credentials != NULL ? options->credentials : "the credentials file");
     if (is_word(client, "UNREACHABLE"))
         return gr_complain(GR_EXIT_UNREACHABLE,
-            "%s\n  No node answers there. `gramme demo` starts a cluster on this machine; "
-            "--at HOST:PORT names another node.",
+            "%s\n  Check that the node is running. Start a local cluster with `gramme demo`, "
+            "or select another node with --at HOST:PORT.",
             error);
     if (is_word(client, "LOST"))
         return gr_complain(GR_EXIT_UNREACHABLE, "%s%s", error,
             outcome == GRAMME_INDETERMINATE
-                ? "\n  A write may have happened: `gramme get` through another node (--at) tells."
-                : "\n  Ask another node with --at HOST:PORT.");
+                ? "\n  A write may have been applied. Check with `gramme get` on another node (--at)."
+                : "\n  Try another node with --at HOST:PORT.");
     if (is_word(client, "PROTOCOL"))
-        return gr_complain(
-            GR_EXIT_ERROR, "%s\n  Is that a Gramme node's port for Redis clients?", error);
+        return gr_complain(GR_EXIT_ERROR,
+            "%s\n  Check that the address is the client port of a Gramme node.", error);
     if (outcome == GRAMME_INDETERMINATE || is_word(client, "NOREPLICAS"))
         return gr_complain(GR_EXIT_QUORUM,
-            "%s\n  Some replicas may have it: it can become visible later. "
+            "%s\n  Some replicas may have applied the write, so it can become visible later. "
             "`gramme status --at %s` shows which nodes are down.",
             error, options->at);
     if (is_word(client, "TRYAGAIN"))
@@ -80,7 +80,7 @@ int gr_ask_failed(
         return gr_complain(GR_EXIT_ERROR, "%s\n  Nothing was changed; try again.", error);
     if (is_word(client, "BADCONTEXT"))
         return gr_complain(GR_EXIT_ERROR,
-            "%s\n  Nothing was changed. `gramme get -o json` gives a key's present context.",
+            "%s\n  Nothing was changed. `gramme get -o json` prints the key's current context.",
             error);
     return gr_complain(GR_EXIT_ERROR, "%s", error);
 }
@@ -221,7 +221,7 @@ int gr_ask_cluster(
     gramme_close(client);
     if (code == GR_EXIT_OK && *ret_count == 0)
         code = gr_complain(
-            GR_EXIT_ERROR, "%s is no Gramme node: its INFO names no members", options->at);
+            GR_EXIT_ERROR, "%s is not a Gramme node: its INFO reply lists no members", options->at);
     return code;
 }
 

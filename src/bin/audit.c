@@ -1,4 +1,4 @@
-// gramme audit: the events that each node keeps, as one list.
+// `gramme audit`: fetches the audit events of every node and prints them as one list, sorted by time.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -44,7 +44,7 @@ int gr_verb_audit(const struct gr_options *options, int argc, char **argv)
     uint64_t most = 0;
     int members = 0;
     if (!gr_text_parse_number(wanted, 1, INT32_MAX, &most))
-        return gr_complain(GR_EXIT_USAGE, "COUNT is a number from 1 on, not '%s'", wanted);
+        return gr_complain(GR_EXIT_USAGE, "COUNT must be a positive integer, not '%s'", wanted);
     int code = gr_ask_cluster(options, member, GR_MEMBERS_MAX, &members);
     if (code != GR_EXIT_OK)
         return code;
@@ -55,8 +55,8 @@ int gr_verb_audit(const struct gr_options *options, int argc, char **argv)
         client[m] = gr_ask_open_at(options, member[m].address);
         if (gr_ask(client[m], NULL, "HELLO", "3", NULL) != GRAMME_OK ||
             gr_ask(client[m], &reply, "GR.AUDIT", wanted, NULL) != GRAMME_OK) {
-            code = gr_complain(GR_EXIT_ERROR, "the events of %s are missing: %s", member[m].name,
-                gramme_error(client[m]));
+            code = gr_complain(GR_EXIT_ERROR, "cannot fetch the audit events of %s: %s",
+                member[m].name, gramme_error(client[m]));
             continue;
         }
         event = gr_hook_memory(event, (count + reply->count + 1) * sizeof *event);

@@ -83,10 +83,11 @@ int gr_verb_cluster_show(const struct gr_options *options, int argc, char **argv
             (long long)gr_ask_number(reply, "partitions"), (long long)gr_ask_number(reply, "n"));
         print_members(reply);
         if (staged != NULL && staged->kind == GRAMME_TEXT)
-            printf("staged: %s. `gramme cluster plan` shows what would come of it.\n",
+            printf("staged: %s. Review the changes with `gramme cluster plan`.\n",
                 (const char *)staged->text.data);
         else if (guests != NULL && guests->count > 0)
-            printf("Who owns none is let in by `gramme cluster join NODE`, or is leaving.\n");
+            printf("A node without partitions is waiting for `gramme cluster join NODE`, "
+                   "or is being decommissioned.\n");
     }
     gramme_close(client);
     return code;
@@ -144,7 +145,7 @@ int gr_verb_cluster_commit(const struct gr_options *options, int argc, char **ar
         gr_json_text(what);
         printf("}\n");
     } else if (code == GR_EXIT_OK) {
-        printf("Committed: %s. `gramme transfers --watch` shows how far it is.\n", what);
+        printf("Committed: %s. Follow the rebalancing with `gramme transfers --watch`.\n", what);
     }
     gramme_close(client);
     return code;
@@ -158,7 +159,7 @@ int gr_verb_cluster_cancel(const struct gr_options *options, int argc, char **ar
     struct gramme_bytes words[2] = {gramme_text("GR.CLUSTER"), gramme_text("CANCEL")};
     int code = tell(options, &client, 2, words);
     if (code == GR_EXIT_OK)
-        printf("%s\n", is_json(options) ? "{\"ok\": true}" : "Nothing is staged any more.");
+        printf("%s\n", is_json(options) ? "{\"ok\": true}" : "Staged changes discarded.");
     gramme_close(client);
     return code;
 }
@@ -195,11 +196,11 @@ static void print_parts(const struct gramme_reply *plan, const struct gramme_rep
     }
     gr_table_print(&table);
     const struct gramme_reply *keys = gr_ask_field(plan, "keys");
-    printf("%lld replicas of partitions move (%lld is the least that could be)",
+    printf("%lld partition replicas will move (the theoretical minimum is %lld)",
         (long long)gr_ask_number(plan, "moves"), (long long)gr_ask_number(plan, "ideal"));
     if (keys != NULL && keys->kind == GRAMME_INTEGER)
         printf(": about %s keys, %s.\n"
-               "That takes about %s, and up to %s where clients keep the nodes busy",
+               "Estimated time: %s, or up to %s under client load",
             gr_table_number(&table, keys->integer),
             bytes_text(&table, gr_ask_number(plan, "bytes")),
             gr_table_seconds(&table, gr_ask_number(plan, "seconds")),
@@ -227,7 +228,8 @@ static int show_plan(const struct gr_options *options, struct gramme *client)
     for (size_t i = 0; notes != NULL && i < notes->count; i++)
         printf("! %s.\n", (const char *)notes->item[i].text.data);
     if (members != NULL)
-        printf("`gramme cluster commit %s` makes it so, `gramme cluster cancel` forgets it.\n",
+        printf("Apply this plan with `gramme cluster commit %s`, "
+               "or discard it with `gramme cluster cancel`.\n",
             gr_ask_text(plan, "plan"));
     return GR_EXIT_OK;
 }
@@ -300,7 +302,7 @@ int gr_verb_cluster_set(const struct gr_options *options, int argc, char **argv)
     if (code == GR_EXIT_OK && strcasecmp(argv[0], "n") == 0)
         code = show_plan(options, client); // only staged
     else if (code == GR_EXIT_OK)
-        printf("%s\n", is_json(options) ? "{\"ok\": true}" : "Set, for the whole cluster.");
+        printf("%s\n", is_json(options) ? "{\"ok\": true}" : "Cluster-wide setting updated.");
     gramme_close(client);
     return code;
 }
@@ -423,7 +425,7 @@ static int64_t show_transfers(
     else
         gr_table_print(&table);
     if (silent > 0 && !is_json(options))
-        printf("What a node that does not answer takes over or hands over is not known.\n");
+        printf("Transfer progress is unknown for nodes that did not answer.\n");
     gr_table_deinit(&table);
     return open;
 }
@@ -442,7 +444,7 @@ int gr_verb_transfers(const struct gr_options *options, int argc, char **argv)
             return code;
         int64_t open = show_transfers(options, member, count);
         if (open == 0 && !is_json(options))
-            printf("Nothing changes hands.\n");
+            printf("No transfers in progress.\n");
         fflush(stdout);
         if (!options->watch || open == 0)
             return GR_EXIT_OK;

@@ -1,7 +1,9 @@
-// The credentials of `gramme`; see credentials.h.
+// Loads and writes the credentials of the `gramme` command; see credentials.h.
 //
-//   credentials-1  No password is an option: others see those. A file that others can read or write is refused.
-//   credentials-2  The file's password is that of the file's user, and is sent for no other.
+//   credentials-1  A password is never a command-line option, because other users can see those. A
+//       credentials file that other users can read or write is rejected.
+//   credentials-2  The password in the file belongs to the user in the file. It is never sent for
+//       another user.
 #include "bin/credentials.h"
 
 #include <stdio.h>
@@ -52,7 +54,8 @@ static int read_file(const char *path, const char *ret[KEYS])
     struct stat about;
     if (stat(path, &about) == 0 && S_ISREG(about.st_mode) &&
         (about.st_mode & 077) != 0) // credentials-1
-        return gr_complain(GR_EXIT_USAGE, "%s is open to others: chmod 600 it", path);
+        return gr_complain(
+            GR_EXIT_USAGE, "%s is accessible to other users; restrict it with chmod 600", path);
     if (gr_lines_open(&lines, path, FILE_BYTES_MAX, why, sizeof why) != GR_OK)
         return gr_complain(GR_EXIT_USAGE, "%s", why);
     enum gr_err err;
@@ -62,8 +65,8 @@ static int read_file(const char *path, const char *ret[KEYS])
             key++;
         if (key == KEYS || ret[key] != NULL)
             return gr_complain(GR_EXIT_USAGE,
-                "%s: %.20s: allowed are at, user, password and tls_ca, each once", lines.origin,
-                lines.key);
+                "%s: %.20s: unknown or repeated key; valid keys are at, user, password and tls_ca",
+                lines.origin, lines.key);
         ret[key] = lines.value[0] != 0 ? lines.value : NULL;
     }
     return err == GR_ERR_NOT_FOUND ? GR_EXIT_OK : gr_complain(GR_EXIT_USAGE, "%s", why);
@@ -101,7 +104,7 @@ bool gr_credentials_write(const char *path, const struct gr_options *options, ch
 {
     const char *const value[KEYS] = {
         options->at, options->user, options->password, options->tls_ca};
-    char text[FILE_BYTES_MAX] = "# How `gramme` reaches its cluster. Keep it secret.\n",
+    char text[FILE_BYTES_MAX] = "# Credentials for the `gramme` command. Keep this file secret.\n",
          folder[PATH_MAX];
     for (int key = 0; key < KEYS; key++)
         if (value[key] != NULL)

@@ -1,4 +1,5 @@
-// Whom `gramme` asks, whom it trusts, and as whom it logs in: by options, else by variables, else by a file.
+// The connection parameters of the `gramme` command: node address, trusted CAs, user and password.
+// Options override environment variables, which override the credentials file.
 #ifndef GR_BIN_CREDENTIALS_H
 #define GR_BIN_CREDENTIALS_H
 

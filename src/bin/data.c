@@ -28,7 +28,7 @@ static struct gramme_write write_options(const struct gr_options *options)
 
 static int not_found(const char *key)
 {
-    return gr_complain(GR_EXIT_NOT_FOUND, "no value under '%s'", key);
+    return gr_complain(GR_EXIT_NOT_FOUND, "key '%s' not found", key);
 }
 
 static void put_bytes(struct gramme_bytes bytes)
@@ -63,10 +63,10 @@ static void print_siblings(const char *key, const struct gramme_value *value)
     }
     fflush(stdout);
     fprintf(stderr,
-        "'%s' has %zu values: they were written by clients that did not know of each other.\n"
-        "To make them one, write what it should be:\n"
+        "'%s' has %zu values (siblings) from concurrent writes.\n"
+        "To resolve the conflict, write the merged value:\n"
         "    gramme put '%s' VALUE\n"
-        "or, to replace these and nothing newer:\n"
+        "To replace only these values and keep any newer write:\n"
         "    gramme put '%s' VALUE --context %.*s\n",
         key, value->count, key, key, (int)value->context.size,
         value->context.size > 0 ? (const char *)value->context.data : "");
@@ -106,11 +106,11 @@ static int get_elements(struct gramme *client, const struct gr_options *options,
     if (outcome != GRAMME_OK)
         return gr_ask_failed(options, client, outcome);
     if (reply->count != 3)
-        return gr_complain(GR_EXIT_ERROR, "'%s' has just been replaced; ask again", key);
+        return gr_complain(GR_EXIT_ERROR, "'%s' changed type during the read; try again", key);
     const struct gramme_reply *words = &reply->item[1];
     size_t step = gr_bytes_equal(gr_ask_bytes(reply->item[2].text), gr_bytes_text("hash")) ? 2 : 1;
     if (options->output == GR_OUTPUT_RAW)
-        return gr_complain(GR_EXIT_ERROR, "'%s' is a %s, which raw bytes cannot show; take -o json",
+        return gr_complain(GR_EXIT_ERROR, "'%s' is a %s, which -o raw cannot print; use -o json",
             key, step == 2 ? "hash" : "set");
     if (options->output == GR_OUTPUT_JSON) {
         print_elements_json(key, words, step);
@@ -144,7 +144,7 @@ int gr_verb_get(const struct gr_options *options, int argc, char **argv)
         code = not_found(key);
     } else if (value.count > 1 && options->output == GR_OUTPUT_RAW) {
         code = gr_complain(GR_EXIT_ERROR,
-            "'%s' has %zu values, which raw bytes cannot tell apart; take -o json", key,
+            "'%s' has %zu values (siblings), but -o raw prints only one; use -o json", key,
             value.count);
     } else if (value.count > 1) {
         print_siblings(key, &value);
@@ -231,14 +231,14 @@ int gr_verb_put(const struct gr_options *options, int argc, char **argv)
     (void)argc;
     const char *key = argv[0];
     if (options->blind && options->context != NULL)
-        return gr_complain(GR_EXIT_USAGE, "--blind and --context exclude each other");
+        return gr_complain(GR_EXIT_USAGE, "--blind and --context are mutually exclusive");
     struct gr_writer buffer;
     gr_writer_init(&buffer, VALUE_BYTES_MAX + 65536 + 1);
     struct gramme_bytes value;
     if (!read_value(argv[1], &buffer, &value)) {
         gr_writer_deinit(&buffer);
         return gr_complain(
-            GR_EXIT_ERROR, "standard input cannot be read, or is more than a value's 8 MiB");
+            GR_EXIT_ERROR, "standard input is unreadable or exceeds the value limit of 8 MiB");
     }
     struct gramme *client = gr_ask_open(options);
     struct gramme_write how = write_options(options);

@@ -148,8 +148,8 @@ static void stop_all(struct gr_demo *demo)
     while (gr_demo_node_running(demo) > 0) {
         if (gr_demo_now_ms() >= deadline_ms) {
             demo->exit_code = GR_EXIT_ERROR;
-            gr_demo_say("Some nodes have not ended within %d s and are killed.",
-                GR_DEMO_STOP_MS_MAX / 1000);
+            gr_demo_say(
+                "Killing the nodes that did not stop within %d s.", GR_DEMO_STOP_MS_MAX / 1000);
             for (int i = 0; i < demo->count; i++)
                 gr_demo_node_end(demo, i, SIGKILL);
             deadline_ms = INT64_MAX;
@@ -175,25 +175,26 @@ static void say_try(const struct gr_demo *demo, const struct gr_options *options
         snprintf(dir, sizeof(dir), " --dir %s", demo->dir);
     if (demo->asks.tls_ca != NULL) {
         gr_demo_say(
-            "\nIt takes only TLS and users. Try, in another terminal:\n"
+            "\nClients must use TLS and log in. Try these commands in another terminal:\n"
             "    export GRAMME_CREDENTIALS=%s\n"
             "    %s acl setuser shop on '>sesame' '~cart*' +@read +@write\n"
             "    redis-cli -p %s --tls --cacert %s --user shop --pass sesame SET cart milk\n"
             "    redis-cli -p %s GET cart    (refused)\n"
-            "    %s token create    (lets one more node in)\n"
+            "    %s token create    (creates a join token for one node)\n"
             "    %s audit",
             demo->credentials, gramme, last_port, demo->asks.tls_ca, first_port, gramme, gramme);
         return;
     }
     char usual[PATH_MAX];
-    gr_demo_say("\nTry, in another terminal:");
+    gr_demo_say("\nTry these commands in another terminal:");
     if (gr_credentials_path(usual) && access(usual, F_OK) == 0)
-        gr_demo_say("    export GRAMME_CREDENTIALS=    (or gramme asks the cluster of %s)", usual);
+        gr_demo_say("    export GRAMME_CREDENTIALS=    (otherwise gramme uses %s)", usual);
     gr_demo_say("    redis-cli -p %s SET cart milk && redis-cli -p %s GET cart\n"
                 "    %s put%s cart 'milk and eggs' && %s get%s cart",
         first_port, last_port, gramme, at, gramme, at);
     if (demo->count >= 3)
-        gr_demo_say("    %s demo%s kill 2    (then read and write on; `start 2` brings it back)",
+        gr_demo_say(
+            "    %s demo%s kill 2    (reads and writes continue; `start 2` restarts the node)",
             gramme, dir);
     else
         gr_demo_say("    %s status%s", gramme, at);
@@ -207,7 +208,8 @@ static void say_hello(const struct gr_demo *demo, const struct gr_options *optio
         gr_demo_say("    %-4s Redis clients at %s, process %d", demo->member[i].name,
             demo->member[i].resp, (int)demo->node[i].pid);
     say_try(demo, options);
-    gr_demo_say("\nEverything is in %s. Ctrl-C stops the cluster; data stay.", demo->dir);
+    gr_demo_say(
+        "\nData and logs are in %s. Ctrl-C stops the cluster and keeps the data.", demo->dir);
     gr_demo_say("demo ready");
 }
 
@@ -218,7 +220,7 @@ static int serve(struct gr_demo *demo, const struct gr_options *options)
     if (!open_signals(demo) || !gr_demo_control_open(demo))
         return GR_EXIT_ERROR;
     if (demo->reused)
-        gr_demo_say("Using the demo in %s again, with its data.", demo->dir);
+        gr_demo_say("Reusing the existing demo data in %s.", demo->dir);
     gr_demo_say("Starting %d node%s ...", demo->count, demo->count == 1 ? "" : "s");
     bool started = start_all(demo);
     if (started && !demo->ending) {
@@ -230,7 +232,7 @@ static int serve(struct gr_demo *demo, const struct gr_options *options)
         gr_demo_say("Stopping ...");
     stop_all(demo);
     if (started)
-        gr_demo_say("Stopped. The data stay in %s.", demo->dir);
+        gr_demo_say("Stopped. The data remains in %s.", demo->dir);
     return started ? demo->exit_code : GR_EXIT_ERROR;
 }
 
@@ -259,7 +261,7 @@ int gr_verb_demo(const struct gr_options *options, int argc, char **argv)
         return run(options);
     if (options->nodes != 0 || options->port_base != 0 || options->engine != NULL || options->tls)
         return gr_complain(GR_EXIT_USAGE,
-            "--nodes, --port-base, --engine and --tls are for starting a demo, not for `%s`",
+            "--nodes, --port-base, --engine and --tls apply only when starting a demo, not to `%s`",
             argv[0]);
     return gr_demo_control_call(options, argc, argv);
 }

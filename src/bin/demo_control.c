@@ -2,7 +2,7 @@
 // directory.
 //
 //     -> kill 2
-//     <- n2 is gone
+//     <- n2 has stopped
 //     <- ok                    or: error: there is no node 7; there are 1 to 3
 //
 // The answer comes when it has happened, so that a script needs no sleep: a killed node's process
@@ -77,7 +77,7 @@ void gr_demo_control_accept(struct gr_demo *demo)
             return;
         }
     }
-    static const char full[] = "error: too many others are speaking to this demo; try again\n";
+    static const char full[] = "error: the demo has too many control connections; try again\n";
     ssize_t sent = send(fd, full, sizeof(full) - 1, MSG_NOSIGNAL);
     (void)sent;
     close(fd);
@@ -189,14 +189,14 @@ static const char *obey_node(
     struct gr_demo_node *node = &demo->node[i];
     if (strcmp(verb, "start") == 0) {
         if (node->pid != 0)
-            return "it runs already";
+            return "the node is already running";
         if (!gr_demo_node_start(demo, i))
-            return "it cannot be started; the demo's terminal says why";
+            return "the node could not be started; see the demo's terminal for the cause";
         wait_for(caller, GR_DEMO_WAIT_LINKS, i, GR_DEMO_START_MS_MAX);
         return NULL;
     }
     if (node->pid == 0)
-        return "it does not run";
+        return "the node is not running";
     gr_demo_node_end(demo, i, strcmp(verb, "kill") == 0 ? SIGKILL : SIGTERM);
     wait_for(caller, GR_DEMO_WAIT_DEAD, i, GR_DEMO_STOP_MS_MAX);
     return NULL;
@@ -206,18 +206,20 @@ static void obey_links(struct gr_demo *demo, struct gr_demo_caller *caller, cons
 {
     int side[GR_DEMO_NODES_MAX] = {0};
     if (sides != NULL && !read_sides(demo, sides, side)) {
-        tell(caller, "error: '%s' names no sides of nodes 1 to %d; two sides look like '1|2,3'\n",
+        tell(caller,
+            "error: invalid split '%s'; list nodes from 1 to %d in groups, such as '1|2,3'\n",
             sides, demo->count);
         close_caller(caller);
         return;
     }
     if (!cut_links(demo, side)) {
-        tell(caller, "error: a node could not be told; the demo's terminal says why\n");
+        tell(caller,
+            "error: could not update a node's links; see the demo's terminal for the cause\n");
         close_caller(caller);
         return;
     }
-    gr_demo_say(
-        sides != NULL ? "links are cut: %s" : "links are mended%s", sides != NULL ? sides : "");
+    gr_demo_say(sides != NULL ? "Network partition created: %s" : "Network partition healed%s",
+        sides != NULL ? sides : "");
     wait_for(caller, GR_DEMO_WAIT_LINKS, -1, GR_DEMO_START_MS_MAX);
 }
 
@@ -228,8 +230,8 @@ static const char *obey_add(struct gr_demo *demo, struct gr_demo_caller *caller,
     if (i < 0)
         return why;
     if (!gr_demo_node_start(demo, i))
-        return "it cannot be started; the demo's terminal says why";
-    gr_demo_say("%s is started at %s, and owns nothing until `gramme cluster join %s` is committed",
+        return "the node could not be started; see the demo's terminal for the cause";
+    gr_demo_say("%s started at %s. It owns no data until `gramme cluster join %s` is committed.",
         demo->member[i].name, demo->member[i].resp, demo->member[i].name);
     wait_for(caller, GR_DEMO_WAIT_LINKS, i, GR_DEMO_START_MS_MAX);
     return NULL;
@@ -245,7 +247,7 @@ static void obey(struct gr_demo *demo, struct gr_demo_caller *caller)
         strcmp(word, "kill") == 0 || strcmp(word, "stop") == 0 || strcmp(word, "start") == 0;
     int node = about_node && rest != NULL ? read_node(demo, rest) : -1;
     if (demo->ending) {
-        tell(caller, "error: the demo is ending\n");
+        tell(caller, "error: the demo is shutting down\n");
     } else if (strcmp(word, "status") == 0 && rest == NULL) {
         tell_status(demo, caller);
     } else if (strcmp(word, "end") == 0 && rest == NULL) {
@@ -253,7 +255,7 @@ static void obey(struct gr_demo *demo, struct gr_demo_caller *caller)
         wait_for(caller, GR_DEMO_WAIT_END, -1, INT32_MAX);
         return;
     } else if (about_node && node < 0) {
-        tell(caller, "error: '%s' wants a node from 1 to %d\n", word, demo->count);
+        tell(caller, "error: '%s' requires a node number from 1 to %d\n", word, demo->count);
     } else if (about_node) {
         const char *error = obey_node(demo, caller, word, node);
         if (error == NULL)
@@ -272,7 +274,7 @@ static void obey(struct gr_demo *demo, struct gr_demo_caller *caller)
         obey_links(demo, caller, NULL);
         return;
     } else {
-        tell(caller, "error: '%s' is no action, or lacks what it acts on; `gramme help demo`\n",
+        tell(caller, "error: unknown action '%s' or wrong arguments; see `gramme help demo`\n",
             word);
     }
     close_caller(caller);
@@ -296,7 +298,7 @@ void gr_demo_control_heard(struct gr_demo *demo, struct gr_demo_caller *caller)
         *end = 0;
         obey(demo, caller);
     } else if (caller->size + 1 == sizeof(caller->line)) {
-        tell(caller, "error: that is too long\n");
+        tell(caller, "error: the request is too long\n");
         close_caller(caller);
     }
 }
@@ -309,23 +311,22 @@ static bool answer(struct gr_demo *demo, const struct gr_demo_caller *caller, bo
     const struct gr_demo_node *node = caller->node >= 0 ? &demo->node[caller->node] : NULL;
     bool late = gr_demo_now_ms() >= caller->deadline_ms;
     if (caller->wait == GR_DEMO_WAIT_DEAD && node->pid == 0) {
-        tell(caller, "n%d is gone\nok\n", caller->node + 1);
+        tell(caller, "n%d has stopped\nok\n", caller->node + 1);
     } else if (caller->wait == GR_DEMO_WAIT_DEAD && late) {
-        tell(caller,
-            "error: n%d has not ended within %d s; `gramme demo kill %d` ends it at once\n",
+        tell(caller, "error: n%d did not stop within %d s; force it with `gramme demo kill %d`\n",
             caller->node + 1, GR_DEMO_STOP_MS_MAX / 1000, caller->node + 1);
     } else if (caller->wait == GR_DEMO_WAIT_LINKS && node != NULL && node->pid == 0) {
-        tell(caller, "error: n%d has ended; %s/n%d/log says why\n", caller->node + 1, demo->dir,
-            caller->node + 1);
+        tell(caller, "error: n%d exited; see %s/n%d/log for the cause\n", caller->node + 1,
+            demo->dir, caller->node + 1);
     } else if (caller->wait == GR_DEMO_WAIT_LINKS && settled) {
-        tell(caller, node != NULL ? "n%d serves, and its links are up\nok\n" : "done\nok\n",
+        tell(caller, node != NULL ? "n%d is ready and connected to its peers\nok\n" : "done\nok\n",
             caller->node + 1);
     } else if (caller->wait == GR_DEMO_WAIT_LINKS && late) {
         char why[256];
         gr_demo_node_unsettled(demo, why, sizeof(why));
-        tell(caller, "error: not within %d s: %s\n", GR_DEMO_START_MS_MAX / 1000, why);
+        tell(caller, "error: timed out after %d s: %s\n", GR_DEMO_START_MS_MAX / 1000, why);
     } else if (caller->wait == GR_DEMO_WAIT_LINE && late) {
-        tell(caller, "error: no request came\n");
+        tell(caller, "error: timed out waiting for a request\n");
     } else {
         return false;
     }
@@ -343,7 +344,7 @@ void gr_demo_control_answer(struct gr_demo *demo)
             continue;
         if (demo->ending && gr_demo_node_running(demo) == 0) {
             bool asked = caller->wait == GR_DEMO_WAIT_END;
-            tell(caller, asked ? "the demo has ended\nok\n" : "error: the demo has ended\n");
+            tell(caller, asked ? "the demo has stopped\nok\n" : "error: the demo has stopped\n");
             close_caller(caller);
         } else if (answer(demo, caller, settled)) {
             close_caller(caller);
@@ -381,22 +382,24 @@ static int print_answer(FILE *stream)
         return GR_EXIT_OK;
     if (strncmp(before, "error: ", 7) == 0)
         return gr_complain(GR_EXIT_ERROR, "%s", before + 7);
-    return gr_complain(GR_EXIT_ERROR, "the demo ended before it answered");
+    return gr_complain(GR_EXIT_ERROR, "the demo exited before it replied");
 }
 
 int gr_demo_control_call(const struct gr_options *options, int argc, char **argv)
 {
     char dir[GR_DEMO_DIR_MAX];
     if (!gr_demo_dir(options, dir, sizeof(dir)))
-        return gr_complain(GR_EXIT_ERROR, "the demo's directory has a name of more than %d bytes",
-            GR_DEMO_DIR_MAX - 1);
+        return gr_complain(
+            GR_EXIT_ERROR, "the path of the demo directory exceeds %d bytes", GR_DEMO_DIR_MAX - 1);
     struct sockaddr_un address = address_of(dir);
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0 || connect(fd, (struct sockaddr *)&address, sizeof(address)) != 0) {
         if (fd >= 0)
             close(fd);
         return gr_complain(GR_EXIT_UNREACHABLE,
-            "no demo runs in %s.\n  `gramme demo` starts one; --dir names another directory.", dir);
+            "no demo is running in %s.\n"
+            "  Start one with `gramme demo`, or select another directory with --dir.",
+            dir);
     }
     FILE *stream = fdopen(fd, "r+");
     gr_assert(stream != NULL);

@@ -85,7 +85,7 @@ _Noreturn static void become_server(
     signal(SIGPIPE, SIG_DFL);
     if (good)
         execv(own_path(path), (char *const *)argv);
-    dprintf(STDERR_FILENO, "cannot become a server: %s\n", strerror(errno));
+    dprintf(STDERR_FILENO, "cannot execute `gramme server`: %s\n", strerror(errno));
     _exit(127);
 }
 
@@ -149,7 +149,7 @@ void gr_demo_node_heard(struct gr_demo *demo, int i)
         return;
     node->up = true;
     if (node->cut != 0 && !gr_demo_node_cut(demo, i))
-        gr_demo_say("%s could not be told which links are cut.", name_of(demo, i));
+        gr_demo_say("Could not apply the network partition to %s.", name_of(demo, i));
 }
 
 // ---- end -------------------------------------------------------------------------------------
@@ -180,13 +180,13 @@ static void bury(struct gr_demo *demo, int i, int status)
     node->removed = WIFEXITED(status) && WEXITSTATUS(status) == GR_SERVER_REMOVED;
     if (node->removed) {
         gr_demo_say(
-            "%s was removed from the cluster and has ended. Without %s/%s it can join again.",
+            "%s was removed from the cluster and has exited. Delete %s/%s to let it join again.",
             name_of(demo, i), demo->dir, name_of(demo, i));
         return;
     }
     if (good) {
         if (!demo->ending)
-            gr_demo_say("%s is down, as asked.", name_of(demo, i));
+            gr_demo_say("%s was stopped on request.", name_of(demo, i));
         return;
     }
     demo->exit_code = demo->ending ? GR_EXIT_ERROR : demo->exit_code;
@@ -194,7 +194,7 @@ static void bury(struct gr_demo *demo, int i, int status)
     if (WIFSIGNALED(status))
         snprintf(how, sizeof(how), "was killed by SIG%s", sigabbrev_np(WTERMSIG(status)));
     else
-        snprintf(how, sizeof(how), "ended with exit code %d", WEXITSTATUS(status));
+        snprintf(how, sizeof(how), "exited with status %d", WEXITSTATUS(status));
     gr_demo_say("%s %s. The last lines of its log, %s/%s/log:", name_of(demo, i), how, demo->dir,
         name_of(demo, i));
     gr_demo_node_log(demo, i);
@@ -329,17 +329,17 @@ bool gr_demo_node_settled(const struct gr_demo *demo)
 
 void gr_demo_node_unsettled(const struct gr_demo *demo, char *ret_why, size_t why_size)
 {
-    snprintf(ret_why, why_size, "the nodes have not found each other");
+    snprintf(ret_why, why_size, "the nodes have not connected to each other");
     for (int i = 0; i < demo->count; i++) {
         if (demo->node[i].pid == 0)
             continue;
         int wrong = demo->node[i].up ? find_wrong(demo, i) : i;
         if (wrong == i)
-            snprintf(ret_why, why_size, "%s does not serve; see %s/%s/log", name_of(demo, i),
+            snprintf(ret_why, why_size, "%s is not ready; see %s/%s/log", name_of(demo, i),
                 demo->dir, name_of(demo, i));
         else if (wrong >= 0)
-            snprintf(ret_why, why_size, "%s has not noticed that %s is %s", name_of(demo, i),
-                name_of(demo, wrong), should_see(demo, i, wrong) ? "up" : "down or cut off");
+            snprintf(ret_why, why_size, "%s has not detected that %s is %s", name_of(demo, i),
+                name_of(demo, wrong), should_see(demo, i, wrong) ? "up" : "down or unreachable");
         if (wrong >= 0)
             return;
     }

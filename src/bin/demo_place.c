@@ -55,15 +55,15 @@ static int make_dir(const char *dir)
             continue;
         *at = 0;
         if (mkdir(path, 0777) != 0 && errno != EEXIST)
-            return gr_complain(GR_EXIT_ERROR, "cannot make %s: %s", path, strerror(errno));
+            return gr_complain(GR_EXIT_ERROR, "cannot create %s: %s", path, strerror(errno));
         *at = '/';
     }
     struct stat stat;
     if (mkdir(path, 0700) != 0 && errno != EEXIST)
-        return gr_complain(GR_EXIT_ERROR, "cannot make %s: %s", path, strerror(errno));
+        return gr_complain(GR_EXIT_ERROR, "cannot create %s: %s", path, strerror(errno));
     if (lstat(path, &stat) != 0 || !S_ISDIR(stat.st_mode) || stat.st_uid != getuid())
         return gr_complain(
-            GR_EXIT_ERROR, "%s is not a directory of yours; name another one with --dir", path);
+            GR_EXIT_ERROR, "%s is not a directory that you own; select another with --dir", path);
     return GR_EXIT_OK;
 }
 
@@ -77,8 +77,9 @@ static int take_lock(struct gr_demo *demo)
     if (flock(demo->lock, LOCK_EX | LOCK_NB) != 0) {
         ssize_t size = read(demo->lock, text, sizeof(text) - 1);
         return gr_complain(GR_EXIT_ERROR,
-            "a demo already runs in %s (process %.*s).\n  `gramme demo status` shows it, "
-            "`gramme demo end` ends it; --dir with --port-base starts another one beside it.",
+            "a demo is already running in %s (process %.*s).\n"
+            "  Inspect it with `gramme demo status` or stop it with `gramme demo end`. "
+            "To run a second demo, use --dir and --port-base.",
             demo->dir, size > 0 ? (int)strcspn(text, "\n") : 1, size > 0 ? text : "?");
     }
     int size = snprintf(text, sizeof(text), "%d\n", (int)getpid());
@@ -102,7 +103,8 @@ static int check_port_range(int nodes, int port_base)
     if (last <= 65535)
         return GR_EXIT_OK;
     return gr_complain(GR_EXIT_USAGE,
-        "%d nodes from port %d on would need port %d; ports end at 65535", nodes, port_base, last);
+        "%d nodes starting at port %d need port %d, above 65535; use a lower --port-base", nodes,
+        port_base, last);
 }
 
 // A cluster of its own: an id, a secret, and members that stand for machines of their own, so that
@@ -135,7 +137,7 @@ static int read_cluster(struct gr_demo *demo, const struct gr_options *options)
     if (options->nodes != 0 && options->nodes != count)
         return gr_complain(GR_EXIT_ERROR,
             "%s holds a demo of %d node%s; "
-            "for %lld take another directory (--dir), or remove this one",
+            "to run %lld, select another directory with --dir or delete this one",
             demo->dir, count, count == 1 ? "" : "s", (long long)options->nodes);
     if (options->port_base == 0)
         return GR_EXIT_OK;
@@ -216,10 +218,10 @@ static int check_ports(const struct gr_demo *demo)
         for (size_t p = 0; p < GR_COUNT(ports); p++) {
             if (!is_port_free(ports[p]))
                 return gr_complain(GR_EXIT_ERROR,
-                    "port %d is in use, and %s wants it for %s.\n"
-                    "  End what listens there (`ss -ltnp | grep %d` shows it), "
-                    "or take other ports: gramme demo --port-base %d",
-                    ports[p], member->name, p == 0 ? "Redis clients" : "its peers", ports[p],
+                    "port %d is in use, but %s needs it for %s.\n"
+                    "  Stop the process that uses it (see `ss -ltnp | grep %d`), "
+                    "or use other ports: gramme demo --port-base %d",
+                    ports[p], member->name, p == 0 ? "Redis clients" : "peer connections", ports[p],
                     port_of(demo->member[0].resp) + 1000);
         }
     }
@@ -293,7 +295,7 @@ int gr_demo_place_open(struct gr_demo *demo, const struct gr_options *options)
     char dir[GR_DEMO_DIR_MAX];
     if (!gr_demo_dir(options, dir, sizeof(dir)))
         return gr_complain(GR_EXIT_ERROR,
-            "the demo's directory has a name of more than %d bytes; name a shorter one with --dir",
+            "the path of the demo directory exceeds %d bytes; select a shorter one with --dir",
             GR_DEMO_DIR_MAX - 1);
     int code = make_dir(dir);
     if (code != GR_EXIT_OK)
@@ -304,8 +306,8 @@ int gr_demo_place_open(struct gr_demo *demo, const struct gr_options *options)
         snprintf(demo->dir, sizeof(demo->dir), "%s", absolute);
     free(absolute);
     if (!fits)
-        return gr_complain(
-            GR_EXIT_ERROR, "%s has an unusable or too long path; name another --dir", dir);
+        return gr_complain(GR_EXIT_ERROR,
+            "the path %s cannot be resolved or is too long; select another with --dir", dir);
     code = take_lock(demo);
     if (code == GR_EXIT_OK)
         code = open_locked(demo, options);
@@ -336,7 +338,7 @@ int gr_demo_place_add(struct gr_demo *demo, char *ret_why, size_t why_size)
         if (ports[p] > 0 && ports[p] <= 65535 && is_port_free(ports[p]))
             continue;
         snprintf(
-            ret_why, why_size, "%s wants port %d, which is in use", demo->member[i].name, ports[p]);
+            ret_why, why_size, "%s needs port %d, which is in use", demo->member[i].name, ports[p]);
         demo->count--;
         return -1;
     }

@@ -196,15 +196,15 @@ static void add_note(
 {
     if (asked->set_aside[0] != 0)
         gr_table_row(note, (const char *const[]){gr_table_format(note,
-                               "%s: the store was damaged and is set aside in %s; "
-                               "a new one was made of it. "
-                               "Remove that directory when nobody wants to look at it any more.",
+                               "%s: the store was corrupt and is quarantined in %s; "
+                               "its readable data was copied to a new store. "
+                               "Delete that directory when you no longer need it for diagnosis.",
                                member->name, asked->set_aside)});
     int64_t ahead = strtoll(asked->clock_ahead, NULL, 10), off = ahead < 0 ? -ahead : ahead;
     if (off > GR_TIME_NEAR_MS)
         gr_table_row(note, (const char *const[]){gr_table_format(note,
-                               "%s: the clock of its machine is %s %s. "
-                               "It is not followed; put it right.",
+                               "%s: clock skew: the host's clock is %s %s. "
+                               "The node uses cluster time instead; correct the clock (NTP).",
                                member->name, gr_table_seconds(note, (off + 500) / 1000),
                                ahead < 0 ? "behind" : "ahead")});
 }
@@ -221,19 +221,20 @@ static void add_security_notes(struct gr_table *note, const char *name, const st
 {
     int64_t left = strtoll(asked->tls_left_s, NULL, 10);
     if (asked->insecure[0] == '1')
-        add_alarm(note, name,
-            "insecure = yes: other machines may come without TLS and without a password.");
+        add_alarm(
+            note, name, "insecure = yes: remote hosts may connect without TLS or a password.");
     else if (strcmp(asked->tls, "optional") == 0)
-        add_alarm(note, name,
-            "tls = optional: other machines may come without TLS and without a password.");
+        add_alarm(
+            note, name, "tls = optional: remote hosts may connect without TLS or a password.");
     if (asked->tls_soon[0] == '1')
         add_alarm(note, name,
-            gr_table_format(note, "a certificate that nobody renews %s %s; its log says which.",
+            gr_table_format(note, "a manually managed certificate %s %s; the node's log names it.",
                 left > 0 ? "expires in" : "has been expired for",
                 gr_table_seconds(note, llabs(left))));
     if (asked->tls_rotating[0] == '1')
-        gr_table_row(note, (const char *const[]){gr_table_format(note,
-                               "%s: the former CA is trusted until `gramme tls retire`.", name)});
+        gr_table_row(
+            note, (const char *const[]){gr_table_format(note,
+                      "%s: the previous CA is trusted until you run `gramme tls retire`.", name)});
     if (strstr(asked->error, "TLS: ") != NULL)
         add_alarm(note, name, asked->error);
 }
@@ -257,8 +258,8 @@ static void add_waits_note(struct gr_table *note, const struct waits *waits)
     if (waits->names[0] != 0)
         gr_table_row(
             note, (const char *const[]){gr_table_format(note,
-                      "The cluster goes by the frames of the release before, and its nodes can be "
-                      "taken back to that, until all speak the newest. It waits for: %s.",
+                      "The cluster uses the previous peer protocol version until all nodes "
+                      "support the newest. Nodes can still be downgraded. Waiting for: %s.",
                       waits->names)});
 }
 
@@ -269,14 +270,15 @@ static void add_horizon_note(struct gr_table *note, const struct asked *most)
     long long waits = strtoll(most->horizon_s, NULL, 10);
     if (strcmp(most->horizon_restored, "1") == 0)
         gr_table_row(note, (const char *const[]){gr_table_format(note,
-                               "%s: its data directory was put back from a copy, or two processes "
-                               "run from it. Each restart of a node makes the contexts of keys "
-                               "longer until %s begins with an empty one.",
+                               "%s: its data directory was restored from a backup or is used by "
+                               "two processes. Causal contexts grow with every node restart "
+                               "until %s starts with an empty data directory.",
                                most->horizon, most->horizon)});
     else if (most->horizon[0] != 0 && waits >= HORIZON_PATIENCE_S)
         gr_table_row(note, (const char *const[]){gr_table_format(note,
-                               "Each restart of a node makes the contexts of keys longer until %s "
-                               "has been up for a while. They name %s runs now.",
+                               "Version-vector pruning is paused until %s has been up for a while. "
+                               "Causal contexts grow with every node restart "
+                               "and now list %s incarnations.",
                                most->horizon, most->names)});
 }
 
@@ -389,11 +391,11 @@ static int show_hints(const struct gr_options *options, const struct gr_ask_memb
     else if (asked > 0 && table.rows > 1)
         gr_table_print(&table);
     else if (asked > 0)
-        printf("no hints are kept\n");
+        printf("No pending hints.\n");
     gr_table_deinit(&table);
     if (asked == 0)
         return gr_complain(
-            GR_EXIT_ERROR, "there is no node '%s'; `gramme status` lists them", name);
+            GR_EXIT_ERROR, "unknown node '%s'; `gramme status` lists the nodes", name);
     return silent == asked ? GR_EXIT_UNREACHABLE : GR_EXIT_OK;
 }
 

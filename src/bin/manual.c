@@ -1,37 +1,12 @@
-// The man page, printed from the tables of verbs, options, settings and exit codes.
+// The man page, printed from the tables of commands, options, settings and exit codes.
 //
-// `gramme help man` prints it, and the build installs what that says. The macros are those of
-// man(7).
+// `gramme help man` prints the page, and the build installs that output. It uses the man(7) macros.
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "bin/verb.h"
-#include "shell/config/config.h"
-
-static const char description[] =
-    "Gramme keeps keys and values on several nodes. Any node takes any request, reads and writes go\n"
-    "on while nodes are down, and an acknowledged write is only ever replaced by one that had seen\n"
-    "it. Redis clients talk to it as to a Redis server; this program is the server, and a tool for\n"
-    "people. What a program wants goes to standard output, what is said to a person about it to\n"
-    "standard error.\n"
-    "\n"
-    "NODE is a node's name; of `gramme repair` it may be HOST:PORT too.\n";
-
-static const char settings[] =
-    "Of `gramme server`, from the file that --config or GRAMME_CONFIG names (lines `key = value`),\n"
-    "from variables GRAMME_KEY, and from flags --key; the later wins. In brackets is what holds if\n"
-    "nothing is said.\n";
-
-static const char files[] =
-    "    $XDG_RUNTIME_DIR/gramme-demo, or ${TMPDIR:-/tmp}/gramme-demo-UID\n"
-    "\n"
-    "There a demo keeps its cluster file, the nodes' data and their logs, unless --dir names another\n"
-    "place.\n"
-    "\n"
-    "    ${XDG_CONFIG_HOME:-~/.config}/gramme/credentials, or $GRAMME_CREDENTIALS\n"
-    "\n"
-    "Lines `key = value` for at, user, password and tls_ca; mode 600. GRAMME_USER, GRAMME_PASSWORD and\n"
-    "GRAMME_TLS_CA win over it, and options over both.\n";
+#include "shell/config/config_doc.h"
 
 static const char examples[] = "    gramme demo &\n"
                                "    redis-cli -p 7379 SET cart milk\n"
@@ -66,7 +41,21 @@ static void print_text(const char *text, size_t size)
     }
 }
 
-// Paragraphs, which are filled, and lines that begin with spaces, which stay as they are.
+// One line of prose, with its code spans in bold. A span never continues on the next line.
+static void print_prose(const char *text, size_t size)
+{
+    bool bold = false;
+    for (const char *tick; (tick = memchr(text, '`', size)) != NULL; bold = !bold) {
+        print_text(text, (size_t)(tick - text));
+        printf(bold ? "\\fR" : "\\fB");
+        size -= (size_t)(tick - text) + 1;
+        text = tick + 1;
+    }
+    gr_assert(!bold);
+    print_text(text, size);
+}
+
+// Paragraphs and list items, which are filled, and lines that begin with spaces, which stay as they are.
 static void print_story(const char *text)
 {
     bool as_is = false;
@@ -77,9 +66,16 @@ static void print_story(const char *text)
             printf(indented ? ".nf\n" : ".fi\n");
             as_is = indented;
         }
-        if (size == 0)
+        if (size == 0) {
             printf(".PP");
-        print_text(text, size);
+        } else if (indented) {
+            print_text(text, size);
+        } else if (strncmp(text, "- ", 2) == 0) {
+            printf(".IP \\(bu 2\n");
+            print_prose(text + 2, size - 2);
+        } else {
+            print_prose(text, size);
+        }
         putchar('\n');
         text += text[size] == 0 ? size : size + 1;
     }
@@ -94,13 +90,12 @@ static void print_term(const char *term, const char *more, const char *story)
     printf("%s", more[0] != 0 ? " " : "");
     print_text(more, strlen(more));
     putchar('\n');
-    print_text(story, strlen(story));
-    putchar('\n');
+    print_story(story);
 }
 
 static void print_verbs(void)
 {
-    printf(".SH VERBS\n");
+    printf(".SH COMMANDS\n");
     for (size_t i = 0; i < gr_verb_count; i++) {
         char line[256];
         gr_verb_line(&gr_verbs[i], line, sizeof(line));
@@ -120,23 +115,30 @@ static void print_verbs(void)
     }
 }
 
-static void print_settings(void)
+static void print_settings(enum gr_config_scope scope)
 {
-    printf(".SH SETTINGS\n");
-    print_story(settings);
-    for (int i = 0; i < GR_SETTING_COUNT; i++) {
-        const struct gr_setting_info *info = gr_setting_info((enum gr_setting)i);
-        char initial[64] = "";
-        if (info->initial[0] != 0)
-            snprintf(initial, sizeof(initial), "(%s)", info->initial);
-        print_term(info->name, initial, info->help);
+    printf(".SH ");
+    for (const char *at = gr_config_doc_title(scope); *at != 0; at++)
+        putchar(toupper((unsigned char)*at));
+    putchar('\n');
+    print_story(gr_config_doc_intro(scope));
+    struct gr_config_doc doc;
+    for (int i = 0; gr_config_doc(scope, i, &doc); i++) {
+        printf(".SS %s\nType: %s\n.br\nDefault: ", doc.name, doc.type);
+        print_story(doc.initial);
+        printf(".br\nAllowed values: ");
+        print_story(doc.allowed);
+        printf(".PP\n");
+        print_story(doc.effect);
+        printf(".PP\n.I When to change it:\n");
+        print_story(doc.when);
     }
 }
 
 void gr_manual_print(void)
 {
-    printf(".TH GRAMME 1 \"\" \"gramme " GRAMME_VERSION "\"\n.SH NAME\n"
-           "gramme \\- an always\\-writable key\\-value store\n.SH SYNOPSIS\n.nf\n");
+    printf(".TH GRAMME 1 \"\" \"gramme " GRAMME_VERSION "\"\n.nh\n.ad l\n.SH NAME\n"
+           "gramme \\- an eventually consistent key\\-value store\n.SH SYNOPSIS\n.nf\n");
     for (size_t i = 0; i < gr_verb_count; i++) {
         char line[256];
         gr_verb_line(&gr_verbs[i], line, sizeof(line));
@@ -144,7 +146,7 @@ void gr_manual_print(void)
         putchar('\n');
     }
     printf(".fi\n.SH DESCRIPTION\n");
-    print_story(description);
+    print_story(gr_about_program);
     print_verbs();
     printf(".SH OPTIONS\n");
     for (int i = 0; i < GR_OPTION_COUNT; i++) {
@@ -152,9 +154,15 @@ void gr_manual_print(void)
         const char *help = gr_options_row((enum gr_option)i, name, sizeof(name));
         print_term(name, "", help);
     }
-    print_settings();
-    printf(".SH FILES\n");
-    print_story(files);
+    for (enum gr_config_scope scope = 0; scope < GR_CONFIG_SCOPE_COUNT; scope++)
+        print_settings(scope);
+    printf(".SH ENVIRONMENT\n");
+    for (size_t i = 0; i < gr_variable_count; i++)
+        print_term(gr_variables[i].name, "", gr_variables[i].story);
+    printf(".SH FILES\n.SS Credentials file\n");
+    print_story(gr_about_credentials);
+    printf(".SS Demo directory\n");
+    print_story(gr_about_demo);
     printf(".SH EXIT STATUS\n");
     for (int i = 0; i < GR_EXIT_COUNT; i++) {
         char code[16];

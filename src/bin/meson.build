@@ -14,9 +14,13 @@ gramme_sources = [gr_shell_hooks] + files(
     'manual.c',
     'options.c',
     'output.c',
+    'reference/cli.c',
+    'reference/configuration.c',
+    'reference/markdown.c',
     'repair.c',
     'server.c',
     'tls.c',
+    'verb.c',
     'verify.c',
 )
 

@@ -30,44 +30,48 @@ struct option {
 
 static const struct option table[GR_OPTION_COUNT] = {
     [GR_OPTION_AT] = {"--at", "", KIND_TEXT, PLACE(at), 0, 0, "HOST:PORT",
-        "the node to ask (127.0.0.1:7379)"},
-    [GR_OPTION_OUTPUT] = {"--output", "-o", KIND_OUTPUT, PLACE(output), 0, 0, "FORM",
-        "table for people, json for programs, raw for a value's bytes"},
-    [GR_OPTION_TIMEOUT] = {"--timeout", "", KIND_SPAN, PLACE(timeout_ms), 1, 3600000, "SPAN",
-        "how long to wait for each answer (5s)"},
+        "Node to connect to (default 127.0.0.1:7379)"},
+    [GR_OPTION_OUTPUT] = {"--output", "-o", KIND_OUTPUT, PLACE(output), 0, 0, "FORMAT",
+        "table (default), json, or raw (only the value's bytes)"},
+    [GR_OPTION_TIMEOUT] = {"--timeout", "", KIND_SPAN, PLACE(timeout_ms), 1, 3600000, "DURATION",
+        "Time to wait for each reply (default 5s)"},
     [GR_OPTION_R] = {"--r", "", KIND_QUORUM, PLACE(r), 1, 7, "N",
-        "replicas that must answer; or local, or each"},
-    [GR_OPTION_PR] = {"--pr", "", KIND_COUNT, PLACE(pr), 1, 7, "N", "of them owners of the key"},
+        "Read quorum: a number of replicas, local or each"},
+    [GR_OPTION_PR] = {"--pr", "", KIND_COUNT, PLACE(pr), 1, 7, "N",
+        "Replies required from owners, not fallback nodes"},
     [GR_OPTION_W] = {"--w", "", KIND_QUORUM, PLACE(w), 1, 7, "N",
-        "replicas that must acknowledge; or local, or each"},
-    [GR_OPTION_PW] = {"--pw", "", KIND_COUNT, PLACE(pw), 1, 7, "N", "of them owners of the key"},
-    [GR_OPTION_DW] = {"--dw", "", KIND_COUNT, PLACE(dw), 1, 7, "N", "of them with it on disk"},
-    [GR_OPTION_TTL] = {"--ttl", "", KIND_SPAN, PLACE(ttl_ms), 1, INT64_C(3155760000000), "SPAN",
-        "it expires after so long (30s, 5m, 2h, 7d)"},
-    [GR_OPTION_CONTEXT] = {"--context", "", KIND_TEXT, PLACE(context), 0, 0, "C",
-        "replace what this context stands for"},
+        "Write quorum: a number of replicas, local or each"},
+    [GR_OPTION_PW] = {"--pw", "", KIND_COUNT, PLACE(pw), 1, 7, "N",
+        "Acknowledgements required from owners of the key"},
+    [GR_OPTION_DW] = {"--dw", "", KIND_COUNT, PLACE(dw), 1, 7, "N",
+        "Replicas that must sync the write to disk"},
+    [GR_OPTION_TTL] = {"--ttl", "", KIND_SPAN, PLACE(ttl_ms), 1, INT64_C(3155760000000), "DURATION",
+        "Time to live, such as 30s, 5m, 2h or 7d"},
+    [GR_OPTION_CONTEXT] = {"--context", "", KIND_TEXT, PLACE(context), 0, 0, "CONTEXT",
+        "Causal context from `gramme get -o json`"},
     [GR_OPTION_BLIND] = {"--blind", "", KIND_FLAG, PLACE(blind), 0, 0, "",
-        "replace nothing: the value stands beside what is there"},
+        "Write without a context; keep existing siblings"},
     [GR_OPTION_MATCH] = {"--match", "", KIND_TEXT, PLACE(match), 0, 0, "PATTERN",
-        "only keys that match, with * ? and [a-z]"},
-    [GR_OPTION_NODES] = {"--nodes", "", KIND_COUNT, PLACE(nodes), 1, 32, "N", "how many nodes (3)"},
+        "List only keys that match a glob: `*`, `?`, `[a-z]`"},
+    [GR_OPTION_NODES] = {"--nodes", "", KIND_COUNT, PLACE(nodes), 1, 32, "N",
+        "Number of nodes (default 3)"},
     [GR_OPTION_DIR] = {"--dir", "", KIND_TEXT, PLACE(dir), 0, 0, "DIR",
-        "where the demo keeps everything"},
+        "Directory for the demo's data and logs"},
     [GR_OPTION_PORT_BASE] = {"--port-base", "", KIND_COUNT, PLACE(port_base), 1024, 65000, "PORT",
-        "first port for Redis clients (7379); node k adds 100 x (k-1)"},
+        "Client port of node 1 (default 7379); +100 per node"},
     [GR_OPTION_ENGINE] = {"--engine", "", KIND_TEXT, PLACE(engine), 0, 0, "NAME",
-        "storage engine: rocksdb, or memory"},
+        "Storage engine: rocksdb (default) or memory"},
     [GR_OPTION_NO_WAIT] = {"--no-wait", "", KIND_FLAG, PLACE(no_wait), 0, 0, "",
-        "ask for it and do not wait for its end"},
+        "Start the operation and return immediately"},
     [GR_OPTION_WATCH] = {"--watch", "", KIND_FLAG, PLACE(watch), 0, 0, "",
-        "again every second until it is done"},
+        "Refresh every second until complete"},
     [GR_OPTION_USER] = {"--user", "", KIND_TEXT, PLACE(user), 0, 0, "NAME",
-        "log in as this user, with GRAMME_PASSWORD"},
-    [GR_OPTION_TLS] = {"--tls", "", KIND_FLAG, PLACE(tls), 0, 0, "", "with TLS"},
+        "User to log in as; set `GRAMME_PASSWORD` too"},
+    [GR_OPTION_TLS] = {"--tls", "", KIND_FLAG, PLACE(tls), 0, 0, "", "Use TLS"},
     [GR_OPTION_TLS_CA] = {"--tls-ca", "", KIND_TEXT, PLACE(tls_ca), 0, 0, "FILE",
-        "with TLS, trusting these CAs and not the system's"},
+        "Use TLS and trust these CAs instead of the system's"},
     [GR_OPTION_CREDENTIALS] = {"--credentials", "", KIND_TEXT, PLACE(credentials), 0, 0, "FILE",
-        "at, user, password, tls_ca (~/.config/gramme/credentials)"},
+        "Read instead of `~/.config/gramme/credentials`"},
 };
 
 // "500ms", "30s", "5m", "2h", "7d" to milliseconds; false when it is none of these.
@@ -139,12 +143,12 @@ static bool set_value(const struct option *option, const char *text, struct gr_o
     case KIND_OUTPUT:
         if (set_output(text, (enum gr_output *)(void *)place))
             return true;
-        snprintf(ret_why, why_size, "%s is table, json or raw, not '%s'", option->name, text);
+        snprintf(ret_why, why_size, "%s must be table, json or raw, not '%s'", option->name, text);
         return false;
     case KIND_SPAN:
         if (!read_span(text, &number) || number < option->least || number > option->most) {
-            snprintf(ret_why, why_size, "%s is a span such as 500ms, 30s, 5m or 2h, not '%s'",
-                option->name, text);
+            snprintf(ret_why, why_size,
+                "%s must be a duration such as 500ms, 30s, 5m or 2h, not '%s'", option->name, text);
             return false;
         }
         break;
@@ -152,15 +156,16 @@ static bool set_value(const struct option *option, const char *text, struct gr_o
         if (read_sites(text, &number))
             break;
         if (!read_count(text, &number) || number < option->least || number > option->most) {
-            snprintf(ret_why, why_size, "%s is a number from %lld to %lld, local or each, not '%s'",
-                option->name, (long long)option->least, (long long)option->most, text);
+            snprintf(ret_why, why_size,
+                "%s must be a number from %lld to %lld, local or each, not '%s'", option->name,
+                (long long)option->least, (long long)option->most, text);
             return false;
         }
         break;
     case KIND_COUNT:
         if (!read_count(text, &number) || number < option->least || number > option->most) {
-            snprintf(ret_why, why_size, "%s is a number from %lld to %lld, not '%s'", option->name,
-                (long long)option->least, (long long)option->most, text);
+            snprintf(ret_why, why_size, "%s must be a number from %lld to %lld, not '%s'",
+                option->name, (long long)option->least, (long long)option->most, text);
             return false;
         }
         break;
@@ -198,8 +203,9 @@ static void say_unknown(uint32_t allowed, const char *word, char *ret_why, size_
 {
     char names[256];
     gr_options_names(allowed, names, sizeof(names));
-    snprintf(ret_why, why_size, "no option %s here%s%s (after -- a dash is no option)", word,
-        names[0] != 0 ? "; there are " : "", names);
+    snprintf(ret_why, why_size,
+        "unknown option %s%s%s (put -- before an argument that starts with a dash)", word,
+        names[0] != 0 ? "; valid options: " : "", names);
 }
 
 bool gr_options_parse(uint32_t allowed, int *argc, char **argv, struct gr_options *ret_options,

@@ -60,6 +60,10 @@ enum gr_option {
 #define GR_TAKES(option) (UINT32_C(1) << GR_OPTION_##option)
 // No option: words may begin with one dash, as rules of users do.
 #define GR_TAKES_DASHES GR_TAKES(COUNT)
+// The options of every command that connects to a node.
+#define GR_TAKES_COMMON                                                                            \
+    (GR_TAKES(AT) | GR_TAKES(OUTPUT) | GR_TAKES(TIMEOUT) | GR_TAKES(USER) | GR_TAKES(TLS) |        \
+        GR_TAKES(TLS_CA) | GR_TAKES(CREDENTIALS))
 
 // Sorts argv[0..*argc) into options, which fill *ret_options, and words, which stay in argv in
 // their order while *argc becomes their number. `--key value`, `--key=value` and, where there is
@@ -74,7 +78,7 @@ bool gr_options_take_output(int *argc, char **argv, bool *ret_json);
 
 // Prints one line per option of the set, for help.
 void gr_options_print(uint32_t allowed);
-// One of them: "-o, --output FORM"; returns what it does.
+// One of them: "-o, --output FORMAT"; returns what it does.
 const char *gr_options_row(enum gr_option option, char *ret_name, size_t size);
 // "--at --output": the names of the set.
 void gr_options_names(uint32_t allowed, char *ret, size_t size);

@@ -77,8 +77,8 @@ static int find_node(const struct gr_options *options, const char *name, char *r
         snprintf(ret, size, "%s", member[i].address);
         return GR_EXIT_OK;
     }
-    return gr_complain(GR_EXIT_ERROR,
-        "there is no node '%s'; `gramme status` lists them, HOST:PORT will do too", name);
+    return gr_complain(
+        GR_EXIT_ERROR, "unknown node '%s'; use a name from `gramme status`, or HOST:PORT", name);
 }
 
 // ---- sentences ---------------------------------------------------------------------------------
@@ -89,15 +89,16 @@ static const char *why_not(const char *name)
     static const struct {
         const char *name, *text;
     } texts[] = {
-        {"UNREACHABLE", "there is no link to it. Start it, or look at the network between them"},
-        {"LOADING", "it has not yet read its own store since it was started. Try again later"},
-        {"BUSY", "it was at work on the same partitions, or they were written to. Try again"},
-        {"TIMEOUT", "it did not answer in time. Look at how it is with `gramme status`"},
-        {"CORRUPT", "a store is not what was written there. "
-                    "`gramme repair status` of both nodes shows which"},
-        {"NO_SPACE", "a disk is full. Free some space; `gramme status` shows where"},
-        {"IO", "a disk failed. `gramme status` shows where"},
-        {"NOT_OWNER", "it does not own them: the nodes do not have the same cluster file"},
+        {"UNREACHABLE", "the peer is unreachable. Start it, or check the network"},
+        {"LOADING", "the peer has not finished its startup scan. Try again later"},
+        {"BUSY", "the partitions were being repaired or written to. Try again"},
+        {"TIMEOUT", "the peer timed out. Check it with `gramme status`"},
+        {"CORRUPT", "one of the two stores is corrupt. "
+                    "Run `gramme repair status` for both nodes to see which"},
+        {"NO_SPACE", "a disk is full. Free some space; `gramme status` shows the node"},
+        {"IO", "a disk failed. `gramme status` shows the node"},
+        {"NOT_OWNER", "the peer does not own the partitions. "
+                      "Check that both nodes have the same cluster file"},
     };
     for (size_t i = 0; i < GR_COUNT(texts); i++)
         if (strcmp(texts[i].name, name) == 0)
@@ -145,16 +146,16 @@ static void print_damages(const struct gramme_reply *damages, int64_t all)
     printf("\n");
     gr_table_print(&table);
     if (all > (int64_t)damages->count)
-        printf("... of %s that are damaged\n", gr_table_number(&table, all));
+        printf("... of %s corrupt partitions in total\n", gr_table_number(&table, all));
     gr_table_deinit(&table);
 }
 
 static void print_moved(const struct gramme_reply *status, struct gr_table *t)
 {
-    printf("    last minute: %s keys taken (%s bytes), %s given (%s bytes)\n",
+    printf("    last minute: %s keys received (%s bytes), %s sent (%s bytes)\n",
         count_of(t, status, "keys-received-minute"), count_of(t, status, "bytes-received-minute"),
         count_of(t, status, "keys-sent-minute"), count_of(t, status, "bytes-sent-minute"));
-    printf("    since the start: %s keys taken (%s bytes), %s given (%s bytes)\n",
+    printf("    since startup: %s keys received (%s bytes), %s sent (%s bytes)\n",
         count_of(t, status, "keys-received"), count_of(t, status, "bytes-received"),
         count_of(t, status, "keys-sent"), count_of(t, status, "bytes-sent"));
 }
@@ -164,10 +165,10 @@ static void print_exchanges(const struct gramme_reply *exchanges, struct gr_tabl
     for (size_t i = 0; exchanges != NULL && i < exchanges->count; i++) {
         const struct gramme_reply *x = &exchanges->item[i];
         bool here = strcmp(gr_ask_text(x, "begun"), "here") == 0;
-        printf(
-            "    now: partition %s with %s, ", count_of(t, x, "partition"), gr_ask_text(x, "node"));
+        printf("    in progress: partition %s with %s, ", count_of(t, x, "partition"),
+            gr_ask_text(x, "node"));
         if (!here)
-            printf("begun there\n");
+            printf("started by the peer\n");
         else if (gr_ask_number(x, "keys") > 0)
             printf("%s, %s of %s keys\n", gr_ask_text(x, "step"), count_of(t, x, "done"),
                 count_of(t, x, "keys"));
@@ -200,7 +201,7 @@ static void print_status(const struct gramme_reply *status)
     struct gr_table t; // of texts
     gr_table_init(&t, 1);
     int64_t partitions = gr_ask_number(status, "partitions");
-    printf("%s: %s of %s partitions whole, %s %%", gr_ask_text(status, "node"),
+    printf("%s: %s of %s partitions in sync, %s %%", gr_ask_text(status, "node"),
         count_of(&t, status, "whole"), gr_table_number(&t, partitions),
         count_of(&t, status, "percent"));
     if (gr_ask_number(status, "behind") > 0)
@@ -208,12 +209,12 @@ static void print_status(const struct gramme_reply *status)
             is_known(status, "seconds-left") ? "" : "time left ", time_left(&t, status));
     if (gr_ask_number(status, "behind") > 0 && is_known(status, "seconds-left"))
         printf(" left");
-    printf("\n    %s behind, %s damaged, %s not compared yet\n", count_of(&t, status, "behind"),
+    printf("\n    %s behind, %s corrupt, %s not compared yet\n", count_of(&t, status, "behind"),
         count_of(&t, status, "damaged"), count_of(&t, status, "unknown"));
-    printf("    read since the start: %s of %s\n", count_of(&t, status, "read"),
+    printf("    scanned since startup: %s of %s\n", count_of(&t, status, "read"),
         gr_table_number(&t, partitions));
     if (strcmp(gr_ask_text(status, "store"), "ok") != 0)
-        printf("    its store takes no writes (%s), so nothing is mended: `gramme status`\n",
+        printf("    repair is paused because the store rejects writes (%s); see `gramme status`\n",
             gr_ask_text(status, "store"));
     print_moved(status, &t);
     print_exchanges(gr_ask_field(status, "exchanges"), &t);
@@ -230,11 +231,12 @@ static void print_partition(const struct gramme_reply *at)
     gr_table_init(&t, 5);
     printf("%s, partition %s: %s, %s\n", gr_ask_text(at, "node"), count_of(&t, at, "partition"),
         gr_ask_text(at, "state"),
-        is_true(at, "to-be-read") ? "to be read again"
-        : is_true(at, "read")     ? "read since the start"
-                                  : "not yet read since the start");
-    printf("    %s keys, sum %s\n    clock %s, of %s runs\n", count_of(&t, at, "keys"),
-        gr_ask_text(at, "sum"), gr_ask_text(at, "clock"), count_of(&t, at, "clock-rows"));
+        is_true(at, "to-be-read") ? "rescan pending"
+        : is_true(at, "read")     ? "scanned since startup"
+                                  : "not yet scanned since startup");
+    printf("    %s keys, checksum %s\n    version vector hash %s, %s incarnations\n",
+        count_of(&t, at, "keys"), gr_ask_text(at, "sum"), gr_ask_text(at, "clock"),
+        count_of(&t, at, "clock-rows"));
     if (damage != NULL && damage->kind != GRAMME_NIL)
         print_damages(&(struct gramme_reply){.count = 1, .item = damage}, 0);
     gr_table_row(
@@ -406,12 +408,12 @@ static void tell_progress(struct watch *watch, const struct gramme_reply *status
     double passed = seconds_since(&watch->began);
     if (done > 0 && passed >= 1)
         left = gr_table_seconds(&t, (int64_t)(passed * (double)(all - done) / (double)done + 1));
-    fprintf(stderr, "%srounds: %s of %s", watch->tty ? "\r\033[K" : "", gr_table_number(&t, held),
-        gr_table_number(&t, rounds));
+    fprintf(stderr, "%sexchanges: %s of %s", watch->tty ? "\r\033[K" : "",
+        gr_table_number(&t, held), gr_table_number(&t, rounds));
     if (reads > 0)
-        fprintf(stderr, ", partitions read: %s of %s", gr_table_number(&t, read),
+        fprintf(stderr, ", partitions scanned: %s of %s", gr_table_number(&t, read),
             gr_table_number(&t, reads));
-    fprintf(stderr, ", keys moved: %s, time left: %s%s", count_of(&t, job, "keys"), left,
+    fprintf(stderr, ", keys transferred: %s, time left: %s%s", count_of(&t, job, "keys"), left,
         watch->tty ? "" : "\n");
     fflush(stderr);
     watch->told = true;
@@ -461,7 +463,7 @@ static int complain_of_rounds(const struct gramme_reply *status)
     for (size_t i = 0; peers != NULL && i < peers->count; i++) {
         const struct gramme_reply *peer = &peers->item[i];
         if (gr_ask_number(peer, "failed") > 0)
-            gr_complain(GR_EXIT_ERROR, "rounds with %s that failed: %lld: %s.",
+            gr_complain(GR_EXIT_ERROR, "failed exchanges with %s: %lld: %s.",
                 gr_ask_text(peer, "node"), (long long)gr_ask_number(peer, "failed"),
                 why_not(gr_ask_text(peer, "why")));
     }
@@ -476,10 +478,11 @@ static void print_end(const struct watch *watch, const struct gramme_reply *stat
     gr_table_init(&t, 1);
     printf("%s: ", gr_ask_text(status, "node"));
     if (watch->scrub)
-        printf("partitions read: %s, not what was written: %s; ", count_of(&t, job, "read"),
+        printf("partitions scanned: %s, corrupt: %s; ", count_of(&t, job, "read"),
             count_of(&t, job, "found"));
-    printf("rounds held: %s of %s, keys moved: %s, in %s\n", count_of(&t, job, "joined"),
-        count_of(&t, job, "rounds"), count_of(&t, job, "keys"), age_of(&t, job, "seconds"));
+    printf("exchanges completed: %s of %s, keys transferred: %s, in %s\n",
+        count_of(&t, job, "joined"), count_of(&t, job, "rounds"), count_of(&t, job, "keys"),
+        age_of(&t, job, "seconds"));
     if (gr_ask_number(job, "found") > 0)
         print_damages(gr_ask_field(status, "damage"), 0);
     gr_table_deinit(&t);
@@ -502,14 +505,14 @@ static int judge_end(const struct watch *watch, const struct gramme_reply *statu
     }
     if (other_run)
         return gr_complain(GR_EXIT_ERROR,
-            "%s has opened its store anew meanwhile, because it could not be read or written, "
-            "or was started again.\n  `gramme status` says what became of the store, "
-            "`gramme repair status %s` how far the refill is.",
+            "the repair was interrupted: %s restarted, or reopened its store after a read or "
+            "write error.\n  Check the store with `gramme status`, "
+            "and the recovery with `gramme repair status %s`.",
             name, name);
     if (!writes)
         return gr_complain(GR_EXIT_ERROR,
-            "the store of %s takes no writes (%s), so nothing can be repaired.\n"
-            "  `gramme status` shows why; run this again when it does.",
+            "cannot repair %s: its store rejects writes (%s).\n"
+            "  Check `gramme status`, and retry when the store accepts writes.",
             name, gr_ask_text(status, "store"));
     if (gr_ask_number(job, "failed") > 0)
         return complain_of_rounds(status);
@@ -526,7 +529,7 @@ static int have_done(struct asked *asked, bool scrub)
         if (asked->options.output == GR_OUTPUT_JSON)
             gr_ask_print_json(reply);
         else
-            printf("asked for; `gramme repair status` shows how far it is");
+            printf("Repair started. Follow it with `gramme repair status`.");
         printf("\n");
         return GR_EXIT_OK;
     }

@@ -63,12 +63,12 @@ int gr_verb_config_show(const struct gr_options *options, int argc, char **argv)
     (void)options;
     bool json = false;
     if (!gr_options_take_output(&argc, argv, &json))
-        return gr_complain(GR_EXIT_USAGE, "--output is table or json");
+        return gr_complain(GR_EXIT_USAGE, "--output must be table or json");
     int code = gr_verb_settings(&config, argc, argv);
     if (code != GR_EXIT_OK)
         return code;
     if (config.strange[0] != '\0')
-        fprintf(stderr, "gramme: these variables are no settings, and are left out: %s\n",
+        fprintf(stderr, "gramme: ignoring environment variables that are not settings: %s\n",
             config.strange);
     if (config.raised[0] != '\0')
         fprintf(stderr, "gramme: %s\n", config.raised);

@@ -1,4 +1,4 @@
-// gramme tls, token create and acl: the way to a safe cluster.
+// The commands that secure a cluster: `gramme tls`, `gramme token create` and `gramme acl`.
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -51,8 +51,9 @@ static bool find_cluster(struct gr_cluster *ret, char *why)
     gr_cluster_make(ret, PARTITIONS, 1, 1, 1, &card, 1);
     if (gr_cluster_write(path, ret, why, GR_WHY_BYTES) != GR_OK)
         return false;
-    printf(
-        "Made a cluster of %s alone: %s\n  It keeps ONE copy of each key until others have joined and you have set n, r and w: `gramme help cluster set`.\n",
+    printf("Created a single-node cluster with member %s: %s\n"
+           "  It keeps ONE copy of each key until you add nodes and raise n, r and w. "
+           "See `gramme help cluster set`.\n",
         card.name, path);
     return true;
 }
@@ -65,11 +66,11 @@ static bool leave_credentials(const struct gr_cluster *cluster, const char *pass
     const char *near = gr_config_text(&config, of_files ? GR_SETTING_TLS_CA : GR_SETTING_DATA);
     if (!gr_credentials_path(usual)) {
         snprintf(why, GR_WHY_BYTES,
-            "There is no place for the password: set HOME, GRAMME_CREDENTIALS or GRAMME_PASSWORD.");
+            "Cannot determine where to save the password: set HOME, GRAMME_CREDENTIALS or GRAMME_PASSWORD.");
         return password == NULL;
     }
     if (realpath(near, found) == NULL) {
-        snprintf(why, GR_WHY_BYTES, "tls_ca = %.300s names no file.", near);
+        snprintf(why, GR_WHY_BYTES, "tls_ca = %.300s: the file cannot be found.", near);
         return false;
     }
     snprintf(ca, sizeof ca, "%s%s", found, of_files ? "" : "/" GR_FILE_CA);
@@ -84,10 +85,10 @@ static bool leave_credentials(const struct gr_cluster *cluster, const char *pass
                 .at = at, .user = GR_SETUP_USER, .password = password, .tls_ca = ca},
             why))
         return false;
-    printf("Wrote what `gramme` needs to log in%s: %s\n",
-        password != NULL ? ", with the password" : "", path);
+    printf("Wrote the credentials file%s: %s\n", password != NULL ? ", including the password" : "",
+        path);
     if (strcmp(path, usual) != 0)
-        printf("  %s was there before: name the new file with --credentials.\n", usual);
+        printf("  %s already exists. Select the new file with --credentials.\n", usual);
     return true;
 }
 
@@ -99,7 +100,7 @@ static bool set_up(struct gr_setup *setup, char *why)
     bool ca = !setup->has_ca && gr_config_is(&config, GR_SETTING_TLS_CERT, ""),
          admin = !setup->has_password || is_given;
     if (!ca && !admin) {
-        printf("TLS and a user with a password are set up already; nothing was changed.\n");
+        printf("TLS and a user with a password are already set up; nothing was changed.\n");
         return true;
     }
     gr_credentials_invent(invented);
@@ -114,16 +115,18 @@ static bool set_up(struct gr_setup *setup, char *why)
     if (!gr_setup_write(setup, data, why))
         return false;
     if (ca)
-        printf(
-            "Made the cluster's CA, which clients are to trust: %s/%s\n  Each node gets its certificate from it when it starts.\n",
+        printf("Created the cluster CA, which clients must trust: %s/%s\n"
+               "  It issues each node's certificate when the node starts.\n",
             data, GR_FILE_CA);
     if (admin)
-        printf("Made the user %s, who may do everything%s.\n", GR_SETUP_USER,
-            is_given ? ", with GRAMME_PASSWORD" : "");
+        printf("Created the user %s with all permissions%s.\n", GR_SETUP_USER,
+            is_given ? " and the password from GRAMME_PASSWORD" : "");
     if (!setup->has_password)
-        printf(lenient ? "Clients without a password go on until: gramme acl setuser default off\n"
+        printf(lenient ? "Clients can connect without a password until you run: "
+                         "gramme acl setuser default off\n"
                        : "Clients without a password are refused.\n");
-    printf("\nStart this node, or send it SIGHUP. Then, for each new one: gramme token create\n");
+    printf(
+        "\nStart this node or send it SIGHUP. Then, for each new node, run: gramme token create\n");
     return true;
 }
 
@@ -138,7 +141,7 @@ int gr_verb_tls_init(const struct gr_options *options, int argc, char **argv)
         return code;
     if (gr_config_is(&config, GR_SETTING_NAME, "") || gr_config_is(&config, GR_SETTING_DATA, ""))
         return gr_complain(GR_EXIT_USAGE,
-            "tls init needs the settings of this node's server: --config FILE, or at least --name and --data");
+            "tls init needs this node's settings: pass --config FILE, or at least --name and --data");
     const char *data = gr_config_text(&config, GR_SETTING_DATA);
     gr_config_find_cluster(&config);
     bool good = gr_datadir_prepare(data, why, sizeof why) == GR_OK && find_cluster(&cluster, why) &&
@@ -183,7 +186,7 @@ static int relay(
     if (outcome != GRAMME_OK)
         code = gr_ask_failed(options, client, outcome);
     else if (reply->kind == GRAMME_NIL)
-        code = gr_complain(GR_EXIT_NOT_FOUND, "there is no such user");
+        code = gr_complain(GR_EXIT_NOT_FOUND, "user not found");
     else if (options->output == GR_OUTPUT_JSON)
         gr_ask_print_json(reply);
     else if (strcmp(command, "GR.TLS") == 0)
@@ -204,7 +207,7 @@ int gr_verb_tls(const struct gr_options *options, int argc, char **argv)
     int code = relay(options, "GR.TLS", 1, &options->verb);
     if (code == GR_EXIT_OK && strcmp(options->verb, "rotate") == 0)
         return gr_complain(
-            code, "Give these two certificates to all clients, then: gramme tls retire");
+            code, "Distribute both certificates to all clients, then run: gramme tls retire");
     return code;
 }
 
@@ -214,12 +217,12 @@ int gr_verb_token_create(const struct gr_options *options, int argc, char **argv
     char ms[24];
     snprintf(ms, sizeof ms, "%lld", (long long)options->ttl_ms);
     if (options->ttl_ms > GR_JOIN_TOKEN_MS_MAX)
-        return gr_complain(GR_EXIT_USAGE, "a token lasts 7d at most");
+        return gr_complain(GR_EXIT_USAGE, "--ttl must be at most 7d for a join token");
     int code = relay(options, "GR.TOKEN", options->ttl_ms > 0, (const char *const[]){ms});
     return code != GR_EXIT_OK
                ? code
-               : gr_complain(code,
-                     "It lets one node in. There: gramme server --name NAME --data DIR --join TOKEN");
+               : gr_complain(code, "This token admits one node. On that node, run: "
+                                   "gramme server --name NAME --data DIR --join TOKEN");
 }
 
 int gr_verb_acl(const struct gr_options *options, int argc, char **argv)

@@ -23,6 +23,8 @@ struct gr_exit_info {
 };
 extern const struct gr_exit_info gr_exits[GR_EXIT_COUNT];
 
+// Descriptions are plain text with code in backticks. An empty line separates paragraphs. A line that
+// starts with four spaces is preformatted, and a line that starts with "- " is a list item.
 struct gr_verb {
     const char *name;         // one word, or two: "key where"
     const char *summary;      // half a line for the list of verbs
@@ -36,6 +38,14 @@ struct gr_verb {
 // The table and its length.
 extern const struct gr_verb gr_verbs[];
 extern const size_t gr_verb_count;
+
+// Environment variables, and the sections that the man page and the CLI reference share.
+struct gr_term {
+    const char *name, *story;
+};
+extern const struct gr_term gr_variables[];
+extern const size_t gr_variable_count;
+extern const char gr_about_program[], gr_about_credentials[], gr_about_demo[];
 
 // "gramme put [OPTION]... KEY VALUE".
 void gr_verb_line(const struct gr_verb *verb, char *ret, size_t size);

@@ -53,12 +53,12 @@ static void print_counts(const struct gr_verify_counts *counts, bool json)
     } rows[] = {
         {"keys", "keys with a value", counts->keys},
         {"records", "records", counts->records},
-        {"clocks", "clock rows", counts->clocks},
+        {"clocks", "version vector rows", counts->clocks},
         {"partitions", "partitions", counts->partitions},
         {"expiries", "expiry index", counts->due},
-        {"contexts", "index of contexts", counts->leftover},
+        {"contexts", "context index", counts->leftover},
         {"hints", "hints", counts->hints},
-        {"meta", "rows of the node", counts->meta},
+        {"meta", "node metadata rows", counts->meta},
         {"bytes", "bytes", counts->bytes},
     };
     struct gr_table table;
@@ -112,11 +112,12 @@ int gr_verb_verify(const struct gr_options *options, int argc, char **argv)
     char why[GR_WHY_BYTES];
     bool json = false;
     if (!gr_options_take_output(&argc, argv, &json))
-        return gr_complain(EXIT_UNKNOWN, "--output is table or json");
+        return gr_complain(EXIT_UNKNOWN, "--output must be table or json");
     if (gr_config_load(&config, argc, argv, environ, why, sizeof(why)) != GR_OK)
         return gr_complain(EXIT_UNKNOWN, "%s", why);
     const char *path = gr_config_text(&config, GR_SETTING_DATA);
     if (path[0] == '\0')
-        return gr_complain(EXIT_UNKNOWN, "which store? gramme verify --data DIR");
+        return gr_complain(
+            EXIT_UNKNOWN, "no data directory given; usage: gramme verify --data DIR");
     return verify(path, json);
 }

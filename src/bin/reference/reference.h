@@ -1,0 +1,13 @@
+// The reference pages that `gramme help` generates as Markdown from the program's own tables.
+//
+// The output is committed under docs/reference/, so it depends on neither the machine nor the
+// version number.
+#ifndef GR_BIN_REFERENCE_H
+#define GR_BIN_REFERENCE_H
+
+// Prints docs/reference/cli.md to stdout.
+void gr_reference_cli(void);
+// Prints docs/reference/configuration.md to stdout.
+void gr_reference_configuration(void);
+
+#endif

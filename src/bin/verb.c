@@ -1,0 +1,402 @@
+// The tables that describe the `gramme` command line: commands, exit codes, environment variables
+// and files.
+//
+// main.c dispatches on the command table. `gramme help`, the man page (manual.c) and the CLI
+// reference (reference/cli.c) are all printed from these tables. verb.h describes the text format.
+#include <limits.h>
+#include <stdio.h>
+
+#include "bin/verb.h"
+
+#define ASKING GR_TAKES_COMMON
+#define WRITING                                                                                    \
+    (ASKING | GR_TAKES(W) | GR_TAKES(PW) | GR_TAKES(DW) | GR_TAKES(CONTEXT) | GR_TAKES(BLIND))
+
+const struct gr_verb gr_verbs[] = {
+    {"demo", "Run a demo cluster on this machine", "[ACTION]",
+        "Starts a cluster on the loopback interface and runs until Ctrl-C, which stops\n"
+        "every node cleanly. The next demo in the same directory reuses the data. With\n"
+        "`--tls`, the demo creates a CA and a user, and requires TLS and a password from\n"
+        "every client.\n"
+        "\n"
+        "From another terminal, these actions control the running demo:\n"
+        "\n"
+        "    gramme demo kill 2          Kill node 2 with SIGKILL\n"
+        "    gramme demo stop 2          Stop node 2 cleanly\n"
+        "    gramme demo start 2         Start node 2 again\n"
+        "    gramme demo add             Start an additional node\n"
+        "    gramme demo split '1|2,3'   Cut the network between node 1 and nodes 2, 3\n"
+        "    gramme demo heal            End the network partition\n"
+        "    gramme demo status          List the nodes, their addresses and process IDs\n"
+        "    gramme demo end             Stop the demo, like Ctrl-C\n"
+        "\n"
+        "Each action returns after it has taken effect. An added node owns no data until\n"
+        "you run `gramme cluster join` and `gramme cluster commit`.",
+        GR_TAKES(NODES) | GR_TAKES(DIR) | GR_TAKES(PORT_BASE) | GR_TAKES(ENGINE) | GR_TAKES(TLS), 0,
+        2, gr_verb_demo},
+    {"server", "Run a node", "[--config FILE] [--KEY VALUE]...",
+        "Runs one node in the foreground until it receives SIGTERM. SIGHUP reloads the\n"
+        "TLS certificates.\n"
+        "\n"
+        "Settings come from the configuration file (`--config`), from environment\n"
+        "variables (`GRAMME_KEY`) and from flags (`--key`). Flags override variables, and\n"
+        "variables override the file. `gramme help configuration` describes every\n"
+        "setting.\n"
+        "\n"
+        "A node needs a unique name (`--name`), a data directory (`--data`) and a cluster\n"
+        "file. The cluster file is the one that `--cluster` names, or the one that\n"
+        "`gramme tls init` or a join token placed in the data directory.\n"
+        "\n"
+        "To add a node to a running cluster, pass a join token to `--join`. If the node\n"
+        "already has the cluster file, you can instead pass the peer addresses of one or\n"
+        "more members, separated by commas.",
+        0, 0, -1, gr_verb_server},
+    {"tls init", "Create the cluster CA and the first user", "[--config FILE] [--KEY VALUE]...",
+        "Run this once per cluster, on one node. Use the same settings and operating\n"
+        "system account as that node's server.\n"
+        "\n"
+        "Creates the cluster's certificate authority (CA), unless `tls_cert` is set.\n"
+        "Creates the user `admin` and writes its password to your credentials file. If\n"
+        "there is no cluster file, also creates a single-node cluster. The node loads the\n"
+        "CA and the user at startup or on SIGHUP, and distributes them to the other\n"
+        "nodes.\n"
+        "\n"
+        "If `GRAMME_PASSWORD` is set, it becomes the password of `admin` and is not\n"
+        "written to a file. Use this to reset a lost password.",
+        0, 0, -1, gr_verb_tls_init},
+    {"tls ca", "Print the CA certificates that clients must trust", "",
+        "Prints the certificates in PEM format. Every node also stores them as `ca.pem`\n"
+        "in its data directory.",
+        ASKING, 0, 0, gr_verb_tls},
+    {"tls rotate", "Start rotating the cluster CA", "",
+        "Creates a new CA and prints its certificate together with the previous one.\n"
+        "Nodes switch to new certificates immediately. Clients that trust either CA\n"
+        "accept them, and no connection is closed. When all clients have the new CA, run\n"
+        "`gramme tls retire`.",
+        ASKING, 0, 0, gr_verb_tls},
+    {"tls retire", "Stop trusting the previous CA", "",
+        "Completes a CA rotation and prints the certificate of the remaining CA. All\n"
+        "nodes must be up.",
+        ASKING, 0, 0, gr_verb_tls},
+    {"token create", "Create a join token for one node", "",
+        "Prints a token for `gramme server --join TOKEN`. The joining node uses it to\n"
+        "fetch the cluster file, the CA and the users.\n"
+        "\n"
+        "A token can be used once. It expires after one hour, or after `--ttl` (at most\n"
+        "7d). It also becomes invalid if the node that issued it restarts. Keep it secret\n"
+        "until it has been used.",
+        ASKING | GR_TAKES(TTL), 0, 0, gr_verb_token_create},
+    {"acl", "Show and change users and their permissions", "SUBCOMMAND [ARGUMENT]...",
+        "Sends the Redis `ACL` command. Changes apply to the whole cluster. For example:\n"
+        "\n"
+        "    gramme acl setuser shop on '>PASSWORD' '~shop:*' +@all -@dangerous\n"
+        "    gramme acl list\n"
+        "    gramme acl deluser shop\n"
+        "    gramme acl help",
+        ASKING | GR_TAKES_DASHES, 1, INT_MAX, gr_verb_acl},
+    {"audit", "Show the audit log", "[COUNT]",
+        "Prints the last COUNT events (default 100) across all nodes: logins, rejected\n"
+        "connections, and changes to members, settings, users and the CA. `-o json`\n"
+        "prints one object per line. Exits with status 1 if a node could not be queried.",
+        ASKING, 0, 1, gr_verb_audit},
+    {"get", "Print the value of a key", "KEY",
+        "Prints the value, followed by a newline. A hash or set is printed with one field\n"
+        "or member per line. Exits with status 3 if the key does not exist.\n"
+        "\n"
+        "Concurrent writes can leave a key with several values, called siblings. The\n"
+        "siblings are printed as a numbered list, and standard error explains how to\n"
+        "resolve the conflict.",
+        ASKING | GR_TAKES(R) | GR_TAKES(PR), 1, 1, gr_verb_get},
+    {"put", "Write the value of a key", "KEY VALUE",
+        "Reads the key's causal context, then writes VALUE in place of the values that\n"
+        "the read returned. A concurrent write is kept as a sibling. If VALUE is `-`, the\n"
+        "value is read from standard input.\n"
+        "\n"
+        "With `--context`, the write replaces only the values returned by the read that\n"
+        "produced that context. With `--blind`, it replaces nothing, and existing values\n"
+        "become its siblings.\n"
+        "\n"
+        "A counter, hash or set has no such context and is overwritten with a plain\n"
+        "`SET`, even with `--blind`.",
+        WRITING | GR_TAKES(TTL), 2, 2, gr_verb_put},
+    {"del", "Delete a key", "KEY",
+        "Reads the key's causal context, then deletes the values that the read returned.\n"
+        "A concurrent write survives the delete. Exits with status 3 if the key does not\n"
+        "exist.\n"
+        "\n"
+        "With `--context`, deletes only the values returned by the read that produced\n"
+        "that context.",
+        WRITING & ~GR_TAKES(BLIND), 1, 1, gr_verb_del},
+    {"keys", "List keys", "",
+        "Prints every key in database 0, one per line, in no particular order. A key that\n"
+        "is created or deleted during the scan may or may not be listed.",
+        ASKING | GR_TAKES(MATCH), 0, 0, gr_verb_keys},
+    {"status", "Show the health of every node", "",
+        "Gets the member list from one node, then queries every member directly. Three\n"
+        "columns report whether a member is available:\n"
+        "\n"
+        "    SEEN      Whether the first node can reach the member\n"
+        "    CLUSTER   The member's status according to the whole cluster\n"
+        "    ASKED     The result of querying the member directly\n"
+        "\n"
+        "If the columns disagree, there is a network partition, or a recent change has\n"
+        "not yet reached every node. Warnings are printed below the table.",
+        ASKING, 0, 0, gr_verb_status},
+    {"cluster show", "Show the members and their partitions", "",
+        "Prints the node's current ring: each member, the number of partitions it owns,\n"
+        "and any staged changes. FIRST counts the partitions for which the member is\n"
+        "first in the preference list. A node started with `--join` is listed, but owns\n"
+        "no partitions until its join is committed.\n"
+        "\n"
+        "A membership change takes three steps:\n"
+        "\n"
+        "    gramme cluster join n4   Stage one or more changes\n"
+        "    gramme cluster plan      Review their effect\n"
+        "    gramme cluster commit    Apply them\n"
+        "\n"
+        "You can run each step on any node, because staged changes are shared across the\n"
+        "cluster. `gramme transfers` shows the progress of rebalancing.",
+        ASKING, 0, 0, gr_verb_cluster_show},
+    {"cluster join", "Stage adding a node to the ring", "NODE [WEIGHT]",
+        "NODE must have been started with `--join`. After the commit, it owns a share of\n"
+        "the partitions in proportion to its weight. WEIGHT defaults to the node's\n"
+        "`weight` setting.",
+        ASKING, 1, 2, gr_verb_cluster_stage},
+    {"cluster leave", "Stage decommissioning a node", "NODE",
+        "After the commit, NODE transfers all its data to the other nodes. It must be up\n"
+        "to do so. Stop it when `gramme transfers` shows that rebalancing is complete.\n"
+        "For a node that is permanently lost, use `gramme cluster remove`.",
+        ASKING, 1, 1, gr_verb_cluster_stage},
+    {"cluster remove", "Stage removing a permanently lost node", "NODE",
+        "After the commit, the other nodes take over the partitions of NODE and rebuild\n"
+        "them from the remaining replicas. Data that only NODE held is lost.\n"
+        "`gramme cluster plan` reports what is at risk.\n"
+        "\n"
+        "The cluster rejects the removed node's store from then on. The node can join\n"
+        "again with an empty data directory.",
+        ASKING, 1, 1, gr_verb_cluster_stage},
+    {"cluster weight", "Stage changing a node's weight", "NODE WEIGHT",
+        "A node with weight 2 owns twice as many partitions as a node with weight 1.", ASKING, 2, 2,
+        gr_verb_cluster_stage},
+    {"cluster move-site", "Stage moving a node to another site or rack", "NODE SITE [RACK]",
+        "A site is a data center or availability zone. The replicas of a key are spread\n"
+        "over as many sites as possible, then over racks, then over hosts.",
+        ASKING, 2, 3, gr_verb_cluster_stage},
+    {"cluster plan", "Show the effect of the staged changes", "",
+        "Prints the number of partitions that each node owns before (NOW) and after\n"
+        "(THEN) the commit, and the number it receives (COMES) and gives up (GOES). Also\n"
+        "prints an estimate of the keys and bytes to transfer, any warnings, and the plan\n"
+        "ID.",
+        ASKING, 0, 0, gr_verb_cluster_plan},
+    {"cluster commit", "Apply the staged changes", "[PLAN]",
+        "Creates the next version of the ring and starts rebalancing. PLAN is the plan ID\n"
+        "that `gramme cluster plan` prints. If you pass it, the commit fails when the\n"
+        "staged changes no longer match that plan.\n"
+        "\n"
+        "The cluster keeps serving requests. The previous holder of a partition serves it\n"
+        "until the new owner has all of its data.\n"
+        "\n"
+        "If both sides of a network partition commit a plan, all nodes later keep the\n"
+        "same one of the two. `gramme cluster history` marks the other as LOST.",
+        ASKING, 0, 1, gr_verb_cluster_commit},
+    {"cluster cancel", "Discard the staged changes", "",
+        "Discards all staged changes. The ring is not modified.", ASKING, 0, 0,
+        gr_verb_cluster_cancel},
+    {"cluster history", "Show recent ring versions", "",
+        "Prints the recent commits, oldest first. A plan that was discarded in favor of a\n"
+        "concurrent commit is marked LOST.",
+        ASKING, 0, 0, gr_verb_cluster_history},
+    {"cluster settings", "Show cluster-wide configuration", "",
+        "Prints each cluster-wide setting with its value, origin and version. The origin\n"
+        "is the cluster file, the built-in default, or `gramme cluster set`. For a\n"
+        "changed setting, the output includes the node and the time of the change.",
+        ASKING, 0, 0, gr_verb_cluster_settings},
+    {"cluster set", "Change a cluster-wide setting", "NAME VALUE",
+        "The new value reaches all connected nodes without a restart. It is persistent\n"
+        "and overrides the cluster file. NAME is one of:\n"
+        "\n"
+        "    n               Replication factor\n"
+        "    r, w            Default read and write quorums\n"
+        "    durability      Whether a write is synced to disk before it is acknowledged\n"
+        "    sync_interval   Time between syncs when durability is not commit\n"
+        "    value_max       Maximum size of a value\n"
+        "    siblings_max    Maximum number of siblings that a write may leave\n"
+        "    conditional     Whether SET NX, WATCH and scripts are run or refused\n"
+        "    databases       Number of databases available to SELECT\n"
+        "\n"
+        "Changing `n` moves data, so it is only staged. Apply it with\n"
+        "`gramme cluster commit`. `gramme help configuration` lists the allowed values of\n"
+        "each setting.",
+        ASKING, 2, 2, gr_verb_cluster_set},
+    {"transfers", "Show rebalancing progress", "",
+        "Queries every node for the partitions it still has to receive (TAKES OVER) and\n"
+        "to transfer to other nodes (HANDS OVER). With `--watch`, refreshes every second\n"
+        "until rebalancing is complete.",
+        ASKING | GR_TAKES(WATCH), 0, 0, gr_verb_transfers},
+    {"hints", "Show pending hinted handoffs", "[NODE]",
+        "When an owner of a key is down, a fallback node stores the write as a hint. It\n"
+        "keeps the hint until the owner is back and has the write on disk.\n"
+        "\n"
+        "Queries every node, or only NODE. For each target node, prints the number of\n"
+        "hints, their size in bytes and the age of the oldest. A node that does not\n"
+        "answer may hold further hints.",
+        ASKING, 0, 1, gr_verb_hints},
+    {"repair status", "Show anti-entropy repair progress", "[NODE [PARTITION]]",
+        "Replicas continuously compare their data and repair differences (anti-entropy).\n"
+        "Without arguments, prints one row per node.\n"
+        "\n"
+        "With NODE (a name or HOST:PORT), prints that node's details: the partitions in\n"
+        "sync, the state of each peer, the repair rate, the estimated time remaining, and\n"
+        "any corrupt partitions with the number of writes they are missing. With\n"
+        "PARTITION, prints only that partition. `gramme key where KEY` shows the\n"
+        "partition of a key.\n"
+        "\n"
+        "The output uses these states for partitions:\n"
+        "\n"
+        "    whole     In sync: scanned since startup, and has every write that the\n"
+        "              other owners had at the last comparison\n"
+        "    behind    Missing writes that another owner has, or corrupt\n"
+        "    unknown   Not yet compared with every other owner since startup\n"
+        "    damaged   Corrupt and not yet repaired; also counted as behind",
+        ASKING, 0, 2, gr_verb_repair_status},
+    {"repair run", "Repair a node's partitions now", "NODE [PARTITION]",
+        "Makes NODE compare all its partitions, or only PARTITION, with every other owner\n"
+        "immediately, even where their version vectors match. Keys that differ are copied\n"
+        "in both directions. One exchange covers one partition and one other owner.\n"
+        "\n"
+        "Repair is throttled in favor of client requests. The command shows progress\n"
+        "until the repair finishes. Interrupting the command does not cancel the repair.\n"
+        "\n"
+        "Exits with status 0 if every exchange completed. Otherwise it prints the peer\n"
+        "and the cause, and exits with status 1.",
+        ASKING | GR_TAKES(NO_WAIT), 1, 2, gr_verb_repair_run},
+    {"repair scrub", "Check a node's store for corruption and repair it", "NODE [PARTITION]",
+        "Makes NODE scan its whole store, or only PARTITION, immediately instead of once\n"
+        "per `scrub_interval`. The scan verifies checksums, key counts and Merkle trees.\n"
+        "Each scanned partition is then compared with every other owner, as in\n"
+        "`gramme repair run`. Missing or corrupt data is reported and restored from the\n"
+        "other replicas. `gramme verify` runs a more thorough check on a stopped node.\n"
+        "\n"
+        "Exits with status 0 if no corruption was found and every exchange completed.\n"
+        "Exits with status 1 if corruption was found, even if it has been repaired, or if\n"
+        "an exchange failed.",
+        ASKING | GR_TAKES(NO_WAIT), 1, 2, gr_verb_repair_scrub},
+    {"key where", "Show which nodes own a key", "KEY",
+        "Prints the key's hash slot, its partition and its preference list: the nodes\n"
+        "that own the key, in the order in which they are contacted.",
+        ASKING, 1, 1, gr_verb_key_where},
+    {"key explain", "Show the state of a key on each replica", "KEY",
+        "Queries every owner of the key. For each value, prints its version (dot), write\n"
+        "time and expiry time. A replica that differs from the others is behind or could\n"
+        "not be queried.",
+        ASKING, 1, 1, gr_verb_key_explain},
+    {"verify", "Check the store of a stopped node for corruption", "[--data DIR] [-o json]",
+        "Reads every row of the store in the data directory DIR. Reports corrupt rows and\n"
+        "inconsistent partition counts, checksums, version vectors and indexes. The node\n"
+        "must be stopped. The store is not modified. DIR can also come from the node\n"
+        "settings, as for `gramme server`.\n"
+        "\n"
+        "Exits with status 0 if the store is intact (`sound`), 1 if it is corrupt\n"
+        "(`damaged`), and 2 if it could not be checked.",
+        0, 0, -1, gr_verb_verify},
+    {"config show", "Show the node settings and their origins", "[--config FILE] [--KEY VALUE]...",
+        "Prints the settings that `gramme server` would use with the same configuration\n"
+        "file, environment variables and flags, and the origin of each value. It does not\n"
+        "contact a running node. `-o json` prints JSON.",
+        0, 0, -1, gr_verb_config_show},
+    {"help", "Show help for a command, or print a reference", "[COMMAND | TOPIC]",
+        "Without arguments, lists all commands. With COMMAND, describes that command.\n"
+        "These topics print a complete reference:\n"
+        "\n"
+        "    gramme help cli             Command-line reference, in Markdown\n"
+        "    gramme help configuration   Configuration reference, in Markdown\n"
+        "    gramme help redis           Redis compatibility reference, in Markdown\n"
+        "    gramme help man             Man page, in roff format",
+        0, 0, 2, gr_verb_help},
+};
+const size_t gr_verb_count = GR_COUNT(gr_verbs);
+
+const struct gr_exit_info gr_exits[GR_EXIT_COUNT] = {
+    [GR_EXIT_OK] = {"ok", "The command succeeded."},
+    [GR_EXIT_ERROR] = {"error", "The command failed. Standard error gives the cause."},
+    [GR_EXIT_USAGE] = {"usage", "The command line or a setting is invalid."},
+    [GR_EXIT_NOT_FOUND] = {"not found",
+        "The key, or the user given to `gramme acl`, does not exist."},
+    [GR_EXIT_UNREACHABLE] = {"unreachable",
+        "The node did not answer. Standard error says if a write may have been applied."},
+    [GR_EXIT_QUORUM] = {"quorum missed",
+        "Too few replicas answered. Standard error says if a write may have been applied."},
+    [GR_EXIT_REMOVED] = {"removed",
+        "`gramme server` only: the node was removed from the cluster, which rejects its store."},
+};
+
+const struct gr_term gr_variables[] = {
+    {"GRAMME_USER", "User to log in as. `--user` overrides it."},
+    {"GRAMME_PASSWORD",
+        "Password to log in with. For `gramme tls init`, the new password of `admin`."},
+    {"GRAMME_TLS_CA",
+        "CA certificates to trust. `--tls-ca` overrides it. A node reads it as `tls_ca`."},
+    {"GRAMME_CREDENTIALS",
+        "Path of the credentials file; empty for none. `--credentials` overrides it."},
+    {"GRAMME_CONFIG", "Path of the node's configuration file. `--config` overrides it."},
+    {"GRAMME_KEY", "The node setting KEY, in upper case: for example, `GRAMME_DATA` sets `data`."},
+    {"XDG_CONFIG_HOME",
+        "Base directory of the default credentials file (default `$HOME/.config`)."},
+    {"XDG_RUNTIME_DIR", "Base directory of the default demo directory."},
+    {"TMPDIR", "Replaces `XDG_RUNTIME_DIR` if that is unset or not writable (default `/tmp`)."},
+    {"NO_COLOR", "If set, `gramme status` prints warnings without color."},
+    {"GLIBC_TUNABLES",
+        "If unset, `gramme server` sets it so that the heap uses transparent huge pages."},
+};
+const size_t gr_variable_count = GR_COUNT(gr_variables);
+
+const char gr_about_program[] =
+    "Gramme is an eventually consistent, replicated key-value store that speaks the\n"
+    "Redis protocol. Any node accepts any request. Reads and writes continue while\n"
+    "nodes are down, as long as a quorum is reachable.\n"
+    "\n"
+    "Concurrent writes to a string key are kept as siblings. `GR.GET` and\n"
+    "`gramme get` return all siblings, and `GR.PUT` and `gramme put` replace only the\n"
+    "values that were read. A plain `GET` returns one sibling, and a plain `SET`\n"
+    "discards all siblings that its coordinator holds.\n"
+    "\n"
+    "The `gramme` program is both the server and the command-line client. It writes\n"
+    "results to standard output, and errors and progress to standard error.\n"
+    "`gramme --version` prints the version, and `--help` after a command describes\n"
+    "that command.\n"
+    "\n"
+    "An option is written as `--name value` or `--name=value`. Arguments after `--`\n"
+    "are not treated as options. A DURATION is an integer with the unit `ms`, `s`,\n"
+    "`m`, `h` or `d`. NODE is the name of a node; the `gramme repair` commands also\n"
+    "accept HOST:PORT.";
+
+const char gr_about_credentials[] =
+    "Commands that connect to a node read their defaults from the credentials file,\n"
+    "`~/.config/gramme/credentials`. `gramme tls init` creates it. `--credentials` or\n"
+    "`GRAMME_CREDENTIALS` selects another file, and an empty path selects none. The\n"
+    "file consists of `key = value` lines, all optional:\n"
+    "\n"
+    "    at = 10.0.0.1:7379\n"
+    "    user = admin\n"
+    "    password = PASSWORD\n"
+    "    tls_ca = /var/lib/gramme/ca.pem\n"
+    "\n"
+    "Options override environment variables, and variables override the file. The\n"
+    "password in the file is sent only for the user in the file. There is no password\n"
+    "option, because other accounts can see a command line. The file is rejected if\n"
+    "its group or other users have any access to it; use mode 600.\n"
+    "\n"
+    "A CA file from any of the three sources enables TLS. `--tls` without a CA file\n"
+    "trusts the system's CAs.";
+
+const char gr_about_demo[] =
+    "`gramme demo` keeps its cluster file and each node's data and log in\n"
+    "`$XDG_RUNTIME_DIR/gramme-demo`. If that variable is unset or its directory is\n"
+    "not writable, the demo uses `${TMPDIR:-/tmp}/gramme-demo-UID`. `--dir` selects\n"
+    "another directory.";
+
+void gr_verb_line(const struct gr_verb *verb, char *ret, size_t size)
+{
+    snprintf(ret, size, "gramme %s%s%s%s", verb->name, verb->options != 0 ? " [OPTION]..." : "",
+        verb->usage[0] != 0 ? " " : "", verb->usage);
+}
