@@ -111,6 +111,17 @@ static struct gr_config_doc doc_of(const struct gr_config_text *text)
     return doc;
 }
 
+// "a b c" becomes "`a`, `b`, `c`".
+static void list_choices(const char *choices, char *ret, size_t size)
+{
+    for (size_t used = 0; choices[0] != '\0' && used < size;) {
+        int length = (int)strcspn(choices, " ");
+        used += (size_t)snprintf(
+            ret + used, size - used, "%s`%.*s`", used > 0 ? ", " : "", length, choices);
+        choices += length + (choices[length] == ' ');
+    }
+}
+
 static struct gr_config_doc describe_node(enum gr_setting setting)
 {
     const struct gr_setting_info *info = gr_setting_info(setting);
@@ -127,6 +138,8 @@ static struct gr_config_doc describe_node(enum gr_setting setting)
         gr_config_format(info->least, info->kind, least, sizeof least);
         gr_config_format(info->most, info->kind, most, sizeof most);
         snprintf(doc.allowed, sizeof doc.allowed, "`%s` to `%s`", least, most);
+    } else if (info->kind == GR_CONFIG_CHOICE) {
+        list_choices(info->choices, doc.allowed, sizeof doc.allowed);
     } else {
         gr_config_allowed(info, doc.allowed, sizeof doc.allowed);
     }
