@@ -28,8 +28,8 @@ int gr_prepare_settings(struct gr_config *config)
     static const enum gr_setting needed[] = {GR_SETTING_NAME, GR_SETTING_DATA};
     if (config->strange[0] != '\0')
         gr_log(GR_LOG_WARN,
-            "these variables are no settings, "
-            "and are left out (a service of that name brings some): %s",
+            "ignoring environment variables that are not settings (a container service named "
+            "gramme defines such variables): %s",
             config->strange);
     if (config->raised[0] != '\0')
         gr_log(GR_LOG_WARN, "%s", config->raised);
@@ -37,7 +37,8 @@ int gr_prepare_settings(struct gr_config *config)
         if (gr_config_text(config, needed[i])[0] != '\0')
             continue;
         const struct gr_setting_info *info = gr_setting_info(needed[i]);
-        fprintf(stderr, "gramme: the setting %s is missing: %s.\n", info->name, info->help);
+        fprintf(
+            stderr, "gramme: the required setting %s is missing: %s.\n", info->name, info->help);
         return GR_SERVER_USAGE;
     }
     char why[GR_WHY_BYTES];
@@ -47,7 +48,9 @@ int gr_prepare_settings(struct gr_config *config)
         return gr_prepare_complain(GR_SERVER_FAILED, why);
     if (!named && access(gr_config_text(config, GR_SETTING_CLUSTER), F_OK) != 0)
         return gr_prepare_complain(GR_SERVER_USAGE,
-            "the setting cluster is missing, and the data directory has no cluster file: `gramme tls init` makes a cluster, and `gramme token create` a token for --join.");
+            "The setting cluster is missing, and the data directory has no cluster file. "
+            "Create a cluster with `gramme tls init`, or join one with --join and a token from "
+            "`gramme token create`.");
     return GR_SERVER_OK;
 }
 
@@ -59,7 +62,10 @@ int gr_prepare_cluster(struct gr_server *server)
         return gr_prepare_complain(GR_SERVER_FAILED, why);
     struct stat about;
     if (stat(path, &about) == 0 && (about.st_mode & 077) != 0)
-        gr_log(GR_LOG_WARN, "others on this machine can read the secret in %s: chmod 600 it", path);
+        gr_log(GR_LOG_WARN,
+            "the cluster secret in %s is accessible to other users; restrict the permissions "
+            "with chmod 600",
+            path);
     server->token_key = (struct gr_token_key){.number = 1};
     memcpy(server->token_key.cluster, server->cluster.id, sizeof(server->token_key.cluster));
     gr_mac(server->cluster.secret, "gramme context tokens 1",
@@ -82,7 +88,7 @@ int gr_prepare_address(const struct gr_server *server, enum gr_setting setting,
     const char *failed = gr_address_find(&address, ret);
     if (failed != NULL) {
         snprintf(
-            why, sizeof(why), "%s = %.200s: the host cannot be found: %s.", name, text, failed);
+            why, sizeof(why), "%s = %.200s: cannot resolve the host name: %s.", name, text, failed);
         return gr_prepare_complain(GR_SERVER_FAILED, why);
     }
     return GR_SERVER_OK;
@@ -137,13 +143,13 @@ enum gr_err gr_prepare_reach(const struct gr_server *server, char *ret_why, size
         const char *name = gr_setting_info(told[i].setting)->name;
         if (gr_address_is_name(&address))
             snprintf(ret_why, why_size,
-                "%.70s is %s on this machine (see /etc/hosts), where others, as at %.70s, "
-                "cannot reach this node: set %s = 0.0.0.0:%u to listen on all addresses.",
+                "%.70s resolves to %s on this host (see /etc/hosts), so other nodes such as %.70s "
+                "cannot reach this node. Set %s = 0.0.0.0:%u to listen on all addresses.",
                 told[i].text, here, other, name, address.port);
         else
             snprintf(ret_why, why_size,
-                "Others, as at %.70s, cannot reach this node at %s: "
-                "set %s to the address of this machine at which they can.",
+                "Other nodes such as %.70s cannot reach this node at %s. Set %s to an address of "
+                "this host that they can reach.",
                 other, here, name);
         return GR_ERR_INVALID;
     }
@@ -171,15 +177,15 @@ int gr_prepare_files(struct gr_server *server)
         return GR_SERVER_OK;
     if (limit.rlim_cur < reserved + CLIENTS_MIN) {
         snprintf(why, sizeof(why),
-            "Only %llu files may be open at once and %llu are needed: "
-            "raise the limit (ulimit -n %llu) and start again.",
+            "The open file limit is %llu, but %llu files are needed. Raise the limit (ulimit "
+            "-n %llu) and restart the node.",
             (unsigned long long)limit.rlim_cur, (unsigned long long)need, (unsigned long long)need);
         return gr_prepare_complain(GR_SERVER_FAILED, why);
     }
     server->clients.max = (uint32_t)(limit.rlim_cur - reserved);
     gr_log(GR_LOG_WARN,
-        "only %llu files may be open at once: maxclients is %u instead of %u; "
-        "for all of them raise the limit (ulimit -n %llu)",
+        "the open file limit is %llu, so maxclients is reduced to %u from %u; raise the "
+        "limit (ulimit -n %llu)",
         (unsigned long long)limit.rlim_cur, server->clients.max, wanted, (unsigned long long)need);
     return GR_SERVER_OK;
 }

@@ -162,8 +162,9 @@ static void on_grace(uv_timer_t *timer)
         return;
     if (!server->grace_said && !gr_node_is_founded(server->node)) {
         server->grace_said = true;
-        gr_log(GR_LOG_INFO, "nobody is known to hold any data yet: a cluster that was just made "
-                            "serves once all of its members have come up");
+        gr_log(GR_LOG_INFO,
+            "waiting for the initial members: no node is known to hold data yet, and a new "
+            "cluster serves requests only after all its members have started");
     }
     if (is_young(server) || !gr_talks_know_time(server))
         uv_timer_start(&server->grace, on_grace, GRACE_MS, 0);
@@ -179,8 +180,9 @@ void gr_server_removed(struct gr_server *server)
     if (server->stopping)
         return;
     gr_log(GR_LOG_ERROR,
-        "this node was removed from the cluster, and its store %016llx is refused for ever: "
-        "it stops. Started with an empty data directory it can join again",
+        "this node was removed from the cluster and its store %016llx is permanently "
+        "banned; shutting down. To rejoin, start it with an empty data directory and the "
+        "join setting",
         (unsigned long long)server->datadir.store_id);
     server->removed = true;
     stop(server);
@@ -245,8 +247,8 @@ static enum gr_err open_run(struct gr_server *server, char *ret_why, size_t why_
     server->reclaimed = 0;
     server->run_started_ms = uv_now(&server->loop);
     server->run_ending = false;
-    gr_log(GR_LOG_INFO, "run %u of store %016llx begins", (unsigned)(server->this_run >> 32),
-        (unsigned long long)server->datadir.store_id);
+    gr_log(GR_LOG_INFO, "started incarnation %u of store %016llx",
+        (unsigned)(server->this_run >> 32), (unsigned long long)server->datadir.store_id);
     gr_roster_begin(server);
     begin_talks(server);
     uv_timer_start(&server->grace, on_grace, GRACE_MS, 0);
@@ -279,14 +281,15 @@ static void on_salvaged(uv_work_t *work, int status)
     if (server->stopped)
         return;
     if (server->salvage_err != GR_OK) {
-        gr_log(GR_LOG_ERROR, "salvage: %s It is tried again every minute.", server->salvage_why);
+        gr_log(GR_LOG_ERROR, "salvage failed: %s Retrying every minute.", server->salvage_why);
         uv_timer_start(&server->run, on_run, RUN_WAIT_MS_MAX, 0);
         return;
     }
     server->salvages++;
     gr_log(GR_LOG_WARN,
-        "the damaged store was set aside as %s; the new one has %llu records and %llu hints of it, "
-        "%llu rows and %llu ranges could not be read. The other replicas bring what is missing",
+        "the corrupt store was quarantined as %s; salvage recovered %llu records and %llu "
+        "hints for hinted handoff; %llu rows and %llu key ranges were unreadable. Missing "
+        "data is repaired from the other replicas",
         done->aside, (unsigned long long)done->records, (unsigned long long)done->hints,
         (unsigned long long)done->unsound, (unsigned long long)done->gaps);
     uv_timer_start(&server->run, on_run, 0, 0);
@@ -298,16 +301,16 @@ static enum gr_err begin_salvage(
 {
     if (server->salvages >= SALVAGES_MAX) {
         snprintf(ret_why, why_size,
-            "The store was damaged %d times since the start, last: %.300s "
-            "Look at the disk, then start the node again.",
+            "Store corruption recurred after %d salvages since startup. Last error: %.300s "
+            "Check or replace the disk, then restart the node.",
             SALVAGES_MAX, why);
         return GR_ERR_CORRUPT;
     }
     enum gr_err err = gr_salvage_want(&server->datadir, why, ret_why, why_size);
     if (err != GR_OK)
         return err;
-    gr_log(
-        GR_LOG_ERROR, "the store is damaged: %s What can be read of it goes into a new one", why);
+    gr_log(GR_LOG_ERROR,
+        "store corruption detected: %s Salvaging the readable data into a new store", why);
     server->salvaging = true;
     server->salvage.data = server;
     gr_assert(uv_queue_work(&server->loop, &server->salvage, salvage_work, on_salvaged) == 0);
@@ -317,7 +320,7 @@ static enum gr_err begin_salvage(
 // GR_OK: the run has begun, or a salvage has, after which it will.
 static enum gr_err begin_run(struct gr_server *server, char *ret_why, size_t why_size)
 {
-    char damage[GR_WHY_BYTES] = "It was found earlier.";
+    char damage[GR_WHY_BYTES] = "A SALVAGE file in the data directory requests a salvage.";
     enum gr_err err = GR_ERR_CORRUPT;
     if (!gr_salvage_wanted(&server->datadir))
         err = open_run(server, damage, sizeof(damage));
@@ -381,12 +384,12 @@ static void on_run(uv_timer_t *timer)
                               : begin_run(server, again, sizeof(again));
     if (server->run_why == GR_OK) {
         if (!server->salvaging && server->announced)
-            gr_log(GR_LOG_INFO, "the store is open again");
+            gr_log(GR_LOG_INFO, "the store was reopened");
         server->run_said = false;
         return;
     }
     if (!server->run_said)
-        gr_log(GR_LOG_ERROR, "%s It is tried again every second.", again);
+        gr_log(GR_LOG_ERROR, "%s Retrying every second.", again);
     server->run_said = true;
     uv_timer_start(&server->run, on_run, RUN_WAIT_MS_MIN, 0);
 }
@@ -401,13 +404,14 @@ void gr_server_run_failed(struct gr_server *server)
     server->run_wait_ms = wait;
     if (gr_storage_failed(server->storage) == GR_ERR_NO_SPACE)
         gr_log(GR_LOG_WARN,
-            "the store takes no more writes, others take them; "
-            "it is closed and opened again as soon as %llu MiB are free on the disk of %s",
+            "disk full: the store has stopped accepting writes, which go to other nodes; it "
+            "will be reopened when %llu MiB are free on the disk of %s",
             (unsigned long long)space_wanted(server) >> 20, server->datadir.store_path);
     else
         gr_log(GR_LOG_WARN,
-            "the store takes no more writes, others take them; it is closed and %s in %u s",
-            gr_storage_failed(server->storage) == GR_ERR_CORRUPT ? "salvaged" : "opened again",
+            "the store has stopped accepting writes, which go to other nodes; it will be "
+            "closed and %s in %u s",
+            gr_storage_failed(server->storage) == GR_ERR_CORRUPT ? "salvaged" : "reopened",
             wait / 1000);
     uv_timer_start(&server->run, on_run, wait, 0);
 }
@@ -424,7 +428,7 @@ static void finish(struct gr_server *server)
         uint64_t number = 0;
         gr_storage_commit(server->storage);
         if (gr_store_sync(gr_storage_store(server->storage), &number) != GR_OK)
-            gr_log(GR_LOG_ERROR, "the last sync failed: %s",
+            gr_log(GR_LOG_ERROR, "the final sync before shutdown failed: %s",
                 gr_store_trouble(gr_storage_store(server->storage)));
     }
     gr_clients_end(server);
@@ -575,8 +579,8 @@ static int listen_both(struct gr_server *server)
     if (failed == NULL)
         return GR_SERVER_OK;
     snprintf(why, sizeof(why),
-        "Cannot listen on %s: %s. End what listens there, "
-        "or set %s to an address that this machine has, as 0.0.0.0:PORT for all of them.",
+        "Cannot listen on %s: %s. Stop the process that uses this address, or set %s to an "
+        "address of this host (0.0.0.0:PORT for all addresses).",
         at, failed, name);
     return gr_prepare_complain(GR_SERVER_FAILED, why);
 }
@@ -609,8 +613,8 @@ static int start(struct gr_server *server)
             why);
     if (gr_roster_is_banned(server, server->datadir.store_id)) {
         snprintf(why, sizeof(why),
-            "This node was removed from the cluster, and its store %016llx is refused for ever: "
-            "start it with an empty data directory to join again.",
+            "This node was removed from the cluster and its store %016llx is permanently "
+            "banned. To rejoin, start it with an empty data directory and the join setting.",
             (unsigned long long)server->datadir.store_id);
         return gr_prepare_complain(GR_SERVER_REMOVED, why);
     }
@@ -621,7 +625,7 @@ static int start(struct gr_server *server)
         return code;
     server->waiting = server->roster.layout.version == 0;
     if (server->waiting) {
-        gr_log(GR_LOG_INFO, "waits to be told of the ring by a member, at %s",
+        gr_log(GR_LOG_INFO, "joining: waiting to receive the ring from a member at %s",
             gr_config_text(server->config, GR_SETTING_JOIN));
         begin_talks(server);
         return GR_SERVER_OK;

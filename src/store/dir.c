@@ -43,7 +43,8 @@ enum gr_err gr_store_dir_look(const char *dir, char *ret_why, size_t why_size)
 {
     DIR *list = opendir(dir);
     if (list == NULL && errno == ENOENT) {
-        snprintf(ret_why, why_size, "There is no directory %s: name another or create it.", dir);
+        snprintf(ret_why, why_size,
+            "Directory %s does not exist. Create it or use another directory.", dir);
         return GR_ERR_NOT_FOUND;
     }
     if (list == NULL)
@@ -64,10 +65,11 @@ enum gr_err gr_store_dir_look(const char *dir, char *ret_why, size_t why_size)
         return GR_OK;
     if (data) {
         snprintf(
-            ret_why, why_size, "Directory %s holds data but its file CURRENT is missing.", dir);
+            ret_why, why_size, "Directory %s contains data, but its CURRENT file is missing.", dir);
         return GR_ERR_CORRUPT;
     }
-    snprintf(ret_why, why_size, "Directory %s holds no store: name another or create one.", dir);
+    snprintf(ret_why, why_size,
+        "Directory %s contains no store. Create one or use another directory.", dir);
     return GR_ERR_NOT_FOUND;
 }
 
@@ -90,7 +92,7 @@ enum gr_err gr_store_dir_room(const char *dir, char *ret_why, size_t why_size)
     if (gr_store_dir_has(dir, ROOM_BYTES_MIN))
         return GR_OK;
     snprintf(ret_why, why_size,
-        "Cannot open the store in %s: its disk is full; free some space, %d MiB at the very least.",
-        dir, ROOM_BYTES_MIN >> 20);
+        "Cannot open the store in %s: its disk is full; free some space (at least %d MiB).", dir,
+        ROOM_BYTES_MIN >> 20);
     return GR_ERR_NO_SPACE;
 }

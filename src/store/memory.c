@@ -485,7 +485,8 @@ static enum gr_err memory_open(const char *dir, const struct gr_store_options *o
 {
     (void)dir;
     if (!options->create) {
-        snprintf(ret_why, why_size, "The memory engine keeps nothing: it can only be created.");
+        snprintf(ret_why, why_size,
+            "The memory engine does not persist data, so it cannot open an existing store.");
         return GR_ERR_NOT_FOUND;
     }
     struct memory *memory = gr_hook_memory(NULL, sizeof(*memory));
@@ -520,7 +521,7 @@ static enum gr_err memory_checkpoint(struct gr_store *store, const char *dir)
 {
     (void)dir;
     ((struct memory *)store)->trouble =
-        "The memory engine has no files to copy; use the engine rocksdb.";
+        "The memory engine does not support checkpoints; use the rocksdb engine.";
     return GR_ERR_INVALID;
 }
 

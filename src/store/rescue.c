@@ -89,7 +89,7 @@ static enum gr_err link_files(
         ++*ret_count;
     }
     closedir(list);
-    return number == 0 ? GR_OK : refuse(number, "take a file of", dir, ret_why, why_size);
+    return number == 0 ? GR_OK : refuse(number, "link or copy a file from", dir, ret_why, why_size);
 }
 
 enum gr_err gr_rescue_rocksdb(const char *dir, const char *copy, char *ret_why, size_t why_size)
@@ -97,14 +97,15 @@ enum gr_err gr_rescue_rocksdb(const char *dir, const char *copy, char *ret_why, 
     uint32_t count = 0;
     struct stat about;
     if (stat(copy, &about) == 0)
-        return refuse(EEXIST, "make", copy, ret_why, why_size);
+        return refuse(EEXIST, "create", copy, ret_why, why_size);
     enum gr_err err = gr_store_dir_make(copy, ret_why, why_size);
     if (err == GR_OK)
         err = link_files(dir, copy, &count, ret_why, why_size);
     if (err != GR_OK)
         return err;
     if (count == 0) {
-        snprintf(ret_why, why_size, "Directory %.300s holds neither tables nor logs.", dir);
+        snprintf(
+            ret_why, why_size, "Directory %.300s contains no SST files or write-ahead logs.", dir);
         return GR_ERR_NOT_FOUND;
     }
     rocksdb_options_t *options = rocksdb_options_create();
@@ -114,8 +115,8 @@ enum gr_err gr_rescue_rocksdb(const char *dir, const char *copy, char *ret_why, 
     rocksdb_options_destroy(options);
     if (status == NULL)
         return GR_OK;
-    snprintf(
-        ret_why, why_size, "Nothing of the store in %.300s can be read (%.200s).", dir, status);
+    snprintf(ret_why, why_size, "Cannot recover any data from the store in %.280s (%.180s).", dir,
+        status);
     bool full = gr_status_class(status, GR_ERR_CORRUPT) == GR_ERR_NO_SPACE;
     rocksdb_free(status);
     return full ? GR_ERR_NO_SPACE : GR_ERR_CORRUPT;

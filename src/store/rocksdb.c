@@ -129,13 +129,13 @@ static enum gr_err open_failed(
     struct gr_rocks *rocks, char *status, const char *dir, char *ret_why, size_t why_size)
 {
     enum gr_err err = gr_rocks_failed(rocks, status, GR_ERR_IO);
-    const char *advice = "see the words of RocksDB";
+    const char *advice = "RocksDB reported an error";
     if (err == GR_ERR_LOCKED)
-        advice = "another program has it open; stop that one or name another directory";
+        advice = "it is locked by another process; stop that process or use another directory";
     else if (err == GR_ERR_NO_SPACE)
-        advice = "free some space on its disk";
+        advice = "disk full; free some space";
     else if (err == GR_ERR_CORRUPT)
-        advice = "its files are damaged";
+        advice = "corruption detected in its files";
     snprintf(
         ret_why, why_size, "Cannot open the store in %s: %s (%s).", dir, advice, rocks->trouble);
     rocks_free(rocks);
@@ -226,7 +226,8 @@ static enum gr_err rocks_open(const char *dir, const struct gr_store_options *op
     uint64_t cut = options->damaged ? 0 : gr_wal_cut_short(dir); // rocksdb-2
     if (cut != 0) {
         snprintf(ret_why, why_size,
-            "Cannot open the store in %s: its log %llu ends early, and newer writes are there.",
+            "Cannot open the store in %s: corruption detected: write-ahead log %llu is "
+            "truncated, but a newer log contains writes.",
             dir, (unsigned long long)cut);
         rocks_free(rocks);
         return GR_ERR_CORRUPT;
@@ -244,8 +245,8 @@ static enum gr_err rocks_open(const char *dir, const struct gr_store_options *op
     if (status != NULL)
         return open_failed(rocks, status, dir, ret_why, why_size);
     if (err != GR_OK) {
-        snprintf(ret_why, why_size, "Cannot open the store in %s: a row of its journal is damaged.",
-            dir);
+        snprintf(ret_why, why_size,
+            "Cannot open the store in %s: corruption detected in a journal row.", dir);
         rocks_free(rocks);
         return err;
     }
@@ -492,7 +493,7 @@ static enum gr_err look_behind(struct gr_rocks *rocks)
     rocksdb_writebatch_destroy(nothing);
     if (err != GR_OK)
         return err;
-    gr_rocks_say(rocks, "There is not enough room on the disk for a compaction.");
+    gr_rocks_say(rocks, "Disk full: not enough space for a compaction.");
     return gr_rocks_breaks(rocks, GR_ERR_NO_SPACE);
 }
 

@@ -120,7 +120,8 @@ static enum gr_err add_delete(struct gr_rocks *rocks, struct gr_bytes key)
     rocksdb_writebatch_data(rocks->scratch, &bytes);
     if (bytes <= RANGE_BYTES_MAX)
         return GR_OK;
-    gr_rocks_say(rocks, "A range to delete holds too many keys for one batch: delete it in parts.");
+    gr_rocks_say(
+        rocks, "The range delete covers too many keys for one batch. Delete smaller ranges.");
     return GR_ERR_INVALID;
 }
 

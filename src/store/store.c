@@ -136,8 +136,8 @@ enum gr_err gr_store_rescue(const struct gr_store_engine *engine, const char *di
 {
     if (engine->rescue != NULL)
         return engine->rescue(dir, copy, ret_why, why_size);
-    snprintf(ret_why, why_size, "The engine %s keeps nothing: there is nothing to rescue.",
-        engine->name);
+    snprintf(ret_why, why_size,
+        "The %s engine does not persist data, so there is nothing to recover.", engine->name);
     return GR_ERR_NOT_FOUND;
 }
 

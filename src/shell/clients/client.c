@@ -145,8 +145,8 @@ static void press(struct gr_server *server)
         return;
     if (pressure > 0 && clients->pressure == 0)
         gr_log(GR_LOG_WARN,
-            "clients have %zu bytes of commands and replies on their way (client_memory is %zu): "
-            "they are read one after the other",
+            "client buffers hold %zu bytes of commands and replies (client_memory is %zu): "
+            "throttling reads from clients",
             held, max);
     clients->pressure = pressure;
     clients->favoured = favoured;
@@ -289,10 +289,11 @@ static void on_opened(struct gr_stream *stream)
     if (client->spare)
         send_away(client, full);
     else if (stream->tls == NULL && stream->first == GR_TLS_FIRST_BYTE)
-        send_away(client, "ERR TLS is not set up at this node: see `gramme help tls init`");
+        send_away(client, "ERR TLS is not configured on this node; see `gramme help tls init`");
     else if (stream->tls == NULL && !gr_guard_takes_plain(client->server, stream->loopback))
         send_away(client,
-            "DENIED plain text is refused here: connect with TLS, as `redis-cli --tls --cacert ca.pem` and rediss:// do");
+            "DENIED plaintext connections are refused; connect with TLS, for example with "
+            "`redis-cli --tls --cacert ca.pem` or a rediss:// URL");
 }
 
 static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
@@ -317,7 +318,8 @@ static void on_end(struct gr_stream *stream, const char *why)
         say_refused(client, why);
     else if (stream->tls != NULL && !stream->open && !client->lost)
         say_refused(client,
-            "TLS: it hung up within the handshake; does it trust the CA, and is its name for this node in the certificate?");
+            "TLS: the client disconnected during the handshake; check that it trusts the CA "
+            "and that the certificate includes the host name it connects to");
     client->lost |= why != NULL;
     if (client->session == NULL || (client->lost && !gr_redis_is_midway(client->session))) {
         client_close(client);
@@ -588,7 +590,7 @@ static void close_slow(struct gr_client *client, const char *why, size_t bytes)
 {
     char address[64];
     gr_stream_address(&client->stream, true, address, sizeof(address));
-    gr_log(GR_LOG_WARN, "redis client %s: closed, it %s: %zu", address, why, bytes);
+    gr_log(GR_LOG_WARN, "redis client %s: connection closed: %s (%zu bytes)", address, why, bytes);
     client_close(client);
 }
 
@@ -607,9 +609,9 @@ void gr_clients_look(struct gr_server *server)
         bool slow = unsent > (pressed ? PRESSED_BYTES : SLOW_BYTES) &&
                     now - client->unsent_since_ms > (pressed ? PRESSED_MS : SLOW_MS);
         if (slow || unsent > HARD_BYTES_MAX)
-            close_slow(client, "leaves so many bytes unread", unsent);
+            close_slow(client, "slow client with too many unread replies", unsent);
         else if (client == server->clients.favoured && is_stuck(client, now))
-            close_slow(client, "does not go on with a command, while client_memory is full, after",
+            close_slow(client, "incomplete command stalled while client_memory is full",
                 client->unread_last);
     }
     press(server);

@@ -257,9 +257,9 @@ static const char *find_member(
         if (!gr_bytes_equal(name, gr_bytes_text(members->member[i].name)))
             continue;
         *ret_member = i;
-        return i != 0 ? NULL : "a node cannot be cut off from itself";
+        return i != 0 ? NULL : "a node cannot cut the link to itself";
     }
-    return "there is no member of that name";
+    return "unknown member name";
 }
 
 static const char *link_action(

@@ -113,7 +113,9 @@ static enum gr_err read_address(struct parser *parser, const char *word, char *r
 {
     struct gr_address address;
     if (strlen(word) >= size || !gr_address_parse(word, &address))
-        return fault(parser, "\"%.70s\" is no address like 127.0.0.1:7390 of at most %d bytes",
+        return fault(parser,
+            "\"%.70s\" is not a valid address; expected HOST:PORT (such as 127.0.0.1:7390) of "
+            "at most %d bytes",
             word, GR_NAME_BYTES_MAX);
     memcpy(ret, word, strlen(word) + 1);
     return GR_OK;
@@ -122,10 +124,10 @@ static enum gr_err read_address(struct parser *parser, const char *word, char *r
 static enum gr_err read_name(struct parser *parser, const char *word, char *ret, size_t size)
 {
     if (strlen(word) >= size)
-        return fault(parser, "the name \"%.70s\" has more than %d bytes", word, GR_NAME_BYTES_MAX);
+        return fault(parser, "the name \"%.70s\" is longer than %d bytes", word, GR_NAME_BYTES_MAX);
     for (const char *at = word; *at != '\0'; at++)
         if (*at <= ' ' || *at > '~')
-            return fault(parser, "a name has printable letters only");
+            return fault(parser, "a name must contain only printable ASCII characters");
     memcpy(ret, word, strlen(word) + 1);
     return GR_OK;
 }
@@ -139,9 +141,10 @@ static enum gr_err read_label(struct parser *parser, const char *word, struct gr
     if (strncmp(word, "rack=", 5) == 0)
         return read_name(parser, word + 5, member->rack, sizeof(member->rack));
     if (strncmp(word, "weight=", 7) != 0)
-        return fault(parser, "\"%.60s\" is none of site=, rack= and weight=", word);
+        return fault(
+            parser, "unknown member option \"%.60s\"; expected site=, rack= or weight=", word);
     if (!gr_text_parse_number(word + 7, 1, GR_WEIGHT_MAX, &weight))
-        return fault(parser, "weight is a number from 1 to %d", GR_WEIGHT_MAX);
+        return fault(parser, "weight must be a number from 1 to %d", GR_WEIGHT_MAX);
     member->weight = (uint32_t)weight;
     return GR_OK;
 }
@@ -156,10 +159,11 @@ static enum gr_err read_member(struct parser *parser, char *value)
         count++;
     }
     if (count < 4 || count > GR_COUNT(word))
-        return fault(parser, "a member is: name host peer-address redis-address, "
-                             "and if wanted site=, rack= and weight=");
+        return fault(parser,
+            "expected `member = name host peer-address redis-address`, optionally followed by "
+            "site=, rack= and weight=");
     if (parser->member_count >= GR_MEMBERS_MAX)
-        return fault(parser, "there are more than %d members", GR_MEMBERS_MAX);
+        return fault(parser, "too many members; the limit is %d", GR_MEMBERS_MAX);
     struct gr_card *member = &parser->member[parser->member_count];
     *member = (struct gr_card){.weight = 1};
     enum gr_err err = read_name(parser, word[0], member->name, sizeof(member->name));
@@ -176,10 +180,10 @@ static enum gr_err read_member(struct parser *parser, char *value)
     for (uint16_t i = 0; i < parser->member_count; i++) {
         const struct gr_card *other = &parser->member[i];
         if (strcmp(other->name, member->name) == 0)
-            return fault(parser, "the name %s is already taken in line %d", member->name,
+            return fault(parser, "the name %s is already used on line %d", member->name,
                 parser->member_line[i]);
         if (strcmp(other->peer, member->peer) == 0)
-            return fault(parser, "the peer address %s is already taken in line %d", member->peer,
+            return fault(parser, "the peer address %s is already used on line %d", member->peer,
                 parser->member_line[i]);
     }
     parser->member_line[parser->member_count++] = parser->line;
@@ -190,7 +194,7 @@ static enum gr_err read_number(
     struct parser *parser, enum key key, const char *value, uint64_t least, uint64_t most)
 {
     if (!gr_text_parse_number(value, least, most, &parser->number[key]))
-        return fault(parser, "%s is a number from %llu to %llu", key_names[key],
+        return fault(parser, "%s must be a number from %llu to %llu", key_names[key],
             (unsigned long long)least, (unsigned long long)most);
     return GR_OK;
 }
@@ -201,7 +205,7 @@ static enum gr_err read_agreed(
 {
     uint32_t number = 0;
     if (!gr_agreed_read(agreed, gr_bytes_text(value), &number))
-        return fault(parser, "%s is %s", key_names[key], gr_agreed_possible(agreed));
+        return fault(parser, "%s must be %s", key_names[key], gr_agreed_possible(agreed));
     parser->number[key] = number;
     return GR_OK;
 }
@@ -214,24 +218,25 @@ static enum gr_err read_value(struct parser *parser, enum key key, const char *v
         err = read_number(parser, key, value, 1, UINT32_MAX);
         if (err == GR_OK && parser->number[key] > FORMAT) {
             (void)fault(parser,
-                "format %s is newer than this program, which knows %d; "
-                "use the program that wrote it, or a newer one",
+                "format %s is newer than this release supports (%d); use the release that wrote "
+                "the file, or a newer one",
                 value, FORMAT);
             err = GR_ERR_FORMAT;
         }
         return err;
     case KEY_CLUSTER:
         if (!gr_text_parse_hex(value, parser->id, sizeof(parser->id)))
-            return fault(parser, "cluster is %d hexadecimal digits", 2 * GR_CLUSTER_ID_BYTES);
+            return fault(parser, "cluster must be %d hexadecimal digits", 2 * GR_CLUSTER_ID_BYTES);
         return GR_OK;
     case KEY_SECRET:
         if (!gr_text_parse_hex(value, parser->secret, sizeof(parser->secret)))
-            return fault(parser, "secret is %d hexadecimal digits", 2 * GR_CLUSTER_SECRET_BYTES);
+            return fault(
+                parser, "secret must be %d hexadecimal digits", 2 * GR_CLUSTER_SECRET_BYTES);
         return GR_OK;
     case KEY_PARTITIONS:
         err = read_number(parser, key, value, 1, GR_PARTITIONS_MAX);
         if (err == GR_OK && (parser->number[key] & (parser->number[key] - 1)) != 0)
-            return fault(parser, "partitions is a power of two");
+            return fault(parser, "partitions must be a power of two");
         return err;
     case KEY_N:
         return read_number(parser, key, value, 1, GR_REPLICAS_MAX);
@@ -257,13 +262,13 @@ static enum gr_err read_line(struct parser *parser, const char *name, char *valu
         if (strcmp(name, key_names[key]) != 0)
             continue;
         if (parser->line_of[key] != 0)
-            return fault(parser, "%s is already set in line %d", name, parser->line_of[key]);
+            return fault(parser, "%s is already set on line %d", name, parser->line_of[key]);
         parser->line_of[key] = parser->line;
         return read_value(parser, (enum key)key, value);
     }
     return fault(parser,
-        "there is no key \"%.60s\"; there are: "
-        "format, cluster, secret, partitions, n, r, w, durability, sync_interval, member",
+        "unknown key \"%.60s\"; valid keys: format, cluster, secret, partitions, n, r, w, "
+        "durability, sync_interval, member",
         name);
 }
 
@@ -283,12 +288,12 @@ static enum gr_err read_lines(struct parser *parser, struct gr_lines *lines)
         if (parser->line_of[key] == 0)
             return fault(parser, "the line `%s = ...` is missing", key_names[key]);
     if (parser->number[KEY_N] > parser->member_count)
-        return fault(parser, "n is %d, but there are only %d members", (int)parser->number[KEY_N],
-            parser->member_count);
+        return fault(parser, "the replication factor n is %d, but the file lists only %d members",
+            (int)parser->number[KEY_N], parser->member_count);
     uint8_t n = (uint8_t)parser->number[KEY_N];
     if (!gr_quorum_fits((uint8_t)parser->number[KEY_R], n) ||
         !gr_quorum_fits((uint8_t)parser->number[KEY_W], n))
-        return fault(parser, "r and w are at most n");
+        return fault(parser, "r and w must not exceed the replication factor n");
     return GR_OK;
 }
 
@@ -361,9 +366,9 @@ void gr_cluster_print(struct gr_writer *out, const struct gr_cluster *cluster)
     gr_text_format_hex(cluster->id, sizeof(cluster->id), id);
     gr_text_format_hex(cluster->secret, sizeof(cluster->secret), secret);
     print(out,
-        "# Gramme cluster file: the same at every member, and secret.\n"
-        "# These members found the cluster; who comes later is not here. Their order is that\n"
-        "# of the first ring: do not change it.\n");
+        "# Gramme cluster file. It is the same on every member and contains the cluster secret.\n"
+        "# It lists the initial members only; nodes that join later are not added.\n"
+        "# The order of the members defines the first ring: do not change it.\n");
     print(out, "format = %d\ncluster = %s\nsecret = %s\n", FORMAT, id, secret);
     print(out, "partitions = %u\nn = %u\n", cluster->partitions, cluster->n);
     print_quorum(out, "r", cluster->r);

@@ -69,7 +69,9 @@ static enum gr_err take_lock(
         return GR_ERR_IO;
     }
     snprintf(ret_why, why_size,
-        "Another process uses the data directory %.300s: stop it, or name another directory.", dir);
+        "The data directory %.300s is locked by another process. Stop that process or use "
+        "another directory.",
+        dir);
     return GR_ERR_LOCKED;
 }
 
@@ -127,13 +129,14 @@ static enum gr_err check_format(const char *dir, uint64_t format, char *ret_why,
         return GR_OK;
     if (format > GR_DATADIR_FORMAT)
         snprintf(ret_why, why_size,
-            "The data directory %.300s has format %" PRIu64 ", and this program knows only %d: "
-            "use the program that wrote it, or a newer one.",
+            "The data directory %.300s has format %" PRIu64 ", but this release supports formats "
+            "up to %d. A downgrade is not possible: use the release that wrote it, or a newer "
+            "one.",
             dir, format, GR_DATADIR_FORMAT);
     else
         snprintf(ret_why, why_size,
-            "The data directory %.300s has the old format %" PRIu64 ", and this program reads only "
-            "%d and %d: use the program that wrote it, or name an empty directory.",
+            "The data directory %.300s has the old format %" PRIu64 ", but this release supports "
+            "only formats %d and %d. Use the release that wrote it, or an empty directory.",
             dir, format, GR_DATADIR_FORMAT_MIN, GR_DATADIR_FORMAT);
     return GR_ERR_FORMAT;
 }
@@ -146,23 +149,24 @@ static enum gr_err check_identity(const char *dir, const struct identity *found,
         return err;
     if (strcmp(found->about.cluster, wanted->about.cluster) != 0)
         snprintf(ret_why, why_size,
-            "The data directory %.300s belongs to cluster %s, not to %s: "
-            "name that cluster's file, or another directory.",
+            "The data directory %.300s belongs to cluster %s, not to %s. Use that cluster's "
+            "file or another directory.",
             dir, found->about.cluster, wanted->about.cluster);
     else if (strcmp(found->about.name, wanted->about.name) != 0)
         snprintf(ret_why, why_size,
-            "The data directory %.300s belongs to the member %s, not to %s: "
-            "start it under that name, or name another directory.",
+            "The data directory %.260s belongs to member %s, not to %s. Start the node under "
+            "that name or use another directory.",
             dir, found->about.name, wanted->about.name);
     else if (strcmp(found->about.engine, wanted->about.engine) != 0)
         snprintf(ret_why, why_size,
-            "The data directory %.300s was made by the engine %s, not by %s: "
-            "set engine = %s, or name another directory.",
+            "The data directory %.300s was created with engine %s, not %s. Set engine = %s or "
+            "use another directory.",
             dir, found->about.engine, wanted->about.engine, found->about.engine);
     else if (found->about.partitions != wanted->about.partitions)
         snprintf(ret_why, why_size,
-            "The data directory %.300s was made for %" PRIu64 " partitions, and the cluster file "
-            "says %" PRIu64 ": they are fixed when a cluster is made, so put that number back.",
+            "The data directory %.300s was created for %" PRIu64 " partitions, but the cluster "
+            "file specifies %" PRIu64 ". The partition count cannot be changed: restore the "
+            "original value.",
             dir, found->about.partitions, wanted->about.partitions);
     else
         return GR_OK;
@@ -176,8 +180,13 @@ static enum gr_err write_identity(const char *path, const struct identity *ident
     datadir->store_id = random_number();
     datadir->format = identity->format;
     snprintf(text, sizeof(text),
-        "# What this directory is. Gramme refuses to start when it does not fit.\n"
-        "format = %" PRIu64 "\ncluster = %s\nname = %s\nstore = %016" PRIx64 "\nengine = %s\n"
+        "# Identity of this data directory. Gramme refuses to start if its settings do not "
+        "match.\n"
+        "format = %" PRIu64 "\n"
+        "cluster = %s\n"
+        "name = %s\n"
+        "store = %016" PRIx64 "\n"
+        "engine = %s\n"
         "partitions = %" PRIu64 "\n",
         identity->format, identity->about.cluster, identity->about.name, datadir->store_id,
         identity->about.engine, identity->about.partitions);
@@ -207,8 +216,8 @@ static enum gr_err check_empty(const char *dir, char *ret_why, size_t why_size)
     if (other[0] == '\0')
         return GR_OK;
     snprintf(ret_why, why_size,
-        "The directory %.300s holds %.80s but no IDENTITY file, "
-        "so it is no data directory of Gramme: name an empty one, or a new one.",
+        "The directory %.300s contains %.80s but no IDENTITY file, so it is not a Gramme "
+        "data directory. Use an empty or new directory.",
         dir, other);
     return GR_ERR_INVALID;
 }
@@ -242,7 +251,8 @@ static enum gr_err load_identity(const char *dir, struct identity *wanted,
         good = gr_text_parse_hex(found.about.store, id, sizeof(id));
     if (!good) {
         snprintf(ret_why, why_size,
-            "The file %.300s is damaged: restore it from a copy, or name another directory.", path);
+            "Corruption detected in %.300s. Restore the file from a backup or use another directory.",
+            path);
         return GR_ERR_INVALID;
     }
     err = check_identity(dir, &found, wanted, ret_why, why_size);
@@ -313,7 +323,8 @@ enum gr_err gr_datadir_raise(struct gr_datadir *datadir, char *ret_why, size_t w
     off_t at = found == NULL ? -1 : found + strlen(line) - text;
     gr_hook_memory(text, 0);
     if (at < 0) {
-        snprintf(ret_why, why_size, "%.300s was changed: it has no line \"format = \".", path);
+        snprintf(ret_why, why_size,
+            "%.300s was modified: the line \"format = \" is missing. Restore that line.", path);
         return GR_ERR_INVALID;
     }
     int file = open(path, O_WRONLY | O_CLOEXEC);
@@ -344,7 +355,8 @@ enum gr_err gr_datadir_inspect(const char *path, struct gr_datadir *ret,
     if (err == GR_OK)
         err = take_lock(path, O_RDONLY, &datadir.lock, ret_why, why_size);
     if (err == GR_OK && !parse_identity(text, &found)) {
-        snprintf(ret_why, why_size, "The file %.300s is damaged.", file);
+        snprintf(ret_why, why_size,
+            "Corruption detected in %.300s. Restore the file from a backup.", file);
         err = GR_ERR_FORMAT;
     }
     gr_hook_memory(text, 0);
@@ -382,7 +394,7 @@ static enum gr_err read_run(
         return GR_OK;
     }
     if (err != GR_OK) {
-        snprintf(ret_why, why, "Cannot read the run number from the store: %.300s.",
+        snprintf(ret_why, why, "Cannot read the incarnation number from the store: %.300s.",
             gr_store_trouble(store));
         return err;
     }
@@ -394,7 +406,8 @@ static enum gr_err read_run(
                  hash == gr_hash64(gr_bytes(value.bytes.data, 5), 0) && number < UINT32_MAX;
     gr_store_value_done(store, &value);
     if (!whole) {
-        snprintf(ret_why, why, "The run number in the store is damaged.");
+        snprintf(ret_why, why,
+            "The incarnation number in the store is corrupt (checksum mismatch or invalid format).");
         return GR_ERR_CORRUPT;
     }
     *ret_number = number;
@@ -444,7 +457,7 @@ enum gr_err gr_datadir_begin_run(
         number++;
         err = write_run(store, key, number);
         if (err != GR_OK)
-            snprintf(ret_why, why_size, "Cannot begin run %u: %s (%.300s).", number,
+            snprintf(ret_why, why_size, "Cannot start incarnation %u: %s (%.300s).", number,
                 gr_err_info(err)->text, gr_store_trouble(store));
     }
     gr_arena_deinit(&arena);

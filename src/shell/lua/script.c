@@ -113,13 +113,14 @@ static bool load(void *host, struct gr_bytes source, char *ret_name, char *why)
     struct gr_scripts *scripts = host;
     if (source.size > SOURCE_BYTES_MAX ||
         (source.size > 0 && source.data[0] == LUA_SIGNATURE[0])) { // script-3
-        snprintf(why, GR_SCRIPT_WHY_BYTES, "ERR a script is source text of at most %d KiB",
+        snprintf(why, GR_SCRIPT_WHY_BYTES,
+            "ERR a script must be Lua source code (not bytecode) of at most %d KiB",
             SOURCE_BYTES_MAX >> 10);
         return false;
     }
     if (source.size > 1 && memcmp(source.data, "#!", 2) == 0) {
         snprintf(why, GR_SCRIPT_WHY_BYTES,
-            "ERR a first line with #! is not offered; EVAL_RO runs a script that may not write");
+            "ERR a shebang line (#!) is not supported; use EVAL_RO to run a read-only script");
         return false;
     }
     gr_script_sha1(source, ret_name);
@@ -180,11 +181,11 @@ static void check_bounds(struct gr_script *script, uint64_t now)
     if (!script->starved && !late && script->steps <= STEPS_MAX)
         return;
     snprintf(text, sizeof text,
-        "ERR the script was ended: it may take at most %d %s; what it has written stays",
+        "ERR script aborted: it exceeded the limit of %d %s; its writes are not rolled back",
         script->starved ? GR_SCRIPT_BYTES_MAX >> 20
         : late          ? SECONDS_MAX
                         : STEPS_MAX,
-        script->starved ? "MiB of memory, and less beside many others"
+        script->starved ? "MiB of memory (less when many scripts run at once)"
         : late          ? "seconds"
                         : "steps");
     script->news = (struct gr_script_news){.what = GR_SCRIPT_FAILED, .text = gr_bytes_text(text)};

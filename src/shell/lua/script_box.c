@@ -81,7 +81,8 @@ static int check_match(lua_State *lua, bool plain)
     if (pattern_size > PATTERN_BYTES_MAX ||
         (!plain && match_steps(pattern, size) > MATCH_STEPS_MAX))
         return luaL_error(lua,
-            "this pattern could take too long on a text of %d bytes; begin it with ^, or use fewer repetitions",
+            "pattern is too complex for a string of %d bytes; anchor it with ^ or use fewer "
+            "repetitions",
             (int)size);
     return go_on(lua);
 }
@@ -161,7 +162,8 @@ static void weigh(lua_State *lua, int depth, size_t *bytes)
 {
     *bytes += 4 + (lua_type(lua, -1) == LUA_TSTRING ? lua_objlen(lua, -1) : 0);
     if (*bytes > JSON_BYTES_MAX || depth > JSON_DEPTH_MAX || !lua_checkstack(lua, 3))
-        luaL_error(lua, "Cannot serialise, over %d MiB or excessive nesting", JSON_BYTES_MAX >> 20);
+        luaL_error(
+            lua, "Cannot serialise, larger than %d MiB or excessive nesting", JSON_BYTES_MAX >> 20);
     if (!lua_istable(lua, -1))
         return;
     for (lua_pushnil(lua); lua_next(lua, -2); weigh(lua, depth + 1, bytes)) {
@@ -201,7 +203,7 @@ static int on_unknown(lua_State *lua)
 {
     const char *name = luaL_checkstring(lua, 2);
     if (strcmp(name, "cmsgpack") == 0 || strcmp(name, "struct") == 0)
-        return luaL_error(lua, "%s is not offered; use cjson", name);
+        return luaL_error(lua, "%s is not supported; use cjson", name);
     if (strcmp(name, "cjson") != 0)
         return luaL_error(lua, "Script attempted to access nonexistent global variable '%s'", name);
     push_json(lua);

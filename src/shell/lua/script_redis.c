@@ -44,7 +44,7 @@ static int push_named(lua_State *lua, const char *name, struct gr_bytes text)
 
 static void push_reply(lua_State *lua, const struct gr_reply *reply)
 {
-    luaL_checkstack(lua, 3, "a reply");
+    luaL_checkstack(lua, 3, "reply is nested too deeply");
     if (reply->type == GR_REPLY_SIMPLE || reply->type == GR_REPLY_ERROR)
         push_named(lua, reply->type == GR_REPLY_SIMPLE ? "ok" : "err", reply->text);
     else if (reply->type == GR_REPLY_INTEGER)
@@ -88,7 +88,8 @@ static bool ask(lua_State *lua)
         }
         bytes += word[i].size;
         if (word[i].size > GR_VALUE_BYTES_MAX || bytes > GR_SCRIPT_BYTES_MAX)
-            return refuse(lua, "ERR a value has at most 8 MiB, a command 32 MiB");
+            return refuse(lua,
+                "ERR command is too large: the limits are 8 MiB per argument and 32 MiB per command");
     }
     struct gr_bytes answer = gr_script_call(lua, word, (uint32_t)count);
     struct gr_reply_parser parser;
@@ -152,7 +153,7 @@ static int log_line(lua_State *lua)
     struct gr_script *script = gr_script_of(lua);
     int level = luaL_checkint(lua, 1), count = lua_gettop(lua);
     if (level < 0 || level >= (int)GR_COUNT(levels) || count < 2)
-        return luaL_error(lua, "redis.log() takes a level and a text");
+        return luaL_error(lua, "redis.log() requires a valid log level and a message");
     lua_pushliteral(lua, "");
     for (int i = 2; i <= count; i++) {
         lua_pushfstring(lua, " %s", lua_isstring(lua, i) ? lua_tostring(lua, i) : "");
@@ -174,7 +175,7 @@ static int replicate_commands(lua_State *lua)
 
 static int setresp(lua_State *lua)
 {
-    return luaL_checkint(lua, 1) == 2 ? 0 : luaL_error(lua, "scripts are answered in RESP2 only");
+    return luaL_checkint(lua, 1) == 2 ? 0 : luaL_error(lua, "only RESP2 is supported in scripts");
 }
 
 void gr_box_redis(lua_State *lua)
@@ -225,7 +226,7 @@ static void write_value(lua_State *lua, const struct gr_resp *resp, int depth)
     char text[TEXT_BYTES];
     gr_script_work(lua, 1);
     if (depth > DEPTH_MAX || !lua_checkstack(lua, 2))
-        luaL_error(lua, "the result has over %d tables in each other", DEPTH_MAX);
+        luaL_error(lua, "the script's result is nested more than %d tables deep", DEPTH_MAX);
     if (lua_type(lua, -1) == LUA_TSTRING) {
         gr_resp_bulk(resp, bytes_at(lua, -1));
     } else if (lua_type(lua, -1) == LUA_TNUMBER) {
@@ -249,7 +250,7 @@ static void write_value(lua_State *lua, const struct gr_resp *resp, int depth)
         gr_resp_null(resp);
     }
     if (resp->to->bad)
-        luaL_error(lua, "the result is over %d MiB", GR_SCRIPT_BYTES_MAX >> 20);
+        luaL_error(lua, "the script's result exceeds %d MiB", GR_SCRIPT_BYTES_MAX >> 20);
 }
 
 static int note_line(lua_State *lua)

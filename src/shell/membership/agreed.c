@@ -56,8 +56,8 @@ void gr_roster_learned_agreed(const struct gr_fact *fact)
     bool known = fact->key > 0 && fact->key < GR_AGREED_KEYS;
     if (!known || gr_agreed_decode((enum gr_agreed_key)fact->key, fact->value, &agreed) != GR_OK)
         gr_log(GR_LOG_ERROR,
-            "the setting %llu, which the other members go by, cannot be used here%s%s. "
-            "Bring this node to the version of gramme that the others have",
+            "cannot apply cluster-wide setting %llu%s%s, which other members use. Upgrade this "
+            "node to the release that they run",
             (unsigned long long)fact->key, known ? ": " : "",
             known ? gr_agreed_name((enum gr_agreed_key)fact->key) : "");
 }
@@ -66,8 +66,8 @@ static void say_changed(enum gr_agreed_key key, const struct gr_agreed *agreed)
 {
     char value[GR_AGREED_TEXT];
     gr_agreed_print(key, agreed->value, value);
-    gr_log(GR_LOG_INFO, "%s is %s from now on%s%s", gr_agreed_name(key), value,
-        agreed->version > 0 ? ", set at " : "", agreed->version > 0 ? agreed->by : "");
+    gr_log(GR_LOG_INFO, "cluster-wide setting %s changed to %s%s%s", gr_agreed_name(key), value,
+        agreed->version > 0 ? ", set on " : "", agreed->version > 0 ? agreed->by : "");
 }
 
 void gr_roster_take_agreed(struct gr_server *server)

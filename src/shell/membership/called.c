@@ -79,7 +79,8 @@ static bool take_number(struct gr_server *server)
         return false;
     if (gr_roster_save_now(server, why, sizeof(why)) != GR_OK) {
         if (!called->said)
-            gr_log(GR_LOG_ERROR, "%s What clocks name cannot be made shorter before", why);
+            gr_log(GR_LOG_ERROR,
+                "%s Version-vector pruning is paused until cluster metadata can be saved", why);
         called->said = true;
         return false; // gr_called_look tries again
     }
@@ -111,9 +112,10 @@ static void look_at_run(struct gr_server *server, const struct gr_handshake_peer
         return;
     if (server->outrun == 0)
         gr_log(GR_LOG_WARN,
-            "this data directory is older than what it wrote before: "
-            "%s has seen run %u of store %016llx, and this is run %u. It was restored from a copy, "
-            "or a copy of it is in use elsewhere. What it lost comes back from the other replicas",
+            "this data directory is older than the cluster's record of it: %s has seen "
+            "incarnation %u of store %016llx, but this is incarnation %u. Either it was "
+            "restored from a backup, or a copy of it is in use elsewhere. Missing data is "
+            "repaired from the other replicas",
             other->name, (unsigned)(other->seen >> 32),
             (unsigned long long)server->datadir.store_id, (unsigned)(own >> 32));
     server->outrun = GR_MAX(server->outrun, other->seen);

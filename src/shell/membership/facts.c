@@ -66,9 +66,9 @@ static void encode(struct gr_writer *out, const struct gr_facts *facts)
 static const char *advice(enum gr_err err)
 {
     if (err == GR_ERR_NO_SPACE)
-        return "free some space there";
-    return err == GR_ERR_NOT_FOUND ? "put the directory back"
-                                   : "see that this user may write there and that the disk is well";
+        return "Free some disk space";
+    return err == GR_ERR_NOT_FOUND ? "Restore the directory"
+                                   : "Check the directory's permissions and the disk";
 }
 
 enum gr_err gr_facts_write(
@@ -80,8 +80,8 @@ enum gr_err gr_facts_write(
     enum gr_err err = GR_ERR_INVALID;
     if (out.bad) {
         snprintf(ret_why, why_size,
-            "What is known of the cluster has more than %d bytes, so %.300s was left as it was: "
-            "please report this, since no cluster should need so much.",
+            "The cluster metadata exceeds %d bytes, so %.300s was not updated. No cluster "
+            "should reach this size; please report this as a bug.",
             GR_FACTS_FILE_BYTES_MAX, path);
     } else {
         char why[WHY_BYTES] = "";
@@ -89,7 +89,7 @@ enum gr_err gr_facts_write(
         size_t size = strlen(why);
         if (err != GR_OK)
             snprintf(ret_why, why_size,
-                "%.*s: %s, or this node may not find the others when all were off.",
+                "%.*s. %s, or this node may not find its peers after a full cluster restart.",
                 (int)(size > 0 && why[size - 1] == '.' ? size - 1 : size), why, advice(err));
     }
     gr_writer_deinit(&out);
@@ -158,13 +158,14 @@ enum gr_err gr_facts_read(const char *path, struct gr_arena *arena, struct gr_fa
     gr_hook_memory(bytes, 0);
     if (err == GR_ERR_CORRUPT)
         snprintf(ret_why, why_size,
-            "The file %.300s is damaged: restore it from a copy, or remove it, "
-            "and this node asks the members that the cluster file names.",
+            "Corruption detected in %.300s (checksum mismatch or invalid contents). Restore "
+            "the file from a backup, or delete it so that this node fetches the metadata from "
+            "the members in the cluster file.",
             path);
     else if (err == GR_ERR_FORMAT)
         snprintf(ret_why, why_size,
-            "The file %.300s has format %u, and this program knows only %d: "
-            "use the program that wrote it, or a newer one.",
+            "The file %.300s has format %u, but this release supports formats up to %d. A "
+            "downgrade is not possible: use the release that wrote it, or a newer one.",
             path, format, GR_FACTS_FILE_FORMAT);
     return err;
 }

@@ -102,7 +102,7 @@ static void note_removal(
     uint32_t partitions = server->cluster.partitions, alone = 0, twice = 0;
     uint8_t *others = gr_arena_take_zero(&plan->arena, partitions);
     if (!holdings_of(server, gone->id, &plan->arena, &holdings)) {
-        note(plan, "%s never said what it holds", gone->name);
+        note(plan, "%s has never reported which partitions it holds", gone->name);
         return;
     }
     const struct gr_staged *staged = plan->view.staged;
@@ -124,21 +124,24 @@ static void note_removal(
         }
     if (alone > 0)
         note(plan,
-            "REMOVING %s LOSES DATA: nobody else holds %u of its partitions. "
-            "If it can be started, start it and use leave",
+            "REMOVING %s LOSES DATA: no other node holds %u of its partitions. If it can be "
+            "started, start it and decommission it with `gramme cluster leave`",
             gone->name, alone);
     else if (twice > 0)
         note(plan,
-            "only one other node holds %u of the partitions of %s: what that one has not got is "
-            "lost, and until they are held again a second loss loses data",
+            "Only one other node holds %u of the partitions of %s. Writes that are missing on "
+            "that node are lost, and a second node failure before rebalancing ends loses data",
             twice, gone->name);
     else
         note(plan,
-            "what two nodes acknowledged is safe without %s; what only it had, it takes with it",
+            "Writes that two nodes acknowledged are safe without %s; writes that only it "
+            "stored are lost",
             gone->name);
     int place = gr_members_find(&server->talks.members, gone->id);
     if (place == 0 || (place > 0 && gr_link_is_up(server->links.peer[place])))
-        note(plan, "%s is up: leave lets it hand over what it holds; removed, it stops at once",
+        note(plan,
+            "%s is up. Decommission it with `gramme cluster leave` to transfer its data first; "
+            "a removed node stops immediately",
             gone->name);
 }
 
@@ -155,16 +158,18 @@ static void note_members(struct gr_server *server, struct gr_plan *plan)
             note_removal(server, plan, member);
         else if (!up && member->out && in)
             note(plan,
-                "%s is not linked to this node: it cannot hand over before it is up. "
-                "If it is gone for ever, remove it",
+                "%s is unreachable from this node and cannot transfer its partitions until it is "
+                "up. If it is permanently lost, use `gramme cluster remove`",
                 member->name);
         else if (!up && !member->out && !in)
-            note(plan, "%s is not linked to this node: it takes over nothing before it is up",
+            note(plan, "%s is unreachable from this node and receives no partitions until it is up",
                 member->name);
     }
     uint8_t n = plan->view.next->n;
     if (plan->view.placement.hosts_max < n)
-        note(plan, "there are hosts for %u replicas of a key, and N is %u: some share a host",
+        note(plan,
+            "There are distinct hosts for only %u replicas of a key, but the replication "
+            "factor is %u: some replicas share a host",
             plan->view.placement.hosts_max, n);
 }
 
@@ -185,13 +190,14 @@ static void note_n(struct gr_plan *plan)
         return;
     if (r + w <= n)
         note(plan,
-            "R + W is %u: with N = %u a read may miss what was acknowledged, unless it is %u. "
-            "Set r or w when this is committed",
+            "R + W is %u: with replication factor %u, a read may miss an acknowledged write "
+            "unless R + W is at least %u. Raise r or w after the commit",
             r + w, n, n + 1);
     else if (n < was)
         note(plan,
-            "leave r and w as they are until nothing changes hands: "
-            "R + W = %u is more than %u, by which was acknowledged what some have yet to hand over",
+            "Do not change r or w until rebalancing ends: R + W = %u exceeds the old "
+            "replication factor %u, which still applies to writes that have not been "
+            "transferred",
             r + w, was);
 }
 
@@ -292,7 +298,7 @@ static void look_at_plan(struct gr_server *server, struct gr_plan *plan)
     const char *too_many = asked_for_more(server, staged->n);
     if (too_many != NULL) {
         note(plan,
-            "this cannot be committed: N is to be %u, and %s is more: "
+            "This plan cannot be committed: the new replication factor %u is less than %s. Run "
             "`gramme cluster set %s %u` first",
             staged->n, too_many, too_many, staged->n);
         return;
@@ -300,11 +306,14 @@ static void look_at_plan(struct gr_server *server, struct gr_plan *plan)
     enum gr_err err = gr_layout_plan(&plan->arena, view->now, staged->member, staged->member_count,
         staged->n, next, &view->placement);
     if (err == GR_ERR_MALFORMED) {
-        note(plan, "this cannot be committed: it was staged for another ring. Cancel it");
+        note(plan, "This plan cannot be committed: it was staged for another ring. Discard it with "
+                   "`gramme cluster cancel`");
         return;
     }
     if (err != GR_OK) {
-        note(plan, "this cannot be committed: N is %u, and only %u members would own anything",
+        note(plan,
+            "This plan cannot be committed: the replication factor is %u, but only %u data "
+            "nodes would remain",
             staged->n, gr_stage_owners(staged));
         return;
     }
@@ -377,18 +386,19 @@ static bool say(
     return said;
 }
 
-static const char untold[] = "the members know too many things, "
-                             "or one that cannot be followed by another: nothing was changed";
+static const char untold[] =
+    "The cluster metadata is full, or an entry has reached its maximum version; nothing "
+    "was changed";
 
 // plan-4. NULL: this node goes by the latest ring that it knows of.
 static const char *behind(const struct gr_server *server)
 {
     const struct gr_known *known = gr_facts_find(facts_of(server), GR_FACT_RING, 0);
     if (server->roster.layout.version == 0)
-        return "this node has not been told of a ring yet";
+        return "This node has not received the ring yet; retry after it has joined the cluster";
     if (known != NULL && known->version > server->roster.layout.version)
-        return "a later ring is known here and not in force: try again in a moment. "
-               "If that goes on, this node's log says why it cannot go by it";
+        return "This node knows of a newer ring but has not applied it yet. Retry shortly; if the "
+               "error persists, see this node's log";
     return NULL;
 }
 
@@ -412,18 +422,19 @@ static const char *explain(enum gr_stage_fault fault, const struct gr_change *ch
     case GR_STAGE_OK:
         return NULL;
     case GR_STAGE_IN:
-        return "it is in the ring already";
+        return "the node is already in the ring or staged to join it";
     case GR_STAGE_OUT:
-        return change->op == GR_CHANGE_REMOVE ? "that is staged already"
-                                              : "it owns nothing: join lets it in";
+        return change->op == GR_CHANGE_REMOVE
+                   ? "the node's removal is already staged"
+                   : "the node is not in the ring or is staged to leave it; add it with `gramme cluster join`";
     case GR_STAGE_TOO_MANY:
-        return "there are too many members";
+        return "the plan has too many members";
     case GR_STAGE_TOO_LONG:
-        return "too much is staged at once: commit that first";
+        return "too many changes are staged; commit them first";
     case GR_STAGE_UNCHANGED:
-        return "that is how it is";
+        return "the node already has this configuration; nothing was staged";
     case GR_STAGE_TOO_FEW:
-        return "fewer members own anything: let others join first";
+        return "the cluster has too few data nodes; add nodes with `gramme cluster join`";
     }
     gr_unreachable("a fault");
 }
@@ -434,7 +445,7 @@ static const char *say_staged(struct gr_server *server, const struct gr_staged *
     struct gr_writer value;
     gr_writer_init(&value, GR_FACT_BYTES_MAX);
     gr_staged_encode(&value, next);
-    const char *failed = value.bad ? "there are too many members" : NULL;
+    const char *failed = value.bad ? "the plan has too many members" : NULL;
     if (failed == NULL && !say(server, GR_FACT_STAGED, 0, &value))
         failed = untold;
     gr_writer_deinit(&value);
@@ -452,8 +463,8 @@ static const char *stage_n(struct gr_server *server, uint8_t n, char *why)
     const char *too_many = asked_for_more(server, n);
     if (too_many != NULL) {
         snprintf(why, GR_PLAN_WHY_BYTES,
-            "n %u is less than %s, and no request can wait for more replicas than there are: "
-            "`gramme cluster set %s %u` first",
+            "Replication factor %u is less than %s, and a quorum cannot exceed the number of "
+            "replicas. Run `gramme cluster set %s %u` first",
             n, too_many, too_many, n);
         return why;
     }
@@ -462,10 +473,18 @@ static const char *stage_n(struct gr_server *server, uint8_t n, char *why)
     enum gr_stage_fault fault = gr_stage_n(&staged, n, &next);
     if (fault == GR_STAGE_OK)
         return say_staged(server, &next);
-    snprintf(why, GR_PLAN_WHY_BYTES, "n %u: %s (%u do)", n, explain(fault, NULL),
-        gr_stage_owners(&staged));
-    if (fault != GR_STAGE_TOO_FEW)
-        snprintf(why, GR_PLAN_WHY_BYTES, "n %u: %s", n, explain(fault, NULL));
+    if (fault == GR_STAGE_TOO_FEW)
+        snprintf(why, GR_PLAN_WHY_BYTES,
+            "Replication factor %u needs %u data nodes; the cluster has %u%s. "
+            "Add nodes with `gramme cluster join`",
+            n, n, gr_stage_owners(&staged),
+            staged.what[0] != '\0' ? " after the staged changes" : "");
+    else if (fault == GR_STAGE_UNCHANGED)
+        snprintf(why, GR_PLAN_WHY_BYTES,
+            "The replication factor is already %u%s; nothing was staged", n,
+            n != now->n ? " in the staged plan" : "");
+    else
+        snprintf(why, GR_PLAN_WHY_BYTES, "Replication factor %u: %s", n, explain(fault, NULL));
     return why;
 }
 
@@ -481,15 +500,15 @@ static const char *stage(struct gr_server *server, const struct gr_stage_ask *as
     if (!card_of(server, gr_member_id(gr_bytes_text(ask->name)), &card)) {
         list_names(server, names);
         snprintf(why, GR_PLAN_WHY_BYTES,
-            "there is no member \"%.63s\"; known are: %s. "
-            "A new one is started with join = the peer address of any of them",
+            "Unknown member \"%.63s\"; known members: %s. To add a node, start it with join "
+            "set to the peer address of any member",
             ask->name, names);
         return why;
     }
     int place = gr_ring_find(&server->roster.ring, gr_member_id(gr_bytes_text(ask->name)));
     if (ask->op == GR_CHANGE_JOIN && place >= 0 && server->roster.ring.member[place].gone)
-        return "its store was removed: "
-               "it can join again once it was started with an empty data directory";
+        return "The node was removed and its store is banned. Restart it with an empty data "
+               "directory before it joins again";
     struct gr_change change = {
         .op = ask->op, .card = &card, .weight = ask->weight, .site = ask->site, .rack = ask->rack};
     struct gr_staged staged, next;
@@ -539,8 +558,9 @@ static const char *save(struct gr_server *server, const char *done, char *why)
     char failed[GR_WHY_BYTES];
     if (gr_roster_save_now(server, failed, sizeof failed) == GR_OK)
         return NULL;
-    snprintf(why, GR_PLAN_WHY_BYTES, "%s, but this node may forget it if it stops now: %.400s",
-        done, failed);
+    snprintf(why, GR_PLAN_WHY_BYTES,
+        "%s, but it is not saved on this node and may be lost if the node stops now: %.400s", done,
+        failed);
     return why;
 }
 
@@ -550,16 +570,17 @@ static const char *commit(struct gr_server *server, const struct gr_stage_ask *a
     if (behind(server) != NULL)
         return behind(server);
     if (view->staged == NULL)
-        return "nothing is staged, as far as this node has heard";
+        return "No staged changes are known to this node";
     if (ask->name[0] != '\0' && strcmp(ask->name, view->plan) != 0) { // plan-5
         snprintf(why, GR_PLAN_WHY_BYTES,
-            "that is not what is staged by now, as far as this node has heard: "
-            "`gramme cluster plan` shows %s (%s)",
+            "The plan ID does not match the changes staged on this node: `gramme cluster plan` "
+            "shows %s (%s)",
             view->staged->what, view->plan);
         return why;
     }
     if (removes_itself(server, view->staged))
-        return "this node would remove itself: commit at another one, or let it leave";
+        return "This node cannot commit its own removal. Commit on another node, or decommission "
+               "this one with `gramme cluster leave`";
     if (view->next == NULL)
         return view->note[0];
     struct gr_layout next = *view->next;
@@ -576,8 +597,8 @@ static const char *commit(struct gr_server *server, const struct gr_stage_ask *a
     gr_layout_encode(&value, &next);
     const char *failed = NULL;
     if (value.bad)
-        failed = "a ring of so many partitions, replicas and members cannot be told: "
-                 "take shorter names";
+        failed = "The ring exceeds the size limit for cluster metadata with this many partitions, "
+                 "replicas and members. Use shorter names";
     else if (next.version > GR_FACT_VERSION_MAX || !ban(server, view->staged))
         failed = untold;
     struct gr_fact fact = gr_fact_make(GR_FACT_RING, 0, next.version, gr_writer_bytes(&value));
@@ -587,7 +608,7 @@ static const char *commit(struct gr_server *server, const struct gr_stage_ask *a
     if (failed != NULL)
         return failed;
     (void)say(server, GR_FACT_STAGED, 0, NULL); // it is of no use any more (plan-1)
-    return save(server, "committed", why);
+    return save(server, "The plan was committed", why);
 }
 
 // Done at once, without a plan: nothing moves.
@@ -597,10 +618,11 @@ static const char *set(struct gr_server *server, const struct gr_stage_ask *ask,
     uint8_t n = server->roster.layout.n;
     bool quorum = ask->key == GR_AGREED_R || ask->key == GR_AGREED_W;
     if (server->roster.layout.version == 0)
-        return "this node has not been told of a ring yet";
+        return "This node has not received the ring yet; retry after it has joined the cluster";
     if (quorum && !gr_quorum_fits((uint8_t)ask->value, n)) {
-        snprintf(why, GR_PLAN_WHY_BYTES, "%s is 1 to %u (N), local or each",
-            gr_agreed_name(ask->key), n);
+        snprintf(why, GR_PLAN_WHY_BYTES,
+            "%s must be 1 to %u (the replication factor), local or each", gr_agreed_name(ask->key),
+            n);
         return why;
     }
     memcpy(agreed.by, server->roster.card.name, sizeof agreed.by);
@@ -609,7 +631,7 @@ static const char *set(struct gr_server *server, const struct gr_stage_ask *ask,
     gr_agreed_encode(&value, ask->key, &agreed);
     bool said = say(server, GR_FACT_SETTING, ask->key, &value);
     gr_writer_deinit(&value);
-    return said ? save(server, "set", why) : untold;
+    return said ? save(server, "The setting was changed", why) : untold;
 }
 
 const char *gr_plan_ask(struct gr_server *server, const struct gr_stage_ask *ask, char *why)
@@ -643,8 +665,8 @@ void gr_plan_replaced(
     if (new->step[0].version > was->version)
         return;
     gr_log(GR_LOG_WARN,
-        "ring %llu (%s, committed at %s) is lost: "
-        "at the same time ring %llu (%s) was committed at %s. Stage again what it was to change",
+        "ring %llu (%s, committed on %s) was discarded: ring %llu (%s) was committed "
+        "concurrently on %s. Stage the discarded changes again",
         (unsigned long long)was->version, was->what, was->by, (unsigned long long)is->version,
         is->what, is->by);
     struct gr_lost lost = {.step = *was, .to_version = is->version, .to_hash = is->hash};

@@ -57,7 +57,7 @@ static void on_save(uv_timer_t *timer)
     char why[GR_WHY_BYTES];
     bool failed = gr_roster_save_now(server, why, sizeof why) != GR_OK;
     if (failed && !server->roster.save_said)
-        gr_log(GR_LOG_ERROR, "%s It is tried again every ten seconds.", why);
+        gr_log(GR_LOG_ERROR, "%s Retrying every 10 seconds.", why);
     server->roster.save_said = failed;
     if (failed)
         gr_roster_save(server, SAVE_LATER_MS);
@@ -277,17 +277,16 @@ static void take_layout(struct gr_server *server)
                 layout.version == fact.version;
     if (!fits) {
         gr_log(GR_LOG_ERROR,
-            "ring %llu, which the other members go by, cannot be used here: "
-            "this node goes on with ring %llu. %s",
+            "cannot apply ring %llu, which other members use; this node continues with ring %llu. %s",
             (unsigned long long)fact.version, (unsigned long long)roster->layout.version,
-            err == GR_ERR_BUSY ? "It knows too many members that own nothing"
-                               : "Bring it to the version of gramme that the others have");
+            err == GR_ERR_BUSY ? "Its member table is full of members that own no partitions"
+                               : "Upgrade it to the release that the other members run");
         gr_arena_deinit(&arena);
         return;
     }
     const struct gr_layout_step *step = &layout.step[layout.step_count - 1];
     gr_log(GR_LOG_INFO, "ring %llu: %s%s%s", (unsigned long long)layout.version, step->what,
-        step->by[0] != '\0' ? ", committed at " : "", step->by);
+        step->by[0] != '\0' ? ", committed on " : "", step->by);
     if (roster->layout.version > 0)
         gr_plan_replaced(server, &roster->layout, &layout);
     gr_arena_deinit(&roster->arena);
@@ -539,8 +538,9 @@ static enum gr_err found(struct gr_server *server, char *ret_why, size_t why_siz
         gr_members_load(&server->talks.members, &ring);
     else
         snprintf(ret_why, why_size,
-            "A ring of %u partitions with N = %u over %u members cannot be told in one piece: "
-            "make the cluster file with fewer partitions or founders.",
+            "A ring of %u partitions with replication factor %u and %u members exceeds the "
+            "size limit for cluster metadata. Create the cluster file with fewer partitions or "
+            "initial members.",
             cluster->partitions, cluster->n, cluster->member_count);
     gr_writer_deinit(&value);
     gr_arena_deinit(&arena);
@@ -578,8 +578,8 @@ enum gr_err gr_roster_open(struct gr_server *server, char *ret_why, size_t why_s
     bool known = find_fact(server, GR_FACT_RING, 0) != NULL;
     if (!known && !joins && founder(server, name) == NULL) {
         snprintf(ret_why, why_size,
-            "%.200s has no member named %.63s: set name to one of its members, "
-            "or join to the peer address of any node that runs, to become a member yourself.",
+            "%.200s has no member named %.63s. Set name to one of its members, or set join to "
+            "the peer address of a running node to join as a new member.",
             path, name);
         return GR_ERR_NOT_FOUND;
     }

@@ -50,8 +50,8 @@ static bool meet(struct gr_server *server, const struct gr_known *known)
             answers = plan->answers && is.staged.what[0] != '\0';
         else
             gr_log(GR_LOG_WARN,
-                "what was staged at the same time does not fit into one plan: \"%s\" stays; "
-                "commit that, and stage again what is missing of \"%s\"",
+                "concurrently staged changes do not fit into one plan: \"%s\" was kept. Commit it, "
+                "then stage the missing changes of \"%s\" again",
                 is.staged.what, was.staged.what);
     }
     gr_arena_deinit(&arena);

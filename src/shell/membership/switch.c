@@ -108,14 +108,15 @@ void gr_switch_take(struct gr_server *server)
     if (gr_switch_is_due(server)) {
         if (gr_datadir_raise(&server->datadir, why, sizeof why) != GR_OK) {
             gr_log(GR_LOG_ERROR,
-                "%s The cluster stores what older programs cannot read from now on: "
-                "before that is written down here, this node talks to nobody",
+                "%s The cluster has upgraded its disk format; this node closes all peer "
+                "connections until it can record the upgrade",
                 why);
             return;
         }
         gr_log(GR_LOG_INFO,
-            "all members speak frames of version %d: "
-            "from now on they also say and store what older programs cannot read, and refuse those",
+            "all members support peer protocol version %d: the cluster has switched to the new "
+            "protocol and disk format and refuses older releases, so a downgrade is not "
+            "possible",
             GR_FRAME_VERSION);
         tell_links(server);
         if (server->storage != NULL)
@@ -133,8 +134,8 @@ enum gr_err gr_switch_open(struct gr_server *server, char *ret_why, size_t why_s
     if (!gr_switch_is_over(server) || can_speak(server))
         return GR_OK;
     snprintf(ret_why, why_size,
-        "frame_version is %u, and this node's cluster has left behind everything below %d: "
-        "leave the setting out.",
+        "frame_version is %u, but this cluster requires peer protocol version %d and does "
+        "not allow a downgrade. Remove the setting.",
         gr_identity_version(server), GR_FRAME_VERSION);
     return GR_ERR_INVALID;
 }

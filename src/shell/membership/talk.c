@@ -54,7 +54,7 @@ static void learned(void *host, const struct gr_fact *fact)
     if (status == GR_STATUS_SUSPECT || *down == (status == GR_STATUS_DOWN))
         return;
     *down = status == GR_STATUS_DOWN;
-    gr_log(*down ? GR_LOG_WARN : GR_LOG_INFO, "peer %s: the cluster takes it for %s",
+    gr_log(*down ? GR_LOG_WARN : GR_LOG_INFO, "peer %s: the cluster marked it as %s",
         server->roster.ring.member[place].name, gr_status_name(status));
 }
 
@@ -137,14 +137,17 @@ static void look_at_clock(struct gr_server *server, uint16_t member)
     const char *name = server->roster.ring.member[member].name;
     int64_t unit = ms >= 2 * HOUR_MS ? HOUR_MS : ms >= 2 * MINUTE_MS ? MINUTE_MS : 1000;
     if (*wrong)
-        gr_log(GR_LOG_WARN, "%s: its clock is %lld %s %s; not followed", name,
-            (long long)((ms + unit / 2) / unit),
+        gr_log(GR_LOG_WARN,
+            "clock skew on %s: its clock is %lld %s %s cluster time and is not followed; check "
+            "time synchronization (NTP) on that host",
+            name, (long long)((ms + unit / 2) / unit),
             unit == HOUR_MS     ? "h"
             : unit == MINUTE_MS ? "min"
                                 : "s",
-            ahead < 0 ? "behind" : "ahead");
+            ahead < 0 ? "behind" : "ahead of");
     else
-        gr_log(GR_LOG_INFO, "%s: its clock agrees with the others again", name);
+        gr_log(
+            GR_LOG_INFO, "clock skew on %s is resolved: its clock agrees with cluster time", name);
 }
 
 // ---- the loop ----------------------------------------------------------------------------------

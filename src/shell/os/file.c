@@ -49,7 +49,7 @@ enum gr_err gr_file_read_bytes(const char *path, size_t bytes_max, uint8_t **ret
     gr_writer_deinit(&read);
     if (number != 0)
         return refuse("read", path, number, ret_why, why_size);
-    snprintf(ret_why, why_size, "%.300s has more than %zu bytes.", path, bytes_max);
+    snprintf(ret_why, why_size, "%.300s exceeds the size limit of %zu bytes.", path, bytes_max);
     return GR_ERR_INVALID;
 }
 
@@ -65,8 +65,8 @@ enum gr_err gr_file_read(
         bool wide = size > 1 && ((bytes[0] == 0xff && bytes[1] == 0xfe) ||
                                     (bytes[0] == 0xfe && bytes[1] == 0xff));
         gr_hook_memory(bytes, 0);
-        snprintf(ret_why, why_size, "%.300s is no text file: %s.", path,
-            wide ? "it was saved as UTF-16; save it as UTF-8" : "there is a zero byte in it");
+        snprintf(ret_why, why_size, "%.300s is not a text file: %s.", path,
+            wide ? "it is encoded as UTF-16; save it as UTF-8" : "it contains a NUL byte");
         return GR_ERR_INVALID;
     }
     *ret_text = (char *)bytes;
@@ -139,9 +139,9 @@ enum gr_err gr_file_make_dir(const char *path, int mode, char *ret_why, size_t w
     if (mkdir(path, (mode_t)mode) != 0) {
         struct stat about;
         if (errno != EEXIST)
-            return refuse("make directory", path, errno, ret_why, why_size);
+            return refuse("create directory", path, errno, ret_why, why_size);
         if (stat(path, &about) != 0)
-            return refuse("look at", path, errno, ret_why, why_size);
+            return refuse("stat", path, errno, ret_why, why_size);
         return S_ISDIR(about.st_mode) ? GR_OK : refuse("use", path, ENOTDIR, ret_why, why_size);
     }
     int number = sync_parent(path);

@@ -37,21 +37,19 @@ const char *gr_lines_fault(const char *value)
     static const char *const comments[] = {"#", ";", "//"};
     for (size_t i = 0; i < GR_COUNT(quotes); i++)
         if (begins_with(value, quotes[i]))
-            return "quotes would be part of the value: write it without them";
+            return "quotes are not supported and would become part of the value; remove them";
     for (size_t i = 0; i < GR_COUNT(comments); i++)
         for (const char *at = value; (at = strstr(at, comments[i])) != NULL; at++)
             if (i < 2 && at == value)
-                return "a comment stands on a line of its own";
+                return "a comment must be on its own line";
             else if (at > value && (at[-1] == ' ' || at[-1] == '\t'))
-                return "a comment behind a value would be part of it: "
-                       "write it on a line of its own";
+                return "a trailing comment would become part of the value; move it to its own line";
     size_t size = strlen(value);
     if (size > 0 && (value[size - 1] == ';' || value[size - 1] == ','))
-        return "what ends the line would be part of the value: write it without that";
+        return "a trailing semicolon or comma would become part of the value; remove it";
     if (value[0] == '=')
-        return "one = is enough";
-    return has_unseen(value) ? "there is a character in it that cannot be seen: type it again"
-                             : NULL;
+        return "the value starts with a second =; remove it";
+    return has_unseen(value) ? "the value contains an invisible character; retype it" : NULL;
 }
 
 enum gr_err gr_lines_open(
@@ -89,8 +87,8 @@ enum gr_err gr_lines_next(struct gr_lines *lines, char *ret_why, size_t why_size
     snprintf(lines->origin, sizeof(lines->origin), "%.200s:%d", lines->path, lines->number);
     char *equals = strchr(line, '=');
     if (equals == NULL) { // not all of it: it may be a secret
-        snprintf(
-            ret_why, why_size, "%.220s: \"%.20s\" is no `key = value` line.", lines->origin, line);
+        snprintf(ret_why, why_size, "%.220s: \"%.20s\" is not a `key = value` line.", lines->origin,
+            line);
         return GR_ERR_INVALID;
     }
     *equals = '\0';

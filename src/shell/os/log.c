@@ -104,11 +104,11 @@ static bool bound_line(char *text, size_t size)
     pthread_mutex_unlock(&lock);
     size_t used = strlen(text);
     if (may && left_out > 0)
-        snprintf(text + used, size - used, " (%llu more like this were left out)",
+        snprintf(text + used, size - used, " (%llu similar messages suppressed)",
             (unsigned long long)left_out);
     else if (may && last)
-        snprintf(text + used, size - used, " (more like this: one every %d minutes)",
-            GR_LOG_PAUSE_MS / 60000);
+        snprintf(text + used, size - used,
+            " (similar messages are now limited to one every %d minutes)", GR_LOG_PAUSE_MS / 60000);
     return may;
 }
 

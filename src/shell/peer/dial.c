@@ -130,7 +130,7 @@ static void on_sought(uv_getaddrinfo_t *lookup, int status, struct addrinfo *fou
     char at[GR_CONFIG_TEXT_MAX];
     links->seeking = false;
     if (status != 0)
-        gr_link_say(links->said, "to join", uv_strerror(status));
+        gr_link_say(links->said, "at the join address", uv_strerror(status));
     else if (gr_server_talks(server) && !server->stopped && links->sought == NULL)
         gr_links_connect(
             server, NULL, pick(found, links->turn / gr_roster_join(server->config, 0, at)));

@@ -37,7 +37,7 @@ static void take_other(struct gr_conn *conn, bool is_talk, struct gr_bytes talk)
         return;
     }
     if (!gr_talks_take(server, conn->peer->member, talk))
-        gr_conn_close(conn, "it sent talk that does not parse");
+        gr_conn_close(conn, "received a malformed gossip message");
 }
 
 // False: no more comes of it.
@@ -49,13 +49,13 @@ static bool take_message(struct gr_conn *conn, struct gr_frame_messages *from, s
     if (err == GR_ERR_NOT_FOUND)
         return false;
     if (err == GR_ERR_FORMAT) { // a later program's: it is as if it had been lost
-        gr_link_say(conn->peer->said, gr_link_name(conn->peer),
-            "it sent a message of a type that is not known here, which was dropped");
+        gr_link_say(
+            conn->peer->said, gr_link_name(conn->peer), "dropped a message of an unknown type");
         return false;
     }
     if (err != GR_OK) {
         step_ahead(conn, ahead);
-        gr_conn_close(conn, "it sent a message that does not parse");
+        gr_conn_close(conn, "received a malformed message");
         return false;
     }
     if (conn->visit)
@@ -97,7 +97,7 @@ size_t gr_frames_take(struct gr_conn *conn, struct gr_bytes input)
             break;
         if (err != GR_OK) {
             step_ahead(conn, &ahead);
-            gr_conn_close(conn, "it sent a frame that is damaged or too long");
+            gr_conn_close(conn, "received a corrupt frame (checksum mismatch or invalid length)");
             break;
         }
         take_frame(conn, body, &ahead);

@@ -43,19 +43,20 @@ void gr_identity_fill(
 // What to do about a refusal; indexed by enum gr_handshake_refusal.
 static const char *const advice[GR_REFUSAL_COUNT] = {
     [GR_REFUSAL_NOT_A_PEER] = "check the addresses in the cluster file",
-    [GR_REFUSAL_VERSION] = "upgrade it, or leave its frame_version out",
-    [GR_REFUSAL_CLUSTER] = "give both the same cluster file",
-    [GR_REFUSAL_PARTITIONS] = "give both the same cluster file",
+    [GR_REFUSAL_VERSION] = "upgrade the older node, or remove its frame_version setting",
+    [GR_REFUSAL_CLUSTER] = "use the same cluster file on both nodes",
+    [GR_REFUSAL_PARTITIONS] = "use the same cluster file on both nodes",
     [GR_REFUSAL_ITSELF] = "check the peer addresses in the cluster file",
-    [GR_REFUSAL_SAME_MEMBER] = "stop one of the two, or give it its own name",
+    [GR_REFUSAL_SAME_MEMBER] = "stop one of the two nodes, or give it a unique name",
     [GR_REFUSAL_WRONG_MEMBER] = "check the peer addresses in the cluster file",
-    [GR_REFUSAL_SECRET] = "give both the same cluster file",
-    [GR_REFUSAL_FOUNDERS] = "give both one cluster file, and one a new data directory",
-    [GR_REFUSAL_PLAIN] = "set tls = optional there until all have TLS",
-    [GR_REFUSAL_DURABILITY] = "gramme cluster set durability MODE at one of them",
+    [GR_REFUSAL_SECRET] = "use the same cluster file on both nodes",
+    [GR_REFUSAL_FOUNDERS] =
+        "use the same cluster file on both nodes, and an empty data directory on one of them",
+    [GR_REFUSAL_PLAIN] = "set tls = optional on that node until all nodes have TLS",
+    [GR_REFUSAL_DURABILITY] = "run `gramme cluster set durability MODE` on one of the nodes",
 };
 
 const char *gr_identity_advice(enum gr_handshake_refusal refusal)
 {
-    return advice[refusal] != NULL ? advice[refusal] : "see the other's log";
+    return advice[refusal] != NULL ? advice[refusal] : "see the peer's log";
 }

@@ -157,12 +157,15 @@ static void on_end(struct gr_stream *stream, const char *why)
         bool again = *dials_plain(conn) = gr_guard_takes_plain(conn->server, stream->loopback);
         if (again && conn->peer != NULL)
             conn->peer->backoff_ms = 0;
-        gr_conn_close(conn, again ? NULL : "it has no TLS; set tls = optional here until all have");
+        gr_conn_close(conn,
+            again
+                ? NULL
+                : "the peer does not use TLS; set tls = optional on this node until all nodes have TLS");
         return;
     }
     if (why == NULL && conn->dialled && !(conn->peer != NULL && gr_link_is_up(conn->peer)))
-        why = "the other side closed it; see its log";
-    gr_conn_close(conn, why != NULL ? why : "the other side closed it");
+        why = "connection closed by the peer; see its log";
+    gr_conn_close(conn, why != NULL ? why : "connection closed by the peer");
 }
 
 // A part of a long message has moved, either way: whoever waits for that peer is told (call-1 of
@@ -188,9 +191,9 @@ static void on_drained(struct gr_stream *stream)
 static void on_refused(struct gr_conn *conn)
 {
     const struct gr_handshake *h = &conn->handshake;
-    char why[GR_HANDSHAKE_REASON_BYTES];
+    char why[2 * GR_HANDSHAKE_REASON_BYTES];
     // The advice must not be cut off behind a long reason.
-    snprintf(why, sizeof(why), "refused: %.150s; %.60s", h->reason, gr_identity_advice(h->refusal));
+    snprintf(why, sizeof(why), "refused: %s; %s", h->reason, gr_identity_advice(h->refusal));
     flush(conn);
     gr_conn_close(conn, why);
 }
@@ -215,8 +218,7 @@ static bool is_second(const struct gr_conn *conn, const struct gr_peer_link *pee
 static void refuse_second(struct gr_conn *conn, struct gr_peer_link *peer)
 {
     char why[GR_HANDSHAKE_REASON_BYTES];
-    snprintf(why, sizeof(why),
-        "two nodes say that they are %s: the one that was there first stays; %s",
+    snprintf(why, sizeof(why), "two nodes use the name %s; keeping the existing connection; %s",
         gr_link_name(peer), gr_identity_advice(GR_REFUSAL_SAME_MEMBER));
     gr_conn_close(conn, why);
 }
@@ -228,7 +230,7 @@ static void attach(struct gr_conn *conn, struct gr_peer_link *peer)
     const struct gr_handshake_peer *other = &conn->handshake.peer;
     if (conn->stream.tls != NULL &&
         !gr_trust_names(conn->stream.tls, &server->roster.ring.member[peer->member])) {
-        gr_conn_close(conn, "TLS: its certificate is for another name");
+        gr_conn_close(conn, "TLS: the peer's certificate is for another name");
         return;
     }
     conn->visit =
@@ -253,7 +255,7 @@ static void attach(struct gr_conn *conn, struct gr_peer_link *peer)
     peer->dialled = NULL;
     if (!conn->visit) {
         peer->said[0] = '\0';
-        gr_log(GR_LOG_INFO, "peer %s: link is up, frame version %u%s", gr_link_name(peer),
+        gr_log(GR_LOG_INFO, "peer %s: link is up, peer protocol version %u%s", gr_link_name(peer),
             gr_conn_version(conn), conn->stream.tls != NULL ? ", TLS" : "");
         gr_called_greeted(server, peer->member, other);
         tell(peer, true);
@@ -271,7 +273,7 @@ static void refuse_removed(struct gr_conn *conn)
     gr_roster_tell_banned(
         conn->server, conn->handshake.peer.store, gr_conn_version(conn), &conn->out);
     flush(conn);
-    snprintf(why, sizeof(why), "%s was removed from the cluster, with its store %016llx",
+    snprintf(why, sizeof(why), "%s was removed from the cluster and its store %016llx is banned",
         conn->handshake.peer.name, (unsigned long long)conn->handshake.peer.store);
     gr_conn_close(conn, why);
 }
@@ -313,11 +315,12 @@ void gr_links_part(struct gr_server *server)
         struct gr_conn *conn = GR_CONTAINER(at, struct gr_conn, in_all);
         bool met = conn->done && conn->peer != NULL;
         if (due)
-            gr_conn_close(conn, "this node cannot write down what it was told");
+            gr_conn_close(conn, "this node cannot record the disk format upgrade");
         else if (conn->handshake.self.frame_version_min < spoken &&
                  (!met || gr_conn_version(conn) < spoken))
-            gr_conn_close(
-                conn, met ? "it speaks only frames that the cluster has left behind" : NULL);
+            gr_conn_close(conn,
+                met ? "the peer protocol version is too old for this cluster; upgrade the peer"
+                    : NULL);
     }
 }
 
@@ -329,11 +332,11 @@ void gr_conn_guest(struct gr_conn *conn, struct gr_bytes talk)
     if (gr_talks_meet(server, other->member, talk))
         place = gr_ring_find(&server->roster.ring, other->member);
     if (place < 0) {
-        gr_conn_close(conn, "it did not say who it is, or there are too many members");
+        gr_conn_close(conn, "the peer did not identify itself, or the member limit is reached");
         return;
     }
     char what[2 * GR_NAME_BYTES_MAX];
-    snprintf(what, sizeof what, "%s is a member", other->name);
+    snprintf(what, sizeof what, "%s became a member", other->name);
     if (!conn->dialled)
         gr_audit_change(server, &(struct gr_audit_event){
                                     "members", gr_bytes_text(""), conn->from, gr_bytes_text(what)});
@@ -399,7 +402,7 @@ static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
     if (conn->in.size > 0)
         say_moves(conn);
     if (conn->in.bad)
-        gr_conn_close(conn, "it sent more than one frame may have");
+        gr_conn_close(conn, "received a frame that exceeds the size limit");
     else if (conn->in.size == 0 && conn->in.capacity > KEEP_BYTES_MAX)
         gr_writer_deinit(&conn->in);
 }
@@ -463,7 +466,7 @@ static void on_connection(uv_stream_t *listener, int status)
     else if (!gr_server_talks(server) || server->stopping)
         gr_conn_close(conn, NULL);
     else if (server->links.strangers > STRANGERS_MAX)
-        gr_conn_close(conn, "too many connections wait for their handshake");
+        gr_conn_close(conn, "too many unauthenticated connections are waiting for a handshake");
     else
         conn_begin(conn);
 }
@@ -488,7 +491,7 @@ void gr_links_connect(
         peer->dialled = conn;
     } else {
         server->links.sought = conn;
-        snprintf(conn->from, sizeof(conn->from), "to join");
+        snprintf(conn->from, sizeof(conn->from), "at the join address");
     }
     conn->connect.data = conn;
     int failed = uv_tcp_connect(&conn->connect, &conn->stream.tcp, address, on_connect);
@@ -582,10 +585,10 @@ void gr_links_send(struct gr_server *server, uint16_t member, const struct gr_me
     if (conn->out.bad) {
         conn->out.bad = false;
         gr_log(GR_LOG_WARN,
-            "peer %s: a message is too large to be sent in frame version %u, and was dropped",
+            "peer %s: dropped a message that is too large for peer protocol version %u",
             gr_link_name(peer), gr_conn_version(conn));
     } else if (conn->out.size > out_max(server)) {
-        gr_conn_close(conn, "it does not read: as much as memory_max waits to be sent");
+        gr_conn_close(conn, "the peer is not reading: the send queue exceeds memory_max");
     }
 }
 
@@ -636,11 +639,11 @@ void gr_links_look(struct gr_server *server)
             continue;
         if (!conn->done || conn->peer == NULL) {
             if (now - conn->opened_ms > HANDSHAKE_MS)
-                gr_conn_close(conn, "no handshake within 5 s");
+                gr_conn_close(conn, "handshake timed out after 5 s");
             continue;
         }
         if (now - conn->heard_ms > SILENCE_MS) {
-            gr_conn_close(conn, "nothing was heard for 5 s");
+            gr_conn_close(conn, "timed out: no data received for 5 s");
         } else if (now - conn->sent_ms > KEEPALIVE_MS && conn->out.size == 0 &&
                    !conn->stream.writing) {
             gr_frame_keepalive(&conn->out);
@@ -655,7 +658,8 @@ void gr_links_cut(struct gr_server *server, uint16_t member, bool cut)
     if (peer->cut == cut)
         return;
     peer->cut = cut;
-    gr_log(GR_LOG_INFO, "peer %s: link is %s", gr_link_name(peer), cut ? "cut" : "healed");
+    gr_log(GR_LOG_INFO, "peer %s: link is %s", gr_link_name(peer),
+        cut ? "cut (simulated network partition)" : "healed");
     if (!cut) {
         peer->backoff_ms = 0;
         gr_dial_later(peer);

@@ -36,15 +36,16 @@ static const char *judge(
             continue;
         int place = gr_ring_find(&server->roster.ring, gr_member_id(gr_bytes_text(request->name)));
         if (given->used)
-            return "the token was used already; `gramme token create` makes another";
+            return "the token was already used; create another with `gramme token create`";
         if (given->ends.ms < gr_talks_time(server).ms)
-            return "the token has expired; `gramme token create` makes another";
+            return "the token has expired; create another with `gramme token create`";
         if (place >= 0 && gr_links_version(server, (uint16_t)place) > 0)
-            return "a node of that name is running; the token stays good for another name";
+            return "a node with that name is already running; the token remains valid for another name";
         given->used = true;
         return NULL;
     }
-    return "that is neither the cluster's secret nor a token that this node has made since it started";
+    return "the credential is neither the cluster secret nor a token issued by the contacted node "
+           "since its last start";
 }
 
 static void welcome(struct gr_conn *conn, const struct gr_join_key *key, const char *name)
@@ -52,8 +53,8 @@ static void welcome(struct gr_conn *conn, const struct gr_join_key *key, const c
     struct gr_server *server = conn->server;
     struct gr_writer file;
     char what[GR_JOIN_REASON_BYTES];
-    snprintf(what, sizeof what, "%s is let in by %s", name,
-        key->secret == server->cluster.secret ? "the cluster's secret" : "a token");
+    snprintf(what, sizeof what, "%s was admitted with %s", name,
+        key->secret == server->cluster.secret ? "the cluster secret" : "a token");
     gr_log(GR_LOG_INFO, "peer %s: %s", conn->from, what);
     gr_audit_change(server,
         &(struct gr_audit_event){"members", gr_bytes_text(""), conn->from, gr_bytes_text(what)});
@@ -72,7 +73,7 @@ bool gr_admit_take(struct gr_conn *conn, struct gr_bytes input)
     if (err == GR_ERR_NOT_FOUND)
         return false;
     gr_tls_binding(conn->stream.tls, key.binding);
-    const char *why = err != GR_OK ? "it shows no certificate, and does not ask to join"
+    const char *why = err != GR_OK ? "the peer sent neither a certificate nor a join request"
                                    : judge(conn->server, &request, &key);
     if (why == NULL) {
         welcome(conn, &key, request.name);

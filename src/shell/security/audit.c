@@ -77,8 +77,8 @@ static off_t append(const char *path, const struct gr_bytes field[FIELDS], bool 
     if (written >= 0 && written < (ssize_t)line.size && ftruncate(file, size) == 0)
         errno = ENOSPC;
     if (written != (ssize_t)line.size || (sync && fdatasync(file) != 0)) // audit-4
-        gr_log(GR_LOG_ERROR, "cannot write %s: %s; it lacks: %.*s", path, strerror(errno),
-            (int)line.size - 1, (const char *)line.data);
+        gr_log(GR_LOG_ERROR, "cannot write audit log %s: %s; unrecorded event: %.*s", path,
+            strerror(errno), (int)line.size - 1, (const char *)line.data);
     if (file >= 0)
         close(file);
     gr_writer_deinit(&line);
@@ -114,7 +114,7 @@ bool gr_audit_open(const struct gr_server *server, char *why)
     int file = open_end(path);
     if (file < 0)
         snprintf(
-            why, GR_WHY_BYTES, "audit_log = %.300s cannot be written: %s.", path, strerror(errno));
+            why, GR_WHY_BYTES, "audit_log = %.300s is not writable: %s.", path, strerror(errno));
     else
         close(file);
     return file >= 0;
@@ -192,9 +192,9 @@ void gr_audit_login(struct gr_server *server, struct gr_bytes user, const char *
 {
     const struct gr_user *known = gr_users_find(&server->clients.shared.users, user);
     const char *why = good            ? ""
-                      : known == NULL ? "there is no such user"
-                      : !known->on    ? "the user is off"
-                      : known->nopass ? "the user needs a password beyond loopback"
+                      : known == NULL ? "unknown user"
+                      : !known->on    ? "the user is disabled"
+                      : known->nopass ? "the user needs a password for non-loopback connections"
                                       : "wrong password";
     record_some(server, good ? LOGINS : REFUSED,
         &(struct gr_audit_event){

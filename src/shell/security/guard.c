@@ -79,11 +79,10 @@ void gr_guard_reload(struct gr_server *server)
 {
     char why[GR_WHY_BYTES];
     if (!take_access(server, why) || !gr_trust_load(server, why))
-        gr_log(GR_LOG_ERROR, "SIGHUP: %s The certificate stays as it was", why);
+        gr_log(GR_LOG_ERROR, "SIGHUP: %s The current certificate remains in use", why);
     else
         gr_log(GR_LOG_INFO, "SIGHUP: %s",
-            server->trust.peers != NULL ? "the certificates are loaded anew"
-                                        : "there are no certificates to load");
+            server->trust.peers != NULL ? "certificates reloaded" : "no certificates to reload");
 }
 
 // ---- the start -------------------------------------------------------------------------------
@@ -93,7 +92,7 @@ static const char *lacks(const struct gr_server *server, const char *exposed)
 {
     bool guarded = exposed != NULL && !gr_config_flag(server->config, GR_SETTING_INSECURE);
     if (server->trust.peers == NULL && (guarded || tls_is(server, "required")))
-        return tls_is(server, "off") ? "tls = off" : "TLS is not set up";
+        return tls_is(server, "off") ? "tls = off" : "TLS is not configured";
     return guarded && !gr_users_have_password(&server->clients.shared.users)
                ? "no user has a password"
                : NULL;
@@ -102,12 +101,13 @@ static const char *lacks(const struct gr_server *server, const char *exposed)
 static int refuse(const char *exposed, const char *lack, const char *asked)
 {
     fprintf(stderr,
-        "gramme: %s%s, and %s.\n"
-        "  On the cluster's first node, with the settings of the server:  gramme tls init\n"
-        "  For each other node, once that one runs:                       gramme token create\n"
-        "  and start it with --join TOKEN. Or listen on 127.0.0.1, or set insecure = yes if you trust that network.\n",
+        "gramme: %s%s, but %s.\n"
+        "  On the first node, with the server's settings, run:  gramme tls init\n"
+        "  When that node is up, run for each additional node:  gramme token create\n"
+        "  Then start the additional node with --join TOKEN.\n"
+        "  Alternatively, listen on 127.0.0.1, or set insecure = yes on a trusted network.\n",
         exposed != NULL ? exposed : "tls = required",
-        exposed != NULL ? " can be reached from other machines" : "", lack);
+        exposed != NULL ? " is reachable from other hosts" : "", lack);
     if (asked[0] != 0)
         fprintf(stderr, "  %s\n", asked);
     return GR_SERVER_USAGE;
@@ -131,7 +131,7 @@ int gr_guard_open(struct gr_server *server, const char *exposed)
     if (lacks(server, exposed) != NULL)
         return refuse(exposed, lacks(server, exposed), asked);
     if (exposed != NULL && gr_guard_takes_plain(server, false))
-        gr_log(GR_LOG_WARN, "%s: other machines may talk to this node in plain text",
+        gr_log(GR_LOG_WARN, "%s: this node accepts plaintext connections from other hosts",
             tls_is(server, "optional") ? "tls = optional" : "insecure = yes");
     return GR_SERVER_OK;
 }
@@ -153,7 +153,7 @@ static bool say(struct gr_server *server, enum gr_fact_kind kind, uint64_t key,
              next = known != NULL ? known->version + 1 : 1;
     struct gr_fact fact = gr_fact_make(kind, key, GR_MAX(now, next), value);
     if (fact.version > GR_FACT_VERSION_MAX || !gr_talks_say(server, &fact))
-        return fail(why, "ERR", "the cluster has no room for more facts");
+        return fail(why, "ERR", "the cluster metadata is full");
     // At once, and to all: whoever is told OK goes on at any node.
     for (uint16_t m = 1; m < server->talks.members.count; m++)
         gr_gossip_tell(
@@ -167,7 +167,8 @@ static bool save(struct gr_server *server, char *why)
     if (gr_roster_save_now(server, trouble, sizeof trouble) == GR_OK)
         return true;
     gr_roster_save(server, 1000);
-    return fail(why, "INCOMPLETE it is in force, but not on this node's disk yet:", trouble);
+    return fail(why,
+        "INCOMPLETE the change is in effect but is not yet saved on this node's disk:", trouble);
 }
 
 static bool has_room(void *host, struct gr_bytes name)
@@ -199,7 +200,8 @@ static bool may_retire(const struct gr_server *server, char *why)
     for (uint16_t m = 1; m < ring->member_count; m++)
         if (!ring->member[m].out && gr_links_version(server, m) == 0) {
             snprintf(why, GR_GUARD_WHY_BYTES,
-                "ERR %s is away, and may know only the former CA: start it, or remove it",
+                "ERR %s is unreachable and may know only the previous CA; start it or remove it "
+                "from the cluster",
                 ring->member[m].name);
             return false;
         }
@@ -211,8 +213,8 @@ static bool change_authority(
 {
     if (rotates == (authority->former != NULL))
         return fail(why, "ERR",
-            rotates ? "the CA before is still trusted: `gramme tls retire` comes first"
-                    : "there is no former CA: `gramme tls rotate` comes first");
+            rotates ? "the previous CA is still trusted; run `gramme tls retire` first"
+                    : "there is no previous CA to retire; run `gramme tls rotate` first");
     if (rotates)
         gr_authority_advance(authority, &server->cluster, gr_talks_time(server));
     else if (may_retire(server, why))
@@ -237,7 +239,8 @@ static bool ask_authority(
     struct gr_writer text;
     if (known == NULL ||
         !gr_authority_decode(gr_bytes(known->value, known->size), &server->cluster, &authority))
-        return fail(why, "ERR", "the cluster has no CA of its own: `gramme tls init` makes one");
+        return fail(
+            why, "ERR", "the cluster has no built-in CA; create one with `gramme tls init`");
     bool good =
         what == GR_GUARD_CA || change_authority(server, &authority, what == GR_GUARD_ROTATE, why);
     gr_writer_init(&text, GR_FACT_BYTES_MAX);
@@ -259,7 +262,8 @@ static bool ask(
     if (what != GR_GUARD_TOKEN)
         return ask_authority(server, what, resp, why);
     if (server->trust.peers == NULL)
-        return fail(why, "ERR", "a token needs TLS, which is not set up: see `gramme tls init`");
+        return fail(
+            why, "ERR", "join tokens require TLS, which is not configured; see `gramme tls init`");
     gr_admit_token(server, gr_span_ms(number), text);
     gr_resp_text(resp, text);
     return true;

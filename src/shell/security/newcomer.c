@@ -42,7 +42,7 @@ static const char *dial(struct visit *visit)
     struct gr_address address;
     struct gr_addresses found = {.count = 0};
     const char *why = gr_address_parse(visit->at, &address) ? gr_address_find(&address, &found)
-                                                            : "that is no address";
+                                                            : "invalid address";
     for (uint8_t i = 0; i < found.count; i++) {
         struct sockaddr *at = (struct sockaddr *)&found.at[i];
         socklen_t size = sizeof found.at[i];
@@ -77,10 +77,10 @@ static const char *exchange(struct visit *visit)
         gr_write_bytes(&visit->heard, gr_bytes(plain, gr_tls_read(tls, plain, sizeof plain)));
     tls->in = gr_bytes(NULL, 0);
     if (tls->error[0] != 0)
-        return tls->plain ? "it has no TLS" : tls->error;
+        return tls->plain ? "it does not use TLS" : tls->error;
     if (tls->ended && visit->heard.size == 0)
         return "it closed the connection; see its log";
-    return visit->heard.bad ? "its answer is too long" : NULL;
+    return visit->heard.bad ? "its response is too large" : NULL;
 }
 
 // newcomer-1.
@@ -91,7 +91,7 @@ static const char *check_certificate(const struct visit *visit)
     uint8_t fingerprint[GR_FINGERPRINT_BYTES];
     if (last == NULL || !X509_pubkey_digest(last, EVP_sha256(), fingerprint, NULL) ||
         memcmp(fingerprint, visit->fingerprint, sizeof fingerprint) != 0)
-        return "its certificate is not of the CA that the token names";
+        return "its certificate was not issued by the CA that the token identifies";
     X509_STORE *store = X509_STORE_new();
     X509_STORE_CTX *check = X509_STORE_CTX_new();
     gr_assert(store != NULL && check != NULL && X509_STORE_add_cert(store, last) &&
@@ -120,7 +120,7 @@ static const char *converse(struct visit *visit)
     gr_tls_binding(visit->tls, visit->key.binding);
     gr_join_ask(&request, &visit->key, gr_config_text(visit->config, GR_SETTING_NAME));
     if (!gr_tls_write(visit->tls, gr_writer_bytes(&request)))
-        why = "TLS has failed";
+        why = "the TLS connection failed";
     gr_writer_deinit(&request);
     while (why == NULL && !visit->tls->ended)
         why = exchange(visit);
@@ -139,7 +139,8 @@ static bool keep_cluster(const char *path, struct gr_bytes file, char *why)
     gr_text_format_hex(own.id, sizeof own.id, id);
     gr_cluster_deinit(&own);
     snprintf(why, GR_WHY_BYTES,
-        "%.300s is the file of another cluster: begin with an empty data directory, and without that file.",
+        "%.300s belongs to another cluster. Start with an empty data directory and without "
+        "that file.",
         path);
     return memmem(file.data, file.size, id, strlen(id)) != NULL;
 }
@@ -157,7 +158,7 @@ static bool ask(struct visit *visit, char *why)
     bool good = failed == NULL && gr_join_read_answer(gr_writer_bytes(&visit->heard), &visit->key,
                                       &file, &facts, reason);
     if (!good)
-        snprintf(why, GR_WHY_BYTES, "The node at %.100s did not let this one in: %s.", visit->at,
+        snprintf(why, GR_WHY_BYTES, "Cannot join through the node at %.100s: %s.", visit->at,
             failed != NULL ? failed : reason);
     gr_datadir_file(gr_config_text(visit->config, GR_SETTING_DATA), GR_FILE_ACCESS, path);
     good = good && keep_cluster(gr_config_text(visit->config, GR_SETTING_CLUSTER), file, why) &&
@@ -241,7 +242,8 @@ bool gr_join_by_token(struct gr_config *config, char *why)
     snprintf(folder, sizeof folder, "%s", cluster);
     if (access(cluster, F_OK) != 0 && access(dirname(folder), W_OK) != 0) { // newcomer-2
         snprintf(why, GR_WHY_BYTES,
-            "Cannot write %.300s: %s. Leave the setting cluster out, and that file goes into the data directory.",
+            "Cannot write %.300s: %s. Remove the setting cluster to keep that file in the data "
+            "directory.",
             cluster, strerror(errno));
         return false;
     }

@@ -83,7 +83,8 @@ static bool find_chain(SSL_CTX *context, const char *path, char *why)
         return true;
     const char *reason = gr_tls_reason();
     snprintf(why, GR_WHY_BYTES,
-        "tls_cert = %.250s cannot be used (%s): it must be valid, of a CA in tls_ca, and for serverAuth and clientAuth.",
+        "tls_cert = %.250s cannot be used (%s): it must be valid, issued by a CA in "
+        "tls_ca, and allow serverAuth and clientAuth.",
         path, verdict != X509_V_OK ? X509_verify_cert_error_string(verdict) : reason);
     return false;
 }
@@ -96,15 +97,17 @@ static bool use_files(const struct gr_server *server, struct gr_trust *trust, ch
     const char *path = gr_config_text(config, GR_SETTING_TLS_CERT);
     SSL_CTX_set_default_passwd_cb_userdata(trust->peers, no_passphrase);
     if (SSL_CTX_use_certificate_chain_file(trust->peers, path) != 1)
-        return refuse(config, GR_SETTING_TLS_CERT, "a certificate in PEM", why);
+        return refuse(config, GR_SETTING_TLS_CERT, "a certificate in PEM format", why);
     if (SSL_CTX_use_PrivateKey_file(
             trust->peers, gr_config_text(config, GR_SETTING_TLS_KEY), SSL_FILETYPE_PEM) != 1 ||
         SSL_CTX_check_private_key(trust->peers) != 1)
         return refuse(config, GR_SETTING_TLS_KEY,
-            "the key of tls_cert, in PEM and without a passphrase", why);
+            "the private key of tls_cert, in PEM format and without a passphrase", why);
     X509 *own = SSL_CTX_get0_certificate(trust->peers);
     if (!names(own, card->name, card->peer))
-        gr_log(GR_LOG_WARN, "%s names neither %s nor the host of %s: other nodes will refuse it",
+        gr_log(GR_LOG_WARN,
+            "certificate %s matches neither the node name %s nor the host of %s; other nodes "
+            "will refuse it",
             path, card->name, card->peer);
     trust->ends = end_of(own);
     return find_chain(trust->peers, path, why);
@@ -121,7 +124,8 @@ static bool use_authority(
     char hosts[GR_CONFIG_TEXT_MAX];
     if (!gr_authority_decode(gr_bytes(known->value, known->size), &server->cluster, &authority)) {
         snprintf(why, GR_WHY_BYTES,
-            "The cluster's CA was not made with the secret in this node's cluster file: put that secret back.");
+            "The cluster CA does not match the secret in this node's cluster file. Restore the "
+            "original secret.");
         return false;
     }
     gr_assert(gr_address_parse(card->peer, &peer) && gr_address_parse(card->resp, &resp));
@@ -141,7 +145,7 @@ static bool use_authority(
     gr_assert(X509_STORE_add_cert(store, authority.present) &&
               (!trust->rotating || X509_STORE_add_cert(store, authority.former)));
     if (!gr_authority_save(&authority, server->datadir.path, why))
-        gr_log(GR_LOG_WARN, "%s Only clients need it", why);
+        gr_log(GR_LOG_WARN, "%s Only clients need this file", why);
     X509_free(own);
     EVP_PKEY_free(key);
     gr_authority_deinit(&authority);
@@ -178,7 +182,7 @@ bool gr_trust_load(struct gr_server *server, char *why)
          has_ca = !gr_config_is(config, GR_SETTING_TLS_CA, "");
     if (of_files == gr_config_is(config, GR_SETTING_TLS_KEY, "") || (of_files && !has_ca)) {
         snprintf(why, GR_WHY_BYTES,
-            "A certificate of your own needs all of tls_cert, tls_key and tls_ca.");
+            "An externally issued certificate requires all of tls_cert, tls_key and tls_ca.");
         return false;
     }
     if (gr_config_is(config, GR_SETTING_TLS, "off") || (!of_files && known == NULL))
@@ -188,7 +192,7 @@ bool gr_trust_load(struct gr_server *server, char *why)
     bool good =
         !has_ca ||
         SSL_CTX_load_verify_file(next.peers, gr_config_text(config, GR_SETTING_TLS_CA)) == 1 ||
-        refuse(config, GR_SETTING_TLS_CA, "certificates in PEM", why);
+        refuse(config, GR_SETTING_TLS_CA, "CA certificates in PEM format", why);
     if (!good || !(of_files ? use_files(server, &next, why)
                             : use_authority(server, known, &next, why))) { // trust-4
         gr_trust_deinit(&next);
@@ -222,16 +226,16 @@ void gr_trust_look(struct gr_server *server)
     if (own && llabs(now.ms - trust->made.ms) >
                    gr_config_number(server->config, GR_SETTING_TLS_LIFETIME) / 3) {
         if (gr_trust_load(server, why))
-            gr_log(GR_LOG_INFO, "this node's certificate is renewed");
+            gr_log(GR_LOG_INFO, "this node's certificate was renewed");
         else
-            gr_log(GR_LOG_ERROR, "this node's certificate cannot be renewed: %s", why);
+            gr_log(GR_LOG_ERROR, "cannot renew this node's certificate: %s", why);
     }
     if (!gr_trust_ends_soon(server) || now.ms - trust->warned.ms < DAY_MS)
         return;
     trust->warned = now;
     bool over = trust->ends.ms <= now.ms;
     gr_log(over ? GR_LOG_ERROR : GR_LOG_WARN, "%s %s %lld days: %s",
-        own ? "the cluster's CA" : "the certificate of tls_cert, or its CA,",
+        own ? "the cluster CA certificate" : "the certificate in tls_cert, or its CA,",
         over ? "has been expired for" : "expires in", llabs(trust->ends.ms - now.ms) / DAY_MS,
         own ? "see `gramme help tls rotate`" : "replace it and send SIGHUP");
 }

@@ -158,8 +158,10 @@ static enum gr_err write_mark(
         if (*at == '\n')
             *at = ' ';
     snprintf(text, sizeof(text),
-        "# The store of this node is damaged; what can be read of it is fed into a new one.\n"
-        "aside = %s\nwhy = %s\n",
+        "# The store of this node is corrupt. Its readable data is being salvaged into a "
+        "new store.\n"
+        "aside = %s\n"
+        "why = %s\n",
         aside, line);
     return write_text(datadir, "SALVAGE", text, ret_why, why_size);
 }
@@ -238,7 +240,7 @@ static bool on_row(void *host, struct gr_bytes key, struct gr_bytes value)
         commit(feed);
     if (feed->rows.records >= feed->kept_before + REPORT_EVERY) {
         feed->kept_before = feed->rows.records;
-        gr_log(GR_LOG_INFO, "salvage: %" PRIu64 " records so far", feed->rows.records);
+        gr_log(GR_LOG_INFO, "salvage: %" PRIu64 " records recovered so far", feed->rows.records);
     }
     return feed->err == GR_OK;
 }
@@ -311,7 +313,7 @@ static enum gr_err feed_all(struct feed *feed, const struct gr_datadir *datadir,
     enum gr_err err = feed_from(feed, old, ret_why, why_size);
     if (err == GR_OK || feed->err != GR_OK)
         return feed->err;
-    gr_log(GR_LOG_WARN, "salvage: %s Its files are read one by one.", ret_why);
+    gr_log(GR_LOG_WARN, "salvage: %s Recovering from its individual files instead.", ret_why);
     feed->missing_only = true;
     err = gr_store_rescue(feed->config->engine, old, rescue, ret_why, why_size);
     if (err == GR_OK)
@@ -347,7 +349,7 @@ static enum gr_err fill(const struct gr_salvage_config *config, const struct gr_
     if (err == GR_OK)
         err = gr_store_sync(feed.to, &number);
     if (err == GR_ERR_BUSY)
-        snprintf(ret_why, why_size, "The salvage of the store was broken off.");
+        snprintf(ret_why, why_size, "The salvage was interrupted.");
     else if (err != GR_OK)
         snprintf(ret_why, why_size, "Cannot write %.300s: %s (%.200s).", new,
             gr_err_info(err)->text, gr_store_trouble(feed.to));
@@ -368,9 +370,13 @@ static enum gr_err write_done(const struct gr_datadir *datadir, const char *asid
 {
     char text[MARK_BYTES_MAX];
     snprintf(text, sizeof(text),
-        "# The last time that the store of this node was damaged, and what was kept of it.\n"
-        "aside = %s\nwhy = %s\nrecords = %" PRIu64 "\nhints = %" PRIu64 "\n"
-        "unsound = %" PRIu64 "\ngaps = %" PRIu64 "\n",
+        "# Result of the last salvage of this node's store after corruption.\n"
+        "aside = %s\n"
+        "why = %s\n"
+        "records = %" PRIu64 "\n"
+        "hints = %" PRIu64 "\n"
+        "unsound = %" PRIu64 "\n"
+        "gaps = %" PRIu64 "\n",
         aside, done->why, done->records, done->hints, done->unsound, done->gaps);
     return write_text(datadir, "SALVAGED", text, ret_why, why_size);
 }
@@ -403,7 +409,7 @@ enum gr_err gr_salvage_run(const struct gr_salvage_config *config, struct gr_dat
     struct gr_salvage_done done = {0};
     enum gr_err err = GR_OK;
     if (!read_mark(datadir, aside, done.why)) {
-        err = write_mark(datadir, "asked for by hand", ret_why, why_size);
+        err = write_mark(datadir, "requested manually", ret_why, why_size);
         gr_assert(err != GR_OK || read_mark(datadir, aside, done.why));
     }
     if (err == GR_OK && !exists(datadir, aside))

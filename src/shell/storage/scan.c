@@ -344,14 +344,15 @@ enum gr_err gr_scan_load(struct gr_store *store, uint32_t partitions, struct gr_
         enum gr_disk_kind kind;
         const char *name;
     } kinds[] = {{GR_DISK_CLOCK, "clock"}, {GR_DISK_PARTITION, "partition"},
-        {GR_DISK_HOLDS, "holder's"}, {GR_DISK_LEFTOVER, "left-over context"},
-        {GR_DISK_OWED, "damage"}, {GR_DISK_FLOOR, "floor"}, {GR_DISK_HINT, "hint"}};
+        {GR_DISK_HOLDS, "holder"}, {GR_DISK_LEFTOVER, "leftover context"},
+        {GR_DISK_OWED, "pending repair"}, {GR_DISK_FLOOR, "flush watermark"},
+        {GR_DISK_HINT, "hinted handoff"}};
     struct gr_store_snapshot *snapshot = gr_store_snapshot_open(store);
     enum gr_err err = GR_OK;
     for (size_t i = 0; err == GR_OK && i < GR_COUNT(kinds); i++) {
         err = feed_kind(store, snapshot, partitions, kinds[i].kind, node);
         if (err != GR_OK)
-            snprintf(ret_why, why_size, "A %s row of the store cannot be read (%s: %.200s).",
+            snprintf(ret_why, why_size, "Cannot read a %s row of the store (%s: %.200s).",
                 kinds[i].name, gr_err_info(err)->text, gr_store_trouble(store));
     }
     gr_store_snapshot_close(store, snapshot);

@@ -184,13 +184,15 @@ static enum gr_err look_into(const struct gr_datadir *datadir, const struct gr_d
     const struct gr_store_engine *engine = gr_store_engine_named(about->engine);
     if (gr_salvage_wanted(datadir)) {
         snprintf(ret_why, why_size,
-            "The store in %.300s is damaged and about to be salvaged: "
-            "start the node, it does that first.",
+            "The store in %.300s is marked as corrupt and awaits salvage. Start the node to "
+            "run the salvage.",
             datadir->path);
         return GR_ERR_INVALID;
     }
     if (engine == NULL || GR_SLOTS % about->partitions != 0) {
-        snprintf(ret_why, why_size, "The file %.300s/IDENTITY is damaged.", datadir->path);
+        snprintf(ret_why, why_size,
+            "Corruption detected in %.300s/IDENTITY. Restore the file from a backup.",
+            datadir->path);
         return GR_ERR_INVALID;
     }
     const struct gr_verify_finding all = {.kind = GR_VERIFY_ENGINE, .partition = GR_VERIFY_NOWHERE};

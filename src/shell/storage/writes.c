@@ -382,7 +382,7 @@ static void look(struct gr_writes *writes, bool wrote)
         writes->stopped = err == GR_ERR_STALLED;
         writes->slow = writes->stopped || err == GR_ERR_BUSY;
         if (err != GR_OK && !writes->slow)
-            gr_writes_fail(writes, err, "its engine");
+            gr_writes_fail(writes, err, "the storage engine");
     }
     bool lasts = writes->handed != NULL && now - writes->handed_at >= TELL_NS;
     writes->stalled = lasts || (writes->stalled && writes->stopped);
