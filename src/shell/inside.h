@@ -1,22 +1,32 @@
-// What the files of the server share. Private to the shell; the outside sees server.h.
+// Declarations shared by the server's files. Private to the shell; other code uses server.h.
 //
-//   server.c   start, stop, and a new run after the store has failed
-//   prepare.c  what is looked at before
-//   turn.c     the turn of the loop: events in, effects out, commit, flush
-//   link.c     the links to the other members
-//   frames.c   and what comes over them
-//   identity.c what this node shows them of itself
-//   dial.c     whom of them this node calls, and when
-//   talk.c     what members tell each other of themselves
-//   roster.c   and what follows from it: who there is, who owns what, who holds what
-//   plan.c     what operators stage and commit
-//   staged.c   and what two of them stage at once
-//   client.c   the Redis listener and its connections
-//   face.c     what the Redis face asks of its host: settings, numbers, cutting links
-//   guard.h    who gets in: TLS, users, tokens, the audit
+//   server.c     startup, shutdown, and a new incarnation after a store failure
+//   prepare.c    checks before startup
+//   turn.c       one turn of the event loop: events in, effects out, commit, flush
+//   hooks.c      the panic and memory hooks of base/base.h
 //
-// One thread. Callbacks of libuv step the node when bytes arrive and leave marks for everything
-// else; gr_turn, which runs before and after the loop waits, does the rest.
+//   os/          addresses, files, the log, listeners, TCP streams, the memory limit
+//   config/      settings, the cluster file, the data directory
+//   storage/     reads, writes and scans of the store; verification and salvage
+//   lua/         the script cache, the sandbox and the `redis` library
+//   membership/  talk.c      gossip and cluster time
+//                roster.c    the members, the ring, and the partitions that each member holds
+//                facts.c     the FACTS file, which persists cluster metadata
+//                agreed.c    cluster-wide settings
+//                plan.c      staging and committing membership changes
+//                staged.c    merging concurrently staged changes
+//                called.c    version-vector pruning
+//                switch.c    the upgrade switchover to a new peer protocol version
+//   security/    TLS, users, join tokens and the audit log; guard.h lists the files
+//   peer/        link.c      connections to the other members
+//                frames.c    decoding of received frames
+//                identity.c  this node's identity in a handshake
+//                dial.c      which peers this node connects to, and when
+//   clients/     client.c    the Redis listener and its connections
+//                face.c      host callbacks of the Redis server: settings, metrics, GR.LINK
+//
+// The server runs on one thread. libuv callbacks step the node when bytes arrive and only set flags
+// for other events. gr_turn, which runs before and after the event loop waits, does the rest.
 #ifndef GR_SHELL_INSIDE_H
 #define GR_SHELL_INSIDE_H
 

@@ -1,16 +1,16 @@
-// A journal of rows that nearly every batch writes again; see journal.h.
+// A journal for rows that nearly every batch rewrites; see journal.h.
 //
-//      noted by a batch -> in its row of the journal, dirty -> written whole -> as the store has it
-//             ^------------ changed again -----------'------------------------------'
+//      noted by a batch -> in a journal row, dirty -> written in full -> clean in the store
+//             ^--------- changed again --------'-----------------------------'
 //
-//   journal-1  The row of the journal that has the last word on a dirty row is not written over
-//       before that was written whole.
-//   journal-2  Whoever opens a store reads the journal's rows in the order of their numbers, which has
-//       no gap. The last word on a row wins, also over the row itself: that is the same word, or an
-//       earlier one.
+//   journal-1  The journal row that holds the latest value of a dirty row is not overwritten until
+//       the dirty row has been written in full.
+//   journal-2  Opening a store replays the journal rows in the order of their numbers, which have
+//       no gaps. The latest journal value of a row wins, even over the row itself, which holds the
+//       same value or an earlier one.
 //
-// Owns: the rows, with their values. Bounds: what the callers write; a row of the journal is below 4
-// GiB, and as long as one batch's changes.
+// Owns: the rows and their values. Limits: the rows that the callers write; a journal row is as
+// large as one batch's changes, and smaller than 4 GiB.
 #include "store/journal.h"
 
 #include <stdlib.h>

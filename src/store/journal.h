@@ -1,13 +1,13 @@
-// A journal of rows that nearly every batch writes again, for an engine that pays for each row.
+// A journal for rows that nearly every batch rewrites, for an engine with a high cost per row.
 //
-// Bookkeeping is a few rows that change with every record. In a tree of sorted tables each change
-// costs as much as that of a record; so they are kept here, and each batch writes all that it changes
-// of them as one row. A row that has not changed for long is written whole with some batch, before
-// the row of the journal that tells of it is written over.
+// A few bookkeeping rows change with every record. In an LSM tree, each such change costs as much
+// as writing a record. These rows are therefore kept in memory here, and each batch writes all its
+// changes to them as one journal row. A row that has not changed for a long time is written in full
+// with a later batch, before the journal row that holds its value is overwritten.
 //
-// The owner is the thread that applies batches. A batch: gr_journal_note for each change,
-// gr_journal_seal; gr_journal_applied once all of that is in the store. A batch that the store
-// refuses is to be given to it again before any other.
+// The thread that applies batches owns the journal. For each batch, call gr_journal_note for every
+// change, then gr_journal_seal, then gr_journal_applied once the batch is in the store. A batch
+// that the store refuses must be retried before any other batch.
 #ifndef GR_STORE_JOURNAL_H
 #define GR_STORE_JOURNAL_H
 

@@ -1,4 +1,4 @@
-// What the chapters of engine `rocksdb` share (rocksdb.c). Private to the store.
+// Declarations shared by the modules of the `rocksdb` engine (rocksdb.c). Private to the store.
 #ifndef GR_STORE_ROCKS_H
 #define GR_STORE_ROCKS_H
 

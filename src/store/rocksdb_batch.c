@@ -1,14 +1,16 @@
-// What a batch of the store becomes for RocksDB; see rocksdb.c.
+// Converts a store batch into a RocksDB write batch; see rocksdb.c.
 //
-// A memtable is a skip list, and a row costs the search for its place, from where the last one went. So
-// rows are given in the order of their keys: in a long batch the next place is near, and what leads to it
-// is in the processor's cache.
+// A memtable is a skip list, and an insert searches for its position starting from the previous
+// insert. Rows are therefore passed in key order. In a large batch the next position is then close,
+// and the path to it is in the CPU cache.
 //
-//   rocksdb_batch-1  Rows change places only where no range is deleted between them, and of two with one key
-//       the last alone is given: the store ends as if each had been written in its turn.
+//   rocksdb_batch-1  Rows are reordered only if no range delete lies between them, and of two rows
+//       with the same key only the last is passed. The result is the same as if each row had been
+//       written in its original order.
 //
-// Owns: rocks->scratch and rocks->row, of the thread that applies. Bounds: 64 MiB of deletes that the
-// ranges of one batch stand for; 1 MiB and ROWS_KEPT rows are kept from one batch to the next.
+// Owns: rocks->scratch and rocks->row, which belong to the thread that applies batches. Limits: the
+// range deletes of one batch expand to at most 64 MiB of point deletes; 1 MiB and ROWS_KEPT rows
+// stay allocated between batches.
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,7 +1,7 @@
-// How RocksDB is set up for a store; see rocksdb.c for what the engine relies on.
+// The RocksDB options for a store; see rocksdb.c for the behavior that the engine relies on.
 //
-// Bounds: cache_bytes (64 MiB) for blocks, indexes and filters; buffer_bytes (64 MiB) of recent writes; a
-// log of twice that; 512 open tables; 2 background threads.
+// Limits: cache_bytes (64 MiB) for blocks, indexes and filters; buffer_bytes (64 MiB) for
+// memtables; twice that for the write-ahead log; 512 open tables; 2 background threads.
 #include <sys/resource.h>
 #include <unistd.h>
 

@@ -1,7 +1,8 @@
-// Engine `rocksdb`: room that comes back.
+// Reclaims disk space in the `rocksdb` engine with a manual compaction.
 //
-// RocksDB merges tables as writes come. Where deletes were the last thing, they and all that they hide would stay. Its
-// call that merges everything waits for the end, so a thread makes it. What fails there is found by who looks (rocksdb-9).
+// RocksDB compacts in response to writes. If the last writes were deletes, their tombstones and the
+// data that they hide would stay on disk. A full compaction is a blocking call, so it runs on its
+// own thread. Its failures are detected by the periodic check for background errors (rocksdb-9).
 //
 // Owns: that thread.
 #include "store/rocks.h"

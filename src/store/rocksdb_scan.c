@@ -1,7 +1,7 @@
-// Snapshots and scans of engine `rocksdb`; see rocksdb.c.
+// Snapshots and scans of the `rocksdb` engine; see rocksdb.c.
 //
-// Where nothing may be written a scan shows, between the rows of the store, those of which the journal has
-// the last word (rocksdb-10). The journal itself is never shown.
+// In a read-only store, a scan merges the store's rows with the rows whose latest value is in the
+// journal (rocksdb-10). It never returns the journal's own rows.
 #include <string.h>
 
 #include "store/rocks.h"

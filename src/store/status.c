@@ -1,19 +1,18 @@
-// What an error of RocksDB means; see status.h.
+// Classifies RocksDB errors; see status.h.
 //
-// The C API gives text alone, but the text is made of parts in a fixed order, and each of them is
-// looked for in its own place:
+// The C API returns only text. The text consists of parts in a fixed order, and each part is
+// matched at its own position:
 //
-//      IO error: No space left on device: While appending to file: /d/4.log: No space left on
-//      device
-//      '- code   '- subcode, if any       '- what was being done             '- errno
+//   IO error: No space left on device: While appending to file: /d/4.log: No space left on device
+//   '- code   '- subcode, if any       '- operation                       '- errno
 //
-//   status-1  A write is refused as Incomplete for two reasons: it would have had to wait, or work
-//       in the background has failed in a way that RocksDB takes for a passing one. The second says
-//       its own error behind the word, and is that error: on a disk that is too full for a
-//       compaction a store would else be slow for ever.
-//   status-2  A file that cannot be read is damage, as a wrong checksum is: a bad sector is EIO and
-//       stays so, and a file that the store's own list names is not to be gone. Other nodes have
-//       what was there; to open the store again brings nothing back.
+//   status-1  A write is refused as Incomplete for two reasons: it would have had to wait, or
+//       background work failed with an error that RocksDB considers transient. In the second case
+//       that error follows the code, and the status is classified as that error. Otherwise a store
+//       whose disk is too full for a compaction would appear stalled forever.
+//   status-2  An unreadable file counts as corruption, like a checksum mismatch. A bad sector
+//       returns EIO permanently, and a file that the manifest lists must not be missing. Other
+//       nodes have replicas of the data, and reopening the store would recover nothing.
 #include "store/status.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-// What an error of RocksDB means.
+// Classifies RocksDB errors.
 #ifndef GR_STORE_STATUS_H
 #define GR_STORE_STATUS_H
 

@@ -1,12 +1,12 @@
-// Finds logs that end early; see wal.h.
+// Detects truncated write-ahead logs; see wal.h.
 //
-// A log is made of blocks, and a block of fragments of records (RocksDB's db/log_format.h):
+// A log consists of blocks, and a block consists of record fragments (RocksDB's db/log_format.h):
 //
-//      sum (4) | size (2) | kind (1) | log number (4), kinds 5 to 8 only | bytes
+//      checksum (4) | size (2) | kind (1) | log number (4), kinds 5 to 8 only | bytes
 //
-// A record of a log is a batch: the number of its first change (8), how many there are (4), and
-// they. One of a manifest is a list of what has changed, each with a tag, the shortest first
-// (db/version_edit.cc); numbers in it have seven bits a byte.
+// A log record is a batch: the sequence number of its first change (8), the number of changes (4),
+// and the changes. A manifest record is a list of tagged edits, with the shortest first
+// (db/version_edit.cc). Its numbers are varints with seven bits per byte.
 #include "store/wal.h"
 
 #include <dirent.h>

@@ -1,9 +1,9 @@
-// The logs of a RocksDB store, looked at before RocksDB reads them: does one of them end early?
+// Checks the write-ahead logs of a RocksDB store for truncation before RocksDB replays them.
 //
-// RocksDB numbers all changes, and a record of a log begins with the number of its first one. After
-// a power cut an older log can have lost its end while the newer one is there. If it ends between
-// two records RocksDB 7.8 takes both for whole: a store with a hole in it, which nobody notices,
-// and which says of the missing writes that it has seen them.
+// RocksDB gives every change a sequence number, and a log record starts with the number of its
+// first change. After a power failure, an older log can have lost its tail while a newer log
+// exists. If the older log ends at a record boundary, RocksDB 7.8 considers both logs complete. The
+// store then has an undetected gap, and claims to have seen the missing writes.
 #ifndef GR_STORE_WAL_H
 #define GR_STORE_WAL_H
 

@@ -1,4 +1,5 @@
-// A disk that begins to refuse syncs while another thread writes: store-5, whoever meets it first.
+// Tests store-5 on a disk whose syncs start to fail while another thread writes, whichever thread
+// sees the failure first.
 #include <errno.h>
 #include <pthread.h>
 #include <stdatomic.h>

@@ -1,8 +1,8 @@
-// Rows that go through the engine's journal (gr_store_keep) against a plain array: they are there
-// whenever the store is opened, also by who may not write, and wherever they were settled.
+// Compares rows that go through the engine's journal (gr_store_keep) with a plain array. The rows
+// must be present after every open, including a read-only one, and in every range that was settled.
 //
-// Some rows change all the time, some once in several rounds of the journal, and some are removed and
-// come back. GR_TEST_SEED picks another run.
+// Some rows change constantly, some change once in several cycles of the journal, and some are
+// deleted and recreated. GR_TEST_SEED selects another random sequence.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,9 @@
-// Engine `rocksdb` with many tables below level 0, each of which begins with a damaged block in
-// turn: a scan never passes over what it cannot read, and a walk (shell/storage/rows.h) keeps the rest.
+// Tests the `rocksdb` engine with many tables below level 0, corrupting the first block of each
+// table in turn. A scan must never skip unreadable data silently, and gr_rows_walk
+// (shell/storage/rows.h) must return the remaining rows.
 //
-// A scan goes from table to table there, and RocksDB 7.8 can lose the error of the next one's first
-// block in between: rocksdb-6.
+// A scan moves from table to table in those levels, and RocksDB 7.8 can lose the error of the next
+// table's first block during that move (rocksdb-6).
 #include <rocksdb/c.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-// store/status.h: texts as Debian's librocksdb gives them, and what they mean.
+// Tests store/status.h: the classification of error texts as Debian's librocksdb produces them.
 #include "store/status.h"
 
 #include <errno.h>

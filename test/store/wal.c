@@ -1,8 +1,8 @@
-// Logs that end early: a store of which the middle is missing is damaged, one that lost its end is
-// not.
+// Tests truncated write-ahead logs: a store with a gap in its writes is corrupt, but a store that
+// lost only its last writes is not.
 //
-// The store is one whose memtables are not yet in tables, so that each has a log; it is copied
-// while it is open, which is what a crash leaves.
+// The test store has unflushed memtables, so each memtable has a log. It is copied while open,
+// which produces the same files as a crash.
 #include <rocksdb/c.h>
 #include <stdio.h>
 #include <stdlib.h>

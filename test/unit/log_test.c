@@ -1,4 +1,5 @@
-// shell/os/log.h: what repeats itself does not fill the disk, and hides nothing else.
+// Tests the rate limit of shell/os/log.h: repeated messages neither fill the disk nor hide other
+// messages.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

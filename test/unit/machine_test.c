@@ -1,4 +1,4 @@
-// What a container or a service may have of the machine's memory.
+// Tests the detection of the memory limit of a container or service.
 #include <ftw.h>
 #include <setjmp.h>
 #include <stdarg.h>

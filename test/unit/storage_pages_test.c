@@ -1,4 +1,5 @@
-// Scans through shell/storage/storage.h: pages of records and indexes, and what a node is loaded with.
+// Tests scans through shell/storage/storage.h: pages of records and indexes, and the state that a
+// node loads at startup.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>

@@ -1,4 +1,5 @@
-// shell/storage/writes.h: a sync that fails is logged as such, whoever meets the broken store first.
+// Tests shell/storage/writes.h: a failed sync is logged as a sync failure, whichever thread sees
+// the failed store first.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>

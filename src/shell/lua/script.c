@@ -1,16 +1,21 @@
-// Scripts: kept by name, and each run as a coroutine that the loop can leave at any point.
+// The script cache, and the execution of each script as a coroutine that can yield to the event
+// loop at any point.
 //
-// Redis runs a script while everybody else waits. Here it waits for quorums, so it has a stack of its own, and a Lua
-// of its own: it can stop wherever it is, also inside pcall or a sort, and nothing that it does is there for the next.
+// Redis blocks all other clients while a script runs. Here a script waits for quorums, so it has
+// its own stack and its own Lua state. It can be suspended anywhere, including inside pcall or a
+// sort, and it leaves no state behind for the next script.
 //
-//   script-1  A script works for SLICE_NS, then rests. Its first slice is longer, so that a short one never rests. For
-//       what could not be interrupted it rests REST times as long: so that is not in the p99 of others.
-//   script-2  Over a bound it is not resumed: no pcall catches that.
-//   script-3  Only source text is taken. Lua does not check bytecode.
+//   script-1  A script runs for SLICE_NS and then pauses. Its first slice is longer, so a short
+//       script never pauses. After work that could not be interrupted, it pauses REST times as long
+//       as the overrun, which keeps that work out of other clients' p99 latency.
+//   script-2  A script that exceeds a limit is not resumed, so pcall cannot catch the error.
+//   script-3  Only source text is accepted, because Lua does not verify bytecode.
 //
-//   start -step-> works -calls, rests-> waits -step-> works ... -> done, failed;   end: at any time
+//   start -step-> running -call, pause-> waiting -step-> running ... -> done, failed
+//   end: allowed in any state
 //
-// Owns: known scripts as bytecode; of one that runs its stack and Lua. Bounds: below.
+// Owns: the cached scripts as bytecode; the stack and Lua state of each running script. Limits: the
+// constants below.
 #include <openssl/sha.h>
 #include <stdio.h>
 #include <stdlib.h>

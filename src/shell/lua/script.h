@@ -1,4 +1,4 @@
-// The scripts that a node knows, and Lua to run them (docs/decisions/0005-lua.md).
+// A node's script cache and the Lua runtime that executes the scripts (docs/decisions/0005-lua.md).
 #ifndef GR_SHELL_SCRIPT_H
 #define GR_SHELL_SCRIPT_H
 

@@ -1,10 +1,12 @@
-// The sandbox of a script: the libraries that Redis gives it, less what could leave it or hold up the loop.
+// The script sandbox: the libraries that Redis provides, without the functions that could escape
+// the sandbox or block the event loop.
 //
-//   script_box-1  A script reaches no file, no clock and no other script, and loads no code.
-//   script_box-2  Lua counts no steps inside a function of C. So those that can work for long on little memory are
-//       asked first how long, or are given something to call that counts.
+//   script_box-1  A script has no access to files, clocks or other scripts, and cannot load code.
+//   script_box-2  Lua does not count steps inside a C function. A C function that can run for a
+//       long time on little memory therefore has its cost estimated first, or is given a callback
+//       that counts steps.
 //
-// Owns nothing. Bounds: below.
+// Owns nothing. Limits: the constants below.
 #include <lualib.h>
 #include <string.h>
 

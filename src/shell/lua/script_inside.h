@@ -1,4 +1,4 @@
-// What the chapters of a running script share.
+// Private declarations shared by the modules that run a script.
 #ifndef GR_SHELL_SCRIPT_INSIDE_H
 #define GR_SHELL_SCRIPT_INSIDE_H
 

@@ -1,11 +1,11 @@
-// The library `redis` of a script, and how values pass between Lua and RESP.
+// The `redis` library for scripts, and the conversion of values between Lua and RESP.
 //
-// Source: redis.io/docs (Lua API reference); texts as redis-server 7.0 has them.
+// Source: redis.io/docs (Lua API reference). Error texts follow redis-server 7.0.
 //
 //   integer <-> number     bulk <-> string     array <-> table     nil <-> false     true -> 1
 //   status <-> {ok = ...}     error <-> {err = ...}
 //
-// Owns nothing. Bounds: DEPTH_MAX tables in a result; LOGS_MAX lines of a run.
+// Owns nothing. Limits: DEPTH_MAX nested tables in a result; LOGS_MAX log lines per execution.
 #include <stdio.h>
 #include <string.h>
 

@@ -1,20 +1,25 @@
-// Calling in: which actors are over, and as which one this node signs (core/replica/horizon.c).
+// Version-vector pruning: decides which actors are retired and which actor this node writes as
+// (core/replica/horizon.c). The code calls retiring actors "calling in".
 //
-//   called-1  An actor is its store, a number and 32 random bits. The number is the time in seconds,
-//       or more (horizon-7). While a member may speak the frames of the release before, it is that
-//       of the run: nothing is called in then.
-//   called-2  HELLO says what a node knows; and that it knows of none called, or that it does not
-//       know. Those of the release before know of none.
-//   called-3  What was called is in the file FACTS before the node is told, and says so.
-//   called-4  A partition's owners sign, and who found none of them. Whoever holds one whose clock names
-//       two actors more than it has owners, or has drawn a dot for a write that does not come, calls in
-//       those that are older than `horizon_interval`, so long after the last time, and when that is
-//       over.
-//   called-5  A store that others know in a later run than it knows itself was put back, or two
-//       processes run from it. What one of these alone has taken nobody may take for seen: as long
-//       as it is a member's store, no word of that member counts.
+//   called-1  An actor consists of its store ID, a number and 32 random bits. The number is the
+//       time in seconds, or higher (horizon-7). While a member may still use the peer protocol of
+//       the previous release, the number is the incarnation number and no actors are retired.
+//   called-2  HELLO carries the node's retirement number. It also distinguishes "no actor is
+//       retired" from "unknown". Nodes of the previous release count as knowing that no actor is
+//       retired.
+//   called-3  A retirement number is saved in the FACTS file before the node receives it and
+//       reports it.
+//   called-4  Writes get their dots from a partition's owners, and from nodes that reached no
+//       owner. A node starts a pruning round if it holds a partition whose clock has at least two
+//       more actors than the partition has owners, or if it has assigned a dot to a write that
+//       never arrives. The round retires the actors older than `horizon_interval`. It starts no
+//       sooner than that interval after the previous round, and only when that round is complete.
+//   called-5  If other members know a later incarnation of a store than the store itself does, the
+//       store was restored from a copy or two processes run from it. A write that only one of the
+//       copies accepted must not count as seen by any node. The member's pruning progress reports
+//       (words) are therefore ignored for as long as it uses that store.
 //
-// Owns: the facts CALLED, WORD and TWICE.
+// Owns: the cluster metadata entries CALLED, WORD and TWICE.
 #include <string.h>
 #include <sys/random.h>
 

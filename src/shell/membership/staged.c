@@ -1,14 +1,15 @@
-// What two people stage at once, at two nodes that have not heard of each other yet (§4.8.1).
+// Merges membership changes that were staged concurrently on two nodes before either learned of the
+// other's change (§4.8.1).
 //
-// Picture a sheet of paper that is copied by hand from desk to desk: the later copy takes the place
-// of the one before. Whoever finds that the new copy lacks a line that was written at his desk adds
-// it, and hands that on (gr_stage_meet).
+// The staged plan is one gossiped value, and a later version replaces an earlier one. If a node
+// receives a version that lacks a change staged on that node, it adds the change and gossips the
+// result (gr_stage_meet).
 //
-//   staged-1  What this node knew to be staged is kept beside what it knows, for a fact has one
-//       value only. So nothing that was answered with OK is gone before the node that did so has
-//       seen to it.
+//   staged-1  A metadata entry has only one value, so this node keeps a copy of the staged plan
+//       that it knew before. A change that was acknowledged with OK is therefore never discarded
+//       before the acknowledging node has tried to merge it.
 //
-// Owns: the copy. Bounds: GR_FACT_BYTES_MAX.
+// Owns: that copy. Limits: GR_FACT_BYTES_MAX.
 #include "shell/inside.h"
 #include "shell/os/log.h"
 #include "wire/peer/layout.h"

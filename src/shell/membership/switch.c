@@ -1,28 +1,32 @@
-// Switching over: from when on a cluster says and keeps what only its newest programs can read.
+// The upgrade switchover: the point from which a cluster sends and stores formats that only the
+// newest release can read.
 //
-// A family that wants to speak a new language at home waits until everybody has learned it, and
-// for that it sits down at one table: whoever sees all others there, and hears each of them speak
-// it, says "from now on". Who was away is told at the door, and who has not learned it stays
-// outside until he has.
+// The cluster switches over when one node is connected to all members and all of them support the
+// newest peer protocol version. A member that was down learns of the switchover when it reconnects.
+// A member that lacks the new version is refused until it is upgraded.
 //
-//      waits       a member speaks older frames, by its program or by `frame_version`, or is away
-//        | one node is linked with all members, and all of them speak the newest (gr_switch_look);
-//        | or one that is past this says so (the fact SPOKEN, or its HELLO)
+//      waiting     a member is down, or uses an older peer protocol version because of its
+//        |         release or its `frame_version` setting
+//        |
+//        | one node is connected to all members and all use the newest version (gr_switch_look),
+//        | or a node that has switched over says so (the metadata entry SPOKEN, or its HELLO)
 //        v
-//      for good    IDENTITY has the newest format; then the node is told; HELLO says that older
-//                  frames are not spoken
+//      switched    IDENTITY gets the newest format; then the node is notified; HELLO announces
+//                  that older versions are not supported
 //
-//   switch-1  New programs read what is new at any time. It is begun only by a node whose data
-//       directory older programs refuse.
-//   switch-2  Over every link the news goes ahead of whatever needs it: links that are there are
-//       told before the node is, and a new one begins with a HELLO that says it. So who is given
-//       what is new has written down that he was.
-//   switch-3  Who is past it has no link to one who speaks only what is older.
-//   switch-4  Who cannot write it down has no link at all until he can.
-//   switch-5  A member that owns nothing and is taken for down is not waited for, unless a plan has
-//       it.
+//   switch-1  A new release can always read the new formats. A node starts to produce them only
+//       when older releases refuse its data directory.
+//   switch-2  On every link, the switchover announcement precedes all messages that depend on it.
+//       Existing links are notified before the node is, and a new link starts with a HELLO that
+//       carries the announcement. A node that receives a new format has therefore already recorded
+//       the switchover.
+//   switch-3  A node that has switched over has no link to a node that supports only older
+//       versions.
+//   switch-4  A node that cannot record the switchover has no links until it can.
+//   switch-5  The cluster does not wait for a member that owns no partitions and is marked as down,
+//       unless a staged plan includes it.
 //
-// There is no way back. Until then any node may be replaced by the program before.
+// The switchover is irreversible. Before it, any node can be downgraded to the previous release.
 #include "shell/membership/switch.h"
 
 #include <stdio.h>

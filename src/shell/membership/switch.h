@@ -1,4 +1,5 @@
-// Switching over to what only the newest programs can read: when, and who is waited for.
+// The upgrade switchover to formats that only the newest release can read: when it happens and
+// which members it waits for.
 #ifndef GR_SHELL_SWITCH_H
 #define GR_SHELL_SWITCH_H
 

@@ -1,15 +1,14 @@
-// Talk of members: the machine of core/members/members.h on this loop, over the links to the other
-// members.
+// Gossip: runs the state machine of core/members/members.h on the event loop, over the peer links.
 //
-// It lives as long as the process, and stands still between two runs: then there are no links, and
-// nobody is to blame for that.
+// The state machine lives as long as the process. It is paused between two incarnations, because
+// there are no links then and no peer should be suspected for that.
 //
-//   talk-1  A member has the same place in the machine's table and in the ring (roster-1); one that
-//       was just heard of is in the first sooner, and has no link until it is in the other.
-//   talk-2  A node that starts has only the clock of its machine, which may be wrong. It serves,
-//       and lets values end, when all whom it reaches have told it the time and one of them knew
-//       it, or when all members have; ALONE_MS later if it reaches nobody, after TOLD_MS_MAX in any
-//       case.
+//   talk-1  A member has the same index in the state machine's table and in the ring (roster-1). A
+//       newly discovered member enters the table first and has no link until it is in the ring.
+//   talk-2  A starting node has only its host's clock, which may be skewed. It serves requests and
+//       expires values once all reachable members have reported their time and one of them knew the
+//       cluster time, or once all members have reported. If it reaches no member, it starts after
+//       ALONE_MS. It never waits longer than TOLD_MS_MAX.
 #include <sys/random.h>
 #include <time.h>
 

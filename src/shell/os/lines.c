@@ -1,4 +1,4 @@
-// Files of `key = value` lines, as people write them; see lines.h.
+// Parser for manually edited files of `key = value` lines; see lines.h.
 #include "shell/os/lines.h"
 
 #include <ctype.h>

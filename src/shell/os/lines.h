@@ -1,9 +1,9 @@
-// Files of `key = value` lines, as people write them.
+// Parser for manually edited files of `key = value` lines.
 //
-// Empty lines and those that begin with # are skipped, as are a byte order mark and the line ends
-// of Windows. A value is all that is behind the first =, so what people add there out of habit, a
-// comment or quotes, would silently be part of it: that is refused with its line, and so is what
-// cannot be seen.
+// The parser skips empty lines, lines that start with #, a byte order mark and Windows line
+// endings. The value is everything after the first =, so a trailing comment or quotes would
+// silently become part of it. Such values are rejected with their line number, as are invisible
+// characters.
 #ifndef GR_SHELL_LINES_H
 #define GR_SHELL_LINES_H
 

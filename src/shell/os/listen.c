@@ -1,4 +1,4 @@
-// Listening at all addresses that a name has; see listen.h.
+// Listens on all addresses that a host name resolves to; see listen.h.
 #include "shell/os/listen.h"
 
 enum { BACKLOG = 128 };

@@ -1,4 +1,4 @@
-// Listening at all addresses that a name has.
+// A TCP listener on all addresses that a host name resolves to.
 #ifndef GR_SHELL_LISTEN_H
 #define GR_SHELL_LISTEN_H
 

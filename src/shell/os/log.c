@@ -1,6 +1,7 @@
 // The log: one line per event on stderr; see log.h.
 //
-// A line is made in full and written with one call, so that lines of several threads never mix.
+// Each line is formatted completely and written with one system call, so lines from different
+// threads never interleave.
 #include "shell/os/log.h"
 
 #include <pthread.h>

@@ -1,15 +1,15 @@
-// The log: one line per event on stderr: time, level, what.
+// The log: one line per event on stderr, with time, level and message.
 //
-//     2026-01-31 12:00:00.123 info  peer n2: link is up
+//     2026-01-31 12:00:00.123 info  stopping (SIGTERM)
 //
-// Levels, from few to many: error (this node cannot do its work), warn (something is wrong, and it
-// goes on), info (what an operator wants to have seen), debug.
+// The levels, from least to most verbose: error (the node cannot do its work), warn (something is
+// wrong, but the node continues), info (events of interest to an operator), debug.
 //
-// Whatever happens again and again, as a load balancer's looks or a link that never lasts, must not
-// fill the disk: of each kind of line ten may come at once, and one every ten minutes after that,
-// and it says how many were left out. Lines are of one kind if they differ in numbers only, those
-// in names ("n17", "node-3") apart; so another fault is named at once, whatever floods the log.
-// With the level debug nothing is left out.
+// Repeated events, such as a load balancer's health checks or a flapping link, must not fill the
+// disk. Each kind of message is rate-limited to a burst of ten lines and then one line every ten
+// minutes, which reports the number of suppressed lines. Messages are of the same kind if they
+// differ only in numbers; digits in names ("n17", "node-3") do distinguish kinds. A different fault
+// is therefore logged immediately, even during a flood. At level debug nothing is suppressed.
 #ifndef GR_SHELL_LOG_H
 #define GR_SHELL_LOG_H
 

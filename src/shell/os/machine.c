@@ -1,7 +1,7 @@
-// What the machine gives this process; see machine.h.
+// The memory available to this process; see machine.h.
 //
-// A limit of control groups (version 2) holds for the group that has it and for all below, so the least on
-// the way up counts. libuv 1.44, Debian's, knows those of version 1 alone.
+// A cgroup v2 limit applies to its group and all descendants, so the effective limit is the
+// smallest one on the path to the root. Debian's libuv 1.44 reads only cgroup v1 limits.
 #include "shell/os/machine.h"
 
 #include <inttypes.h>

@@ -1,4 +1,4 @@
-// What the machine gives this process.
+// The memory available to this process.
 #ifndef GR_SHELL_MACHINE_H
 #define GR_SHELL_MACHINE_H
 

@@ -1,16 +1,17 @@
 // One TCP connection; see stream.h.
 //
-//   stream-1  Bytes leave in the order in which they were written: a flush does nothing while an
-//       earlier buffer is under way.
-//   stream-2  uv_close is called once, and the owner's memory lives until `closed`.
+//   stream-1  Bytes are sent in the order in which they were written: a flush does nothing while an
+//       earlier buffer is in flight.
+//   stream-2  uv_close is called once, and the owner's memory stays valid until `closed`.
+//   stream-3  Unsent bytes stay in the owner's buffer, except for one piece of PIECE_BYTES that
+//       libuv holds until the socket is writable. The owner's own limit therefore bounds the queued
+//       data.
+//   stream-4  With TLS, the owner's bytes are encrypted one piece at a time, after the socket has
+//       accepted the previous piece. All received bytes are decrypted immediately, because no
+//       further event would announce a remainder.
 //
-//   stream-3  What has not left stays in the owner's buffer, but for one piece of PIECE_BYTES that
-//       libuv holds until the socket can take more: so the owner's own limit says how much waits.
-//   stream-4  With TLS the owner's bytes are encrypted a piece at a time, when the socket has taken the one before.
-//       All that was read is decrypted at once: no event would come for what is left.
-//
-// Bounds: the owner's buffer, within its maximum, and one piece. A buffer that was larger than
-// KEEP_BYTES_MAX is given back when it is empty, so one large reply does not stay.
+// Limits: the owner's buffer, up to its maximum, and one piece. A buffer larger than KEEP_BYTES_MAX
+// is freed when it becomes empty, so one large reply does not pin memory.
 #include "shell/os/stream.h"
 
 #include <stdio.h>

@@ -1,9 +1,10 @@
-// What comes over a link: frames, each a message for the node or talk of members.
+// Decodes the frames received on a peer link. Each frame carries messages for the node, or gossip.
 //
-// Messages are read a few ahead of their steps, so that what the node remembers of their keys comes from
-// memory meanwhile. They are stepped in the order in which they came, and before any talk behind them.
+// A few messages are decoded ahead of their steps, so that the node's cached state for their keys
+// can be prefetched from memory. Messages are stepped in arrival order, and before any gossip that
+// follows them.
 //
-// Bounds: AHEAD messages.
+// Limits: AHEAD messages.
 #include "shell/peer/link.h"
 #include "wire/peer/frame.h"
 

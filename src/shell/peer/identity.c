@@ -1,4 +1,4 @@
-// What this node shows of itself in a handshake (wire/peer/handshake.h).
+// The identity that this node presents in a peer handshake (wire/peer/handshake.h).
 #include <stdio.h>
 #include <string.h>
 

@@ -1,4 +1,4 @@
-// What link.c and frames.c share: one connection to a member. Private to both.
+// One connection to a peer: private declarations shared by link.c, frames.c and security/admit.c.
 #ifndef GR_SHELL_LINK_H
 #define GR_SHELL_LINK_H
 

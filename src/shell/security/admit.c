@@ -1,8 +1,9 @@
-// Tokens, and letting a newcomer in (wire/peer/join.h); see guard.h.
+// Issues join tokens and admits joining nodes (wire/peer/join.h); see guard.h.
 //
-//   admit-1  A token is known to the process that made it, and to nobody else. So it is used once, in a split cluster too.
+//   admit-1  Only the process that issued a token knows it. A token can therefore be used only
+//       once, even during a network partition.
 //
-// Bounds: GR_TOKENS_MAX.
+// Limits: GR_TOKENS_MAX tokens.
 #include <stdio.h>
 #include <sys/random.h>
 

@@ -1,15 +1,18 @@
-// The audit: who logged in, who failed to, and who changed what; see guard.h.
+// The audit log of logins, failed logins and changes; see guard.h.
 //
-// An event is a line of FIELDS fields with tabs between, in a file of the data directory.
+// An event is one line of FIELDS tab-separated fields in a file in the data directory.
 //
-//   audit-1  Changes, logins and refusals have a file each, so that strangers push only each other out. A file that
-//       has FILE_BYTES takes the place of the one before.
-//   audit-2  Of one address, within a minute, a user's first login and the first REFUSALS refusals are events. The
-//       others are counted, and that is an event when the minute ends.
-//   audit-3  What is not printable ASCII stands as \xNN: nobody can forge a line.
-//   audit-4  A disk that takes no event stops nothing; the log has it then.
+//   audit-1  Changes, logins and refusals each have their own file, so events from unauthenticated
+//       connections displace only each other. A file that reaches FILE_BYTES is rotated and
+//       replaces its predecessor.
+//   audit-2  Per address and minute, each user's first login and the first REFUSALS refusals are
+//       recorded. Further ones are counted, and the count is recorded as an event when the minute
+//       ends.
+//   audit-3  Bytes other than printable ASCII are escaped as \xNN, so a line cannot be forged.
+//   audit-4  A failure to write an event blocks nothing; the event goes to the server log instead.
 //
-// Bounds: six files; REPEATS_MAX addresses and users that are counted, and all others as one.
+// Limits: six files; REPEATS_MAX addresses and users are counted separately, and all others
+// together.
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>

@@ -1,12 +1,13 @@
-// The cluster's own CA; see authority.h.
+// The cluster's built-in certificate authority (CA); see authority.h.
 //
-// Nodes are equal, so each signs its own certificate and none waits for another to do so. The CA's key is written
-// nowhere and never sent: it follows from the cluster's secret and a salt, which members gossip.
+// All nodes are equal, so each signs its own certificate and none waits for another. The CA's
+// private key is never stored or sent. It is derived from the cluster secret and a salt, which the
+// members gossip.
 //
-//   authority-1  The first salt is zero: a CA that was made twice is one CA.
-//   authority-2  The next CA is also signed by the one before. Whoever trusts either of the two trusts every node, so
-//       nobody has to hear of it first.
-//   authority-3  Certificates begin EARLY_S in the past: a wrong clock locks nobody out.
+//   authority-1  The first salt is zero, so creating the first CA twice yields the same CA.
+//   authority-2  A new CA is also cross-signed by the previous one. Trusting either CA is enough to
+//       trust every node, so no client or node has to learn of the rotation first.
+//   authority-3  Certificates are valid from EARLY_S in the past, so clock skew causes no lockout.
 #include "shell/security/authority.h"
 
 #include <openssl/pem.h>

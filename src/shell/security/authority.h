@@ -1,4 +1,4 @@
-// The cluster's own CA (docs/decisions/0006-tls.md).
+// The cluster's built-in certificate authority (docs/decisions/0006-tls.md).
 #ifndef GR_SHELL_AUTHORITY_H
 #define GR_SHELL_AUTHORITY_H
 

@@ -1,11 +1,14 @@
-// What is let in from where; and users and the CA as facts. See guard.h.
+// The connection policy by source address, and the storage of users and the CA as cluster metadata;
+// see guard.h.
 //
-//   guard-1  From beyond loopback come only TLS and passwords, unless `insecure = yes` or `tls = optional`. With
-//       `tls = required` no plain text comes from anywhere.
-//   guard-2  A node that others can reach does not start without a certificate and a user with a password, unless
-//       `insecure = yes`. What it lacks it first asks of the others.
-//   guard-3  Of two changes of one user, or of the CA, the later stays, whole: versions are the cluster's time.
-//   guard-4  The former CA goes only while every member can hear of it.
+//   guard-1  Non-loopback connections require TLS and a password, unless `insecure = yes` or `tls =
+//       optional` is set. With `tls = required`, plaintext is refused from all addresses.
+//   guard-2  A node that is reachable from other hosts does not start without a certificate and a
+//       user with a password, unless `insecure = yes` is set. It first tries to fetch the missing
+//       items from other members.
+//   guard-3  Changes to one user, or to the CA, are last-write-wins for the whole entry. Their
+//       versions are cluster timestamps.
+//   guard-4  The previous CA can be retired only while every member is reachable.
 #include <stdio.h>
 #include <unistd.h>
 

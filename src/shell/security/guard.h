@@ -1,13 +1,13 @@
-// Who gets in. Private to the shell.
+// Access control: TLS, authentication, joining and audit. Private to the shell.
 //
-//   guard.c    what is let in from where; users and the CA as facts
-//   trust.c    this node's certificate, and whose it trusts
-//   logins.c   passwords: off the loop, and ever more slowly for who guesses
-//   audit.c    who did what
-//   admit.c    tokens, and letting a newcomer in
-//   newcomer.c the newcomer's side of that
+//   guard.c     connection policy by source address; users and the CA as cluster metadata
+//   trust.c     this node's certificate and its trusted CAs
+//   logins.c    password checks off the event loop, with rate limiting
+//   audit.c     the audit log
+//   admit.c     join tokens and the admission of joining nodes
+//   newcomer.c  the joining node's side of admission
 //
-// Where a function returns false, `why` (GR_WHY_BYTES) has one sentence.
+// When a function returns false, `why` (GR_WHY_BYTES) holds the error message.
 #ifndef GR_SHELL_GUARD_H
 #define GR_SHELL_GUARD_H
 

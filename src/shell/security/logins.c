@@ -1,15 +1,19 @@
-// Passwords: hashed off the loop, and ever more slowly for who guesses; see guard.h.
+// Password checks, hashed off the event loop and rate-limited against guessing; see guard.h.
 //
-// A hash takes tens of milliseconds, and some clients connect for each page that they serve. So what a password hashes
-// to is remembered. But then no answer within a millisecond would mean "wrong", and nobody would wait for it:
+// A hash takes tens of milliseconds, and some clients reconnect for every page that they serve, so
+// password hashes are cached. With a cache alone, any reply slower than a millisecond would reveal
+// a wrong password, and a guessing client would not need to wait for it. The rules below prevent
+// that.
 //
-//   logins-1  Of one address one password is looked at at a time, in order, and after a wrong one none for a while,
-//       which doubles up to PAUSE_MS_MAX. Neither more connections, nor hanging up, nor a right one shorten that.
-//   logins-2  The same wrong password again is no guess: it waits by itself, and holds up nobody at its address.
-//   logins-3  One hash is made at a time, for the address that has failed least.
-//   logins-4  A user that is not there takes as long as one that is.
+//   logins-1  Passwords from one address are checked one at a time, in order. A wrong password
+//       pauses the checks for that address, and the pause doubles up to PAUSE_MS_MAX. Opening more
+//       connections, disconnecting or sending a correct password does not shorten the pause.
+//   logins-2  A repeat of the same wrong password is not a guess. It is delayed on its own and does
+//       not delay other logins from its address.
+//   logins-3  One hash is computed at a time, for the address with the fewest failures.
+//   logins-4  A login takes the same time for an unknown user as for an existing one.
 //
-// Bounds: one login for each connection; an address is forgotten FORGET_MS after it has failed last.
+// Limits: one login per connection; an address is forgotten FORGET_MS after its last failure.
 #include <stdio.h>
 
 #include "shell/inside.h"

@@ -1,7 +1,9 @@
-// The newcomer's side of joining (wire/peer/join.h); see guard.h. It is done before the loop runs, and waits.
+// The joining node's side of the join protocol (wire/peer/join.h); see guard.h. It uses blocking
+// I/O and runs before the event loop starts.
 //
-//   newcomer-1  A token is shown only to one whose certificate is of the CA that it names.
-//   newcomer-2  What can be wrong here is looked at before a token is used up.
+//   newcomer-1  A token is presented only to a node whose certificate was issued by the CA that the
+//       token identifies.
+//   newcomer-2  Local preconditions are checked before a token is consumed.
 #include <errno.h>
 #include <libgen.h>
 #include <openssl/ssl.h>

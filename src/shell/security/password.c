@@ -1,4 +1,5 @@
-// Argon2id of a password's SHA-256; see password.h. The costs are part of a user's format (redis/admin/user.c).
+// Argon2id over the SHA-256 of a password; see password.h. The cost parameters are part of the
+// stored user format (redis/admin/user.c).
 #include "shell/security/password.h"
 
 #include <argon2.h>

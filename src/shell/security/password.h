@@ -1,4 +1,4 @@
-// What is kept of a password (docs/decisions/0007-argon2.md).
+// Password hashing (docs/decisions/0007-argon2.md).
 #ifndef GR_SHELL_PASSWORD_H
 #define GR_SHELL_PASSWORD_H
 

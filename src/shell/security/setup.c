@@ -1,7 +1,8 @@
-// The first CA and the first user; see setup.h.
+// Creates the first CA and the first user; see setup.h.
 //
-//   setup-1  What is made where nothing was known loses against whatever a cluster has: its version is below any time
-//       in milliseconds (guard-3), and the lower the later it is made.
+//   setup-1  An entry that is created where none was known loses against any entry that the cluster
+//       already has. Its version is below every timestamp in milliseconds (guard-3), and a later
+//       creation gets a lower version.
 #include "shell/security/setup.h"
 
 #include <time.h>

@@ -1,4 +1,5 @@
-// What `gramme tls init` makes: the cluster's CA and its first user, left in a data directory for the node to find.
+// The output of `gramme tls init`: the cluster's CA and first user, written to a data directory for
+// the node to load.
 #ifndef GR_SHELL_SETUP_H
 #define GR_SHELL_SETUP_H
 

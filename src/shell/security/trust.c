@@ -1,13 +1,16 @@
-// This node's certificate, and whose it trusts; see guard.h.
+// This node's certificate and its trusted CAs; see guard.h.
 //
-//   trust-1  A connection keeps the context that it began with: a new certificate ends none.
-//   trust-2  A peer's certificate is of a trusted CA, and names the member, or the host of its address for peers. A
-//       peer may show none, and then only asks to join.
-//   trust-3  A certificate of the cluster's CA is renewed after a third of its life. Of all others that the node shows
-//       the first to end is warned of, daily, from SOON_DAYS before.
-//   trust-4  With a certificate of a file only `tls_ca` is trusted; else that and the cluster's CA.
+//   trust-1  A connection keeps the TLS context that it started with, so loading a new certificate
+//       closes no connection.
+//   trust-2  A peer's certificate must be issued by a trusted CA and must name the member or the
+//       host of its peer address. A peer without a certificate can only request to join.
+//   trust-3  A certificate from the built-in CA is renewed after a third of its lifetime. Among all
+//       other certificates that the node presents, the one that expires first causes a daily
+//       warning, starting SOON_DAYS days before its expiry.
+//   trust-4  With a certificate from a file, only `tls_ca` is trusted. Otherwise both `tls_ca` and
+//       the built-in CA are trusted.
 //
-// Owns: the two contexts; the file ca.pem.
+// Owns: the two TLS contexts; the file ca.pem.
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 #include <time.h>

@@ -1,22 +1,24 @@
-// The store as a node sees it: effects in, events out, and the disk waits on other threads.
+// The node's interface to the store: it takes effects, returns events, and waits for the disk on
+// other threads.
 //
-// Writes go their own way (writes.h). Reads are tried on the loop from memory; what only the disk
-// knows goes to three threads; scans go to one of their own with a snapshot, so they never hold up
-// a read.
+// Writes have their own path (writes.h). A read is first tried from memory on the event loop, and
+// goes to one of three reader threads if it needs the disk. Scans run on a snapshot on a separate
+// thread, so they never delay a read.
 //
-//   storage-1  A read sees every write that was emitted before it: in the store, or in a batch that
-//       waits for it. A scan begins when they are all applied.
-//   storage-2  After a read whose damage the engine itself reports nothing more is written in this
-//       run.
-//   storage-3  Keys of which a write was lost are mute: reads of them end with GR_ERR_IO. (Scans
-//       speak: they are filled from rows of their own snapshot.)
-//   storage-4  The rows of a hash or set are read as of one moment: on the loop while no write of the key
-//       waits, else from a snapshot.
+//   storage-1  A read sees every write that was emitted before it, whether the write is in the
+//       store or in a pending batch. A scan starts when all those writes are applied.
+//   storage-2  After the engine itself reports corruption on a read, this incarnation writes
+//       nothing more.
+//   storage-3  Keys with a lost write are muted: reading them fails with GR_ERR_IO. Scans still
+//       return results, because their causal context comes from rows of their own snapshot.
+//   storage-4  The rows of a hash or set are read as of one point in time: on the event loop while
+//       no write to the key is pending, and otherwise from a snapshot.
 //
-// Ownership: a job owns its arena, its snapshot and its value; it belongs to one list at a time
-// (waiting, ready, a thread's queue, finished) and to `delivered` while its event is being stepped.
+// Ownership: a job owns its arena, its snapshot and its value. It is in one list at a time
+// (waiting, ready, a thread's queue, finished), and in `delivered` while its event is being
+// stepped.
 //
-// Bounds: jobs are as many as the node has reads and scans under way, which its calls_max bounds.
+// Limits: one job per read or scan that the node has in flight, which the node's calls_max bounds.
 #include "shell/storage/storage.h"
 
 #include <stdatomic.h>

@@ -1,36 +1,37 @@
-// The writes of one run on their way into its store.
+// The write path from one incarnation of the node to its store.
 //
-// Everything that a turn of the loop writes becomes one batch (commit), so a hundred puts that came
-// in together cost one apply. A thread syncs whatever is applied and not yet durable, again and
-// again while there is any: while one sync is under way the next group gathers (group commit, §4.1
-// of DeWitt et al. 1984).
+// All writes of one event loop turn form one batch (commit), so a hundred puts that arrive together
+// cost one apply. A thread syncs repeatedly for as long as applied writes are not yet durable. The
+// next group accumulates while a sync is in flight (group commit, §4.1 of DeWitt et al. 1984).
 //
-// An engine may be slow: it has more to tidy up than its disk can do. Then that thread takes the
-// batch, between two syncs, and waits with it; the loop goes on, and what is written meanwhile is
-// the next batch.
+// The engine throttles writes when its background work exceeds the disk's capacity. The sync thread
+// then takes over the batch between two syncs and waits until the engine accepts it. The event loop
+// continues, and the writes that arrive meanwhile form the next batch.
 //
-//      open --commit--> applied                    the engine takes it at once
+//      open --commit--> applied                    the engine accepts the batch immediately
 //       |                  ^
-//       '--> handed -------' on the thread         it does not; one at a time, in their order
+//       '--> handed -------' on the thread         it does not; one batch at a time, in order
 //
-//   writes-1  A batch that waits can be read (gr_writes_find); who needs a snapshot waits for it.
-//   writes-2  SYNCED says n only when a sync that began after the batch with write n has returned.
-//   writes-3  After a failed apply or sync, or any gr_writes_fail, nothing is applied or called
-//       durable any more.
-//   writes-4  A slot of which a batch is missing is mute. The node's clock already counts that
-//       batch's dots as seen, and a record without them would look like one that had replaced them.
-//   writes-5  A write that has `sync` set is synced without delay; any other within the interval
-//       and one sync, if there is an interval.
-//   writes-6  What the node has emitted with a write may leave before the write is applied. It
-//       might have been lost all the same: applied is in memory, and only what is durable outlives
-//       a crash. What says that a write is done follows APPLIED or SYNCED, and these follow the
-//       write.
-//   writes-7  A node whose batch waits for longer than TELL_NS is told that its store stalls, until
-//       the batch is applied and the engine lets others pass. Meanwhile it writes nothing, and
-//       others take its place: so what gathers behind the batch is bounded.
+//   writes-1  A pending batch can be read (gr_writes_find). A caller that needs a snapshot waits
+//       until the batch is applied.
+//   writes-2  SYNCED reports n only after the return of a sync that started after the batch with
+//       write n was applied.
+//   writes-3  After a failed apply or sync, or any gr_writes_fail, nothing more is applied or
+//       reported as durable.
+//   writes-4  A slot with a lost batch is muted. The node's clock already counts that batch's dots
+//       as seen, so a record without them would appear to have superseded them.
+//   writes-5  A write with `sync` set is synced without delay. If there is a sync interval, any
+//       other write is synced within that interval plus the duration of one sync.
+//   writes-6  Effects that the node emitted together with a write may be sent before the write is
+//       applied. Waiting would not make them safer: an applied write is only in memory, and only a
+//       durable write survives a crash. An acknowledgement of a write follows APPLIED or SYNCED,
+//       and those events follow the write.
+//   writes-7  If a batch is pending for longer than TELL_NS, the node is told that its store is
+//       stalled, until the batch is applied and the engine accepts writes again. Meanwhile the node
+//       writes nothing and other nodes take its writes, which bounds the backlog behind the batch.
 //
-// Bounds: at most GROUPS_MAX commits wait for a sync with a number of their own, later ones share
-// the last.
+// Limits: at most GROUPS_MAX commits wait for a sync under their own number; later ones share the
+// last.
 #include "shell/storage/writes.h"
 
 #include <stdatomic.h>

@@ -1,6 +1,6 @@
-// The writes of one run on their way into its store: batches, syncs, and an engine that is slow.
+// The write path from one incarnation of the node to its store: batches, syncs and write stalls.
 //
-// All calls are made on the loop's thread, which never waits here for a disk.
+// All functions are called on the event loop's thread, which never waits for the disk here.
 #ifndef GR_SHELL_WRITES_H
 #define GR_SHELL_WRITES_H
 
