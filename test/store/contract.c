@@ -459,7 +459,7 @@ static void test_too_long_range(void **state)
     uint64_t untouched = 4711;
     assert_int_equal(gr_store_apply(store, batch, &untouched), GR_ERR_INVALID);
     assert_int_equal(untouched, 4711);
-    assert_non_null(strstr(gr_store_trouble(store), "in parts"));
+    assert_non_null(strstr(gr_store_trouble(store), "Delete smaller ranges"));
     gr_store_batch_clear(batch);
     gr_store_batch_delete_range(batch, text("0"), text("00009000"));
     assert_int_equal(test_apply(store, batch), number + 1);
@@ -481,7 +481,7 @@ static void test_checkpoint(void **state)
     const char *copy = test_dir("copy");
     if (!on_disk()) {
         assert_int_equal(gr_store_checkpoint(store, copy), GR_ERR_INVALID);
-        assert_non_null(strstr(gr_store_trouble(store), "no files"));
+        assert_non_null(strstr(gr_store_trouble(store), "does not support checkpoints"));
         return;
     }
     assert_int_equal(gr_store_checkpoint(store, copy), GR_OK); // nothing was synced before

@@ -135,7 +135,7 @@ static void test_holes(void **state)
     // The end is missing: a crash like any other.
     assert_int_equal(open_with_cut(log_count - 1, why, sizeof(why)), GR_OK);
     assert_int_equal(open_with_cut(log_count - 2, why, sizeof(why)), GR_ERR_CORRUPT);
-    assert_non_null(strstr(why, "ends early"));
+    assert_non_null(strstr(why, "is truncated"));
     // What is there can be got at all the same.
     struct gr_store *store = NULL;
     struct gr_store_options options = {.read_only = true, .damaged = true};

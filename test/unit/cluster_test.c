@@ -111,38 +111,43 @@ static void test_refused(void **state)
         const char *text, *says;
     } bad[] = {
         {"", "`format = ...` is missing"},
-        {HEAD, "n is 1, but there are only 0 members"},
+        {HEAD, "n is 1, but the file lists only 0 members"},
         {"format = 1\n" SECRET "partitions = 16\nn = 1\nr = 1\nw = 1\n" MEMBER,
             "`cluster = ...` is missing"},
-        {HEAD "color = red\n" MEMBER, ":8: there is no key \"color\""},
-        {HEAD "n = 2\n" MEMBER, ":8: n is already set in line 5"},
-        {HEAD "nonsense\n" MEMBER, ":8: \"nonsense\" is no `key = value` line"},
-        {HEAD "member = n1 h 127.0.0.1:7390\n", ":8: a member is"},
-        {HEAD "member = n1 h 127.0.0.1:7390 127.0.0.1:7379 more\n", ":8: \"more\" is none of"},
+        {HEAD "color = red\n" MEMBER, ":8: unknown key \"color\""},
+        {HEAD "n = 2\n" MEMBER, ":8: n is already set on line 5"},
+        {HEAD "nonsense\n" MEMBER, ":8: \"nonsense\" is not a `key = value` line"},
+        {HEAD "member = n1 h 127.0.0.1:7390\n", ":8: expected `member = name host"},
+        {HEAD "member = n1 h 127.0.0.1:7390 127.0.0.1:7379 more\n",
+            ":8: unknown member option \"more\""},
         {HEAD "member = n1 h 127.0.0.1:7390 127.0.0.1:7379 weight=1001\n",
-            ":8: weight is a number"},
+            ":8: weight must be a number"},
         {HEAD "member = n1 h 127.0.0.1:7390 127.0.0.1:7379 site=a site=b c=d e=f\n",
-            ":8: a member is"},
-        {HEAD "member = n1 h 127.0.0.1 127.0.0.1:7379\n", ":8: \"127.0.0.1\" is no address"},
+            ":8: expected `member = name host"},
+        {HEAD "member = n1 h 127.0.0.1 127.0.0.1:7379\n",
+            ":8: \"127.0.0.1\" is not a valid address"},
         {HEAD MEMBER "member = n1 h 127.0.0.1:1 127.0.0.1:2\n", ":9: the name n1 is already"},
         {HEAD MEMBER "member = n2 h 127.0.0.1:7390 127.0.0.1:2\n",
-            ":9: the peer address 127.0.0.1:7390 is already taken in line 8"},
-        {"format = 1\ncluster = 0011\n", ":2: cluster is 32 hexadecimal digits"},
-        {"format = 1\n" ID "secret = zz\n", ":3: secret is 64 hexadecimal digits"},
-        {"format = 1\n" ID SECRET "partitions = 17\n", ":4: partitions is a power of two"},
-        {"format = 1\n" ID SECRET "partitions = 32768\n", ":4: partitions is a number from 1 to"},
-        {"format = 1\n" ID SECRET "partitions = 16\nn = 8\n", ":5: n is a number from 1 to 7"},
+            ":9: the peer address 127.0.0.1:7390 is already used on line 8"},
+        {"format = 1\ncluster = 0011\n", ":2: cluster must be 32 hexadecimal digits"},
+        {"format = 1\n" ID "secret = zz\n", ":3: secret must be 64 hexadecimal digits"},
+        {"format = 1\n" ID SECRET "partitions = 17\n", ":4: partitions must be a power of two"},
+        {"format = 1\n" ID SECRET "partitions = 32768\n",
+            ":4: partitions must be a number from 1 to"},
+        {"format = 1\n" ID SECRET "partitions = 16\nn = 8\n", ":5: n must be a number from 1 to 7"},
         {"format = 1\n" ID SECRET "partitions = 16\nn = 1\nr = 2\nw = 1\n" MEMBER,
-            "r and w are at most n"},
-        {HEAD "durability = always\n" MEMBER, ":8: durability is commit, interval or buffered"},
-        {HEAD "sync_interval = 100\n" MEMBER, ":8: sync_interval is a time from 1ms to 1s"},
-        {HEAD "sync_interval = 0ms\n" MEMBER, ":8: sync_interval is a time"},
-        {HEAD "sync_interval = 2s\n" MEMBER, ":8: sync_interval is a time"},
-        {HEAD "sync_interval = 12345678901ms\n" MEMBER, ":8: sync_interval is a time"},
-        {HEAD "sync_interval = 1ms x\n" MEMBER, ":8: sync_interval is a time"},
-        {"format = 0\n", ":1: format is a number"},
+            "r and w must not exceed the replication factor n"},
+        {HEAD "durability = always\n" MEMBER,
+            ":8: durability must be commit, interval or buffered"},
+        {HEAD "sync_interval = 100\n" MEMBER, ":8: sync_interval must be a time from 1ms to 1s"},
+        {HEAD "sync_interval = 0ms\n" MEMBER, ":8: sync_interval must be a time"},
+        {HEAD "sync_interval = 2s\n" MEMBER, ":8: sync_interval must be a time"},
+        {HEAD "sync_interval = 12345678901ms\n" MEMBER, ":8: sync_interval must be a time"},
+        {HEAD "sync_interval = 1ms x\n" MEMBER, ":8: sync_interval must be a time"},
+        {"format = 0\n", ":1: format must be a number"},
         {"format = 1\n" ID "secret = 'zz'\n", ":3: secret: quotes"},
-        {HEAD "member = n1 h 127.0.0.1:7390 127.0.0.1:7379 # mine\n", ":8: member: a comment"},
+        {HEAD "member = n1 h 127.0.0.1:7390 127.0.0.1:7379 # mine\n",
+            ":8: member: a trailing comment"},
     };
     for (size_t i = 0; i < GR_COUNT(bad); i++) {
         struct gr_cluster cluster;
@@ -187,7 +192,7 @@ static void test_newer_and_absent(void **state)
     struct gr_cluster cluster;
     write_text("format = 2\nsomething = new\n");
     assert_int_equal(gr_cluster_read(path, &cluster, why, sizeof(why)), GR_ERR_FORMAT);
-    assert_non_null(strstr(why, "newer than this program"));
+    assert_non_null(strstr(why, "newer than this release"));
     unlink(path);
     assert_int_equal(gr_cluster_read(path, &cluster, why, sizeof(why)), GR_ERR_NOT_FOUND);
     assert_non_null(strstr(why, path));

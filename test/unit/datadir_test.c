@@ -85,13 +85,13 @@ static void test_strangers_are_refused(void **state)
     assert_int_equal(open_as(&stranger, "n1", "rocksdb", &datadir), GR_ERR_FORMAT);
     expect_why("belongs to cluster");
     assert_int_equal(open_as(&cluster, "n2", "rocksdb", &datadir), GR_ERR_FORMAT);
-    expect_why("belongs to the member n1, not to n2");
+    expect_why("belongs to member n1, not to n2");
     assert_int_equal(open_as(&cluster, "n1", "memory", &datadir), GR_ERR_FORMAT);
-    expect_why("set engine = rocksdb");
+    expect_why("Set engine = rocksdb");
     struct gr_cluster other = cluster;
     other.partitions = 32;
     assert_int_equal(open_as(&other, "n1", "rocksdb", &datadir), GR_ERR_FORMAT);
-    expect_why("made for 16 partitions");
+    expect_why("created for 16 partitions");
     // A refusal holds nothing.
     assert_int_equal(open_as(&cluster, "n1", "rocksdb", &datadir), GR_OK);
     gr_datadir_close(&datadir);
@@ -106,7 +106,7 @@ static void test_one_process(void **state)
     assert_true(child >= 0);
     if (child == 0)
         _exit(open_as(&cluster, "n1", "rocksdb", &second) == GR_ERR_LOCKED &&
-                      strstr(why, "Another process uses") != NULL
+                      strstr(why, "is locked by another process") != NULL
                   ? 0
                   : 1);
     int status = 1;
@@ -151,7 +151,7 @@ static void test_inspected(void **state)
     assert_true(held.store_id == id);
     gr_datadir_close(&held);
     static const char *const strange[][2] = {{"format = 1\n", "has the old format 1"},
-        {"format = 4\n", "has format 4"}, {"format = 2\n", "is damaged"}};
+        {"format = 4\n", "has format 4"}, {"format = 2\n", "Corruption detected"}};
     for (size_t i = 0; i < GR_COUNT(strange); i++) {
         write_text("IDENTITY", strange[i][0]);
         assert_int_equal(
@@ -195,7 +195,7 @@ static void test_what_is_not_ours(void **state)
     assert_int_equal(mkdir(dir, 0700), 0);
     write_text("other", "precious");
     assert_int_equal(open_as(&cluster, "n1", "rocksdb", &datadir), GR_ERR_INVALID);
-    expect_why("holds other but no IDENTITY");
+    expect_why("contains other but no IDENTITY");
     write_text("IDENTITY", "format = 4\nshape = round\n");
     assert_int_equal(open_as(&cluster, "n1", "rocksdb", &datadir), GR_ERR_FORMAT);
     expect_why("has format 4");
@@ -211,7 +211,7 @@ static void test_what_is_not_ours(void **state)
     for (size_t i = 0; i < GR_COUNT(damaged); i++) {
         write_text("IDENTITY", damaged[i]);
         assert_int_equal(open_as(&cluster, "n1", "rocksdb", &datadir), GR_ERR_INVALID);
-        expect_why("is damaged");
+        expect_why("Corruption detected");
     }
 }
 
@@ -263,7 +263,7 @@ static void test_runs(void **state)
     uint64_t number;
     assert_int_equal(gr_store_apply(store, batch, &number), GR_OK);
     assert_int_equal(gr_datadir_begin_run(store, &run[0], why, sizeof(why)), GR_ERR_CORRUPT);
-    expect_why("damaged");
+    expect_why("is corrupt");
     gr_store_batch_free(batch);
     gr_arena_deinit(&arena);
     gr_store_close(store);

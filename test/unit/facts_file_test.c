@@ -152,7 +152,7 @@ static void test_damaged(void **state)
     assert_memory_equal(data, "Gramme facts\n\x01\x06\x00\x00\x00\x01", head + 6);
     for (size_t cut = 0; cut < size; cut++) {
         put_bytes(data, cut);
-        expect(GR_ERR_CORRUPT, "is damaged");
+        expect(GR_ERR_CORRUPT, "Corruption detected");
     }
     for (size_t at = 0; at < size; at++)
         for (unsigned bit = 0; bit <= 8; bit++) {
@@ -163,7 +163,7 @@ static void test_damaged(void **state)
             if (at == head && data[at] != 0)
                 expect(GR_ERR_FORMAT, "a newer one");
             else
-                expect(GR_ERR_CORRUPT, "is damaged");
+                expect(GR_ERR_CORRUPT, "Corruption detected");
             data[at] = was;
         }
     put_bytes(data, size);
@@ -177,7 +177,7 @@ static void test_damaged(void **state)
     memcpy(more, data, size);
     more[size] = 0;
     put_bytes(more, size + 1);
-    expect(GR_ERR_CORRUPT, "is damaged");
+    expect(GR_ERR_CORRUPT, "Corruption detected");
     gr_hook_memory(data, 0);
 }
 
@@ -218,11 +218,11 @@ static void test_malformed(void **state)
         gr_arena_deinit(&arena);
     }
     put_sealed(gr_bytes("Gramme facts\n\x00\x00\x00\x00\x00", 18));
-    expect(GR_ERR_CORRUPT, "is damaged");
+    expect(GR_ERR_CORRUPT, "Corruption detected");
     put_sealed(gr_bytes("gramme facts\n\x01\x00\x00\x00\x00", 18));
-    expect(GR_ERR_CORRUPT, "is damaged");
+    expect(GR_ERR_CORRUPT, "Corruption detected");
     put_sealed(gr_bytes_text("Gramme facts\n\x02what a newer program says"));
-    expect(GR_ERR_FORMAT, "has format 2, and this program knows only 1");
+    expect(GR_ERR_FORMAT, "has format 2, but this release supports formats up to 1");
 }
 
 static void test_refused(void **state)
@@ -233,19 +233,19 @@ static void test_refused(void **state)
     take(&facts, GR_FACT_MEMBER, 5, 1, "somebody");
     assert_int_equal(gr_facts_write("/nowhere/FACTS", &facts, why, sizeof(why)), GR_ERR_NOT_FOUND);
     assert_non_null(
-        strstr(why, "/nowhere/FACTS.new: No such file or directory: put the directory"));
+        strstr(why, "/nowhere/FACTS.new: No such file or directory. Restore the directory"));
     // A directory that cannot be written to, even by root: it is none.
     char inside[128];
     write_some();
     snprintf(inside, sizeof(inside), "%s/FACTS", path);
     assert_int_equal(gr_facts_write(inside, &facts, why, sizeof(why)), GR_ERR_IO);
-    assert_non_null(strstr(why, "see that this user may write there"));
+    assert_non_null(strstr(why, "Check the directory's permissions"));
     assert_int_equal(why[strlen(why) - 1], '.');
     // And one that is only read.
     if (geteuid() != 0) {
         assert_int_equal(chmod(dir, 0500), 0);
         assert_int_equal(gr_facts_write(path, &facts, why, sizeof(why)), GR_ERR_IO);
-        assert_non_null(strstr(why, "see that this user may write there"));
+        assert_non_null(strstr(why, "Check the directory's permissions"));
         assert_int_equal(chmod(dir, 0700), 0);
     }
     gr_facts_deinit(&facts);
@@ -275,7 +275,7 @@ static void test_too_much(void **state)
     assert_int_equal(count, 6);
     gr_arena_deinit(&arena);
     assert_int_equal(truncate(path, GR_FACTS_FILE_BYTES_MAX + 1), 0);
-    expect(GR_ERR_CORRUPT, "is damaged");
+    expect(GR_ERR_CORRUPT, "Corruption detected");
 }
 
 int main(void)

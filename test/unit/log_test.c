@@ -23,7 +23,7 @@ static bool may(struct gr_log_bound *bound, const char *text, uint64_t now_ms)
 static void test_looks_of_a_day(void **state)
 {
     (void)state;
-    static const char *const look[] = {"peer 10.0.0.%u:%u: the other side closed it",
+    static const char *const look[] = {"peer 10.0.0.%u:%u: connection closed by the peer",
         "peer 10.0.0.%u:%u: refused: not a Gramme peer"};
     struct gr_log_bound bound = {0};
     uint64_t written = 0, left_out_sum = 0;

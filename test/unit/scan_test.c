@@ -228,7 +228,7 @@ static void test_load(void **state)
     damage(gr_disk_range_hints(&arena, 77, 0).from);
     node = gr_node_new(&config);
     assert_int_equal(gr_scan_load(store, PARTITIONS, node, why, sizeof why), GR_ERR_CORRUPT);
-    assert_non_null(strstr(why, "A hint row of the store cannot be read"));
+    assert_non_null(strstr(why, "Cannot read a hinted handoff row of the store"));
     gr_node_free(node);
 
     damage(gr_disk_range_hints(&arena, 2, 0).from);

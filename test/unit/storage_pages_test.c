@@ -158,7 +158,7 @@ static void test_load(void **state)
     gr_store_batch_free(batch);
     node = gr_node_new(&config);
     assert_int_not_equal(gr_storage_load(storage, node, why, sizeof(why)), GR_OK);
-    assert_non_null(strstr(why, "A clock row of the store cannot be read"));
+    assert_non_null(strstr(why, "Cannot read a clock row of the store"));
     gr_node_free(node);
     gr_ring_deinit(&ring);
 }

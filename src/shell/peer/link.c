@@ -230,7 +230,9 @@ static void attach(struct gr_conn *conn, struct gr_peer_link *peer)
     const struct gr_handshake_peer *other = &conn->handshake.peer;
     if (conn->stream.tls != NULL &&
         !gr_trust_names(conn->stream.tls, &server->roster.ring.member[peer->member])) {
-        gr_conn_close(conn, "TLS: the peer's certificate is for another name");
+        gr_conn_close(conn,
+            "TLS: its certificate is for another name (hostname mismatch); it must name the "
+            "node or the host of its peer address");
         return;
     }
     conn->visit =
