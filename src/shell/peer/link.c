@@ -231,8 +231,8 @@ static void attach(struct gr_conn *conn, struct gr_peer_link *peer)
     if (conn->stream.tls != NULL &&
         !gr_trust_names(conn->stream.tls, &server->roster.ring.member[peer->member])) {
         gr_conn_close(conn,
-            "TLS: its certificate is for another name (hostname mismatch); it must name the "
-            "node or the host of its peer address");
+            "TLS: the remote certificate does not match the host name or address of the peer, "
+            "or its node name");
         return;
     }
     conn->visit =
