@@ -121,11 +121,11 @@ class Faults:
                 connection.ask("SET", f"bulk:{number % 8}", b"%d" % number * (BULK_BYTES // 4))
                 if self.cluster.has_logged(node, "disk is full", since):
                     break
-        self.cluster.wait_log(node, "the store takes no more writes", since)
+        self.cluster.wait_log(node, "the store has stopped accepting writes", since)
         disk.fill()
         time.sleep(seconds)
         disk.free()
-        self.cluster.wait_log(node, "the store is open again", since, OPEN_AGAIN_S_MAX)
+        self.cluster.wait_log(node, "the store was reopened", since, OPEN_AGAIN_S_MAX)
         self.good(self.cluster.settle(f"n{node} has room again"))
         first = self.cluster.nodes[0]
         with Resp(self.cluster.port(first)) as connection:

@@ -198,7 +198,7 @@ static void test_errors_name_the_line(void **state)
     expect_why(":3: cache is already set in line 1");
 
     assert_int_equal(read_text("name n1\n"), GR_ERR_INVALID);
-    expect_why(":1: \"name n1\" is no `key = value` line");
+    expect_why(":1: \"name n1\" is not a `key = value` line");
 
     assert_int_equal(read_text("read_timeout = soon\n"), GR_ERR_INVALID);
     expect_why("expected a duration from 1ms to 1m");
@@ -236,18 +236,18 @@ static void test_as_people_write(void **state)
     static const struct {
         const char *value, *says;
     } bad[] = {
-        {"/srv/n1   # on the fast disk", "a comment behind a value"},
-        {"/srv/n1\t; on the fast disk", "a comment behind a value"},
-        {"/srv/n1 // on the fast disk", "a comment behind a value"},
-        {"# none yet", "a comment stands on a line of its own"},
+        {"/srv/n1   # on the fast disk", "a trailing comment"},
+        {"/srv/n1\t; on the fast disk", "a trailing comment"},
+        {"/srv/n1 // on the fast disk", "a trailing comment"},
+        {"# none yet", "a comment must be on its own line"},
         {"\"/srv/n1\"", "quotes"},
         {"'/srv/n1'", "quotes"},
         {"\xe2\x80\x9c/srv/n1\xe2\x80\x9d", "quotes"},
-        {"/srv/n1;", "what ends the line"},
-        {"= /srv/n1", "one = is enough"},
-        {"/srv/n1\xc2\xa0", "cannot be seen"},
-        {"/srv/\xe2\x80\x8bn1", "cannot be seen"},
-        {"/srv/n1\x01", "cannot be seen"},
+        {"/srv/n1;", "a trailing semicolon"},
+        {"= /srv/n1", "starts with a second ="},
+        {"/srv/n1\xc2\xa0", "invisible character"},
+        {"/srv/\xe2\x80\x8bn1", "invisible character"},
+        {"/srv/n1\x01", "invisible character"},
     };
     for (size_t i = 0; i < GR_COUNT(bad); i++) {
         char text[200];

@@ -1,15 +1,14 @@
-// Talk of members: the machine of core/members/members.h on this loop, over the links to the other
-// members.
+// Gossip: runs the state machine of core/members/members.h on the event loop, over the peer links.
 //
-// It lives as long as the process, and stands still between two runs: then there are no links, and
-// nobody is to blame for that.
+// The state machine lives as long as the process. It is paused between two incarnations, because
+// there are no links then and no peer should be suspected for that.
 //
-//   talk-1  A member has the same place in the machine's table and in the ring (roster-1); one that
-//       was just heard of is in the first sooner, and has no link until it is in the other.
-//   talk-2  A node that starts has only the clock of its machine, which may be wrong. It serves,
-//       and lets values end, when all whom it reaches have told it the time and one of them knew
-//       it, or when all members have; ALONE_MS later if it reaches nobody, after TOLD_MS_MAX in any
-//       case.
+//   talk-1  A member has the same index in the state machine's table and in the ring (roster-1). A
+//       newly discovered member enters the table first and has no link until it is in the ring.
+//   talk-2  A starting node has only its host's clock, which may be skewed. It serves requests and
+//       expires values once all reachable members have reported their time and one of them knew the
+//       cluster time, or once all members have reported. If it reaches no member, it starts after
+//       ALONE_MS. It never waits longer than TOLD_MS_MAX.
 #include <sys/random.h>
 #include <time.h>
 
@@ -54,7 +53,7 @@ static void learned(void *host, const struct gr_fact *fact)
     if (status == GR_STATUS_SUSPECT || *down == (status == GR_STATUS_DOWN))
         return;
     *down = status == GR_STATUS_DOWN;
-    gr_log(*down ? GR_LOG_WARN : GR_LOG_INFO, "peer %s: the cluster takes it for %s",
+    gr_log(*down ? GR_LOG_WARN : GR_LOG_INFO, "peer %s: the cluster marked it as %s",
         server->roster.ring.member[place].name, gr_status_name(status));
 }
 
@@ -137,14 +136,17 @@ static void look_at_clock(struct gr_server *server, uint16_t member)
     const char *name = server->roster.ring.member[member].name;
     int64_t unit = ms >= 2 * HOUR_MS ? HOUR_MS : ms >= 2 * MINUTE_MS ? MINUTE_MS : 1000;
     if (*wrong)
-        gr_log(GR_LOG_WARN, "%s: its clock is %lld %s %s; not followed", name,
-            (long long)((ms + unit / 2) / unit),
+        gr_log(GR_LOG_WARN,
+            "clock skew on %s: its clock is %lld %s %s cluster time and is not followed; check "
+            "time synchronization (NTP) on that host",
+            name, (long long)((ms + unit / 2) / unit),
             unit == HOUR_MS     ? "h"
             : unit == MINUTE_MS ? "min"
                                 : "s",
-            ahead < 0 ? "behind" : "ahead");
+            ahead < 0 ? "behind" : "ahead of");
     else
-        gr_log(GR_LOG_INFO, "%s: its clock agrees with the others again", name);
+        gr_log(
+            GR_LOG_INFO, "clock skew on %s is resolved: its clock agrees with cluster time", name);
 }
 
 // ---- the loop ----------------------------------------------------------------------------------
