@@ -134,7 +134,8 @@ void gr_node_call_for(struct gr_node *node, enum gr_timer_kind chapter)
 
 void gr_node_log(struct gr_node *node, const char *text)
 {
-    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_LOG, .text = text});
+    gr_node_emit(
+        node, &(struct gr_effect){.type = GR_EFFECT_LOG, .text = text, .partition = UINT32_MAX});
 }
 
 gr_hybrid gr_node_hybrid(struct gr_node *node, gr_hybrid floor)

@@ -82,7 +82,10 @@ static void emit(void *host, const struct gr_effect *effect)
     case GR_EFFECT_SAW:
         return; // only the simulator looks on
     case GR_EFFECT_LOG:
-        gr_log(GR_LOG_WARN, "node: %s (partition %u)", effect->text, effect->partition);
+        if (effect->partition == UINT32_MAX)
+            gr_log(GR_LOG_WARN, "node: %s", effect->text);
+        else
+            gr_log(GR_LOG_WARN, "node: %s (partition %u)", effect->text, effect->partition);
         return;
     }
     gr_unreachable("type of effect");

@@ -457,7 +457,7 @@ static void end_run(struct gr_node *node)
     gr_assert(x->range.frontier == x->range.end); // exchange-4
     struct gr_sum sum = gr_merkle_sum(node->partition[x->partition].leaf, x->run_from, x->run_end);
     if (!gr_damage_agrees(node, x->range.sum, sum)) {
-        gr_damage_unsummed(node, x->partition, "the records of an exchange do not add up");
+        gr_damage_unsummed(node, x->partition, GR_DAMAGE_EXCHANGE_CHECKSUM);
         end(node, GR_ERR_CORRUPT);
         return;
     }
@@ -528,7 +528,7 @@ static void on_page(
     struct gr_exchange *x = exchange_of(node);
     gr_assert(range == &x->range && x->state == GR_EXCHANGE_RANGE);
     if (err == GR_ERR_CORRUPT)
-        gr_damage_partition(node, x->partition, "the store cannot read a partition");
+        gr_damage_partition(node, x->partition, GR_DAMAGE_PARTITION_UNREADABLE);
     if (err != GR_OK || !goes_on(node)) {
         end(node, trouble(node, err));
         return;

@@ -120,7 +120,7 @@ static void compare(struct gr_node *node, struct gr_partition *p, struct gr_rang
         for (uint32_t i = 0; same && i < gr_merkle_leaves(node->ring); i++)
             same = gr_damage_agrees(node, range->leaf[i], p->leaf[i]);
     if (!same && !is_being_summed(node, p))
-        gr_damage_unsummed(node, range->partition, "the records of a partition do not add up");
+        gr_damage_unsummed(node, range->partition, GR_DAMAGE_SCRUB_CHECKSUM);
     if (node->repair->scrub.asked_for)
         gr_job_read(node, range->partition);
     if (p->leaf != NULL)
@@ -156,7 +156,7 @@ static void on_page(
         gr_tally_mix(node, &event->entry[i].key, &event->entry[i].record);
     }
     if (err == GR_ERR_CORRUPT && !is_being_summed(node, p))
-        gr_damage_partition(node, range->partition, "the store cannot read a partition");
+        gr_damage_partition(node, range->partition, GR_DAMAGE_PARTITION_UNREADABLE);
     else if (err == GR_OK && at_end)
         compare(node, p, range);
     if (err != GR_OK || at_end)

@@ -255,7 +255,7 @@ static void on_page(
     gr_assert(at == &served->range);
     gr_assert(served->open);
     if (err == GR_ERR_CORRUPT)
-        gr_damage_partition(node, partition, "the store cannot read a partition");
+        gr_damage_partition(node, partition, GR_DAMAGE_PARTITION_UNREADABLE);
     bool whole = err == GR_OK && at->frontier == at->end;
     if (whole && goes_on(node, served)) {
         uint32_t from = (uint32_t)leaf_at(node, partition, at->first);
@@ -263,7 +263,7 @@ static void on_page(
         gr_assert(from < to);
         struct gr_sum sum = gr_merkle_sum(node->partition[partition].leaf, from, to);
         if (!gr_damage_agrees(node, at->sum, sum))
-            gr_damage_unsummed(node, partition, "the records of an exchange do not add up");
+            gr_damage_unsummed(node, partition, GR_DAMAGE_EXCHANGE_CHECKSUM);
     }
     if (err == GR_OK && !goes_on(node, served))
         err = GR_ERR_CORRUPT;

@@ -82,8 +82,7 @@ static bool judge(struct gr_node *node, struct gr_keyop *op, const struct gr_rec
     if (op->kind == GR_KEYOP_REPAIR)
         return false; // who sends it may be in doubt: an exchange says
     gr_probe(&node->probes, GR_PROBE_EXCHANGE_LOST);
-    gr_damage_partition(
-        node, op->partition, "data loss: this replica lost a value that a peer has");
+    gr_damage_partition(node, op->partition, GR_DAMAGE_VALUE_LOST);
     return false;
 }
 
@@ -229,13 +228,13 @@ static bool adds_up(struct gr_node *node, const struct gr_range *range, enum gr_
     gr_assert(err != GR_OK || range->frontier == range->end); // absence-3
     const struct gr_partition *p = &node->partition[range->partition];
     if (err == GR_ERR_CORRUPT)
-        gr_damage_partition(node, range->partition, "the store cannot read a partition");
+        gr_damage_partition(node, range->partition, GR_DAMAGE_PARTITION_UNREADABLE);
     if (err != GR_OK || p->leaf == NULL)
         return false;
     uint32_t leaf = gr_merkle_leaf(node->ring, range->partition, range->first);
     bool same = gr_damage_agrees(node, range->sum, p->leaf[leaf]);
     if (!same)
-        gr_damage_unsummed(node, range->partition, "a leaf that was asked for does not add up");
+        gr_damage_unsummed(node, range->partition, GR_DAMAGE_LEAF_CHECKSUM);
     return same;
 }
 

@@ -31,6 +31,24 @@
 
 #include <string.h>
 
+// `found` is a value in the reply of GR.REPAIR STATUS, so it must stay as it was released.
+static const struct {
+    const char *found, *log;
+} causes[] = {
+    [GR_DAMAGE_RECORD_UNREADABLE] = {"a record cannot be read",
+        "corruption detected: a record is unreadable"},
+    [GR_DAMAGE_PARTITION_UNREADABLE] = {"the store cannot read a partition",
+        "corruption detected: the partition is unreadable"},
+    [GR_DAMAGE_SCRUB_CHECKSUM] = {"the records of a partition do not add up",
+        "corruption detected by a scrub: checksum mismatch"},
+    [GR_DAMAGE_EXCHANGE_CHECKSUM] = {"the records of an exchange do not add up",
+        "corruption detected by anti-entropy: checksum mismatch"},
+    [GR_DAMAGE_LEAF_CHECKSUM] = {"a leaf that was asked for does not add up",
+        "corruption detected: Merkle leaf checksum mismatch"},
+    [GR_DAMAGE_VALUE_LOST] = {"a peer shows a value that was lost here",
+        "corruption detected: this replica lost a value that a peer has"},
+};
+
 // Writes what is owed, or that nothing is; and `gone` clock rows, which are empty from now on.
 static void emit(struct gr_node *node, uint32_t partition, const struct gr_clock_row *const *gone,
     uint32_t gone_count)
@@ -87,7 +105,7 @@ static void free_damage(struct gr_node *node, struct gr_partition *p)
     node->stats.damaged--;
 }
 
-void gr_damage_partition(struct gr_node *node, uint32_t partition, const char *how)
+void gr_damage_partition(struct gr_node *node, uint32_t partition, enum gr_damage_cause cause)
 {
     gr_assert(partition < node->ring->partitions);
     struct gr_partition *p = &node->partition[partition];
@@ -95,7 +113,7 @@ void gr_damage_partition(struct gr_node *node, uint32_t partition, const char *h
         return; // it cannot be entered now, and the next scrub finds it again
     if (p->damage == NULL) {
         gr_probe(&node->probes, GR_PROBE_DAMAGE_FOUND);
-        log_line(node, partition, how);
+        log_line(node, partition, causes[cause].log);
     }
     struct gr_damage *damage = damage_of(node, p);
     gr_clock_join(&damage->owed, &p->clock);
@@ -106,7 +124,7 @@ void gr_damage_partition(struct gr_node *node, uint32_t partition, const char *h
     p->unsure = true;
     gr_horizon_lost(node);
     p->hashed = false;
-    gr_board_damaged(node, partition, how);
+    gr_board_damaged(node, partition, causes[cause].found);
     begin_clock_anew(node, partition);
     if (p->leaf != NULL) {
         gr_hook_memory(p->leaf, 0);
@@ -118,13 +136,13 @@ void gr_damage_partition(struct gr_node *node, uint32_t partition, const char *h
     gr_node_call_for(node, GR_TIMER_COMPARE);
 }
 
-void gr_damage_unsummed(struct gr_node *node, uint32_t partition, const char *how)
+void gr_damage_unsummed(struct gr_node *node, uint32_t partition, enum gr_damage_cause cause)
 {
     // The cache of headers knows what was written, not what is there: what is written next must be
     // counted against the store, or count and sum are wrong again at once.
     if (node->store == GR_OK)
         gr_headers_forget(node);
-    gr_damage_partition(node, partition, how);
+    gr_damage_partition(node, partition, cause);
 }
 
 static bool has(const uint64_t *members, uint16_t member)
@@ -177,7 +195,7 @@ static void try_to_pay(struct gr_node *node, uint32_t partition)
     emit(node, partition, NULL, 0);
     gr_board_judge(node, partition);
     gr_probe(&node->probes, GR_PROBE_DAMAGE_HEALED);
-    log_line(node, partition, "what was damaged is whole again");
+    log_line(node, partition, "corruption repaired from the other replicas");
 }
 
 bool gr_damage_lacks(const struct gr_node *node, uint32_t partition)

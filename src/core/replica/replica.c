@@ -495,7 +495,7 @@ void gr_replica_unreadable(struct gr_node *node, const struct gr_key *key)
     uint32_t partition = gr_ring_partition(node->ring, key->slot);
     if (!gr_holder_has(node, partition) || node->store != GR_OK)
         return;
-    gr_damage_partition(node, partition, "a record cannot be read");
+    gr_damage_partition(node, partition, GR_DAMAGE_RECORD_UNREADABLE);
     gr_assert(node->partition[partition].damage != NULL); // damage-4
     struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_REPAIR, key, 0);
     if (op == NULL)

@@ -447,12 +447,22 @@ struct gr_damage {
     bool unsummed; // since it was found, no scrub has counted and summed what is there
 };
 
+// How corruption was detected.
+enum gr_damage_cause {
+    GR_DAMAGE_RECORD_UNREADABLE,
+    GR_DAMAGE_PARTITION_UNREADABLE,
+    GR_DAMAGE_SCRUB_CHECKSUM,
+    GR_DAMAGE_EXCHANGE_CHECKSUM,
+    GR_DAMAGE_LEAF_CHECKSUM,
+    GR_DAMAGE_VALUE_LOST,
+};
+
 // The store of a partition is not what was written there: it is no party to any exchange from now
-// on. `how` is a few words for the log.
-void gr_damage_partition(struct gr_node *node, uint32_t partition, const char *how);
+// on.
+void gr_damage_partition(struct gr_node *node, uint32_t partition, enum gr_damage_cause cause);
 // The same, found by a range over it: rows are not there, or are others than were written. Not to
 // be called while a key is being worked on.
-void gr_damage_unsummed(struct gr_node *node, uint32_t partition, const char *how);
+void gr_damage_unsummed(struct gr_node *node, uint32_t partition, enum gr_damage_cause cause);
 // Some other one has yet to give what it holds, or it is damaged and some other owner has not given
 // what it has: whoever is given this may be given less than the owners have together (damage-3).
 bool gr_damage_lacks(const struct gr_node *node, uint32_t partition);

@@ -505,7 +505,8 @@ static void on_page(struct gr_node *node, struct gr_owed *owed, const struct gr_
     owed->ticket = 0;
     if (event->status != GR_OK) {
         if (!owed->unreadable)
-            gr_node_log(node, "hints cannot be read from the store; they are kept and tried again");
+            gr_node_log(
+                node, "hinted handoff will be retried: hints cannot be read from the store");
         owed->unreadable = true;
         deliver_soon(node, owed, RETRY_MS);
         return;
