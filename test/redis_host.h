@@ -453,11 +453,12 @@ static inline const char *host_link(
 }
 
 // Quick, and still another for each user.
-static inline bool host_hash(void *arg, struct gr_redis *session,
+static inline bool host_hash(void *arg, uint64_t id, const char *address,
     const struct gr_redis_password *password, struct gr_digest *ret_hash)
 {
     struct host *host = arg;
-    gr_assert(session == host->session && !host->hashing);
+    gr_assert(id == gr_redis_id(host->session) && address == gr_redis_address(host->session) &&
+              !host->hashing);
     host->hash = password->digest;
     host->hash.byte[0] ^= (uint8_t)gr_user_id(password->user) | 1;
     host->hashing = host->slow;

@@ -151,8 +151,9 @@ enum { GR_GUARD_WHY_BYTES = 512 };
 // first word, which is ERR if nothing was done.
 struct gr_redis_guard {
     // False: gr_redis_hashed brings it, later. Logins are slowed down and put on record there.
-    bool (*hash)(void *host, struct gr_redis *session, const struct gr_redis_password *password,
-        struct gr_digest *ret_hash);
+    // `id` and `address` identify the connection.
+    bool (*hash)(void *host, uint64_t id, const char *address,
+        const struct gr_redis_password *password, struct gr_digest *ret_hash);
     bool (*has_room)(void *host, struct gr_bytes name);
     // These users are so from now on (gr_user_encode).
     bool (*keep)(

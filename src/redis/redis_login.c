@@ -71,7 +71,8 @@ const struct gr_digest *gr_redis_hash(struct gr_redis *session, struct gr_redis_
     struct gr_redis_hash *made = gr_arena_new(&cmd->arena, struct gr_redis_hash);
     *made = (struct gr_redis_hash){.before = cmd->hashes, .digest = password->digest};
     cmd->hashes = made;
-    if (session->host.guard->hash(session->host.host, session, password, &made->hash))
+    if (session->host.guard->hash(session->host.host, gr_redis_id(session),
+            gr_redis_address(session), password, &made->hash))
         return &made->hash;
     gr_redis_keep_words(cmd);
     cmd->waiting = true;

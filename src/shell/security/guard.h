@@ -81,8 +81,8 @@ void gr_logins_init(struct gr_server *server);
 void gr_logins_close(struct gr_server *server);
 void gr_logins_deinit(struct gr_logins *logins);
 void gr_logins_look(struct gr_server *server); // once a second
-bool gr_logins_hash(void *host, struct gr_redis *session, const struct gr_redis_password *password,
-    struct gr_digest *ret_hash);
+bool gr_logins_hash(void *host, uint64_t id, const char *address,
+    const struct gr_redis_password *password, struct gr_digest *ret_hash);
 
 // ---- audit.c ---------------------------------------------------------------------------------
 

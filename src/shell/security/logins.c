@@ -207,17 +207,17 @@ static void go_on(uv_timer_t *timer)
         uv_timer_start(timer, go_on, PAUSE_MS_MIN, 0);
 }
 
-bool gr_logins_hash(void *host, struct gr_redis *session, const struct gr_redis_password *password,
-    struct gr_digest *ret_hash)
+bool gr_logins_hash(void *host, uint64_t id, const char *address,
+    const struct gr_redis_password *password, struct gr_digest *ret_hash)
 {
     struct gr_server *server = host;
     struct gr_logins *logins = &server->logins;
     struct gr_login *login = gr_hook_memory(NULL, sizeof *login);
     uint64_t now = uv_now(&server->loop);
-    *login = (struct gr_login){.client = gr_redis_id(session),
+    *login = (struct gr_login){.client = id,
         .password = *password,
         .salt = gr_password_salt(&server->cluster, password->user)};
-    snprintf(login->address, sizeof login->address, "%s", gr_redis_address(session));
+    snprintf(login->address, sizeof login->address, "%s", address);
     login->password.user = gr_bytes(login->name, GR_MIN(password->user.size, sizeof login->name));
     if (password->user.size > 0)
         memcpy(login->name, password->user.data, login->password.user.size);
