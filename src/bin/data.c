@@ -219,7 +219,7 @@ static enum gramme_outcome write_plainly(struct gramme *client, const struct gr_
     enum gramme_outcome outcome, const char *command, const char *key, const char *value)
 {
     const struct gramme_reply *reply;
-    bool more = options->context != NULL || options->w != 0 || options->pw != 0 ||
+    bool more = options->context != NULL || options->blind || options->w != 0 || options->pw != 0 ||
                 options->dw != 0 || options->ttl_ms != 0;
     if (more || strcmp(gramme_error_word(client), "WRONGTYPE") != 0)
         return outcome;

@@ -117,8 +117,8 @@ const struct gr_verb gr_verbs[] = {
         "become its siblings.\n"
         "\n"
         "A counter, hash or set has no such context and is overwritten with a plain\n"
-        "`SET`, even with `--blind`. For these types, the command fails if you pass\n"
-        "`--context`, `--ttl` or a quorum option, or read the value from standard input.",
+        "`SET`. For these types, the command fails if you pass `--blind`, `--context`,\n"
+        "`--ttl` or a quorum option, or read the value from standard input.",
         WRITING | GR_TAKES(TTL), 2, 2, gr_verb_put},
     {"del", "Delete a key", "KEY",
         "Reads the key's causal context, then deletes the values that the read returned.\n"
