@@ -67,7 +67,7 @@ void gr_link_say(char said[GR_HANDSHAKE_REASON_BYTES], const char *who, const ch
 {
     if (strncmp(said, what, GR_HANDSHAKE_REASON_BYTES - 1) == 0)
         return;
-    snprintf(said, GR_HANDSHAKE_REASON_BYTES, "%s", what);
+    snprintf(said, GR_HANDSHAKE_REASON_BYTES, "%.*s", GR_HANDSHAKE_REASON_BYTES - 1, what);
     gr_log(GR_LOG_WARN, "peer %s: %s", who, what);
 }
 
