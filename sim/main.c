@@ -8,6 +8,7 @@
 //                                       that run
 //   gramme-sim --canaries               all of them; with --file FILE, lines of a name and a seed,
 //                                       those seeds are tried before the others
+//   gramme-sim --rare-probes            the seeds that reach rare probes (probes.c), as TAP
 //   gramme-sim --overload [--seed N]    more load than a cluster can carry (overload.c)
 //   gramme-sim --crowd [--seed N] [--members N] [--minutes N]   1,000 members that gossip (crowd.c)
 //
@@ -31,7 +32,7 @@ struct command {
     struct sim_options run;
     uint64_t first, count;
     int jobs;
-    bool tap, one, minimise, canaries, overload, crowd;
+    bool tap, one, minimise, canaries, rare_probes, overload, crowd;
     int members, minutes; // of the crowd
     const char *canary, *file;
 };
@@ -44,6 +45,7 @@ static int usage(const char *wrong)
         "       gramme-sim --file FILE [EDIT] [--jobs N] [--tap]\n"
         "       gramme-sim --seed N [--canary NAME] [EDIT] [--verbose | --minimise]\n"
         "       gramme-sim --canary NAME | --canaries [--file FILE] [--jobs N] [--tap]\n"
+        "       gramme-sim --rare-probes\n"
         "       gramme-sim --overload [--seed N] [--tap]\n"
         "       gramme-sim --crowd [--seed N] [--members N] [--minutes N] [--tap]\n"
         "EDIT:  --without CLASS,... --with CLASS,... --nodes N --clients N --keys N --ops N\n"
@@ -86,6 +88,7 @@ static bool flag(struct command *command, const char *name)
         {"--verbose", &command->run.verbose},
         {"--minimise", &command->minimise},
         {"--canaries", &command->canaries},
+        {"--rare-probes", &command->rare_probes},
         {"--overload", &command->overload},
         {"--crowd", &command->crowd},
         {"--no-liveness", &command->run.edit.no_liveness},
@@ -197,6 +200,8 @@ int main(int argc, char **argv)
             return usage(argv[i]);
         i++;
     }
+    if (command.rare_probes)
+        return sim_play_rare_probes();
     if (command.overload)
         return sim_overload(command.first, command.tap);
     if (command.crowd)

@@ -13,6 +13,7 @@ sim_sources = files(
     'oracle.c',
     'overload.c',
     'phases.c',
+    'probes.c',
     'progress.c',
     'queue.c',
     'report.c',
@@ -89,6 +90,7 @@ if sim_sources.length() > 0
     if get_option('b_sanitize') == 'none'
         # The seeds that noticed them last come first; `make proof` looks from the first one on.
         test('sim canaries', sim_exe, args: ['--canaries', '--file', files('canaries.txt'), '--tap'], suite: 'sim', protocol: 'tap', timeout: 600)
+        test('sim rare probes', sim_exe, args: '--rare-probes', suite: 'sim', protocol: 'tap', timeout: 600)
         test('sim minimise', files('minimise_test'), args: sim_exe, suite: 'sim', protocol: 'tap', timeout: 300)
     endif
 endif

@@ -155,8 +155,10 @@ int sim_play_batch(const struct sim_batch *asked)
     int64_t before = cpu_us();
     sim_pool_run(&pool);
     struct sim_total *total = &batch.total;
-    if (asked->probes)
+    if (asked->probes) {
+        sim_reach_rare_probes(total);
         sim_total_check(total);
+    }
     if (asked->tap) {
         printf("1..%llu\n", (unsigned long long)asked->count);
     } else {

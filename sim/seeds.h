@@ -49,4 +49,11 @@ void sim_total_print(const struct sim_total *total, int64_t cpu_us);
 // The options that replay this run, behind the program's name.
 void sim_print_replay(FILE *out, const struct sim_options *options);
 
+// ---- probes.c ----------------------------------------------------------------------------------
+
+// Plays the seed of each rare probe that `total` has not reached, and counts the probe there.
+void sim_reach_rare_probes(struct sim_total *total);
+// Checks that every rare probe can be reached, and prints TAP. Returns an exit code.
+int sim_play_rare_probes(void);
+
 #endif
