@@ -22,7 +22,7 @@ struct gr_request_id gr_node_request_id(struct gr_node *node, struct gr_request_
 void gr_node_emit(struct gr_node *node, const struct gr_effect *effect)
 {
     gr_assert(node->sink != NULL); // a step is under way
-    gr_assert(effect->partition < node->ring->partitions);
+    gr_assert(effect->partition < node->ring->partitions || effect->type == GR_EFFECT_LOG);
     bool is_asked = effect->type == GR_EFFECT_READ || effect->type == GR_EFFECT_SCAN;
     gr_assert(!is_asked || effect->ticket != 0); // 0: nothing is under way
     const struct gr_store_write *write = effect->write;
