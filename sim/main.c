@@ -1,6 +1,7 @@
 // gramme-sim: the command line of the simulator.
 //
-//   gramme-sim --first N --seeds N      runs seeds on all cores, each twice, and reports
+//   gramme-sim --first N --seeds N      runs seeds on all cores, each twice, and reports;
+//                                       --once leaves out the second run
 //   gramme-sim --file F                 the seeds that a file lists
 //   gramme-sim --seed N                 one seed; --verbose prints what happens
 //   gramme-sim --seed N --minimise      shrinks one that fails
@@ -32,7 +33,7 @@ struct command {
     struct sim_options run;
     uint64_t first, count;
     int jobs;
-    bool tap, one, minimise, canaries, rare_probes, overload, crowd;
+    bool tap, once, one, minimise, canaries, rare_probes, overload, crowd;
     int members, minutes; // of the crowd
     const char *canary, *file;
 };
@@ -41,8 +42,8 @@ static int usage(const char *wrong)
 {
     fprintf(stderr,
         "gramme-sim: %s is not understood\n"
-        "usage: gramme-sim [--first N] [--seeds N] [EDIT] [--jobs N] [--tap]\n"
-        "       gramme-sim --file FILE [EDIT] [--jobs N] [--tap]\n"
+        "usage: gramme-sim [--first N] [--seeds N] [EDIT] [--jobs N] [--once] [--tap]\n"
+        "       gramme-sim --file FILE [EDIT] [--jobs N] [--once] [--tap]\n"
         "       gramme-sim --seed N [--canary NAME] [EDIT] [--verbose | --minimise]\n"
         "       gramme-sim --canary NAME | --canaries [--file FILE] [--jobs N] [--tap]\n"
         "       gramme-sim --rare-probes\n"
@@ -85,6 +86,7 @@ static bool flag(struct command *command, const char *name)
         bool *value;
     } flags[] = {
         {"--tap", &command->tap},
+        {"--once", &command->once},
         {"--verbose", &command->run.verbose},
         {"--minimise", &command->minimise},
         {"--canaries", &command->canaries},
@@ -165,6 +167,7 @@ static int play_file(const struct command *command)
         .seed = seeds,
         .jobs = command->jobs,
         .tap = command->tap,
+        .once = command->once,
         .edit = command->run.edit};
     return sim_play_batch(&batch);
 }
@@ -222,6 +225,7 @@ int main(int argc, char **argv)
         .first = command.first,
         .jobs = command.jobs,
         .tap = command.tap,
+        .once = command.once,
         .probes = !command.one && !command.tap && command.count >= CHECKED_SEEDS_MIN,
         .edit = command.run.edit};
     return sim_play_batch(&batch);

@@ -43,11 +43,14 @@ sim_plan_dep = declare_dependency(
     dependencies: gr_base_dep,
 )
 
-random_seeds = '200'
+# `make proof` runs more seeds, and runs each twice under the sanitizers too.
+random_seeds = '100'
+seed_args = ['--tap']
 if get_option('optimization') == '0'
     random_seeds = '10'
 elif get_option('b_sanitize') != 'none'
-    random_seeds = '60'
+    random_seeds = '20'
+    seed_args += '--once'
 endif
 
 if sim_sources.length() > 0
@@ -61,7 +64,7 @@ if sim_sources.length() > 0
     test(
         'sim random',
         sim_exe,
-        args: ['--tap', '--first', '1', '--seeds', random_seeds],
+        args: [seed_args, '--first', '1', '--seeds', random_seeds],
         suite: 'sim',
         protocol: 'tap',
         timeout: 300,
@@ -69,7 +72,7 @@ if sim_sources.length() > 0
     test(
         'sim seeds',
         sim_exe,
-        args: ['--tap', '--file', files('seeds.txt')],
+        args: [seed_args, '--file', files('seeds.txt')],
         suite: 'sim',
         protocol: 'tap',
         timeout: 300,

@@ -85,7 +85,7 @@ static void play_seed(void *host, uint64_t index, void *ret_result)
     struct sim_options options = {.seed = seed_of(batch->asked, index), .edit = batch->asked->edit};
     sim_play(&options, &played->report);
     played->runs = 1;
-    if (played->report.failed)
+    if (played->report.failed || batch->asked->once)
         return;
     sim_play(&options, &second);
     played->runs = 2;

@@ -15,6 +15,7 @@ struct sim_batch {
     uint64_t first;
     int jobs;
     bool tap;
+    bool once;   // no second run, and so no check that runs are deterministic
     bool probes; // a probe, class or check that was never reached is a failure
     struct sim_edit edit;
 };

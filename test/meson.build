@@ -12,6 +12,9 @@ test_hooks_dep = declare_dependency(
     dependencies: gr_base_dep,
 )
 
+# With sanitizers, optimizing a test program takes longer than running it.
+test_options = get_option('b_sanitize') == 'none' ? [] : ['optimization=0']
+
 # cmocka prints one TAP line per case, which tools/test-all counts.
 test_env = environment()
 test_env.set('CMOCKA_MESSAGE_OUTPUT', 'TAP')

@@ -84,21 +84,6 @@ gr_core_sources = files(
 )
 
 gr_core_deps = [gr_base_dep]
-if gr_core_sources.length() > 0
-    gr_core_lib = static_library(
-        'gr_core',
-        gr_core_sources,
-        include_directories: inc,
-        dependencies: gr_core_deps,
-    )
-    gr_core_dep = declare_dependency(
-        include_directories: inc,
-        link_with: gr_core_lib,
-        dependencies: gr_core_deps,
-    )
-else
-    gr_core_dep = declare_dependency(include_directories: inc, dependencies: gr_core_deps)
-endif
 
 # The same with rules that can be left out (canary.h), for what is there to notice. Linked whole, it
 # stands before the other wherever that comes along with another room.
@@ -113,5 +98,22 @@ gr_core_canaries_lib = static_library(
 gr_core_canaries_dep = declare_dependency(
     include_directories: inc,
     link_whole: gr_core_canaries_lib,
+    dependencies: gr_core_deps,
+)
+
+# A build with sanitizers is only for tests, and compiles slowly. It uses that library everywhere.
+if get_option('b_sanitize') != 'none' and not get_option('fuzz')
+    gr_core_lib = gr_core_canaries_lib
+else
+    gr_core_lib = static_library(
+        'gr_core',
+        gr_core_sources,
+        include_directories: inc,
+        dependencies: gr_core_deps,
+    )
+endif
+gr_core_dep = declare_dependency(
+    include_directories: inc,
+    link_with: gr_core_lib,
     dependencies: gr_core_deps,
 )

@@ -29,6 +29,9 @@ LOOK_S = 0.02  # between two polls
 PORT_FIRST, PORT_BLOCK, PORT_BLOCKS = 20000, 1400, 9  # all below the ephemeral ports
 # A busy machine can stall a node for longer than the default timeouts.
 LONG_TIMEOUTS = {"GRAMME_READ_TIMEOUT": "10s", "GRAMME_WRITE_TIMEOUT": "20s"}
+PROOF = "E2E_PROOF" in os.environ  # set by `make proof`
+# Partitions are repaired and transferred one by one, so suites that do much of that use fewer than the default.
+FEW_PARTITIONS = 1024 if PROOF else 128
 LOG_BYTES_MAX = 64 << 20  # of one file that a failed suite keeps
 
 temporary_dirs = []
@@ -70,7 +73,7 @@ class Cases:
 
     def timed(self, good, what, detail=""):
         """An upper bound on wall-clock time. Only `make proof` asserts it, because it needs an idle machine."""
-        if os.environ.get("E2E_TIMED"):
+        if PROOF:
             self.ok(good, what, detail)
         else:
             self.note(f"timed, {'met' if good else 'not met'}: {what} ({detail})")
@@ -264,7 +267,7 @@ class Lines:
 class Demo:
     """A running `gramme demo`; use it with `with`."""
 
-    def __init__(self, nodes=3, dir=None, port_base=None, options=(), settings=None):
+    def __init__(self, nodes=3, dir=None, port_base=None, options=(), settings=None, partitions=None):
         """`settings` are the nodes' own, as GRAMME_ variables: {"WRITE_TIMEOUT": "30s"}."""
         self.nodes = nodes
         self.settings = {f"GRAMME_{name}": value for name, value in (settings or {}).items()}
@@ -273,6 +276,16 @@ class Demo:
         self.options = options
         self.process = None
         self.said = []
+        if partitions:
+            self.write_cluster_file(partitions)
+
+    def write_cluster_file(self, partitions):
+        """The file that a demo of three or more nodes writes, with another number of partitions."""
+        with os.fdopen(os.open(os.path.join(self.dir, "cluster"), os.O_WRONLY | os.O_CREAT, 0o600), "w") as file:
+            file.write(f"format = 1\ncluster = {os.urandom(16).hex()}\nsecret = {os.urandom(32).hex()}\n"
+                       f"partitions = {partitions}\nn = 3\nr = 2\nw = 2\n")
+            for node in range(1, self.nodes + 1):
+                file.write(f"member = n{node} n{node} 127.0.0.1:{self.port(node) + 11} {self.at(node)}\n")
 
     def start(self):
         """Returns when the demo has said that it is ready; raises if it ends before."""

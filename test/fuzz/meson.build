@@ -42,6 +42,7 @@ foreach fuzzer : fuzzers
                 c_args: '-DMUTATIONS=@0@'.format(fuzzer.get(2, 4000)),
                 include_directories: [inc, inc_top],
                 dependencies: [fuzzer[1], test_hooks_dep],
+                override_options: test_options,
                 build_by_default: false,
             ),
             args: fuzz_corpus,

@@ -1,6 +1,7 @@
 # Random schedules of the executable specification (partition_clock.py), replayed on src/core. The
 # sanitizers make the replay several times slower and it shares the processors with the model.
-model_runs = get_option('b_sanitize') == 'none' ? '2000' : '600'
+# `make proof` runs 2,000 schedules.
+model_runs = get_option('b_sanitize') == 'none' ? '1000' : '600'
 
 model_replay = executable(
     'model_replay',
@@ -64,7 +65,9 @@ test(
 
 # Clocks that stay small: the rules hold, and each is needed. src/core/replica/horizon.c has all of them but
 # tickets (of H1).
-foreach what, args : {'holds': ['150', '7000'], 'needed': ['--canaries', '40', 'alone', 'same-pen', 'any-ring']}
+bounded_clock_runs = {'holds': ['150', '7000'], 'needed': ['--canaries', '40', 'alone', 'same-pen', 'any-ring']}
+# These run no C code, so the build with sanitizers has nothing to add.
+foreach what, args : get_option('b_sanitize') == 'none' ? bounded_clock_runs : {}
     test(
         'bounded clock ' + what,
         find_program('python3'),

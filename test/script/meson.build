@@ -131,6 +131,7 @@ script_exe = executable(
     files('entropy.c', 'lines.c', 'load.c', 'play.c', 'puts.c', 'rings.c', 'script.c', 'show.c', 'words.c'),
     include_directories: [inc, inc_top],
     dependencies: gr_core_canaries_dep,
+    override_options: test_options,
     build_by_default: false,
 )
 

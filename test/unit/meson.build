@@ -80,6 +80,7 @@ foreach unit : unit_tests
             files(unit[0] + '_test.c'),
             include_directories: [inc, inc_top, inc_public],
             dependencies: [unit[1], test_hooks_dep, cmocka_dep],
+            override_options: test_options,
             build_by_default: false,
         ),
         suite: 'unit',

@@ -1,6 +1,8 @@
 // Preloaded into a node: the clock of its machine is as many seconds ahead as the file $CLOCK_AHEAD
 // says, which holds one int64_t.
+#ifndef _GNU_SOURCE
 #define _GNU_SOURCE
+#endif
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <stdint.h>

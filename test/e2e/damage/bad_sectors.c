@@ -1,6 +1,8 @@
 // Preloaded into programs: the file $BAD_SECTORS names parts of files that cannot be read, one on a
 // line, as inode, first byte and end. They stay with the inode, under whatever name it goes.
+#ifndef _GNU_SOURCE
 #define _GNU_SOURCE
+#endif
 #include <dlfcn.h>
 #include <errno.h>
 #include <stdio.h>
