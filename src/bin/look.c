@@ -228,7 +228,7 @@ static void add_security_notes(struct gr_table *note, const char *name, const st
             note, name, "tls = optional: remote hosts may connect without TLS or a password.");
     if (asked->tls_soon[0] == '1')
         add_alarm(note, name,
-            gr_table_format(note, "a manually managed certificate %s %s; the node's log names it.",
+            gr_table_format(note, "a certificate %s %s; the node's log names it.",
                 left > 0 ? "expires in" : "has been expired for",
                 gr_table_seconds(note, llabs(left))));
     if (asked->tls_rotating[0] == '1')

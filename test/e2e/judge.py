@@ -1,4 +1,4 @@
-"""What the checker makes of a load's history, as cases of a test."""
+"""Reports the checker's findings on the history of a load as test cases."""
 from __future__ import annotations
 
 from typing import Any

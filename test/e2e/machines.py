@@ -1,5 +1,7 @@
-"""Machines of a test's own, each with an address that is not loopback: network namespaces on one bridge, which leads
-nowhere. Where these cannot be made they are 127.0.0.2 and on, and `tls = required` makes loopback as strict."""
+"""Test hosts with non-loopback addresses: network namespaces on one isolated bridge.
+
+Where namespaces are unavailable, the hosts are 127.0.0.2 and up, and `tls = required` applies the same rules there.
+"""
 from __future__ import annotations
 
 import atexit

@@ -1,4 +1,4 @@
-"""Libraries that are preloaded into nodes, to make calls of the system fail."""
+"""Builds LD_PRELOAD libraries that make system calls of a node fail."""
 from __future__ import annotations
 
 import os

@@ -211,8 +211,8 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
                       "- `interval`: after it has applied the write in memory. Replicas sync "
                       "every `sync_interval`. An acknowledged write is lost if all replicas that "
                       "have it crash within that time.\n"
-                      "- `buffered`: like `interval`, but the replica that coordinates the write "
-                      "syncs it first.\n\n"
+                      "- `buffered`: like `interval`, but one replica syncs the write immediately. "
+                      "The reply does not wait for that sync.\n\n"
                       "A change applies to writes that are acknowledged after `gramme_durability` "
                       "in `INFO` shows it on every node. A single write can require more, with "
                       "the `DW` option of `GR.PUT` or a following `WAITAOF`.",

@@ -1,5 +1,5 @@
-// Preloaded into a node: the clock of its machine is as many seconds ahead as the file $CLOCK_AHEAD
-// says, which holds one int64_t.
+// Preloaded into a node to simulate clock skew. The file $CLOCK_AHEAD holds one int64_t: the number
+// of seconds by which the clock is ahead.
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE
 #endif

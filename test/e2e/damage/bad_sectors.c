@@ -1,5 +1,5 @@
-// Preloaded into programs: the file $BAD_SECTORS names parts of files that cannot be read, one on a
-// line, as inode, first byte and end. They stay with the inode, under whatever name it goes.
+// Preloaded into programs to simulate bad sectors. Each line of the file $BAD_SECTORS has an inode
+// and the start and end of an unreadable byte range. The range stays unreadable after a rename.
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE
 #endif
