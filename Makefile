@@ -31,6 +31,11 @@ check: build ## check the style and the dependency rules
 	@tools/install-deps test
 	@tools/check
 
+docs: build ## update the reference pages that the program generates
+	@$(RELEASE)/src/bin/gramme help cli >docs/reference/cli.md
+	@$(RELEASE)/src/bin/gramme help configuration >docs/reference/configuration.md
+	@$(RELEASE)/src/bin/gramme help redis >docs/reference/redis-compatibility.md
+
 fmt: ## format every C file
 	@tools/install-deps test
 	@clang-format -i $(C_FILES)
@@ -93,4 +98,4 @@ clean: ## remove everything that was built
 help: ## print this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## /\1\t/p' Makefile | expand -t 14
 
-.PHONY: build run quick test proof check fmt sim sim-canaries sim-crowd sim-overload fuzz bench sessions scale figure8 install clean help
+.PHONY: build run quick test proof check docs fmt sim sim-canaries sim-crowd sim-overload fuzz bench sessions scale figure8 install clean help
