@@ -1,0 +1,111 @@
+"""The hosts of the manual, on loopback addresses of this machine.
+
+Host K of the manual has the address 10.0.0.K and runs the node nK. Here each host has its own loopback address and its
+own directory, which stands for /etc/gramme, /var/lib/gramme and /backup. All hosts share one credentials file.
+"""
+from __future__ import annotations
+
+import atexit
+import itertools
+import os
+import re
+import subprocess
+import time
+
+from lib import GRAMME, LONG_TIMEOUTS, Lines, Resp, environment, port_block, temporary_dir
+from machines import credentials
+
+GIVE_UP_S = 180  # only a failing run waits this long
+# These commands do not connect to a node.
+OFFLINE = r"gramme (tls init|verify|config show|help|--version)"
+networks = itertools.count(os.getpid())
+
+
+class Hosts:
+    def __init__(self) -> None:
+        self.dir = temporary_dir()
+        self.net = f"127.{10 + port_block()}.{next(networks) % 250 + 1}."
+        self.credentials = f"{self.dir}/config/gramme/credentials"
+        self.servers: dict[int, subprocess.Popen[bytes]] = {}
+        self.starting: set[int] = set()
+        self.output = ""  # of all commands and servers, without the logs
+        os.symlink(os.path.abspath(GRAMME), f"{self.dir}/gramme")
+        self.variables: dict[str, str] = {
+            **environment(), **LONG_TIMEOUTS, "GRAMME_QUEUE_WAIT_MAX": "60s",
+            "XDG_CONFIG_HOME": f"{self.dir}/config", "PATH": f"{self.dir}:{os.environ['PATH']}"}
+
+    def home(self, host: int) -> str:
+        for name in ("etc", "backup"):
+            os.makedirs(f"{self.dir}/n{host}/{name}", exist_ok=True)
+        return f"{self.dir}/n{host}"
+
+    def localize(self, text: str, host: int) -> str:
+        home = self.home(host)
+        places = {"10.0.0.": self.net, "/etc/gramme": f"{home}/etc", "/var/lib/gramme": f"{home}/data",
+                  "/backup": f"{home}/backup"}
+        return re.sub("|".join(map(re.escape, places)), lambda found: places[found[0]], text)
+
+    def generalize(self, text: str) -> str:
+        """The inverse of localize."""
+        for name, place in (("etc", "/etc/gramme"), ("data", "/var/lib/gramme"), ("backup", "/backup")):
+            text = re.sub(rf"{re.escape(self.dir)}/n\d/{name}", place, text)
+        return text.replace(self.net, "10.0.0.").replace(f"{self.dir}/config", "/home/gramme/.config")
+
+    def shell(self, command: str, host: int = 1, record: bool = True) -> subprocess.CompletedProcess[str]:
+        """Runs a command to its end. PID is the process ID of the host's server."""
+        has_address = "--at " in command or os.path.exists(self.credentials)
+        if re.search(r"(^|[( ])gramme ", command) and not has_address and not re.search(OFFLINE, command):
+            raise ValueError(f"this would connect to 127.0.0.1:7379, which does not belong to the test: {command}")
+        pid = {"PID": str(self.servers[host].pid)} if host in self.servers else {}
+        done = subprocess.run(["bash", "-euo", "pipefail", "-c", self.localize(command, host)], cwd=self.dir,
+                              env={**self.variables, **pid}, stdin=subprocess.DEVNULL, capture_output=True,
+                              text=True, timeout=GIVE_UP_S)
+        done.stdout, done.stderr = self.generalize(done.stdout), self.generalize(done.stderr)
+        if record:
+            self.output += done.stdout + done.stderr
+        return done
+
+    def password(self) -> str:
+        return credentials(self.credentials)["password"]
+
+    def connect(self, host: int = 1) -> Resp:
+        """As admin. The login fails harmlessly on a node that has no users yet."""
+        client = Resp(7379, timeout=GIVE_UP_S, host=f"{self.net}{host}")
+        if os.path.exists(self.credentials):
+            client.ask("AUTH", "admin", self.password())
+        return client
+
+    def start(self, host: int, command: str = "gramme server --config /etc/gramme/node.conf") -> None:
+        """Does not wait: the initial members of a cluster become ready together."""
+        if host in self.servers:
+            raise ValueError(f"n{host} is already running")
+        with open(f"{self.home(host)}/log", "a") as log:
+            self.servers[host] = subprocess.Popen(["bash", "-uc", "exec " + self.localize(command, host)],
+                                                  env=self.variables, stdin=subprocess.DEVNULL,
+                                                  stdout=subprocess.PIPE, stderr=log)
+        atexit.register(self.servers[host].kill)
+        self.starting.add(host)
+
+    def wait_ready(self) -> None:
+        while self.starting:
+            host = self.starting.pop()
+            line = Lines(self.servers[host].stdout).next(time.monotonic() + GIVE_UP_S) or ""
+            if not line.startswith("ready: "):
+                raise RuntimeError(f"n{host} printed {line!r} instead of `ready: `\n{self.log(host)[-2000:]}")
+            self.output += self.generalize(line) + "\n"
+
+    def wait_exit(self, host: int) -> int:
+        return self.servers.pop(host).wait(GIVE_UP_S)
+
+    def stop(self, host: int) -> int:
+        self.servers[host].terminate()
+        return self.wait_exit(host)
+
+    def kill(self, host: int) -> None:
+        self.servers[host].kill()
+        self.wait_exit(host)
+
+    def log(self, host: int) -> str:
+        with open(f"{self.home(host)}/log", "a+", errors="replace") as file:
+            file.seek(0)
+            return self.generalize(file.read())
