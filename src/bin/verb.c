@@ -359,7 +359,7 @@ const char gr_about_program[] =
     "Concurrent writes to a string key are kept as siblings. `GR.GET` and\n"
     "`gramme get` return all siblings, and `GR.PUT` and `gramme put` replace only the\n"
     "values that were read. A plain `GET` returns one sibling, and a plain `SET`\n"
-    "discards all siblings that its coordinator holds.\n"
+    "discards all siblings that one owner of the key holds.\n"
     "\n"
     "The `gramme` program is both the server and the command-line client. It writes\n"
     "results to standard output, and errors and progress to standard error.\n"

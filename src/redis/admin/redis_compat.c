@@ -53,7 +53,7 @@ static const struct gr_redis_group differences[] = {
     {"Applies to this node only.",
         " script|load script|exists script|flush client|list info acl|log "},
     {"Counts the replicas of each key that have all of this connection's writes. See "
-     "[Consistency and durability guarantees](../consistency.md).",
+     "[WAIT and WAITAOF](gr-commands.md#wait-and-waitaof).",
         " wait waitaof "},
     {"Failed logins are [rate limited](../security.md#login-rate-limiting) per client "
      "address.",

@@ -179,10 +179,11 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
                       "a majority at every site that has owners.\n\n"
                       "If R + W is greater than N, a read overlaps every acknowledged write as "
                       "long as only owners take part. Quorums are sloppy: fallback nodes count "
-                      "while owners are unreachable, so a read can then miss an acknowledged "
-                      "write.",
+                      "when an owner is unreachable or slow, so a read can miss an acknowledged "
+                      "write even if no node has failed.",
             .when = "Lower it for lower read latency and higher availability, at the cost of "
-                    "stale reads. Use `local` to avoid waiting for other sites.\n\n"
+                    "stale reads. Use `local` to avoid waiting for other sites. A `local` read "
+                    "tolerates a node failure only with at least three replicas per site.\n\n"
                     "If you raise `w` and lower `r`, reads can miss older writes until `gramme "
                     "repair status` shows all partitions as whole.",
             .page = "consistency.md",
@@ -372,8 +373,9 @@ static const struct gr_config_text file_texts[KEY_COUNT] = {
             .effect = "Declares an initial member, with one line per node. The fields are the "
                       "node's name, its host, its peer address and its client address. Names and "
                       "peer addresses must be unique. There must be at least `n` members. The "
-                      "order of the lines determines the first ring and must be the same on every "
-                      "node. Nodes that join later are not listed.",
+                      "order of the lines alone determines the first ring, and must be the same on "
+                      "every node. Host, site, rack and weight affect placement from the first "
+                      "`gramme cluster commit` on. Nodes that join later are not listed.",
             .when = "Update the line if the address of an initial member changes. Do not add, "
                     "remove or reorder lines; change the membership with `gramme cluster` "
                     "commands.",
