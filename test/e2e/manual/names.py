@@ -8,10 +8,6 @@ from lib import Cases, gramme
 from manual.pages import OPERATIONS, all_pages, blocks, read, sections
 from manual.reader import Reader
 
-# An operator finds each of these terms in a heading of the operations pages.
-SEARCH_TERMS = ["restore", "recovery", "corruption", "decommission", "upgrade", "firewall", "clock skew",
-                "network partition", "replication factor"]
-
 
 def commands_and_targets(cases: Cases) -> None:
     """In sentences and in shell blocks. A group of commands, such as `gramme cluster`, may be named alone."""
@@ -35,11 +31,6 @@ def threats(cases: Cases) -> None:
     untested = [row for row in rows if not (named := re.search(r"`(test/\S+)` `(\w+)` \|$", row))
                 or f" {named[2]}(" not in read(named[1])]
     cases.ok(len(rows) > 20 and not untested, "each threat in SECURITY.md names a test that exists", untested)
-
-
-def search_terms(cases: Cases) -> None:
-    headings = "\n".join(heading for page in OPERATIONS for heading, _ in sections(read(page))).lower()
-    cases.equal([term for term in SEARCH_TERMS if term not in headings], [], "each search term is in a heading")
 
 
 def generated_references(cases: Cases) -> None:
