@@ -149,6 +149,7 @@ uint8_t gr_identity_version(const struct gr_server *server);
 const char *gr_identity_advice(enum gr_handshake_refusal refusal);
 
 // dial.c
+enum { GR_DIAL_BACKOFF_MS_MAX = 2000 };
 void gr_dial_init(struct gr_server *server);
 void gr_dial_add(struct gr_peer_link *peer);
 void gr_dial_begin(struct gr_server *server);

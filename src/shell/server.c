@@ -5,8 +5,8 @@
 //                                                                  '-> let in by a member --'
 //
 //      run: store opened, a new actor durable in it, clocks fed to a new node, members dialled
-//        | enough links are up, and enough are known to hold; or GRACE_MS have passed, and enough
-//        | are known to hold, or at least somebody (in a new store after FIRST_GRACE_MS)
+//        | enough links are up, or LINKS_WAIT_MS have passed; and enough are known to hold, or after
+//        | GRACE_MS at least somebody (in a new store after FIRST_GRACE_MS)
 //        v
 //      serving: "ready" is said, requests are taken (before that they are answered -LOADING)
 //        | the store fails (a write, a sync)
@@ -49,7 +49,9 @@ enum {
     RUN_GOOD_MS = 60000, // a run that lasted so long was no quick failure
     RECLAIM_MS = 30000,  // between two at least
     ASLEEP_MS = 2500,    // between two looks that should be a second apart
-    GRACE_MS = 1000,     // for links to come up before a node that is alone serves nevertheless
+    GRACE_MS = 1000,     // to learn which members hold which partitions
+    // A node with too few links serves after this time. Its peers may take a full backoff to connect.
+    LINKS_WAIT_MS = GR_DIAL_BACKOFF_MS_MAX + 1000,
     FIRST_GRACE_MS =
         10000, // the same for a new store: it may be one of a cluster that is just made
     SPACE_BYTES_MIN = 64 << 20,
@@ -119,6 +121,11 @@ static bool is_young(const struct gr_server *server)
            uv_now(&server->loop) - server->run_started_ms < FIRST_GRACE_MS;
 }
 
+static bool waits_for_links(const struct gr_server *server)
+{
+    return uv_now(&server->loop) - server->run_started_ms < LINKS_WAIT_MS;
+}
+
 // Of every partition there are enough who hold it, as far as this node knows; at first, nothing is
 // on its way to this node besides. In a cluster that is just made all owners hold and are
 // linked: else one that dies a moment later would be one of the two that this node knows of.
@@ -145,7 +152,7 @@ void gr_server_look(struct gr_server *server)
     // started would refuse what it can do a moment later.
     bool enough = gr_links_up(server) >= others - (ring->n - quorum);
     bool at_first = uv_now(&server->loop) - server->run_started_ms < GRACE_MS;
-    if ((!enough && at_first) || !is_known(server, at_first) || !knows_time)
+    if ((!enough && waits_for_links(server)) || !is_known(server, at_first) || !knows_time)
         return;
     server->serving = true;
     uv_timer_stop(&server->grace);
@@ -166,7 +173,7 @@ static void on_grace(uv_timer_t *timer)
             "waiting for the initial members: no node is known to hold data yet, and a new "
             "cluster serves requests only after all its members have started");
     }
-    if (is_young(server) || !gr_talks_know_time(server))
+    if (waits_for_links(server) || is_young(server) || !gr_talks_know_time(server))
         uv_timer_start(&server->grace, on_grace, GRACE_MS, 0);
 }
 

@@ -99,6 +99,7 @@ class Cluster:
         self.stopped = set()
         self.broken = {}  # direction (from, to) -> how
         self.timeline = []
+        self.release_starts = []  # (node, from, to): a released binary starts and connects
         self.up_links = set()
         self.alive = set()
         self.relay = None
@@ -297,9 +298,13 @@ class Cluster:
         self.stopped.discard(node)
 
     def start(self, node, settle=True):
+        began = time.time()
         self.launch(node)
         self.wait_ready(node)
-        return self.settle(f"n{node} is started again") if settle else 0
+        seconds = self.settle(f"n{node} is started again") if settle else 0
+        if self.program[node] != GRAMME:
+            self.release_starts.append((node, began, time.time()))
+        return seconds
 
     def end(self, node):
         """SIGTERM, as an operator ends it; returns when the process is gone."""

@@ -4,7 +4,7 @@
 // While no link is up at all, the addresses of the setting `join` are tried in turn.
 //
 //   dial-1  One member is dialled at one address at a time, and ever more slowly while that fails,
-//       up to BACKOFF_MS_MAX.
+//       up to GR_DIAL_BACKOFF_MS_MAX.
 //   dial-2  All addresses at which it may be have their turn: where it says that it is, then where
 //       this node's cluster file has it, and of each all that the name stands for. The one where it
 //       was found is the first again.
@@ -16,7 +16,7 @@
 #include "shell/inside.h"
 #include "shell/os/address.h"
 
-enum { BACKOFF_MS_MIN = 50, VISIT_MS = 1000, BACKOFF_MS_MAX = 2000, SEEK_MS = 1000 };
+enum { BACKOFF_MS_MIN = 50, VISIT_MS = 1000, SEEK_MS = 1000 };
 
 bool gr_dial_is_ours(const struct gr_peer_link *peer)
 {
@@ -108,7 +108,7 @@ void gr_dial_later(struct gr_peer_link *peer)
     if (!may_dial(peer))
         return;
     uint32_t least = gr_dial_is_ours(peer) ? BACKOFF_MS_MIN : 2 * VISIT_MS;
-    uint32_t most = GR_MAX(GR_MIN(peer->backoff_ms * 2, BACKOFF_MS_MAX), least);
+    uint32_t most = GR_MAX(GR_MIN(peer->backoff_ms * 2, GR_DIAL_BACKOFF_MS_MAX), least);
     peer->backoff_ms = most;
     uint64_t wait = most / 2 + gr_random_below(&peer->server->random, most / 2 + 1);
     uv_timer_start(&peer->retry, on_retry, wait, 0);
