@@ -50,8 +50,9 @@ enum {
     RECLAIM_MS = 30000,  // between two at least
     ASLEEP_MS = 2500,    // between two looks that should be a second apart
     GRACE_MS = 1000,     // to learn which members hold which partitions
-    // A node with too few links serves after this time. Its peers may take a full backoff to connect.
-    LINKS_WAIT_MS = GR_DIAL_BACKOFF_MS_MAX + 1000,
+    // A node with too few links serves after this time. Before a peer connects, it may wait a full
+    // backoff for each address that it knows for this node (dial-2).
+    LINKS_WAIT_MS = GR_WHERE_MAX * GR_DIAL_BACKOFF_MS_MAX + 1000,
     FIRST_GRACE_MS =
         10000, // the same for a new store: it may be one of a cluster that is just made
     SPACE_BYTES_MIN = 64 << 20,
