@@ -1,6 +1,7 @@
 // gramme-sim: the command line of the simulator.
 //
-//   gramme-sim --first N --seeds N      runs seeds on all cores, each twice, and reports
+//   gramme-sim --first N --seeds N      runs seeds on all cores, each twice, and reports;
+//                                       --once leaves out the second run
 //   gramme-sim --file F                 the seeds that a file lists
 //   gramme-sim --seed N                 one seed; --verbose prints what happens
 //   gramme-sim --seed N --minimise      shrinks one that fails
@@ -8,6 +9,7 @@
 //                                       that run
 //   gramme-sim --canaries               all of them; with --file FILE, lines of a name and a seed,
 //                                       those seeds are tried before the others
+//   gramme-sim --rare-probes            the seeds that reach rare probes (probes.c), as TAP
 //   gramme-sim --overload [--seed N]    more load than a cluster can carry (overload.c)
 //   gramme-sim --crowd [--seed N] [--members N] [--minutes N]   1,000 members that gossip (crowd.c)
 //
@@ -31,7 +33,7 @@ struct command {
     struct sim_options run;
     uint64_t first, count;
     int jobs;
-    bool tap, one, minimise, canaries, overload, crowd;
+    bool tap, once, one, minimise, canaries, rare_probes, overload, crowd;
     int members, minutes; // of the crowd
     const char *canary, *file;
 };
@@ -40,10 +42,11 @@ static int usage(const char *wrong)
 {
     fprintf(stderr,
         "gramme-sim: %s is not understood\n"
-        "usage: gramme-sim [--first N] [--seeds N] [EDIT] [--jobs N] [--tap]\n"
-        "       gramme-sim --file FILE [EDIT] [--jobs N] [--tap]\n"
+        "usage: gramme-sim [--first N] [--seeds N] [EDIT] [--jobs N] [--once] [--tap]\n"
+        "       gramme-sim --file FILE [EDIT] [--jobs N] [--once] [--tap]\n"
         "       gramme-sim --seed N [--canary NAME] [EDIT] [--verbose | --minimise]\n"
         "       gramme-sim --canary NAME | --canaries [--file FILE] [--jobs N] [--tap]\n"
+        "       gramme-sim --rare-probes\n"
         "       gramme-sim --overload [--seed N] [--tap]\n"
         "       gramme-sim --crowd [--seed N] [--members N] [--minutes N] [--tap]\n"
         "EDIT:  --without CLASS,... --with CLASS,... --nodes N --clients N --keys N --ops N\n"
@@ -83,9 +86,11 @@ static bool flag(struct command *command, const char *name)
         bool *value;
     } flags[] = {
         {"--tap", &command->tap},
+        {"--once", &command->once},
         {"--verbose", &command->run.verbose},
         {"--minimise", &command->minimise},
         {"--canaries", &command->canaries},
+        {"--rare-probes", &command->rare_probes},
         {"--overload", &command->overload},
         {"--crowd", &command->crowd},
         {"--no-liveness", &command->run.edit.no_liveness},
@@ -162,6 +167,7 @@ static int play_file(const struct command *command)
         .seed = seeds,
         .jobs = command->jobs,
         .tap = command->tap,
+        .once = command->once,
         .edit = command->run.edit};
     return sim_play_batch(&batch);
 }
@@ -197,6 +203,8 @@ int main(int argc, char **argv)
             return usage(argv[i]);
         i++;
     }
+    if (command.rare_probes)
+        return sim_play_rare_probes();
     if (command.overload)
         return sim_overload(command.first, command.tap);
     if (command.crowd)
@@ -217,6 +225,7 @@ int main(int argc, char **argv)
         .first = command.first,
         .jobs = command.jobs,
         .tap = command.tap,
+        .once = command.once,
         .probes = !command.one && !command.tap && command.count >= CHECKED_SEEDS_MIN,
         .edit = command.run.edit};
     return sim_play_batch(&batch);

@@ -13,6 +13,7 @@ sim_sources = files(
     'oracle.c',
     'overload.c',
     'phases.c',
+    'probes.c',
     'progress.c',
     'queue.c',
     'report.c',
@@ -42,11 +43,14 @@ sim_plan_dep = declare_dependency(
     dependencies: gr_base_dep,
 )
 
-random_seeds = '200'
+# `make proof` runs more seeds, and runs each twice under the sanitizers too.
+random_seeds = '100'
+seed_args = ['--tap']
 if get_option('optimization') == '0'
     random_seeds = '10'
 elif get_option('b_sanitize') != 'none'
-    random_seeds = '60'
+    random_seeds = '20'
+    seed_args += '--once'
 endif
 
 if sim_sources.length() > 0
@@ -60,7 +64,7 @@ if sim_sources.length() > 0
     test(
         'sim random',
         sim_exe,
-        args: ['--tap', '--first', '1', '--seeds', random_seeds],
+        args: [seed_args, '--first', '1', '--seeds', random_seeds],
         suite: 'sim',
         protocol: 'tap',
         timeout: 300,
@@ -68,7 +72,7 @@ if sim_sources.length() > 0
     test(
         'sim seeds',
         sim_exe,
-        args: ['--tap', '--file', files('seeds.txt')],
+        args: [seed_args, '--file', files('seeds.txt')],
         suite: 'sim',
         protocol: 'tap',
         timeout: 300,
@@ -89,6 +93,7 @@ if sim_sources.length() > 0
     if get_option('b_sanitize') == 'none'
         # The seeds that noticed them last come first; `make proof` looks from the first one on.
         test('sim canaries', sim_exe, args: ['--canaries', '--file', files('canaries.txt'), '--tap'], suite: 'sim', protocol: 'tap', timeout: 600)
+        test('sim rare probes', sim_exe, args: '--rare-probes', suite: 'sim', protocol: 'tap', timeout: 600)
         test('sim minimise', files('minimise_test'), args: sim_exe, suite: 'sim', protocol: 'tap', timeout: 300)
     endif
 endif

@@ -85,7 +85,7 @@ static void play_seed(void *host, uint64_t index, void *ret_result)
     struct sim_options options = {.seed = seed_of(batch->asked, index), .edit = batch->asked->edit};
     sim_play(&options, &played->report);
     played->runs = 1;
-    if (played->report.failed)
+    if (played->report.failed || batch->asked->once)
         return;
     sim_play(&options, &second);
     played->runs = 2;
@@ -155,8 +155,10 @@ int sim_play_batch(const struct sim_batch *asked)
     int64_t before = cpu_us();
     sim_pool_run(&pool);
     struct sim_total *total = &batch.total;
-    if (asked->probes)
+    if (asked->probes) {
+        sim_reach_rare_probes(total);
         sim_total_check(total);
+    }
     if (asked->tap) {
         printf("1..%llu\n", (unsigned long long)asked->count);
     } else {

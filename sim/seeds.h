@@ -15,6 +15,7 @@ struct sim_batch {
     uint64_t first;
     int jobs;
     bool tap;
+    bool once;   // no second run, and so no check that runs are deterministic
     bool probes; // a probe, class or check that was never reached is a failure
     struct sim_edit edit;
 };
@@ -48,5 +49,12 @@ void sim_total_check(struct sim_total *total);
 void sim_total_print(const struct sim_total *total, int64_t cpu_us);
 // The options that replay this run, behind the program's name.
 void sim_print_replay(FILE *out, const struct sim_options *options);
+
+// ---- probes.c ----------------------------------------------------------------------------------
+
+// Plays the seed of each rare probe that `total` has not reached, and counts the probe there.
+void sim_reach_rare_probes(struct sim_total *total);
+// Checks that every rare probe can be reached, and prints TAP. Returns an exit code.
+int sim_play_rare_probes(void);
 
 #endif

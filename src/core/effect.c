@@ -1,6 +1,7 @@
-// What every chapter may ask of the node: ids, time, and a way out.
+// Node services for every core module: ids, timestamps, and the output of effects and messages.
 //
-//   effect-1  Hybrid time never goes back, and does not follow a peer that is more than 60 s ahead.
+//   effect-1  The node's hybrid logical clock never goes backward. It does not adopt a peer's
+//       timestamp that is more than 60 s ahead of the node's own time.
 //
 // Owns: nothing.
 #include "core/inside.h"
@@ -21,7 +22,7 @@ struct gr_request_id gr_node_request_id(struct gr_node *node, struct gr_request_
 void gr_node_emit(struct gr_node *node, const struct gr_effect *effect)
 {
     gr_assert(node->sink != NULL); // a step is under way
-    gr_assert(effect->partition < node->ring->partitions);
+    gr_assert(effect->partition < node->ring->partitions || effect->type == GR_EFFECT_LOG);
     bool is_asked = effect->type == GR_EFFECT_READ || effect->type == GR_EFFECT_SCAN;
     gr_assert(!is_asked || effect->ticket != 0); // 0: nothing is under way
     const struct gr_store_write *write = effect->write;
@@ -133,7 +134,8 @@ void gr_node_call_for(struct gr_node *node, enum gr_timer_kind chapter)
 
 void gr_node_log(struct gr_node *node, const char *text)
 {
-    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_LOG, .text = text});
+    gr_node_emit(
+        node, &(struct gr_effect){.type = GR_EFFECT_LOG, .text = text, .partition = UINT32_MAX});
 }
 
 gr_hybrid gr_node_hybrid(struct gr_node *node, gr_hybrid floor)

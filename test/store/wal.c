@@ -1,8 +1,8 @@
-// Logs that end early: a store of which the middle is missing is damaged, one that lost its end is
-// not.
+// Tests truncated write-ahead logs: a store with a gap in its writes is corrupt, but a store that
+// lost only its last writes is not.
 //
-// The store is one whose memtables are not yet in tables, so that each has a log; it is copied
-// while it is open, which is what a crash leaves.
+// The test store has unflushed memtables, so each memtable has a log. It is copied while open,
+// which produces the same files as a crash.
 #include <rocksdb/c.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -135,7 +135,7 @@ static void test_holes(void **state)
     // The end is missing: a crash like any other.
     assert_int_equal(open_with_cut(log_count - 1, why, sizeof(why)), GR_OK);
     assert_int_equal(open_with_cut(log_count - 2, why, sizeof(why)), GR_ERR_CORRUPT);
-    assert_non_null(strstr(why, "ends early"));
+    assert_non_null(strstr(why, "is truncated"));
     // What is there can be got at all the same.
     struct gr_store *store = NULL;
     struct gr_store_options options = {.read_only = true, .damaged = true};

@@ -1,16 +1,21 @@
-// Scripts: kept by name, and each run as a coroutine that the loop can leave at any point.
+// The script cache, and the execution of each script as a coroutine that can yield to the event
+// loop at any point.
 //
-// Redis runs a script while everybody else waits. Here it waits for quorums, so it has a stack of its own, and a Lua
-// of its own: it can stop wherever it is, also inside pcall or a sort, and nothing that it does is there for the next.
+// Redis blocks all other clients while a script runs. Here a script waits for quorums, so it has
+// its own stack and its own Lua state. It can be suspended anywhere, including inside pcall or a
+// sort, and it leaves no state behind for the next script.
 //
-//   script-1  A script works for SLICE_NS, then rests. Its first slice is longer, so that a short one never rests. For
-//       what could not be interrupted it rests REST times as long: so that is not in the p99 of others.
-//   script-2  Over a bound it is not resumed: no pcall catches that.
-//   script-3  Only source text is taken. Lua does not check bytecode.
+//   script-1  A script runs for SLICE_NS and then pauses. Its first slice is longer, so a short
+//       script never pauses. After work that could not be interrupted, it pauses REST times as long
+//       as the overrun, which keeps that work out of other clients' p99 latency.
+//   script-2  A script that exceeds a limit is not resumed, so pcall cannot catch the error.
+//   script-3  Only source text is accepted, because Lua does not verify bytecode.
 //
-//   start -step-> works -calls, rests-> waits -step-> works ... -> done, failed;   end: at any time
+//   start -step-> running -call, pause-> waiting -step-> running ... -> done, failed
+//   end: allowed in any state
 //
-// Owns: known scripts as bytecode; of one that runs its stack and Lua. Bounds: below.
+// Owns: the cached scripts as bytecode; the stack and Lua state of each running script. Limits: the
+// constants below.
 #include <openssl/sha.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -113,13 +118,14 @@ static bool load(void *host, struct gr_bytes source, char *ret_name, char *why)
     struct gr_scripts *scripts = host;
     if (source.size > SOURCE_BYTES_MAX ||
         (source.size > 0 && source.data[0] == LUA_SIGNATURE[0])) { // script-3
-        snprintf(why, GR_SCRIPT_WHY_BYTES, "ERR a script is source text of at most %d KiB",
+        snprintf(why, GR_SCRIPT_WHY_BYTES,
+            "ERR a script must be Lua source code (not bytecode) of at most %d KiB",
             SOURCE_BYTES_MAX >> 10);
         return false;
     }
     if (source.size > 1 && memcmp(source.data, "#!", 2) == 0) {
         snprintf(why, GR_SCRIPT_WHY_BYTES,
-            "ERR a first line with #! is not offered; EVAL_RO runs a script that may not write");
+            "ERR a shebang line (#!) is not supported; use EVAL_RO to run a read-only script");
         return false;
     }
     gr_script_sha1(source, ret_name);
@@ -180,11 +186,11 @@ static void check_bounds(struct gr_script *script, uint64_t now)
     if (!script->starved && !late && script->steps <= STEPS_MAX)
         return;
     snprintf(text, sizeof text,
-        "ERR the script was ended: it may take at most %d %s; what it has written stays",
+        "ERR script aborted: it exceeded the limit of %d %s; its writes are not rolled back",
         script->starved ? GR_SCRIPT_BYTES_MAX >> 20
         : late          ? SECONDS_MAX
                         : STEPS_MAX,
-        script->starved ? "MiB of memory, and less beside many others"
+        script->starved ? "MiB of memory (less when many scripts run at once)"
         : late          ? "seconds"
                         : "steps");
     script->news = (struct gr_script_news){.what = GR_SCRIPT_FAILED, .text = gr_bytes_text(text)};

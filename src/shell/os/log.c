@@ -1,6 +1,7 @@
 // The log: one line per event on stderr; see log.h.
 //
-// A line is made in full and written with one call, so that lines of several threads never mix.
+// Each line is formatted completely and written with one system call, so lines from different
+// threads never interleave.
 #include "shell/os/log.h"
 
 #include <pthread.h>
@@ -104,11 +105,11 @@ static bool bound_line(char *text, size_t size)
     pthread_mutex_unlock(&lock);
     size_t used = strlen(text);
     if (may && left_out > 0)
-        snprintf(text + used, size - used, " (%llu more like this were left out)",
+        snprintf(text + used, size - used, " (%llu similar messages suppressed)",
             (unsigned long long)left_out);
     else if (may && last)
-        snprintf(text + used, size - used, " (more like this: one every %d minutes)",
-            GR_LOG_PAUSE_MS / 60000);
+        snprintf(text + used, size - used,
+            " (similar messages are now limited to one every %d minutes)", GR_LOG_PAUSE_MS / 60000);
     return may;
 }
 

@@ -1,15 +1,18 @@
-// The audit: who logged in, who failed to, and who changed what; see guard.h.
+// The audit log of logins, failed logins and changes; see guard.h.
 //
-// An event is a line of FIELDS fields with tabs between, in a file of the data directory.
+// An event is one line of FIELDS tab-separated fields in a file in the data directory.
 //
-//   audit-1  Changes, logins and refusals have a file each, so that strangers push only each other out. A file that
-//       has FILE_BYTES takes the place of the one before.
-//   audit-2  Of one address, within a minute, a user's first login and the first REFUSALS refusals are events. The
-//       others are counted, and that is an event when the minute ends.
-//   audit-3  What is not printable ASCII stands as \xNN: nobody can forge a line.
-//   audit-4  A disk that takes no event stops nothing; the log has it then.
+//   audit-1  Changes, logins and refusals each have their own file, so events from unauthenticated
+//       connections displace only each other. A file that reaches FILE_BYTES is rotated and
+//       replaces its predecessor.
+//   audit-2  Per address and minute, each user's first login and the first REFUSALS refusals are
+//       recorded. Further ones are counted, and the count is recorded as an event when the minute
+//       ends.
+//   audit-3  Bytes other than printable ASCII are escaped as \xNN, so a line cannot be forged.
+//   audit-4  A failure to write an event blocks nothing; the event goes to the server log instead.
 //
-// Bounds: six files; REPEATS_MAX addresses and users that are counted, and all others as one.
+// Limits: six files; REPEATS_MAX addresses and users are counted separately, and all others
+// together.
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -77,8 +80,8 @@ static off_t append(const char *path, const struct gr_bytes field[FIELDS], bool 
     if (written >= 0 && written < (ssize_t)line.size && ftruncate(file, size) == 0)
         errno = ENOSPC;
     if (written != (ssize_t)line.size || (sync && fdatasync(file) != 0)) // audit-4
-        gr_log(GR_LOG_ERROR, "cannot write %s: %s; it lacks: %.*s", path, strerror(errno),
-            (int)line.size - 1, (const char *)line.data);
+        gr_log(GR_LOG_ERROR, "cannot write audit log %s: %s; unrecorded event: %.*s", path,
+            strerror(errno), (int)line.size - 1, (const char *)line.data);
     if (file >= 0)
         close(file);
     gr_writer_deinit(&line);
@@ -114,7 +117,7 @@ bool gr_audit_open(const struct gr_server *server, char *why)
     int file = open_end(path);
     if (file < 0)
         snprintf(
-            why, GR_WHY_BYTES, "audit_log = %.300s cannot be written: %s.", path, strerror(errno));
+            why, GR_WHY_BYTES, "audit_log = %.300s is not writable: %s.", path, strerror(errno));
     else
         close(file);
     return file >= 0;
@@ -192,9 +195,9 @@ void gr_audit_login(struct gr_server *server, struct gr_bytes user, const char *
 {
     const struct gr_user *known = gr_users_find(&server->clients.shared.users, user);
     const char *why = good            ? ""
-                      : known == NULL ? "there is no such user"
-                      : !known->on    ? "the user is off"
-                      : known->nopass ? "the user needs a password beyond loopback"
+                      : known == NULL ? "unknown user"
+                      : !known->on    ? "the user is disabled"
+                      : known->nopass ? "the user needs a password for non-loopback connections"
                                       : "wrong password";
     record_some(server, good ? LOGINS : REFUSED,
         &(struct gr_audit_event){
