@@ -18,6 +18,12 @@ from machines import credentials
 GIVE_UP_S = 180  # only a failing run waits this long
 # These commands do not connect to a node.
 OFFLINE = r"gramme (tls init|verify|config show|help|--version)"
+# On a busy machine, a password hash can take longer than the default timeout of the commands that contact a node.
+WRAPPER = f"""#!/bin/bash
+offline='^({OFFLINE}|gramme server)'
+if ! [[ "gramme $*" =~ $offline ]]; then set -- "$@" --timeout 60s; fi
+exec -a gramme '{os.path.abspath(GRAMME)}' "$@"
+"""
 networks = itertools.count(os.getpid())
 
 
@@ -29,7 +35,8 @@ class Hosts:
         self.servers: dict[int, subprocess.Popen[bytes]] = {}
         self.starting: set[int] = set()
         self.output = ""  # of all commands and servers, without the logs
-        os.symlink(os.path.abspath(GRAMME), f"{self.dir}/gramme")
+        with open(os.open(f"{self.dir}/gramme", os.O_WRONLY | os.O_CREAT, 0o700), "w") as file:
+            file.write(WRAPPER)
         self.variables: dict[str, str] = {
             **environment(), **LONG_TIMEOUTS, "GRAMME_QUEUE_WAIT_MAX": "60s",
             "XDG_CONFIG_HOME": f"{self.dir}/config", "PATH": f"{self.dir}:{os.environ['PATH']}"}
