@@ -12,8 +12,8 @@ test_hooks_dep = declare_dependency(
     dependencies: gr_base_dep,
 )
 
-# With sanitizers, optimizing a test program takes longer than running it.
-test_options = get_option('b_sanitize') == 'none' ? [] : ['optimization=0']
+# Optimizing a test program fully takes longer than running it.
+test_options = get_option('optimization') == '3' ? ['optimization=1'] : ['optimization=0']
 
 # cmocka prints one TAP line per case, which tools/test-all counts.
 test_env = environment()

@@ -55,13 +55,22 @@ static void parse_all(struct gr_bytes input, size_t step, struct gr_writer *to)
     gr_resp_parser_deinit(&parser);
 }
 
+// Larger inputs are fed in larger pieces. Each piece copies the pending input, which is slow with
+// sanitizers; that build of the test is the unoptimized one.
+#ifdef __OPTIMIZE__
+enum { BYTEWISE_SIZE_MAX = 8 << 20 };
+#else
+enum { BYTEWISE_SIZE_MAX = 32 << 10 };
+#endif
+
 static void check_bytes(struct gr_bytes input, const char *expected)
 {
     struct gr_writer seen;
     gr_writer_init(&seen, 1 << 20);
     size_t steps[] = {SIZE_MAX / 2, 1, 2, 3, 7, 64};
     for (size_t i = 0; i < GR_COUNT(steps); i++) {
-        parse_all(input, steps[i] + (input.size > 8 << 20 ? 1000 : 0), &seen); // or it takes long
+        parse_all(input, steps[i] + (input.size > BYTEWISE_SIZE_MAX ? 1000 : 0),
+            &seen); // or it takes long
         assert_string_equal((const char *)seen.data, expected);
     }
     gr_writer_deinit(&seen);
