@@ -18,6 +18,8 @@ if gr_base_sources.length() > 0
         gr_base_sources,
         include_directories: inc,
         dependencies: gr_base_deps,
+        # Unoptimized, xxHash keeps unused functions that call malloc, which tools/check rejects.
+        override_options: get_option('optimization') == '0' ? ['optimization=1'] : [],
     )
     gr_base_dep = declare_dependency(
         include_directories: inc,

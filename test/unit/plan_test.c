@@ -261,8 +261,8 @@ static uint16_t draw_table(struct world *world, struct gr_member *ret)
             .host = "elsewhere",
             .out = chance(world, 500)};
         memcpy(ret[at].name, person->name, sizeof ret[at].name);
-        snprintf(ret[at].peer, sizeof ret[at].peer, "%s:1", person->name);
-        snprintf(ret[at].resp, sizeof ret[at].resp, "%s:2", person->name);
+        snprintf(ret[at].peer, sizeof ret[at].peer, "%.60s:1", person->name);
+        snprintf(ret[at].resp, sizeof ret[at].resp, "%.60s:2", person->name);
     }
     return count;
 }
