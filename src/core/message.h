@@ -57,7 +57,8 @@ enum gr_message_type {
 // The newest version of frames. What is said, or kept on disk, in a way that older programs cannot
 // read begins only when gr_node_config.spoken is the version that brought it.
 enum {
-    GR_SPOKEN_NEWEST = 5,
+    GR_SPOKEN_NEWEST = 6,
+    GR_SPOKEN_COMMANDS = 6, // commands run at the key's coordinator (request/command.c)
     GR_SPOKEN_PAGES = 5,   // a page of an exchange may have values
     GR_SPOKEN_PARTING = 5, // a store says of what it holds whether it was owned
     GR_SPOKEN_ENDS = 5,    // a value that was touched keeps its dot (struct gr_sibling, `renewed`)

@@ -27,6 +27,7 @@ gr_redis_sources = files(
     'redis_permit.c',
     'redis_refuse.c',
     'redis_script.c',
+    'redis_script_cache.c',
     'redis_table.c',
     'redis_wait.c',
     'redis_words.c',

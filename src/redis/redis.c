@@ -210,6 +210,9 @@ static bool may_start(struct gr_redis *session, struct gr_redis_command *cmd)
         return false;
     if (cmd->takes && session->taking >= TAKING_MAX)
         return false;
+    if (!cmd->failed && (cmd->spec->flags & GR_REDIS_SCRIPT) &&
+        !gr_redis_script_is_ready(session, cmd))
+        return false;
     return !in_conflict(session, cmd) && (!cmd->in_turn || gr_redis_turn_take(session, cmd));
 }
 

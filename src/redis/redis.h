@@ -22,6 +22,7 @@
 #include "core/node.h"
 #include "core/placement/stage.h"
 #include "redis/admin/user.h"
+#include "redis/redis_scripts.h"
 #include "wire/resp.h"
 #include "wire/token.h"
 
@@ -162,32 +163,6 @@ struct gr_redis_guard {
     // Writes the reply. `number`: of events; of milliseconds that a token lasts.
     bool (*ask)(
         void *host, enum gr_guard_ask what, int64_t number, const struct gr_resp *resp, char *why);
-};
-
-enum { GR_SCRIPT_NAME_BYTES = 40, GR_SCRIPT_WHY_BYTES = 400 };
-
-// A script that runs has come so far. Borrowed until its next step.
-struct gr_script;
-struct gr_script_news {
-    enum { GR_SCRIPT_CALLS, GR_SCRIPT_RESTS, GR_SCRIPT_DONE, GR_SCRIPT_FAILED } what;
-    const struct gr_bytes *word; // CALLS: a command, whose reply the next step brings
-    uint32_t count;
-    struct gr_span rest;  // RESTS: so long, that others may work
-    struct gr_bytes text; // DONE: its reply, in RESP. FAILED: an error, with its first word
-};
-
-// Who keeps and runs scripts (shell/lua/script.h). A name is the SHA-1 of the source, in lower case.
-struct gr_redis_scripts {
-    void *host;
-    // False: `why` (GR_SCRIPT_WHY_BYTES) has an error.
-    bool (*load)(void *host, struct gr_bytes source, char *ret_name, char *why);
-    bool (*has)(void *host, const char *name);
-    void (*flush)(void *host);
-    // One that it has. The first `keys` of the words are keys; all are copied. NULL: there is no room.
-    struct gr_script *(*start)(void *host, const char *name, const struct gr_bytes *word,
-        uint32_t keys, uint32_t count, bool resp3);
-    struct gr_script_news (*step)(struct gr_script *script, struct gr_bytes reply); // in RESP2
-    void (*end)(struct gr_script *script); // wherever it stands
 };
 
 // What a session asks of its host. Every function gets `host`. None may free the session; submit

@@ -224,6 +224,7 @@ struct gr_redis {
     struct gr_redis_login login;
     struct gr_redis_batch batch;
     struct gr_redis_run run;
+    struct gr_redis_script_wait script_wait;
     struct gr_map notes; // what a condition has read, by the hash of its key
     struct gr_arena notes_arena;
 };

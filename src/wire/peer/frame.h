@@ -35,7 +35,7 @@
 
 enum {
     GR_FRAME_VERSION = GR_SPOKEN_NEWEST,
-    GR_FRAME_VERSION_MIN = 4,       // the oldest
+    GR_FRAME_VERSION_MIN = 5,       // the oldest
     GR_FRAME_HEAD_BYTES = 8,        // length and checksum, before the body
     GR_FRAME_BYTES_MAX = 128 << 20, // of one frame with its head
     GR_FRAME_ITEMS_MAX = 1 << 20,   // actors, dots, siblings, entries and partitions of one frame
