@@ -247,8 +247,7 @@ static enum gr_err open_run(struct gr_server *server, char *ret_why, size_t why_
         gr_storage_close(storage);
         return err;
     }
-    if (gr_switch_is_over(server))
-        gr_storage_keep(storage);
+    gr_storage_keep(storage);
     server->storage = storage;
     server->node = node;
     uv_update_time(&server->loop); // The start may have taken long.

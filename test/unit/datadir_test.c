@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "shell/config/datadir.h"
+#include "shell/os/file.h"
 #include "test/hooks.h"
 #include "wire/disk/disk.h"
 
@@ -151,7 +152,7 @@ static void test_inspected(void **state)
     assert_true(held.store_id == id);
     gr_datadir_close(&held);
     static const char *const strange[][2] = {{"format = 1\n", "has the old format 1"},
-        {"format = 4\n", "has format 4"}, {"format = 2\n", "Corruption detected"}};
+        {"format = 5\n", "has format 5"}, {"format = 2\n", "Corruption detected"}};
     for (size_t i = 0; i < GR_COUNT(strange); i++) {
         write_text("IDENTITY", strange[i][0]);
         assert_int_equal(
@@ -166,10 +167,10 @@ static void test_raised(void **state)
     (void)state;
     struct gr_datadir datadir;
     assert_int_equal(open_as(&cluster, "n1", "rocksdb", &datadir), GR_OK);
-    assert_int_equal(datadir.format, GR_DATADIR_FORMAT_MIN);
+    assert_int_equal(datadir.format, GR_DATADIR_FORMAT_PREVIOUS);
     uint64_t id = datadir.store_id;
     for (int i = 0; i < 2; i++) { // the second time it changes nothing
-        assert_int_equal(gr_datadir_raise(&datadir, why, sizeof(why)), GR_OK);
+        assert_int_equal(gr_datadir_raise(&datadir, GR_DATADIR_FORMAT, why, sizeof(why)), GR_OK);
         assert_int_equal(datadir.format, GR_DATADIR_FORMAT);
     }
     gr_datadir_close(&datadir);
@@ -184,7 +185,31 @@ static void test_raised(void **state)
     char path[128];
     snprintf(path, sizeof(path), "%s/IDENTITY", dir);
     assert_int_equal(unlink(path), 0);
-    assert_int_equal(gr_datadir_raise(&datadir, why, sizeof(why)), GR_ERR_NOT_FOUND);
+    assert_int_equal(
+        gr_datadir_raise(&datadir, GR_DATADIR_FORMAT, why, sizeof(why)), GR_ERR_NOT_FOUND);
+    gr_datadir_close(&datadir);
+}
+
+// Opening a directory of release 0.1.0 leaves its format alone. Raising it keeps the store ID.
+static void test_oldest_raised(void **state)
+{
+    (void)state;
+    struct gr_datadir datadir;
+    char id[2 * GR_CLUSTER_ID_BYTES + 1], text[256];
+    gr_text_format_hex(cluster.id, sizeof(cluster.id), id);
+    snprintf(text, sizeof(text),
+        "# 0.1.0\nformat = 2\ncluster = %s\nname = n1\nstore = 0000000000000007\n"
+        "engine = rocksdb\npartitions = 16\n",
+        id);
+    assert_int_equal(mkdir(dir, 0700), 0);
+    write_text("IDENTITY", text);
+    assert_int_equal(open_as(&cluster, "n1", "rocksdb", &datadir), GR_OK);
+    assert_int_equal(datadir.format, 2);
+    assert_int_equal(gr_datadir_raise(&datadir, 3, why, sizeof(why)), GR_OK);
+    gr_datadir_close(&datadir);
+    assert_int_equal(open_as(&cluster, "n1", "rocksdb", &datadir), GR_OK);
+    assert_int_equal(datadir.format, 3);
+    assert_int_equal(datadir.store_id, 7);
     gr_datadir_close(&datadir);
 }
 
@@ -196,9 +221,9 @@ static void test_what_is_not_ours(void **state)
     write_text("other", "precious");
     assert_int_equal(open_as(&cluster, "n1", "rocksdb", &datadir), GR_ERR_INVALID);
     expect_why("contains other but no IDENTITY");
-    write_text("IDENTITY", "format = 4\nshape = round\n");
+    write_text("IDENTITY", "format = 5\nshape = round\n");
     assert_int_equal(open_as(&cluster, "n1", "rocksdb", &datadir), GR_ERR_FORMAT);
-    expect_why("has format 4");
+    expect_why("has format 5");
     write_text("IDENTITY", "format = 1\nshape = round\n");
     assert_int_equal(open_as(&cluster, "n1", "rocksdb", &datadir), GR_ERR_FORMAT);
     expect_why("has the old format 1");
@@ -277,6 +302,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_one_process, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_inspected, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_raised, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_oldest_raised, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_what_is_not_ours, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_paths, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_memory_is_new_each_time, set_up, tear_down),

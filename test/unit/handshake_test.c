@@ -527,10 +527,11 @@ static void test_other_versions(void **state)
     static const struct {
         const char *hello, *reason;
     } table[] = {
-        {"Gr\x01\x02\x00\x04\x03",
-            "a node must be upgraded: it uses handshake version 4; b supports 5 to 6"},
-        {"Gr\x01\x02\x00\x08\x07", "b must be upgraded: it supports handshake versions 5 to 6, "
-                                   "the other node 7 to 8"},
+        {"Gr\x01\x02\x00\x05\x05",
+            "a node must be upgraded, and a rolling upgrade from 0.1.0 goes through 0.2.0: it uses "
+            "handshake version 5; b supports 6 to 7"},
+        {"Gr\x01\x02\x00\x09\x08", "b must be upgraded: it supports handshake versions 6 to 7, "
+                                   "the other node 8 to 9"},
     };
     for (size_t i = 0; i < GR_COUNT(table); i++) {
         struct gr_handshake_identity b = identity(1);

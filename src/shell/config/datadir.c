@@ -5,7 +5,7 @@
 //   datadir-2  Nothing in the directory but LOCK is read or written before the lock is held.
 //   datadir-3  No two runs of one store have the same name: the number grows with each start of
 //       this store, and where a copy or a roll-back repeats a number, 32 random bits differ.
-//   datadir-4  The format never falls, and nothing of the newest one is written before IDENTITY
+//   datadir-4  The format never falls, and nothing of a newer one is written before IDENTITY
 //       says so.
 #include "shell/config/datadir.h"
 
@@ -136,7 +136,7 @@ static enum gr_err check_format(const char *dir, uint64_t format, char *ret_why,
     else
         snprintf(ret_why, why_size,
             "The data directory %.300s has the old format %" PRIu64 ", but this release supports "
-            "only formats %d and %d. Use the release that wrote it, or an empty directory.",
+            "only formats %d to %d. Use the release that wrote it, or an empty directory.",
             dir, format, GR_DATADIR_FORMAT_MIN, GR_DATADIR_FORMAT);
     return GR_ERR_FORMAT;
 }
@@ -282,7 +282,7 @@ static struct identity identity_of(
 enum gr_err gr_datadir_open(const char *path, const struct gr_cluster *cluster, const char *name,
     const char *engine, struct gr_datadir *ret, char *ret_why, size_t why_size)
 {
-    struct identity wanted = identity_of(GR_DATADIR_FORMAT_MIN, cluster, name, engine);
+    struct identity wanted = identity_of(GR_DATADIR_FORMAT_PREVIOUS, cluster, name, engine);
     struct gr_datadir datadir = {.lock = -1};
     enum gr_err err = gr_file_make_dir(path, 0700, ret_why, why_size);
     if (err == GR_OK)
@@ -311,15 +311,17 @@ enum gr_err gr_datadir_new_store(struct gr_datadir *datadir, const struct gr_clu
 
 // One byte of the file where it stands: there is no moment at which it is half written, and a full
 // disk has room for it.
-enum gr_err gr_datadir_raise(struct gr_datadir *datadir, char *ret_why, size_t why_size)
+enum gr_err gr_datadir_raise(
+    struct gr_datadir *datadir, uint64_t format, char *ret_why, size_t why_size)
 {
+    gr_assert(format >= datadir->format && is_known(format)); // datadir-4
     static const char line[] = "\nformat = ";
     char path[GR_DATADIR_PATH_BYTES], *text = NULL;
     gr_datadir_file(datadir->path, "IDENTITY", path);
     enum gr_err err = gr_file_read(path, IDENTITY_BYTES_MAX, &text, ret_why, why_size);
     if (err != GR_OK)
         return err;
-    const char *found = strstr(text, line), digit = '0' + GR_DATADIR_FORMAT;
+    const char *found = strstr(text, line), digit = (char)('0' + format);
     off_t at = found == NULL ? -1 : found + strlen(line) - text;
     gr_hook_memory(text, 0);
     if (at < 0) {
@@ -335,7 +337,7 @@ enum gr_err gr_datadir_raise(struct gr_datadir *datadir, char *ret_why, size_t w
     if (file >= 0)
         close(file);
     if (err == GR_OK)
-        datadir->format = GR_DATADIR_FORMAT;
+        datadir->format = format;
     return err;
 }
 

@@ -17,8 +17,10 @@
 #include "store/store.h"
 
 enum {
-    GR_DATADIR_FORMAT = 3,     // the newest: begins when the cluster switches over (switch.c)
-    GR_DATADIR_FORMAT_MIN = 2, // the oldest that this program reads, and what a new directory has
+    GR_DATADIR_FORMAT = 4, // the newest: begins when the cluster switches over (switch.c)
+    GR_DATADIR_FORMAT_PREVIOUS =
+        3,                     // until then: a new directory has it, and release 0.2.0 reads it
+    GR_DATADIR_FORMAT_MIN = 2, // the oldest that opens; it is raised before the first write
     GR_DATADIR_PATH_BYTES = 1200,
 };
 
@@ -50,10 +52,10 @@ GR_MUST_USE enum gr_err gr_datadir_open(const char *path, const struct gr_cluste
 GR_MUST_USE enum gr_err gr_datadir_new_store(struct gr_datadir *datadir,
     const struct gr_cluster *cluster, const char *name, const char *engine, char *ret_why,
     size_t why_size);
-// Durable when this returns: the directory has the newest format, and older programs refuse it.
+// Durable when this returns: the directory has `format`, which must not be below its current one.
 // Needs no space on the disk. GR_ERR_INVALID (IDENTITY was changed by hand), or as of gr_file_read.
 GR_MUST_USE enum gr_err gr_datadir_raise(
-    struct gr_datadir *datadir, char *ret_why, size_t why_size);
+    struct gr_datadir *datadir, uint64_t format, char *ret_why, size_t why_size);
 // What a directory says that it is.
 struct gr_datadir_about {
     char cluster[2 * GR_CLUSTER_ID_BYTES + 1];

@@ -2,11 +2,9 @@
 // (core/replica/horizon.c). The code calls retiring actors "calling in".
 //
 //   called-1  An actor consists of its store ID, a number and 32 random bits. The number is the
-//       time in seconds, or higher (horizon-7). While a member may still use the peer protocol of
-//       the previous release, the number is the incarnation number and no actors are retired.
+//       time in seconds, or higher (horizon-7).
 //   called-2  HELLO carries the node's retirement number. It also distinguishes "no actor is
-//       retired" from "unknown". Nodes of the previous release count as knowing that no actor is
-//       retired.
+//       retired" from "unknown".
 //   called-3  A retirement number is saved in the FACTS file before the node receives it and
 //       reports it.
 //   called-4  Writes get their dots from a partition's owners, and from nodes that reached no
@@ -24,9 +22,7 @@
 #include <sys/random.h>
 
 #include "shell/inside.h"
-#include "shell/membership/switch.h"
 #include "shell/os/log.h"
-#include "wire/peer/frame.h"
 #include "wire/peer/layout.h"
 
 #define CALLED_MAX      ((uint64_t)4200000000) // in the year 2103: what comes behind has room
@@ -49,8 +45,6 @@ static struct gr_actor next_actor(const struct gr_server *server)
     gr_assert(getrandom(&bits, sizeof(bits), 0) == (ssize_t)sizeof(bits));
     uint64_t now = NUMBER_OF(gr_talks_time(server));
     uint64_t number = GR_MIN(gr_actor_next(over, now, called->knows), UINT32_MAX);
-    if (over == 0 && called->knows && gr_switch_spoken(server) < GR_FRAME_VERSION)
-        number = server->this_run >> 32;
     gr_assert(number > called->number);
     return (struct gr_actor){server->datadir.store_id, number << 32 | bits};
 }
@@ -126,11 +120,9 @@ static void look_at_run(struct gr_server *server, const struct gr_handshake_peer
     server->outrun = GR_MAX(server->outrun, other->seen);
     struct gr_fact fact =
         gr_fact_make(GR_FACT_TWICE, server->datadir.store_id, 1, gr_bytes(NULL, 0));
-    // Those before go by what they saw written. It is on the disk before anybody can take the next run
-    // of this store for the one that follows.
+    // It is on the disk before anybody can take the next run of this store for the one that follows.
     char why[GR_WHY_BYTES];
-    if (other->frame_version >= GR_FRAME_VERSION && gr_talks_say(server, &fact) &&
-        gr_roster_save_now(server, why, sizeof(why)) != GR_OK)
+    if (gr_talks_say(server, &fact) && gr_roster_save_now(server, why, sizeof(why)) != GR_OK)
         gr_log(GR_LOG_ERROR, "%s", why);
 }
 
@@ -161,8 +153,7 @@ uint64_t gr_called_known(const struct gr_server *server)
 void gr_called_look(struct gr_server *server)
 {
     const struct gr_called *called = &server->called;
-    if (server->node == NULL || !called->knows || !server->serving ||
-        gr_switch_spoken(server) < GR_FRAME_VERSION)
+    if (server->node == NULL || !called->knows || !server->serving)
         return;
     (void)take_number(server);
     uint64_t pause_ms =

@@ -25,6 +25,9 @@
 //   switch-4  A node that cannot record the switchover has no links until it can.
 //   switch-5  The cluster does not wait for a member that owns no partitions and is marked as down,
 //       unless a staged plan includes it.
+//   switch-6  This release always uses the formats of the previous switchover. It therefore raises
+//       a directory of release 0.1.0 before it writes to the store. Its HELLO excludes peer protocol
+//       version 4, which makes a 0.2.0 peer record that switchover before the first message.
 //
 // The switchover is irreversible. Before it, any node can be downgraded to the previous release.
 #include "shell/membership/switch.h"
@@ -35,7 +38,8 @@
 #include "shell/os/log.h"
 #include "wire/peer/frame.h"
 
-bool gr_switch_is_over(const struct gr_server *server)
+// This node has recorded the switchover.
+static bool is_over(const struct gr_server *server)
 {
     return server->datadir.format >= GR_DATADIR_FORMAT;
 }
@@ -47,7 +51,7 @@ static bool can_speak(const struct gr_server *server)
 
 uint8_t gr_switch_spoken(const struct gr_server *server)
 {
-    return gr_switch_is_over(server) ? GR_FRAME_VERSION : GR_FRAME_VERSION_MIN;
+    return is_over(server) ? GR_FRAME_VERSION : GR_FRAME_VERSION_MIN;
 }
 
 bool gr_switch_awaits(const struct gr_server *server, uint16_t member)
@@ -55,8 +59,7 @@ bool gr_switch_awaits(const struct gr_server *server, uint16_t member)
     const struct gr_member *about = &server->roster.ring.member[member];
     if (!can_speak(server)) // its links do not show what the others could speak
         return member == 0;
-    if (gr_switch_is_over(server) || about->gone ||
-        gr_links_version(server, member) >= GR_FRAME_VERSION)
+    if (is_over(server) || about->gone || gr_links_version(server, member) >= GR_FRAME_VERSION)
         return false;
     return !about->out || gr_talks_status(server, member) != GR_STATUS_DOWN ||
            gr_plan_has(server, about->id);
@@ -66,7 +69,7 @@ void gr_switch_look(struct gr_server *server)
 {
     if (gr_switch_is_due(server))
         gr_switch_told(server);
-    if (gr_switch_is_over(server) || server->node == NULL)
+    if (is_over(server) || server->node == NULL)
         return;
     for (uint16_t m = 0; m < server->roster.ring.member_count; m++)
         if (gr_switch_awaits(server, m))
@@ -82,7 +85,7 @@ static struct gr_fact spoken_fact(void)
 void gr_switch_told(struct gr_server *server)
 {
     struct gr_fact fact = spoken_fact();
-    if (gr_switch_is_over(server))
+    if (is_over(server))
         return;
     (void)gr_talks_say(server, &fact);
     server->roster.news = true; // it may be known, and could not be written down
@@ -101,7 +104,7 @@ static void tell_links(struct gr_server *server)
 bool gr_switch_is_due(const struct gr_server *server)
 {
     const struct gr_known *known = gr_facts_find(&server->talks.members.facts, GR_FACT_SPOKEN, 0);
-    return known != NULL && known->version >= GR_FRAME_VERSION && !gr_switch_is_over(server) &&
+    return known != NULL && known->version >= GR_FRAME_VERSION && !is_over(server) &&
            can_speak(server) &&
            !server->salvaging; // which writes IDENTITY too, and keeps its format
 }
@@ -110,7 +113,7 @@ void gr_switch_take(struct gr_server *server)
 {
     char why[GR_WHY_BYTES];
     if (gr_switch_is_due(server)) {
-        if (gr_datadir_raise(&server->datadir, why, sizeof why) != GR_OK) {
+        if (gr_datadir_raise(&server->datadir, GR_DATADIR_FORMAT, why, sizeof why) != GR_OK) {
             gr_log(GR_LOG_ERROR,
                 "%s The cluster has upgraded its disk format; this node closes all peer "
                 "connections until it can record the upgrade",
@@ -123,19 +126,31 @@ void gr_switch_take(struct gr_server *server)
             "possible",
             GR_FRAME_VERSION);
         tell_links(server);
-        if (server->storage != NULL)
-            gr_storage_keep(server->storage);
     }
     struct gr_event event = {.type = GR_EVENT_SPOKEN, .spoken = gr_switch_spoken(server)};
     if (server->node != NULL && gr_node_config(server->node)->spoken < event.spoken)
         gr_turn_step(server, &event);
 }
 
+// switch-6.
+static enum gr_err raise_oldest(struct gr_datadir *datadir, char *ret_why, size_t why_size)
+{
+    enum gr_err err = gr_datadir_raise(datadir, GR_DATADIR_FORMAT_PREVIOUS, ret_why, why_size);
+    if (err == GR_OK)
+        gr_log(GR_LOG_WARN,
+            "the data directory was upgraded from format %d to %d: release 0.1.0 cannot open it, "
+            "and members that run 0.1.0 are refused",
+            GR_DATADIR_FORMAT_MIN, GR_DATADIR_FORMAT_PREVIOUS);
+    return err;
+}
+
 enum gr_err gr_switch_open(struct gr_server *server, char *ret_why, size_t why_size)
 {
     if (gr_switch_is_due(server)) // it was heard, and the process ended
-        return gr_datadir_raise(&server->datadir, ret_why, why_size);
-    if (!gr_switch_is_over(server) || can_speak(server))
+        return gr_datadir_raise(&server->datadir, GR_DATADIR_FORMAT, ret_why, why_size);
+    if (server->datadir.format < GR_DATADIR_FORMAT_PREVIOUS)
+        return raise_oldest(&server->datadir, ret_why, why_size);
+    if (!is_over(server) || can_speak(server))
         return GR_OK;
     snprintf(ret_why, why_size,
         "frame_version is %u, but this cluster requires peer protocol version %d and does "

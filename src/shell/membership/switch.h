@@ -7,8 +7,6 @@
 
 struct gr_server;
 
-// The cluster has switched over, as this node has written down.
-bool gr_switch_is_over(const struct gr_server *server);
 // The frames that every member reads, for good (gr_node_config.spoken).
 uint8_t gr_switch_spoken(const struct gr_server *server);
 // The cluster does not switch over before that member speaks the newest frames.
@@ -21,8 +19,9 @@ void gr_switch_told(struct gr_server *server);
 bool gr_switch_is_due(const struct gr_server *server);
 // Does so, and tells the node; gr_links_part follows. Not within a step.
 void gr_switch_take(struct gr_server *server);
-// The same when the process begins. On failure ret_why holds one sentence: GR_ERR_INVALID (its
-// settings do not fit any more), or as of gr_datadir_raise.
+// The same when the process begins; it also raises a directory of the oldest format. On failure
+// ret_why holds one sentence: GR_ERR_INVALID (its settings do not fit any more), or as of
+// gr_datadir_raise.
 GR_MUST_USE enum gr_err gr_switch_open(struct gr_server *server, char *ret_why, size_t why_size);
 
 #endif

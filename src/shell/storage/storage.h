@@ -46,8 +46,8 @@ struct gr_store *gr_storage_store(struct gr_storage *storage);
 void gr_storage_begin(struct gr_storage *storage, struct gr_actor self);
 // It writes as another one from now on.
 void gr_storage_sign(struct gr_storage *storage, struct gr_actor self);
-// From now on the engine may keep its own way what every write changes: older programs cannot read
-// that.
+// From now on the engine may keep its own way what every write changes. This needs data directory
+// format 3 or later.
 void gr_storage_keep(struct gr_storage *storage);
 // Feeds clock rows, counts and left-over rows to a node that was not stepped yet. On failure
 // ret_why holds one sentence: GR_ERR_CORRUPT, GR_ERR_FORMAT, GR_ERR_IO.

@@ -122,7 +122,7 @@ static void send_hello(struct gr_handshake *h, struct gr_writer *out)
     gr_write_u64(&body, self->run);
     gr_write_bytes(&body, gr_bytes(h->nonce, sizeof h->nonce));
     gr_write_block(&body, gr_bytes_text(self->name));
-    gr_write_u64(&body, self->called); // from version 6 on
+    gr_write_u64(&body, self->called);
     gr_assert(!body.bad);
     int role = own_role(h);
     h->hello_bytes[role] = (uint16_t)body.size;
@@ -202,7 +202,7 @@ static bool parse_hello(struct gr_reader *reader, uint8_t version, struct hello 
     ret->run = gr_read_u64(reader);
     ret->nonce = gr_read_bytes(reader, GR_HANDSHAKE_NONCE_BYTES).data;
     struct gr_bytes name = gr_read_block(reader, GR_NAME_BYTES_MAX);
-    ret->called = version >= 6 ? gr_read_u64(reader) : 1;
+    ret->called = gr_read_u64(reader);
     if (reader->bad || (!later && !gr_reader_done(reader)) || !is_name(name) ||
         !is_durability(ret->durability) || ret->frame_version_min > ret->frame_version_max)
         return false;
@@ -311,9 +311,11 @@ static bool check_handshake(
     struct gr_handshake *h, uint8_t version, uint8_t version_min, struct gr_writer *out)
 {
     if (version < GR_HANDSHAKE_VERSION_MIN) {
+        // Release 0.1.0 logs only the first 126 bytes of this reason, so the remedy comes first.
         refuse_with(h, GR_REFUSAL_VERSION, out,
-            "a node must be upgraded: it uses handshake version %u; %s supports %u to %u", version,
-            h->self.name, GR_HANDSHAKE_VERSION_MIN, GR_HANDSHAKE_VERSION);
+            "a node must be upgraded, and a rolling upgrade from 0.1.0 goes through 0.2.0: it uses "
+            "handshake version %u; %s supports %u to %u",
+            version, h->self.name, GR_HANDSHAKE_VERSION_MIN, GR_HANDSHAKE_VERSION);
         return false;
     }
     if (version_min > GR_HANDSHAKE_VERSION) {

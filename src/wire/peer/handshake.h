@@ -28,8 +28,8 @@
 #include "core/data/ring.h"
 
 enum {
-    GR_HANDSHAKE_VERSION = 6,        // the newest that this program speaks
-    GR_HANDSHAKE_VERSION_MIN = 5,    // the oldest
+    GR_HANDSHAKE_VERSION = 7,        // the newest that this program speaks
+    GR_HANDSHAKE_VERSION_MIN = 6,    // the oldest
     GR_HANDSHAKE_BYTES_MAX = 512,    // of one message: what a caller must be able to keep
     GR_HANDSHAKE_REASON_BYTES = 240, // with its end
     GR_HANDSHAKE_NONCE_BYTES = 16,
@@ -81,7 +81,7 @@ enum gr_handshake_refusal {
 struct gr_handshake_peer {
     uint64_t member; // its id
     uint64_t store, run;
-    uint64_t called; // as of the identity. Who speaks an older version knows of none: 1
+    uint64_t called; // as of the identity
     uint64_t seen;   // the highest run of our store of which it knows; 0: none
     char name[GR_NAME_BYTES_MAX + 1];
     uint8_t frame_version;     // the highest that both know
