@@ -24,7 +24,8 @@ import subprocess
 import sys
 import time
 
-from lib import GRAMME, LONG_TIMEOUTS, LOOK_S, Lines, Resp, RespError, environment, free_port_base, temporary_dir
+from lib import (GRAMME, LONG_TIMEOUTS, LOOK_S, Lines, Resp, RespError, data_format, environment, free_port_base,
+                 temporary_dir)
 
 RELAY = os.path.join(os.path.dirname(os.path.abspath(__file__)), "relay", "relay.py")
 READY_S_MAX = 60
@@ -121,6 +122,10 @@ class Cluster:
 
     def path(self, node, *names):
         return os.path.join(self.dir, f"n{node}", *names)
+
+    def formats(self):
+        """The format of each node's data directory."""
+        return {node: data_format(self.data[node]) for node in self.nodes}
 
     def write_files(self):
         identity = f"cluster = {secrets.token_hex(16)}\nsecret = {secrets.token_hex(32)}\n"

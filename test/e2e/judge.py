@@ -11,8 +11,8 @@ def judge(cases: Cases,
           history: list[dict[str, Any]], release_starts: Sequence[tuple[int, float, float]] = ()) -> None:
     """No write is lost, no deleted value reappears, and clients of the nodes that keep running see no error.
 
-    Releases 0.1.0 and 0.2.0 can report ready before their peers have reconnected, and then reply TRYAGAIN. That
-    reply is accepted from such a node while it starts (Cluster.release_starts), and never from the current binary.
+    Release 0.2.0 can report ready before its peers have reconnected, and then reply TRYAGAIN. That reply
+    is accepted from such a node while it starts (Cluster.release_starts), and never from the current binary.
     """
     checker = Checker(history)
     violations = checker.check()

@@ -182,6 +182,21 @@ def run(*command, stdin=None, timeout=120, env=None):
     )
 
 
+def release_binary(cases, version):
+    """The path of a release's binary. None, with a skipped or failed case, if it cannot be built."""
+    build = run(os.path.join(ROOT, "tools/release"), version, timeout=500)
+    if build.returncode == 77:
+        cases.skip(f"tests with release {version}", build.stderr.strip())
+        return None
+    return build.stdout.strip() if cases.ok(build.returncode == 0, f"release {version} builds", build.stderr) else None
+
+
+def data_format(directory):
+    """The format that a data directory's IDENTITY file states."""
+    with open(os.path.join(directory, "IDENTITY"), encoding="utf-8") as file:
+        return int(re.findall(r"^format = (\d+)$", file.read(), re.M)[0])
+
+
 def gramme(*words, **more):
     return run(GRAMME, *words, **more)
 

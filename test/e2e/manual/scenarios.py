@@ -21,8 +21,8 @@ KEYS = [f"key:{number}" for number in range(100)]
 NOT_RUN = {
     "installation.md: Building and installing from source": "it builds a release and writes to /usr/local",
     "deployment.md: Configuring HAProxy": "HAProxy is not a test dependency; only its gramme commands are run",
-    "upgrade.md: Postponing the switchover": "it needs release 0.1.0; test/e2e/upgrade covers it",
-    "upgrade.md: Rolling downgrade": "it needs an older release; test/e2e/upgrade covers it",
+    "upgrade.md: Postponing the switchover": "it needs release 0.2.0; test/e2e/switch covers it",
+    "upgrade.md: Rolling downgrade": "it needs an older release; test/e2e/rolling covers it",
     "troubleshooting.md: Recovery from a full disk": "it needs a file system to fill; test/e2e/disk covers it",
     "troubleshooting.md: Recovery from clock skew": "it needs a host with a wrong clock; test/e2e/clocks covers it",
 }
