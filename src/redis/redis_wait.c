@@ -14,6 +14,8 @@
 //       not reported here.
 //
 // Owns: session->write. Limits: the writes of the last WRITE_KEPT_MS.
+#include "redis/redis_wait.h"
+
 #include <string.h>
 
 #include "redis/redis_inside.h"
@@ -199,6 +201,13 @@ static void end_wait(struct gr_redis *session, struct gr_redis_command *cmd)
     if (!cmd->flag && cmd->ask.timeout.ns > 0)
         session->host.timer(session->host.host, session, (struct gr_span){0});
     gr_redis_finish_wait(session);
+}
+
+bool gr_redis_awaits_replicas(const struct gr_redis *session)
+{
+    const struct gr_redis_command *cmd = session->waiting;
+    return cmd != NULL &&
+           (cmd->spec->run == gr_redis_run_wait || cmd->spec->run == gr_redis_run_waitaof);
 }
 
 // These two run first when the command starts; then at each acknowledgement.

@@ -13,6 +13,9 @@
 //   client-5  A stranger has STRANGER_MS to log in. When there is no room, one who has had a second gives way.
 //   client-6  Loopback has NEAR_MIN places, whatever others take. Who finds none is told so, if need be behind its
 //       handshake, for which SPARE_MAX more are let in.
+//   client-7  Received commands run even if the client has closed or reset the connection. After a
+//       failed write, replies are discarded and the socket is read to its end, under client-3 and
+//       client-4. A WAIT of such a client ends within a second, so the connection always ends.
 //
 // A ticket is the connection's id in the high 32 bits and the session's number in the low 32; a
 // result whose connection is gone is dropped.
@@ -22,6 +25,7 @@
 // unread for SLOW_MS is closed, and who has HARD_BYTES_MAX unread at once.
 #include <string.h>
 
+#include "redis/redis_wait.h"
 #include "shell/inside.h"
 #include "shell/os/log.h"
 
@@ -53,7 +57,7 @@ struct gr_client {
     uv_timer_t timer;
     int handles;
     bool ended;               // the other side will send no more
-    bool lost;                // nor read: it is kept until its batch or script has ended
+    bool lost;                // replies cannot be delivered (client-7)
     size_t held;              // as clients->held counts it
     size_t unsent_last;       // at the last look
     uint64_t unsent_since_ms; // when it last changed
@@ -321,12 +325,14 @@ static void on_end(struct gr_stream *stream, const char *why)
             "TLS: the client disconnected during the handshake; check that it trusts the CA "
             "and that the certificate includes the host name it connects to");
     client->lost |= why != NULL;
-    if (client->session == NULL || (client->lost && !gr_redis_is_midway(client->session))) {
+    if (client->session == NULL || !stream->open) {
         client_close(client);
         return;
     }
-    client->ended = true;
-    gr_redis_input_end(client->session);
+    if (stream->input_ended && !client->ended) {
+        client->ended = true;
+        gr_redis_input_end(client->session);
+    }
     touch(client);
 }
 
@@ -541,12 +547,15 @@ static void settle(struct gr_client *client)
     struct gr_stream *stream = &client->stream;
     struct gr_writer *out = gr_redis_output(client->session);
     gr_redis_flushed(client->session);
+    if (client->lost && gr_redis_awaits_replicas(client->session)) { // client-7
+        gr_redis_timer(client->session);
+        touch(client);
+    }
     note_stranger(client);
     account(client, gr_redis_held(client->session));
     if (out->size > 0 && !stream->writing && !gr_redis_withholds(client->session))
         touch(client); // Answers that needed no step: the next round sends them.
-    if ((gr_redis_closing(client->session) && gr_stream_unsent(stream, out) == 0) ||
-        (client->lost && !gr_redis_is_midway(client->session)))
+    if (gr_redis_closing(client->session) && (client->lost || gr_stream_unsent(stream, out) == 0))
         client_close(client);
     else
         gr_stream_read(stream, wants_input(client));
@@ -601,6 +610,11 @@ void gr_clients_look(struct gr_server *server)
         struct gr_client *client = GR_CONTAINER(at, struct gr_client, in_all);
         if (client->stream.closing)
             continue;
+        if (gr_redis_awaits_replicas(client->session) &&
+            (client->ended || gr_stream_peer_closed(&client->stream))) { // client-7
+            gr_redis_timer(client->session);
+            touch(client);
+        }
         size_t unsent = gr_stream_unsent(&client->stream, gr_redis_output(client->session));
         if (unsent != client->unsent_last || unsent == 0)
             client->unsent_since_ms = now;

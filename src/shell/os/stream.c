@@ -14,6 +14,7 @@
 // is freed when it becomes empty, so one large reply does not pin memory.
 #include "shell/os/stream.h"
 
+#include <poll.h>
 #include <stdio.h>
 
 #include "shell/os/address.h"
@@ -57,6 +58,13 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret_buffer
 
 static bool send_sealed(struct gr_stream *stream);
 
+static void end_input(struct gr_stream *stream, const char *why)
+{
+    gr_stream_read(stream, false);
+    stream->input_ended = true;
+    stream->calls->end(stream, why);
+}
+
 static void say_open(struct gr_stream *stream)
 {
     stream->open = true;
@@ -79,8 +87,7 @@ static void unseal(struct gr_stream *stream, struct gr_bytes bytes)
     if (stream->closing)
         return;
     if (tls->ended) {
-        gr_stream_read(stream, false);
-        stream->calls->end(stream, tls->error[0] != 0 ? tls->error : NULL);
+        end_input(stream, tls->error[0] != 0 ? tls->error : NULL);
     } else if (!stream->open) {
         (void)send_sealed(stream);
     } else if (tls->out.size > 0) {
@@ -130,8 +137,7 @@ static void on_read(uv_stream_t *handle, ssize_t size, const uv_buf_t *buffer)
         take(stream, gr_bytes(buffer->base, (size_t)size));
         return;
     }
-    gr_stream_read(stream, false);
-    stream->calls->end(stream, size == UV_EOF ? NULL : uv_strerror((int)size));
+    end_input(stream, size == UV_EOF ? NULL : uv_strerror((int)size));
 }
 
 void gr_stream_read(struct gr_stream *stream, bool wanted)
@@ -146,11 +152,27 @@ void gr_stream_read(struct gr_stream *stream, bool wanted)
     int failed = uv_read_start((uv_stream_t *)&stream->tcp, on_alloc, on_read);
     if (failed != 0) {
         stream->reading = false;
+        stream->input_ended = true;
         stream->calls->end(stream, uv_strerror(failed));
     }
 }
 
+bool gr_stream_peer_closed(const struct gr_stream *stream)
+{
+    struct pollfd socket = {.events = POLLRDHUP};
+    return uv_fileno((const uv_handle_t *)&stream->tcp, &socket.fd) == 0 && poll(&socket, 1, 0) > 0;
+}
+
 // ---- out -------------------------------------------------------------------------------------
+
+// The shutdown guarantees an end of file after the received bytes, whatever the error was.
+static void fail_write(struct gr_stream *stream, int error)
+{
+    uv_os_fd_t socket;
+    if (uv_fileno((const uv_handle_t *)&stream->tcp, &socket) == 0)
+        (void)shutdown(socket, SHUT_RDWR); // Fails if the connection is already reset.
+    stream->calls->end(stream, uv_strerror(error));
+}
 
 static void on_written(uv_write_t *write, int status)
 {
@@ -160,7 +182,7 @@ static void on_written(uv_write_t *write, int status)
     if (stream->closing)
         return;
     if (status != 0) {
-        stream->calls->end(stream, uv_strerror(status));
+        fail_write(stream, status);
         return;
     }
     stream->progress_ms = uv_now(stream->tcp.loop);
@@ -192,7 +214,7 @@ static int write_now(struct gr_stream *stream, const uint8_t *data, size_t size)
     if (written == UV_EAGAIN)
         return 0;
     if (written < 0 && !stream->closing)
-        stream->calls->end(stream, uv_strerror(written));
+        fail_write(stream, written);
     if (written > 0) {
         stream->pool->bytes_out += (uint64_t)written;
         stream->progress_ms = uv_now(stream->tcp.loop);
@@ -212,7 +234,7 @@ static void write_later(struct gr_stream *stream, struct gr_bytes piece)
     if (failed != 0) {
         stream->writing = false;
         gr_writer_deinit(&stream->sending);
-        stream->calls->end(stream, uv_strerror(failed));
+        fail_write(stream, failed);
     }
 }
 
@@ -245,7 +267,7 @@ static void seal(struct gr_stream *stream, const struct gr_writer *out)
     do {
         if (tls->ready && stream->taken < out->size &&
             !gr_tls_write(tls, take_piece(stream, out))) {
-            stream->calls->end(stream, tls->error);
+            end_input(stream, tls->error);
             return;
         }
     } while (send_sealed(stream) && tls->ready && stream->taken < out->size);

@@ -24,7 +24,8 @@ struct gr_stream_calls {
     void (*opened)(struct gr_stream *stream);
     // Borrowed for the call.
     void (*bytes)(struct gr_stream *stream, struct gr_bytes bytes);
-    // Nothing more will come: NULL at the end of file, else why in the system's words.
+    // The input has ended (`input_ended`), or a write has failed. `why` is NULL at the end of file.
+    // After a failed write the owner may read the bytes that had arrived; a second call ends them.
     void (*end)(struct gr_stream *stream, const char *why);
     // What a flush could not write at once has been written: flush again.
     void (*drained)(struct gr_stream *stream);
@@ -43,7 +44,7 @@ struct gr_stream {
     struct gr_tls *tls;       // NULL: plain text, or not known yet
     uint8_t first;
     bool open, loopback;
-    bool writing, reading, closing;
+    bool writing, reading, closing, input_ended;
     uint64_t progress_ms; // uv_now when bytes last left, or when there were none to send
 };
 
@@ -63,6 +64,8 @@ void gr_stream_read(struct gr_stream *stream, bool wanted);
 void gr_stream_flush(struct gr_stream *stream, struct gr_writer *out);
 // Bytes of `out` that have not left.
 size_t gr_stream_unsent(const struct gr_stream *stream, const struct gr_writer *out);
+// True if the peer has closed or reset the connection, even if unread bytes precede that.
+bool gr_stream_peer_closed(const struct gr_stream *stream);
 // Closes; `closed` comes later. Nothing happens when it is closing already.
 void gr_stream_close(struct gr_stream *stream);
 // "127.0.0.1:50000" of the other end (peer) or of this one.
