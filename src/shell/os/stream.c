@@ -36,14 +36,24 @@ void gr_stream_init(struct gr_stream *stream, uv_loop_t *loop, struct gr_stream_
     stream->progress_ms = uv_now(loop);
 }
 
+// getpeername fails once the peer has reset the connection, although its bytes can still be read.
+// SO_PEERNAME does not, but it needs the exact size of the address.
+static bool get_address(const struct gr_stream *stream, bool peer, struct sockaddr_storage *ret)
+{
+    uv_os_fd_t socket;
+    socklen_t size = sizeof *ret;
+    return uv_fileno((const uv_handle_t *)&stream->tcp, &socket) == 0 &&
+           getsockname(socket, (struct sockaddr *)ret, &size) == 0 &&
+           (!peer || getsockopt(socket, SOL_SOCKET, SO_PEERNAME, ret, &size) == 0);
+}
+
 void gr_stream_tune(struct gr_stream *stream)
 {
     // Either may fail on a connection that is already gone; its end is reported by the next read.
     (void)uv_tcp_nodelay(&stream->tcp, 1);
     (void)uv_tcp_keepalive(&stream->tcp, 1, KEEPALIVE_S);
     struct sockaddr_storage address;
-    int size = sizeof address;
-    stream->loopback = uv_tcp_getpeername(&stream->tcp, (struct sockaddr *)&address, &size) == 0 &&
+    stream->loopback = get_address(stream, true, &address) &&
                        gr_address_is_loopback((const struct sockaddr *)&address);
 }
 
@@ -329,10 +339,7 @@ void gr_stream_address(const struct gr_stream *stream, bool peer, char *ret, siz
 {
     struct sockaddr_storage address = {0};
     char text[GR_ADDRESS_TEXT_BYTES] = "?";
-    int length = sizeof(address);
-    int failed = peer ? uv_tcp_getpeername(&stream->tcp, (struct sockaddr *)&address, &length)
-                      : uv_tcp_getsockname(&stream->tcp, (struct sockaddr *)&address, &length);
-    if (failed == 0)
+    if (get_address(stream, peer, &address))
         gr_address_format((const struct sockaddr *)&address, text);
     snprintf(ret, size, "%s", text);
 }
