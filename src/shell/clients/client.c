@@ -23,6 +23,7 @@
 // Bounds: clients->max connections; a session's input and output (redis/redis.h, OUTPUT_BYTES_MAX);
 // of all together held_max, a quarter, and what one may hold; who leaves more than SLOW_BYTES
 // unread for SLOW_MS is closed, and who has HARD_BYTES_MAX unread at once.
+#include <poll.h>
 #include <string.h>
 
 #include "redis/redis_wait.h"
@@ -465,12 +466,23 @@ static void on_connection(uv_stream_t *listener, int status)
         client_begin(client);
 }
 
+// True if the loop has input to read, requests to start or output to send.
+static bool others_wait(void *host)
+{
+    const struct gr_server *server = host;
+    struct pollfd events = {.fd = uv_backend_fd(&server->loop), .events = POLLIN};
+    return server->turn.deferred.count > 0 || server->links.dirty.count > 0 ||
+           server->clients.dirty.count > 0 || server->clients.flushed.count > 0 ||
+           poll(&events, 1, 0) != 0;
+}
+
 void gr_clients_init(struct gr_server *server)
 {
     struct gr_clients *clients = &server->clients;
     server->guard_clients = (struct gr_guard_clients){
         .is_open = is_open, .hashed = on_hashed, .users_changed = on_users_changed};
-    gr_scripts_init(&clients->scripts);
+    gr_scripts_init(&clients->scripts, &(struct gr_scripts_host){server, &server->loop,
+                                           &server->turn.turns, &server->turn.steps, others_wait});
     clients->host = gr_face_host(server);
     gr_assert(uv_tcp_init(&server->loop, &clients->listener) == 0);
     gr_assert(uv_timer_init(&server->loop, &clients->patience) == 0);
@@ -629,6 +641,7 @@ void gr_clients_look(struct gr_server *server)
                 client->unread_last);
     }
     press(server);
+    gr_scripts_trim(&server->clients.scripts);
 }
 
 uint64_t gr_clients_commands(const struct gr_server *server)

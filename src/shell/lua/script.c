@@ -2,25 +2,26 @@
 // loop at any point.
 //
 // Redis blocks all other clients while a script runs. Here a script waits for quorums, so it has
-// its own stack and its own Lua state. It can be suspended anywhere, including inside pcall or a
-// sort, and it leaves no state behind for the next script.
+// its own stack (fiber.c) and its own Lua state (script_state.c). It can be suspended anywhere,
+// including inside pcall or a sort.
 //
-//   script-1  A script runs for SLICE_NS and then pauses. Its first slice is longer, so a short
-//       script never pauses. After work that could not be interrupted, it pauses REST times as long
-//       as the overrun, which keeps that work out of other clients' p99 latency.
+//   script-1  A short script does not pause. A longer one checks after each SLICE_NS whether other
+//       work is waiting, and pauses if so. After work that could not be interrupted, it pauses REST
+//       times as long as the overrun, which keeps that work out of other clients' p99 latency. The
+//       pause ends early when the node becomes idle. On an idle node a script pauses only after
+//       HOLD_NS, so that timers fire.
 //   script-2  A script that exceeds a limit is not resumed, so pcall cannot catch the error.
 //   script-3  Only source text is accepted, because Lua does not verify bytecode.
 //
 //   start -step-> running -call, pause-> waiting -step-> running ... -> done, failed
 //   end: allowed in any state
 //
-// Owns: the cached scripts as bytecode; the stack and Lua state of each running script. Limits: the
-// constants below.
+// Owns: the cached scripts as bytecode. Limits: the constants below.
 #include <openssl/sha.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
+#include <sys/random.h>
 #include <time.h>
 #include <uv.h>
 
@@ -29,31 +30,21 @@
 
 enum {
     SOURCE_BYTES_MAX = 256 << 10,
-    KNOWN_BYTES_MAX = 32 << 20,    // over it those go that were not used for longest
-    RUNNING_BYTES_MAX = 512 << 20, // of all that run
+    KNOWN_BYTES_MAX = 32 << 20, // over it those go that were not used for longest
     STEPS_MAX = 20000000,
     SECONDS_MAX = 30,
-    STACK_BYTES = 8 << 20, // of addresses, for Lua's deepest calls; a script touches a few pages
-    GUARD_BYTES = 64 << 10,
     HOOK_STEPS = 500,
-    LARGE_BYTES = 64 << 10, // after so much memory at once the time is looked at
-    FIRST_SLICE_NS = 1000000,
+    SHORT_NS = 1000000,     // the running time of a short script
+    SHORT_HELD_NS = 200000, // the same once the loop has not turned for HOLD_NS
     SLICE_NS = 50000,
+    HOLD_NS = 8000000,
     CALL_NS = 10000, // that a call counts for: some are answered without the loop turning
     REST = 200,
     REST_NS_MIN = 1000000,
     REST_NS_MAX = 1000000000,
+    REST_PART_NS = 5000000,
+    BUSY_STEPS = 5, // A node with fewer events during REST_PART_NS is idle.
 };
-
-// The address sanitizer's, where it is linked: it must know which stack is in use.
-// NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
-__attribute__((weak, visibility("default"))) void __sanitizer_start_switch_fiber(
-    void **fake, const void *bottom, size_t size);
-__attribute__((weak, visibility("default"))) void __sanitizer_finish_switch_fiber(
-    void *fake, const void **bottom, size_t *size);
-__attribute__((weak, visibility("default"))) void __asan_unpoison_memory_region(
-    const volatile void *from, size_t size);
-// NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
 
 // ---- what is known ---------------------------------------------------------------------------
 
@@ -68,8 +59,9 @@ void gr_script_sha1(struct gr_bytes bytes, char *ret)
 {
     uint8_t digest[SHA_DIGEST_LENGTH];
     SHA1(bytes.data, bytes.size, digest);
-    for (size_t i = 0; i < sizeof digest; i++)
-        snprintf(ret + 2 * i, 3, "%02x", digest[i]);
+    for (size_t i = 0; i < GR_SCRIPT_NAME_BYTES; i++)
+        ret[i] = "0123456789abcdef"[i % 2 == 0 ? digest[i / 2] >> 4 : digest[i / 2] & 15];
+    ret[GR_SCRIPT_NAME_BYTES] = 0;
 }
 
 static uint64_t hash_of(const char *name)
@@ -155,27 +147,10 @@ static bool load(void *host, struct gr_bytes source, char *ret_name, char *why)
 
 // ---- on the script's stack -------------------------------------------------------------------
 
-struct gr_script *gr_script_of(lua_State *lua)
-{
-    void *script;
-    lua_getallocf(lua, &script);
-    return script;
-}
-
-static void arrived(struct gr_script *script)
-{
-    if (__sanitizer_finish_switch_fiber != NULL)
-        __sanitizer_finish_switch_fiber(NULL, &script->loop_stack, &script->loop_stack_bytes);
-}
-
-// With script->news; returns in the next step.
+// Hands script->news to the session. Returns in the next step.
 static void leave(struct gr_script *script)
 {
-    void *fake;
-    if (__sanitizer_start_switch_fiber != NULL)
-        __sanitizer_start_switch_fiber(&fake, script->loop_stack, script->loop_stack_bytes);
-    swapcontext(&script->own, &script->loop);
-    arrived(script);
+    gr_fiber_yield(script->fiber);
 }
 
 // script-2.
@@ -198,12 +173,42 @@ static void check_bounds(struct gr_script *script, uint64_t now)
     gr_unreachable("a script that has failed is ended");
 }
 
-// Of this thread: a script does not pay for a machine that is busy with other things.
-static int64_t worked_ns(void)
+// A script does not pay for the time in which the machine runs other processes.
+static int64_t thread_cpu_ns(void)
 {
     struct timespec used;
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
     return used.tv_sec * 1000000000 + used.tv_nsec;
+}
+
+// script-1.
+static void pause_for(struct gr_script *script, int64_t ns)
+{
+    const uint64_t *steps = script->scripts->host.steps;
+    for (bool busy = true; busy && ns > 0; ns -= REST_PART_NS) {
+        uint64_t before = *steps;
+        script->news =
+            (struct gr_script_news){.what = GR_SCRIPT_RESTS, .rest.ns = GR_MIN(ns, REST_PART_NS)};
+        leave(script);
+        busy = *steps - before >= BUSY_STEPS;
+    }
+}
+
+// script-1.
+static void end_slice(struct gr_script *script, uint64_t now)
+{
+    const struct gr_scripts_host *host = &script->scripts->host;
+    bool held = now > uv_now(host->loop) * 1000000 + HOLD_NS;
+    if (script->total_ns < (held ? SHORT_HELD_NS : SHORT_NS))
+        return;
+    int64_t began = script->cpu_ns;
+    script->cpu_ns = thread_cpu_ns();
+    int64_t overrun = began == 0 ? 0 : script->cpu_ns - began - 2 * (int64_t)SLICE_NS;
+    script->slice_ns = 0;
+    if (host->others_wait(host->host))
+        pause_for(script, GR_MIN(GR_MAX(REST * overrun, REST_NS_MIN), REST_NS_MAX));
+    else if (held)
+        pause_for(script, REST_NS_MIN);
 }
 
 void gr_script_work(lua_State *lua, uint64_t steps)
@@ -211,16 +216,11 @@ void gr_script_work(lua_State *lua, uint64_t steps)
     struct gr_script *script = gr_script_of(lua);
     uint64_t now = uv_hrtime();
     script->steps += steps;
-    int64_t over = (int64_t)(now - script->resumed_ns) - script->credit_ns;
-    if (over >= 0)
-        over = worked_ns() - script->worked_ns - script->credit_ns; // which costs more to ask
-    if (over >= 0) {
-        int64_t rest =
-            GR_MIN(GR_MAX(REST * (over - SLICE_NS), REST_NS_MIN), REST_NS_MAX); // script-1
-        script->news = (struct gr_script_news){.what = GR_SCRIPT_RESTS, .rest.ns = rest};
-        leave(script);
-        script->credit_ns = SLICE_NS;
-    }
+    script->total_ns += now - script->counted_ns;
+    script->slice_ns += now - script->counted_ns;
+    script->counted_ns = now;
+    if (script->slice_ns >= SLICE_NS)
+        end_slice(script, now);
     check_bounds(script, now);
 }
 
@@ -228,7 +228,8 @@ struct gr_bytes gr_script_call(lua_State *lua, const struct gr_bytes *word, uint
 {
     struct gr_script *script = gr_script_of(lua);
     gr_script_work(lua, count);
-    script->credit_ns -= worked_ns() - script->worked_ns + CALL_NS;
+    script->total_ns += CALL_NS;
+    script->slice_ns += CALL_NS;
     script->news = (struct gr_script_news){.what = GR_SCRIPT_CALLS, .word = word, .count = count};
     leave(script);
     return script->reply;
@@ -242,28 +243,15 @@ static void on_steps(lua_State *lua, lua_Debug *where)
     gr_script_work(lua, (uint64_t)steps);
 }
 
-static void *on_memory(void *arg, void *block, size_t had, size_t bytes)
+void gr_script_interrupt(struct gr_script *script)
 {
-    struct gr_script *script = arg;
-    size_t more = bytes > had ? bytes - had : 0;
-    bool refused = more > GR_SCRIPT_BYTES_MAX - script->bytes ||
-                   more > RUNNING_BYTES_MAX - script->scripts->running_bytes;
-    script->starved |= refused;
-    if ((refused || more >= LARGE_BYTES) && script->resumed_ns != 0)
+    if (script->counted_ns != 0)
         lua_sethook(script->lua, on_steps, LUA_MASKCOUNT, 1);
-    if (refused)
-        return NULL;
-    script->bytes += bytes - had;
-    script->scripts->running_bytes += bytes - had;
-    return gr_hook_memory(block, bytes);
 }
 
-static struct gr_script *entering; // makecontext passes no pointer
-
-static void enter(void)
+void gr_script_main(void *arg)
 {
-    struct gr_script *script = entering;
-    arrived(script);
+    struct gr_script *script = arg;
     lua_sethook(script->lua, on_steps, LUA_MASKCOUNT, HOOK_STEPS);
     gr_box_run(script);
     if (script->starved)
@@ -276,51 +264,24 @@ static void enter(void)
 static struct gr_script_news step(struct gr_script *script, struct gr_bytes reply)
 {
     gr_assert(script->news.what != GR_SCRIPT_DONE && script->news.what != GR_SCRIPT_FAILED);
-    void *fake = NULL;
+    uint64_t turn = *script->scripts->host.turns;
+    if (turn != script->turn) // Other work has run in the meantime.
+        script->slice_ns = 0;
+    script->turn = turn;
     script->reply = reply;
-    script->resumed_ns = uv_hrtime();
-    script->worked_ns = worked_ns();
-    entering = script;
-    if (__sanitizer_start_switch_fiber != NULL)
-        __sanitizer_start_switch_fiber(&fake, script->stack, STACK_BYTES);
-    swapcontext(&script->loop, &script->own);
-    if (__sanitizer_finish_switch_fiber != NULL)
-        __sanitizer_finish_switch_fiber(fake, NULL, NULL);
-    script->resumed_ns = 0;
+    script->counted_ns = uv_hrtime();
+    if (script->cpu_ns != 0) // A short script is spared the system call.
+        script->cpu_ns = thread_cpu_ns();
+    gr_fiber_resume(script->fiber);
+    script->counted_ns = 0;
     return script->news;
 }
 
 static void end(struct gr_script *script)
 {
-    struct gr_scripts *scripts = script->scripts;
-    if (script->lua != NULL)
-        lua_close(script->lua);
-    gr_assert(script->bytes == 0);
-    if (script->stack != NULL && __asan_unpoison_memory_region != NULL)
-        __asan_unpoison_memory_region(script->stack, STACK_BYTES); // calls that never returned
-    if (script->stack != NULL && scripts->stacks < GR_SCRIPT_STACKS_KEPT)
-        scripts->stack[scripts->stacks++] = script->stack;
-    else if (script->stack != NULL)
-        munmap(script->stack, STACK_BYTES);
     gr_arena_deinit(&script->arena);
     gr_writer_deinit(&script->result);
-    gr_hook_memory(script, 0);
-}
-
-// NULL: there is none to be had.
-static void *take_stack(struct gr_scripts *scripts)
-{
-    if (scripts->stacks > 0)
-        return scripts->stack[--scripts->stacks];
-    void *stack = mmap(NULL, STACK_BYTES, PROT_READ | PROT_WRITE,
-        MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK | MAP_NORESERVE, -1, 0);
-    if (stack == MAP_FAILED)
-        return NULL;
-    (void)madvise(stack, STACK_BYTES, MADV_NOHUGEPAGE);
-    if (mprotect(stack, GUARD_BYTES, PROT_NONE) == 0)
-        return stack;
-    munmap(stack, STACK_BYTES);
-    return NULL;
+    gr_script_release(script);
 }
 
 struct given {
@@ -331,26 +292,24 @@ struct given {
 
 static void set_words(lua_State *lua, const char *name, const struct gr_bytes *word, uint32_t count)
 {
+    lua_pushstring(lua, name);
     lua_createtable(lua, (int)count, 0);
     for (uint32_t i = 0; i < count; i++) {
         lua_pushlstring(lua, (const char *)word[i].data, word[i].size);
         lua_rawseti(lua, -2, (int)i + 1);
     }
-    lua_setglobal(lua, name);
+    lua_rawset(lua, LUA_GLOBALSINDEX);
 }
 
 static int furnish(lua_State *lua)
 {
     const struct given *given = lua_touserdata(lua, 1);
     const struct gr_writer *code = &given->known->code;
-    lua_gc(lua, LUA_GCSTOP, 0); // nothing is garbage yet
     set_words(lua, "KEYS", given->word, given->keys);
     set_words(lua, "ARGV", given->word + given->keys, given->count - given->keys);
     if (luaL_loadbuffer(lua, (const char *)code->data, code->size, "") != 0)
         lua_error(lua);
-    gr_box_redis(lua);
-    gr_box_open(lua);
-    lua_gc(lua, LUA_GCRESTART, 0);
+    lua_setfield(lua, LUA_REGISTRYINDEX, "script");
     return 0;
 }
 
@@ -362,29 +321,28 @@ static struct gr_script *start(void *host, const char *name, const struct gr_byt
     gr_assert(known != NULL && keys <= count);
     gr_list_remove(&scripts->known, &known->link);
     gr_list_append(&scripts->known, &known->link);
-    struct gr_script *script = gr_hook_memory(NULL, sizeof *script);
-    *script = (struct gr_script){.scripts = scripts,
-        .resp3 = resp3,
-        .stack = take_stack(scripts),
-        .begun_ns = uv_hrtime(),
-        .credit_ns = FIRST_SLICE_NS};
-    memcpy(script->name, name, GR_SCRIPT_NAME_BYTES);
-    gr_writer_init(&script->result, GR_SCRIPT_BYTES_MAX);
-    script->lua = lua_newstate(on_memory, script);
-    if (script->stack == NULL || script->lua == NULL ||
-        lua_cpcall(script->lua, furnish, &(struct given){known, word, keys, count}) != 0) {
-        end(script);
+    struct gr_script *script = gr_script_take(scripts);
+    if (script == NULL)
         return NULL;
-    }
-    getcontext(&script->own);
-    script->own.uc_stack = (stack_t){.ss_sp = script->stack, .ss_size = STACK_BYTES};
-    makecontext(&script->own, enter, 0);
-    return script;
+    uint64_t seed = gr_random_next(&scripts->random);
+    memcpy(script->random, &seed, sizeof script->random);
+    memcpy(script->name, name, GR_SCRIPT_NAME_BYTES);
+    script->resp3 = resp3;
+    script->begun_ns = uv_hrtime();
+    gr_writer_init(&script->result, GR_SCRIPT_BYTES_MAX);
+    if (lua_cpcall(script->lua, furnish, &(struct given){known, word, keys, count}) == 0)
+        return script;
+    end(script);
+    return NULL;
 }
 
-void gr_scripts_init(struct gr_scripts *scripts)
+void gr_scripts_init(struct gr_scripts *scripts, const struct gr_scripts_host *host)
 {
-    *scripts = (struct gr_scripts){.face = {scripts, load, has, flush, start, step, end}};
+    uint64_t seed;
+    gr_assert(getrandom(&seed, sizeof seed, 0) == (ssize_t)sizeof seed);
+    *scripts =
+        (struct gr_scripts){.face = {scripts, load, has, flush, start, step, end}, .host = *host};
+    gr_random_init(&scripts->random, seed);
 }
 
 void gr_scripts_deinit(struct gr_scripts *scripts)
@@ -392,6 +350,6 @@ void gr_scripts_deinit(struct gr_scripts *scripts)
     gr_assert(scripts->running_bytes == 0);
     flush(scripts);
     gr_map_deinit(&scripts->by_name);
-    while (scripts->stacks > 0)
-        munmap(scripts->stack[--scripts->stacks], STACK_BYTES);
+    scripts->unused = scripts->idle.count;
+    gr_scripts_trim(scripts);
 }

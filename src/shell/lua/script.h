@@ -2,21 +2,34 @@
 #ifndef GR_SHELL_SCRIPT_H
 #define GR_SHELL_SCRIPT_H
 
+#include <uv.h>
+
 #include "base/list.h"
+#include "base/random.h"
 #include "redis/redis.h"
 
-enum { GR_SCRIPT_STACKS_KEPT = 16 };
+// What scripts need to know about the event loop to decide when to pause.
+struct gr_scripts_host {
+    void *host;
+    const uv_loop_t *loop;
+    const uint64_t *turns, *steps; // counters of the loop's turns and of the node's events
+    bool (*others_wait)(void *host);
+};
 
 struct gr_scripts {
     struct gr_redis_scripts face; // what sessions are given
+    struct gr_scripts_host host;
     struct gr_map by_name;
     struct gr_list known; // the one that was used last is last
     size_t known_bytes, running_bytes;
-    void *stack[GR_SCRIPT_STACKS_KEPT]; // of scripts that have ended
-    uint32_t stacks;
+    struct gr_list idle; // Lua states, the most recently used one last
+    uint32_t unused;     // idle states that no script has needed since the last trim
+    struct gr_random random;
 };
 
-void gr_scripts_init(struct gr_scripts *scripts);
+void gr_scripts_init(struct gr_scripts *scripts, const struct gr_scripts_host *host);
+// Frees the Lua states that no script has needed since the previous call.
+void gr_scripts_trim(struct gr_scripts *scripts);
 // None runs.
 void gr_scripts_deinit(struct gr_scripts *scripts);
 

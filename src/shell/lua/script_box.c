@@ -8,6 +8,7 @@
 //
 // Owns nothing. Limits: the constants below.
 #include <lualib.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "shell/lua/script_inside.h"
@@ -183,12 +184,41 @@ static int before_encode(lua_State *lua)
     return go_on(lua);
 }
 
+// ---- random numbers --------------------------------------------------------------------------
+
+// Lua's own functions share the process's generator among all scripts (script_box-1). These use one
+// for each run. It is the rand48 generator, as in Redis, so a seed gives the same numbers.
+static int random_number(lua_State *lua)
+{
+    int count = lua_gettop(lua);
+    double fraction = (double)(nrand48(gr_script_of(lua)->random) % INT32_MAX) / INT32_MAX;
+    if (count > 2)
+        return luaL_error(lua, "wrong number of arguments");
+    if (count == 0) {
+        lua_pushnumber(lua, fraction);
+        return 1;
+    }
+    double low = count == 2 ? luaL_checkint(lua, 1) : 1, high = luaL_checkint(lua, count);
+    luaL_argcheck(lua, low <= high, count, "interval is empty");
+    lua_pushnumber(lua, (double)(int64_t)(fraction * (high - low + 1)) + low);
+    return 1;
+}
+
+static int random_seed(lua_State *lua)
+{
+    uint32_t seed = (uint32_t)luaL_checkint(lua, 1);
+    const unsigned short state[] = {0x330e, (unsigned short)seed, (unsigned short)(seed >> 16)};
+    memcpy(gr_script_of(lua)->random, state, sizeof state);
+    return 0;
+}
+
 // ---- globals ---------------------------------------------------------------------------------
 
 // Without its settings, which would undo what `weigh` relies on.
 static void push_json(lua_State *lua)
 {
     static const char *const kept[] = {"encode", "decode", "null"};
+    gr_script_of(lua)->has_json = true;
     lua_pushcfunction(lua, luaopen_cjson);
     lua_call(lua, 0, 1);
     lua_newtable(lua);
@@ -263,6 +293,8 @@ void gr_box_open(lua_State *lua)
     guard(lua, "concat", go_on);
     guard(lua, "maxn", go_on);
     open_library(lua, luaopen_math, NULL);
+    guard(lua, "random", random_number);
+    guard(lua, "randomseed", random_seed);
     open_library(lua, luaopen_bit, NULL);
     guard(lua, "tohex", before_hex);
     lua_newtable(lua);

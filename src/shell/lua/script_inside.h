@@ -3,14 +3,15 @@
 #define GR_SHELL_SCRIPT_INSIDE_H
 
 #include <lauxlib.h>
-#include <ucontext.h>
 
+#include "shell/lua/fiber.h"
 #include "shell/lua/script.h"
 
 enum {
     GR_SCRIPT_BYTES_MAX = 32 << 20
 }; // of its memory; and again of a command, a reply, its result
 
+// One run of a script.
 struct gr_script {
     struct gr_scripts *scripts;
     char name[GR_SCRIPT_NAME_BYTES + 1];
@@ -18,15 +19,17 @@ struct gr_script {
     size_t bytes;
     bool starved; // it has asked for more than it may have
     bool resp3;
-    void *stack;
-    ucontext_t own, loop;
-    const void *loop_stack; // for the address sanitizer
-    size_t loop_stack_bytes;
+    bool has_json; // cjson is open, which holds memory that only lua_close frees
+    struct gr_fiber *fiber;
+    unsigned short random[3]; // the state of math.random
     uint64_t steps, logs;
-    uint64_t begun_ns, resumed_ns;
-    int64_t worked_ns; // by the thread, when it was resumed
-    int64_t credit_ns; // that it may work from `resumed_ns` on, before it rests
-    int line;          // where it has failed
+    uint64_t begun_ns;
+    uint64_t counted_ns; // The running time is counted up to here. 0: the script is suspended.
+    uint64_t total_ns;   // running time
+    uint64_t slice_ns;   // running time in this turn of the loop, since the last pause or check
+    uint64_t turn;       // of the loop, when the script last ran
+    int64_t cpu_ns;      // CPU time of the thread when the slice began; 0: not measured
+    int line;            // where it has failed
     struct gr_script_news news;
     struct gr_bytes reply; // to its call
     struct gr_arena arena; // of that call
@@ -35,13 +38,23 @@ struct gr_script {
 
 // ---- script.c --------------------------------------------------------------------------------
 
-struct gr_script *gr_script_of(lua_State *lua);
+// The function of a script's fiber.
+void gr_script_main(void *arg);
+// Makes a running script check its limits and its time before the next instruction.
+void gr_script_interrupt(struct gr_script *script);
 // So many steps were done. It may rest here; over a bound it never returns.
 void gr_script_work(lua_State *lua, uint64_t steps);
 // Returns with the reply, which is good until it works on.
 struct gr_bytes gr_script_call(lua_State *lua, const struct gr_bytes *word, uint32_t count);
 // GR_SCRIPT_NAME_BYTES and a zero.
 void gr_script_sha1(struct gr_bytes bytes, char *ret);
+
+// ---- script_state.c --------------------------------------------------------------------------
+
+// A new run, in a Lua state that has only the libraries. NULL: there is not enough memory.
+struct gr_script *gr_script_take(struct gr_scripts *scripts);
+void gr_script_release(struct gr_script *script);
+struct gr_script *gr_script_of(lua_State *lua);
 
 // ---- script_box.c ----------------------------------------------------------------------------
 
@@ -50,9 +63,9 @@ void gr_box_open(lua_State *lua);
 
 // ---- script_redis.c --------------------------------------------------------------------------
 
-// The library `redis`; takes the script, which is on the stack.
+// The library `redis`.
 void gr_box_redis(lua_State *lua);
-// Runs it, and sets script->news.
+// Runs the function that the registry holds as "script", and sets script->news.
 void gr_box_run(struct gr_script *script);
 
 #endif

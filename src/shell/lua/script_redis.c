@@ -185,7 +185,6 @@ void gr_box_redis(lua_State *lua)
         {"log", log_line}, {"replicate_commands", replicate_commands}, {"setresp", setresp},
         {NULL, NULL}};
     static const char *const levels[] = {"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING"};
-    lua_setfield(lua, LUA_REGISTRYINDEX, "script");
     luaL_register(lua, "redis", functions);
     for (size_t i = 0; i < GR_COUNT(levels); i++) {
         lua_pushinteger(lua, (lua_Integer)i);
