@@ -1,5 +1,8 @@
 // SCRIPT LOAD, SCRIPT EXISTS and SCRIPT FLUSH, and the lookup of scripts by SHA-1.
 //
+// A command that names an unknown script waits while the host asks the other nodes for it. SCRIPT
+// FLUSH waits for their confirmation. The command then runs on the local cache.
+//
 // Owns nothing. The host stores the scripts (shell/lua/script.c).
 #include <string.h>
 
@@ -14,14 +17,30 @@ static const struct gr_redis_scripts *scripts_of(
     return session->host.scripts;
 }
 
-static bool is_known(const struct gr_redis_scripts *scripts, struct gr_bytes word, char *ret_name)
+// False: the word is not a SHA-1.
+static bool read_name(struct gr_bytes word, char *ret_name)
 {
     if (word.size != GR_SCRIPT_NAME_BYTES)
         return false;
-    for (size_t i = 0; i < word.size; i++)
-        ret_name[i] = (char)(word.data[i] >= 'A' && word.data[i] <= 'F' ? word.data[i] - 'A' + 'a'
-                                                                        : word.data[i]);
-    return scripts->has(scripts->host, ret_name);
+    for (size_t i = 0; i < word.size; i++) {
+        uint8_t digit = word.data[i];
+        if (digit >= 'A' && digit <= 'F')
+            digit += 'a' - 'A';
+        if ((digit < '0' || digit > '9') && (digit < 'a' || digit > 'f'))
+            return false;
+        ret_name[i] = (char)digit;
+    }
+    return true;
+}
+
+static bool is_known(const struct gr_redis_scripts *scripts, struct gr_bytes word, char *ret_name)
+{
+    return read_name(word, ret_name) && scripts->has(scripts->host, ret_name);
+}
+
+static bool is_evalsha(const struct gr_redis_command *cmd)
+{
+    return strstr(cmd->spec->name, "sha") != NULL;
 }
 
 // False: failed.
@@ -55,11 +74,16 @@ GR_REDIS_RUN(script_exists)
         gr_resp_integer(&resp, is_known(scripts, cmd->arg[i], name));
 }
 
+static bool is_valid_flush(const struct gr_redis_command *cmd)
+{
+    return cmd->arg_count == 2 || (cmd->arg_count == 3 && (gr_redis_is(cmd->arg[2], "async") ||
+                                                              gr_redis_is(cmd->arg[2], "sync")));
+}
+
 GR_REDIS_RUN(script_flush)
 {
     const struct gr_redis_scripts *scripts = scripts_of(session, cmd);
-    if (cmd->arg_count > 3 || (cmd->arg_count == 3 && !gr_redis_is(cmd->arg[2], "async") &&
-                                  !gr_redis_is(cmd->arg[2], "sync"))) {
+    if (!is_valid_flush(cmd)) {
         gr_redis_fail(cmd, "ERR SCRIPT FLUSH only support SYNC|ASYNC option");
     } else if (scripts != NULL) {
         scripts->flush(scripts->host);
@@ -67,10 +91,39 @@ GR_REDIS_RUN(script_flush)
     }
 }
 
+// Starts the command's next request to the other nodes. False: it needs no further one.
+static bool ask_next(struct gr_redis *session, const struct gr_redis_command *cmd)
+{
+    const struct gr_redis_scripts *scripts = session->host.scripts;
+    uint32_t *next = &session->script_wait.next;
+    if (cmd->spec->run == gr_redis_run_script_flush)
+        return (*next)++ == 0 && is_valid_flush(cmd) &&
+               scripts->ask_peers(scripts->host, session, NULL);
+    bool exists = cmd->spec->run == gr_redis_run_script_exists;
+    uint32_t end = exists ? cmd->arg_count : is_evalsha(cmd) ? 2 : 0;
+    for (*next = GR_MAX(*next, exists ? 2U : 1U); *next < end;) {
+        char name[GR_SCRIPT_NAME_BYTES];
+        if (read_name(cmd->arg[(*next)++], name) && !scripts->has(scripts->host, name) &&
+            scripts->ask_peers(scripts->host, session, name))
+            return true;
+    }
+    return false;
+}
+
 bool gr_redis_script_is_ready(struct gr_redis *session, struct gr_redis_command *cmd)
 {
-    (void)cmd;
-    return session->script_wait.request == 0;
+    struct gr_redis_script_wait *wait = &session->script_wait;
+    if (!wait->pending && session->host.scripts != NULL && session->host.ready(session->host.host))
+        wait->pending = ask_next(session, cmd);
+    if (!wait->pending)
+        wait->next = 0;
+    return !wait->pending;
+}
+
+void gr_redis_script_wake(struct gr_redis *session)
+{
+    session->script_wait.pending = false;
+    session->host.timer(session->host.host, session, (struct gr_span){1});
 }
 
 bool gr_redis_script_find(struct gr_redis *session, struct gr_redis_command *cmd, char *ret_name)
@@ -78,7 +131,7 @@ bool gr_redis_script_find(struct gr_redis *session, struct gr_redis_command *cmd
     const struct gr_redis_scripts *scripts = scripts_of(session, cmd);
     if (scripts == NULL)
         return false;
-    if (strstr(cmd->spec->name, "sha") == NULL)
+    if (!is_evalsha(cmd))
         return load(scripts, cmd, cmd->arg[1], ret_name);
     if (!is_known(scripts, cmd->arg[1], ret_name))
         gr_redis_fail(cmd, "NOSCRIPT No matching script. Please use EVAL.");

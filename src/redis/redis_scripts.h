@@ -6,6 +6,8 @@
 
 enum { GR_SCRIPT_NAME_BYTES = 40, GR_SCRIPT_WHY_BYTES = 400 };
 
+struct gr_redis;
+
 // A script that runs has come so far. Borrowed until its next step.
 struct gr_script;
 struct gr_script_news {
@@ -23,6 +25,9 @@ struct gr_redis_scripts {
     bool (*load)(void *host, struct gr_bytes source, char *ret_name, char *why);
     bool (*has)(void *host, const char *name);
     void (*flush)(void *host);
+    // Asks the other nodes for a script, or flushes the caches of all nodes if `name` is NULL.
+    // True: gr_redis_script_wake follows, but not within this call. False: nobody is waited for.
+    bool (*ask_peers)(void *host, const struct gr_redis *session, const char *name);
     // One that it has. The first `keys` of the words are keys; all are copied. NULL: there is no room.
     struct gr_script *(*start)(void *host, const char *name, const struct gr_bytes *word,
         uint32_t keys, uint32_t count, bool resp3);
@@ -30,18 +35,21 @@ struct gr_redis_scripts {
     void (*end)(struct gr_script *script); // wherever it stands
 };
 
+// The request of ask_peers has ended.
+void gr_redis_script_wake(struct gr_redis *session);
+
 // ---- redis_script_cache.c: for the Redis server only -----------------------------------------
 
-struct gr_redis;
 struct gr_redis_command;
 
 // A session's request to other nodes about scripts. Zeroed at first.
 struct gr_redis_script_wait {
-    uint64_t request; // 0: there is none
+    bool pending;
+    uint32_t next; // the first argument of the waiting command that has not been looked up
 };
 
 // Called before a script command starts. False: the command waits for other nodes, and the
-// session's timer fires when they have answered.
+// session's timer fires when they have answered. After it has returned true, another call asks again.
 bool gr_redis_script_is_ready(struct gr_redis *session, struct gr_redis_command *cmd);
 // Finds the script of an EVALSHA, or stores that of an EVAL. False: the command has failed.
 bool gr_redis_script_find(struct gr_redis *session, struct gr_redis_command *cmd, char *ret_name);

@@ -24,6 +24,7 @@
 //                dial.c      which peers this node connects to, and when
 //   clients/     client.c    the Redis listener and its connections
 //                face.c      host callbacks of the Redis server: settings, metrics, GR.LINK
+//                script_peers.c  script lookups and SCRIPT FLUSH across nodes
 //
 // The server runs on one thread. libuv callbacks step the node when bytes arrive and only set flags
 // for other events. gr_turn, which runs before and after the event loop waits, does the rest.
@@ -326,9 +327,19 @@ void gr_staged_said(struct gr_server *server);
 
 struct gr_client;
 
+// Requests to other members about scripts (script_peers.c).
+struct gr_script_peers {
+    struct gr_map by_name;
+    struct gr_list requests;
+    uv_timer_t timer;             // runs while there are requests
+    uint64_t last_id, flushed_id; // of the newest request; of the newest one before the last flush
+    uint64_t silent_until_ms[GR_MEMBERS_MAX];
+};
+
 struct gr_clients {
     struct gr_redis_shared shared;
     struct gr_scripts scripts;
+    struct gr_script_peers script_peers;
     uv_tcp_t listener;
     struct gr_redis_host host;
     struct gr_map by_id;
@@ -360,6 +371,14 @@ void gr_clients_acked(struct gr_server *server, uint64_t ticket, uint8_t acks, u
 bool gr_clients_flush(struct gr_server *server);
 void gr_clients_look(struct gr_server *server);
 uint64_t gr_clients_commands(const struct gr_server *server);
+// NULL if that connection has been closed.
+struct gr_redis *gr_clients_session(const struct gr_server *server, uint64_t id);
+
+// script_peers.c
+void gr_script_peers_init(struct gr_server *server);
+void gr_script_peers_close(struct gr_server *server);
+// Called for all talk of a member. True: it was about scripts and has been handled.
+bool gr_script_peers_take(struct gr_server *server, uint16_t member, const struct gr_talk *talk);
 
 // ---- face.c ----------------------------------------------------------------------------------
 

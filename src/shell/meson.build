@@ -2,6 +2,7 @@
 gr_shell_sources = files(
     'clients/client.c',
     'clients/face.c',
+    'clients/script_peers.c',
     'config/cluster.c',
     'config/config.c',
     'config/config_doc.c',

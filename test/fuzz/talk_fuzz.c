@@ -18,6 +18,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         gr_assert(err == GR_OK);
         gr_assert(again.type == talk.type && again.id == talk.id);
         gr_assert(again.fact_count == talk.fact_count && again.want_count == talk.want_count);
+        gr_assert(again.script.found == talk.script.found &&
+                  gr_bytes_equal(again.script.name, talk.script.name) &&
+                  gr_bytes_equal(again.script.source, talk.script.source));
+        gr_assert(talk.script.name.size == GR_TALK_SCRIPT_NAME_BYTES ||
+                  (talk.type != GR_TALK_SCRIPT_GET && !talk.script.found));
         struct gr_facts facts = {0};
         for (uint32_t i = 0; i < talk.fact_count; i++) {
             gr_assert(gr_fact_compare(&talk.fact_list[i], &again.fact_list[i]) == 0);

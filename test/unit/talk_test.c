@@ -13,6 +13,7 @@
 
 enum { LIST_MAX = 40 };
 
+#define SHA     "e0e1f9fabfc9d4800c877a703b823ac0578ff8db"
 #define MACHINE "\x01\x00\x00\x00\x00\x00\x00\x00"
 #define EPOCH   "\x00\x00\x00\x00\x00\x00\x00\x00"
 
@@ -53,6 +54,13 @@ static struct gr_talk draw(struct gr_random *random, enum gr_talk_type type, str
             {(int64_t)gr_random_below(random, GR_TALK_MS_MAX + 1)},
             (int64_t)gr_random_below(random, GR_TALK_MS_MAX + 1), gr_random_chance(random, 500),
             gr_random_chance(random, 500)};
+    if (type == GR_TALK_SCRIPT_GET ||
+        (type == GR_TALK_SCRIPT_REPLY && gr_random_chance(random, 700))) {
+        talk.script.name = gr_bytes_text(SHA);
+        talk.script.found = type == GR_TALK_SCRIPT_REPLY && gr_random_chance(random, 500);
+    }
+    if (talk.script.found)
+        talk.script.source = gr_bytes("return 1", gr_random_below(random, 9));
     talk.fact_list = facts;
     talk.want_list = wants;
     return talk;
@@ -90,6 +98,9 @@ static void test_round_trip(void **state)
             heard.told.machine == said.told.machine && heard.told.clock.ms == said.told.clock.ms &&
             heard.told.time.ms == said.told.time.ms && heard.told.ran_ms == said.told.ran_ms &&
             heard.told.knows == said.told.knows && heard.told.sure == said.told.sure);
+        assert_true(heard.script.found == said.script.found &&
+                    gr_bytes_equal(heard.script.name, said.script.name) &&
+                    gr_bytes_equal(heard.script.source, said.script.source));
         assert_int_equal(heard.bucket_count, said.bucket_count);
         if (heard.bucket_count > 0)
             assert_memory_equal(heard.bucket_list, buckets, sizeof buckets);
@@ -142,6 +153,10 @@ static void test_malformed(void **state)
         {"\x05\x01\xff\xff\xff\x7f", 6}, // more facts than bytes
         {"\x06\x01\x00\x00\x00\x00\x00\x00\x00\x00" EPOCH EPOCH "\x00", 27},   // no machine
         {"\x06\x01" MACHINE EPOCH "\x00\x00\x00\x00\x00\x00\x00\x80\x00", 27}, // never
+        {"\x07\x01\x00", 3},             // a request without a name
+        {"\x07\x01\x01z", 4},            // a short name
+        {"\x09\x01\x00\x01\x00", 5},     // source without a name
+        {"\x09\x01\x28" SHA "\x02", 44}, // neither found nor missing
     };
     struct gr_arena arena = {0};
     struct gr_talk talk = {.id = 77};
@@ -155,9 +170,9 @@ static void test_malformed(void **state)
             &arena, &talk),
         GR_OK);
     // A type of a later program, whatever it says; a kind of fact of one is a fact like any other.
-    assert_int_equal(gr_talk_decode(gr_bytes("\x07\x01zz", 4), &arena, &talk), GR_ERR_FORMAT);
+    assert_int_equal(gr_talk_decode(gr_bytes("\x0a\x01zz", 4), &arena, &talk), GR_ERR_FORMAT);
     assert_int_equal(gr_talk_decode(gr_bytes("\xff\x01", 2), &arena, &talk), GR_ERR_FORMAT);
-    assert_int_equal(gr_talk_decode(gr_bytes("\x07", 1), &arena, &talk), GR_ERR_MALFORMED);
+    assert_int_equal(gr_talk_decode(gr_bytes("\x0a", 1), &arena, &talk), GR_ERR_MALFORMED);
     assert_int_equal(
         gr_talk_decode(
             gr_bytes("\x05\x01\x01\xc8\x03\x00\x00\x00\x00\x00\x00\x00\x05\x01x\x00", 16), &arena,

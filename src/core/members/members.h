@@ -25,7 +25,17 @@ enum gr_talk_type {
     GR_TALK_HEADS,    // what is known here: mask (of buckets), fact list without values
     GR_TALK_FACTS,    // fact list; want list (without values): tell me these
     GR_TALK_TIME,     // what time it is here, behind a PONG: told
+    // From peer protocol 6. The shell handles these; they never reach gr_members_on_message.
+    GR_TALK_SCRIPT_GET,   // asks for the source of a script: script.name
+    GR_TALK_SCRIPT_FLUSH, // empties the script cache
+    GR_TALK_SCRIPT_REPLY, // answers either: script, whose name is empty after a flush
     GR_TALK_COUNT
+};
+
+struct gr_talk_script {
+    struct gr_bytes name; // the SHA-1 in hexadecimal
+    bool found;
+    struct gr_bytes source; // if found
 };
 
 // What members say to each other. Taken twice it says what it said once; borrowed for the call that
@@ -39,6 +49,7 @@ struct gr_talk {
     const struct gr_fact *fact_list, *want_list;
     uint32_t fact_count, want_count;
     struct gr_time_told told;
+    struct gr_talk_script script;
 };
 
 enum { GR_RELAYS_MAX = 64 };

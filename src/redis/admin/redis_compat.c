@@ -50,8 +50,11 @@ static const struct gr_redis_group differences[] = {
     {"Not atomic: other clients may see a partly executed "
      "[script](../transactions.md#lua-scripts).",
         " eval evalsha eval_ro evalsha_ro "},
-    {"Applies to this node only.",
-        " script|load script|exists script|flush client|list info acl|log "},
+    {"Applies to this node only.", " client|list info acl|log "},
+    {"A node fetches an unknown [script](../transactions.md#lua-scripts) from the other reachable "
+     "nodes.",
+        " script|load script|exists evalsha evalsha_ro "},
+    {"Applies to all reachable nodes.", " script|flush "},
     {"Counts the replicas of each key that have all of this connection's writes. See "
      "[WAIT and WAITAOF](gr-commands.md#wait-and-waitaof).",
         " wait waitaof "},

@@ -16,7 +16,7 @@
 //   start -step-> running -call, pause-> waiting -step-> running ... -> done, failed
 //   end: allowed in any state
 //
-// Owns: the cached scripts as bytecode. Limits: the constants below.
+// Owns: the cached scripts as source and bytecode. Limits: the constants below.
 #include <openssl/sha.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,9 +27,10 @@
 
 #include "base/hash.h"
 #include "shell/lua/script_inside.h"
+#include "wire/peer/talk.h"
 
 enum {
-    SOURCE_BYTES_MAX = 256 << 10,
+    SOURCE_BYTES_MAX = GR_TALK_SCRIPT_BYTES_MAX,
     KNOWN_BYTES_MAX = 32 << 20, // over it those go that were not used for longest
     STEPS_MAX = 20000000,
     SECONDS_MAX = 30,
@@ -46,6 +47,9 @@ enum {
     BUSY_STEPS = 5, // A node with fewer events during REST_PART_NS is idle.
 };
 
+_Static_assert(
+    (int)GR_SCRIPT_NAME_BYTES == (int)GR_TALK_SCRIPT_NAME_BYTES, "a SHA-1 in hexadecimal");
+
 // ---- what is known ---------------------------------------------------------------------------
 
 struct known {
@@ -53,6 +57,8 @@ struct known {
     struct gr_list_node link;
     char name[GR_SCRIPT_NAME_BYTES];
     struct gr_writer code;
+    size_t source_size;
+    uint8_t source[]; // for peers that ask
 };
 
 void gr_script_sha1(struct gr_bytes bytes, char *ret)
@@ -86,7 +92,7 @@ static void forget_down_to(struct gr_scripts *scripts, size_t bytes)
 {
     while (scripts->known_bytes > bytes) {
         struct known *known = GR_CONTAINER(gr_list_take(&scripts->known), struct known, link);
-        scripts->known_bytes -= sizeof *known + known->code.capacity;
+        scripts->known_bytes -= sizeof *known + known->source_size + known->code.capacity;
         gr_map_remove(&scripts->by_name, &known->by_name);
         gr_writer_deinit(&known->code);
         gr_hook_memory(known, 0);
@@ -129,20 +135,38 @@ static bool load(void *host, struct gr_bytes source, char *ret_name, char *why)
     bool good = luaL_loadbuffer(lua, (const char *)source.data, source.size, "@user_script") == 0;
     if (good) {
         forget_down_to(scripts, KNOWN_BYTES_MAX);
-        struct known *known = memset(gr_hook_memory(NULL, sizeof *known), 0, sizeof *known);
+        struct known *known = gr_hook_memory(NULL, sizeof *known + source.size);
+        *known = (struct known){.source_size = source.size};
+        if (source.size > 0)
+            memcpy(known->source, source.data, source.size);
         memcpy(known->name, ret_name, sizeof known->name);
         gr_writer_init(&known->code, KNOWN_BYTES_MAX);
         lua_dump(lua, keep_code, &known->code);
         gr_assert(!known->code.bad);
         gr_map_insert(&scripts->by_name, &known->by_name, hash_of(ret_name));
         gr_list_append(&scripts->known, &known->link);
-        scripts->known_bytes += sizeof *known + known->code.capacity;
+        scripts->known_bytes += sizeof *known + known->source_size + known->code.capacity;
     } else {
         snprintf(why, GR_SCRIPT_WHY_BYTES, "ERR Error compiling script (new function): %s",
             lua_tostring(lua, -1));
     }
     lua_close(lua);
     return good;
+}
+
+bool gr_scripts_source(struct gr_scripts *scripts, const char *name, struct gr_bytes *ret_source)
+{
+    const struct known *known = find(scripts, name);
+    if (known != NULL)
+        *ret_source = gr_bytes(known->source, known->source_size);
+    return known != NULL;
+}
+
+bool gr_scripts_accept(struct gr_scripts *scripts, const char *name, struct gr_bytes source)
+{
+    char actual[GR_SCRIPT_NAME_BYTES + 1], why[GR_SCRIPT_WHY_BYTES];
+    gr_script_sha1(source, actual);
+    return memcmp(actual, name, GR_SCRIPT_NAME_BYTES) == 0 && load(scripts, source, actual, why);
 }
 
 // ---- on the script's stack -------------------------------------------------------------------
@@ -340,8 +364,14 @@ void gr_scripts_init(struct gr_scripts *scripts, const struct gr_scripts_host *h
 {
     uint64_t seed;
     gr_assert(getrandom(&seed, sizeof seed, 0) == (ssize_t)sizeof seed);
-    *scripts =
-        (struct gr_scripts){.face = {scripts, load, has, flush, start, step, end}, .host = *host};
+    *scripts = (struct gr_scripts){.face = {.host = scripts,
+                                       .load = load,
+                                       .has = has,
+                                       .flush = flush,
+                                       .start = start,
+                                       .step = step,
+                                       .end = end},
+        .host = *host};
     gr_random_init(&scripts->random, seed);
 }
 

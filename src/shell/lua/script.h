@@ -30,6 +30,10 @@ struct gr_scripts {
 void gr_scripts_init(struct gr_scripts *scripts, const struct gr_scripts_host *host);
 // Frees the Lua states that no script has needed since the previous call.
 void gr_scripts_trim(struct gr_scripts *scripts);
+// False: the script is not cached. The source is borrowed until the cache changes.
+bool gr_scripts_source(struct gr_scripts *scripts, const char *name, struct gr_bytes *ret_source);
+// Caches a script that a peer has sent. False: `name` is not its SHA-1, or it does not compile.
+bool gr_scripts_accept(struct gr_scripts *scripts, const char *name, struct gr_bytes source);
 // None runs.
 void gr_scripts_deinit(struct gr_scripts *scripts);
 

@@ -83,6 +83,17 @@ void gr_talk_encode(struct gr_writer *out, const struct gr_talk *talk)
         gr_write_varint(out, (uint64_t)talk->told.ran_ms);
         gr_write_u8(out, (uint8_t)(talk->told.knows | talk->told.sure << 1));
         break;
+    case GR_TALK_SCRIPT_GET:
+        gr_write_block(out, talk->script.name);
+        break;
+    case GR_TALK_SCRIPT_FLUSH:
+        break;
+    case GR_TALK_SCRIPT_REPLY:
+        gr_write_block(out, talk->script.name);
+        gr_write_u8(out, talk->script.found);
+        if (talk->script.found)
+            gr_write_block(out, talk->script.source);
+        break;
     case GR_TALK_COUNT:
         gr_unreachable("a type of talk");
     }
@@ -127,6 +138,19 @@ static struct gr_time_told read_told(struct gr_reader *in)
     return told;
 }
 
+static struct gr_talk_script read_script(struct gr_reader *in, bool is_reply)
+{
+    struct gr_talk_script script = {.name = gr_read_block(in, GR_TALK_SCRIPT_NAME_BYTES)};
+    uint8_t found = is_reply ? gr_read_u8(in) : 0;
+    bool answers_flush = is_reply && script.name.size == 0 && found == 0;
+    if (found > 1 || (script.name.size != GR_TALK_SCRIPT_NAME_BYTES && !answers_flush))
+        gr_reader_fail(in);
+    script.found = found == 1;
+    if (script.found)
+        script.source = gr_read_block(in, GR_TALK_SCRIPT_BYTES_MAX);
+    return script;
+}
+
 enum gr_err gr_talk_decode(struct gr_bytes bytes, struct gr_arena *arena, struct gr_talk *ret)
 {
     struct gr_reader in = gr_reader_of(bytes);
@@ -152,6 +176,12 @@ enum gr_err gr_talk_decode(struct gr_bytes bytes, struct gr_arena *arena, struct
         break;
     case GR_TALK_TIME:
         talk.told = read_told(&in);
+        break;
+    case GR_TALK_SCRIPT_GET:
+    case GR_TALK_SCRIPT_REPLY:
+        talk.script = read_script(&in, type == GR_TALK_SCRIPT_REPLY);
+        break;
+    case GR_TALK_SCRIPT_FLUSH:
         break;
     default: // a later program's, or not even a type
         return in.bad || type == 0 ? GR_ERR_MALFORMED : GR_ERR_FORMAT;
