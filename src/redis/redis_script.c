@@ -39,8 +39,8 @@ GR_REDIS_RUN(eval)
     char name[GR_SCRIPT_NAME_BYTES + 1] = "";
     if (!gr_redis_script_find(session, cmd, name))
         return;
-    struct gr_script *script = scripts->start(
-        scripts->host, name, cmd->arg + 3, cmd->key_count, cmd->arg_count - 3, session->resp3);
+    struct gr_script *script = scripts->start(scripts->host, name, cmd->arg + 3, cmd->key_count,
+        cmd->arg_count - 3, session->resp3, session);
     if (script == NULL) {
         gr_redis_fail(cmd,
             "BUSY not enough script memory for this script and its arguments; nothing was done");

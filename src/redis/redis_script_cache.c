@@ -137,3 +137,22 @@ bool gr_redis_script_find(struct gr_redis *session, struct gr_redis_command *cmd
         gr_redis_fail(cmd, "NOSCRIPT No matching script. Please use EVAL.");
     return !cmd->failed;
 }
+
+enum gr_script_permission gr_redis_script_permission(
+    const struct gr_redis *session, const struct gr_bytes *word, uint32_t count)
+{
+    const struct gr_user *user = session->user;
+    const struct gr_redis_spec *top = gr_redis_find(word[0]);
+    struct gr_attempt attempt = {top, top, word, count};
+    if (top != NULL && top->sub_count > 0 && count > 1)
+        attempt.spec = gr_redis_find_sub(top, word[1]);
+    if (attempt.spec == NULL)
+        return gr_redis_refusal(word[0]) != NULL ? GR_SCRIPT_DENIED : GR_SCRIPT_NO_SUCH_COMMAND;
+    bool allowed = false;
+    if (gr_redis_arity_fits(attempt.spec, count))
+        allowed = gr_redis_judge(user, &attempt).why == GR_DENIED_NOT;
+    else // The keys cannot be located, so only the command is checked.
+        for (uint8_t i = 0; i < user->selector_count; i++)
+            allowed |= gr_selector_runs(&user->selector[i], &attempt);
+    return allowed ? GR_SCRIPT_ALLOWED : GR_SCRIPT_DENIED;
+}

@@ -30,11 +30,15 @@ struct gr_redis_scripts {
     bool (*ask_peers)(void *host, const struct gr_redis *session, const char *name);
     // One that it has. The first `keys` of the words are keys; all are copied. NULL: there is no room.
     struct gr_script *(*start)(void *host, const char *name, const struct gr_bytes *word,
-        uint32_t keys, uint32_t count, bool resp3);
+        uint32_t keys, uint32_t count, bool resp3, const struct gr_redis *session);
     struct gr_script_news (*step)(struct gr_script *script, struct gr_bytes reply); // in RESP2
     void (*end)(struct gr_script *script); // wherever it stands
 };
 
+// Whether the ACL rules of the session's user allow a command of one or more words.
+enum gr_script_permission { GR_SCRIPT_DENIED, GR_SCRIPT_ALLOWED, GR_SCRIPT_NO_SUCH_COMMAND };
+enum gr_script_permission gr_redis_script_permission(
+    const struct gr_redis *session, const struct gr_bytes *word, uint32_t count);
 // The request of ask_peers has ended.
 void gr_redis_script_wake(struct gr_redis *session);
 

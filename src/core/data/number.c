@@ -92,15 +92,30 @@ static bool read_exponent(struct gr_bytes text, size_t *at, int *ret)
     return *at > from && *at == text.size;
 }
 
+static bool split(
+    struct gr_bytes text, struct gr_bytes *ret_digits, size_t *ret_whole, int *ret_exponent)
+{
+    size_t at = text.size > 0 && (text.data[0] == '-' || text.data[0] == '+');
+    return text.size > 0 && read_digits(text, &at, ret_digits, ret_whole) &&
+           read_exponent(text, &at, ret_exponent);
+}
+
+bool gr_number_is_decimal(struct gr_bytes text)
+{
+    struct gr_bytes digits;
+    size_t whole;
+    int exponent;
+    return split(text, &digits, &whole, &exponent);
+}
+
 bool gr_number_read(struct gr_bytes text, gr_number *ret)
 {
-    size_t at = text.size > 0 && (text.data[0] == '-' || text.data[0] == '+'), whole;
-    bool minus = text.size > 0 && text.data[0] == '-';
     struct gr_bytes digits;
+    size_t whole;
     int exponent;
-    if (text.size == 0 || !read_digits(text, &at, &digits, &whole) ||
-        !read_exponent(text, &at, &exponent))
+    if (!split(text, &digits, &whole, &exponent))
         return false;
+    bool minus = text.data[0] == '-';
     gr_number number = 0;
     // How many places the next digit stands above the last that counts.
     int64_t place = (int64_t)GR_MIN(whole, (size_t)INT32_MAX) + exponent + DECIMALS;

@@ -15,6 +15,8 @@ enum { GR_NUMBER_TEXT_BYTES = 48 };
 bool gr_number_read_whole(struct gr_bytes text, gr_number *ret);
 // Also "1.50", "+3", "5.0e3". Digits beyond the 17th behind the point are left out.
 bool gr_number_read(struct gr_bytes text, gr_number *ret);
+// True if the text has the syntax that gr_number_read accepts, whatever its magnitude.
+bool gr_number_is_decimal(struct gr_bytes text);
 // It may be shown: what is added to it cannot pass what there is room for.
 bool gr_number_fits(gr_number number, bool whole);
 // The shortest way to write it; how many bytes.

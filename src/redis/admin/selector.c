@@ -97,6 +97,14 @@ bool gr_selector_reaches(
 
 // ---- commands --------------------------------------------------------------------------------
 
+// `name` is the name of `top`, a bar and more.
+static bool is_subcommand(const struct gr_redis_spec *top, struct gr_bytes name)
+{
+    return top->sub_count > 0 &&
+           (gr_redis_find_full(name) != NULL || gr_redis_refusal(name) != NULL ||
+               gr_redis_is(behind(name, strlen(top->name) + 1), "help"));
+}
+
 // What rule->text names.
 static const char *resolve(struct rule *rule)
 {
@@ -116,8 +124,11 @@ static const char *resolve(struct rule *rule)
     struct gr_bytes first = behind(text, name.size + 1);
     if (first.size == 0)
         return syntax;
-    if (memchr(first.data, '|', first.size) != NULL)
-        return "Allowing first-arg of a subcommand is not supported";
+    const uint8_t *last = memrchr(text.data, '|', text.size);
+    if (last != bar)
+        return rule->allows && is_subcommand(top, gr_bytes(text.data, (size_t)(last - text.data)))
+                   ? "Allowing first-arg of a subcommand is not supported"
+                   : unknown;
     if (top->sub_count > 0 ? !gr_redis_is(first, "help") : !rule->allows)
         return unknown;
     rule->spec = top;

@@ -230,6 +230,24 @@ GR_REDIS_TAKE(integer)
     gr_resp_integer(&resp, result->integer);
 }
 
+static bool is_infinity(struct gr_bytes text)
+{
+    if (text.size > 0 && (text.data[0] == '+' || text.data[0] == '-'))
+        text = gr_bytes(text.data + 1, text.size - 1);
+    return gr_redis_is(text, "inf") || gr_redis_is(text, "infinity");
+}
+
+// Why gr_number_read has rejected an increment.
+static const char *float_error(struct gr_bytes by, bool of_field)
+{
+    if (gr_number_is_decimal(by))
+        return "ERR increment is out of range: its magnitude must be below 1e20";
+    if (!is_infinity(by))
+        return "ERR value is not a valid float";
+    return of_field ? "ERR value is NaN or Infinity"
+                    : "ERR increment would produce NaN or Infinity";
+}
+
 // INCR key, DECR key, INCRBY key n, DECRBY key n, INCRBYFLOAT key n; HINCRBY and HINCRBYFLOAT key field n
 GR_REDIS_PREPARE(add)
 {
@@ -243,7 +261,15 @@ GR_REDIS_PREPARE(add)
     cmd->ask.verb = GR_VERB_ADD;
     cmd->ask.add = decimal ? GR_ADD_DECIMAL : GR_ADD_WHOLE;
     if (decimal && !gr_number_read(by, &amount)) {
-        gr_redis_fail(cmd, "ERR value is not a valid float");
+        bool of_field = cmd->spec->flags & GR_REDIS_HASH;
+        if (of_field) {
+            gr_redis_fail(cmd, "%s", float_error(by, true));
+            return;
+        }
+        // For a string, Redis reports a wrong type or a wrong stored value first.
+        cmd->text = gr_bytes_text(float_error(by, false));
+        cmd->ask = (struct gr_request){.op = GR_OP_GET};
+        (void)gr_redis_key(cmd);
         return;
     }
     if (!decimal && cmd->arg_count >= 3) {
@@ -259,9 +285,24 @@ GR_REDIS_PREPARE(add)
     (void)((cmd->arg_count < 4 || gr_redis_names(cmd, 3, 1)) && gr_redis_key(cmd));
 }
 
+static void fail_float(struct gr_redis_command *cmd, const struct gr_result *read)
+{
+    if (!gr_redis_typed(cmd, read))
+        return;
+    const struct gr_sibling *stored = gr_redis_visible(read);
+    if (stored != NULL && !gr_number_is_decimal(stored->value) && !is_infinity(stored->value))
+        gr_redis_fail(cmd, "ERR value is not a valid float");
+    else
+        gr_redis_fail(cmd, "%.*s", (int)cmd->text.size, (const char *)cmd->text.data);
+}
+
 GR_REDIS_TAKE(add)
 {
     (void)index;
+    if (cmd->ask.op == GR_OP_GET) {
+        fail_float(cmd, result);
+        return;
+    }
     struct gr_resp resp = gr_redis_reply(session, cmd);
     if (cmd->ask.add == GR_ADD_DECIMAL)
         gr_resp_bulk(&resp, result->old_value);

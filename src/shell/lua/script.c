@@ -338,7 +338,7 @@ static int furnish(lua_State *lua)
 }
 
 static struct gr_script *start(void *host, const char *name, const struct gr_bytes *word,
-    uint32_t keys, uint32_t count, bool resp3)
+    uint32_t keys, uint32_t count, bool resp3, const struct gr_redis *session)
 {
     struct gr_scripts *scripts = host;
     struct known *known = find(scripts, name);
@@ -352,6 +352,7 @@ static struct gr_script *start(void *host, const char *name, const struct gr_byt
     memcpy(script->random, &seed, sizeof script->random);
     memcpy(script->name, name, GR_SCRIPT_NAME_BYTES);
     script->resp3 = resp3;
+    script->session = session;
     script->begun_ns = uv_hrtime();
     gr_writer_init(&script->result, GR_SCRIPT_BYTES_MAX);
     if (lua_cpcall(script->lua, furnish, &(struct given){known, word, keys, count}) == 0)

@@ -214,6 +214,21 @@ static int random_seed(lua_State *lua)
 
 // ---- globals ---------------------------------------------------------------------------------
 
+// The setting changes no result, so it is only remembered. cjson would leak a buffer that it does
+// not keep if the script ran out of memory.
+static int keep_buffer(lua_State *lua)
+{
+    static const char *const options[] = {"off", "on", NULL};
+    luaL_argcheck(lua, lua_gettop(lua) <= 1, 2, "found too many arguments");
+    if (!lua_isnoneornil(lua, 1)) {
+        lua_pushboolean(lua, lua_isboolean(lua, 1) ? lua_toboolean(lua, 1)
+                                                   : luaL_checkoption(lua, 1, NULL, options));
+        lua_replace(lua, lua_upvalueindex(1));
+    }
+    lua_pushvalue(lua, lua_upvalueindex(1));
+    return 1;
+}
+
 // Without its settings, which would undo what `weigh` relies on.
 static void push_json(lua_State *lua)
 {
@@ -228,6 +243,9 @@ static void push_json(lua_State *lua)
     }
     guard(lua, "encode", before_encode);
     guard(lua, "decode", go_on);
+    lua_pushboolean(lua, true);
+    lua_pushcclosure(lua, keep_buffer, 1);
+    lua_setfield(lua, -2, "encode_keep_buffer");
 }
 
 // cjson takes longer to open than most scripts run.

@@ -15,6 +15,7 @@ enum {
 struct gr_script {
     struct gr_scripts *scripts;
     char name[GR_SCRIPT_NAME_BYTES + 1];
+    const struct gr_redis *session;
     lua_State *lua;
     size_t bytes;
     bool starved; // it has asked for more than it may have

@@ -14,7 +14,7 @@
 #include "wire/resp.h"
 #include "wire/resp_reply.h"
 
-enum { DEPTH_MAX = 64, LOGS_MAX = 100, TEXT_BYTES = 1024 };
+enum { DEPTH_MAX = 64, LOGS_MAX = 100, TEXT_BYTES = 1024, REPL_ALL = 3 };
 
 static struct gr_bytes bytes_at(lua_State *lua, int index)
 {
@@ -66,8 +66,8 @@ static bool refuse(lua_State *lua, const char *text)
     return !push_named(lua, "err", gr_bytes_text(text));
 }
 
-// Leaves the reply on the stack. False: it is an error.
-static bool ask(lua_State *lua)
+// Converts all arguments to the words of a command. False: an error is on the stack.
+static bool read_words(lua_State *lua, struct gr_bytes **ret_word)
 {
     struct gr_arena *arena = &gr_script_of(lua)->arena;
     int count = lua_gettop(lua);
@@ -91,7 +91,19 @@ static bool ask(lua_State *lua)
             return refuse(lua,
                 "ERR command is too large: the limits are 8 MiB per argument and 32 MiB per command");
     }
-    struct gr_bytes answer = gr_script_call(lua, word, (uint32_t)count);
+    *ret_word = word;
+    return true;
+}
+
+// Leaves the reply on the stack. False: it is an error.
+static bool ask(lua_State *lua)
+{
+    struct gr_arena *arena = &gr_script_of(lua)->arena;
+    struct gr_bytes *word = NULL;
+    size_t bytes = 0;
+    if (!read_words(lua, &word))
+        return false;
+    struct gr_bytes answer = gr_script_call(lua, word, (uint32_t)lua_gettop(lua));
     struct gr_reply_parser parser;
     const struct gr_reply *reply;
     gr_reply_parser_init(&parser, arena, GR_SCRIPT_BYTES_MAX);
@@ -173,6 +185,39 @@ static int replicate_commands(lua_State *lua)
     return 1;
 }
 
+static int throw_error(lua_State *lua, const char *text)
+{
+    refuse(lua, text);
+    return lua_error(lua);
+}
+
+// Only validates its argument, because every write is replicated.
+static int set_repl(lua_State *lua)
+{
+    if (lua_gettop(lua) != 1) // The text is that of Redis 7.0, which also takes one argument.
+        return throw_error(lua, "ERR redis.set_repl() requires two arguments.");
+    double flags = lua_tonumber(lua, 1);
+    if (!(flags > -1 && flags < REPL_ALL + 1))
+        return throw_error(lua,
+            "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
+    return 0;
+}
+
+static int acl_check_cmd(lua_State *lua)
+{
+    struct gr_bytes *word = NULL;
+    uint32_t count = (uint32_t)lua_gettop(lua);
+    if (!read_words(lua, &word))
+        return lua_error(lua);
+    enum gr_script_permission permission =
+        gr_redis_script_permission(gr_script_of(lua)->session, word, count);
+    gr_script_work(lua, count);
+    if (permission == GR_SCRIPT_NO_SUCH_COMMAND)
+        return throw_error(lua, "ERR Invalid command passed to redis.acl_check_cmd()");
+    lua_pushboolean(lua, permission == GR_SCRIPT_ALLOWED);
+    return 1;
+}
+
 static int setresp(lua_State *lua)
 {
     return luaL_checkint(lua, 1) == 2 ? 0 : luaL_error(lua, "only RESP2 is supported in scripts");
@@ -183,12 +228,17 @@ void gr_box_redis(lua_State *lua)
     static const luaL_Reg functions[] = {{"call", call}, {"pcall", call_protected},
         {"error_reply", error_reply}, {"status_reply", status_reply}, {"sha1hex", sha1hex},
         {"log", log_line}, {"replicate_commands", replicate_commands}, {"setresp", setresp},
-        {NULL, NULL}};
-    static const char *const levels[] = {"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING"};
+        {"set_repl", set_repl}, {"acl_check_cmd", acl_check_cmd}, {NULL, NULL}};
+    static const struct {
+        const char *name;
+        int value;
+    } constants[] = {{"LOG_DEBUG", 0}, {"LOG_VERBOSE", 1}, {"LOG_NOTICE", 2}, {"LOG_WARNING", 3},
+        {"REPL_NONE", 0}, {"REPL_AOF", 1}, {"REPL_SLAVE", 2}, {"REPL_REPLICA", 2},
+        {"REPL_ALL", REPL_ALL}};
     luaL_register(lua, "redis", functions);
-    for (size_t i = 0; i < GR_COUNT(levels); i++) {
-        lua_pushinteger(lua, (lua_Integer)i);
-        lua_setfield(lua, -2, levels[i]);
+    for (size_t i = 0; i < GR_COUNT(constants); i++) {
+        lua_pushinteger(lua, constants[i].value);
+        lua_setfield(lua, -2, constants[i].name);
     }
     lua_pushliteral(lua, GR_REDIS_VERSION);
     lua_setfield(lua, -2, "REDIS_VERSION");
