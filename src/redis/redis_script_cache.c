@@ -98,13 +98,13 @@ static bool ask_next(struct gr_redis *session, const struct gr_redis_command *cm
     uint32_t *next = &session->script_wait.next;
     if (cmd->spec->run == gr_redis_run_script_flush)
         return (*next)++ == 0 && is_valid_flush(cmd) &&
-               scripts->ask_peers(scripts->host, session, NULL);
+               scripts->ask_peers(scripts->host, session->id, NULL);
     bool exists = cmd->spec->run == gr_redis_run_script_exists;
     uint32_t end = exists ? cmd->arg_count : is_evalsha(cmd) ? 2 : 0;
     for (*next = GR_MAX(*next, exists ? 2U : 1U); *next < end;) {
         char name[GR_SCRIPT_NAME_BYTES];
         if (read_name(cmd->arg[(*next)++], name) && !scripts->has(scripts->host, name) &&
-            scripts->ask_peers(scripts->host, session, name))
+            scripts->ask_peers(scripts->host, session->id, name))
             return true;
     }
     return false;

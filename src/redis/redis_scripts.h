@@ -27,7 +27,7 @@ struct gr_redis_scripts {
     void (*flush)(void *host);
     // Asks the other nodes for a script, or flushes the caches of all nodes if `name` is NULL.
     // True: gr_redis_script_wake follows, but not within this call. False: nobody is waited for.
-    bool (*ask_peers)(void *host, const struct gr_redis *session, const char *name);
+    bool (*ask_peers)(void *host, uint64_t session_id, const char *name);
     // One that it has. The first `keys` of the words are keys; all are copied. NULL: there is no room.
     struct gr_script *(*start)(void *host, const char *name, const struct gr_bytes *word,
         uint32_t keys, uint32_t count, bool resp3, const struct gr_redis *session);

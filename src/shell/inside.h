@@ -10,6 +10,7 @@
 //   storage/     reads, writes and scans of the store; verification and salvage
 //   lua/         the script cache, the sandbox and the `redis` library
 //   membership/  talk.c      gossip and cluster time
+//                talk_scripts.c  script lookups and SCRIPT FLUSH across nodes
 //                roster.c    the members, the ring, and the partitions that each member holds
 //                facts.c     the FACTS file, which persists cluster metadata
 //                agreed.c    cluster-wide settings
@@ -24,7 +25,6 @@
 //                dial.c      which peers this node connects to, and when
 //   clients/     client.c    the Redis listener and its connections
 //                face.c      host callbacks of the Redis server: settings, metrics, GR.LINK
-//                script_peers.c  script lookups and SCRIPT FLUSH across nodes
 //
 // The server runs on one thread. libuv callbacks step the node when bytes arrive and only set flags
 // for other events. gr_turn, which runs before and after the event loop waits, does the rest.
@@ -167,8 +167,22 @@ void gr_dial_moved(struct gr_peer_link *peer);
 
 // ---- talk of members -------------------------------------------------------------------------
 
+// Wakes the session with that id, unless its connection has been closed.
+typedef void gr_wake_session(struct gr_server *server, uint64_t id);
+
+// Requests to other members about scripts (talk_scripts.c).
+struct gr_talk_scripts {
+    gr_wake_session *wake_session;
+    struct gr_map by_name;
+    struct gr_list requests;
+    uv_timer_t timer;             // runs while there are requests
+    uint64_t last_id, flushed_id; // of the newest request; of the newest one before the last flush
+    uint64_t silent_until_ms[GR_MEMBERS_MAX];
+};
+
 struct gr_talks {
     struct gr_members members;
+    struct gr_talk_scripts scripts;
     uv_timer_t timer;
     struct gr_arena arena;      // of the talk that is being taken
     bool told[GR_MEMBERS_MAX];  // that member has said what time it is
@@ -197,6 +211,12 @@ struct gr_span gr_talks_slept(void);
 bool gr_talks_know_time(struct gr_server *server);
 // How far the clock of a member's machine is ahead of that. False: it was not heard.
 bool gr_talks_ahead(const struct gr_server *server, uint16_t member, int64_t *ret_ms);
+
+// talk_scripts.c
+void gr_talk_scripts_init(struct gr_server *server, gr_wake_session *wake_session);
+void gr_talk_scripts_close(struct gr_server *server);
+// Called for all talk of a member. True: it was about scripts and has been handled.
+bool gr_talk_scripts_take(struct gr_server *server, uint16_t member, const struct gr_talk *talk);
 
 // ---- roster ----------------------------------------------------------------------------------
 
@@ -327,19 +347,9 @@ void gr_staged_said(struct gr_server *server);
 
 struct gr_client;
 
-// Requests to other members about scripts (script_peers.c).
-struct gr_script_peers {
-    struct gr_map by_name;
-    struct gr_list requests;
-    uv_timer_t timer;             // runs while there are requests
-    uint64_t last_id, flushed_id; // of the newest request; of the newest one before the last flush
-    uint64_t silent_until_ms[GR_MEMBERS_MAX];
-};
-
 struct gr_clients {
     struct gr_redis_shared shared;
     struct gr_scripts scripts;
-    struct gr_script_peers script_peers;
     uv_tcp_t listener;
     struct gr_redis_host host;
     struct gr_map by_id;
@@ -371,14 +381,6 @@ void gr_clients_acked(struct gr_server *server, uint64_t ticket, uint8_t acks, u
 bool gr_clients_flush(struct gr_server *server);
 void gr_clients_look(struct gr_server *server);
 uint64_t gr_clients_commands(const struct gr_server *server);
-// NULL if that connection has been closed.
-struct gr_redis *gr_clients_session(const struct gr_server *server, uint64_t id);
-
-// script_peers.c
-void gr_script_peers_init(struct gr_server *server);
-void gr_script_peers_close(struct gr_server *server);
-// Called for all talk of a member. True: it was about scripts and has been handled.
-bool gr_script_peers_take(struct gr_server *server, uint16_t member, const struct gr_talk *talk);
 
 // ---- face.c ----------------------------------------------------------------------------------
 

@@ -2,7 +2,6 @@
 gr_shell_sources = files(
     'clients/client.c',
     'clients/face.c',
-    'clients/script_peers.c',
     'config/cluster.c',
     'config/config.c',
     'config/config_doc.c',
@@ -21,6 +20,7 @@ gr_shell_sources = files(
     'membership/staged.c',
     'membership/switch.c',
     'membership/talk.c',
+    'membership/talk_scripts.c',
     'os/address.c',
     'os/file.c',
     'os/lines.c',

@@ -259,15 +259,16 @@ static void note_stranger(struct gr_client *client)
         uv_timer_start(&clients->patience, on_patience, STRANGER_MS, 0);
 }
 
-struct gr_redis *gr_clients_session(const struct gr_server *server, uint64_t id)
-{
-    const struct gr_client *client = find(&server->clients, (uint32_t)id);
-    return client != NULL && !client->stream.closing ? client->session : NULL;
-}
-
 static bool is_open(const struct gr_server *server, uint64_t id)
 {
-    return gr_clients_session(server, id) != NULL;
+    const struct gr_client *client = find(&server->clients, (uint32_t)id);
+    return client != NULL && !client->stream.closing;
+}
+
+static void wake_session(struct gr_server *server, uint64_t id)
+{
+    if (is_open(server, id))
+        gr_redis_script_wake(find(&server->clients, (uint32_t)id)->session);
 }
 
 static void on_hashed(struct gr_server *server, uint64_t id, const struct gr_digest *hash)
@@ -488,7 +489,7 @@ void gr_clients_init(struct gr_server *server)
         .is_open = is_open, .hashed = on_hashed, .users_changed = on_users_changed};
     gr_scripts_init(&clients->scripts, &(struct gr_scripts_host){server, &server->loop,
                                            &server->turn.turns, &server->turn.steps, others_wait});
-    gr_script_peers_init(server);
+    gr_talk_scripts_init(server, wake_session);
     clients->host = gr_face_host(server);
     gr_assert(uv_tcp_init(&server->loop, &clients->listener) == 0);
     gr_assert(uv_timer_init(&server->loop, &clients->patience) == 0);

@@ -27,6 +27,7 @@ struct gr_fiber {
     void (*run)(void *arg);
     void *arg;
     void *stack;
+    ucontext_t entry;
     jmp_buf base, suspended, caller;
     jmp_buf *next; // `base` or `suspended`; NULL: the stack has not been entered
     // For AddressSanitizer.
@@ -53,6 +54,7 @@ static void enter(void)
     gr_unreachable("the function of a fiber does not return");
 }
 
+// This frame is abandoned, so it has no variables that AddressSanitizer would leave poisoned.
 static void switch_to(struct gr_fiber *fiber)
 {
     entering = fiber;
@@ -60,12 +62,7 @@ static void switch_to(struct gr_fiber *fiber)
         __sanitizer_start_switch_fiber(&fiber->caller_fake, fiber->stack, STACK_BYTES);
     if (fiber->next != NULL)
         _longjmp(*fiber->next, 1);
-    ucontext_t context;
-    gr_assert(getcontext(&context) == 0);
-    context.uc_stack = (stack_t){.ss_sp = fiber->stack, .ss_size = STACK_BYTES};
-    context.uc_link = NULL;
-    makecontext(&context, enter, 0);
-    setcontext(&context);
+    setcontext(&fiber->entry);
     gr_unreachable("setcontext does not return");
 }
 
@@ -108,6 +105,9 @@ struct gr_fiber *gr_fiber_new(void (*run)(void *arg), void *arg)
     }
     struct gr_fiber *fiber = gr_hook_memory(NULL, sizeof *fiber);
     *fiber = (struct gr_fiber){.run = run, .arg = arg, .stack = stack};
+    gr_assert(getcontext(&fiber->entry) == 0);
+    fiber->entry.uc_stack = (stack_t){.ss_sp = stack, .ss_size = STACK_BYTES};
+    makecontext(&fiber->entry, enter, 0);
     return fiber;
 }
 

@@ -199,7 +199,7 @@ void gr_talks_end(struct gr_server *server)
 void gr_talks_close(struct gr_server *server)
 {
     uv_close((uv_handle_t *)&server->talks.timer, NULL);
-    gr_script_peers_close(server);
+    gr_talk_scripts_close(server);
 }
 
 void gr_talks_deinit(struct gr_server *server)
@@ -247,7 +247,7 @@ bool gr_talks_take(struct gr_server *server, uint16_t member, struct gr_bytes by
     enum gr_err err = gr_talk_decode(bytes, &talks->arena, &talk);
     if (err != GR_OK)
         return err == GR_ERR_FORMAT; // a later program's: it is as if it had been lost
-    if (gr_script_peers_take(server, member, &talk))
+    if (gr_talk_scripts_take(server, member, &talk))
         return true;
     gr_members_on_message(&talks->members, member, &talk, instant_now());
     if (talk.type == GR_TALK_TIME) {

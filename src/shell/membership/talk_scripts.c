@@ -3,15 +3,15 @@
 // A request is sent to all linked members. It ends when the script is known, when all have replied,
 // or after TIMEOUT_MS. The sessions that wait for it are then woken and consult the local cache.
 //
-//   script_peers-1  Nothing is sent before every member speaks peer protocol 6.
-//   script_peers-2  There is one request in flight for each SHA-1, and one flush. A session that
+//   talk_scripts-1  Nothing is sent before every member speaks peer protocol 6.
+//   talk_scripts-2  There is one request in flight for each SHA-1, and one flush. A session that
 //       arrives later waits for the next round, because earlier replies may predate its command.
-//   script_peers-3  Source code is accepted only if its SHA-1 is the requested one, and only if no
+//   talk_scripts-3  Source code is accepted only if its SHA-1 is the requested one, and only if no
 //       flush has happened here since the request was sent.
-//   script_peers-4  A member that misses the timeout is not waited for until it is heard again, or
+//   talk_scripts-4  A member that misses the timeout is not waited for until it is heard again, or
 //       for SILENT_MS. It is still sent every flush.
 //
-// Owns: server->clients.script_peers. Limits: one waiter for each session. The waiter of a closed
+// Owns: server->talks.scripts. Limits: one waiter for each session. The waiter of a closed
 // session remains for at most two rounds.
 #include <string.h>
 
@@ -42,7 +42,7 @@ static struct gr_bytes name_of(const struct request *request)
     return gr_bytes(request->name, request->name_size);
 }
 
-static struct request *find(const struct gr_script_peers *peers, struct gr_bytes name)
+static struct request *find(const struct gr_talk_scripts *peers, struct gr_bytes name)
 {
     struct gr_map_node *link = gr_map_first(&peers->by_name, gr_hash64(name, 0));
     while (link != NULL && !gr_bytes_equal(name_of((struct request *)link), name))
@@ -53,16 +53,14 @@ static struct request *find(const struct gr_script_peers *peers, struct gr_bytes
 static void wake(struct gr_server *server, struct gr_list *waiters)
 {
     for (struct waiter *waiter; (waiter = (struct waiter *)gr_list_take(waiters)) != NULL;) {
-        struct gr_redis *session = gr_clients_session(server, waiter->session);
-        if (session != NULL)
-            gr_redis_script_wake(session);
+        server->talks.scripts.wake_session(server, waiter->session);
         gr_hook_memory(waiter, 0);
     }
 }
 
 static void request_end(struct gr_server *server, struct request *request)
 {
-    struct gr_script_peers *peers = &server->clients.script_peers;
+    struct gr_talk_scripts *peers = &server->talks.scripts;
     wake(server, &request->waiters);
     wake(server, &request->later);
     gr_map_remove(&peers->by_name, &request->by_name);
@@ -73,7 +71,7 @@ static void request_end(struct gr_server *server, struct request *request)
 // False: there is no reply to wait for.
 static bool send_round(struct gr_server *server, struct request *request)
 {
-    struct gr_script_peers *peers = &server->clients.script_peers;
+    struct gr_talk_scripts *peers = &server->talks.scripts;
     bool flush = request->name_size == 0, any = false;
     request->id = ++peers->last_id;
     request->sent_ms = uv_now(&server->loop);
@@ -81,7 +79,7 @@ static bool send_round(struct gr_server *server, struct request *request)
         .id = request->id,
         .script = {.name = name_of(request)}};
     for (uint16_t member = 1; member < server->links.count; member++) {
-        bool silent = request->sent_ms < peers->silent_until_ms[member]; // script_peers-4
+        bool silent = request->sent_ms < peers->silent_until_ms[member]; // talk_scripts-4
         bool sent = (flush || !silent) && gr_links_talk(server, member, &talk);
         request->awaited[member] = sent && !silent;
         any |= request->awaited[member];
@@ -96,7 +94,7 @@ static void settle(struct gr_server *server, struct request *request)
         if (request->awaited[member] && gr_links_version(server, member) != 0)
             return;
     wake(server, &request->waiters);
-    request->waiters = request->later; // script_peers-2
+    request->waiters = request->later; // talk_scripts-2
     request->later = (struct gr_list){0};
     if (request->waiters.count == 0 || !send_round(server, request))
         request_end(server, request);
@@ -105,7 +103,7 @@ static void settle(struct gr_server *server, struct request *request)
 static void on_check(uv_timer_t *timer)
 {
     struct gr_server *server = timer->data;
-    struct gr_script_peers *peers = &server->clients.script_peers;
+    struct gr_talk_scripts *peers = &server->talks.scripts;
     uint64_t now = uv_now(&server->loop);
     for (struct gr_list_node *at = peers->requests.first, *next; at != NULL; at = next) {
         struct request *request = GR_CONTAINER(at, struct request, link);
@@ -125,14 +123,14 @@ static void on_check(uv_timer_t *timer)
 static void flush_here(struct gr_server *server)
 {
     server->clients.scripts.face.flush(&server->clients.scripts);
-    server->clients.script_peers.flushed_id = server->clients.script_peers.last_id;
+    server->talks.scripts.flushed_id = server->talks.scripts.last_id;
 }
 
-static bool ask_peers(void *host, const struct gr_redis *session, const char *sha)
+static bool ask_peers(void *host, uint64_t session, const char *sha)
 {
     struct gr_server *server = GR_CONTAINER(host, struct gr_server, clients.scripts);
-    struct gr_script_peers *peers = &server->clients.script_peers;
-    if (gr_switch_spoken(server) < GR_FRAME_VERSION || server->stopped) // script_peers-1
+    struct gr_talk_scripts *peers = &server->talks.scripts;
+    if (gr_switch_spoken(server) < GR_FRAME_VERSION || server->stopped) // talk_scripts-1
         return false;
     if (sha == NULL)
         flush_here(server);
@@ -150,7 +148,7 @@ static bool ask_peers(void *host, const struct gr_redis *session, const char *sh
         }
     }
     struct waiter *waiter = gr_hook_memory(NULL, sizeof *waiter);
-    *waiter = (struct waiter){.session = gr_redis_id(session)};
+    *waiter = (struct waiter){.session = session};
     gr_list_append(
         request->waiters.count == 0 ? &request->waiters : &request->later, &waiter->link);
     if (!uv_is_active((uv_handle_t *)&peers->timer))
@@ -160,22 +158,22 @@ static bool ask_peers(void *host, const struct gr_redis *session, const char *sh
 
 static void take_reply(struct gr_server *server, uint16_t member, const struct gr_talk *talk)
 {
-    struct gr_script_peers *peers = &server->clients.script_peers;
+    struct gr_talk_scripts *peers = &server->talks.scripts;
     struct request *request = find(peers, talk->script.name);
     if (request == NULL || request->id != talk->id)
         return;
     request->awaited[member] = false;
     if (talk->script.found && request->name_size > 0 && request->id > peers->flushed_id &&
         gr_scripts_accept(&server->clients.scripts, request->name, talk->script.source))
-        request_end(server, request); // script_peers-3
+        request_end(server, request); // talk_scripts-3
     else
         settle(server, request);
 }
 
-bool gr_script_peers_take(struct gr_server *server, uint16_t member, const struct gr_talk *talk)
+bool gr_talk_scripts_take(struct gr_server *server, uint16_t member, const struct gr_talk *talk)
 {
     struct gr_talk reply = {.type = GR_TALK_SCRIPT_REPLY, .id = talk->id, .script = talk->script};
-    server->clients.script_peers.silent_until_ms[member] = 0;
+    server->talks.scripts.silent_until_ms[member] = 0;
     switch (talk->type) {
     case GR_TALK_SCRIPT_GET:
         reply.script.found = gr_scripts_source(
@@ -194,17 +192,18 @@ bool gr_script_peers_take(struct gr_server *server, uint16_t member, const struc
     return true;
 }
 
-void gr_script_peers_init(struct gr_server *server)
+void gr_talk_scripts_init(struct gr_server *server, gr_wake_session *wake_session)
 {
-    struct gr_script_peers *peers = &server->clients.script_peers;
+    struct gr_talk_scripts *peers = &server->talks.scripts;
     gr_assert(uv_timer_init(&server->loop, &peers->timer) == 0);
     peers->timer.data = server;
+    peers->wake_session = wake_session;
     server->clients.scripts.face.ask_peers = ask_peers;
 }
 
-void gr_script_peers_close(struct gr_server *server)
+void gr_talk_scripts_close(struct gr_server *server)
 {
-    struct gr_script_peers *peers = &server->clients.script_peers;
+    struct gr_talk_scripts *peers = &server->talks.scripts;
     while (peers->requests.first != NULL)
         request_end(server, GR_CONTAINER(peers->requests.first, struct request, link));
     gr_map_deinit(&peers->by_name);
