@@ -110,7 +110,7 @@ static void send(struct sim *sim, int node, int number)
             op->key == SIM_KEY_MIXED ? sim_wall(sim).ms + below(typed, 2000) + 1 : INT64_C(1) << 45;
     op->sent += !asks;
     op->redraws = (op->verb == GR_VERB_EXPIRE || op->verb == GR_VERB_PERSIST) &&
-                  gr_node_config(sim->node[node].node)->spoken < GR_SPOKEN_NEWEST;
+                  gr_node_config(sim->node[node].node)->spoken < GR_SPOKEN_ENDS;
     sim_tell(sim, "typed %d: node %d is asked %sto %s %s, type %d, names %x, digit %d", number,
         node, asks ? "for a ticket " : "", op->flush ? "flush" : verbs[op->verb],
         (const char *)request.key.key.data, op->type, op->names, op->digit);
