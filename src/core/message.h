@@ -58,7 +58,7 @@ enum gr_message_type {
 // read begins only when gr_node_config.spoken is the version that brought it.
 enum {
     GR_SPOKEN_NEWEST = 6,
-    GR_SPOKEN_COMMANDS = 6, // commands run at the key's coordinator (request/command.c)
+    GR_SPOKEN_SCRIPTS = 6, // nodes share their script caches
     GR_SPOKEN_PAGES = 5,   // a page of an exchange may have values
     GR_SPOKEN_PARTING = 5, // a store says of what it holds whether it was owned
     GR_SPOKEN_ENDS = 5,    // a value that was touched keeps its dot (struct gr_sibling, `renewed`)

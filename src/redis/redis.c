@@ -488,11 +488,6 @@ void gr_redis_flushed(struct gr_redis *session)
     gr_redis_pump(session);
 }
 
-bool gr_redis_is_midway(const struct gr_redis *session)
-{
-    return runs_inner(session) && !session->ending;
-}
-
 bool gr_redis_withholds(const struct gr_redis *session)
 {
     return session->batch.running && !session->ending &&

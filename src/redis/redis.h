@@ -269,8 +269,6 @@ void gr_redis_send_away(struct gr_redis *session, const char *error);
 // business.
 struct gr_writer *gr_redis_output(struct gr_redis *session);
 void gr_redis_flushed(struct gr_redis *session);
-// A batch or a script has begun: to free the session would leave it half done.
-bool gr_redis_is_midway(const struct gr_redis *session);
 // True while the output shall wait: a batch runs, whose reply is one.
 bool gr_redis_withholds(const struct gr_redis *session);
 // False while commands wait for others to end, or for output to leave: stop reading.

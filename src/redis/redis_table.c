@@ -146,11 +146,11 @@ static const struct gr_redis_spec object_subs[] = {
 
 static const struct gr_redis_spec script_subs[] = {
     {"script|exists", -3, SCRIPT, DO_RUN(script_exists),
-        HOW("sha1..."), TEXT("2.6.0", "Check which scripts are cached on this node")},
+        HOW("sha1..."), TEXT("2.6.0", "Check which scripts are cached")},
     {"script|flush", -2, SCRIPT, DO_RUN(script_flush),
-        HOW("[ASYNC|SYNC]"), TEXT("2.6.0", "Clear the script cache of this node")},
+        HOW("[ASYNC|SYNC]"), TEXT("2.6.0", "Clear the script cache")},
     {"script|load", 3, SCRIPT | IF, DO_RUN(script_load),
-        HOW("script"), TEXT("2.6.0", "Load a script into the cache of this node")},
+        HOW("script"), TEXT("2.6.0", "Load a script into the cache")},
 };
 
 const struct gr_redis_spec gr_redis_table[] = {
@@ -183,10 +183,10 @@ const struct gr_redis_spec gr_redis_table[] = {
         HOW("script numkeys [key...] [arg...]"), TEXT("7.0.0", "Run a read-only Lua script")},
     {"evalsha", -3, SCRIPT | IF, COUNTED_KEYS(2), 'w', .prepare = gr_redis_prepare_eval, DO_RUN(eval),
         HOW("sha1 numkeys [key...] [arg...]"),
-        TEXT("2.6.0", "Run a Lua script cached on this node")},
+        TEXT("2.6.0", "Run a cached Lua script")},
     {"evalsha_ro", -3, SCRIPT | IF, COUNTED_KEYS(2), 'r', .prepare = gr_redis_prepare_eval, DO_RUN(eval),
         HOW("sha1 numkeys [key...] [arg...]"),
-        TEXT("7.0.0", "Run a read-only Lua script cached on this node")},
+        TEXT("7.0.0", "Run a cached read-only Lua script")},
     {"exec", 1, BATCH | MULTI, DO_CALLS(exec, exec, exec), DO_RUN(exec),
         TEXT("1.2.0", "Run the commands queued after MULTI, in order")},
     {"exists", -2, READ | FAST | KEYS, ALL_KEYS, 'e', DO_CALLS(exists, exists, sum),

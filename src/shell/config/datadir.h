@@ -17,10 +17,9 @@
 #include "store/store.h"
 
 enum {
-    GR_DATADIR_FORMAT = 4, // the newest: begins when the cluster switches over (switch.c)
-    GR_DATADIR_FORMAT_PREVIOUS =
-        3,                     // until then: a new directory has it, and release 0.2.0 reads it
-    GR_DATADIR_FORMAT_MIN = 2, // the oldest that opens; it is raised before the first write
+    GR_DATADIR_FORMAT = 4,          // the newest: begins when the cluster switches over (switch.c)
+    GR_DATADIR_FORMAT_PREVIOUS = 3, // of a new directory; release 0.2.0 reads it
+    GR_DATADIR_FORMAT_MIN = 2,      // the oldest that opens; it is raised before the first write
     GR_DATADIR_PATH_BYTES = 1200,
 };
 

@@ -130,7 +130,7 @@ static bool ask_peers(void *host, uint64_t session, const char *sha)
 {
     struct gr_server *server = GR_CONTAINER(host, struct gr_server, clients.scripts);
     struct gr_talk_scripts *peers = &server->talks.scripts;
-    if (gr_switch_spoken(server) < GR_FRAME_VERSION || server->stopped) // talk_scripts-1
+    if (gr_switch_spoken(server) < GR_SPOKEN_SCRIPTS || server->stopped) // talk_scripts-1
         return false;
     if (sha == NULL)
         flush_here(server);

@@ -16,7 +16,8 @@
 //   records: a value touched since    does not come up: who speaks 4 has no place in the cluster
 //   several messages in a frame       each has its own
 //
-// Talk of members is the same in both.
+// Talk of members is the same in both. Version 6 adds only the talk about scripts, which is sent
+// once every member speaks 6. Version 4 is no longer negotiated.
 //
 // A new version: GR_FRAME_VERSION goes up by one and GR_FRAME_VERSION_MIN with it; what only the
 // version below the old minimum needed goes; for each field that the new one adds, and each new
