@@ -396,11 +396,11 @@ static void test_known_bytes(void **state)
     };
     struct gr_writer out;
     gr_writer_init(&out, GR_FRAME_BYTES_MAX);
-    gr_frame_encode(&out, 4, &m);
+    gr_frame_encode(&out, 5, &m);
     char text[1000];
     hex(gr_writer_bytes(&out), text);
-    static const char want[] = "54000000cd30a576"   // length, checksum
-                               "0403"               // version, type
+    static const char want[] = "540000003c8eaf99"   // length, checksum
+                               "0503"               // version, type
                                "ac02"               // id
                                "0807060504030201"   // run
                                "181716151413121101" // to, sequence
@@ -418,9 +418,9 @@ static void test_known_bytes(void **state)
                                "01000200";          // context: one entry, no cloud
     assert_string_equal(text, want);
     gr_writer_clear(&out);
-    gr_frame_encode(&out, 5, &m);
+    gr_frame_encode(&out, 6, &m);
     hex(gr_writer_bytes(&out), text);
-    assert_memory_equal(text + 16, "0503", 4);
+    assert_memory_equal(text + 16, "0603", 4);
     assert_string_equal(text + 20, want + 20);
     gr_writer_deinit(&out);
 }
