@@ -67,11 +67,3 @@ void *gr_arena_take_zero(struct gr_arena *arena, size_t bytes)
 {
     return memset(gr_arena_take(arena, bytes), 0, bytes);
 }
-
-struct gr_bytes gr_arena_copy(struct gr_arena *arena, struct gr_bytes bytes)
-{
-    uint8_t *to = gr_arena_take(arena, bytes.size);
-    if (bytes.size > 0)
-        memcpy(to, bytes.data, bytes.size);
-    return gr_bytes(to, bytes.size);
-}

@@ -5,6 +5,8 @@
 #ifndef GR_BASE_ARENA_H
 #define GR_BASE_ARENA_H
 
+#include <string.h>
+
 #include "base/base.h"
 
 enum { GR_ARENA_ALIGN = 16 };
@@ -40,7 +42,13 @@ static inline void *gr_arena_take(struct gr_arena *arena, size_t bytes)
 }
 // The same, cleared.
 void *gr_arena_take_zero(struct gr_arena *arena, size_t bytes);
-struct gr_bytes gr_arena_copy(struct gr_arena *arena, struct gr_bytes bytes);
+static inline struct gr_bytes gr_arena_copy(struct gr_arena *arena, struct gr_bytes bytes)
+{
+    uint8_t *to = gr_arena_take(arena, bytes.size);
+    if (bytes.size > 0)
+        memcpy(to, bytes.data, bytes.size);
+    return gr_bytes(to, bytes.size);
+}
 
 #define gr_arena_array(arena, type, count)                                                         \
     ((type *)gr_arena_take((arena), GR_MAX((size_t)(count), 1) * sizeof(type)))

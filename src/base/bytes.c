@@ -27,14 +27,6 @@ int gr_bytes_compare(struct gr_bytes a, struct gr_bytes b)
 
 // ---- reader --------------------------------------------------------------------------------
 
-struct gr_reader gr_reader_of(struct gr_bytes bytes)
-{
-    // Nothing may be read from NULL, but even NULL + 0 is undefined.
-    static const uint8_t nothing[1];
-    const uint8_t *at = bytes.data != NULL ? bytes.data : nothing;
-    return (struct gr_reader){.at = at, .end = at + bytes.size};
-}
-
 static uint64_t read_big(struct gr_reader *reader, size_t size)
 {
     struct gr_bytes bytes = gr_read_bytes(reader, size);
@@ -84,16 +76,6 @@ uint64_t gr_read_long_varint(struct gr_reader *reader)
     return 0;
 }
 
-struct gr_bytes gr_read_block(struct gr_reader *reader, size_t size_max)
-{
-    uint64_t size = gr_read_varint(reader);
-    if (size > size_max) {
-        gr_reader_fail(reader);
-        return gr_bytes(NULL, 0);
-    }
-    return gr_read_bytes(reader, (size_t)size);
-}
-
 // ---- writer --------------------------------------------------------------------------------
 
 void gr_writer_init(struct gr_writer *writer, size_t size_max)
@@ -137,39 +119,6 @@ uint8_t *gr_writer_grow(struct gr_writer *writer, size_t size)
     return writer->data + writer->size;
 }
 
-static void write_whole(struct gr_writer *writer, const void *number, size_t size)
-{
-    uint8_t *to = gr_writer_reserve(writer, size);
-    if (to == NULL)
-        return;
-    memcpy(to, number, size);
-    writer->size += size;
-}
-
-void gr_write_u16(struct gr_writer *writer, uint16_t value)
-{
-    value = htole16(value);
-    write_whole(writer, &value, sizeof value);
-}
-
-void gr_write_u16_big(struct gr_writer *writer, uint16_t value)
-{
-    value = htobe16(value);
-    write_whole(writer, &value, sizeof value);
-}
-
-void gr_write_u32_big(struct gr_writer *writer, uint32_t value)
-{
-    value = htobe32(value);
-    write_whole(writer, &value, sizeof value);
-}
-
-void gr_write_u64_big(struct gr_writer *writer, uint64_t value)
-{
-    value = htobe64(value);
-    write_whole(writer, &value, sizeof value);
-}
-
 void gr_write_long_varint(struct gr_writer *writer, uint64_t value)
 {
     if (!writer->bad &&
@@ -184,19 +133,4 @@ void gr_write_long_varint(struct gr_writer *writer, uint64_t value)
     for (; value >= 0x80; value >>= 7)
         gr_write_u8(writer, (uint8_t)(value | 0x80));
     gr_write_u8(writer, (uint8_t)value);
-}
-
-void gr_write_bytes(struct gr_writer *writer, struct gr_bytes bytes)
-{
-    uint8_t *to = gr_writer_reserve(writer, bytes.size);
-    if (to == NULL || bytes.size == 0)
-        return;
-    memcpy(to, bytes.data, bytes.size);
-    writer->size += bytes.size;
-}
-
-void gr_write_block(struct gr_writer *writer, struct gr_bytes bytes)
-{
-    gr_write_varint(writer, bytes.size);
-    gr_write_bytes(writer, bytes);
 }

@@ -19,7 +19,13 @@ struct gr_reader {
     bool bad; // something was asked for that is not there, or did not parse
 };
 
-struct gr_reader gr_reader_of(struct gr_bytes bytes);
+static inline struct gr_reader gr_reader_of(struct gr_bytes bytes)
+{
+    // Nothing may be read from NULL, but even NULL + 0 is undefined.
+    static const uint8_t nothing[1];
+    const uint8_t *at = bytes.data != NULL ? bytes.data : nothing;
+    return (struct gr_reader){.at = at, .end = at + bytes.size};
+}
 
 static inline size_t gr_reader_left(const struct gr_reader *reader)
 {
@@ -96,7 +102,15 @@ static inline struct gr_bytes gr_read_bytes(struct gr_reader *reader, size_t siz
 }
 
 // A varint length, then that many bytes; bad when the length is over `size_max`.
-struct gr_bytes gr_read_block(struct gr_reader *reader, size_t size_max);
+static inline struct gr_bytes gr_read_block(struct gr_reader *reader, size_t size_max)
+{
+    uint64_t size = gr_read_varint(reader);
+    if (size > size_max) {
+        gr_reader_fail(reader);
+        return gr_bytes(NULL, 0);
+    }
+    return gr_read_bytes(reader, (size_t)size);
+}
 
 // A growable buffer with a maximum. gr_writer_deinit frees; gr_writer_clear keeps the memory.
 struct gr_writer {
@@ -162,11 +176,43 @@ static inline void gr_write_varint(struct gr_writer *writer, uint64_t value)
         gr_write_long_varint(writer, value);
 }
 
-void gr_write_u16(struct gr_writer *writer, uint16_t value);
-void gr_write_u16_big(struct gr_writer *writer, uint16_t value);
-void gr_write_u32_big(struct gr_writer *writer, uint32_t value);
-void gr_write_u64_big(struct gr_writer *writer, uint64_t value);
-void gr_write_bytes(struct gr_writer *writer, struct gr_bytes bytes);
-void gr_write_block(struct gr_writer *writer, struct gr_bytes bytes);
+static inline void gr_write_bytes(struct gr_writer *writer, struct gr_bytes bytes)
+{
+    uint8_t *to = gr_writer_reserve(writer, bytes.size);
+    if (to == NULL || bytes.size == 0)
+        return;
+    memcpy(to, bytes.data, bytes.size);
+    writer->size += bytes.size;
+}
+
+static inline void gr_write_block(struct gr_writer *writer, struct gr_bytes bytes)
+{
+    gr_write_varint(writer, bytes.size);
+    gr_write_bytes(writer, bytes);
+}
+
+static inline void gr_write_u16(struct gr_writer *writer, uint16_t value)
+{
+    value = htole16(value);
+    gr_write_bytes(writer, gr_bytes(&value, sizeof value));
+}
+
+static inline void gr_write_u16_big(struct gr_writer *writer, uint16_t value)
+{
+    value = htobe16(value);
+    gr_write_bytes(writer, gr_bytes(&value, sizeof value));
+}
+
+static inline void gr_write_u32_big(struct gr_writer *writer, uint32_t value)
+{
+    value = htobe32(value);
+    gr_write_bytes(writer, gr_bytes(&value, sizeof value));
+}
+
+static inline void gr_write_u64_big(struct gr_writer *writer, uint64_t value)
+{
+    value = htobe64(value);
+    gr_write_bytes(writer, gr_bytes(&value, sizeof value));
+}
 
 #endif

@@ -18,7 +18,7 @@ void *gr_hook_memory(void *block, size_t bytes)
         free(block);
         return NULL;
     }
-    void *answer = realloc(block, bytes);
+    void *answer = block == NULL ? malloc(bytes) : realloc(block, bytes);
     if (answer == NULL)
         gr_hook_panic(__FILE__, __LINE__, "out of memory");
     return answer;

@@ -24,36 +24,58 @@ bool gr_number_fits(gr_number number, bool whole)
     return number <= INT64_MAX * GR_NUMBER_ONE && number >= INT64_MIN * GR_NUMBER_ONE;
 }
 
-size_t gr_number_print(gr_number number, char ret[GR_NUMBER_TEXT_BYTES])
+// Writes at least `least` digits, which end before `end`. Returns the first.
+static char *print_digits(char *end, uint64_t value, int least)
 {
-    char digits[GR_NUMBER_TEXT_BYTES];
-    size_t count = 0, size = 0;
-    unsigned __int128 left = number < 0 ? -(unsigned __int128)number : (unsigned __int128)number;
-    for (; left > 0 || count <= DECIMALS; left /= 10)
-        digits[count++] = (char)('0' + (int)(left % 10));
-    size_t least = 0; // the last digit that is shown
-    while (least < DECIMALS && digits[least] == '0')
-        least++;
-    if (number < 0)
-        ret[size++] = '-';
-    for (size_t i = count; i > least; i--) {
-        if (i == DECIMALS)
-            ret[size++] = '.';
-        ret[size++] = digits[i - 1];
-    }
-    gr_assert(size <= GR_NUMBER_TEXT_BYTES);
-    return size;
+    for (; value > 0 || least > 0; value /= 10, least--)
+        *--end = (char)('0' + value % 10);
+    return end;
 }
 
+// Dividing 128-bit numbers is slow, so the digits come from 64-bit parts.
+size_t gr_number_print(gr_number number, char ret[GR_NUMBER_TEXT_BYTES])
+{
+    const uint64_t one = (uint64_t)GR_NUMBER_ONE;
+    unsigned __int128 left = number < 0 ? -(unsigned __int128)number : (unsigned __int128)number;
+    unsigned __int128 whole = left / one;
+    uint64_t fraction = (uint64_t)left - (uint64_t)whole * one;
+    char text[GR_NUMBER_TEXT_BYTES], *end = text + sizeof text, *first = end;
+    if (fraction != 0) {
+        first = print_digits(first, fraction, DECIMALS);
+        *--first = '.';
+        while (end[-1] == '0')
+            end--;
+    }
+    if (whole > UINT64_MAX) {
+        unsigned __int128 high = whole / one;
+        first = print_digits(first, (uint64_t)whole - (uint64_t)high * one, DECIMALS);
+        whole = high;
+    }
+    first = print_digits(first, (uint64_t)whole, 1);
+    if (number < 0)
+        *--first = '-';
+    memcpy(ret, first, (size_t)(end - first));
+    return (size_t)(end - first);
+}
+
+// Only the form that gr_number_print gives an integer: no plus sign, no leading zero, and not "-0".
 bool gr_number_read_whole(struct gr_bytes text, gr_number *ret)
 {
-    char again[GR_NUMBER_TEXT_BYTES];
-    gr_number number;
-    if (!gr_number_read(text, &number) || !gr_number_fits(number, true) ||
-        number % GR_NUMBER_ONE != 0)
+    enum { DIGITS_MAX = 19 };
+    bool minus = text.size > 0 && text.data[0] == '-';
+    size_t digits = text.size - minus;
+    if (digits == 0 || digits > DIGITS_MAX || (text.data[minus] == '0' && text.size > 1))
         return false;
-    *ret = number;
-    return gr_bytes_equal(text, gr_bytes(again, gr_number_print(number, again)));
+    uint64_t value = 0;
+    for (size_t i = minus; i < text.size; i++) {
+        if (text.data[i] < '0' || text.data[i] > '9')
+            return false;
+        value = value * 10 + (uint64_t)(text.data[i] - '0');
+    }
+    if (value > (uint64_t)INT64_MAX + minus)
+        return false;
+    *ret = (minus ? -(gr_number)value : (gr_number)value) * GR_NUMBER_ONE;
+    return true;
 }
 
 // Digits, of which `ret_whole` stand before a point; moves *at behind them.
