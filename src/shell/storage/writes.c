@@ -34,6 +34,7 @@
 // last.
 #include "shell/storage/writes.h"
 
+#include <sched.h>
 #include <stdatomic.h>
 #include <string.h>
 
@@ -159,9 +160,18 @@ static bool apply_wanted(struct gr_writes *writes)
     return true;
 }
 
+// Under the default policy, waking this thread preempts the event loop that woke it. With all cores
+// busy, each sync then covers only a few writes. Failing to set the policy costs only CPU time.
+static void stop_preempting(void)
+{
+    if (sched_getscheduler(0) == SCHED_OTHER)
+        (void)sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
+}
+
 static void sync_main(void *arg)
 {
     struct gr_writes *writes = arg;
+    stop_preempting();
     uv_mutex_lock(&writes->sync_lock);
     while (!writes->sync_stop) {
         bool behind = writes->applied != writes->synced && writes->sync_failed == GR_OK;
