@@ -365,7 +365,8 @@ static void test_gap(void **state)
 // Of every partition, as it cannot be known which of them lost a clock row (rule wire/salvage-3).
 static void expect_all_owe(struct world *world)
 {
-    const struct gr_dot nobodys = {{0, 0}, 1};
+    struct gr_clock_row horizon = {.actor = GR_HORIZON, .base = UINT32_MAX - 1};
+    const struct gr_clock pruned = {.row = &horizon, .count = 1}; // it covers every real actor
     bool owes[PARTITIONS] = {0};
     struct gr_disk_range range = gr_disk_range_kind(&world->arena, GR_DISK_OWED);
     struct gr_store_scan *scan =
@@ -376,7 +377,7 @@ static void expect_all_owe(struct world *world)
         struct gr_clock owed;
         assert_int_equal(gr_disk_read_owed(key, value, &world->arena, &number, &owed), GR_OK);
         assert_true(number < PARTITIONS);
-        owes[number] = gr_clock_has(&owed, &nobodys);
+        owes[number] = !gr_clock_includes(&pruned, &owed);
     }
     gr_store_scan_close(scan);
     for (uint32_t p = 0; p < PARTITIONS; p++)
