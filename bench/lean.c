@@ -247,6 +247,12 @@ static bool ready(void *host)
     return true;
 }
 
+static uint32_t agreed(void *host, enum gr_agreed_key key)
+{
+    (void)host;
+    return key == GR_AGREED_DATABASES ? GR_DATABASES_DEFAULT : 0;
+}
+
 static void timer(void *host, struct gr_redis *session, struct gr_span span)
 {
     (void)host;
@@ -291,6 +297,7 @@ static void begin(void)
         self->core = gr_node_new(&config);
         struct gr_redis_host host = {.host = self,
             .shared = &self->shared,
+            .agreed = agreed,
             .submit = submit,
             .wall = wall,
             .ready = ready,

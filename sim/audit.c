@@ -191,6 +191,11 @@ static void audit_hints(struct sim *sim)
         }
 }
 
+static bool is_idle(const struct gr_node_stats *stats)
+{
+    return stats->calls == 0 && stats->tracked == 0 && stats->locks == 0 && stats->memory == 0;
+}
+
 void sim_audit(struct sim *sim)
 {
     sim_audit_rings(sim);
@@ -203,6 +208,8 @@ void sim_audit(struct sim *sim)
                 &sim->oracle, "request %d was never answered", sim->clients.client[c].waits_for);
     sim_audit_replicas(sim);
     sim_typed_audit(sim);
+    if (sim->scenario != SIM_SCENARIO_NONE && !sim->oracle.failed)
+        sim_transactions_audit(sim);
     for (int n = 0; n < sim->node_count && !sim->oracle.failed; n++)
         sim_audit_store(sim, n);
     for (int key = 0; key < sim->clients.keys && !sim->oracle.failed; key++) {
@@ -220,13 +227,14 @@ void sim_audit(struct sim *sim)
     for (int n = 0; n < sim->node_count && !sim->oracle.failed; n++) {
         sim_run_until(sim, sim->now + 3000 * (int64_t)MS); // late calls end
         struct gr_node_stats stats = gr_node_stats(sim->node[n].node);
-        // Housekeeping may be reading a key at this very moment; not at every moment.
-        for (int ms = 0; ms < 100 && (stats.calls != 0 || stats.memory != 0); ms++) {
+        // Housekeeping may be reading a key, or waiting for a sync that follows another one.
+        int most_ms = 100 + 2 * (int)sim->plan.sync_us_max / 1000;
+        for (int ms = 0; ms < most_ms && !is_idle(&stats); ms++) {
             sim_run_until(sim, sim->now + MS);
             stats = gr_node_stats(sim->node[n].node);
         }
-        if (stats.calls != 0 || stats.memory != 0)
-            sim_oracle_fail(&sim->oracle, "node %d is idle and keeps %u calls, %zu bytes", n,
-                stats.calls, stats.memory);
+        if (!is_idle(&stats))
+            sim_oracle_fail(&sim->oracle, "node %d is idle and keeps %u calls, %u locks, %zu bytes",
+                n, stats.calls + stats.tracked, stats.locks, stats.memory);
     }
 }

@@ -83,6 +83,7 @@ static void fill_in(
             request->context = client->context[op->key];
         else if (which < 80)
             request->context = client->stale[op->key];
+        op->sent = gr_context_copy(&clients->oracle->arena, &request->context);
         op->blind = client->blind[op->key] && which < 80;
         if (op->removes)
             return;

@@ -10,9 +10,6 @@
 //       could work otherwise. The simulator corrects a clock just before it would violate this.
 //   clocks-3  A starting node uses time 0 until a node that knows the time has sent it, or until it
 //       has waited for some time without receiving it (shell/talk-2).
-//
-// A node that runs an older release uses its own clock. In runs with such nodes, clocks are wrong by
-// minutes only, and the oracle tolerates the effects (sim_skew_ms_max).
 #include "sim/world.h"
 
 enum { ALONE_MS = 1000, TELL_MS = 1 };
@@ -20,11 +17,6 @@ enum { ALONE_MS = 1000, TELL_MS = 1 };
 static struct gr_wall clock_of(const struct sim *sim, int n)
 {
     return (struct gr_wall){sim_wall(sim).ms + sim->node[n].skew_ms + sim->node[n].wrong_ms};
-}
-
-static bool is_old(const struct sim *sim, int n)
-{
-    return sim->node[n].version < GR_SPOKEN_NEWEST;
 }
 
 static void put_right(struct sim *sim, int n)
@@ -55,7 +47,7 @@ static void look(struct sim *sim, int n)
 
 void sim_clocks_greet(struct sim *sim, int n, int by)
 {
-    if (is_old(sim, n) || is_old(sim, by) || !sim_node_up(sim, n) || !sim_node_up(sim, by))
+    if (!sim_node_up(sim, n) || !sim_node_up(sim, by))
         return;
     hear(sim, n, by);
     struct gr_time_told told = gr_time_tell(&sim->node[by].time, sim_now(sim), clock_of(sim, by));
@@ -85,8 +77,8 @@ void sim_clocks_start(struct sim *sim, int n)
 bool sim_clocks_know(struct sim *sim, int n)
 {
     struct sim_node *host = &sim->node[n];
-    if (is_old(sim, n) || host->time.knows || sim->now < host->told_at)
-        return is_old(sim, n) || host->time.knows;
+    if (host->time.knows || sim->now < host->told_at)
+        return host->time.knows;
     if (!host->time.was_told) { // clocks-2
         put_right(sim, n);
         begin(sim, n);
@@ -108,12 +100,10 @@ void sim_clocks_call(struct sim *sim)
 
 void sim_clocks_jump(struct sim *sim, int n, const struct sim_action *action)
 {
-    static const int64_t hours[] = {-86400000, -7200000, -300000, 300000, 7200000, 86400000},
-                         minutes[] = {-150000, -70000, 70000, 150000}; // of SIM_OLD_SKEW_MS
+    static const int64_t hours[] = {-86400000, -7200000, -300000, 300000, 7200000, 86400000};
     uint64_t much = action->draw[2];
     struct sim_node *host = &sim->node[n];
-    host->wrong_ms = sim_plan_has(&sim->plan, SIM_VERSIONS) ? minutes[much % GR_COUNT(minutes)]
-                                                            : hours[much % GR_COUNT(hours)];
+    host->wrong_ms = hours[much % GR_COUNT(hours)];
     sim_tell(sim, "the clock of node %d is %lld ms off", n, (long long)host->wrong_ms);
     look(sim, n);
 }
@@ -125,11 +115,9 @@ void sim_clocks_mend(struct sim *sim, int n)
 
 struct gr_wall sim_clocks_time(struct sim *sim, int n)
 {
-    struct gr_wall is = clock_of(sim, n);
     if (!sim_clocks_know(sim, n))
         return (struct gr_wall){0};
-    if (!is_old(sim, n))
-        is = gr_time_at(&sim->node[n].time, sim_now(sim));
+    struct gr_wall is = gr_time_at(&sim->node[n].time, sim_now(sim));
     int64_t off = is.ms - sim_wall(sim).ms;
     if (off > sim->skew_ms_max || off < -sim->skew_ms_max) // clocks-1
         sim_oracle_fail(

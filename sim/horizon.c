@@ -3,9 +3,7 @@
 //
 //   sim-horizon-1  Actor numbers count hundredths of a second here, so that one run can contain many
 //       retirements.
-//   sim-horizon-2  No node retires actors until all nodes run a release that supports the horizon.
 #include "sim/world.h"
-#include "wire/peer/frame.h"
 
 enum { ALONE_MS = 1000 };
 #define TICK_NS (10 * MS)
@@ -75,12 +73,8 @@ void sim_horizon_call(struct sim *sim)
 {
     int n = (int)gr_random_below(&sim->news, (uint64_t)sim->node_count);
     const struct sim_node *host = &sim->node[n];
-    if (host->node == NULL || host->paused_until > sim->now || !sim->spoken || sim->calm ||
-        !host->knows)
+    if (host->node == NULL || host->paused_until > sim->now || sim->calm || !host->knows)
         return;
-    for (int m = 0; m < sim->node_count; m++)
-        if (sim->node[m].config.spoken < GR_FRAME_VERSION)
-            return;
     if (gr_node_horizon(host->node).done < host->config.called)
         return; // the last time is not over
     uint64_t now = (uint64_t)(sim->now / TICK_NS);

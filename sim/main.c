@@ -15,7 +15,8 @@
 //
 // Every mode that counts ends with a line "N passed, N failed"; --tap prints TAP instead. What a
 // run is made of can be edited: --without and --with classes of fault, --nodes, --clients, --keys,
-// --ops, --until-ms, --no-liveness, --actions.
+// --ops, --until-ms, --no-liveness, --actions. --transactions plays only the transaction scenario
+// of each seed (transactions.h).
 #include <stdlib.h>
 #include <string.h>
 
@@ -50,7 +51,7 @@ static int usage(const char *wrong)
         "       gramme-sim --overload [--seed N] [--tap]\n"
         "       gramme-sim --crowd [--seed N] [--members N] [--minutes N] [--tap]\n"
         "EDIT:  --without CLASS,... --with CLASS,... --nodes N --clients N --keys N --ops N\n"
-        "       --until-ms N --no-liveness --actions CLASS.N,...\n"
+        "       --until-ms N --no-liveness --transactions --actions CLASS.N,...\n"
         "CLASS:",
         wrong);
     for (int fault = 0; fault < SIM_FAULT_COUNT; fault++)
@@ -93,6 +94,7 @@ static bool flag(struct command *command, const char *name)
         {"--rare-probes", &command->rare_probes},
         {"--overload", &command->overload},
         {"--crowd", &command->crowd},
+        {"--transactions", &command->run.edit.transactions},
         {"--no-liveness", &command->run.edit.no_liveness},
     };
     for (size_t i = 0; i < GR_COUNT(flags); i++)

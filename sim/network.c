@@ -16,7 +16,7 @@
 #include "sim/world.h"
 #include "wire/peer/frame.h"
 
-enum { SLOW_US_MAX = 400000, LATE_US_MIN = 800000, LATE_US_MAX = 5000000 };
+enum { STALL_US = 40000, SLOW_US_MAX = 400000, LATE_US_MIN = 800000, LATE_US_MAX = 5000000 };
 
 static uint64_t place_of(int from, int to)
 {
@@ -53,7 +53,14 @@ static int64_t delay_of(struct sim *sim, int from, int to, uint64_t n)
         us_min += sim->plan.wide_us;
         us_max += sim->plan.wide_us;
     }
-    return 1000 * (us_min + (int64_t)(draw % (uint64_t)(us_max - us_min + 1)));
+    int64_t delay = 1000 * (us_min + (int64_t)(draw % (uint64_t)(us_max - us_min + 1)));
+    if (!sim->in_order)
+        return delay;
+    if ((draw >> 32) % 1000 < sim->stalls)
+        delay += 1000 * STALL_US;
+    int64_t *arrives = &sim->arrives[from][to];
+    *arrives = GR_MAX(*arrives, sim->now + delay + 1000 * sim->lag_us[from][to]);
+    return *arrives - sim->now;
 }
 
 // What it names is a gap from now on, if it does not come.
@@ -112,6 +119,10 @@ void sim_network_deliver(struct sim *sim, struct sim_event *event)
         sim_crash(sim, event->node);
         return;
     }
+    if (sim->in_order && host->linked_run[event->peer] == 0 &&
+        message.run == sim->node[event->peer].config.run) // the handshake precedes the messages
+        sim_network_link(
+            sim, &(struct sim_event){.node = event->node, .peer = event->peer, .up = true});
     bool other_run = message.to != host->config.run;
     // network-2. A due timer fires in any step, and what it does is not the frame's.
     bool timers = gr_instant_reached(sim_now(sim), gr_node_deadline(host->node));
@@ -130,8 +141,10 @@ void sim_network_deliver(struct sim *sim, struct sim_event *event)
 
 void sim_link_noticed(struct sim *sim, int node, int peer, bool up, int64_t delay_us_max)
 {
-    struct sim_event *event =
-        sim_push(sim, LINK, node, sim_within(&sim->node[node].random, 10, delay_us_max));
+    int64_t delay = sim_within(&sim->node[node].random, 10, delay_us_max);
+    if (sim->in_order && !up) // a connection closes after its last message
+        delay = GR_MAX(delay, sim->arrives[peer][node] - sim->now);
+    struct sim_event *event = sim_push(sim, LINK, node, delay);
     event->peer = peer;
     event->up = up;
 }
@@ -163,6 +176,7 @@ void sim_network_link(struct sim *sim, struct sim_event *event)
     sim_tell(sim, "node %d: link to node %d is %s, version %u", n, peer, event->up ? "up" : "down",
         host->spoken[peer]);
     if (event->up) {
+        sim_scenario_link_up(sim, n);
         sim_clocks_greet(sim, n, peer);
         sim_horizon_greet(sim, n, peer);
         if (host->node == NULL)
@@ -210,7 +224,7 @@ bool sim_network_good(const struct sim *sim, int a, int b, int64_t since)
 void sim_network_cut(struct sim *sim, bool notice)
 {
     uint16_t to[SIM_NODES_MAX] = {0};
-    for (int i = 0; i < sim->plan.action_count; i++)
+    for (int i = 0; i < SIM_ACTIONS_MAX; i++)
         for (int a = 0; a < sim->node_count && sim->going[i].on; a++)
             to[a] |= sim->going[i].cut[a];
     bool fresh[SIM_NODES_MAX][SIM_NODES_MAX] = {{false}};

@@ -33,6 +33,7 @@
 //       answered.
 //   oracle-12  A node deletes a value as due only when it is, by the latest touch that most owners
 //       have; and in the end a value has the latest end that was acknowledged.
+//   oracle-13  A put or a delete with a context replaces exactly what that context covers.
 //
 // In the modes that do not wait for the disk (§6.1) a node that acknowledged may crash before its
 // sync, and lose a write or a hint of it. Then oracle-3 holds as far as those owners that held the
@@ -341,6 +342,9 @@ static void named(struct sim_oracle *oracle, int number, const struct gr_named *
         sim_oracle_fail(oracle, "write %d was rejected, and was given a dot afterwards", number);
     if (op->dot.counter != 0)
         sim_oracle_fail(oracle, "write %d was given two dots", number);
+    if ((op->kind == SIM_PUT || op->kind == SIM_DELETE) &&
+        !gr_context_equal(&op->sent, &write->seen))
+        sim_oracle_fail(oracle, "write %d replaces other versions than its context names", number);
     op->blind |= is_read_where_run(op->kind) && sim_was_suspect(oracle->sim, op->key, op->issued);
     op->dot = write->dot;
     struct sim_set past = past_of(oracle, history, &write->seen);

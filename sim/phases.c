@@ -26,8 +26,7 @@ static void build_nodes(struct sim *sim)
     sim_stream_init(&random, sim->plan.seed, SIM_STREAM_NODE, 0);
     static const size_t caches[] = {0, 1000, 1 << 20}; // none, one or two keys, all
     int64_t skew = sim->plan.skew_ms_max;
-    bool old = sim_plan_has(&sim->plan, SIM_VERSIONS) && sim_plan_has(&sim->plan, SIM_CLOCK_JUMP);
-    sim->skew_ms_max = old ? SIM_OLD_SKEW_MS : skew;
+    sim->skew_ms_max = skew;
     for (int i = 0; i < sim->node_count; i++) {
         struct sim_node *host = &sim->node[i];
         sim_stream_init(&host->random, sim->plan.seed, SIM_STREAM_DISK, (uint64_t)i);
@@ -78,7 +77,9 @@ static void build(struct sim *sim)
     build_nodes(sim);
     for (int i = 0; i < sim->node_count; i++)
         sim_start(sim, i);
-    for (int c = 0; c < sim->clients.count; c++)
+    if (sim->scenario != SIM_SCENARIO_NONE)
+        sim_transactions_init(sim);
+    for (int c = 0; c < sim->clients.count && sim->scenario == SIM_SCENARIO_NONE; c++)
         sim_push(
             sim, CLIENT, -1, FIRST_MS * MS + sim_within(&sim->clients.client[c].random, 0, 20000))
             ->node = c;
@@ -169,9 +170,9 @@ static void tell_plan(const struct sim *sim, struct sim_report *ret)
     ret->live_ms = sim->plan.live_ms;
 }
 
-void sim_run(const struct sim_options *options, struct sim_report *ret_report)
+// Adds to the report.
+static void run(const struct sim_options *options, bool transactions, struct sim_report *ret_report)
 {
-    *ret_report = (struct sim_report){.digest = options->seed};
     struct sim *sim = gr_hook_memory(NULL, sizeof *sim);
     memset(sim, 0, sizeof *sim);
     sim->options = options;
@@ -180,6 +181,8 @@ void sim_run(const struct sim_options *options, struct sim_report *ret_report)
     sim->lost_node = -1;
     sim_plan_draw(options->seed, &options->edit, &sim->plan);
     sim_stream_init(&sim->random, options->seed, SIM_STREAM_AUDIT, 0);
+    if (transactions)
+        sim_scenario_plan(sim);
     tell_plan(sim, ret_report);
     build(sim);
     sim_run_until(sim, sim->plan.until_ms * MS);
@@ -191,8 +194,20 @@ void sim_run(const struct sim_options *options, struct sim_report *ret_report)
         sim_audit(sim);
     ret_report->failed = sim->oracle.failed;
     memcpy(ret_report->story, sim->oracle.story, sizeof ret_report->story);
-    ret_report->virtual_ms = sim->now / MS;
+    ret_report->virtual_ms += sim->now / MS;
     sim_note(sim, gr_random_next(&sim->random)); // one more random number proves determinism
     tear_down(sim);
     gr_hook_memory(sim, 0);
+}
+
+void sim_run(const struct sim_options *options, struct sim_report *ret_report)
+{
+    *ret_report = (struct sim_report){.digest = options->seed};
+    enum gr_canary canary = options->canary;
+    bool of_commands = canary >= GR_CANARY_ANY_COORDINATOR && canary <= GR_CANARY_DRAIN_UNTOLD;
+    if (!of_commands && !options->edit.transactions)
+        run(options, false, ret_report);
+    if (!ret_report->failed &&
+        (of_commands || options->edit.transactions || canary == GR_CANARY_NONE))
+        run(options, true, ret_report);
 }

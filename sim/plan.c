@@ -300,6 +300,8 @@ void sim_edit_print(const struct sim_edit *edit, char *text, size_t size)
     say_number(&words, "--until-ms", edit->until_ms);
     if (edit->no_liveness)
         say(&words, " --no-liveness");
+    if (edit->transactions)
+        say(&words, " --transactions");
     if (edit->some)
         say_actions(&words, edit);
 }

@@ -76,6 +76,7 @@ struct sim_edit {
     int nodes, clients, keys, ops;
     int64_t until_ms;               // end of the safety phase
     bool no_liveness;               // straight on to the quiet phase
+    bool transactions;              // only the transaction scenario
     bool some;                      // of the actions, only those in `only`:
     uint32_t only[SIM_FAULT_COUNT]; // bits of numbers, per class
 };
@@ -122,6 +123,7 @@ enum sim_stream {
     SIM_STREAM_AUDIT,
     SIM_STREAM_NEWS,
     SIM_STREAM_COUNTS,
+    SIM_STREAM_TRANSACTIONS,
 };
 
 // A number of a stream without a generator's state: the n-th drawn at a place. What happens at one

@@ -229,7 +229,7 @@ static uint32_t stirred_by(enum gr_canary canary)
 // each (test/unit/types_test.c, flush_test.c), or schedules of the model (test/model/replay_types.py).
 static bool is_hunted(enum gr_canary canary)
 {
-    if (canary >= GR_CANARY_THIN_WRITE && canary <= GR_CANARY_OVER_UNSEEN)
+    if (canary >= GR_CANARY_THIN_WRITE && canary <= GR_CANARY_FLOOR_PARTS)
         return canary == GR_CANARY_REMOVE_WINS || canary == GR_CANARY_HIDDEN_STAY ||
                canary == GR_CANARY_KEPT_SHARE ||
                (canary >= GR_CANARY_TICKET_AGAIN && canary <= GR_CANARY_ONE_BOOK) ||

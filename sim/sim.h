@@ -8,6 +8,7 @@
 //   phases    safety, liveness, quiet, audit
 //   clients   what is asked: contexts, stale contexts and none, plain commands
 //   oracle    what is true: every write's causal past, and the promises that follow from it
+//   scenario  a second run of each seed, with commands and transactions (transactions.h)
 //   progress  promise 1: what had to succeed
 //   audit     what must be true once everything is healed and quiet
 //   seeds     many seeds on all cores; report, minimise and main are around it
@@ -83,6 +84,7 @@ struct sim_op {
     bool excused;            // no disk holds it for certain any more
     bool forgotten;          // that it was replaced: no disk holds this any more
     struct gr_dot dot;       // drawn for it, or counter 0
+    struct gr_context sent;  // of a put or a delete: its client's context
     bool blind;              // replaces what a node knew whose record had silently vanished
     // Of the nodes, as bits: which ever held the write or what replaced it, or kept a hint of it;
     // which do, unless they handed it over; whose disk has it, or had it and handed it over; whose
@@ -188,8 +190,9 @@ struct sim_report {
     char story[512];
     uint64_t digest; // of everything that happened
     uint64_t events, writes, messages, gets, puts, ok, rejected, indeterminate;
-    uint64_t writable; // puts whose W owners were reachable all the time: all succeeded
-    uint64_t served;   // requests that a healed core had to serve: it did
+    uint64_t writable;   // puts whose W owners were reachable all the time: all succeeded
+    uint64_t served;     // requests that a healed core had to serve: it did
+    uint64_t serialized; // histories of transactions that were checked for a serial order
     uint64_t fault[SIM_FAULT_COUNT];  // injected
     uint32_t action[SIM_FAULT_COUNT]; // bits of the actions that were in the plan
     uint32_t on;                      // bits of the classes that were

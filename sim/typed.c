@@ -26,7 +26,7 @@ void sim_typed_init(struct sim *sim)
     static const char *const key[SIM_TYPED_KEYS] = {"count", "hash", "set", "mixed"};
     static const uint32_t paces[] = {100, 300, 900}, removes[] = {0, 100, 300};
     struct sim_typed *typed = &sim->typed;
-    typed->on = sim->plan.seed % 2 == 1;
+    typed->on = sim->plan.seed % 2 == 1 && sim->scenario == SIM_SCENARIO_NONE;
     sim_stream_init(&typed->random, sim->plan.seed, SIM_STREAM_COUNTS, 0);
     for (int k = 0; k < SIM_TYPED_KEYS; k++)
         typed->key[k] = gr_key_make(gr_bytes_text("typed"), gr_bytes_text(key[k]));
@@ -109,8 +109,6 @@ static void send(struct sim *sim, int node, int number)
         request.expires.ms =
             op->key == SIM_KEY_MIXED ? sim_wall(sim).ms + below(typed, 2000) + 1 : INT64_C(1) << 45;
     op->sent += !asks;
-    op->redraws = (op->verb == GR_VERB_EXPIRE || op->verb == GR_VERB_PERSIST) &&
-                  gr_node_config(sim->node[node].node)->spoken < GR_SPOKEN_ENDS;
     sim_tell(sim, "typed %d: node %d is asked %sto %s %s, type %d, names %x, digit %d", number,
         node, asks ? "for a ticket " : "", op->flush ? "flush" : verbs[op->verb],
         (const char *)request.key.key.data, op->type, op->names, op->digit);

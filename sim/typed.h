@@ -16,7 +16,6 @@ enum {
 
 // One command. Its number is that of its request, and stands in the origin of what it inserts.
 struct sim_typed_op {
-    bool redraws; // a touch that gives the value a new dot
     enum sim_typed_key key;
     enum gr_type type;
     enum gr_verb verb;

@@ -10,15 +10,14 @@
 //   typed_oracle-3  An acknowledged write is present, unless a command that replaces it may have seen it.
 //   typed_oracle-4  A write that an acknowledged command read and replaced is absent.
 //   typed_oracle-5  No spent share (one that a reset has fully observed) remains for an incarnation that
-//       is still running.
+//       is still running. A share that it opened without an owner waits for the horizon (ownerless-2).
 //   typed_oracle-6  A flush that all members answered removes everything that was acknowledged before it
 //       began, except sums that moved to another share in the meantime (counter-6). It removes no write
 //       that began after it ended. If some members did not answer, increments may be removed together
 //       with their shares (floor-2).
 //
 // Rules 3 and 4 are not checked if a disk lost acknowledged writes. Rule 3 is not checked for the key of
-// mixed types. Rule 4 is not checked for a string whose TTL was updated while a member used peer protocol
-// version 4: such an update is a new write with the origin of the old one.
+// mixed types.
 #include "sim/world.h"
 
 // Of each command the names under which a record has it. False: typed_oracle-2.
@@ -69,6 +68,8 @@ void sim_typed_saw(struct sim *sim, uint64_t ticket, const struct gr_result *rea
         return;
     int number = (int)(ticket - TYPED_TICKET);
     struct sim_typed_op *op = &sim->typed.op[number];
+    if (op->verb == GR_VERB_ADD)
+        return; // an increment replaces nothing
     op->read = true;
     op->shown = read->value.type;
     if (!decode(&sim->typed, op->key, read->merged, op->saw) && !is_lossy(sim))
@@ -103,11 +104,9 @@ static const char *judge(struct sim *sim, int number, int name, bool there)
 {
     const struct sim_typed *typed = &sim->typed;
     const struct sim_typed_op *write = &typed->op[number];
-    bool may_go = !write->done || write->key == SIM_KEY_MIXED, must_go = false, copied = false;
+    bool may_go = !write->done || write->key == SIM_KEY_MIXED, must_go = false;
     for (int i = 0; i < typed->count; i++) {
         const struct sim_typed_op *by = &typed->op[i];
-        copied |= by->redraws && by->key == write->key && write->verb == GR_VERB_SET &&
-                  (by->ended == 0 || number < by->ended);
         if (by->flush && by->rejected == 0) { // typed_oracle-6
             bool heard = by->done && by->heard, adds = write->verb == GR_VERB_ADD;
             may_go |= by->ended == 0 || number < by->ended || (adds && !heard);
@@ -127,7 +126,7 @@ static const char *judge(struct sim *sim, int number, int name, bool there)
     if (is_lossy(sim))
         return NULL;
     if (there)
-        return must_go && !copied ? "is there, and was replaced" : NULL;
+        return must_go ? "is there, and was replaced" : NULL;
     return may_go ? NULL : "is lost";
 }
 
@@ -158,7 +157,7 @@ static void audit_writes(struct sim *sim, enum sim_typed_key key, const struct g
 static bool has_spent(const struct gr_record *stored, struct gr_actor actor)
 {
     for (struct gr_siblings all = {.of = stored}; gr_siblings_next(&all);)
-        if (all.at->share && !gr_share_counts(all.at) &&
+        if (all.at->share && !gr_share_counts(all.at) && all.at->origin.id.run != 0 &&
             gr_actor_compare(all.at->dot.actor, actor) == 0)
             return true;
     return false;

@@ -197,6 +197,10 @@ static void on_write(struct sim *sim, int n, const struct gr_store_write *write)
 
 static void on_reply(struct sim *sim, int n, const struct gr_result *result)
 {
+    if (result->ticket >= TRANSACTION_TICKET) {
+        sim_transactions_result(sim, result);
+        return;
+    }
     if (result->ticket >= AUDIT_TICKET) {
         sim_audit_reply(sim, result);
         return;
@@ -286,10 +290,16 @@ static void emit(void *host, const struct gr_effect *effect)
         sim_rings_say(sim, n, effect);
         break;
     case GR_EFFECT_NAMED:
-        sim_oracle_named(&sim->oracle, n, effect->named);
+        if (effect->named->id.run == TRANSACTION_TICKET)
+            sim_transactions_named(sim, n, effect->named);
+        else
+            sim_oracle_named(&sim->oracle, n, effect->named);
         break;
     case GR_EFFECT_SAW:
-        sim_typed_saw(sim, effect->ticket, effect->result);
+        if (effect->ticket >= TRANSACTION_TICKET)
+            sim_transactions_saw(sim, effect->ticket, effect->result);
+        else
+            sim_typed_saw(sim, effect->ticket, effect->result);
         break;
     case GR_EFFECT_LOG:
         sim_tell(sim, "node %d, of partition %u: %s", n, effect->partition, effect->text);
@@ -580,6 +590,12 @@ static bool world_event(struct sim *sim, struct sim_event *event)
         sim_typed_act(sim);
         struct gr_random *pace = &sim->clients.client[event->node].random;
         sim_push(sim, CLIENT, -1, sim_within(pace, 200, 60000))->node = event->node;
+        break;
+    case TRANSACT:
+        sim_transactions_act(sim, event->peer);
+        break;
+    case SCENARIO:
+        sim_scenario_act(sim);
         break;
     case FAULT:
         if (!sim->quiet)

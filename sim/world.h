@@ -6,6 +6,7 @@
 
 #include "core/members/time.h"
 #include "sim/sim.h"
+#include "sim/transactions.h"
 #include "sim/typed.h"
 
 // ---- disks -----------------------------------------------------------------------------------
@@ -82,8 +83,7 @@ void sim_disk_load(struct sim_disk *disk, struct gr_node *node);
 
 // ---- the world -------------------------------------------------------------------------------
 
-enum { MS = 1000000 };             // nanoseconds in a millisecond
-enum { SIM_OLD_SKEW_MS = 151000 }; // of a program that goes by its own clock
+enum { MS = 1000000 }; // nanoseconds in a millisecond
 
 enum sim_event_kind {
     DELIVER,
@@ -99,10 +99,12 @@ enum sim_event_kind {
     FAULT_END, // or ends
     START,
     LINK,
-    RELINK, // nodes try again to make links that are down
-    ASK,    // a client's request, to a process that is stopped or slow
-    NEWS,   // of a ring, or of what a node holds, comes to `peer` (rings.c)
-    SPEAK   // a node learns that all read the newest frames
+    RELINK,   // nodes try again to make links that are down
+    ASK,      // a client's request, to a process that is stopped or slow
+    NEWS,     // of a ring, or of what a node holds, comes to `peer` (rings.c)
+    SPEAK,    // a node learns that all read the newest frames
+    TRANSACT, // the turn of transaction client `peer`
+    SCENARIO, // a drain or split of the transaction scenario continues
 };
 
 struct sim_event {
@@ -199,6 +201,8 @@ struct sim {
     struct sim_oracle oracle;
     struct sim_clients clients;
     struct sim_typed typed;
+    enum sim_scenario scenario;
+    struct sim_transactions transactions;
     struct gr_ring ring; // the latest; borrowed from `rings`
     struct sim_ring rings[SIM_RINGS_MAX];
     int ring_count, latest;
@@ -213,6 +217,11 @@ struct sim {
     bool cut[SIM_NODES_MAX][SIM_NODES_MAX];         // [from][to]
     uint64_t sent[SIM_NODES_MAX][SIM_NODES_MAX];    // messages, to draw their fate by
     int64_t link_bad[SIM_NODES_MAX][SIM_NODES_MAX]; // when something last went wrong there
+    // Links that deliver in order, each with a constant extra delay.
+    bool in_order;
+    uint32_t stalls; // per mille of the messages that delay their link by STALL_US
+    int64_t lag_us[SIM_NODES_MAX][SIM_NODES_MAX];
+    int64_t arrives[SIM_NODES_MAX][SIM_NODES_MAX]; // when the latest message does
     struct sim_event **heap;
     size_t heap_count, heap_capacity;
     int64_t now;
@@ -238,8 +247,9 @@ struct sim {
     gr_cursor audit_cursor;
 };
 
-#define AUDIT_TICKET ((uint64_t)SIM_CLIENTS_MAX << 32)
-#define TYPED_TICKET (AUDIT_TICKET << 1)
+#define AUDIT_TICKET       ((uint64_t)SIM_CLIENTS_MAX << 32)
+#define TYPED_TICKET       (AUDIT_TICKET << 1)
+#define TRANSACTION_TICKET (AUDIT_TICKET << 2)
 
 // horizon.c
 void sim_horizon_start(struct sim *sim, int n, uint64_t bits); // as which actor

@@ -36,6 +36,7 @@ struct host {
     struct gr_ring ring;
     struct gr_redis_shared shared;
     bool refuses; // conditions
+    bool ordered; // write_order = connection
     struct gr_token_key token;
     struct gr_wall wall;
     bool loading, at_once, demo, peer_down;
@@ -111,6 +112,17 @@ static inline void host_add(struct host *host, const struct gr_request *request,
     host_store(host, request->key.key, result->old_value, expires);
 }
 
+static inline bool host_meets(const struct gr_request *request, int64_t before)
+{
+    if (request->condition == GR_EXPIRE_NX || request->condition == GR_EXPIRE_XX)
+        return (before == 0) == (request->condition == GR_EXPIRE_NX);
+    if (request->condition == GR_EXPIRE_GT)
+        return before != 0 && request->expires.ms > before;
+    if (request->condition == GR_EXPIRE_LT)
+        return before == 0 || request->expires.ms < before;
+    return request->condition != GR_EXPIRE_XX_LT || request->expires.ms < before;
+}
+
 // What a plain command does to the entry, which may be NULL.
 static inline void host_update(struct host *host, const struct gr_request *request,
     struct host_entry *entry, struct gr_result *result, struct gr_arena *arena)
@@ -121,7 +133,7 @@ static inline void host_update(struct host *host, const struct gr_request *reque
         result->old_value = gr_arena_copy(arena, gr_bytes(entry->value, entry->value_size));
     int64_t before = there ? entry->expires : 0;
     struct gr_bytes key = request->key.key;
-    bool meets = there;
+    bool meets = there && host_meets(request, before);
     switch (request->verb) {
     case GR_VERB_SET:
         result->written = there ? !request->nx : !request->xx;
@@ -147,16 +159,6 @@ static inline void host_update(struct host *host, const struct gr_request *reque
         break;
     }
     case GR_VERB_EXPIRE:
-        if (request->condition == GR_EXPIRE_NX)
-            meets = there && before == 0;
-        else if (request->condition == GR_EXPIRE_XX)
-            meets = there && before != 0;
-        else if (request->condition == GR_EXPIRE_GT)
-            meets = there && before != 0 && request->expires.ms > before;
-        else if (request->condition == GR_EXPIRE_LT)
-            meets = there && (before == 0 || request->expires.ms < before);
-        else if (request->condition == GR_EXPIRE_XX_LT)
-            meets = there && request->expires.ms < before;
         if (meets)
             entry->expires = request->expires.ms;
         result->integer = result->written = meets;
@@ -176,6 +178,11 @@ static inline void host_update(struct host *host, const struct gr_request *reque
     case GR_VERB_PATCH:
         result->outcome = GR_REJECTED;
         result->err = GR_ERR_WRONG_TYPE;
+        break;
+    case GR_VERB_MARK:
+        result->integer = there ? (int64_t)entry->counter + before : 0;
+        break;
+    case GR_VERB_LOCK:
         break;
     case GR_VERB_GETEX:
         result->written = there;
@@ -250,9 +257,12 @@ static inline void host_answer(struct host *host, const struct gr_request *reque
     case GR_OP_SCAN:
         host_scan(host, request, &result, &arena);
         break;
-    case GR_OP_FLUSH: // as beside a member that has no floors
-        result.outcome = GR_REJECTED;
-        result.err = GR_ERR_OLD_MEMBER;
+    case GR_OP_FLUSH:
+        for (size_t i = 0; i < HOST_KEYS_MAX; i++)
+            host->entry[i].used = false;
+        break;
+    case GR_OP_COMMIT: // the table has no working copies: test/trio.c runs real transactions
+    case GR_OP_ABORT:
         break;
     case GR_OP_COUNT:
         for (size_t i = 0; i < HOST_KEYS_MAX; i++)
@@ -271,7 +281,13 @@ static inline void host_answer(struct host *host, const struct gr_request *reque
 
 static inline uint32_t host_agreed(void *host, enum gr_agreed_key key)
 {
-    return key == GR_AGREED_DATABASES ? GR_DATABASES_DEFAULT : ((struct host *)host)->refuses;
+    if (key == GR_AGREED_CONDITIONAL)
+        return ((struct host *)host)->refuses;
+    if (key == GR_AGREED_WRITE_ORDER)
+        return ((struct host *)host)->ordered;
+    if (key == GR_AGREED_VALUE_MAX)
+        return GR_VALUE_BYTES_MAX;
+    return key == GR_AGREED_DATABASES ? GR_DATABASES_DEFAULT : 0;
 }
 
 static inline void host_submit(

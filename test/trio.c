@@ -19,6 +19,7 @@ struct host {
     struct gr_redis *session;
     struct gr_redis_shared shared;
     struct sim_disk disk;
+    struct gr_instant timer; // of the session; 0: not set
 };
 
 // An event that waits for its step.
@@ -92,7 +93,7 @@ static void emit(void *arg, const struct gr_effect *effect)
     } else if (effect->type == GR_EFFECT_SCAN) {
         next = push(n, (struct gr_event){.type = GR_EVENT_SCAN_DONE, .ticket = effect->ticket});
         sim_disk_scan(&host->disk, PARTITIONS, effect, &next->arena, &next->event);
-    } else if (effect->type == GR_EFFECT_REPLY) {
+    } else if (effect->type == GR_EFFECT_REPLY && host->session != NULL) {
         gr_redis_result(host->session, effect->result);
     }
     for (int i = 1; i < TRIO && effect->type == GR_EFFECT_WORD; i++) {
@@ -121,9 +122,17 @@ void trio_pass(int64_t ms)
         int64_t next = end;
         for (int n = 0; n < TRIO; n++)
             next = GR_MIN(next, gr_node_deadline(trio.host[n].node).ns);
+        for (int n = 0; n < TRIO; n++)
+            next = trio.host[n].timer.ns > 0 ? GR_MIN(next, trio.host[n].timer.ns) : next;
         trio.now.ns = GR_MAX(next, trio.now.ns + 1);
         for (int n = 0; n < TRIO; n++)
             push(n, (struct gr_event){.type = GR_EVENT_TICK});
+        for (struct host *host = trio.host; host < trio.host + TRIO; host++) {
+            if (host->timer.ns > 0 && host->timer.ns <= trio.now.ns) {
+                host->timer.ns = 0;
+                gr_redis_timer(host->session);
+            }
+        }
         settle();
     }
 }
@@ -211,7 +220,20 @@ static void submit(void *host, struct gr_redis *session, const struct gr_request
 static uint32_t agreed(void *host, enum gr_agreed_key key)
 {
     (void)host;
+    if (key == GR_AGREED_VALUE_MAX)
+        return GR_VALUE_BYTES_MAX;
     return key == GR_AGREED_DATABASES ? GR_DATABASES_DEFAULT : 0;
+}
+
+static void set_timer(void *host, struct gr_redis *session, struct gr_span span)
+{
+    (void)session;
+    ((struct host *)host)->timer.ns = span.ns == 0 ? 0 : trio.now.ns + span.ns;
+}
+
+static const struct gr_node *node_of(void *host)
+{
+    return ((struct host *)host)->node;
 }
 
 static bool ready(void *host)
@@ -336,7 +358,24 @@ void trio_nothing_is_left(const char *key)
 
 // ---- stories -----------------------------------------------------------------------------------
 
-static void begin(uint8_t owners, uint8_t quorum, enum gr_canary canary)
+static void open_session(struct host *host)
+{
+    struct gr_redis_host face = {.host = host,
+        .shared = &host->shared,
+        .agreed = agreed,
+        .submit = submit,
+        .wall = wall,
+        .ready = ready,
+        .timer = set_timer,
+        .node = node_of,
+        .now = instant,
+        .ring = ring,
+        .token_key = token_key};
+    host->session =
+        gr_redis_new(&face, &(struct gr_redis_config){.id = 1, .address = "", .local = ""});
+}
+
+static void begin(uint8_t owners, uint8_t quorum, enum gr_canary canary, uint8_t spoken)
 {
     memset(&trio, 0, sizeof trio);
     trio.now.ns = 1;
@@ -353,19 +392,10 @@ static void begin(uint8_t owners, uint8_t quorum, enum gr_canary canary)
         host->config.blank = true;
         host->config.r = host->config.w = quorum;
         host->config.canary = canary;
+        host->config.spoken = spoken;
         sim_disk_init(&host->disk);
         start(host);
-        struct gr_redis_host face = {.host = host,
-            .shared = &host->shared,
-            .agreed = agreed,
-            .submit = submit,
-            .wall = wall,
-            .ready = ready,
-            .now = instant,
-            .ring = ring,
-            .token_key = token_key};
-        host->session =
-            gr_redis_new(&face, &(struct gr_redis_config){.id = 1, .address = "", .local = ""});
+        open_session(host);
     }
     trio_mend();
 }
@@ -374,6 +404,7 @@ static void end(void)
 {
     for (int n = 0; n < TRIO; n++) {
         trio_check(gr_node_stats(trio.host[n].node).damaged == 0, "nothing is damaged");
+        trio_check(gr_node_stats(trio.host[n].node).locks == 0, "no lock is left");
         gr_redis_free(trio.host[n].session);
         gr_node_free(trio.host[n].node);
         sim_disk_deinit(&trio.host[n].disk);
@@ -386,7 +417,22 @@ void trio_anew_with(uint8_t owners)
 {
     struct gr_node_config config = trio.host[A].config;
     end();
-    begin(owners, config.r, config.canary);
+    begin(owners, config.r, config.canary, config.spoken);
+}
+
+void trio_anew_mixed(void)
+{
+    struct gr_node_config config = trio.host[A].config;
+    end();
+    begin(TRIO, config.r, config.canary, GR_SPOKEN_COMMANDS - 1);
+}
+
+void trio_reconnect(int node)
+{
+    gr_redis_free(trio.host[node].session);
+    trio.host[node].session = NULL;
+    trio_pass(1);
+    open_session(&trio.host[node]);
 }
 
 int trio_tell(const struct trio_story *story, size_t count)
@@ -395,7 +441,8 @@ int trio_tell(const struct trio_story *story, size_t count)
     for (const struct trio_story *at = story; at < story + count; at++) {
         for (size_t i = 0;
              i == 0 || (i <= GR_COUNT(at->notices) && at->notices[i - 1] != GR_CANARY_NONE); i++) {
-            begin(TRIO, at->quorum, i == 0 ? GR_CANARY_NONE : at->notices[i - 1]);
+            begin(
+                TRIO, at->quorum, i == 0 ? GR_CANARY_NONE : at->notices[i - 1], GR_SPOKEN_COMMANDS);
             at->tell();
             end();
             bool good = (trio.wrong[0] == 0) == (i == 0);

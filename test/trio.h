@@ -25,6 +25,8 @@ void trio_pass(int64_t ms);
 void trio_mend(void); // heals, and lets time pass until all have compared
 void trio_restart(int node);
 void trio_anew_with(uint8_t owners); // all begin again, and only the first so many own keys
+void trio_anew_mixed(void);          // all begin again, as if a member ran release 0.2.0
+void trio_reconnect(int node);       // its client's session is freed, and a new one begins
 void trio_horizon(void);             // it comes to stand for all actors so far
 
 const struct gr_node *trio_node(int node);

@@ -72,6 +72,14 @@ static const struct gr_err_info table[GR_ERR_COUNT] = {
     [GR_ERR_OLD_TICKET] = {GR_CLASS_CALLER, "OLD_TICKET", "ERR", 410,
         "the idempotency token has expired: its increment was applied once or not at all, "
         "and cannot be applied now"},
+    [GR_ERR_KEY_LOCKED] = {GR_CLASS_RETRY, "KEY_LOCKED", "BUSY", 503,
+        "the key is locked by a script or MULTI/EXEC block; nothing was done, try again"},
+    [GR_ERR_RESTART] = {GR_CLASS_RETRY, "RESTART", "TRYAGAIN", 503,
+        "the transaction could not keep the locks on its keys; nothing was done"},
+    [GR_ERR_NO_REPLY] = {GR_CLASS_UNKNOWN, "NO_REPLY", "INCOMPLETE", 503,
+        "the key's coordinator did not reply"},
+    [GR_ERR_PARTIAL_COMMIT] = {GR_CLASS_UNKNOWN, "PARTIAL_COMMIT", "INCOMPLETE", 503,
+        "the transaction was not acknowledged for all its keys"},
     [GR_ERR_REFUSED] = {GR_CLASS_CALLER, "REFUSED", "ERR", 403, "the peer handshake was rejected"},
 };
 

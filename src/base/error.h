@@ -43,6 +43,10 @@ enum gr_err {
     GR_ERR_READ_FIRST = 34,     // an owner does not count on what it alone has
     GR_ERR_NO_TICKET = 35,      // who was asked has neither counted that ticket, nor can he
     GR_ERR_OLD_TICKET = 36,     // nobody will ever know again
+    GR_ERR_KEY_LOCKED = 37,     // a transaction held the key's lock until the deadline
+    GR_ERR_RESTART = 38,        // the transaction lost a lock or a conflict; it wrote nothing
+    GR_ERR_NO_REPLY = 39,       // the coordinator may have executed the command
+    GR_ERR_PARTIAL_COMMIT = 40, // the transaction may have written some of its keys
     GR_ERR_COUNT
 };
 

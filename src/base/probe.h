@@ -23,6 +23,11 @@
     X(GET_SIBLINGS, "a get answered with siblings")                                                \
     X(GET_FAILED, "a get ended with fewer than R answers")                                         \
     X(LATCH_WAITED, "a request waited for another of the same key")                                \
+    X(COMMAND_FAILOVER, "a command went to another coordinator")                                   \
+    X(COMMAND_CARRIED, "a command carried the state of its sender's replica")                      \
+    X(PUT_RESET, "a plain SET reset an increment that it had missed")                              \
+    X(COMMAND_OWNERLESS, "a command was coordinated without an owner")                             \
+    X(PEER_SILENT, "a peer left a ping unanswered")                                                \
     X(LATCH_FULL, "a key's queue was full")                                                        \
     X(RECORD_MARKER, "a deleted key stayed as a marker because its past has a gap")                \
     X(RECORD_GONE, "a deleted key left nothing")                                                   \

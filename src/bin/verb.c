@@ -224,6 +224,7 @@ const struct gr_verb gr_verbs[] = {
         "    siblings_max    Maximum number of siblings that a write may leave\n"
         "    conditional     Whether SET NX, WATCH and scripts are run or refused\n"
         "    databases       Number of databases available to SELECT\n"
+        "    write_order     Whether writes are ordered per key or per connection\n"
         "\n"
         "Changing `n` moves data, so it is only staged. Apply it with\n"
         "`gramme cluster commit`. `gramme help configuration` lists the allowed values of\n"

@@ -27,6 +27,17 @@ struct gr_asker gr_asker_client(const struct gr_node *node, const struct gr_requ
         .timed = request->timeout.ns > 0};
 }
 
+uint16_t gr_asker_member(const struct gr_node *node, const struct gr_asker *asker)
+{
+    return asker->remote ? asker->peer : node->config.self;
+}
+
+void gr_asker_refuse(struct gr_node *node, const struct gr_asker *asker, enum gr_err err)
+{
+    struct gr_result refusal = {.outcome = GR_REJECTED, .err = err, .now = node->wall};
+    gr_asker_tell(node, asker, &refusal, true);
+}
+
 // What says how the foreground fares: reads and writes of keys that were tried, and BUSY.
 static void sample_client(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_result *result)

@@ -12,7 +12,8 @@
 //       timeout that the client has set is the exception: it limits the total time.
 //
 // Owns: each call and its arena. Limits: calls_max unanswered calls, as many late calls, and
-// memory_max bytes.
+// memory_max bytes. Calls from GR_CALL_ROUTE on do not count toward calls_max. The host's limit on
+// client requests bounds them.
 #include "core/inside.h"
 
 enum { PATIENCE = 10 };
@@ -36,6 +37,7 @@ void *gr_call_new(struct gr_node *node, enum gr_call_kind kind, size_t bytes,
     gr_assert(gr_map_first(&node->calls, call->id) == NULL); // node-2
     gr_map_insert(&node->calls, &call->by_id, call->id);
     node->call_count++;
+    node->tracked_count += kind >= GR_CALL_ROUTE;
     return call;
 }
 
@@ -64,7 +66,8 @@ struct gr_span gr_call_waited(
 
 struct gr_instant gr_call_end(const struct gr_call *call)
 {
-    gr_assert(call->kind == GR_CALL_GET || call->kind == GR_CALL_PUT); // call-1
+    gr_assert(call->kind == GR_CALL_GET || call->kind == GR_CALL_PUT ||
+              call->kind == GR_CALL_ROUTE); // call-1
     int64_t times = call->asker.timed ? 1 : PATIENCE;
     return gr_instant_after(call->begun, (struct gr_span){times * call->timeout.ns});
 }
@@ -87,9 +90,11 @@ bool gr_call_goes_on(struct gr_node *node, struct gr_call *call, struct gr_insta
 void gr_call_late(struct gr_node *node, struct gr_call *call)
 {
     gr_assert(!call->late.in);
-    gr_assert(call->kind == GR_CALL_GET || call->kind == GR_CALL_PUT); // no other goes on listening
+    gr_assert(call->kind == GR_CALL_GET || call->kind == GR_CALL_PUT ||
+              call->kind == GR_CALL_TRANSACTION); // no other goes on listening
     gr_assert(node->call_count > 0);
     node->call_count--;
+    node->tracked_count -= call->kind >= GR_CALL_ROUTE;
     gr_list_append(&node->late, &call->late);
     if (node->late.count > node->config.calls_max)
         gr_call_free(node, GR_CONTAINER(node->late.first, struct gr_call, late));
@@ -100,6 +105,7 @@ void gr_call_free(struct gr_node *node, struct gr_call *call)
 {
     gr_assert(call->late.in || node->call_count > 0);
     gr_assert(node->memory >= call->accounted);
+    node->tracked_count -= !call->late.in && call->kind >= GR_CALL_ROUTE;
     if (call->late.in)
         gr_list_remove(&node->late, &call->late);
     else

@@ -18,18 +18,24 @@ struct gr_asker {
     uint64_t ticket;         // CLIENT; HERE: of the client whose update it is
     struct gr_instant since; // CLIENT: when the request arrived
     // HERE: the chapter that is told, by `call`; and of acknowledgements after that (NULL: a client
-    // is). The put of a peer (elder.c) is that one's.
+    // is).
     void (*told)(struct gr_node *node, const struct gr_asker *asker, const struct gr_result *result,
         bool settled);
     void (*later)(struct gr_node *node, const struct gr_asker *asker, uint8_t acks, uint8_t durable,
         bool settled);
     uint64_t call;
-    uint16_t peer;
+    uint64_t transaction; // of a command that is executed for one
+    uint16_t peer;        // if `remote`: the node where the client is
+    bool remote;
     bool timed; // CLIENT, HERE: by a timeout that the client set
 };
 
 // Who is told of a client's request that is being stepped.
 struct gr_asker gr_asker_client(const struct gr_node *node, const struct gr_request *request);
+// The member whose site `local` quorums refer to.
+uint16_t gr_asker_member(const struct gr_node *node, const struct gr_asker *asker);
+// Tells the requester that the request had no effect.
+void gr_asker_refuse(struct gr_node *node, const struct gr_asker *asker, enum gr_err err);
 // Tells whoever asked. Fills in ticket and op.
 void gr_asker_tell(
     struct gr_node *node, const struct gr_asker *asker, struct gr_result *result, bool settled);
@@ -44,7 +50,12 @@ enum gr_call_kind {
     GR_CALL_SCAN,
     GR_CALL_COUNT,
     GR_CALL_FLUSH,
-    GR_CALL_HINT // one hint on its way to its owner
+    GR_CALL_HINT,    // one hint on its way to its owner
+    GR_CALL_EXECUTE, // a command at its coordinator
+    // These only keep track of work that other calls do:
+    GR_CALL_ROUTE,       // a command on its way to its coordinator
+    GR_CALL_TRANSACTION, // at the node where its client is
+    GR_CALL_LOCK_HOLDER, // a transaction that has locks here
 };
 
 struct gr_call {

@@ -71,8 +71,29 @@
     X(FLOOR_LEAKS, "floor-leaks", "what comes late is stored below a floor")                       \
     X(FLOOR_UNSWEPT, "floor-unswept", "what is below a floor stays on the disk")                   \
     X(FLOOR_PARTS, "floor-parts", "a part of a hash is believed that has elements below a floor")  \
-    X(OVER_UNSEEN, "over-unseen",                                                                  \
-        "a write that follows a condition replaces what that had not seen")                        \
+    X(ANY_COORDINATOR, "any-coordinator", "every owner executes the commands that it receives")    \
+    X(COMMAND_RESENT, "command-resent", "a command that may have run is sent to the next owner")   \
+    X(COMMAND_UNREAD, "command-unread", "a coordinator decides on its own replica alone")          \
+    X(OWN_REPLICA_IGNORED, "own-replica-ignored",                                                  \
+        "a coordinator decides on its quorum read alone")                                          \
+    X(FALLBACK_EARLY, "fallback-early", "a fallback node replaces an owner that is merely slow")   \
+    X(REPLY_EARLY, "reply-early", "a reply does not wait for the earlier writes of its key")       \
+    X(TTL_DELETED, "ttl-deleted", "an increment that survives a DEL loses the counter's TTL")      \
+    X(OWNERLESS_STALE, "ownerless-stale",                                                          \
+        "a node without owners continues a share that it has read")                                \
+    X(OWNERLESS_FORGETS, "ownerless-forgets", "every increment without an owner opens a share")    \
+    X(SET_MISSES, "set-misses", "a plain SET resets only the increments that one owner has")       \
+    X(LOCK_IGNORED, "lock-ignored", "commands do not wait for a transaction's lock")               \
+    X(WRITE_UNLOCKED, "write-unlocked", "plain writes and share cleanup do not wait for a lock")   \
+    X(COMMIT_EACH, "commit-each", "a transaction writes a key after every command")                \
+    X(MANY_TIMES, "many-times", "each command of a transaction reads the clock")                   \
+    X(ALWAYS_WAIT, "always-wait", "a transaction with locks waits for an older one")               \
+    X(WAITERS_IGNORED, "waiters-ignored", "a transaction with locks waits behind an older waiter") \
+    X(LOCK_KEPT, "lock-kept", "a lock outlives its holder")                                        \
+    X(LOST_LOCK_USED, "lost-lock-used", "a transaction commits a key whose lock it has lost")      \
+    X(RESTART_WRITTEN, "restart-written", "a transaction restarts after it has written a key")     \
+    X(SOURCE_FIRST, "source-first", "the source of a move is written with its destination")        \
+    X(DRAIN_UNTOLD, "drain-untold", "a draining node does not wait until its peers know")          \
     X(SHARE_EARLY, "share-early", "a share goes before what replaced its counter is on the disk")  \
     X(REAP_ALONE, "reap-alone", "who deletes a due value has not asked the other owners")          \
     X(REAP_SOON, "reap-soon", "most owners are enough at once to delete a due value")              \

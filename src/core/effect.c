@@ -41,7 +41,8 @@ static void count(struct gr_node *node, bool out, uint64_t keys, uint64_t bytes)
 }
 
 // Records in a page that come with their values.
-static void count_page(struct gr_node *node, const struct gr_message *page, bool out)
+__attribute__((noinline)) static void count_page(
+    struct gr_node *node, const struct gr_message *page, bool out)
 {
     uint64_t keys = 0, bytes = 0;
     for (uint32_t i = 0; i < page->entry_count; i++) {
@@ -55,12 +56,9 @@ static void count_page(struct gr_node *node, const struct gr_message *page, bool
         count(node, out, keys, bytes);
 }
 
-void gr_node_count_given(struct gr_node *node, const struct gr_message *message, bool out)
+__attribute__((noinline)) static void count_offer(
+    struct gr_node *node, const struct gr_message *message, bool out)
 {
-    if (message->type == GR_MSG_PAGE)
-        count_page(node, message, out);
-    if (message->type != GR_MSG_OFFER && message->type != GR_MSG_OFFERED)
-        return;
     uint64_t bytes = gr_record_value_bytes(&message->record), siblings = 0;
     for (struct gr_siblings all = {.of = &message->record}; gr_siblings_next(&all);)
         siblings += !all.at->bare;
@@ -72,10 +70,19 @@ void gr_node_count_given(struct gr_node *node, const struct gr_message *message,
     count(node, out, 1, bytes);
 }
 
+void gr_node_count_given(struct gr_node *node, const struct gr_message *message, bool out)
+{
+    if (message->type == GR_MSG_PAGE)
+        count_page(node, message, out);
+    else if (message->type == GR_MSG_OFFER || message->type == GR_MSG_OFFERED)
+        count_offer(node, message, out);
+}
+
 // floors-2.
 static struct gr_floors floors_of(struct gr_node *node, const struct gr_message *message)
 {
-    enum gr_message_type type = message->type;
+    bool carries = message->type == GR_MSG_COMMAND && message->command->replica != NULL; // route-6
+    enum gr_message_type type = carries ? GR_MSG_STATE : message->type;
     if (type == GR_MSG_STATE || type == GR_MSG_REPAIR) {
         const struct gr_partition *p =
             &node->partition[gr_ring_partition(node->ring, message->key.slot)];
@@ -161,7 +168,7 @@ void gr_node_adopt_hybrid(struct gr_node *node, gr_hybrid hybrid)
 
 bool gr_node_has_room(const struct gr_node *node, size_t bytes)
 {
-    return node->call_count < node->config.calls_max &&
+    return node->call_count - node->tracked_count < node->config.calls_max &&
            node->memory + bytes <= node->config.memory_max;
 }
 

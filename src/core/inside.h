@@ -7,6 +7,7 @@
 //   placement/  who should hold what, and who holds it                            §4.3, §4.9, §6.2
 //   replica/    what a holder does with one key, and with its part of the store   §4.4, §5, §6.1
 //   request/    what a client asks, from where it lands to the answer             §4.5, §4.6, §5
+//   command/    commands and transactions at a key's coordinator                  §4.5
 //   repair/     how replicas become equal without anybody asking                  §4.7
 //   handover/   how partitions change hands                                       §4.9
 //
@@ -71,6 +72,7 @@ enum gr_timer_kind {
     GR_TIMER_LEAVE,
     GR_TIMER_DROP,
     GR_TIMER_CLEAR,
+    GR_TIMER_REACH,
     GR_TIMER_HORIZON,
 };
 
@@ -82,6 +84,7 @@ struct gr_slice {
 
 // What this node knows of the actors that are over (replica/horizon.c).
 struct gr_horizon {
+    uint32_t locks;  // that were granted under an earlier actor (locks-3)
     uint64_t first;  // the least number that this run has signed with
     uint64_t called; // it signs with none numbered up to this,
     uint64_t closed; // and takes in no write of one up to this, to keep it for others
@@ -115,6 +118,13 @@ struct gr_clear {
     uint32_t pending; // the page, or its keyops
 };
 
+// Counters that this node increments while no owner is reachable (request/ownerless.c).
+struct gr_ownerless {
+    struct gr_map map;
+    struct gr_list by_use; // least recently used first
+    size_t bytes;
+};
+
 struct gr_node {
     struct gr_node_config config;
     const struct gr_ring *ring;
@@ -143,6 +153,11 @@ struct gr_node {
     uint64_t bare_in;           // the last ring in which, in this run, nothing was held; 0: none
     uint64_t holds_number;      // of the last WRITE that changed what is held here, not told yet; 0
     struct gr_map calls, latches, keyops, pages, hint_reads;
+    struct gr_map transactions, lock_holders; // command/transaction.c, command/locks.c
+    struct gr_list unsent;                    // commands that wait for a ping (command/route.c)
+    uint32_t executing;                       // commands that this node coordinates, and commits
+    struct gr_timer reach_timer;
+    struct gr_ownerless ownerless;
     struct gr_horizon horizon;
     struct gr_clear clear;
     bool floored, trayed;   // some partition has a floor; a tray
@@ -159,6 +174,7 @@ struct gr_node {
     struct gr_list unapplied; // keyops whose write is not known to be applied, in order
     struct gr_list unsynced;  // likewise to be durable
     uint32_t call_count;      // calls that have not answered
+    uint32_t tracked_count;   // of these, the ones that calls_max does not limit (call.c)
     uint32_t keyop_count;
     size_t memory;
     uint32_t hedge_credit; // answers that no hedge has been paid with yet (peer-3)

@@ -7,9 +7,8 @@
 #include "core/request.h"
 
 enum gr_message_type {
-    GR_MSG_FORWARD = 1, // of 1a5eba2 alone (core/request/elder.c): run this put: key, write
-    GR_MSG_FORWARDED,   // and to it: the outcome: status, outcome, acks, reached, primaries,
-                        // durable_acks, settled, record.context, above
+    GR_MSG_COMMAND = 1, // execute this as the key's coordinator: command
+    GR_MSG_RESULT,      // its outcome: result
     GR_MSG_DELTA,       // store this write: key, record (the new sibling, context), dot, owed_to,
                         // durable (sync before you acknowledge, whatever the mode), relay list,
                         // asked_by
@@ -23,7 +22,8 @@ enum gr_message_type {
     GR_MSG_PAGE,        // it: status, context (the clock's fill), entry[], cursor (its end)
     GR_MSG_COUNT,       // how many keys have these partitions: partition list
     GR_MSG_COUNTED,     // status, count, mixture
-    GR_MSG_ACKED,       // to 1a5eba2 after FORWARDED: acks and durable_acks so far, settled
+    GR_MSG_ACKED,       // a command's write has more acknowledgements: ticket, acks, durable_acks;
+                        // `id` is its transaction, or 0
     // Anti-entropy (§4.7): see core/repair/compare.c, core/repair/exchange.c and
     // core/repair/serve.c. `id` is the round's or the exchange's.
     GR_MSG_PROBE,  // are our clocks equal: hash, over the partitions that both own
@@ -51,6 +51,10 @@ enum gr_message_type {
     GR_MSG_BOOKS, // which dots have you: `bare`, of what you keep for others; else of what you show
     GR_MSG_BOOKED, // these: bare, partition list, clock list
     GR_MSG_FLOOR,  // floors. Answered with ACK, when they are durable
+    // Reachability (core/reach.c) and locks (core/command/locks.c).
+    GR_MSG_PING,   // draining; `id` is 0, or a transaction of the receiver that has locks here
+    GR_MSG_PONG,   // draining: the receiver's PING said so
+    GR_MSG_UNLOCK, // the sender's transaction `id` has ended; not answered
     GR_MSG_TYPE_COUNT
 };
 
@@ -58,13 +62,8 @@ enum gr_message_type {
 // read begins only when gr_node_config.spoken is the version that brought it.
 enum {
     GR_SPOKEN_NEWEST = 6,
-    GR_SPOKEN_SCRIPTS = 6, // nodes share their script caches
-    GR_SPOKEN_PAGES = 5,   // a page of an exchange may have values
-    GR_SPOKEN_PARTING = 5, // a store says of what it holds whether it was owned
-    GR_SPOKEN_ENDS = 5,    // a value that was touched keeps its dot (struct gr_sibling, `renewed`)
-    GR_SPOKEN_DRAWS = 5,   // owners draw dots for others (GR_MSG_DRAW)
-    GR_SPOKEN_FLOORS = 5,  // core/data/floor.h
-    GR_SPOKEN_COUNTS = 5,  // records may have shares and elements (core/data/value.h)
+    GR_SPOKEN_COMMANDS = 6, // commands run at the key's coordinator (command/route.c)
+    GR_SPOKEN_SCRIPTS = 6,  // nodes share their script caches
 };
 
 struct gr_node;
@@ -95,23 +94,60 @@ struct gr_draw {
 
 // A put, whoever draws its dot.
 struct gr_write {
-    struct gr_dot dot;       // elder.c alone: drawn by the node that forwards it; else counter 0
-    struct gr_request_id id; // of this request; the origin's, unless this is a touch
+    struct gr_request_id id; // of this request
     struct gr_origin origin;
-    gr_hybrid touch;       // not 0: an EXPIRE or PERSIST of the value of `origin`, which
-    struct gr_dot touched; // keeps this dot; counter 0: the touch is a value of its own
     struct gr_wall expires;
     bool remove;                      // a delete: no value
     bool plain;                       // replaces whatever is there; `context` is unused
     const struct gr_increment *count; // of no value: an increment; or NULL
     bool exact;                       // GR_OP_PUT
-    struct gr_record shares;          // that the client saw, if there were any (counter.h)
-    // Not NULL: it has no value and changes elements. It inserts these, and `shares` is all that it says
-    // beside them (change.h).
-    const struct gr_record *inserts;
+    struct gr_record shares;          // of an increment: what R replicas show
+    // Not empty: the whole write, with provisional dots (data/draft.h). Of the other fields only
+    // `id`, `ownerless` and the quorums are used.
+    struct gr_record draft;
+    bool ownerless; // the draft adds to shares of this node, which no owner knows (ownerless.c)
     struct gr_bytes value;
     struct gr_context context; // what the client saw
     uint8_t w, pw, dw;         // w as in struct gr_request
+};
+
+enum gr_command_kind {
+    GR_COMMAND_RUN,    // execute `request`
+    GR_COMMAND_LOCK,   // lock the key, and reply with its state in `request.scope`
+    GR_COMMAND_COMMIT, // write `draft`, if it is not empty, and unlock the key
+};
+
+// A request to a key's coordinator.
+struct gr_command {
+    enum gr_command_kind kind;
+    struct gr_request request; // LOCK, COMMIT: only ticket, id, key, scope and the quorums
+    uint64_t transaction, age; // LOCK, COMMIT: its id at the sender; its age
+    bool has_lock;             // LOCK: the transaction has this lock, and needs more of the key
+    bool has_others;           // LOCK: the transaction has other locks (lock-2)
+    bool anyhow;               // LOCK: any state will do if R replicas cannot be read
+    bool counted;              // LOCK: the number of elements must be exact
+    bool keeps_lock;           // COMMIT
+    struct gr_record draft;    // COMMIT (data/draft.h)
+    // RUN, LOCK: the sender's replica, filled and without values (route-6), or NULL. It is not copied.
+    const struct gr_record *replica;
+    // Never sent. The node that received the request coordinates it without its replica (route-4).
+    bool local;
+    bool counts;         // COMMIT: the draft has increments
+    enum gr_err refusal; // not GR_OK: an owner refused for this reason, so increments fail
+};
+
+// Like gr_request_copy and gr_request_bytes.
+struct gr_command gr_command_copy(struct gr_arena *arena, const struct gr_command *command);
+size_t gr_command_bytes(const struct gr_command *command);
+
+// A lock that was granted.
+struct gr_lock_grant {
+    struct gr_record state; // filled, with values; may be a part
+    struct gr_pen pen;      // with which the transaction increments this key
+    // Never sent.
+    uint16_t coordinator;
+    bool local;
+    enum gr_err refusal; // as in struct gr_command
 };
 
 // One key of a page: the record as stored (not filled), without values.
@@ -135,17 +171,16 @@ struct gr_message {
     uint32_t deadline_ms; // how long the asker still waits
 
     enum gr_err status;
-    enum gr_outcome outcome;
     uint8_t acks;
-    uint8_t reached;      // of W by site, as in struct gr_result
-    uint8_t primaries;    // of them, by owners
     uint8_t durable_acks; // of them, those whose disk has it
     bool durable;
-    bool settled; // no ACKED will follow
+    bool draining;
     bool bare;
     struct gr_key key;
     union {
-        struct gr_write write;
+        const struct gr_command *command;
+        const struct gr_result *result;
+        uint64_t ticket;
         struct gr_draw draw;
         struct gr_scope scope;
     };

@@ -14,11 +14,12 @@
 //       take from those that can still be answered, and perhaps be answered to nobody. The
 //       cluster's timeouts say how long replicas may take, and count from the step. What a client
 //       or a peer sets counts from the arrival at this host, and half of it is the most that may be
-//       waited.
+//       waited. A transaction that has begun is exempt: it would commit without the refused command.
 //   node-6  A node that is late itself (it was not run for AWAY_NS) has not listened, and does not
 //       say that others were silent.
 //
 // Owns: the node owns all calls, keyops, latches and clocks. Bounds: gr_node_config.
+#include "core/command/command.h"
 #include "core/handover/handover.h"
 
 enum { AWAY_NS = 50 * 1000000 };
@@ -33,6 +34,7 @@ struct gr_node_config gr_node_config_default(void)
         .spoken = GR_SPOKEN_NEWEST,
         .read_timeout = gr_span_ms(500),
         .write_timeout = gr_span_ms(2000),
+        .failover_timeout = gr_span_ms(250),
         .calls_max = 16384,
         .memory_max = 256u << 20,
         .latch_queue_max = 1024,
@@ -80,79 +82,36 @@ static bool refuse_late(struct gr_node *node, const struct gr_request *request)
 
 static void on_request(struct gr_node *node, const struct gr_request *asked)
 {
-    if (refuse_late(node, asked))
+    bool ends = asked->op == GR_OP_COMMIT || asked->op == GR_OP_ABORT; // they release locks
+    if (!ends && !gr_transaction_has_begun(node, asked) && refuse_late(node, asked))
         return;
     struct gr_request request = *asked;
     request.r = request.r != 0 ? request.r : node->config.r;
     request.w = request.w != 0 ? request.w : node->config.w;
     gr_assert(request.r > 0 && request.w > 0); // or nobody would have to answer
-    struct gr_asker asker = gr_asker_client(node, &request);
-    bool timed = request.timeout.ns > 0;
-    if (!timed)
-        node->counted = node->now; // node-5
-    struct gr_get_options options = {
-        .r = request.r,
-        .pr = request.pr,
-        .explain = request.op == GR_OP_EXPLAIN,
-        .scope = request.scope,
-        .counted = request.scope.count == 0,
-        .timeout = timed ? request.timeout : node->config.read_timeout,
-    };
-    switch (request.op) {
-    case GR_OP_GET:
-    case GR_OP_EXPLAIN:
-        gr_get_start(node, &asker, &request.key, &options);
-        break;
-    case GR_OP_PUT: {
-        struct gr_request_id id = gr_node_request_id(node, request.id);
-        struct gr_write write = {
-            .id = id,
-            .origin = {gr_node_hybrid(node, 0), id},
-            .expires = request.expires,
-            .remove = request.remove,
-            .exact = true,
-            .value = request.value,
-            .context = request.context,
-            .w = request.w,
-            .pw = request.pw,
-            .dw = request.dw,
-        };
-        gr_put_start(node, &asker, &request.key, &write,
-            timed ? request.timeout : node->config.write_timeout);
-        break;
-    }
-    case GR_OP_UPDATE:
-        gr_update_start(node, &request);
-        break;
-    case GR_OP_SCAN:
-        gr_keys_start(node, &request);
-        break;
-    case GR_OP_FLUSH:
-        gr_flush_start(node, &request);
-        break;
-    case GR_OP_COUNT:
-        gr_count_start(node, &request);
-        break;
-    }
+    gr_request_start(node, &request);
 }
 
 static void on_answer(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     struct gr_map_node *link = gr_map_first(&node->calls, message->id);
     if (link == NULL) {
-        (void)gr_exchange_on_message(node, peer, message);
+        if (message->type != GR_MSG_RESULT)
+            (void)gr_exchange_on_message(node, peer, message);
         return;
     }
     struct gr_call *call = GR_CONTAINER(link, struct gr_call, by_id);
     gr_assert(call->id == message->id); // node-2
     if (message->type == GR_MSG_ACK && call->kind == GR_CALL_PUT)
         gr_sloppy_on_ack(node, (struct gr_put *)call, peer, message);
-    else if (message->type == GR_MSG_STATE && call->kind == GR_CALL_PUT)
-        gr_elder_on_state(node, (struct gr_put *)call, peer, message);
+    else if (message->type == GR_MSG_RESULT && call->kind == GR_CALL_ROUTE)
+        gr_route_on_result(node, call, peer, message->result);
     else if (message->type == GR_MSG_ACK && call->kind == GR_CALL_HINT)
         gr_hint_on_ack(node, call, message);
     else if (message->type == GR_MSG_STATE && call->kind == GR_CALL_GET)
         gr_get_on_state(node, call, peer, message->status, &message->record);
+    else if (message->type == GR_MSG_STATE && call->kind == GR_CALL_PUT)
+        gr_reset_on_report(node, (struct gr_put *)call, &message->record);
     else if (message->type == GR_MSG_PAGE && call->kind == GR_CALL_SCAN)
         gr_keys_on_page(node, call, peer, message);
     else if (message->type == GR_MSG_COUNTED && call->kind == GR_CALL_COUNT)
@@ -165,8 +124,12 @@ static void on_answer(struct gr_node *node, uint16_t peer, const struct gr_messa
 static void hand_on(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     switch (message->type) {
-    case GR_MSG_FORWARD:
-        gr_elder_on_forward(node, peer, message);
+    case GR_MSG_COMMAND:
+    case GR_MSG_ACKED:
+    case GR_MSG_PING:
+    case GR_MSG_PONG:
+    case GR_MSG_UNLOCK:
+        gr_command_on_message(node, peer, message);
         break;
     case GR_MSG_DELTA:
     case GR_MSG_READ:
@@ -191,9 +154,7 @@ static void hand_on(struct gr_node *node, uint16_t peer, const struct gr_message
     case GR_MSG_FLOOR:
         gr_flush_on_message(node, peer, message);
         break;
-    case GR_MSG_FORWARDED:
-    case GR_MSG_ACKED:
-        break; // nothing is forwarded from here
+    case GR_MSG_RESULT:
     case GR_MSG_ACK:
     case GR_MSG_STATE:
     case GR_MSG_PAGE:
@@ -271,7 +232,50 @@ static void call_link_down(struct gr_node *node, struct gr_call *call, uint16_t 
         break;
     case GR_CALL_UPDATE:
         break; // its get or its put notices
+    case GR_CALL_EXECUTE:
+    case GR_CALL_ROUTE:
+    case GR_CALL_TRANSACTION:
+    case GR_CALL_LOCK_HOLDER:
+        gr_command_on_unreachable(node, call, peer);
+        break;
     }
+}
+
+static void call_silence(struct gr_node *node, struct gr_call *call, uint16_t peer)
+{
+    if (call->kind == GR_CALL_PUT)
+        gr_put_on_silence(node, call, peer);
+    else if (call->kind >= GR_CALL_EXECUTE)
+        gr_command_on_unreachable(node, call, peer);
+}
+
+// Ids are collected first: answering changes the map.
+static void tell_calls(struct gr_node *node, uint16_t peer,
+    void (*tell)(struct gr_node *node, struct gr_call *call, uint16_t peer))
+{
+    uint64_t *id = gr_arena_array(&node->scratch, uint64_t, node->calls.count);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < node->calls.bucket_count; i++)
+        for (struct gr_map_node *link = node->calls.bucket[i]; link != NULL; link = link->next)
+            id[count++] = link->hash;
+    gr_assert(count == node->calls.count);
+    for (uint32_t i = 0; i < count; i++) {
+        struct gr_map_node *link = gr_map_first(&node->calls, id[i]);
+        if (link != NULL)
+            tell(node, GR_CONTAINER(link, struct gr_call, by_id), peer);
+    }
+}
+
+static void on_reach_timer(struct gr_node *node)
+{
+    for (uint16_t m = 0; m < node->ring->member_count; m++) {
+        enum gr_reach_change change = gr_reach_look(node, m);
+        if (change == GR_REACH_SILENT)
+            tell_calls(node, m, call_silence);
+        else if (change == GR_REACH_BACK)
+            gr_ownerless_on_return(node, m);
+    }
+    gr_route_resume(node);
 }
 
 static void on_link(struct gr_node *node, uint16_t peer, bool up, uint64_t run)
@@ -279,6 +283,7 @@ static void on_link(struct gr_node *node, uint16_t peer, bool up, uint64_t run)
     gr_assert(peer < node->ring->member_count);
     gr_assert(peer != node->config.self);
     node->peer[peer].up = up;
+    gr_reach_on_link(node, peer, up, run);
     if (up && (node->peer[peer].run != 0 || !node->config.blank))
         node->peer[peer].back = node->now;
     if (up && run != node->peer[peer].run)
@@ -289,23 +294,13 @@ static void on_link(struct gr_node *node, uint16_t peer, bool up, uint64_t run)
     gr_serve_on_link_down(node, peer);
     if (up) {
         gr_hint_on_link(node, peer);
+        gr_ownerless_on_return(node, peer);
         gr_transfer_soon(node);
         return;
     }
     gr_compare_on_link_down(node, peer);
     gr_leave_on_link_down(node, peer);
-    // Calls need not wait for their timers. Ids are collected first: answering changes the map.
-    uint64_t *id = gr_arena_array(&node->scratch, uint64_t, node->calls.count);
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < node->calls.bucket_count; i++)
-        for (struct gr_map_node *link = node->calls.bucket[i]; link != NULL; link = link->next)
-            id[count++] = link->hash;
-    gr_assert(count == node->calls.count);
-    for (uint32_t i = 0; i < count; i++) {
-        struct gr_map_node *link = gr_map_first(&node->calls, id[i]);
-        if (link != NULL)
-            call_link_down(node, GR_CONTAINER(link, struct gr_call, by_id), peer);
-    }
+    tell_calls(node, peer, call_link_down); // they need not wait for their timers
 }
 
 static void call_timer(struct gr_node *node, struct gr_call *call)
@@ -329,6 +324,12 @@ static void call_timer(struct gr_node *node, struct gr_call *call)
         break;
     case GR_CALL_HINT:
         gr_hint_failed(node, call);
+        break;
+    case GR_CALL_EXECUTE:
+    case GR_CALL_ROUTE:
+    case GR_CALL_TRANSACTION:
+    case GR_CALL_LOCK_HOLDER:
+        gr_command_timer(node, call);
         break;
     case GR_CALL_UPDATE:
         gr_unreachable("an update waits for its get and its put, which have timers");
@@ -391,6 +392,9 @@ static void on_timer(struct gr_node *node, struct gr_timer *timer)
     case GR_TIMER_CLEAR:
         gr_clear_timer(node);
         break;
+    case GR_TIMER_REACH:
+        on_reach_timer(node);
+        break;
     case GR_TIMER_HORIZON:
         gr_horizon_look(node);
         break;
@@ -408,6 +412,21 @@ static void go_to(struct gr_node *node)
         gr_compare_soon(node);
     if (called >> GR_TIMER_TRANSFER & 1)
         gr_transfer_soon(node);
+}
+
+static void on_store(struct gr_node *node, enum gr_err status)
+{
+    node->store = status;
+    if (gr_err_info(status)->class == GR_CLASS_OURS ||
+        gr_err_info(status)->class == GR_CLASS_CORRUPTION)
+        gr_headers_forget(node);
+}
+
+static void on_service(struct gr_node *node, enum gr_service service)
+{
+    gr_assert(node->config.service != GR_SERVICE_DRAINING);
+    node->config.service = service;
+    gr_reach_soon(node);
 }
 
 static void take(struct gr_node *node, const struct gr_event *event)
@@ -449,12 +468,10 @@ static void take(struct gr_node *node, const struct gr_event *event)
         gr_assert(event->peer < node->ring->member_count);
         gr_assert(event->peer != node->config.self);
         node->peer[event->peer].heard = node->now;
+        gr_reach_alive(node, event->peer);
         break;
     case GR_EVENT_STORE:
-        node->store = event->status;
-        if (gr_err_info(event->status)->class == GR_CLASS_OURS ||
-            gr_err_info(event->status)->class == GR_CLASS_CORRUPTION)
-            gr_headers_forget(node);
+        on_store(node, event->status);
         break;
     case GR_EVENT_REPAIR:
         gr_job_on_ask(node, &event->repair);
@@ -478,6 +495,9 @@ static void take(struct gr_node *node, const struct gr_event *event)
         break;
     case GR_EVENT_CALLED:
         gr_horizon_on_called(node, event->number, event->actor);
+        break;
+    case GR_EVENT_SERVICE:
+        on_service(node, event->service);
         break;
     }
 }
@@ -541,6 +561,7 @@ struct gr_node *gr_node_new(const struct gr_node_config *config)
     gr_assert(config->self < ring->member_count);
     gr_assert(config->latch_queue_max >= 1);
     gr_assert(config->calls_max >= 1);
+    gr_assert(config->failover_timeout.ns > 0);
     gr_assert(gr_quorum_fits(config->r, ring->n));
     gr_assert(gr_quorum_fits(config->w, ring->n));
     gr_assert((unsigned)config->durability < GR_DURABILITY_COUNT);
@@ -560,6 +581,7 @@ struct gr_node *gr_node_new(const struct gr_node_config *config)
     gr_site_on_ring(node);
     gr_throttle_init(&node->throttle, &config->background);
     node->sweep_timer.kind = GR_TIMER_SWEEP;
+    node->reach_timer.kind = GR_TIMER_REACH;
     gr_sweep_init(node);
     gr_horizon_init(node);
     gr_board_init(node);
@@ -576,6 +598,9 @@ struct gr_node *gr_node_new(const struct gr_node_config *config)
 void gr_node_free(struct gr_node *node)
 {
     gr_assert(node->sink == NULL);
+    gr_transactions_deinit(node);
+    gr_locks_deinit(node);
+    gr_ownerless_deinit(node);
     for (uint32_t i = 0; i < node->calls.bucket_count; i++)
         while (node->calls.bucket[i] != NULL)
             gr_call_free(node, GR_CONTAINER(node->calls.bucket[i], struct gr_call, by_id));

@@ -30,6 +30,13 @@
 
 struct gr_node;
 
+// Whether this node coordinates new commands (command/execute.c).
+enum gr_service {
+    GR_SERVICE_READY,
+    GR_SERVICE_STARTING, // not yet
+    GR_SERVICE_DRAINING, // never again in this run: it is about to stop
+};
+
 struct gr_node_config {
     uint16_t self;              // this node's place in the ring
     struct gr_actor actor;      // of this run, durable before the first step
@@ -46,6 +53,8 @@ struct gr_node_config {
     uint32_t value_max, siblings_max; // of puts that this node coordinates: core/members/agreed.h
     uint8_t spoken; // every member reads frames of this version, and that stays so
     struct gr_span read_timeout, write_timeout;
+    struct gr_span failover_timeout; // after which a silent peer is unreachable (reach.c)
+    enum gr_service service;
     uint32_t calls_max;            // requests and peers' requests under way; over it: BUSY
     size_t memory_max;             // bytes that they may take; over it: BUSY
     uint32_t latch_queue_max;      // writers waiting for one key; over it: BUSY
@@ -106,6 +115,7 @@ enum gr_event_type {
     GR_EVENT_WORD,      // a member says `word`: peer
     GR_EVENT_CALLED,    // actors numbered up to `number` are over, for good; this node goes on as
                         // `actor`
+    GR_EVENT_SERVICE,   // the node's `service` has changed
 };
 
 // Borrowed for the duration of the step.
@@ -131,6 +141,7 @@ struct gr_event {
     enum gr_durability durability;
     uint32_t value_max, siblings_max; // AGREED: with durability, all of them
     uint8_t spoken;                   // SPOKEN: no less than before
+    enum gr_service service;          // SERVICE
     const struct gr_word *word;       // WORD
     struct gr_actor actor;            // CALLED: numbered above that, and durable
     uint64_t ticket;                  // READ_DONE, SCAN_DONE
@@ -207,7 +218,7 @@ struct gr_store_write {
 struct gr_named {
     struct gr_key key;
     struct gr_dot dot;
-    struct gr_request_id id;          // {0, 0}: a due value goes
+    struct gr_request_id id;          // {0, 0}: a due value goes, or shares are reset
     struct gr_context seen;           // what it replaces
     const struct gr_sibling *touched; // the value with its new end, or NULL
 };
@@ -311,6 +322,9 @@ struct gr_transfer_view {
 };
 struct gr_transfer_view gr_node_transfers(const struct gr_node *node);
 bool gr_node_peer_up(const struct gr_node *node, uint16_t peer); // true for itself
+// A draining node can stop without failing a command: its peers send it no new ones, and it has no
+// command, lock or commit in progress.
+bool gr_node_is_drained(const struct gr_node *node);
 
 // Actors that are over (core/replica/horizon.c), as far as this node knows.
 enum { GR_AWAITS_NOBODY = UINT16_MAX };
@@ -340,6 +354,9 @@ struct gr_node_stats {
     uint32_t latches;    // keys with something under way or remembered, and
     size_t header_bytes; // what those that are only remembered take
     uint64_t gets, puts, busy, rejected, indeterminate;
+    uint32_t tracked; // transactions, lock holders and routed commands; not included in `calls`
+    uint32_t locks;   // keys that are locked here
+    uint64_t commits, restarts, lock_waits; // of transactions that began here; of any request here
     uint64_t replica_reads, replica_writes;
     uint64_t conditional_conflicts; // writes that met another here, one of them with a condition
     uint64_t cleared;               // keys that were below a floor

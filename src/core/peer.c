@@ -68,6 +68,7 @@ void gr_peer_answered(
     struct gr_peer *peer = &node->peer[member];
     gr_peer_sample(peer, ask, (struct gr_span){node->now.ns - since.ns});
     peer->heard = node->now;
+    gr_reach_alive(node, member);
     node->hedge_credit = GR_MIN(node->hedge_credit + 1, HEDGES_SAVED * HEDGE_ANSWERS);
 }
 

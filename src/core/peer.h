@@ -26,6 +26,15 @@ struct gr_peer {
     struct gr_latency latency[GR_ASKS];
     struct gr_instant back;  // when a link came up after writes may have passed; 0: none has
     struct gr_instant heard; // when it last answered, or a part of a message moved
+    // reach.c
+    struct gr_instant alive;   // `heard`, a PONG or a new link, whichever was last
+    struct gr_instant pinged;  // when the oldest unanswered ping was sent, if `pinging`
+    struct gr_instant ping_at; // when the next ping is due, if `pinging`
+    uint32_t watchers;         // calls that depend on it
+    bool pinging, silent;
+    bool returned; // it was silent, and has answered since the last gr_reach_look
+    bool draining; // it coordinates no new commands in this run
+    bool told;     // it knows that this node is draining
 };
 
 void gr_peer_init(struct gr_peer *peer);
@@ -43,5 +52,31 @@ void gr_hedge_spend(struct gr_node *node);
 void gr_peer_link(struct gr_peer *peer, uint64_t run);
 // True the first time that a sequence of the run that is linked is seen.
 bool gr_peer_accept(struct gr_peer *peer, uint64_t run, uint64_t sequence);
+
+// ---- reach.c --------------------------------------------------------------------------------
+
+// The link is up and the peer is not silent. True for this node.
+bool gr_reach_is_reachable(const struct gr_node *node, uint16_t member);
+// False: a command for this peer waits until it has answered a ping, which this call sends.
+bool gr_reach_is_fresh(struct gr_node *node, uint16_t member);
+// A call begins or ends to depend on the member, which may be this node.
+void gr_reach_watch(struct gr_node *node, uint16_t member, bool watches);
+// Finds out whether a peer that is late has failed.
+void gr_reach_suspect(struct gr_node *node, uint16_t member);
+// The peer has answered something.
+void gr_reach_alive(struct gr_node *node, uint16_t member);
+// reach-5. When a fallback node may be asked in place of an owner whose hedge delay ends at `hedge`.
+struct gr_instant gr_reach_fallback_at(const struct gr_node *node, uint16_t owner,
+    struct gr_instant asked, struct gr_instant hedge, struct gr_instant deadline);
+// Before the event changes the peer's run.
+void gr_reach_on_link(struct gr_node *node, uint16_t member, bool up, uint64_t run);
+void gr_reach_on_message(struct gr_node *node, uint16_t member, const struct gr_message *message);
+// Makes the next timer run in this step.
+void gr_reach_soon(struct gr_node *node);
+enum gr_reach_change { GR_REACH_SAME, GR_REACH_SILENT, GR_REACH_BACK };
+// For each peer when the timer fires: sends the ping that is due, and sets the timer again.
+enum gr_reach_change gr_reach_look(struct gr_node *node, uint16_t member);
+// reach-4. Every reachable peer knows that this node is draining.
+bool gr_reach_all_told(const struct gr_node *node);
 
 #endif

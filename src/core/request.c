@@ -1,7 +1,7 @@
 // Copies of requests that must wait, either in the host's queue or for a preliminary read.
 //
 // Owns: nothing. Copies live in the caller's arena.
-#include "core/request.h"
+#include "core/message.h"
 
 struct gr_request gr_request_copy(struct gr_arena *arena, const struct gr_request *request)
 {
@@ -10,11 +10,6 @@ struct gr_request gr_request_copy(struct gr_arena *arena, const struct gr_reques
     copy.value = gr_arena_copy(arena, request->value);
     copy.context = gr_context_copy(arena, &request->context);
     copy.scope = gr_scope_copy(arena, &request->scope);
-    if (request->over != NULL) {
-        struct gr_record *over = gr_arena_new(arena, struct gr_record);
-        *over = gr_record_copy(arena, request->over, false);
-        copy.over = over;
-    }
     if (request->values == NULL)
         return copy;
     struct gr_bytes *values = gr_arena_array(arena, struct gr_bytes, request->scope.count);
@@ -22,6 +17,25 @@ struct gr_request gr_request_copy(struct gr_arena *arena, const struct gr_reques
         values[i] = gr_arena_copy(arena, request->values[i]);
     copy.values = values;
     return copy;
+}
+
+struct gr_command gr_command_copy(struct gr_arena *arena, const struct gr_command *command)
+{
+    enum { SLACK_BYTES = 320 }; // alignment, and a small record that the coordinator reads
+    const struct gr_key *key = &command->request.key;
+    gr_arena_reserve(
+        arena, gr_command_bytes(command) + key->key.size + key->bucket.size + SLACK_BYTES);
+    struct gr_command copy = *command;
+    copy.request = gr_request_copy(arena, &command->request);
+    if (command->kind == GR_COMMAND_COMMIT)
+        copy.draft = gr_record_copy(arena, &command->draft, false);
+    copy.replica = NULL;
+    return copy;
+}
+
+size_t gr_command_bytes(const struct gr_command *command)
+{
+    return gr_request_bytes(&command->request) + gr_record_value_bytes(&command->draft);
 }
 
 size_t gr_request_bytes(const struct gr_request *request)

@@ -15,11 +15,13 @@ enum gr_op {
     GR_OP_COUNT,   // how many keys, as one holder of each partition counts them
     GR_OP_FLUSH,   // all keys of a bucket go
     GR_OP_EXPLAIN, // what each replica of a key holds; answered as soon as all have answered
+    GR_OP_COMMIT,  // ends `transaction` and writes its changes; `ordered`
+    GR_OP_ABORT,   // ends `transaction` and discards the changes that are not written yet
 };
 
 // The plain face: what Redis commands do to the one value that they see (the winner). SET without
-// XX, KEEPTTL and GET is written over whatever the coordinator holds; everything else reads at R
-// first, computes here, and writes with the context of what it read.
+// NX, XX, KEEPTTL and GET is written over whatever an owner holds. Every other verb is a command: it
+// runs at the key's coordinator (command/command.h).
 enum gr_verb {
     GR_VERB_SET,     // value, expires; options nx, xx, keep_ttl, want_old
     GR_VERB_DELETE,  // integer = 1 if there was a value
@@ -35,6 +37,9 @@ enum gr_verb {
     GR_VERB_INSERT, // its names, with `values`; integer = how many are new. nx: only if all are
     GR_VERB_REMOVE, // its names; integer = how many were there
     GR_VERB_POP,    // any `limit` of them, which are the result's items
+    // These write nothing:
+    GR_VERB_MARK, // integer = a digest that changes with every write of the key; 0: no such key
+    GR_VERB_LOCK, // only takes the key's lock for the request's transaction
 };
 
 enum gr_add {
@@ -53,6 +58,16 @@ enum gr_expire_condition {
     GR_EXPIRE_XX_LT, // likewise, and only if there is one
 };
 
+// Identifies one attempt at a transaction. The first request with a new number begins the attempt.
+// The host must end it with GR_OP_COMMIT or GR_OP_ABORT. It must not have two requests for one key
+// in flight if either of them writes.
+struct gr_transaction_tag {
+    uint64_t number;     // unique on this node; 0: the request is not part of a transaction
+    uint64_t age;        // smaller is older; a restarted transaction keeps its age
+    struct gr_wall time; // of the attempt's start; all its commands use it for expiry
+    bool continues;      // the attempt has had a result, so it may hold locks that others wait for
+};
+
 // All bytes are borrowed for the duration of the step that takes the request in.
 struct gr_request {
     uint64_t ticket; // the host's own word; comes back in the result
@@ -63,6 +78,10 @@ struct gr_request {
     uint8_t w, pw, dw;       // 0 = the cluster's W; 0 = none; 0 = none
                              // r and w may be GR_QUORUM_LOCAL or GR_QUORUM_EACH
     struct gr_span timeout;  // 0 = the default
+    struct gr_transaction_tag transaction;
+    bool ordered;     // COMMIT: one key after the other, in the order of their last change
+    bool for_context; // GET: the client receives the context, so a working copy cannot answer
+    bool last;        // UPDATE: the source of a move; the transaction writes this key last
 
     struct gr_scope scope; // GET, UPDATE: which fields or members; SCAN: only keys of its type
 
@@ -74,9 +93,6 @@ struct gr_request {
     enum gr_verb verb;         // UPDATE
     enum gr_expire_condition condition;
     bool nx, xx, keep_ttl, want_old, persist;
-    // A plain SET, or a DELETE, follows from a read of its key: its context and remains (change.h). It
-    // replaces that, and nothing that came since (update-5). NULL: it does not.
-    const struct gr_record *over;
     enum gr_add add;
     gr_number amount;
     struct gr_dot once;            // a ticket: with it an increment counts once; counter 0: none
@@ -109,6 +125,8 @@ struct gr_replica_view {
     struct gr_record record; // filled, without values
 };
 
+struct gr_lock_grant;
+
 // Borrowed for the duration of the emission. `err` is GR_OK exactly when outcome is GR_DONE.
 struct gr_result {
     uint64_t ticket;
@@ -130,8 +148,9 @@ struct gr_result {
     struct gr_value value;          // GET; if names were asked for, `count` is one replica's
     const struct gr_item *item;     // GET: fields or members by name: those of the scope, or more
     uint32_t item_count;
-    struct gr_wall now;      // the time at which expiry was looked at
-    gr_hybrid hybrid_needed; // between nodes only: GR_ERR_TIME_BEHIND, what to exceed
+    struct gr_wall now; // the time at which expiry was looked at
+    bool aborted;       // the request's transaction has failed as a whole, with this outcome
+    const struct gr_lock_grant *grant; // inside the core only: the result of a lock request
 
     // UPDATE
     bool existed;              // there was a value that was not due

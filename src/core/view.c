@@ -72,11 +72,17 @@ size_t gr_node_memory(const struct gr_node *node)
     return node->memory;
 }
 
+bool gr_node_is_drained(const struct gr_node *node)
+{
+    return node->executing == 0 && node->stats.locks == 0 && gr_reach_all_told(node);
+}
+
 struct gr_node_stats gr_node_stats(const struct gr_node *node)
 {
     struct gr_node_stats stats = node->stats;
     gr_assert(stats.damaged <= node->ring->partitions);
-    stats.calls = node->call_count;
+    stats.calls = node->call_count - node->tracked_count;
+    stats.tracked = node->tracked_count;
     stats.memory = node->memory;
     stats.latches = node->latches.count + node->headers.map.count;
     stats.header_bytes = node->headers.bytes;

@@ -23,8 +23,8 @@
 //   redis-6  No command starts while output + held + what readers will likely bring is over
 //       output_max; no answer is kept that would take output + held over twice that, except what a
 //       command has removed from the store, of which at most TAKING_MAX are under way.
-//   redis-7  While a batch or a script runs, commands come from there and not from the input, each when the one
-//       before has left the queue.
+//   redis-7  While a transaction runs, commands come from there and not from the input.
+//   redis-8  With `write_order = connection`, a write starts only when no other write is under way.
 //
 // Owns: input, output, commands. Bounds: GR_REDIS_WINDOW commands, GR_REDIS_CALLS_MAX calls of
 // each, the parser's limits, redis-6.
@@ -140,7 +140,7 @@ static void prepare(struct gr_redis *session, struct gr_redis_command *cmd)
     cmd->sum = 0;
     cmd->option = 0;
     cmd->answer = NULL;
-    cmd->denied = cmd->in_turn = false;
+    cmd->denied = false;
     cmd->database = session->database;
     look_up(session, cmd);
     bool known = !cmd->failed && (session->user->unlimited || gr_redis_permit(session, cmd));
@@ -195,25 +195,32 @@ static bool in_conflict(const struct gr_redis *session, const struct gr_redis_co
     return false;
 }
 
+static bool begins_transaction(const struct gr_redis_command *cmd)
+{
+    return !cmd->inner && (cmd->spec->flags & GR_REDIS_ATOMIC);
+}
+
 static bool may_start(struct gr_redis *session, struct gr_redis_command *cmd)
 {
-    if (cmd->turn != NULL) // all else allowed it, and others wait behind it
-        return gr_redis_turn_take(session, cmd);
-    if (cmd->called) // likewise
+    if (cmd->called || cmd->essential) // the queue is empty
         return true;
     if (session->queue.count >= GR_REDIS_WINDOW)
         return false;
     if (session->queue.count > 0 && (cmd->barrier || gr_redis_first(session)->barrier))
         return false;
     size_t expected = session->guess * session->reading;
-    if (session->output.size + session->held + expected >= session->output_max)
+    if (gr_redis_sink(session)->size + session->held + expected >= session->output_max &&
+        (!cmd->inner || session->queue.count > 0)) // redis_transaction-4
+        return false;
+    if (cmd->writes && session->writing > 0 && !cmd->inner &&
+        session->host.agreed(session->host.host, GR_AGREED_WRITE_ORDER) != 0) // redis-8
         return false;
     if (cmd->takes && session->taking >= TAKING_MAX)
         return false;
-    if (!cmd->failed && (cmd->spec->flags & GR_REDIS_SCRIPT) &&
+    if (!cmd->failed && (cmd->spec->flags & GR_REDIS_SCRIPT) && !begins_transaction(cmd) &&
         !gr_redis_script_is_ready(session, cmd))
         return false;
-    return !in_conflict(session, cmd) && (!cmd->in_turn || gr_redis_turn_take(session, cmd));
+    return !in_conflict(session, cmd);
 }
 
 void gr_redis_run(struct gr_redis *session, struct gr_redis_command *cmd)
@@ -241,11 +248,10 @@ static void start(struct gr_redis *session, struct gr_redis_command *cmd)
     if (!cmd->inner) {
         cmd->mute = session->replies_off || session->skip_next;
         session->skip_next = false;
-        if (session->notes_arena.bytes > 0)
-            gr_redis_notes_forget(session);
     }
     gr_list_append(&session->queue, &cmd->link);
-    session->last = cmd->spec;
+    if (!cmd->essential)
+        session->last = cmd->spec;
     gr_redis_follow(session, cmd);
     if (!cmd->failed && !(cmd->spec->flags & GR_REDIS_LOADING) &&
         !session->host.ready(session->host.host)) {
@@ -260,11 +266,18 @@ static void start(struct gr_redis *session, struct gr_redis_command *cmd)
         return;
     }
     session->taking += cmd->takes;
+    if (begins_transaction(cmd)) {
+        gr_redis_transaction_of_one(session, cmd);
+        cmd->total = 0;
+        gr_redis_finish(session, cmd);
+        return;
+    }
     if (cmd->total == 0) {
         gr_redis_run(session, cmd);
         return;
     }
     session->reading += !cmd->writes || cmd->takes;
+    session->writing += cmd->writes;
     cmd->call = gr_arena_array(&cmd->arena, struct gr_redis_call, cmd->total);
     cmd->hold = gr_arena_array(&cmd->arena, struct gr_redis_hold, cmd->key_count);
     for (uint32_t i = 0; i < cmd->key_count; i++) {
@@ -378,22 +391,9 @@ static struct gr_redis_command *read_command(struct gr_redis *session)
     }
 }
 
-// Or may, once EXEC has read the watched keys.
-static bool runs_inner(const struct gr_redis *session)
+bool gr_redis_in_transaction(const struct gr_redis *session)
 {
-    return session->run.script != NULL || session->batch.running ||
-           (session->batch.open && session->last != NULL &&
-               session->last->run == gr_redis_run_exec);
-}
-
-// redis-7. False: it has to wait.
-static bool park_inner(struct gr_redis *session)
-{
-    if (session->queue.count > 0 || session->run.rests)
-        return false;
-    session->parked =
-        session->run.script != NULL ? gr_redis_script_next(session) : gr_redis_batch_next(session);
-    return true;
+    return session->transaction.state != GR_REDIS_IDLE;
 }
 
 // Starts all that may start. Nothing in here is entered twice: a result that arrives within a
@@ -406,8 +406,8 @@ void gr_redis_pump(struct gr_redis *session)
     while (!session->ending && session->login.hashing == NULL) {
         struct gr_redis_command *cmd = session->parked;
         bool fresh = cmd == NULL;
-        if (fresh && runs_inner(session)) {
-            if (!park_inner(session))
+        if (fresh && gr_redis_in_transaction(session)) {
+            if (!gr_redis_transaction_go_on(session))
                 break;
             continue;
         }
@@ -418,7 +418,7 @@ void gr_redis_pump(struct gr_redis *session)
         }
         bool starts = may_start(session, cmd);
         if (starts) {
-            if (!fresh && cmd->arg_count > 0 && cmd->denial.why == GR_DENIED_NOT)
+            if (!fresh && !cmd->called && cmd->arg_count > 0 && cmd->denial.why == GR_DENIED_NOT)
                 prepare(session, cmd); // again: time has passed, and times are counted from now
             session->parked = NULL;
             session->ending = cmd->ends;
@@ -443,7 +443,7 @@ void gr_redis_input(struct gr_redis *session, struct gr_bytes bytes)
         return;
     session->active = session->host.wall(session->host.host);
     if (session->queue.count == 0 && session->parked == NULL && session->input.size == 0 &&
-        !runs_inner(session)) {
+        !gr_redis_in_transaction(session)) {
         session->burst = 0;
         session->open = false;
     }
@@ -488,17 +488,11 @@ void gr_redis_flushed(struct gr_redis *session)
     gr_redis_pump(session);
 }
 
-bool gr_redis_withholds(const struct gr_redis *session)
-{
-    return session->batch.running && !session->ending &&
-           session->output.size < GR_MIN(session->output_max / 2, (size_t)BUFFER_IDLE_BYTES);
-}
-
 bool gr_redis_wants_input(const struct gr_redis *session)
 {
     if (session->ending || session->input_ended || session->login.hashing != NULL)
         return false;
-    return (session->parked == NULL && !runs_inner(session)) ||
+    return (session->parked == NULL && !gr_redis_in_transaction(session)) ||
            unread(session).size < GR_REDIS_INPUT_SLACK;
 }
 
@@ -509,7 +503,7 @@ bool gr_redis_closing(const struct gr_redis *session)
     if (session->queue.count > 0)
         return false;
     return session->ending ||
-           (session->input_ended && session->parked == NULL && !runs_inner(session));
+           (session->input_ended && session->parked == NULL && !gr_redis_in_transaction(session));
 }
 
 // ---- the session ---------------------------------------------------------------------------
@@ -546,9 +540,9 @@ void gr_redis_free(struct gr_redis *session)
         gr_redis_command_destroy(cmd);
     }
     gr_redis_script_end(session);
-    gr_redis_batch_end(session);
-    gr_redis_notes_forget(session);
     gr_map_deinit(&session->calls);
+    gr_redis_transaction_end(session); // no call is left that its result could reach
+    gr_redis_batch_end(session);
     gr_map_deinit(&session->holds);
     gr_resp_parser_deinit(&session->parser);
     gr_writer_deinit(&session->input);
@@ -585,14 +579,15 @@ size_t gr_redis_unread(const struct gr_redis *session)
 
 size_t gr_redis_held(const struct gr_redis *session)
 {
-    return unread(session).size + session->output.size;
+    return unread(session).size + session->output.size + session->transaction.reply.size;
 }
 
 size_t gr_redis_memory(const struct gr_redis *session)
 {
     size_t bytes = sizeof *session + session->input.capacity + session->output.capacity;
     bytes += session->parser.capacity * sizeof(struct gr_resp_place);
-    bytes += session->batch.arena.bytes + session->notes_arena.bytes;
+    bytes += session->batch.arena.bytes + session->transaction.arena.bytes;
+    bytes += session->transaction.reply.capacity;
     bytes += session->write_capacity * sizeof(struct gr_redis_write);
     for (const struct gr_list_node *link = session->queue.first; link != NULL; link = link->after) {
         const struct gr_redis_command *cmd = GR_CONTAINER(link, struct gr_redis_command, link);

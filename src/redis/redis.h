@@ -122,7 +122,7 @@ enum gr_denied { GR_DENIED_NOT, GR_DENIED_AUTH, GR_DENIED_COMMAND, GR_DENIED_KEY
 
 // What all sessions of a node have in common. Zeroed at first.
 struct gr_redis_shared {
-    struct gr_map lines;   // of those who wait for their turn with a key (redis_condition.c)
+    uint64_t transactions; // attempts that have begun
     uint64_t hits, misses; // of reads
     struct gr_users
         users; // the host changes them, then calls gr_redis_users_changed for every session
@@ -269,8 +269,8 @@ void gr_redis_send_away(struct gr_redis *session, const char *error);
 // business.
 struct gr_writer *gr_redis_output(struct gr_redis *session);
 void gr_redis_flushed(struct gr_redis *session);
-// True while the output shall wait: a batch runs, whose reply is one.
-bool gr_redis_withholds(const struct gr_redis *session);
+// A transaction is running. If the session is freed, the transaction is discarded, unless its commit has begun.
+bool gr_redis_in_transaction(const struct gr_redis *session);
 // False while commands wait for others to end, or for output to leave: stop reading.
 bool gr_redis_wants_input(const struct gr_redis *session);
 // True once nothing more will be written: close when the output is sent.

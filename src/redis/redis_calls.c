@@ -70,7 +70,6 @@ static void drop_holds(struct gr_redis *session, struct gr_redis_command *cmd)
 
 void gr_redis_command_destroy(struct gr_redis_command *cmd)
 {
-    gr_redis_turn_leave(&cmd->turn);
     gr_writer_deinit(&cmd->reply);
     gr_arena_deinit(&cmd->page);
     gr_arena_deinit(&cmd->arena);
@@ -131,10 +130,16 @@ struct gr_redis_command *gr_redis_first(const struct gr_redis *session)
     return link == NULL ? NULL : GR_CONTAINER(link, struct gr_redis_command, link);
 }
 
+struct gr_writer *gr_redis_sink(struct gr_redis *session)
+{
+    return session->transaction.state != GR_REDIS_IDLE ? &session->transaction.reply
+                                                       : &session->output;
+}
+
 struct gr_resp gr_redis_reply(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     bool now = cmd == gr_redis_first(session) && !cmd->mute;
-    return (struct gr_resp){now ? &session->output : &cmd->reply, session->resp3};
+    return (struct gr_resp){now ? gr_redis_sink(session) : &cmd->reply, session->resp3};
 }
 
 bool gr_redis_room(struct gr_redis *session, struct gr_redis_command *cmd, size_t bytes)
@@ -142,7 +147,7 @@ bool gr_redis_room(struct gr_redis *session, struct gr_redis_command *cmd, size_
     cmd->answer_bytes += bytes;
     session->guess = GR_MAX(session->guess, cmd->answer_bytes);
     size_t limit = 2 * session->output_max;
-    if (cmd->takes || session->output.size + session->held + bytes <= limit)
+    if (cmd->takes || gr_redis_sink(session)->size + session->held + bytes <= limit)
         return true;
     if (cmd->answer_bytes > limit)
         gr_redis_fail(cmd, "ERR reply exceeds the limit of %zu MiB; request less data at a time",
@@ -165,20 +170,21 @@ void gr_redis_keep_answer(
 }
 
 // redis_calls-4. By now all that was sent with this command is here, or has been answered.
-static void send_error(struct gr_redis *session, const struct gr_redis_command *cmd)
+void gr_redis_send_error(struct gr_redis *session, struct gr_bytes error)
 {
     static const struct {
         const char *known, *unknown;
     } words[] = {{"TRYAGAIN ", "NOTDONE "}, {"LOADING ", "NOTDONE "}, {"BUSY ", "NOTDONE "},
         {"NOREPLICAS ", "INCOMPLETE "}, {"INCOMPLETE ", "INCOMPLETE "}};
-    struct gr_bytes error = cmd->error;
-    bool company = session->batch.running || session->burst > 1 || gr_redis_has_more(session);
+    const struct gr_resp resp = {gr_redis_sink(session), session->resp3};
+    bool block = session->transaction.block;
+    bool company = block || session->burst > 1 || gr_redis_has_more(session);
     for (size_t i = 0; i < GR_COUNT(words); i++) {
         size_t size = strlen(words[i].known);
         if (error.size < size || memcmp(error.data, words[i].known, size) != 0)
             continue;
         // After BUSY only what failed too is repeated: that matters if it may have been done.
-        bool tell = words[i].known[0] == 'B' ? session->open || session->batch.running : company;
+        bool tell = words[i].known[0] == 'B' ? session->open || block : company;
         session->open |= words[i].unknown[0] == 'I';
         if (!tell)
             break;
@@ -186,11 +192,11 @@ static void send_error(struct gr_redis *session, const struct gr_redis_command *
         gr_writer_init(&text, error.size + 16);
         gr_write_bytes(&text, gr_bytes_text(words[i].unknown));
         gr_write_bytes(&text, gr_bytes(error.data + size, error.size - size));
-        gr_resp_error(&(struct gr_resp){&session->output, session->resp3}, gr_writer_bytes(&text));
+        gr_resp_error(&resp, gr_writer_bytes(&text));
         gr_writer_deinit(&text);
         return;
     }
-    gr_resp_error(&(struct gr_resp){&session->output, session->resp3}, error);
+    gr_resp_error(&resp, error);
 }
 
 // Sends what is done at the head of the queue.
@@ -203,10 +209,10 @@ static void send_done(struct gr_redis *session)
         if (cmd->reply.size > 0) {
             session->held -= cmd->reply.size;
             if (!cmd->mute)
-                gr_write_bytes(&session->output, gr_writer_bytes(&cmd->reply));
+                gr_write_bytes(gr_redis_sink(session), gr_writer_bytes(&cmd->reply));
         }
         if (cmd->refused && !cmd->mute)
-            send_error(session, cmd);
+            gr_redis_send_error(session, cmd->error);
         if (cmd->called)
             gr_redis_script_answered(session, cmd);
         gr_list_remove(&session->queue, &cmd->link);
@@ -227,11 +233,10 @@ void gr_redis_finish(struct gr_redis *session, struct gr_redis_command *cmd)
         session->reading--;
         session->guess -= (session->guess - GR_MIN(session->guess, cmd->answer_bytes)) / 8;
     }
+    session->writing -= cmd->total > 0 && cmd->writes;
     if (cmd->takes)
         session->taking--;
     drop_holds(session, cmd);
-    if (cmd->turn != NULL)
-        gr_redis_turn_leave(&cmd->turn);
     session->held += cmd->reply.size;
     cmd->done = true;
     send_done(session);
@@ -261,8 +266,8 @@ static void submit(struct gr_redis *session, struct gr_redis_command *cmd)
         request.cursor = cmd->from[i];
         request.until = cmd->from[i + 1];
     }
-    if (session->notes.count > 0)
-        gr_redis_note_use(session, &request);
+    if (cmd->inner)
+        gr_redis_transaction_tag(session, &request);
     gr_map_insert(&session->calls, &call->link, request.ticket);
     cmd->pending++;
     session->host.submit(session->host.host, session, &request);
@@ -313,7 +318,7 @@ void gr_redis_finish_wait(struct gr_redis *session)
     gr_redis_finish(session, cmd);
 }
 
-static void fail_with(struct gr_redis_command *cmd, const struct gr_result *result)
+void gr_redis_fail_with(struct gr_redis_command *cmd, const struct gr_result *result)
 {
     bool whole = result->err == GR_ERR_NO_INTEGER;
     if ((cmd->spec->flags & GR_REDIS_HASH) && (whole || result->err == GR_ERR_NO_FLOAT)) {
@@ -333,9 +338,6 @@ static void count_done(struct gr_redis_command *cmd)
     char done[64] = "";
     if (cmd->key_count > 1 && cmd->spec->last < 0 && !(cmd->spec->flags & GR_REDIS_SET))
         snprintf(done, sizeof done, "%u of %u keys were processed", cmd->answered, cmd->total);
-    else if (cmd->writes && cmd->spec->close != NULL && cmd->key_count == 0 &&
-             cmd->ask.op != GR_OP_FLUSH)
-        snprintf(done, sizeof done, "%lld keys were processed", (long long)cmd->sum);
     else if (cmd->wrote && !cmd->unsure) // the error of a later step may say "nothing was done"
         snprintf(done, sizeof done, "the command was partly applied");
     struct gr_bytes error = cmd->error;
@@ -371,22 +373,22 @@ void gr_redis_result(struct gr_redis *session, const struct gr_result *result)
     bool unsure = result->outcome == GR_INDETERMINATE && !cmd->unsure;
     cmd->unsure |= unsure;
     cmd->wrote |= unsure;
-    if (result->op == GR_OP_FLUSH && result->err == GR_ERR_OLD_MEMBER) {
-        cmd->spec->take(session, cmd, call->index, result); // it has another way
-    } else if (result->err == GR_OK) {
+    session->transaction.tag.continues |= cmd->inner;
+    if (result->aborted || (cmd->essential && result->err != GR_OK))
+        gr_redis_transaction_failed(session, result);
+    if (result->err == GR_OK) {
         if (result->op == GR_OP_GET)
             ++*(result->value.type != GR_TYPE_NONE ? &session->host.shared->hits
                                                    : &session->host.shared->misses);
-        if (result->op == GR_OP_GET && cmd->notes)
-            gr_redis_note(session, &cmd->key[call->index], result);
-        call->wrote = result->op == GR_OP_PUT || (result->op == GR_OP_UPDATE && result->written);
-        cmd->wrote |= call->wrote || result->op == GR_OP_FLUSH;
+        bool wrote = result->op == GR_OP_PUT || result->written;
+        call->wrote = wrote && (!cmd->inner || result->acks > 0); // not just a working copy
+        cmd->wrote |= wrote || result->op == GR_OP_FLUSH;
         bool failed_before = cmd->failed;
         if (!failed_before)
             cmd->spec->take(session, cmd, call->index, result);
         cmd->answered += failed_before || !cmd->failed;
     } else if (!cmd->failed || unsure) { // of what is refused, nothing else needs to be known
-        fail_with(cmd, result);
+        gr_redis_fail_with(cmd, result);
     }
     if (cmd->failed && cmd->pending == 0)
         count_done(cmd);
@@ -412,7 +414,7 @@ void gr_redis_acked(struct gr_redis *session, uint64_t ticket, uint8_t acks, uin
 
 void gr_redis_timer(struct gr_redis *session)
 {
-    session->run.rests = false;
+    session->rests = false;
     if (session->waiting != NULL) {
         session->waiting->flag = true; // the time is over
         session->waiting->spec->run(session, session->waiting);

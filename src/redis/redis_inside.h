@@ -15,6 +15,7 @@
 enum {
     GR_REDIS_NAME_BYTES_MAX = 255,
     GR_REDIS_ADDRESS_BYTES = 80,
+    GR_REDIS_UNSELECTED_BYTES = 24,
 };
 
 enum gr_redis_flag {
@@ -29,7 +30,7 @@ enum gr_redis_flag {
     GR_REDIS_TAKES = 1 << 8,      // the reply may hold what the write removed: it must not be lost
     GR_REDIS_HASH = 1 << 9,       // its keys are hashes,
     GR_REDIS_SET = 1 << 10,       // or sets; with neither, and not KEYSPACE, strings
-    GR_REDIS_CONDITION = 1 << 11, // it has one (redis_condition.c)
+    GR_REDIS_CONDITION = 1 << 11, // refused under `conditional = refuse`
     GR_REDIS_BATCH = 1 << 12,     // is not queued behind MULTI
     GR_REDIS_SCRIPT = 1 << 13,    // about scripts
     GR_REDIS_DANGEROUS = 1 << 14, // a category, as all of ADMIN are
@@ -40,6 +41,7 @@ enum gr_redis_flag {
     GR_REDIS_STRING = 1 << 18,
     GR_REDIS_SLOW = 1 << 19,
     GR_REDIS_EMPTY = 1 << 20,
+    GR_REDIS_ATOMIC = 1 << 21, // not a category: runs as a transaction
 };
 
 struct gr_redis_command;
@@ -104,12 +106,10 @@ struct gr_redis_command {
     bool ends;    // the connection ends with this reply
     bool refused; // `error` is the reply
     bool barrier, writes, takes;
-    bool inner;                 // of a batch or a script, which has waited for the one before
-    bool called;                // by a script, which is given the reply
-    bool denied;                // it has failed for its condition
-    bool notes;                 // what it reads is noted (redis_condition-3)
-    bool in_turn;               // it needs the turn with its keys,
-    struct gr_redis_turn *turn; // and waits for it, or has it
+    bool inner;     // of a transaction
+    bool called;    // by a script, which is given the reply
+    bool denied;    // it has failed for its condition
+    bool essential; // if it fails, its transaction fails
     uint32_t database;
     bool wrote, unsure; // something was written, or may have been; the latter
 
@@ -136,8 +136,7 @@ struct gr_redis_command {
     struct gr_arena page;
     struct gr_redis_walk *walk;       // redis_scan.c
     struct gr_redis_members *members; // redis_sets.c: of call i
-    struct gr_redis_moved *moved;     // redis_rename.c
-    uint64_t *marks;                  // redis_batch.c: of call i
+    struct gr_redis_move *move;       // redis_move.c
     struct gr_redis_hash *hashes;     // redis_login.c
 };
 
@@ -152,20 +151,61 @@ struct gr_redis_write {
 struct gr_redis_batch {
     bool open;  // commands are queued
     bool wrong; // one of them, or a WATCH, was refused
-    bool running, mute;
     struct gr_arena arena;
     struct gr_list commands, watched;
-    struct gr_redis_turn *turn;
+};
+
+// A command that is kept until its transaction has ended.
+struct gr_redis_queued {
+    struct gr_list_node link;
+    uint32_t count;
+    struct gr_bytes word[];
+};
+
+enum gr_redis_stage {
+    GR_REDIS_IDLE,
+    GR_REDIS_CHECKING,
+    GR_REDIS_RUNNING,
+    GR_REDIS_ENDING,
+    GR_REDIS_RESTARTING,
+    GR_REDIS_BETWEEN_PARTS,
+};
+
+// The transaction that runs (redis_transaction.c).
+struct gr_redis_transaction {
+    enum gr_redis_stage state;
+    bool block; // of MULTI/EXEC
+    bool mute, ordered;
+    bool answered; // the reply of an earlier part has been sent
+    struct gr_arena arena;
+    struct gr_key *key; // locked first, and
+    uint64_t *mark;     // compared with these, unless NULL
+    uint32_t key_count;
+    // The current part.
+    const struct gr_list_node *first; // its first command
+    uint32_t left;                    // commands from there on
+    uint32_t attempts;
+    struct gr_wall began;
+    uint32_t database; // of the session at that time, and
+    char unselected[GR_REDIS_UNSELECTED_BYTES];
+    // The current attempt.
+    struct gr_transaction_tag tag;
+    const struct gr_list_node *next;
+    uint32_t started;
+    bool open;    // the core has it, and has not been told to end it
+    bool changed; // a watched key has
+    bool splits;  // the part takes no further command
+    struct gr_result failure;
+    struct gr_writer reply;
 };
 
 // The script that runs (redis_script.c).
 struct gr_redis_run {
     struct gr_script *script; // NULL: none does
     struct gr_writer reply;   // to what it has called last
-    bool rests, reads_only, wrote, mute;
+    bool reads_only, wrote;
     bool resp3; // of the session, and
     uint32_t database;
-    struct gr_redis_turn *turn;
 };
 
 // Who has logged in (redis_login.c).
@@ -209,6 +249,7 @@ struct gr_redis {
     struct gr_map calls, holds;
     uint32_t ticket;
     uint32_t reading, taking; // commands under way that read; that have GR_REDIS_TAKES
+    uint32_t writing;         // commands under way that write
     size_t held;              // bytes of answers kept until their turn
     size_t guess;             // bytes that a reading command is likely to answer
 
@@ -219,14 +260,15 @@ struct gr_redis {
     bool told;                            // a WAIT has run out of time for these
 
     uint32_t database;
-    char unselected[24]; // as a SELECT named it that was refused (redis_refuse-2); else empty
+    char unselected
+        [GR_REDIS_UNSELECTED_BYTES]; // as a SELECT named it that was refused (redis_refuse-2); else empty
     const struct gr_user *user;
     struct gr_redis_login login;
     struct gr_redis_batch batch;
     struct gr_redis_run run;
     struct gr_redis_script_wait script_wait;
-    struct gr_map notes; // what a condition has read, by the hash of its key
-    struct gr_arena notes_arena;
+    struct gr_redis_transaction transaction;
+    bool rests; // the transaction continues when the timer fires
 };
 
 // ---- redis.c ---------------------------------------------------------------------------------
@@ -296,19 +338,19 @@ struct gr_redis_places {
 bool gr_redis_places(const struct gr_redis_spec *spec, const struct gr_bytes *word, uint32_t words,
     struct gr_redis_places *ret);
 
-// ---- redis_condition.c -----------------------------------------------------------------------
+// ---- redis_transaction.c ---------------------------------------------------------------------
 
-// From `prepare`: the command has a condition. False: it has failed, for the cluster refuses them.
-bool gr_redis_condition(struct gr_redis *session, struct gr_redis_command *cmd);
-// True if it is the command's turn with all its keys. Else it waits, and its session's timer will fire.
-bool gr_redis_turn_take(struct gr_redis *session, struct gr_redis_command *cmd);
-// Had or waited for; *turn may be NULL, and is afterwards.
-void gr_redis_turn_leave(struct gr_redis_turn **turn);
-void gr_redis_note(
-    struct gr_redis *session, const struct gr_key *key, const struct gr_result *read);
-// A write is about to be submitted.
-void gr_redis_note_use(struct gr_redis *session, struct gr_request *request);
-void gr_redis_notes_forget(struct gr_redis *session);
+// From `cmd`, a barrier that then ends without a reply. The commands (gr_redis_queued) are borrowed.
+void gr_redis_transaction_begin(
+    struct gr_redis *session, const struct gr_redis_command *cmd, const struct gr_list *commands);
+// Likewise, for a copy of `cmd` itself.
+void gr_redis_transaction_of_one(struct gr_redis *session, const struct gr_redis_command *cmd);
+// Takes one step, which may park a command. False: it has to wait.
+bool gr_redis_transaction_go_on(struct gr_redis *session);
+// The request is about to be submitted.
+void gr_redis_transaction_tag(struct gr_redis *session, struct gr_request *request);
+void gr_redis_transaction_failed(struct gr_redis *session, const struct gr_result *result);
+void gr_redis_transaction_end(struct gr_redis *session);
 
 // ---- redis_batch.c, redis_script.c -----------------------------------------------------------
 
@@ -316,8 +358,10 @@ void gr_redis_notes_forget(struct gr_redis *session);
 void gr_redis_batch_queue(struct gr_redis_command *cmd);
 // Any command is answered with an error.
 void gr_redis_batch_failed(struct gr_redis *session, const struct gr_redis_command *cmd);
-// While one runs, and no command is under way: its next. NULL: it has ended, or the script rests.
-struct gr_redis_command *gr_redis_batch_next(struct gr_redis *session);
+// Appends a copy of the command's words (gr_redis_queued).
+void gr_redis_keep_command(
+    struct gr_arena *arena, struct gr_list *commands, const struct gr_redis_command *cmd);
+// While a script runs, and no command is under way: its next. NULL: it has ended, or it rests.
 struct gr_redis_command *gr_redis_script_next(struct gr_redis *session);
 // What the script has called is done.
 void gr_redis_script_answered(struct gr_redis *session, const struct gr_redis_command *cmd);
@@ -337,6 +381,9 @@ struct gr_redis_command *gr_redis_first(const struct gr_redis *session);
 void gr_redis_finish(struct gr_redis *session, struct gr_redis_command *cmd);
 // With cmd->error as its reply.
 void gr_redis_finish_with_error(struct gr_redis *session, struct gr_redis_command *cmd);
+// Where the replies go that are due: to the client, or to the transaction until it has committed.
+struct gr_writer *gr_redis_sink(struct gr_redis *session);
+void gr_redis_send_error(struct gr_redis *session, struct gr_bytes error);
 // Makes the calls that may be made; finishes the command when all are answered.
 void gr_redis_go_on(struct gr_redis *session, struct gr_redis_command *cmd);
 
@@ -347,6 +394,7 @@ struct gr_resp gr_redis_reply(struct gr_redis *session, struct gr_redis_command 
 // The command is answered with this error: "ERR ..." in printf's language.
 __attribute__((format(printf, 2, 3))) void gr_redis_fail(
     struct gr_redis_command *cmd, const char *format, ...);
+void gr_redis_fail_with(struct gr_redis_command *cmd, const struct gr_result *result);
 void gr_redis_fail_syntax(struct gr_redis_command *cmd);
 void gr_redis_fail_integer(struct gr_redis_command *cmd);
 void gr_redis_fail_arity(struct gr_redis_command *cmd);
@@ -432,6 +480,8 @@ bool gr_redis_group_has(const struct gr_redis_group *group, struct gr_bytes word
 const char *gr_redis_refusal(struct gr_bytes name);
 // The command is a SELECT that was refused.
 void gr_redis_unselect(struct gr_redis *session, const struct gr_redis_command *cmd);
+// From `prepare`: the command has a condition. False: it has failed, because the cluster refuses them.
+bool gr_redis_condition(struct gr_redis *session, struct gr_redis_command *cmd);
 // Of a command that starts: what was refused before it may refuse it too.
 void gr_redis_follow(struct gr_redis *session, struct gr_redis_command *cmd);
 
@@ -488,6 +538,7 @@ GR_REDIS_TAKE(spop);
 // redis_sets.c: several sets
 GR_REDIS_PREPARE(sets);
 GR_REDIS_PREPARE(sintercard);
+GR_REDIS_PREPARE(store);
 GR_REDIS_TAKE(sets);
 GR_REDIS_CLOSE(sets);
 // redis_expire.c: times
@@ -509,8 +560,6 @@ GR_REDIS_CLOSE(sum);
 GR_REDIS_PREPARE(msetnx);
 GR_REDIS_CLOSE(msetnx);
 GR_REDIS_PREPARE(flush);
-GR_REDIS_TAKE(flush);
-GR_REDIS_CLOSE(flush);
 // redis_scan.c: a page of keys
 GR_REDIS_PREPARE(scan);
 GR_REDIS_TAKE(scan);
@@ -522,20 +571,24 @@ GR_REDIS_TAKE(dbsize);
 GR_REDIS_CLOSE(keys);
 GR_REDIS_CLOSE(randomkey);
 GR_REDIS_CLOSE(dbsize);
-// redis_rename.c
+// redis_move.c
 GR_REDIS_PREPARE(rename);
-GR_REDIS_TAKE(rename);
-GR_REDIS_CLOSE(rename);
+GR_REDIS_PREPARE(copy);
+GR_REDIS_TAKE(copy);
+GR_REDIS_CLOSE(copy);
+GR_REDIS_PREPARE(smove);
+GR_REDIS_TAKE(smove);
+GR_REDIS_CLOSE(smove);
+// For `close`, which calls it until it returns true: replaces the key with a set of these sorted members.
+bool gr_redis_store_set(struct gr_redis *session, struct gr_redis_command *cmd,
+    const struct gr_key *key, const struct gr_bytes *member, size_t count);
 // redis_batch.c
 GR_REDIS_RUN(multi);
 GR_REDIS_RUN(discard);
 GR_REDIS_RUN(unwatch);
 GR_REDIS_RUN(exec);
 GR_REDIS_PREPARE(watch);
-GR_REDIS_PREPARE(exec);
 GR_REDIS_TAKE(watch);
-GR_REDIS_TAKE(exec);
-GR_REDIS_CLOSE(exec);
 // redis_script.c
 GR_REDIS_PREPARE(eval);
 GR_REDIS_RUN(eval);

@@ -21,7 +21,10 @@ static unsigned access_to(const struct gr_attempt *attempt, uint32_t at)
     bool reads = spec->key_use == 'w' || (spec->flags & GR_REDIS_TAKES);
     if (spec->key_use == 'e' || spec->key_use == 'r')
         return spec->key_use == 'r' ? GR_ACCESS_READ : 0;
-    if (spec->prepare == gr_redis_prepare_rename)
+    if (spec->prepare == gr_redis_prepare_copy || spec->prepare == gr_redis_prepare_store)
+        return (at == 1) == (spec->prepare == gr_redis_prepare_copy) ? GR_ACCESS_READ
+                                                                     : GR_ACCESS_WRITE;
+    if (spec->prepare == gr_redis_prepare_rename || spec->prepare == gr_redis_prepare_smove)
         reads = at == 1;
     if (spec->prepare == gr_redis_prepare_set) {
         reads = false;
@@ -78,7 +81,7 @@ static void fail_denied(const struct gr_redis *session, struct gr_redis_command 
         gr_redis_fail(cmd, "ERR The user executing the script can't %s",
             key ? "access at least one of the keys mentioned in the command arguments"
                 : "run this command or subcommand");
-    else if (cmd->inner)
+    else if (session->transaction.block)
         gr_redis_fail(cmd,
             "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This command is no longer allowed for the following reason: no permission to %s",
             key ? "touch the specified keys" : "execute the command or subcommand");
@@ -162,9 +165,9 @@ void gr_redis_note_denial(
     struct entry *entry = gr_hook_memory(NULL, sizeof *entry);
     *entry = (struct entry){
         .denial.why = denial->why, .count = 1, .at = session->host.wall(session->host.host)};
-    entry->context = session->run.script != NULL                     ? "lua"
-                     : session->batch.open || session->batch.running ? "multi"
-                                                                     : "toplevel";
+    entry->context = session->run.script != NULL                         ? "lua"
+                     : session->batch.open || session->transaction.block ? "multi"
+                                                                         : "toplevel";
     entry->denial.object = keep(entry, denial->object);
     entry->user = keep(entry, user);
     struct gr_writer line;

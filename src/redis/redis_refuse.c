@@ -42,9 +42,8 @@ const struct gr_redis_group gr_redis_refused[] = {
     {"concurrent changes to the bits of a string cannot be merged; use a set, or counters "
      "in a hash",
         " getbit setbit bitcount bitpos bitop bitfield bitfield_ro pfadd pfcount pfmerge pfdebug pfselftest "},
-    {"keys on different nodes cannot be read or changed atomically; use separate read and "
-     "write commands",
-        " copy move migrate smove sinterstore sunionstore sdiffstore lcs "},
+    {"use COPY with DB and then DEL, in a MULTI/EXEC block", " move "},
+    {"read the keys with GET or MGET, and process them in the application", " migrate lcs "},
     {"databases are spread over all nodes and cannot be swapped atomically; have clients "
      "SELECT the other database",
         " swapdb "},
@@ -107,6 +106,16 @@ void gr_redis_unselect(struct gr_redis *session, const struct gr_redis_command *
         snprintf(session->unselected, sizeof session->unselected, "%.*s",
             (int)GR_MIN(name.size, sizeof session->unselected - 1),
             name.data[0] == 0 ? "?" : (const char *)name.data);
+}
+
+bool gr_redis_condition(struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    cmd->denied = session->host.agreed(session->host.host, GR_AGREED_CONDITIONAL) != 0;
+    if (cmd->denied)
+        gr_redis_fail(cmd,
+            "ERR conditional writes and scripts are disabled (conditional = refuse), because two "
+            "concurrent ones could both succeed; use GR.PUT with a context");
+    return !cmd->denied;
 }
 
 // redis_refuse-2.

@@ -1,12 +1,11 @@
 // EVAL and EVALSHA. The host runs the Lua interpreter (shell/lua/script.c).
 //
-// While a script runs, it replaces the client as the session's source of commands (redis-7). Each
-// is an ordinary command that waits for its quorum while the node serves other clients. Its reply
-// goes to the script instead of the client.
+// A script runs in a transaction (redis_transaction.c). Each command that it calls is an ordinary
+// command, whose reply goes to the script instead of the client.
 //
 // Source: redis.io/docs (scripting). Error texts match redis-server 7.0.
 //
-//   redis_script-1  A script holds the node-local locks on its declared keys from start to end.
+//   redis_script-1  A script that raises an error keeps the writes that it has made, as in Redis.
 //   redis_script-2  If a script has written, its error never has a prefix that makes client
 //       libraries retry it (redis_calls-3).
 //   redis_script-3  A script leaves the state of the connection unchanged.
@@ -48,12 +47,9 @@ GR_REDIS_RUN(eval)
     }
     session->run = (struct gr_redis_run){.script = script,
         .reads_only = cmd->spec->key_use == 'r',
-        .mute = cmd->mute,
         .resp3 = session->resp3,
-        .database = session->database,
-        .turn = cmd->turn};
+        .database = session->database};
     gr_writer_init(&session->run.reply, session->output.size_max);
-    cmd->turn = NULL; // redis_script-1
     session->resp3 = false;
 }
 
@@ -66,7 +62,6 @@ void gr_redis_script_end(struct gr_redis *session)
     session->resp3 = run->resp3; // redis_script-3
     session->database = run->database;
     session->unselected[0] = 0;
-    gr_redis_turn_leave(&run->turn);
     gr_writer_deinit(&run->reply);
     *run = (struct gr_redis_run){0};
 }
@@ -104,22 +99,19 @@ static struct gr_redis_command *call(struct gr_redis *session, const struct gr_s
     gr_assert(news->count > 0);
     struct gr_redis_command *cmd = gr_redis_command_of(session, news->word, news->count);
     const char *why = forbidden(session, cmd);
-    cmd->called = cmd->mute = cmd->notes = true;
-    if (why != NULL) {
+    cmd->called = cmd->mute = true;
+    if (why != NULL)
         gr_redis_fail(cmd, "ERR %s", why);
-        cmd->arg_count = 0; // it is not prepared again
-    }
     return cmd;
 }
 
-// redis_script-2. A command that is nothing but its error.
+// redis_script-1, redis_script-2. A command that is nothing but its error.
 static struct gr_redis_command *failure(struct gr_redis *session, struct gr_bytes text)
 {
     static const struct gr_redis_group again = {.names = " tryagain busy loading noreplicas "};
     struct gr_redis_command *cmd = gr_redis_command_of(session, NULL, 0);
     const uint8_t *space = memchr(text.data, ' ', text.size);
     struct gr_bytes word = gr_bytes(text.data, space == NULL ? 0 : (size_t)(space - text.data));
-    cmd->mute = session->run.mute;
     cmd->failed = true;
     cmd->error = gr_arena_copy(&cmd->arena, text);
     if (session->run.wrote && gr_redis_group_has(&again, word))
@@ -131,21 +123,21 @@ static struct gr_redis_command *failure(struct gr_redis *session, struct gr_byte
 struct gr_redis_command *gr_redis_script_next(struct gr_redis *session)
 {
     struct gr_redis_run *run = &session->run;
-    gr_assert(run->script != NULL && !run->rests && session->queue.count == 0); // redis-7
+    gr_assert(run->script != NULL && !session->rests && session->queue.count == 0); // redis-7
     struct gr_script_news news =
         session->host.scripts->step(run->script, gr_writer_bytes(&run->reply));
     gr_writer_clear(&run->reply);
     if (news.what == GR_SCRIPT_CALLS)
         return call(session, &news);
     if (news.what == GR_SCRIPT_RESTS) {
-        run->rests = true;
+        session->rests = true;
         session->host.timer(session->host.host, session, news.rest);
         return NULL;
     }
     struct gr_redis_command *cmd =
         news.what == GR_SCRIPT_FAILED ? failure(session, news.text) : NULL;
-    if (cmd == NULL && !run->mute)
-        gr_write_bytes(&session->output, news.text);
+    if (cmd == NULL)
+        gr_write_bytes(gr_redis_sink(session), news.text);
     gr_redis_script_end(session);
     return cmd;
 }

@@ -421,6 +421,7 @@ struct gr_turn_state {
     struct gr_instant asleep; // when the last wait began
     struct gr_instant woken;  // when the last wait but for the present one ended
     struct gr_list deferred;  // requests that wait for their step
+    struct gr_list urgent;    // likewise, of transactions in progress (turn-5)
     size_t deferred_bytes;    // that they take
     uint32_t begun;           // requests that the node has not answered yet
     struct gr_repair_ask ask[GR_TURN_ASKS_MAX];
@@ -444,7 +445,7 @@ struct gr_server {
     uv_timer_t grace;  // until then the node waits for the links to come up
     bool grace_said;   // what it waits for
     uv_timer_t stop;   // while stopping: looks whether all is done
-    uint64_t started_ms, stop_ms, looked_ms;
+    uint64_t started_ms, stop_ms, drain_ms, looked_ms;
     bool stopping, stopped;
     bool removed; // from the cluster: it stops
 
@@ -512,6 +513,15 @@ int gr_prepare_files(struct gr_server *server);
 
 // The store has failed: a new run is wanted.
 void gr_server_run_failed(struct gr_server *server);
+// Closes everything at once.
+void gr_server_finish(struct gr_server *server);
+// shutdown.c: begins an orderly shutdown.
+void gr_server_stop(struct gr_server *server);
+// The node begins to coordinate commands, unless it is draining.
+void gr_server_coordinate(struct gr_server *server);
+// Begins or continues to drain the node. True: it has drained, or has tried for `limit_ms`.
+enum { GR_DRAIN_LOOK_MS = 10, GR_REOPEN_DRAIN_MS = 2000 };
+bool gr_server_drain(struct gr_server *server, uint64_t limit_ms);
 // A link came up, or time has passed: is the node ready to serve?
 void gr_server_look(struct gr_server *server);
 // Bytes that the store may still take on its disk; UINT64_MAX if that cannot be found out.

@@ -49,6 +49,7 @@ gr_shell_sources = files(
     'storage/writes.c',
     'prepare.c',
     'server.c',
+    'shutdown.c',
     'turn.c',
 )
 # Programs only: a test has its own hooks.

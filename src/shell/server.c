@@ -18,8 +18,8 @@
 //        v
 //      run again, under a new actor; while that fails it is tried every second
 //
-//      SIGINT, SIGTERM: no new clients; what is under way is answered, for STOP_MS at most; synced;
-//      closed. A second signal: closed at once. SIGHUP: certificates are loaded anew.
+//      SIGINT, SIGTERM: no new clients; what is under way is answered, for STOP_MS at most; the node
+//      drains, for DRAIN_MS at most; synced; closed. A second signal: closed at once. SIGHUP: certificates are loaded anew.
 //
 //   server-1  A node is stepped only with the store and the actor of its own run: a store that has
 //       failed is never written to again by the node that saw it fail.
@@ -42,8 +42,6 @@
 #include "wire/mac.h"
 
 enum {
-    STOP_MS = 2000,
-    STOP_LOOK_MS = 10,
     RUN_WAIT_MS_MIN = 1000,
     RUN_WAIT_MS_MAX = 60000,
     RUN_GOOD_MS = 60000, // a run that lasted so long was no quick failure
@@ -61,7 +59,6 @@ enum {
 };
 
 static void on_run(uv_timer_t *timer);
-static void stop(struct gr_server *server);
 
 // ---- runs ------------------------------------------------------------------------------------
 
@@ -84,6 +81,8 @@ static struct gr_node *make_node(struct gr_server *server)
     node.spoken = gr_switch_spoken(server);
     node.read_timeout = gr_config_span(config, GR_SETTING_READ_TIMEOUT);
     node.write_timeout = gr_config_span(config, GR_SETTING_WRITE_TIMEOUT);
+    node.failover_timeout = gr_config_span(config, GR_SETTING_FAILOVER_TIMEOUT);
+    node.service = GR_SERVICE_STARTING;
     node.exchange_interval = gr_config_span(config, GR_SETTING_EXCHANGE_INTERVAL);
     node.exchange_grace = gr_config_span(config, GR_SETTING_EXCHANGE_GRACE);
     node.scrub_interval = gr_config_span(config, GR_SETTING_SCRUB_INTERVAL);
@@ -156,6 +155,7 @@ void gr_server_look(struct gr_server *server)
     if ((!enough && waits_for_links(server)) || !is_known(server, at_first) || !knows_time)
         return;
     server->serving = true;
+    gr_server_coordinate(server);
     uv_timer_stop(&server->grace);
     announce(server);
 }
@@ -193,7 +193,7 @@ void gr_server_removed(struct gr_server *server)
         "join setting",
         (unsigned long long)server->datadir.store_id);
     server->removed = true;
-    stop(server);
+    gr_server_stop(server);
 }
 
 static void begin_talks(struct gr_server *server)
@@ -382,6 +382,10 @@ static void on_run(uv_timer_t *timer)
         uv_timer_start(&server->run, on_run, RUN_WAIT_MS_MIN, 0);
         return;
     }
+    if (!gr_server_drain(server, GR_REOPEN_DRAIN_MS)) { // so that no command is in flight to it
+        uv_timer_start(&server->run, on_run, GR_DRAIN_LOOK_MS, 0);
+        return;
+    }
     // What the engine said is asked before it is closed.
     bool damaged = server->node != NULL && gr_storage_failed(server->storage) == GR_ERR_CORRUPT;
     if (damaged)
@@ -425,7 +429,7 @@ void gr_server_run_failed(struct gr_server *server)
 
 // ---- stopping --------------------------------------------------------------------------------
 
-static void finish(struct gr_server *server)
+void gr_server_finish(struct gr_server *server)
 {
     if (server->stopped)
         return;
@@ -458,16 +462,6 @@ static void finish(struct gr_server *server)
     uv_close((uv_handle_t *)&server->stop, NULL);
 }
 
-static void on_stop_look(uv_timer_t *timer)
-{
-    struct gr_server *server = timer->data;
-    bool quiet =
-        server->clients.all.count == 0 &&
-        (server->node == NULL || (gr_storage_quiet(server->storage) && gr_links_sent(server)));
-    if (quiet || uv_now(&server->loop) - server->stop_ms > STOP_MS)
-        finish(server);
-}
-
 static void on_signal(uv_signal_t *handle, int number)
 {
     struct gr_server *server = handle->data;
@@ -476,20 +470,11 @@ static void on_signal(uv_signal_t *handle, int number)
         return;
     }
     if (server->stopping) {
-        finish(server);
+        gr_server_finish(server);
         return;
     }
     gr_log(GR_LOG_INFO, "stopping (%s)", number == SIGINT ? "SIGINT" : "SIGTERM");
-    stop(server);
-}
-
-static void stop(struct gr_server *server)
-{
-    server->stopping = true;
-    server->stop_ms = uv_now(&server->loop);
-    gr_clients_stop_listening(server);
-    gr_clients_drain(server);
-    uv_timer_start(&server->stop, on_stop_look, 0, STOP_LOOK_MS);
+    gr_server_stop(server);
 }
 
 // When flushes have taken a fifth of the keys, it is worth a copy of the others.
@@ -647,7 +632,7 @@ static int serve(struct gr_server *server)
     init_loop(server);
     int code = start(server);
     if (code != GR_SERVER_OK)
-        finish(server);
+        gr_server_finish(server);
     uv_run(&server->loop, UV_RUN_DEFAULT);
     gr_datadir_close(&server->datadir);
     if (code == GR_SERVER_OK)

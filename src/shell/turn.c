@@ -21,6 +21,8 @@
 //       loop is late, or when others wait, waits too; peers' messages, which are stepped as they
 //       are read, and what the store has done do not wait for it. How long it waited is told
 //       (node-5 of core/node.c), counted from the earliest moment at which its bytes can have come.
+//   turn-5  The requests of a transaction in progress go first and are not limited by turn-3, because
+//       the requests that have begun may be waiting for its locks.
 //
 // Bounds: ROUNDS_MAX rounds and about TURN_NS in one turn, so that a client with a long pipeline or
 // large values does not keep the others from their sockets; client_memory for what waits.
@@ -157,14 +159,20 @@ static bool may_begin(const struct gr_server *server, const struct gr_request *r
 {
     const struct gr_node_config *config = gr_node_config(server->node);
     uint32_t begun = server->turn.begun;
-    return begun == 0 ||
+    return begun == 0 || request->transaction.continues ||
            (begun < config->calls_max / 2 &&
                gr_node_memory(server->node) + gr_request_bytes(request) <= config->memory_max / 2);
 }
 
+static struct gr_list *list_of(struct gr_turn_state *turn, const struct gr_request *request)
+{
+    return request->transaction.continues ? &turn->urgent : &turn->deferred; // turn-5
+}
+
 static struct deferred *first_deferred(const struct gr_server *server)
 {
-    struct gr_list_node *link = server->turn.deferred.first;
+    const struct gr_turn_state *turn = &server->turn;
+    struct gr_list_node *link = turn->urgent.count > 0 ? turn->urgent.first : turn->deferred.first;
     return link == NULL ? NULL : GR_CONTAINER(link, struct deferred, link);
 }
 
@@ -183,7 +191,7 @@ void gr_turn_submit(struct gr_server *server, const struct gr_request *request)
     struct gr_instant now = instant_now();
     struct gr_instant arrived = turn->inside || turn->stepping ? now : arrival(server);
     // What was deferred first is stepped first.
-    if (!turn->stepping && turn->deferred.count == 0 && !is_late(server, now) &&
+    if (!turn->stepping && first_deferred(server) == NULL && !is_late(server, now) &&
         may_begin(server, request)) {
         step_request(server, request, arrived, now);
         return;
@@ -191,7 +199,7 @@ void gr_turn_submit(struct gr_server *server, const struct gr_request *request)
     struct deferred *deferred = gr_hook_memory(NULL, sizeof(*deferred));
     *deferred = (struct deferred){.arrived = arrived};
     deferred->request = gr_request_copy(&deferred->arena, request);
-    gr_list_append(&turn->deferred, &deferred->link);
+    gr_list_append(list_of(turn, request), &deferred->link);
     turn->deferred_bytes += bytes_of(deferred);
 }
 
@@ -206,10 +214,10 @@ static void deferred_free(struct deferred *deferred)
 static bool step_deferred(struct gr_server *server)
 {
     struct gr_turn_state *turn = &server->turn;
-    uint32_t count = turn->deferred.count, i = 0;
+    uint32_t count = turn->urgent.count + turn->deferred.count, i = 0;
     for (; i < count && (i < EVENTS_MIN || !is_late(server, turn->now)) && is_ready(server); i++) {
         struct deferred *deferred = first_deferred(server);
-        gr_list_remove(&turn->deferred, &deferred->link);
+        gr_list_remove(list_of(turn, &deferred->request), &deferred->link);
         turn->deferred_bytes -= bytes_of(deferred);
         step_request(server, &deferred->request, deferred->arrived, instant_now());
         deferred_free(deferred);
@@ -241,6 +249,8 @@ static bool step_asks(struct gr_server *server)
 void gr_turn_end(struct gr_server *server)
 {
     server->turn.ask_count = 0;
+    for (struct gr_list_node *link; (link = gr_list_take(&server->turn.urgent)) != NULL;)
+        deferred_free(GR_CONTAINER(link, struct deferred, link));
     for (struct gr_list_node *link; (link = gr_list_take(&server->turn.deferred)) != NULL;)
         deferred_free(GR_CONTAINER(link, struct deferred, link));
     server->turn.deferred_bytes = 0;

@@ -267,22 +267,6 @@ uint32_t gr_field_read_count(struct gr_field_in *in, size_t bytes_min)
     return spend(in, count) ? (uint32_t)count : 0;
 }
 
-uint64_t gr_field_read_varint(struct gr_field_in *in, uint64_t max)
-{
-    uint64_t value = gr_read_varint(&in->reader);
-    if (value > max)
-        gr_reader_fail(&in->reader);
-    return in->reader.bad ? 0 : value;
-}
-
-uint8_t gr_field_read_u8(struct gr_field_in *in, uint8_t max)
-{
-    uint8_t value = gr_read_u8(&in->reader);
-    if (value > max)
-        gr_reader_fail(&in->reader);
-    return in->reader.bad ? 0 : value;
-}
-
 static struct gr_actor read_actor(struct gr_field_in *in)
 {
     uint64_t number = gr_field_read_varint(in, in->actor_count);

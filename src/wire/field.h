@@ -62,9 +62,23 @@ void gr_field_in_init(
 // left, or not so many items. Looked at before memory is taken.
 uint32_t gr_field_read_count(struct gr_field_in *in, size_t bytes_min);
 // A varint of at most `max`.
-uint64_t gr_field_read_varint(struct gr_field_in *in, uint64_t max);
+static inline uint64_t gr_field_read_varint(struct gr_field_in *in, uint64_t max)
+{
+    uint64_t value = gr_read_varint(&in->reader);
+    if (value > max)
+        gr_reader_fail(&in->reader);
+    return in->reader.bad ? 0 : value;
+}
+
 // A byte of at most `max`.
-uint8_t gr_field_read_u8(struct gr_field_in *in, uint8_t max);
+static inline uint8_t gr_field_read_u8(struct gr_field_in *in, uint8_t max)
+{
+    uint8_t value = gr_read_u8(&in->reader);
+    if (value > max)
+        gr_reader_fail(&in->reader);
+    return in->reader.bad ? 0 : value;
+}
+
 // Counter from 1 to GR_COUNTER_MAX.
 struct gr_dot gr_field_read_dot(struct gr_field_in *in);
 // In normal form, whatever form came in.

@@ -7,7 +7,7 @@ gr_wire_sources = files(
     'disk/verify.c',
     'peer/agreed.c',
     'peer/frame.c',
-    'peer/frame_elder.c',
+    'peer/frame_command.c',
     'peer/frame_entropy.c',
     'peer/frame_flush.c',
     'peer/handshake.c',

@@ -202,10 +202,13 @@ class Cluster:
 
     def launch(self, node):
         log = open(self.path(node, "log"), "ab")
+        timeouts = dict(self.timeouts)
+        if self.program[node] != GRAMME:  # releases do not have this setting
+            timeouts.pop("GRAMME_FAILOVER_TIMEOUT", None)
         self.process[node] = subprocess.Popen(
             [self.program[node], "server", "--name", f"n{node}", "--data", self.data[node],
              "--cluster", self.path(node, "cluster"), *self.places(node), *self.options, *self.own_options[node]],
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log, env={**self.timeouts, **environment()},
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log, env={**timeouts, **environment()},
         )
         log.close()
 

@@ -6,6 +6,14 @@ from typing import Any, Sequence
 from checker.checker import Checker
 from lib import Cases
 
+IN_FLIGHT_S = 0.5  # a command may be sent this long after its coordinator has failed
+
+
+def was_in_flight(op: dict[str, Any], faults: Sequence[dict[str, Any]]) -> bool:
+    """A DEL runs at its key's coordinator. If that node or its link fails meanwhile, the outcome is unknown."""
+    return op["op"] == "del" and (op.get("error") or "").startswith("INCOMPLETE the key's coordinator") and any(
+        op["start"] - IN_FLIGHT_S <= fault["time"] <= op["end"] for fault in faults)
+
 
 def judge(cases: Cases,
           history: list[dict[str, Any]], release_starts: Sequence[tuple[int, float, float]] = ()) -> None:
@@ -13,6 +21,7 @@ def judge(cases: Cases,
 
     Release 0.2.0 can report ready before its peers have reconnected, and then reply TRYAGAIN. That reply
     is accepted from such a node while it starts (Cluster.release_starts), and never from the current binary.
+    A command that is in flight to a node when it is killed ends INCOMPLETE. SIGTERM has no such exception.
     """
     checker = Checker(history)
     violations = checker.check()
@@ -25,5 +34,7 @@ def judge(cases: Cases,
               and not op.get("error", "").startswith("LOADING")]
     errors = [op for op in errors if not (op.get("error", "").startswith("TRYAGAIN") and any(
         op["node"] == node and began <= op["start"] <= ended for node, began, ended in release_starts))]
+    kills = [state for state in checker.states if state["what"].endswith(" is killed")]
+    errors = [op for op in errors if not was_in_flight(op, kills)]
     story = "\n".join(f"{op['op']} {op['key']} through n{op['node']}: {op.get('error')}" for op in errors[:10])
     cases.ok(not errors, "no client that asks another node sees an error", f"{len(errors)}:\n{story}")

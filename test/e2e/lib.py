@@ -28,7 +28,7 @@ READY_S_MAX = 90
 LOOK_S = 0.02  # between two polls
 PORT_FIRST, PORT_BLOCK, PORT_BLOCKS = 20000, 1400, 9  # all below the ephemeral ports
 # A busy machine can stall a node for longer than the default timeouts.
-LONG_TIMEOUTS = {"GRAMME_READ_TIMEOUT": "10s", "GRAMME_WRITE_TIMEOUT": "20s"}
+LONG_TIMEOUTS = {"GRAMME_READ_TIMEOUT": "10s", "GRAMME_WRITE_TIMEOUT": "20s", "GRAMME_FAILOVER_TIMEOUT": "3s"}
 PROOF = "E2E_PROOF" in os.environ  # set by `make proof`
 # Partitions are repaired and transferred one by one, so suites that do much of that use fewer than the default.
 FEW_PARTITIONS = 1024 if PROOF else 128

@@ -5,6 +5,7 @@
 // same: that is what lets a node pass on what it heard from a node that is not upgraded yet.
 #include <string.h>
 
+#include "core/data/draft.h"
 #include "wire/peer/frame.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -31,6 +32,20 @@ static void check(struct gr_arena *arena, uint8_t version, const struct gr_messa
     gr_assert(gr_bytes_equal(gr_writer_bytes(&one), gr_writer_bytes(&two)));
     gr_writer_deinit(&one);
     gr_writer_deinit(&two);
+}
+
+// A draft that a coordinator accepts becomes a valid write.
+static void check_draft(struct gr_arena *arena, const struct gr_record *draft)
+{
+    struct gr_dot dot = {{1, 1}, (uint64_t)1 << 61};
+    if (!gr_draft_is_sound(draft, dot.actor))
+        return;
+    uint32_t count = gr_draft_shares(draft);
+    struct gr_dot *share = gr_arena_array(arena, struct gr_dot, count);
+    for (uint32_t i = 0; i < count; i++)
+        share[i] = (struct gr_dot){dot.actor, dot.counter + 1 + i};
+    struct gr_record write = gr_draft_seal(arena, draft, &dot, share, count);
+    gr_assert(gr_record_is_write(&write, &dot));
 }
 
 // All messages of a body, said again in one turn, are heard as they were.
@@ -76,6 +91,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             continue;
         for (uint8_t said = version; said <= GR_FRAME_VERSION; said++)
             check(&arena, said, &m);
+        if (m.type == GR_MSG_COMMAND)
+            check_draft(&arena, &m.command->draft);
         gr_arena_clear(&arena);
     }
     gr_arena_deinit(&arena);

@@ -6,11 +6,14 @@
 //
 //   canaries early-ok no-dedupe          rules whose absence this script must notice (script.c)
 //   ring q=8 n=3 members=4 self=0 [r=2 w=2 calls= memory= queue= headers= hints= durability=
-//        rest= patience= slices= sweep exchange= grace= scrub= sites=aabb]
+//        rest= patience= slices= sweep exchange= grace= scrub= sites=aabb failover= pings]
 //                                        the first event; `sweep`: housekeeping's scans are shown
 //                                        too; `slices`: of it, that may begin in a second;
 //                                        `sites`: a letter for each member. R and W may be `local`
-//                                        and `each`
+//                                        and `each`; `pings`: pings are shown. Otherwise peers
+//                                        answer them at once
+//   drain                                the node begins an orderly stop
+//   drained                              > drained, or > not drained
 //   at 20ms                              time passes; due timers fire on the way
 //   skew 500ms                           the time of day goes ahead of the node's own clock
 //   links up, link 1 down, store no_space
@@ -32,22 +35,20 @@
 //                                        before the first event
 //   from 1 delta #7 foo 1:4 RECORD [durable] [for=2] [relay=2,3] [by=4],
 //          read #7 foo [bare] [for=2], repair #7 foo RECORD,
-//          forward #7 foo x|- [dot= origin= touch= expires= plain w= pw= dw= context=],
 //          scan, count, ack c1 ok [durable]|ERROR, state c1 RECORD|ERROR,
 //          draw #7 foo [plain delete bytes= context=]
 //          drawn c1 foo 1:2|ERROR [context= above=]
-//          forwarded c1 done|rejected ERROR|indeterminate ERROR
-//                    [acks= primaries= synced= settled context= needed=],
 //          page c1 ..., counted c1 5
 //                                        a peer says; `hybrid=`, `within=`, `to=`: of the frame;
 //                                        `waited=`: in the host
 //          probe .. joined               of anti-entropy: see entropy.c
-//   ring ... spoken=4                    what every member reads for good; else 5
+//          command .. unlock             of commands and transactions: see commands.c
+//   ring ... spoken=5                    what every member reads for good; else the newest
 //   ring ... newcomer                    nothing is held but what is loaded
 //   load holds p0 [p1] [parting=p0] [dropping=p2]
 //                                        before the first event
 //   adopt [n=4] p0=3,1,2 [p1=..] [out=4] the ring that follows, with that N and those lists
-//   agreed [r=2 w=2 durability= value_max= siblings_max=], agreed spoken=5
+//   agreed [r=2 w=2 durability= value_max= siblings_max=], agreed spoken=6
 //                                        what the cluster goes by from now on
 //   says 3 p0 p1 [run=1003] [bare-in=1]  member 3 says that it holds these, and in which ring it
 //                                        last held nothing
@@ -78,8 +79,9 @@ struct player {
     struct gr_node *node;
     struct gr_instant now;
     int64_t skew_ms;
-    bool show_sweep;
-    uint64_t sweep_ticket; // of a scan of housekeeping that is answered at once with nothing
+    bool show_sweep, show_pings;
+    bool pinged[GR_MEMBERS_MAX]; // and not answered yet
+    uint64_t sweep_ticket;       // of a scan of housekeeping that is answered at once with nothing
     bool sweep_asked;
     uint64_t sequence[GR_MEMBERS_MAX];
     struct gr_message last;
@@ -99,6 +101,11 @@ static void emit(void *host, const struct gr_effect *effect)
         player->sweep_ticket = effect->ticket;
         return;
     }
+    const struct gr_message *m = effect->type == GR_EFFECT_SEND ? effect->message : NULL;
+    if (m != NULL && m->type == GR_MSG_PING && m->id == 0 && !player->show_pings) {
+        player->pinged[effect->peer] = true;
+        return;
+    }
     show_effect(&player->words, &player->effects, effect);
 }
 
@@ -114,6 +121,16 @@ static void step(struct player *player, struct gr_event event)
         page.now = event.now;
         page.wall = event.wall;
         gr_node_step(player->node, &page, &sink);
+    }
+    for (uint16_t peer = 0; peer < GR_MEMBERS_MAX; peer++) {
+        if (!player->pinged[peer])
+            continue;
+        player->pinged[peer] = false;
+        struct gr_message pong = {.type = GR_MSG_PONG,
+            .run = 1000u + peer,
+            .to = gr_node_config(player->node)->run,
+            .sequence = ++player->sequence[peer]};
+        step(player, (struct gr_event){.type = GR_EVENT_MESSAGE, .peer = peer, .message = &pong});
     }
 }
 
@@ -191,50 +208,13 @@ static void on_ring(struct player *player, const struct line *line, enum gr_cana
     config.background.slice_rate_min = config.background.slice_rate_max =
         (uint32_t)number_or(player, line, "slices", "8192");
     config.newcomer = words_flag(line, "newcomer");
-    config.spoken = (uint8_t)number_or(player, line, "spoken", "5");
+    config.spoken = (uint8_t)number_of(player, line, "spoken");
+    config.spoken = config.spoken != 0 ? config.spoken : GR_SPOKEN_NEWEST;
+    config.failover_timeout = gr_span_ms(number_or(player, line, "failover", "250"));
+    player->show_pings = words_flag(line, "pings");
     player->show_sweep = words_flag(line, "sweep");
     if (player->words.wrong == NULL)
         player->node = gr_node_new(&config);
-}
-
-static bool set_verb(struct player *player, const struct line *line, struct gr_request *request)
-{
-    static const struct {
-        const char *name;
-        enum gr_verb verb;
-    } verbs[] = {
-        {"set", GR_VERB_SET},
-        {"del", GR_VERB_DELETE},
-        {"append", GR_VERB_APPEND},
-        {"expire", GR_VERB_EXPIRE},
-        {"persist", GR_VERB_PERSIST},
-        {"getex", GR_VERB_GETEX},
-        {"getdel", GR_VERB_GETDEL},
-        {"incr", GR_VERB_ADD},
-    };
-    for (size_t i = 0; i < GR_COUNT(verbs); i++) {
-        if (!is(line->word[2], verbs[i].name))
-            continue;
-        request->op = GR_OP_UPDATE;
-        request->verb = verbs[i].verb;
-        if (request->verb == GR_VERB_SET || request->verb == GR_VERB_APPEND)
-            request->value = words_bytes(&player->words, word(line, 4));
-        if (request->verb == GR_VERB_ADD) {
-            request->add = GR_ADD_WHOLE;
-            request->amount = words_number(&player->words, word(line, 4)) * GR_NUMBER_ONE;
-        }
-        if (request->verb == GR_VERB_EXPIRE)
-            request->expires = words_wall(&player->words, word(line, 4));
-        static const char *const condition[] = {"nx", "xx", "gt", "lt", "xx-lt"}; // as in request.h
-        for (size_t c = 0; c < GR_COUNT(condition); c++)
-            request->condition += words_flag(line, condition[c]) ? GR_EXPIRE_NX + c : 0;
-        request->xx = words_flag(line, "xx");
-        request->keep_ttl = words_flag(line, "keepttl");
-        request->want_old = words_flag(line, "get");
-        request->persist = words_flag(line, "persist");
-        return true;
-    }
-    return false;
 }
 
 static void on_client(struct player *player, const struct line *line)
@@ -254,8 +234,13 @@ static void on_client(struct player *player, const struct line *line)
         .cursor = words_cursor(words, words_option(line, "from", "p0")),
         .until = words_cursor(words, words_option(line, "until", "p0")),
         .limit = (uint32_t)words_number(words, words_option(line, "limit", "10")),
+        .transaction = {(uint64_t)number_of(player, line, "tx"),
+            (uint64_t)number_of(player, line, "age"),
+            words_wall(words, words_option(line, "began", "0")), false},
     };
-    if (is(op, "scan") || is(op, "count")) {
+    if (is(op, "commit") || is(op, "abort")) {
+        request.op = is(op, "commit") ? GR_OP_COMMIT : GR_OP_ABORT;
+    } else if (is(op, "scan") || is(op, "count")) {
         request.op = is(op, "scan") ? GR_OP_SCAN : GR_OP_COUNT;
         request.key = gr_key_make(gr_bytes_text("b"), gr_bytes(NULL, 0));
     } else {
@@ -266,7 +251,7 @@ static void on_client(struct player *player, const struct line *line)
             request.op = GR_OP_EXPLAIN;
         else if (is(op, "put") || is(op, "remove"))
             request.op = GR_OP_PUT;
-        else if (op == NULL || !set_verb(player, line, &request))
+        else if (!commands_read_verb(words, line, op, word(line, 4), &request))
             words->wrong = op == NULL ? "client" : op;
     }
     request.remove = is(op, "remove");
@@ -356,7 +341,7 @@ static void on_read(struct player *player, const struct line *line)
 
 // ---- peers -----------------------------------------------------------------------------------
 
-// An answer, but for `forwarded`: a status, or what comes with ok.
+// An answer: a status, or what comes with ok.
 static void read_answer(struct player *player, const struct line *line, struct gr_message *m)
 {
     struct words *words = &player->words;
@@ -413,14 +398,11 @@ static void say(struct player *player)
 
 static void on_peer(struct player *player, const struct line *line)
 {
-    static const char *const type[GR_MSG_TYPE_COUNT] = {"", "forward", "forwarded", "delta", "ack",
-        "read", "state", "repair", "scan", "page", "count", "counted",
-        "acked", [GR_MSG_DRAW] = "draw", [GR_MSG_DRAWN] = "drawn", "books", "booked", "floor"};
     struct words *words = &player->words;
     struct gr_message m = {.type = GR_MSG_TYPE_COUNT};
     uint16_t peer = (uint16_t)(words_number(words, word(line, 1)) % GR_MEMBERS_MAX);
     for (int i = 1; i < GR_MSG_TYPE_COUNT; i++)
-        if (is(word(line, 2), type[i] != NULL ? type[i] : entropy_name((enum gr_message_type)i)))
+        if (is(word(line, 2), show_type_name((enum gr_message_type)i)))
             m.type = (enum gr_message_type)i;
     if (m.type == GR_MSG_TYPE_COUNT) {
         words->wrong = "a peer does not say this";
@@ -435,8 +417,8 @@ static void on_peer(struct player *player, const struct line *line)
     m.deadline_ms = (uint32_t)words_number(words, words_option(line, "within", "1000"));
     if (entropy_name(m.type) != NULL) {
         entropy_read(words, line, gr_node_config(player->node)->self, peer, &m);
-    } else if (puts_read(words, line, &m)) {
-        ; // of a put
+    } else if (puts_read(words, line, &m) || commands_read(words, line, peer, &m)) {
+        ; // of a put or a command
     } else if (m.type == GR_MSG_ACK || m.type == GR_MSG_STATE || m.type == GR_MSG_PAGE ||
                m.type == GR_MSG_COUNTED) {
         read_answer(player, line, &m);
@@ -504,6 +486,13 @@ static void on_stats(struct player *player)
     struct gr_node_stats stats = gr_node_stats(player->node);
     struct text text = {.size = 0};
     text_add(&text, "stats calls=%u memory=%zu", stats.calls, stats.memory);
+    put_out(player, &text);
+}
+
+static void on_drained(struct player *player)
+{
+    struct text text = {.size = 0};
+    text_add(&text, gr_node_is_drained(player->node) ? "drained" : "not drained");
     put_out(player, &text);
 }
 
@@ -583,6 +572,10 @@ static void on_event(struct player *player, const struct line *line, enum gr_can
         say(player);
     else if (is(what, "stats"))
         on_stats(player);
+    else if (is(what, "drain"))
+        step(player, (struct gr_event){.type = GR_EVENT_SERVICE, .service = GR_SERVICE_DRAINING});
+    else if (is(what, "drained"))
+        on_drained(player);
     else if (is(what, "debts"))
         on_debts(player);
     else

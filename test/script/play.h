@@ -14,6 +14,17 @@ struct effects {
 // Adds one line for an effect.
 void show_effect(struct words *words, struct effects *effects, const struct gr_effect *effect);
 
+const char *show_type_name(enum gr_message_type type);
+// Adds the outcome and what the operation returns.
+void show_result(struct text *text, struct words *words, const struct gr_result *result);
+
+// commands.c. Each returns false if the verb or the message is not one of its own.
+bool commands_read_verb(struct words *words, const struct line *line, const char *verb,
+    const char *argument, struct gr_request *request);
+bool commands_read(
+    struct words *words, const struct line *line, uint16_t peer, struct gr_message *m);
+bool commands_show(struct text *text, struct words *words, const struct gr_message *m);
+
 // What a peer says of a put; false if it is of something else.
 bool puts_read(struct words *words, const struct line *line, struct gr_message *m);
 

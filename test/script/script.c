@@ -123,7 +123,7 @@ static bool all_named(void)
         bool of_members = c == GR_CANARY_UNCOMPARED || c == GR_CANARY_UNREFUTED ||
                           c == GR_CANARY_DOWN_UNCALLED || c == GR_CANARY_FORGET_A_BAN;
         bool of_time = c >= GR_CANARY_OWN_CLOCK && c <= GR_CANARY_OWN_START;
-        bool of_types = c >= GR_CANARY_THIN_WRITE && c <= GR_CANARY_OVER_UNSEEN;
+        bool of_types = c >= GR_CANARY_THIN_WRITE && c <= GR_CANARY_FLOOR_PARTS;
         if (!named[c] && !of_types && !of_host && !of_members && !of_time) {
             fprintf(stderr, "no script names %s\n", gr_canary_name((enum gr_canary)c));
             all = false;

@@ -28,8 +28,8 @@ static void show_outcome(struct text *text, enum gr_outcome outcome, enum gr_err
 }
 
 static const char *const type_name[GR_MSG_TYPE_COUNT] = {
-    [GR_MSG_FORWARD] = "forward",
-    [GR_MSG_FORWARDED] = "forwarded",
+    [GR_MSG_COMMAND] = "command",
+    [GR_MSG_RESULT] = "result",
     [GR_MSG_DELTA] = "delta",
     [GR_MSG_ACK] = "ack",
     [GR_MSG_READ] = "read",
@@ -45,39 +45,19 @@ static const char *const type_name[GR_MSG_TYPE_COUNT] = {
     [GR_MSG_BOOKS] = "books",
     [GR_MSG_BOOKED] = "booked",
     [GR_MSG_FLOOR] = "floor",
+    [GR_MSG_PING] = "ping",
+    [GR_MSG_PONG] = "pong",
+    [GR_MSG_UNLOCK] = "unlock",
 };
 
-// How many of them are durable is said where that is not all.
-static void show_acks(struct text *text, uint8_t acks, uint8_t durable)
+const char *show_type_name(enum gr_message_type type)
 {
-    text_add(text, " acks=%d", acks);
-    if (durable != acks)
-        text_add(text, " synced=%d", durable);
+    return type_name[type] != NULL ? type_name[type] : entropy_name(type);
 }
 
 static void show_answer(struct text *text, struct words *words, const struct gr_message *m)
 {
     text_add(text, " #%llu", (unsigned long long)m->id);
-    if (m->type == GR_MSG_FORWARDED) {
-        show_outcome(text, m->outcome, m->status);
-        show_acks(text, m->acks, m->outcome == GR_REJECTED ? m->acks : m->durable_acks);
-        if (m->reached != m->acks && m->outcome != GR_REJECTED)
-            text_add(text, " reached=%d", m->reached);
-        if (m->primaries != m->acks && m->outcome != GR_REJECTED)
-            text_add(text, " primaries=%d", m->primaries);
-        text_add(text, "%s ", m->settled ? " settled" : "");
-        text_context(text, &m->record.context);
-        if (m->status == GR_ERR_TIME_BEHIND) {
-            text_add(text, " needed=");
-            text_hybrid(text, m->above);
-        }
-        return;
-    }
-    if (m->type == GR_MSG_ACKED) {
-        show_acks(text, m->acks, m->durable_acks);
-        text_add(text, "%s", m->settled ? " settled" : "");
-        return;
-    }
     if (m->type == GR_MSG_DRAWN) {
         text_add(text, " ");
         text_bytes(text, m->key.key);
@@ -118,9 +98,8 @@ static void show_answer(struct text *text, struct words *words, const struct gr_
 
 static void show_message(struct text *text, struct words *words, const struct gr_message *m)
 {
-    bool answers = m->type == GR_MSG_FORWARDED || m->type == GR_MSG_ACK ||
-                   m->type == GR_MSG_STATE || m->type == GR_MSG_PAGE || m->type == GR_MSG_COUNTED ||
-                   m->type == GR_MSG_ACKED || m->type == GR_MSG_DRAWN;
+    bool answers = m->type == GR_MSG_ACK || m->type == GR_MSG_STATE || m->type == GR_MSG_PAGE ||
+                   m->type == GR_MSG_COUNTED || m->type == GR_MSG_DRAWN;
     if (answers) {
         show_answer(text, words, m);
         return;
@@ -172,11 +151,10 @@ static void show_message(struct text *text, struct words *words, const struct gr
 static void show_send(struct text *text, struct words *words, const struct gr_effect *effect)
 {
     const struct gr_message *m = effect->message;
-    const char *name = entropy_name(m->type);
-    text_add(text, "send %d %s", effect->peer, name != NULL ? name : type_name[m->type]);
-    if (name != NULL)
+    text_add(text, "send %d %s", effect->peer, show_type_name(m->type));
+    if (entropy_name(m->type) != NULL)
         entropy_show(text, words, m);
-    else
+    else if (!commands_show(text, words, m))
         show_message(text, words, m);
     if (m->to != 1000u + effect->peer)
         text_add(text, " to=%llu", (unsigned long long)m->to);
@@ -293,7 +271,7 @@ static void show_update(struct text *text, const struct gr_result *r)
 {
     text_add(text, "%s%s integer=%lld", r->existed ? " existed" : "", r->written ? " written" : "",
         (long long)r->integer);
-    if (r->existed) {
+    if (r->existed && r->old_value.size > 0) {
         text_add(text, " old=");
         text_bytes(text, r->old_value);
     }
@@ -301,9 +279,8 @@ static void show_update(struct text *text, const struct gr_result *r)
         text_add(text, " expires=%lld", (long long)(r->expires.ms - SCRIPT_WALL_MS));
 }
 
-static void show_result(struct text *text, struct words *words, const struct gr_result *r)
+void show_result(struct text *text, struct words *words, const struct gr_result *r)
 {
-    text_add(text, "reply %llu", (unsigned long long)r->ticket);
     show_outcome(text, r->outcome, r->err);
     if (r->op != GR_OP_COUNT)
         text_add(text, " %d/%d", r->acks, r->needed);
@@ -316,6 +293,8 @@ static void show_result(struct text *text, struct words *words, const struct gr_
         text_add(text, " primaries=%d", r->primaries);
     if ((r->written || r->outcome == GR_INDETERMINATE) && r->durable != r->acks)
         text_add(text, " synced=%d", r->durable);
+    if (r->aborted)
+        text_add(text, " aborted");
     if (r->outcome != GR_DONE)
         return;
     switch (r->op) {
@@ -338,6 +317,10 @@ static void show_result(struct text *text, struct words *words, const struct gr_
         text_add(text, " next=");
         text_cursor(text, words, r->cursor);
         break;
+    case GR_OP_COMMIT:
+        text_add(text, "%s", r->written ? " written" : "");
+        break;
+    case GR_OP_ABORT:
     case GR_OP_FLUSH:
         break;
     case GR_OP_COUNT:
@@ -376,6 +359,7 @@ void show_effect(struct words *words, struct effects *effects, const struct gr_e
         show_scan(&text, words, effect);
         break;
     case GR_EFFECT_REPLY:
+        text_add(&text, "reply %llu", (unsigned long long)effect->result->ticket);
         show_result(&text, words, effect->result);
         break;
     case GR_EFFECT_ACKED:

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/data/draft.h"
+
 // ---- lines -----------------------------------------------------------------------------------
 
 void words_split(struct words *words, const char *text, struct line *ret)
@@ -125,6 +127,8 @@ int words_place(uint64_t id)
 
 char words_letter(struct gr_actor actor)
 {
+    if (gr_actor_compare(actor, gr_draft_dot(1).actor) == 0)
+        return 'T';
     return gr_actor_is_horizon(actor) ? 'H' : (char)actor.store;
 }
 
@@ -132,6 +136,8 @@ struct gr_actor words_actor(char name)
 {
     if (name == 'H')
         return GR_HORIZON;
+    if (name == 'T')
+        return gr_draft_dot(1).actor;
     uint64_t number = isupper((unsigned char)name) ? (uint64_t)(name - 'A') + 2 : 1;
     return (struct gr_actor){(uint64_t)(unsigned char)name, number << 32};
 }

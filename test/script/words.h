@@ -1,7 +1,8 @@
 // The words of a golden script: how dots, contexts, records, keys and cursors are written in one.
 //
 //   dot      1:3                   actor '1' (a letter or a digit), its third write. The horizon is
-//                                  H; capitals are numbered from A, 2, on, all others 1
+//                                  H; capitals are numbered from A, 2, on, all others 1. T:1
+//                                  is the provisional dot of a draft's first change
 //   context  {0:1-4 2:7}           everything up to 0:4, and the single dot 2:7
 //   sibling  0:1=x@10^12!60000     value x, put at 10 ms, touched at 12 ms, due at 60,000 ms; + in
 //                                  place of ^: by a touch that has the dot

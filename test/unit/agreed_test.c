@@ -143,6 +143,10 @@ static void test_words(void **state)
         {GR_AGREED_SIBLINGS_MAX, "100", 100, NULL},
         {GR_AGREED_SIBLINGS_MAX, "101", -1, NULL},
         {GR_AGREED_SIBLINGS_MAX, "0", -1, NULL},
+        {GR_AGREED_WRITE_ORDER, "key", 0, NULL},
+        {GR_AGREED_WRITE_ORDER, "Connection", 1, "connection"},
+        {GR_AGREED_WRITE_ORDER, "1", -1, NULL},
+        {GR_AGREED_WRITE_ORDER, "refuse", -1, NULL},
     };
     for (size_t i = 0; i < GR_COUNT(table); i++) {
         uint32_t value = 123456;

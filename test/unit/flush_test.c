@@ -122,6 +122,7 @@ static void both_succeed(void)
 
 static void both_watch(void)
 {
+    trio_anew_mixed(); // each node is its own coordinator
     trio_expect(A, "SET k 0", "OK");
     for (int n = A; n < TRIO; n++) {
         trio_expect(n, "WATCH k", "OK");
@@ -149,7 +150,7 @@ int main(void)
         {"late", late, 1, {GR_CANARY_FLOOR_LEAKS}},
         {"at once", at_once, 2, {GR_CANARY_FLOOR_PARTS}},
         {"both succeed", both_succeed, 1, {GR_CANARY_NONE}},
-        {"both watch", both_watch, 2, {GR_CANARY_OVER_UNSEEN}},
+        {"both watch", both_watch, 2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

@@ -246,61 +246,15 @@ static void test_records_out_of_order(void **state)
     gr_writer_deinit(&body);
 }
 
-static void test_writes_out_of_range(void **state)
-{
-    (void)state;
-    static const struct {
-        uint8_t flags, w, value_bytes;
-        enum gr_err err;
-    } table[] = {
-        {0, GR_REPLICAS_MAX, 9, GR_OK},
-        {1, 0, 0, GR_OK},
-        {1, 0, 1, GR_ERR_MALFORMED}, // a delete with a value
-        {3, 0, 0, GR_OK},
-        {4, 0, 0, GR_ERR_MALFORMED},
-        {0, GR_REPLICAS_MAX + 1, 0, GR_ERR_MALFORMED},
-        {0, GR_QUORUM_LOCAL - 1, 0, GR_ERR_MALFORMED},
-        {0, GR_QUORUM_LOCAL, 0, GR_OK},
-        {0, GR_QUORUM_EACH, 0, GR_OK},
-    };
-    struct gr_writer body;
-    gr_writer_init(&body, 1 << 20);
-    for (size_t i = 0; i < GR_COUNT(table); i++) {
-        begin(&body, GR_MSG_FORWARD);
-        write_key(&body, 1, 1);
-        write_dot(&body, 0, true, 6);
-        gr_write_u64(&body, 8);
-        gr_write_varint(&body, 9);
-        gr_write_u64(&body, 1);
-        gr_write_u64(&body, 2);
-        gr_write_varint(&body, 3);
-        gr_write_varint(&body, 0);
-        gr_write_varint(&body, 0);
-        gr_write_u8(&body, table[i].flags);
-        gr_write_u8(&body, table[i].w);
-        gr_write_u8(&body, 0);
-        gr_write_u8(&body, 0);
-        gr_write_block(&body, gr_bytes("123456789", table[i].value_bytes));
-        gr_write_varint(&body, 0);
-        gr_write_varint(&body, 0);
-        assert_int_equal(verdict(&body), table[i].err);
-    }
-    gr_writer_deinit(&body);
-}
-
 // A context in any order and form comes out in normal form.
 static void test_context_is_normalised(void **state)
 {
     (void)state;
     struct gr_writer body;
     gr_writer_init(&body, 1 << 20);
-    begin(&body, GR_MSG_FORWARDED);
+    begin(&body, GR_MSG_STATE);
     gr_write_u8(&body, GR_OK);
-    gr_write_u8(&body, GR_DONE);
-    for (int i = 0; i < 4; i++) // acknowledgements, where they count, by owners, durable
-        gr_write_u8(&body, 2);
-    gr_write_u8(&body, 1);
-    gr_write_u64(&body, 0);
+    gr_write_varint(&body, 0); // siblings
     gr_write_varint(&body, 3);
     write_dot(&body, 0, true, 5);
     write_dot(&body, 1, true, 1);
@@ -521,7 +475,6 @@ int main(void)
         cmocka_unit_test(test_owed_to_out_of_range),
         cmocka_unit_test(test_relay),
         cmocka_unit_test(test_records_out_of_order),
-        cmocka_unit_test(test_writes_out_of_range),
         cmocka_unit_test(test_context_is_normalised),
         cmocka_unit_test(test_clocks_out_of_order),
         cmocka_unit_test(test_offers),

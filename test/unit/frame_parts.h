@@ -3,28 +3,7 @@
 #define GR_TEST_UNIT_FRAME_PARTS_H
 
 #include "core/message.h"
-#include "test/unit/wire_parts.h"
-
-static inline struct gr_write some_write(struct gr_random *random, struct gr_arena *arena)
-{
-    struct gr_write write = {
-        .dot = some_dot(random),
-        .id = {gr_random_next(random), some_u64(random)},
-        .origin = some_origin(random),
-        .touch = some_u64(random),
-        .expires.ms = (int64_t)some_u64(random),
-        .remove = gr_random_chance(random, 300),
-        .plain = gr_random_chance(random, 300),
-        .w = gr_random_chance(random, 200) ? (uint8_t)(GR_QUORUM_EACH - gr_random_below(random, 2))
-                                           : (uint8_t)gr_random_below(random, GR_REPLICAS_MAX + 1),
-        .pw = (uint8_t)gr_random_below(random, GR_REPLICAS_MAX + 1),
-        .dw = (uint8_t)gr_random_below(random, GR_REPLICAS_MAX + 1),
-        .context = some_context(random, arena),
-    };
-    if (!write.remove)
-        write.value = some_bytes(random, arena, 0, 5000);
-    return write;
-}
+#include "test/unit/frame_command_parts.h"
 
 static inline void add_entries(
     struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
@@ -204,32 +183,15 @@ static inline struct gr_message some_message(
         .hybrid = gr_random_next(random),
         .deadline_ms = (uint32_t)some_u64(random),
     };
-    if (type == GR_MSG_FORWARD || type == GR_MSG_DELTA || type == GR_MSG_READ ||
+    if (type == GR_MSG_COMMAND || type == GR_MSG_DELTA || type == GR_MSG_READ ||
         type == GR_MSG_REPAIR || type == GR_MSG_OFFER || type == GR_MSG_VERIFY ||
         type == GR_MSG_DRAW || type == GR_MSG_DRAWN)
         m.key = some_key(random, arena);
-    if (type == GR_MSG_FORWARDED || type == GR_MSG_ACK || type == GR_MSG_STATE ||
-        type == GR_MSG_PAGE || type == GR_MSG_COUNTED || type == GR_MSG_BEGUN ||
-        type == GR_MSG_LEAVES || type == GR_MSG_OFFERED || type == GR_MSG_JOINED ||
-        type == GR_MSG_DRAWN)
+    if (type == GR_MSG_ACK || type == GR_MSG_STATE || type == GR_MSG_PAGE ||
+        type == GR_MSG_COUNTED || type == GR_MSG_BEGUN || type == GR_MSG_LEAVES ||
+        type == GR_MSG_OFFERED || type == GR_MSG_JOINED || type == GR_MSG_DRAWN)
         m.status = (enum gr_err)gr_random_below(random, GR_ERR_COUNT);
-    if (type == GR_MSG_FORWARD)
-        m.write = some_write(random, arena);
-    if (type == GR_MSG_FORWARDED) {
-        m.outcome = (enum gr_outcome)gr_random_below(random, 3);
-        m.acks = (uint8_t)gr_random_next(random);
-        m.reached = (uint8_t)gr_random_next(random);
-        m.primaries = (uint8_t)gr_random_next(random);
-        m.durable_acks = (uint8_t)gr_random_next(random);
-        m.settled = gr_random_chance(random, 500);
-        m.above = gr_random_next(random);
-        m.record.context = some_context(random, arena);
-    }
-    if (type == GR_MSG_ACKED) {
-        m.acks = (uint8_t)gr_random_next(random);
-        m.durable_acks = (uint8_t)gr_random_next(random);
-        m.settled = gr_random_chance(random, 500);
-    }
+    add_command(random, arena, &m);
     add_draw(random, arena, &m);
     if (type == GR_MSG_DELTA || type == GR_MSG_REPAIR)
         m.record = some_record(random, arena, SOME_ALL);
@@ -241,6 +203,8 @@ static inline struct gr_message some_message(
         add_relay(random, arena, &m);
     m.durable = (type == GR_MSG_ACK || type == GR_MSG_DELTA) && gr_random_chance(random, 500);
     m.bare = type == GR_MSG_READ && gr_random_chance(random, 500);
+    if (type == GR_MSG_READ)
+        m.scope = some_scope(random, arena);
     if (type == GR_MSG_STATE)
         m.record = some_record(random, arena, SOME_ANY);
     if (type == GR_MSG_SCAN || type == GR_MSG_PAGE)
@@ -265,16 +229,6 @@ static inline struct gr_message some_message(
     }
     add_entropy(random, arena, &m);
     return m;
-}
-
-static inline bool same_write(const struct gr_write *a, const struct gr_write *b)
-{
-    return gr_dot_equal(&a->dot, &b->dot) && a->id.run == b->id.run &&
-           a->id.number == b->id.number && same_origin(&a->origin, &b->origin) &&
-           a->touch == b->touch && gr_dot_equal(&a->touched, &b->touched) &&
-           a->expires.ms == b->expires.ms && a->remove == b->remove && a->plain == b->plain &&
-           gr_bytes_equal(a->value, b->value) && gr_context_equal(&a->context, &b->context) &&
-           a->w == b->w && a->pw == b->pw && a->dw == b->dw;
 }
 
 static inline bool same_count(const struct gr_increment *a, const struct gr_increment *b)
@@ -308,17 +262,31 @@ static inline bool same_entropy(const struct gr_message *a, const struct gr_mess
     return same;
 }
 
+// The member of the union that the type uses.
+static inline bool same_union(const struct gr_message *a, const struct gr_message *b)
+{
+    switch (a->type) {
+    case GR_MSG_COMMAND:
+        return same_command(a->command, b->command);
+    case GR_MSG_RESULT:
+        return same_result(a->result, b->result);
+    case GR_MSG_ACKED:
+        return a->ticket == b->ticket;
+    case GR_MSG_READ:
+        return same_scope(&a->scope, &b->scope);
+    default:
+        return same_draw(&a->draw, &b->draw);
+    }
+}
+
 static inline bool same_message(const struct gr_message *a, const struct gr_message *b)
 {
     bool same = a->type == b->type && a->id == b->id && a->run == b->run && a->to == b->to &&
                 a->sequence == b->sequence && a->hybrid == b->hybrid &&
-                a->deadline_ms == b->deadline_ms && a->status == b->status &&
-                a->outcome == b->outcome && a->acks == b->acks && a->reached == b->reached &&
-                a->primaries == b->primaries && a->durable_acks == b->durable_acks &&
-                a->owed_to == b->owed_to && a->settled == b->settled && a->durable == b->durable &&
-                a->bare == b->bare && same_key(&a->key, &b->key) &&
-                (a->type == GR_MSG_DRAW ? same_draw(&a->draw, &b->draw)
-                                        : same_write(&a->write, &b->write)) &&
+                a->deadline_ms == b->deadline_ms && a->status == b->status && a->acks == b->acks &&
+                a->durable_acks == b->durable_acks && a->owed_to == b->owed_to &&
+                a->draining == b->draining && a->durable == b->durable && a->bare == b->bare &&
+                same_key(&a->key, &b->key) && same_union(a, b) &&
                 same_record(&a->record, &b->record) && gr_dot_equal(&a->dot, &b->dot) &&
                 gr_context_equal(&a->context, &b->context) && a->above == b->above &&
                 a->partition == b->partition && a->cursor == b->cursor && a->limit == b->limit &&

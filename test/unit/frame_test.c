@@ -10,26 +10,28 @@
 #include "test/unit/frame_parts.h"
 #include "wire/peer/frame.h"
 
-// In that version: all comes back, but for what it leaves out.
+static bool needs_version_6(enum gr_message_type type)
+{
+    return type == GR_MSG_COMMAND || type == GR_MSG_RESULT || type == GR_MSG_ACKED ||
+           type == GR_MSG_PING || type == GR_MSG_PONG || type == GR_MSG_UNLOCK;
+}
+
+// Every field comes back. A type that the version lacks is dropped, and does not end the link.
 static void check_round_trip(
     struct gr_writer *out, struct gr_arena *arena, uint8_t version, const struct gr_message *m)
 {
     gr_frame_encode(out, version, m);
     assert_false(out->bad);
-    struct gr_message want = *m, back;
-    if (version < 5) {
-        want.passed = false;
-        want.floors.count = 0;
-        want.done = want.view = 0;
-    }
+    struct gr_message back;
     struct gr_bytes body;
     size_t consumed;
     assert_int_equal(
         gr_frame_split(gr_writer_bytes(out), GR_FRAME_BYTES_MAX, &body, &consumed), GR_OK);
     assert_int_equal(consumed, out->size);
     assert_int_equal(body.data[0], version);
-    assert_int_equal(gr_frame_decode(body, version, arena, &back), GR_OK);
-    assert_true(same_message(&want, &back));
+    bool known = version >= 6 || !needs_version_6(m->type);
+    assert_int_equal(gr_frame_decode(body, version, arena, &back), known ? GR_OK : GR_ERR_FORMAT);
+    assert_true(!known || same_message(m, &back));
     for (uint8_t other = GR_FRAME_VERSION_MIN; other <= GR_FRAME_VERSION; other++)
         if (other != version)
             assert_int_equal(gr_frame_decode(body, other, arena, &back), GR_ERR_MALFORMED);
@@ -45,7 +47,7 @@ static void test_round_trip(void **state)
     struct gr_writer out;
     gr_writer_init(&out, GR_FRAME_BYTES_MAX);
     for (int round = 0; round < 300; round++)
-        for (int type = GR_MSG_FORWARD; type < GR_MSG_TYPE_COUNT; type++) {
+        for (int type = GR_MSG_COMMAND; type < GR_MSG_TYPE_COUNT; type++) {
             struct gr_message m = some_message(&random, &arena, (enum gr_message_type)type);
             struct gr_floor floor = {.partition = (uint32_t)round,
                 .bucket = some_bytes(&random, &arena, 0, 8),
@@ -89,7 +91,7 @@ static void test_stream(void **state)
     gr_arena_deinit(&arena);
 }
 
-// What is said in one turn: as few frames as one run's messages in order need, in version 4 one each.
+// What is said in one turn: as few frames as one run's messages in order need.
 static void check_turn(uint8_t version, uint64_t seed)
 {
     struct gr_random random;
@@ -113,7 +115,7 @@ static void check_turn(uint8_t version, uint64_t seed)
             m[i].sequence &= UINT32_MAX;
             m[i].hybrid &= UINT64_MAX >> 1;
         }
-        breaks += !goes_on || version < 5;
+        breaks += !goes_on;
         gr_frame_add(&out, &frame, version, &m[i]);
         assert_false(out.bad);
     }
@@ -193,7 +195,7 @@ static void test_truncation(void **state)
     struct gr_arena arena = {0};
     struct gr_writer out;
     gr_writer_init(&out, GR_FRAME_BYTES_MAX);
-    for (int type = GR_MSG_FORWARD; type < GR_MSG_TYPE_COUNT; type++)
+    for (int type = GR_MSG_COMMAND; type < GR_MSG_TYPE_COUNT; type++)
         for (int round = 0; round < 4; round++) {
             struct gr_message m = some_message(&random, &arena, (enum gr_message_type)type), back;
             gr_writer_clear(&out);
@@ -226,7 +228,7 @@ static void test_checksum(void **state)
     struct gr_arena arena = {0};
     struct gr_writer out;
     gr_writer_init(&out, GR_FRAME_BYTES_MAX);
-    for (int type = GR_MSG_FORWARD; type < GR_MSG_TYPE_COUNT; type++) {
+    for (int type = GR_MSG_COMMAND; type < GR_MSG_TYPE_COUNT; type++) {
         struct gr_message m = some_message(&random, &arena, (enum gr_message_type)type);
         gr_writer_clear(&out);
         gr_frame_encode(&out, GR_FRAME_VERSION, &m);
@@ -342,7 +344,7 @@ static void test_does_not_fit(void **state)
     struct gr_dot *dot = gr_arena_array(&arena, struct gr_dot, count);
     for (uint32_t i = 0; i < count; i++)
         dot[i] = (struct gr_dot){{1, 1}, 2 + 2 * (uint64_t)i};
-    m.type = GR_MSG_FORWARDED;
+    m.type = GR_MSG_STATE;
     m.record.context = (struct gr_context){.cloud = dot, .cloud_count = count};
     gr_frame_encode(&out, GR_FRAME_VERSION, &m);
     assert_true(out.bad);
@@ -425,6 +427,78 @@ static void test_known_bytes(void **state)
     gr_writer_deinit(&out);
 }
 
+// The fields of a message whose id, sequence and deadline take one byte each.
+static void check_fields(const struct gr_message *m, uint8_t type, const char *want)
+{
+    enum { FIELDS_AT = GR_FRAME_HEAD_BYTES + 2 + 1 + 8 + 8 + 1 + 8 + 1 };
+    char text[1000];
+    struct gr_writer out;
+    gr_writer_init(&out, sizeof text / 2 - 1);
+    gr_frame_encode(&out, 6, m);
+    assert_false(out.bad);
+    assert_int_equal(out.data[GR_FRAME_HEAD_BYTES + 1], type);
+    hex(gr_writer_bytes(&out), text);
+    assert_string_equal(text + 2 * FIELDS_AT, want);
+    gr_writer_deinit(&out);
+}
+
+static void test_known_commands(void **state)
+{
+    (void)state;
+    struct gr_command command = {.kind = GR_COMMAND_RUN,
+        .request = {.ticket = 9,
+            .id = {6, 7},
+            .key = gr_key_make(gr_bytes_text("b"), gr_bytes_text("k")),
+            .r = 2,
+            .w = 3,
+            .timeout = {1500000},
+            .nx = true,
+            .value = gr_bytes_text("v"),
+            .expires = {300}},
+        .transaction = 5,
+        .age = 4,
+        .has_others = true,
+        .keeps_lock = true};
+    struct gr_message m = {.type = GR_MSG_COMMAND, .command = &command};
+    check_fields(&m, 1,
+        "0162016b000200030000" // key, kind, quorums
+        "09060000000000000007" // ticket, request id
+        "020002"               // timeout (rounded up), verb, flags
+        "0176ac02000000");     // value, expiry, condition, limit, no replica
+    command.kind = GR_COMMAND_LOCK;
+    check_fields(&m, 1,
+        "0162016b010200030000"
+        "0504000000000000000400"); // transaction, age, flags, no replica
+    command.replica = &GR_RECORD_NOTHING;
+    check_fields(&m, 1,
+        "0162016b010200030000"
+        "05040000000000000004"
+        "01000000"); // a replica without the key
+    command.replica = NULL;
+    command.kind = GR_COMMAND_COMMIT;
+    check_fields(&m, 1,
+        "0162016b020200030000"
+        "0509060000000000000007" // transaction, ticket, request id
+        "01000000");             // the lock is kept; an empty draft
+    struct gr_result result = {.written = true, .acks = 2, .needed = 3, .integer = -2};
+    m = (struct gr_message){.type = GR_MSG_RESULT, .result = &result};
+    check_fields(&m, 2,
+        "000002"                   // status, outcome, flags
+        "0203000000000000"         // counts, timeout
+        "feffffffffffffff000000"); // integer, expiry, old value, items
+    result = (struct gr_result){
+        .grant = &(struct gr_lock_grant){.pen = {.actor = {1, 2}, .member = 3, .over = 4}}};
+    check_fields(&m, 2,
+        "000004"
+        "01000000000000000200000000000000" // actor
+        "0304000000");                     // member, horizon, an empty record
+    m = (struct gr_message){.type = GR_MSG_ACKED, .ticket = 9, .acks = 3, .durable_acks = 2};
+    check_fields(&m, 12, "090302");
+    check_fields(&(struct gr_message){.type = GR_MSG_PING, .draining = true}, 32, "01");
+    check_fields(&(struct gr_message){.type = GR_MSG_PONG}, 33, "00");
+    check_fields(&(struct gr_message){.type = GR_MSG_UNLOCK}, 34, "");
+}
+
 // What an exchange begins and ends with: clocks as rows of bases and distances, sums, a partition.
 static void test_known_clocks(void **state)
 {
@@ -488,6 +562,7 @@ int main(void)
         cmocka_unit_test(test_keepalive),
         cmocka_unit_test(test_does_not_fit),
         cmocka_unit_test(test_known_bytes),
+        cmocka_unit_test(test_known_commands),
         cmocka_unit_test(test_known_clocks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

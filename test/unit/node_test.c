@@ -107,6 +107,27 @@ static bool answer_entropy(struct world *world, struct pending *p, struct gr_mes
     return true;
 }
 
+static const struct gr_result *some_result(struct world *world, enum gr_err err)
+{
+    struct gr_result *result = gr_arena_new(&world->arena, struct gr_result);
+    result->err = err;
+    if (err != GR_OK)
+        result->outcome = chance(world, 800) ? GR_REJECTED : GR_INDETERMINATE;
+    return result;
+}
+
+// reset-1.
+static void report_share(struct world *world, uint16_t peer, uint64_t call)
+{
+    struct gr_sibling share = {.dot = {{103, 1}, 1},
+        .origin.time = GR_HYBRID_FIRST,
+        .share = true,
+        .value = gr_share_write(&world->arena, &(struct gr_share){.sum = GR_NUMBER_ONE})};
+    struct gr_message report = {
+        .type = GR_MSG_STATE, .id = call, .record = {.sibling = &share, .count = 1}};
+    say(world, peer, &report);
+}
+
 static void answer_peer(struct world *world, struct pending *p)
 {
     struct gr_message m = {.id = p->ticket, .status = some_err(world)};
@@ -130,7 +151,18 @@ static void answer_peer(struct world *world, struct pending *p)
             return;
         m.record.context = gr_context_make(&world->arena, NULL, 0, &m.dot, 1);
         break;
+    case GR_MSG_PING:
+        m = (struct gr_message){.type = GR_MSG_PONG};
+        if (p->ticket != 0) // the transaction has ended
+            m = (struct gr_message){.type = GR_MSG_UNLOCK, .id = p->ticket};
+        break;
+    case GR_MSG_COMMAND:
+        m.type = GR_MSG_RESULT;
+        m.result = some_result(world, m.status);
+        break;
     case GR_MSG_DELTA:
+        if (!world->calm && chance(world, 20))
+            report_share(world, p->peer, m.id);
         m.type = GR_MSG_ACK;
         m.durable = world->calm || chance(world, 800);
         break;
@@ -259,9 +291,29 @@ static void ask(struct world *world)
     step(world, (struct gr_event){.type = GR_EVENT_REQUEST, .request = &request});
 }
 
+// A single command, or a request of a transaction that its sender never ends.
+static struct gr_command some_command(struct world *world, struct gr_key key)
+{
+    struct gr_command command = {.kind = (enum gr_command_kind)below(world, GR_COMMAND_COMMIT + 1),
+        .request = {.op = GR_OP_UPDATE,
+            .id = {1, ++world->drawn},
+            .key = key,
+            .verb = (enum gr_verb)below(world, GR_VERB_GETDEL + 1),
+            .value = gr_bytes_text("routed"),
+            .r = (uint8_t)(1 + below(world, 3)),
+            .w = (uint8_t)(1 + below(world, 3))}};
+    if (command.kind != GR_COMMAND_RUN) {
+        command.transaction = command.age = 1 + below(world, 3);
+        command.has_lock = chance(world, 200);
+        command.has_others = chance(world, 500);
+        command.keeps_lock = chance(world, 200);
+    }
+    return command;
+}
+
 static void peer_asks(struct world *world)
 {
-    static const enum gr_message_type type[] = {GR_MSG_FORWARD, GR_MSG_DRAW, GR_MSG_DELTA,
+    static const enum gr_message_type type[] = {GR_MSG_COMMAND, GR_MSG_DRAW, GR_MSG_DELTA,
         GR_MSG_READ, GR_MSG_REPAIR, GR_MSG_SCAN, GR_MSG_COUNT};
     struct gr_message m = {.type = type[below(world, GR_COUNT(type))],
         .id = 1 + below(world, 1000),
@@ -292,16 +344,12 @@ static void peer_asks(struct world *world)
     }
     struct gr_context own = gr_context_make(&world->arena, NULL, 0, &m.dot, 1);
     m.record.context = gr_context_join(&world->arena, &m.record.context, &own);
-    gr_hybrid time = gr_hybrid_from((struct gr_wall){world->wall_ms + below(world, 5000)});
-    struct gr_write write = {.dot = {{1000 + ++world->drawn, 1}, 1},
-        .id = {1, time},
-        .origin = {time, {1, time}},
-        .remove = chance(world, 200),
-        .plain = chance(world, 500),
-        .value = gr_bytes("forwarded", 9),
-        .w = (uint8_t)(1 + below(world, 3))};
-    if (m.type == GR_MSG_FORWARD)
-        m.write = write;
+    static const struct gr_record absent;
+    struct gr_command command = some_command(world, m.key);
+    if (command.kind != GR_COMMAND_COMMIT && chance(world, 500))
+        command.replica = &absent;
+    if (m.type == GR_MSG_COMMAND)
+        m.command = &command;
     uint16_t list[] = {1, 2};
     m.partition_list = list;
     m.partition_count = 2;
@@ -400,6 +448,7 @@ static void begin(struct world *world, uint64_t seed)
     config.ring = &world->ring;
     config.spoken = GR_SPOKEN_NEWEST - seed % 2;
     config.durability = (enum gr_durability)below(world, GR_DURABILITY_COUNT);
+    config.failover_timeout = gr_span_ms(chance(world, 500) ? 250 : 10 + below(world, 40));
     config.calls_max = 1 + below(world, 60);
     config.memory_max = 2000 + below(world, 100000);
     config.latch_queue_max = 1 + below(world, 5);
@@ -417,12 +466,22 @@ static void begin(struct world *world, uint64_t seed)
     set_links(world, true);
 }
 
+static bool all_replied(const struct world *world)
+{
+    uint32_t i = 0;
+    while (i < world->requests && world->replies[i] > 0)
+        i++;
+    return i == world->requests;
+}
+
+// A command that was lost waits while its coordinator answers other requests: ten times its timeout
+// of 4.25 s at most (call-1).
 static void settle(struct world *world)
 {
     world->calm = true;
     set_links(world, true);
     step(world, (struct gr_event){.type = GR_EVENT_STORE, .status = GR_OK});
-    for (int i = 0; i < 200; i++) {
+    for (int i = 0; i < 200 || (i < 430 && !all_replied(world)); i++) {
         pass_time(world, 100000);
         for (int k = 0; k < PENDING_MAX && world->pending_count > 0; k++)
             answer_one(world);

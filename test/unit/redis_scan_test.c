@@ -132,27 +132,15 @@ static void flush(void **state)
     }
     gr_writer_clear(gr_redis_output(host.session));
     say("FLUSHDB ASYNC\r\nPING\r\n");
-    uint32_t asked = 0;
-    const struct gr_request *request;
-    while ((request = host_take(&host)) != NULL) {
-        asked++;
-        assert_true(host_waiting(&host) < GR_REDIS_CALLS_MAX);
-        host_answer(&host, request);
-        if (host_waiting(&host) == 0)
-            host_forget(&host);
-    }
-    assert_int_equal(asked, 1 + 1200 + 3);
+    assert_int_equal(host_waiting(&host), 1); // however many keys there are
+    host_answer(&host, host_take(&host));
     expect("+OK\r\n+PONG\r\n");
     ask("FLUSHALL FOO", "-ERR syntax error\r\n");
     ask("MSET a 1 b 2", "+OK\r\n");
     say("FLUSHALL\r\n");
-    host_answer(&host, host_take(&host));
-    host_answer(&host, host_take(&host));
-    assert_int_equal(host_waiting(&host), 2);
-    host_answer(&host, host_take(&host));
     refuse(host_take(&host), GR_ERR_WRITE_QUORUM, 1, 2);
-    expect("-INCOMPLETE 1 keys were processed; another operation failed: "
-           "write reached 1 of W=2 replicas; it may still take effect\r\n");
+    expect("-INCOMPLETE 0 partitions were flushed on fewer than W owners; the flush may still take "
+           "effect on the other owners\r\n");
 }
 
 int main(void)

@@ -108,6 +108,7 @@ static void first_words(void **state)
     host_answer(&host, host_take(&host));
     host_answer(&host, host_take(&host));
     refuse(host_take(&host), GR_ERR_QUORUM, 0, 0);
+    host_answer_all(&host); // the commit
     expect("-INCOMPLETE the command was partly applied; another operation failed: "
            "too few nodes are up; nothing was done\r\n");
     // Programs with the first libgramme know one word for it.
@@ -149,13 +150,14 @@ static void withheld(void **state)
 {
     (void)state;
     say("MULTI\r\nSET a 1\r\nGET a\r\n");
-    assert_false(gr_redis_withholds(host.session));
+    expect("+OK\r\n+QUEUED\r\n+QUEUED\r\n");
     say("EXEC\r\n");
     gr_redis_input_end(host.session);
-    assert_true(gr_redis_withholds(host.session) && !gr_redis_closing(host.session));
+    assert_false(gr_redis_closing(host.session));
+    expect("");
     host_answer_all(&host);
-    assert_false(gr_redis_withholds(host.session));
-    expect("+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n+OK\r\n$1\r\n1\r\n");
+    assert_true(gr_redis_closing(host.session));
+    expect("*2\r\n+OK\r\n$1\r\n1\r\n");
 }
 
 static void databases(void **state)
@@ -186,7 +188,7 @@ static void refusals(void **state)
 {
     (void)state;
     static const char *names[] = {
-        "SUBSCRIBE", "LPUSH", "SMOVE", "ZADD", "XADD", "SWAPDB", "CLUSTER", "SAVE"};
+        "SUBSCRIBE", "LPUSH", "MOVE", "ZADD", "XADD", "SWAPDB", "CLUSTER", "SAVE"};
     for (size_t i = 0; i < GR_COUNT(names); i++) {
         assert_non_null(gr_redis_refusal(gr_bytes_text(names[i])));
         say(names[i]);

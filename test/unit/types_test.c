@@ -80,6 +80,7 @@ static void two_types(void)
 // A ticket leaves a gap before all dots: so what removes the hidden type has no context of the key.
 static void two_types_behind_a_gap(void)
 {
+    trio_anew_mixed(); // otherwise the coordinator orders the two commands
     trio_ask(A, "GR.TICKET k");
     trio_begin(A, "SADD k a");
     trio_expect(C, "HINCRBY k f 1", "1");
@@ -108,6 +109,12 @@ static void one_is_behind(void)
     trio_mend();
     trio_everywhere("HGETALL cart", "[eggs 6 milk 2]");
     trio_everywhere("SMEMBERS t", "[b]");
+}
+
+static void one_is_behind_in_a_mixed_cluster(void)
+{
+    trio_anew_mixed();
+    one_is_behind();
 }
 
 // C misses the increment that removes what is due, and meets its share in the next one.
@@ -193,7 +200,9 @@ int main(void)
         {"after the end", after_the_end, 2, {GR_CANARY_LEFT_BEHIND}},
         {"two types", two_types, 1, {GR_CANARY_HIDDEN_STAY}},
         {"two types behind a gap", two_types_behind_a_gap, 2, {GR_CANARY_NONE}},
-        {"one is behind", one_is_behind, 2, {GR_CANARY_PART_BELIEVED, GR_CANARY_COUNT_ALONE}},
+        {"one is behind", one_is_behind, 2, {GR_CANARY_PART_BELIEVED, GR_CANARY_COMMAND_UNREAD}},
+        {"one is behind in a mixed cluster", one_is_behind_in_a_mixed_cluster, 2,
+            {GR_CANARY_COUNT_ALONE}},
         {"a share without its write", share_without_its_write, 2, {GR_CANARY_SHARE_NAMED}},
         {"restarts", restarts, 2, {GR_CANARY_NEVER_FOLDED}},
         {"moved and deleted", moved_and_deleted, 1,

@@ -184,6 +184,11 @@ struct gr_context gr_context_make(struct gr_arena *arena, const struct gr_dot *v
 {
     if (vv_count == 0 && cloud_count == 0)
         return GR_CONTEXT_NOTHING;
+    if (vv_count == 0 && cloud_count == 1 && cloud->counter > 1) { // the context of most writes
+        struct gr_dot *one = gr_arena_array(arena, struct gr_dot, 1);
+        *one = *cloud;
+        return (struct gr_context){.cloud = one, .cloud_count = 1};
+    }
     gr_assert(vv_count <= UINT32_MAX - cloud_count); // or normalise would see too little room
     // Normalising needs the input and, behind it, room for one result per input dot.
     struct gr_dot *v = gr_arena_array(arena, struct gr_dot, 2 * (size_t)vv_count + cloud_count);

@@ -28,6 +28,9 @@
 //       together with its own.
 //   counter-7  A share that was emptied under counter-6 is kept until the horizon covers the actor
 //       that emptied it. Until then a reset mark can still arrive that cancels the amount moved.
+//   counter-8  An increment copies the counter's expiry time to its share, and DEL leaves that time
+//       on the shares that it resets. An increment that survives a concurrent DEL therefore still
+//       expires. An increment that has seen the DEL clears the time (change-2).
 //
 // Owns: nothing. Results live in the caller's arena.
 #include "core/data/counter.h"
@@ -182,6 +185,19 @@ struct gr_record gr_counter_shares(struct gr_arena *arena, const struct gr_recor
     return (struct gr_record){.sibling = share, .count = count};
 }
 
+struct gr_record gr_counter_before(
+    struct gr_arena *arena, const struct gr_record *record, gr_hybrid time)
+{
+    struct gr_sibling *share = gr_arena_array(arena, struct gr_sibling, record->count);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < record->count; i++) {
+        const struct gr_sibling *at = &record->sibling[i];
+        if (at->share && gr_share_counts(at) && at->origin.time < time)
+            share[count++] = *at;
+    }
+    return (struct gr_record){.sibling = count > 0 ? share : NULL, .count = count};
+}
+
 struct gr_record gr_counter_reset(
     struct gr_arena *arena, const struct gr_record *shares, gr_hybrid time)
 {
@@ -236,11 +252,16 @@ struct gr_record gr_counter_with(
 
 // ---- counting --------------------------------------------------------------------------------
 
+static bool is_own(const struct gr_pen *pen, const struct gr_sibling *share)
+{
+    return gr_actor_compare(share->dot.actor, pen->actor) == 0 &&
+           share->origin.id.run == pen->member && share->dot.counter > pen->after;
+}
+
 const struct gr_sibling *gr_counter_own(const struct gr_record *record, const struct gr_pen *pen)
 {
     for (uint32_t i = record->count; i-- > 0;)
-        if (record->sibling[i].share &&
-            gr_actor_compare(record->sibling[i].dot.actor, pen->actor) == 0)
+        if (record->sibling[i].share && is_own(pen, &record->sibling[i]))
             return &record->sibling[i];
     return NULL;
 }
@@ -249,9 +270,8 @@ bool gr_pen_holds(const struct gr_pen *pen, const struct gr_sibling *share)
 {
     gr_assert(share->share);
     bool over = pen->over > 0 && gr_actor_number(share->dot.actor) <= pen->over;
-    return gr_actor_compare(share->dot.actor, pen->actor) == 0 ||
-           (share->origin.id.run == pen->member &&
-               (over || !GR_RULE_OF(pen->canary, FOLD_AT_ONCE)));
+    return is_own(pen, share) || (share->origin.id.run == pen->member &&
+                                     (over || !GR_RULE_OF(pen->canary, FOLD_AT_ONCE)));
 }
 
 // It travels without its note: that is part of another write, which takes effect whole or not at all.
@@ -288,8 +308,9 @@ struct gr_record gr_counter_add(struct gr_arena *arena, const struct gr_record *
         write_sum(arena, &held[count++], share.seen);
     }
     *ret_takes = names > count;
-    if (end != NULL && end->share) { // counter-5: that one may go
-        own.touch = end->touch;
+    if (end != NULL &&
+        (end->share || (end->expires.ms != 0 && GR_RULE_OF(pen->canary, TTL_DELETED)))) {
+        own.touch = GR_MAX(end->touch, end->share ? 0 : end->origin.time); // counter-8
         own.expires = end->expires;
     }
     own.origin = now;

@@ -36,7 +36,10 @@ struct gr_record gr_counter_view(
     struct gr_arena *arena, const struct gr_record *record, bool *ret_counts);
 // The shares alone.
 struct gr_record gr_counter_shares(struct gr_arena *arena, const struct gr_record *record);
-// The same, as who replaces the counter at that time leaves them; 0 for a field, which has no end.
+// The shares that count and were last incremented before `time`.
+struct gr_record gr_counter_before(
+    struct gr_arena *arena, const struct gr_record *record, gr_hybrid time);
+// Shares as who replaces the counter at that time leaves them; 0 for a field, which has no end.
 struct gr_record gr_counter_reset(
     struct gr_arena *arena, const struct gr_record *shares, gr_hybrid time);
 // The same with another end.
@@ -49,7 +52,8 @@ struct gr_record gr_counter_with(
 // Who counts.
 struct gr_pen {
     struct gr_actor actor;
-    uint64_t member; // his id
+    uint64_t member; // his id; 0: the node is not acting as an owner (request/ownerless.c)
+    uint64_t after;  // shares of `actor` with a dot counter up to this one are not continued
     uint64_t over;   // the horizon, once it stands for all his earlier runs; else 0
     enum gr_canary canary;
 };

@@ -109,7 +109,7 @@ static struct gr_census census_of(const struct gr_element *element)
     return one;
 }
 
-static void census_add(struct gr_census *census, const struct gr_element *element)
+void gr_census_add(struct gr_census *census, const struct gr_element *element)
 {
     struct gr_census one = census_of(element);
     census->rows += one.rows;
@@ -140,7 +140,7 @@ struct gr_census gr_folder_census(const struct gr_record *record)
 {
     struct gr_census census = record->folder == NULL ? (struct gr_census){0} : record->folder->rest;
     for (uint32_t i = 0; i < gr_record_elements(record); i++)
-        census_add(&census, &record->folder->element[i]);
+        gr_census_add(&census, &record->folder->element[i]);
     return census;
 }
 
@@ -204,7 +204,7 @@ struct gr_record gr_folder_part(
             (typed && at < scope->count && gr_bytes_equal(scope->name[at], element->name)))
             kept[count++] = *element;
         else
-            census_add(&rest, element);
+            gr_census_add(&rest, element);
     }
     gr_assert(count <= scope->count + 1);
     part.folder = gr_folder_make(arena, kept, count, &rest);

@@ -41,6 +41,7 @@ bool gr_pairs_next(struct gr_pairs *both);
 
 // Of all its elements, those too that a part leaves out. Bare values have no bytes.
 struct gr_census gr_folder_census(const struct gr_record *record);
+void gr_census_add(struct gr_census *census, const struct gr_element *element);
 // Takes one out. False: it cannot have been counted there.
 GR_MUST_USE bool gr_census_take(struct gr_census *census, const struct gr_element *element);
 // The key, or one of its elements, is stored with a context.

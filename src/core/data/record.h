@@ -44,7 +44,7 @@ struct gr_sibling {
     gr_hybrid touch;        // of the last EXPIRE or PERSIST; 0 = the put itself
     struct gr_wall expires; // 0 = never
     bool renewed;           // touched since it was written. Not: the touch drew the dot itself, as
-                            // it does while some member reads no others (gr_node_config.spoken)
+                            // in values that release 0.1.0 wrote
     bool bare;              // the value was not asked for: only the dot and the rest are here
     bool share;             // no value, but what one run has counted (counter.h); never bare
     struct gr_bytes value;  // borrowed

@@ -14,6 +14,7 @@ const char *gr_agreed_name(enum gr_agreed_key key)
         [GR_AGREED_SIBLINGS_MAX] = "siblings_max",
         [GR_AGREED_CONDITIONAL] = "conditional",
         [GR_AGREED_DATABASES] = "databases",
+        [GR_AGREED_WRITE_ORDER] = "write_order",
     };
     gr_assert(key > 0 && key < GR_AGREED_KEYS);
     return name[key];
@@ -34,6 +35,7 @@ bool gr_agreed_fits(enum gr_agreed_key key, uint32_t value)
     case GR_AGREED_SIBLINGS_MAX:
         return value > 0 && value <= GR_SIBLINGS_MAX;
     case GR_AGREED_CONDITIONAL:
+    case GR_AGREED_WRITE_ORDER:
         return value <= 1;
     case GR_AGREED_DATABASES:
         return value > 0 && value <= GR_DATABASES_MAX;

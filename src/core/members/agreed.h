@@ -20,10 +20,12 @@ enum gr_agreed_key {
     GR_AGREED_SIBLINGS_MAX,  // siblings that it may leave: judged by whoever coordinates
     GR_AGREED_CONDITIONAL,   // 0: conditions are tested as well as can be; 1: they are refused
     GR_AGREED_DATABASES,     // that Redis clients may select
+    GR_AGREED_WRITE_ORDER,   // of a connection's writes. 0: per key; 1: across keys
     GR_AGREED_KEYS
 };
 #define GR_AGREED_NAMES                                                                            \
-    "r, w, durability, sync_interval, value_max, siblings_max, conditional and databases"
+    "r, w, durability, sync_interval, value_max, siblings_max, conditional, databases and "        \
+    "write_order"
 enum { GR_SYNC_INTERVAL_MS_DEFAULT = 100, GR_SYNC_INTERVAL_MS_MAX = 1000 };
 enum { GR_DATABASES_DEFAULT = 16, GR_DATABASES_MAX = 256 };
 

@@ -41,14 +41,19 @@ static uint32_t words_of(const struct gr_node *node)
     return (node->ring->partitions + 63) / 64;
 }
 
-bool gr_holder_says(const struct gr_node *node, uint16_t member, uint32_t partition)
+static bool says(const struct gr_node *node, uint16_t member, uint32_t partition)
 {
-    gr_assert(member < node->ring->member_count);
-    gr_assert(partition < node->ring->partitions);
     if (member == node->config.self)
         return node->partition[partition].held;
     const uint64_t *bits = node->holding[member].bits;
     return bits != NULL && (bits[partition / 64] >> (partition % 64) & 1);
+}
+
+bool gr_holder_says(const struct gr_node *node, uint16_t member, uint32_t partition)
+{
+    gr_assert(member < node->ring->member_count);
+    gr_assert(partition < node->ring->partitions);
+    return says(node, member, partition);
 }
 
 bool gr_holder_any(const struct gr_node *node, uint32_t partition)
@@ -125,7 +130,7 @@ struct gr_preference gr_holder_list(const struct gr_node *node, uint32_t partiti
     uint8_t all = list.held;
     list.held = 0;
     for (uint8_t i = 0; i < list.n; i++)
-        list.held |= (uint8_t)(gr_holder_says(node, list.member[i], partition) << i);
+        list.held |= (uint8_t)(says(node, list.member[i], partition) << i);
     if (list.held == all)
         return list;
     for (uint8_t i = 0; i < list.n; i++) {
@@ -221,13 +226,11 @@ const struct gr_holds *gr_holder_all(struct gr_node *node)
     return holds;
 }
 
-// holder-5. For the store, once nobody reads it who does not know this.
+// holder-5. For the store.
 static const struct gr_holds *all_kept(struct gr_node *node)
 {
     struct gr_holds *holds = gr_arena_new(&node->scratch, struct gr_holds);
     *holds = *gr_holder_all(node);
-    if (node->config.spoken < GR_SPOKEN_PARTING)
-        return holds;
     uint64_t *parting = gr_arena_take_zero(&node->scratch, holds->words * sizeof *parting);
     for (uint32_t p = 0; p < node->ring->partitions; p++)
         parting[p / 64] |= (uint64_t)(node->partition[p].held && !gr_holder_owns(node, p))
@@ -387,7 +390,7 @@ void gr_holder_on_ring(struct gr_node *node, const struct gr_ring *before)
     }
     if (some)
         give_up(node, last);
-    else if (parts && node->store == GR_OK && node->config.spoken >= GR_SPOKEN_PARTING)
+    else if (parts && node->store == GR_OK)
         write_parting(node, parting);
 }
 

@@ -348,8 +348,7 @@ static void on_begun(struct gr_node *node, const struct gr_message *message)
     (void)gr_horizon_shut(node, message->view, message->done);
     x->past = gr_past_of(message);
     x->copies = gr_source_is_wanted(node, x->partition) && !message->lacking &&
-                gr_holder_says(node, x->peer, x->partition) &&
-                node->config.spoken >= GR_SPOKEN_PAGES;
+                gr_holder_says(node, x->peer, x->partition);
     node->partition[x->partition].doubtful |= message->doubtful;
     if (!GR_RULE(node, EARLY_JOIN))
         learn(node, x->partition, &x->theirs, false);

@@ -92,6 +92,20 @@ static bool on_drawn(struct gr_node *node, struct gr_keyop *op, const struct gr_
     return adds;
 }
 
+// reset-1. The report is sent before the acknowledgement.
+static void on_written(
+    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *merged)
+{
+    if (op->kind != GR_KEYOP_DELTA || merged->count < 2 || node->config.spoken < GR_SPOKEN_COMMANDS)
+        return;
+    const struct gr_sibling *value = gr_record_find(merged, &op->dot);
+    if (value == NULL || value->share)
+        return;
+    struct gr_record missed = gr_counter_before(&node->scratch, merged, value->origin.time);
+    if (missed.count > 0)
+        show(node, op->peer, op->peer_call, &op->key, false, GR_OK, &missed);
+}
+
 static void on_stored(
     struct gr_node *node, const struct gr_keyop *op, enum gr_err err, bool durable)
 {
@@ -105,7 +119,7 @@ static void on_stored(
 }
 
 static const struct gr_keyop_to to_peer = {
-    .drawn = on_drawn, .shown = on_shown, .stored = on_stored};
+    .drawn = on_drawn, .written = on_written, .shown = on_shown, .stored = on_stored};
 
 enum gr_err gr_replica_take(struct gr_node *node, const struct gr_message *delta,
     const struct gr_keyop_to *to, uint64_t call)

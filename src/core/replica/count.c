@@ -1,6 +1,7 @@
 // Executes a counter increment on an owner (counter.h; §4.4).
 //
-// One owner executes an increment, in the step in which it assigns the dot. It adds the amount to
+// Most increments are commands (command/decide.c). This file serves the others (request/update.c).
+// One owner executes such an increment, in the step in which it assigns the dot. It adds the amount to
 // its own share and writes the share. The coordinator then sends that write to the other replicas
 // like any other. An increment must not be retried on another owner, which cannot know whether it
 // was already counted. The exception is an increment with an idempotency token ("ticket", `once`).
@@ -64,6 +65,14 @@ static enum gr_err find_number(struct gr_node *node, const struct gr_increment *
     if (count->add == GR_ADD_WHOLE)
         return gr_number_read_whole(shown->value, ret) ? GR_OK : GR_ERR_NO_INTEGER;
     return gr_number_read(shown->value, ret) ? GR_OK : GR_ERR_NO_FLOAT;
+}
+
+enum gr_err gr_count_sum(struct gr_node *node, const struct gr_increment *count,
+    const struct gr_record *seen, const struct gr_value *value, gr_number *ret)
+{
+    enum gr_err err = find_number(node, count, seen, value, ret);
+    *ret += count->amount;
+    return err != GR_OK || gr_number_fits(*ret, count->add == GR_ADD_WHOLE) ? err : GR_ERR_OVERFLOW;
 }
 
 // count-3.
@@ -153,16 +162,13 @@ enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop *op,
     if (must_read(node, op, &seen, &value))
         return GR_ERR_READ_FIRST;
     gr_number number;
-    err = find_number(node, count, &seen, &value, &number);
+    err = (counted ? find_number : gr_count_sum)(node, count, &seen, &value, &number);
     if (counted) {
         number = err == GR_OK ? number : 0; // it was replaced since
         write_again(node, op, filled, ret);
     } else if (err != GR_OK) {
         return err;
     } else {
-        number += count->amount;
-        if (!gr_number_fits(number, count->add == GR_ADD_WHOLE))
-            return GR_ERR_OVERFLOW;
         gr_hybrid above =
             GR_MAX(gr_record_time_max(&seen), count->read ? gr_record_time_max(filled) : 0);
         gr_hybrid time = gr_node_hybrid(node, above);

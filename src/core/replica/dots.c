@@ -43,12 +43,6 @@ struct gr_dot gr_dot_sign(struct gr_node *node, uint32_t partition)
     return gr_dot_draw(node, partition);
 }
 
-void gr_dot_take_back(struct gr_node *node, uint32_t partition, const struct gr_dot *dot)
-{
-    gr_assert(dot->counter == node->partition[partition].counter); // dots-1
-    node->partition[partition].counter--;
-}
-
 // ---- what was given ----------------------------------------------------------------------------
 
 static void forget(struct gr_node *node, struct gr_given *given)

@@ -16,7 +16,8 @@
 //       has reported that it is done, it accepts no write of such an actor as a hint.
 //   horizon-2  A node is done up to the cutoff when it has no data of partitions that it does not
 //       own, and no hint that names a retired actor. If it has such hints, it is done only up to
-//       the number below the oldest actor that they name.
+//       the number below the oldest actor that they name. It is not done while it has a lock that it
+//       granted as an earlier actor (locks-3).
 //   horizon-3  Status reports and comparisons can be combined only if they belong to the same view:
 //       the same ring, and the same store epoch of every member. An epoch ends with the
 //       incarnation, and when corruption is detected.
@@ -109,7 +110,7 @@ static uint64_t done_here(const struct gr_node *node)
     const struct gr_horizon *horizon = &node->horizon;
     // What was signed before may still be on its way: it would only be refused (horizon-4).
     struct gr_instant at = gr_instant_after(horizon->called_at, node->config.write_timeout);
-    if (node->store != GR_OK || !gr_instant_reached(node->now, at))
+    if (node->store != GR_OK || horizon->locks > 0 || !gr_instant_reached(node->now, at))
         return 0;
     for (uint32_t p = 0; p < node->ring->partitions; p++)
         if (gr_holder_has(node, p) && !gr_holder_owns(node, p) && GR_RULE(node, HORIZON_DATA_KEPT))
@@ -278,6 +279,8 @@ void gr_horizon_on_called(struct gr_node *node, uint64_t number, struct gr_actor
     if (number > node->horizon.called)
         node->horizon.called_at = node->now;
     node->horizon.called = number;
+    if (gr_actor_compare(actor, node->config.actor) != 0)
+        node->horizon.locks = node->stats.locks;
     node->config.actor = actor;
     node->horizon.first = GR_MIN(node->horizon.first, gr_actor_number(actor)); // horizon-7
     gr_dots_forget(node);

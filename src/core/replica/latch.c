@@ -1,10 +1,11 @@
 // Per-key latches, which admit one writer at a time (replica-1; §4.5).
 //
-// A latch exists only while an operation on its key is in flight:
+// A latch exists only while an operation on its key is in flight, or the key is locked (lock.c):
 //
 //   created by the first operation -> (writer, queue, readers) -> nothing in flight -> freed
 //
-// Owns: the latches and their keys. Limits: at most one latch per key operation.
+// Owns: the latches and their keys. Limits: at most one latch per key operation, lock
+// and unanswered write.
 #include "core/replica/replica.h"
 
 #include <string.h>
@@ -16,13 +17,19 @@ void gr_latch_free(struct gr_node *node, struct gr_latch *latch)
     gr_hook_memory(latch, 0);
 }
 
+static bool is_needed(const struct gr_latch *latch)
+{
+    return latch->holder != NULL || latch->queue.count > 0 || latch->readers > 0 ||
+           latch->lock != NULL || latch->blocked.count > 0 || latch->pending.count > 0;
+}
+
 struct gr_latch *gr_latch_find(struct gr_node *node, const struct gr_key *key)
 {
     for (struct gr_map_node *link = gr_map_first(&node->latches, key->hash); link != NULL;
          link = gr_map_again(link)) {
         struct gr_latch *latch = GR_CONTAINER(link, struct gr_latch, link);
         if (gr_key_equal(&latch->key, key)) {
-            gr_assert(latch->holder != NULL || latch->queue.count > 0 || latch->readers > 0);
+            gr_assert(is_needed(latch));
             return latch;
         }
     }
@@ -47,6 +54,6 @@ struct gr_latch *gr_latch_of(struct gr_node *node, const struct gr_key *key)
 
 void gr_latch_rest(struct gr_node *node, struct gr_latch *latch)
 {
-    if (latch->holder == NULL && latch->queue.count == 0 && latch->readers == 0)
+    if (!is_needed(latch))
         gr_latch_free(node, latch);
 }

@@ -41,7 +41,6 @@
 
 enum { ONE_SIBLING_BYTES = 384 }; // what a record with one takes beside its value, and a few dots
 
-static void run_queue(struct gr_node *node, struct gr_latch *latch);
 static void on_verified(struct gr_node *node, uint64_t ticket, bool sound);
 
 // ---- keyops --------------------------------------------------------------------------------
@@ -89,7 +88,7 @@ static void emit_read(struct gr_node *node, struct gr_keyop *op)
 }
 
 // Whoever asked still waits. A key that is written all the time must not keep a reader for ever.
-static bool is_wanted(struct gr_node *node, const struct gr_keyop *op)
+bool gr_keyop_is_wanted(struct gr_node *node, const struct gr_keyop *op)
 {
     return op->to->is_wanted != NULL ? op->to->is_wanted(node, op)
                                      : !gr_instant_reached(node->now, op->deadline);
@@ -154,7 +153,7 @@ static void end_reader(
     gr_assert(latch->readers > 0);
     latch->readers--;
     latch->holder = holds ? NULL : latch->holder;
-    run_queue(node, latch);
+    gr_replica_run(node, latch);
 }
 
 // ---- writing -------------------------------------------------------------------------------
@@ -195,8 +194,8 @@ static bool name(struct gr_node *node, struct gr_keyop *op, const struct gr_reco
     bool lacks = false;
     struct gr_drawn drawn;
     *ret_write = false;
-    *ret_err =
-        is_wanted(node, op) ? gr_dots_name(node, op, filled, &lacks, &drawn) : GR_ERR_TIMEOUT;
+    *ret_err = gr_keyop_is_wanted(node, op) ? gr_dots_name(node, op, filled, &lacks, &drawn)
+                                            : GR_ERR_TIMEOUT;
     if (*ret_err != GR_OK)
         return true;
     if (!lacks)
@@ -290,7 +289,8 @@ static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
     if (op->kind == GR_KEYOP_RESTRIP && changed)
         gr_probe(&node->probes, GR_PROBE_RECORD_RESTRIPPED);
     if (op->to != NULL && op->to->written != NULL)
-        op->to->written(node, op, op->kind == GR_KEYOP_OFFER ? &merged : brought);
+        op->to->written(
+            node, op, op->kind == GR_KEYOP_OFFER || op->kind == GR_KEYOP_DELTA ? &merged : brought);
     return APPLIED;
 }
 
@@ -306,6 +306,11 @@ static enum applied apply(
     struct gr_partition *p = &node->partition[op->partition];
     struct gr_record filled = gr_record_fill(&node->scratch, stored, &p->clock);
     gr_floors_cut(node, op->partition, &op->key, &filled);
+    if (op->kind == GR_KEYOP_PUT && op->to->turn != NULL) {
+        enum gr_turn turn = op->to->turn(node, op, &filled);
+        if (turn != GR_TURN_WRITES)
+            return turn == GR_TURN_DONE ? APPLIED : NEEDS_VALUES;
+    }
     struct gr_record incoming = op->incoming;
     bool write = true;
     if (op->kind == GR_KEYOP_PUT && !name(node, op, &filled, &incoming, &write, ret_err))
@@ -366,6 +371,11 @@ static bool run_writer(struct gr_node *node, struct gr_keyop *op)
 {
     struct gr_latch *latch = op->latch;
     gr_assert(latch->holder == op);
+    if (op->kind == GR_KEYOP_LOCK) {
+        (void)op->to->turn(node, op, NULL);
+        gr_keyop_free(node, op);
+        return true;
+    }
     enum gr_err err = GR_OK;
     struct gr_record stored;
     bool known = !is_reader(op) && gr_header_find(node, &op->key, GR_HEADER_ANY, &stored);
@@ -385,13 +395,45 @@ static bool run_writer(struct gr_node *node, struct gr_keyop *op)
     return false;
 }
 
-// replica-1: one writer after the other.
-static void run_queue(struct gr_node *node, struct gr_latch *latch)
+// lock-3. The cost is constant per writer, because the queue has doubled since the last time.
+static void purge(struct gr_node *node, struct gr_latch *latch)
 {
-    while (latch->holder == NULL && latch->queue.count > 0) {
-        struct gr_keyop *op = GR_CONTAINER(gr_list_take(&latch->queue), struct gr_keyop, link);
+    enum { PURGE_MIN = 16 };
+    uint32_t count = latch->blocked.count;
+    if (count < PURGE_MIN || (count & (count - 1)) != 0)
+        return;
+    for (struct gr_list_node *at = latch->blocked.first, *after; at != NULL; at = after) {
+        struct gr_keyop *op = GR_CONTAINER(at, struct gr_keyop, link);
+        after = at->after;
+        if (!gr_keyop_is_wanted(node, op)) {
+            gr_list_remove(&latch->blocked, at);
+            gr_keyop_free(node, op);
+        }
+    }
+}
+
+// True: `op` now waits for the key's lock, or it has been ended with an error.
+static bool is_blocked(struct gr_node *node, struct gr_keyop *op)
+{
+    enum gr_lock_verdict verdict = gr_lock_judge(node, op);
+    if (verdict == GR_LOCK_REFUSE)
+        gr_keyop_end(node, op, op->kind == GR_KEYOP_EXPIRE ? GR_ERR_BUSY : GR_ERR_RESTART);
+    if (verdict != GR_LOCK_WAIT)
+        return verdict == GR_LOCK_REFUSE;
+    node->stats.lock_waits++;
+    purge(node, op->latch);
+    gr_list_append(&op->latch->blocked, &op->link);
+    if (op->to->blocked != NULL)
+        op->to->blocked(node, op);
+    return true;
+}
+
+// replica-1: one writer after the other.
+void gr_replica_run(struct gr_node *node, struct gr_latch *latch)
+{
+    for (struct gr_keyop *op; latch->holder == NULL && (op = gr_lock_next(latch)) != NULL;) {
         latch->holder = op;
-        if (!run_writer(node, op))
+        if ((latch->lock == NULL || !is_blocked(node, op)) && !run_writer(node, op))
             return;
         latch->holder = NULL;
     }
@@ -417,7 +459,7 @@ enum gr_err gr_replica_submit(struct gr_node *node, struct gr_keyop *op)
         emit_read(node, op);
         return GR_OK;
     }
-    if (!GR_RULE(node, NO_LATCH) && latch->holder != NULL) {
+    if (!GR_RULE(node, NO_LATCH) && latch->holder != NULL && op->kind != GR_KEYOP_LOCK) {
         latch->readers++; // keeps the latch alive: this writer has no turn to wait for
         emit_read(node, op);
         return GR_OK;
@@ -430,7 +472,7 @@ enum gr_err gr_replica_submit(struct gr_node *node, struct gr_keyop *op)
     if (latch->holder != NULL)
         gr_probe(&node->probes, GR_PROBE_LATCH_WAITED);
     gr_list_append(&latch->queue, &op->link);
-    run_queue(node, latch);
+    gr_replica_run(node, latch);
     return GR_OK;
 }
 
@@ -441,14 +483,14 @@ static void reader_done(
 {
     struct gr_latch *latch = op->latch;
     bool changed = latch->version != op->version && GR_RULE(node, FILL_NOW);
-    if (status == GR_OK && changed && is_wanted(node, op)) {
+    if (status == GR_OK && changed && gr_keyop_is_wanted(node, op)) {
         gr_probe(&node->probes, GR_PROBE_GET_READ_AGAIN);
         if (stored->folder == NULL || latch->holder == op) {
             emit_read(node, op);
             return;
         }
         gr_list_append(&latch->queue, &op->link); // replica-8
-        run_queue(node, latch);
+        gr_replica_run(node, latch);
         return;
     }
     if (status == GR_OK && changed)
@@ -487,7 +529,7 @@ static void writer_done(
         latch->holder = NULL;
     else
         latch->readers--;
-    run_queue(node, latch);
+    gr_replica_run(node, latch);
 }
 
 void gr_replica_unreadable(struct gr_node *node, const struct gr_key *key)
@@ -592,7 +634,8 @@ void gr_replica_deinit(struct gr_node *node)
     for (uint32_t i = 0; i < node->latches.bucket_count; i++) {
         while (node->latches.bucket[i] != NULL) {
             struct gr_latch *latch = GR_CONTAINER(node->latches.bucket[i], struct gr_latch, link);
-            while ((link = gr_list_take(&latch->queue)) != NULL)
+            while ((link = gr_list_take(&latch->queue)) != NULL ||
+                   (link = gr_list_take(&latch->blocked)) != NULL)
                 gr_keyop_free(node, GR_CONTAINER(link, struct gr_keyop, link));
             gr_latch_free(node, latch);
         }

@@ -15,6 +15,9 @@ struct gr_latch {
     struct gr_list queue;    // writers that wait
     uint32_t readers;        // reads under way
     uint64_t version;        // counts writes, to tell a read that its key has changed
+    struct gr_lock *lock;    // NULL: the key is not locked
+    struct gr_list blocked;  // writers that wait for the lock
+    struct gr_list pending;  // struct gr_pending, in the order of execution
     uint8_t bytes[];
 };
 
@@ -24,6 +27,47 @@ struct gr_latch *gr_latch_of(struct gr_node *node, const struct gr_key *key);
 // If nothing is under way the latch goes.
 void gr_latch_rest(struct gr_node *node, struct gr_latch *latch);
 void gr_latch_free(struct gr_node *node, struct gr_latch *latch);
+
+// ---- lock.c ---------------------------------------------------------------------------------
+
+// A transaction, identified by its node and its id there.
+struct gr_lock_owner {
+    uint64_t transaction; // 0: a single command
+    uint64_t age;
+    uint16_t member;
+};
+
+// Allocated and freed by command/locks.c.
+struct gr_lock {
+    struct gr_lock_owner owner;
+    bool exclusive;           // all writes that get their dot here wait, not only commands
+    struct gr_latch *latch;   // of the locked key
+    struct gr_list_node link; // among the locks of its owner
+    struct gr_actor actor;    // of this node when the lock was granted,
+    uint32_t damages;         // and of the partition
+};
+
+// A write that has not reached W yet, or a reply that must follow such writes (lock-4).
+struct gr_pending {
+    struct gr_list_node link;
+    struct gr_latch *latch;
+    // Called when all earlier entries are gone; this one has been removed. NULL: not ready.
+    void (*reply)(struct gr_node *node, struct gr_pending *pending);
+};
+
+bool gr_lock_is_owned(const struct gr_lock *lock, const struct gr_lock_owner *by);
+// The next writer of the latch, removed from its list, or NULL.
+struct gr_keyop *gr_lock_next(struct gr_latch *latch);
+// For a writer that holds the latch of a locked key.
+enum gr_lock_verdict { GR_LOCK_PASS, GR_LOCK_WAIT, GR_LOCK_REFUSE };
+enum gr_lock_verdict gr_lock_judge(const struct gr_node *node, const struct gr_keyop *op);
+
+void gr_pending_add(struct gr_latch *latch, struct gr_pending *pending);
+// Does nothing if it was not added.
+void gr_pending_remove(struct gr_node *node, struct gr_pending *pending);
+// Sets `reply`, which may be called before this returns.
+void gr_pending_reply(struct gr_node *node, struct gr_pending *pending,
+    void (*reply)(struct gr_node *node, struct gr_pending *pending));
 
 // ---- header.c -------------------------------------------------------------------------------
 
@@ -56,6 +100,7 @@ enum gr_keyop_kind {
     GR_KEYOP_DROP,    // remove the record: the partition goes (drop.c)
     GR_KEYOP_TIDY,    // take away a share that nobody needs any more (spent.c)
     GR_KEYOP_CLEAR,   // take away what is below a floor (repair/clear.c)
+    GR_KEYOP_LOCK,    // only wait until the key is unlocked; the replica is not used
     GR_KEYOP_COVERED, // of no key: tell a peer, once all that was written until now is durable
     // Without a latch, because a hint never changes: hint.c
     GR_KEYOP_HINT, // keep a write for an owner that does not answer
@@ -71,9 +116,16 @@ struct gr_drawn {
     struct gr_bytes shown;    // and the sum
 };
 
+enum gr_turn { GR_TURN_WRITES, GR_TURN_DONE, GR_TURN_NEEDS_VALUES };
+
 struct gr_keyop;
 // What whoever submits a keyop is asked and told. NULL: it has nothing to say.
 struct gr_keyop_to {
+    // PUT, LOCK of a command: it has the latch, and the key is not locked by another transaction.
+    // `filled` is NULL for LOCK. GR_TURN_WRITES: the keyop has been turned into that of a put.
+    enum gr_turn (*turn)(struct gr_node *node, struct gr_keyop *op, const struct gr_record *filled);
+    // It begins to wait for the key's lock.
+    void (*blocked)(struct gr_node *node, const struct gr_keyop *op);
     // PUT: the dot is drawn. GR_OK: *ret is the write, to be merged here in the same step. False: it
     // is written elsewhere, or *ret_err says why it is not written.
     bool (*drawn)(struct gr_node *node, struct gr_keyop *op, const struct gr_drawn *drawn,
@@ -101,23 +153,25 @@ struct gr_keyop {
     struct gr_key key;
     uint32_t partition;
     struct gr_latch *latch;
-    uint64_t version;        // of the latch when the read was emitted
-    struct gr_scope scope;   // what it reads of the key: all, unless who makes it says less
-    bool bare;               // READ: values are not wanted
-    bool repairs;            // READ: for `peer`, which is behind (absence.c)
-    bool durable;            // PUT, DELTA, HINT: acknowledged once it is durable, whatever the mode
-    bool told;               // it was acknowledged when it was applied; its arena is empty
-    struct gr_draw draw;     // PUT; what it points to is borrowed as long as it is wanted
-    uint64_t call;           // id of the call here that wants it, or 0:
-    uint16_t peer;           // the node that does,
-    uint64_t peer_call;      // and its call
-    struct gr_instant since; // when what it is for arrived here
-    struct gr_wall due;      // EXPIRE: the minute that its index row stands under
-    bool again;              // its READ has failed once
-    bool unreadable;         // there is a row that says nothing: it is replaced, or goes
-    bool verified;           // REPAIR, OFFER, TAKEN: may refuse what it is shown (absence.c)
-    bool unverified;         // a state that no witness has sent: it takes nothing (absence-6)
-    struct gr_record stored; // what was read, while it waits for that
+    uint64_t version;      // of the latch when the read was emitted
+    struct gr_scope scope; // what it reads of the key: all, unless who makes it says less
+    bool bare;             // READ: values are not wanted
+    bool repairs;          // READ: for `peer`, which is behind (absence.c)
+    bool durable;          // PUT, DELTA, HINT: acknowledged once it is durable, whatever the mode
+    bool told;             // it was acknowledged when it was applied; its arena is empty
+    struct gr_draw draw;   // PUT; what it points to is borrowed as long as it is wanted
+    struct gr_lock_owner owner; // of a command,
+    bool has_locks;             // and whether that transaction has locks on other keys
+    uint64_t call;              // id of the call here that wants it, or 0:
+    uint16_t peer;              // the node that does,
+    uint64_t peer_call;         // and its call
+    struct gr_instant since;    // when what it is for arrived here
+    struct gr_wall due;         // EXPIRE: the minute that its index row stands under
+    bool again;                 // its READ has failed once
+    bool unreadable;            // there is a row that says nothing: it is replaced, or goes
+    bool verified;              // REPAIR, OFFER, TAKEN: may refuse what it is shown (absence.c)
+    bool unverified;            // a state that no witness has sent: it takes nothing (absence-6)
+    struct gr_record stored;    // what was read, while it waits for that
     struct gr_instant deadline;
     struct gr_record incoming; // DELTA, REPAIR
     struct gr_dot dot;         // PUT, DELTA: of the write
@@ -134,6 +188,10 @@ GR_MUST_USE enum gr_err gr_replica_submit(struct gr_node *node, struct gr_keyop 
 // remembered. False: submit one.
 bool gr_replica_glance(
     struct gr_node *node, const struct gr_key *key, bool bare, struct gr_record *ret);
+// Runs the writers that can run, and frees the latch if nothing needs it.
+void gr_replica_run(struct gr_node *node, struct gr_latch *latch);
+// Its requester still waits for it.
+bool gr_keyop_is_wanted(struct gr_node *node, const struct gr_keyop *op);
 void gr_replica_on_read(struct gr_node *node, const struct gr_event *event);
 // There is a row of that key, and it is not what was written: the partition is damaged, the row
 // goes.
@@ -179,6 +237,9 @@ void gr_replica_tell(
 // The turn of an increment has come: draws its dot, and makes the write.
 GR_MUST_USE enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, struct gr_drawn *ret);
+// The number after the increment, given the key's state and the client's view of it.
+GR_MUST_USE enum gr_err gr_count_sum(struct gr_node *node, const struct gr_increment *count,
+    const struct gr_record *seen, const struct gr_value *value, gr_number *ret);
 // This run, as one who counts in that partition.
 struct gr_pen gr_count_pen(const struct gr_node *node, uint32_t partition);
 // A deep copy; NULL of NULL.
@@ -230,8 +291,6 @@ struct gr_given {
 struct gr_dot gr_dot_draw(struct gr_node *node, uint32_t partition);
 // The same for a write whose key is not looked at here.
 struct gr_dot gr_dot_sign(struct gr_node *node, uint32_t partition);
-// The one drawn last, in this step, names nothing.
-void gr_dot_take_back(struct gr_node *node, uint32_t partition, const struct gr_dot *dot);
 // The turn of a PUT has come. `filled`: what is here of its key. *ret_lacks: the values are needed.
 GR_MUST_USE enum gr_err gr_dots_name(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, bool *ret_lacks, struct gr_drawn *ret);

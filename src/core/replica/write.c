@@ -90,7 +90,7 @@ bool gr_write_is_stale(const struct gr_keyop *op, const struct gr_record *record
     return op->kind == GR_KEYOP_EXPIRE && op->due.ms != 0 && !gr_record_ends_in(record, op->due);
 }
 
-// update-5. A value that is new stands beside another.
+// decide-5. A value that is new stands beside another.
 static bool is_contested(const struct gr_record *before, const struct gr_record *after)
 {
     for (struct gr_siblings all = {.of = after}; gr_siblings_next(&all);) {

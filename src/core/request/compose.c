@@ -5,6 +5,7 @@
 // elements, and the context of the data that they replace.
 //
 // Owns: nothing. Data that outlives the step is in the put's arena.
+#include "core/data/draft.h"
 #include "core/request/coordinate.h"
 
 struct gr_write gr_compose_copy(struct gr_arena *arena, const struct gr_write *write)
@@ -15,96 +16,111 @@ struct gr_write gr_compose_copy(struct gr_arena *arena, const struct gr_write *w
     copy.count = gr_count_copy(arena, write->count);
     if (!gr_record_empty(&write->shares))
         copy.shares = gr_record_copy(arena, &write->shares, false);
-    if (write->inserts != NULL) {
-        struct gr_record *inserts = gr_arena_new(arena, struct gr_record);
-        *inserts = gr_record_copy(arena, write->inserts, false);
-        copy.inserts = inserts;
-    }
+    if (!gr_record_empty(&write->draft))
+        copy.draft = gr_record_copy(arena, &write->draft, false);
     return copy;
+}
+
+// An owner that assigns a dot to a peer remembers the shares (dots-2). An adopted put has no peer.
+static struct gr_draw draw_of_draft(struct gr_put *put)
+{
+    struct gr_arena *arena = &put->call.arena;
+    const struct gr_record *draft = &put->write.draft;
+    const struct gr_sibling *text = gr_record_winner(draft);
+    struct gr_record context = {.context = draft->context};
+    struct gr_record known = gr_draft_known(arena, put->adopted ? &context : draft);
+    return (struct gr_draw){.remove = text == NULL,
+        .bytes = text == NULL || !gr_dot_is_provisional(&text->dot) ? 0 : text->value.size, // put-6
+        .seen = known.context,
+        .shares = put->adopted || gr_context_empty(&known.context)
+                      ? GR_RECORD_NOTHING
+                      : gr_change_remains(arena, &known)};
 }
 
 struct gr_draw gr_compose_draw(struct gr_put *put)
 {
     const struct gr_write *write = &put->write;
-    struct gr_draw draw = {.plain = write->plain,
+    if (!gr_record_empty(&write->draft))
+        return draw_of_draft(put);
+    return (struct gr_draw){.plain = write->plain,
         .remove = write->remove,
         .exact = write->exact,
         .count = write->count,
-        .bytes = write->touch != 0 ? 0 : write->value.size, // put-6
+        .bytes = write->value.size,
         .seen = write->plain ? GR_CONTEXT_NOTHING : write->context,
         .shares = write->shares};
-    if (write->inserts != NULL)
-        draw.shares = gr_context_empty(&draw.seen)
-                          ? GR_RECORD_NOTHING
-                          : gr_change_remains(&put->call.arena, &write->shares);
-    return draw;
 }
 
 struct gr_scope gr_compose_scope(
     struct gr_arena *arena, const struct gr_put *put, const struct gr_draw *draw)
 {
-    const struct gr_write *write = &put->write;
-    if (write->inserts == NULL || !gr_context_empty(&write->context))
+    if (gr_record_empty(&put->write.draft))
         return gr_dots_scope(arena, draw);
-    struct gr_scope scope =
-        gr_scope_of(arena, write->inserts->folder != NULL ? write->inserts : &write->shares);
-    struct gr_record named = gr_folder_part(arena, &write->shares, &scope);
-    return gr_record_is_part(&named) ? GR_SCOPE_ALL : gr_scope_copy(arena, &scope); // folder-4
+    struct gr_scope scope = gr_scope_of(arena, &put->write.draft); // folder-4
+    return gr_scope_copy(arena, &scope);
 }
 
-// counter-4. What the client saw of the shares, or, of a plain write, the owner who drew its dot; an exact one
-// leaves them as they are.
+// counter-4. The shares that the owner saw when it assigned the dot. A plain write resets them, and an
+// exact one leaves them as they are.
 static struct gr_record with_shares(struct gr_node *node, struct gr_put *put,
-    const struct gr_drawn *drawn, gr_hybrid time, const struct gr_record *delta)
+    const struct gr_record *seen, const struct gr_record *delta)
 {
     struct gr_arena *arena = &put->call.arena;
-    const struct gr_write *write = &put->write;
-    const struct gr_record *seen = write->plain || write->exact ? &drawn->shares : &write->shares;
     if ((seen->count == 0 && seen->folder == NULL) || !GR_RULE(node, SHARES_TAKEN))
         return *delta;
     struct gr_record shares = gr_record_copy(arena, seen, false);
-    if (write->touch != 0)
-        shares = gr_counter_touch(arena, &shares, write->touch, write->expires);
-    else if (!write->exact)
-        shares = gr_counter_reset(arena, &shares, time);
+    if (!put->write.exact)
+        shares = gr_counter_reset(arena, &shares, put->write.origin.time);
     return gr_counter_with(arena, delta, &shares);
+}
+
+static struct gr_record seal(struct gr_node *node, struct gr_put *put, const struct gr_dot *dot)
+{
+    const struct gr_record *draft = &put->write.draft;
+    const struct gr_sibling *text = gr_record_winner(draft);
+    struct gr_record context = {.context = draft->context};
+    struct gr_named named = {.key = put->key,
+        .dot = *dot,
+        .id = put->write.id,
+        .seen = gr_draft_known(&node->scratch, &context).context,
+        .touched = text != NULL && !gr_dot_is_provisional(&text->dot) ? text : NULL};
+    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_NAMED, .named = &named});
+    uint32_t count = gr_draft_shares(draft);
+    struct gr_dot *share = gr_arena_array(&node->scratch, struct gr_dot, count);
+    gr_assert(count == 0 || put->adopted || put->write.ownerless);
+    for (uint32_t i = 0; i < count; i++) // count-1
+        share[i] = i > 0 || text != NULL || GR_RULE(node, SHARE_NAMED)
+                       ? gr_dot_draw(node, put->partition)
+                       : *dot;
+    return gr_draft_seal(&node->scratch, draft, dot, share, count);
 }
 
 struct gr_record gr_compose(struct gr_node *node, struct gr_put *put, const struct gr_drawn *drawn)
 {
     gr_assert(put->state == GR_PUT_WAITING && !put->answered); // put-1
     struct gr_write *write = &put->write;
-    if (write->inserts != NULL)
-        return gr_change_sign(&node->scratch, &write->shares, write->inserts, &drawn->dot);
-    gr_hybrid *time = write->touch != 0 ? &write->touch : &write->origin.time;
-    if (*time <= drawn->above) {
+    if (!gr_record_empty(&write->draft))
+        return seal(node, put, &drawn->dot);
+    if (write->origin.time <= drawn->above) {
         gr_probe(&node->probes, GR_PROBE_PUT_TIME_BEHIND);
-        *time = gr_node_hybrid(node, drawn->above);
+        write->origin.time = gr_node_hybrid(node, drawn->above);
     }
-    gr_assert(*time > drawn->above || drawn->above == UINT64_MAX); // put-3
+    gr_assert(write->origin.time > drawn->above || drawn->above == UINT64_MAX); // put-3
     struct gr_sibling *sibling = gr_arena_new(&node->scratch, struct gr_sibling);
-    *sibling = (struct gr_sibling){.dot = write->touched.counter != 0 ? write->touched
-                                          : gr_put_is_handed(put)     ? write->dot
-                                                                      : drawn->dot,
+    *sibling = (struct gr_sibling){.dot = drawn->dot,
         .origin = write->origin,
-        .touch = write->touch,
-        .renewed = write->touched.counter != 0,
         .expires = write->expires,
         .value = write->value};
     bool all = write->plain || !GR_RULE(node, FILLED_DELTA);
     struct gr_named named = {.key = put->key,
         .dot = drawn->dot,
         .id = write->id,
-        .seen = all ? drawn->seen : write->context,
-        .touched = sibling->renewed ? sibling : NULL};
+        .seen = all ? drawn->seen : write->context};
     gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_NAMED, .named = &named});
-    struct gr_dot own[] = {drawn->dot, write->dot};
-    struct gr_context both =
-        gr_context_make(&node->scratch, NULL, 0, own, gr_put_is_handed(put) ? 2 : 1);
     struct gr_record delta = {
         .sibling = write->remove ? NULL : sibling,
         .count = write->remove ? 0 : 1,
-        .context = gr_context_join(&node->scratch, &named.seen, &both),
+        .context = gr_context_with(&node->scratch, &named.seen, &drawn->dot),
     };
-    return with_shares(node, put, drawn, *time, &delta);
+    return with_shares(node, put, &drawn->shares, &delta);
 }

@@ -18,6 +18,8 @@ struct gr_get_options {
 
 void gr_get_start(struct gr_node *node, const struct gr_asker *asker, const struct gr_key *key,
     const struct gr_get_options *options);
+// Fills in the client's view of `merged` at result->now, in node->scratch.
+void gr_get_show(struct gr_node *node, const struct gr_record *merged, struct gr_result *result);
 void gr_get_timer(struct gr_node *node, struct gr_call *call);
 void gr_get_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
 // A replica's answer; `member` may be this node.
@@ -67,7 +69,11 @@ struct gr_put {
     struct gr_instant sent_at; // WAITING: when the last of those who may draw its dot was asked
     uint16_t target;           // who that is
     uint8_t tried, awaited;    // positions that were asked for it, and that may still answer
-    gr_hybrid time_needed;     // elder.c: what its time must exceed
+    bool adopted;              // its dot is assigned here or not at all (gr_put_adopt)
+    bool blocked;              // WAITING: this node was asked for the dot, and the key is locked
+    bool watches;              // WAITING: `target` is watched (reach.c)
+    uint32_t resets;           // SENT: second writes that the reply waits for (reset-2)
+    struct gr_pending pending; // while its own copy is written and it is not answered
     struct gr_quorum quorum;
     struct gr_context context; // what the client gets back: what it saw, and the new dot
     struct gr_bytes shown;     // of an increment: the sum
@@ -84,15 +90,19 @@ struct gr_put {
     struct gr_seat seat[GR_REPLICAS_MAX];
 };
 
-static inline bool gr_put_is_handed(const struct gr_put *put)
-{
-    return put->write.dot.counter != 0;
-}
-
-// Gets a dot for the write, and the write to its owners. Copies key and write. With a dot of its own
-// the write is one that elder.c was handed: it is run here or not at all.
+// Gets a dot for the write, and the write to its owners. Copies key and write.
 void gr_put_start(struct gr_node *node, const struct gr_asker *asker, const struct gr_key *key,
     const struct gr_write *write, struct gr_span timeout);
+// The same for a keyop that has its turn (gr_keyop_to.turn), which goes on as the put's own. False:
+// the put was rejected, and the keyop is unchanged.
+bool gr_put_adopt(struct gr_node *node, const struct gr_asker *asker, struct gr_keyop *op,
+    const struct gr_write *write, struct gr_span timeout);
+// True if enough nodes are up for the write's quorums. Otherwise *ret is the rejection.
+bool gr_put_is_possible(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_key *key, const struct gr_write *write, struct gr_result *ret);
+// This node may assign dots as an owner in this preference list.
+bool gr_put_may_draw(const struct gr_node *node, const struct gr_preference *list);
+void gr_put_on_silence(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_put_timer(struct gr_node *node, struct gr_call *call);
 void gr_put_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_put_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_message *message);
@@ -105,25 +115,36 @@ void gr_put_count_votes(struct gr_node *node, struct gr_put *put);
 struct gr_write gr_compose_copy(struct gr_arena *arena, const struct gr_write *write);
 // What an owner is asked; it borrows from the put.
 struct gr_draw gr_compose_draw(struct gr_put *put);
-// What this node reads of the key to draw the dot of an increment or of a change of elements, and to
-// write it; in `arena`.
+// What this node reads of the key to draw the dot of an increment or a draft, and to write it; in
+// `arena`.
 struct gr_scope gr_compose_scope(
     struct gr_arena *arena, const struct gr_put *put, const struct gr_draw *draw);
-// What is sent to every owner, in node->scratch.
+// What is sent to every owner, in node->scratch. Assigns the dots of new shares.
 struct gr_record gr_compose(struct gr_node *node, struct gr_put *put, const struct gr_drawn *drawn);
 
-// ---- elder.c --------------------------------------------------------------------------------
+// ---- reset.c --------------------------------------------------------------------------------
 
-// Nodes of release 1a5eba2 draw no dots for others: they are asked what they hold, and this node
-// draws the dot. False: the message certainly did not leave.
-bool gr_elder_ask(struct gr_node *node, const struct gr_put *put, uint16_t owner);
-void gr_elder_on_state(
-    struct gr_node *node, struct gr_put *put, uint16_t peer, const struct gr_message *state);
-// They forward their puts: FORWARD.
-void gr_elder_on_forward(struct gr_node *node, uint16_t peer, const struct gr_message *message);
-// Such a put is about to be written here. False: *ret_err says why it is not.
-bool gr_elder_names(struct gr_node *node, struct gr_put *put, struct gr_keyop *op,
-    struct gr_drawn *drawn, enum gr_err *ret_err);
+// A replica has stored the put's value, and reports shares that the put has not reset. The put may
+// be freed.
+void gr_reset_on_report(struct gr_node *node, struct gr_put *put, const struct gr_record *reported);
+
+// ---- ownerless.c ----------------------------------------------------------------------------
+
+// The pen for increments of the key without an owner. *ret_own: what this node has recently written
+// and read of the key, borrowed until the next call into this file; empty if it remembers none.
+struct gr_pen gr_ownerless_pen(
+    struct gr_node *node, const struct gr_key *key, struct gr_record *ret_own);
+// This node has assigned the dot of a put itself.
+void gr_ownerless_note(struct gr_node *node, const struct gr_put *put, const struct gr_dot *dot,
+    const struct gr_record *delta);
+// A read for a command without an owner has returned this state.
+void gr_ownerless_note_read(
+    struct gr_node *node, const struct gr_key *key, const struct gr_record *read);
+// ownerless-4. What this node remembers of the key is sufficient for a command that only adds.
+bool gr_ownerless_skips_read(struct gr_node *node, const struct gr_key *key);
+// The member is reachable again.
+void gr_ownerless_on_return(struct gr_node *node, uint16_t member);
+void gr_ownerless_deinit(struct gr_node *node);
 
 // ---- sloppy quorum.c ------------------------------------------------------------------------
 
@@ -203,16 +224,14 @@ void gr_hint_reads_deinit(struct gr_node *node);
 
 // ---- update.c -------------------------------------------------------------------------------
 
+// The identity, origin id and quorums of the request's write.
+struct gr_write gr_update_write(struct gr_node *node, const struct gr_request *request);
+// The increment that a GR_VERB_ADD asks for. It borrows from the request.
+struct gr_increment gr_update_increment(const struct gr_request *request);
+// A SET without options that depend on the current value.
+bool gr_update_is_plain(const struct gr_request *request);
+// A plain SET, or an increment that the first owner executes when it assigns the dot.
 void gr_update_start(struct gr_node *node, const struct gr_request *request);
-
-// ---- edit.c ---------------------------------------------------------------------------------
-
-// What a command does to the hash or set that it has read: INSERT, REMOVE, POP; or EXPIRE and PERSIST,
-// whose condition holds. Fills in integer and items of *result, in `arena`; and, if something is to be
-// written, `inserts` and what goes with it of *write, in node->scratch.
-GR_MUST_USE enum gr_err gr_edit(struct gr_node *node, const struct gr_request *request,
-    const struct gr_result *read, struct gr_arena *arena, struct gr_write *write,
-    struct gr_result *result);
 
 // ---- flush.c --------------------------------------------------------------------------------
 
@@ -239,5 +258,15 @@ void gr_count_timer(struct gr_node *node, struct gr_call *call);
 void gr_count_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_count_on_counted(
     struct gr_node *node, struct gr_call *call, uint16_t member, const struct gr_message *message);
+
+// ---- attendance.c ---------------------------------------------------------------------------
+
+struct gr_attendance {
+    uint8_t up;  // nodes that could acknowledge; if W is by site, those that count
+    bool enough; // for the write to begin
+};
+struct gr_attendance gr_put_attendance(struct gr_node *node, uint32_t partition,
+    const struct gr_preference *list, const struct gr_write *write, const struct gr_need *need);
+uint8_t gr_put_needed(const struct gr_write *write, const struct gr_need *need);
 
 #endif

@@ -281,11 +281,8 @@ void gr_flush_start(struct gr_node *node, const struct gr_request *request)
 {
     gr_assert(request->key.bucket.size <= GR_BUCKET_BYTES_MAX);
     struct gr_asker asker = gr_asker_client(node, request);
-    bool old = node->config.spoken < GR_SPOKEN_FLOORS;
-    if (old || !gr_node_has_room(node, node->ring->partitions * sizeof(struct gr_floor))) {
-        struct gr_result refusal = {
-            .outcome = GR_REJECTED, .err = old ? GR_ERR_OLD_MEMBER : GR_ERR_BUSY};
-        gr_asker_tell(node, &asker, &refusal, true);
+    if (!gr_node_has_room(node, node->ring->partitions * sizeof(struct gr_floor))) {
+        gr_asker_refuse(node, &asker, GR_ERR_BUSY);
         return;
     }
     struct flush *flush =

@@ -90,30 +90,34 @@ static bool parts_will_do(
     return will;
 }
 
+void gr_get_show(struct gr_node *node, const struct gr_record *merged, struct gr_result *result)
+{
+    bool counts;
+    result->merged = merged;
+    result->value = gr_value_of(&node->scratch, merged, result->now);
+    result->record = gr_counter_view(&node->scratch, merged, &counts);
+    if (merged->folder == NULL)
+        return;
+    if (result->value.type != GR_TYPE_STRING)
+        result->record = (struct gr_record){.context = merged->context};
+    struct gr_item *item;
+    result->item_count = gr_value_items(&node->scratch, merged, result->value.type, &item);
+    result->item = item;
+}
+
 // What the key is to clients. False: all of it is being read, by another get, which answers.
 static bool show(struct gr_node *node, struct gr_get *get, struct gr_result *result)
 {
-    bool counts;
-    result->merged = &get->merged;
-    result->value = gr_value_of(&node->scratch, &get->merged, node->wall);
-    result->record = gr_counter_view(&node->scratch, &get->merged, &counts);
-    if (get->merged.folder == NULL)
+    gr_get_show(node, &get->merged, result);
+    if (!gr_record_is_part(&get->merged) || parts_will_do(node, get, &result->value))
         return true;
-    if (gr_record_is_part(&get->merged) && !parts_will_do(node, get, &result->value)) {
-        gr_assert(!get->options.scope.all);
-        gr_probe(&node->probes, GR_PROBE_GET_WHOLE);
-        struct gr_get_options whole = get->options;
-        whole.scope = GR_SCOPE_ALL;
-        whole.background = true;
-        gr_get_start(node, &get->call.asker, &get->key, &whole);
-        return false;
-    }
-    if (result->value.type != GR_TYPE_STRING)
-        result->record = (struct gr_record){.context = get->merged.context};
-    struct gr_item *item;
-    result->item_count = gr_value_items(&node->scratch, &get->merged, result->value.type, &item);
-    result->item = item;
-    return true;
+    gr_assert(!get->options.scope.all);
+    gr_probe(&node->probes, GR_PROBE_GET_WHOLE);
+    struct gr_get_options whole = get->options;
+    whole.scope = GR_SCOPE_ALL;
+    whole.background = true;
+    gr_get_start(node, &get->call.asker, &get->key, &whole);
+    return false;
 }
 
 static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
@@ -520,7 +524,7 @@ void gr_get_start(struct gr_node *node, const struct gr_asker *asker, const stru
     get->options = *options;
     get->options.scope =
         options->explain ? GR_SCOPE_ALL : gr_scope_copy(&get->call.arena, &options->scope);
-    get->need = gr_site_need(node->ring, &get->list, options->r, node->config.self);
+    get->need = gr_site_need(node->ring, &get->list, options->r, gr_asker_member(node, asker));
     gr_assert(gr_need_total(&get->need) <= get->list.n); // or nobody could be answered
     gr_assert(get->list.n <= GR_REPLICAS_MAX);
     for (uint8_t i = 0; i < get->list.n; i++) {

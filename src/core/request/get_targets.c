@@ -202,14 +202,28 @@ static bool is_late(const struct gr_node *node, const struct gr_get *get,
     return gr_instant_reached(node->now, substitute_hedge_at(node, get, substitute));
 }
 
+// When a fallback node may be asked in place of the position's owner (reach-5).
+static struct gr_instant fallback_at(
+    const struct gr_node *node, const struct gr_get *get, uint8_t position)
+{
+    struct gr_instant hedge = gr_get_hedge_at(node, get, position);
+    return get->need.by_site ? hedge
+                             : gr_reach_fallback_at(node, get->list.voter[position],
+                                   get->asked_at[position], hedge, get->call.deadline);
+}
+
 // True if the position's owner will not answer, or not soon, and someone else might.
 static bool wants_substitute(struct gr_node *node, const struct gr_get *get, uint8_t i)
 {
     if (get->options.explain || !(wanted(get) >> i & 1) || get->walk[i].ended ||
-        is_answered(get, i) ||
-        (get->state[i] == GR_GET_ASKED &&
-            !gr_instant_reached(node->now, gr_get_hedge_at(node, get, i))))
+        is_answered(get, i))
         return false;
+    if (get->state[i] == GR_GET_ASKED &&
+        !gr_instant_reached(node->now, fallback_at(node, get, i))) {
+        if (gr_instant_reached(node->now, gr_get_hedge_at(node, get, i)))
+            gr_reach_suspect(node, get->list.voter[i]);
+        return false;
+    }
     for (int s = 0; s < get->substitute_count; s++)
         if (get->substitute[s].open && get->substitute[s].position == i &&
             !is_late(node, get, &get->substitute[s]))
@@ -334,7 +348,7 @@ void gr_get_set_timer(struct gr_node *node, struct gr_get *get)
     for (uint8_t i = 0; i < get->list.n && !get->answered; i++) {
         if ((get->state[i] != GR_GET_ASKED || !more) && !(get->fetching >> i & 1))
             continue;
-        struct gr_instant hedge = gr_get_hedge_at(node, get, i);
+        struct gr_instant hedge = fallback_at(node, get, i);
         if (hedge.ns > node->now.ns && hedge.ns < at.ns)
             at = hedge;
     }

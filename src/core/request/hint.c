@@ -15,10 +15,9 @@
 //   hint-4  In a get, a fallback node votes in place of an owner only if it has a hint for the key.
 //   hint-5  At most one page of hints per owner is in flight, and each page starts only when the
 //       throttle admits it (§6.5). A hint whose delivery fails is kept and retried.
-//   hint-6  A put that is executed twice (elder.c) can leave two hints on one node: the one that
-//       the node wrote as the fallback (`stood_in`, written only by release 0.1.0), and the one
-//       from an owner that executed the put after all. They have the same dot but different
-//       contexts. They are separate hints, and neither replaces the other.
+//   hint-6  Release 0.1.0 could execute a put twice and leave two hints on one node, one of them
+//       marked `stood_in`. They have the same dot but different contexts. They are separate hints,
+//       and neither replaces the other.
 //   hint-7  After a ring change every hint is examined once. If its target is not an owner of the
 //       partition in the new ring, the hint is first stored for all current owners, and only then
 //       deleted for that target.

@@ -427,16 +427,22 @@ void gr_count_timer(struct gr_node *node, struct gr_call *call)
 }
 
 // The member that counts a partition: this node if it holds it, else the first that does and is up.
+// A draining member comes last, because it may stop before it answers.
 static int counter_of(struct gr_node *node, uint32_t partition)
 {
     struct gr_preference list = gr_holder_list(node, partition);
     if (gr_holder_shows(node, partition))
         return node->config.self;
-    for (uint8_t i = 0; i < list.n; i++)
-        if ((list.held >> i & 1) && list.voter[i] != node->config.self &&
-            node->peer[list.voter[i]].up)
-            return list.voter[i];
-    return -1;
+    int draining = -1;
+    for (uint8_t i = 0; i < list.n; i++) {
+        uint16_t voter = list.voter[i];
+        if (!(list.held >> i & 1) || voter == node->config.self || !node->peer[voter].up)
+            continue;
+        if (!node->peer[voter].draining)
+            return voter;
+        draining = voter;
+    }
+    return draining;
 }
 
 void gr_count_start(struct gr_node *node, const struct gr_request *request)

@@ -20,6 +20,8 @@
 //   put-7  An increment is executed by the owner that is asked for its dot. No other owner is asked
 //       while that owner may have executed it. If that owner does not reply, the outcome is
 //       INDETERMINATE. With an idempotency token, all owners are asked in turn (count-3).
+//   put-8  A put waits for the lock of its key on this node (lock-1) for at most failover_timeout.
+//       It then takes its dot from another owner, and merges as a concurrent write.
 //
 //   start -> WAITING -- dot --> SENT -- W votes: OK; W impossible, or deadline: INDETERMINATE
 //              |                 |      (then late: until all votes, the deadline, or eviction)
@@ -33,6 +35,8 @@
 static void next_owner(struct gr_node *node, struct gr_put *put, enum gr_err why);
 static void next_counter(struct gr_node *node, struct gr_put *put, enum gr_err why);
 
+static struct gr_instant late_at(const struct gr_node *node, const struct gr_put *put);
+
 static struct gr_put *find(struct gr_node *node, uint64_t id)
 {
     return gr_call_find(node, GR_CALL_PUT, id);
@@ -44,6 +48,13 @@ static bool adds(const struct gr_put *put)
     return put->add != GR_ADD_NOTHING;
 }
 
+static void stop_watching(struct gr_node *node, struct gr_put *put)
+{
+    if (put->watches)
+        gr_reach_watch(node, put->target, false);
+    put->watches = false;
+}
+
 // ---- answering -----------------------------------------------------------------------------
 
 // Acknowledgements as they count toward W.
@@ -53,18 +64,13 @@ static uint8_t reached(const struct gr_put *put, uint8_t acks)
     return gr_quorum_by_site(put->write.w) ? counted : acks;
 }
 
-// Nodes that must be up for a write to be possible.
-static uint8_t needed(const struct gr_write *write, const struct gr_need *need)
-{
-    return GR_MAX(GR_MAX(gr_need_total(need), write->pw), write->dw);
-}
-
 static void answer(struct gr_node *node, struct gr_put *put, enum gr_outcome outcome,
     enum gr_err err, uint8_t acks, bool settled)
 {
     gr_assert(!put->answered && (outcome == GR_DONE) == (err == GR_OK));
     gr_assert(outcome != GR_REJECTED || put->state != GR_PUT_SENT); // put-1
     put->answered = true;
+    stop_watching(node, put);
     put->acks_told = acks;
     put->durable_told = put->quorum.durable;
     if (outcome == GR_INDETERMINATE) {
@@ -93,21 +99,20 @@ static void answer(struct gr_node *node, struct gr_put *put, enum gr_outcome out
         .record = {.context = put->context},
         .now = node->wall,
         .expires = put->write.expires,
-        .hybrid_needed = put->time_needed,
         .old_value = put->shown,
-        .integer = put->write.remove && !put->write.exact,
     };
     gr_number sum;
     if (adds(put) && gr_number_read_whole(put->shown, &sum))
         result.integer = (int64_t)(sum / GR_NUMBER_ONE);
     gr_asker_tell(node, &put->call.asker, &result, settled);
+    gr_pending_remove(node, &put->pending);
 }
 
 // Answers and forgets the put: nothing more can come of it.
 static void finish(struct gr_node *node, struct gr_put *put, enum gr_outcome outcome,
     enum gr_err err, uint8_t acks)
 {
-    gr_assert(outcome != GR_DONE || put->add == GR_ADD_TICKET);
+    gr_assert(outcome != GR_DONE || put->add == GR_ADD_TICKET || put->resets > 0);
     answer(node, put, outcome, err, acks, true);
     gr_call_free(node, &put->call);
 }
@@ -125,8 +130,7 @@ static void release(struct gr_node *node, struct gr_put *put)
     put->key = (struct gr_key){.slot = 0};
     put->write.value = gr_bytes(NULL, 0);
     put->write.context = put->context = GR_CONTEXT_NOTHING;
-    put->write.shares = GR_RECORD_NOTHING;
-    put->write.inserts = NULL;
+    put->write.shares = put->write.draft = GR_RECORD_NOTHING;
     put->write.count = NULL;
     put->shown = gr_bytes(NULL, 0);
     put->delta = GR_RECORD_NOTHING;
@@ -146,7 +150,7 @@ void gr_put_count_votes(struct gr_node *node, struct gr_put *put)
             gr_asker_acked(node, &put->call.asker, put->acks_told, put->durable_told, settled);
         }
         release(node, put);
-    } else if (met || gr_quorum_lost(quorum)) {
+    } else if (met ? put->resets == 0 : gr_quorum_lost(quorum)) {
         answer(node, put, met ? GR_DONE : GR_INDETERMINATE, met ? GR_OK : GR_ERR_WRITE_QUORUM,
             quorum->yes, settled);
         if (!settled) {
@@ -197,7 +201,8 @@ static bool on_own_drawn(struct gr_node *node, struct gr_keyop *op, const struct
     struct gr_record *ret, enum gr_err *ret_err)
 {
     struct gr_put *put = find(node, op->call);
-    struct gr_drawn named = *drawn;
+    (void)ret_err;
+    put->blocked = false;
     if (put->add == GR_ADD_TICKET) {
         gr_dots_give(node, op, drawn);
         put->dot = drawn->dot;
@@ -210,10 +215,8 @@ static bool on_own_drawn(struct gr_node *node, struct gr_keyop *op, const struct
         *ret = gr_record_copy(&put->call.arena, &drawn->written, false);
         return true;
     }
-    if (gr_put_is_handed(put) && !gr_elder_names(node, put, op, &named, ret_err))
-        return false;
-    op->dot = named.dot;
-    *ret = gr_compose(node, put, &named);
+    op->dot = drawn->dot;
+    *ret = gr_compose(node, put, drawn);
     return true;
 }
 
@@ -224,6 +227,8 @@ static void on_own_written(
     gr_assert(put != NULL && put->state == GR_PUT_WAITING);
     int own = gr_preference_position(&put->list, node->config.self);
     gr_assert(own >= 0);
+    if (!put->adopted)
+        gr_pending_add(op->latch, &put->pending); // lock-4
     gr_sloppy_start(node, put, (uint8_t)own, &op->dot, delta);
 }
 
@@ -231,9 +236,10 @@ static void on_own_stored(
     struct gr_node *node, const struct gr_keyop *op, enum gr_err err, bool durable)
 {
     struct gr_put *put = find(node, op->call);
-    if (put == NULL)
+    if (put == NULL || (err != GR_OK && put->state == GR_PUT_SENT)) // put-8: another dot was used
         return;
     if (err != GR_OK) {
+        put->blocked = false;
         put->awaited &= (uint8_t) ~(1u << gr_preference_position(&put->list, node->config.self));
         next_owner(node, put, err);
         return;
@@ -244,18 +250,38 @@ static void on_own_stored(
     gr_put_count_votes(node, put);
 }
 
-static const struct gr_keyop_to to_put = {.is_wanted = is_wanted,
+// put-8.
+static void on_own_blocked(struct gr_node *node, const struct gr_keyop *op)
+{
+    struct gr_put *put = find(node, op->call);
+    if (put == NULL || put->state != GR_PUT_WAITING || put->target != node->config.self)
+        return;
+    put->blocked = true;
+    put->sent_at = node->now;
+    gr_timer_set(&node->timers, &put->call.timer, late_at(node, put));
+}
+
+static const struct gr_keyop_to to_put = {.blocked = on_own_blocked,
+    .is_wanted = is_wanted,
     .drawn = on_own_drawn,
     .written = on_own_written,
     .stored = on_own_stored};
 
 // This node owns the key, and may draw dots for it: it holds the partition. One that does not yet
 // knows too little of what a put replaces.
-static bool may_draw(const struct gr_node *node, const struct gr_preference *list)
+bool gr_put_may_draw(const struct gr_node *node, const struct gr_preference *list)
 {
     int position = gr_preference_position(list, node->config.self);
     return position >= 0 && (list->held >> position & 1) &&
            list->voter[position] == node->config.self;
+}
+
+static void take_over(struct gr_put *put, struct gr_keyop *op)
+{
+    op->to = &to_put;
+    op->call = put->call.id;
+    op->durable = put->write.dw > 0;
+    op->draw = gr_compose_draw(put);
 }
 
 static enum gr_err draw_here(struct gr_node *node, struct gr_put *put)
@@ -265,56 +291,10 @@ static enum gr_err draw_here(struct gr_node *node, struct gr_put *put)
     struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_PUT, &put->key, 0);
     if (op == NULL)
         return GR_ERR_BUSY;
-    op->to = &to_put;
-    op->call = put->call.id;
-    op->durable = put->write.dw > 0;
-    op->draw = gr_compose_draw(put);
-    if (adds(put) || put->write.inserts != NULL)
+    take_over(put, op);
+    if (adds(put) || !gr_record_empty(&put->write.draft))
         op->scope = gr_compose_scope(&op->arena, put, &op->draw);
     return gr_replica_submit(node, op); // may already have answered and freed the put
-}
-
-// ---- who is there ---------------------------------------------------------------------------
-
-static uint8_t owners_up(struct gr_node *node, const struct gr_preference *list)
-{
-    uint8_t up = 0;
-    for (uint8_t i = 0; i < list->n; i++)
-        up += gr_node_peer_up(node, list->voter[i]);
-    return up;
-}
-
-// How many positions someone could vote for: with those who could stand in for the owners.
-static uint8_t seats_up(
-    struct gr_node *node, uint32_t partition, const struct gr_preference *list, uint8_t owners)
-{
-    uint8_t up = owners;
-    int at = -1;
-    for (uint8_t i = 0; i < list->n; i++) // an owner that does not hold yet votes for its voter
-        up += !gr_node_peer_up(node, list->voter[i]) && gr_node_peer_up(node, list->member[i]);
-    while (up < list->n && (at = gr_node_next_fallback(node, partition, at, true)) >= 0)
-        up++;
-    gr_assert(up <= list->n);
-    return up;
-}
-
-// Who of those a write asks for is there. How many: where W is by site, of as many as that asks
-// for.
-struct attendance {
-    uint8_t up;
-    bool enough; // for the write to be begun
-};
-
-static struct attendance look_round(struct gr_node *node, uint32_t partition,
-    const struct gr_preference *list, const struct gr_write *write, const struct gr_need *need)
-{
-    uint8_t owners = owners_up(node, list), up = seats_up(node, partition, list, owners);
-    bool enough = up >= needed(write, need) && owners >= write->pw;
-    if (!gr_quorum_by_site(write->w))
-        return (struct attendance){up, enough};
-    uint8_t there = gr_site_up(node, partition, list, need);
-    gr_assert(there <= gr_need_total(need));
-    return (struct attendance){there, enough && there == gr_need_total(need)};
 }
 
 // ---- the dot: drawn by another ---------------------------------------------------------------
@@ -325,7 +305,7 @@ static int best_owner(struct gr_node *node, const struct gr_put *put)
 {
     const uint16_t *owner = put->list.voter;
     int best = -1;
-    for (int i = 0; i < put->list.n && !gr_put_is_handed(put); i++) {
+    for (int i = 0; i < put->list.n; i++) {
         if ((put->tried >> i & 1) || !(put->list.held >> i & 1) || owner[i] == node->config.self ||
             !node->peer[owner[i]].up)
             continue;
@@ -339,6 +319,7 @@ static bool ask(struct gr_node *node, struct gr_put *put, int position)
 {
     gr_assert(put->state == GR_PUT_WAITING);
     put->tried |= (uint8_t)(1u << position);
+    put->blocked = false;
     put->target = put->list.voter[position];
     put->sent_at = node->now;
     struct gr_message message = {.type = GR_MSG_DRAW,
@@ -346,8 +327,10 @@ static bool ask(struct gr_node *node, struct gr_put *put, int position)
         .deadline_ms = gr_node_remaining_ms(node, put->call.deadline),
         .key = put->key,
         .draw = gr_compose_draw(put)};
-    bool sent = node->config.spoken < GR_SPOKEN_DRAWS ? gr_elder_ask(node, put, put->target)
-                                                      : gr_node_send(node, put->target, &message);
+    bool sent = gr_node_send(node, put->target, &message);
+    put->watches = sent && adds(put) && node->config.spoken >= GR_SPOKEN_COMMANDS;
+    if (put->watches)
+        gr_reach_watch(node, put->target, true);
     put->awaited |= (uint8_t)(sent << position);
     return sent;
 }
@@ -355,11 +338,12 @@ static bool ask(struct gr_node *node, struct gr_put *put, int position)
 // No owner draws the dot. Not GR_OK: it is not drawn here either.
 static enum gr_err sign(struct gr_node *node, struct gr_put *put)
 {
-    if (gr_put_is_handed(put) || may_draw(node, &put->list))
+    if (!put->write.ownerless && gr_put_may_draw(node, &put->list))
         return GR_ERR_UNREACHABLE; // an owner knows why it could not draw it
-    if (!look_round(node, put->partition, &put->list, &put->write, &put->need).enough)
+    if (!gr_put_attendance(node, put->partition, &put->list, &put->write, &put->need).enough)
         return GR_ERR_QUORUM;
-    if (!gr_horizon_signs(node, &put->write.context))
+    if (!gr_horizon_signs(node, &put->write.context) ||
+        !gr_horizon_signs(node, &put->write.draft.context))
         return GR_ERR_BUSY;
     gr_probe(&node->probes, GR_PROBE_PUT_SIGNED);
     struct gr_drawn drawn = {.dot = gr_dot_sign(node, put->partition)};
@@ -368,6 +352,7 @@ static enum gr_err sign(struct gr_node *node, struct gr_put *put)
         struct gr_context all = gr_context_make(&node->scratch, &drawn.dot, 1, NULL, 0);
         delta.context = gr_context_join(&node->scratch, &delta.context, &all);
     }
+    gr_ownerless_note(node, put, &drawn.dot, &delta);
     gr_sloppy_start(node, put, put->list.n, &drawn.dot, &delta);
     return GR_OK;
 }
@@ -375,10 +360,12 @@ static enum gr_err sign(struct gr_node *node, struct gr_put *put)
 // When another way is tried, or the put ends. This node's own store is given as long as there is.
 static struct gr_instant late_at(const struct gr_node *node, const struct gr_put *put)
 {
-    if (put->awaited == 0 || put->target == node->config.self || adds(put))
+    if (put->awaited == 0 || (put->target == node->config.self && !put->blocked) || adds(put))
         return put->call.deadline;
     struct gr_instant hedge =
-        gr_hedge_at(node, put->target, GR_ASK_DRAW, put->sent_at, put->call.deadline, true);
+        put->blocked
+            ? gr_instant_after(put->sent_at, node->config.failover_timeout)
+            : gr_hedge_at(node, put->target, GR_ASK_DRAW, put->sent_at, put->call.deadline, true);
     return hedge.ns < put->call.deadline.ns ? hedge : put->call.deadline;
 }
 
@@ -395,6 +382,10 @@ static bool is_absent(enum gr_err why)
 static void next_owner(struct gr_node *node, struct gr_put *put, enum gr_err why)
 {
     gr_assert(put->state == GR_PUT_WAITING && !put->answered && why != GR_OK);
+    if (put->adopted) {
+        finish(node, put, GR_REJECTED, why, 0);
+        return;
+    }
     if (adds(put)) {
         next_counter(node, put, why);
         return;
@@ -415,6 +406,7 @@ static void next_owner(struct gr_node *node, struct gr_put *put, enum gr_err why
 // put-7. The first owner that is there; another one only if it is certain that nothing was counted.
 static void next_counter(struct gr_node *node, struct gr_put *put, enum gr_err why)
 {
+    stop_watching(node, put);
     if (why == GR_ERR_READ_FIRST && put->write.count->read_first(node, put)) {
         gr_call_free(node, &put->call);
         return;
@@ -424,8 +416,9 @@ static void next_counter(struct gr_node *node, struct gr_put *put, enum gr_err w
     for (uint8_t i = 0; i < put->list.n && !hopeless; i++) {
         uint16_t voter = put->list.voter[i];
         bool self = voter == node->config.self;
-        if ((put->tried >> i & 1) || !(put->list.held >> i & 1) || !gr_node_peer_up(node, voter) ||
-            (self && !may_draw(node, &put->list)))
+        if ((put->tried >> i & 1) || !(put->list.held >> i & 1) ||
+            !gr_reach_is_reachable(node, voter) || (!self && node->peer[voter].draining) ||
+            (self && !gr_put_may_draw(node, &put->list)))
             continue;
         if (!self && ask(node, put, i))
             return;
@@ -465,6 +458,7 @@ void gr_put_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_messag
         return;
     }
     put->awaited &= (uint8_t) ~(1u << position);
+    stop_watching(node, put);
     if (peer == put->target)
         gr_peer_answered(node, peer, GR_ASK_DRAW, put->sent_at);
     if (message->status != GR_OK) {
@@ -506,6 +500,14 @@ void gr_put_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t pe
         finish(node, put, GR_INDETERMINATE, GR_ERR_WRITE_QUORUM, 0); // put-7
     else
         next_owner(node, put, GR_ERR_UNREACHABLE);
+}
+
+// put-7. The owner that was asked to execute an increment may never reply.
+void gr_put_on_silence(struct gr_node *node, struct gr_call *call, uint16_t peer)
+{
+    gr_assert(call->kind == GR_CALL_PUT);
+    if (((struct gr_put *)call)->watches)
+        gr_put_on_link_down(node, call, peer);
 }
 
 // ---- beginning and end ---------------------------------------------------------------------
@@ -559,10 +561,12 @@ void gr_put_timer(struct gr_node *node, struct gr_call *call)
     }
     bool asked = adds(put) && put->add != GR_ADD_TICKET &&
                  (put->target != node->config.self || put->doubted); // put-7
-    if (put->state == GR_PUT_SENT || asked)
+    if (put->state == GR_PUT_SENT && gr_quorum_met(&put->quorum))    // reset-3
+        finish(node, put, GR_DONE, GR_OK, put->quorum.yes);
+    else if (put->state == GR_PUT_SENT || asked)
         finish(node, put, GR_INDETERMINATE, GR_ERR_WRITE_QUORUM, put->quorum.yes);
     else
-        finish(node, put, GR_REJECTED, GR_ERR_TIMEOUT, 0);
+        finish(node, put, GR_REJECTED, put->blocked ? GR_ERR_KEY_LOCKED : GR_ERR_TIMEOUT, 0);
 }
 
 // put-6.
@@ -573,8 +577,7 @@ static enum gr_err check_limits(
         return GR_ERR_LIMIT_BUCKET;
     if (key->key.size == 0 || key->key.size > GR_KEY_BYTES_MAX)
         return GR_ERR_LIMIT_KEY;
-    size_t value_max = write->touch != 0 ? GR_VALUE_BYTES_MAX : node->config.value_max;
-    if (write->value.size > value_max)
+    if (write->value.size > node->config.value_max)
         return GR_ERR_LIMIT_VALUE;
     return GR_OK;
 }
@@ -594,33 +597,29 @@ static void reject(struct gr_node *node, const struct gr_asker *asker, enum gr_e
     gr_asker_tell(node, asker, &result, true);
 }
 
-void gr_put_start(struct gr_node *node, const struct gr_asker *asker, const struct gr_key *key,
-    const struct gr_write *write, struct gr_span timeout)
+// NULL: the put was rejected.
+static struct gr_put *begin(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_key *key, const struct gr_write *write, struct gr_span timeout)
 {
-    bool handed = write->dot.counter != 0;
     uint32_t partition = gr_ring_partition(node->ring, key->slot);
     struct gr_preference list = gr_holder_list(node, partition);
-    bool draws = may_draw(node, &list);
-    uint16_t client = handed ? asker->peer : node->config.self;
-    struct gr_need need = gr_site_need(node->ring, &list, write->w, client);
-    struct attendance there = look_round(node, partition, &list, write, &need);
+    struct gr_need need = gr_site_need(node->ring, &list, write->w, gr_asker_member(node, asker));
+    struct gr_attendance there = gr_put_attendance(node, partition, &list, write, &need);
+    size_t bytes = write->value.size + gr_record_value_bytes(&write->draft);
     enum gr_err err = check_limits(node, key, write);
-    if (err == GR_OK && handed && !draws)
-        err = GR_ERR_NOT_OWNER;
-    // What was handed over may be by a ring with a larger N: this one knows too few of the owners.
-    if (err == GR_OK && needed(write, &need) > list.n)
-        err = handed ? GR_ERR_NOT_OWNER : GR_ERR_INVALID;
+    if (err == GR_OK && gr_put_needed(write, &need) > list.n)
+        err = GR_ERR_INVALID;
     if (err == GR_OK && !there.enough)
         err = GR_ERR_QUORUM;
-    if (err == GR_OK && !gr_node_has_room(node, write->value.size))
+    if (err == GR_OK && !gr_node_has_room(node, bytes))
         err = GR_ERR_BUSY;
     if (err != GR_OK) {
-        reject(node, asker, err, needed(write, &need), there.up, timeout);
-        return;
+        reject(node, asker, err, gr_put_needed(write, &need), there.up, timeout);
+        return NULL;
     }
     node->stats.puts++;
     struct gr_put *put = gr_call_new(node, GR_CALL_PUT, sizeof *put, asker, timeout);
-    gr_arena_reserve(&put->call.arena, write->value.size + key->key.size + key->bucket.size + 512);
+    gr_arena_reserve(&put->call.arena, bytes + key->key.size + key->bucket.size + 512);
     put->key = gr_key_copy(&put->call.arena, key);
     put->write = gr_compose_copy(&put->call.arena, write);
     put->add = write->count == NULL ? GR_ADD_NOTHING : write->count->add;
@@ -634,14 +633,44 @@ void gr_put_start(struct gr_node *node, const struct gr_asker *asker, const stru
     gr_quorum_init(&put->quorum, list.n, &need, write->pw, write->dw);
     gr_call_account(node, &put->call);
     gr_timer_set(&node->timers, &put->call.timer, put->call.deadline);
-    err = GR_ERR_UNREACHABLE;
-    if (draws && !adds(put)) {
-        put->target = node->config.self;
-        put->tried = put->awaited = (uint8_t)(1u << gr_preference_position(&list, put->target));
+    return put;
+}
+
+static void await_self(const struct gr_node *node, struct gr_put *put)
+{
+    put->target = node->config.self;
+    put->tried = put->awaited = (uint8_t)(1u << gr_preference_position(&put->list, put->target));
+}
+
+void gr_put_start(struct gr_node *node, const struct gr_asker *asker, const struct gr_key *key,
+    const struct gr_write *write, struct gr_span timeout)
+{
+    struct gr_put *put = begin(node, asker, key, write, timeout);
+    if (put == NULL)
+        return;
+    enum gr_err err = GR_ERR_UNREACHABLE;
+    if (write->ownerless) {
+        put->tried = UINT8_MAX; // only this node can assign the dots of its shares
+    } else if (gr_put_may_draw(node, &put->list) && !adds(put)) {
+        await_self(node, put);
         err = draw_here(node, put);
         if (err != GR_OK)
             put->awaited = 0;
     }
     if (err != GR_OK)
         next_owner(node, put, err);
+}
+
+bool gr_put_adopt(struct gr_node *node, const struct gr_asker *asker, struct gr_keyop *op,
+    const struct gr_write *write, struct gr_span timeout)
+{
+    gr_assert(op->kind == GR_KEYOP_PUT && !gr_record_empty(&write->draft));
+    struct gr_put *put = begin(node, asker, &op->key, write, timeout);
+    if (put == NULL)
+        return false;
+    gr_assert(gr_put_may_draw(node, &put->list));
+    put->adopted = true;
+    await_self(node, put);
+    take_over(put, op);
+    return true;
 }

@@ -3,7 +3,8 @@
 // There is one seat for each position of the preference list. Each seat's owner is asked at once;
 // an owner that cannot be reached, says no, or is slower than its own p99 gets a substitute: the
 // next healthy node of the walk around the ring, which keeps the write as a hint. Whoever answers
-// first for a seat casts its vote. Nobody waits for a dead node's timeout.
+// first for a seat casts its vote. Nobody waits for a dead node's timeout. While the client
+// waits, an owner that is merely slow gets its substitute later (reach-5).
 //
 //   sloppy_quorum-1  A seat has one vote, and each node votes for at most one seat (quorum-1).
 //   sloppy_quorum-2  A substitute's vote is never an owner's: it counts toward W and DW, never
@@ -392,8 +393,11 @@ static struct gr_instant due_at(
 {
     gr_assert(seat->asked >= 0 && seat->asked < put->asked_count);
     const struct gr_asked *asked = &put->asked[seat->asked];
-    return gr_hedge_at(
+    struct gr_instant hedge = gr_hedge_at(
         node, asked->member, GR_ASK_WRITE, asked->asked_at, put->call.deadline, !put->answered);
+    if (put->answered || put->need.by_site || seat->late || asked->via != asked->member)
+        return hedge;
+    return gr_reach_fallback_at(node, asked->member, asked->asked_at, hedge, put->call.deadline);
 }
 
 static void set_timer(struct gr_node *node, struct gr_put *put)
@@ -529,8 +533,11 @@ void gr_sloppy_timer(struct gr_node *node, struct gr_put *put)
         struct gr_seat *seat = &put->seat[i];
         if (is_voted(put, i) || is_here(node, put, i) || seat->closed || seat->asked < 0)
             continue;
-        if (!gr_instant_reached(node->now, due_at(node, put, seat)))
+        if (!gr_instant_reached(node->now, due_at(node, put, seat))) {
+            if (!put->answered)
+                gr_reach_suspect(node, put->asked[seat->asked].member);
             continue;
+        }
         if (!put->answered)
             gr_hedge_spend(node);
         if (!bypass(node, put, i))

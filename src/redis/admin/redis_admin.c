@@ -370,7 +370,7 @@ static void visit_settings(struct gr_redis *session, struct config_get *get)
     session->host.settings(session->host.host, visit_setting, get);
     for (size_t i = 0; i < GR_COUNT(redis_settings); i++)
         visit_setting(get, redis_settings[i].name, redis_settings[i].value);
-    for (enum gr_agreed_key key = GR_AGREED_CONDITIONAL; key <= GR_AGREED_DATABASES; key++) {
+    for (enum gr_agreed_key key = GR_AGREED_CONDITIONAL; key < GR_AGREED_KEYS; key++) {
         char value[GR_AGREED_TEXT];
         gr_agreed_print(key, session->host.agreed(session->host.host, key), value);
         visit_setting(get, gr_agreed_name(key), value);

@@ -12,21 +12,16 @@
 
 static const struct gr_redis_group differences[] = {
     {"With `NX`, this is a [conditional write](../transactions.md#conditional-writes).", " set "},
-    {"Reads from R replicas, then writes. After two concurrent calls through different "
-     "nodes, `GET` returns the later result and `GR.GET` returns both.",
-        " append setrange getset "},
-    {"Two concurrent calls may return the same value.", " getdel spop "},
+    {"During a failure, two nodes may [both run it](../transactions.md#limits), and each returns "
+     "its own result.",
+        " append setrange getset getdel spop incr incrby decr decrby incrbyfloat hincrby hincrbyfloat "},
     {"Not atomic: each key is processed separately. On failure, the reply is the first "
      "error and states how many keys were processed.",
-        " mget mset msetnx del unlink exists touch "},
+        " mget mset del unlink exists touch "},
     {"Not atomic: each set is read separately.", " sinter sunion sdiff sintercard "},
-    {"The reply is the total known to one owner. Concurrent changes on other owners are "
-     "[merged](../conflicts.md).",
-        " incr incrby decr decrby incrbyfloat hincrby hincrbyfloat "},
-    {"A key is limited to 10,000 elements and 8 MiB. Two concurrent calls may both count "
-     "an element as new.",
-        " hset hmset sadd "},
-    {"Data that is added concurrently is not removed.", " hdel srem del unlink "},
+    {"A key is limited to 10,000 elements and 8 MiB.", " hset hmset sadd "},
+    {"Data that is added on the other side of a network partition is not removed.",
+        " hdel srem del unlink "},
     {"Results are sorted by field name.", " hgetall hkeys hvals "},
     {"Returns all results in one page.", " hscan sscan "},
     {"A page has at most about 1,000 keys, and fewer if collecting them would take more "
@@ -41,15 +36,8 @@ static const struct gr_redis_group differences[] = {
     {"After a failed `SELECT`, commands on keys are rejected until a `SELECT` succeeds or "
      "the connection is reset.",
         " select "},
-    {"Not atomic: copies the key, then deletes it. Other clients may see both keys. For a "
-     "hash or set, they may also see the new key missing or without its TTL.",
-        " rename renamenx "},
-    {"Not atomic: other clients may see a partly executed [MULTI/EXEC "
-     "block](../transactions.md#multiexec).",
-        " multi exec "},
-    {"Not atomic: other clients may see a partly executed "
-     "[script](../transactions.md#lua-scripts).",
-        " eval evalsha eval_ro evalsha_ro "},
+    {"Runs as a transaction, with the [limits](../transactions.md#limits) of transactions.",
+        " multi exec eval evalsha eval_ro evalsha_ro rename renamenx msetnx copy smove sdiffstore sinterstore sunionstore "},
     {"Applies to this node only.", " client|list info acl|log "},
     {"A node fetches an unknown [script](../transactions.md#lua-scripts) from the other reachable "
      "nodes.",

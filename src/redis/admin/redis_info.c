@@ -115,6 +115,11 @@ static void print_stats(const struct section *section)
         "gramme_type_conflicts_total:%" PRIu64 "\r\ngramme_conditional_conflicts_total:%" PRIu64
         "\r\n",
         shared->hits, shared->misses, info->node.type_conflicts, info->node.conditional_conflicts);
+    gr_redis_print(section->to,
+        "gramme_locked_keys:%" PRIu32 "\r\ngramme_lock_waits_total:%" PRIu64
+        "\r\ngramme_transactions_total:%" PRIu64 "\r\ngramme_transaction_restarts_total:%" PRIu64
+        "\r\n",
+        info->node.locks, info->node.lock_waits, info->node.commits, info->node.restarts);
 }
 
 static void print_security(const struct section *section)

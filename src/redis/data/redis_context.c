@@ -205,6 +205,7 @@ static bool reply_token(struct gr_redis *session, struct gr_redis_command *cmd,
 GR_REDIS_PREPARE(gr_get)
 {
     cmd->ask.op = GR_OP_GET;
+    cmd->ask.for_context = true;
     cmd->ask.scope = GR_SCOPE_ALL;
     (void)(read_options(session, cmd, 2, OPT_READ) && read_key(cmd));
 }

@@ -82,7 +82,6 @@ GR_REDIS_PREPARE(spop)
         (void)gr_redis_key(cmd);
     cmd->ask.op = GR_OP_UPDATE;
     cmd->ask.verb = GR_VERB_POP;
-    cmd->in_turn = true;
     cmd->ask.scope.type = GR_TYPE_SET;
     cmd->ask.limit = (uint32_t)GR_MIN(count, (int64_t)UINT32_MAX);
 }

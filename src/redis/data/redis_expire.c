@@ -38,7 +38,8 @@ static bool from_now(enum gr_redis_time_word what)
 
 static struct gr_wall now(const struct gr_redis *session)
 {
-    return session->host.wall(session->host.host);
+    return gr_redis_in_transaction(session) ? session->transaction.tag.time // transaction-2
+                                            : session->host.wall(session->host.host);
 }
 
 // False if the time does not fit.

@@ -4,23 +4,19 @@
 // each succeeds or fails independently. The first error ends the command, and its text states how
 // many keys were processed.
 //
-// A flush is a single request. While a member runs a release without flush watermarks, the flush
-// falls back to a scan: it reads a page of keys, deletes them, and reads the next page.
+// MSETNX runs as a transaction. A flush is a single request.
 //
 // Source: redis.io/commands. Error texts and the order of checks match redis-server 7.0.
 //
 //   redis_many-1  DEL and MSET submit one request for a key that is listed twice, because the calls
 //       of one command are not ordered.
-//   redis_many-2  FLUSHALL frees each page before it requests the next.
 //
-// Owns nothing: see redis.c. Limits: FLUSH_PAGE keys per page.
+// Owns nothing: see redis.c.
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "redis/redis_inside.h"
-
-enum { FLUSH_PAGE = 500 };
 
 // ---- many keys -----------------------------------------------------------------------------
 
@@ -74,7 +70,6 @@ GR_REDIS_PREPARE(msetnx)
     gr_redis_keep_words(cmd);
     gr_redis_prepare_mset(session, cmd);
     cmd->ask.op = GR_OP_GET;
-    cmd->notes = true;
 }
 
 GR_REDIS_CLOSE(msetnx)
@@ -148,43 +143,8 @@ GR_REDIS_PREPARE(flush)
         gr_redis_fail_syntax(cmd);
         return;
     }
-    cmd->ask = (struct gr_request){.op = GR_OP_FLUSH, .limit = FLUSH_PAGE};
+    cmd->ask = (struct gr_request){.op = GR_OP_FLUSH};
     if (strcmp(cmd->spec->name, "flushdb") == 0)
         cmd->ask.key.bucket = gr_redis_bucket(cmd);
     cmd->total = 1;
-}
-
-// cmd->ask.cursor is where the next page begins, once this page has come.
-GR_REDIS_TAKE(flush)
-{
-    (void)session, (void)index;
-    if (result->op == GR_OP_FLUSH) {
-        cmd->ask.cursor = result->err == GR_OK ? GR_CURSOR_END : 0;
-        return;
-    }
-    if (result->op == GR_OP_UPDATE) {
-        cmd->sum += result->integer;
-        return;
-    }
-    cmd->ask.cursor = result->cursor;
-    cmd->option = result->key_count;
-    cmd->key = gr_arena_array(&cmd->page, struct gr_key, result->key_count);
-    for (uint32_t i = 0; i < result->key_count; i++)
-        cmd->key[i] = gr_key_copy(&cmd->page, &result->key[i]);
-}
-
-GR_REDIS_CLOSE(flush)
-{
-    if (cmd->ask.op == GR_OP_SCAN && cmd->option > 0) {
-        cmd->ask.op = GR_OP_UPDATE;
-        cmd->ask.verb = GR_VERB_DELETE;
-        gr_redis_more(session, cmd, cmd->option, false);
-        return false;
-    }
-    if (cmd->ask.cursor >= GR_CURSOR_END)
-        return gr_redis_close_ok(session, cmd);
-    cmd->ask.op = GR_OP_SCAN;
-    cmd->key = NULL;
-    gr_redis_more(session, cmd, 1, true);
-    return false;
 }

@@ -160,7 +160,8 @@ GR_REDIS_TAKE(scan)
             bytes += result->key[i].key.size;
         }
     }
-    if (index > 0 && session->output.size + cmd->answer_bytes + bytes > session->output_max) {
+    if (index > 0 &&
+        gr_redis_sink(session)->size + cmd->answer_bytes + bytes > session->output_max) {
         *part = (struct part){.end = walk->from[index]}; // not begun
         return;
     }

@@ -1,4 +1,4 @@
-// Intersection, union and difference of sets: SINTER, SINTERCARD, SUNION and SDIFF.
+// Intersection, union and difference of sets: SINTER, SINTERCARD, SUNION, SDIFF and their STORE forms.
 //
 // The sets are on different nodes. Each is read separately, and the result is computed here.
 //
@@ -35,6 +35,19 @@ GR_REDIS_PREPARE(sets)
     ask_sets(cmd, 1, cmd->arg_count);
 }
 
+// SINTERSTORE, SUNIONSTORE, SDIFFSTORE. The destination follows the sources in cmd->key.
+GR_REDIS_PREPARE(store)
+{
+    (void)session;
+    gr_redis_keep_words(cmd);
+    ask_sets(cmd, 1, cmd->arg_count);
+    if (cmd->failed)
+        return;
+    struct gr_key destination = cmd->key[0];
+    memmove(cmd->key, cmd->key + 1, --cmd->total * sizeof *cmd->key);
+    cmd->key[cmd->total] = destination;
+}
+
 // SINTERCARD numkeys key... [LIMIT n]; cmd->sum is the limit.
 GR_REDIS_PREPARE(sintercard)
 {
@@ -61,7 +74,7 @@ GR_REDIS_PREPARE(sintercard)
 
 GR_REDIS_TAKE(sets)
 {
-    if (!gr_redis_typed(cmd, result))
+    if (result->op != GR_OP_GET || !gr_redis_typed(cmd, result))
         return;
     struct gr_bytes *name = gr_arena_array(&cmd->page, struct gr_bytes, result->item_count);
     for (uint32_t i = 0; i < result->item_count; i++)
@@ -99,11 +112,16 @@ static struct gr_redis_members combine_all(
 
 GR_REDIS_CLOSE(sets)
 {
-    bool less = strcmp(cmd->spec->name, "sdiff") == 0, any = strcmp(cmd->spec->name, "sunion") == 0;
+    if (cmd->move != NULL)
+        return gr_redis_store_set(session, cmd, NULL, NULL, 0);
+    bool less = strncmp(cmd->spec->name, "sdiff", 5) == 0;
+    bool any = strncmp(cmd->spec->name, "sunion", 6) == 0;
     struct gr_redis_members all = combine_all(
         &cmd->page, cmd->members + less, cmd->total - less, less || any ? OF_ANY : OF_BOTH);
     if (less)
         all = combine(&cmd->page, cmd->members[0], all, OF_FIRST);
+    if (cmd->writes)
+        return gr_redis_store_set(session, cmd, &cmd->key[cmd->total], all.name, all.count);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     if (cmd->spec->counted > 0) {
         gr_resp_integer(

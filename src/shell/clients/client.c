@@ -477,7 +477,7 @@ static bool others_wait(void *host)
 {
     const struct gr_server *server = host;
     struct pollfd events = {.fd = uv_backend_fd(&server->loop), .events = POLLIN};
-    return server->turn.deferred.count > 0 || server->links.dirty.count > 0 ||
+    return server->turn.deferred_bytes > 0 || server->links.dirty.count > 0 ||
            server->clients.dirty.count > 0 || server->clients.flushed.count > 0 ||
            poll(&events, 1, 0) != 0;
 }
@@ -572,7 +572,7 @@ static void settle(struct gr_client *client)
     }
     note_stranger(client);
     account(client, gr_redis_held(client->session));
-    if (out->size > 0 && !stream->writing && !gr_redis_withholds(client->session))
+    if (out->size > 0 && !stream->writing)
         touch(client); // Answers that needed no step: the next round sends them.
     if (gr_redis_closing(client->session) && (client->lost || gr_stream_unsent(stream, out) == 0))
         client_close(client);
@@ -591,7 +591,7 @@ bool gr_clients_flush(struct gr_server *server)
         struct gr_writer *out = gr_redis_output(client->session);
         if (client->lost)
             out->size = client->stream.taken = 0;
-        else if (!gr_redis_withholds(client->session))
+        else
             gr_stream_flush(&client->stream, out);
     }
     // Only when all have been sent: from here on sessions may step the node again (turn-1).

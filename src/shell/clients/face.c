@@ -212,7 +212,7 @@ static void info(void *host, struct gr_redis_info *ret_info)
         .run_seen = (uint32_t)(server->outrun >> 32),
         .disk_free_bytes = gr_server_disk_free(server),
         .requests = stats.calls,
-        .requests_waiting = server->turn.deferred.count,
+        .requests_waiting = server->turn.deferred.count + server->turn.urgent.count,
         .request_bytes = stats.memory + server->turn.deferred_bytes,
         .client_bytes = clients->held,
         .client_bytes_max = clients->held_max,

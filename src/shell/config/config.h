@@ -65,6 +65,8 @@ enum gr_config_kind {
         "time a read waits for unresponsive replicas")                                             \
     X(WRITE_TIMEOUT, "write_timeout", SPAN, "2s", 1, 60000, "",                                    \
         "time a write waits for unresponsive replicas")                                            \
+    X(FAILOVER_TIMEOUT, "failover_timeout", SPAN, "250ms", 10, 60000, "",                          \
+        "time after which a silent peer is treated as unreachable")                                \
     X(EXCHANGE_INTERVAL, "exchange_interval", SPAN, "10s", 10, 86400000, "",                       \
         "interval between anti-entropy checks of each peer")                                       \
     X(EXCHANGE_GRACE, "exchange_grace", SPAN, "10s", 1, 86400000, "",                              \

@@ -252,10 +252,10 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
         {
             .type = "choice",
             .effect = "Controls conditional writes: `SET NX`, `SETNX`, `MSETNX`, `HSETNX`, "
-                      "`RENAMENX`, `WATCH` and Lua scripts.\n\n"
-                      "- `best-effort`: the condition is tested against a quorum read. Two "
-                      "concurrent conditional writes can both succeed if they use different nodes "
-                      "or different sides of a network partition.\n"
+                      "`RENAMENX`, `COPY` without `REPLACE`, `WATCH` and Lua scripts.\n\n"
+                      "- `best-effort`: the condition is tested at the key's coordinator. Two "
+                      "concurrent conditional writes can both succeed during a node failure "
+                      "or a network partition.\n"
                       "- `refuse`: these commands return an error and have no effect.",
             .when = "Use `refuse` to prevent applications from relying on these commands for "
                     "locks or uniqueness. Check your frameworks first: Django and redis-rack need "
@@ -269,6 +269,23 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
             .effect = "The number of databases that `SELECT` accepts, numbered from 0. If you "
                       "lower it, the keys in the higher databases remain stored until `FLUSHALL`.",
             .when = "Raise it if applications use higher database numbers.",
+            .page = "transactions.md",
+        },
+    [GR_AGREED_WRITE_ORDER] =
+        {
+            .type = "choice",
+            .effect = "The order in which the writes of one connection take effect.\n\n"
+                      "- `key`: commands on the same key run in order. Pipelined commands on "
+                      "different keys may overtake each other, and a transaction commits its keys "
+                      "in parallel.\n"
+                      "- `connection`: a write starts only when the connection's earlier writes "
+                      "are acknowledged. A transaction commits its keys one after the other, in "
+                      "the order of their last change.\n\n"
+                      "The setting can be changed only after the "
+                      "[switchover](../upgrade.md#the-switchover) to peer protocol version 6.",
+            .when = "Use `connection` if an application pipelines a value and then a reference to "
+                    "it, and readers must not see the reference first. Pipelined writes are then "
+                    "slower, because each waits for the quorum of the previous one.",
             .page = "transactions.md",
         },
 };
@@ -286,6 +303,7 @@ static uint32_t built_in(enum gr_agreed_key key)
     case GR_AGREED_SIBLINGS_MAX:
         return GR_SIBLINGS_MAX;
     case GR_AGREED_CONDITIONAL:
+    case GR_AGREED_WRITE_ORDER:
         return 0;
     case GR_AGREED_DATABASES:
         return GR_DATABASES_DEFAULT;

@@ -111,6 +111,22 @@ static int keep_code(lua_State *lua, const void *piece, size_t size, void *code)
     return 0;
 }
 
+// Clients that use EVAL send the same few scripts all the time. Comparing is cheaper than SHA-1.
+static void name_source(const struct gr_scripts *scripts, struct gr_bytes source, char *ret_name)
+{
+    enum { RECENT = 4 };
+    const struct gr_list_node *link = scripts->known.last;
+    for (int i = 0; i < RECENT && link != NULL; i++, link = link->before) {
+        const struct known *known = GR_CONTAINER(link, struct known, link);
+        if (gr_bytes_equal(source, gr_bytes(known->source, known->source_size))) {
+            memcpy(ret_name, known->name, sizeof known->name);
+            ret_name[GR_SCRIPT_NAME_BYTES] = 0;
+            return;
+        }
+    }
+    gr_script_sha1(source, ret_name);
+}
+
 static bool load(void *host, struct gr_bytes source, char *ret_name, char *why)
 {
     struct gr_scripts *scripts = host;
@@ -126,7 +142,7 @@ static bool load(void *host, struct gr_bytes source, char *ret_name, char *why)
             "ERR a shebang line (#!) is not supported; use EVAL_RO to run a read-only script");
         return false;
     }
-    gr_script_sha1(source, ret_name);
+    name_source(scripts, source, ret_name);
     if (has(scripts, ret_name))
         return true;
     lua_State *lua = luaL_newstate();

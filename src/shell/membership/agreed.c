@@ -28,6 +28,7 @@ static uint32_t otherwise(const struct gr_cluster *cluster, enum gr_agreed_key k
     case GR_AGREED_SIBLINGS_MAX:
         return GR_SIBLINGS_MAX;
     case GR_AGREED_CONDITIONAL:
+    case GR_AGREED_WRITE_ORDER:
         return 0;
     case GR_AGREED_DATABASES:
         return GR_DATABASES_DEFAULT;

@@ -24,6 +24,7 @@
 
 #include "base/hash.h"
 #include "shell/inside.h"
+#include "shell/membership/switch.h"
 #include "shell/os/log.h"
 #include "wire/peer/agreed.h"
 #include "wire/peer/layout.h"
@@ -625,6 +626,9 @@ static const char *set(struct gr_server *server, const struct gr_stage_ask *ask,
             n);
         return why;
     }
+    if (ask->key == GR_AGREED_WRITE_ORDER && gr_switch_spoken(server) < GR_SPOKEN_COMMANDS)
+        return "write_order cannot be set until all members use peer protocol version 6. Finish "
+               "the rolling upgrade; `gramme status` lists the members that it waits for";
     memcpy(agreed.by, server->roster.card.name, sizeof agreed.by);
     struct gr_writer value;
     gr_writer_init(&value, GR_FACT_BYTES_MAX);

@@ -142,6 +142,10 @@ bool gr_agreed_read(enum gr_agreed_key key, struct gr_bytes text, uint32_t *ret_
         if (is(text, "best-effort") || is(text, "refuse"))
             value = is(text, "refuse");
         break;
+    case GR_AGREED_WRITE_ORDER:
+        if (is(text, "key") || is(text, "connection"))
+            value = is(text, "connection");
+        break;
     case GR_AGREED_DATABASES:
     case GR_AGREED_SIBLINGS_MAX:
         if (!read_number(text, counts, &value))
@@ -189,6 +193,9 @@ void gr_agreed_print(enum gr_agreed_key key, uint32_t value, char ret[GR_AGREED_
     case GR_AGREED_CONDITIONAL:
         snprintf(ret, GR_AGREED_TEXT, "%s", value ? "refuse" : "best-effort");
         return;
+    case GR_AGREED_WRITE_ORDER:
+        snprintf(ret, GR_AGREED_TEXT, "%s", value ? "connection" : "key");
+        return;
     case GR_AGREED_DATABASES:
     case GR_AGREED_SIBLINGS_MAX:
         print_number(value, counts, ret);
@@ -210,6 +217,7 @@ const char *gr_agreed_possible(enum gr_agreed_key key)
         [GR_AGREED_SIBLINGS_MAX] = "a number from 1 to 100",
         [GR_AGREED_CONDITIONAL] = "best-effort or refuse",
         [GR_AGREED_DATABASES] = "a number from 1 to 256",
+        [GR_AGREED_WRITE_ORDER] = "key or connection",
     };
     gr_assert(key > 0 && key < GR_AGREED_KEYS);
     return words[key];

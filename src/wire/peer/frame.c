@@ -3,7 +3,7 @@
 // A frame has a length, a checksum and a sequence of messages. The length and checksum are checked
 // first (gr_frame_split). Messages are decoded only from a complete, valid frame (gr_frame_next).
 // The encoder and decoder of each message type are adjacent because they must agree field by field.
-// Request messages are in this file, and anti-entropy messages are in frame_entropy.c.
+// Request messages are in this file, and those for anti-entropy, flushes and commands have their own.
 //
 //   frame-1  A decoded message is valid: every field is within the range of its type, every array
 //       is in order, and every sibling that will be stored with a value has one.
@@ -154,19 +154,18 @@ static struct gr_draw read_draw(struct gr_field_in *in)
 
 // ---- a key that is asked for -------------------------------------------------------------------
 
-// Where version 4 is spoken no key has elements.
-static void write_read(struct gr_field_out *out, uint8_t version, const struct gr_message *m)
+static void write_read(struct gr_field_out *out, const struct gr_message *m)
 {
-    bool scope = version >= 5 && (m->scope.all || m->scope.count > 0);
+    bool scope = m->scope.all || m->scope.count > 0;
     gr_write_u8(out->writer, (uint8_t)((m->bare ? READ_BARE : 0) | (scope ? READ_SCOPE : 0)));
     gr_write_varint(out->writer, m->owed_to);
     if (scope)
         gr_field_write_scope(out, &m->scope);
 }
 
-static void read_read(struct gr_field_in *in, uint8_t version, struct gr_message *m)
+static void read_read(struct gr_field_in *in, struct gr_message *m)
 {
-    uint8_t flags = gr_field_read_u8(in, version < 5 ? READ_BARE : READ_BARE | READ_SCOPE);
+    uint8_t flags = gr_field_read_u8(in, READ_BARE | READ_SCOPE);
     m->bare = flags & READ_BARE;
     m->owed_to = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
     if (flags & READ_SCOPE)
@@ -175,7 +174,7 @@ static void read_read(struct gr_field_in *in, uint8_t version, struct gr_message
 
 // ---- a page of a partition -------------------------------------------------------------------
 
-static void write_page(struct gr_field_out *out, uint8_t version, const struct gr_message *m)
+static void write_page(struct gr_field_out *out, const struct gr_message *m)
 {
     gr_field_write_context(out, &m->context);
     gr_write_varint(out->writer, m->cursor);
@@ -183,11 +182,11 @@ static void write_page(struct gr_field_out *out, uint8_t version, const struct g
     gr_write_varint(out->writer, m->entry_count);
     for (uint32_t i = 0; i < m->entry_count && !out->writer->bad; i++) {
         gr_field_write_key(out, &m->entry[i].key);
-        gr_field_write_record(out, &m->entry[i].record, version < 5);
+        gr_field_write_record(out, &m->entry[i].record, false);
     }
 }
 
-static void read_page(struct gr_field_in *in, uint8_t version, struct gr_message *m)
+static void read_page(struct gr_field_in *in, struct gr_message *m)
 {
     m->context = gr_field_read_context(in);
     m->cursor = gr_field_read_varint(in, GR_CURSOR_END);
@@ -197,8 +196,7 @@ static void read_page(struct gr_field_in *in, uint8_t version, struct gr_message
     struct gr_entry *entry = gr_arena_array(in->arena, struct gr_entry, m->entry_count);
     for (uint32_t i = 0; i < m->entry_count && !in->reader.bad; i++) {
         entry[i].key = gr_field_read_key(in);
-        entry[i].record =
-            gr_field_read_record(in, version < 5 ? GR_FIELD_VALUES_NONE : GR_FIELD_VALUES_ANY);
+        entry[i].record = gr_field_read_record(in, GR_FIELD_VALUES_ANY);
     }
     m->entry = entry;
 }
@@ -228,20 +226,19 @@ static bool is_entropy(enum gr_message_type type)
 
 static bool has_status(enum gr_message_type type)
 {
-    return type == GR_MSG_FORWARDED || type == GR_MSG_ACK || type == GR_MSG_STATE ||
-           type == GR_MSG_DRAWN || type == GR_MSG_PAGE || type == GR_MSG_COUNTED ||
-           type == GR_MSG_BEGUN || type == GR_MSG_LEAVES || type == GR_MSG_OFFERED ||
-           type == GR_MSG_JOINED;
+    return type == GR_MSG_ACK || type == GR_MSG_STATE || type == GR_MSG_DRAWN ||
+           type == GR_MSG_PAGE || type == GR_MSG_COUNTED || type == GR_MSG_BEGUN ||
+           type == GR_MSG_LEAVES || type == GR_MSG_OFFERED || type == GR_MSG_JOINED;
 }
 
 static bool has_key(enum gr_message_type type)
 {
-    return type == GR_MSG_FORWARD || type == GR_MSG_DELTA || type == GR_MSG_READ ||
-           type == GR_MSG_REPAIR || type == GR_MSG_OFFER || type == GR_MSG_VERIFY ||
-           type == GR_MSG_DRAW || type == GR_MSG_DRAWN;
+    return type == GR_MSG_DELTA || type == GR_MSG_READ || type == GR_MSG_REPAIR ||
+           type == GR_MSG_OFFER || type == GR_MSG_VERIFY || type == GR_MSG_DRAW ||
+           type == GR_MSG_DRAWN;
 }
 
-static void write_fields(struct gr_field_out *out, uint8_t version, const struct gr_message *m)
+static void write_fields(struct gr_field_out *out, const struct gr_message *m)
 {
     struct gr_writer *w = out->writer;
     if (has_status(m->type))
@@ -249,15 +246,14 @@ static void write_fields(struct gr_field_out *out, uint8_t version, const struct
     if (has_key(m->type))
         gr_field_write_key(out, &m->key);
     if (is_entropy(m->type)) {
-        gr_frame_write_entropy(out, version, m);
+        gr_frame_write_entropy(out, m);
+        return;
+    }
+    if (gr_frame_is_command(m->type)) {
+        gr_frame_write_command(out, m);
         return;
     }
     switch (m->type) {
-    case GR_MSG_FORWARD:
-    case GR_MSG_FORWARDED:
-    case GR_MSG_ACKED:
-        gr_frame_write_elder(out, m);
-        return;
     case GR_MSG_DRAW:
         write_draw(out, &m->draw);
         return;
@@ -277,7 +273,7 @@ static void write_fields(struct gr_field_out *out, uint8_t version, const struct
         gr_write_u8(w, m->durable);
         return;
     case GR_MSG_READ:
-        write_read(out, version, m);
+        write_read(out, m);
         return;
     case GR_MSG_STATE:
     case GR_MSG_REPAIR:
@@ -289,37 +285,35 @@ static void write_fields(struct gr_field_out *out, uint8_t version, const struct
         gr_write_varint(w, m->limit);
         return;
     case GR_MSG_PAGE:
-        write_page(out, version, m);
+        write_page(out, m);
         return;
     case GR_MSG_COUNT:
         gr_frame_write_partitions(out, m);
         return;
     case GR_MSG_COUNTED:
         write_count(out, m->count);
-        if (version >= 5)
-            gr_write_u8(w, m->mixture);
+        gr_write_u8(w, m->mixture);
         return;
     default:
         gr_frame_write_flush(out, m);
     }
 }
 
-static void read_fields(struct gr_field_in *in, uint8_t version, struct gr_message *m)
+static void read_fields(struct gr_field_in *in, struct gr_message *m)
 {
     if (has_status(m->type))
         m->status = (enum gr_err)gr_field_read_u8(in, GR_ERR_COUNT - 1);
     if (has_key(m->type))
         m->key = gr_field_read_key(in);
     if (is_entropy(m->type)) {
-        gr_frame_read_entropy(in, version, m);
+        gr_frame_read_entropy(in, m);
+        return;
+    }
+    if (gr_frame_is_command(m->type)) {
+        gr_frame_read_command(in, m);
         return;
     }
     switch (m->type) {
-    case GR_MSG_FORWARD:
-    case GR_MSG_FORWARDED:
-    case GR_MSG_ACKED:
-        gr_frame_read_elder(in, m);
-        return;
     case GR_MSG_DRAW:
         m->draw = read_draw(in);
         return;
@@ -339,7 +333,7 @@ static void read_fields(struct gr_field_in *in, uint8_t version, struct gr_messa
         m->durable = gr_field_read_u8(in, 1);
         return;
     case GR_MSG_READ:
-        read_read(in, version, m);
+        read_read(in, m);
         return;
     case GR_MSG_STATE:
         in->parts = true;
@@ -354,14 +348,14 @@ static void read_fields(struct gr_field_in *in, uint8_t version, struct gr_messa
         m->limit = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
         return;
     case GR_MSG_PAGE:
-        read_page(in, version, m);
+        read_page(in, m);
         return;
     case GR_MSG_COUNT:
         gr_frame_read_partitions(in, m);
         return;
     case GR_MSG_COUNTED:
         m->count = read_count(in);
-        m->mixture = version >= 5 ? gr_read_u8(&in->reader) : 0;
+        m->mixture = gr_read_u8(&in->reader);
         return;
     default:
         gr_frame_read_flush(in, m);
@@ -397,19 +391,18 @@ static void finish(struct gr_writer *out, size_t start)
 //
 // The first says whose it is and when it was said; those behind it go on from there.
 
-static bool joins(const struct gr_writer *out, const struct gr_frame_open *frame, uint8_t version,
-    const struct gr_message *m)
+static bool joins(
+    const struct gr_writer *out, const struct gr_frame_open *frame, const struct gr_message *m)
 {
-    return frame->open && version >= 5 && out->size - frame->start < JOIN_BYTES_MAX &&
-           m->run == frame->run && m->to == frame->to && m->sequence == frame->sequence + 1 &&
-           m->hybrid >= frame->hybrid;
+    return frame->open && out->size - frame->start < JOIN_BYTES_MAX && m->run == frame->run &&
+           m->to == frame->to && m->sequence == frame->sequence + 1 && m->hybrid >= frame->hybrid;
 }
 
 // Whole, or not at all: then `out` is bad.
 static bool write_message(struct gr_writer *out, const struct gr_frame_open *frame, uint8_t version,
     const struct gr_message *m)
 {
-    bool floors = version >= 5 && m->floors.count > 0;
+    bool floors = m->floors.count > 0;
     uint8_t type = (uint8_t)(m->type | (floors ? TYPE_FLOORS : 0));
     size_t start = out->size;
     if (frame->open) {
@@ -427,7 +420,7 @@ static bool write_message(struct gr_writer *out, const struct gr_frame_open *fra
     gr_write_varint(out, m->deadline_ms);
     struct gr_field_out fields;
     gr_field_out_init(&fields, out, GR_FRAME_ITEMS_MAX);
-    write_fields(&fields, version, m);
+    write_fields(&fields, m);
     if (floors)
         gr_frame_write_floors(&fields, &m->floors);
     gr_field_out_deinit(&fields);
@@ -448,12 +441,12 @@ void gr_frame_close(struct gr_writer *out, struct gr_frame_open *frame)
 void gr_frame_add(
     struct gr_writer *out, struct gr_frame_open *frame, uint8_t version, const struct gr_message *m)
 {
-    gr_assert(m->type >= GR_MSG_FORWARD && m->type < GR_MSG_TYPE_COUNT);
+    gr_assert(m->type >= GR_MSG_COMMAND && m->type < GR_MSG_TYPE_COUNT);
     gr_assert(m->status < GR_ERR_COUNT);
     gr_assert(version >= GR_FRAME_VERSION_MIN && version <= GR_FRAME_VERSION);
     if (out->bad)
         return;
-    if (!joins(out, frame, version, m) || !write_message(out, frame, version, m)) {
+    if (!joins(out, frame, m) || !write_message(out, frame, version, m)) {
         out->bad = false; // it may fit into a frame of its own
         gr_frame_close(out, frame);
         frame->start = out->size;
@@ -561,11 +554,12 @@ enum gr_err gr_frame_next(
     uint8_t type = gr_read_u8(reader);
     from->begun = true;
     from->left = gr_bytes(NULL, 0);
-    if (!same || reader->bad || type < GR_MSG_FORWARD || type == TYPE_TALK)
+    if (!same || reader->bad || type < GR_MSG_COMMAND || type == TYPE_TALK)
         return GR_ERR_MALFORMED;
-    bool floors = from->version >= 5 && type > TYPE_FLOORS;
+    bool floors = type > TYPE_FLOORS;
     type -= floors ? TYPE_FLOORS : 0;
-    if (type >= GR_MSG_TYPE_COUNT)
+    if (type >= GR_MSG_TYPE_COUNT ||
+        (from->version < GR_SPOKEN_COMMANDS && gr_frame_is_command((enum gr_message_type)type)))
         return GR_ERR_FORMAT;
     *ret = (struct gr_message){.type = (enum gr_message_type)type};
     if (first)
@@ -573,10 +567,10 @@ enum gr_err gr_frame_next(
     else
         read_further(from, reader, ret);
     ret->deadline_ms = (uint32_t)gr_field_read_varint(&in, UINT32_MAX);
-    read_fields(&in, from->version, ret);
+    read_fields(&in, ret);
     if (floors)
         ret->floors = gr_frame_read_floors(&in);
-    if (reader->bad || (from->version < 5 && !gr_reader_done(reader)))
+    if (reader->bad)
         return GR_ERR_MALFORMED;
     from->left = gr_bytes(reader->at, gr_reader_left(reader));
     return GR_OK;

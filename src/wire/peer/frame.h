@@ -7,17 +7,14 @@
 //
 // A cluster is upgraded node by node, so for a while its nodes are of two versions. A link speaks
 // the highest version that both sides know (wire/peer/handshake.h), and every frame of it is of that
-// version. Version 5 says all that 4 says, and what no older program could keep: that begins only
-// when every member speaks 5 for good (gr_node_config.spoken).
+// version. Version 6 says all that 5 says, and adds the following. It is used only when every
+// member speaks 6 for good (gr_node_config.spoken).
 //
-//   5 says, 4 cannot                  over a link of version 4
-//   DRAW, DRAWN                       does not come up: core asks and is asked otherwise
-//                                     (core/request/elder.c)
-//   records: a value touched since    does not come up: who speaks 4 has no place in the cluster
-//   several messages in a frame       each has its own
-//
-// Talk of members is the same in both. Version 6 adds only the talk about scripts, which is sent
-// once every member speaks 6. Version 4 is no longer negotiated.
+//   6 says, 5 cannot                       over a link of version 5
+//   COMMAND, RESULT, ACKED, UNLOCK         not sent: each node executes the commands it receives
+//   PING, PONG                             not sent: a peer with a link counts as reachable
+//   script lookups and flushes (talk.h)    not sent: each node uses its own script cache
+//   statuses from GR_ERR_KEY_LOCKED on     not sent: only RESULT carries them
 //
 // A new version: GR_FRAME_VERSION goes up by one and GR_FRAME_VERSION_MIN with it; what only the
 // version below the old minimum needed goes; for each field that the new one adds, and each new

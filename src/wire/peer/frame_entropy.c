@@ -91,16 +91,16 @@ static void read_sums(struct gr_field_in *in, struct gr_message *m)
 // What the sender's partition has been through.
 enum past { PAST_DOUBTFUL = 1, PAST_LACKING = 2, PAST_PASSED = 4 };
 
-static void write_past(struct gr_field_out *out, uint8_t version, const struct gr_message *m)
+static void write_past(struct gr_field_out *out, const struct gr_message *m)
 {
     int past = (m->doubtful ? PAST_DOUBTFUL : 0) | (m->lacking ? PAST_LACKING : 0) |
-               (m->passed && version >= 5 ? PAST_PASSED : 0);
+               (m->passed ? PAST_PASSED : 0);
     gr_write_u8(out->writer, (uint8_t)past);
 }
 
-static void read_past(struct gr_field_in *in, uint8_t version, struct gr_message *m)
+static void read_past(struct gr_field_in *in, struct gr_message *m)
 {
-    uint8_t all = PAST_DOUBTFUL | PAST_LACKING | (version >= 5 ? PAST_PASSED : 0);
+    uint8_t all = PAST_DOUBTFUL | PAST_LACKING | PAST_PASSED;
     uint8_t past = gr_field_read_u8(in, all);
     m->doubtful = past & PAST_DOUBTFUL;
     m->lacking = past & PAST_LACKING;
@@ -108,53 +108,51 @@ static void read_past(struct gr_field_in *in, uint8_t version, struct gr_message
 }
 
 // Up to where all are done, and in which view: of no use to an older program.
-static void write_done(struct gr_field_out *out, uint8_t version, const struct gr_message *m)
+static void write_done(struct gr_field_out *out, const struct gr_message *m)
 {
-    if (version < 5)
-        return;
     gr_write_varint(out->writer, m->done);
     if (m->done != 0)
         gr_write_u64(out->writer, m->view);
 }
 
-static void read_done(struct gr_field_in *in, uint8_t version, struct gr_message *m)
+static void read_done(struct gr_field_in *in, struct gr_message *m)
 {
-    m->done = version < 5 ? 0 : gr_field_read_varint(in, GR_COUNTER_MAX);
+    m->done = gr_field_read_varint(in, GR_COUNTER_MAX);
     m->view = m->done == 0 ? 0 : gr_read_u64(&in->reader);
 }
 
-void gr_frame_write_entropy(struct gr_field_out *out, uint8_t version, const struct gr_message *m)
+void gr_frame_write_entropy(struct gr_field_out *out, const struct gr_message *m)
 {
     struct gr_writer *w = out->writer;
     switch (m->type) {
     case GR_MSG_PROBE:
         gr_write_u64(w, m->hash);
-        write_done(out, version, m);
+        write_done(out, m);
         return;
     case GR_MSG_PROBED:
         gr_frame_write_partitions(out, m);
         write_hashes(out, m);
-        write_done(out, version, m);
+        write_done(out, m);
         return;
     case GR_MSG_COVER:
         gr_write_u8(w, m->durable);
         gr_frame_write_partitions(out, m);
         write_clocks(out, m);
-        write_done(out, version, m);
+        write_done(out, m);
         return;
     case GR_MSG_COVERED:
         gr_frame_write_partitions(out, m);
         return;
     case GR_MSG_BEGIN:
         gr_write_varint(w, m->partition);
-        write_past(out, version, m);
-        write_done(out, version, m);
+        write_past(out, m);
+        write_done(out, m);
         return;
     case GR_MSG_BEGUN:
-        write_past(out, version, m);
+        write_past(out, m);
         write_clocks(out, m);
         write_sums(out, m);
-        write_done(out, version, m);
+        write_done(out, m);
         return;
     case GR_MSG_BRANCH:
         gr_write_varint(w, m->branches);
@@ -166,8 +164,7 @@ void gr_frame_write_entropy(struct gr_field_out *out, uint8_t version, const str
         gr_write_varint(w, m->cursor);
         gr_write_varint(w, m->cursor_end);
         gr_write_varint(w, m->limit);
-        if (version >= 5)
-            gr_write_u8(w, m->whole);
+        gr_write_u8(w, m->whole);
         return;
     case GR_MSG_OFFER:
     case GR_MSG_OFFERED:
@@ -187,19 +184,19 @@ void gr_frame_write_entropy(struct gr_field_out *out, uint8_t version, const str
     }
 }
 
-void gr_frame_read_entropy(struct gr_field_in *in, uint8_t version, struct gr_message *m)
+void gr_frame_read_entropy(struct gr_field_in *in, struct gr_message *m)
 {
     switch (m->type) {
     case GR_MSG_PROBE:
         m->hash = gr_read_u64(&in->reader);
-        read_done(in, version, m);
+        read_done(in, m);
         return;
     case GR_MSG_PROBED:
         gr_frame_read_partitions(in, m);
         read_hashes(in, m);
         if (m->hash_count != m->partition_count)
             gr_reader_fail(&in->reader);
-        read_done(in, version, m);
+        read_done(in, m);
         return;
     case GR_MSG_COVER:
         m->durable = gr_field_read_u8(in, 1);
@@ -207,21 +204,21 @@ void gr_frame_read_entropy(struct gr_field_in *in, uint8_t version, struct gr_me
         read_clocks(in, m);
         if (m->clock_count != m->partition_count)
             gr_reader_fail(&in->reader);
-        read_done(in, version, m);
+        read_done(in, m);
         return;
     case GR_MSG_COVERED:
         gr_frame_read_partitions(in, m);
         return;
     case GR_MSG_BEGIN:
         m->partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
-        read_past(in, version, m);
-        read_done(in, version, m);
+        read_past(in, m);
+        read_done(in, m);
         return;
     case GR_MSG_BEGUN:
-        read_past(in, version, m);
+        read_past(in, m);
         read_clocks(in, m);
         read_sums(in, m);
-        read_done(in, version, m);
+        read_done(in, m);
         return;
     case GR_MSG_BRANCH:
         m->branches = (uint32_t)gr_field_read_varint(in, (1u << GR_MERKLE_BRANCHES) - 1);
@@ -233,7 +230,7 @@ void gr_frame_read_entropy(struct gr_field_in *in, uint8_t version, struct gr_me
         m->cursor = gr_field_read_varint(in, GR_CURSOR_END);
         m->cursor_end = gr_field_read_varint(in, GR_CURSOR_END);
         m->limit = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
-        m->whole = version >= 5 && gr_field_read_u8(in, 1);
+        m->whole = gr_field_read_u8(in, 1);
         return;
     case GR_MSG_OFFER:
     case GR_MSG_OFFERED:

@@ -1,4 +1,4 @@
-// Internal declarations shared by frame.c, frame_elder.c, frame_entropy.c and frame_flush.c.
+// Internal declarations shared by frame.c, frame_command.c, frame_entropy.c and frame_flush.c.
 #ifndef GR_WIRE_FRAME_INSIDE_H
 #define GR_WIRE_FRAME_INSIDE_H
 
@@ -10,12 +10,13 @@ void gr_frame_write_partitions(struct gr_field_out *out, const struct gr_message
 void gr_frame_read_partitions(struct gr_field_in *in, struct gr_message *m);
 
 // What a message of anti-entropy (PROBE to WITNESS) has behind its status and its key.
-void gr_frame_write_entropy(struct gr_field_out *out, uint8_t version, const struct gr_message *m);
-void gr_frame_read_entropy(struct gr_field_in *in, uint8_t version, struct gr_message *m);
+void gr_frame_write_entropy(struct gr_field_out *out, const struct gr_message *m);
+void gr_frame_read_entropy(struct gr_field_in *in, struct gr_message *m);
 
-// What FORWARD, FORWARDED and ACKED have there.
-void gr_frame_write_elder(struct gr_field_out *out, const struct gr_message *m);
-void gr_frame_read_elder(struct gr_field_in *in, struct gr_message *m);
+// frame_command.c: the types that peer protocol version 6 adds.
+bool gr_frame_is_command(enum gr_message_type type);
+void gr_frame_write_command(struct gr_field_out *out, const struct gr_message *m);
+void gr_frame_read_command(struct gr_field_in *in, struct gr_message *m);
 
 // frame_flush.c: BOOKS, BOOKED and FLOOR; and the floors behind any message.
 void gr_frame_write_flush(struct gr_field_out *out, const struct gr_message *m);

@@ -34,7 +34,7 @@ $pages = new RedisAdapter($connect(8), 'pages', 3600);
 $tagged = new RedisTagAwareAdapter($connect(9), 'tagged', 3600);
 if ($visit == 4) {
     $pages->clear();
-    $tagged->invalidateTags(['shop']);
+    $tagged->invalidateTags(['shop']) or exit(1);
 }
 echo 'Symfony caches: ', $pages->get('page', fn() => $visit), "\n";
 echo 'Symfony with tags caches: ', $tagged->get('page', fn($item) => $item->tag('shop') ? $visit : 0), "\n";

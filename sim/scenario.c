@@ -1,0 +1,163 @@
+// The conditions under which the transaction clients run: the cluster, drains and splits.
+//
+// Only SIM_SCENARIO_FAULTS keeps the seed's faults. The other scenarios have one site, exact clocks,
+// links that deliver in order, and delays well below failover_timeout.
+#include "sim/world.h"
+
+enum {
+    RUN_MS = 4000, // ends before the first sweep for expired keys
+    DRAIN_MS = 3000,
+    START_MS = 300,  // after a stop, until the node runs again and has its links
+    NOTICE_MS = 200, // after a split begins, until all nodes know that their links are down
+};
+
+static int64_t ms_within(struct sim *sim, int64_t from, int64_t to)
+{
+    return sim_within(&sim->transactions.random, from * 1000, to * 1000);
+}
+
+static void remove_faults(struct sim *sim)
+{
+    struct sim_plan *plan = &sim->plan;
+    struct gr_random *random = &sim->transactions.random;
+    bool ownerless = sim->scenario == SIM_SCENARIO_OWNERLESS;
+    *plan = (struct sim_plan){.seed = plan->seed,
+        .nodes = ownerless ? 5 : GR_MAX(GR_MIN(plan->nodes, 5), 3),
+        .replicas = 3,
+        .clients = plan->clients,
+        .keys = 1,
+        .partitions = plan->partitions,
+        .until_ms = GR_MIN(plan->until_ms, RUN_MS),
+        .sites = 1,
+        .delay_us_max = GR_MIN(plan->delay_us_max, 4000),
+        .sync_us_max = GR_MIN(plan->sync_us_max, 5000),
+        .link_events = true,
+        .durability = plan->durability,
+        .hasty = plan->hasty};
+    sim->in_order = true;
+    sim->stalls = plan->seed % 8 == 4 ? 60 : 0; // a third of the healthy runs
+    uint32_t slow = (uint32_t)gr_random_below(random, 3) * 150;
+    for (int a = 0; a < plan->nodes; a++)
+        for (int b = 0; b < plan->nodes; b++)
+            sim->lag_us[a][b] =
+                gr_random_chance(random, slow) ? (int64_t)gr_random_below(random, 20000) : 0;
+}
+
+void sim_scenario_plan(struct sim *sim)
+{
+    static const enum sim_scenario scenarios[] = {SIM_SCENARIO_HEALTHY, SIM_SCENARIO_FAULTS,
+        SIM_SCENARIO_HEALTHY, SIM_SCENARIO_FAULTS, SIM_SCENARIO_HEALTHY, SIM_SCENARIO_FAULTS,
+        SIM_SCENARIO_ROLLING, SIM_SCENARIO_OWNERLESS};
+    sim_stream_init(&sim->transactions.random, sim->plan.seed, SIM_STREAM_TRANSACTIONS, 0);
+    sim->scenario = scenarios[sim->plan.seed % GR_COUNT(scenarios)];
+    sim->transactions.draining = -1;
+    sim->plan.live_ms = 0;
+    sim->plan.minutes = sim->plan.silent_loss = false;
+    if (sim->scenario != SIM_SCENARIO_FAULTS)
+        remove_faults(sim);
+    if (sim->scenario != SIM_SCENARIO_HEALTHY)
+        sim_push(sim, SCENARIO, -1, ms_within(sim, 200, 1000));
+}
+
+// ---- drains ----------------------------------------------------------------------------------
+
+static bool has_clients(const struct sim *sim, int node)
+{
+    for (int c = 0; c < sim->plan.clients; c++) {
+        const struct sim_tx_op *op = sim->transactions.client[c].op;
+        if (op != NULL && op->ended == 0 && op->node == node)
+            return true;
+    }
+    return false;
+}
+
+static bool is_draining(const struct sim *sim, int n)
+{
+    const struct gr_node *node = sim->node[n].node;
+    return node != NULL && gr_node_config(node)->service == GR_SERVICE_DRAINING;
+}
+
+// Returns the time until the next look.
+static int64_t drain(struct sim *sim)
+{
+    struct sim_transactions *all = &sim->transactions;
+    int n = all->draining;
+    if (n < 0) {
+        n = (int)gr_random_below(&all->random, (uint64_t)sim->node_count);
+        if (!sim_node_up(sim, n))
+            return MS;
+        sim_tell(sim, "node %d drains", n);
+        all->draining = n;
+        all->change_ns = sim->now;
+        sim_step(
+            sim, n, &(struct gr_event){.type = GR_EVENT_SERVICE, .service = GR_SERVICE_DRAINING});
+        return 0;
+    }
+    struct sim_node *host = &sim->node[n];
+    if (is_draining(sim, n)) {
+        bool drained = gr_node_is_drained(host->node) && !has_clients(sim, n);
+        if (!drained && sim->now - all->change_ns < DRAIN_MS * (int64_t)MS)
+            return MS;
+        if (!drained && sim->scenario == SIM_SCENARIO_ROLLING)
+            sim_oracle_fail(&sim->oracle, "node %d has not drained in %d ms", n, DRAIN_MS);
+        sim_crash(sim, n);
+    }
+    all->draining = -1;
+    return ms_within(sim, 600, sim->scenario == SIM_SCENARIO_ROLLING ? 700 : 4000);
+}
+
+// ---- splits ----------------------------------------------------------------------------------
+
+static bool owns_ledgers(const struct sim *sim, int node)
+{
+    uint32_t partition = gr_ring_partition(&sim->ring, sim->transactions.key[SIM_TX_LEDGERS].slot);
+    return gr_ring_position(&sim->ring, partition, (uint16_t)node) >= 0;
+}
+
+// Begins or ends the split. Returns the time until the next change.
+static int64_t toggle_split(struct sim *sim)
+{
+    struct sim_transactions *all = &sim->transactions;
+    struct sim_going *going = &sim->going[0]; // the plan has no actions of its own
+    all->split = going->on = !all->split;
+    all->splits += all->split;
+    all->change_ns = sim->now;
+    for (int a = 0; a < sim->node_count; a++)
+        for (int b = 0; b < sim->node_count; b++)
+            going->cut[a] |= (uint16_t)((owns_ledgers(sim, a) != owns_ledgers(sim, b)) << b);
+    sim_tell(sim, "the split %s", all->split ? "begins" : "ends");
+    sim_network_cut(sim, true);
+    return all->split ? ms_within(sim, 300, 1500) : ms_within(sim, 10, 60);
+}
+
+void sim_scenario_link_up(struct sim *sim, int node)
+{
+    for (int c = 0; c < sim->plan.clients && sim->transactions.splits > 0; c++) {
+        struct sim_tx_op *op = sim->transactions.client[c].op;
+        if (op == NULL || op->ended != 0 || op->node != node || op->spans)
+            continue;
+        op->spans = true;
+        sim->transactions.spanning++;
+    }
+}
+
+void sim_scenario_act(struct sim *sim)
+{
+    struct sim_transactions *all = &sim->transactions;
+    if (sim->quiet && all->draining < 0 && !all->split)
+        return;
+    int64_t delay = sim->scenario == SIM_SCENARIO_OWNERLESS ? toggle_split(sim) : drain(sim);
+    sim_push(sim, SCENARIO, -1, delay);
+}
+
+bool sim_scenario_admits(const struct sim *sim, int node, bool *ret_must)
+{
+    const struct sim_transactions *all = &sim->transactions;
+    *ret_must = sim->scenario != SIM_SCENARIO_FAULTS;
+    if (sim->scenario == SIM_SCENARIO_OWNERLESS)
+        *ret_must = all->split && sim->now - all->change_ns > NOTICE_MS * (int64_t)MS;
+    bool starting = sim->scenario == SIM_SCENARIO_ROLLING &&
+                    sim->now - sim->node[node].bad_at < START_MS * (int64_t)MS;
+    bool spared = all->split && owns_ledgers(sim, node); // the digits are for the other side
+    return !is_draining(sim, node) && !starting && !spared;
+}

@@ -1,0 +1,222 @@
+// Checks that the history of a run without failures is strictly serializable.
+//
+// A depth-first search looks for an order of all commands and transactions that respects real time,
+// and in which a single Redis server would have given the same replies. The reads at the end of the
+// run are part of that history.
+//
+// Quorum reads are not ordered among themselves, so each one is added to the history on its own. A
+// read is left out if it overlaps a transaction on several keys or one that commits early, because
+// it may see a part of that transaction.
+#include <string.h>
+
+#include "base/hash.h"
+#include "sim/world.h"
+
+enum { SEEN_MAX = 1 << 16 };
+
+// A single server, and how far each client has come. The last lane holds the added read.
+struct state {
+    struct sim_tx_value key[SIM_TX_KEYS];
+    struct sim_tx_value watched[SIM_CLIENTS_MAX];
+    int64_t next[SIM_CLIENTS_MAX + 1];
+};
+
+struct search {
+    const struct sim_tx_op *lane[SIM_CLIENTS_MAX + 1][SIM_TX_OPS_MAX + SIM_TX_KEYS + 1];
+    uint64_t seen[SEEN_MAX]; // digests of states; 0: free
+    int seen_count;
+    int deepest;
+    const struct sim_tx_op *stuck; // the first to end among those that the longest order lacks
+};
+
+// ---- a single server -------------------------------------------------------------------------
+
+static bool equal(const struct sim_tx_value *a, const struct sim_tx_value *b)
+{
+    return memcmp(a, b, sizeof *a) == 0;
+}
+
+static struct sim_tx_value at_time(const struct sim_tx_value *value, int64_t now)
+{
+    return value->expires != 0 && value->expires <= now ? (struct sim_tx_value){0} : *value;
+}
+
+static bool shows(const struct sim_tx_step *step, const struct sim_tx_value *value)
+{
+    const struct sim_tx_value *shown = &step->shown;
+    if (step->whole || value->type != step->type)
+        return step->whole ? equal(shown, value) : shown->type == value->type;
+    return shown->type == value->type && shown->expires == value->expires &&
+           !((shown->names ^ value->names) >> step->name & 1) &&
+           shown->number[step->name] == value->number[step->name];
+}
+
+static bool needs_type(const struct sim_tx_step *step)
+{
+    enum gr_verb verb = step->verb;
+    return verb == GR_VERB_GETDEL || step->want_old || (verb >= GR_VERB_ADD && verb <= GR_VERB_POP);
+}
+
+static void put(struct sim_tx_value *value, const struct sim_tx_step *step, int64_t number)
+{
+    value->type = step->type;
+    value->names |= 1 << step->name;
+    value->number[step->name] = step->type == GR_TYPE_SET ? 0 : number;
+}
+
+static void take(struct sim_tx_value *value, int name)
+{
+    value->names &= ~(1 << name);
+    value->number[name] = 0;
+    if (value->names == 0)
+        *value = (struct sim_tx_value){0};
+}
+
+// Changes the value. False: a single server would have replied differently.
+static bool update(const struct sim_tx_step *step, struct sim_tx_value *value)
+{
+    const struct sim_tx_value old = *value;
+    bool exists = old.type != GR_TYPE_NONE, has = old.names >> step->name & 1;
+    switch (step->verb) {
+    case GR_VERB_SET:
+        if (!(step->nx && exists))
+            *value = (struct sim_tx_value){GR_TYPE_STRING, 1, step->expires, {step->number}};
+        return step->written == !(step->nx && exists) &&
+               (!step->want_old || step->shown.number[0] == old.number[0]);
+    case GR_VERB_DELETE:
+    case GR_VERB_GETDEL:
+        *value = (struct sim_tx_value){0};
+        return step->integer == exists &&
+               (step->verb == GR_VERB_DELETE || step->shown.number[0] == old.number[0]);
+    case GR_VERB_EXPIRE:
+    case GR_VERB_PERSIST:
+        value->expires = exists ? step->expires : 0;
+        return step->integer == (step->verb == GR_VERB_EXPIRE ? exists : old.expires != 0);
+    case GR_VERB_ADD:
+        put(value, step, old.number[step->name] + step->number);
+        return step->integer == value->number[step->name];
+    case GR_VERB_INSERT:
+        if (!(step->nx && has))
+            put(value, step, step->number);
+        return step->integer == !has;
+    case GR_VERB_REMOVE:
+        take(value, step->name);
+        return step->integer == has;
+    case GR_VERB_POP:
+        if (step->shown.names != 0)
+            take(value, __builtin_ctzll((uint64_t)step->shown.names));
+        return step->integer == exists && (step->shown.names & ~old.names) == 0;
+    case GR_VERB_MARK:
+        return (step->integer != 0) == exists;
+    default:
+        gr_unreachable("the clients use no other verb");
+    }
+}
+
+static bool replay(const struct sim_tx_op *op, struct state *state)
+{
+    for (const struct sim_tx_step *step = op->step; step < op->step + op->count; step++) {
+        struct sim_tx_value old = at_time(&state->key[step->key], op->now), value = old;
+        if (step->state != SIM_ANSWERED || step->op == GR_OP_COUNT)
+            continue;
+        if (step->op == GR_OP_GET) {
+            if (!shows(step, &value))
+                return false;
+            continue;
+        }
+        bool wrong = needs_type(step) && value.type != GR_TYPE_NONE && value.type != step->type;
+        if (wrong != (step->err == GR_ERR_WRONG_TYPE) || (!wrong && !update(step, &value)))
+            return false;
+        if (!equal(&old, &value)) // an expired value stays for transactions that began earlier
+            state->key[step->key] = value;
+        if (step->verb != GR_VERB_MARK)
+            continue;
+        if (op->block && step->integer == op->mark && !equal(&state->watched[op->client], &value))
+            return false;
+        state->watched[op->client] = op->block ? (struct sim_tx_value){0} : value;
+    }
+    return true;
+}
+
+// ---- the search ------------------------------------------------------------------------------
+
+static bool is_new(struct search *search, const struct state *state)
+{
+    uint64_t digest = gr_hash64(gr_bytes(state, sizeof *state), 0) | 1,
+             at = (digest >> 1) % SEEN_MAX;
+    for (; search->seen[at] != 0; at = (at + 1) % SEEN_MAX)
+        if (search->seen[at] == digest)
+            return false;
+    gr_assert(search->seen_count < SEEN_MAX - 1);
+    search->seen[at] = digest;
+    search->seen_count++;
+    return true;
+}
+
+static bool find_order(struct search *search, const struct state *state, int depth)
+{
+    const struct sim_tx_op *first = NULL;
+    for (int lane = 0; lane <= SIM_CLIENTS_MAX; lane++) {
+        const struct sim_tx_op *op = search->lane[lane][state->next[lane]];
+        first = op != NULL && (first == NULL || op->ended < first->ended) ? op : first;
+    }
+    if (first == NULL || !is_new(search, state))
+        return first == NULL;
+    if (depth >= search->deepest) {
+        search->deepest = depth;
+        search->stuck = first;
+    }
+    for (int lane = 0; lane <= SIM_CLIENTS_MAX; lane++) {
+        const struct sim_tx_op *op = search->lane[lane][state->next[lane]];
+        if (op == NULL || op->began > first->ended)
+            continue;
+        struct state after = *state;
+        after.next[lane]++;
+        if (replay(op, &after) && find_order(search, &after, depth + 1))
+            return true;
+    }
+    return false;
+}
+
+static bool is_quorum_read(const struct sim_tx_op *op)
+{
+    return !op->block && !op->final && op->step[0].op == GR_OP_GET;
+}
+
+// `read` may be NULL.
+static bool is_serializable(
+    const struct sim_transactions *all, struct search *search, const struct sim_tx_op *read)
+{
+    int count[SIM_CLIENTS_MAX] = {0};
+    memset(search, 0, sizeof *search);
+    for (const struct sim_tx_op *op = all->op; op < all->op + all->count; op++)
+        if (!is_quorum_read(op) && (op->outcome == GR_DONE || !op->block))
+            search->lane[op->client][count[op->client]++] = op;
+    search->lane[SIM_CLIENTS_MAX][0] = read;
+    return find_order(search, &(struct state){0}, 0);
+}
+
+static bool may_see_part(const struct sim_transactions *all, const struct sim_tx_op *read)
+{
+    for (const struct sim_tx_op *op = all->op; op < all->op + all->count; op++)
+        if ((op->keys & read->keys) && (op->keys != read->keys || op->early) &&
+            op->began < read->ended && read->began < op->ended)
+            return true;
+    return false;
+}
+
+void sim_serial_check(struct sim *sim)
+{
+    const struct sim_transactions *all = &sim->transactions;
+    struct search *search = gr_hook_memory(NULL, sizeof *search);
+    sim->report->serialized++;
+    if (!is_serializable(all, search, NULL))
+        sim_oracle_fail(&sim->oracle, "no serial order explains the replies up to operation %d",
+            (int)(search->stuck - all->op));
+    for (const struct sim_tx_op *op = all->op; op < all->op + all->count && !sim->oracle.failed;
+         op++)
+        if (is_quorum_read(op) && !may_see_part(all, op) && !is_serializable(all, search, op))
+            sim_oracle_fail(&sim->oracle, "no serial order explains the read of operation %d",
+                (int)(op - all->op));
+    gr_hook_memory(search, 0);
+}

@@ -1,0 +1,217 @@
+// Checks what commands and transactions promise in all runs, with or without failures.
+//
+//   transactions_oracle-1  No write is applied twice. A request has at most one dot. A transaction
+//       that does not commit early has at most one for each key, in all its attempts together.
+//   transactions_oracle-2  Outcomes are truthful. A rejected operation never has a dot. A
+//       successful one has a dot for each key that it changed, and W acknowledgements.
+//   transactions_oracle-3  The ledgers hold each acknowledged increment once, no rejected one, and
+//       any other at most once.
+//   transactions_oracle-4  The source of a move gets its dot after the destination.
+//   transactions_oracle-5  A command or transaction that writes the register has seen the previous
+//       such write of the same coordinator. A commit under a lost lock would not have.
+//   transactions_oracle-6  The limiter's counter never exists without a TTL.
+//   transactions_oracle-7  Every operation ends. Without failures it succeeds, and so it does while
+//       nodes drain and restart, and on a side without owners. Without failures W owners
+//       acknowledge it.
+//   transactions_oracle-8  A node without owners opens one share for each field, split and actor.
+//       An operation that is open when an owner's link comes up may open one more (ownerless-3).
+//   transactions_oracle-9  Without failures, an operation succeeds only after W owners have the
+//       writes that its coordinators executed before it.
+//
+// Rules 3, 5 and 6 are relaxed or not checked if a disk may have lost acknowledged writes.
+#include "sim/world.h"
+
+static int number_of(const struct sim *sim, const struct sim_tx_op *op)
+{
+    return (int)(op - sim->transactions.op);
+}
+
+static bool is_lossy(const struct sim *sim)
+{
+    bool crashes = sim->scenario == SIM_SCENARIO_FAULTS || sim->scenario == SIM_SCENARIO_ROLLING;
+    return (crashes && sim_durability(sim) != GR_DURABILITY_COMMIT) || sim_was_ruined(sim);
+}
+
+static int writes_of(const struct sim_tx_op *op, unsigned keys)
+{
+    int writes = 0;
+    for (int i = 0; i < op->count; i++)
+        writes += keys >> op->step[i].key & 1 ? op->step[i].writes : 0;
+    return writes;
+}
+
+// transactions_oracle-5.
+static void check_register(
+    struct sim *sim, int node, const struct sim_tx_op *op, const struct gr_named *write)
+{
+    const struct sim_node *host = &sim->node[node];
+    struct sim_tx_write *latest = &sim->transactions.latest[node];
+    uint32_t partition = gr_ring_partition(&sim->ring, write->key.slot);
+    if (sim_tx_is_plain_set(op) || is_lossy(sim) || sim->plan.old != 0 || !sim->spoken ||
+        sim_plan_has(&sim->plan, SIM_MEMBERS) || sim->transactions.draining == node ||
+        gr_ring_position(&sim->ring, partition, (uint16_t)node) < 0 ||
+        gr_actor_compare(write->dot.actor, host->config.actor) != 0)
+        return;
+    if (gr_actor_compare(latest->dot.actor, write->dot.actor) == 0 &&
+        !gr_context_covers(&write->seen, &latest->dot))
+        sim_oracle_fail(&sim->oracle, "node %d writes operation %d without having seen its own %d",
+            node, number_of(sim, op), latest->op);
+    *latest = (struct sim_tx_write){write->dot, number_of(sim, op)};
+}
+
+void sim_transactions_named(struct sim *sim, int node, const struct gr_named *write)
+{
+    int number = (int)(write->id.number / (SIM_TX_STEPS_MAX + 1));
+    struct sim_tx_op *op = &sim->transactions.op[number];
+    struct sim_tx_step *step = &op->step[write->id.number % (SIM_TX_STEPS_MAX + 1)];
+    sim_tell(sim, "node %d writes %s for operation %d", node,
+        (const char *)sim->transactions.key[step->key].key.data, number);
+    step->writes++;
+    if (!sim_tx_is_plain_set(op))
+        sim->transactions.written[step->key] = write->dot;
+    if (step->writes > 1 || (!op->early && writes_of(op, 1u << step->key) > 1))
+        sim_oracle_fail(&sim->oracle, "operation %d writes key %d twice", number, step->key);
+    if (op->answered && op->outcome == GR_REJECTED)
+        sim_oracle_fail(&sim->oracle, "operation %d writes after it was rejected", number);
+    if (step->last && writes_of(op, ~(1u << step->key)) == 0)
+        sim_oracle_fail(&sim->oracle, "operation %d deletes the source of a move first", number);
+    if (step->key == SIM_TX_REGISTER)
+        check_register(sim, node, op, write);
+}
+
+static bool must_succeed(const struct sim *sim, const struct sim_tx_op *op)
+{
+    return op->must && (sim->scenario != SIM_SCENARIO_OWNERLESS || op->final ||
+                           op->began_ns > sim->transactions.change_ns);
+}
+
+// `step` is NULL for a commit or an abort.
+void sim_transactions_check_step(struct sim *sim, const struct sim_tx_op *op,
+    const struct sim_tx_step *step, const struct gr_result *result)
+{
+    int number = number_of(sim, op), w = sim->node[op->node].config.w;
+    bool restarts = result->aborted && result->err == GR_ERR_RESTART;
+    if (must_succeed(sim, op) && result->err != GR_OK && result->err != GR_ERR_WRONG_TYPE &&
+        !restarts)
+        sim_oracle_fail(&sim->oracle, "operation %d had to succeed: %s", number,
+            gr_err_info(result->err)->name);
+    if (result->err != GR_OK)
+        return;
+    if (result->written && (step == NULL || !op->block) && result->acks < w &&
+        !sim_plan_has(&sim->plan, SIM_MEMBERS) && !sim_plan_has(&sim->plan, SIM_REMOVAL))
+        sim_oracle_fail(
+            &sim->oracle, "operation %d succeeds with %d of W=%d", number, result->acks, w);
+    if (result->written && !op->block && sim->scenario == SIM_SCENARIO_HEALTHY &&
+        result->primaries < w)
+        sim_oracle_fail(
+            &sim->oracle, "operation %d counts a fallback node, and no owner has failed", number);
+    if (step == NULL || step->key != SIM_TX_LIMITER || is_lossy(sim) ||
+        sim_plan_has(&sim->plan, SIM_VERSIONS))
+        return;
+    bool immortal = step->op == GR_OP_GET
+                        ? step->shown.type != GR_TYPE_NONE && step->shown.expires == 0
+                        : step->verb == GR_VERB_ADD && result->existed && result->expires.ms == 0;
+    if (immortal)
+        sim_oracle_fail(&sim->oracle, "operation %d finds the limiter without a TTL", number);
+}
+
+int sim_transactions_owners_with(
+    const struct sim *sim, enum sim_tx_key key, const struct gr_dot *dot)
+{
+    uint32_t partition = gr_ring_partition(&sim->ring, sim->transactions.key[key].slot);
+    int owners = 0;
+    for (int i = 0; i < sim->ring.n; i++)
+        owners += sim_has_seen(sim, gr_ring_owners(&sim->ring, partition)[i], partition, dot);
+    return owners;
+}
+
+// transactions_oracle-9.
+static void check_earlier_write(
+    struct sim *sim, const struct sim_tx_op *op, const struct sim_tx_step *step)
+{
+    int owners = sim_transactions_owners_with(sim, step->key, &step->follows);
+    if (owners < sim->node[op->node].config.w)
+        sim_oracle_fail(&sim->oracle, "operation %d succeeds while only %d owners have what it saw",
+            number_of(sim, op), owners);
+}
+
+void sim_transactions_check_end(struct sim *sim, const struct sim_tx_op *op)
+{
+    if (op->outcome == GR_REJECTED && writes_of(op, ~0u) > 0)
+        sim_oracle_fail(
+            &sim->oracle, "operation %d is rejected after it has written", number_of(sim, op));
+    for (int i = 0; i < op->count && op->outcome == GR_DONE; i++) {
+        const struct sim_tx_step *step = &op->step[i];
+        if (sim->scenario == SIM_SCENARIO_HEALTHY && step->state == SIM_ANSWERED &&
+            step->follows.counter != 0)
+            check_earlier_write(sim, op, step);
+        // In a mixed cluster an owner executes the increment, and reports no dot.
+        bool reported = step->verb != GR_VERB_ADD || !op->early;
+        if (step->state == SIM_ANSWERED && step->written && reported &&
+            writes_of(op, 1u << step->key) == 0)
+            sim_oracle_fail(&sim->oracle, "operation %d succeeds without having written key %d",
+                number_of(sim, op), step->key);
+    }
+}
+
+// transactions_oracle-3.
+static void audit_entry(struct sim *sim, const struct sim_tx_op *op, const struct sim_tx_step *step)
+{
+    const struct sim_transactions *all = &sim->transactions;
+    const struct sim_tx_value *ledger =
+        &all->op[all->count - SIM_TX_KEYS + (int)step->key].step[0].shown;
+    int64_t times = ledger->number[step->name] / step->number % 4;
+    bool answered = step->state == SIM_ANSWERED;
+    bool refused = op->outcome == GR_REJECTED ||
+                   (op->outcome == GR_DONE && (!answered || step->outcome == GR_REJECTED));
+    bool done = op->outcome == GR_DONE && answered && step->outcome == GR_DONE;
+    if (times > !refused || (times == 0 && done && !is_lossy(sim)))
+        sim_oracle_fail(&sim->oracle, "the increment of operation %d is %s, and counts %d times",
+            number_of(sim, op),
+            done      ? "done"
+            : refused ? "rejected"
+                      : "uncertain",
+            (int)times);
+}
+
+// transactions_oracle-8.
+static void audit_shares(struct sim *sim)
+{
+    const struct gr_key *key = &sim->transactions.key[SIM_TX_LEDGERS];
+    uint16_t owner = gr_ring_owners(&sim->ring, gr_ring_partition(&sim->ring, key->slot))[0];
+    struct gr_arena arena = {0};
+    struct gr_record stored = GR_RECORD_NOTHING;
+    enum gr_err err = sim_disk_read(&sim->node[owner].disk, key, &arena, &stored);
+    gr_assert(err == GR_OK || err == GR_ERR_NOT_FOUND);
+    for (uint32_t field = 0; field < gr_record_elements(&stored); field++) {
+        const struct gr_record *row = &stored.folder->element[field].record;
+        int shares = 0; // of one actor, whose dots are adjacent
+        for (const struct gr_sibling *at = row->sibling; at < row->sibling + row->count; at++) {
+            if (at > row->sibling && gr_actor_compare(at->dot.actor, at[-1].dot.actor) != 0)
+                shares = 0;
+            shares += at->share && at->origin.id.run == 0;
+            if (shares > sim->transactions.splits + sim->transactions.spanning)
+                sim_oracle_fail(&sim->oracle,
+                    "an actor has opened %d shares of a field in %d splits", shares,
+                    sim->transactions.splits);
+        }
+    }
+    gr_arena_deinit(&arena);
+}
+
+void sim_transactions_audit(struct sim *sim)
+{
+    const struct sim_transactions *all = &sim->transactions;
+    sim_transactions_read_all(sim);
+    for (const struct sim_tx_op *op = all->op; op < all->op + all->count; op++)
+        if (op->ended == 0)
+            sim_oracle_fail(&sim->oracle, "operation %d never ends", number_of(sim, op));
+    for (const struct sim_tx_op *op = all->op; op < all->op + all->count; op++)
+        for (int i = 0; i < op->count && !op->final; i++)
+            if (op->step[i].key >= SIM_TX_LEDGER)
+                audit_entry(sim, op, &op->step[i]);
+    if (sim->scenario == SIM_SCENARIO_OWNERLESS)
+        audit_shares(sim);
+    if (sim->scenario == SIM_SCENARIO_HEALTHY && !all->unordered && !sim->oracle.failed)
+        sim_serial_check(sim);
+}

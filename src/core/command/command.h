@@ -1,0 +1,114 @@
+// Commands and transactions, which run at the key's coordinator under the key's lock (§4.5).
+//
+// A command is an update whose reply or effect depends on the key's state. The coordinator of a key
+// is the first reachable node of its preference list. There is no election. If two nodes act as
+// coordinator, their writes merge like any concurrent writes.
+//
+//   receiving node                                     coordinator
+//   dispatch.c --single command--> route.c ----------> execute.c: read, lock, decide, write
+//        '--> transaction.c --first use of a key-----> execute.c: read, lock, reply with the state
+//                 | decide.c on a working copy
+//             commit.c --one draft per key-----------> execute.c: write, unlock
+#ifndef GR_CORE_COMMAND_COMMAND_H
+#define GR_CORE_COMMAND_COMMAND_H
+
+#include "core/data/draft.h"
+#include "core/request/coordinate.h"
+
+// ---- dispatch.c -----------------------------------------------------------------------------
+
+// Starts a client request whose R and W are filled in.
+void gr_request_start(struct gr_node *node, const struct gr_request *request);
+// COMMAND, ACKED, PING, PONG or UNLOCK.
+void gr_command_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+// For a call of this directory: the peer's link is down, or the peer is silent.
+void gr_command_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer);
+void gr_command_timer(struct gr_node *node, struct gr_call *call);
+// A write of a client request or a transaction of this node has more acknowledgements.
+void gr_command_acked(
+    struct gr_node *node, uint64_t transaction, uint64_t ticket, uint8_t acks, uint8_t durable);
+
+// ---- decide.c, edit.c -----------------------------------------------------------------------
+
+// One command applied to one state of its key. The outputs are in node->scratch, and borrow from the
+// inputs.
+struct gr_decision {
+    const struct gr_request *request;
+    const struct gr_record *seen; // filled; whole, or a part that is sufficient (value-3)
+    struct gr_wall now;           // for expiry
+    struct gr_pen pen;
+    struct gr_dot dot, share; // provisional: of the change, and of a share that it opens
+    bool conditional;         // the change follows from an earlier read of the key
+    // Outputs.
+    struct gr_result read;   // the client's view of `seen`
+    struct gr_result result; // the reply, if the change is written
+    struct gr_record delta;  // empty: nothing changes
+    bool opens;              // the change uses `share`
+};
+
+// The elements that a GET or a command needs.
+struct gr_scope gr_decide_scope(const struct gr_request *request);
+// It needs the exact number of elements.
+bool gr_decide_counts(const struct gr_request *request);
+// decide-4. It proceeds without a read quorum.
+bool gr_decide_only_adds(const struct gr_request *request);
+void gr_decide(struct gr_node *node, struct gr_decision *decision);
+// For decide.c: INSERT, REMOVE and POP; and EXPIRE and PERSIST of a hash or set.
+GR_MUST_USE enum gr_err gr_edit(
+    struct gr_node *node, struct gr_decision *decision, const struct gr_origin *origin);
+
+// ---- route.c --------------------------------------------------------------------------------
+
+enum { GR_ROUTE_ANY = -1 };
+
+// The key's coordinator as this node sees it; GR_ROUTE_ANY if no owner is reachable.
+int gr_route_coordinator(const struct gr_node *node, const struct gr_key *key);
+// Copies the command and has it executed: by member `at`, or by the key's coordinator.
+void gr_route_start(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_command *command, int at);
+void gr_route_on_result(
+    struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_result *result);
+void gr_route_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer);
+void gr_route_timer(struct gr_node *node, struct gr_call *call);
+// Sends the commands whose coordinator has answered a ping.
+void gr_route_resume(struct gr_node *node);
+
+// ---- execute.c ------------------------------------------------------------------------------
+
+// Copies the command and executes it here. `asker` says at which node its client is.
+void gr_execute_start(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_command *command);
+void gr_execute_timer(struct gr_node *node, struct gr_call *call);
+
+// ---- locks.c --------------------------------------------------------------------------------
+
+// The latch is held by a keyop of the owner, and the key is not locked.
+void gr_locks_grant(struct gr_node *node, struct gr_latch *latch, const struct gr_lock_owner *owner,
+    bool exclusive);
+// The owner's lock on that key; NULL if it has none, or if the lock is not valid any more (locks-2).
+struct gr_lock *gr_locks_find(
+    struct gr_node *node, const struct gr_key *key, const struct gr_lock_owner *owner);
+// Does nothing unless the owner has the lock.
+void gr_locks_release(
+    struct gr_node *node, const struct gr_key *key, const struct gr_lock_owner *owner);
+void gr_locks_release_all(struct gr_node *node, const struct gr_lock_owner *owner);
+void gr_locks_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer);
+void gr_locks_timer(struct gr_node *node, struct gr_call *call);
+void gr_locks_deinit(struct gr_node *node);
+
+// ---- transaction.c, commit.c ----------------------------------------------------------------
+
+// A client request that names a transaction.
+void gr_transaction_request(struct gr_node *node, const struct gr_request *request);
+// The request belongs to a transaction that has had earlier requests.
+bool gr_transaction_has_begun(struct gr_node *node, const struct gr_request *request);
+// The transaction with this id has not ended.
+bool gr_transaction_is_open(struct gr_node *node, uint64_t id);
+void gr_transaction_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer);
+void gr_transaction_timer(struct gr_node *node, struct gr_call *call);
+void gr_transactions_deinit(struct gr_node *node);
+// The transaction's write with this number has more acknowledgements.
+void gr_commit_acked(
+    struct gr_node *node, uint64_t transaction, uint64_t write, uint8_t acks, uint8_t durable);
+
+#endif

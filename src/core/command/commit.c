@@ -1,0 +1,138 @@
+// Commits a transaction: one write for each changed key, at that key's coordinator (§4.5).
+//
+// There is no two-phase commit. Each key is written and unlocked on its own, so a failure can leave
+// some keys written and others not. A round commits the changes so far. Most transactions have one
+// round, at their end.
+//
+//   commit-1  A round begins only when all locks have been granted. No lock is released earlier.
+//   commit-2  A round succeeds if all its writes reach W. If it fails and the transaction has certainly
+//       written nothing, the transaction is rejected. Otherwise its outcome is INDETERMINATE.
+//   commit-3  After a failure the other keys are still written, unless nothing has been written yet
+//       or the keys are ordered.
+//   commit-4  A releasing round also visits the keys that did not change, so that the transaction's
+//       reply follows the writes that it has read (lock-4). A transaction without writes restarts
+//       if it has lost such a lock.
+//   commit-5  The transaction's acknowledgement counts are the lowest among its writes.
+//   commit-6  The source of a move (`last`) is written only after all other keys have reached W. A
+//       failed commit can then leave the data under both keys, but never under neither.
+//
+// Owns: nothing. Limits: WINDOW keys and WINDOW_BYTES in
+// flight.
+#include "core/command/transaction.h"
+
+enum { WINDOW = 256, WINDOW_BYTES = 8 << 20 };
+
+void gr_commit_begin(struct gr_node *node, struct gr_transaction *tx, enum gr_round round)
+{
+    gr_assert(tx->loading == 0 && tx->round == GR_ROUND_NONE && tx->in_flight == 0); // commit-1
+    tx->round = round;
+    tx->next_clean = 0;
+    tx->sends_last = false;
+    struct gr_list_node *link = tx->ordered ? NULL : tx->dirty.first;
+    for (uint32_t left = tx->dirty.count; link != NULL && left > 0; left--) { // commit-6
+        struct gr_used_key *key = GR_CONTAINER(link, struct gr_used_key, in_dirty);
+        link = link->after;
+        if (key->last) {
+            gr_list_remove(&tx->dirty, &key->in_dirty);
+            gr_list_append(&tx->dirty, &key->in_dirty);
+        }
+    }
+    node->executing++;
+}
+
+static void on_committed(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_result *result, bool settled)
+{
+    (void)settled;
+    struct gr_transaction *tx = gr_call_find(node, GR_CALL_TRANSACTION, asker->call);
+    gr_assert(tx != NULL && asker->ticket < tx->key_count && tx->in_flight > 0);
+    struct gr_used_key *key = tx->key[asker->ticket];
+    tx->in_flight--;
+    tx->bytes_in_flight -= key->write_bytes;
+    if (result->err != GR_OK)
+        key->locked = true; // it may be, so it is released at the end
+    if (key->write == 0) {
+        tx->lost |= result->err != GR_OK;
+    } else {
+        tx->wrote |= result->outcome != GR_REJECTED;
+        gr_commit_acked(node, tx->call.id, key->write, result->acks, result->durable);
+        if (result->err != GR_OK && tx->error.err == GR_OK)
+            tx->error = (struct gr_result){.outcome = result->outcome,
+                .err = result->err,
+                .acks = result->acks,
+                .needed = result->needed,
+                .quorum = result->quorum,
+                .reached = result->reached,
+                .primaries = result->primaries};
+    }
+    gr_transaction_wake(node, tx);
+}
+
+static void send_key(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key)
+{
+    struct gr_command command = gr_transaction_command(tx, key, GR_COMMAND_COMMIT);
+    command.draft = key->copy.draft.record;
+    command.counts = key->counts;
+    command.keeps_lock = tx->round == GR_ROUND_KEEP;
+    command.request.id = key->id;
+    command.request.ticket = key->write = key->in_dirty.in ? gr_commit_add_write(node, tx) : 0;
+    key->write_bytes = gr_command_bytes(&command);
+    key->locked = command.keeps_lock;
+    tx->in_flight++;
+    tx->bytes_in_flight += key->write_bytes;
+    struct gr_asker asker = {
+        .kind = GR_ASKER_HERE, .told = on_committed, .call = tx->call.id, .ticket = key->index};
+    gr_route_start(node, &asker, &command, key->coordinator);
+    gr_transaction_drop_copy(node, tx, key);
+}
+
+// NULL: there is none for now.
+static struct gr_used_key *next_key(const struct gr_node *node, struct gr_transaction *tx)
+{
+    bool failed = tx->error.err != GR_OK;
+    if (tx->in_flight >= WINDOW || tx->bytes_in_flight >= WINDOW_BYTES ||
+        (failed && (tx->ordered || !tx->wrote))) // commit-3
+        return NULL;
+    if (tx->dirty.first != NULL) {
+        struct gr_used_key *key = GR_CONTAINER(tx->dirty.first, struct gr_used_key, in_dirty);
+        bool waits = key->last && !tx->sends_last && GR_RULE(node, SOURCE_FIRST); // commit-6
+        if ((tx->ordered || waits) && (tx->in_flight > 0 || failed))
+            return NULL;
+        tx->sends_last |= waits;
+        return key;
+    }
+    while (tx->round == GR_ROUND_RELEASE && !failed && tx->next_clean < tx->key_count) { // commit-4
+        struct gr_used_key *key = tx->key[tx->next_clean++];
+        if (key->locked)
+            return key;
+    }
+    return NULL;
+}
+
+// commit-2, commit-4.
+static void judge(const struct gr_node *node, struct gr_transaction *tx)
+{
+    bool wrote = tx->wrote && GR_RULE(node, RESTART_WRITTEN);
+    if (tx->error.err != GR_OK && tx->wrote && !wrote)
+        tx->error = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_RESTART};
+    if (tx->error.err != GR_OK && wrote &&
+        (tx->error.outcome == GR_REJECTED || tx->write_count > 1))
+        tx->failure = (struct gr_result){.outcome = GR_INDETERMINATE, .err = GR_ERR_PARTIAL_COMMIT};
+    else if (tx->error.err != GR_OK)
+        tx->failure = tx->error;
+    else if (tx->lost && !tx->wrote)
+        tx->failure = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_RESTART};
+}
+
+bool gr_commit_go_on(struct gr_node *node, struct gr_transaction *tx)
+{
+    gr_assert(tx->round != GR_ROUND_NONE);
+    for (struct gr_used_key *key; (key = next_key(node, tx)) != NULL;)
+        send_key(node, tx, key);
+    if (tx->in_flight > 0)
+        return false;
+    judge(node, tx);
+    tx->round = GR_ROUND_NONE;
+    node->executing--;
+    return true;
+}

@@ -1,0 +1,285 @@
+// Computes the reply and the change of one command from the state of its key (§5).
+//
+// The same code serves a single command at its coordinator and a command of a transaction on its
+// working copy. The change is a delta with provisional dots (data/draft.c). edit.c handles the
+// elements of hashes and sets.
+//
+//   decide-1  A command writes with the context of exactly what it read. A write that it did not
+//       see survives as a sibling. Among siblings, clients see the one with the largest origin
+//       (timestamp, then request id): last-write-wins.
+//   decide-2  A TTL update (`touch`: EXPIRE, PERSIST, GETEX) writes the existing value, with its
+//       dot and origin, and a new expiry time. It never revives a value that was replaced or
+//       deleted, in whichever order the writes arrive.
+//   decide-3  A command that acts on an existing value writes nothing if the value is absent or
+//       expired.
+//   decide-4  A command that only adds to a key stays available without a read quorum. It is applied
+//       to whatever could be read.
+//   decide-5  Two coordinators of one key can both find a condition true. Neither write replaces the
+//       other (decide-1). Such writes are marked (GR_ORIGIN_CONDITIONAL), and a replica counts a
+//       conflict when one of them becomes a sibling of another value.
+//
+// Owns: nothing.
+#include <string.h>
+
+#include "base/hash.h"
+#include "core/command/command.h"
+
+struct gr_scope gr_decide_scope(const struct gr_request *request)
+{
+    enum gr_verb verb = request->verb;
+    bool replaces = verb == GR_VERB_SET || verb == GR_VERB_DELETE || verb == GR_VERB_POP;
+    return request->op == GR_OP_UPDATE && replaces ? GR_SCOPE_ALL : request->scope;
+}
+
+bool gr_decide_counts(const struct gr_request *request)
+{
+    return request->op == GR_OP_GET ? request->scope.count == 0 : request->verb == GR_VERB_MARK;
+}
+
+bool gr_decide_only_adds(const struct gr_request *request)
+{
+    enum gr_verb verb = request->verb;
+    return request->op == GR_OP_UPDATE &&
+           (verb == GR_VERB_ADD || verb == GR_VERB_LOCK || gr_update_is_plain(request) ||
+               (verb == GR_VERB_INSERT && !request->nx));
+}
+
+// ---- strings, and commands for keys of any type ----------------------------------------------
+
+static bool condition_holds(
+    enum gr_expire_condition condition, struct gr_wall old, struct gr_wall new)
+{
+    switch (condition) {
+    case GR_EXPIRE_ALWAYS:
+        return true;
+    case GR_EXPIRE_NX:
+        return old.ms == 0;
+    case GR_EXPIRE_XX:
+        return old.ms != 0;
+    case GR_EXPIRE_GT:
+        return old.ms != 0 && new.ms > old.ms;
+    case GR_EXPIRE_LT:
+        return old.ms == 0 || new.ms < old.ms;
+    case GR_EXPIRE_XX_LT:
+        return old.ms != 0 && new.ms < old.ms;
+    }
+    gr_unreachable("a condition is one of these");
+}
+
+// What a command does to the value that it sees.
+struct effect {
+    enum { NOTHING, REPLACE, REMOVE, TOUCH } action;
+    enum gr_err err;
+    struct gr_bytes value;
+    struct gr_wall expires;
+    int64_t integer;
+};
+
+static struct effect append(
+    struct gr_node *node, const struct gr_request *request, const struct gr_sibling *old)
+{
+    struct gr_bytes add = request->value;
+    size_t old_size = old == NULL ? 0 : old->value.size;
+    bool patch = request->verb == GR_VERB_PATCH;
+    size_t at = patch ? request->limit : old_size, size = GR_MAX(old_size, at + add.size);
+    if (patch && add.size == 0)
+        return (struct effect){.integer = (int64_t)old_size};
+    if (size > node->config.value_max)
+        return (struct effect){.err = GR_ERR_LIMIT_VALUE};
+    uint8_t *bytes = gr_arena_take_zero(&node->scratch, size);
+    if (old_size > 0)
+        memcpy(bytes, old->value.data, old_size);
+    if (add.size > 0)
+        memcpy(bytes + at, add.data, add.size);
+    return (struct effect){.action = REPLACE,
+        .value = gr_bytes(bytes, size),
+        .expires.ms = old == NULL ? 0 : old->expires.ms,
+        .integer = (int64_t)size};
+}
+
+// `old` is the value that the command sees, or NULL (decide-3).
+static struct effect compute(
+    struct gr_node *node, const struct gr_request *request, const struct gr_sibling *old)
+{
+    gr_assert(old == NULL || !old->bare);
+    struct effect none = {0}, touch = {.action = TOUCH, .expires = request->expires, .integer = 1};
+    switch (request->verb) {
+    case GR_VERB_SET:
+        if (old == NULL ? request->xx : request->nx)
+            return none;
+        if (request->value.size > node->config.value_max)
+            return (struct effect){.err = GR_ERR_LIMIT_VALUE};
+        return (struct effect){.action = REPLACE,
+            .value = request->value,
+            .expires = request->keep_ttl && old != NULL ? old->expires : request->expires};
+    case GR_VERB_APPEND:
+    case GR_VERB_PATCH:
+        return append(node, request, old);
+    case GR_VERB_DELETE:
+    case GR_VERB_GETDEL:
+        return old == NULL ? none : (struct effect){.action = REMOVE, .integer = 1};
+    case GR_VERB_EXPIRE:
+        return old != NULL && condition_holds(request->condition, old->expires, request->expires)
+                   ? touch
+                   : none;
+    case GR_VERB_PERSIST:
+    case GR_VERB_GETEX:
+        if (request->verb == GR_VERB_PERSIST || request->persist)
+            touch.expires.ms = 0;
+        return old == NULL || (touch.expires.ms == 0 && old->expires.ms == 0) ? none : touch;
+    default:
+        gr_unreachable("the other verbs have their own functions");
+    }
+}
+
+// decide-1, decide-2. Of a counter that was never SET, only the shares get the new expiry time.
+static struct gr_record write_string(struct gr_node *node, const struct gr_decision *d,
+    const struct effect *effect, const struct gr_origin *origin)
+{
+    struct gr_arena *arena = &node->scratch;
+    const struct gr_sibling *text = effect->action == TOUCH ? gr_record_winner(d->seen) : NULL;
+    struct gr_sibling *sibling = gr_arena_new(arena, struct gr_sibling);
+    *sibling = (struct gr_sibling){.dot = d->dot, .origin = *origin, .value = effect->value};
+    struct gr_context context = d->seen->context;
+    if (text != NULL) {
+        *sibling = *text;
+        sibling->touch = origin->time;
+        sibling->renewed = GR_RULE(node, TOUCH_WRITES);
+        sibling->dot = sibling->renewed ? text->dot : d->dot;
+        if (!GR_RULE(node, THIN_TOUCH))
+            context = gr_context_make(arena, NULL, 0, &text->dot, 1);
+    }
+    sibling->expires = effect->expires;
+    bool has_value = effect->action == REPLACE || text != NULL;
+    struct gr_record delta = {.sibling = has_value ? sibling : NULL,
+        .count = has_value,
+        .context = gr_context_with(arena, &context, &d->dot)};
+    struct gr_record shares = gr_change_remains(arena, d->seen); // counter-4
+    if (gr_record_empty(&shares) || !GR_RULE(node, SHARES_TAKEN))
+        return delta;
+    if (effect->action != TOUCH)
+        shares = gr_counter_reset(arena, &shares, origin->time);
+    if (effect->action == TOUCH)
+        shares = gr_counter_touch(arena, &shares, origin->time, effect->expires);
+    else if (effect->action == REMOVE && GR_RULE(node, TTL_DELETED)) // counter-8
+        shares = gr_counter_touch(arena, &shares, origin->time, d->read.value.expires);
+    return gr_counter_with(arena, &delta, &shares);
+}
+
+static enum gr_err update_value(
+    struct gr_node *node, struct gr_decision *d, const struct gr_origin *origin)
+{
+    const struct gr_request *request = d->request;
+    enum gr_verb verb = request->verb;
+    bool folder = d->read.value.type == GR_TYPE_HASH || d->read.value.type == GR_TYPE_SET;
+    bool shows = request->want_old || verb == GR_VERB_GETEX || verb == GR_VERB_GETDEL;
+    if (folder && (shows || verb == GR_VERB_APPEND || verb == GR_VERB_PATCH))
+        return GR_ERR_WRONG_TYPE;
+    const struct gr_sibling whole = {.expires = d->read.value.expires};
+    const struct gr_sibling *old = folder ? &whole : NULL;
+    if (d->read.value.type == GR_TYPE_STRING)
+        old = gr_record_winner(&d->read.record);
+    struct effect effect = compute(node, request, old);
+    gr_assert(old != NULL || effect.action <= REPLACE); // decide-3
+    gr_assert(effect.err == GR_OK || effect.action == NOTHING);
+    d->result.integer = effect.integer;
+    if (old != NULL && shows)
+        d->result.old_value = old->value;
+    if (effect.action == NOTHING)
+        return effect.err;
+    d->result.expires = effect.expires;
+    if (folder && effect.action == TOUCH)
+        return gr_edit(node, d, origin);
+    d->delta = write_string(node, d, &effect, origin);
+    return GR_OK;
+}
+
+// ---- counters --------------------------------------------------------------------------------
+
+static enum gr_err increment(struct gr_node *node, struct gr_decision *d, gr_hybrid time)
+{
+    struct gr_arena *arena = &node->scratch;
+    struct gr_increment count = gr_update_increment(d->request);
+    gr_assert(
+        count.once.counter == 0 && (count.add == GR_ADD_WHOLE || count.add == GR_ADD_DECIMAL));
+    gr_number sum;
+    enum gr_err err = gr_count_sum(node, &count, d->seen, &d->read.value, &sum);
+    if (err != GR_OK)
+        return err;
+    enum gr_type type = count.of_field ? GR_TYPE_HASH : GR_TYPE_STRING;
+    struct gr_record first =
+        gr_change_begin(arena, d->seen, &d->read.value, time, node->config.canary);
+    struct gr_record then = gr_record_merge(arena, d->seen, &first);
+    const struct gr_record *row = gr_folder_find(&then, type, count.field);
+    bool takes;
+    d->opens = gr_counter_own(row, &d->pen) == NULL;
+    struct gr_record added =
+        gr_counter_add(arena, row, &d->pen, &d->share, time, count.amount, &takes);
+    if (added.count > 1)
+        gr_probe(&node->probes, GR_PROBE_SHARE_FOLDED);
+    added = gr_change_at(arena, type, count.field, &added);
+    d->delta = gr_record_merge(arena, &first, &added);
+    if (!gr_record_empty(&first) || (takes && !count.of_field)) // change-4
+        d->delta.context = gr_context_with(arena, &d->delta.context, &d->dot);
+    char digits[GR_NUMBER_TEXT_BYTES];
+    d->result.old_value = gr_arena_copy(arena, gr_bytes(digits, gr_number_print(sum, digits)));
+    d->result.integer = count.add == GR_ADD_WHOLE ? (int64_t)(sum / GR_NUMBER_ONE) : 0;
+    return GR_OK;
+}
+
+// ---- all verbs -------------------------------------------------------------------------------
+
+static uint64_t mark_of(const struct gr_result *read)
+{
+    uint64_t mark = gr_folder_census(read->merged).digest;
+    for (uint32_t i = 0; i < read->record.count; i++) {
+        const struct gr_sibling *at = &read->record.sibling[i];
+        uint64_t write[] = {
+            at->origin.time, at->origin.id.run, at->origin.id.number, (uint64_t)at->expires.ms};
+        mark += gr_hash64(at->value, gr_hash64(gr_bytes(write, sizeof write), 0));
+    }
+    return read->value.type == GR_TYPE_NONE ? 0 : mark | 1;
+}
+
+static enum gr_err update(struct gr_node *node, struct gr_decision *d)
+{
+    const struct gr_request *request = d->request;
+    struct gr_origin origin = {
+        .time = gr_node_hybrid(node, gr_record_time_max(d->seen)), .id = request->id}; // put-3
+    if (request->nx || d->conditional)
+        origin.id.number |= GR_ORIGIN_CONDITIONAL; // decide-5
+    switch (request->verb) {
+    case GR_VERB_MARK:
+        d->result.integer = (int64_t)mark_of(&d->read);
+        return GR_OK;
+    case GR_VERB_LOCK:
+        return GR_OK;
+    case GR_VERB_ADD:
+        return increment(node, d, origin.time);
+    case GR_VERB_INSERT:
+    case GR_VERB_REMOVE:
+    case GR_VERB_POP:
+        return gr_edit(node, d, &origin);
+    default:
+        return update_value(node, d, &origin);
+    }
+}
+
+void gr_decide(struct gr_node *node, struct gr_decision *d)
+{
+    gr_assert(gr_record_complete(d->seen) && gr_dot_is_provisional(&d->dot));
+    d->read = (struct gr_result){.now = d->now};
+    gr_get_show(node, d->seen, &d->read);
+    gr_assert(gr_value_tells(d->seen, &d->read.value)); // value-3
+    if (d->request->op == GR_OP_GET) {
+        d->result = d->read;
+        return;
+    }
+    d->result = (struct gr_result){.existed = d->read.value.type != GR_TYPE_NONE,
+        .expires = d->read.value.expires,
+        .now = d->now};
+    d->result.err = update(node, d);
+    d->result.outcome = d->result.err == GR_OK ? GR_DONE : GR_REJECTED;
+    d->result.written = !gr_record_empty(&d->delta);
+    gr_assert(d->result.err == GR_OK || !d->result.written);
+}

@@ -1,0 +1,160 @@
+// Directs client requests, peer messages and timers to the code that handles them.
+//
+//   dispatch-1  A plain write and a read are coordinated by the node that receives them. Every other
+//       update is a command, with the exceptions that request/update.c lists.
+//   dispatch-2  While a member does not support commands, each node executes the commands that it
+//       receives (route-4).
+//
+// Owns: nothing.
+#include "core/command/command.h"
+
+// dispatch-1. Under `w local` the first owner of all sites counts, so that the sums are unique.
+static bool is_counted_by_owner(const struct gr_node *node, const struct gr_request *request)
+{
+    return request->verb == GR_VERB_ADD &&
+           (request->add == GR_ADD_TICKET || request->once.counter != 0 ||
+               node->config.spoken < GR_SPOKEN_COMMANDS ||
+               (node->config.w == GR_QUORUM_LOCAL &&
+                   gr_route_coordinator(node, &request->key) != GR_ROUTE_ANY));
+}
+
+static void start_update(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
+{
+    if (gr_update_is_plain(request) || is_counted_by_owner(node, request)) {
+        gr_update_start(node, request);
+        return;
+    }
+    struct gr_command command = {.kind = GR_COMMAND_RUN,
+        .request = *request,
+        .local = node->config.spoken < GR_SPOKEN_COMMANDS}; // dispatch-2
+    command.request.id = gr_node_request_id(node, request->id);
+    gr_route_start(node, asker, &command, command.local ? node->config.self : GR_ROUTE_ANY);
+}
+
+static void start_put(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
+{
+    struct gr_write write = gr_update_write(node, request);
+    write.origin.time = gr_node_hybrid(node, 0);
+    write.expires = request->expires;
+    write.remove = request->remove;
+    write.exact = true;
+    write.value = request->value;
+    write.context = request->context;
+    gr_put_start(node, asker, &request->key, &write,
+        asker->timed ? request->timeout : node->config.write_timeout);
+}
+
+static void start_get(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
+{
+    struct gr_get_options options = {
+        .r = request->r,
+        .pr = request->pr,
+        .explain = request->op == GR_OP_EXPLAIN,
+        .scope = request->scope,
+        .counted = request->scope.count == 0,
+        .timeout = asker->timed ? request->timeout : node->config.read_timeout,
+    };
+    gr_get_start(node, asker, &request->key, &options);
+}
+
+void gr_request_start(struct gr_node *node, const struct gr_request *request)
+{
+    struct gr_asker asker = gr_asker_client(node, request);
+    if (!asker.timed)
+        node->counted = node->now; // node-5
+    if (request->transaction.number != 0) {
+        gr_transaction_request(node, request);
+        return;
+    }
+    switch (request->op) {
+    case GR_OP_GET:
+    case GR_OP_EXPLAIN:
+        start_get(node, &asker, request);
+        break;
+    case GR_OP_PUT:
+        start_put(node, &asker, request);
+        break;
+    case GR_OP_UPDATE:
+        start_update(node, &asker, request);
+        break;
+    case GR_OP_SCAN:
+        gr_keys_start(node, request);
+        break;
+    case GR_OP_FLUSH:
+        gr_flush_start(node, request);
+        break;
+    case GR_OP_COUNT:
+        gr_count_start(node, request);
+        break;
+    case GR_OP_COMMIT:
+    case GR_OP_ABORT:
+        gr_unreachable("these name a transaction");
+    }
+}
+
+// ---- from peers ------------------------------------------------------------------------------
+
+static void send_result(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_result *result, bool settled)
+{
+    (void)settled;
+    struct gr_message message = {.type = GR_MSG_RESULT, .id = asker->call, .result = result};
+    (void)gr_node_send(node, asker->peer, &message);
+}
+
+static void on_command(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+{
+    struct gr_instant deadline = gr_instant_after(node->arrived, gr_span_ms(message->deadline_ms));
+    if (gr_instant_reached(node->now, deadline)) {
+        gr_probe(&node->probes, GR_PROBE_MESSAGE_LATE);
+        return;
+    }
+    struct gr_asker asker = {.kind = GR_ASKER_HERE,
+        .told = send_result,
+        .call = message->id,
+        .peer = peer,
+        .remote = true};
+    gr_execute_start(node, &asker, message->command);
+}
+
+void gr_command_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+{
+    if (message->type == GR_MSG_COMMAND) {
+        on_command(node, peer, message);
+    } else if (message->type == GR_MSG_ACKED) {
+        gr_command_acked(node, message->id, message->ticket, message->acks, message->durable_acks);
+    } else if (message->type == GR_MSG_UNLOCK) {
+        gr_locks_release_all(
+            node, &(struct gr_lock_owner){.transaction = message->id, .member = peer});
+    } else {
+        gr_reach_on_message(node, peer, message);
+        struct gr_message unlock = {.type = GR_MSG_UNLOCK, .id = message->id};
+        if (message->id != 0 && !gr_transaction_is_open(node, message->id)) // locks-1
+            (void)gr_node_send(node, peer, &unlock);
+    }
+}
+
+void gr_command_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer)
+{
+    if (call->kind == GR_CALL_ROUTE)
+        gr_route_on_unreachable(node, call, peer);
+    else if (call->kind == GR_CALL_TRANSACTION)
+        gr_transaction_on_unreachable(node, call, peer);
+    else if (call->kind == GR_CALL_LOCK_HOLDER)
+        gr_locks_on_unreachable(node, call, peer);
+}
+
+void gr_command_timer(struct gr_node *node, struct gr_call *call)
+{
+    if (call->kind == GR_CALL_ROUTE)
+        gr_route_timer(node, call);
+    else if (call->kind == GR_CALL_TRANSACTION)
+        gr_transaction_timer(node, call);
+    else if (call->kind == GR_CALL_LOCK_HOLDER)
+        gr_locks_timer(node, call);
+    else
+        gr_execute_timer(node, call);
+}

@@ -1,0 +1,550 @@
+// Executes a command, a lock request or a commit at the key's coordinator (§4.5).
+//
+//   execute-1  The coordinator reads the key at quorum R before it queues for the lock, so the reads
+//       of a hot key overlap. Under the lock it merges the result with its own replica. The read has
+//       every write that was acknowledged before the command began, and the replica has every
+//       command that ran here earlier. The state that another owner has sent with the command
+//       replaces the read (route-6), unless it has a value that this node lacks.
+//   execute-2  A single command decides and writes its own copy without releasing the key's latch.
+//       The next command does not wait for the replication of that write. Only its reply does
+//       (lock-4).
+//   execute-3  A node refuses to coordinate while it is starting or draining, cannot write its
+//       replica, or cannot reach W nodes. It still serves the locks that it has granted.
+//   execute-4  A commit writes only while its lock is valid.
+//   execute-5  Without a replica (route-4) the order is reversed: lock, read at R, write, and unlock
+//       when the write is answered. While a member does not support commands, a single command takes
+//       the lock only if it has a condition or pops from a set.
+//
+//   with a replica:  READING -> QUEUED -> (WRITING ->) REPLYING
+//   without:         QUEUED -> READING -> (WRITING ->) REPLYING
+//
+// Owns: a copy of the command and of the quorum read, in the call's arena. Limits: calls_max,
+// memory_max.
+#include "core/command/command.h"
+
+struct task {
+    struct gr_call call;
+    struct gr_command command;
+    struct gr_lock_owner owner;
+    enum { READING, QUEUED, WRITING, REPLYING } state;
+    bool blocked;            // QUEUED: behind a lock
+    struct gr_record read;   // at quorum R
+    struct gr_result result; // the reply, if the write succeeds
+    struct gr_pending pending;
+};
+
+static void start_read(struct gr_node *node, struct task *task, bool whole);
+static void enqueue(struct gr_node *node, struct task *task);
+
+static struct task *find(struct gr_node *node, uint64_t id)
+{
+    return gr_call_find(node, GR_CALL_EXECUTE, id);
+}
+
+static const struct gr_key *key_of(const struct task *task)
+{
+    return &task->command.request.key;
+}
+
+// ---- replying --------------------------------------------------------------------------------
+
+static void finish(struct gr_node *node, struct task *task, struct gr_result *result)
+{
+    const struct gr_command *command = &task->command;
+    bool unlocks = command->kind == GR_COMMAND_LOCK ? result->err != GR_OK && !command->has_lock
+                                                    : !command->keeps_lock;
+    gr_pending_remove(node, &task->pending);
+    gr_asker_tell(node, &task->call.asker, result, true);
+    bool resent = command->kind == GR_COMMAND_COMMIT && result->err == GR_ERR_BUSY; // route-3
+    if (command->local && unlocks && !resent)
+        gr_locks_release(node, key_of(task), &task->owner);
+    node->executing--;
+    gr_call_free(node, &task->call);
+}
+
+static void refuse(struct gr_node *node, struct task *task, enum gr_err err)
+{
+    finish(node, task, &(struct gr_result){.outcome = GR_REJECTED, .err = err, .now = node->wall});
+}
+
+static void on_reply_due(struct gr_node *node, struct gr_pending *pending)
+{
+    struct task *task = GR_CONTAINER(pending, struct task, pending);
+    finish(node, task, &task->result);
+}
+
+static void set_timer(struct gr_node *node, struct task *task)
+{
+    gr_timer_set(&node->timers, &task->call.timer, gr_instant_after(node->now, task->call.timeout));
+}
+
+// Sends task->result when lock-4 allows it.
+static void reply(struct gr_node *node, struct task *task)
+{
+    task->state = REPLYING;
+    if (task->pending.link.before != NULL)
+        set_timer(node, task);
+    gr_pending_reply(node, &task->pending, on_reply_due);
+}
+
+static void keep_result(struct gr_node *node, struct task *task, const struct gr_result *result)
+{
+    struct gr_arena *arena = &task->call.arena;
+    task->result = *result;
+    task->result.old_value = gr_arena_copy(arena, result->old_value);
+    struct gr_item *item = gr_arena_array(arena, struct gr_item, result->item_count);
+    for (uint32_t i = 0; i < result->item_count; i++)
+        item[i] = (struct gr_item){.name = gr_arena_copy(arena, result->item[i].name)};
+    task->result.item = item;
+    gr_call_account(node, &task->call);
+}
+
+// ---- writing ---------------------------------------------------------------------------------
+
+static void on_written(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_result *put, bool settled)
+{
+    (void)settled;
+    struct task *task = find(node, asker->call);
+    gr_assert(task != NULL && task->state == WRITING);
+    struct gr_result *result = &task->result;
+    result->outcome = put->outcome;
+    result->err = put->err;
+    result->acks = put->acks;
+    result->primaries = put->primaries;
+    result->durable = put->durable;
+    result->durable_needed = put->durable_needed;
+    result->needed = put->needed;
+    result->quorum = put->quorum;
+    result->reached = put->reached;
+    result->timeout = put->timeout;
+    result->written = put->written;
+    reply(node, task);
+}
+
+// The task may be gone by now.
+static void on_acked(
+    struct gr_node *node, const struct gr_asker *asker, uint8_t acks, uint8_t durable, bool settled)
+{
+    (void)settled;
+    struct gr_message message = {.type = GR_MSG_ACKED,
+        .id = asker->transaction,
+        .ticket = asker->ticket,
+        .acks = acks,
+        .durable_acks = durable};
+    if (asker->remote)
+        (void)gr_node_send(node, asker->peer, &message);
+    else
+        gr_command_acked(node, asker->transaction, asker->ticket, acks, durable);
+}
+
+static struct gr_asker asker_of(const struct task *task)
+{
+    return (struct gr_asker){.kind = GR_ASKER_HERE,
+        .told = on_written,
+        .later = on_acked,
+        .call = task->call.id,
+        .ticket = task->command.request.ticket,
+        .transaction = task->command.transaction,
+        .peer = task->call.asker.peer,
+        .remote = task->call.asker.remote,
+        .timed = task->command.request.timeout.ns > 0};
+}
+
+// `op` has the key's latch; NULL: there is no replica. True: `op` writes the draft.
+static bool write_draft(
+    struct gr_node *node, struct task *task, struct gr_keyop *op, const struct gr_record *draft)
+{
+    if (gr_record_empty(draft)) {
+        reply(node, task);
+        return false;
+    }
+    const struct gr_command *command = &task->command;
+    struct gr_asker asker = asker_of(task);
+    struct gr_write write = gr_update_write(node, &command->request);
+    write.draft = *draft;
+    task->state = WRITING;
+    gr_timer_stop(&node->timers, &task->call.timer);
+    if (op != NULL)
+        return gr_put_adopt(node, &asker, op, &write, task->call.timeout);
+    write.ownerless =
+        command->kind == GR_COMMAND_RUN ? command->request.verb == GR_VERB_ADD : command->counts;
+    gr_put_start(node, &asker, key_of(task), &write, task->call.timeout);
+    return false;
+}
+
+// ---- with the key's state --------------------------------------------------------------------
+
+static bool run(struct gr_node *node, struct task *task, struct gr_keyop *op,
+    const struct gr_record *seen, const struct gr_pen *pen)
+{
+    const struct gr_request *request = &task->command.request;
+    struct gr_decision decision = {.request = request,
+        .seen = seen,
+        .now = node->wall,
+        .pen = *pen,
+        .dot = gr_draft_dot(1),
+        .share = gr_draft_share_dot(pen->actor, 1)};
+    gr_decide(node, &decision);
+    bool adds = request->verb == GR_VERB_ADD;
+    if (adds && decision.result.written && op == NULL && task->command.refusal != GR_OK) {
+        refuse(node, task, task->command.refusal); // route-4
+        return false;
+    }
+    gr_node_emit(
+        node, &(struct gr_effect){
+                  .type = GR_EFFECT_SAW, .ticket = request->ticket, .result = &decision.read});
+    keep_result(node, task, &decision.result);
+    if (op != NULL)
+        gr_pending_add(op->latch, &task->pending);
+    return write_draft(node, task, op, &decision.delta);
+}
+
+static void send_grant(
+    struct gr_node *node, struct task *task, const struct gr_record *seen, const struct gr_pen *pen)
+{
+    struct gr_lock_grant grant = {.state = *seen, .pen = *pen};
+    finish(node, task, &(struct gr_result){.grant = &grant, .now = node->wall});
+}
+
+static bool is_counted(const struct gr_command *command)
+{
+    return command->kind == GR_COMMAND_LOCK ? command->counted
+                                            : gr_decide_counts(&command->request);
+}
+
+// get-4, for the quorum read and this node's replica.
+static bool parts_will_do(struct gr_node *node, const struct task *task,
+    const struct gr_record *read, const struct gr_record *own, const struct gr_record *seen)
+{
+    if (!gr_record_is_part(seen))
+        return true;
+    struct gr_value value = gr_value_of(&node->scratch, seen, node->wall);
+    return gr_record_is_part(read) && gr_record_is_part(own) && gr_value_tells(read, &value) &&
+           gr_value_tells(own, &value) &&
+           (!is_counted(&task->command) || read->folder->rest.digest == own->folder->rest.digest);
+}
+
+// execute-3.
+static enum gr_err check_replica(const struct gr_node *node, const struct gr_key *key)
+{
+    uint32_t partition = gr_ring_partition(node->ring, key->slot);
+    struct gr_preference list = gr_holder_list(node, partition);
+    if (node->store != GR_OK)
+        return node->store;
+    if (!gr_put_may_draw(node, &list) || !gr_holder_shows(node, partition))
+        return GR_ERR_NOT_OWNER;
+    return node->partition[partition].damage != NULL ? GR_ERR_LOADING : GR_OK; // count-4
+}
+
+// True if the task needs a lock that it should already have, and that lock is lost.
+static bool has_lost_lock(struct gr_node *node, const struct task *task)
+{
+    bool needs = task->command.has_lock || task->command.kind == GR_COMMAND_COMMIT;
+    return needs && gr_locks_find(node, key_of(task), &task->owner) == NULL &&
+           GR_RULE(node, LOST_LOCK_USED);
+}
+
+// False: the task has been refused.
+static bool take_lock(struct gr_node *node, struct task *task, struct gr_keyop *op)
+{
+    if (!gr_reach_is_reachable(node, task->owner.member)) {
+        refuse(node, task, GR_ERR_UNREACHABLE);
+        return false;
+    }
+    if (!task->command.has_lock)
+        gr_locks_release(node, key_of(task), &task->owner); // of a request that was given up
+    if (op->latch->lock == NULL)
+        gr_locks_grant(node, op->latch, &task->owner, !task->command.local);
+    return true;
+}
+
+// execute-4.
+static bool commit(struct gr_node *node, struct task *task, struct gr_keyop *op)
+{
+    const struct gr_command *command = &task->command;
+    struct gr_lock_owner owner = task->owner;
+    bool unlocks = !command->keeps_lock;
+    gr_pending_add(op->latch, &task->pending);
+    bool writes = write_draft(node, task, op, &command->draft);
+    if (writes && unlocks)
+        gr_locks_release(node, &op->key, &owner); // the next writer waits for the latch
+    return writes;
+}
+
+static enum gr_turn on_turn(
+    struct gr_node *node, struct gr_keyop *op, const struct gr_record *filled)
+{
+    struct task *task = find(node, op->call);
+    if (task == NULL)
+        return GR_TURN_DONE;
+    gr_assert(task->state == QUEUED);
+    enum gr_err err = has_lost_lock(node, task) ? GR_ERR_RESTART : check_replica(node, &op->key);
+    if (err != GR_OK) {
+        refuse(node, task, err);
+        return GR_TURN_DONE;
+    }
+    if (task->command.kind == GR_COMMAND_COMMIT)
+        return commit(node, task, op) ? GR_TURN_WRITES : GR_TURN_DONE;
+    const struct gr_record *read = GR_RULE(node, COMMAND_UNREAD) ? &task->read : filled;
+    const struct gr_record *own = GR_RULE(node, OWN_REPLICA_IGNORED) ? filled : read;
+    struct gr_record seen = gr_record_merge(&node->scratch, own, read); // execute-1
+    gr_floors_cut(node, op->partition, &op->key, &seen);
+    bool complete = gr_record_complete(&seen);
+    if (!complete && !gr_record_complete(filled))
+        return GR_TURN_NEEDS_VALUES;
+    struct gr_pen pen = gr_count_pen(node, op->partition);
+    if (!gr_horizon_signs(node, &seen.context))
+        refuse(node, task, GR_ERR_LOADING);
+    else if (!complete || !parts_will_do(node, task, read, own, &seen))
+        start_read(node, task, true);
+    else if (task->command.kind == GR_COMMAND_RUN)
+        return run(node, task, op, &seen, &pen) ? GR_TURN_WRITES : GR_TURN_DONE;
+    else if (take_lock(node, task, op))
+        send_grant(node, task, &seen, &pen);
+    return GR_TURN_DONE;
+}
+
+// execute-5.
+static enum gr_turn on_local_turn(
+    struct gr_node *node, struct gr_keyop *op, const struct gr_record *filled)
+{
+    (void)filled;
+    struct task *task = find(node, op->call);
+    if (task != NULL && take_lock(node, task, op))
+        start_read(node, task, false);
+    return GR_TURN_DONE;
+}
+
+static void on_local_read(struct gr_node *node, struct task *task, const struct gr_record *read)
+{
+    struct gr_record own;
+    struct gr_pen pen = gr_ownerless_pen(node, key_of(task), &own);
+    if (!gr_record_empty(&own) && gr_record_is_part(read)) {
+        start_read(node, task, true);
+        return;
+    }
+    own = gr_record_copy(&node->scratch, &own, false); // the write replaces the entry
+    struct gr_record seen = gr_record_merge(&node->scratch, read, &own);
+    gr_floors_cut(node, gr_ring_partition(node->ring, key_of(task)->slot), key_of(task), &seen);
+    if (task->command.kind == GR_COMMAND_RUN)
+        (void)run(node, task, NULL, &seen, &pen);
+    else
+        send_grant(node, task, &seen, &pen);
+}
+
+// ---- reading and queueing --------------------------------------------------------------------
+
+static void enqueue_with(struct gr_node *node, struct task *task, const struct gr_record *read)
+{
+    task->read = gr_record_copy(&task->call.arena, read, false);
+    gr_call_account(node, &task->call);
+    enqueue(node, task);
+}
+
+static void on_read(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_result *read, bool settled)
+{
+    (void)settled;
+    struct task *task = find(node, asker->call);
+    gr_assert(task != NULL && task->state == READING);
+    struct gr_result failed = *read;
+    if (read->err != GR_OK) {
+        finish(node, task, &failed);
+    } else if (task->command.local) {
+        gr_ownerless_note_read(node, key_of(task), read->merged);
+        on_local_read(node, task, read->merged);
+    } else {
+        enqueue_with(node, task, read->merged);
+    }
+}
+
+static struct gr_scope scope_of(const struct gr_command *command)
+{
+    return command->kind == GR_COMMAND_LOCK ? command->request.scope
+                                            : gr_decide_scope(&command->request);
+}
+
+static void start_read(struct gr_node *node, struct task *task, bool whole)
+{
+    const struct gr_command *command = &task->command;
+    const struct gr_request *request = &command->request;
+    struct gr_asker asker = asker_of(task);
+    asker.told = on_read;
+    struct gr_get_options options = {.r = request->r,
+        .pr = request->pr,
+        .scope = whole ? GR_SCOPE_ALL : scope_of(command),
+        .counted = is_counted(command),
+        .anyhow = command->kind == GR_COMMAND_LOCK ? command->anyhow : gr_decide_only_adds(request),
+        .background = whole,
+        .timeout = asker.timed ? request->timeout : node->config.read_timeout};
+    task->state = READING;
+    gr_timer_stop(&node->timers, &task->call.timer); // the get has its own
+    if (command->local && options.anyhow && gr_ownerless_skips_read(node, key_of(task)))
+        on_local_read(node, task, &GR_RECORD_NOTHING);
+    else
+        gr_get_start(node, &asker, key_of(task), &options);
+}
+
+static bool is_wanted(struct gr_node *node, const struct gr_keyop *op)
+{
+    return find(node, op->call) != NULL;
+}
+
+static void on_blocked(struct gr_node *node, const struct gr_keyop *op)
+{
+    struct task *task = find(node, op->call);
+    if (task != NULL)
+        task->blocked = true;
+}
+
+// The keyop has ended without becoming a put's.
+static void on_ended(struct gr_node *node, const struct gr_keyop *op, enum gr_err err, bool durable)
+{
+    (void)durable;
+    struct task *task = err == GR_OK ? NULL : find(node, op->call);
+    if (task != NULL)
+        refuse(node, task, err);
+}
+
+static const struct gr_keyop_to to_task = {
+    .turn = on_turn, .blocked = on_blocked, .is_wanted = is_wanted, .stored = on_ended};
+static const struct gr_keyop_to to_local_task = {
+    .turn = on_local_turn, .blocked = on_blocked, .is_wanted = is_wanted, .stored = on_ended};
+
+static void enqueue(struct gr_node *node, struct task *task)
+{
+    const struct gr_command *command = &task->command;
+    uint64_t id = task->call.id;
+    struct gr_keyop *op =
+        gr_keyop_new(node, command->local ? GR_KEYOP_LOCK : GR_KEYOP_PUT, key_of(task), 0);
+    if (op == NULL) {
+        refuse(node, task, GR_ERR_BUSY);
+        return;
+    }
+    struct gr_scope scope = gr_record_is_part(&task->read) ? scope_of(command) : GR_SCOPE_ALL;
+    if (command->kind == GR_COMMAND_COMMIT)
+        scope = gr_scope_of(&node->scratch, &command->draft); // folder-4
+    op->scope = gr_scope_copy(&op->arena, &scope);
+    op->to = command->local ? &to_local_task : &to_task;
+    op->call = id;
+    op->owner = task->owner;
+    op->has_locks = command->has_others;
+    task->state = QUEUED;
+    task->blocked = false;
+    set_timer(node, task);
+    if (gr_replica_submit(node, op) != GR_OK)
+        refuse(node, find(node, id), GR_ERR_BUSY);
+}
+
+void gr_execute_timer(struct gr_node *node, struct gr_call *call)
+{
+    struct task *task = (struct task *)call;
+    gr_assert(task->state == QUEUED || task->state == REPLYING);
+    if (task->state == REPLYING) // an earlier write is stuck, so a node has failed
+        finish(node, task, &task->result);
+    else
+        refuse(node, task, task->blocked ? GR_ERR_KEY_LOCKED : GR_ERR_TIMEOUT);
+}
+
+// ---- starting --------------------------------------------------------------------------------
+
+static void start_commit(struct gr_node *node, struct task *task)
+{
+    const struct gr_command *command = &task->command;
+    if (command->local) {
+        (void)write_draft(node, task, NULL, &command->draft);
+    } else if (gr_record_empty(&command->draft)) {
+        struct gr_latch *latch = gr_latch_of(node, key_of(task));
+        gr_pending_add(latch, &task->pending);
+        gr_locks_release(node, key_of(task), &task->owner);
+        reply(node, task);
+    } else if (!gr_draft_is_sound(&command->draft, node->config.actor)) {
+        refuse(node, task, GR_ERR_INVALID);
+    } else {
+        enqueue(node, task);
+    }
+}
+
+static bool quorums_fit(const struct gr_request *request, uint8_t n)
+{
+    return gr_quorum_fits(request->r, n) && gr_quorum_fits(request->w, n) && request->pr <= n &&
+           request->pw <= n && request->dw <= n;
+}
+
+// execute-3.
+static bool may_coordinate(struct gr_node *node, struct task *task)
+{
+    const struct gr_request *request = &task->command.request;
+    bool serves = node->config.service == GR_SERVICE_READY && node->wall.ms > 0;
+    enum gr_err err = serves ? check_replica(node, &request->key) : GR_ERR_LOADING;
+    if (err == GR_OK && task->call.asker.remote && !quorums_fit(request, node->ring->n))
+        err = GR_ERR_NOT_OWNER; // the sender's ring may have a larger N (adopt-3)
+    struct gr_write quorums = {.w = request->w, .pw = request->pw, .dw = request->dw};
+    struct gr_result refusal;
+    if (err != GR_OK)
+        refuse(node, task, err);
+    else if (!gr_put_is_possible(node, &task->call.asker, &request->key, &quorums, &refusal))
+        finish(node, task, &refusal);
+    else
+        return true;
+    return false;
+}
+
+// execute-5.
+static bool needs_local_lock(const struct gr_node *node, const struct gr_command *command)
+{
+    return command->kind == GR_COMMAND_LOCK || node->config.spoken >= GR_SPOKEN_COMMANDS ||
+           command->request.nx || command->request.verb == GR_VERB_POP;
+}
+
+// route-6. The sender and this node are two replicas that a quorum read would count.
+static bool is_quorum_with(const struct gr_node *node, const struct task *task)
+{
+    const struct gr_request *request = &task->command.request;
+    struct gr_preference list =
+        gr_holder_readers(node, gr_ring_partition(node->ring, request->key.slot));
+    int own = gr_preference_voted(&list, node->config.self);
+    int other = gr_preference_voted(&list, task->owner.member);
+    return request->r == 2 && request->pr <= 2 && own >= 0 && other >= 0 && own != other &&
+           (list.held >> own & 1) && (list.held >> other & 1);
+}
+
+// `sent` is the state of the sender's replica, or NULL.
+static void start_reading(struct gr_node *node, struct task *task, const struct gr_record *sent)
+{
+    if (sent != NULL && is_quorum_with(node, task)) {
+        gr_probe(&node->probes, GR_PROBE_COMMAND_CARRIED);
+        enqueue_with(node, task, sent);
+    } else {
+        start_read(node, task, false);
+    }
+}
+
+void gr_execute_start(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_command *command)
+{
+    const struct gr_request *request = &command->request;
+    if (!gr_node_has_room(node, gr_command_bytes(command))) {
+        gr_asker_refuse(node, asker, GR_ERR_BUSY);
+        return;
+    }
+    struct task *task = gr_call_new(node, GR_CALL_EXECUTE, sizeof *task, asker,
+        request->timeout.ns > 0 ? request->timeout : node->config.write_timeout);
+    task->command = gr_command_copy(&task->call.arena, command);
+    gr_call_account(node, &task->call);
+    node->executing++;
+    task->owner = (struct gr_lock_owner){.transaction = command->transaction,
+        .age = command->age,
+        .member = gr_asker_member(node, asker)};
+    if (command->local && command->kind == GR_COMMAND_RUN) // it never waits while it has the lock
+        task->owner = (struct gr_lock_owner){task->call.id, UINT64_MAX, node->config.self};
+    if (has_lost_lock(node, task))
+        refuse(node, task, GR_ERR_RESTART);
+    else if (command->kind == GR_COMMAND_COMMIT)
+        start_commit(node, task);
+    else if (command->local && !command->has_lock && needs_local_lock(node, command))
+        enqueue(node, task);
+    else if (command->local || command->has_lock || may_coordinate(node, task))
+        start_reading(node, task, command->replica);
+}

@@ -1,0 +1,302 @@
+// Takes a command from the node that received it to the key's coordinator (§4.5).
+//
+//   route-1  The coordinator is the first reachable voter of the key's preference list that is not
+//       starting or draining. If the cluster's W is `local`, voters at this node's site come first.
+//   route-2  A command goes to another node only if it was never sent, was refused, or writes
+//       nothing. If a command that may write gets no reply, its outcome is INDETERMINATE.
+//   route-3  A coordinator that is overloaded keeps its role: the command is sent to it again until
+//       write_timeout has passed. One whose storage engine has stalled keeps it for failover_timeout.
+//   route-4  If no owner takes the command, this node coordinates it without a replica, using only
+//       quorum reads and writes (`local`). An increment is refused if an owner's store has failed,
+//       because that error tells the operator what to do.
+//   route-5  A request about a lock that a transaction already has goes to the node that has the
+//       lock, and to no other.
+//   route-6  With R = 2, an owner that has the key in its cache sends its state with the command.
+//       That state and the coordinator's replica are a read quorum, which saves a round trip.
+//
+//   choose -> UNSENT -the peer has answered recently (reach-3)-> SENT -result-> answered
+//     ^---------'-unreachable                 refused, or no reply to a read -'
+//
+// Owns: a copy of the command, in the call's arena. Limits: memory_max.
+#include "core/command/command.h"
+
+enum { RETRY_MS = 5 };
+
+struct route {
+    struct gr_call call;
+    struct gr_command command;
+    struct gr_list_node link; // in node->unsent
+    enum { IDLE, UNSENT, SENT } state;
+    bool pinned; // route-5
+    uint16_t target;
+    struct gr_instant chosen; // when `target` was
+    uint16_t tried[GR_REPLICAS_MAX];
+    uint8_t tried_count;
+};
+
+static void send_to_target(struct gr_node *node, struct route *route);
+
+// ---- choosing --------------------------------------------------------------------------------
+
+static bool is_candidate(const struct gr_node *node, const struct route *route, uint16_t member)
+{
+    for (uint8_t i = 0; route != NULL && i < route->tried_count; i++)
+        if (route->tried[i] == member)
+            return false;
+    if (member == node->config.self)
+        return node->config.service == GR_SERVICE_READY;
+    return gr_reach_is_reachable(node, member) && !node->peer[member].draining;
+}
+
+// route-1.
+static int choose(const struct gr_node *node, const struct gr_key *key, const struct route *route)
+{
+    struct gr_preference list = gr_holder_list(node, gr_ring_partition(node->ring, key->slot));
+    int first = GR_ROUTE_ANY;
+    for (uint8_t i = 0; i < list.n; i++) {
+        uint16_t voter = list.voter[i];
+        if (!(list.held >> i & 1) || !is_candidate(node, route, voter))
+            continue;
+        bool preferred = node->config.w != GR_QUORUM_LOCAL || !node->peer[voter].far;
+        if (GR_RULE(node, ANY_COORDINATOR) ? preferred : voter == node->config.self)
+            return voter;
+        first = first == GR_ROUTE_ANY ? voter : first;
+    }
+    return first;
+}
+
+int gr_route_coordinator(const struct gr_node *node, const struct gr_key *key)
+{
+    return choose(node, key, NULL);
+}
+
+static void set_state(struct gr_node *node, struct route *route, unsigned state)
+{
+    if (route->state == UNSENT)
+        gr_list_remove(&node->unsent, &route->link);
+    if (state == UNSENT)
+        gr_list_append(&node->unsent, &route->link);
+    if ((route->state == IDLE) != (state == IDLE))
+        gr_reach_watch(node, route->target, state != IDLE);
+    route->state = state;
+}
+
+static void finish(struct gr_node *node, struct route *route, const struct gr_result *result)
+{
+    struct gr_result answer = *result;
+    struct gr_lock_grant grant;
+    answer.now = node->wall; // a RESULT message has no time
+    if (result->grant != NULL) {
+        grant = *result->grant;
+        grant.pen.canary = node->config.canary;
+        grant.coordinator = route->target;
+        grant.local = route->command.local;
+        grant.refusal = route->command.refusal;
+        answer.grant = &grant;
+    }
+    set_state(node, route, IDLE);
+    gr_asker_tell(node, &route->call.asker, &answer, true);
+    gr_call_free(node, &route->call);
+}
+
+static void fail(
+    struct gr_node *node, struct route *route, enum gr_outcome outcome, enum gr_err err)
+{
+    node->stats.indeterminate += outcome == GR_INDETERMINATE;
+    finish(node, route, &(struct gr_result){.outcome = outcome, .err = err, .now = node->wall});
+}
+
+// The target, if there was one, has certainly not executed the command.
+static void next_target(struct gr_node *node, struct route *route)
+{
+    set_state(node, route, IDLE);
+    if (route->pinned) {
+        fail(node, route, GR_REJECTED, GR_ERR_RESTART);
+        return;
+    }
+    int next = route->tried_count == GR_REPLICAS_MAX
+                   ? GR_ROUTE_ANY
+                   : choose(node, &route->command.request.key, route);
+    if (route->tried_count > 0)
+        gr_probe(&node->probes, GR_PROBE_COMMAND_FAILOVER);
+    if (next == GR_ROUTE_ANY) { // route-4
+        gr_probe(&node->probes, GR_PROBE_COMMAND_OWNERLESS);
+        route->command.local = true;
+        route->target = node->config.self;
+    } else {
+        route->target = route->tried[route->tried_count++] = (uint16_t)next;
+    }
+    route->chosen = node->now;
+    send_to_target(node, route);
+}
+
+// ---- sending ---------------------------------------------------------------------------------
+
+static void on_own_result(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_result *result, bool settled)
+{
+    (void)settled;
+    struct gr_call *call = gr_call_find(node, GR_CALL_ROUTE, asker->call);
+    gr_assert(call != NULL); // it has no deadline while this node executes the command
+    gr_route_on_result(node, call, node->config.self, result);
+}
+
+static bool send_command(struct gr_node *node, struct route *route)
+{
+    struct gr_command *command = &route->command;
+    struct gr_message message = {.type = GR_MSG_COMMAND,
+        .id = route->call.id,
+        .deadline_ms = gr_node_remaining_ms(node, gr_call_end(&route->call)),
+        .key = command->request.key,
+        .command = command};
+    struct gr_record own;
+    if (command->kind != GR_COMMAND_COMMIT && command->request.r == 2 &&
+        gr_replica_glance(node, &message.key, true, &own))
+        command->replica = &own; // route-6
+    bool sent = gr_node_send(node, route->target, &message);
+    command->replica = NULL;
+    return sent;
+}
+
+static void send_to_target(struct gr_node *node, struct route *route)
+{
+    if (route->target == node->config.self) {
+        set_state(node, route, SENT);
+        gr_timer_stop(&node->timers, &route->call.timer);
+        struct gr_asker asker = {
+            .kind = GR_ASKER_HERE, .told = on_own_result, .call = route->call.id};
+        gr_execute_start(node, &asker, &route->command);
+        return;
+    }
+    if (!gr_reach_is_reachable(node, route->target) ||
+        (!route->pinned && node->peer[route->target].draining)) {
+        next_target(node, route);
+        return;
+    }
+    gr_timer_set(&node->timers, &route->call.timer, route->call.deadline);
+    bool sent = gr_reach_is_fresh(node, route->target) && send_command(node, route);
+    set_state(node, route, sent ? SENT : UNSENT);
+}
+
+void gr_route_resume(struct gr_node *node)
+{
+    for (uint32_t left = node->unsent.count; left > 0 && node->unsent.first != NULL; left--)
+        send_to_target(node, GR_CONTAINER(node->unsent.first, struct route, link));
+}
+
+void gr_route_start(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_command *command, int at)
+{
+    const struct gr_key *key = &command->request.key;
+    enum gr_err err = GR_OK;
+    if (key->bucket.size == 0 || key->bucket.size > GR_BUCKET_BYTES_MAX)
+        err = GR_ERR_LIMIT_BUCKET;
+    else if (key->key.size == 0 || key->key.size > GR_KEY_BYTES_MAX)
+        err = GR_ERR_LIMIT_KEY;
+    else if (command->kind != GR_COMMAND_COMMIT &&
+             node->memory + gr_command_bytes(command) > node->config.memory_max)
+        err = GR_ERR_BUSY;
+    if (err != GR_OK) {
+        gr_asker_refuse(node, asker, err);
+        return;
+    }
+    // The coordinator may wait one timeout for the lock, and another for the write.
+    struct gr_span timeout = {2 * node->config.write_timeout.ns + node->config.failover_timeout.ns};
+    struct route *route = gr_call_new(node, GR_CALL_ROUTE, sizeof *route, asker,
+        asker->timed ? command->request.timeout : timeout);
+    route->command = gr_command_copy(&route->call.arena, command);
+    gr_call_account(node, &route->call);
+    if (at == GR_ROUTE_ANY) {
+        next_target(node, route);
+        return;
+    }
+    route->pinned = true;
+    route->target = (uint16_t)at;
+    route->chosen = node->now;
+    send_to_target(node, route);
+}
+
+// ---- outcomes --------------------------------------------------------------------------------
+
+// route-3.
+static bool may_retry(const struct gr_node *node, const struct route *route, enum gr_err err)
+{
+    bool stays = err == GR_ERR_BUSY || route->pinned || route->command.local;
+    struct gr_span patience = stays ? node->config.write_timeout : node->config.failover_timeout;
+    int64_t next = node->now.ns + gr_span_ms(RETRY_MS).ns;
+    return (err == GR_ERR_BUSY || err == GR_ERR_STALLED) && next < route->call.deadline.ns &&
+           next < route->chosen.ns + patience.ns;
+}
+
+// The refusal concerns that coordinator, so another node may do better.
+static bool is_unfit(const struct gr_result *result)
+{
+    enum gr_err err = result->err;
+    enum gr_err_class class = gr_err_info(err)->class;
+    return err == GR_ERR_LOADING || err == GR_ERR_NOT_OWNER || err == GR_ERR_QUORUM ||
+           err == GR_ERR_STALLED || err == GR_ERR_UNREACHABLE ||
+           (err == GR_ERR_READ_QUORUM && result->timeout.ns == 0) || class == GR_CLASS_OURS ||
+           class == GR_CLASS_CORRUPTION;
+}
+
+void gr_route_on_result(
+    struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_result *result)
+{
+    gr_assert(call->kind == GR_CALL_ROUTE);
+    struct route *route = (struct route *)call;
+    bool locks = route->command.kind == GR_COMMAND_LOCK && result->err == GR_OK;
+    if (route->state != SENT || peer != route->target || locks != (result->grant != NULL))
+        return;
+    if (peer != node->config.self) {
+        node->peer[peer].heard = node->now;
+        gr_reach_alive(node, peer);
+    }
+    bool refused = result->outcome == GR_REJECTED;
+    if (refused && may_retry(node, route, result->err)) {
+        set_state(node, route, IDLE);
+        gr_timer_set(
+            &node->timers, &call->timer, gr_instant_after(node->now, gr_span_ms(RETRY_MS)));
+    } else if (refused && !route->command.local && is_unfit(result)) {
+        if (gr_err_info(result->err)->class == GR_CLASS_OURS) // route-4
+            route->command.refusal = result->err;
+        next_target(node, route);
+    } else {
+        finish(node, route, result);
+    }
+}
+
+// route-2.
+static bool may_have_written(const struct route *route)
+{
+    const struct gr_command *command = &route->command;
+    bool writes = command->kind == GR_COMMAND_RUN ? command->request.verb != GR_VERB_MARK
+                                                  : !gr_record_empty(&command->draft);
+    return route->state == SENT && writes;
+}
+
+void gr_route_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer)
+{
+    struct route *route = (struct route *)call;
+    if (route->target != peer)
+        return;
+    if (may_have_written(route) && GR_RULE(node, COMMAND_RESENT))
+        fail(node, route, GR_INDETERMINATE, GR_ERR_NO_REPLY);
+    else
+        next_target(node, route);
+}
+
+void gr_route_timer(struct gr_node *node, struct gr_call *call)
+{
+    struct route *route = (struct route *)call;
+    if (route->state == IDLE) {
+        send_to_target(node, route);
+        return;
+    }
+    gr_assert(route->target != node->config.self);
+    if (gr_call_goes_on(node, call, node->peer[route->target].heard))
+        gr_timer_set(&node->timers, &call->timer, call->deadline);
+    else if (may_have_written(route))
+        fail(node, route, GR_INDETERMINATE, GR_ERR_NO_REPLY);
+    else
+        fail(node, route, GR_REJECTED, GR_ERR_TIMEOUT);
+}

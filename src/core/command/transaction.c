@@ -1,0 +1,570 @@
+// Transactions: several commands that take effect as one, at the node that received them (§4.5).
+//
+// The host evaluates a MULTI/EXEC block or a script, and submits each command as a request with the
+// transaction's tag. Such a request is a step. commit.c writes the changes.
+//
+//   transaction-1  The first use of a key, also by a read, locks it at its coordinator until the
+//       commit. The coordinator replies with the key's state. All steps then run on a working copy
+//       here, so a key costs two round trips however many commands use it.
+//   transaction-2  All steps use the time at which the attempt began.
+//   transaction-3  While the transaction has no lock, it has one lock request in flight at most.
+//       That request may therefore wait for any other transaction (lock-2).
+//   transaction-4  A transaction that has written nothing restarts if it loses a conflict or a lock:
+//       all its steps fail with GR_ERR_RESTART, and the host evaluates it again. One that has written
+//       commits, releases its locks and continues. It does the same at BYTES_MAX of state.
+//   transaction-5  A request that cannot run on a working copy is a barrier: a scan, a count, a
+//       flush, a read or write with a context or with its own quorums, or an increment that an owner
+//       executes. The changes so far are committed first. The locks are kept, unless the request
+//       writes a key and could wait for them.
+//   transaction-6  A step that is refused changes nothing, and the transaction continues. A step that
+//       needs a read quorum is refused without one, unless the transaction has changed the key.
+//
+// Owns: its keys, their working copies and the waiting steps. Limits: BYTES_MAX, memory_max.
+#include "core/command/transaction.h"
+
+#include <string.h>
+
+enum { BYTES_MAX = 64 << 20 };
+
+struct step {
+    struct gr_list_node link;
+    struct gr_arena arena;
+    struct gr_request request;
+    struct gr_asker asker;
+    struct gr_scope scope; // that is being loaded for it
+    bool committed;        // a barrier whose round has begun
+};
+
+// ---- steps and keys --------------------------------------------------------------------------
+
+static struct step *first_step(const struct gr_list *steps)
+{
+    return steps->first == NULL ? NULL : GR_CONTAINER(steps->first, struct step, link);
+}
+
+static void add_step(struct gr_node *node, struct gr_list *steps, const struct gr_request *request)
+{
+    struct step *step = gr_hook_memory(NULL, sizeof *step);
+    *step = (struct step){.asker = gr_asker_client(node, request)};
+    step->request = gr_request_copy(&step->arena, request);
+    node->memory += step->arena.bytes;
+    gr_list_append(steps, &step->link);
+}
+
+static void free_step(struct gr_node *node, struct gr_list *steps, struct step *step)
+{
+    gr_list_remove(steps, &step->link);
+    node->memory -= step->arena.bytes;
+    gr_arena_deinit(&step->arena);
+    gr_hook_memory(step, 0);
+}
+
+static void answer_step(
+    struct gr_node *node, struct gr_list *steps, struct step *step, const struct gr_result *result)
+{
+    struct gr_result answer = *result;
+    gr_asker_tell(node, &step->asker, &answer, true);
+    free_step(node, steps, step);
+}
+
+static size_t key_bytes(const struct gr_key *key)
+{
+    return sizeof(struct gr_used_key) + key->key.size + key->bucket.size;
+}
+
+static void account(
+    struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key, size_t bytes)
+{
+    tx->bytes += bytes - key->accounted;
+    node->memory += bytes - key->accounted;
+    key->accounted = bytes;
+}
+
+static void account_copy(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key)
+{
+    account(node, tx, key, key_bytes(&key->key) + key->copy.arena.bytes);
+}
+
+void gr_transaction_drop_copy(
+    struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key)
+{
+    if (key->in_dirty.in)
+        gr_list_remove(&tx->dirty, &key->in_dirty);
+    gr_working_drop(&key->copy);
+    key->counts = false;
+    account_copy(node, tx, key);
+}
+
+static struct gr_used_key *find_key(const struct gr_transaction *tx, const struct gr_key *key)
+{
+    struct gr_map_node *link = gr_map_first(&tx->keys, key->hash);
+    while (link != NULL && !gr_key_equal(&((struct gr_used_key *)link)->key, key))
+        link = gr_map_again(link);
+    return (struct gr_used_key *)link;
+}
+
+static struct gr_used_key *add_key(
+    struct gr_node *node, struct gr_transaction *tx, const struct gr_key *key)
+{
+    struct gr_used_key *used = gr_hook_memory(NULL, key_bytes(key));
+    *used = (struct gr_used_key){.key = *key, .index = tx->key_count};
+    memcpy(used->bytes, key->key.data, key->key.size);
+    memcpy(used->bytes + key->key.size, key->bucket.data, key->bucket.size);
+    used->key.key.data = used->bytes;
+    used->key.bucket.data = used->bytes + key->key.size;
+    if (tx->key_count == tx->key_capacity) {
+        tx->key_capacity = 2 * tx->key_capacity + 4;
+        tx->key = gr_hook_memory(tx->key, tx->key_capacity * sizeof(struct gr_used_key *));
+    }
+    tx->key[tx->key_count++] = used;
+    gr_map_insert(&tx->keys, &used->by_key, key->hash);
+    account_copy(node, tx, used);
+    return used;
+}
+
+// Frees the keys that no step waits for. Their locks are gone, and nothing is in flight.
+static void forget_keys(struct gr_node *node, struct gr_transaction *tx)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < tx->key_count; i++) {
+        struct gr_used_key *key = tx->key[i];
+        gr_transaction_drop_copy(node, tx, key);
+        key->locked = false;
+        if (key->steps.count > 0) {
+            key->index = kept;
+            tx->key[kept++] = key;
+            continue;
+        }
+        if (key->in_ready.in)
+            gr_list_remove(&tx->ready, &key->in_ready);
+        gr_map_remove(&tx->keys, &key->by_key);
+        account(node, tx, key, 0);
+        gr_hook_memory(key, 0);
+    }
+    tx->key_count = kept;
+    tx->locked = 0;
+}
+
+static void make_ready(struct gr_transaction *tx, struct gr_used_key *key)
+{
+    if (!key->in_ready.in && key->steps.count > 0)
+        gr_list_append(&tx->ready, &key->in_ready);
+}
+
+void gr_transaction_wake(struct gr_node *node, struct gr_transaction *tx)
+{
+    gr_timer_set(&node->timers, &tx->call.timer, node->now);
+}
+
+// transaction-4.
+static void give_way(struct gr_node *node, struct gr_transaction *tx)
+{
+    if (tx->wrote && GR_RULE(node, RESTART_WRITTEN))
+        tx->wanted = GR_ROUND_RELEASE;
+    else if (tx->failure.err == GR_OK)
+        tx->failure = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_RESTART};
+}
+
+// ---- locking ---------------------------------------------------------------------------------
+
+struct gr_command gr_transaction_command(
+    const struct gr_transaction *tx, const struct gr_used_key *key, enum gr_command_kind kind)
+{
+    return (struct gr_command){.kind = kind,
+        .request = {.key = key->key, .r = tx->r, .w = tx->w},
+        .transaction = tx->call.id,
+        .age = tx->tag.age,
+        .local = key->locked ? key->local : tx->local,
+        .refusal = key->locked ? key->refusal : GR_OK};
+}
+
+static void on_locked(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_result *result, bool settled)
+{
+    (void)settled;
+    struct gr_transaction *tx = gr_call_find(node, GR_CALL_TRANSACTION, asker->call);
+    gr_assert(tx != NULL && asker->ticket < tx->key_count);
+    struct gr_used_key *key = tx->key[asker->ticket];
+    struct step *step = first_step(&key->steps);
+    const struct gr_lock_grant *grant = result->grant;
+    gr_assert(key->loading && step != NULL);
+    key->loading = false;
+    tx->loading--;
+    if (grant != NULL) {
+        tx->locked += !key->locked;
+        key->locked = true;
+        key->coordinator = grant->coordinator;
+        key->local = grant->local;
+        key->refusal = grant->refusal;
+        if (!key->in_dirty.in) // the draft may have shares of the earlier pen
+            key->pen = grant->pen;
+        gr_working_load(&key->copy, &node->scratch, &grant->state, &step->scope,
+            gr_decide_counts(&step->request));
+        account_copy(node, tx, key);
+    } else if (result->err == GR_ERR_RESTART) {
+        give_way(node, tx);
+    } else { // transaction-6
+        answer_step(node, &key->steps, step, result);
+        tx->queued--;
+    }
+    make_ready(tx, key);
+    gr_transaction_wake(node, tx);
+}
+
+// transaction-1.
+static void load(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
+    struct step *step, const struct gr_scope *scope)
+{
+    node->memory -= step->arena.bytes;
+    step->scope = gr_scope_copy(&step->arena, scope);
+    node->memory += step->arena.bytes;
+    key->anyhow = gr_decide_only_adds(&step->request) || (key->anyhow && key->in_dirty.in);
+    struct gr_command command = gr_transaction_command(tx, key, GR_COMMAND_LOCK);
+    command.request.scope = step->scope;
+    command.has_lock = key->locked;
+    command.has_others = tx->locked > 0;
+    command.anyhow = key->anyhow;
+    command.counted = gr_decide_counts(&step->request);
+    key->loading = true;
+    tx->loading++;
+    struct gr_asker asker = {
+        .kind = GR_ASKER_HERE, .told = on_locked, .call = tx->call.id, .ticket = key->index};
+    int at = command.local ? node->config.self : GR_ROUTE_ANY;
+    gr_route_start(node, &asker, &command, key->locked ? key->coordinator : at);
+}
+
+// ---- running ---------------------------------------------------------------------------------
+
+// transaction-6. False: *ret_refusal says why the key cannot be written.
+static bool may_change(struct gr_node *node, const struct gr_used_key *key,
+    const struct gr_request *request, const struct gr_asker *asker, struct gr_result *ret_refusal)
+{
+    if (request->verb == GR_VERB_ADD && key->local && key->refusal != GR_OK) { // route-4
+        *ret_refusal = (struct gr_result){.outcome = GR_REJECTED, .err = key->refusal};
+        return false;
+    }
+    return key->in_dirty.in || gr_put_is_possible(node, asker, &key->key,
+                                   &(struct gr_write){.w = request->w}, ret_refusal);
+}
+
+static void change(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
+    const struct gr_decision *decision)
+{
+    key->id = decision->request->id;
+    key->last = decision->request->last;
+    key->counts |= decision->request->verb == GR_VERB_ADD;
+    gr_working_apply(&key->copy, &node->scratch, &decision->delta, decision->opens);
+    account_copy(node, tx, key);
+    if (key->in_dirty.in)
+        gr_list_remove(&tx->dirty, &key->in_dirty);
+    gr_list_append(&tx->dirty, &key->in_dirty);
+    if (!GR_RULE(node, COMMIT_EACH))
+        tx->wanted = GR_MAX(tx->wanted, GR_ROUND_KEEP);
+}
+
+// Answers the request from the working copy. False: *ret_scope must be loaded first.
+static bool run(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
+    const struct gr_request *request, const struct gr_asker *asker, struct gr_scope *ret_scope)
+{
+    if (key->anyhow && !key->in_dirty.in && !gr_decide_only_adds(request)) // transaction-6
+        gr_transaction_drop_copy(node, tx, key);
+    struct gr_wall now = GR_RULE(node, MANY_TIMES) ? tx->tag.time : node->wall; // transaction-2
+    struct gr_record seen;
+    if (!gr_working_view(&key->copy, &node->scratch, request, now, &seen, ret_scope))
+        return false;
+    gr_assert(key->locked);
+    struct gr_decision decision = {.request = request,
+        .seen = &seen,
+        .now = now,
+        .pen = key->pen,
+        .dot = gr_draft_dot(key->copy.changes + 1),
+        .share = gr_draft_share_dot(key->pen.actor, key->copy.shares + 1),
+        .conditional = key->was_read};
+    gr_decide(node, &decision);
+    bool changes =
+        decision.result.written && may_change(node, key, request, asker, &decision.result);
+    key->was_read |= request->op == GR_OP_GET || request->verb == GR_VERB_MARK;
+    gr_asker_tell(node, asker, &decision.result, true); // it borrows from the unchanged copy
+    if (changes)
+        change(node, tx, key, &decision);
+    if (tx->bytes > BYTES_MAX)
+        tx->wanted = GR_ROUND_RELEASE; // transaction-4
+    return true;
+}
+
+static bool is_paused(const struct gr_transaction *tx)
+{
+    return tx->round != GR_ROUND_NONE || tx->wanted != GR_ROUND_NONE || tx->failure.err != GR_OK;
+}
+
+static void run_ready(struct gr_node *node, struct gr_transaction *tx)
+{
+    while (tx->ready.first != NULL && !is_paused(tx) && (tx->locked > 0 || tx->loading == 0)) {
+        struct gr_used_key *key =
+            GR_CONTAINER(gr_list_take(&tx->ready), struct gr_used_key, in_ready); // transaction-3
+        struct step *step = first_step(&key->steps);
+        struct gr_scope scope;
+        if (key->loading || step == NULL)
+            continue;
+        if (!run(node, tx, key, &step->request, &step->asker, &scope)) {
+            load(node, tx, key, step, &scope);
+            continue;
+        }
+        free_step(node, &key->steps, step);
+        tx->queued--;
+        make_ready(tx, key);
+    }
+}
+
+// ---- ending ----------------------------------------------------------------------------------
+
+static void unlock_all(struct gr_node *node, const struct gr_transaction *tx)
+{
+    uint64_t told[GR_MEMBERS_MAX / 64] = {0};
+    for (uint32_t i = 0; i < tx->key_count; i++) {
+        uint16_t member = tx->key[i]->coordinator;
+        if (!tx->key[i]->locked || (told[member / 64] >> (member % 64) & 1))
+            continue;
+        told[member / 64] |= (uint64_t)1 << (member % 64);
+        struct gr_message unlock = {.type = GR_MSG_UNLOCK, .id = tx->call.id};
+        if (member != node->config.self)
+            (void)gr_node_send(node, member, &unlock);
+    }
+    gr_locks_release_all(
+        node, &(struct gr_lock_owner){.transaction = tx->call.id, .member = node->config.self});
+}
+
+static void free_state(struct gr_node *node, struct gr_transaction *tx)
+{
+    for (uint32_t i = 0; i < tx->key_count; i++)
+        while (tx->key[i]->steps.count > 0)
+            free_step(node, &tx->key[i]->steps, first_step(&tx->key[i]->steps));
+    while (tx->barriers.count > 0)
+        free_step(node, &tx->barriers, first_step(&tx->barriers));
+    forget_keys(node, tx);
+    gr_assert(tx->bytes == 0);
+    tx->key = gr_hook_memory(tx->key, 0);
+    gr_map_deinit(&tx->keys);
+    gr_map_remove(&node->transactions, &tx->by_number);
+    tx->ended = true;
+}
+
+static void end(struct gr_node *node, struct gr_transaction *tx, const struct step *step)
+{
+    gr_assert(tx->barriers.count == 1); // the host sends nothing after the end
+    bool commits = step->request.op == GR_OP_COMMIT;
+    struct gr_result result = commits ? tx->failure : (struct gr_result){0};
+    result.aborted = result.err != GR_OK;
+    result.now = node->wall;
+    if (!result.aborted && commits && tx->write_count > 0) {
+        struct gr_acks least = gr_commit_acks(tx);
+        result.written = true;
+        result.acks = least.acks;
+        result.durable = least.durable;
+    }
+    node->stats.commits += commits && !result.aborted;
+    node->stats.restarts += tx->failure.err == GR_ERR_RESTART;
+    tx->call.asker = step->asker;
+    unlock_all(node, tx);
+    free_state(node, tx);
+    gr_asker_tell(node, &tx->call.asker, &result, true);
+    if (!result.written || gr_commit_is_settled(node, tx)) {
+        gr_call_free(node, &tx->call);
+        return;
+    }
+    gr_timer_set(
+        &node->timers, &tx->call.timer, gr_instant_after(node->now, node->config.write_timeout));
+    gr_call_late(node, &tx->call);
+}
+
+// Answers the steps that wait, except those whose lock request is in flight.
+static void fail_steps(struct gr_node *node, struct gr_transaction *tx)
+{
+    struct gr_result result = tx->failure;
+    result.aborted = true;
+    result.now = node->wall;
+    for (struct gr_list_node *link; (link = gr_list_take(&tx->ready)) != NULL;) {
+        struct gr_used_key *key = GR_CONTAINER(link, struct gr_used_key, in_ready);
+        for (; key->steps.count > 0 && !key->loading; tx->queued--)
+            answer_step(node, &key->steps, first_step(&key->steps), &result);
+    }
+    for (struct step *step; (step = first_step(&tx->barriers)) != NULL &&
+                            step->request.op != GR_OP_COMMIT && step->request.op != GR_OP_ABORT;)
+        answer_step(node, &tx->barriers, step, &result);
+}
+
+// ---- barriers (transaction-5) ----------------------------------------------------------------
+
+static bool is_barrier(const struct gr_transaction *tx, const struct gr_request *request)
+{
+    if (request->op == GR_OP_GET)
+        return request->for_context;
+    if (request->op != GR_OP_UPDATE || request->w != tx->w || request->pw != 0 ||
+        request->dw != 0 || request->timeout.ns > 0)
+        return true;
+    return request->verb == GR_VERB_ADD &&
+           (tx->local || request->add == GR_ADD_TICKET || request->once.counter != 0);
+}
+
+static bool writes_key(const struct gr_request *request)
+{
+    return request->op == GR_OP_PUT || request->op == GR_OP_UPDATE;
+}
+
+static enum gr_round round_before(const struct gr_transaction *tx, const struct gr_request *request)
+{
+    bool waits = writes_key(request) && !tx->local; // lock-1
+    return request->op == GR_OP_COMMIT || waits ? GR_ROUND_RELEASE : GR_ROUND_KEEP;
+}
+
+// Starts the request outside the transaction. Its reply goes straight to the client.
+static void start_alone(struct gr_node *node, struct gr_transaction *tx, struct step *step)
+{
+    struct gr_request *request = &step->request;
+    struct gr_used_key *used = writes_key(request) ? find_key(tx, &request->key) : NULL;
+    if (used != NULL)
+        gr_transaction_drop_copy(node, tx, used);
+    for (uint32_t i = 0; request->op == GR_OP_FLUSH && i < tx->key_count; i++)
+        gr_transaction_drop_copy(node, tx, tx->key[i]);
+    tx->wrote |= writes_key(request) || request->op == GR_OP_FLUSH;
+    request->transaction.number = 0;
+    gr_request_start(node, request);
+    free_step(node, &tx->barriers, step);
+}
+
+// Does everything that can be done now. It is never entered twice, because results only wake it.
+static void go_on(struct gr_node *node, struct gr_transaction *tx)
+{
+    for (;;) {
+        enum gr_round round = tx->round;
+        if (round != GR_ROUND_NONE && !gr_commit_go_on(node, tx))
+            return;
+        bool failed = tx->failure.err != GR_OK;
+        if (round == GR_ROUND_RELEASE && !failed)
+            forget_keys(node, tx);
+        run_ready(node, tx);
+        if (tx->failure.err != GR_OK)
+            fail_steps(node, tx);
+        failed = tx->failure.err != GR_OK;
+        struct step *barrier = first_step(&tx->barriers);
+        if (tx->loading > 0)
+            return;
+        if (tx->wanted != GR_ROUND_NONE && !failed) {
+            gr_commit_begin(node, tx, tx->wanted);
+            tx->wanted = GR_ROUND_NONE;
+        } else if (barrier == NULL) {
+            return;
+        } else if (!failed && !(barrier->committed && tx->dirty.count == 0)) {
+            barrier->committed = true;
+            gr_commit_begin(node, tx, round_before(tx, &barrier->request));
+        } else if (failed || barrier->request.op == GR_OP_COMMIT) {
+            gr_assert(tx->queued == 0);
+            end(node, tx, barrier);
+            return;
+        } else {
+            start_alone(node, tx, barrier);
+        }
+    }
+}
+
+// ---- events ----------------------------------------------------------------------------------
+
+static struct gr_transaction *find(struct gr_node *node, uint64_t number)
+{
+    struct gr_map_node *link = gr_map_first(&node->transactions, number);
+    return link == NULL ? NULL : GR_CONTAINER(link, struct gr_transaction, by_number);
+}
+
+static struct gr_transaction *begin(struct gr_node *node, const struct gr_transaction_tag *tag)
+{
+    struct gr_transaction *tx = gr_call_new(
+        node, GR_CALL_TRANSACTION, sizeof *tx, &(struct gr_asker){0}, node->config.write_timeout);
+    tx->tag = *tag;
+    tx->r = node->config.r;
+    tx->w = node->config.w;
+    tx->local = node->config.spoken < GR_SPOKEN_COMMANDS;
+    gr_map_insert(&node->transactions, &tx->by_number, tag->number);
+    return tx;
+}
+
+static void add_key_step(struct gr_node *node, struct gr_transaction *tx,
+    const struct gr_request *request, const struct gr_asker *asker)
+{
+    const struct gr_key *name = &request->key;
+    struct gr_used_key *key = find_key(tx, name);
+    struct gr_scope scope;
+    if (key != NULL && key->steps.count == 0 && !is_paused(tx) &&
+        run(node, tx, key, request, asker, &scope))
+        return;
+    if (name->key.size == 0 || name->bucket.size == 0) {
+        gr_asker_refuse(node, asker, name->key.size == 0 ? GR_ERR_LIMIT_KEY : GR_ERR_LIMIT_BUCKET);
+        return;
+    }
+    if (node->memory + gr_request_bytes(request) + key_bytes(name) > node->config.memory_max) {
+        gr_asker_refuse(node, asker, GR_ERR_BUSY);
+        return;
+    }
+    key = key != NULL ? key : add_key(node, tx, name);
+    add_step(node, &key->steps, request);
+    tx->queued++;
+    make_ready(tx, key);
+}
+
+void gr_transaction_request(struct gr_node *node, const struct gr_request *asked)
+{
+    struct gr_request request = *asked;
+    struct gr_asker asker = gr_asker_client(node, &request);
+    struct gr_transaction *tx = find(node, request.transaction.number);
+    tx = tx != NULL ? tx : begin(node, &request.transaction);
+    tx->ordered |= request.ordered;
+    request.id = gr_node_request_id(node, request.id);
+    if (request.op == GR_OP_ABORT && tx->failure.err == GR_OK)
+        tx->failure = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_REFUSED};
+    if (is_barrier(tx, &request))
+        add_step(node, &tx->barriers, &request);
+    else
+        add_key_step(node, tx, &request, &asker);
+    go_on(node, tx);
+}
+
+bool gr_transaction_has_begun(struct gr_node *node, const struct gr_request *request)
+{
+    return request->transaction.number != 0 && find(node, request->transaction.number) != NULL;
+}
+
+bool gr_transaction_is_open(struct gr_node *node, uint64_t id)
+{
+    const struct gr_transaction *tx = gr_call_find(node, GR_CALL_TRANSACTION, id);
+    return tx != NULL && !tx->ended;
+}
+
+// transaction-4. A restart now is better than a commit that fails for some keys.
+void gr_transaction_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer)
+{
+    struct gr_transaction *tx = (struct gr_transaction *)call;
+    bool lost = false;
+    for (uint32_t i = 0; i < tx->key_count; i++)
+        lost |= tx->key[i]->locked && tx->key[i]->coordinator == peer;
+    if (lost && !tx->wrote && tx->round == GR_ROUND_NONE && GR_RULE(node, LOST_LOCK_USED)) {
+        give_way(node, tx);
+        gr_transaction_wake(node, tx);
+    }
+}
+
+void gr_transaction_timer(struct gr_node *node, struct gr_call *call)
+{
+    struct gr_transaction *tx = (struct gr_transaction *)call;
+    if (tx->ended)
+        gr_call_free(node, call);
+    else
+        go_on(node, tx);
+}
+
+void gr_transactions_deinit(struct gr_node *node)
+{
+    struct gr_map *all = &node->transactions;
+    for (uint32_t i = 0; i < all->bucket_count; i++)
+        while (all->bucket[i] != NULL)
+            free_state(node, GR_CONTAINER(all->bucket[i], struct gr_transaction, by_number));
+    gr_map_deinit(all);
+}

@@ -1,0 +1,136 @@
+// The state of a transaction at the node that received it. Private to core/command.
+#ifndef GR_CORE_COMMAND_TRANSACTION_H
+#define GR_CORE_COMMAND_TRANSACTION_H
+
+#include "core/command/command.h"
+
+// ---- working.c ------------------------------------------------------------------------------
+
+// A record whose elements can be changed in place.
+struct gr_table {
+    struct gr_record record;
+    uint32_t capacity; // of its array of elements
+};
+
+// A transaction's copy of one key. Zeroed: nothing is loaded.
+struct gr_working {
+    struct gr_arena arena;
+    struct gr_table state;   // the key as it was read, merged with the draft
+    struct gr_table draft;   // the transaction's changes
+    struct gr_census census; // of the state
+    struct gr_scope scope;   // the elements that were read, if the state is a part
+    size_t compact_at;       // bytes of the arena
+    uint64_t changes;        // provisional dots used so far,
+    uint32_t shares;         // and those of shares
+    bool loaded;
+    bool counted; // the census of a part is exact
+};
+
+// Replaces what was read, and keeps the changes.
+void gr_working_load(struct gr_working *copy, struct gr_arena *scratch,
+    const struct gr_record *read, const struct gr_scope *scope, bool counted);
+// The state that a command with this scope needs, in `scratch`. It is valid until the copy changes.
+// False: *ret_scope must be loaded first.
+bool gr_working_view(const struct gr_working *copy, struct gr_arena *scratch,
+    const struct gr_request *request, struct gr_wall now, struct gr_record *ret,
+    struct gr_scope *ret_scope);
+// Applies a change that was made with the next provisional dots.
+void gr_working_apply(
+    struct gr_working *copy, struct gr_arena *scratch, const struct gr_record *delta, bool opens);
+void gr_working_drop(struct gr_working *copy);
+
+// ---- transaction.c --------------------------------------------------------------------------
+
+// A key that a transaction has used.
+struct gr_used_key {
+    struct gr_map_node by_key;
+    struct gr_list_node in_dirty, in_ready;
+    struct gr_key key;    // in `bytes`
+    uint32_t index;       // in the transaction's array
+    struct gr_list steps; // client requests that wait for it
+    struct gr_working copy;
+    size_t accounted; // bytes of the copy that the transaction counts
+    bool locked, loading;
+    // From the grant.
+    uint16_t coordinator;
+    bool local;
+    enum gr_err refusal;
+    struct gr_pen pen;
+    bool anyhow;             // it was loaded for a command that needs no read quorum
+    bool was_read;           // a command has replied from this copy (decide-5)
+    bool counts;             // the draft has increments
+    bool last;               // commit-6
+    struct gr_request_id id; // of its last change
+    uint32_t write;          // number of its commit in flight, from 1; 0: that writes nothing
+    size_t write_bytes;
+    uint8_t bytes[];
+};
+
+// Acknowledgements of one write.
+struct gr_acks {
+    uint8_t acks, durable;
+};
+
+enum gr_round {
+    GR_ROUND_NONE,
+    GR_ROUND_KEEP,    // write the changed keys, and keep all locks
+    GR_ROUND_RELEASE, // write the changed keys, and release all locks
+};
+
+struct gr_transaction {
+    struct gr_call call; // its id identifies the transaction to coordinators
+    struct gr_map_node by_number;
+    struct gr_transaction_tag tag;
+    uint8_t r, w;
+    bool local; // dispatch-2
+    bool ended;
+    bool wrote;               // something was written, or may have been
+    struct gr_result failure; // `err` is GR_OK until the transaction has failed as a whole
+    size_t bytes;             // of keys and copies
+    struct gr_map keys;
+    struct gr_used_key **key;
+    uint32_t key_count, key_capacity;
+    struct gr_list dirty;             // keys with changes, in the order of their last change
+    struct gr_list ready;             // keys whose steps can be looked at
+    struct gr_list barriers;          // steps that wait until no other is in progress
+    uint32_t locked, loading, queued; // keys, keys, and steps of keys
+    enum gr_round wanted;             // before any further step
+    // commit.c
+    enum gr_round round; // in progress
+    bool ordered;
+    bool sends_last;        // commit-6: the other keys are written
+    bool lost;              // a lock of an unchanged key was lost
+    struct gr_result error; // of the round's first failed write
+    uint32_t next_clean, in_flight;
+    size_t bytes_in_flight;
+    struct gr_acks *write; // in the call's arena
+    uint32_t write_count, write_capacity;
+    uint32_t acked[GR_REPLICAS_MAX + 1], synced[GR_REPLICAS_MAX + 1]; // writes by their count
+};
+
+// Makes the transaction continue before this step ends.
+void gr_transaction_wake(struct gr_node *node, struct gr_transaction *tx);
+// Drops the key's working copy.
+void gr_transaction_drop_copy(
+    struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key);
+// A request to the key's coordinator, and the requester for its result.
+struct gr_command gr_transaction_command(
+    const struct gr_transaction *tx, const struct gr_used_key *key, enum gr_command_kind kind);
+
+// ---- commit.c -------------------------------------------------------------------------------
+
+// No lock request is in flight.
+void gr_commit_begin(struct gr_node *node, struct gr_transaction *tx, enum gr_round round);
+// True: the round has ended. If it failed, tx->failure says how.
+bool gr_commit_go_on(struct gr_node *node, struct gr_transaction *tx);
+
+// ---- acks.c ---------------------------------------------------------------------------------
+
+// Returns the number of the new write, from 1.
+uint32_t gr_commit_add_write(struct gr_node *node, struct gr_transaction *tx);
+// The lowest acknowledgement counts among the transaction's writes.
+struct gr_acks gr_commit_acks(const struct gr_transaction *tx);
+// No further acknowledgement can change them.
+bool gr_commit_is_settled(const struct gr_node *node, const struct gr_transaction *tx);
+
+#endif

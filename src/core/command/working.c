@@ -1,0 +1,217 @@
+// A transaction's working copy of one key: the state that it read, and its changes (§4.5).
+//
+//   working-1  The state is the merge of what was read and the draft. Its context covers all
+//       provisional dots so far, so each change replaces the earlier ones that it overwrites.
+//   working-2  Of a large hash or set only the elements that commands name are read. The copy is
+//       loaded again when a command needs more: with the further names, or whole if there are more
+//       than NAMES_MAX of them or the key is small.
+//   working-3  A command on single elements costs the same however many elements the copy has. Its
+//       view is a part (folder.c), and its change is applied in place.
+//
+// Owns: the copy's arena, which is rebuilt when it has doubled.
+#include <string.h>
+
+#include "core/command/transaction.h"
+
+enum { NAMES_MAX = 32, SMALL_ROWS = 128, COMPACT_BYTES_MIN = 64 << 10, RECORDS_BYTES = 640 };
+
+void gr_working_drop(struct gr_working *copy)
+{
+    gr_arena_deinit(&copy->arena);
+    *copy = (struct gr_working){0};
+}
+
+// Moves the copy to a new arena. The arguments may borrow from the old one.
+static void rebuild(struct gr_working *copy, const struct gr_record *state,
+    const struct gr_record *draft, const struct gr_scope *scope)
+{
+    struct gr_arena arena = {0};
+    gr_arena_reserve(
+        &arena, gr_record_value_bytes(state) + gr_record_value_bytes(draft) + RECORDS_BYTES);
+    copy->state =
+        (struct gr_table){gr_record_copy(&arena, state, false), gr_record_elements(state)};
+    copy->draft =
+        (struct gr_table){gr_record_copy(&arena, draft, false), gr_record_elements(draft)};
+    copy->scope = gr_scope_copy(&arena, scope);
+    gr_arena_deinit(&copy->arena);
+    copy->arena = arena;
+    copy->census = gr_folder_census(&copy->state.record);
+    copy->compact_at = 2 * arena.bytes + COMPACT_BYTES_MIN;
+}
+
+void gr_working_load(struct gr_working *copy, struct gr_arena *scratch,
+    const struct gr_record *read, const struct gr_scope *scope, bool counted)
+{
+    struct gr_record state = gr_record_merge(scratch, read, &copy->draft.record);
+    if (copy->changes > 0) { // working-1
+        struct gr_dot last = gr_draft_dot(copy->changes);
+        struct gr_context all = gr_context_make(scratch, &last, 1, NULL, 0);
+        state.context = gr_context_join(scratch, &state.context, &all);
+    }
+    struct gr_record draft = copy->draft.record;
+    rebuild(copy, &state, &draft, gr_record_is_part(read) ? scope : &GR_SCOPE_ALL);
+    copy->loaded = true;
+    copy->counted = counted;
+}
+
+// ---- views -----------------------------------------------------------------------------------
+
+// The position of the element, or that at which it would be inserted.
+static uint32_t position_of(const struct gr_record *record, const struct gr_element *wanted)
+{
+    uint32_t low = 0, high = gr_record_elements(record);
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (gr_element_compare(&record->folder->element[middle], wanted) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+// working-3.
+static struct gr_record part_of(
+    const struct gr_working *copy, struct gr_arena *scratch, const struct gr_scope *scope)
+{
+    struct gr_record part = copy->state.record;
+    struct gr_element *element = gr_arena_array(scratch, struct gr_element, scope->count + 1);
+    struct gr_census rest = copy->census;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i <= scope->count; i++) {
+        struct gr_element *at = &element[count];
+        *at = i == 0 ? (struct gr_element){.type = GR_TYPE_END}
+                     : (struct gr_element){.type = scope->type, .name = scope->name[i - 1]};
+        at->record = *gr_folder_find(&copy->state.record, at->type, at->name);
+        if (gr_record_empty(&at->record))
+            continue;
+        bool taken = gr_census_take(&rest, at);
+        gr_assert(taken);
+        count++;
+    }
+    part.folder = gr_folder_make(scratch, element, count, &rest);
+    return part;
+}
+
+// The names of both scopes; all elements if their types differ.
+static struct gr_scope join_scopes(
+    struct gr_arena *scratch, const struct gr_scope *a, const struct gr_scope *b)
+{
+    if (a->all || b->all || (a->count > 0 && b->count > 0 && a->type != b->type))
+        return GR_SCOPE_ALL;
+    struct gr_bytes *name = gr_arena_array(scratch, struct gr_bytes, a->count + b->count);
+    struct gr_scope both = {.name = name, .type = a->count > 0 ? a->type : b->type};
+    for (uint32_t i = 0, k = 0; i < a->count || k < b->count;) {
+        int order = k == b->count ? -1 : 1;
+        if (i < a->count && k < b->count)
+            order = gr_bytes_compare(a->name[i], b->name[k]);
+        name[both.count++] = order <= 0 ? a->name[i] : b->name[k];
+        i += order <= 0;
+        k += order >= 0;
+    }
+    return both;
+}
+
+static bool tells(struct gr_arena *scratch, const struct gr_record *record, struct gr_wall now)
+{
+    if (!gr_record_is_part(record))
+        return true;
+    struct gr_value value = gr_value_of(scratch, record, now);
+    return gr_value_tells(record, &value);
+}
+
+bool gr_working_view(const struct gr_working *copy, struct gr_arena *scratch,
+    const struct gr_request *request, struct gr_wall now, struct gr_record *ret,
+    struct gr_scope *ret_scope)
+{
+    struct gr_scope needed = *ret_scope = gr_decide_scope(request);
+    if (!copy->loaded)
+        return false;
+    *ret = copy->state.record;
+    if (gr_record_is_part(ret)) { // working-2
+        *ret_scope = join_scopes(scratch, &copy->scope, &needed);
+        if (ret_scope->all || ret_scope->count > copy->scope.count ||
+            (gr_decide_counts(request) && !copy->counted)) {
+            if (ret_scope->count > NAMES_MAX || copy->census.rows <= SMALL_ROWS)
+                *ret_scope = GR_SCOPE_ALL;
+            return false;
+        }
+    }
+    if (!needed.all && ret->folder != NULL) {
+        struct gr_record part = part_of(copy, scratch, &needed);
+        if (tells(scratch, &part, now)) {
+            *ret = part;
+            return true;
+        }
+    }
+    *ret_scope = GR_SCOPE_ALL;
+    return tells(scratch, ret, now);
+}
+
+// ---- changes ---------------------------------------------------------------------------------
+
+static struct gr_element *insert(
+    struct gr_arena *arena, struct gr_table *table, uint32_t at, const struct gr_element *like)
+{
+    struct gr_folder *folder = (struct gr_folder *)table->record.folder;
+    if (folder == NULL)
+        table->record.folder = folder = gr_arena_new(arena, struct gr_folder);
+    struct gr_element *element = (struct gr_element *)folder->element;
+    if (folder->count == table->capacity) {
+        table->capacity = 2 * table->capacity + 2;
+        element = gr_arena_array(arena, struct gr_element, table->capacity);
+        if (folder->count > 0)
+            memcpy(element, folder->element, folder->count * sizeof *element);
+        folder->element = element;
+    }
+    memmove(&element[at + 1], &element[at], (folder->count++ - at) * sizeof *element);
+    element[at] = (struct gr_element){.type = like->type, .name = like->name};
+    return &element[at];
+}
+
+// folder-4. `census` may be NULL.
+static void merge_element(struct gr_arena *arena, struct gr_table *table,
+    const struct gr_element *change, struct gr_census *census)
+{
+    uint32_t at = position_of(&table->record, change);
+    struct gr_element *row = NULL;
+    if (at < gr_record_elements(&table->record) &&
+        gr_element_compare(&table->record.folder->element[at], change) == 0)
+        row = (struct gr_element *)&table->record.folder->element[at];
+    bool taken = row == NULL || census == NULL || gr_census_take(census, row);
+    gr_assert(taken);
+    if (row == NULL)
+        row = insert(arena, table, at, change);
+    row->record =
+        gr_record_merge_under(arena, &row->record, &table->record.context, &change->record, NULL);
+    gr_assert(!gr_record_empty(&row->record));
+    if (census != NULL)
+        gr_census_add(census, row);
+}
+
+void gr_working_apply(
+    struct gr_working *copy, struct gr_arena *scratch, const struct gr_record *delta, bool opens)
+{
+    gr_assert(copy->loaded && !gr_record_empty(delta));
+    struct gr_dot dot = gr_draft_dot(++copy->changes);
+    copy->shares += opens;
+    bool in_place = delta->count == 0 && gr_context_empty(&delta->context);
+    if (in_place) { // working-3
+        struct gr_record kept = gr_record_copy(&copy->arena, delta, false);
+        for (uint32_t i = 0; i < kept.folder->count; i++) {
+            merge_element(&copy->arena, &copy->state, &kept.folder->element[i], &copy->census);
+            merge_element(&copy->arena, &copy->draft, &kept.folder->element[i], NULL);
+        }
+    }
+    struct gr_record state = copy->state.record, draft = copy->draft.record;
+    if (!in_place) {
+        gr_assert(!gr_record_is_part(&state));
+        state = gr_record_merge(scratch, &state, delta);
+        draft = gr_record_merge(scratch, &draft, delta);
+    }
+    state.context = gr_context_with(in_place ? &copy->arena : scratch, &state.context, &dot);
+    if (in_place && copy->arena.bytes < copy->compact_at)
+        copy->state.record.context = state.context; // working-1
+    else
+        rebuild(copy, &state, &draft, &copy->scope);
+}

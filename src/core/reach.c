@@ -1,0 +1,193 @@
+// Detects peers that have a link but do not answer, so that commands avoid them (§4.5, §4.8.3).
+//
+// A node pings a peer only while something depends on that peer and it has been quiet for a tenth
+// of failover_timeout. An idle cluster therefore sends no pings, and a busy one sends few.
+//
+//   reach-1  A peer is silent once it has answered nothing for failover_timeout after a ping, or
+//       twice as long if it is at another site. Time during which this node did not run does not
+//       count (node-6). Any answer ends the silence.
+//   reach-2  Only answers count as signs of life. A peer that sends requests may not receive any.
+//   reach-3  A command is sent only to a peer that has answered recently. Otherwise it waits for
+//       the answer to a ping, so that it can still go to another node. A peer at another site is
+//       trusted until a ping is overdue, because a round trip to it is expensive.
+//   reach-4  A draining node pings each peer until that peer confirms the notice. Messages arrive
+//       in order, so no new command follows the confirmation.
+//   reach-5  While a client waits, a fallback node replaces an owner only if that owner is
+//       unreachable, has refused, or has not answered for failover_timeout. Otherwise a read quorum
+//       and a write quorum could miss each other in a cluster that is merely busy. Quorums by site
+//       keep the hedge delay, because a site may have no spare owner.
+//
+// Owns: node->reach_timer, and the fields of struct gr_peer that name this file.
+#include "core/inside.h"
+
+enum { QUIET_PARTS = 10 };
+
+static struct gr_span quiet_span(const struct gr_node *node)
+{
+    return (struct gr_span){node->config.failover_timeout.ns / QUIET_PARTS + 1};
+}
+
+static void look_by(struct gr_node *node, struct gr_instant at)
+{
+    if (node->reach_timer.place == 0 || at.ns < node->reach_timer.at.ns)
+        gr_timer_set(&node->timers, &node->reach_timer, at);
+}
+
+void gr_reach_soon(struct gr_node *node)
+{
+    look_by(node, node->now);
+}
+
+bool gr_reach_is_reachable(const struct gr_node *node, uint16_t member)
+{
+    return gr_node_peer_up(node, member) && !node->peer[member].silent;
+}
+
+static void ping(struct gr_node *node, uint16_t member)
+{
+    struct gr_peer *peer = &node->peer[member];
+    struct gr_message message = {
+        .type = GR_MSG_PING, .draining = node->config.service == GR_SERVICE_DRAINING};
+    if (!gr_node_send(node, member, &message))
+        return;
+    if (!peer->pinging)
+        peer->pinged = node->now;
+    peer->pinging = true;
+    // A ping can be lost, so it is repeated.
+    peer->ping_at = gr_instant_after(
+        node->now, peer->silent ? node->config.failover_timeout : quiet_span(node));
+    look_by(node, peer->ping_at);
+}
+
+static bool is_quiet(const struct gr_node *node, const struct gr_peer *peer)
+{
+    return gr_instant_reached(node->now, gr_instant_after(peer->alive, quiet_span(node)));
+}
+
+void gr_reach_suspect(struct gr_node *node, uint16_t member)
+{
+    if (member != node->config.self && !node->peer[member].pinging &&
+        node->config.spoken >= GR_SPOKEN_COMMANDS)
+        ping(node, member);
+}
+
+bool gr_reach_is_fresh(struct gr_node *node, uint16_t member)
+{
+    gr_assert(gr_reach_is_reachable(node, member));
+    const struct gr_peer *peer = &node->peer[member];
+    if (member == node->config.self || !is_quiet(node, peer))
+        return true;
+    if (peer->far) // reach-3
+        return !peer->pinging || node->now.ns - peer->pinged.ns < node->config.failover_timeout.ns;
+    if (!peer->pinging)
+        ping(node, member);
+    return false;
+}
+
+void gr_reach_watch(struct gr_node *node, uint16_t member, bool watches)
+{
+    struct gr_peer *peer = &node->peer[member];
+    if (member == node->config.self)
+        return;
+    gr_assert(watches || peer->watchers > 0);
+    peer->watchers = watches ? peer->watchers + 1 : peer->watchers - 1;
+    if (watches)
+        look_by(node, gr_instant_after(node->now, quiet_span(node)));
+}
+
+void gr_reach_alive(struct gr_node *node, uint16_t member)
+{
+    struct gr_peer *peer = &node->peer[member];
+    peer->alive = node->now;
+    if (!peer->pinging)
+        return;
+    peer->returned |= peer->silent;
+    peer->pinging = peer->silent = false;
+    gr_reach_soon(node); // commands may wait for this peer
+}
+
+struct gr_instant gr_reach_fallback_at(const struct gr_node *node, uint16_t owner,
+    struct gr_instant asked, struct gr_instant hedge, struct gr_instant deadline)
+{
+    if (node->now.ns < hedge.ns || node->config.spoken < GR_SPOKEN_COMMANDS ||
+        node->peer[owner].silent || !GR_RULE(node, FALLBACK_EARLY))
+        return hedge;
+    // The fallback node needs time too.
+    int64_t wait = GR_MIN(node->config.failover_timeout.ns, (deadline.ns - asked.ns) / 2);
+    return (struct gr_instant){GR_MAX(hedge.ns, asked.ns + wait)};
+}
+
+void gr_reach_on_link(struct gr_node *node, uint16_t member, bool up, uint64_t run)
+{
+    struct gr_peer *peer = &node->peer[member];
+    peer->pinging = peer->silent = false;
+    peer->alive = node->now;
+    if (up && run != peer->run)
+        peer->draining = peer->told = false;
+    if (peer->watchers > 0 || node->unsent.count > 0 || node->config.service == GR_SERVICE_DRAINING)
+        gr_reach_soon(node);
+}
+
+void gr_reach_on_message(struct gr_node *node, uint16_t member, const struct gr_message *message)
+{
+    struct gr_peer *peer = &node->peer[member];
+    if (message->type == GR_MSG_PONG) {
+        peer->told |= message->draining;
+        gr_reach_alive(node, member);
+        return;
+    }
+    gr_assert(message->type == GR_MSG_PING);
+    peer->draining |= message->draining;
+    struct gr_message pong = {.type = GR_MSG_PONG, .draining = message->draining};
+    (void)gr_node_send(node, member, &pong);
+}
+
+// reach-4.
+static bool is_untold(const struct gr_node *node, uint16_t member)
+{
+    return node->config.service == GR_SERVICE_DRAINING &&
+           node->config.spoken >= GR_SPOKEN_COMMANDS && member != node->config.self &&
+           gr_reach_is_reachable(node, member) && !node->peer[member].told &&
+           GR_RULE(node, DRAIN_UNTOLD);
+}
+
+bool gr_reach_all_told(const struct gr_node *node)
+{
+    for (uint16_t m = 0; m < node->ring->member_count; m++)
+        if (is_untold(node, m))
+            return false;
+    return true;
+}
+
+// reach-1.
+static bool is_overdue(const struct gr_node *node, const struct gr_peer *peer)
+{
+    int64_t since = GR_MAX(peer->pinged.ns, node->back.ns);
+    return peer->pinging &&
+           node->now.ns - since >= (peer->far ? 2 : 1) * node->config.failover_timeout.ns;
+}
+
+enum gr_reach_change gr_reach_look(struct gr_node *node, uint16_t member)
+{
+    struct gr_peer *peer = &node->peer[member];
+    if (member == node->config.self || !peer->up)
+        return GR_REACH_SAME;
+    gr_assert(peer->pinging || !peer->silent);
+    enum gr_reach_change change = peer->returned ? GR_REACH_BACK : GR_REACH_SAME;
+    peer->returned = false;
+    if (!peer->silent && is_overdue(node, peer)) {
+        gr_probe(&node->probes, GR_PROBE_PEER_SILENT);
+        peer->silent = true;
+        change = GR_REACH_SILENT;
+    }
+    bool due = peer->pinging
+                   ? gr_instant_reached(node->now, peer->ping_at)
+                   : is_untold(node, member) || (peer->watchers > 0 && is_quiet(node, peer));
+    if (due)
+        ping(node, member);
+    else if (peer->pinging)
+        look_by(node, peer->ping_at);
+    else if (peer->watchers > 0)
+        look_by(node, gr_instant_after(peer->alive, quiet_span(node)));
+    return change;
+}

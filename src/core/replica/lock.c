@@ -1,0 +1,73 @@
+// Key locks on a replica: which writers wait, in which order, and when a command may reply (§4.5).
+//
+// A latch lasts from one read to one write. A lock lasts for a transaction. command/locks.c grants
+// and revokes locks, and this file keeps other writers away from a locked key.
+//
+//   lock-1  Commands wait for a lock in arrival order. For an exclusive lock, so do this node's own
+//       puts, increments that it executes for a peer, and share cleanup, because the transaction
+//       has a copy of this node's share. Expiry skips a locked key. Replicated writes, repair, reads
+//       and a peer's request for a plain dot never wait.
+//   lock-2  Wait-die prevents deadlock. A transaction that has locks waits only if it is older than
+//       the owner of the lock and than every transaction that waits for it. Otherwise it is told to
+//       restart.
+//   lock-3  A writer whose requester has stopped waiting is dropped when the queue grows.
+//   lock-4  A command replies only after the writes of its key that this node executed earlier have
+//       been answered. A quorum read that follows the reply then sees what the command saw.
+//
+// Owns: nothing; replica.c keeps the queue. Limits: those of key operations (replica.c).
+#include "core/replica/replica.h"
+
+bool gr_lock_is_owned(const struct gr_lock *lock, const struct gr_lock_owner *by)
+{
+    return lock != NULL && lock->owner.transaction == by->transaction &&
+           lock->owner.member == by->member;
+}
+
+static struct gr_keyop *keyop_of(struct gr_list_node *link)
+{
+    return link == NULL ? NULL : GR_CONTAINER(link, struct gr_keyop, link);
+}
+
+struct gr_keyop *gr_lock_next(struct gr_latch *latch)
+{
+    bool unlocked = latch->lock == NULL && latch->blocked.count > 0;
+    return keyop_of(gr_list_take(unlocked ? &latch->blocked : &latch->queue));
+}
+
+// lock-1.
+static bool must_wait(const struct gr_node *node, const struct gr_keyop *op)
+{
+    const struct gr_lock *lock = op->latch->lock;
+    if (op->to != NULL && op->to->turn != NULL)
+        return !gr_lock_is_owned(lock, &op->owner) &&
+               (op->owner.transaction != 0 || GR_RULE(node, LOCK_IGNORED));
+    bool writes_here = op->kind == GR_KEYOP_PUT && (op->call != 0 || op->draw.count != NULL);
+    return lock->exclusive && GR_RULE(node, WRITE_UNLOCKED) &&
+           (writes_here || op->kind == GR_KEYOP_TIDY || op->kind == GR_KEYOP_EXPIRE);
+}
+
+static bool is_older(const struct gr_lock_owner *a, const struct gr_lock_owner *b)
+{
+    return a->age < b->age || (a->age == b->age && a->member < b->member);
+}
+
+// lock-2.
+static bool may_wait(const struct gr_node *node, const struct gr_keyop *op)
+{
+    const struct gr_latch *latch = op->latch;
+    if (!op->has_locks || !GR_RULE(node, ALWAYS_WAIT))
+        return true;
+    bool oldest = is_older(&op->owner, &latch->lock->owner);
+    for (struct gr_list_node *at = latch->blocked.first;
+         at != NULL && oldest && GR_RULE(node, WAITERS_IGNORED); at = at->after)
+        oldest = keyop_of(at)->owner.transaction == 0 || is_older(&op->owner, &keyop_of(at)->owner);
+    return oldest;
+}
+
+enum gr_lock_verdict gr_lock_judge(const struct gr_node *node, const struct gr_keyop *op)
+{
+    gr_assert(op->latch->holder == op && op->latch->lock != NULL);
+    if (!must_wait(node, op))
+        return GR_LOCK_PASS;
+    return op->kind != GR_KEYOP_EXPIRE && may_wait(node, op) ? GR_LOCK_WAIT : GR_LOCK_REFUSE;
+}

@@ -1,0 +1,231 @@
+// Commands that write one key from others: RENAME, RENAMENX, COPY, SMOVE and the set commands that store.
+//
+// Each runs in a transaction (redis_transaction.c). It reads its keys, and then makes a short list of
+// writes, which are submitted one after the other.
+//
+// Source: redis.io/commands. Error texts and the order of checks match redis-server 7.0.
+//
+//   redis_move-1  Limits are checked before the first write, so a destination is not deleted for a
+//       value that cannot be stored.
+//   redis_move-2  The source of a move is changed last and committed last (commit-6), so a failure
+//       loses no data.
+//
+// Owns: the value that was read and the list of writes, in the command's arena.
+#include <string.h>
+
+#include "redis/redis_inside.h"
+
+enum { SOURCE, DESTINATION, WRITES_MAX = 4 };
+
+struct gr_redis_move {
+    struct gr_request content; // that writes what the source holds
+    struct gr_wall expires;
+    enum gr_type type[2]; // of the source and the destination
+    bool replaces, has_member;
+    struct gr_request write[WRITES_MAX];
+    uint32_t count, next;
+};
+
+// ---- the list of writes ----------------------------------------------------------------------
+
+static void add_write(struct gr_redis_move *move, const struct gr_key *key, struct gr_request write)
+{
+    gr_assert(move->count < WRITES_MAX);
+    write.op = GR_OP_UPDATE;
+    write.key = *key;
+    move->write[move->count++] = write;
+}
+
+// redis_move-1.
+static enum gr_err check_limits(const struct gr_redis *session, const struct gr_request *content)
+{
+    size_t value_max = session->host.agreed(session->host.host, GR_AGREED_VALUE_MAX), bytes = 0;
+    for (uint32_t i = 0; i < content->scope.count; i++) {
+        size_t size = content->values == NULL ? 0 : content->values[i].size;
+        if (size > value_max)
+            return GR_ERR_LIMIT_VALUE;
+        bytes += content->scope.name[i].size + size;
+    }
+    bool fits = content->scope.count <= GR_ELEMENTS_MAX && bytes <= GR_VALUE_BYTES_MAX;
+    return fits ? GR_OK : GR_ERR_LIMIT_ELEMENTS;
+}
+
+// The key gets move->content and move->expires.
+static void replace(
+    struct gr_redis *session, struct gr_redis_command *cmd, const struct gr_key *key)
+{
+    struct gr_redis_move *move = cmd->move;
+    enum gr_err err = check_limits(session, &move->content);
+    if (err != GR_OK)
+        gr_redis_fail_with(cmd, &(struct gr_result){.outcome = GR_REJECTED, .err = err});
+    bool string = move->content.verb == GR_VERB_SET;
+    if (!string)
+        add_write(move, key, (struct gr_request){.verb = GR_VERB_DELETE});
+    if (string || move->content.scope.count > 0)
+        add_write(move, key, move->content);
+    if (!string && move->expires.ms != 0)
+        add_write(move, key, (struct gr_request){.verb = GR_VERB_EXPIRE, .expires = move->expires});
+}
+
+// For `close`. True: all are done, and the reply is written.
+static bool write_next(struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    struct gr_redis_move *move = cmd->move;
+    if (cmd->failed)
+        return false;
+    if (move->next == move->count)
+        return strcmp(cmd->spec->name, "rename") == 0 ? gr_redis_close_ok(session, cmd)
+                                                      : gr_redis_close_sum(session, cmd);
+    cmd->ask = move->write[move->next++];
+    cmd->key = NULL;
+    gr_redis_more(session, cmd, 1, false);
+    return false;
+}
+
+bool gr_redis_store_set(struct gr_redis *session, struct gr_redis_command *cmd,
+    const struct gr_key *key, const struct gr_bytes *member, size_t count)
+{
+    if (cmd->move == NULL) {
+        cmd->move = gr_arena_new(&cmd->arena, struct gr_redis_move);
+        cmd->move->content = (struct gr_request){.verb = GR_VERB_INSERT,
+            .scope = {.type = GR_TYPE_SET, .name = member, .count = (uint32_t)count}};
+        cmd->sum = (int64_t)count;
+        replace(session, cmd, key);
+    }
+    return write_next(session, cmd);
+}
+
+// ---- RENAME, RENAMENX, COPY ------------------------------------------------------------------
+
+// False: failed.
+static bool read_both(struct gr_redis_command *cmd, bool replaces)
+{
+    gr_redis_keep_words(cmd);
+    cmd->ask = (struct gr_request){.op = GR_OP_GET, .scope.all = true};
+    cmd->move = gr_arena_new(&cmd->arena, struct gr_redis_move);
+    cmd->move->replaces = replaces;
+    if (!gr_redis_keys(cmd, 1, 3, 1, false))
+        return false;
+    cmd->total = replaces ? 1 : 2;
+    return true;
+}
+
+GR_REDIS_PREPARE(rename)
+{
+    (void)session;
+    (void)read_both(cmd, !(cmd->spec->flags & GR_REDIS_CONDITION));
+}
+
+// COPY source destination [DB number] [REPLACE]
+GR_REDIS_PREPARE(copy)
+{
+    int64_t database = cmd->database;
+    bool replaces = false;
+    for (uint32_t i = 3; i < cmd->arg_count && !cmd->failed; i++) {
+        if (gr_redis_is(cmd->arg[i], "replace"))
+            replaces = true;
+        else if (!gr_redis_is(cmd->arg[i], "db") || ++i == cmd->arg_count)
+            gr_redis_fail_syntax(cmd);
+        else if (gr_redis_integer(cmd, cmd->arg[i], &database) &&
+                 (database < 0 ||
+                     database >= session->host.agreed(session->host.host, GR_AGREED_DATABASES)))
+            gr_redis_fail(cmd, "ERR DB index is out of range");
+    }
+    if (cmd->failed || (!replaces && !gr_redis_condition(session, cmd)) ||
+        !read_both(cmd, replaces))
+        return;
+    cmd->database = (uint32_t)database;
+    cmd->key[DESTINATION] = gr_key_make(gr_redis_bucket(cmd), cmd->arg[2]);
+    if (gr_key_equal(&cmd->key[SOURCE], &cmd->key[DESTINATION]))
+        gr_redis_fail(cmd, "ERR source and destination objects are the same");
+}
+
+static struct gr_request content_of(struct gr_arena *arena, const struct gr_result *read)
+{
+    const struct gr_sibling *text = gr_redis_visible(read);
+    if (text != NULL)
+        return (struct gr_request){.verb = GR_VERB_SET,
+            .value = gr_arena_copy(arena, text->value),
+            .expires = text->expires};
+    struct gr_bytes *name = gr_arena_array(arena, struct gr_bytes, read->item_count);
+    struct gr_bytes *value = gr_arena_array(arena, struct gr_bytes, read->item_count);
+    for (uint32_t i = 0; i < read->item_count; i++) {
+        name[i] = gr_arena_copy(arena, read->item[i].name);
+        value[i] = gr_arena_copy(arena, read->item[i].value);
+    }
+    return (struct gr_request){.verb = GR_VERB_INSERT,
+        .scope = {.type = (uint8_t)read->value.type, .name = name, .count = read->item_count},
+        .values = read->value.type == GR_TYPE_HASH ? value : NULL};
+}
+
+GR_REDIS_TAKE(copy)
+{
+    (void)session;
+    if (result->op != GR_OP_GET)
+        return;
+    cmd->move->type[index] = result->value.type;
+    if (index == SOURCE && result->value.type != GR_TYPE_NONE) {
+        cmd->move->content = content_of(&cmd->arena, result);
+        cmd->move->expires = result->value.expires;
+    }
+}
+
+GR_REDIS_CLOSE(copy)
+{
+    struct gr_redis_move *move = cmd->move;
+    bool moves = cmd->spec->prepare == gr_redis_prepare_rename;
+    if (move->next > 0)
+        return write_next(session, cmd);
+    if (moves && move->type[SOURCE] == GR_TYPE_NONE)
+        gr_redis_fail(cmd, "ERR no such key");
+    cmd->sum = move->type[SOURCE] != GR_TYPE_NONE && move->type[DESTINATION] == GR_TYPE_NONE &&
+               !gr_key_equal(&cmd->key[SOURCE], &cmd->key[DESTINATION]);
+    if (cmd->sum > 0)
+        replace(session, cmd, &cmd->key[DESTINATION]);
+    if (cmd->sum > 0 && moves) // redis_move-2
+        add_write(
+            move, &cmd->key[SOURCE], (struct gr_request){.verb = GR_VERB_DELETE, .last = true});
+    return write_next(session, cmd);
+}
+
+// ---- SMOVE source destination member ---------------------------------------------------------
+
+GR_REDIS_PREPARE(smove)
+{
+    (void)session;
+    if (!read_both(cmd, false))
+        return;
+    cmd->ask.scope = (struct gr_scope){.type = GR_TYPE_SET, .name = &cmd->arg[3], .count = 1};
+    if (cmd->arg[3].size > GR_ELEMENT_NAME_BYTES_MAX) // no set has such a member
+        cmd->ask.scope.count = 0;
+}
+
+GR_REDIS_TAKE(smove)
+{
+    (void)session;
+    if (result->op != GR_OP_GET)
+        return;
+    cmd->move->type[index] = result->value.type;
+    for (uint32_t i = 0; index == SOURCE && i < result->item_count; i++)
+        cmd->move->has_member |= gr_bytes_equal(result->item[i].name, cmd->arg[3]);
+}
+
+GR_REDIS_CLOSE(smove)
+{
+    struct gr_redis_move *move = cmd->move;
+    if (move->next > 0 || move->type[SOURCE] == GR_TYPE_NONE)
+        return write_next(session, cmd);
+    if (move->type[SOURCE] != GR_TYPE_SET ||
+        (move->type[DESTINATION] != GR_TYPE_SET && move->type[DESTINATION] != GR_TYPE_NONE))
+        gr_redis_fail_with(
+            cmd, &(struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_WRONG_TYPE});
+    cmd->sum = move->has_member;
+    if (move->has_member && !gr_key_equal(&cmd->key[SOURCE], &cmd->key[DESTINATION])) {
+        struct gr_scope member = cmd->ask.scope;
+        add_write(move, &cmd->key[DESTINATION],
+            (struct gr_request){.verb = GR_VERB_INSERT, .scope = member});
+        add_write(move, &cmd->key[SOURCE],
+            (struct gr_request){.verb = GR_VERB_REMOVE, .scope = member, .last = true});
+    }
+    return write_next(session, cmd);
+}

@@ -1,0 +1,301 @@
+// Runs a MULTI/EXEC block, a script or a multi-key write as a transaction of the core.
+//
+// While a transaction runs, it replaces the client as the session's source of commands (redis-7). Their
+// requests carry its tag, and their replies are kept until it has committed.
+//
+//     CHECKING -watched keys-> RUNNING -no more commands-> ENDING -committed-> the reply is sent
+//        ^                        '-aborted by the core------^  '-lost a conflict-> backoff -.
+//        '-----------------------------------------------------------------------------------'
+//
+//   redis_transaction-1  The client gets the replies of one attempt, and only after its commit. If
+//       the transaction fails as a whole, the reply is one error.
+//   redis_transaction-2  An attempt that lost a conflict or a lock is repeated with its original age,
+//       after a random backoff. The error is returned after PATIENCE_MS and ATTEMPTS_MIN attempts.
+//   redis_transaction-3  A block is split into parts, each of them a transaction, around a command that
+//       must not be repeated and where its reply exceeds half of the output limit. If a later part
+//       fails, each remaining command gets that error.
+//   redis_transaction-4  A client that does not read its replies never keeps a lock. A part begins
+//       only when there is room for its output.
+//
+// Owns: session->transaction.
+#include <string.h>
+
+#include "redis/redis_inside.h"
+
+enum { PATIENCE_MS = 10000, ATTEMPTS_MIN = 3, BACKOFF_US_MIN = 500, BACKOFF_DOUBLINGS = 6 };
+
+// ---- beginning and ending --------------------------------------------------------------------
+
+static void begin_attempt(struct gr_redis *session)
+{
+    struct gr_redis_transaction *tx = &session->transaction;
+    tx->tag.number = ++session->host.shared->transactions;
+    tx->tag.continues = false;
+    tx->tag.time = session->host.wall(session->host.host);
+    tx->state = tx->key_count > 0 ? GR_REDIS_CHECKING : GR_REDIS_RUNNING;
+    tx->next = tx->first;
+    tx->started = 0;
+    tx->open = tx->changed = tx->splits = false;
+    tx->failure = (struct gr_result){0};
+    tx->attempts++;
+    gr_writer_clear(&tx->reply);
+    if (tx->block && !tx->answered)
+        gr_resp_array(&(struct gr_resp){&tx->reply, session->resp3}, tx->left);
+}
+
+static void begin_part(struct gr_redis *session)
+{
+    struct gr_redis_transaction *tx = &session->transaction;
+    tx->attempts = 0;
+    tx->database = session->database;
+    memcpy(tx->unselected, session->unselected, sizeof tx->unselected);
+    begin_attempt(session);
+    tx->began = tx->tag.time;
+    tx->tag.age = (uint64_t)tx->began.ms << 16 | gr_random_below(&session->random, 1 << 16);
+}
+
+void gr_redis_transaction_begin(
+    struct gr_redis *session, const struct gr_redis_command *cmd, const struct gr_list *commands)
+{
+    struct gr_redis_transaction *tx = &session->transaction;
+    gr_assert(tx->state == GR_REDIS_IDLE && session->queue.count == 1);
+    tx->mute = cmd->mute;
+    tx->ordered = session->host.agreed(session->host.host, GR_AGREED_WRITE_ORDER) != 0;
+    tx->first = commands->first;
+    tx->left = commands->count;
+    gr_writer_init(&tx->reply, session->output.size_max);
+    begin_part(session);
+}
+
+// While a member does not support transactions, increments take no lock (transaction-5). A script
+// then locks its declared keys first, so that the scripts of one node still run one at a time.
+static bool locks_declared_keys(const struct gr_redis *session, const struct gr_redis_command *cmd)
+{
+    const struct gr_node *node = session->host.node(session->host.host);
+    return (cmd->spec->flags & GR_REDIS_SCRIPT) && node != NULL &&
+           gr_node_config(node)->spoken < GR_SPOKEN_COMMANDS;
+}
+
+void gr_redis_transaction_of_one(struct gr_redis *session, const struct gr_redis_command *cmd)
+{
+    struct gr_redis_transaction *tx = &session->transaction;
+    struct gr_list commands = {0};
+    gr_redis_keep_command(&tx->arena, &commands, cmd);
+    tx->key_count = locks_declared_keys(session, cmd) ? cmd->key_count : 0;
+    tx->key = gr_arena_array(&tx->arena, struct gr_key, tx->key_count);
+    for (uint32_t i = 0; i < tx->key_count; i++)
+        tx->key[i] = gr_key_copy(&tx->arena, &cmd->key[i]);
+    gr_redis_transaction_begin(session, cmd, &commands);
+}
+
+void gr_redis_transaction_end(struct gr_redis *session)
+{
+    struct gr_redis_transaction *tx = &session->transaction;
+    if (tx->open) {                // the session is being freed
+        tx->tag.continues = false; // it must not overtake the requests that still wait (turn-5)
+        struct gr_request abort = {
+            .ticket = ++session->ticket, .op = GR_OP_ABORT, .transaction = tx->tag};
+        session->host.submit(session->host.host, session, &abort);
+    }
+    if (tx->block)
+        gr_redis_batch_end(session);
+    gr_arena_deinit(&tx->arena);
+    gr_writer_deinit(&tx->reply);
+    *tx = (struct gr_redis_transaction){0};
+}
+
+// ---- requests and results --------------------------------------------------------------------
+
+void gr_redis_transaction_tag(struct gr_redis *session, struct gr_request *request)
+{
+    struct gr_redis_transaction *tx = &session->transaction;
+    request->transaction = tx->tag;
+    request->ordered = tx->ordered;
+    tx->open = request->op != GR_OP_COMMIT && request->op != GR_OP_ABORT;
+}
+
+void gr_redis_transaction_failed(struct gr_redis *session, const struct gr_result *result)
+{
+    gr_assert(result->err != GR_OK);
+    if (session->transaction.failure.err == GR_OK)
+        session->transaction.failure = *result; // only its numbers are used
+}
+
+static void take_mark(struct gr_redis *session, struct gr_redis_command *cmd, uint32_t index,
+    const struct gr_result *result)
+{
+    (void)cmd;
+    struct gr_redis_transaction *tx = &session->transaction;
+    tx->changed |= tx->mark != NULL && (uint64_t)result->integer != tx->mark[index];
+}
+
+// A command that the client did not send. If it fails, the transaction fails.
+static struct gr_redis_command *own_command(struct gr_redis *session, struct gr_request request)
+{
+    static const struct gr_redis_spec spec = {"exec", 1, GR_REDIS_LOADING, .take = take_mark};
+    static const struct gr_redis_spec end = {
+        "exec", 1, GR_REDIS_LOADING, .take = gr_redis_take_nothing};
+    struct gr_redis_command *cmd = gr_redis_command_of(session, NULL, 0);
+    cmd->spec = request.op == GR_OP_UPDATE ? &spec : &end;
+    cmd->mute = cmd->barrier = cmd->writes = cmd->essential = true;
+    cmd->ask = request;
+    cmd->total = 1;
+    return cmd;
+}
+
+static struct gr_redis_command *check_keys(struct gr_redis *session)
+{
+    struct gr_redis_transaction *tx = &session->transaction;
+    struct gr_redis_command *cmd =
+        own_command(session, (struct gr_request){.op = GR_OP_UPDATE,
+                                 .verb = tx->mark != NULL ? GR_VERB_MARK : GR_VERB_LOCK});
+    cmd->key = tx->key;
+    cmd->total = tx->key_count;
+    tx->state = GR_REDIS_RUNNING;
+    return cmd;
+}
+
+// ---- outcomes --------------------------------------------------------------------------------
+
+// redis_transaction-2. False: it has been tried for long enough.
+static bool back_off(struct gr_redis *session)
+{
+    struct gr_redis_transaction *tx = &session->transaction;
+    if (tx->attempts >= ATTEMPTS_MIN && tx->tag.time.ms - tx->began.ms >= PATIENCE_MS)
+        return false;
+    uint32_t limit_us = (uint32_t)BACKOFF_US_MIN << GR_MIN(tx->attempts, BACKOFF_DOUBLINGS);
+    int64_t us = (int64_t)gr_random_below(&session->random, limit_us);
+    tx->state = GR_REDIS_RESTARTING;
+    session->rests = true;
+    session->host.timer(session->host.host, session, (struct gr_span){1 + us * 1000});
+    return true;
+}
+
+// redis_transaction-1, redis_transaction-3, redis_calls-3.
+static void reply_with_failure(struct gr_redis *session)
+{
+    struct gr_redis_transaction *tx = &session->transaction;
+    struct gr_writer text, error;
+    gr_writer_init(&text, 512);
+    gr_writer_init(&error, 544);
+    gr_redis_result_text(&text, &tx->failure);
+    const uint8_t *rest = text.data;
+    if (tx->failure.outcome == GR_INDETERMINATE) {
+        gr_write_bytes(&error, gr_bytes_text("INCOMPLETE"));
+        rest = memchr(text.data, ' ', text.size);
+    }
+    gr_write_bytes(&error, gr_bytes(rest, text.size - (size_t)(rest - text.data)));
+    gr_writer_clear(&tx->reply);
+    for (uint32_t i = 0; i < (tx->answered ? tx->left : 1); i++)
+        gr_redis_send_error(session, gr_writer_bytes(&error));
+    gr_writer_deinit(&text);
+    gr_writer_deinit(&error);
+}
+
+// The core has ended the attempt.
+static void conclude(struct gr_redis *session)
+{
+    struct gr_redis_transaction *tx = &session->transaction;
+    bool failed = tx->failure.err != GR_OK;
+    if (failed && tx->failure.outcome == GR_REJECTED) {
+        session->database = tx->database;
+        memcpy(session->unselected, tx->unselected, sizeof tx->unselected);
+    }
+    if (tx->failure.err == GR_ERR_RESTART && back_off(session))
+        return;
+    if (failed) {
+        reply_with_failure(session);
+    } else if (tx->changed) {
+        gr_writer_clear(&tx->reply);
+        gr_resp_null_array(&(struct gr_resp){&tx->reply, session->resp3});
+    }
+    if (!tx->mute)
+        gr_write_bytes(&session->output, gr_writer_bytes(&tx->reply));
+    session->output.bad |= tx->reply.bad;
+    if (failed || tx->changed || tx->next == NULL) {
+        gr_redis_transaction_end(session);
+        return;
+    }
+    gr_writer_clear(&tx->reply);
+    tx->first = tx->next;
+    tx->left -= tx->started;
+    tx->key_count = 0;
+    tx->answered = true;
+    tx->state = GR_REDIS_BETWEEN_PARTS;
+}
+
+// ---- the next command ------------------------------------------------------------------------
+
+// redis_transaction-3. WAIT needs the earlier writes to be committed.
+static bool runs_alone(const struct gr_redis_command *cmd)
+{
+    const struct gr_redis_spec *spec = cmd->spec;
+    return spec != NULL && ((spec->flags & (GR_REDIS_ADMIN | GR_REDIS_OPEN)) ||
+                               spec->run == gr_redis_run_wait || spec->run == gr_redis_run_waitaof);
+}
+
+// NULL: this part has no further command.
+static struct gr_redis_command *next_queued(struct gr_redis *session)
+{
+    struct gr_redis_transaction *tx = &session->transaction;
+    tx->splits |= tx->started > 0 && tx->reply.size > session->output_max / 2;
+    if (tx->next == NULL || tx->splits || tx->changed || tx->failure.err != GR_OK)
+        return NULL;
+    const struct gr_redis_queued *queued = (const struct gr_redis_queued *)tx->next;
+    struct gr_redis_command *cmd = gr_redis_command_of(session, queued->word, queued->count);
+    tx->splits = runs_alone(cmd);
+    if (tx->splits && (tx->started > 0 || tx->open)) {
+        gr_redis_command_free(session, cmd);
+        return NULL;
+    }
+    tx->next = tx->next->after;
+    tx->started++;
+    return cmd;
+}
+
+// False: it waits.
+static bool run(struct gr_redis *session)
+{
+    struct gr_redis_transaction *tx = &session->transaction;
+    const struct gr_redis_command *first = gr_redis_first(session);
+    bool failed = tx->failure.err != GR_OK;
+    if (first != NULL && (first->barrier || session->run.script != NULL))
+        return false;
+    if (failed)
+        gr_redis_script_end(session);
+    if (session->run.script != NULL) {
+        session->parked = gr_redis_script_next(session);
+        return true;
+    }
+    session->parked = next_queued(session);
+    if (session->parked != NULL || first != NULL)
+        return session->parked != NULL;
+    tx->state = GR_REDIS_ENDING;
+    if (tx->open)
+        session->parked =
+            own_command(session, (struct gr_request){.op = failed ? GR_OP_ABORT : GR_OP_COMMIT});
+    return true;
+}
+
+bool gr_redis_transaction_go_on(struct gr_redis *session)
+{
+    enum gr_redis_stage state = session->transaction.state;
+    gr_assert(state != GR_REDIS_IDLE && session->parked == NULL);
+    if (session->rests)
+        return false;
+    if (state == GR_REDIS_RUNNING)
+        return run(session);
+    if (session->queue.count > 0)
+        return false;
+    if (state == GR_REDIS_CHECKING)
+        session->parked = check_keys(session);
+    else if (state == GR_REDIS_ENDING)
+        conclude(session);
+    else if (state == GR_REDIS_RESTARTING)
+        begin_attempt(session);
+    else if (session->output.size < session->output_max) // redis_transaction-4
+        begin_part(session);
+    else
+        return false;
+    return true;
+}

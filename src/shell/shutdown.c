@@ -1,0 +1,60 @@
+// Orderly shutdown: the node stops taking work, and finishes what it has begun.
+//
+//   shutdown-1  Clients get STOP_MS for the replies to the commands that they have sent.
+//   shutdown-2  The node drains: peers send it no new commands, and it finishes its commits and serves
+//       the locks that it has granted. It waits DRAIN_MS for that at most.
+//
+// Owns: server->stop, the timer that checks the progress.
+#include "shell/inside.h"
+
+enum {
+    STOP_MS = 2000,
+    DRAIN_MS = 30000, // for commits, and for transactions of other nodes that have locks here
+};
+
+static void set_service(struct gr_server *server, enum gr_service service)
+{
+    gr_turn_step(server, &(struct gr_event){.type = GR_EVENT_SERVICE, .service = service});
+}
+
+void gr_server_coordinate(struct gr_server *server)
+{
+    if (gr_node_config(server->node)->service == GR_SERVICE_STARTING)
+        set_service(server, GR_SERVICE_READY);
+}
+
+// shutdown-2.
+bool gr_server_drain(struct gr_server *server, uint64_t limit_ms)
+{
+    if (server->node == NULL)
+        return true;
+    if (gr_node_config(server->node)->service != GR_SERVICE_DRAINING) {
+        server->drain_ms = uv_now(&server->loop);
+        set_service(server, GR_SERVICE_DRAINING);
+    }
+    return gr_node_is_drained(server->node) || uv_now(&server->loop) - server->drain_ms > limit_ms;
+}
+
+static void on_stop_look(uv_timer_t *timer)
+{
+    struct gr_server *server = timer->data;
+    uint64_t waited = uv_now(&server->loop) - server->stop_ms;
+    if (waited > STOP_MS)
+        gr_clients_end(server); // discards their transactions, unless these are committing
+    if (!gr_server_drain(server, DRAIN_MS))
+        return;
+    bool quiet =
+        server->clients.all.count == 0 &&
+        (server->node == NULL || (gr_storage_quiet(server->storage) && gr_links_sent(server)));
+    if (quiet || waited > STOP_MS)
+        gr_server_finish(server);
+}
+
+void gr_server_stop(struct gr_server *server)
+{
+    server->stopping = true;
+    server->stop_ms = uv_now(&server->loop);
+    gr_clients_stop_listening(server);
+    gr_clients_drain(server);
+    uv_timer_start(&server->stop, on_stop_look, 0, GR_DRAIN_LOOK_MS);
+}

@@ -1,0 +1,348 @@
+// Encoding and decoding of the messages for commands, transactions and pings. They exist from peer
+// protocol version 6 on. The rules of frame.c apply.
+//
+// Owns nothing.
+#include "wire/peer/frame_inside.h"
+
+enum {
+    HAS_SCOPE = 1 << 0, // of both kinds of request
+    // RUN
+    NX = 1 << 1,
+    XX = 1 << 2,
+    KEEP_TTL = 1 << 3,
+    WANT_OLD = 1 << 4,
+    PERSIST = 1 << 5,
+    HAS_VALUES = 1 << 6,
+    // LOCK
+    HAS_LOCK = 1 << 1,
+    HAS_OTHERS = 1 << 2,
+    ANYHOW = 1 << 3,
+    COUNTED = 1 << 4,
+    // RESULT
+    EXISTED = 1 << 0,
+    WRITTEN = 1 << 1,
+    GRANTED = 1 << 2,
+    TIMEOUT_MS_MAX = 3600 * 1000,
+};
+
+bool gr_frame_is_command(enum gr_message_type type)
+{
+    return type <= GR_MSG_RESULT || type == GR_MSG_ACKED || type >= GR_MSG_PING;
+}
+
+static uint8_t bit(bool set, unsigned flag)
+{
+    return set ? (uint8_t)flag : 0;
+}
+
+static void require(struct gr_field_in *in, bool condition)
+{
+    if (!condition)
+        gr_reader_fail(&in->reader);
+}
+
+// Rounded up to whole milliseconds.
+static void write_span(struct gr_writer *w, struct gr_span span)
+{
+    gr_write_varint(w, (uint64_t)GR_MIN((span.ns + 999999) / 1000000, TIMEOUT_MS_MAX));
+}
+
+static struct gr_span read_span(struct gr_field_in *in)
+{
+    return gr_span_ms((int64_t)gr_field_read_varint(in, TIMEOUT_MS_MAX));
+}
+
+// A client may name a time before 1970, so every value is valid.
+static struct gr_wall read_wall(struct gr_field_in *in)
+{
+    return (struct gr_wall){(int64_t)gr_read_varint(&in->reader)};
+}
+
+// ---- COMMAND ---------------------------------------------------------------------------------
+
+static bool has_scope(const struct gr_request *request)
+{
+    return request->scope.all || request->scope.count > 0;
+}
+
+// A scope that a flag has announced is not empty.
+static void read_scope(struct gr_field_in *in, struct gr_request *request)
+{
+    request->scope = gr_field_read_scope(in);
+    require(in, has_scope(request));
+}
+
+static void write_run(struct gr_field_out *out, const struct gr_request *request)
+{
+    struct gr_writer *w = out->writer;
+    gr_write_u8(w, (uint8_t)request->verb);
+    gr_write_u8(w, bit(has_scope(request), HAS_SCOPE) | bit(request->nx, NX) |
+                       bit(request->xx, XX) | bit(request->keep_ttl, KEEP_TTL) |
+                       bit(request->want_old, WANT_OLD) | bit(request->persist, PERSIST) |
+                       bit(request->values != NULL, HAS_VALUES));
+    if (has_scope(request))
+        gr_field_write_scope(out, &request->scope);
+    for (uint32_t i = 0; request->values != NULL && i < request->scope.count; i++)
+        gr_write_block(w, request->values[i]);
+    if (request->verb == GR_VERB_ADD) {
+        gr_write_u8(w, (uint8_t)request->add);
+        gr_write_u64(w, (uint64_t)request->amount);
+        gr_write_u64(w, (uint64_t)(request->amount >> 64));
+        return;
+    }
+    gr_write_block(w, request->value);
+    gr_write_varint(w, (uint64_t)request->expires.ms);
+    gr_write_u8(w, (uint8_t)request->condition);
+    gr_write_varint(w, request->limit);
+}
+
+// The scope is one that the verb can be used with.
+static bool fits_verb(const struct gr_request *request)
+{
+    const struct gr_scope *scope = &request->scope;
+    bool values = request->values != NULL;
+    if (request->verb == GR_VERB_INSERT)
+        return scope->count > 0 && values == (scope->type == GR_TYPE_HASH);
+    if (request->verb == GR_VERB_REMOVE)
+        return scope->count > 0 && !values;
+    bool field = request->verb == GR_VERB_ADD && scope->count == 1 && scope->type == GR_TYPE_HASH;
+    return !values && (field || !has_scope(request));
+}
+
+static void read_run(struct gr_field_in *in, struct gr_request *request)
+{
+    request->op = GR_OP_UPDATE;
+    request->verb = (enum gr_verb)gr_field_read_u8(in, GR_VERB_MARK);
+    uint8_t flags = gr_field_read_u8(in, 2 * HAS_VALUES - 1);
+    request->nx = flags & NX;
+    request->xx = flags & XX;
+    request->keep_ttl = flags & KEEP_TTL;
+    request->want_old = flags & WANT_OLD;
+    request->persist = flags & PERSIST;
+    if (flags & HAS_SCOPE)
+        read_scope(in, request);
+    else if (request->verb == GR_VERB_POP)
+        request->scope.type = GR_TYPE_SET;
+    if (flags & HAS_VALUES) {
+        struct gr_bytes *values = gr_arena_array(in->arena, struct gr_bytes, request->scope.count);
+        for (uint32_t i = 0; i < request->scope.count; i++)
+            values[i] = gr_read_block(&in->reader, GR_VALUE_BYTES_MAX);
+        request->values = values;
+    }
+    require(in, fits_verb(request));
+    if (request->verb == GR_VERB_ADD) {
+        request->add = (enum gr_add)gr_field_read_u8(in, GR_ADD_DECIMAL);
+        uint64_t low = gr_read_u64(&in->reader), high = gr_read_u64(&in->reader);
+        request->amount = (gr_number)((unsigned __int128)high << 64 | low);
+        require(in, request->add != GR_ADD_NOTHING &&
+                        gr_number_fits(request->amount, request->add == GR_ADD_WHOLE));
+        return;
+    }
+    request->value = gr_read_block(&in->reader, GR_VALUE_BYTES_MAX);
+    request->expires = read_wall(in);
+    request->condition = (enum gr_expire_condition)gr_field_read_u8(in, GR_EXPIRE_XX_LT);
+    request->limit = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
+}
+
+static void write_replica(struct gr_field_out *out, const struct gr_record *replica)
+{
+    gr_write_u8(out->writer, replica != NULL);
+    if (replica != NULL)
+        gr_field_write_record(out, replica, true);
+}
+
+static const struct gr_record *read_replica(struct gr_field_in *in)
+{
+    if (!gr_field_read_u8(in, 1))
+        return NULL;
+    struct gr_record *replica = gr_arena_array(in->arena, struct gr_record, 1);
+    *replica = gr_field_read_record(in, GR_FIELD_VALUES_NONE);
+    return replica;
+}
+
+static void write_command(struct gr_field_out *out, const struct gr_command *command)
+{
+    struct gr_writer *w = out->writer;
+    const struct gr_request *request = &command->request;
+    gr_assert(!command->local && (command->replica == NULL || command->kind != GR_COMMAND_COMMIT));
+    gr_field_write_key(out, &request->key);
+    const uint8_t head[] = {
+        (uint8_t)command->kind, request->r, request->pr, request->w, request->pw, request->dw};
+    gr_write_bytes(w, gr_bytes(head, sizeof head));
+    if (command->kind != GR_COMMAND_RUN)
+        gr_write_varint(w, command->transaction);
+    if (command->kind == GR_COMMAND_LOCK) {
+        gr_write_u64(w, command->age);
+        gr_write_u8(w, bit(has_scope(request), HAS_SCOPE) | bit(command->has_lock, HAS_LOCK) |
+                           bit(command->has_others, HAS_OTHERS) | bit(command->anyhow, ANYHOW) |
+                           bit(command->counted, COUNTED));
+        if (has_scope(request))
+            gr_field_write_scope(out, &request->scope);
+        write_replica(out, command->replica);
+        return;
+    }
+    gr_write_varint(w, request->ticket);
+    gr_write_u64(w, request->id.run);
+    gr_write_varint(w, request->id.number);
+    if (command->kind == GR_COMMAND_COMMIT) {
+        gr_write_u8(w, command->keeps_lock);
+        gr_field_write_record(out, &command->draft, false);
+        return;
+    }
+    write_span(w, request->timeout);
+    write_run(out, request);
+    write_replica(out, command->replica);
+}
+
+static void read_lock(struct gr_field_in *in, struct gr_command *command)
+{
+    command->age = gr_read_u64(&in->reader);
+    uint8_t flags = gr_field_read_u8(in, 2 * COUNTED - 1);
+    command->has_lock = flags & HAS_LOCK;
+    command->has_others = flags & HAS_OTHERS;
+    command->anyhow = flags & ANYHOW;
+    command->counted = flags & COUNTED;
+    if (flags & HAS_SCOPE)
+        read_scope(in, &command->request);
+    command->replica = read_replica(in);
+}
+
+static void read_command(struct gr_field_in *in, struct gr_message *m)
+{
+    struct gr_command *command = gr_arena_new(in->arena, struct gr_command);
+    struct gr_request *request = &command->request;
+    m->command = command;
+    m->key = request->key = gr_field_read_key(in);
+    command->kind = (enum gr_command_kind)gr_field_read_u8(in, GR_COMMAND_COMMIT);
+    request->r = gr_read_u8(&in->reader);
+    request->pr = gr_field_read_u8(in, GR_REPLICAS_MAX);
+    request->w = gr_read_u8(&in->reader);
+    request->pw = gr_field_read_u8(in, GR_REPLICAS_MAX);
+    request->dw = gr_field_read_u8(in, GR_REPLICAS_MAX);
+    require(in,
+        gr_quorum_fits(request->r, GR_REPLICAS_MAX) && gr_quorum_fits(request->w, GR_REPLICAS_MAX));
+    if (command->kind != GR_COMMAND_RUN) {
+        command->transaction = gr_read_varint(&in->reader);
+        require(in, command->transaction != 0);
+    }
+    if (command->kind == GR_COMMAND_LOCK) {
+        read_lock(in, command);
+        return;
+    }
+    request->ticket = gr_read_varint(&in->reader);
+    request->id.run = gr_read_u64(&in->reader);
+    request->id.number = gr_read_varint(&in->reader);
+    if (command->kind == GR_COMMAND_COMMIT) {
+        command->keeps_lock = gr_field_read_u8(in, 1);
+        command->draft = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
+        return;
+    }
+    request->timeout = read_span(in);
+    read_run(in, request);
+    command->replica = read_replica(in);
+}
+
+// ---- RESULT ----------------------------------------------------------------------------------
+
+static void write_result(struct gr_field_out *out, const struct gr_result *result)
+{
+    struct gr_writer *w = out->writer;
+    const struct gr_lock_grant *grant = result->grant;
+    gr_write_u8(w, (uint8_t)result->err);
+    gr_write_u8(w, (uint8_t)result->outcome);
+    gr_write_u8(w, bit(result->existed, EXISTED) | bit(result->written, WRITTEN) |
+                       bit(grant != NULL, GRANTED));
+    if (grant != NULL) {
+        gr_write_u64(w, grant->pen.actor.store);
+        gr_write_u64(w, grant->pen.actor.run);
+        gr_write_varint(w, grant->pen.member);
+        gr_write_varint(w, grant->pen.over);
+        gr_field_write_record(out, &grant->state, false);
+        return;
+    }
+    const uint8_t counts[] = {result->acks, result->needed, result->quorum, result->reached,
+        result->primaries, result->durable, result->durable_needed};
+    gr_write_bytes(w, gr_bytes(counts, sizeof counts));
+    write_span(w, result->timeout);
+    gr_write_u64(w, (uint64_t)result->integer);
+    gr_write_varint(w, (uint64_t)result->expires.ms);
+    gr_write_block(w, result->old_value);
+    gr_field_spend(out, result->item_count);
+    gr_write_varint(w, result->item_count);
+    for (uint32_t i = 0; i < result->item_count; i++)
+        gr_write_block(w, result->item[i].name);
+}
+
+static const struct gr_lock_grant *read_grant(struct gr_field_in *in)
+{
+    struct gr_lock_grant *grant = gr_arena_new(in->arena, struct gr_lock_grant);
+    grant->pen.actor.store = gr_read_u64(&in->reader);
+    grant->pen.actor.run = gr_read_u64(&in->reader);
+    grant->pen.member = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
+    grant->pen.over = gr_field_read_varint(in, UINT32_MAX);
+    in->parts = true;
+    grant->state = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
+    return grant;
+}
+
+static const struct gr_result *read_result(struct gr_field_in *in)
+{
+    struct gr_result *result = gr_arena_new(in->arena, struct gr_result);
+    result->err = (enum gr_err)gr_field_read_u8(in, GR_ERR_COUNT - 1);
+    result->outcome = (enum gr_outcome)gr_field_read_u8(in, GR_INDETERMINATE);
+    require(in, (result->err == GR_OK) == (result->outcome == GR_DONE));
+    uint8_t flags = gr_field_read_u8(in, 2 * GRANTED - 1);
+    result->existed = flags & EXISTED;
+    result->written = flags & WRITTEN;
+    if (flags & GRANTED) {
+        require(in, result->err == GR_OK);
+        result->grant = read_grant(in);
+        return result;
+    }
+    uint8_t *const counts[] = {&result->acks, &result->needed, &result->quorum, &result->reached,
+        &result->primaries, &result->durable, &result->durable_needed};
+    for (size_t i = 0; i < GR_COUNT(counts); i++)
+        *counts[i] = gr_read_u8(&in->reader);
+    result->timeout = read_span(in);
+    result->integer = (int64_t)gr_read_u64(&in->reader);
+    result->expires = read_wall(in);
+    result->old_value = gr_read_block(&in->reader, GR_VALUE_BYTES_MAX);
+    result->item_count = gr_field_read_count(in, 1);
+    struct gr_item *item = gr_arena_array(in->arena, struct gr_item, result->item_count);
+    for (uint32_t i = 0; i < result->item_count; i++)
+        item[i] = (struct gr_item){.name = gr_read_block(&in->reader, GR_ELEMENT_NAME_BYTES_MAX)};
+    result->item = item;
+    return result;
+}
+
+// ---- all types -------------------------------------------------------------------------------
+
+void gr_frame_write_command(struct gr_field_out *out, const struct gr_message *m)
+{
+    if (m->type == GR_MSG_COMMAND) {
+        write_command(out, m->command);
+    } else if (m->type == GR_MSG_RESULT) {
+        write_result(out, m->result);
+    } else if (m->type == GR_MSG_ACKED) {
+        gr_write_varint(out->writer, m->ticket);
+        gr_write_u8(out->writer, m->acks);
+        gr_write_u8(out->writer, m->durable_acks);
+    } else if (m->type != GR_MSG_UNLOCK) {
+        gr_write_u8(out->writer, m->draining);
+    }
+}
+
+void gr_frame_read_command(struct gr_field_in *in, struct gr_message *m)
+{
+    if (m->type == GR_MSG_COMMAND) {
+        read_command(in, m);
+    } else if (m->type == GR_MSG_RESULT) {
+        m->result = read_result(in);
+    } else if (m->type == GR_MSG_ACKED) {
+        m->ticket = gr_read_varint(&in->reader);
+        m->acks = gr_field_read_u8(in, GR_REPLICAS_MAX);
+        m->durable_acks = gr_field_read_u8(in, m->acks);
+    } else if (m->type != GR_MSG_UNLOCK) {
+        m->draining = gr_field_read_u8(in, 1);
+    }
+}

@@ -1,0 +1,223 @@
+// Random commands and results for the tests of frames, and comparisons that look at every field.
+#ifndef GR_TEST_UNIT_FRAME_COMMAND_PARTS_H
+#define GR_TEST_UNIT_FRAME_COMMAND_PARTS_H
+
+#include "core/message.h"
+#include "test/unit/wire_parts.h"
+
+static inline bool some_flag(struct gr_random *random)
+{
+    return gr_random_chance(random, 500);
+}
+
+static inline uint8_t some_replicas(struct gr_random *random)
+{
+    return (uint8_t)gr_random_below(random, GR_REPLICAS_MAX + 1);
+}
+
+static inline uint8_t some_quorum(struct gr_random *random)
+{
+    if (gr_random_chance(random, 200))
+        return some_flag(random) ? GR_QUORUM_LOCAL : GR_QUORUM_EACH;
+    return (uint8_t)(1 + gr_random_below(random, GR_REPLICAS_MAX));
+}
+
+// The names are sorted, because each begins with its index.
+static inline struct gr_scope some_names(struct gr_arena *arena, uint8_t type, uint32_t count)
+{
+    struct gr_bytes *name = gr_arena_array(arena, struct gr_bytes, count);
+    for (uint32_t i = 0; i < count; i++)
+        name[i] = gr_arena_copy(arena, gr_bytes((uint8_t[]){(uint8_t)i, 'x'}, 1 + i % 2));
+    return (struct gr_scope){.name = name, .count = count, .type = type};
+}
+
+static inline struct gr_scope some_scope(struct gr_random *random, struct gr_arena *arena)
+{
+    uint32_t count = (uint32_t)gr_random_below(random, 5);
+    if (count == 0)
+        return (struct gr_scope){.all = some_flag(random)};
+    return some_names(arena, some_flag(random) ? GR_TYPE_HASH : GR_TYPE_SET, count);
+}
+
+static inline void add_run(
+    struct gr_random *random, struct gr_arena *arena, struct gr_request *request)
+{
+    request->op = GR_OP_UPDATE;
+    request->verb = (enum gr_verb)gr_random_below(random, GR_VERB_MARK + 1);
+    request->timeout = gr_span_ms((int64_t)gr_random_below(random, 10000));
+    request->nx = some_flag(random);
+    request->xx = some_flag(random);
+    request->keep_ttl = some_flag(random);
+    request->want_old = some_flag(random);
+    request->persist = some_flag(random);
+    if (request->verb == GR_VERB_ADD) {
+        request->add = some_flag(random) ? GR_ADD_WHOLE : GR_ADD_DECIMAL;
+        request->amount = (gr_number)(int32_t)gr_random_next(random) * GR_NUMBER_ONE;
+        if (some_flag(random))
+            request->scope = some_names(arena, GR_TYPE_HASH, 1);
+        return;
+    }
+    request->value = some_bytes(random, arena, 0, 5000);
+    request->expires.ms = (int64_t)(some_u64(random) - 5);
+    request->condition = (enum gr_expire_condition)gr_random_below(random, GR_EXPIRE_XX_LT + 1);
+    request->limit = (uint32_t)some_u64(random);
+    if (request->verb == GR_VERB_POP)
+        request->scope.type = GR_TYPE_SET;
+    if (request->verb != GR_VERB_INSERT && request->verb != GR_VERB_REMOVE)
+        return;
+    uint32_t count = 1 + (uint32_t)gr_random_below(random, 4);
+    request->scope = some_names(arena, some_flag(random) ? GR_TYPE_HASH : GR_TYPE_SET, count);
+    struct gr_bytes *values = gr_arena_array(arena, struct gr_bytes, count);
+    for (uint32_t i = 0; i < count; i++)
+        values[i] = some_bytes(random, arena, 0, 500);
+    if (request->verb == GR_VERB_INSERT && request->scope.type == GR_TYPE_HASH)
+        request->values = values;
+}
+
+static inline const struct gr_command *some_command(
+    struct gr_random *random, struct gr_arena *arena, struct gr_key key)
+{
+    struct gr_command *command = gr_arena_new(arena, struct gr_command);
+    struct gr_request *request = &command->request;
+    command->kind = (enum gr_command_kind)gr_random_below(random, GR_COMMAND_COMMIT + 1);
+    request->key = key;
+    request->r = some_quorum(random);
+    request->pr = some_replicas(random);
+    request->w = some_quorum(random);
+    request->pw = some_replicas(random);
+    request->dw = some_replicas(random);
+    if (command->kind != GR_COMMAND_RUN)
+        command->transaction = some_counter(random);
+    if (command->kind != GR_COMMAND_COMMIT && some_flag(random)) {
+        struct gr_record *replica = gr_arena_new(arena, struct gr_record);
+        *replica = some_record(random, arena, SOME_BARE);
+        command->replica = replica;
+    }
+    if (command->kind == GR_COMMAND_LOCK) {
+        command->age = gr_random_next(random);
+        command->has_lock = some_flag(random);
+        command->has_others = some_flag(random);
+        command->anyhow = some_flag(random);
+        command->counted = some_flag(random);
+        request->scope = some_scope(random, arena);
+        return command;
+    }
+    request->ticket = some_u64(random);
+    request->id = some_origin(random).id;
+    if (command->kind == GR_COMMAND_RUN) {
+        add_run(random, arena, request);
+        return command;
+    }
+    command->keeps_lock = some_flag(random);
+    command->draft = some_record(random, arena, SOME_ALL);
+    return command;
+}
+
+static inline const struct gr_result *some_result(struct gr_random *random, struct gr_arena *arena)
+{
+    struct gr_result *result = gr_arena_new(arena, struct gr_result);
+    result->existed = some_flag(random);
+    result->written = some_flag(random);
+    if (gr_random_chance(random, 300)) {
+        struct gr_lock_grant *grant = gr_arena_new(arena, struct gr_lock_grant);
+        grant->pen.actor = some_actor(random);
+        grant->pen.member = gr_random_below(random, GR_MEMBER_ID_MAX + 1);
+        grant->pen.over = (uint32_t)some_u64(random);
+        grant->state = some_record(random, arena, SOME_ALL);
+        result->grant = grant;
+        return result;
+    }
+    result->outcome = (enum gr_outcome)gr_random_below(random, GR_INDETERMINATE + 1);
+    if (result->outcome != GR_DONE)
+        result->err = (enum gr_err)(1 + gr_random_below(random, GR_ERR_COUNT - 1));
+    result->acks = some_replicas(random);
+    result->needed = some_replicas(random);
+    result->quorum = some_quorum(random);
+    result->reached = some_replicas(random);
+    result->primaries = some_replicas(random);
+    result->durable = some_replicas(random);
+    result->durable_needed = some_replicas(random);
+    result->timeout = gr_span_ms((int64_t)gr_random_below(random, 10000));
+    result->integer = (int64_t)gr_random_next(random);
+    result->expires.ms = (int64_t)(some_u64(random) - 5);
+    result->old_value = some_bytes(random, arena, 0, 5000);
+    result->item_count = (uint32_t)gr_random_below(random, 4);
+    struct gr_item *item = gr_arena_array(arena, struct gr_item, result->item_count);
+    for (uint32_t i = 0; i < result->item_count; i++)
+        item[i] = (struct gr_item){.name = some_bytes(random, arena, 0, 50)};
+    result->item = item;
+    return result;
+}
+
+static inline void add_command(
+    struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
+{
+    if (m->type == GR_MSG_COMMAND)
+        m->command = some_command(random, arena, m->key);
+    if (m->type == GR_MSG_RESULT)
+        m->result = some_result(random, arena);
+    if (m->type == GR_MSG_ACKED) {
+        m->ticket = some_u64(random);
+        m->acks = some_replicas(random);
+        m->durable_acks = (uint8_t)gr_random_below(random, m->acks + 1u);
+    }
+    m->draining = (m->type == GR_MSG_PING || m->type == GR_MSG_PONG) && some_flag(random);
+}
+
+static inline bool same_scope(const struct gr_scope *a, const struct gr_scope *b)
+{
+    bool same = a->all == b->all && a->count == b->count && (a->count == 0 || a->type == b->type);
+    for (uint32_t i = 0; same && i < a->count; i++)
+        same = gr_bytes_equal(a->name[i], b->name[i]);
+    return same;
+}
+
+static inline bool same_request(const struct gr_request *a, const struct gr_request *b)
+{
+    bool same = a->ticket == b->ticket && a->op == b->op && a->id.run == b->id.run &&
+                a->id.number == b->id.number && same_key(&a->key, &b->key) && a->r == b->r &&
+                a->pr == b->pr && a->w == b->w && a->pw == b->pw && a->dw == b->dw &&
+                a->timeout.ns == b->timeout.ns && same_scope(&a->scope, &b->scope) &&
+                a->scope.type == b->scope.type && gr_bytes_equal(a->value, b->value) &&
+                a->expires.ms == b->expires.ms && a->verb == b->verb &&
+                a->condition == b->condition && a->nx == b->nx && a->xx == b->xx &&
+                a->keep_ttl == b->keep_ttl && a->want_old == b->want_old &&
+                a->persist == b->persist && a->add == b->add && a->amount == b->amount &&
+                a->limit == b->limit && (a->values == NULL) == (b->values == NULL);
+    for (uint32_t i = 0; same && a->values != NULL && i < a->scope.count; i++)
+        same = gr_bytes_equal(a->values[i], b->values[i]);
+    return same;
+}
+
+static inline bool same_command(const struct gr_command *a, const struct gr_command *b)
+{
+    return a->kind == b->kind && same_request(&a->request, &b->request) &&
+           a->transaction == b->transaction && a->age == b->age && a->has_lock == b->has_lock &&
+           a->has_others == b->has_others && a->anyhow == b->anyhow && a->counted == b->counted &&
+           a->keeps_lock == b->keeps_lock && same_record(&a->draft, &b->draft) &&
+           a->local == b->local && a->counts == b->counts && a->refusal == b->refusal;
+}
+
+static inline bool same_grant(const struct gr_lock_grant *a, const struct gr_lock_grant *b)
+{
+    if (a == NULL || b == NULL)
+        return a == b;
+    return gr_actor_compare(a->pen.actor, b->pen.actor) == 0 && a->pen.member == b->pen.member &&
+           a->pen.over == b->pen.over && same_record(&a->state, &b->state);
+}
+
+static inline bool same_result(const struct gr_result *a, const struct gr_result *b)
+{
+    bool same = a->outcome == b->outcome && a->err == b->err && a->acks == b->acks &&
+                a->needed == b->needed && a->quorum == b->quorum && a->reached == b->reached &&
+                a->primaries == b->primaries && a->durable == b->durable &&
+                a->durable_needed == b->durable_needed && a->timeout.ns == b->timeout.ns &&
+                a->existed == b->existed && a->written == b->written && a->integer == b->integer &&
+                gr_bytes_equal(a->old_value, b->old_value) && a->expires.ms == b->expires.ms &&
+                a->item_count == b->item_count && same_grant(a->grant, b->grant);
+    for (uint32_t i = 0; same && i < a->item_count; i++)
+        same = gr_bytes_equal(a->item[i].name, b->item[i].name);
+    return same;
+}
+
+#endif

@@ -1,0 +1,108 @@
+// Tests of commands and transactions through the Redis server on three nodes, and of the rules they rely on.
+#include <stdlib.h>
+#include <string.h>
+
+#include "test/trio.h"
+
+// Queues the commands, which are separated by semicolons. EXEC is left to the caller.
+static void queue(int node, const char *commands)
+{
+    trio_expect(node, "MULTI", "OK");
+    for (const char *at = commands; *at != 0;) {
+        int size = (int)strcspn(at, ";");
+        trio_check(
+            strcmp(trio_ask(node, "%.*s", size, at), "QUEUED") == 0, "the command is queued");
+        at += size + (at[size] == ';');
+    }
+}
+
+static void one_winner(void)
+{
+    trio_begin(B, "SETNX lock b");
+    trio_begin(C, "SETNX lock c");
+    long winners = strtol(trio_ask(B, "%s", ""), NULL, 10);
+    winners += strtol(trio_ask(C, "%s", ""), NULL, 10);
+    trio_check(winners == 1, "one client wins");
+}
+
+static void watch(void)
+{
+    trio_expect(A, "SET k 0", "OK");
+    trio_expect(B, "WATCH k", "OK");
+    trio_expect(C, "WATCH k", "OK");
+    queue(B, "SET k b");
+    queue(C, "SET k c");
+    trio_begin(B, "EXEC");
+    trio_expect(C, "EXEC", "nil");
+    trio_expect(B, "", "[OK]");
+    trio_everywhere("GET k", "b");
+}
+
+// Each block takes one key and then needs the other's.
+static void deadlock(void)
+{
+    queue(B, "INCR a;INCR b");
+    queue(C, "INCR b;INCR a");
+    trio_begin(B, "EXEC");
+    trio_begin(C, "EXEC");
+    const char *b = trio_ask(B, "%s", "");
+    trio_check(strcmp(b, "[1 1]") == 0 || strcmp(b, "[2 2]") == 0, b);
+    trio_expect(C, "", strcmp(b, "[1 1]") == 0 ? "[2 2]" : "[1 1]");
+    uint64_t restarts = gr_node_stats(trio_node(B)).restarts + gr_node_stats(trio_node(C)).restarts;
+    trio_check(restarts > 0, "one of them restarts");
+    trio_everywhere("MGET a b", "[2 2]");
+}
+
+static void disconnect(void)
+{
+    queue(B, "SET a 1;SET b 1");
+    trio_begin(B, "EXEC");
+    trio_reconnect(B);
+    trio_everywhere("MGET a b", "[nil nil]");
+    trio_expect(C, "INCR a", "1");
+}
+
+static void scan_sees_earlier_writes(void)
+{
+    queue(B, "SET a 1;KEYS *;INCR a;WAIT 0 0;GET a");
+    trio_expect(B, "EXEC", "[OK [a] 2 1 2]");
+}
+
+static void moves(void)
+{
+    trio_expect(A, "SADD s a b c", "3");
+    trio_expect(A, "EXPIRE s 1000", "1");
+    trio_expect(B, "SMOVE s t a", "1");
+    trio_expect(C, "SMOVE s t a", "0");
+    trio_expect(C, "SUNIONSTORE u s t", "3");
+    trio_expect(C, "SDIFFSTORE u u t", "2");
+    trio_expect(C, "SINTERSTORE u u t", "0");
+    trio_expect(B, "COPY s t", "0");
+    trio_expect(B, "COPY s t REPLACE", "1");
+    trio_expect(B, "RENAME t v", "OK");
+    trio_everywhere("SMEMBERS v", "[b c]");
+    trio_everywhere("TTL v", "1000");
+    trio_everywhere("EXISTS t u", "0");
+}
+
+static void in_a_mixed_cluster(void)
+{
+    trio_anew_mixed();
+    moves();
+    trio_expect(A, "FLUSHALL", "OK");
+    scan_sees_earlier_writes();
+}
+
+int main(void)
+{
+    static const struct trio_story stories[] = {
+        {"one winner", one_winner, 2, {GR_CANARY_ANY_COORDINATOR, GR_CANARY_OWN_REPLICA_IGNORED}},
+        {"watch", watch, 2, {GR_CANARY_ANY_COORDINATOR}},
+        {"deadlock", deadlock, 2, {GR_CANARY_ALWAYS_WAIT}},
+        {"disconnect", disconnect, 2, {GR_CANARY_NONE}},
+        {"a scan sees earlier writes", scan_sees_earlier_writes, 2, {GR_CANARY_NONE}},
+        {"moves", moves, 2, {GR_CANARY_NONE}},
+        {"in a mixed cluster", in_a_mixed_cluster, 2, {GR_CANARY_NONE}},
+    };
+    return trio_tell(stories, GR_COUNT(stories));
+}
