@@ -147,6 +147,7 @@ void sim_link_noticed(struct sim *sim, int node, int peer, bool up, int64_t dela
     struct sim_event *event = sim_push(sim, LINK, node, delay);
     event->peer = peer;
     event->up = up;
+    event->linked_run = sim->node[node].linked_run[peer];
 }
 
 void sim_link_changes(struct sim *sim, int a, int b, bool up, int64_t delay_us_max)
@@ -167,6 +168,10 @@ void sim_network_link(struct sim *sim, struct sim_event *event)
     int n = event->node, peer = event->peer;
     struct sim_node *host = &sim->node[n];
     if (event->up && !can_talk(sim, n, peer))
+        return;
+    // A host never reports the end of an old connection after the peer has reconnected (link-1).
+    bool replaced = host->linked_run[peer] != 0 && host->linked_run[peer] != event->linked_run;
+    if (!event->up && replaced && sim->scenario == SIM_SCENARIO_ROLLING)
         return;
     uint64_t run = sim->node[peer].config.run;
     if (host->linked_run[peer] != (event->up ? run : 0))

@@ -116,8 +116,9 @@ struct sim_event {
     uint64_t ticket; // READ, SCAN; APPLIED: number; SYNC: number, 0: one is due; FAULT: index of
                      // the action
     bool up;
-    int64_t waited; // for a stopped or slow process
-    bool slowed;    // has waited for its slow node
+    uint64_t linked_run; // LINK: the peer's run when the link changed
+    int64_t waited;      // for a stopped or slow process
+    bool slowed;         // has waited for its slow node
     enum gr_err status;
     struct gr_bytes frame;   // DELIVER: owned
     uint8_t version;         // of that
