@@ -36,6 +36,7 @@ script_names = [
     'exchange_damaged',
     'exchange_delete_spreads',
     'exchange_unverified',
+    'exchange_vanished',
     'exchange_in_sync',
     'exchange_late',
     'exchange_marker',

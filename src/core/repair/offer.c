@@ -11,6 +11,9 @@
 //       once more, as if nothing were known of what the peer holds; then it is left to the next
 //       exchange.
 //   offer-3  A key that was not done, for whatever reason, fails the exchange: nothing is joined.
+//   offer-4  An unverified outcome is refused if it has no new value, and lacks a value that the
+//       peer's page showed and that this node has not seen. The peer may have lost the record since,
+//       and this node would pass that absence on as verified. The next exchange checksums the leaf.
 //
 //   new -> shown: read here -> sent: OFFER -TAKEN-> taken: merged here -> done
 //            ^                        '-- refused, the first time --'
@@ -214,6 +217,22 @@ static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_er
         item_done(node, index, false);
 }
 
+// offer-4.
+static bool may_be_lost(
+    struct gr_node *node, const struct gr_record *there, const struct gr_message *outcome)
+{
+    if (there == NULL || outcome->verified || !GR_RULE(node, UNWITNESSED))
+        return false;
+    for (struct gr_siblings all = {.of = &outcome->record}; gr_siblings_next(&all);)
+        if (!all.at->bare && !all.at->share)
+            return false;
+    const struct gr_clock *clock = &node->partition[exchange_of(node)->partition].clock;
+    for (struct gr_siblings all = {.of = there}; gr_siblings_next(&all);)
+        if (gr_record_has(&outcome->record, &all) == NULL && !gr_clock_has(clock, &all.at->dot))
+            return true;
+    return false;
+}
+
 void gr_offer_on_offered(struct gr_node *node, const struct gr_message *message)
 {
     struct gr_exchange *x = exchange_of(node);
@@ -231,7 +250,7 @@ void gr_offer_on_offered(struct gr_node *node, const struct gr_message *message)
         sound &= gr_record_saw(&message->record, &all);
     size_t bytes = gr_record_value_bytes(&message->record);
     struct gr_keyop *op = NULL;
-    if (sound)
+    if (sound && !may_be_lost(node, x->item[index].there, message))
         op = gr_keyop_new(node, GR_KEYOP_OFFERED, &x->item[index].key, bytes);
     if (op == NULL) {
         item_done(node, index, false);
