@@ -62,7 +62,8 @@ static enum gr_err io_class(const char *text)
 
 bool gr_status_is_echo(const char *status)
 {
-    return begins(status, "IO error: Writer has previous error");
+    return begins(status, "IO error: Writer has previous error") ||
+           begins(status, "IO error: Seen error"); // RocksDB 9.10 and later
 }
 
 enum gr_err gr_status_class(const char *status, enum gr_err incomplete)

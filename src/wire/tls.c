@@ -5,6 +5,8 @@
 //       early data could be replayed.
 //   tls-2  The connecting side may send at most HANDSHAKE_BYTES_MAX before the handshake completes.
 //       Neither side may send more than IDLE_BYTES_MAX without application data.
+//   tls-3  The sending key is replaced after GR_TLS_KEY_RECORDS records. RFC 8446, section 5.5, allows
+//       about 2^24.5 records under one AES-GCM key.
 //
 // Owns: the SSL object and `out`. Limits: OUT_BYTES_MAX, and OpenSSL's two buffers of one record
 // each.
@@ -206,6 +208,12 @@ bool gr_tls_write(struct gr_tls *tls, struct gr_bytes piece)
 {
     size_t written;
     gr_assert(tls->ready && piece.size <= GR_TLS_PIECE_BYTES);
+    if (tls->error[0] == 0 && tls->records >= GR_TLS_KEY_RECORDS) { // tls-3
+        tls->records = 0;
+        if (SSL_key_update(tls->ssl, SSL_KEY_UPDATE_NOT_REQUESTED) != 1)
+            fail_call(tls);
+    }
+    tls->records += (piece.size + SSL3_RT_MAX_PLAIN_LENGTH - 1) / SSL3_RT_MAX_PLAIN_LENGTH;
     if (tls->error[0] == 0 && piece.size > 0 &&
         SSL_write_ex(tls->ssl, piece.data, piece.size, &written) != 1)
         fail_call(tls);

@@ -11,6 +11,7 @@ enum {
     GR_TLS_FIRST_BYTE = 22,        // of whoever dials with it
     GR_TLS_PIECE_BYTES = 64 << 10, // of one gr_tls_write at most
     GR_TLS_BINDING_BYTES = 32,
+    GR_TLS_KEY_RECORDS = 1 << 23, // records that are sent under one key
 };
 
 struct gr_tls {
@@ -23,7 +24,8 @@ struct gr_tls {
     char error[200];      // one printable sentence, if not ""
     bool plain;           // the error is that the other side speaks something else
     bool heard;
-    size_t idle; // bytes that came since any were for the caller
+    size_t idle;    // bytes that came since any were for the caller
+    size_t records; // sent under the current key
 };
 
 // What every context of ours begins as. Never NULL.

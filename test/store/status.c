@@ -81,8 +81,17 @@ static void test_texts(void **state)
         gr_status_class("Result incomplete: ", GR_ERR_WOULD_BLOCK), GR_ERR_WOULD_BLOCK);
 }
 
+static void test_repeated_errors(void **state)
+{
+    (void)state;
+    assert_true(gr_status_is_echo("IO error: Writer has previous error."));
+    assert_true(gr_status_is_echo("IO error: Seen error. Skip writing buffer."));
+    assert_false(gr_status_is_echo(NO_SPACE));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_texts)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_texts), cmocka_unit_test(test_repeated_errors)};
     return cmocka_run_group_tests_name("status", tests, NULL, NULL);
 }

@@ -57,8 +57,11 @@ static X509 *draft(
     gr_assert(ASN1_INTEGER_set_uint64(X509_get_serialNumber(made), serial | 1));
     gr_assert(ASN1_TIME_set(X509_getm_notBefore(made), now.ms / 1000 - EARLY_S)); // authority-3
     gr_assert(ASN1_TIME_set(X509_getm_notAfter(made), now.ms / 1000 + seconds));
-    gr_assert(X509_NAME_add_entry_by_NID(X509_get_subject_name(made), NID_commonName, MBSTRING_UTF8,
-        (const uint8_t *)name, -1, -1, 0));
+    X509_NAME *subject = X509_NAME_new();
+    gr_assert(subject != NULL && X509_NAME_add_entry_by_NID(subject, NID_commonName, MBSTRING_UTF8,
+                                     (const uint8_t *)name, -1, -1, 0));
+    gr_assert(X509_set_subject_name(made, subject));
+    X509_NAME_free(subject);
     gr_assert(X509_set_issuer_name(made, X509_get_subject_name(issuer != NULL ? issuer : made)));
     extend(made, NULL, NID_subject_key_identifier, "hash");
     if (issuer != NULL)

@@ -3,6 +3,7 @@
 #include "shell/security/password.h"
 
 #include <argon2.h>
+#include <sys/mman.h>
 
 #include "wire/mac.h"
 
@@ -15,10 +16,37 @@ struct gr_digest gr_password_salt(const struct gr_cluster *cluster, struct gr_by
     return salt;
 }
 
+// With malloc, glibc would keep one block resident for each worker thread.
+static int map_block(uint8_t **ret_block, size_t size)
+{
+    void *block =
+        mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
+    *ret_block = block == MAP_FAILED ? NULL : block;
+    return block == MAP_FAILED ? ARGON2_MEMORY_ALLOCATION_ERROR : ARGON2_OK;
+}
+
+static void unmap_block(uint8_t *block, size_t size)
+{
+    gr_assert(munmap(block, size) == 0);
+}
+
 struct gr_digest gr_password_hash(const struct gr_digest *salt, const struct gr_digest *digest)
 {
-    struct gr_digest hash;
-    gr_assert(argon2id_hash_raw(PASSES, MEMORY_KIB, LANES, digest, sizeof *digest, salt,
-                  sizeof *salt, &hash, sizeof hash) == ARGON2_OK);
+    struct gr_digest hash, input = *digest, salt_copy = *salt;
+    argon2_context context = {.out = hash.byte,
+        .outlen = sizeof hash.byte,
+        .pwd = input.byte,
+        .pwdlen = sizeof input.byte,
+        .salt = salt_copy.byte,
+        .saltlen = sizeof salt_copy.byte,
+        .t_cost = PASSES,
+        .m_cost = MEMORY_KIB,
+        .lanes = LANES,
+        .threads = LANES,
+        .version = ARGON2_VERSION_13,
+        .allocate_cbk = map_block,
+        .free_cbk = unmap_block,
+        .flags = ARGON2_FLAG_CLEAR_PASSWORD};
+    gr_assert(argon2id_ctx(&context) == ARGON2_OK);
     return hash;
 }
