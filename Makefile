@@ -88,9 +88,10 @@ figure8: build ## compare the paper's partitioning strategies and draw docs/figu
 
 install: ## install under PREFIX, within DESTDIR if given
 	@tools/install-deps build
-	@tools/configure release -Dprefix=$(PREFIX)
+	@tools/configure release -Dprefix=$(PREFIX) -Dlibdir=lib
 	@ninja --quiet -C $(RELEASE) programs
 	@meson install --quiet --no-rebuild -C $(RELEASE) $(if $(DESTDIR),--destdir $(abspath $(DESTDIR)))
+	@if [ -z "$(DESTDIR)" ] && [ "$$(id -u)" = 0 ]; then PATH="$$PATH:/usr/sbin:/sbin" ldconfig; fi
 
 clean: ## remove everything that was built
 	@rm -rf build
