@@ -58,22 +58,34 @@ static bool find_cluster(struct gr_cluster *ret, char *why)
     return true;
 }
 
+// The setting that leads to the certificates with which a client can verify this node.
+static enum gr_setting trusted_by_clients(void)
+{
+    if (!gr_config_is(&config, GR_SETTING_TLS_CLIENT_PORT_CERT, ""))
+        return GR_SETTING_TLS_CLIENT_PORT_CERT;
+    return gr_config_is(&config, GR_SETTING_TLS_CERT, "") ? GR_SETTING_DATA : GR_SETTING_TLS_CA;
+}
+
 // A file that is there is somebody's key to something, and stays.
 static bool leave_credentials(const struct gr_cluster *cluster, const char *password, char *why)
 {
     char usual[PATH_MAX], path[PATH_MAX + 16], found[PATH_MAX], ca[PATH_MAX + 16];
-    bool of_files = !gr_config_is(&config, GR_SETTING_TLS_CERT, "");
-    const char *near = gr_config_text(&config, of_files ? GR_SETTING_TLS_CA : GR_SETTING_DATA);
+    enum gr_setting trusted = trusted_by_clients();
+    bool of_files = trusted != GR_SETTING_DATA;
+    const char *near = gr_config_text(&config, trusted);
     if (!gr_credentials_path(usual)) {
         snprintf(why, GR_WHY_BYTES,
             "Cannot determine where to save the password: set HOME, GRAMME_CREDENTIALS or GRAMME_PASSWORD.");
         return password == NULL;
     }
     if (realpath(near, found) == NULL) {
-        snprintf(why, GR_WHY_BYTES, "tls_ca = %.300s: the file cannot be found.", near);
+        snprintf(why, GR_WHY_BYTES, "%s = %.300s: the file cannot be found.",
+            gr_setting_info(trusted)->name, near);
         return false;
     }
-    snprintf(ca, sizeof ca, "%s%s", found, of_files ? "" : "/" GR_FILE_CA);
+    // A renewal may replace the target of a symbolic link, so an absolute path stays as it is.
+    snprintf(ca, sizeof ca, "%s%s", of_files && near[0] == '/' ? near : found,
+        of_files ? "" : "/" GR_FILE_CA);
     snprintf(path, sizeof path, "%s", usual);
     for (int i = 2; access(path, F_OK) == 0; i++)
         snprintf(path, sizeof path, "%s-%d", usual, i);

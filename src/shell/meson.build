@@ -35,6 +35,7 @@ gr_shell_sources = files(
     'security/admit.c',
     'security/audit.c',
     'security/authority.c',
+    'security/certificates.c',
     'security/guard.c',
     'security/logins.c',
     'security/newcomer.c',

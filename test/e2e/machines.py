@@ -122,11 +122,11 @@ class Machine:
             return False
 
 
-def write_cluster(path: str, founders: list[Machine]) -> str:
+def write_cluster(path: str, founders: list[Machine], replicas: int = 3) -> str:
     """Returns its secret."""
     secret = os.urandom(32).hex()
     with os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT, 0o600), "w") as file:
         file.write(f"format = 1\ncluster = {os.urandom(16).hex()}\nsecret = {secret}\n"
-                   "partitions = 64\nn = 3\nr = 2\nw = 2\n")
+                   f"partitions = 64\nn = {replicas}\nr = {replicas // 2 + 1}\nw = {replicas // 2 + 1}\n")
         file.writelines(f"member = {each.name} {each.name} {each.peer} {each.at}\n" for each in founders)
     return secret

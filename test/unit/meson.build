@@ -59,6 +59,7 @@ unit_tests = [
     ['config', gr_shell_dep],
     ['machine', gr_shell_dep],
     ['cluster', gr_shell_dep],
+    ['security', gr_shell_dep],
     ['datadir', gr_shell_dep],
     ['rows', gr_shell_dep],
     ['verify', gr_shell_dep],

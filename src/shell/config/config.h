@@ -50,6 +50,10 @@ enum gr_config_kind {
     X(TLS_CERT, "tls_cert", PATH, "", 0, 0, "", "node certificate from an external CA")            \
     X(TLS_KEY, "tls_key", PATH, "", 0, 0, "", "private key for tls_cert")                          \
     X(TLS_CA, "tls_ca", PATH, "", 0, 0, "", "CAs that issued the other nodes' certificates")       \
+    X(TLS_CLIENT_PORT_CERT, "tls_client_port_cert", PATH, "", 0, 0, "",                            \
+        "separate certificate for clients")                                                        \
+    X(TLS_CLIENT_PORT_KEY, "tls_client_port_key", PATH, "", 0, 0, "",                              \
+        "private key for tls_client_port_cert")                                                    \
     X(TLS_NAMES, "tls_names", HOSTS, "", 0, 0, "",                                                 \
         "additional names in the certificate issued by the cluster CA")                            \
     X(TLS_LIFETIME, "tls_lifetime", SPAN, "2160h", 5000, 31536000000, "",                          \

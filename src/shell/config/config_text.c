@@ -167,13 +167,14 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
         },
     [GR_SETTING_TLS_CERT] =
         {
-            .effect = "A PEM certificate from your own CA, used instead of one from the cluster "
-                      "CA. It requires `tls_key` and `tls_ca`. The certificate must be valid for "
-                      "`serverAuth` and `clientAuth`. It must contain the node's name or the host "
-                      "of its peer address, and every name that clients connect to.\n\n"
-                      "SIGHUP reloads the three files without closing connections. If they are "
-                      "invalid, the node logs the error and keeps the current certificate. Gramme "
-                      "does not renew this certificate, and warns from 30 days before it expires.",
+            .effect =
+                "A PEM certificate from your own CA, used instead of one from the cluster "
+                "CA. It requires `tls_key` and `tls_ca`. The certificate must be valid for "
+                "`serverAuth` and `clientAuth`. It must contain the node's name or the host "
+                "of its peer address, and every name that clients connect to.\n\n"
+                "The node reloads the three files when they change and on SIGHUP, without closing connections. If they are "
+                "invalid, the node logs the error and keeps the current certificate. Gramme "
+                "does not renew this certificate, and warns before it expires.",
             .when = "Set it if your organization issues its own certificates. `gramme tls init` "
                     "then creates only the first user.",
             .page = "security.md",
@@ -190,6 +191,22 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
                       "other nodes.",
             .when = "Set it together with `tls_cert`. To change CAs, first put both the old and "
                     "the new CA in this file on every node. The cluster CA can be one of the two.",
+            .page = "security.md",
+        },
+    [GR_SETTING_TLS_CLIENT_PORT_CERT] =
+        {
+            .effect =
+                "A PEM certificate, followed by its chain, that the node presents to clients. "
+                "Other nodes still receive the certificate from the cluster CA or from `tls_cert`. "
+                "It requires `tls_client_port_key`. It must be valid for `serverAuth`, and needs neither "
+                "`clientAuth` nor `tls_ca`. It is reloaded like `tls_cert`.",
+            .when = "Set it to serve clients with a certificate from a public CA.",
+            .page = "security.md",
+        },
+    [GR_SETTING_TLS_CLIENT_PORT_KEY] =
+        {
+            .effect = "The PEM private key for `tls_client_port_cert`.",
+            .when = "Set it together with `tls_client_port_cert`.",
             .page = "security.md",
         },
     [GR_SETTING_TLS_NAMES] =

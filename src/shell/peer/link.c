@@ -368,6 +368,7 @@ static void on_opened(struct gr_stream *stream)
         gr_tls_binding(stream->tls, binding);
         gr_handshake_bind(&conn->handshake, gr_bytes(binding, sizeof binding));
         conn->joins = !conn->dialled && !gr_trust_is_shown(stream->tls);
+        conn->may_join = !conn->dialled && !conn->joins;
     } else if (!conn->dialled && !gr_guard_takes_plain(conn->server, stream->loopback)) {
         gr_handshake_refuse_plain(&conn->handshake, &conn->out);
         on_refused(conn);
@@ -387,11 +388,15 @@ static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
         input = gr_writer_bytes(&conn->in);
     }
     size_t taken = 0;
+    if (conn->may_join && input.size >= GR_JOIN_MARK_BYTES) {
+        conn->may_join = false;
+        conn->joins = gr_join_is_request(input);
+    }
     if (conn->joins) {
         conn->answered = conn->answered || gr_admit_take(conn, input);
         gr_stream_read(stream, !conn->answered);
         mark_dirty(conn);
-    } else if (!conn->done)
+    } else if (!conn->done && !conn->may_join)
         taken = take_handshake(conn, input);
     if (conn->done && !stream->closing)
         taken += gr_frames_take(conn, gr_bytes(input.data + taken, input.size - taken));

@@ -12,7 +12,8 @@ struct gr_conn {
     struct gr_peer_link *peer; // whom it was dialled for, or who has shown to be there; or NULL
     bool dialled, done;
     bool ended;           // by the other side
-    bool joins, answered; // it shows no certificate: admit.c
+    bool joins, answered; // it asks to join: admit.c
+    bool may_join;        // it has presented a certificate, and its first bytes are still to come
     bool visit;           // link-4
     struct gr_handshake handshake;
     struct gr_writer in, out;

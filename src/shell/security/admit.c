@@ -2,13 +2,17 @@
 //
 //   admit-1  Only the process that issued a token knows it. A token can therefore be used only
 //       once, even during a network partition.
+//   admit-2  A member with tls_cert admits only a node that presents a certificate from tls_ca. Nodes
+//       of release 0.2.0 present none, so a token suffices while such nodes can still be members.
 //
 // Limits: GR_TOKENS_MAX tokens.
 #include <stdio.h>
 #include <sys/random.h>
 
+#include "shell/membership/switch.h"
 #include "shell/os/log.h"
 #include "shell/peer/link.h"
+#include "shell/security/certificates.h"
 
 void gr_admit_token(
     struct gr_server *server, struct gr_span lifetime, char ret[GR_JOIN_TOKEN_BYTES])
@@ -25,11 +29,17 @@ void gr_admit_token(
 
 // NULL: it has proven key->secret. Else why it is refused.
 static const char *judge(
-    struct gr_server *server, const struct gr_join_request *request, struct gr_join_key *key)
+    const struct gr_conn *conn, const struct gr_join_request *request, struct gr_join_key *key)
 {
+    static const char no_certificate[] =
+        "joining requires a certificate from a CA in the member's tls_ca; set tls_cert, tls_key and "
+        "tls_ca on the joining node";
+    struct gr_server *server = conn->server;
+    bool lacks_certificate = gr_certificates_has(server->config, GR_SETTING_TLS_CERT) &&
+                             !gr_trust_is_shown(conn->stream.tls); // admit-2
     key->secret = server->cluster.secret;
     if (gr_join_proves(request, key))
-        return NULL;
+        return lacks_certificate ? no_certificate : NULL;
     for (uint64_t i = 0; i < GR_MIN(server->tokens.count, GR_TOKENS_MAX); i++) {
         struct gr_token_given *given = &server->tokens.given[i];
         key->secret = given->secret;
@@ -42,6 +52,8 @@ static const char *judge(
             return "the token has expired; create another with `gramme token create`";
         if (place >= 0 && gr_links_version(server, (uint16_t)place) > 0)
             return "a node with that name is already running; the token remains valid for another name";
+        if (lacks_certificate && gr_switch_spoken(server) >= GR_JOIN_CERTIFICATE_VERSION)
+            return no_certificate;
         given->used = true;
         return NULL;
     }
@@ -75,7 +87,7 @@ bool gr_admit_take(struct gr_conn *conn, struct gr_bytes input)
         return false;
     gr_tls_binding(conn->stream.tls, key.binding);
     const char *why = err != GR_OK ? "the peer sent neither a certificate nor a join request"
-                                   : judge(conn->server, &request, &key);
+                                   : judge(conn, &request, &key);
     if (why == NULL) {
         welcome(conn, &key, request.name);
         return true;

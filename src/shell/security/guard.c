@@ -43,7 +43,7 @@ void gr_guard_info(const struct gr_server *server, struct gr_redis_info *info)
     info->insecure = gr_config_flag(server->config, GR_SETTING_INSECURE);
     info->plain_links = gr_links_plain(server);
     info->plain_clients = server->clients.plain;
-    info->tls_ends = server->trust.ends;
+    info->tls_ends = gr_trust_ends(server);
     info->tls_ends_soon = gr_trust_ends_soon(server);
     info->tls_rotating = server->trust.rotating;
 }
@@ -61,8 +61,27 @@ void gr_guard_learned(struct gr_server *server, const struct gr_fact *fact)
     }
 }
 
-// What `gramme tls init`, or joining, has left for this node.
-static bool take_access(struct gr_server *server, char *why)
+static void audit_loaded(struct gr_server *server, const struct gr_fact *fact, const char *member)
+{
+    const char *source = member[0] != 0 ? "received from a member" : "loaded from the file ACCESS";
+    char what[GR_WHY_BYTES];
+    struct gr_user user;
+    if (fact->kind == GR_FACT_AUTHORITY) {
+        snprintf(what, sizeof what, "the cluster CA was %s", source);
+    } else if (gr_user_decode(fact->value, &user)) {
+        snprintf(what, sizeof what, "user %.*s was %s", (int)user.name.size,
+            (const char *)user.name.data, source);
+        gr_user_deinit(&user);
+    } else {
+        snprintf(what, sizeof what, "the deletion of a user was %s", source);
+    }
+    gr_audit_change(server, &(struct gr_audit_event){fact->kind == GR_FACT_USER ? "users" : "tls",
+                                gr_bytes_text(""), member, gr_bytes_text(what)});
+}
+
+// What `gramme tls init`, or joining, has left for this node. `member` is the address of the node
+// that sent it, or "".
+static bool take_access(struct gr_server *server, const char *member, char *why)
 {
     char path[GR_DATADIR_PATH_BYTES];
     struct gr_arena arena = {0};
@@ -71,7 +90,8 @@ static bool take_access(struct gr_server *server, char *why)
     gr_datadir_file(server->datadir.path, GR_FILE_ACCESS, path);
     enum gr_err err = gr_facts_read(path, &arena, &fact, &count, why, GR_WHY_BYTES);
     for (uint32_t i = 0; i < count; i++)
-        (void)gr_talks_say(server, &fact[i]);
+        if (gr_talks_say(server, &fact[i]))
+            audit_loaded(server, &fact[i], member);
     gr_arena_deinit(&arena);
     if (err == GR_OK && gr_roster_save_now(server, why, GR_WHY_BYTES) == GR_OK)
         (void)unlink(path); // else it is old news at the next start
@@ -81,7 +101,7 @@ static bool take_access(struct gr_server *server, char *why)
 void gr_guard_reload(struct gr_server *server)
 {
     char why[GR_WHY_BYTES];
-    if (!take_access(server, why) || !gr_trust_load(server, why))
+    if (!take_access(server, "", why) || !gr_trust_load(server, why))
         gr_log(GR_LOG_ERROR, "SIGHUP: %s The current certificate remains in use", why);
     else
         gr_log(GR_LOG_INFO, "SIGHUP: %s",
@@ -118,17 +138,17 @@ static int refuse(const char *exposed, const char *lack, const char *asked)
 
 int gr_guard_open(struct gr_server *server, const char *exposed)
 {
-    char why[GR_WHY_BYTES], asked[GR_WHY_BYTES] = "";
+    char why[GR_WHY_BYTES], asked[GR_WHY_BYTES] = "", member[GR_CONFIG_TEXT_MAX];
     gr_users_load(&server->clients.shared.users, &server->talks.members.facts);
     if (!gr_audit_open(server, why) || !gr_trust_load(server, why))
         return gr_prepare_complain(GR_SERVER_USAGE, why);
     // One that is put back from a copy may know only a CA that is gone.
     bool asks = server->trust.made.ms != 0 && !gr_config_is(server->config, GR_SETTING_JOIN, "");
-    bool good = take_access(server, why);
+    bool good = take_access(server, "", why);
     asks |= lacks(server, exposed) != NULL ||
             (server->trust.peers == NULL && tls_is(server, "optional"));
-    if (good && asks && !tls_is(server, "off") && gr_join_by_secret(server, asked))
-        good = take_access(server, why);
+    if (good && asks && !tls_is(server, "off") && gr_join_by_secret(server, member, asked))
+        good = take_access(server, member, why);
     if (!good)
         return gr_prepare_complain(GR_SERVER_FAILED, why);
     if (lacks(server, exposed) != NULL)

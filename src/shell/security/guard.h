@@ -44,18 +44,33 @@ void gr_guard_info(const struct gr_server *server, struct gr_redis_info *info);
 
 // ---- trust.c ---------------------------------------------------------------------------------
 
+// The first expiry among a set of certificates (trust-3). Zeroed, the set is empty.
+struct gr_expiry {
+    struct gr_wall ends, warns, warned;
+};
+
+// The state of the watch on the certificate files (trust-5).
+struct gr_trust_files {
+    uint64_t loaded;   // gr_certificates_stamp at the last successful load
+    uint64_t reported; // a hash of the last failure that was logged
+    uint32_t seconds;
+};
+
 struct gr_trust {
     SSL_CTX *clients, *peers;                  // NULL: TLS is not set up
     uint8_t fingerprint[GR_FINGERPRINT_BYTES]; // of the last certificate that it shows
     struct gr_wall made;                       // when it signed its own; 0: it is of a file
-    struct gr_wall ends, warned;               // trust-3
+    struct gr_expiry node_expiry, client_port_expiry;
+    struct gr_trust_files files;
     bool rotating;
 };
 
-// From the files, or the cluster's CA; there may be neither. If it fails all stays as it was.
+// From the files, or the cluster's CA; there may be neither. If the load for a port fails, that
+// port keeps its certificate.
 bool gr_trust_load(struct gr_server *server, char *why);
 void gr_trust_look(struct gr_server *server); // once a second
 void gr_trust_deinit(struct gr_trust *trust);
+struct gr_wall gr_trust_ends(const struct gr_server *server); // the first expiry
 bool gr_trust_ends_soon(const struct gr_server *server);
 // The other side has shown a certificate, which was good; and it is one for that member (trust-2).
 bool gr_trust_is_shown(const struct gr_tls *tls);
@@ -118,13 +133,15 @@ struct gr_tokens {
 
 void gr_admit_token(
     struct gr_server *server, struct gr_span lifetime, char ret[GR_JOIN_TOKEN_BYTES]);
-// All that has come from one who showed no certificate. True: it is answered.
+// `input` is everything that a joining node has sent. True: it is answered.
 bool gr_admit_take(struct gr_conn *conn, struct gr_bytes input);
 
 // Before all else. If `join` is a token it is used, unless that was done at an earlier start, and is its address
 // from then on.
 bool gr_join_by_token(struct gr_config *config, char *why);
 // Asks those of `join`, else the other founders, for the CA and the users: these are then in the file ACCESS.
-bool gr_join_by_secret(const struct gr_server *server, char *why);
+// `ret_member` receives the address of the node that answered.
+bool gr_join_by_secret(
+    const struct gr_server *server, char ret_member[GR_CONFIG_TEXT_MAX], char *why);
 
 #endif

@@ -4,6 +4,8 @@
 //   newcomer-1  A token is presented only to a node whose certificate was issued by the CA that the
 //       token identifies.
 //   newcomer-2  Local preconditions are checked before a token is consumed.
+//   newcomer-3  A node with tls_cert presents that certificate, and accepts users only from a member
+//       whose certificate was issued by a CA in tls_ca.
 #include <errno.h>
 #include <libgen.h>
 #include <openssl/ssl.h>
@@ -12,6 +14,7 @@
 #include "shell/inside.h"
 #include "shell/membership/facts.h"
 #include "shell/os/file.h"
+#include "shell/security/certificates.h"
 
 enum { CONNECT_S = 2, SILENCE_S = 5, ASKED_MAX = 8 };
 
@@ -147,16 +150,63 @@ static bool keep_cluster(const char *path, struct gr_bytes file, char *why)
     return memmem(file.data, file.size, id, strlen(id)) != NULL;
 }
 
+static void hang_up(struct visit *visit)
+{
+    if (visit->socket >= 0)
+        close(visit->socket);
+    gr_writer_deinit(&visit->heard);
+    gr_tls_free(visit->tls);
+}
+
+static const char *call(struct visit *visit, SSL_CTX *context)
+{
+    visit->socket = -1;
+    visit->tls = gr_tls_new(context, true);
+    gr_writer_init(&visit->heard, GR_JOIN_ANSWER_BYTES_MAX);
+    return converse(visit);
+}
+
+// newcomer-3. A member of release 0.2.0 answers a node that presents a certificate with a refusal
+// of the peer handshake. The request is then repeated without presenting it.
+static const char *call_with_certificate(struct visit *visit, SSL_CTX *context)
+{
+    const char *failed = call(visit, context);
+    if (failed != NULL || gr_join_is_answer(gr_writer_bytes(&visit->heard)))
+        return failed;
+    hang_up(visit);
+    SSL_CTX *anonymous = gr_tls_context();
+    SSL_CTX_set1_cert_store(anonymous, SSL_CTX_get_cert_store(context));
+    SSL_CTX_set_verify(anonymous, SSL_VERIFY_PEER, NULL);
+    failed = call(visit, anonymous);
+    SSL_CTX_free(anonymous);
+    return failed;
+}
+
+// newcomer-2. Returns NULL if the certificate files cannot be used.
+static SSL_CTX *context_of(const struct gr_config *config, char *why)
+{
+    if (!gr_certificates_check_settings(config, why))
+        return NULL;
+    if (!gr_certificates_has(config, GR_SETTING_TLS_CERT))
+        return gr_tls_context();
+    SSL_CTX *context = gr_certificates_peer_context(config, why);
+    if (context == NULL || gr_certificates_use(config, context, NULL, why))
+        return context;
+    SSL_CTX_free(context);
+    return NULL;
+}
+
 static bool ask(struct visit *visit, char *why)
 {
     char reason[GR_JOIN_REASON_BYTES], path[GR_DATADIR_PATH_BYTES];
     struct gr_facts facts = {0};
     struct gr_bytes file = {0};
-    SSL_CTX *context = gr_tls_context();
-    visit->socket = -1;
-    visit->tls = gr_tls_new(context, true);
-    gr_writer_init(&visit->heard, GR_JOIN_ANSWER_BYTES_MAX);
-    const char *failed = converse(visit);
+    SSL_CTX *context = context_of(visit->config, why);
+    if (context == NULL)
+        return false;
+    const char *failed = SSL_CTX_get0_certificate(context) != NULL
+                             ? call_with_certificate(visit, context)
+                             : call(visit, context);
     bool good = failed == NULL && gr_join_read_answer(gr_writer_bytes(&visit->heard), &visit->key,
                                       &file, &facts, reason);
     if (!good)
@@ -167,16 +217,14 @@ static bool ask(struct visit *visit, char *why)
            gr_facts_write(path, &facts, why, GR_WHY_BYTES) == GR_OK;
     if (good)
         why[0] = 0;
-    if (visit->socket >= 0)
-        close(visit->socket);
     gr_facts_deinit(&facts);
-    gr_writer_deinit(&visit->heard);
-    gr_tls_free(visit->tls);
+    hang_up(visit);
     SSL_CTX_free(context);
     return good;
 }
 
-bool gr_join_by_secret(const struct gr_server *server, char *why)
+bool gr_join_by_secret(
+    const struct gr_server *server, char ret_member[GR_CONFIG_TEXT_MAX], char *why)
 {
     const struct gr_cluster *cluster = &server->cluster;
     char at[GR_CONFIG_TEXT_MAX];
@@ -186,8 +234,10 @@ bool gr_join_by_secret(const struct gr_server *server, char *why)
         struct visit visit = {.config = server->config, .at = at, .key.secret = cluster->secret};
         if (gr_roster_join(server->config, i, at) == 0)
             visit.at = cluster->member[i].peer;
-        if (strcmp(visit.at, server->roster.card.peer) != 0 && ask(&visit, why))
+        if (strcmp(visit.at, server->roster.card.peer) != 0 && ask(&visit, why)) {
+            snprintf(ret_member, GR_CONFIG_TEXT_MAX, "%s", visit.at);
             return true;
+        }
     }
     return false;
 }

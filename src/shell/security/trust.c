@@ -4,39 +4,79 @@
 //       closes no connection.
 //   trust-2  A peer's certificate must be issued by a trusted CA and must name the member or the
 //       host of its peer address. A peer without a certificate can only request to join.
-//   trust-3  A certificate from the built-in CA is renewed after a third of its lifetime. Among all
-//       other certificates that the node presents, the one that expires first causes a daily
-//       warning, starting SOON_DAYS days before its expiry.
+//   trust-3  A certificate from the built-in CA is renewed after a third of its lifetime. Every other
+//       certificate that the node presents causes a daily warning before its expiry. The warning
+//       starts SOON_DAYS days ahead, or a quarter of the lifetime ahead if that is less.
 //   trust-4  With a certificate from a file, only `tls_ca` is trusted. Otherwise both `tls_ca` and
 //       the built-in CA are trusted.
+//   trust-5  The certificate files are reloaded when they change. A failed load is retried, because
+//       a certificate may arrive before its key or before it becomes valid.
 //
 // Owns: the two TLS contexts; the file ca.pem.
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 #include <time.h>
 
+#include "base/hash.h"
 #include "shell/inside.h"
 #include "shell/os/log.h"
 #include "shell/security/authority.h"
+#include "shell/security/certificates.h"
 
-enum { DAY_MS = 86400000, SOON_DAYS = 30 };
+enum { HOUR_MS = 3600000, DAY_MS = 24 * HOUR_MS, SOON_DAYS = 30, WATCH_S = 2 };
 
-static struct gr_wall end_of(const X509 *certificate)
+// ---- expiry (trust-3) ------------------------------------------------------------------------
+
+static int64_t ms_of(const ASN1_TIME *time)
 {
     struct tm date = {0};
-    (void)ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &date);
-    return (struct gr_wall){(int64_t)timegm(&date) * 1000};
+    (void)ASN1_TIME_to_tm(time, &date);
+    return (int64_t)timegm(&date) * 1000;
+}
+
+static void include_expiry(struct gr_expiry *expiry, const X509 *certificate)
+{
+    int64_t ends = ms_of(X509_get0_notAfter(certificate));
+    int64_t lifetime = ends - ms_of(X509_get0_notBefore(certificate));
+    int64_t warns = ends - GR_MIN(lifetime / 4, (int64_t)SOON_DAYS * DAY_MS);
+    bool first = expiry->ends.ms == 0;
+    expiry->ends.ms = first ? ends : GR_MIN(expiry->ends.ms, ends);
+    expiry->warns.ms = first ? warns : GR_MIN(expiry->warns.ms, warns);
+}
+
+// Covers the issuers that the context sends. Returns the last certificate that it sends.
+static X509 *include_chain_expiry(struct gr_expiry *expiry, SSL_CTX *context)
+{
+    STACK_OF(X509) *chain = NULL;
+    X509 *last = SSL_CTX_get0_certificate(context);
+    gr_assert(SSL_CTX_get0_chain_certs(context, &chain));
+    for (int i = 0; i < sk_X509_num(chain); i++) {
+        last = sk_X509_value(chain, i);
+        include_expiry(expiry, last);
+    }
+    return last;
 }
 
 // ---- names (trust-2) -------------------------------------------------------------------------
 
+static bool has_common_name(const X509 *certificate, const char *name)
+{
+    const X509_NAME *subject = X509_get_subject_name(certificate);
+    int index = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+    if (index < 0)
+        return false;
+    unsigned char *text = NULL;
+    int size =
+        ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, index)));
+    bool same = size > 0 && (size_t)size == strlen(name) && memcmp(text, name, (size_t)size) == 0;
+    OPENSSL_free(text);
+    return same;
+}
+
 static bool names(X509 *certificate, const char *name, const char *address)
 {
-    char common[GR_NAME_BYTES_MAX + 2] = "";
     struct gr_address at;
-    (void)X509_NAME_get_text_by_NID(
-        X509_get_subject_name(certificate), NID_commonName, common, sizeof common);
-    if (strcmp(common, name) == 0 || X509_check_host(certificate, name, 0, 0, NULL) == 1)
+    if (has_common_name(certificate, name) || X509_check_host(certificate, name, 0, 0, NULL) == 1)
         return true;
     return gr_address_parse(address, &at) &&
            (X509_check_ip_asc(certificate, at.host, 0) == 1 ||
@@ -57,63 +97,19 @@ bool gr_trust_names(const struct gr_tls *tls, const struct gr_member *member)
 
 // ---- of files --------------------------------------------------------------------------------
 
-static bool refuse(
-    const struct gr_config *config, enum gr_setting setting, const char *wanted, char *why)
-{
-    snprintf(why, GR_WHY_BYTES, "%s = %.250s cannot be used (%s): it must be %s.",
-        gr_setting_info(setting)->name, gr_config_text(config, setting), gr_tls_reason(), wanted);
-    return false;
-}
-
-// Peers will look at it the same way. What is shown goes up to the CA, which a token names.
-static bool find_chain(SSL_CTX *context, const char *path, char *why)
-{
-    static const int purpose[] = {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT};
-    int verdict = X509_V_OK;
-    for (size_t i = 0; i < GR_COUNT(purpose) && verdict == X509_V_OK; i++) {
-        STACK_OF(X509) *more = NULL;
-        X509_STORE_CTX *check = X509_STORE_CTX_new();
-        gr_assert(check != NULL && SSL_CTX_get0_chain_certs(context, &more));
-        gr_assert(X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(context),
-                      SSL_CTX_get0_certificate(context), more) &&
-                  X509_STORE_CTX_set_purpose(check, purpose[i]));
-        if (X509_verify_cert(check) != 1)
-            verdict = X509_STORE_CTX_get_error(check);
-        X509_STORE_CTX_free(check);
-    }
-    if (verdict == X509_V_OK &&
-        SSL_CTX_build_cert_chain(context, SSL_BUILD_CHAIN_FLAG_UNTRUSTED) == 1)
-        return true;
-    const char *reason = gr_tls_reason();
-    snprintf(why, GR_WHY_BYTES,
-        "tls_cert = %.250s cannot be used (%s): it must be valid, issued by a CA in "
-        "tls_ca, and allow serverAuth and clientAuth.",
-        path, verdict != X509_V_OK ? X509_verify_cert_error_string(verdict) : reason);
-    return false;
-}
-
 static bool use_files(const struct gr_server *server, struct gr_trust *trust, char *why)
 {
-    static char no_passphrase[] = "";
-    const struct gr_config *config = server->config;
     const struct gr_card *card = &server->roster.card;
-    const char *path = gr_config_text(config, GR_SETTING_TLS_CERT);
-    SSL_CTX_set_default_passwd_cb_userdata(trust->peers, no_passphrase);
-    if (SSL_CTX_use_certificate_chain_file(trust->peers, path) != 1)
-        return refuse(config, GR_SETTING_TLS_CERT, "a certificate in PEM format", why);
-    if (SSL_CTX_use_PrivateKey_file(
-            trust->peers, gr_config_text(config, GR_SETTING_TLS_KEY), SSL_FILETYPE_PEM) != 1 ||
-        SSL_CTX_check_private_key(trust->peers) != 1)
-        return refuse(config, GR_SETTING_TLS_KEY,
-            "the private key of tls_cert, in PEM format and without a passphrase", why);
+    if (!gr_certificates_use(server->config, trust->peers, &trust->clients, why))
+        return false;
     X509 *own = SSL_CTX_get0_certificate(trust->peers);
     if (!names(own, card->name, card->peer))
         gr_log(GR_LOG_WARN,
             "certificate %s matches neither the node name %s nor the host of %s; other nodes "
             "will refuse it",
-            path, card->name, card->peer);
-    trust->ends = end_of(own);
-    return find_chain(trust->peers, path, why);
+            gr_config_text(server->config, GR_SETTING_TLS_CERT), card->name, card->peer);
+    include_expiry(&trust->node_expiry, own);
+    return true;
 }
 
 // ---- of the cluster's CA ---------------------------------------------------------------------
@@ -137,7 +133,7 @@ static bool use_authority(
         gr_config_text(server->config, GR_SETTING_TLS_NAMES));
     trust->made = gr_talks_time(server);
     trust->rotating = authority.former != NULL;
-    trust->ends = end_of(trust->rotating ? authority.former : authority.present);
+    include_expiry(&trust->node_expiry, trust->rotating ? authority.former : authority.present);
     EVP_PKEY *key;
     X509 *own = gr_authority_issue(&authority, &server->cluster, card->name, hosts, trust->made,
         gr_config_span(server->config, GR_SETTING_TLS_LIFETIME), &key);
@@ -147,6 +143,7 @@ static bool use_authority(
         trust->peers, trust->rotating ? authority.bridge : authority.present));
     gr_assert(X509_STORE_add_cert(store, authority.present) &&
               (!trust->rotating || X509_STORE_add_cert(store, authority.former)));
+    trust->clients = gr_certificates_copy(trust->peers);
     if (!gr_authority_save(&authority, server->datadir.path, why))
         gr_log(GR_LOG_WARN, "%s Only clients need this file", why);
     X509_free(own);
@@ -157,54 +154,69 @@ static bool use_authority(
 
 // ---- both ------------------------------------------------------------------------------------
 
-// Clients are shown the same, are asked for no certificate, and may resume.
-static void complete(struct gr_trust *trust)
+static bool has_client_port_cert(const struct gr_server *server)
 {
-    STACK_OF(X509) *chain = NULL;
-    X509 *last = SSL_CTX_get0_certificate(trust->peers);
-    trust->clients = gr_tls_context();
-    gr_assert(SSL_CTX_get0_chain_certs(trust->peers, &chain));
-    gr_assert(SSL_CTX_use_cert_and_key(
-        trust->clients, last, SSL_CTX_get0_privatekey(trust->peers), chain, 1));
-    for (int i = 0; i < sk_X509_num(chain); i++) {
-        last = sk_X509_value(chain, i);
-        trust->ends.ms = GR_MIN(trust->ends.ms, end_of(last).ms);
+    return gr_certificates_has(server->config, GR_SETTING_TLS_CLIENT_PORT_CERT);
+}
+
+static bool load_node(struct gr_server *server, char *why)
+{
+    struct gr_trust *trust = &server->trust;
+    const struct gr_known *known =
+        gr_facts_find(&server->talks.members.facts, GR_FACT_AUTHORITY, 0);
+    bool of_files = gr_certificates_has(server->config, GR_SETTING_TLS_CERT);
+    if (!of_files && known == NULL)
+        return true;
+    struct gr_trust next = {.peers = gr_certificates_peer_context(server->config, why),
+        .client_port_expiry = trust->client_port_expiry,
+        .files = trust->files};
+    if (next.peers == NULL || !(of_files ? use_files(server, &next, why)
+                                         : use_authority(server, known, &next, why))) { // trust-4
+        gr_trust_deinit(&next);
+        return false;
     }
-    gr_assert(X509_pubkey_digest(last, EVP_sha256(), trust->fingerprint, NULL));
-    gr_assert(
-        SSL_CTX_set_num_tickets(trust->clients, 1) && SSL_CTX_set_num_tickets(trust->peers, 0));
-    SSL_CTX_set_verify(trust->peers, SSL_VERIFY_PEER, NULL);
+    X509 *last = include_chain_expiry(&next.node_expiry, next.peers);
+    gr_assert(X509_pubkey_digest(last, EVP_sha256(), next.fingerprint, NULL));
+    if (has_client_port_cert(server)) {
+        SSL_CTX_free(next.clients);
+        next.clients = trust->clients;
+        trust->clients = NULL;
+    } else {
+        (void)include_chain_expiry(&next.node_expiry, next.clients);
+    }
+    gr_trust_deinit(trust); // trust-1
+    *trust = next;
+    return true;
+}
+
+static bool load_client_port(struct gr_server *server, char *why)
+{
+    struct gr_trust *trust = &server->trust;
+    SSL_CTX *context = gr_certificates_client_port_context(server->config, why);
+    if (context == NULL)
+        return false;
+    SSL_CTX_free(trust->clients); // trust-1
+    trust->clients = context;
+    trust->client_port_expiry = (struct gr_expiry){0};
+    include_expiry(&trust->client_port_expiry, SSL_CTX_get0_certificate(context));
+    (void)include_chain_expiry(&trust->client_port_expiry, context);
+    return true;
 }
 
 bool gr_trust_load(struct gr_server *server, char *why)
 {
-    const struct gr_config *config = server->config;
-    const struct gr_known *known =
-        gr_facts_find(&server->talks.members.facts, GR_FACT_AUTHORITY, 0);
-    bool of_files = !gr_config_is(config, GR_SETTING_TLS_CERT, ""),
-         has_ca = !gr_config_is(config, GR_SETTING_TLS_CA, "");
-    if (of_files == gr_config_is(config, GR_SETTING_TLS_KEY, "") || (of_files && !has_ca)) {
-        snprintf(why, GR_WHY_BYTES,
-            "An externally issued certificate requires all of tls_cert, tls_key and tls_ca.");
+    if (!gr_certificates_check_settings(server->config, why))
         return false;
-    }
-    if (gr_config_is(config, GR_SETTING_TLS, "off") || (!of_files && known == NULL))
+    if (gr_config_is(server->config, GR_SETTING_TLS, "off"))
         return true;
-    struct gr_trust next = {.peers = gr_tls_context()};
-    gr_assert(X509_STORE_set_flags(SSL_CTX_get_cert_store(next.peers), X509_V_FLAG_PARTIAL_CHAIN));
-    bool good =
-        !has_ca ||
-        SSL_CTX_load_verify_file(next.peers, gr_config_text(config, GR_SETTING_TLS_CA)) == 1 ||
-        refuse(config, GR_SETTING_TLS_CA, "CA certificates in PEM format", why);
-    if (!good || !(of_files ? use_files(server, &next, why)
-                            : use_authority(server, known, &next, why))) { // trust-4
-        gr_trust_deinit(&next);
-        return false;
-    }
-    complete(&next);
-    gr_trust_deinit(&server->trust); // trust-1
-    server->trust = next;
-    return true;
+    // Taken first, so that a change during the load causes another load.
+    uint64_t stamp = gr_certificates_stamp(server->config);
+    // An invalid file for one port does not hold up the other port's certificate.
+    bool good = !has_client_port_cert(server) || load_client_port(server, why);
+    good = load_node(server, why) && good;
+    if (good)
+        server->trust.files.loaded = stamp;
+    return good;
 }
 
 void gr_trust_deinit(struct gr_trust *trust)
@@ -213,32 +225,78 @@ void gr_trust_deinit(struct gr_trust *trust)
     SSL_CTX_free(trust->peers);
 }
 
+static bool is_due(const struct gr_server *server, const struct gr_expiry *expiry)
+{
+    return expiry->ends.ms != 0 && expiry->warns.ms < gr_talks_time(server).ms;
+}
+
+struct gr_wall gr_trust_ends(const struct gr_server *server)
+{
+    struct gr_wall node = server->trust.node_expiry.ends,
+                   client_port = server->trust.client_port_expiry.ends;
+    return client_port.ms != 0 && client_port.ms < node.ms ? client_port : node;
+}
+
 bool gr_trust_ends_soon(const struct gr_server *server)
 {
-    return server->trust.peers != NULL &&
-           server->trust.ends.ms - gr_talks_time(server).ms < (int64_t)SOON_DAYS * DAY_MS;
+    return is_due(server, &server->trust.node_expiry) ||
+           is_due(server, &server->trust.client_port_expiry);
+}
+
+// trust-5.
+static void reload_changed_files(struct gr_server *server)
+{
+    struct gr_trust_files *files = &server->trust.files;
+    char why[GR_WHY_BYTES];
+    if (++files->seconds % WATCH_S != 0 || gr_config_is(server->config, GR_SETTING_TLS, "off"))
+        return;
+    uint64_t stamp = gr_certificates_stamp(server->config);
+    if (stamp == files->loaded)
+        return;
+    if (gr_trust_load(server, why)) {
+        gr_log(GR_LOG_INFO, "the certificate files have changed: certificates reloaded");
+        return;
+    }
+    uint64_t failure = gr_hash64(gr_bytes_text(why), stamp);
+    if (failure != files->reported)
+        gr_log(GR_LOG_ERROR,
+            "the certificate files have changed: %s The current certificate remains in use", why);
+    files->reported = failure;
+}
+
+// trust-3.
+static void warn_of_expiry(
+    struct gr_server *server, struct gr_expiry *expiry, const char *what, const char *remedy)
+{
+    struct gr_wall now = gr_talks_time(server);
+    if (!is_due(server, expiry) || now.ms - expiry->warned.ms < DAY_MS)
+        return;
+    expiry->warned = now;
+    bool over = expiry->ends.ms <= now.ms;
+    long long span = llabs(expiry->ends.ms - now.ms);
+    bool in_days = span >= 2LL * DAY_MS;
+    gr_log(over ? GR_LOG_ERROR : GR_LOG_WARN, "%s %s %lld %s: %s", what,
+        over ? "has been expired for" : "expires in", span / (in_days ? DAY_MS : HOUR_MS),
+        in_days ? "days" : "hours", remedy);
 }
 
 // trust-3. The time may also have gone back.
 void gr_trust_look(struct gr_server *server)
 {
     struct gr_trust *trust = &server->trust;
-    struct gr_wall now = gr_talks_time(server);
     char why[GR_WHY_BYTES];
     bool own = trust->made.ms != 0;
-    if (own && llabs(now.ms - trust->made.ms) >
+    if (own && llabs(gr_talks_time(server).ms - trust->made.ms) >
                    gr_config_number(server->config, GR_SETTING_TLS_LIFETIME) / 3) {
-        if (gr_trust_load(server, why))
+        if (load_node(server, why))
             gr_log(GR_LOG_INFO, "this node's certificate was renewed");
         else
             gr_log(GR_LOG_ERROR, "cannot renew this node's certificate: %s", why);
     }
-    if (!gr_trust_ends_soon(server) || now.ms - trust->warned.ms < DAY_MS)
-        return;
-    trust->warned = now;
-    bool over = trust->ends.ms <= now.ms;
-    gr_log(over ? GR_LOG_ERROR : GR_LOG_WARN, "%s %s %lld days: %s",
+    reload_changed_files(server);
+    warn_of_expiry(server, &trust->node_expiry,
         own ? "the cluster CA certificate" : "the certificate in tls_cert, or its CA,",
-        over ? "has been expired for" : "expires in", llabs(trust->ends.ms - now.ms) / DAY_MS,
-        own ? "see `gramme help tls rotate`" : "replace it and send SIGHUP");
+        own ? "see `gramme help tls rotate`" : "replace the file");
+    warn_of_expiry(server, &trust->client_port_expiry,
+        "the certificate in tls_client_port_cert, or its CA,", "replace the file");
 }

@@ -2,6 +2,7 @@
 //
 //   join-1  A request has a fixed size. No data in a response is trusted until its proof is
 //       verified.
+//   join-2  A response contains only users and the cluster CA. Any other metadata invalidates it.
 //
 // Owns nothing.
 #include "wire/peer/join.h"
@@ -88,6 +89,12 @@ void gr_join_ask(struct gr_writer *out, const struct gr_join_key *key, const cha
     write_proof(out, key, newcomer);
 }
 
+bool gr_join_is_request(struct gr_bytes input)
+{
+    gr_assert(input.size >= GR_JOIN_MARK_BYTES);
+    return memcmp(input.data, magic, GR_JOIN_MARK_BYTES) == 0;
+}
+
 enum gr_err gr_join_read_request(struct gr_bytes input, struct gr_join_request *ret)
 {
     const size_t size = sizeof magic + sizeof ret->name + sizeof ret->proof;
@@ -129,6 +136,11 @@ void gr_join_refuse(struct gr_writer *out, const char *reason)
     gr_write_bytes(out, gr_bytes_text(reason));
 }
 
+bool gr_join_is_answer(struct gr_bytes input)
+{
+    return input.size > 0 && (input.data[0] == REFUSED || input.data[0] == WELCOME);
+}
+
 bool gr_join_read_answer(struct gr_bytes input, const struct gr_join_key *key,
     struct gr_bytes *ret_cluster_file, struct gr_facts *facts,
     char ret_reason[GR_JOIN_REASON_BYTES])
@@ -148,7 +160,8 @@ bool gr_join_read_answer(struct gr_bytes input, const struct gr_join_key *key,
         uint64_t id = gr_read_u64(&in), version = gr_read_u64(&in);
         struct gr_fact fact = gr_fact_make(
             (enum gr_fact_kind)kind, id, version, gr_read_block(&in, GR_FACT_BYTES_MAX));
-        if (version == 0 || version > GR_FACT_VERSION_MAX)
+        if (version == 0 || version > GR_FACT_VERSION_MAX ||
+            (kind != GR_FACT_USER && kind != GR_FACT_AUTHORITY)) // join-2
             gr_reader_fail(&in);
         else
             (void)gr_facts_take(facts, &fact, false);
