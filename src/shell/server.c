@@ -38,6 +38,7 @@
 #include "shell/membership/switch.h"
 #include "shell/os/address.h"
 #include "shell/os/log.h"
+#include "shell/os/machine.h"
 #include "store/dir.h"
 #include "wire/mac.h"
 
@@ -45,9 +46,10 @@ enum {
     RUN_WAIT_MS_MIN = 1000,
     RUN_WAIT_MS_MAX = 60000,
     RUN_GOOD_MS = 60000, // a run that lasted so long was no quick failure
-    RECLAIM_MS = 30000,  // between two at least
-    ASLEEP_MS = 2500,    // between two looks that should be a second apart
-    GRACE_MS = 1000,     // to learn which members hold which partitions
+    WRITE_BUFFER_BYTES = 64 << 20,
+    RECLAIM_MS = 30000, // between two at least
+    ASLEEP_MS = 2500,   // between two looks that should be a second apart
+    GRACE_MS = 1000,    // to learn which members hold which partitions
     // A node with too few links serves after this time. Before a peer connects, it may wait a full
     // backoff for each address that it knows for this node (dial-2).
     LINKS_WAIT_MS = GR_WHERE_MAX * GR_DIAL_BACKOFF_MS_MAX + 1000,
@@ -223,6 +225,7 @@ static enum gr_err open_run(struct gr_server *server, char *ret_why, size_t why_
         .engine = gr_store_engine_named(gr_config_text(server->config, GR_SETTING_ENGINE)),
         .dir = server->datadir.store_path,
         .cache_bytes = (uint64_t)gr_config_number(server->config, GR_SETTING_CACHE),
+        .buffer_bytes = gr_machine_budget(WRITE_BUFFER_BYTES, gr_machine_memory("")),
         .partitions = server->cluster.partitions,
         .loop = &server->loop,
         // Of what nobody waits for.

@@ -49,6 +49,29 @@ static char *const *words(const char *const *list)
     return (char *const *)list;
 }
 
+static void test_defaults_fit_the_memory(void **state)
+{
+    (void)state;
+    static const struct {
+        uint64_t memory_mib;
+        const char *cache, *header_cache, *memory_max, *client_memory;
+    } table[] = {
+        {8192, "64mb", "1024mb", "256mb", "256mb"},
+        {1024, "64mb", "128mb", "256mb", "256mb"},
+        {256, "16mb", "32mb", "64mb", "64mb"},
+        {64, "4mb", "8mb", "32mb", "64mb"},
+    };
+    for (size_t i = 0; i < GR_COUNT(table); i++) {
+        gr_config_init_for(&config, table[i].memory_mib << 20);
+        assert_string_equal(gr_config_text(&config, GR_SETTING_CACHE), table[i].cache);
+        assert_string_equal(
+            gr_config_text(&config, GR_SETTING_HEADER_CACHE), table[i].header_cache);
+        assert_string_equal(gr_config_text(&config, GR_SETTING_MEMORY_MAX), table[i].memory_max);
+        assert_string_equal(
+            gr_config_text(&config, GR_SETTING_CLIENT_MEMORY), table[i].client_memory);
+    }
+}
+
 static void test_defaults(void **state)
 {
     (void)state;
@@ -430,6 +453,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_defaults),
+        cmocka_unit_test(test_defaults_fit_the_memory),
         cmocka_unit_test(test_file),
         cmocka_unit_test(test_units),
         cmocka_unit_test(test_refused),

@@ -49,6 +49,12 @@ static void test_least_limit_counts(void **state)
     assert_true(gr_machine_memory(root) == all);
     put("/sys/fs/cgroup/memory.max", "16777216\n");
     assert_true(gr_machine_memory(root) == 16 << 20);
+    put("/sys/fs/cgroup/memory.high", "8388608\n");
+    assert_true(gr_machine_memory(root) == 8 << 20);
+    put("/proc/self/cgroup", "4:memory:/pods/one\n0::/\n"); // cgroup v1
+    put("/sys/fs/cgroup/memory/pods/one/memory.limit_in_bytes", "9223372036854771712\n");
+    put("/sys/fs/cgroup/memory/pods/memory.limit_in_bytes", "4194304\n");
+    assert_true(gr_machine_memory(root) == 4 << 20);
 }
 
 static int drop(const char *path, const struct stat *status, int type, struct FTW *at)

@@ -314,17 +314,31 @@ enum gr_err gr_config_set(struct gr_config *config, const char *name, const char
     return GR_OK;
 }
 
-// Where there is much memory, more of it is for keys: what is not remembered is read from the store.
-static void widen_header_cache(struct gr_config_value *value)
+static void set_default_size(struct gr_config_value *value, uint64_t bytes)
 {
-    int64_t share = (int64_t)(gr_machine_memory("") / HEADER_CACHE_SHARE) >> 20;
-    if (share <= value->number >> 20)
-        return;
-    value->number = share << 20;
-    snprintf(value->text, sizeof value->text, "%lldmb", (long long)share);
+    value->number = (int64_t)(bytes >> 20 << 20);
+    snprintf(value->text, sizeof value->text, "%llumb", (unsigned long long)(bytes >> 20));
+}
+
+// The header cache also grows with the memory, because every miss is a read from the store.
+static void fit_memory(struct gr_config *config, uint64_t memory)
+{
+    static const enum gr_setting budgets[] = {
+        GR_SETTING_CACHE, GR_SETTING_MEMORY_MAX, GR_SETTING_CLIENT_MEMORY};
+    for (size_t i = 0; i < GR_COUNT(budgets); i++) {
+        struct gr_config_value *value = &config->value[budgets[i]];
+        set_default_size(value, GR_MAX(gr_machine_budget((uint64_t)value->number, memory),
+                                    (uint64_t)settings[budgets[i]].least));
+    }
+    set_default_size(&config->value[GR_SETTING_HEADER_CACHE], memory / HEADER_CACHE_SHARE);
 }
 
 void gr_config_init(struct gr_config *config)
+{
+    gr_config_init_for(config, gr_machine_memory(""));
+}
+
+void gr_config_init_for(struct gr_config *config, uint64_t memory)
 {
     memset(config, 0, sizeof(*config));
     for (int i = 0; i < GR_SETTING_COUNT; i++) {
@@ -334,7 +348,7 @@ void gr_config_init(struct gr_config *config)
         if (settings[i].initial[0] != '\0')
             gr_assert(parse_value(&settings[i], settings[i].initial, &value->number));
     }
-    widen_header_cache(&config->value[GR_SETTING_HEADER_CACHE]);
+    fit_memory(config, memory);
 }
 
 // ---- from a file -----------------------------------------------------------------------------

@@ -138,6 +138,8 @@ void gr_config_format(int64_t number, enum gr_config_kind kind, char *ret, size_
 
 // Every setting at its default.
 void gr_config_init(struct gr_config *config);
+// The same for a machine or container with that many bytes of memory.
+void gr_config_init_for(struct gr_config *config, uint64_t memory);
 
 // Each of these changes the settings that it finds; on failure those before the fault are changed
 // and ret_why (why_size bytes; GR_WHY_BYTES is enough) holds the sentence. GR_ERR_INVALID, or

@@ -248,6 +248,7 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
         },
     [GR_SETTING_CACHE] =
         {
+            .initial = "or proportionally less with under 1 GiB of memory",
             .effect = "The size of the storage engine's block cache, which holds data recently "
                       "read from disk.",
             .when = "Raise it if frequently used values are read from disk.",
@@ -256,7 +257,7 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
     [GR_SETTING_HEADER_CACHE] =
         {
             .initial =
-                "or one eighth of the memory of the machine, container or service if that is more",
+                "with 1 GiB of memory, and in general one eighth of the memory of the machine, container or service",
             .effect = "The memory for caching key metadata and small values. An entry takes 96 "
                       "bytes, plus the key, plus a value of up to 128 bytes. A hit avoids a read "
                       "from the store, which takes several times the CPU.",
@@ -339,6 +340,7 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
         },
     [GR_SETTING_MEMORY_MAX] =
         {
+            .initial = "or proportionally less with under 1 GiB of memory",
             .effect = "The memory for requests in flight. Client requests can use half of it; the "
                       "rest is reserved for requests from other nodes. Further client requests "
                       "wait in a queue, for at most `queue_wait_max`. This does not limit the "
@@ -358,6 +360,7 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
         },
     [GR_SETTING_CLIENT_MEMORY] =
         {
+            .initial = "or proportionally less with under 1 GiB of memory",
             .effect = "The memory for buffered commands, queued requests and unsent replies, "
                       "across all client connections. Above the limit, the node pauses reading "
                       "from most connections that hold buffers. A client that stalls and blocks "

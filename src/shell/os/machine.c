@@ -1,7 +1,7 @@
 // The memory available to this process; see machine.h.
 //
-// A cgroup v2 limit applies to its group and all descendants, so the effective limit is the
-// smallest one on the path to the root. Debian's libuv 1.44 reads only cgroup v1 limits.
+// A cgroup limit applies to its group and all descendants, so the effective limit is the smallest
+// one on the path to the root. Debian's libuv 1.44 reads only the root of cgroup v1.
 #include "shell/os/machine.h"
 
 #include <inttypes.h>
@@ -11,10 +11,19 @@
 
 #include "base/base.h"
 
-enum { PATH_BYTES = 4096 };
+enum { PATH_BYTES = 4096, FULL_BUDGETS_MIB = 1024 };
+
+static const struct limit_file {
+    const char *controller; // as /proc/self/cgroup names it, between two colons
+    const char *mount, *name;
+} limit_files[] = {
+    {"::", "/sys/fs/cgroup", "memory.max"},
+    {"::", "/sys/fs/cgroup", "memory.high"}, // above it, the kernel throttles the process
+    {":memory:", "/sys/fs/cgroup/memory", "memory.limit_in_bytes"},
+};
 
 // The group of this process; "" if it has none.
-static void group_of_self(const char *root, char ret[PATH_BYTES])
+static void group_of_self(const char *root, const char *controller, char ret[PATH_BYTES])
 {
     char path[PATH_BYTES], line[PATH_BYTES];
     ret[0] = '\0';
@@ -22,23 +31,27 @@ static void group_of_self(const char *root, char ret[PATH_BYTES])
     FILE *file = fopen(path, "r");
     if (file == NULL)
         return;
-    while (fgets(line, sizeof line, file) != NULL)
-        if (strncmp(line, "0::", 3) == 0)
-            snprintf(ret, PATH_BYTES, "%.*s", (int)strcspn(line + 3, "\n"), line + 3);
+    while (fgets(line, sizeof line, file) != NULL) {
+        const char *rest = line + strspn(line, "0123456789");
+        if (strncmp(rest, controller, strlen(controller)) != 0)
+            continue;
+        rest += strlen(controller);
+        snprintf(ret, PATH_BYTES, "%.*s", (int)strcspn(rest, "\n"), rest);
+    }
     fclose(file);
 }
 
 // UINT64_MAX: the group has none.
-static uint64_t limit_of(const char *root, const char *group)
+static uint64_t limit_of(const char *root, const struct limit_file *kind, const char *group)
 {
     char path[2 * PATH_BYTES];
     uint64_t limit = UINT64_MAX;
-    snprintf(path, sizeof path, "%s/sys/fs/cgroup%s/memory.max", root, group);
+    snprintf(path, sizeof path, "%s%s%s/%s", root, kind->mount, group, kind->name);
     FILE *file = fopen(path, "r");
     if (file == NULL)
         return UINT64_MAX;
-    if (fscanf(file, "%" SCNu64, &limit) !=
-        1) // NOLINT(cert-err34-c): the kernel writes it, or "max"
+    // NOLINTNEXTLINE(cert-err34-c): the kernel writes it, or "max"
+    if (fscanf(file, "%" SCNu64, &limit) != 1)
         limit = UINT64_MAX;
     fclose(file);
     return limit;
@@ -49,14 +62,22 @@ uint64_t gr_machine_memory(const char *root)
     uint64_t memory = uv_get_total_memory(), allowed = uv_get_constrained_memory();
     if (allowed > 0)
         memory = GR_MIN(memory, allowed);
-    char group[PATH_BYTES];
-    group_of_self(root, group);
-    for (;;) {
-        uint64_t limit = limit_of(root, group);
-        memory = GR_MIN(memory, limit);
-        char *last = strrchr(group, '/');
-        if (last == NULL)
-            return memory;
-        *last = '\0';
+    for (size_t i = 0; i < GR_COUNT(limit_files); i++) {
+        char group[PATH_BYTES];
+        group_of_self(root, limit_files[i].controller, group);
+        for (;;) {
+            uint64_t limit = limit_of(root, &limit_files[i], group);
+            memory = GR_MIN(memory, limit);
+            char *last = strrchr(group, '/');
+            if (last == NULL)
+                break;
+            *last = '\0';
+        }
     }
+    return memory;
+}
+
+uint64_t gr_machine_budget(uint64_t usual, uint64_t memory)
+{
+    return usual / FULL_BUDGETS_MIB * GR_MIN(memory >> 20, (uint64_t)FULL_BUDGETS_MIB);
 }

@@ -7,5 +7,7 @@
 // Bytes of memory: the machine's, or less where a container or a service may have less. `root` is "",
 // or what /proc and /sys stand under.
 uint64_t gr_machine_memory(const char *root);
+// A default memory budget: `usual` bytes with at least 1 GiB of `memory`, and proportionally less below.
+uint64_t gr_machine_budget(uint64_t usual, uint64_t memory);
 
 #endif

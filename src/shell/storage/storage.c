@@ -277,7 +277,8 @@ static void on_timer(uv_timer_t *timer)
 enum gr_err gr_storage_open(const struct gr_storage_config *config, struct gr_storage **ret_storage,
     char *ret_why, size_t why_size)
 {
-    struct gr_store_options options = {.cache_bytes = config->cache_bytes, .create = true};
+    struct gr_store_options options = {
+        .cache_bytes = config->cache_bytes, .buffer_bytes = config->buffer_bytes, .create = true};
     struct gr_store *store = NULL;
     enum gr_err err =
         gr_store_open(config->engine, config->dir, &options, &store, ret_why, why_size);

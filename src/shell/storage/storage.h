@@ -21,9 +21,9 @@ struct gr_storage;
 
 struct gr_storage_config {
     const struct gr_store_engine *engine;
-    const char *dir; // of the engine's files; made when it is not there
-    uint64_t cache_bytes;
-    uint32_t partitions; // of the ring
+    const char *dir;                    // of the engine's files; made when it is not there
+    uint64_t cache_bytes, buffer_bytes; // see gr_store_options
+    uint32_t partitions;                // of the ring
     // 0: every commit is synced at once, and APPLIED is not told. Else a sync begins when so much
     // time has passed since the last one, or when a write says that it does not wait.
     struct gr_span sync_interval;
