@@ -18,6 +18,7 @@ fuzzers = [
     ['redis', gr_redis_dep],
     ['talk', gr_wire_dep],
     ['layout', gr_wire_dep],
+    ['lua_pattern', gr_shell_dep, 2000],
     ['wal', gr_store_dep],
 ]
 

@@ -3,8 +3,8 @@
 //
 //   script_box-1  A script has no access to files, clocks or other scripts, and cannot load code.
 //   script_box-2  Lua does not count steps inside a C function. A C function that can run for a
-//       long time on little memory therefore has its cost estimated first, or is given a callback
-//       that counts steps.
+//       long time on little memory therefore has its arguments bounded, is given a callback that
+//       counts steps, or is replaced.
 //
 // Owns nothing. Limits: the constants below.
 #include <lualib.h>
@@ -16,13 +16,7 @@
 int luaopen_cjson(lua_State *lua);
 int luaopen_bit(lua_State *lua);
 
-enum {
-    PATTERN_BYTES_MAX = 4096,
-    MATCH_STEPS_MAX = 100000000,
-    JSON_DEPTH_MAX = 1000,
-    JSON_BYTES_MAX = 8 << 20,
-    UNPACK_MAX = 8000
-};
+enum { JSON_DEPTH_MAX = 1000, JSON_BYTES_MAX = 8 << 20, UNPACK_MAX = 8000 };
 
 // Calls the function that this one stands before.
 static int go_on(lua_State *lua)
@@ -43,62 +37,6 @@ static void guard(lua_State *lua, const char *name, lua_CFunction before)
 }
 
 // ---- script_box-2 ----------------------------------------------------------------------------
-
-// Behind the single character, class or set that begins there.
-static const char *item_end(const char *at)
-{
-    if (*at != '[')
-        return at + (at[0] == '%' && at[1] != 0 ? 2 : 1);
-    at += at[1] == '^' ? 2 : 1;
-    for (bool first = true; *at != 0 && (first || *at != ']'); first = false)
-        at += at[0] == '%' && at[1] != 0 ? 2 : 1;
-    return at + (*at == ']');
-}
-
-// At worst a match tries each way to spread the text over its start and the repetitions that something follows.
-static double match_steps(const char *pattern, size_t size)
-{
-    double ways = pattern[0] == '^' ? 1 : (double)size + 1;
-    int spread = pattern[0] != '^', items = 1;
-    for (const char *at = pattern + (pattern[0] == '^'); *at != 0; items++) {
-        bool balanced = at[0] == '%' && at[1] == 'b' && at[2] != 0 && at[3] != 0;
-        bool runs = balanced || (at[0] == '%' && at[1] >= '1' && at[1] <= '9');
-        bool single = !runs && *at != '(' && *at != ')';
-        at = balanced ? at + 4 : item_end(at);
-        ways *= single && *at == '?' ? 2 : 1;
-        bool repeats = single && *at != 0 && strchr("*+-", *at) != NULL;
-        at += repeats || (single && *at == '?');
-        if (runs || (repeats && at[strspn(at, ")")] != 0)) {
-            spread++;
-            ways *= (double)size / spread + 1;
-        }
-    }
-    return ways * items;
-}
-
-static int check_match(lua_State *lua, bool plain)
-{
-    size_t size, pattern_size;
-    luaL_checklstring(lua, 1, &size);
-    const char *pattern = luaL_checklstring(lua, 2, &pattern_size);
-    if (pattern_size > PATTERN_BYTES_MAX ||
-        (!plain && match_steps(pattern, size) > MATCH_STEPS_MAX))
-        return luaL_error(lua,
-            "pattern is too complex for a string of %d bytes; anchor it with ^ or use fewer "
-            "repetitions",
-            (int)size);
-    return go_on(lua);
-}
-
-static int before_match(lua_State *lua)
-{
-    return check_match(lua, false);
-}
-
-static int before_find(lua_State *lua)
-{
-    return check_match(lua, lua_toboolean(lua, 4));
-}
 
 // All its memory at once, so that too much is refused at once.
 static int repeat(lua_State *lua)
@@ -299,10 +237,7 @@ void gr_box_open(lua_State *lua)
     guard(lua, "pcall", catch_error);
     guard(lua, "collectgarbage", go_on);
     open_library(lua, luaopen_string, (const char *[]){"dump", "gfind", NULL});
-    guard(lua, "find", before_find);
-    guard(lua, "match", before_match);
-    guard(lua, "gmatch", before_match);
-    guard(lua, "gsub", before_match);
+    gr_box_patterns(lua);
     guard(lua, "rep", repeat);
     open_library(lua, luaopen_table, (const char *[]){"foreach", "foreachi", NULL});
     guard(lua, "sort", before_sort);

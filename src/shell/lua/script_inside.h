@@ -62,6 +62,11 @@ struct gr_script *gr_script_of(lua_State *lua);
 // The libraries. From then on no global comes to be, or is read that is not there.
 void gr_box_open(lua_State *lua);
 
+// ---- script_pattern.c ------------------------------------------------------------------------
+
+// Sets find, match, gmatch and gsub in the table on top of the stack.
+void gr_box_patterns(lua_State *lua);
+
 // ---- script_redis.c --------------------------------------------------------------------------
 
 // The library `redis`.
