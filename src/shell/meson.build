@@ -10,6 +10,7 @@ gr_shell_sources = files(
     'lua/fiber.c',
     'lua/script.c',
     'lua/script_box.c',
+    'lua/script_json.c',
     'lua/script_pattern.c',
     'lua/script_redis.c',
     'lua/script_state.c',

@@ -19,6 +19,7 @@ fuzzers = [
     ['talk', gr_wire_dep],
     ['layout', gr_wire_dep],
     ['lua_pattern', gr_shell_dep, 2000],
+    ['lua_json', gr_shell_dep],
     ['wal', gr_store_dep],
 ]
 

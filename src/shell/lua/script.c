@@ -12,6 +12,8 @@
 //       HOLD_NS, so that timers fire.
 //   script-2  A script that exceeds a limit is not resumed, so pcall cannot catch the error.
 //   script-3  Only source text is accepted, because Lua does not verify bytecode.
+//   script-4  Only live data counts towards the memory limit. A script that is over the limit
+//       collects all its garbage, and is aborted if it is still over the limit.
 //
 //   start -step-> running -call, pause-> waiting -step-> running ... -> done, failed
 //   end: allowed in any state
@@ -251,17 +253,33 @@ static void end_slice(struct gr_script *script, uint64_t now)
         pause_for(script, REST_NS_MIN);
 }
 
-void gr_script_work(lua_State *lua, uint64_t steps)
+static void count_time(struct gr_script *script)
 {
-    struct gr_script *script = gr_script_of(lua);
     uint64_t now = uv_hrtime();
-    script->steps += steps;
     script->total_ns += now - script->counted_ns;
     script->slice_ns += now - script->counted_ns;
     script->counted_ns = now;
     if (script->slice_ns >= SLICE_NS)
         end_slice(script, now);
     check_bounds(script, now);
+}
+
+// script-4. The cycle that is in progress keeps objects that it has already marked, so a second one
+// follows. The steps are small, so that the script can pause.
+static void collect_garbage(struct gr_script *script)
+{
+    for (int cycles = 0; cycles < 2; count_time(script))
+        cycles += lua_gc(script->lua, LUA_GCSTEP, 0);
+    script->starved |= script->bytes > GR_SCRIPT_BYTES_MAX;
+}
+
+void gr_script_work(lua_State *lua, uint64_t steps)
+{
+    struct gr_script *script = gr_script_of(lua);
+    script->steps += steps;
+    if (script->bytes > GR_SCRIPT_BYTES_MAX)
+        collect_garbage(script);
+    count_time(script);
 }
 
 struct gr_bytes gr_script_call(lua_State *lua, const struct gr_bytes *word, uint32_t count)

@@ -16,7 +16,7 @@
 int luaopen_cjson(lua_State *lua);
 int luaopen_bit(lua_State *lua);
 
-enum { JSON_DEPTH_MAX = 1000, JSON_BYTES_MAX = 8 << 20, UNPACK_MAX = 8000 };
+enum { JSON_BYTES_MAX = 8 << 20, UNPACK_MAX = 8000 };
 
 // Calls the function that this one stands before.
 static int go_on(lua_State *lua)
@@ -102,7 +102,7 @@ static int before_hex(lua_State *lua)
 static void weigh(lua_State *lua, int depth, size_t *bytes)
 {
     *bytes += 4 + (lua_type(lua, -1) == LUA_TSTRING ? lua_objlen(lua, -1) : 0);
-    if (*bytes > JSON_BYTES_MAX || depth > JSON_DEPTH_MAX || !lua_checkstack(lua, 3))
+    if (*bytes > JSON_BYTES_MAX || depth > GR_SCRIPT_JSON_DEPTH_MAX || !lua_checkstack(lua, 3))
         luaL_error(
             lua, "Cannot serialise, larger than %d MiB or excessive nesting", JSON_BYTES_MAX >> 20);
     if (!lua_istable(lua, -1))
@@ -170,7 +170,7 @@ static int keep_buffer(lua_State *lua)
 // Without its settings, which would undo what `weigh` relies on.
 static void push_json(lua_State *lua)
 {
-    static const char *const kept[] = {"encode", "decode", "null"};
+    static const char *const kept[] = {"encode", "null"};
     gr_script_of(lua)->has_json = true;
     lua_pushcfunction(lua, luaopen_cjson);
     lua_call(lua, 0, 1);
@@ -180,7 +180,8 @@ static void push_json(lua_State *lua)
         lua_setfield(lua, -2, kept[i]);
     }
     guard(lua, "encode", before_encode);
-    guard(lua, "decode", go_on);
+    lua_pushcfunction(lua, gr_box_decode_json);
+    lua_setfield(lua, -2, "decode");
     lua_pushboolean(lua, true);
     lua_pushcclosure(lua, keep_buffer, 1);
     lua_setfield(lua, -2, "encode_keep_buffer");

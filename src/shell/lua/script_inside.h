@@ -8,8 +8,9 @@
 #include "shell/lua/script.h"
 
 enum {
-    GR_SCRIPT_BYTES_MAX = 32 << 20
-}; // of its memory; and again of a command, a reply, its result
+    GR_SCRIPT_BYTES_MAX = 32 << 20, // of its live data; and again of a command, a reply, its result
+    GR_SCRIPT_JSON_DEPTH_MAX = 1000,
+};
 
 // One run of a script.
 struct gr_script {
@@ -33,7 +34,7 @@ struct gr_script {
     int line;            // where it has failed
     struct gr_script_news news;
     struct gr_bytes reply; // to its call
-    struct gr_arena arena; // of that call
+    struct gr_arena arena; // of that call, or of cjson.decode
     struct gr_writer result;
 };
 
@@ -43,7 +44,7 @@ struct gr_script {
 void gr_script_main(void *arg);
 // Makes a running script check its limits and its time before the next instruction.
 void gr_script_interrupt(struct gr_script *script);
-// So many steps were done. It may rest here; over a bound it never returns.
+// Counts steps. It may pause or collect garbage. It never returns if a limit is exceeded.
 void gr_script_work(lua_State *lua, uint64_t steps);
 // Returns with the reply, which is good until it works on.
 struct gr_bytes gr_script_call(lua_State *lua, const struct gr_bytes *word, uint32_t count);
@@ -61,6 +62,11 @@ struct gr_script *gr_script_of(lua_State *lua);
 
 // The libraries. From then on no global comes to be, or is read that is not there.
 void gr_box_open(lua_State *lua);
+
+// ---- script_json.c ---------------------------------------------------------------------------
+
+// The Lua function cjson.decode.
+int gr_box_decode_json(lua_State *lua);
 
 // ---- script_pattern.c ------------------------------------------------------------------------
 

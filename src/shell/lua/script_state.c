@@ -9,6 +9,8 @@
 //   script_state-2  A state that holds memory outside its heap is closed before it is reset.
 //   script_state-3  `bytes` counts what Lua holds, including the libraries. An idle state does not
 //       count towards RUNNING_BYTES_MAX.
+//   script_state-4  Lua 5.1 cannot collect garbage during an allocation. An allocation may therefore
+//       exceed GR_SCRIPT_BYTES_MAX, and the script is interrupted to check its live data (script-4).
 //
 // Owns: the heap, image and fiber of each state. Limits: the constants below.
 #include <string.h>
@@ -17,6 +19,8 @@
 
 enum {
     RUNNING_BYTES_MAX = 512 << 20, // of all running scripts
+    // What a script holds, plus the buffer and the result of one concatenation.
+    PEAK_BYTES_MAX = 3 * GR_SCRIPT_BYTES_MAX,
     HEAP_BYTES = 48 << 10,
     LARGE_BYTES = 64 << 10, // The time is checked after an allocation of this size.
     IDLE_MAX = 256,
@@ -64,10 +68,11 @@ static void *on_memory(void *arg, void *block, size_t had, size_t bytes)
     struct gr_script_state *state = arg;
     struct gr_script *script = &state->script;
     size_t more = bytes > had ? bytes - had : 0;
-    bool refused = more > GR_SCRIPT_BYTES_MAX - script->bytes ||
+    bool refused = more > GR_SCRIPT_BYTES_MAX || more > PEAK_BYTES_MAX - script->bytes ||
                    more > RUNNING_BYTES_MAX - script->scripts->running_bytes;
     script->starved |= refused;
-    if (refused || more >= LARGE_BYTES)
+    bool over = more > 0 && script->bytes + more > GR_SCRIPT_BYTES_MAX; // script_state-4
+    if (refused || over || more >= LARGE_BYTES)
         gr_script_interrupt(script);
     if (refused)
         return NULL;
