@@ -14,6 +14,8 @@
 //   script-3  Only source text is accepted, because Lua does not verify bytecode.
 //   script-4  Only live data counts towards the memory limit. A script that is over the limit
 //       collects all its garbage, and is aborted if it is still over the limit.
+//   script-5  Lua 5.1 hashes at most 32 bytes of a string, so creating many similar strings takes
+//       quadratic time. The script can therefore pause at each argument and reply element.
 //
 //   start -step-> running -call, pause-> waiting -step-> running ... -> done, failed
 //   end: allowed in any state
@@ -211,6 +213,9 @@ static void check_bounds(struct gr_script *script, uint64_t now)
         : late          ? "seconds"
                         : "steps");
     script->news = (struct gr_script_news){.what = GR_SCRIPT_FAILED, .text = gr_bytes_text(text)};
+    if (script->starved && script->word != NULL)
+        script->news.text = gr_bytes_text(
+            "BUSY not enough script memory for this script and its arguments; nothing was done");
     leave(script);
     gr_unreachable("a script that has failed is ended");
 }
@@ -337,38 +342,29 @@ static struct gr_script_news step(struct gr_script *script, struct gr_bytes repl
 
 static void end(struct gr_script *script)
 {
+    gr_reply_parser_deinit(&script->parser);
     gr_arena_deinit(&script->arena);
     gr_writer_deinit(&script->result);
     gr_script_release(script);
 }
 
-struct given {
-    const struct known *known;
-    const struct gr_bytes *word;
-    uint32_t keys, count;
-};
-
-static void set_words(lua_State *lua, const char *name, const struct gr_bytes *word, uint32_t count)
+static int push_code(lua_State *lua)
 {
-    lua_pushstring(lua, name);
-    lua_createtable(lua, (int)count, 0);
-    for (uint32_t i = 0; i < count; i++) {
-        lua_pushlstring(lua, (const char *)word[i].data, word[i].size);
-        lua_rawseti(lua, -2, (int)i + 1);
-    }
-    lua_rawset(lua, LUA_GLOBALSINDEX);
-}
-
-static int furnish(lua_State *lua)
-{
-    const struct given *given = lua_touserdata(lua, 1);
-    const struct gr_writer *code = &given->known->code;
-    set_words(lua, "KEYS", given->word, given->keys);
-    set_words(lua, "ARGV", given->word + given->keys, given->count - given->keys);
+    const struct gr_writer *code = lua_touserdata(lua, 1);
     if (luaL_loadbuffer(lua, (const char *)code->data, code->size, "") != 0)
         lua_error(lua);
     lua_setfield(lua, LUA_REGISTRYINDEX, "script");
     return 0;
+}
+
+// The caller's words do not outlive a pause (script-5).
+static void copy_words(struct gr_script *script, const struct gr_bytes *word, uint32_t count)
+{
+    struct gr_bytes *copy = gr_arena_array(&script->arena, struct gr_bytes, count);
+    for (uint32_t i = 0; i < count; i++)
+        copy[i] = gr_arena_copy(&script->arena, word[i]);
+    script->word = copy;
+    script->word_count = count;
 }
 
 static struct gr_script *start(void *host, const char *name, const struct gr_bytes *word,
@@ -389,7 +385,9 @@ static struct gr_script *start(void *host, const char *name, const struct gr_byt
     script->session = session;
     script->begun_ns = uv_hrtime();
     gr_writer_init(&script->result, GR_SCRIPT_BYTES_MAX);
-    if (lua_cpcall(script->lua, furnish, &(struct given){known, word, keys, count}) == 0)
+    script->key_count = keys;
+    copy_words(script, word, count);
+    if (lua_cpcall(script->lua, push_code, &known->code) == 0)
         return script;
     end(script);
     return NULL;

@@ -6,6 +6,7 @@
 
 #include "shell/lua/fiber.h"
 #include "shell/lua/script.h"
+#include "wire/resp_reply.h"
 
 enum {
     GR_SCRIPT_BYTES_MAX = 32 << 20, // of its live data; and again of a command, a reply, its result
@@ -32,9 +33,12 @@ struct gr_script {
     uint64_t turn;       // of the loop, when the script last ran
     int64_t cpu_ns;      // CPU time of the thread when the slice began; 0: not measured
     int line;            // where it has failed
+    const struct gr_bytes *word; // KEYS and ARGV, in the arena; NULL once Lua has them
+    uint32_t key_count, word_count;
     struct gr_script_news news;
+    struct gr_reply_parser parser;
     struct gr_bytes reply; // to its call
-    struct gr_arena arena; // of that call, or of cjson.decode
+    struct gr_arena arena; // of the arguments, that call, or cjson.decode
     struct gr_writer result;
 };
 

@@ -12,7 +12,6 @@
 #include "shell/lua/script_inside.h"
 #include "shell/os/log.h"
 #include "wire/resp.h"
-#include "wire/resp_reply.h"
 
 enum { DEPTH_MAX = 64, LOGS_MAX = 100, TEXT_BYTES = 1024, REPL_ALL = 3 };
 
@@ -44,6 +43,7 @@ static int push_named(lua_State *lua, const char *name, struct gr_bytes text)
 
 static void push_reply(lua_State *lua, const struct gr_reply *reply)
 {
+    gr_script_work(lua, 0); // script-5
     luaL_checkstack(lua, 3, "reply is nested too deeply");
     if (reply->type == GR_REPLY_SIMPLE || reply->type == GR_REPLY_ERROR)
         push_named(lua, reply->type == GR_REPLY_SIMPLE ? "ok" : "err", reply->text);
@@ -95,21 +95,37 @@ static bool read_words(lua_State *lua, struct gr_bytes **ret_word)
     return true;
 }
 
+// The script can pause between the pieces of a large reply. NULL: the reply is too large.
+static const struct gr_reply *parse_reply(lua_State *lua, struct gr_bytes rest)
+{
+    enum { PIECE_BYTES = 16 << 10 };
+    struct gr_script *script = gr_script_of(lua);
+    const struct gr_reply *reply = NULL;
+    if (rest.size > GR_SCRIPT_BYTES_MAX)
+        return NULL;
+    if (rest.size > PIECE_BYTES) // The session's buffer does not outlive a pause.
+        rest = gr_arena_copy(&script->arena, rest);
+    gr_reply_parser_init(&script->parser, &script->arena, GR_SCRIPT_BYTES_MAX);
+    for (size_t used = 0;; rest = gr_bytes(rest.data + used, rest.size - used)) {
+        struct gr_bytes piece = gr_bytes(rest.data, GR_MIN(rest.size, (size_t)PIECE_BYTES));
+        if (gr_reply_parse(&script->parser, piece, &used, &reply) != GR_REPLY_MORE ||
+            used == rest.size)
+            break;
+        gr_script_work(lua, 0);
+    }
+    gr_reply_parser_deinit(&script->parser);
+    return reply;
+}
+
 // Leaves the reply on the stack. False: it is an error.
 static bool ask(lua_State *lua)
 {
-    struct gr_arena *arena = &gr_script_of(lua)->arena;
     struct gr_bytes *word = NULL;
-    size_t bytes = 0;
     if (!read_words(lua, &word))
         return false;
-    struct gr_bytes answer = gr_script_call(lua, word, (uint32_t)lua_gettop(lua));
-    struct gr_reply_parser parser;
-    const struct gr_reply *reply;
-    gr_reply_parser_init(&parser, arena, GR_SCRIPT_BYTES_MAX);
-    bool whole = gr_reply_parse(&parser, answer, &bytes, &reply) == GR_REPLY_WHOLE;
-    gr_reply_parser_deinit(&parser);
-    if (!whole)
+    const struct gr_reply *reply =
+        parse_reply(lua, gr_script_call(lua, word, (uint32_t)lua_gettop(lua)));
+    if (reply == NULL)
         return refuse(lua, "ERR the reply is too large for a script");
     push_reply(lua, reply);
     return reply->type != GR_REPLY_ERROR;
@@ -323,10 +339,27 @@ __attribute__((format(printf, 2, 3))) static void fail(
         .what = GR_SCRIPT_FAILED, .text = gr_arena_copy(&script->arena, gr_bytes_text(text))};
 }
 
+static void set_words(lua_State *lua, const char *name, const struct gr_bytes *word, uint32_t count)
+{
+    lua_pushstring(lua, name);
+    lua_createtable(lua, (int)count, 0);
+    for (uint32_t i = 0; i < count; i++) {
+        lua_pushlstring(lua, (const char *)word[i].data, word[i].size);
+        lua_rawseti(lua, -2, (int)i + 1);
+        gr_script_work(lua, 0); // script-5
+    }
+    lua_rawset(lua, LUA_GLOBALSINDEX);
+}
+
 static int run(lua_State *lua)
 {
     struct gr_script *script = gr_script_of(lua);
     char text[TEXT_BYTES] = "unknown error";
+    set_words(lua, "KEYS", script->word, script->key_count);
+    set_words(
+        lua, "ARGV", script->word + script->key_count, script->word_count - script->key_count);
+    script->word = NULL;
+    gr_arena_clear(&script->arena);
     lua_pushcfunction(lua, note_line);
     lua_getfield(lua, LUA_REGISTRYINDEX, "script");
     bool thrown = lua_pcall(lua, 0, 1, -2) != 0, worded = has_text(lua, "err", text);
