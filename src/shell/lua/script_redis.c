@@ -4,6 +4,7 @@
 //
 //   integer <-> number     bulk <-> string     array <-> table     nil <-> false     true -> 1
 //   status <-> {ok = ...}     error <-> {err = ...}
+//   {double = ...}, {big_number = ...}, {map = ...}, {set = ...} -> that type, or its RESP2 form
 //
 // Owns nothing. Limits: DEPTH_MAX nested tables in a result; LOGS_MAX log lines per execution.
 #include <stdio.h>
@@ -262,18 +263,27 @@ void gr_box_redis(lua_State *lua)
 
 // ---- to RESP ---------------------------------------------------------------------------------
 
-// What is on the stack is a table with a text of that name.
-static bool has_text(lua_State *lua, const char *name, char ret[TEXT_BYTES])
+// Pushes the field if the value on top of the stack is a table that has it with this type.
+static bool push_field(lua_State *lua, const char *name, int type)
 {
     if (!lua_istable(lua, -1))
         return false;
     lua_pushstring(lua, name);
     lua_rawget(lua, -2);
-    bool has = lua_type(lua, -1) == LUA_TSTRING;
-    if (has)
-        line_of(bytes_at(lua, -1), ret);
-    lua_pop(lua, 1);
+    bool has = lua_type(lua, -1) == type;
+    if (!has)
+        lua_pop(lua, 1);
     return has;
+}
+
+// What is on the stack is a table with a text of that name.
+static bool has_text(lua_State *lua, const char *name, char ret[TEXT_BYTES])
+{
+    if (!push_field(lua, name, LUA_TSTRING))
+        return false;
+    line_of(bytes_at(lua, -1), ret);
+    lua_pop(lua, 1);
+    return true;
 }
 
 // Up to the first nil.
@@ -286,11 +296,74 @@ static int length_of(lua_State *lua)
     return count;
 }
 
+// As in Redis, the digits are not validated, and line ends become spaces.
+static void write_big_number(const struct gr_resp *resp, struct gr_bytes digits)
+{
+    if (resp->resp3) {
+        gr_write_u8(resp->to, '(');
+        gr_write_bytes(resp->to, digits);
+        gr_write_bytes(resp->to, gr_bytes_text("\r\n"));
+    } else {
+        gr_resp_bulk(resp, digits);
+    }
+    if (resp->to->bad)
+        return;
+    uint8_t *end = resp->to->data + resp->to->size - 2;
+    for (uint8_t *at = end - digits.size; at < end; at++)
+        *at = *at == '\r' || *at == '\n' ? ' ' : *at;
+}
+
+static void write_value(lua_State *lua, const struct gr_resp *resp, int depth);
+
+// Writes the table on top of the stack as a map, or its keys as a set.
+static void write_entries(lua_State *lua, const struct gr_resp *resp, int depth, bool is_map)
+{
+    size_t count = 0;
+    for (lua_pushnil(lua); lua_next(lua, -2); lua_pop(lua, 1), count++)
+        gr_script_work(lua, 0);
+    (is_map ? gr_resp_map : gr_resp_set)(resp, count);
+    for (lua_pushnil(lua); lua_next(lua, -2); lua_pop(lua, 1)) {
+        lua_pushvalue(lua, -2);
+        write_value(lua, resp, depth + 1);
+        lua_pop(lua, 1);
+        if (is_map)
+            write_value(lua, resp, depth + 1);
+    }
+}
+
+// False: the value on top of the stack is not a table that names a RESP3 type.
+static bool write_typed(lua_State *lua, const struct gr_resp *resp, int depth)
+{
+    if (push_field(lua, "double", LUA_TNUMBER))
+        gr_resp_double(resp, lua_tonumber(lua, -1));
+    else if (push_field(lua, "big_number", LUA_TSTRING))
+        write_big_number(resp, bytes_at(lua, -1));
+    else if (push_field(lua, "map", LUA_TTABLE))
+        write_entries(lua, resp, depth, true);
+    else if (push_field(lua, "set", LUA_TTABLE))
+        write_entries(lua, resp, depth, false);
+    else
+        return false;
+    lua_pop(lua, 1);
+    return true;
+}
+
+static void write_array(lua_State *lua, const struct gr_resp *resp, int depth)
+{
+    int count = length_of(lua);
+    gr_resp_array(resp, (size_t)count);
+    for (int i = 1; i <= count; i++) {
+        lua_rawgeti(lua, -1, i);
+        write_value(lua, resp, depth + 1);
+        lua_pop(lua, 1);
+    }
+}
+
 static void write_value(lua_State *lua, const struct gr_resp *resp, int depth)
 {
     char text[TEXT_BYTES];
     gr_script_work(lua, 1);
-    if (depth > DEPTH_MAX || !lua_checkstack(lua, 2))
+    if (depth > DEPTH_MAX || !lua_checkstack(lua, 4))
         luaL_error(lua, "the script's result is nested more than %d tables deep", DEPTH_MAX);
     if (lua_type(lua, -1) == LUA_TSTRING) {
         gr_resp_bulk(resp, bytes_at(lua, -1));
@@ -302,13 +375,8 @@ static void write_value(lua_State *lua, const struct gr_resp *resp, int depth)
     } else if (has_text(lua, "ok", text)) {
         gr_resp_simple(resp, text);
     } else if (lua_istable(lua, -1)) {
-        int count = length_of(lua);
-        gr_resp_array(resp, (size_t)count);
-        for (int i = 1; i <= count; i++) {
-            lua_rawgeti(lua, -1, i);
-            write_value(lua, resp, depth + 1);
-            lua_pop(lua, 1);
-        }
+        if (!write_typed(lua, resp, depth))
+            write_array(lua, resp, depth);
     } else if (lua_isboolean(lua, -1) && lua_toboolean(lua, -1)) {
         gr_resp_integer(resp, 1);
     } else {
