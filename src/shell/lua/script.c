@@ -134,6 +134,7 @@ static void name_source(const struct gr_scripts *scripts, struct gr_bytes source
 static bool load(void *host, struct gr_bytes source, char *ret_name, char *why)
 {
     struct gr_scripts *scripts = host;
+    // The size limit also prevents CVE-2025-46819, an integer overflow in the lexer.
     if (source.size > SOURCE_BYTES_MAX ||
         (source.size > 0 && source.data[0] == LUA_SIGNATURE[0])) { // script-3
         snprintf(why, GR_SCRIPT_WHY_BYTES,
@@ -151,6 +152,7 @@ static bool load(void *host, struct gr_bytes source, char *ret_name, char *why)
         return true;
     lua_State *lua = luaL_newstate();
     gr_assert(lua != NULL);
+    // CVE-2025-49844: a collection during parsing can free a string that the parser still uses.
     lua_gc(lua, LUA_GCSTOP, 0);
     bool good = luaL_loadbuffer(lua, (const char *)source.data, source.size, "@user_script") == 0;
     if (good) {

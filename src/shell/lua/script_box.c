@@ -81,6 +81,7 @@ static int before_shift(lua_State *lua)
     return go_on(lua);
 }
 
+// Prevents CVE-2025-46817, an integer overflow in the number of results.
 static int before_unpack(lua_State *lua)
 {
     luaL_checktype(lua, 1, LUA_TTABLE);
@@ -90,6 +91,7 @@ static int before_unpack(lua_State *lua)
     return go_on(lua);
 }
 
+// Prevents CVE-2024-31449, a stack buffer overflow for a digit count of -2^31.
 static int before_hex(lua_State *lua)
 {
     double digits = luaL_optnumber(lua, 2, 8);
@@ -99,6 +101,8 @@ static int before_hex(lua_State *lua)
 }
 
 // cjson writes into memory of its own, and a table that stands in many places is written as often.
+// The size limit also prevents CVE-2022-24834, an integer overflow in the size of that memory. The
+// decoder of cjson, which has the same flaw, is not used.
 static void weigh(lua_State *lua, int depth, size_t *bytes)
 {
     *bytes += 4 + (lua_type(lua, -1) == LUA_TSTRING ? lua_objlen(lua, -1) : 0);
@@ -231,6 +235,8 @@ static int catch_error(lua_State *lua)
 
 void gr_box_open(lua_State *lua)
 {
+    // Without the load functions, a script cannot reach the parser (CVE-2025-49844). Without
+    // newproxy, it cannot define a finalizer, which would run in lua_close (CVE-2024-46981).
     open_library(lua, luaopen_base,
         (const char *[]){"dofile", "loadfile", "load", "loadstring", "print", "newproxy", "getfenv",
             "setfenv", "coroutine", NULL}); // script_box-1

@@ -5,7 +5,8 @@
 // resets the state. A run allocates from the rest of the heap first and then from malloc.
 //
 //   script_state-1  Every run starts from the image, which was taken before any script or argument
-//       was loaded. Nothing that a run changes reaches another run, however it ended.
+//       was loaded. Nothing that a run changes reaches another run, however it ended. This prevents
+//       CVE-2025-46818, in which a script changes metatables that another user's script uses.
 //   script_state-2  A state that holds memory outside its heap is closed before it is reset.
 //   script_state-3  `bytes` counts what Lua holds, including the libraries. An idle state does not
 //       count towards RUNNING_BYTES_MAX.
