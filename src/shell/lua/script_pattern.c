@@ -287,7 +287,7 @@ static void matcher_init(struct matcher *matcher, lua_State *lua, bool may_ancho
     matcher->anchored = may_anchor && pattern[0] == '^';
     matcher->pattern = pattern + matcher->anchored;
     matcher->steps = matcher->checked_steps = 0;
-    gr_script_work(lua, 1);
+    gr_script_work(lua, 0);
 }
 
 // ---- results ---------------------------------------------------------------------------------
