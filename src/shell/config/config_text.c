@@ -256,8 +256,7 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
         },
     [GR_SETTING_HEADER_CACHE] =
         {
-            .initial =
-                "with 1 GiB of memory, and in general one eighth of the memory of the machine, container or service",
+            .initial = "for each GiB of memory of the machine, container or service",
             .effect = "The memory for caching key metadata and small values. An entry takes 96 "
                       "bytes, plus the key, plus a value of up to 128 bytes. A hit avoids a read "
                       "from the store, which takes several times the CPU.",
