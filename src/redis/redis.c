@@ -496,6 +496,12 @@ bool gr_redis_wants_input(const struct gr_redis *session)
            unread(session).size < GR_REDIS_INPUT_SLACK;
 }
 
+bool gr_redis_awaits_reader(const struct gr_redis *session)
+{
+    return session->output.size >= session->output_max && !session->ending &&
+           !gr_redis_is_stranger(session);
+}
+
 bool gr_redis_closing(const struct gr_redis *session)
 {
     if (session->output.bad)
@@ -522,7 +528,8 @@ struct gr_redis *gr_redis_new(
     size_t command_max = config->command_max > 0 ? config->command_max : COMMAND_BYTES_MAX;
     gr_resp_parser_init(
         &session->parser, command_max, GR_MIN(command_max, (size_t)GR_VALUE_BYTES_MAX));
-    gr_writer_init(&session->input, command_max + COMMAND_BYTES_MAX);
+    // Up to half of the buffer is input that has been consumed.
+    gr_writer_init(&session->input, command_max + COMMAND_BYTES_MAX + 2 * config->backlog_max);
     gr_writer_init(&session->output, 2 * session->output_max + REPLY_SLACK);
     return session;
 }

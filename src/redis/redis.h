@@ -232,6 +232,7 @@ struct gr_redis_config {
     const char *local;   // of the listener, "ip:port"
     size_t command_max;  // bytes of one command; 0 = 32 MiB
     size_t output_max;   // see gr_redis_output; 0 = 64 MiB
+    size_t backlog_max;  // input that the host may add while gr_redis_awaits_reader is true
     bool far;            // not of this machine, nor of a network that is trusted (user-1)
 };
 
@@ -273,6 +274,9 @@ void gr_redis_flushed(struct gr_redis *session);
 bool gr_redis_in_transaction(const struct gr_redis *session);
 // False while commands wait for others to end, or for output to leave: stop reading.
 bool gr_redis_wants_input(const struct gr_redis *session);
+// True while no command starts until the client reads replies. The client may be blocked in sending
+// its pipeline, so the host should continue to read, up to backlog_max.
+bool gr_redis_awaits_reader(const struct gr_redis *session);
 // True once nothing more will be written: close when the output is sent.
 bool gr_redis_closing(const struct gr_redis *session);
 

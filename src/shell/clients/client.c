@@ -4,7 +4,9 @@
 //       it.
 //   client-2  Replies leave only in a flush of the turn, after the writes behind them were applied.
 //   client-3  While a session wants no input its socket is not read: the client's own send buffer
-//       fills up, and that is all the memory it can take.
+//       fills up, and that is all the memory it can take. The exception is a session that waits for
+//       its client to read replies, because the client may send its whole pipeline first. That
+//       socket is read until held_max is reached, and the client is not slow while it sends.
 //   client-4  What all clients have on its way is bounded too: parts of commands, requests that
 //       wait to be begun (turn-3), and replies. Over held_max only those are read that hold
 //       nothing, so that short commands go on, and one that does, so that long ones end one after
@@ -86,8 +88,10 @@ static struct gr_client *find(const struct gr_clients *clients, uint32_t id)
 static bool wants_input(const struct gr_client *client)
 {
     const struct gr_clients *clients = &client->server->clients;
-    if (client->ended || !gr_redis_wants_input(client->session))
+    if (client->ended)
         return false;
+    if (!gr_redis_wants_input(client->session)) // client-3
+        return clients->pressure == 0 && gr_redis_awaits_reader(client->session);
     return clients->pressure == 0 || client == clients->favoured ||
            (clients->pressure == 1 && client->held == 0);
 }
@@ -141,7 +145,8 @@ static void press(struct gr_server *server)
         pressure = GR_MAX(pressure, 1);
     struct gr_client *favoured = pressure > 0 ? clients->favoured : NULL;
     bool goes_on = favoured != NULL && !favoured->stream.closing && !favoured->ended &&
-                   gr_redis_unread(favoured->session) > 0;
+                   gr_redis_unread(favoured->session) > 0 &&
+                   !gr_redis_awaits_reader(favoured->session);
     if (pressure > 0 && !goes_on)
         favoured = find_longest(clients);
     if (favoured != NULL && favoured != clients->favoured)
@@ -313,6 +318,8 @@ static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
     if (client->session == NULL)
         return;
     gr_redis_input(client->session, bytes);
+    if (stream->writing && client->server->clients.pressure == 0) // client-3
+        client->unsent_since_ms = uv_now(&client->server->loop);
     if (client->in_strangers.in)
         note_stranger(client);
     touch(client);
@@ -419,6 +426,7 @@ static void client_begin(struct gr_client *client)
         .address = address,
         .local = clients->local,
         .output_max = OUTPUT_BYTES_MAX,
+        .backlog_max = clients->held_max,
         .far = gr_guard_is_far(client->server, client->stream.loopback),
     };
     gr_list_append(&clients->all, &client->in_all);
