@@ -21,6 +21,7 @@ gr_redis_sources = files(
     'data/redis_sets.c',
     'redis.c',
     'redis_batch.c',
+    'redis_budget.c',
     'redis_calls.c',
     'redis_login.c',
     'redis_permit.c',

@@ -220,7 +220,13 @@ static bool may_start(struct gr_redis *session, struct gr_redis_command *cmd)
     if (!cmd->failed && (cmd->spec->flags & GR_REDIS_SCRIPT) && !begins_transaction(cmd) &&
         !gr_redis_script_is_ready(session, cmd))
         return false;
-    return !in_conflict(session, cmd);
+    if (in_conflict(session, cmd))
+        return false;
+    if (!gr_redis_budget_is_tight(session))
+        return true;
+    if (cmd->total > 1)
+        keep_words(session, cmd); // its later reads may have to wait
+    return gr_redis_budget_admits(session, cmd);
 }
 
 void gr_redis_run(struct gr_redis *session, struct gr_redis_command *cmd)
@@ -403,6 +409,8 @@ void gr_redis_pump(struct gr_redis *session)
     if (session->pumping)
         return;
     session->pumping = true;
+    if (session->stalled > 0)
+        gr_redis_budget_continue(session);
     while (!session->ending && session->login.hashing == NULL) {
         struct gr_redis_command *cmd = session->parked;
         bool fresh = cmd == NULL;
@@ -502,6 +510,12 @@ bool gr_redis_awaits_reader(const struct gr_redis *session)
            !gr_redis_is_stranger(session);
 }
 
+bool gr_redis_awaits_input(const struct gr_redis *session)
+{
+    return unread(session).size > 0 && session->parked == NULL &&
+           !gr_redis_in_transaction(session) && gr_redis_wants_input(session);
+}
+
 bool gr_redis_closing(const struct gr_redis *session)
 {
     if (session->output.bad)
@@ -519,6 +533,9 @@ struct gr_redis *gr_redis_new(
 {
     struct gr_redis *session = gr_hook_memory(NULL, sizeof *session);
     *session = (struct gr_redis){.host = *host, .id = config->id, .login.far = config->far};
+    session->read_bytes = GR_REDIS_READ_BYTES_FIRST;
+    if (host->shared->budget.reserved_max == 0)
+        host->shared->budget.reserved_max = SIZE_MAX;
     gr_redis_log_out(session);
     snprintf(session->address, sizeof session->address, "%s", config->address);
     snprintf(session->local, sizeof session->local, "%s", config->local);
@@ -550,6 +567,7 @@ void gr_redis_free(struct gr_redis *session)
     gr_map_deinit(&session->calls);
     gr_redis_transaction_end(session); // no call is left that its result could reach
     gr_redis_batch_end(session);
+    gr_redis_budget_leave(session);
     gr_map_deinit(&session->holds);
     gr_resp_parser_deinit(&session->parser);
     gr_writer_deinit(&session->input);
@@ -586,7 +604,8 @@ size_t gr_redis_unread(const struct gr_redis *session)
 
 size_t gr_redis_held(const struct gr_redis *session)
 {
-    return unread(session).size + session->output.size + session->transaction.reply.size;
+    return unread(session).size + session->output.size + session->transaction.reply.size +
+           session->held + session->gathered;
 }
 
 size_t gr_redis_memory(const struct gr_redis *session)

@@ -38,6 +38,22 @@ enum {
     GR_STRANGER_BYTES_MAX = 16 << 10, // of commands before a connection has logged in
 };
 
+// The memory budget of all sessions (redis_budget.c).
+struct gr_redis_budget {
+    // Set by the host.
+    size_t reserved_max; // 0: no limit
+    bool pressed;        // the sessions hold all the memory that they may
+    bool exhausted;      // they hold far more
+
+    size_t reserved; // estimated bytes of the reads in flight
+    bool contended;  // a session waits for a reservation
+    struct gr_list waiting;
+    struct gr_redis *finisher; // redis_budget-3
+};
+// Calls `resume` for each waiting session that may continue. `resume` calls gr_redis_flushed.
+void gr_redis_budget_resume(
+    struct gr_redis_budget *budget, void (*resume)(void *host, struct gr_redis *session));
+
 // What this process knows and INFO shows; everything else INFO derives from the ring. Texts are
 // borrowed for the call that they were returned to.
 struct gr_redis_info {
@@ -122,6 +138,7 @@ enum gr_denied { GR_DENIED_NOT, GR_DENIED_AUTH, GR_DENIED_COMMAND, GR_DENIED_KEY
 
 // What all sessions of a node have in common. Zeroed at first.
 struct gr_redis_shared {
+    struct gr_redis_budget budget;
     uint64_t transactions; // attempts that have begun
     uint64_t hits, misses; // of reads
     struct gr_users
@@ -277,6 +294,8 @@ bool gr_redis_wants_input(const struct gr_redis *session);
 // True while no command starts until the client reads replies. The client may be blocked in sending
 // its pipeline, so the host should continue to read, up to backlog_max.
 bool gr_redis_awaits_reader(const struct gr_redis *session);
+// True if the unread input is the beginning of a command, and nothing else keeps it from starting.
+bool gr_redis_awaits_input(const struct gr_redis *session);
 // True once nothing more will be written: close when the output is sent.
 bool gr_redis_closing(const struct gr_redis *session);
 
@@ -288,8 +307,8 @@ const char *gr_redis_address(const struct gr_redis *session);
 bool gr_redis_is_stranger(const struct gr_redis *session);
 // Commands that were taken in so far.
 uint64_t gr_redis_commands(const struct gr_redis *session);
-// Bytes that the client sent and no command has taken up yet; and with them the replies that have
-// not left.
+// Bytes that the client sent and no command has taken up yet; and with them the replies that are
+// being assembled or have not left.
 size_t gr_redis_unread(const struct gr_redis *session);
 size_t gr_redis_held(const struct gr_redis *session);
 // Bytes of memory that the session takes, input and output included.

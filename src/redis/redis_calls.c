@@ -146,6 +146,11 @@ bool gr_redis_room(struct gr_redis *session, struct gr_redis_command *cmd, size_
 {
     cmd->answer_bytes += bytes;
     session->guess = GR_MAX(session->guess, cmd->answer_bytes);
+    if (session->host.shared->budget.exhausted && !cmd->takes &&
+        gr_redis_budget_refuses(session, cmd)) {
+        gr_redis_fail(cmd, "BUSY the replies of all clients exceed client_memory; try again later");
+        return false;
+    }
     size_t limit = 2 * session->output_max;
     if (cmd->takes || gr_redis_sink(session)->size + session->held + bytes <= limit)
         return true;
@@ -229,6 +234,7 @@ void gr_redis_finish(struct gr_redis *session, struct gr_redis_command *cmd)
     for (uint32_t i = 0; cmd->answer != NULL && i < cmd->total; i++)
         session->held -= cmd->answer[i].size;
     cmd->answer = NULL;
+    session->gathered -= cmd->gathered;
     if (cmd->total > 0 && (!cmd->writes || cmd->takes)) {
         session->reading--;
         session->guess -= (session->guess - GR_MIN(session->guess, cmd->answer_bytes)) / 8;
@@ -270,7 +276,23 @@ static void submit(struct gr_redis *session, struct gr_redis_command *cmd)
         gr_redis_transaction_tag(session, &request);
     gr_map_insert(&session->calls, &call->link, request.ticket);
     cmd->pending++;
+    if (request.op == GR_OP_GET) {
+        call->reads = true;
+        session->reads++;
+        session->host.shared->budget.reserved += session->read_bytes;
+    }
     session->host.submit(session->host.host, session, &request);
+}
+
+// The first call was admitted with its command. Calls whose words are borrowed cannot wait.
+static bool stalls(struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    if (cmd->next == 0 || !cmd->kept || cmd->ask.op != GR_OP_GET ||
+        !gr_redis_budget_is_tight(session) || gr_redis_budget_admits(session, cmd))
+        return false;
+    cmd->stalled = true;
+    session->stalled++;
+    return true;
 }
 
 // Submits what may be submitted, and finishes the command when all is answered. Results may arrive
@@ -280,10 +302,15 @@ void gr_redis_go_on(struct gr_redis *session, struct gr_redis_command *cmd)
     if (cmd->going)
         return;
     cmd->going = true;
+    if (cmd->stalled) {
+        cmd->stalled = false;
+        session->stalled--;
+    }
     for (;;) {
-        while (!cmd->failed && cmd->next < cmd->total && cmd->pending < GR_REDIS_CALLS_MAX)
+        while (!cmd->failed && cmd->next < cmd->total && cmd->pending < GR_REDIS_CALLS_MAX &&
+               !stalls(session, cmd))
             submit(session, cmd);
-        if (cmd->pending > 0) {
+        if (cmd->pending > 0 || cmd->stalled) {
             cmd->going = false;
             return;
         }
@@ -370,6 +397,10 @@ void gr_redis_result(struct gr_redis *session, const struct gr_result *result)
     call->acks = GR_MAX(call->acks, result->acks);
     call->durable = GR_MAX(call->durable, result->durable);
     cmd->pending--;
+    if (call->reads) {
+        session->reads--;
+        session->host.shared->budget.reserved -= session->read_bytes;
+    }
     bool unsure = result->outcome == GR_INDETERMINATE && !cmd->unsure;
     cmd->unsure |= unsure;
     cmd->wrote |= unsure;
@@ -384,8 +415,13 @@ void gr_redis_result(struct gr_redis *session, const struct gr_result *result)
         call->wrote = wrote && (!cmd->inner || result->acks > 0); // not just a working copy
         cmd->wrote |= wrote || result->op == GR_OP_FLUSH;
         bool failed_before = cmd->failed;
+        size_t before = cmd->answer_bytes;
         if (!failed_before)
             cmd->spec->take(session, cmd, call->index, result);
+        size_t bytes = cmd->answer_bytes - before;
+        if (call->reads && !failed_before &&
+            GR_MAX(bytes, session->read_bytes) > GR_REDIS_READ_BYTES_MIN)
+            gr_redis_budget_learn(session, bytes);
         cmd->answered += failed_before || !cmd->failed;
     } else if (!cmd->failed || unsure) { // of what is refused, nothing else needs to be known
         gr_redis_fail_with(cmd, result);

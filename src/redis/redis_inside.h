@@ -16,6 +16,8 @@ enum {
     GR_REDIS_NAME_BYTES_MAX = 255,
     GR_REDIS_ADDRESS_BYTES = 80,
     GR_REDIS_UNSELECTED_BYTES = 24,
+    GR_REDIS_READ_BYTES_MIN = 16 << 10,  // the smallest reservation for a read
+    GR_REDIS_READ_BYTES_FIRST = 1 << 20, // the reservation until a session's first read returns
 };
 
 enum gr_redis_flag {
@@ -77,7 +79,7 @@ struct gr_redis_call {
     struct gr_redis_command *cmd;
     uint32_t index;
     uint8_t acks, durable; // replicas that acknowledged, when it wrote; that have synced it
-    bool in, wrote;
+    bool in, wrote, reads;
 };
 
 // One key that a command under way touches, found by the key's hash.
@@ -103,6 +105,7 @@ struct gr_redis_command {
     uint32_t arg_count;
     struct gr_bytes error; // said instead of a result; empty = none
     bool mute, kept, done, waiting, going, failed;
+    bool stalled; // its next read waits for the budget
     bool ends;    // the connection ends with this reply
     bool refused; // `error` is the reply
     bool barrier, writes, takes;
@@ -133,6 +136,7 @@ struct gr_redis_command {
     bool flag;
     struct gr_bytes *answer; // of call i; data NULL = none
     size_t answer_bytes;
+    size_t gathered; // its part of the session's `gathered`
     struct gr_arena page;
     struct gr_redis_walk *walk;       // redis_scan.c
     struct gr_redis_members *members; // redis_sets.c: of call i
@@ -253,6 +257,14 @@ struct gr_redis {
     size_t held;              // bytes of answers kept until their turn
     size_t guess;             // bytes that a reading command is likely to answer
 
+    // redis_budget.c
+    struct gr_list_node in_budget;
+    size_t gathered;   // bytes of keys and set members that commands have collected so far
+    size_t read_bytes; // reserved for each read
+    uint32_t reads;    // in flight
+    uint32_t stalled;  // commands
+    bool has_read;
+
     struct gr_redis_write *write; // those from write_first to write_end, by rising tickets
     uint32_t write_first, write_end, write_capacity;
     uint64_t acked[GR_REPLICAS_MAX + 1];  // of all writes, how many have so many acknowledgements,
@@ -284,6 +296,32 @@ struct gr_redis_command *gr_redis_command_of(
 
 // Of a command without calls: runs it, and finishes it unless it waits.
 void gr_redis_run(struct gr_redis *session, struct gr_redis_command *cmd);
+
+// ---- redis_budget.c --------------------------------------------------------------------------
+
+// False: everything is admitted.
+static inline bool gr_redis_budget_is_tight(const struct gr_redis *session)
+{
+    const struct gr_redis_budget *budget = &session->host.shared->budget;
+    return budget->pressed || budget->waiting.count > 0 || budget->reserved >= budget->reserved_max;
+}
+// True if the command may start, or submit its next read. Otherwise the session is resumed later.
+bool gr_redis_budget_admits(struct gr_redis *session, const struct gr_redis_command *cmd);
+// True if the command must fail while the budget is exhausted (redis_budget-5).
+bool gr_redis_budget_refuses(const struct gr_redis *session, const struct gr_redis_command *cmd);
+// A read has returned that many bytes.
+void gr_redis_budget_learn(struct gr_redis *session, size_t bytes);
+// Submits the reads of stalled commands, as far as they are admitted.
+void gr_redis_budget_continue(struct gr_redis *session);
+void gr_redis_budget_leave(struct gr_redis *session);
+
+// The command keeps that many more bytes until it finishes.
+static inline void gr_redis_gather(
+    struct gr_redis *session, struct gr_redis_command *cmd, size_t bytes)
+{
+    cmd->gathered += bytes;
+    session->gathered += bytes;
+}
 
 // ---- redis_login.c, redis_permit.c, redis_acl.c, redis_guard.c -------------------------------
 

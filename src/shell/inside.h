@@ -361,8 +361,9 @@ struct gr_clients {
     uv_timer_t patience;              // with them
     uint32_t max, spare, near, plain; // connections at most; over that; of loopback; without TLS
     uint64_t accepted, refused, commands_gone;
-    size_t held, held_max;      // bytes of commands and replies on their way: clients.c, client-4
-    int pressure;               // 0: room; 1: over held_max; 2: over it by a quarter
+    size_t held, held_max; // bytes of commands and replies on their way: clients.c, client-4
+    size_t input;          // the commands among `held`
+    int pressure;          // 0: room; 1: over held_max; 2: commands alone exceed it by a quarter
     struct gr_client *favoured; // under pressure the only one that may go on with a long command
     char local[64];             // of the listener
 };

@@ -167,6 +167,7 @@ GR_REDIS_TAKE(scan)
     }
     if (!gr_redis_room(session, cmd, bytes))
         return;
+    gr_redis_gather(session, cmd, bytes);
     part->key = gr_arena_array(&cmd->arena, struct gr_bytes, part->shown);
     for (uint32_t i = 0, at = 0; i < result->key_count; i++) {
         if (meets(session, cmd, &result->key[i]) && shows(walk, &result->key[i]))

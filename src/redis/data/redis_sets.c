@@ -80,6 +80,7 @@ GR_REDIS_TAKE(sets)
     for (uint32_t i = 0; i < result->item_count; i++)
         name[i] = gr_arena_copy(&cmd->page, result->item[i].name);
     cmd->members[index] = (struct gr_redis_members){name, result->item_count};
+    gr_redis_gather(session, cmd, cmd->page.bytes - cmd->gathered);
     cmd->answer_bytes = 0; // all that is kept so far is judged each time
     (void)gr_redis_room(session, cmd, cmd->page.bytes);
 }

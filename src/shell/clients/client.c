@@ -7,11 +7,12 @@
 //       fills up, and that is all the memory it can take. The exception is a session that waits for
 //       its client to read replies, because the client may send its whole pipeline first. That
 //       socket is read until held_max is reached, and the client is not slow while it sends.
-//   client-4  What all clients have on its way is bounded too: parts of commands, requests that
-//       wait to be begun (turn-3), and replies. Over held_max only those are read that hold
-//       nothing, so that short commands go on, and one that does, so that long ones end one after
-//       the other; over it by a quarter only that one. What was taken in is never dropped; the one
-//       that keeps the others waiting and does not go on is closed.
+//   client-4  The memory of all clients together is bounded too: parts of commands, requests that
+//       wait to begin (turn-3), and partial or unsent replies. Over held_max, only clients that
+//       hold nothing are read, so that short commands continue, and one other, so that long
+//       commands end one after the other. If commands alone exceed held_max by a quarter, only that
+//       one is read. Received input is never dropped; a client that stalls while others wait for it
+//       is closed. Reads in flight may reserve another quarter of held_max (redis/redis_budget.c).
 //   client-5  A stranger has STRANGER_MS to log in. When there is no room, one who has had a second gives way.
 //   client-6  Loopback has NEAR_MIN places, whatever others take. Who finds none is told so, if need be behind its
 //       handshake, for which SPARE_MAX more are let in.
@@ -39,6 +40,7 @@ enum {
     SLOW_MS = 30000,
     PRESSED_BYTES = 64 << 10, // the same under pressure (client-4)
     PRESSED_MS = 5000,
+    OVERRUN_BYTES_MIN = 256 << 20, // over held_max, before large replies fail (redis_budget-5)
     STRANGER_MS = 10000,
     GIVES_WAY_MS = 1000,
     NEAR_MIN = 16,
@@ -61,7 +63,7 @@ struct gr_client {
     int handles;
     bool ended;               // the other side will send no more
     bool lost;                // replies cannot be delivered (client-7)
-    size_t held;              // as clients->held counts it
+    size_t held, input;       // as clients->held and clients->input count them
     size_t unsent_last;       // at the last look
     uint64_t unsent_since_ms; // when it last changed
     size_t unread_last;
@@ -96,10 +98,12 @@ static bool wants_input(const struct gr_client *client)
            (clients->pressure == 1 && client->held == 0);
 }
 
-static void account(struct gr_client *client, size_t held)
+static void account(struct gr_client *client, size_t held, size_t input)
 {
     client->server->clients.held += held - client->held;
     client->held = held;
+    client->server->clients.input += input - client->input;
+    client->input = input;
 }
 
 // The longest unfinished command: it frees most when it ends. NULL if nobody has begun one.
@@ -109,7 +113,7 @@ static struct gr_client *find_longest(const struct gr_clients *clients)
     size_t most = 0;
     for (struct gr_list_node *at = clients->all.first; at != NULL; at = at->after) {
         struct gr_client *client = GR_CONTAINER(at, struct gr_client, in_all);
-        if (client->stream.closing || client->ended || !gr_redis_wants_input(client->session))
+        if (client->stream.closing || client->ended || !gr_redis_awaits_input(client->session))
             continue;
         size_t unread = gr_redis_unread(client->session);
         if (unread > most) {
@@ -135,18 +139,21 @@ static void press(struct gr_server *server)
     struct gr_clients *clients = &server->clients;
     size_t max = clients->held_max, held = clients->held + server->turn.deferred_bytes;
     int pressure = clients->pressure;
-    if (held >= max + max / 4)
+    size_t input = clients->input + server->turn.deferred_bytes;
+    if (input >= max + max / 4)
         pressure = 2;
-    else if (held < max && (pressure == 2 || held >= max - max / 4))
-        pressure = GR_MIN(pressure, 1);
     else if (held < max - max / 4)
         pressure = 0;
+    else if (input < max)
+        pressure = GR_MIN(pressure, 1);
     if (held >= max)
         pressure = GR_MAX(pressure, 1);
+    clients->shared.budget.pressed = pressure > 0;
+    clients->shared.budget.exhausted =
+        clients->held >= max + GR_MAX(max, (size_t)OVERRUN_BYTES_MIN);
     struct gr_client *favoured = pressure > 0 ? clients->favoured : NULL;
     bool goes_on = favoured != NULL && !favoured->stream.closing && !favoured->ended &&
-                   gr_redis_unread(favoured->session) > 0 &&
-                   !gr_redis_awaits_reader(favoured->session);
+                   gr_redis_awaits_input(favoured->session);
     if (pressure > 0 && !goes_on)
         favoured = find_longest(clients);
     if (favoured != NULL && favoured != clients->favoured)
@@ -200,7 +207,7 @@ static void client_close(struct gr_client *client)
     if (client->stream.closing)
         return;
     // Its memory goes when the socket has gone, which is in this turn of the loop.
-    account(client, 0);
+    account(client, 0, 0);
     if (client->server->clients.favoured == client)
         client->server->clients.favoured = NULL;
     if (client->in_strangers.in)
@@ -323,7 +330,7 @@ static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
     if (client->in_strangers.in)
         note_stranger(client);
     touch(client);
-    account(client, gr_redis_held(client->session));
+    account(client, gr_redis_held(client->session), gr_redis_unread(client->session));
     press(client->server);
     if (!wants_input(client))
         gr_stream_read(stream, false);
@@ -431,6 +438,7 @@ static void client_begin(struct gr_client *client)
     };
     gr_list_append(&clients->all, &client->in_all);
     gr_map_insert(&clients->by_id, &client->by_id, (uint32_t)client->id);
+    clients->shared.budget.reserved_max = clients->held_max / 4;
     client->session = gr_redis_new(&clients->host, &config);
     note_stranger(client);
     gr_stream_answer(&client->stream, &client->server->trust.clients);
@@ -579,13 +587,23 @@ static void settle(struct gr_client *client)
         touch(client);
     }
     note_stranger(client);
-    account(client, gr_redis_held(client->session));
+    account(client, gr_redis_held(client->session), gr_redis_unread(client->session));
     if (out->size > 0 && !stream->writing)
         touch(client); // Answers that needed no step: the next round sends them.
     if (gr_redis_closing(client->session) && (client->lost || gr_stream_unsent(stream, out) == 0))
         client_close(client);
     else
         gr_stream_read(stream, wants_input(client));
+}
+
+static void resume(void *host, struct gr_redis *session)
+{
+    struct gr_server *server = host;
+    struct gr_client *client = find(&server->clients, (uint32_t)gr_redis_id(session));
+    if (client->stream.closing)
+        return;
+    gr_redis_flushed(session);
+    touch(client);
 }
 
 bool gr_clients_flush(struct gr_server *server)
@@ -609,6 +627,7 @@ bool gr_clients_flush(struct gr_server *server)
             settle(client);
     }
     press(server);
+    gr_redis_budget_resume(&clients->shared.budget, resume);
     return clients->dirty.count > 0;
 }
 
