@@ -305,6 +305,8 @@ uint64_t gr_redis_id(const struct gr_redis *session);
 const char *gr_redis_address(const struct gr_redis *session);
 // It has yet to log in.
 bool gr_redis_is_stranger(const struct gr_redis *session);
+// Reads in flight, including one that is being submitted.
+uint32_t gr_redis_reads(const struct gr_redis *session);
 // Commands that were taken in so far.
 uint64_t gr_redis_commands(const struct gr_redis *session);
 // Bytes that the client sent and no command has taken up yet; and with them the replies that are

@@ -54,7 +54,8 @@ static bool may_finish(const struct gr_redis *session)
 static bool may_reserve(const struct gr_redis *session)
 {
     const struct gr_redis_budget *budget = &session->host.shared->budget;
-    return (budget->reserved < budget->reserved_max && !budget->contended) ||
+    size_t max = budget->pressed ? budget->reserved_max / 4 : budget->reserved_max;
+    return (budget->reserved < max && !budget->contended) ||
            reserved(session) + session->read_bytes <= LIGHT_BYTES;
 }
 
@@ -110,6 +111,11 @@ void gr_redis_budget_continue(struct gr_redis *session)
             cmd = GR_CONTAINER(cmd->link.after, struct gr_redis_command, link);
         gr_redis_go_on(session, cmd);
     }
+}
+
+uint32_t gr_redis_reads(const struct gr_redis *session)
+{
+    return session->reads;
 }
 
 void gr_redis_budget_leave(struct gr_redis *session)

@@ -397,8 +397,8 @@ void gr_face_sessions(
 // inside a step.
 void gr_turn_step(struct gr_server *server, struct gr_event *event);
 // Steps a request; or copies it and steps it in a turn, when it came in the middle of a step, or
-// when others wait, the loop is late or enough is under way.
-void gr_turn_submit(struct gr_server *server, const struct gr_request *request);
+// when others wait, the loop is late or enough is under way. `bulk`: see turn-6.
+void gr_turn_submit(struct gr_server *server, const struct gr_request *request, bool bulk);
 // What an operator asks of self-repair: stepped in the next turn. False: too much waits.
 bool gr_turn_ask(struct gr_server *server, const struct gr_repair_ask *ask);
 void gr_turn_init(struct gr_server *server);
@@ -423,8 +423,10 @@ struct gr_turn_state {
     struct gr_instant woken;  // when the last wait but for the present one ended
     struct gr_list deferred;  // requests that wait for their step
     struct gr_list urgent;    // likewise, of transactions in progress (turn-5)
-    size_t deferred_bytes;    // that they take
-    uint32_t begun;           // requests that the node has not answered yet
+    struct gr_list bulk;      // likewise, reads of connections with other reads in flight (turn-6)
+    bool bulk_is_next;
+    size_t deferred_bytes; // that they take
+    uint32_t begun;        // requests that the node has not answered yet
     struct gr_repair_ask ask[GR_TURN_ASKS_MAX];
     uint32_t ask_count; // of them, to be stepped
     bool stepping;

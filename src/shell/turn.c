@@ -23,6 +23,8 @@
 //       (node-5 of core/node.c), counted from the earliest moment at which its bytes can have come.
 //   turn-5  The requests of a transaction in progress go first and are not limited by turn-3, because
 //       the requests that have begun may be waiting for its locks.
+//   turn-6  Reads of a connection that has other reads in flight wait in their own queue, which
+//       alternates with that of turn-3. Thousands of large reads then do not delay a single command.
 //
 // Bounds: ROUNDS_MAX rounds and about TURN_NS in one turn, so that a client with a long pipeline or
 // large values does not keep the others from their sockets; client_memory for what waits.
@@ -39,6 +41,7 @@ enum {
 
 struct deferred {
     struct gr_list_node link;
+    struct gr_list *queue;
     struct gr_instant arrived;
     struct gr_arena arena;
     struct gr_request request;
@@ -164,15 +167,20 @@ static bool may_begin(const struct gr_server *server, const struct gr_request *r
                gr_node_memory(server->node) + gr_request_bytes(request) <= config->memory_max / 2);
 }
 
-static struct gr_list *list_of(struct gr_turn_state *turn, const struct gr_request *request)
+static struct gr_list *list_of(
+    struct gr_turn_state *turn, const struct gr_request *request, bool bulk)
 {
-    return request->transaction.continues ? &turn->urgent : &turn->deferred; // turn-5
+    if (request->transaction.continues) // turn-5
+        return &turn->urgent;
+    return bulk ? &turn->bulk : &turn->deferred;
 }
 
 static struct deferred *first_deferred(const struct gr_server *server)
 {
     const struct gr_turn_state *turn = &server->turn;
     struct gr_list_node *link = turn->urgent.count > 0 ? turn->urgent.first : turn->deferred.first;
+    if (turn->bulk.count > 0 && turn->urgent.count == 0 && (link == NULL || turn->bulk_is_next))
+        link = turn->bulk.first;
     return link == NULL ? NULL : GR_CONTAINER(link, struct deferred, link);
 }
 
@@ -183,7 +191,7 @@ static bool is_ready(const struct gr_server *server)
     return first != NULL && may_begin(server, &first->request);
 }
 
-void gr_turn_submit(struct gr_server *server, const struct gr_request *request)
+void gr_turn_submit(struct gr_server *server, const struct gr_request *request, bool bulk)
 {
     gr_assert(server->node != NULL);
     struct gr_turn_state *turn = &server->turn;
@@ -197,9 +205,9 @@ void gr_turn_submit(struct gr_server *server, const struct gr_request *request)
         return;
     }
     struct deferred *deferred = gr_hook_memory(NULL, sizeof(*deferred));
-    *deferred = (struct deferred){.arrived = arrived};
+    *deferred = (struct deferred){.queue = list_of(turn, request, bulk), .arrived = arrived};
     deferred->request = gr_request_copy(&deferred->arena, request);
-    gr_list_append(list_of(turn, request), &deferred->link);
+    gr_list_append(deferred->queue, &deferred->link);
     turn->deferred_bytes += bytes_of(deferred);
 }
 
@@ -214,10 +222,11 @@ static void deferred_free(struct deferred *deferred)
 static bool step_deferred(struct gr_server *server)
 {
     struct gr_turn_state *turn = &server->turn;
-    uint32_t count = turn->urgent.count + turn->deferred.count, i = 0;
+    uint32_t count = turn->urgent.count + turn->deferred.count + turn->bulk.count, i = 0;
     for (; i < count && (i < EVENTS_MIN || !is_late(server, turn->now)) && is_ready(server); i++) {
         struct deferred *deferred = first_deferred(server);
-        gr_list_remove(list_of(turn, &deferred->request), &deferred->link);
+        gr_list_remove(deferred->queue, &deferred->link);
+        turn->bulk_is_next = deferred->queue != &turn->bulk;
         turn->deferred_bytes -= bytes_of(deferred);
         step_request(server, &deferred->request, deferred->arrived, instant_now());
         deferred_free(deferred);
@@ -252,6 +261,8 @@ void gr_turn_end(struct gr_server *server)
     for (struct gr_list_node *link; (link = gr_list_take(&server->turn.urgent)) != NULL;)
         deferred_free(GR_CONTAINER(link, struct deferred, link));
     for (struct gr_list_node *link; (link = gr_list_take(&server->turn.deferred)) != NULL;)
+        deferred_free(GR_CONTAINER(link, struct deferred, link));
+    for (struct gr_list_node *link; (link = gr_list_take(&server->turn.bulk)) != NULL;)
         deferred_free(GR_CONTAINER(link, struct deferred, link));
     server->turn.deferred_bytes = 0;
     server->turn.begun = 0;

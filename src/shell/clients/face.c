@@ -14,7 +14,7 @@ static void submit(void *host, struct gr_redis *session, const struct gr_request
     struct gr_request numbered = *request;
     numbered.ticket = (uint32_t)request->ticket | (gr_redis_id(session) & UINT32_MAX) << 32;
     if (server->node != NULL) {
-        gr_turn_submit(server, &numbered);
+        gr_turn_submit(server, &numbered, request->op == GR_OP_GET && gr_redis_reads(session) > 1);
         return;
     }
     struct gr_result result = {
@@ -212,7 +212,8 @@ static void info(void *host, struct gr_redis_info *ret_info)
         .run_seen = (uint32_t)(server->outrun >> 32),
         .disk_free_bytes = gr_server_disk_free(server),
         .requests = stats.calls,
-        .requests_waiting = server->turn.deferred.count + server->turn.urgent.count,
+        .requests_waiting =
+            server->turn.deferred.count + server->turn.urgent.count + server->turn.bulk.count,
         .request_bytes = stats.memory + server->turn.deferred_bytes,
         .client_bytes = clients->held,
         .client_bytes_max = clients->held_max,
