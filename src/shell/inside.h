@@ -20,6 +20,7 @@
 //                switch.c    the upgrade switchover to a new peer protocol version
 //   security/    TLS, users, join tokens and the audit log; guard.h lists the files
 //   peer/        link.c      connections to the other members
+//                link_state.c  queries about those connections
 //                frames.c    decoding of received frames
 //                identity.c  this node's identity in a handshake
 //                dial.c      which peers this node connects to, and when

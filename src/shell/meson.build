@@ -34,6 +34,7 @@ gr_shell_sources = files(
     'peer/frames.c',
     'peer/identity.c',
     'peer/link.c',
+    'peer/link_state.c',
     'security/admit.c',
     'security/audit.c',
     'security/authority.c',

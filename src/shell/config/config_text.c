@@ -360,8 +360,12 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
     [GR_SETTING_CLIENT_MEMORY] =
         {
             .initial = "or proportionally less with under 1 GiB of memory",
-            .effect =
-                "The memory for buffered commands, queued requests, and partial or unsent replies, across all client connections. A pipeline that a client sends before it reads any reply must fit in it. Above the limit, the node pauses the connections that hold buffers, and serves the others. A client that then leaves its replies unread, or blocks the long commands of others, for 5 seconds is disconnected.",
+            .effect = "The memory for buffered commands, queued requests, and partial or unsent "
+                      "replies, across all client connections. A pipeline that a client sends "
+                      "before it reads any reply must fit in it. Above the limit, the node pauses "
+                      "the connections that hold buffers, and serves the others. A client that "
+                      "then leaves its replies unread, or blocks the long commands of others, for "
+                      "5 seconds is disconnected.",
             .when = "Raise it, together with `memory_max`, if many large requests run "
                     "concurrently.",
             .page = "deployment.md",

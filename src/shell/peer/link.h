@@ -1,4 +1,4 @@
-// One connection to a peer: private declarations shared by link.c, frames.c and security/admit.c.
+// One connection to a peer: private declarations shared by this folder and security/admit.c.
 #ifndef GR_SHELL_LINK_H
 #define GR_SHELL_LINK_H
 
