@@ -33,21 +33,28 @@ bool gr_certificates_check_settings(const struct gr_config *config, char *why)
     return missing == NULL;
 }
 
-uint64_t gr_certificates_stamp(const struct gr_config *config)
+static uint64_t add_to_stamp(
+    const struct gr_config *config, enum gr_setting setting, uint64_t stamp)
 {
-    static const enum gr_setting files[] = {GR_SETTING_TLS_CERT, GR_SETTING_TLS_KEY,
-        GR_SETTING_TLS_CA, GR_SETTING_TLS_CLIENT_PORT_CERT, GR_SETTING_TLS_CLIENT_PORT_KEY};
-    uint64_t stamp = 0;
-    for (size_t i = 0; i < GR_COUNT(files); i++) {
-        struct stat file;
-        if (!gr_certificates_has(config, files[i]) ||
-            stat(gr_config_text(config, files[i]), &file) != 0)
-            continue;
-        const uint64_t version[] = {i, file.st_dev, file.st_ino, (uint64_t)file.st_size,
-            (uint64_t)file.st_ctim.tv_sec, (uint64_t)file.st_ctim.tv_nsec};
-        stamp = gr_hash64(gr_bytes(version, sizeof version), stamp);
-    }
-    return stamp;
+    struct stat file;
+    if (!gr_certificates_has(config, setting) || stat(gr_config_text(config, setting), &file) != 0)
+        return stamp;
+    const uint64_t version[] = {file.st_dev, file.st_ino, (uint64_t)file.st_size,
+        (uint64_t)file.st_ctim.tv_sec, (uint64_t)file.st_ctim.tv_nsec};
+    return gr_hash64(gr_bytes(version, sizeof version), stamp);
+}
+
+uint64_t gr_certificates_node_stamp(const struct gr_config *config)
+{
+    uint64_t stamp = add_to_stamp(config, GR_SETTING_TLS_CERT, 0);
+    stamp = add_to_stamp(config, GR_SETTING_TLS_KEY, stamp);
+    return add_to_stamp(config, GR_SETTING_TLS_CA, stamp);
+}
+
+uint64_t gr_certificates_client_port_stamp(const struct gr_config *config)
+{
+    uint64_t stamp = add_to_stamp(config, GR_SETTING_TLS_CLIENT_PORT_CERT, 0);
+    return add_to_stamp(config, GR_SETTING_TLS_CLIENT_PORT_KEY, stamp);
 }
 
 static bool refuse(const struct gr_config *config, enum gr_setting setting, const char *reason,

@@ -11,8 +11,10 @@
 bool gr_certificates_has(const struct gr_config *config, enum gr_setting setting);
 // Fails if a setting is given without the others that it requires.
 bool gr_certificates_check_settings(const struct gr_config *config, char *why);
-// A value that changes when one of the files is written, replaced or removed.
-uint64_t gr_certificates_stamp(const struct gr_config *config);
+// Values that change when a file is written, replaced or removed: tls_cert, tls_key or tls_ca for the
+// first, and the two files of the client port for the second.
+uint64_t gr_certificates_node_stamp(const struct gr_config *config);
+uint64_t gr_certificates_client_port_stamp(const struct gr_config *config);
 
 // A context for the peer port that trusts tls_ca and has no certificate yet, or NULL.
 SSL_CTX *gr_certificates_peer_context(const struct gr_config *config, char *why);

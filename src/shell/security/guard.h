@@ -49,11 +49,10 @@ struct gr_expiry {
     struct gr_wall ends, warns, warned;
 };
 
-// The state of the watch on the certificate files (trust-5).
+// The state of the watch on the certificate files of one port (trust-5).
 struct gr_trust_files {
-    uint64_t loaded;   // gr_certificates_stamp at the last successful load
+    uint64_t loaded;   // their stamp at the last successful load
     uint64_t reported; // a hash of the last failure that was logged
-    uint32_t seconds;
 };
 
 struct gr_trust {
@@ -61,7 +60,8 @@ struct gr_trust {
     uint8_t fingerprint[GR_FINGERPRINT_BYTES]; // of the last certificate that it shows
     struct gr_wall made;                       // when it signed its own; 0: it is of a file
     struct gr_expiry node_expiry, client_port_expiry;
-    struct gr_trust_files files;
+    struct gr_trust_files node_files, client_port_files;
+    uint32_t seconds; // calls of gr_trust_look
     bool rotating;
 };
 

@@ -165,11 +165,16 @@ static bool load_node(struct gr_server *server, char *why)
     const struct gr_known *known =
         gr_facts_find(&server->talks.members.facts, GR_FACT_AUTHORITY, 0);
     bool of_files = gr_certificates_has(server->config, GR_SETTING_TLS_CERT);
-    if (!of_files && known == NULL)
+    // Taken first, so that a change during the load causes another load.
+    uint64_t stamp = gr_certificates_node_stamp(server->config);
+    if (!of_files && known == NULL) {
+        trust->node_files.loaded = stamp;
         return true;
+    }
     struct gr_trust next = {.peers = gr_certificates_peer_context(server->config, why),
         .client_port_expiry = trust->client_port_expiry,
-        .files = trust->files};
+        .node_files.loaded = stamp,
+        .client_port_files = trust->client_port_files};
     if (next.peers == NULL || !(of_files ? use_files(server, &next, why)
                                          : use_authority(server, known, &next, why))) { // trust-4
         gr_trust_deinit(&next);
@@ -192,11 +197,13 @@ static bool load_node(struct gr_server *server, char *why)
 static bool load_client_port(struct gr_server *server, char *why)
 {
     struct gr_trust *trust = &server->trust;
+    uint64_t stamp = gr_certificates_client_port_stamp(server->config);
     SSL_CTX *context = gr_certificates_client_port_context(server->config, why);
     if (context == NULL)
         return false;
     SSL_CTX_free(trust->clients); // trust-1
     trust->clients = context;
+    trust->client_port_files.loaded = stamp;
     trust->client_port_expiry = (struct gr_expiry){0};
     include_expiry(&trust->client_port_expiry, SSL_CTX_get0_certificate(context));
     (void)include_chain_expiry(&trust->client_port_expiry, context);
@@ -209,14 +216,9 @@ bool gr_trust_load(struct gr_server *server, char *why)
         return false;
     if (gr_config_is(server->config, GR_SETTING_TLS, "off"))
         return true;
-    // Taken first, so that a change during the load causes another load.
-    uint64_t stamp = gr_certificates_stamp(server->config);
     // An invalid file for one port does not hold up the other port's certificate.
     bool good = !has_client_port_cert(server) || load_client_port(server, why);
-    good = load_node(server, why) && good;
-    if (good)
-        server->trust.files.loaded = stamp;
-    return good;
+    return load_node(server, why) && good;
 }
 
 void gr_trust_deinit(struct gr_trust *trust)
@@ -244,16 +246,13 @@ bool gr_trust_ends_soon(const struct gr_server *server)
 }
 
 // trust-5.
-static void reload_changed_files(struct gr_server *server)
+static void reload_if_changed(struct gr_server *server, struct gr_trust_files *files,
+    uint64_t stamp, bool (*load)(struct gr_server *server, char *why))
 {
-    struct gr_trust_files *files = &server->trust.files;
     char why[GR_WHY_BYTES];
-    if (++files->seconds % WATCH_S != 0 || gr_config_is(server->config, GR_SETTING_TLS, "off"))
-        return;
-    uint64_t stamp = gr_certificates_stamp(server->config);
     if (stamp == files->loaded)
         return;
-    if (gr_trust_load(server, why)) {
+    if (load(server, why)) {
         gr_log(GR_LOG_INFO, "the certificate files have changed: certificates reloaded");
         return;
     }
@@ -293,7 +292,12 @@ void gr_trust_look(struct gr_server *server)
         else
             gr_log(GR_LOG_ERROR, "cannot renew this node's certificate: %s", why);
     }
-    reload_changed_files(server);
+    if (++trust->seconds % WATCH_S == 0 && !gr_config_is(server->config, GR_SETTING_TLS, "off")) {
+        reload_if_changed(
+            server, &trust->node_files, gr_certificates_node_stamp(server->config), load_node);
+        reload_if_changed(server, &trust->client_port_files,
+            gr_certificates_client_port_stamp(server->config), load_client_port);
+    }
     warn_of_expiry(server, &trust->node_expiry,
         own ? "the cluster CA certificate" : "the certificate in tls_cert, or its CA,",
         own ? "see `gramme help tls rotate`" : "replace the file");
