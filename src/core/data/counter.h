@@ -52,7 +52,7 @@ struct gr_record gr_counter_with(
 // Who counts.
 struct gr_pen {
     struct gr_actor actor;
-    uint64_t member; // his id; 0: the node is not acting as an owner (request/ownerless.c)
+    uint64_t member; // the node id, or 0 if it is not acting as an owner (request/ownerless.c)
     uint64_t after;  // shares of `actor` with a dot counter up to this one are not continued
     uint64_t over;   // the horizon, once it stands for all his earlier runs; else 0
     enum gr_canary canary;
