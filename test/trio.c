@@ -9,6 +9,7 @@
 #include "base/list.h"
 #include "redis/redis.h"
 #include "sim/world.h"
+#include "test/script_stub.h"
 #include "wire/peer/frame.h"
 
 enum { PARTITIONS = 4, MEND_MS = 90000 };
@@ -363,6 +364,7 @@ static void open_session(struct host *host)
     struct gr_redis_host face = {.host = host,
         .shared = &host->shared,
         .agreed = agreed,
+        .scripts = &stub_scripts,
         .submit = submit,
         .wall = wall,
         .ready = ready,

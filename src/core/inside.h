@@ -133,10 +133,11 @@ struct gr_node {
     struct gr_node_stats stats;
     struct gr_sink *sink; // of the step under way
     struct gr_instant now;
-    struct gr_instant arrived; // when what this step is about reached this host: `now` or before
-    struct gr_instant counted; // from when on timeouts of what it begins count: node-5
-    struct gr_instant back;    // when it last went on after a break: node-6
-    struct gr_instant stored;  // when its store last answered
+    struct gr_instant arrived;   // when what this step is about reached this host: `now` or before
+    struct gr_instant counted;   // from when on timeouts of what it begins count: node-5
+    struct gr_instant requested; // when the latest client request began
+    struct gr_instant back;      // when it last went on after a break: node-6
+    struct gr_instant stored;    // when its store last answered
     struct gr_wall wall;
     bool unsure; // of that
     gr_hybrid hybrid;

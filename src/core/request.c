@@ -38,6 +38,13 @@ size_t gr_command_bytes(const struct gr_command *command)
     return gr_request_bytes(&command->request) + gr_record_value_bytes(&command->draft);
 }
 
+struct gr_scope gr_request_scope(const struct gr_request *request)
+{
+    enum gr_verb verb = request->verb;
+    bool replaces = verb == GR_VERB_SET || verb == GR_VERB_DELETE || verb == GR_VERB_POP;
+    return request->op == GR_OP_UPDATE && replaces ? GR_SCOPE_ALL : request->scope;
+}
+
 size_t gr_request_bytes(const struct gr_request *request)
 {
     size_t bytes = request->value.size;

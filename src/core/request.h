@@ -40,6 +40,7 @@ enum gr_verb {
     // These write nothing:
     GR_VERB_MARK, // integer = a digest that changes with every write of the key; 0: no such key
     GR_VERB_LOCK, // only takes the key's lock for the request's transaction
+    GR_VERB_LOAD, // likewise, and reads `scope` at quorum R for the transaction's later commands
 };
 
 enum gr_add {
@@ -80,6 +81,7 @@ struct gr_request {
     struct gr_span timeout;  // 0 = the default
     struct gr_transaction_tag transaction;
     bool ordered;     // COMMIT: one key after the other, in the order of their last change
+    bool paced;       // the transaction's commit yields to other clients (commit-7)
     bool for_context; // GET: the client receives the context, so a working copy cannot answer
     bool last;        // UPDATE: the source of a move; the transaction writes this key last
 
@@ -107,6 +109,8 @@ struct gr_request {
 // A copy that borrows nothing; and the bytes of its value, or of its names and values.
 struct gr_request gr_request_copy(struct gr_arena *arena, const struct gr_request *request);
 size_t gr_request_bytes(const struct gr_request *request);
+// The elements that a GET or a command needs.
+struct gr_scope gr_request_scope(const struct gr_request *request);
 
 enum gr_outcome {
     GR_DONE,          // it happened (or was read)

@@ -25,6 +25,7 @@ gr_redis_sources = files(
     'redis_calls.c',
     'redis_login.c',
     'redis_permit.c',
+    'redis_prefetch.c',
     'redis_refuse.c',
     'redis_script.c',
     'redis_script_cache.c',

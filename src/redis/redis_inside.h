@@ -180,6 +180,7 @@ struct gr_redis_transaction {
     enum gr_redis_stage state;
     bool block; // of MULTI/EXEC
     bool mute, ordered;
+    bool paced;    // it has run a script
     bool answered; // the reply of an earlier part has been sent
     struct gr_arena arena;
     struct gr_key *key; // locked first, and
@@ -203,10 +204,20 @@ struct gr_redis_transaction {
     struct gr_writer reply;
 };
 
+// The list of keys that a script may be iterating over (redis_prefetch.c).
+struct gr_redis_prefetch {
+    struct gr_arena arena;
+    struct gr_bytes *name;
+    uint32_t count;
+    uint32_t used, fetched; // names that the script has used; that have been prefetched
+};
+
 // The script that runs (redis_script.c).
 struct gr_redis_run {
     struct gr_script *script; // NULL: none does
     struct gr_writer reply;   // to what it has called last
+    struct gr_redis_prefetch prefetch;
+    struct gr_script_news postponed; // a call that waits for a prefetch; `count` 0: none
     bool reads_only, wrote;
     bool resp3; // of the session, and
     uint32_t database;
@@ -406,6 +417,16 @@ void gr_redis_script_answered(struct gr_redis *session, const struct gr_redis_co
 // Whatever there is of them goes.
 void gr_redis_batch_end(struct gr_redis *session);
 void gr_redis_script_end(struct gr_redis *session);
+
+// ---- redis_prefetch.c ------------------------------------------------------------------------
+
+// These names, or the strings of this reply, may be the script's next keys. They are copied.
+void gr_redis_prefetch_list(
+    struct gr_redis_prefetch *prefetch, const struct gr_bytes *name, uint32_t count);
+void gr_redis_prefetch_reply(struct gr_redis_prefetch *prefetch, struct gr_bytes reply);
+// A command that must run before the script's call; NULL: there is none.
+struct gr_redis_command *gr_redis_prefetch(
+    struct gr_redis *session, const struct gr_redis_command *call);
 
 // ---- redis_calls.c: for redis.c --------------------------------------------------------------
 

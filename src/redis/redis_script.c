@@ -50,6 +50,8 @@ GR_REDIS_RUN(eval)
         .resp3 = session->resp3,
         .database = session->database};
     gr_writer_init(&session->run.reply, session->output.size_max);
+    gr_redis_prefetch_list(&session->run.prefetch, cmd->arg + 3, cmd->key_count);
+    session->transaction.paced = true;
     session->resp3 = false;
 }
 
@@ -63,6 +65,7 @@ void gr_redis_script_end(struct gr_redis *session)
     session->database = run->database;
     session->unselected[0] = 0;
     gr_writer_deinit(&run->reply);
+    gr_arena_deinit(&run->prefetch.arena);
     *run = (struct gr_redis_run){0};
 }
 
@@ -105,6 +108,18 @@ static struct gr_redis_command *call(struct gr_redis *session, const struct gr_s
     return cmd;
 }
 
+// The call, or a prefetch that precedes it. The call's words stay valid until the script continues.
+static struct gr_redis_command *call_or_prefetch(
+    struct gr_redis *session, const struct gr_script_news *news)
+{
+    struct gr_redis_command *cmd = call(session, news), *batch = gr_redis_prefetch(session, cmd);
+    if (batch == NULL)
+        return cmd;
+    gr_redis_command_free(session, cmd);
+    session->run.postponed = *news;
+    return batch;
+}
+
 // redis_script-1, redis_script-2. A command that is nothing but its error.
 static struct gr_redis_command *failure(struct gr_redis *session, struct gr_bytes text)
 {
@@ -124,11 +139,17 @@ struct gr_redis_command *gr_redis_script_next(struct gr_redis *session)
 {
     struct gr_redis_run *run = &session->run;
     gr_assert(run->script != NULL && !session->rests && session->queue.count == 0); // redis-7
-    struct gr_script_news news =
-        session->host.scripts->step(run->script, gr_writer_bytes(&run->reply));
+    struct gr_script_news news = run->postponed;
+    if (news.count > 0) {
+        run->postponed.count = 0;
+        gr_writer_clear(&run->reply); // redis_prefetch-4
+        return call(session, &news);
+    }
+    gr_redis_prefetch_reply(&run->prefetch, gr_writer_bytes(&run->reply));
+    news = session->host.scripts->step(run->script, gr_writer_bytes(&run->reply));
     gr_writer_clear(&run->reply);
     if (news.what == GR_SCRIPT_CALLS)
-        return call(session, &news);
+        return call_or_prefetch(session, &news);
     if (news.what == GR_SCRIPT_RESTS) {
         session->rests = true;
         session->host.timer(session->host.host, session, news.rest);

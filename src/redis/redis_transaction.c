@@ -111,6 +111,7 @@ void gr_redis_transaction_tag(struct gr_redis *session, struct gr_request *reque
     struct gr_redis_transaction *tx = &session->transaction;
     request->transaction = tx->tag;
     request->ordered = tx->ordered;
+    request->paced = tx->paced;
     tx->open = request->op != GR_OP_COMMIT && request->op != GR_OP_ABORT;
 }
 

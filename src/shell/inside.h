@@ -361,7 +361,7 @@ struct gr_clients {
     struct gr_list strangers;         // that have yet to log in, oldest first
     uv_timer_t patience;              // with them
     uint32_t max, spare, near, plain; // connections at most; over that; of loopback; without TLS
-    uint64_t accepted, refused, commands_gone;
+    uint64_t accepted, refused, commands_gone, reads;
     size_t held, held_max; // bytes of commands and replies on their way: clients.c, client-4
     size_t input;          // the commands among `held`
     int pressure;          // 0: room; 1: over held_max; 2: commands alone exceed it by a quarter

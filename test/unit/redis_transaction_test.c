@@ -1,4 +1,5 @@
 // Tests of how a Redis session ends, restarts and orders transactions, against a scripted host.
+#include "test/script_stub.h"
 #include "test/unit/redis_parts.h"
 
 static const struct gr_request *take(enum gr_op op)
@@ -126,6 +127,75 @@ static void write_order(void **state)
     assert_true(take(GR_OP_COMMIT)->ordered);
 }
 
+// Starts a script that deletes 40 keys, and answers the calls that precede the first prefetch.
+static void begin_deleting(void)
+{
+    host.session->host.scripts = &stub_scripts;
+    say(stub_eval("DEL", 40));
+    say("\r\n");
+    for (int i = 0; i < 4; i++) {
+        assert_int_equal(host_waiting(&host), 1);
+        host_answer(&host, take(GR_OP_UPDATE));
+    }
+}
+
+static void answer_updates(enum gr_verb verb, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        const struct gr_request *request = take(GR_OP_UPDATE);
+        assert_int_equal(request->verb, verb);
+        assert_true(verb != GR_VERB_LOAD || request->scope.all);
+        host_answer(&host, request);
+    }
+}
+
+static void prefetch_doubles(void **state)
+{
+    (void)state;
+    begin_deleting();
+    static const uint32_t batches[] = {4, 8, 16, 8};
+    for (size_t i = 0; i < GR_COUNT(batches); i++) {
+        assert_int_equal(host_waiting(&host), batches[i]);
+        answer_updates(GR_VERB_LOAD, batches[i]);
+        answer_updates(GR_VERB_DELETE, batches[i]);
+    }
+    const struct gr_request *commit = take(GR_OP_COMMIT);
+    assert_true(commit->paced);
+    host_answer(&host, commit);
+    expect(":40\r\n");
+}
+
+static void prefetch_errors_are_ignored(void **state)
+{
+    (void)state;
+    begin_deleting();
+    for (int i = 0; i < 4; i++)
+        refuse(take(GR_OP_UPDATE), GR_ERR_READ_QUORUM, 1, 2);
+    answer_updates(GR_VERB_DELETE, 4);
+    host_answer_all(&host);
+    expect(":40\r\n");
+}
+
+static void prefetch_respects_key_patterns(void **state)
+{
+    (void)state;
+    ask("ACL SETUSER app on nopass +@all ~k[0-5]", "+OK\r\n");
+    ask("AUTH app any", "+OK\r\n");
+    static const char reply[] = "*16\r\n$2\r\nk0\r\n$2\r\nk1\r\n$2\r\nk2\r\n$2\r\nk3\r\n"
+                                "$2\r\nk4\r\n$2\r\nk5\r\n$2\r\nk6\r\n$2\r\nk7\r\n"
+                                "$2\r\nk8\r\n$2\r\nk9\r\n$2\r\nka\r\n$2\r\nkb\r\n"
+                                "$2\r\nkc\r\n$2\r\nkd\r\n$2\r\nke\r\n$2\r\nkf\r\n";
+    host.session->host.scripts = &stub_scripts;
+    say(stub_eval("DEL", 5));
+    say("\r\n");
+    gr_redis_prefetch_reply(&host.session->run.prefetch, gr_bytes_text(reply));
+    host.session->run.prefetch.used = 1; // the first call is in flight
+    answer_updates(GR_VERB_DELETE, 4);
+    assert_int_equal(host_waiting(&host), 2);
+    host_answer_all(&host);
+    expect(":5\r\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -135,6 +205,9 @@ int main(void)
         REDIS_TEST(later_part_fails),
         REDIS_TEST(ttl_counts_from_the_start),
         REDIS_TEST(write_order),
+        REDIS_TEST(prefetch_doubles),
+        REDIS_TEST(prefetch_errors_are_ignored),
+        REDIS_TEST(prefetch_respects_key_patterns),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "test/script_stub.h"
 #include "test/trio.h"
 
 // Queues the commands, which are separated by semicolons. EXEC is left to the caller.
@@ -85,6 +86,20 @@ static void moves(void)
     trio_everywhere("EXISTS t u", "0");
 }
 
+static void large_commit_yields(void)
+{
+    trio_begin(B, stub_eval("INCR", 200));
+    trio_pass(1);
+    trio_reconnect(B);
+    for (int ms = 0; ms < 10; ms++)
+        trio_expect(B, "GET other", "nil");
+    uint64_t written = gr_node_stats(trio_node(A)).replica_writes;
+    trio_check(written > 50 && written < 100, "the commit is slow while other requests arrive");
+    trio_pass(3);
+    trio_check(gr_node_stats(trio_node(A)).replica_writes == 200, "it is fast on an idle node");
+    trio_everywhere("MGET k0 k100 k199", "[1 1 1]");
+}
+
 static void in_a_mixed_cluster(void)
 {
     trio_anew_mixed();
@@ -102,6 +117,7 @@ int main(void)
         {"disconnect", disconnect, 2, {GR_CANARY_NONE}},
         {"a scan sees earlier writes", scan_sees_earlier_writes, 2, {GR_CANARY_NONE}},
         {"moves", moves, 2, {GR_CANARY_NONE}},
+        {"a large commit yields", large_commit_yields, 2, {GR_CANARY_NONE}},
         {"in a mixed cluster", in_a_mixed_cluster, 2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));

@@ -46,8 +46,6 @@ struct gr_decision {
     bool opens;              // the change uses `share`
 };
 
-// The elements that a GET or a command needs.
-struct gr_scope gr_decide_scope(const struct gr_request *request);
 // It needs the exact number of elements.
 bool gr_decide_counts(const struct gr_request *request);
 // decide-4. It proceeds without a read quorum.

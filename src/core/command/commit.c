@@ -15,12 +15,20 @@
 //   commit-5  The transaction's acknowledgement counts are the lowest among its writes.
 //   commit-6  The source of a move (`last`) is written only after all other keys have reached W. A
 //       failed commit can then leave the data under both keys, but never under neither.
+//   commit-7  A large commit of a script yields to other clients. After FIRST_BURST keys it sends
+//       BURST keys per PACE_NS, until no request has arrived at this node for IDLE_NS.
 //
-// Owns: nothing. Limits: WINDOW keys and WINDOW_BYTES in
-// flight.
+// Owns: nothing. Limits: WINDOW keys and WINDOW_BYTES in flight.
 #include "core/command/transaction.h"
 
-enum { WINDOW = 256, WINDOW_BYTES = 8 << 20 };
+enum {
+    WINDOW = 256,
+    WINDOW_BYTES = 8 << 20,
+    FIRST_BURST = 32,
+    BURST = 3,
+    PACE_NS = 1000000,
+    IDLE_NS = 2000000
+};
 
 void gr_commit_begin(struct gr_node *node, struct gr_transaction *tx, enum gr_round round)
 {
@@ -28,6 +36,7 @@ void gr_commit_begin(struct gr_node *node, struct gr_transaction *tx, enum gr_ro
     tx->round = round;
     tx->next_clean = 0;
     tx->sends_last = false;
+    tx->burst = FIRST_BURST;
     struct gr_list_node *link = tx->ordered ? NULL : tx->dirty.first;
     for (uint32_t left = tx->dirty.count; link != NULL && left > 0; left--) { // commit-6
         struct gr_used_key *key = GR_CONTAINER(link, struct gr_used_key, in_dirty);
@@ -124,11 +133,32 @@ static void judge(const struct gr_node *node, struct gr_transaction *tx)
         tx->failure = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_RESTART};
 }
 
+// commit-7. True: the transaction's timer is set.
+static bool pauses(struct gr_node *node, struct gr_transaction *tx)
+{
+    if (tx->burst > 0 || !tx->paced || node->now.ns - node->requested.ns >= IDLE_NS)
+        return false;
+    if (!gr_instant_reached(node->now, tx->burst_at)) {
+        gr_timer_set(&node->timers, &tx->call.timer, tx->burst_at);
+        return true;
+    }
+    tx->burst = BURST;
+    tx->burst_at = gr_instant_after(node->now, (struct gr_span){PACE_NS});
+    return false;
+}
+
 bool gr_commit_go_on(struct gr_node *node, struct gr_transaction *tx)
 {
     gr_assert(tx->round != GR_ROUND_NONE);
-    for (struct gr_used_key *key; (key = next_key(node, tx)) != NULL;)
+    for (;;) {
+        if (pauses(node, tx))
+            return false;
+        struct gr_used_key *key = next_key(node, tx);
+        if (key == NULL)
+            break;
+        tx->burst -= tx->burst > 0;
         send_key(node, tx, key);
+    }
     if (tx->in_flight > 0)
         return false;
     judge(node, tx);

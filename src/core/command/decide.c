@@ -24,13 +24,6 @@
 #include "base/hash.h"
 #include "core/command/command.h"
 
-struct gr_scope gr_decide_scope(const struct gr_request *request)
-{
-    enum gr_verb verb = request->verb;
-    bool replaces = verb == GR_VERB_SET || verb == GR_VERB_DELETE || verb == GR_VERB_POP;
-    return request->op == GR_OP_UPDATE && replaces ? GR_SCOPE_ALL : request->scope;
-}
-
 bool gr_decide_counts(const struct gr_request *request)
 {
     return request->op == GR_OP_GET ? request->scope.count == 0 : request->verb == GR_VERB_MARK;
@@ -253,6 +246,7 @@ static enum gr_err update(struct gr_node *node, struct gr_decision *d)
         d->result.integer = (int64_t)mark_of(&d->read);
         return GR_OK;
     case GR_VERB_LOCK:
+    case GR_VERB_LOAD:
         return GR_OK;
     case GR_VERB_ADD:
         return increment(node, d, origin.time);

@@ -63,6 +63,7 @@ static void start_get(
 void gr_request_start(struct gr_node *node, const struct gr_request *request)
 {
     struct gr_asker asker = gr_asker_client(node, request);
+    node->requested = node->now;
     if (!asker.timed)
         node->counted = node->now; // node-5
     if (request->transaction.number != 0) {

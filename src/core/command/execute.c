@@ -362,7 +362,7 @@ static void on_read(
 static struct gr_scope scope_of(const struct gr_command *command)
 {
     return command->kind == GR_COMMAND_LOCK ? command->request.scope
-                                            : gr_decide_scope(&command->request);
+                                            : gr_request_scope(&command->request);
 }
 
 static void start_read(struct gr_node *node, struct task *task, bool whole)

@@ -517,6 +517,7 @@ void gr_transaction_request(struct gr_node *node, const struct gr_request *asked
     struct gr_transaction *tx = find(node, request.transaction.number);
     tx = tx != NULL ? tx : begin(node, &request.transaction);
     tx->ordered |= request.ordered;
+    tx->paced |= request.paced;
     request.id = gr_node_request_id(node, request.id);
     if (request.op == GR_OP_ABORT && tx->failure.err == GR_OK)
         tx->failure = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_REFUSED};

@@ -97,13 +97,15 @@ struct gr_transaction {
     enum gr_round wanted;             // before any further step
     // commit.c
     enum gr_round round; // in progress
-    bool ordered;
+    bool ordered, paced;
     bool sends_last;        // commit-6: the other keys are written
     bool lost;              // a lock of an unchanged key was lost
     struct gr_result error; // of the round's first failed write
     uint32_t next_clean, in_flight;
     size_t bytes_in_flight;
-    struct gr_acks *write; // in the call's arena
+    uint32_t burst;             // commit-7: keys that may be sent
+    struct gr_instant burst_at; // before this time
+    struct gr_acks *write;      // in the call's arena
     uint32_t write_count, write_capacity;
     uint32_t acked[GR_REPLICAS_MAX + 1], synced[GR_REPLICAS_MAX + 1]; // writes by their count
 };

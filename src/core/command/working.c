@@ -124,7 +124,7 @@ bool gr_working_view(const struct gr_working *copy, struct gr_arena *scratch,
     const struct gr_request *request, struct gr_wall now, struct gr_record *ret,
     struct gr_scope *ret_scope)
 {
-    struct gr_scope needed = *ret_scope = gr_decide_scope(request);
+    struct gr_scope needed = *ret_scope = gr_request_scope(request);
     if (!copy->loaded)
         return false;
     *ret = copy->state.record;

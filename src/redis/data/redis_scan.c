@@ -20,6 +20,8 @@
 //   redis_scan-4  A scan covers only the keys that the user may read. If the user may not read all
 //       keys, a page ends only at a partition boundary, because any other cursor would leak
 //       information about the key at that position.
+//   redis_scan-5  In a script the default COUNT is the largest one. A script usually scans all keys
+//       while it holds locks, and each page costs a round trip.
 //
 // Owns: the returned keys, in the command's arena. Limits: SIDE_BY_SIDE calls of COUNT_MAX keys
 // each; read-ahead results are kept only while they fit within the output limit.
@@ -105,7 +107,7 @@ static bool read_cursor(struct gr_redis_command *cmd, struct gr_bytes text, gr_c
 GR_REDIS_PREPARE(scan)
 {
     struct gr_redis_walk *walk = gr_arena_new(&cmd->arena, struct gr_redis_walk);
-    int64_t count = COUNT_DEFAULT;
+    int64_t count = session->run.script != NULL ? COUNT_MAX : COUNT_DEFAULT; // redis_scan-5
     if (!read_cursor(cmd, cmd->arg[1], &walk->cursor))
         return;
     for (uint32_t i = 2; i < cmd->arg_count; i += 2) {

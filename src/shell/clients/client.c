@@ -324,6 +324,7 @@ static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
     struct gr_client *client = (struct gr_client *)stream;
     if (client->session == NULL)
         return;
+    client->server->clients.reads++;
     gr_redis_input(client->session, bytes);
     if (stream->writing && client->server->clients.pressure == 0) // client-3
         client->unsent_since_ms = uv_now(&client->server->loop);
@@ -488,13 +489,16 @@ static void on_connection(uv_stream_t *listener, int status)
         client_begin(client);
 }
 
-// True if the loop has input to read, requests to start or output to send.
-static bool others_wait(void *host)
+// True if the loop has input to read, requests to start or output to send to somebody else.
+static bool others_wait(void *host, const struct gr_redis *session)
 {
-    const struct gr_server *server = host;
+    struct gr_server *server = host;
+    const struct gr_client *own = find(&server->clients, (uint32_t)gr_redis_id(session));
+    uint32_t touched = server->clients.dirty.count + server->clients.flushed.count;
+    if (own != NULL)
+        touched -= own->in_dirty.in;
     struct pollfd events = {.fd = uv_backend_fd(&server->loop), .events = POLLIN};
-    return server->turn.deferred_bytes > 0 || server->links.dirty.count > 0 ||
-           server->clients.dirty.count > 0 || server->clients.flushed.count > 0 ||
+    return server->turn.deferred_bytes > 0 || server->links.dirty.count > 0 || touched > 0 ||
            poll(&events, 1, 0) != 0;
 }
 
@@ -503,8 +507,9 @@ void gr_clients_init(struct gr_server *server)
     struct gr_clients *clients = &server->clients;
     server->guard_clients = (struct gr_guard_clients){
         .is_open = is_open, .hashed = on_hashed, .users_changed = on_users_changed};
-    gr_scripts_init(&clients->scripts, &(struct gr_scripts_host){server, &server->loop,
-                                           &server->turn.turns, &server->turn.steps, others_wait});
+    gr_scripts_init(
+        &clients->scripts, &(struct gr_scripts_host){server, &server->loop, &server->turn.turns,
+                               &server->turn.steps, &clients->reads, others_wait});
     gr_talk_scripts_init(server, wake_session);
     clients->host = gr_face_host(server);
     gr_assert(uv_tcp_init(&server->loop, &clients->listener) == 0);

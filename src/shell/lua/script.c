@@ -9,7 +9,9 @@
 //       work is waiting, and pauses if so. After work that could not be interrupted, it pauses REST
 //       times as long as the overrun, which keeps that work out of other clients' p99 latency. The
 //       pause ends early when the node becomes idle. On an idle node a script pauses only after
-//       HOLD_NS, so that timers fire.
+//       HOLD_NS, so that timers fire. Waiting for a call begins a new slice, unless clients have sent
+//       commands in the meantime. The script's calls compete with those commands on all nodes, so
+//       it then pauses at the end of the slice.
 //   script-2  A script that exceeds a limit is not resumed, so pcall cannot catch the error.
 //   script-3  Only source text is accepted, because Lua does not verify bytecode.
 //   script-4  Only live data counts towards the memory limit. A script that is over the limit
@@ -43,7 +45,8 @@ enum {
     SHORT_HELD_NS = 200000, // the same once the loop has not turned for HOLD_NS
     SLICE_NS = 50000,
     HOLD_NS = 8000000,
-    CALL_NS = 10000, // that a call counts for: some are answered without the loop turning
+    CALL_NS = 10000,        // that a call counts for: some are answered without the loop turning
+    REMOTE_CALL_NS = 20000, // and in addition, if it has waited for other nodes
     REST = 200,
     REST_NS_MIN = 1000000,
     REST_NS_MAX = 1000000000,
@@ -254,7 +257,9 @@ static void end_slice(struct gr_script *script, uint64_t now)
     script->cpu_ns = thread_cpu_ns();
     int64_t overrun = began == 0 ? 0 : script->cpu_ns - began - 2 * (int64_t)SLICE_NS;
     script->slice_ns = 0;
-    if (host->others_wait(host->host))
+    bool competes = *host->input != script->input;
+    script->input = *host->input;
+    if (competes || host->others_wait(host->host, script->session))
         pause_for(script, GR_MIN(GR_MAX(REST * overrun, REST_NS_MIN), REST_NS_MAX));
     else if (held)
         pause_for(script, REST_NS_MIN);
@@ -330,8 +335,10 @@ static struct gr_script_news step(struct gr_script *script, struct gr_bytes repl
 {
     gr_assert(script->news.what != GR_SCRIPT_DONE && script->news.what != GR_SCRIPT_FAILED);
     uint64_t turn = *script->scripts->host.turns;
-    if (turn != script->turn) // Other work has run in the meantime.
+    if (turn != script->turn && *script->scripts->host.input == script->input) // script-1
         script->slice_ns = 0;
+    else if (turn != script->turn && script->news.what == GR_SCRIPT_CALLS)
+        script->slice_ns += REMOTE_CALL_NS;
     script->turn = turn;
     script->reply = reply;
     script->counted_ns = uv_hrtime();
@@ -385,6 +392,7 @@ static struct gr_script *start(void *host, const char *name, const struct gr_byt
     memcpy(script->name, name, GR_SCRIPT_NAME_BYTES);
     script->resp3 = resp3;
     script->session = session;
+    script->input = *scripts->host.input;
     script->begun_ns = uv_hrtime();
     gr_writer_init(&script->result, GR_SCRIPT_BYTES_MAX);
     script->key_count = keys;

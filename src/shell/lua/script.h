@@ -13,7 +13,8 @@ struct gr_scripts_host {
     void *host;
     const uv_loop_t *loop;
     const uint64_t *turns, *steps; // counters of the loop's turns and of the node's events
-    bool (*others_wait)(void *host);
+    const uint64_t *input;         // counts the reads from client connections
+    bool (*others_wait)(void *host, const struct gr_redis *session);
 };
 
 struct gr_scripts {

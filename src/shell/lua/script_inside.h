@@ -31,6 +31,7 @@ struct gr_script {
     uint64_t total_ns;   // running time
     uint64_t slice_ns;   // running time in this turn of the loop, since the last pause or check
     uint64_t turn;       // of the loop, when the script last ran
+    uint64_t input;      // the host's counter at the end of the last slice
     int64_t cpu_ns;      // CPU time of the thread when the slice began; 0: not measured
     int line;            // where it has failed
     const struct gr_bytes *word; // KEYS and ARGV, in the arena; NULL once Lua has them
