@@ -144,6 +144,28 @@ static void end_cut(struct sim *sim, const struct sim_action *action, const stru
 
 // ---- nodes -------------------------------------------------------------------------------------
 
+// Either the store fails, or the disk is only below its reserve.
+static void fill_disk(struct sim *sim, int n, bool fails)
+{
+    sim->node[n].full = fails;
+    sim->node[n].low_space = !fails;
+    if (fails)
+        sim_tell_store(sim, n, GR_ERR_NO_SPACE);
+    else
+        sim_tell_space(sim, n);
+}
+
+static void free_disk(struct sim *sim, int n)
+{
+    struct sim_node *host = &sim->node[n];
+    bool full = host->full, low = host->low_space;
+    host->full = host->low_space = false;
+    if (full)
+        sim_tell_store(sim, n, GR_OK);
+    if (low)
+        sim_tell_space(sim, n);
+}
+
 static bool begin_node(struct sim *sim, const struct sim_action *action, struct sim_going *going)
 {
     int n = victim(sim, action->draw[0]);
@@ -151,7 +173,7 @@ static bool begin_node(struct sim *sim, const struct sim_action *action, struct 
         return false;
     struct sim_node *host = &sim->node[n];
     bool of_store = action->fault == SIM_FULL_DISK || action->fault == SIM_FAILED_SYNC;
-    if (of_store && (host->full || host->sync_failed))
+    if (of_store && (host->full || host->low_space || host->sync_failed))
         return false;
     int64_t until = sim->now + action->lasts_ms * MS;
     uint64_t how = action->draw[1], much = action->draw[2];
@@ -181,9 +203,8 @@ static bool begin_node(struct sim *sim, const struct sim_action *action, struct 
         sim_clocks_jump(sim, n, action);
         break;
     case SIM_FULL_DISK:
-        host->full = true;
         host->bad_at = GR_MAX(host->bad_at, until);
-        sim_tell_store(sim, n, GR_ERR_NO_SPACE);
+        fill_disk(sim, n, how % 2 == 0);
         break;
     case SIM_FAILED_SYNC:
         host->sync_failed = true;
@@ -202,10 +223,8 @@ static void end_node(
     struct sim_node *host = &sim->node[going->node];
     if (action->fault == SIM_CLOCK_JUMP && action->draw[1] % 2 == 0) // or it stays as it is
         sim_clocks_mend(sim, going->node);
-    if (action->fault == SIM_FULL_DISK && host->full) {
-        host->full = false;
-        sim_tell_store(sim, going->node, GR_OK);
-    }
+    if (action->fault == SIM_FULL_DISK)
+        free_disk(sim, going->node);
     // The operator, or the program itself, starts it again: with a new actor.
     if (action->fault == SIM_FAILED_SYNC && host->sync_failed && host->life == going->life)
         sim_crash(sim, going->node);
@@ -312,10 +331,7 @@ static void heal_node(struct sim *sim, int n)
     host->bad_at = sim->now;
     if (host->sync_failed)
         sim_crash(sim, n);
-    if (host->full) {
-        host->full = false;
-        sim_tell_store(sim, n, GR_OK);
-    }
+    free_disk(sim, n);
     sim_start(sim, n);
 }
 

@@ -94,7 +94,8 @@ bool sim_was_calm(const struct sim *sim, const struct sim_op *op)
 static bool well_since(const struct sim *sim, int node, int64_t since)
 {
     const struct sim_node *host = &sim->node[node];
-    return host->node != NULL && host->bad_at < since && !host->full && !host->sync_failed;
+    return host->node != NULL && host->bad_at < since && !host->full && !host->low_space &&
+           !host->sync_failed;
 }
 
 // W owners and the way to them were without any trouble from the beginning of the call to now.

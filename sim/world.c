@@ -360,6 +360,16 @@ void sim_tell_store(struct sim *sim, int n, enum gr_err status)
     sim_step(sim, n, &(struct gr_event){.type = GR_EVENT_STORE, .status = status});
 }
 
+void sim_tell_space(struct sim *sim, int n)
+{
+    if (sim->node[n].node == NULL)
+        return;
+    bool low = sim->node[n].low_space;
+    sim_tell(sim, "node %d: its disk is %s its reserve", n, low ? "below" : "above");
+    sim_step(sim, n,
+        &(struct gr_event){.type = GR_EVENT_SPACE, .status = low ? GR_ERR_NO_SPACE : GR_OK});
+}
+
 void sim_crash(struct sim *sim, int n)
 {
     // What it has said of a record that it had lost may be on its way, whatever disk it comes back with.
@@ -428,7 +438,7 @@ void sim_start(struct sim *sim, int n)
     struct sim_node *host = &sim->node[n];
     if (host->node != NULL)
         return;
-    if (host->full) { // it has a run to write down first
+    if (host->full || host->low_space) { // it has a run to write down first
         sim_push(sim, START, n, SPACE_MS * MS);
         return;
     }

@@ -177,6 +177,7 @@ struct sim_node {
     uint64_t linked_run[SIM_NODES_MAX];   // of each peer, as the node believes; 0: link down
     uint8_t version;                      // of frames: the highest that it speaks
     uint8_t spoken[SIM_NODES_MAX];        // over the link to each peer, once it was up
+    bool low_space;                       // its disk is below the reserve
     bool suspect[SIM_KEYS_MAX];           // the record is not what the clock says
     uint64_t finding[SIM_KEYS_MAX];       // the write, not durable yet, that says so; or 0
     uint64_t found[SIM_KEYS_MAX];         // order of when that was last found out, or 0
@@ -267,6 +268,7 @@ void sim_run_until(struct sim *sim, int64_t until);
 void sim_start(struct sim *sim, int node);
 void sim_crash(struct sim *sim, int node);
 // The node steps aside from its store, or goes back to it.
+void sim_tell_space(struct sim *sim, int n);
 void sim_tell_store(struct sim *sim, int node, enum gr_err status);
 void sim_step(struct sim *sim, int node, struct gr_event *event);
 // Every program reads the newest frames for good: each node learns it some time.

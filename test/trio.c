@@ -10,6 +10,7 @@
 #include "redis/redis.h"
 #include "sim/world.h"
 #include "test/script_stub.h"
+#include "wire/disk/disk.h"
 #include "wire/peer/frame.h"
 
 enum { PARTITIONS = 4, MEND_MS = 90000 };
@@ -20,7 +21,8 @@ struct host {
     struct gr_redis *session;
     struct gr_redis_shared shared;
     struct sim_disk disk;
-    struct gr_instant timer; // of the session; 0: not set
+    struct gr_instant timer;      // of the session; 0: not set
+    struct gr_instant slow_until; // scrub pages are delayed
 };
 
 // An event that waits for its step.
@@ -29,12 +31,13 @@ struct waiting {
     struct gr_arena arena;
     struct gr_event event;
     int node;
+    struct gr_instant at; // in trio.delayed: when it is stepped
 };
 
 static struct {
     struct host host[TRIO];
     struct gr_ring ring;
-    struct gr_list queue;
+    struct gr_list queue, delayed;
     struct gr_instant now;
     struct gr_arena arena; // of what was handed out
     bool up[TRIO][TRIO];
@@ -56,6 +59,19 @@ static struct waiting *push(int node, struct gr_event event)
     *waiting = (struct waiting){.event = event, .node = node};
     gr_list_append(&trio.queue, &waiting->link);
     return waiting;
+}
+
+static void delay(struct waiting *waiting)
+{
+    waiting->at = gr_instant_after(trio.now, gr_span_ms(TRIO_SCRUB_PAGE_MS));
+    gr_list_remove(&trio.queue, &waiting->link);
+    gr_list_append(&trio.delayed, &waiting->link);
+}
+
+static int64_t delayed_until(void)
+{
+    const struct gr_list_node *first = trio.delayed.first;
+    return first == NULL ? INT64_MAX : GR_CONTAINER(first, struct waiting, link)->at.ns;
 }
 
 static void carry(int from, int to, const struct gr_message *message)
@@ -94,6 +110,8 @@ static void emit(void *arg, const struct gr_effect *effect)
     } else if (effect->type == GR_EFFECT_SCAN) {
         next = push(n, (struct gr_event){.type = GR_EVENT_SCAN_DONE, .ticket = effect->ticket});
         sim_disk_scan(&host->disk, PARTITIONS, effect, &next->arena, &next->event);
+        if (effect->lenient && trio.now.ns < host->slow_until.ns)
+            delay(next);
     } else if (effect->type == GR_EFFECT_REPLY && host->session != NULL) {
         gr_redis_result(host->session, effect->result);
     }
@@ -120,12 +138,14 @@ static void settle(void)
 void trio_pass(int64_t ms)
 {
     for (int64_t end = trio.now.ns + ms * 1000000; trio.now.ns < end;) {
-        int64_t next = end;
+        int64_t next = GR_MIN(end, delayed_until());
         for (int n = 0; n < TRIO; n++)
             next = GR_MIN(next, gr_node_deadline(trio.host[n].node).ns);
         for (int n = 0; n < TRIO; n++)
             next = trio.host[n].timer.ns > 0 ? GR_MIN(next, trio.host[n].timer.ns) : next;
         trio.now.ns = GR_MAX(next, trio.now.ns + 1);
+        while (delayed_until() <= trio.now.ns)
+            gr_list_append(&trio.queue, gr_list_take(&trio.delayed));
         for (int n = 0; n < TRIO; n++)
             push(n, (struct gr_event){.type = GR_EVENT_TICK});
         for (struct host *host = trio.host; host < trio.host + TRIO; host++) {
@@ -181,14 +201,48 @@ static void start(struct host *host)
     host->config.blank = false;
 }
 
-void trio_restart(int node)
+static void restart(int node, const char *lost)
 {
     struct host *host = &trio.host[node];
+    gr_assert(trio.delayed.count == 0);
     trio_cut(node);
     gr_node_free(host->node);
     sim_disk_crash(&host->disk, host->disk.applied);
+    if (lost != NULL) {
+        struct gr_key key = gr_key_make(gr_bytes_text("default"), gr_bytes_text(lost));
+        struct gr_record stored = trio_stored(node, lost);
+        trio_check(!gr_record_empty(&stored), "the record was there");
+        struct gr_store_batch *batch = gr_store_batch_new();
+        gr_store_batch_delete(batch, gr_disk_record_key(&trio.arena, &key));
+        for (uint32_t i = 0; i < gr_record_elements(&stored); i++) {
+            const struct gr_element *at = &stored.folder->element[i];
+            gr_store_batch_delete(
+                batch, gr_disk_element_key(&trio.arena, &key, at->type, at->name));
+        }
+        uint64_t number;
+        trio_check(
+            gr_store_apply(host->disk.store, batch, &number) == GR_OK, "its rows are removed");
+        gr_store_batch_free(batch);
+    }
     start(host);
     trio_heal();
+}
+
+void trio_restart(int node)
+{
+    restart(node, NULL);
+}
+
+void trio_restart_without(int node, const char *key)
+{
+    trio.host[node].slow_until = gr_instant_after(trio.now, gr_span_ms(MEND_MS / 10));
+    restart(node, key);
+}
+
+void trio_low_space(int node, bool low)
+{
+    push(node, (struct gr_event){.type = GR_EVENT_SPACE, .status = low ? GR_ERR_NO_SPACE : GR_OK});
+    settle();
 }
 
 void trio_horizon(void)
@@ -404,6 +458,8 @@ static void begin(uint8_t owners, uint8_t quorum, enum gr_canary canary, uint8_t
 
 static void end(void)
 {
+    if (trio.delayed.count > 0)
+        trio_mend();
     for (int n = 0; n < TRIO; n++) {
         trio_check(gr_node_stats(trio.host[n].node).damaged == 0, "nothing is damaged");
         trio_check(gr_node_stats(trio.host[n].node).locks == 0, "no lock is left");

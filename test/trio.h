@@ -24,10 +24,15 @@ void trio_heal(void);    // all links are up, and nothing is compared yet
 void trio_pass(int64_t ms);
 void trio_mend(void); // heals, and lets time pass until all have compared
 void trio_restart(int node);
-void trio_anew_with(uint8_t owners); // all begin again, and only the first so many own keys
-void trio_anew_mixed(void);          // all begin again, as if a member ran release 0.2.0
-void trio_reconnect(int node);       // its client's session is freed, and a new one begins
-void trio_horizon(void);             // it comes to stand for all actors so far
+// It restarts without the record of that key, or with all records if `key` is NULL. Its first scrub
+// is slow: a page takes TRIO_SCRUB_PAGE_MS.
+enum { TRIO_SCRUB_PAGE_MS = 100 };
+void trio_restart_without(int node, const char *key);
+void trio_low_space(int node, bool low); // its disk is below the reserve, or not any more
+void trio_anew_with(uint8_t owners);     // all begin again, and only the first so many own keys
+void trio_anew_mixed(void);              // all begin again, as if a member ran release 0.2.0
+void trio_reconnect(int node);           // its client's session is freed, and a new one begins
+void trio_horizon(void);                 // it comes to stand for all actors so far
 
 const struct gr_node *trio_node(int node);
 // What its disk has of a key; likewise.

@@ -41,6 +41,8 @@
     X(WALK_SHOWN, "a write came while a page of a pass was read, and was in it")                   \
     X(DAMAGE_FOUND, "a store was not what was written")                                            \
     X(WITNESS, "a replica looked again at what it says is gone, before others lose it")            \
+    X(UNVERIFIED_DISPUTED, "an unverified replica lacked a value that another replica had")        \
+    X(SPACE_REFUSED, "a node below its disk reserve refused new data")                             \
     X(HEARSAY, "a state that nobody verified would have taken what came meanwhile")                \
     X(PROBE_EQUAL, "a peer's clocks were equal")                                                   \
     X(COVER_ALL, "a peer's clock caught up by itself")                                             \

@@ -144,6 +144,8 @@
     X(HORIZON_DATA_KEPT, "horizon-data-kept", "who has others' partitions says that he is done")   \
     X(HORIZON_HINT_KEPT, "horizon-hint-kept", "who keeps hints of actors that are over is done")   \
     X(HORIZON_HINT_TAKEN, "horizon-hint-taken", "who is done keeps a write of such an actor")      \
+    X(UNVERIFIED_BELIEVED, "unverified-believed", "an unverified replica's absence wins a read")   \
+    X(RESERVE_IGNORED, "reserve-ignored", "a node below its disk reserve stores new data")         \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
     X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \
     X(DOWN_UNCALLED, "down-uncalled", "nobody ever calls a member that is down")                   \

@@ -35,6 +35,7 @@ struct gr_partition {
     struct gr_list ranges;  // open over it: every write is told to them,
     struct gr_list watches; // and to these
     struct gr_sum *leaf;    // its tree; NULL until it was passed over once in this run
+    bool urgent;            // its first scrub is (unverified-3)
     struct gr_damage *damage; // what is stored was not what was written: damage.c. NULL: it is
     uint32_t damages;         // how often its clock began anew in this run
     bool held;                // all that its owners are to hold is here (holder.c)
@@ -143,6 +144,8 @@ struct gr_node {
     gr_hybrid hybrid;
     uint64_t run;                     // random: names this run's requests
     enum gr_err store;                // GR_OK, or why the store takes no writes
+    bool low_space;                   // the disk is below its reserve (replica-9)
+    bool scrub_urgent;                // some partition may be `urgent`
     uint64_t ids;                     // last id of a call, ticket or request given out
     uint64_t requests;                // that this run has named
     uint64_t writes, applied, synced; // numbers of the last WRITE emitted, applied, and durable

@@ -69,6 +69,7 @@ gr_core_sources = files(
     'replica/replica.c',
     'replica/spent.c',
     'replica/tally.c',
+    'replica/unverified.c',
     'replica/write.c',
     'request/attendance.c',
     'request/compose.c',

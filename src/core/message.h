@@ -15,15 +15,15 @@ enum gr_message_type {
     GR_MSG_ACK,         // it was stored: status, durable. One that is not durable yet is followed
                         // by another that is
     GR_MSG_READ,        // what do you hold: key, bare, owed_to, scope
-    GR_MSG_STATE,       // this: status, record (filled)
+    GR_MSG_STATE,       // this: status, unverified, record (filled)
     GR_MSG_REPAIR,      // you were behind: key, record (filled, with values); not answered. Of a
                         // witness the id is 0 (absence-6)
     GR_MSG_SCAN,        // one page of a partition: partition, cursor, limit
-    GR_MSG_PAGE,        // it: status, context (the clock's fill), entry[], cursor (its end)
-    GR_MSG_COUNT,       // how many keys have these partitions: partition list
-    GR_MSG_COUNTED,     // status, count, mixture
-    GR_MSG_ACKED,       // a command's write has more acknowledgements: ticket, acks, durable_acks;
-                        // `id` is its transaction, or 0
+    GR_MSG_PAGE,    // it: status, unverified, context (the clock's fill), entry[], cursor (its end)
+    GR_MSG_COUNT,   // how many keys have these partitions: partition list
+    GR_MSG_COUNTED, // status, count, mixture
+    GR_MSG_ACKED,   // a command's write has more acknowledgements: ticket, acks, durable_acks;
+                    // `id` is its transaction, or 0
     // Anti-entropy (§4.7): see core/repair/compare.c, core/repair/exchange.c and
     // core/repair/serve.c. `id` is the round's or the exchange's.
     GR_MSG_PROBE,  // are our clocks equal: hash, over the partitions that both own
@@ -43,7 +43,8 @@ enum gr_message_type {
                     // JOINED, or with PAGE: keys to be offered before it is said again
     GR_MSG_JOINED,  // status
     GR_MSG_VERIFY,  // key, member: that one shows what you say is gone. Look again, and
-                    // if it is, REPAIR that member; not answered
+                    // if it is, REPAIR that member; not answered. If the member is the receiver,
+                    // its state of the key is disputed (unverified-3)
     GR_MSG_DRAW,    // draw the dot of a write that is sent from here: key, draw
     GR_MSG_DRAWN, // it: status, key, dot, context (a plain write's past), above, record (shares that
                   // the write replaces); of an increment record (the write) and shown (the sum)
@@ -62,8 +63,9 @@ enum gr_message_type {
 // read begins only when gr_node_config.spoken is the version that brought it.
 enum {
     GR_SPOKEN_NEWEST = 6,
-    GR_SPOKEN_COMMANDS = 6, // commands run at the key's coordinator (command/route.c)
-    GR_SPOKEN_SCRIPTS = 6,  // nodes share their script caches
+    GR_SPOKEN_COMMANDS = 6,   // commands run at the key's coordinator (command/route.c)
+    GR_SPOKEN_SCRIPTS = 6,    // nodes share their script caches
+    GR_SPOKEN_UNVERIFIED = 6, // replicas say that they are unverified (replica/unverified.c)
 };
 
 struct gr_node;
@@ -176,6 +178,7 @@ struct gr_message {
     bool durable;
     bool draining;
     bool bare;
+    bool unverified; // the sender has not scrubbed the partition since it started
     struct gr_key key;
     union {
         const struct gr_command *command;

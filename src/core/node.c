@@ -109,7 +109,7 @@ static void on_answer(struct gr_node *node, uint16_t peer, const struct gr_messa
     else if (message->type == GR_MSG_ACK && call->kind == GR_CALL_HINT)
         gr_hint_on_ack(node, call, message);
     else if (message->type == GR_MSG_STATE && call->kind == GR_CALL_GET)
-        gr_get_on_state(node, call, peer, message->status, &message->record);
+        gr_get_on_state(node, call, peer, message->status, message->unverified, &message->record);
     else if (message->type == GR_MSG_STATE && call->kind == GR_CALL_PUT)
         gr_reset_on_report(node, (struct gr_put *)call, &message->record);
     else if (message->type == GR_MSG_PAGE && call->kind == GR_CALL_SCAN)
@@ -422,6 +422,14 @@ static void on_store(struct gr_node *node, enum gr_err status)
         gr_headers_forget(node);
 }
 
+static void on_space(struct gr_node *node, enum gr_err status)
+{
+    gr_assert(status == GR_OK || status == GR_ERR_NO_SPACE);
+    node->low_space = status != GR_OK;
+    if (!node->low_space)
+        gr_transfer_soon(node);
+}
+
 static void on_service(struct gr_node *node, enum gr_service service)
 {
     gr_assert(node->config.service != GR_SERVICE_DRAINING);
@@ -498,6 +506,9 @@ static void take(struct gr_node *node, const struct gr_event *event)
         break;
     case GR_EVENT_SERVICE:
         on_service(node, event->service);
+        break;
+    case GR_EVENT_SPACE:
+        on_space(node, event->status);
         break;
     }
 }

@@ -116,6 +116,7 @@ enum gr_event_type {
     GR_EVENT_CALLED,    // actors numbered up to `number` are over, for good; this node goes on as
                         // `actor`
     GR_EVENT_SERVICE,   // the node's `service` has changed
+    GR_EVENT_SPACE,     // the disk is below its reserve (`status` GR_ERR_NO_SPACE), or not any more
 };
 
 // Borrowed for the duration of the step.
@@ -146,7 +147,7 @@ struct gr_event {
     struct gr_actor actor;            // CALLED: numbered above that, and durable
     uint64_t ticket;                  // READ_DONE, SCAN_DONE
     enum gr_err status;           // READ_DONE (GR_OK, GR_ERR_NOT_FOUND, GR_ERR_CORRUPT, GR_ERR_IO),
-                                  // SCAN_DONE, STORE
+                                  // SCAN_DONE, STORE, SPACE
     struct gr_record record;      // READ_DONE: as stored
     struct gr_context context;    // SCAN_DONE of GR_SCAN_RECORDS: the snapshot clock's fill
     const struct gr_entry *entry; // SCAN_DONE

@@ -143,6 +143,7 @@ struct gr_result {
     uint8_t primaries;      // of `acks`: those of the key's owners, not of nodes that stand in
     uint8_t durable;        // writes: of those acknowledgements, how many were durable
     uint8_t durable_needed; // writes: how many had to be (DW)
+    bool disk_full;         // writes: a node has refused its copy for that reason
     uint32_t limit;         // LIMIT_VALUE, LIMIT_SIBLINGS: what the cluster allows; 0: not known
     struct gr_span timeout; // of a read: the one that is over; 0: none is, nobody else can be asked
 

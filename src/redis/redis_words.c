@@ -303,6 +303,8 @@ void gr_redis_result_text(struct gr_writer *to, const struct gr_result *result)
         gr_redis_print(to, "%s", owners);
         if (result->durable_needed > 0)
             gr_redis_print(to, ", %u of DW=%u synced", result->durable, result->durable_needed);
+        if (result->disk_full)
+            gr_redis_print(to, "; the disk of a replica is full");
         gr_redis_print(to, "; it may still take effect");
     } else if (result->err == GR_ERR_LIMIT_VALUE && result->limit > 0) {
         gr_redis_print(to, "%s value exceeds the limit of %" PRIu32 " bytes (value_max)",

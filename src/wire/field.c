@@ -419,6 +419,7 @@ static struct gr_sibling read_sibling(struct gr_field_in *in, enum gr_field_valu
         gr_reader_fail(&in->reader);
     if (values == GR_FIELD_VALUES_SKIP) {
         sibling.bare = true;
+        sibling.omitted = (uint32_t)sibling.value.size;
         sibling.value = gr_bytes(NULL, 0);
     }
     return sibling;

@@ -73,6 +73,8 @@ unit_tests = [
     ['types', trio_dep],
     ['flush', trio_dep],
     ['transaction', trio_dep],
+    ['unverified', trio_dep],
+    ['reserve', trio_dep],
     ['scan', gr_shell_dep],
     ['storage_damage', gr_shell_dep],
 ]

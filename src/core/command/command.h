@@ -68,6 +68,9 @@ void gr_route_on_result(
     struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_result *result);
 void gr_route_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_route_timer(struct gr_node *node, struct gr_call *call);
+// route-4. The owners have refused to coordinate for this reason. True: the change is refused too.
+bool gr_route_refuses(
+    struct gr_node *node, enum gr_err refusal, const struct gr_decision *decision);
 // Sends the commands whose coordinator has answered a ping.
 void gr_route_resume(struct gr_node *node);
 

@@ -9,7 +9,7 @@
 //       The next command does not wait for the replication of that write. Only its reply does
 //       (lock-4).
 //   execute-3  A node refuses to coordinate while it is starting or draining, cannot write its
-//       replica, or cannot reach W nodes. It still serves the locks that it has granted.
+//       replica, is below its disk reserve, or cannot reach W nodes. It still serves the locks that it has granted.
 //   execute-4  A commit writes only while its lock is valid.
 //   execute-5  Without a replica (route-4) the order is reversed: lock, read at R, write, and unlock
 //       when the write is answered. While a member does not support commands, a single command takes
@@ -119,6 +119,7 @@ static void on_written(
     result->reached = put->reached;
     result->timeout = put->timeout;
     result->written = put->written;
+    result->disk_full = put->disk_full;
     reply(node, task);
 }
 
@@ -186,9 +187,8 @@ static bool run(struct gr_node *node, struct task *task, struct gr_keyop *op,
         .dot = gr_draft_dot(1),
         .share = gr_draft_share_dot(pen->actor, 1)};
     gr_decide(node, &decision);
-    bool adds = request->verb == GR_VERB_ADD;
-    if (adds && decision.result.written && op == NULL && task->command.refusal != GR_OK) {
-        refuse(node, task, task->command.refusal); // route-4
+    if (op == NULL && gr_route_refuses(node, task->command.refusal, &decision)) {
+        refuse(node, task, task->command.refusal);
         return false;
     }
     gr_node_emit(
@@ -296,6 +296,8 @@ static enum gr_turn on_turn(
     struct gr_pen pen = gr_count_pen(node, op->partition);
     if (!gr_horizon_signs(node, &seen.context))
         refuse(node, task, GR_ERR_LOADING);
+    else if (gr_unverified_refuses(node, op, own, read))
+        refuse(node, task, GR_ERR_BUSY); // unverified-2
     else if (!complete || !parts_will_do(node, task, read, own, &seen))
         start_read(node, task, true);
     else if (task->command.kind == GR_COMMAND_RUN)
@@ -478,6 +480,8 @@ static bool may_coordinate(struct gr_node *node, struct task *task)
     const struct gr_request *request = &task->command.request;
     bool serves = node->config.service == GR_SERVICE_READY && node->wall.ms > 0;
     enum gr_err err = serves ? check_replica(node, &request->key) : GR_ERR_LOADING;
+    if (err == GR_OK && node->low_space && GR_RULE(node, RESERVE_IGNORED))
+        err = GR_ERR_NO_SPACE;
     if (err == GR_OK && task->call.asker.remote && !quorums_fit(request, node->ring->n))
         err = GR_ERR_NOT_OWNER; // the sender's ring may have a larger N (adopt-3)
     struct gr_write quorums = {.w = request->w, .pw = request->pw, .dw = request->dw};

@@ -8,11 +8,13 @@
 //       write_timeout has passed. One whose storage engine has stalled keeps it for failover_timeout.
 //   route-4  If no owner takes the command, this node coordinates it without a replica, using only
 //       quorum reads and writes (`local`). An increment is refused if an owner's store has failed,
-//       because that error tells the operator what to do.
+//       because that error tells the operator what to do. So is any new data if this node and an
+//       owner are out of disk space. Removals therefore work while all disks are full.
 //   route-5  A request about a lock that a transaction already has goes to the node that has the
 //       lock, and to no other.
 //   route-6  With R = 2, an owner that has the key in its cache sends its state with the command.
 //       That state and the coordinator's replica are a read quorum, which saves a round trip.
+//       An unverified replica does not send its state (unverified.c).
 //
 //   choose -> UNSENT -the peer has answered recently (reach-3)-> SENT -result-> answered
 //     ^---------'-unreachable                 refused, or no reply to a read -'
@@ -68,6 +70,14 @@ static int choose(const struct gr_node *node, const struct gr_key *key, const st
 int gr_route_coordinator(const struct gr_node *node, const struct gr_key *key)
 {
     return choose(node, key, NULL);
+}
+
+bool gr_route_refuses(struct gr_node *node, enum gr_err refusal, const struct gr_decision *decision)
+{
+    if (refusal == GR_OK || !decision->result.written)
+        return false;
+    return decision->request->verb == GR_VERB_ADD ||
+           (refusal == GR_ERR_NO_SPACE && gr_replica_lacks_space(node, &decision->delta, NULL));
 }
 
 static void set_state(struct gr_node *node, struct route *route, unsigned state)
@@ -151,6 +161,7 @@ static bool send_command(struct gr_node *node, struct route *route)
         .command = command};
     struct gr_record own;
     if (command->kind != GR_COMMAND_COMMIT && command->request.r == 2 &&
+        !gr_unverified(node, gr_ring_partition(node->ring, message.key.slot)) &&
         gr_replica_glance(node, &message.key, true, &own))
         command->replica = &own; // route-6
     bool sent = gr_node_send(node, route->target, &message);

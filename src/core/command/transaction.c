@@ -237,14 +237,14 @@ static void load(struct gr_node *node, struct gr_transaction *tx, struct gr_used
 
 // transaction-6. False: *ret_refusal says why the key cannot be written.
 static bool may_change(struct gr_node *node, const struct gr_used_key *key,
-    const struct gr_request *request, const struct gr_asker *asker, struct gr_result *ret_refusal)
+    const struct gr_decision *decision, const struct gr_asker *asker, struct gr_result *ret_refusal)
 {
-    if (request->verb == GR_VERB_ADD && key->local && key->refusal != GR_OK) { // route-4
+    if (key->local && gr_route_refuses(node, key->refusal, decision)) {
         *ret_refusal = (struct gr_result){.outcome = GR_REJECTED, .err = key->refusal};
         return false;
     }
     return key->in_dirty.in || gr_put_is_possible(node, asker, &key->key,
-                                   &(struct gr_write){.w = request->w}, ret_refusal);
+                                   &(struct gr_write){.w = decision->request->w}, ret_refusal);
 }
 
 static void change(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
@@ -282,7 +282,7 @@ static bool run(struct gr_node *node, struct gr_transaction *tx, struct gr_used_
         .conditional = key->was_read};
     gr_decide(node, &decision);
     bool changes =
-        decision.result.written && may_change(node, key, request, asker, &decision.result);
+        decision.result.written && may_change(node, key, &decision, asker, &decision.result);
     key->was_read |= request->op == GR_OP_GET || request->verb == GR_VERB_MARK;
     gr_asker_tell(node, asker, &decision.result, true); // it borrows from the unchanged copy
     if (changes)

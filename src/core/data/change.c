@@ -20,6 +20,8 @@
 // Owns: nothing. Results live in the caller's arena.
 #include "core/data/change.h"
 
+#include "core/data/draft.h"
+
 // counter-2, counter-4.
 static struct gr_record removed(struct gr_arena *arena, const struct gr_record *element)
 {
@@ -156,4 +158,17 @@ struct gr_record gr_change_at(
     struct gr_element *element = gr_arena_array(arena, struct gr_element, 1);
     *element = (struct gr_element){type, name, *row};
     return (struct gr_record){.folder = gr_folder_make(arena, element, 1, NULL)};
+}
+
+bool gr_change_adds(const struct gr_record *change, const struct gr_record *filled)
+{
+    for (struct gr_siblings all = {.of = change}; gr_siblings_next(&all);) {
+        bool is_ttl = all.in != NULL && all.in->type == GR_TYPE_END;
+        bool is_reset = all.at->share && !gr_share_counts(all.at);
+        bool is_new =
+            filled == NULL ? gr_dot_is_provisional(&all.at->dot) : !gr_record_saw(filled, &all);
+        if (is_new && !is_ttl && !is_reset)
+            return true;
+    }
+    return false;
 }

@@ -272,6 +272,7 @@ struct gr_record gr_record_copy(struct gr_arena *arena, const struct gr_record *
             gr_assert(!record->sibling[i].bare || record->sibling[i].value.size == 0);
             out[i] = record->sibling[i];
             out[i].bare = out[i].bare || (bare && !out[i].share);
+            out[i].omitted += out[i].bare ? (uint32_t)out[i].value.size : 0;
             out[i].value =
                 out[i].bare ? gr_bytes(NULL, 0) : gr_arena_copy(arena, record->sibling[i].value);
         }

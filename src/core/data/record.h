@@ -47,6 +47,7 @@ struct gr_sibling {
                             // in values that release 0.1.0 wrote
     bool bare;              // the value was not asked for: only the dot and the rest are here
     bool share;             // no value, but what one run has counted (counter.h); never bare
+    uint32_t omitted;       // if bare: about the size of the value, or 0 if unknown; never sent
     struct gr_bytes value;  // borrowed
 };
 

@@ -90,7 +90,7 @@ static bool find_next(const struct gr_node *node, uint16_t *ret_peer, uint32_t *
 {
     const struct gr_transfer *transfer = &node->handover->transfer;
     uint32_t partitions = node->ring->partitions;
-    if (node->store != GR_OK)
+    if (node->store != GR_OK || node->low_space) // replica-9
         return false;
     for (uint32_t i = 0; i < partitions; i++) {
         uint32_t at = (transfer->at + 1 + i) % partitions;

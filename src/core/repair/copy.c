@@ -25,7 +25,7 @@ enum { COPY_BYTES_MAX = 8 << 20 };
 static bool is_free(struct gr_node *node, const struct gr_entry *there)
 {
     const struct gr_partition *p = &node->partition[node->repair->exchange.partition];
-    bool free = node->store == GR_OK && !p->held && !p->dropping &&
+    bool free = node->store == GR_OK && !node->low_space && !p->held && !p->dropping &&
                 gr_record_complete(&there->record) && gr_latch_find(node, &there->key) == NULL &&
                 !gr_floor_hits(&p->floors, there->key.bucket, &there->record);
     for (struct gr_siblings all = {.of = &there->record}; free && gr_siblings_next(&all);)

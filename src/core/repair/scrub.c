@@ -10,7 +10,7 @@
 //       source for other replicas, and does not count as covering a peer's clock. Only a newly
 //       created store needs no first scrub, because it is empty.
 //   scrub-2  One page is read at a time. The pause between pages is at least as long as the last
-//       page took.
+//       page took. While a scrub is urgent (unverified-3) there is no pause and no throttling.
 //   scrub-3  A mismatch is corruption (damage.c). A page that could not be read for lack of time or
 //       memory proves nothing, and is read again later.
 //
@@ -28,6 +28,22 @@ static void wake(struct gr_node *node, struct gr_span span)
 {
     gr_assert(node->config.exchange_interval.ns > 0);
     gr_timer_set(&node->timers, &node->repair->scrub.timer, gr_instant_after(node->now, span));
+}
+
+static bool choose_urgent(struct gr_node *node)
+{
+    struct gr_scrub *scrub = &node->repair->scrub;
+    for (uint32_t i = 1; node->scrub_urgent && i <= node->ring->partitions; i++) {
+        uint32_t at = (scrub->partition + i) % node->ring->partitions;
+        struct gr_partition *p = &node->partition[at];
+        p->urgent &= p->leaf == NULL && gr_holder_has(node, at);
+        if (p->urgent) {
+            scrub->partition = at;
+            return true;
+        }
+    }
+    node->scrub_urgent = false;
+    return false;
 }
 
 // The next partition of which something is here that wants a scrub: first those that had none, then
@@ -61,6 +77,7 @@ static void rest(struct gr_node *node)
     struct gr_span span = {
         node->config.scrub_interval.ns / GR_MAX((int64_t)node->stats.partitions, 1)};
     scrub->building &= node->stats.unread > 0;
+    node->scrub_urgent &= node->stats.unread > 0;
     if (scrub->building || node->board->reading > 0)
         span.ns = GR_MIN(node->now.ns - scrub->asked.ns, REST_MS_MAX * (int64_t)1000000);
     wake(node, span);
@@ -70,7 +87,7 @@ static void ask(struct gr_node *node)
 {
     struct gr_scrub *scrub = &node->repair->scrub;
     gr_assert(scrub->range.link.in && scrub->range.page == NULL); // scrub-2
-    if (!gr_node_background(node, 1)) {
+    if (!node->scrub_urgent && !gr_node_background(node, 1)) {
         gr_timer_set(&node->timers, &scrub->timer, gr_node_background_at(node, 1));
         return;
     }
@@ -90,7 +107,7 @@ void gr_scrub_timer(struct gr_node *node)
         return;
     }
     if (!scrub->range.link.in) {
-        if (!choose(node)) {
+        if (!choose_urgent(node) && !choose(node)) {
             wake(node, gr_span_ms(REST_MS_MAX));
             return;
         }
@@ -126,6 +143,7 @@ static void compare(struct gr_node *node, struct gr_partition *p, struct gr_rang
     if (p->leaf != NULL)
         return;
     // What was read is what is there: from now on count, sum and tree say so.
+    p->urgent = false;
     p->count = range->count;
     p->sum = range->sum;
     p->leaf = range->leaf;
@@ -139,8 +157,8 @@ static void compare(struct gr_node *node, struct gr_partition *p, struct gr_rang
 static void on_page(
     struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err)
 {
-    gr_throttle_owe(
-        &node->throttle, gr_throttle_slices(event->entry_count, 0) - 1); // one was admitted
+    if (!node->scrub_urgent) // one slice was admitted
+        gr_throttle_owe(&node->throttle, gr_throttle_slices(event->entry_count, 0) - 1);
     struct gr_scrub *scrub = &node->repair->scrub;
     gr_assert(range == &scrub->range);
     gr_assert(range->partition == scrub->partition);
@@ -162,7 +180,7 @@ static void on_page(
     if (err != GR_OK || at_end)
         gr_range_close(node, range);
     if (err == GR_OK && !at_end)
-        wake(node, (struct gr_span){GR_MAX(node->now.ns - scrub->asked.ns, 0)});
+        wake(node, (struct gr_span){node->scrub_urgent ? 0 : node->now.ns - scrub->asked.ns});
     else if (err == GR_OK)
         rest(node);
     else
@@ -173,7 +191,8 @@ void gr_scrub_soon(struct gr_node *node)
 {
     struct gr_scrub *scrub = &node->repair->scrub;
     scrub->building = true;
-    if (node->config.exchange_interval.ns > 0 && !scrub->range.link.in)
+    bool pauses = node->scrub_urgent && scrub->range.page == NULL;
+    if (node->config.exchange_interval.ns > 0 && (!scrub->range.link.in || pauses))
         wake(node, (struct gr_span){0});
 }
 

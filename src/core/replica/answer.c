@@ -55,6 +55,7 @@ static void show(struct gr_node *node, uint16_t peer, uint64_t call, const struc
         .status = status,
         .key = *key,
         .bare = bare,
+        .unverified = gr_unverified_flag(node, gr_ring_partition(node->ring, key->slot)),
         .record = *filled};
     (void)gr_node_send(node, peer, &state);
 }
@@ -252,6 +253,8 @@ static const struct gr_keyop_to to_one_behind = {.shown = on_looked};
 void gr_replica_look_again(struct gr_node *node, const struct gr_key *key, int member)
 {
     uint32_t p = gr_ring_partition(node->ring, key->slot);
+    if (member == node->config.self)
+        gr_unverified_hurry(node, p);
     if (member < 0 || !gr_holder_has(node, p) || member == node->config.self ||
         node->store != GR_OK || !gr_holder_ready(node, p) || node->partition[p].damage != NULL ||
         !gr_node_background(node, 1))

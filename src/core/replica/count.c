@@ -136,7 +136,7 @@ static bool must_read(struct gr_node *node, const struct gr_keyop *op, const str
         return true;
     return !op->draw.count->read && GR_RULE(node, COUNT_ALONE) &&
            (value->due || value->mixed || (value->type == GR_TYPE_NONE && seen->folder != NULL) ||
-               gr_board_may_lack(node, op->partition));
+               gr_unverified(node, op->partition) || gr_board_may_lack(node, op->partition));
 }
 
 enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop *op,
@@ -148,7 +148,8 @@ enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop *op,
     gr_floors_cut(node, op->partition, &op->key, &seen);
     if (node->partition[op->partition].damage != NULL)
         return GR_ERR_LOADING; // count-4
-    if (!gr_horizon_signs(node, &seen.context))
+    if (!gr_horizon_signs(node, &seen.context) ||
+        gr_unverified_refuses(node, op, filled, &op->draw.shares))
         return GR_ERR_BUSY;
     if (count->add == GR_ADD_TICKET) {
         ret->dot = gr_dot_draw(node, op->partition);

@@ -132,6 +132,8 @@ void gr_damage_partition(struct gr_node *node, uint32_t partition, enum gr_damag
         gr_holder_count(node);
     }
     gr_assert(!gr_holder_ready(node, partition));
+    for (uint32_t other = 0; other < node->ring->partitions; other++)
+        gr_unverified_hurry(node, other); // unverified-3
     gr_node_call_for(node, GR_TIMER_SCRUB);
     gr_node_call_for(node, GR_TIMER_COMPARE);
 }

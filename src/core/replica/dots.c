@@ -201,6 +201,9 @@ enum gr_err gr_dots_name(struct gr_node *node, const struct gr_keyop *op,
     gr_assert(op->kind == GR_KEYOP_PUT);
     const struct gr_draw *draw = &op->draw;
     *ret = (struct gr_drawn){.seen = draw->seen};
+    bool adds = draw->count != NULL || (!draw->remove && (draw->plain || draw->exact));
+    if (adds && node->low_space && GR_RULE(node, RESERVE_IGNORED)) // replica-9
+        return GR_ERR_NO_SPACE;
     if (draw->count != NULL) {
         *ret_lacks = !gr_record_complete(filled);
         return *ret_lacks ? GR_OK : gr_count_add(node, op, filled, ret);

@@ -22,7 +22,8 @@ enum {
     SIBLINGS_MAX = 16, // a header larger than this is not worth remembering
     DOTS_MAX = 16,
     VALUE_BYTES_MAX = UINT16_MAX,
-    MAP_BYTES = 16, // of the map and the allocator, for each
+    OMITTED_UNIT = 256, // of value_size in a bare header
+    MAP_BYTES = 16,     // of the map and the allocator, for each
 };
 
 #define EXPIRES_MS_MAX ((INT64_C(1) << 46) - 1)
@@ -148,7 +149,9 @@ bool gr_header_find(struct gr_node *node, const struct gr_key *key, enum gr_head
             .bare = bare && !small[i].share};
         if (!sibling[i].bare)
             sibling[i].value = gr_arena_copy(&node->scratch, gr_bytes(value, small[i].value_size));
-        value += small[i].value_size;
+        else
+            sibling[i].omitted = (uint32_t)small[i].value_size * (header->bare ? OMITTED_UNIT : 1);
+        value += header->bare ? 0 : small[i].value_size;
     }
     *ret = (struct gr_record){.sibling = header->siblings > 0 ? sibling : NULL,
         .count = header->siblings,
@@ -223,13 +226,15 @@ static void pack(struct header *header, const struct gr_key *key, const struct g
         small[i] = (struct small){.dot = sibling->dot,
             .origin = sibling->origin,
             .expires_ms = (uint64_t)sibling->expires.ms,
-            .value_size = bare ? 0 : (uint16_t)sibling->value.size,
+            .value_size = (uint16_t)(bare ? (sibling->value.size + sibling->omitted) / OMITTED_UNIT
+                                          : sibling->value.size),
             .renewed = sibling->renewed,
             .share = sibling->share};
         if (header->touched)
             touch[i] = sibling->touch;
-        if (small[i].value_size > 0)
-            memcpy(value, sibling->value.data, sibling->value.size);
+        if (bare || small[i].value_size == 0)
+            continue;
+        memcpy(value, sibling->value.data, sibling->value.size);
         value += small[i].value_size;
     }
     uint8_t *dots = header->bytes + dots_at(header);

@@ -24,6 +24,9 @@
 //       the partition clock that is needed to fill it is gone.
 //   replica-8  A read of a hash or set that overlaps a write is repeated under the latch. The cache
 //       cannot answer it, so a key that is written continuously would starve the reader.
+//   replica-9  Below its disk reserve a node refuses every write, repair and hint that adds data. It
+//       does so before it assigns or learns a dot. Removals and TTL updates are stored. So is the
+//       commit of a transaction whose lock this node has already granted.
 //
 //   submit --busy--> freed
 //     | reader:  from the cache, or READ -> gr_replica_on_read -> answered (replica-1)
@@ -254,7 +257,8 @@ static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
     struct gr_record incoming = *brought;
     if (GR_RULE(node, FLOOR_LEAKS))
         gr_floors_cut(node, op->partition, &op->key, &incoming);
-    *ret_err = gr_absence_admit(node, op, filled, &incoming);
+    bool refuses = op->kind != GR_KEYOP_PUT && gr_replica_lacks_space(node, &incoming, filled);
+    *ret_err = refuses ? GR_ERR_NO_SPACE : gr_absence_admit(node, op, filled, &incoming);
     if (*ret_err != GR_OK)
         return APPLIED;
     if (gr_record_is_part(stored)) { // folder-4

@@ -205,6 +205,16 @@ void gr_keyop_wait(struct gr_node *node, struct gr_keyop *op);
 // Tells whoever waits how it ended, and frees it.
 void gr_keyop_end(struct gr_node *node, struct gr_keyop *op, enum gr_err err);
 
+// replica-9. True: the change must be refused. `filled` as for gr_change_adds.
+static inline bool gr_replica_lacks_space(
+    struct gr_node *node, const struct gr_record *change, const struct gr_record *filled)
+{
+    if (!node->low_space || !gr_change_adds(change, filled) || !GR_RULE(node, RESERVE_IGNORED))
+        return false;
+    gr_probe(&node->probes, GR_PROBE_SPACE_REFUSED);
+    return true;
+}
+
 // ---- write.c --------------------------------------------------------------------------------
 
 // The clock learns the dots of what the keyop brings (replica-2). False: it knew them.
@@ -495,6 +505,30 @@ GR_MUST_USE enum gr_err gr_absence_admit(struct gr_node *node, struct gr_keyop *
 bool gr_absence_is_known(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *stored, const struct gr_record *merged);
 void gr_absence_deinit(struct gr_node *node);
+
+// ---- unverified.c ---------------------------------------------------------------------------
+
+// The partition's records have not been compared with its checksum since this node started.
+static inline bool gr_unverified(const struct gr_node *node, uint32_t partition)
+{
+    return node->partition[partition].leaf == NULL && node->config.exchange_interval.ns > 0;
+}
+
+// The flag of a STATE or a PAGE that is sent to a peer.
+static inline bool gr_unverified_flag(const struct gr_node *node, uint32_t partition)
+{
+    return gr_unverified(node, partition) && node->config.spoken >= GR_SPOKEN_UNVERIFIED;
+}
+
+// `state` is that of an unverified replica, and `other` that of another replica. Both are filled.
+bool gr_unverified_is_disputed(
+    const struct gr_node *node, const struct gr_record *state, const struct gr_record *other);
+// Tells the member, which may be this node, that its state of the key is disputed.
+void gr_unverified_report(struct gr_node *node, uint16_t member, const struct gr_key *key);
+void gr_unverified_hurry(struct gr_node *node, uint32_t partition);
+// For a writer that has its turn. True: a quorum read disputes this replica's state.
+bool gr_unverified_refuses(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_record *filled, const struct gr_record *read);
 
 // ---- damage.c -------------------------------------------------------------------------------
 

@@ -24,7 +24,7 @@ void gr_get_timer(struct gr_node *node, struct gr_call *call);
 void gr_get_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
 // A replica's answer; `member` may be this node.
 void gr_get_on_state(struct gr_node *node, struct gr_call *call, uint16_t member,
-    enum gr_err status, const struct gr_record *record);
+    enum gr_err status, bool unverified, const struct gr_record *record);
 
 // ---- put.c ----------------------------------------------------------------------------------
 
@@ -78,6 +78,7 @@ struct gr_put {
     struct gr_context context; // what the client gets back: what it saw, and the new dot
     struct gr_bytes shown;     // of an increment: the sum
     enum gr_add add;           // of `write.count`
+    bool disk_full;            // a node has refused it for that reason
     bool doubted;              // its ticket may have been counted
     uint8_t own; // SENT: the position whose copy was written with the dot; `n` of the list: none
     struct gr_dot dot;      // of this write,

@@ -19,6 +19,8 @@
 //   get-4  Of a hash or set replicas show the part that is asked for. That will do if each part tells what the
 //       key is (value-3), and, where elements are counted, all leave out the same. Else the get begins anew, for
 //       all of the key; only such a one repairs.
+//   get-5  A disputed answer counts as a failure, and its replica is asked again after RETRY_MS
+//       (unverified-2).
 //
 //   start -> ASKING --R answered--> (COMPLETING -> ) answered -> late: repairs -> freed
 //              | a replica is slow: ask one more     | all asked have answered, or the deadline
@@ -27,6 +29,8 @@
 // Owns: states of replicas are copied into the call's arena.
 #include "core/request/get.h"
 #include "core/request/coordinate.h"
+
+enum { RETRY_MS = 5 };
 
 static void progress(struct gr_node *node, struct gr_get *get);
 
@@ -303,6 +307,44 @@ static bool may_be_met(const struct gr_get *get)
     return gr_need_met(&get->need, gr_get_may_count(get)) && owners >= get->options.pr;
 }
 
+static bool is_disputed(const struct gr_node *node, const struct gr_get *get, uint8_t position)
+{
+    const struct gr_record *state = &get->record[position];
+    for (uint8_t i = 0; i < get->list.n; i++)
+        if (i != position && get->state[i] == GR_GET_ANSWERED &&
+            gr_unverified_is_disputed(node, state, &get->record[i]))
+            return true;
+    return false;
+}
+
+// get-5.
+static void set_disputed_aside(struct gr_node *node, struct gr_get *get)
+{
+    for (uint8_t i = 0; i < get->list.n; i++) {
+        if (!(get->unverified >> i & 1) || get->state[i] != GR_GET_ANSWERED ||
+            !is_disputed(node, get, i))
+            continue;
+        get->state[i] = GR_GET_FAILED;
+        get->error[i] = GR_ERR_LOADING;
+        get->fetching &= (uint8_t) ~(1U << i);
+        get->failed_fetch[i] = get->asked_values = false;
+        get->disputed |= (uint8_t)(1U << i);
+        get->retry_at = gr_instant_after(node->now, gr_span_ms(RETRY_MS));
+        gr_unverified_report(node, get->list.voter[i], &get->key);
+    }
+}
+
+static void retry_disputed(struct gr_node *node, struct gr_get *get)
+{
+    for (uint8_t i = 0; i < GR_REPLICAS_MAX; i++) {
+        gr_assert(!(get->disputed >> i & 1) || get->state[i] == GR_GET_FAILED);
+        if (get->disputed >> i & 1)
+            get->state[i] = GR_GET_UNASKED;
+    }
+    get->disputed = 0;
+    progress(node, get);
+}
+
 static void progress(struct gr_node *node, struct gr_get *get)
 {
     uint64_t id = get->call.id;
@@ -315,6 +357,8 @@ static void progress(struct gr_node *node, struct gr_get *get)
             end_late(node, get);
         return;
     }
+    if (get->unverified != 0)
+        set_disputed_aside(node, get);
     uint8_t answered = gr_get_answers(get);
     if (is_met(get) || (answered > 0 && !GR_RULE(node, ONE_READ))) {
         gr_assert(answered > 0); // get-2
@@ -335,7 +379,7 @@ static void progress(struct gr_node *node, struct gr_get *get)
     while (!may_be_met(get)) {
         bool owners = owners_may_answer(node, get) >= get->options.pr;
         if (!owners || !gr_get_ask_next(node, get)) {
-            if (owners && gr_get_outstanding(get) > 0)
+            if ((owners && gr_get_outstanding(get) > 0) || get->disputed != 0)
                 break;
             answer(node, get, GR_ERR_READ_QUORUM);
             gr_call_free(node, &get->call);
@@ -379,7 +423,7 @@ static void on_substitute(struct gr_node *node, struct gr_get *get, uint16_t mem
 }
 
 void gr_get_on_state(struct gr_node *node, struct gr_call *call, uint16_t member,
-    enum gr_err status, const struct gr_record *record)
+    enum gr_err status, bool unverified, const struct gr_record *record)
 {
     gr_assert(call->kind == GR_CALL_GET);
     struct gr_get *get = (struct gr_get *)call;
@@ -408,6 +452,7 @@ void gr_get_on_state(struct gr_node *node, struct gr_call *call, uint16_t member
     if (status == GR_OK) {
         get->state[position] = GR_GET_ANSWERED;
         get->record[position] = gr_record_copy(&call->arena, record, false);
+        get->unverified = (uint8_t)((get->unverified & ~(1U << position)) | unverified << position);
         gr_call_account(node, call);
     } else if (!fetched) {
         get->state[position] = GR_GET_FAILED;
@@ -425,7 +470,7 @@ void gr_get_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t pe
     int position = gr_preference_voted(&get->list, peer);
     if (position >= 0 && get->state[position] != GR_GET_ASKED && !(get->fetching >> position & 1))
         return;
-    gr_get_on_state(node, call, peer, GR_ERR_UNREACHABLE, &GR_RECORD_NOTHING);
+    gr_get_on_state(node, call, peer, GR_ERR_UNREACHABLE, false, &GR_RECORD_NOTHING);
 }
 
 // When one of those that are waited for was heard last.
@@ -435,7 +480,7 @@ static struct gr_instant heard(const struct gr_node *node, const struct gr_get *
     for (uint8_t i = 0; i < get->list.n; i++) {
         uint16_t member = get->list.voter[i];
         bool self = member == node->config.self;
-        if (get->state[i] == GR_GET_ASKED || (get->fetching >> i & 1))
+        if (get->state[i] == GR_GET_ASKED || ((get->fetching | get->disputed) >> i & 1))
             last.ns = GR_MAX(last.ns, self ? node->stored.ns : node->peer[member].heard.ns);
     }
     for (int i = 0; i < get->substitute_count; i++)
@@ -466,7 +511,9 @@ void gr_get_timer(struct gr_node *node, struct gr_call *call)
     get->steady = false;
     uint64_t id = call->id;
     if (!gr_instant_reached(node->now, call->deadline)) {
-        if (gr_get_late(node, get)) {
+        if (get->disputed != 0 && !get->answered && gr_instant_reached(node->now, get->retry_at)) {
+            retry_disputed(node, get);
+        } else if (gr_get_late(node, get)) {
             gr_probe(&node->probes, GR_PROBE_GET_HEDGED);
             if (get->fetching != 0)
                 progress(node, get);

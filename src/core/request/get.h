@@ -26,8 +26,11 @@ struct gr_get {
     bool steady;   // this node has answered, one other was asked, and nothing is wrong yet
     bool starting; // explain: not all were asked yet
     bool answered;
-    bool asked_values; // one replica was asked for the data
-    uint8_t fetching;  // positions that are asked for missing values, a bit each
+    bool asked_values;          // one replica was asked for the data
+    uint8_t fetching;           // positions that are asked for missing values, a bit each
+    uint8_t unverified;         // positions that have answered so, a bit each;
+    uint8_t disputed;           // of these, the FAILED ones (get-5),
+    struct gr_instant retry_at; // and when they are asked again
     uint8_t state[GR_REPLICAS_MAX];
     uint8_t failed_fetch[GR_REPLICAS_MAX];
     enum gr_err error[GR_REPLICAS_MAX];

@@ -39,6 +39,7 @@ bool gr_get_steady_start(struct gr_node *node, struct gr_get *get)
         return false;
     get->record[own] = gr_record_copy(&get->call.arena, &shown, false);
     get->state[own] = GR_GET_ANSWERED;
+    get->unverified = (uint8_t)(gr_unverified(node, get->partition) << own);
     get->asked_values = true;
     get->state[other] = GR_GET_ASKED;
     if (!gr_get_ask(node, get, (uint8_t)other, true)) {

@@ -72,7 +72,8 @@ static void on_own(
 {
     struct gr_call *call = gr_call_find(node, GR_CALL_GET, id);
     if (call != NULL)
-        gr_get_on_state(node, call, node->config.self, status, filled);
+        gr_get_on_state(node, call, node->config.self, status,
+            gr_unverified(node, ((struct gr_get *)call)->partition), filled);
 }
 
 static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_err status,
@@ -358,5 +359,7 @@ void gr_get_set_timer(struct gr_node *node, struct gr_get *get)
         if (substitute->open && hedge.ns > node->now.ns && hedge.ns < at.ns)
             at = hedge;
     }
+    if (get->disputed != 0 && !get->answered && get->retry_at.ns < at.ns) // get-5
+        at = get->retry_at;
     gr_timer_set(&node->timers, &get->call.timer, at);
 }

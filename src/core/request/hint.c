@@ -217,6 +217,8 @@ static enum gr_err keep(struct gr_node *node, const struct gr_message *delta,
         return node->store;
     if (!gr_message_is_sound(delta))
         return GR_ERR_INVALID;
+    if (gr_replica_lacks_space(node, &delta->record, &GR_RECORD_NOTHING))
+        return GR_ERR_NO_SPACE;
     if (!gr_horizon_takes(node, hint.dot.actor))
         return GR_ERR_BUSY;
     if (!has_room(node, gr_hint_bytes(&hint)))

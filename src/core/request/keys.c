@@ -8,6 +8,8 @@
 //   keys-1  A key that is present throughout a walk from 0 to the end is returned at least once.
 //   keys-2  A page never ends inside one cursor value.
 //   keys-3  A key is shown if the merge of R holders has a value that is not due.
+//   keys-4  A page is not used if the state of one of its keys is disputed (unverified-2). If too few
+//       other holders are left, the partition is read again after RETRY_MS.
 //
 // Owns: pages are copied into the call's arena. Bounds: about `limit` keys, or ARENA_BYTES_MAX and
 // the pages then at hand in one call; and it ends with the first partition behind PATIENCE_MS, so
@@ -16,12 +18,19 @@
 
 #include <string.h>
 
-enum { PATIENCE_MS = 200, LIMIT_MAX = 10000, ARENA_BYTES_MAX = 4 << 20 };
+enum {
+    PATIENCE_MS = 200,
+    LIMIT_MAX = 10000,
+    ARENA_BYTES_MAX = 4 << 20,
+    RETRY_MS = 50,
+    RETRIES_MAX = 100
+};
 
 enum page_state { UNASKED, ASKED, ANSWERED, FAILED };
 
 struct page {
     uint8_t state;
+    bool unverified;
     const struct gr_entry *entry;
     uint32_t count, at;
     struct gr_context fill;
@@ -38,12 +47,15 @@ struct gr_keys {
     uint32_t partition;
     struct gr_preference list; // of that partition
     struct gr_instant enough;  // from then on, what there is will do
+    bool disputed, pauses;     // keys-4
+    uint32_t retries;
     struct page page[GR_REPLICAS_MAX];
     struct gr_key *key;
     uint32_t key_count, key_capacity;
 };
 
 static void ask_partition(struct gr_node *node, struct gr_keys *scan);
+static void ask_more(struct gr_node *node, struct gr_keys *scan);
 
 // ---- the holder's side ---------------------------------------------------------------------
 
@@ -55,6 +67,8 @@ static void on_read(struct gr_node *node, const struct gr_page *read, const stru
         .type = GR_MSG_PAGE,
         .id = read->peer_call,
         .status = event->status,
+        .unverified = read->call != 0 ? gr_unverified(node, read->partition)
+                                      : gr_unverified_flag(node, read->partition),
         .context = event->context,
         .entry = event->entry,
         .entry_count = event->entry_count,
@@ -182,6 +196,37 @@ static const struct gr_key *smallest(const struct gr_keys *scan, gr_cursor end)
     return least;
 }
 
+// The filled state of the key, which is the smallest that any page has left. The page moves past it.
+static struct gr_record take_state(
+    struct gr_node *node, struct page *page, const struct gr_key *key)
+{
+    struct gr_record held = GR_RECORD_NOTHING;
+    if (page->at < page->count && gr_key_compare(&page->entry[page->at].key, key) == 0)
+        held = page->entry[page->at++].record;
+    held.context = gr_context_join(&node->scratch, &held.context, &page->fill);
+    return held;
+}
+
+// keys-4. The position of a page with a disputed state below `end`, or -1.
+static int find_disputed(struct gr_node *node, struct gr_keys *scan, gr_cursor end)
+{
+    int found = -1;
+    for (const struct gr_key *key; found < 0 && (key = smallest(scan, end)) != NULL;) {
+        struct gr_record state[GR_REPLICAS_MAX] = {0};
+        for (uint8_t i = 0; i < scan->list.n; i++)
+            if (scan->page[i].state == ANSWERED)
+                state[i] = take_state(node, &scan->page[i], key);
+        for (uint8_t i = 0; i < scan->list.n; i++)
+            for (uint8_t k = 0; k < scan->list.n && scan->page[i].unverified; k++)
+                found = gr_unverified_is_disputed(node, &state[i], &state[k]) ? i : found;
+        if (found >= 0)
+            gr_unverified_report(node, scan->list.voter[found], key);
+    }
+    for (uint8_t i = 0; i < scan->list.n; i++)
+        scan->page[i].at = 0;
+    return found;
+}
+
 // keys-3, for one key: what R holders say of it together.
 static bool alive(struct gr_node *node, struct gr_keys *scan, const struct gr_key *key)
 {
@@ -190,10 +235,7 @@ static bool alive(struct gr_node *node, struct gr_keys *scan, const struct gr_ke
         struct page *page = &scan->page[i];
         if (page->state != ANSWERED)
             continue;
-        struct gr_record held = GR_RECORD_NOTHING;
-        if (page->at < page->count && gr_key_compare(&page->entry[page->at].key, key) == 0)
-            held = page->entry[page->at++].record;
-        held.context = gr_context_join(&node->scratch, &held.context, &page->fill);
+        struct gr_record held = take_state(node, page, key);
         merged = gr_record_merge(&node->scratch, &merged, &held);
     }
     gr_floors_cut(node, scan->partition, key, &merged);
@@ -205,9 +247,19 @@ static bool alive(struct gr_node *node, struct gr_keys *scan, const struct gr_ke
 static void merge_pages(struct gr_node *node, struct gr_keys *scan)
 {
     gr_cursor end = GR_CURSOR_END;
-    for (uint8_t i = 0; i < scan->list.n; i++)
+    bool unverified = false;
+    for (uint8_t i = 0; i < scan->list.n; i++) {
         if (scan->page[i].state == ANSWERED)
             end = GR_MIN(end, scan->page[i].end);
+        unverified |= scan->page[i].unverified;
+    }
+    int disputed = unverified ? find_disputed(node, scan, end) : -1;
+    if (disputed >= 0) { // keys-4
+        scan->page[disputed] = (struct page){.state = FAILED};
+        scan->disputed = true;
+        ask_more(node, scan);
+        return;
+    }
     const struct gr_key *key;
     while ((key = smallest(scan, end)) != NULL) {
         struct gr_key at = *key;
@@ -266,7 +318,14 @@ static void ask_more(struct gr_node *node, struct gr_keys *scan)
             busy += asked;
         }
     }
-    if (busy < scan->r)
+    bool waits = false; // a late page must not be taken for that of the next attempt
+    for (uint8_t i = 0; i < scan->list.n; i++)
+        waits |= scan->page[i].state == ASKED;
+    scan->pauses = busy < scan->r && scan->disputed && !waits && scan->retries < RETRIES_MAX;
+    if (scan->pauses)
+        gr_timer_set(
+            &node->timers, &scan->call.timer, gr_instant_after(node->now, gr_span_ms(RETRY_MS)));
+    else if (busy < scan->r)
         answer(node, scan, GR_ERR_READ_QUORUM);
 }
 
@@ -276,6 +335,7 @@ static void ask_partition(struct gr_node *node, struct gr_keys *scan)
     scan->partition = gr_ring_partition(node->ring, (uint16_t)(scan->cursor >> 38));
     scan->list = gr_holder_list(node, scan->partition);
     memset(scan->page, 0, sizeof scan->page);
+    scan->disputed = false;
     scan->call.deadline = gr_instant_after(node->now, node->config.read_timeout);
     gr_timer_set(&node->timers, &scan->call.timer, scan->call.deadline);
     ask_more(node, scan);
@@ -305,6 +365,7 @@ void gr_keys_on_page(
         };
     *page = (struct page){
         .state = ANSWERED,
+        .unverified = message->unverified,
         .entry = entry,
         .count = message->entry_count,
         .fill = gr_context_copy(&call->arena, &message->context),
@@ -333,7 +394,12 @@ void gr_keys_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t p
 void gr_keys_timer(struct gr_node *node, struct gr_call *call)
 {
     gr_assert(call->kind == GR_CALL_SCAN);
-    answer(node, (struct gr_keys *)call, GR_ERR_READ_QUORUM);
+    struct gr_keys *scan = (struct gr_keys *)call;
+    scan->retries += scan->pauses;
+    if (scan->pauses)
+        ask_partition(node, scan);
+    else
+        answer(node, scan, GR_ERR_READ_QUORUM);
 }
 
 static void refuse(struct gr_node *node, const struct gr_request *request, enum gr_err err)

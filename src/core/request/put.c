@@ -22,6 +22,8 @@
 //       INDETERMINATE. With an idempotency token, all owners are asked in turn (count-3).
 //   put-8  A put waits for the lock of its key on this node (lock-1) for at most failover_timeout.
 //       It then takes its dot from another owner, and merges as a concurrent write.
+//   put-9  If neither the owners nor this node have disk space for a value, the put is rejected
+//       without asking fallback nodes. The client then learns the cause, and a certain outcome.
 //
 //   start -> WAITING -- dot --> SENT -- W votes: OK; W impossible, or deadline: INDETERMINATE
 //              |                 |      (then late: until all votes, the deadline, or eviction)
@@ -93,6 +95,7 @@ static void answer(struct gr_node *node, struct gr_put *put, enum gr_outcome out
         .reached = reached(put, acks),
         .durable = put->durable_told,
         .durable_needed = put->write.dw,
+        .disk_full = put->disk_full,
         .timeout = put->timeout,
         .written = outcome == GR_DONE && put->add != GR_ADD_TICKET,
         .once = put->dot,
@@ -288,6 +291,8 @@ static enum gr_err draw_here(struct gr_node *node, struct gr_put *put)
 {
     if (node->store != GR_OK)
         return node->store;
+    if (gr_replica_lacks_space(node, &put->write.draft, NULL))
+        return GR_ERR_NO_SPACE;
     struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_PUT, &put->key, 0);
     if (op == NULL)
         return GR_ERR_BUSY;
@@ -336,8 +341,11 @@ static bool ask(struct gr_node *node, struct gr_put *put, int position)
 }
 
 // No owner draws the dot. Not GR_OK: it is not drawn here either.
-static enum gr_err sign(struct gr_node *node, struct gr_put *put)
+static enum gr_err sign(struct gr_node *node, struct gr_put *put, enum gr_err why)
 {
+    if (why == GR_ERR_NO_SPACE && node->low_space && !put->write.remove &&
+        gr_record_empty(&put->write.draft))
+        return why; // put-9
     if (!put->write.ownerless && gr_put_may_draw(node, &put->list))
         return GR_ERR_UNREACHABLE; // an owner knows why it could not draw it
     if (!gr_put_attendance(node, put->partition, &put->list, &put->write, &put->need).enough)
@@ -382,6 +390,7 @@ static bool is_absent(enum gr_err why)
 static void next_owner(struct gr_node *node, struct gr_put *put, enum gr_err why)
 {
     gr_assert(put->state == GR_PUT_WAITING && !put->answered && why != GR_OK);
+    put->disk_full |= why == GR_ERR_NO_SPACE;
     if (put->adopted) {
         finish(node, put, GR_REJECTED, why, 0);
         return;
@@ -397,7 +406,7 @@ static void next_owner(struct gr_node *node, struct gr_put *put, enum gr_err why
             gr_timer_set(&node->timers, &put->call.timer, late_at(node, put));
             return;
         }
-    enum gr_err err = hopeless || !is_absent(why) ? why : sign(node, put);
+    enum gr_err err = hopeless || !is_absent(why) ? why : sign(node, put, why);
     if (err == GR_OK || (put->awaited != 0 && !hopeless))
         return;
     finish(node, put, GR_REJECTED, err == GR_ERR_UNREACHABLE ? why : err, 0);

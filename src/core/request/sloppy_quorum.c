@@ -468,6 +468,7 @@ static void on_answer(
         gr_peer_answered(node, peer, GR_ASK_WRITE, asked->asked_at);
     asked->answered = true;
     asked->durable |= status == GR_OK && durable;
+    put->disk_full |= status == GR_ERR_NO_SPACE;
     if (is_newcomer(put, asked)) {
         on_newcomer_ack(node, put, asked, status, durable);
     } else if (status == GR_OK) {

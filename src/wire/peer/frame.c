@@ -29,6 +29,7 @@ enum {
     DRAW_RECORD = 128, // one follows the context
     READ_BARE = 1,
     READ_SCOPE = 2,            // follows
+    STATUS_UNVERIFIED = 128,   // added to the status of a STATE or a PAGE
     BODY_BYTES_MIN = 2,        // version, type
     TYPE_FLOORS = 128,         // added to a type: floors follow its fields
     TYPE_TALK = 255,           // in place of a message's
@@ -231,6 +232,11 @@ static bool has_status(enum gr_message_type type)
            type == GR_MSG_LEAVES || type == GR_MSG_OFFERED || type == GR_MSG_JOINED;
 }
 
+static bool shows_state(enum gr_message_type type)
+{
+    return type == GR_MSG_STATE || type == GR_MSG_PAGE;
+}
+
 static bool has_key(enum gr_message_type type)
 {
     return type == GR_MSG_DELTA || type == GR_MSG_READ || type == GR_MSG_REPAIR ||
@@ -242,7 +248,8 @@ static void write_fields(struct gr_field_out *out, const struct gr_message *m)
 {
     struct gr_writer *w = out->writer;
     if (has_status(m->type))
-        gr_write_u8(w, (uint8_t)m->status);
+        gr_write_u8(w,
+            (uint8_t)(m->status | (m->unverified && shows_state(m->type) ? STATUS_UNVERIFIED : 0)));
     if (has_key(m->type))
         gr_field_write_key(out, &m->key);
     if (is_entropy(m->type)) {
@@ -299,10 +306,21 @@ static void write_fields(struct gr_field_out *out, const struct gr_message *m)
     }
 }
 
+static void read_status(struct gr_field_in *in, struct gr_message *m)
+{
+    uint8_t status = gr_read_u8(&in->reader);
+    m->unverified = (status & STATUS_UNVERIFIED) && shows_state(m->type);
+    status -= m->unverified ? STATUS_UNVERIFIED : 0;
+    if (status < GR_ERR_COUNT)
+        m->status = (enum gr_err)status;
+    else
+        gr_reader_fail(&in->reader);
+}
+
 static void read_fields(struct gr_field_in *in, struct gr_message *m)
 {
     if (has_status(m->type))
-        m->status = (enum gr_err)gr_field_read_u8(in, GR_ERR_COUNT - 1);
+        read_status(in, m);
     if (has_key(m->type))
         m->key = gr_field_read_key(in);
     if (is_entropy(m->type)) {

@@ -22,6 +22,7 @@ enum {
     EXISTED = 1 << 0,
     WRITTEN = 1 << 1,
     GRANTED = 1 << 2,
+    DISK_FULL = 1 << 3,
     TIMEOUT_MS_MAX = 3600 * 1000,
 };
 
@@ -251,7 +252,7 @@ static void write_result(struct gr_field_out *out, const struct gr_result *resul
     gr_write_u8(w, (uint8_t)result->err);
     gr_write_u8(w, (uint8_t)result->outcome);
     gr_write_u8(w, bit(result->existed, EXISTED) | bit(result->written, WRITTEN) |
-                       bit(grant != NULL, GRANTED));
+                       bit(result->disk_full, DISK_FULL) | bit(grant != NULL, GRANTED));
     if (grant != NULL) {
         gr_write_u64(w, grant->pen.actor.store);
         gr_write_u64(w, grant->pen.actor.run);
@@ -291,9 +292,10 @@ static const struct gr_result *read_result(struct gr_field_in *in)
     result->err = (enum gr_err)gr_field_read_u8(in, GR_ERR_COUNT - 1);
     result->outcome = (enum gr_outcome)gr_field_read_u8(in, GR_INDETERMINATE);
     require(in, (result->err == GR_OK) == (result->outcome == GR_DONE));
-    uint8_t flags = gr_field_read_u8(in, 2 * GRANTED - 1);
+    uint8_t flags = gr_field_read_u8(in, 2 * DISK_FULL - 1);
     result->existed = flags & EXISTED;
     result->written = flags & WRITTEN;
+    result->disk_full = flags & DISK_FULL;
     if (flags & GRANTED) {
         require(in, result->err == GR_OK);
         result->grant = read_grant(in);

@@ -1,0 +1,104 @@
+// Tests of nodes that are below their disk reserve, on three nodes.
+#include "test/trio.h"
+
+static void all_low(bool low)
+{
+    for (int node = A; node < TRIO; node++)
+        trio_low_space(node, low);
+}
+
+static bool stores(int node, const char *key)
+{
+    struct gr_record stored = trio_stored(node, key);
+    return stored.count > 0 || stored.folder != NULL;
+}
+
+static void one_is_low(void)
+{
+    trio_expect(A, "SET old v", "OK");
+    trio_low_space(A, true);
+    trio_expect(A, "SET plain v", "OK");
+    trio_expect(A, "HSET hash f v", "1");
+    trio_expect(B, "INCR counter", "1");
+    trio_expect(A, "RENAME old new", "OK");
+    trio_mend();
+    trio_check(
+        !stores(A, "plain") && !stores(A, "hash") && !stores(A, "counter") && !stores(A, "new"),
+        "neither writes nor repair add data");
+    trio_check(!stores(A, "old"), "the removal is stored");
+    trio_everywhere("MGET plain counter old new", "[v 1 nil v]");
+    trio_low_space(A, false);
+    trio_mend();
+    trio_check(stores(A, "plain") && stores(A, "hash") && stores(A, "counter") && stores(A, "new"),
+        "the node catches up");
+}
+
+static void additions_are_refused(void)
+{
+    trio_expect(A, "MSET text v number 1", "OK");
+    all_low(true);
+    static const char *const commands[] = {"SET k v", "SET text w", "SETNX k v", "APPEND text w",
+        "INCR number", "HSET k f v", "HINCRBY k f 1", "SADD k m", "RENAME text k", "COPY text k"};
+    for (size_t i = 0; i < GR_COUNT(commands); i++)
+        trio_everywhere(commands[i], "-ERR");
+    all_low(false);
+    trio_mend();
+    trio_everywhere("MGET text number k", "[v 1 nil]");
+    trio_expect(B, "SET k v", "OK");
+}
+
+static void removals_work(void)
+{
+    trio_expect(A, "MSET a v b v c v d v", "OK");
+    trio_expect(A, "INCR n", "1");
+    trio_expect(A, "HSET h f 1 g 2", "2");
+    trio_expect(A, "HINCRBY h sum 5", "5");
+    trio_expect(A, "SADD s x y", "2");
+    all_low(true);
+    trio_expect(A, "DEL a", "1");
+    trio_expect(B, "GETDEL b", "v");
+    trio_expect(C, "HDEL h f sum", "2");
+    trio_expect(C, "SREM s x", "1");
+    trio_expect(B, "EXPIRE c 10", "1");
+    trio_expect(B, "EXPIRE n 10", "1");
+    trio_expect(B, "EXPIRE h 10", "1");
+    trio_expect(C, "MULTI", "OK");
+    trio_expect(C, "SET k v", "QUEUED");
+    trio_expect(C, "SPOP s", "QUEUED");
+    trio_expect(C, "EXEC", "[-ERR y]");
+    trio_pass(600000);
+    trio_check(!stores(A, "c") && !stores(B, "h") && !stores(C, "n"), "expired keys are deleted");
+    trio_everywhere("KEYS *", "[d]");
+    trio_expect(B, "FLUSHALL", "OK");
+    trio_nothing_is_left("d");
+}
+
+// Only A and B own keys. C can keep hints.
+static void hints(void)
+{
+    trio_anew_with(2);
+    trio_expect(A, "SET old v", "OK");
+    trio_low_space(B, true);
+    trio_expect(A, "SET k v", "OK");
+    trio_check(gr_node_owed(trio_node(C), B).count == 1, "a fallback node takes the write");
+    trio_low_space(C, true);
+    trio_expect(A, "SET other v", "-INCOMPLETE");
+    trio_low_space(A, true);
+    trio_everywhere("SET third v", "-ERR");
+    trio_everywhere("HSET third f v", "-ERR");
+    trio_expect(C, "DEL old", "1");
+    all_low(false);
+    trio_mend();
+    trio_check(stores(B, "k") && !stores(B, "third"), "the hint is delivered");
+}
+
+int main(void)
+{
+    static const struct trio_story stories[] = {
+        {"one is low", one_is_low, 2, {GR_CANARY_RESERVE_IGNORED}},
+        {"additions are refused", additions_are_refused, 2, {GR_CANARY_RESERVE_IGNORED}},
+        {"removals work", removals_work, 2, {GR_CANARY_RESERVE_IGNORED}},
+        {"hints", hints, 2, {GR_CANARY_RESERVE_IGNORED}},
+    };
+    return trio_tell(stories, GR_COUNT(stories));
+}
