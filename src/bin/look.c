@@ -25,6 +25,7 @@ struct asked {
     char set_aside[512], unreadable[24];
     char clock_ahead[24]; // in ms, of the time that the node goes by
     char store[24], durability[12], run[16], run_seen[16], disk_free[24], frames[8];
+    char disk_reserve[24], disk_low[4];
     // Actors that clocks name, and who keeps old names there, for how long, and because its store
     // was put back.
     char names[16], horizon[64], horizon_s[24], horizon_restored[4];
@@ -48,6 +49,13 @@ static void copy_security(struct gramme_bytes info, struct asked *ret)
     copy_info(info, "gramme_tls_expires_in_seconds", ret->tls_left_s, sizeof(ret->tls_left_s));
     copy_info(info, "gramme_tls_expires_soon", ret->tls_soon, sizeof(ret->tls_soon));
     copy_info(info, "gramme_tls_rotating", ret->tls_rotating, sizeof(ret->tls_rotating));
+}
+
+static void copy_disk(struct gramme_bytes info, struct asked *ret)
+{
+    copy_info(info, "gramme_disk_free_bytes", ret->disk_free, sizeof(ret->disk_free));
+    copy_info(info, "gramme_disk_reserve_bytes", ret->disk_reserve, sizeof(ret->disk_reserve));
+    copy_info(info, "gramme_disk_low", ret->disk_low, sizeof(ret->disk_low));
 }
 
 static void ask_member(
@@ -74,8 +82,7 @@ static void ask_member(
         copy_info(reply->text, "gramme_store_run", ret_asked->run, sizeof(ret_asked->run));
         copy_info(
             reply->text, "gramme_store_run_seen", ret_asked->run_seen, sizeof(ret_asked->run_seen));
-        copy_info(reply->text, "gramme_disk_free_bytes", ret_asked->disk_free,
-            sizeof(ret_asked->disk_free));
+        copy_disk(reply->text, ret_asked);
         copy_info(
             reply->text, "gramme_frame_version", ret_asked->frames, sizeof(ret_asked->frames));
         copy_info(reply->text, "gramme_clock_ahead_ms", ret_asked->clock_ahead,
@@ -130,7 +137,7 @@ static void print_member_json(const struct gr_ask_member *member, const struct a
         {"store_run_seen", asked->run_seen}, {"disk_free_bytes", asked->disk_free},
         {"frame_version", asked->frames}, {"clock_ahead_ms", asked->clock_ahead},
         {"clock_names", asked->names}, {"plain_links", asked->plain_links},
-        {"tls_expires_in_s", asked->tls_left_s}};
+        {"tls_expires_in_s", asked->tls_left_s}, {"disk_reserve_bytes", asked->disk_reserve}};
     printf("{\"name\": ");
     gr_json_text(member->name);
     printf(", \"address\": ");
@@ -215,6 +222,24 @@ static void add_alarm(struct gr_table *note, const char *name, const char *text)
     bool red = isatty(STDOUT_FILENO) && getenv("NO_COLOR") == NULL;
     gr_table_row(note, (const char *const[]){gr_table_format(note, "%s%s: %s%s",
                            red ? "\033[31m" : "", name, text, red ? "\033[0m" : "")});
+}
+
+static void add_disk_note(struct gr_table *note, const char *name, const struct asked *asked)
+{
+    long long free_mib = strtoll(asked->disk_free, NULL, 10) >> 20;
+    long long reserve_mib = strtoll(asked->disk_reserve, NULL, 10) >> 20;
+    if (strcmp(asked->store, "NO_SPACE") == 0 && asked->disk_free[0] != 0)
+        add_alarm(note, name,
+            gr_table_format(note,
+                "disk full: %lld MiB are free, and the node stores no new data. "
+                "Delete keys or add disk space.",
+                free_mib));
+    else if (asked->disk_low[0] == '1')
+        add_alarm(note, name,
+            gr_table_format(note,
+                "low disk space: %lld MiB are free. "
+                "Below %lld MiB (disk_reserve) the node stores no new data.",
+                free_mib, reserve_mib));
 }
 
 static void add_security_notes(struct gr_table *note, const char *name, const struct asked *asked)
@@ -309,6 +334,7 @@ int gr_verb_status(const struct gr_options *options, int argc, char **argv)
         } else {
             add_member_row(&table, &member[i], &asked);
             add_note(&note, &member[i], &asked);
+            add_disk_note(&note, member[i].name, &asked);
             add_security_notes(&note, member[i].name, &asked);
             add_waits(&waits, &asked);
             if (strtol(asked.names, NULL, 10) > strtol(most.names, NULL, 10))

@@ -87,6 +87,8 @@ struct gr_redis_info {
     uint8_t r, w;              // of the cluster; may be by site (core/data/quorum.h)
     uint32_t run_seen;         // a later run of this store that peers have seen; 0: none
     uint64_t disk_free_bytes;  // UINT64_MAX: unknown
+    uint64_t disk_reserve_bytes;
+    bool disk_low; // the free space is approaching the reserve, or is below it
     // Load: what is under way and what it takes, what was refused, and how background work fares.
     uint32_t requests, requests_waiting;
     uint64_t request_bytes, client_bytes, client_bytes_max;

@@ -47,6 +47,7 @@
 #include "shell/os/listen.h"
 #include "shell/os/stream.h"
 #include "shell/security/guard.h"
+#include "shell/storage/reclaim.h"
 #include "shell/storage/salvage.h"
 #include "shell/storage/storage.h"
 #include "wire/peer/handshake.h"
@@ -435,6 +436,27 @@ struct gr_turn_state {
     uint64_t turns, steps;
 };
 
+// ---- space.c ---------------------------------------------------------------------------------
+
+struct gr_space {
+    uv_timer_t timer;
+    uint64_t reserve; // bytes, in this run; 0: there is none
+    bool warns, low;  // space-4, space-2
+    uint64_t written; // gr_storage_written when the free space was last read
+    struct gr_store_usage usage;
+    uint64_t usage_ms;
+    struct gr_reclaim reclaim;
+};
+
+// The reserve for a run that begins now.
+uint64_t gr_space_reserve(const struct gr_server *server);
+// UINT64_MAX: unknown.
+uint64_t gr_space_free(const struct gr_server *server);
+// The run has its store and its node.
+void gr_space_begin(struct gr_server *server);
+// In each round of a turn, outside a step.
+void gr_space_check(struct gr_server *server);
+
 // ---- the server ------------------------------------------------------------------------------
 
 struct gr_server {
@@ -459,8 +481,6 @@ struct gr_server {
     uint64_t this_run; // its number in the high 32 bits, random in the low 32; 0: there was none
     struct gr_actor actor; // called.c
     uint64_t run_started_ms;
-    uint64_t reclaimed,
-        reclaimed_ms;     // keys that this run had cleared when the store was last told; when
     uint32_t run_wait_ms; // before the next new run
     bool run_ending;      // the store has failed, and `run` is set
     bool run_said;        // that a new run cannot begin was logged
@@ -482,6 +502,7 @@ struct gr_server {
     struct gr_random random; // of the backoff
     struct gr_stream_pool pool;
     struct gr_turn_state turn;
+    struct gr_space space;
     struct gr_links links;
     struct gr_talks talks;
     struct gr_roster roster;
@@ -528,7 +549,5 @@ enum { GR_DRAIN_LOOK_MS = 10, GR_REOPEN_DRAIN_MS = 2000 };
 bool gr_server_drain(struct gr_server *server, uint64_t limit_ms);
 // A link came up, or time has passed: is the node ready to serve?
 void gr_server_look(struct gr_server *server);
-// Bytes that the store may still take on its disk; UINT64_MAX if that cannot be found out.
-uint64_t gr_server_disk_free(const struct gr_server *server);
 
 #endif

@@ -30,6 +30,7 @@ gr_shell_sources = files(
     'os/log.c',
     'os/machine.c',
     'os/stream.c',
+    'os/volume.c',
     'peer/dial.c',
     'peer/frames.c',
     'peer/identity.c',
@@ -45,6 +46,7 @@ gr_shell_sources = files(
     'security/password.c',
     'security/setup.c',
     'security/trust.c',
+    'storage/reclaim.c',
     'storage/rows.c',
     'storage/salvage.c',
     'storage/scan.c',
@@ -54,6 +56,7 @@ gr_shell_sources = files(
     'prepare.c',
     'server.c',
     'shutdown.c',
+    'space.c',
     'turn.c',
 )
 # Programs only: a test has its own hooks.

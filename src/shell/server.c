@@ -32,7 +32,6 @@
 #include <sys/random.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 
 #include "shell/inside.h"
 #include "shell/membership/switch.h"
@@ -47,9 +46,8 @@ enum {
     RUN_WAIT_MS_MAX = 60000,
     RUN_GOOD_MS = 60000, // a run that lasted so long was no quick failure
     WRITE_BUFFER_BYTES = 64 << 20,
-    RECLAIM_MS = 30000, // between two at least
-    ASLEEP_MS = 2500,   // between two looks that should be a second apart
-    GRACE_MS = 1000,    // to learn which members hold which partitions
+    ASLEEP_MS = 2500, // between two looks that should be a second apart
+    GRACE_MS = 1000,  // to learn which members hold which partitions
     // A node with too few links serves after this time. Before a peer connects, it may wait a full
     // backoff for each address that it knows for this node (dial-2).
     LINKS_WAIT_MS = GR_WHERE_MAX * GR_DIAL_BACKOFF_MS_MAX + 1000,
@@ -221,11 +219,13 @@ void gr_server_told(struct gr_server *server)
 
 static enum gr_err open_run(struct gr_server *server, char *ret_why, size_t why_size)
 {
+    server->space.reserve = gr_space_reserve(server);
     struct gr_storage_config config = {
         .engine = gr_store_engine_named(gr_config_text(server->config, GR_SETTING_ENGINE)),
         .dir = server->datadir.store_path,
         .cache_bytes = (uint64_t)gr_config_number(server->config, GR_SETTING_CACHE),
         .buffer_bytes = gr_machine_budget(WRITE_BUFFER_BYTES, gr_machine_memory("")),
+        .reserve_bytes = server->space.reserve,
         .partitions = server->cluster.partitions,
         .loop = &server->loop,
         // Of what nobody waits for.
@@ -254,13 +254,13 @@ static enum gr_err open_run(struct gr_server *server, char *ret_why, size_t why_
     server->storage = storage;
     server->node = node;
     uv_update_time(&server->loop); // The start may have taken long.
-    server->reclaimed = 0;
     server->run_started_ms = uv_now(&server->loop);
     server->run_ending = false;
     gr_log(GR_LOG_INFO, "started incarnation %u of store %016llx",
         (unsigned)(server->this_run >> 32), (unsigned long long)server->datadir.store_id);
     gr_roster_begin(server);
     begin_talks(server);
+    gr_space_begin(server);
     uv_timer_start(&server->grace, on_grace, GRACE_MS, 0);
     gr_server_look(server);
     gr_switch_look(server);
@@ -356,21 +356,14 @@ static void end_run(struct gr_server *server)
     server->storage = NULL;
 }
 
-uint64_t gr_server_disk_free(const struct gr_server *server)
-{
-    struct statvfs about;
-    if (statvfs(server->datadir.store_path, &about) != 0)
-        return UINT64_MAX;
-    return (uint64_t)about.f_bavail * about.f_frsize;
-}
-
 // What must be free before a store that was full is opened again. It is more after each run that
 // soon found no room again, for a compaction may need more than that: else the node would come and
-// go.
+// go. The store's own data may leave no more than the reserve.
 static uint64_t space_wanted(const struct gr_server *server)
 {
     uint64_t times = server->run_wait_ms / RUN_WAIT_MS_MIN;
-    return GR_MIN(times * SPACE_BYTES_MIN, (uint64_t)SPACE_BYTES_MAX);
+    uint64_t most = server->space.reserve > 0 ? server->space.reserve * 3 / 4 : SPACE_BYTES_MAX;
+    return GR_MIN(times * SPACE_BYTES_MIN, most);
 }
 
 static void on_run(uv_timer_t *timer)
@@ -463,6 +456,7 @@ void gr_server_finish(struct gr_server *server)
     uv_close((uv_handle_t *)&server->run, NULL);
     uv_close((uv_handle_t *)&server->grace, NULL);
     uv_close((uv_handle_t *)&server->stop, NULL);
+    uv_close((uv_handle_t *)&server->space.timer, NULL);
 }
 
 static void on_signal(uv_signal_t *handle, int number)
@@ -480,21 +474,6 @@ static void on_signal(uv_signal_t *handle, int number)
     gr_server_stop(server);
 }
 
-// When flushes have taken a fifth of the keys, it is worth a copy of the others.
-static void reclaim(struct gr_server *server, uint64_t now)
-{
-    if (server->node == NULL || now - server->reclaimed_ms < RECLAIM_MS ||
-        gr_storage_state(server->storage) != GR_OK)
-        return;
-    struct gr_node_stats stats = gr_node_stats(server->node);
-    uint64_t gone = stats.cleared - server->reclaimed;
-    if (gone > 0 && stats.uncleared == 0 && 4 * (int64_t)gone >= gr_face_keys(server) &&
-        gr_store_reclaim(gr_storage_store(server->storage))) {
-        server->reclaimed = stats.cleared;
-        server->reclaimed_ms = now;
-    }
-}
-
 static void on_second(uv_timer_t *timer)
 {
     struct gr_server *server = timer->data;
@@ -510,7 +489,6 @@ static void on_second(uv_timer_t *timer)
     gr_trust_look(server);
     gr_logins_look(server);
     gr_audit_look(server);
-    reclaim(server, now);
 }
 
 // ---- starting --------------------------------------------------------------------------------
@@ -538,6 +516,7 @@ static void init_loop(struct gr_server *server)
     init_timer(server, &server->run);
     init_timer(server, &server->grace);
     init_timer(server, &server->stop);
+    init_timer(server, &server->space.timer);
     uv_timer_start(&server->second, on_second, 1000, 1000);
     server->started_ms = server->looked_ms = uv_now(&server->loop);
     gr_turn_init(server);

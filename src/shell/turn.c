@@ -63,6 +63,7 @@ static void emit(void *host, const struct gr_effect *effect)
         return;
     case GR_EFFECT_WRITE:
         gr_storage_write(server->storage, effect->write);
+        gr_reclaim_count(&server->space.reclaim, effect->write);
         return;
     case GR_EFFECT_READ:
         gr_storage_read(server->storage, effect->ticket, &effect->key, effect->scope, effect->bare);
@@ -303,6 +304,7 @@ static bool step_ready(struct gr_server *server)
 static void settle(struct gr_server *server, uint32_t *rounds)
 {
     for (;;) {
+        gr_space_check(server);
         gr_storage_commit(server->storage);
         if (*rounds >= ROUNDS_MAX || (*rounds > 0 && is_late(server, instant_now()))) {
             uv_async_send(&server->turn.again);

@@ -75,6 +75,11 @@ size_t gr_store_batch_count(const struct gr_store_batch *batch)
     return batch->count;
 }
 
+size_t gr_store_batch_size(const struct gr_store_batch *batch)
+{
+    return batch->run.size;
+}
+
 size_t gr_store_batch_bytes(const struct gr_store_batch *batch)
 {
     return sizeof(*batch) + batch->run.capacity;

@@ -5,10 +5,11 @@
 #include <pthread.h>
 #include <rocksdb/c.h>
 
+#include "base/arena.h"
 #include "store/journal.h"
 #include "store/store.h"
 
-enum { GR_ROCKS_TROUBLE_BYTES = 512 };
+enum { GR_ROCKS_TROUBLE_BYTES = 512, GR_ROCKS_LEVELS = 7 };
 
 struct gr_rocks {
     struct gr_store base;
@@ -33,6 +34,9 @@ struct gr_rocks {
     pthread_mutex_t log_lock; // taken after sync_lock
     size_t log_buffered;      // under log_lock: what the log's buffer holds, or more
     uint64_t errors;          // of work in the background, as they were counted last
+    uint64_t slack_bytes;     // free space for the log, flushes and the writes in flight
+    struct gr_arena reclaim_keys;
+    struct gr_bytes reclaim_from, reclaim_to;
     pthread_t reclaimer;
     bool reclaims; // that thread is yet to be joined
     pthread_mutex_t trouble_lock;
@@ -40,7 +44,9 @@ struct gr_rocks {
 };
 
 // rocksdb_reclaim.c
-bool gr_rocks_reclaim(struct gr_store *store);
+struct gr_store_usage gr_rocks_usage(struct gr_store *store);
+void gr_rocks_reclaim(struct gr_store *store, struct gr_bytes from, struct gr_bytes to);
+bool gr_rocks_is_reclaiming(struct gr_store *store);
 void gr_rocks_reclaim_stop(struct gr_rocks *rocks);
 
 // rocksdb_options.c: those of a store, in rocks->options and beside it; what every read and every

@@ -547,7 +547,9 @@ const struct gr_store_engine gr_store_rocksdb = {
     .checkpoint = rocks_checkpoint,
     .keep = rocks_keep,
     .settle = rocks_settle,
+    .usage = gr_rocks_usage,
     .reclaim = gr_rocks_reclaim,
+    .is_reclaiming = gr_rocks_is_reclaiming,
     .rescue = gr_rescue_rocksdb,
     .trouble = rocks_trouble,
 };

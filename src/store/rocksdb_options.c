@@ -1,7 +1,8 @@
 // The RocksDB options for a store; see rocksdb.c for the behavior that the engine relies on.
 //
 // Limits: cache_bytes (64 MiB) for blocks, indexes and filters; buffer_bytes (64 MiB) for
-// memtables; twice that for the write-ahead log; 512 open tables; 2 background threads.
+// memtables; twice that for the write-ahead log; 512 open tables; 2 background threads. A small
+// reserve_bytes lowers the sizes of memtables, tables and compactions.
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -20,7 +21,9 @@ enum {
     MANIFEST_BYTES_MAX = 16 << 20,
     LOG_LEVEL_WARN = 2,
     READ_TIER_CACHE = 1,
-    LEVELS = 7,         // RocksDB's num_levels
+    RESERVE_BYTES_MIN = 16 << 20,
+    TABLE_BYTES_MAX = 64 << 20, // RocksDB's defaults
+    LEVEL_BYTES_MAX = 256 << 20,
     COMPACTOR_NICE = 5, // a third of the share of others
 };
 
@@ -63,11 +66,11 @@ static void set_table_options(struct gr_rocks *rocks, uint64_t cache_bytes)
 // Not what is written first: it is merged into the next level soon, and compressed there.
 void gr_rocks_compress(struct gr_rocks *rocks, int how)
 {
-    int level[LEVELS];
-    for (int i = 0; i < LEVELS; i++)
+    int level[GR_ROCKS_LEVELS];
+    for (int i = 0; i < GR_ROCKS_LEVELS; i++)
         level[i] = i == 0 ? rocksdb_no_compression : how;
     rocksdb_options_set_compression(rocks->options, how);
-    rocksdb_options_set_compression_per_level(rocks->options, level, LEVELS);
+    rocksdb_options_set_compression_per_level(rocks->options, level, GR_ROCKS_LEVELS);
 }
 
 static void *make_compactor(void *env)
@@ -85,6 +88,17 @@ static void start_compactor(rocksdb_env_t *env)
     pthread_t maker;
     gr_assert(pthread_create(&maker, NULL, make_compactor, env) == 0);
     gr_assert(pthread_join(maker, NULL) == 0);
+}
+
+// The log, a flush and one compaction must fit into the reserve together. Returns the limit for the
+// memtables.
+static uint64_t fit_reserve(rocksdb_options_t *options, uint64_t reserve)
+{
+    reserve = GR_MAX(reserve, RESERVE_BYTES_MIN);
+    rocksdb_options_set_target_file_size_base(options, GR_MIN(reserve / 16, TABLE_BYTES_MAX));
+    rocksdb_options_set_max_bytes_for_level_base(options, GR_MIN(reserve / 4, LEVEL_BYTES_MAX));
+    rocksdb_options_set_max_compaction_bytes(options, reserve / 3);
+    return reserve / 8;
 }
 
 void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options *options)
@@ -108,6 +122,11 @@ void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options 
     gr_assert(status == NULL);
     rocksdb_options_destroy(fresh);
 
+    if (options->reserve_bytes > 0) {
+        uint64_t limit = fit_reserve(rocks->options, options->reserve_bytes);
+        buffer_bytes = GR_MIN(buffer_bytes, limit);
+    }
+    rocks->slack_bytes = 5 * buffer_bytes;
     set_table_options(rocks, cache_bytes);
     rocksdb_options_set_create_if_missing(rocks->options, options->create);
     rocksdb_options_set_manual_wal_flush(rocks->options, 1);

@@ -1,34 +1,84 @@
-// Reclaims disk space in the `rocksdb` engine with a manual compaction.
+// Reports the disk usage of the `rocksdb` engine, and reclaims space with manual compactions.
 //
-// RocksDB compacts in response to writes. If the last writes were deletes, their tombstones and the
-// data that they hide would stay on disk. A full compaction is a blocking call, so it runs on its
-// own thread. Its failures are detected by the periodic check for background errors (rocksdb-9).
+// A manual compaction is a blocking call, so it runs on its own thread. RocksDB divides it into
+// steps of max_compaction_bytes. Its failures are detected by the periodic check for background
+// errors (rocksdb-9).
 //
-// Owns: that thread.
+// Owns: that thread and its key range.
 #include "store/rocks.h"
 
-static void *merge_all(void *db)
+enum { LEVEL_RATIO = 10 }; // RocksDB's max_bytes_for_level_multiplier
+
+static void *compact(void *arg)
 {
+    struct gr_rocks *rocks = arg;
+    struct gr_bytes from = rocks->reclaim_from, to = rocks->reclaim_to;
     rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();
     rocksdb_compactoptions_set_exclusive_manual_compaction(options, 0);
-    rocksdb_compact_range_opt(db, options, NULL, 0, NULL, 0);
+    rocksdb_compact_range_opt(
+        rocks->db, options, (const char *)from.data, from.size, (const char *)to.data, to.size);
     rocksdb_compactoptions_destroy(options);
     return NULL;
 }
 
-bool gr_rocks_reclaim(struct gr_store *store)
+bool gr_rocks_is_reclaiming(struct gr_store *store)
 {
     struct gr_rocks *rocks = (struct gr_rocks *)store;
-    if (rocks->reclaims && pthread_tryjoin_np(rocks->reclaimer, NULL) != 0)
-        return false;
-    rocks->reclaims = pthread_create(&rocks->reclaimer, NULL, merge_all, rocks->db) == 0;
+    rocks->reclaims = rocks->reclaims && pthread_tryjoin_np(rocks->reclaimer, NULL) != 0;
     return rocks->reclaims;
+}
+
+void gr_rocks_reclaim(struct gr_store *store, struct gr_bytes from, struct gr_bytes to)
+{
+    struct gr_rocks *rocks = (struct gr_rocks *)store;
+    gr_assert(!rocks->reclaims && from.size > 0 && to.size > 0);
+    gr_arena_clear(&rocks->reclaim_keys);
+    rocks->reclaim_from = gr_arena_copy(&rocks->reclaim_keys, from);
+    rocks->reclaim_to = gr_arena_copy(&rocks->reclaim_keys, to);
+    rocks->reclaims = pthread_create(&rocks->reclaimer, NULL, compact, rocks) == 0;
 }
 
 void gr_rocks_reclaim_stop(struct gr_rocks *rocks)
 {
-    if (!rocks->reclaims)
-        return;
-    rocksdb_disable_manual_compaction(rocks->db);
-    pthread_join(rocks->reclaimer, NULL);
+    if (rocks->reclaims) {
+        rocksdb_disable_manual_compaction(rocks->db);
+        pthread_join(rocks->reclaimer, NULL);
+    }
+    gr_arena_deinit(&rocks->reclaim_keys);
+}
+
+// Keys are spread evenly, so the tables of level 0 are merged with the whole base level. No option
+// limits the size of that compaction. The base level is the first one that has tables, or an empty
+// one above it if the size of the store calls for more levels.
+static uint64_t largest_compaction(struct gr_rocks *rocks, const uint64_t *level_bytes)
+{
+    uint64_t size = 0, base_max = rocksdb_options_get_max_bytes_for_level_base(rocks->options);
+    for (int level = 1; level < GR_ROCKS_LEVELS; level++)
+        size = GR_MAX(size, level_bytes[level]);
+    int base = GR_ROCKS_LEVELS - 1, first = 1;
+    for (; base > 1 && size > base_max; base--)
+        size /= LEVEL_RATIO;
+    while (first < base && level_bytes[first] == 0)
+        first++;
+    return level_bytes[0] + level_bytes[first];
+}
+
+struct gr_store_usage gr_rocks_usage(struct gr_store *store)
+{
+    struct gr_rocks *rocks = (struct gr_rocks *)store;
+    struct gr_store_usage usage = {0};
+    uint64_t level_bytes[GR_ROCKS_LEVELS] = {0}, running = 0;
+    const rocksdb_livefiles_t *files = rocksdb_livefiles(rocks->db);
+    for (int i = 0; i < rocksdb_livefiles_count(files); i++) {
+        int level = GR_MIN(rocksdb_livefiles_level(files, i), GR_ROCKS_LEVELS - 1);
+        level_bytes[level] += rocksdb_livefiles_size(files, i);
+        usage.bytes += rocksdb_livefiles_size(files, i);
+        usage.rows += rocksdb_livefiles_entries(files, i);
+        usage.tombstones += rocksdb_livefiles_deletions(files, i);
+    }
+    rocksdb_livefiles_destroy(files);
+    usage.needed_bytes = largest_compaction(rocks, level_bytes) + rocks->slack_bytes;
+    rocksdb_property_int(rocks->db, "rocksdb.num-running-compactions", &running);
+    usage.compacting = running > 0;
+    return usage;
 }

@@ -71,9 +71,20 @@ enum gr_err gr_store_look(struct gr_store *store)
     return store->engine->look(store);
 }
 
-bool gr_store_reclaim(struct gr_store *store)
+struct gr_store_usage gr_store_usage(struct gr_store *store)
 {
-    return store->engine->reclaim == NULL || store->engine->reclaim(store);
+    return store->engine->usage == NULL ? (struct gr_store_usage){0} : store->engine->usage(store);
+}
+
+void gr_store_reclaim(struct gr_store *store, struct gr_bytes from, struct gr_bytes to)
+{
+    if (store->engine->reclaim != NULL)
+        store->engine->reclaim(store, from, to);
+}
+
+bool gr_store_is_reclaiming(struct gr_store *store)
+{
+    return store->engine->is_reclaiming != NULL && store->engine->is_reclaiming(store);
 }
 
 void gr_store_keep(struct gr_store *store, const char *first)

@@ -33,9 +33,11 @@ struct gr_store_scan;
 struct gr_store_options {
     uint64_t cache_bytes;  // block cache and the like; 0 = the engine's default (64 MiB)
     uint64_t buffer_bytes; // unsorted recent writes kept in memory; 0 = the engine's default
-    bool create;           // make the store when the directory holds none; else GR_ERR_NOT_FOUND
-    bool read_only;        // nothing in the directory changes; apply and sync fail (GR_ERR_INVALID)
-    bool damaged;          // with read_only: opened although not all of it can be
+    // Free disk space that the caller keeps for the engine's own work; 0 = any amount.
+    uint64_t reserve_bytes;
+    bool create;    // make the store when the directory holds none; else GR_ERR_NOT_FOUND
+    bool read_only; // nothing in the directory changes; apply and sync fail (GR_ERR_INVALID)
+    bool damaged;   // with read_only: opened although not all of it can be
 };
 
 // A value read from a store. `bytes` is valid until gr_store_value_done; every successful get is
@@ -48,6 +50,13 @@ struct gr_store_value {
 enum gr_store_read {
     GR_STORE_READ_ANY,    // may wait for the disk
     GR_STORE_READ_CACHED, // GR_ERR_WOULD_BLOCK instead of waiting for the disk
+};
+
+struct gr_store_usage {
+    uint64_t bytes;            // of its files, without the log
+    uint64_t rows, tombstones; // in them; `rows` includes the tombstones
+    uint64_t needed_bytes;     // of free space, for its next compaction and its buffers
+    bool compacting;
 };
 
 // An engine is this table. The functions below the table call through it.
@@ -77,7 +86,9 @@ struct gr_store_engine {
     void (*keep)(struct gr_store *store, const char *first);
     enum gr_err (*settle)(struct gr_store *store, struct gr_bytes from, struct gr_bytes to);
     // NULL: an engine without files.
-    bool (*reclaim)(struct gr_store *store);
+    struct gr_store_usage (*usage)(struct gr_store *store);
+    void (*reclaim)(struct gr_store *store, struct gr_bytes from, struct gr_bytes to);
+    bool (*is_reclaiming)(struct gr_store *store);
     enum gr_err (*rescue)(const char *dir, const char *copy, char *ret_why, size_t why_size);
     // Why the last failure happened, in the engine's words; "" when none did. Valid until the next
     // call on the store.
@@ -131,6 +142,7 @@ void gr_store_batch_delete(struct gr_store_batch *batch, struct gr_bytes key);
 void gr_store_batch_delete_range(
     struct gr_store_batch *batch, struct gr_bytes from, struct gr_bytes to);
 size_t gr_store_batch_count(const struct gr_store_batch *batch); // changes
+size_t gr_store_batch_size(const struct gr_store_batch *batch);  // bytes of the changes
 size_t gr_store_batch_bytes(const struct gr_store_batch *batch); // memory taken
 
 enum gr_store_change_kind { GR_STORE_PUT = 1, GR_STORE_DELETE = 2, GR_STORE_DELETE_RANGE = 3 };
@@ -174,9 +186,12 @@ void gr_store_keep(struct gr_store *store, const char *first);
 GR_MUST_USE enum gr_err gr_store_settle(
     struct gr_store *store, struct gr_bytes from, struct gr_bytes to);
 
-// Much was deleted: the room shall come back, in the background, though nothing more is written. It costs a copy of what
-// is left. False: not now, it is still at that. From the thread that closes.
-bool gr_store_reclaim(struct gr_store *store);
+// All zero for an engine without files.
+struct gr_store_usage gr_store_usage(struct gr_store *store);
+// Returns the disk space of deleted rows between these keys, in the background. It rewrites the rows
+// that are left. One range is done at a time. Both are called from the thread that closes.
+void gr_store_reclaim(struct gr_store *store, struct gr_bytes from, struct gr_bytes to);
+bool gr_store_is_reclaiming(struct gr_store *store);
 
 // ---- snapshots and scans -------------------------------------------------------------------
 

@@ -88,8 +88,10 @@ static void print_persistence(const struct section *section)
     if (info->run_seen > 0)
         gr_redis_print(section->to, "gramme_store_run_seen:%u\r\n", info->run_seen);
     if (info->disk_free_bytes != UINT64_MAX)
-        gr_redis_print(
-            section->to, "gramme_disk_free_bytes:%" PRIu64 "\r\n", info->disk_free_bytes);
+        gr_redis_print(section->to,
+            "gramme_disk_free_bytes:%" PRIu64 "\r\ngramme_disk_reserve_bytes:%" PRIu64 "\r\n"
+            "gramme_disk_low:%d\r\n",
+            info->disk_free_bytes, info->disk_reserve_bytes, info->disk_low);
 }
 
 static void print_stats(const struct section *section)

@@ -156,6 +156,13 @@ static uint16_t port_of(const char *address)
     return colon == NULL ? 0 : (uint16_t)strtoul(colon + 1, NULL, 10);
 }
 
+static enum gr_err store_state(const struct gr_server *server)
+{
+    enum gr_err state = gr_storage_state(server->storage);
+    return server->space.low && gr_storage_failed(server->storage) == GR_OK ? GR_ERR_NO_SPACE
+                                                                            : state;
+}
+
 static void info(void *host, struct gr_redis_info *ret_info)
 {
     const struct gr_server *server = host;
@@ -207,10 +214,12 @@ static void info(void *host, struct gr_redis_info *ret_info)
         .salvaging = server->salvaging,
         .durability = gr_durability_name((enum gr_durability)agreed[GR_AGREED_DURABILITY]),
         .sync_interval_ms = lazy ? agreed[GR_AGREED_SYNC_INTERVAL] : 0,
-        .store = server->node != NULL ? gr_storage_state(server->storage) : server->run_why,
+        .store = server->node != NULL ? store_state(server) : server->run_why,
         .run = server->node != NULL ? (uint32_t)(server->this_run >> 32) : 0,
         .run_seen = (uint32_t)(server->outrun >> 32),
-        .disk_free_bytes = gr_server_disk_free(server),
+        .disk_free_bytes = gr_space_free(server),
+        .disk_reserve_bytes = server->space.reserve,
+        .disk_low = server->space.warns,
         .requests = stats.calls,
         .requests_waiting =
             server->turn.deferred.count + server->turn.urgent.count + server->turn.bulk.count,

@@ -85,6 +85,8 @@ enum gr_config_kind {
         "memory limit for requests in flight")                                                     \
     X(HINT_BYTES_MAX, "hint_bytes_max", SIZE, "1gb", 0, (int64_t)1 << 50, "",                      \
         "maximum size of the hints stored for unreachable nodes")                                  \
+    X(DISK_RESERVE, "disk_reserve", SIZE, "1gb", 0, (int64_t)1 << 40, "",                          \
+        "free disk space below which the node stores no new data")                                 \
     X(CLIENT_MEMORY, "client_memory", SIZE, "256mb", 64 << 20, (int64_t)1 << 40, "",               \
         "memory limit for the command and reply buffers of all clients")                           \
     X(QUEUE_WAIT_MAX, "queue_wait_max", SPAN, "5s", 1, 60000, "",                                  \

@@ -357,6 +357,17 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
                     "space.",
             .page = "monitoring.md",
         },
+    [GR_SETTING_DISK_RESERVE] =
+        {
+            .initial = "or a tenth of the volume if that is less",
+            .effect = "The free disk space that the node keeps for deletes and compactions. Below "
+                      "it, the node refuses writes that add data, and other nodes take them. "
+                      "Reads, deletes, flushes and expiry continue, and writes resume when space "
+                      "returns. A reserve below 1 GiB also makes the storage engine use smaller "
+                      "files. 0 turns the reserve off; a full disk then also stops deletes.",
+            .when = "Raise it if other programs write to the same volume.",
+            .page = "deployment.md",
+        },
     [GR_SETTING_CLIENT_MEMORY] =
         {
             .initial = "or proportionally less with under 1 GiB of memory",

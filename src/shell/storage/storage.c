@@ -277,8 +277,10 @@ static void on_timer(uv_timer_t *timer)
 enum gr_err gr_storage_open(const struct gr_storage_config *config, struct gr_storage **ret_storage,
     char *ret_why, size_t why_size)
 {
-    struct gr_store_options options = {
-        .cache_bytes = config->cache_bytes, .buffer_bytes = config->buffer_bytes, .create = true};
+    struct gr_store_options options = {.cache_bytes = config->cache_bytes,
+        .buffer_bytes = config->buffer_bytes,
+        .reserve_bytes = config->reserve_bytes,
+        .create = true};
     struct gr_store *store = NULL;
     enum gr_err err =
         gr_store_open(config->engine, config->dir, &options, &store, ret_why, why_size);
@@ -547,6 +549,16 @@ enum gr_err gr_storage_state(const struct gr_storage *storage)
 {
     enum gr_err err = gr_writes_failed(storage->writes);
     return err == GR_OK && gr_writes_stalled(storage->writes) ? GR_ERR_STALLED : err;
+}
+
+void gr_storage_pause(struct gr_storage *storage, bool paused)
+{
+    gr_writes_pause(storage->writes, paused);
+}
+
+uint64_t gr_storage_written(const struct gr_storage *storage)
+{
+    return gr_writes_stats(storage->writes).bytes;
 }
 
 bool gr_storage_quiet(const struct gr_storage *storage)

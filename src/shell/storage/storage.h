@@ -21,9 +21,9 @@ struct gr_storage;
 
 struct gr_storage_config {
     const struct gr_store_engine *engine;
-    const char *dir;                    // of the engine's files; made when it is not there
-    uint64_t cache_bytes, buffer_bytes; // see gr_store_options
-    uint32_t partitions;                // of the ring
+    const char *dir; // of the engine's files; made when it is not there
+    uint64_t cache_bytes, buffer_bytes, reserve_bytes; // see gr_store_options
+    uint32_t partitions;                               // of the ring
     // 0: every commit is synced at once, and APPLIED is not told. Else a sync begins when so much
     // time has passed since the last one, or when a write says that it does not wait.
     struct gr_span sync_interval;
@@ -73,6 +73,10 @@ bool gr_storage_next(struct gr_storage *storage, struct gr_event *ret_event);
 enum gr_err gr_storage_failed(const struct gr_storage *storage);
 // The same, or GR_ERR_STALLED while it takes none for now.
 enum gr_err gr_storage_state(const struct gr_storage *storage);
+// While it is paused, the node is told that the store is stalled.
+void gr_storage_pause(struct gr_storage *storage, bool paused);
+// Bytes of all batches of this run.
+uint64_t gr_storage_written(const struct gr_storage *storage);
 // Nothing is collected, under way or unsynced, or the store has failed.
 bool gr_storage_quiet(const struct gr_storage *storage);
 

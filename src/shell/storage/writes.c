@@ -80,7 +80,8 @@ struct gr_writes {
     bool failed_told;
     bool slow, stopped;         // the engine would not take a batch at once; or none for a while
     bool stalled, stalled_told; // writes-7, and what the node was told of it
-    uint64_t looked;            // uv_hrtime of the last look
+    bool paused;
+    uint64_t looked; // uv_hrtime of the last look
 
     struct group group[GROUPS_MAX]; // a ring: group_first, group_count
     uint32_t group_first, group_count;
@@ -327,6 +328,7 @@ static void end_load(
             writes->mute[i] |= load->slots[i];
         writes->any_mute = true;
     }
+    writes->stats.bytes += gr_store_batch_size(load->batch);
     gr_store_batch_clear(load->batch);
     memset(load->slots, 0, sizeof(load->slots));
     load->last = 0;
@@ -482,9 +484,9 @@ static bool next_trouble(struct gr_writes *writes, struct gr_event *ret_event)
         writes->failed_told = true;
         return news;
     }
-    ret_event->status = writes->stalled ? GR_ERR_STALLED : GR_OK;
-    bool news = writes->stalled != writes->stalled_told;
-    writes->stalled_told = writes->stalled;
+    bool stalled = gr_writes_stalled(writes), news = stalled != writes->stalled_told;
+    ret_event->status = stalled ? GR_ERR_STALLED : GR_OK;
+    writes->stalled_told = stalled;
     return news;
 }
 
@@ -513,7 +515,12 @@ enum gr_err gr_writes_failed(const struct gr_writes *writes)
 
 bool gr_writes_stalled(const struct gr_writes *writes)
 {
-    return writes->stalled;
+    return writes->stalled || writes->paused;
+}
+
+void gr_writes_pause(struct gr_writes *writes, bool paused)
+{
+    writes->paused = paused;
 }
 
 bool gr_writes_quiet(const struct gr_writes *writes)

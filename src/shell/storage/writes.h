@@ -44,10 +44,13 @@ void gr_writes_fail(struct gr_writes *writes, enum gr_err err, const char *what)
 enum gr_err gr_writes_failed(const struct gr_writes *writes);
 // The store has let nothing pass for a while; it may again.
 bool gr_writes_stalled(const struct gr_writes *writes);
+// While it is paused, the store counts as stalled. Writes that are already emitted are applied.
+void gr_writes_pause(struct gr_writes *writes, bool paused);
 // Everything is durable, and told.
 bool gr_writes_quiet(const struct gr_writes *writes);
 
 struct gr_writes_stats {
+    uint64_t bytes; // of the batches that have ended
     uint64_t syncs;
     uint64_t stalls; // batches that the engine would not take at once
 };

@@ -1,0 +1,99 @@
+// Decides which key ranges of the store are compacted to return the disk space of deleted data.
+//
+// A delete frees no space until a compaction merges it with the deleted row. The storage engine
+// compacts in response to writes, so it never gets there if the deletes were the last writes.
+//
+//   reclaim-1  A range is compacted when it has shrunk by a fifth of the average range. Later writes
+//       offset earlier deletes, because they make the engine compact by itself.
+//   reclaim-2  Below the disk reserve, every range with obsolete data is compacted.
+//   reclaim-3  The range with the most to gain goes first. Adjacent ranges that also qualify go with
+//       it, because they share table files.
+//   reclaim-4  The counts do not survive a restart. Every range then has obsolete data.
+//
+// Owns: nothing.
+#include "shell/storage/reclaim.h"
+
+enum {
+    SLOTS_PER_RANGE = GR_SLOTS / GR_RECLAIM_RECORD_RANGES,
+    ROW_BYTES = 64, // that a row takes besides its key and values
+    SHARES = 5,
+    SHRUNK_BYTES_MIN = 64 << 10,
+};
+
+void gr_reclaim_init(struct gr_reclaim *reclaim, bool shrunk)
+{
+    for (size_t i = 0; i < GR_RECLAIM_RANGES; i++) // reclaim-4
+        reclaim->range[i] =
+            (struct gr_reclaim_range){.obsolete = 1, .shrunk = shrunk ? INT64_MAX : 0};
+}
+
+static uint64_t bytes_of(const struct gr_key *key, const struct gr_record *record)
+{
+    if (record == NULL || (record->count == 0 && record->folder == NULL))
+        return 0;
+    uint64_t bytes = (uint64_t)(1 + gr_record_elements(record)) * (ROW_BYTES + key->key.size);
+    for (struct gr_siblings all = {.of = record}; gr_siblings_next(&all);)
+        bytes += all.at->value.size + all.at->omitted + (all.in == NULL ? 0 : all.in->name.size);
+    return bytes;
+}
+
+static void change(struct gr_reclaim_range *range, uint64_t removed, uint64_t added)
+{
+    range->obsolete += removed;
+    range->shrunk += removed;
+    range->shrunk -= GR_MIN(range->shrunk, added); // reclaim-1
+}
+
+void gr_reclaim_count(struct gr_reclaim *reclaim, const struct gr_store_write *write)
+{
+    const struct gr_key *key = &write->key;
+    if (key->key.size > 0) {
+        uint64_t row = ROW_BYTES + key->key.size;
+        change(&reclaim->range[key->slot / SLOTS_PER_RANGE], bytes_of(key, write->before),
+            bytes_of(key, write->record));
+        change(&reclaim->range[GR_RECLAIM_EXPIRY_INDEX], write->due_remove_count * row,
+            write->due_add_count * row);
+    }
+    for (uint32_t i = 0; i < write->hint_count; i++) {
+        uint64_t bytes = ROW_BYTES + bytes_of(&write->hint[i].key, &write->hint[i].record);
+        change(&reclaim->range[GR_RECLAIM_HINTS], write->hint_remove ? bytes : 0,
+            write->hint_remove ? 0 : bytes);
+    }
+}
+
+// reclaim-1, reclaim-2. 0: the range is left alone.
+static uint64_t gain_of(const struct gr_reclaim_range *range, uint64_t store_bytes, bool low_space)
+{
+    uint64_t least = GR_MAX(store_bytes / GR_RECLAIM_RECORD_RANGES / SHARES, SHRUNK_BYTES_MIN);
+    if (low_space)
+        return range->obsolete;
+    return range->shrunk >= least ? range->shrunk : 0;
+}
+
+bool gr_reclaim_take(struct gr_reclaim *reclaim, uint64_t store_bytes, bool low_space,
+    struct gr_arena *arena, struct gr_disk_range *ret)
+{
+    uint64_t gain[GR_RECLAIM_RANGES];
+    uint32_t first = 0;
+    for (uint32_t i = 0; i < GR_RECLAIM_RANGES; i++) {
+        gain[i] = gain_of(&reclaim->range[i], store_bytes, low_space);
+        first = gain[i] > gain[first] ? i : first;
+    }
+    if (gain[first] == 0)
+        return false;
+    uint32_t end = first + 1;
+    if (first < GR_RECLAIM_RECORD_RANGES) { // reclaim-3
+        uint64_t least = gain[first] / 4;
+        while (first > 0 && gain[first - 1] > least)
+            first--;
+        while (end < GR_RECLAIM_RECORD_RANGES && gain[end] > least)
+            end++;
+        *ret = gr_disk_range_cursors(arena, (gr_cursor)first * SLOTS_PER_RANGE << 38,
+            (gr_cursor)end * SLOTS_PER_RANGE << 38);
+    } else {
+        *ret = gr_disk_range_kind(arena, first == GR_RECLAIM_HINTS ? GR_DISK_HINT : GR_DISK_DUE);
+    }
+    for (uint32_t i = first; i < end; i++)
+        reclaim->range[i] = (struct gr_reclaim_range){0};
+    return true;
+}

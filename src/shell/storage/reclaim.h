@@ -1,0 +1,31 @@
+// Decides which key ranges of the store are compacted to return the disk space of deleted data.
+#ifndef GR_SHELL_STORAGE_RECLAIM_H
+#define GR_SHELL_STORAGE_RECLAIM_H
+
+#include "core/node.h"
+#include "wire/disk/disk.h"
+
+// The records are divided into ranges of slots. Hints and the expiry index have one range each.
+enum {
+    GR_RECLAIM_RECORD_RANGES = 64,
+    GR_RECLAIM_HINTS = GR_RECLAIM_RECORD_RANGES,
+    GR_RECLAIM_EXPIRY_INDEX,
+    GR_RECLAIM_RANGES
+};
+
+// Zeroed: nothing was deleted.
+struct gr_reclaim {
+    struct gr_reclaim_range {
+        uint64_t obsolete; // bytes that were deleted or overwritten since its last compaction
+        uint64_t shrunk;   // the same, less the bytes that were written afterwards
+    } range[GR_RECLAIM_RANGES];
+};
+
+// For a store that was just opened. `shrunk`: much of it has been deleted.
+void gr_reclaim_init(struct gr_reclaim *reclaim, bool shrunk);
+void gr_reclaim_count(struct gr_reclaim *reclaim, const struct gr_store_write *write);
+// Takes the keys that should be compacted next, in `arena`. False: there are none.
+bool gr_reclaim_take(struct gr_reclaim *reclaim, uint64_t store_bytes, bool low_space,
+    struct gr_arena *arena, struct gr_disk_range *ret);
+
+#endif
