@@ -144,6 +144,20 @@ void sim_typed_act(struct sim *sim)
     send(sim, node, typed->count++);
 }
 
+// A plain SET does not run at the node that holds the counter's share. A run that ends with it
+// leaves a spent share, which that node must remove (typed_oracle-5).
+static void reset_counter(struct sim *sim)
+{
+    struct sim_typed *typed = &sim->typed;
+    int node = (int)below(typed, (uint32_t)sim->node_count);
+    if (typed->count == SIM_TYPED_OPS_MAX || !sim_node_up(sim, node) || !sim_clocks_know(sim, node))
+        return;
+    typed->op[typed->count] = (struct sim_typed_op){
+        .key = SIM_KEY_COUNTER, .type = GR_TYPE_STRING, .verb = GR_VERB_SET, .names = 1};
+    typed->reset = true;
+    send(sim, node, typed->count++);
+}
+
 void sim_typed_go_on(struct sim *sim)
 {
     struct sim_typed *typed = &sim->typed;
@@ -153,6 +167,8 @@ void sim_typed_go_on(struct sim *sim)
         sim_run_until(sim, sim->now + (i % 10 == 0 ? 1000 : below(typed, 3)) * (int64_t)MS);
         sim_typed_act(sim);
     }
+    if (typed->on && sim->plan.seed % 8 == 3)
+        reset_counter(sim);
 }
 
 void sim_typed_result(struct sim *sim, const struct gr_result *result)

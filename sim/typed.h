@@ -44,6 +44,7 @@ struct sim_typed {
     int count;
     int batch,
         batch_node; // so many commands follow each other there, each when the last is answered
+    bool reset;     // the run ends with a SET of the counter
     bool late;      // what was kept for the time when all has healed may be used
     uint32_t pace, removes; // of a thousand turns, and commands
 };

@@ -437,6 +437,13 @@ static void on_service(struct gr_node *node, enum gr_service service)
     gr_reach_soon(node);
 }
 
+static void on_holds(struct gr_node *node, const struct gr_event *event)
+{
+    gr_holder_on_holds(node, event);
+    gr_transfer_soon(node);
+    gr_damage_on_holds(node);
+}
+
 static void take(struct gr_node *node, const struct gr_event *event)
 {
     switch (event->type) {
@@ -488,9 +495,7 @@ static void take(struct gr_node *node, const struct gr_event *event)
         gr_adopt_ring(node, event->ring);
         break;
     case GR_EVENT_HOLDS:
-        gr_holder_on_holds(node, event);
-        gr_transfer_soon(node);
-        gr_damage_on_holds(node);
+        on_holds(node, event);
         break;
     case GR_EVENT_AGREED:
         gr_adopt_agreed(node, event);

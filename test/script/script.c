@@ -124,7 +124,9 @@ static bool all_named(void)
                           c == GR_CANARY_DOWN_UNCALLED || c == GR_CANARY_FORGET_A_BAN;
         bool of_time = c >= GR_CANARY_OWN_CLOCK && c <= GR_CANARY_OWN_START;
         bool of_types = c >= GR_CANARY_THIN_WRITE && c <= GR_CANARY_FLOOR_PARTS;
-        if (!named[c] && !of_types && !of_host && !of_members && !of_time) {
+        // test/unit/unverified_test.c and reserve_test.c
+        bool of_disks = c == GR_CANARY_UNVERIFIED_BELIEVED || c == GR_CANARY_RESERVE_IGNORED;
+        if (!named[c] && !of_disks && !of_types && !of_host && !of_members && !of_time) {
             fprintf(stderr, "no script names %s\n", gr_canary_name((enum gr_canary)c));
             all = false;
         }

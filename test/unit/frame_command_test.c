@@ -150,7 +150,7 @@ static void test_result_fields(void **state)
     const struct gr_message *m = &(struct gr_message){.type = GR_MSG_RESULT, .result = &result};
     CHECK_BYTE(m, FIELDS, GR_OK, GR_ERR_BUSY);
     CHECK_BYTE(m, FIELDS + 1, GR_DONE, GR_REJECTED);
-    CHECK_BYTE(m, FIELDS + 2, 3, 8);
+    CHECK_BYTE(m, FIELDS + 2, 11, 16);
     CHECK_BYTE(m, FIELDS + 21, 0, 100); // more items than bytes
     result = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_BUSY};
     CHECK_BYTE(m, FIELDS, GR_ERR_COUNT - 1, GR_ERR_COUNT);

@@ -61,6 +61,7 @@ unit_tests = [
     ['cluster', gr_shell_dep],
     ['security', gr_shell_dep],
     ['datadir', gr_shell_dep],
+    ['reclaim', gr_shell_dep],
     ['rows', gr_shell_dep],
     ['verify', gr_shell_dep],
     ['salvage', gr_shell_dep],

@@ -423,6 +423,9 @@ static void any_event(struct world *world)
         world->wall_ms += (int64_t)below(world, 20000) - 10000;
     else if (dice == 895)
         step(world, (struct gr_event){.type = GR_EVENT_SPOKEN, .spoken = GR_SPOKEN_NEWEST});
+    else if (dice == 896)
+        step(world, (struct gr_event){.type = GR_EVENT_SPACE,
+                        .status = chance(world, 250) ? GR_ERR_NO_SPACE : GR_OK});
     else
         pass_time(world, below(world, 10000));
 }
@@ -481,6 +484,7 @@ static void settle(struct world *world)
     world->calm = true;
     set_links(world, true);
     step(world, (struct gr_event){.type = GR_EVENT_STORE, .status = GR_OK});
+    step(world, (struct gr_event){.type = GR_EVENT_SPACE, .status = GR_OK});
     for (int i = 0; i < 200 || (i < 430 && !all_replied(world)); i++) {
         pass_time(world, 100000);
         for (int k = 0; k < PENDING_MAX && world->pending_count > 0; k++)

@@ -1,5 +1,7 @@
 // Preloaded into a node: reports a user quota whose free space in bytes is read from $QUOTA_FILE.
+#ifndef _GNU_SOURCE
 #define _GNU_SOURCE // NOLINT(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
+#endif
 #include <dlfcn.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,0 +1,105 @@
+// shell/storage/reclaim.h: which key ranges are compacted, and in which order.
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "shell/storage/reclaim.h"
+#include "test/hooks.h"
+
+enum {
+    SLOTS_PER_RANGE = GR_SLOTS / GR_RECLAIM_RECORD_RANGES,
+    MIB = 1 << 20,
+    STORE_BYTES = GR_RECLAIM_RECORD_RANGES * 10 * MIB, // A fifth of a range is 2 MiB.
+};
+
+// Counts a write that replaces a value of `before` bytes by one of `after` bytes. 0: no value.
+static void count(struct gr_reclaim *reclaim, int range, uint32_t before, uint32_t after)
+{
+    struct gr_sibling old_value = {.omitted = before}, new_value = {.omitted = after};
+    struct gr_record old_record = {.sibling = &old_value, .count = before > 0};
+    struct gr_record new_record = {.sibling = &new_value, .count = after > 0};
+    struct gr_store_write write = {.key = gr_key_make(gr_bytes_text("b"), gr_bytes_text("k")),
+        .before = &old_record,
+        .record = &new_record};
+    write.key.slot = (uint16_t)(range * SLOTS_PER_RANGE);
+    gr_reclaim_count(reclaim, &write);
+}
+
+// The ranges first..end-1 are compacted next. With first == end, nothing is.
+static void expect(struct gr_reclaim *reclaim, bool low_space, int first, int end)
+{
+    struct gr_arena arena = {0};
+    struct gr_disk_range taken;
+    assert_int_equal(gr_reclaim_take(reclaim, STORE_BYTES, low_space, &arena, &taken), first < end);
+    if (first < end) {
+        struct gr_disk_range wanted = gr_disk_range_cursors(&arena,
+            (gr_cursor)first * SLOTS_PER_RANGE << 38, (gr_cursor)end * SLOTS_PER_RANGE << 38);
+        assert_true(gr_bytes_equal(taken.from, wanted.from));
+        assert_true(gr_bytes_equal(taken.to, wanted.to));
+    }
+    gr_arena_deinit(&arena);
+    assert_int_equal(gr_test_blocks(), 0);
+}
+
+// reclaim-1.
+static void test_a_fifth(void **state)
+{
+    (void)state;
+    struct gr_reclaim reclaim = {0};
+    count(&reclaim, 7, MIB, 0);
+    expect(&reclaim, false, 0, 0);
+    count(&reclaim, 7, MIB, 0);
+    expect(&reclaim, false, 7, 8);
+    expect(&reclaim, false, 0, 0);
+}
+
+// reclaim-1, reclaim-2.
+static void test_overwrites(void **state)
+{
+    (void)state;
+    struct gr_reclaim reclaim = {0};
+    count(&reclaim, 3, 5 * MIB, 5 * MIB);
+    count(&reclaim, 3, 5 * MIB, 0);
+    count(&reclaim, 3, 0, 5 * MIB);
+    expect(&reclaim, false, 0, 0);
+    expect(&reclaim, true, 3, 4);
+    expect(&reclaim, true, 0, 0);
+}
+
+// reclaim-3.
+static void test_order(void **state)
+{
+    (void)state;
+    struct gr_reclaim reclaim = {0};
+    count(&reclaim, 0, 4 * MIB, 0);
+    count(&reclaim, 62, 3 * MIB, 0);
+    count(&reclaim, 63, 9 * MIB, 0);
+    expect(&reclaim, false, 62, 64);
+    expect(&reclaim, false, 0, 1);
+    expect(&reclaim, false, 0, 0);
+}
+
+// reclaim-4.
+static void test_restart(void **state)
+{
+    (void)state;
+    struct gr_reclaim reclaim;
+    gr_reclaim_init(&reclaim, false);
+    expect(&reclaim, false, 0, 0);
+    expect(&reclaim, true, 0, GR_RECLAIM_RECORD_RANGES);
+    gr_reclaim_init(&reclaim, true);
+    expect(&reclaim, false, 0, GR_RECLAIM_RECORD_RANGES);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_fifth),
+        cmocka_unit_test(test_overwrites),
+        cmocka_unit_test(test_order),
+        cmocka_unit_test(test_restart),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
