@@ -13,13 +13,15 @@
 //       page took. While a scrub is urgent (unverified-3) there is no pause and no throttling.
 //   scrub-3  A mismatch is corruption (damage.c). A page that could not be read for lack of time or
 //       memory proves nothing, and is read again later.
+//   scrub-4  The scrub yields while an exchange waits for the throttle. A page costs many slices and
+//       is paid for afterwards, so the scrub would otherwise take nearly all of them.
 //
 //   idle -timer-> range open -page-> pause -timer-> page ... -end-> compared, next partition
 //
 // Source: §4.7. Owns: one range. Limits: one page of GR_RANGE_PAGE_KEYS keys.
 #include "core/repair/repair.h"
 
-enum { REST_MS_MAX = 1000 };
+enum { REST_MS_MAX = 1000, YIELD_MS = 10 };
 
 static void on_page(
     struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err);
@@ -87,6 +89,13 @@ static void ask(struct gr_node *node)
 {
     struct gr_scrub *scrub = &node->repair->scrub;
     gr_assert(scrub->range.link.in && scrub->range.page == NULL); // scrub-2
+    const struct gr_exchange *x = &node->repair->exchange;
+    bool repairs_wait =
+        node->repair->offers.first != NULL || (x->state != GR_EXCHANGE_IDLE && x->paused);
+    if (!node->scrub_urgent && repairs_wait) { // scrub-4
+        wake(node, gr_span_ms(YIELD_MS));
+        return;
+    }
     if (!node->scrub_urgent && !gr_node_background(node, 1)) {
         gr_timer_set(&node->timers, &scrub->timer, gr_node_background_at(node, 1));
         return;
