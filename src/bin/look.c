@@ -30,6 +30,7 @@ struct asked {
     // was put back.
     char names[16], horizon[64], horizon_s[24], horizon_restored[4];
     char tls[12], insecure[4], plain_links[8], tls_left_s[24], tls_soon[4], tls_rotating[4];
+    char secret[4], secret_next[4], secret_awaits[64];
     bool waits_known;        // an old program does not say
     char waits[WAITS_BYTES]; // names, with a space between
 };
@@ -49,6 +50,9 @@ static void copy_security(struct gramme_bytes info, struct asked *ret)
     copy_info(info, "gramme_tls_expires_in_seconds", ret->tls_left_s, sizeof(ret->tls_left_s));
     copy_info(info, "gramme_tls_expires_soon", ret->tls_soon, sizeof(ret->tls_soon));
     copy_info(info, "gramme_tls_rotating", ret->tls_rotating, sizeof(ret->tls_rotating));
+    copy_info(info, "gramme_secret", ret->secret, sizeof(ret->secret));
+    copy_info(info, "gramme_secret_next", ret->secret_next, sizeof(ret->secret_next));
+    copy_info(info, "gramme_secret_awaits", ret->secret_awaits, sizeof(ret->secret_awaits));
 }
 
 static void copy_disk(struct gramme_bytes info, struct asked *ret)
@@ -137,7 +141,8 @@ static void print_member_json(const struct gr_ask_member *member, const struct a
         {"store_run_seen", asked->run_seen}, {"disk_free_bytes", asked->disk_free},
         {"frame_version", asked->frames}, {"clock_ahead_ms", asked->clock_ahead},
         {"clock_names", asked->names}, {"plain_links", asked->plain_links},
-        {"tls_expires_in_s", asked->tls_left_s}, {"disk_reserve_bytes", asked->disk_reserve}};
+        {"tls_expires_in_s", asked->tls_left_s}, {"disk_reserve_bytes", asked->disk_reserve},
+        {"secret", asked->secret}, {"secret_next", asked->secret_next}};
     printf("{\"name\": ");
     gr_json_text(member->name);
     printf(", \"address\": ");
@@ -260,6 +265,13 @@ static void add_security_notes(struct gr_table *note, const char *name, const st
         gr_table_row(
             note, (const char *const[]){gr_table_format(note,
                       "%s: the previous CA is trusted until you run `gramme tls retire`.", name)});
+    if (asked->secret_next[0] != 0)
+        gr_table_row(
+            note, (const char *const[]){gr_table_format(note,
+                      "%s: cluster secrets %s and %s are both accepted; %s%s secret %s.", name,
+                      asked->secret, asked->secret_next, asked->secret_awaits,
+                      asked->secret_awaits[0] != 0 ? " is not linked by" : "all members have",
+                      asked->secret_next)});
     if (strstr(asked->error, "TLS: ") != NULL)
         add_alarm(note, name, asked->error);
 }

@@ -65,6 +65,7 @@ enum {
     GR_SPOKEN_NEWEST = 6,
     GR_SPOKEN_COMMANDS = 6,   // commands run at the key's coordinator (command/route.c)
     GR_SPOKEN_SCRIPTS = 6,    // nodes share their script caches
+    GR_SPOKEN_SECRETS = 6,    // the cluster secret can be rotated
     GR_SPOKEN_UNVERIFIED = 6, // replicas say that they are unverified (replica/unverified.c)
 };
 

@@ -101,6 +101,8 @@ struct gr_redis_info {
     uint32_t plain_links, plain_clients;
     struct gr_wall tls_ends; // of the first certificate that nobody renews; 0: there is none
     bool tls_ends_soon, tls_rotating;
+    uint8_t secret[2];         // numbers of the cluster secrets, the oldest first; 0: none
+    const char *secret_awaits; // a member that is not linked by the newer one, or NULL
 };
 
 // What an operator asks of the members (core/placement/stage.h).

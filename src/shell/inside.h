@@ -71,6 +71,7 @@ struct gr_peer_link {
     bool down; // the cluster takes it for down, and that was logged
     bool resolving;
     bool plain;       // it has no TLS: the next dial is without (link-5)
+    uint8_t secret;   // the number of the cluster secret of its latest link; 0: it had none
     uv_timer_t retry; // the next dial
     uv_getaddrinfo_t lookup;
     uint32_t backoff_ms;
@@ -118,6 +119,9 @@ void gr_links_send(struct gr_server *server, uint16_t member, const struct gr_me
 // Tells the node of links that went down. True if there was one.
 bool gr_links_tell(struct gr_server *server);
 void gr_links_flush(struct gr_server *server);
+// Closes the links that rest on a removed secret. If a secret was added, the other links are
+// re-established, one per second.
+void gr_links_on_secrets(struct gr_server *server, struct gr_secrets_change change);
 // Once a second: keepalives and deadlines.
 void gr_links_look(struct gr_server *server);
 void gr_links_cut(struct gr_server *server, uint16_t member, bool cut);
@@ -450,8 +454,6 @@ struct gr_space {
 
 // The reserve for a run that begins now.
 uint64_t gr_space_reserve(const struct gr_server *server);
-// UINT64_MAX: unknown.
-uint64_t gr_space_free(const struct gr_server *server);
 // The run has its store and its node.
 void gr_space_begin(struct gr_server *server);
 // In each round of a turn, outside a step.
@@ -463,7 +465,7 @@ struct gr_server {
     const struct gr_config *config;
     struct gr_cluster cluster; // the file
     struct gr_datadir datadir;
-    struct gr_token_key token_key;
+    struct gr_secrets_state secrets;
     uv_loop_t loop;
     uv_signal_t signal[3];
     uv_timer_t second; // once a second

@@ -44,6 +44,7 @@ gr_shell_sources = files(
     'security/logins.c',
     'security/newcomer.c',
     'security/password.c',
+    'security/secrets.c',
     'security/setup.c',
     'security/trust.c',
     'storage/reclaim.c',

@@ -10,7 +10,6 @@
 #include "shell/os/address.h"
 #include "shell/os/log.h"
 #include "shell/server.h"
-#include "wire/mac.h"
 
 enum {
     FILES_RESERVED = 700, // the store's tables (512), logs, peers and what the process needs itself
@@ -66,10 +65,7 @@ int gr_prepare_cluster(struct gr_server *server)
             "the cluster secret in %s is accessible to other users; restrict the permissions "
             "with chmod 600",
             path);
-    server->token_key = (struct gr_token_key){.number = 1};
-    memcpy(server->token_key.cluster, server->cluster.id, sizeof(server->token_key.cluster));
-    gr_mac(server->cluster.secret, "gramme context tokens 1",
-        gr_bytes(server->cluster.id, sizeof(server->cluster.id)), server->token_key.secret);
+    gr_secrets_open(server);
     return GR_SERVER_OK;
 }
 

@@ -463,6 +463,7 @@ static void on_signal(uv_signal_t *handle, int number)
 {
     struct gr_server *server = handle->data;
     if (number == SIGHUP) {
+        gr_links_on_secrets(server, gr_secrets_reload(server));
         gr_guard_reload(server);
         return;
     }
@@ -645,7 +646,7 @@ int gr_server_run(struct gr_config *config)
         code = serve(server);
         gr_cluster_deinit(&server->cluster);
     }
-    explicit_bzero(&server->token_key, sizeof(server->token_key));
+    explicit_bzero(&server->secrets, sizeof(server->secrets));
     gr_hook_memory(server, 0);
     return code;
 }

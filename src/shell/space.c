@@ -35,12 +35,6 @@ static const char *data_of(const struct gr_server *server)
     return gr_config_text(server->config, GR_SETTING_DATA);
 }
 
-uint64_t gr_space_free(const struct gr_server *server)
-{
-    struct gr_volume volume;
-    return gr_volume_read(data_of(server), &volume) ? volume.free : UINT64_MAX;
-}
-
 uint64_t gr_space_reserve(const struct gr_server *server)
 {
     const struct gr_config *config = server->config;

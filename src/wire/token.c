@@ -71,8 +71,11 @@ enum gr_err gr_token_decode(const struct gr_token_key *token_key, const struct g
     if (text.size > GR_TOKEN_BYTES_MAX)
         return GR_ERR_BAD_CONTEXT;
     struct gr_bytes binary = gr_base64_read(arena, text);
-    if (binary.size <= HEAD_BYTES + TAG_BYTES || binary.data[0] != GR_TOKEN_VERSION ||
-        binary.data[1] != token_key->number)
+    if (binary.size <= HEAD_BYTES + TAG_BYTES || binary.data[0] != GR_TOKEN_VERSION)
+        return GR_ERR_BAD_CONTEXT;
+    if (binary.data[1] != token_key->number)
+        token_key = token_key->other;
+    if (token_key == NULL || binary.data[1] != token_key->number)
         return GR_ERR_BAD_CONTEXT;
     struct gr_bytes sealed = gr_bytes(binary.data, binary.size - TAG_BYTES);
     uint8_t tag[GR_MAC_BYTES];

@@ -21,7 +21,8 @@ enum {
 struct gr_token_key {
     uint8_t number;
     uint8_t secret[32];
-    uint8_t cluster[16]; // the cluster's id
+    uint8_t cluster[16];              // the cluster's id
+    const struct gr_token_key *other; // whose tokens are accepted too, or NULL
 };
 
 // Appends the token of a context of this key: A-Z a-z 0-9 - _ only. An empty context has a token

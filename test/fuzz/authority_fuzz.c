@@ -8,7 +8,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct gr_cluster cluster = {.secret = {1}};
+    static const struct gr_cluster cluster = {.secrets = {1, {{GR_SECRET_FIRST, {1}}}}};
     static struct gr_authority honest;
     const struct gr_wall now = {1800000000000};
     struct gr_authority read;

@@ -64,7 +64,7 @@ static void test_there_and_back(void **state)
     assert_int_equal(about.st_mode & 0777, 0600);
     assert_int_equal(gr_cluster_read(path, &again, why, sizeof(why)), GR_OK);
     assert_memory_equal(again.id, cluster.id, sizeof(again.id));
-    assert_memory_equal(again.secret, cluster.secret, sizeof(again.secret));
+    assert_memory_equal(&again.secrets, &cluster.secrets, sizeof(again.secrets));
     assert_int_equal(again.r, 2);
     assert_int_equal(again.w, 2);
     assert_int_equal(again.durability, GR_DURABILITY_BUFFERED);
@@ -80,7 +80,7 @@ static void test_there_and_back(void **state)
     struct gr_cluster other;
     make(&other, 3);
     assert_memory_not_equal(other.id, cluster.id, sizeof(other.id));
-    assert_memory_not_equal(other.secret, cluster.secret, sizeof(other.secret));
+    assert_memory_not_equal(&other.secrets, &cluster.secrets, sizeof(other.secrets));
     assert_int_equal(gr_cluster_write(path, &other, why, sizeof(why)), GR_OK);
     gr_cluster_deinit(&again);
     assert_int_equal(gr_cluster_read(path, &again, why, sizeof(why)), GR_OK);
@@ -94,6 +94,8 @@ static void test_there_and_back(void **state)
 #define ID     "cluster = 00112233445566778899aabbccddeeff\n"
 #define SECRET "secret = 000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\n"
 #define HEAD   "format = 1\n" ID SECRET "partitions = 16\nn = 1\nr = 1\nw = 1\n"
+#define KEY(c) "0" #c "0102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\n"
+#define REST   "partitions = 16\nn = 1\nr = 1\nw = 1\n" MEMBER
 #define MEMBER "member = n1 h 127.0.0.1:7390 127.0.0.1:7379\n"
 
 static void write_text(const char *text)
@@ -145,6 +147,15 @@ static void test_refused(void **state)
         {HEAD "sync_interval = 2s\n" MEMBER, ":8: sync_interval must be a duration"},
         {HEAD "sync_interval = 12345678901ms\n" MEMBER, ":8: sync_interval must be a duration"},
         {HEAD "sync_interval = 1ms x\n" MEMBER, ":8: sync_interval must be a duration"},
+        {HEAD "secret_1 = " KEY(1), ":8: the N of secret_N must be a number from 2 to 255"},
+        {HEAD "secret_256 = " KEY(1), ":8: the N of secret_N must be"},
+        {HEAD "secret_2 = 01\n", ":8: secret_2 must be 64 hexadecimal digits"},
+        {HEAD "pepper = " KEY(1), ":8: secret is already set on line 3"},
+        {HEAD "secret_2 = " KEY(1) "secret_2 = " KEY(2), ":9: secret_2 is already set on line 8"},
+        {HEAD "secret_2 = " KEY(1) "secret_3 = " KEY(2), ":9: at most two secrets"},
+        {"format = 1\n" ID "secret_2 = " KEY(1) REST, "rename its line from `secret` to `pepper`"},
+        {"format = 1\n" ID "pepper = " KEY(1) REST, "`secret = ...` is missing"},
+        {HEAD MEMBER "secret_2 = " KEY(0), "secret_2 repeats an earlier secret"},
         {"format = 0\n", ":1: format must be a number"},
         {"format = 1\n" ID "secret = 'zz'\n", ":3: secret: quotes"},
         {HEAD "member = n1 h 127.0.0.1:7390 127.0.0.1:7379 # mine\n",
@@ -158,6 +169,37 @@ static void test_refused(void **state)
         if (strstr(why, bad[i].says) == NULL || strstr(why, path) == NULL)
             fail_msg("\"%s\" does not say \"%s\"", why, bad[i].says);
         assert_int_equal(gr_test_blocks(), blocks);
+    }
+}
+
+// Each stage of two rotations, as a person writes it and as a node writes it.
+static void test_secrets(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text;
+        uint8_t number[GR_SECRETS_MAX];
+    } good[] = {
+        {HEAD MEMBER, {1}},
+        {HEAD MEMBER "secret_2 = " KEY(2), {1, 2}},
+        {"format = 1\n" ID "pepper = " KEY(0) "secret_2 = " KEY(2) REST, {2}},
+        {"format = 1\n" ID "secret_3 = " KEY(3) "secret_2 = " KEY(2) "pepper = " KEY(0) REST,
+            {2, 3}},
+    };
+    for (size_t i = 0; i < 2 * GR_COUNT(good); i++) {
+        struct gr_cluster cluster;
+        const uint8_t *number = good[i / 2].number;
+        if (i % 2 == 0)
+            write_text(good[i / 2].text);
+        assert_int_equal(gr_cluster_read(path, &cluster, why, sizeof(why)), GR_OK);
+        assert_int_equal(cluster.secrets.count, number[1] == 0 ? 1 : 2);
+        for (uint8_t k = 0; k < cluster.secrets.count; k++) {
+            assert_int_equal(cluster.secrets.secret[k].number, number[k]);
+            assert_int_equal(cluster.secrets.secret[k].key[0], number[k] == 1 ? 0 : number[k]);
+        }
+        assert_memory_equal(cluster.pepper, "\0\1\2\3", 4);
+        assert_int_equal(gr_cluster_write(path, &cluster, why, sizeof(why)), GR_OK);
+        gr_cluster_deinit(&cluster);
     }
 }
 
@@ -215,6 +257,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_there_and_back, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(test_refused, make_dir, remove_dir),
+        cmocka_unit_test_setup_teardown(test_secrets, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(test_modes, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(test_newer_and_absent, make_dir, remove_dir),
         cmocka_unit_test_setup_teardown(test_write_refused, make_dir, remove_dir),

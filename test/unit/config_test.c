@@ -444,6 +444,9 @@ static void test_every_cluster_file_key_is_documented(void **state)
             fail_msg("the key %s is not documented", line);
         keys++;
     }
+    static const char *const after_rotation[] = {"secret_N", "pepper"};
+    for (size_t i = 0; i < GR_COUNT(after_rotation); i++, keys++)
+        assert_true(find_doc(GR_CONFIG_SCOPE_FILE, after_rotation[i], &doc));
     assert_false(gr_config_doc(GR_CONFIG_SCOPE_FILE, keys, &doc));
     gr_writer_deinit(&out);
     gr_cluster_deinit(&cluster);

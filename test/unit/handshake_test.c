@@ -28,7 +28,7 @@ static struct gr_handshake_identity identity(uint16_t node)
 {
     struct gr_handshake_identity self = {
         .cluster = "cluster of tests",
-        .secret = "0123456789abcdef0123456789abcde",
+        .secrets = {1, {{GR_SECRET_FIRST, "0123456789abcdef0123456789abcde"}}},
         .partitions = 64,
         .origin = 9,
         .store = 77u + node,
@@ -89,8 +89,8 @@ static void run(struct pair *pair)
 
 static bool is_wiped(const struct gr_handshake *h)
 {
-    for (size_t i = 0; i < sizeof h->self.secret; i++)
-        if (h->self.secret[i] != 0)
+    for (size_t i = 0; i < sizeof h->self.secrets; i++)
+        if (((const uint8_t *)&h->self.secrets)[i] != 0)
             return false;
     return true;
 }
@@ -101,7 +101,8 @@ static void test_nobody_stands_between(void **state)
     (void)state;
     struct gr_handshake_identity a = identity(0), b = identity(1);
     for (uint8_t between = 0; between < 2; between++) {
-        const struct gr_join_key key[2] = {{a.secret, {0}}, {a.secret, {between}}};
+        const struct gr_join_key key[2] = {
+            {a.secrets.secret[0].key, {0}}, {a.secrets.secret[0].key, {between}}};
         struct pair pair;
         pair_init(&pair, &a, &b);
         for (int i = 0; i < 2; i++)
@@ -122,6 +123,39 @@ static void test_nobody_stands_between(void **state)
             gr_join_read_answer(gr_writer_bytes(answer), &key[0], &file, &facts, reason), !between);
         memcpy(answer->data + 1, request.proof, sizeof request.proof); // nor is an echo a proof
         assert_false(gr_join_read_answer(gr_writer_bytes(answer), &key[0], &file, &facts, reason));
+        pair_deinit(&pair);
+    }
+}
+
+// handshake-5.
+static void test_newest_common_secret(void **state)
+{
+    (void)state;
+    const struct gr_secret first = {1, "first"}, second = {2, "second"}, typo = {2, "secnod"};
+    const struct {
+        struct gr_secrets a, b;
+        uint8_t chosen; // 0: the handshake is refused
+    } rows[] = {
+        {{2, {first, second}}, {1, {first}}, 1},
+        {{2, {first, second}}, {2, {first, second}}, 2},
+        {{2, {first, second}}, {1, {second}}, 2},
+        {{2, {first, second}}, {2, {first, typo}}, 1},
+        {{2, {first, typo}}, {1, {second}}, 0},
+        {{1, {first}}, {1, {second}}, 0},
+    };
+    for (size_t i = 0; i < 2 * GR_COUNT(rows); i++) {
+        struct gr_handshake_identity a = identity(0), b = identity(1);
+        a.secrets = rows[i / 2].a;
+        b.secrets = rows[i / 2].b;
+        struct pair pair;
+        pair_init(&pair, i % 2 == 0 ? &a : &b, i % 2 == 0 ? &b : &a);
+        run(&pair);
+        for (int side = 0; side < 2; side++) {
+            const struct gr_handshake *h = &pair.end[side].h;
+            assert_int_equal(
+                h->state == GR_HANDSHAKE_DONE ? h->peer.secret : 0, rows[i / 2].chosen);
+            assert_true(is_wiped(h));
+        }
         pair_deinit(&pair);
     }
 }
@@ -229,7 +263,7 @@ static void older_frames(struct gr_handshake_identity *dialler)
 
 static void other_secret(struct gr_handshake_identity *dialler)
 {
-    dialler->secret[31] ^= 1;
+    dialler->secrets.secret[0].key[31] ^= 1;
 }
 
 static void another_expected(struct gr_handshake_identity *dialler)
@@ -603,6 +637,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_meets),
+        cmocka_unit_test(test_newest_common_secret),
         cmocka_unit_test(test_nobody_stands_between),
         cmocka_unit_test(test_durability_was_set),
         cmocka_unit_test(test_any_pieces),

@@ -49,6 +49,28 @@ static void test_round_trip(void **state)
     assert_int_equal(gr_test_blocks(), 0);
 }
 
+static void test_two_secrets(void **state)
+{
+    (void)state;
+    struct gr_arena arena = {0};
+    struct gr_key key = a_key();
+    struct gr_dot dot = {{1, 1}, 1};
+    struct gr_context context = {.vv = &dot, .vv_count = 1}, back;
+    struct gr_token_key newer = secret;
+    newer.number++;
+    newer.secret[0] ^= 1;
+    struct gr_writer out;
+    gr_writer_init(&out, GR_TOKEN_BYTES_MAX);
+    assert_int_equal(gr_token_encode(&secret, &key, &context, &out), GR_OK);
+    assert_int_equal(
+        gr_token_decode(&newer, &key, gr_writer_bytes(&out), &arena, &back), GR_ERR_BAD_CONTEXT);
+    newer.other = &secret;
+    assert_int_equal(gr_token_decode(&newer, &key, gr_writer_bytes(&out), &arena, &back), GR_OK);
+    assert_true(gr_context_equal(&context, &back));
+    gr_writer_deinit(&out);
+    gr_arena_deinit(&arena);
+}
+
 static void test_nothing(void **state)
 {
     (void)state;
@@ -250,6 +272,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_round_trip),
+        cmocka_unit_test(test_two_secrets),
         cmocka_unit_test(test_nothing),
         cmocka_unit_test(test_horizon),
         cmocka_unit_test(test_flips_and_cuts),

@@ -138,6 +138,11 @@ static void print_security(const struct section *section)
             "\r\ngramme_tls_expires_soon:%d\r\ngramme_tls_rotating:%d\r\n",
             (info->tls_ends.ms - host->wall(host->host).ms) / 1000, info->tls_ends_soon,
             info->tls_rotating);
+    if (info->secret[0] != 0)
+        gr_redis_print(section->to, "gramme_secret:%u\r\n", info->secret[0]);
+    if (info->secret[1] != 0)
+        gr_redis_print(section->to, "gramme_secret_next:%u\r\ngramme_secret_awaits:%s\r\n",
+            info->secret[1], info->secret_awaits == NULL ? "" : info->secret_awaits);
     gr_redis_print(section->to,
         "acl_access_denied_auth:%" PRIu64 "\r\nacl_access_denied_cmd:%" PRIu64
         "\r\nacl_access_denied_key:%" PRIu64 "\r\n",

@@ -7,6 +7,7 @@
 
 #include "shell/inside.h"
 #include "shell/membership/switch.h"
+#include "shell/os/volume.h"
 
 static void submit(void *host, struct gr_redis *session, const struct gr_request *request)
 {
@@ -122,8 +123,7 @@ static const char *stage(void *host, const struct gr_stage_ask *ask, char *why)
 
 static const struct gr_token_key *token_key(void *host)
 {
-    const struct gr_server *server = host;
-    return &server->token_key;
+    return gr_secrets_token_key(host);
 }
 
 // Bytes of this process that are in memory; 0 when the system does not say.
@@ -217,7 +217,7 @@ static void info(void *host, struct gr_redis_info *ret_info)
         .store = server->node != NULL ? store_state(server) : server->run_why,
         .run = server->node != NULL ? (uint32_t)(server->this_run >> 32) : 0,
         .run_seen = (uint32_t)(server->outrun >> 32),
-        .disk_free_bytes = gr_space_free(server),
+        .disk_free_bytes = gr_volume_free(gr_config_text(server->config, GR_SETTING_DATA)),
         .disk_reserve_bytes = server->space.reserve,
         .disk_low = server->space.warns,
         .requests = stats.calls,

@@ -40,15 +40,18 @@ void gr_cluster_make(struct gr_cluster *ret_cluster, uint32_t partitions, uint8_
     };
     gr_assert(
         getrandom(ret_cluster->id, sizeof(ret_cluster->id), 0) == (ssize_t)sizeof(ret_cluster->id));
-    gr_assert(getrandom(ret_cluster->secret, sizeof(ret_cluster->secret), 0) ==
-              (ssize_t)sizeof(ret_cluster->secret));
+    gr_assert(getrandom(ret_cluster->pepper, sizeof(ret_cluster->pepper), 0) ==
+              (ssize_t)sizeof(ret_cluster->pepper));
+    ret_cluster->secrets = (struct gr_secrets){.count = 1, .secret[0].number = GR_SECRET_FIRST};
+    memcpy(ret_cluster->secrets.secret[0].key, ret_cluster->pepper, sizeof(ret_cluster->pepper));
     set_members(ret_cluster, member, count);
 }
 
 void gr_cluster_deinit(struct gr_cluster *cluster)
 {
     gr_hook_memory(cluster->member, 0);
-    explicit_bzero(cluster->secret, sizeof(cluster->secret));
+    explicit_bzero(&cluster->secrets, sizeof(cluster->secrets));
+    explicit_bzero(cluster->pepper, sizeof(cluster->pepper));
 }
 
 int gr_cluster_find(const struct gr_cluster *cluster, const char *name)
@@ -65,7 +68,6 @@ int gr_cluster_find(const struct gr_cluster *cluster, const char *name)
 enum key {
     KEY_FORMAT,
     KEY_CLUSTER,
-    KEY_SECRET,
     KEY_PARTITIONS,
     KEY_N,
     KEY_R,
@@ -75,7 +77,7 @@ enum key {
     KEY_COUNT
 };
 static const char *const key_names[KEY_COUNT] = {
-    "format", "cluster", "secret", "partitions", "n", "r", "w", "durability", "sync_interval"};
+    "format", "cluster", "partitions", "n", "r", "w", "durability", "sync_interval"};
 
 struct parser {
     const char *path;
@@ -83,7 +85,9 @@ struct parser {
     int line_of[KEY_COUNT]; // where each key stands, 0 = not yet
     uint64_t number[KEY_COUNT];
     uint8_t id[GR_CLUSTER_ID_BYTES];
-    uint8_t secret[GR_CLUSTER_SECRET_BYTES];
+    struct gr_secrets secrets;
+    uint8_t pepper[GR_CLUSTER_SECRET_BYTES];
+    int secret_line[UINT8_MAX + 1]; // by number; that of the first secret may be the pepper's
     struct gr_card *member;
     int *member_line;
     uint16_t member_count;
@@ -228,11 +232,6 @@ static enum gr_err read_value(struct parser *parser, enum key key, const char *v
         if (!gr_text_parse_hex(value, parser->id, sizeof(parser->id)))
             return fault(parser, "cluster must be %d hexadecimal digits", 2 * GR_CLUSTER_ID_BYTES);
         return GR_OK;
-    case KEY_SECRET:
-        if (!gr_text_parse_hex(value, parser->secret, sizeof(parser->secret)))
-            return fault(
-                parser, "secret must be %d hexadecimal digits", 2 * GR_CLUSTER_SECRET_BYTES);
-        return GR_OK;
     case KEY_PARTITIONS:
         err = read_number(parser, key, value, 1, GR_PARTITIONS_MAX);
         if (err == GR_OK && (parser->number[key] & (parser->number[key] - 1)) != 0)
@@ -254,10 +253,64 @@ static enum gr_err read_value(struct parser *parser, enum key key, const char *v
     gr_unreachable("key of the cluster file");
 }
 
+static enum gr_err add_secret(struct parser *parser, const struct gr_secret *secret)
+{
+    struct gr_secrets *secrets = &parser->secrets;
+    if (secrets->count == GR_SECRETS_MAX)
+        return fault(parser, "at most two secrets are allowed; finish the previous rotation first");
+    uint8_t at = secrets->count++;
+    for (; at > 0 && secrets->secret[at - 1].number > secret->number; at--)
+        secrets->secret[at] = secrets->secret[at - 1];
+    secrets->secret[at] = *secret;
+    return GR_OK;
+}
+
+// A line `secret`, `secret_N` or `pepper`.
+static enum gr_err read_secret(struct parser *parser, const char *name, const char *value)
+{
+    uint64_t number = GR_SECRET_FIRST;
+    if (name[strlen("secret")] == '_' &&
+        !gr_text_parse_number(name + strlen("secret_"), GR_SECRET_FIRST + 1, UINT8_MAX, &number))
+        return fault(parser, "the N of secret_N must be a number from 2 to %d", UINT8_MAX);
+    if (parser->secret_line[number] != 0)
+        return fault(parser, "%s is already set on line %d",
+            number == GR_SECRET_FIRST ? "secret" : name, parser->secret_line[number]);
+    parser->secret_line[number] = parser->line;
+    struct gr_secret secret = {.number = (uint8_t)number};
+    if (!gr_text_parse_hex(value, secret.key, sizeof(secret.key)))
+        return fault(parser, "%s must be %d hexadecimal digits", name, 2 * GR_CLUSTER_SECRET_BYTES);
+    if (number == GR_SECRET_FIRST)
+        memcpy(parser->pepper, secret.key, sizeof(parser->pepper));
+    enum gr_err err = strcmp(name, "pepper") == 0 ? GR_OK : add_secret(parser, &secret);
+    explicit_bzero(&secret, sizeof(secret));
+    return err;
+}
+
+static enum gr_err check_secrets(struct parser *parser)
+{
+    const struct gr_secrets *secrets = &parser->secrets;
+    if (secrets->count == 0)
+        return fault(parser, "the line `secret = ...` is missing");
+    if (parser->secret_line[GR_SECRET_FIRST] == 0)
+        return fault(parser,
+            "the line `pepper = ...` is missing; to retire the first secret, rename its line "
+            "from `secret` to `pepper`");
+    const struct gr_secret *newest = gr_secrets_newest(secrets);
+    bool as_first = gr_mac_equal(newest->key, parser->pepper, sizeof(parser->pepper));
+    bool as_older = gr_mac_equal(newest->key, secrets->secret[0].key, sizeof(newest->key));
+    if ((newest->number != GR_SECRET_FIRST && as_first) || (secrets->count > 1 && as_older))
+        return fault(
+            parser, "secret_%u repeats an earlier secret; generate a new one", newest->number);
+    return GR_OK;
+}
+
 static enum gr_err read_line(struct parser *parser, const char *name, char *value)
 {
     if (strcmp(name, "member") == 0)
         return read_member(parser, value);
+    if (strcmp(name, "secret") == 0 || strcmp(name, "pepper") == 0 ||
+        strncmp(name, "secret_", strlen("secret_")) == 0)
+        return read_secret(parser, name, value);
     for (int key = 0; key < KEY_COUNT; key++) {
         if (strcmp(name, key_names[key]) != 0)
             continue;
@@ -267,7 +320,7 @@ static enum gr_err read_line(struct parser *parser, const char *name, char *valu
         return read_value(parser, (enum key)key, value);
     }
     return fault(parser,
-        "unknown key \"%.60s\"; valid keys: format, cluster, secret, partitions, n, r, w, "
+        "unknown key \"%.60s\"; valid keys: format, cluster, secret, secret_N, pepper, partitions, n, r, w, "
         "durability, sync_interval, member",
         name);
 }
@@ -287,6 +340,9 @@ static enum gr_err read_lines(struct parser *parser, struct gr_lines *lines)
     for (int key = 0; key < KEY_DURABILITY; key++)
         if (parser->line_of[key] == 0)
             return fault(parser, "the line `%s = ...` is missing", key_names[key]);
+    err = check_secrets(parser);
+    if (err != GR_OK)
+        return err;
     if (parser->number[KEY_N] > parser->member_count)
         return fault(parser, "the replication factor n is %d, but the file lists only %d members",
             (int)parser->number[KEY_N], parser->member_count);
@@ -320,11 +376,13 @@ enum gr_err gr_cluster_read(
             .sync_interval = gr_span_ms((int64_t)parser.number[KEY_SYNC_INTERVAL]),
         };
         memcpy(ret_cluster->id, parser.id, sizeof(parser.id));
-        memcpy(ret_cluster->secret, parser.secret, sizeof(parser.secret));
+        ret_cluster->secrets = parser.secrets;
+        memcpy(ret_cluster->pepper, parser.pepper, sizeof(parser.pepper));
         set_members(ret_cluster, parser.member, parser.member_count);
     }
     gr_lines_close(&lines);
-    explicit_bzero(parser.secret, sizeof(parser.secret));
+    explicit_bzero(&parser.secrets, sizeof(parser.secrets));
+    explicit_bzero(parser.pepper, sizeof(parser.pepper));
     gr_hook_memory(parser.member, 0);
     gr_hook_memory(parser.member_line, 0);
     return err;
@@ -360,16 +418,30 @@ static void print_label(struct gr_writer *out, const char *name, const char *val
         print(out, " %s=%s", name, value);
 }
 
+static void print_secrets(struct gr_writer *out, const struct gr_cluster *cluster)
+{
+    char text[2 * GR_CLUSTER_SECRET_BYTES + 1];
+    bool retired = gr_secrets_find(&cluster->secrets, GR_SECRET_FIRST) == NULL;
+    gr_text_format_hex(cluster->pepper, sizeof(cluster->pepper), text);
+    print(out, "%s = %s\n", retired ? "pepper" : "secret", text);
+    for (uint8_t i = retired ? 0 : 1; i < cluster->secrets.count; i++) {
+        const struct gr_secret *secret = &cluster->secrets.secret[i];
+        gr_text_format_hex(secret->key, sizeof(secret->key), text);
+        print(out, "secret_%u = %s\n", secret->number, text);
+    }
+    explicit_bzero(text, sizeof(text));
+}
+
 void gr_cluster_print(struct gr_writer *out, const struct gr_cluster *cluster)
 {
-    char id[2 * GR_CLUSTER_ID_BYTES + 1], secret[2 * GR_CLUSTER_SECRET_BYTES + 1];
+    char id[2 * GR_CLUSTER_ID_BYTES + 1];
     gr_text_format_hex(cluster->id, sizeof(cluster->id), id);
-    gr_text_format_hex(cluster->secret, sizeof(cluster->secret), secret);
     print(out,
         "# Gramme cluster file. It is the same on every member and contains the cluster secret.\n"
         "# It lists the initial members only; nodes that join later are not added.\n"
         "# The order of the members defines the first ring: do not change it.\n");
-    print(out, "format = %d\ncluster = %s\nsecret = %s\n", FORMAT, id, secret);
+    print(out, "format = %d\ncluster = %s\n", FORMAT, id);
+    print_secrets(out, cluster);
     print(out, "partitions = %u\nn = %u\n", cluster->partitions, cluster->n);
     print_quorum(out, "r", cluster->r);
     print_quorum(out, "w", cluster->w);
@@ -385,7 +457,6 @@ void gr_cluster_print(struct gr_writer *out, const struct gr_cluster *cluster)
             print(out, " weight=%u", member->weight);
         print(out, "\n");
     }
-    explicit_bzero(secret, sizeof(secret));
 }
 
 enum gr_err gr_cluster_write(

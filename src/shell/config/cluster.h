@@ -14,6 +14,9 @@
 //     member = node1 machine 127.0.0.1:7390 127.0.0.1:7379
 //     member = node2 machine 127.0.0.1:7490 127.0.0.1:7479
 //
+// A later secret is a line `secret_N`, with N from 2 to 255. A file has one secret or two. When the
+// first secret is retired, its line is renamed to `pepper` (security/secrets.c).
+//
 // r and w may also be `local` or `each` (core/placement/site.c).
 //
 // The lines durability (commit, interval or buffered: when a replica acknowledges a write, see
@@ -31,6 +34,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "core/placement/layout.h"
+#include "wire/secrets.h"
 
 enum {
     GR_CLUSTER_ID_BYTES = 16,
@@ -41,7 +45,8 @@ enum {
 // Owns its members.
 struct gr_cluster {
     uint8_t id[GR_CLUSTER_ID_BYTES];
-    uint8_t secret[GR_CLUSTER_SECRET_BYTES];
+    struct gr_secrets secrets;
+    uint8_t pepper[GR_CLUSTER_SECRET_BYTES]; // the first secret; it only salts password hashes
     uint32_t partitions;
     uint8_t n, r, w; // r and w as in a request (core/data/ring.h): by site too
     enum gr_durability durability;

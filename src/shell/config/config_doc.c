@@ -337,7 +337,16 @@ static struct gr_config_doc describe_cluster(int index)
 // ---- keys of the cluster file ----------------------------------------------------------------
 
 // These keys are followed by the cluster-wide settings from N to sync_interval.
-enum { KEY_FORMAT, KEY_CLUSTER, KEY_SECRET, KEY_PARTITIONS, KEY_MEMBER, KEY_COUNT };
+enum {
+    KEY_FORMAT,
+    KEY_CLUSTER,
+    KEY_SECRET,
+    KEY_LATER_SECRET,
+    KEY_PEPPER,
+    KEY_PARTITIONS,
+    KEY_MEMBER,
+    KEY_COUNT
+};
 enum { FILE_KEYS = KEY_COUNT + GR_AGREED_SYNC_INTERVAL + 1 };
 
 static const struct gr_config_text file_texts[KEY_COUNT] = {
@@ -367,8 +376,30 @@ static const struct gr_config_text file_texts[KEY_COUNT] = {
             .effect = "The shared secret with which nodes authenticate each other and sign causal "
                       "contexts. Generate it with `openssl rand -hex 32`. Anyone who knows it can "
                       "join the cluster.",
-            .when = "Choose it when you create the cluster. Nodes with different secrets do not "
-                    "connect to each other.",
+            .when = "Choose it when you create the cluster. Never change its value: to rotate the "
+                    "secret, add `secret_2`. Nodes without a common secret do not connect.",
+            .page = "security.md",
+        },
+    [KEY_LATER_SECRET] =
+        {
+            .name = "secret_N",
+            .type = "hexadecimal string",
+            .initial = "none",
+            .effect =
+                "A later cluster secret, with N from 2 to 255. A file has at most two secrets, "
+                "and the node accepts both. It reads them at startup and on SIGHUP.",
+            .when = "Add it to rotate the secret. Remove the older secret to finish the rotation.",
+            .page = "security.md",
+        },
+    [KEY_PEPPER] =
+        {
+            .name = "pepper",
+            .type = "hexadecimal string",
+            .initial = "the value of `secret`",
+            .effect = "The first cluster secret after it has been retired. It only salts the "
+                      "password hashes, and gives no access.",
+            .when = "Rename the line `secret` to `pepper` to retire the first secret. Never change "
+                    "its value, because all passwords would stop working.",
             .page = "security.md",
         },
     [KEY_PARTITIONS] =
@@ -426,7 +457,7 @@ static struct gr_config_doc describe_file(int index)
         snprintf(doc.allowed, size, "`1`");
     else if (index == KEY_CLUSTER)
         snprintf(doc.allowed, size, "%d hexadecimal digits", 2 * GR_CLUSTER_ID_BYTES);
-    else if (index == KEY_SECRET)
+    else if (index >= KEY_SECRET && index <= KEY_PEPPER)
         snprintf(doc.allowed, size, "%d hexadecimal digits", 2 * GR_CLUSTER_SECRET_BYTES);
     else if (index == KEY_PARTITIONS)
         snprintf(doc.allowed, size, "a power of two from `1` to `%d`", GR_PARTITIONS_MAX);

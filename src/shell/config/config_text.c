@@ -364,7 +364,7 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
                       "it, the node refuses writes that add data, and other nodes take them. "
                       "Reads, deletes, flushes and expiry continue, and writes resume when space "
                       "returns. A reserve below 1 GiB also makes the storage engine use smaller "
-                      "files. 0 turns the reserve off; a full disk then also stops deletes.",
+                      "files. `0b` turns the reserve off; a full disk then also stops deletes.",
             .when = "Raise it if other programs write to the same volume.",
             .page = "deployment.md",
         },

@@ -41,3 +41,9 @@ bool gr_volume_read(const char *dir, struct gr_volume *ret)
     close(fd);
     return known;
 }
+
+uint64_t gr_volume_free(const char *path)
+{
+    struct gr_volume volume;
+    return gr_volume_read(path, &volume) ? volume.free : UINT64_MAX;
+}

@@ -10,5 +10,7 @@ struct gr_volume {
 
 // Of the file system that has this directory. False: the directory cannot be examined.
 bool gr_volume_read(const char *dir, struct gr_volume *ret);
+// UINT64_MAX: the free space cannot be determined.
+uint64_t gr_volume_free(const char *path);
 
 #endif

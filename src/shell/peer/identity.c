@@ -36,7 +36,7 @@ void gr_identity_fill(
         .expected = expected,
     };
     memcpy(ret->cluster, server->cluster.id, sizeof(ret->cluster));
-    memcpy(ret->secret, server->cluster.secret, sizeof(ret->secret));
+    ret->secrets = server->cluster.secrets;
     snprintf(ret->name, sizeof(ret->name), "%s", server->roster.ring.member[0].name);
 }
 

@@ -244,6 +244,7 @@ static void attach(struct gr_conn *conn, struct gr_peer_link *peer)
     if (peer->told)
         tell(peer, false);
     peer->conn = conn;
+    peer->secret = other->secret;
     peer->dialled = NULL;
     if (!conn->visit) {
         peer->said[0] = '\0';
@@ -432,7 +433,7 @@ static struct gr_conn *conn_new(struct gr_server *server, struct gr_peer_link *p
     uint8_t nonce[GR_HANDSHAKE_NONCE_BYTES];
     gr_assert(getrandom(nonce, sizeof(nonce), 0) == (ssize_t)sizeof(nonce));
     gr_handshake_init(&conn->handshake, &self, conn->dialled, nonce);
-    explicit_bzero(self.secret, sizeof(self.secret));
+    explicit_bzero(&self.secrets, sizeof(self.secrets));
     return conn;
 }
 
@@ -626,9 +627,22 @@ void gr_links_flush(struct gr_server *server)
     }
 }
 
+void gr_links_on_secrets(struct gr_server *server, struct gr_secrets_change change)
+{
+    for (struct gr_list_node *at = server->links.conns.first; at != NULL; at = at->after) {
+        struct gr_conn *conn = GR_CONTAINER(at, struct gr_conn, in_all);
+        conn->outdated |= change.added;
+        if (!conn->done && change.removed_count > 0)
+            gr_conn_close(conn, NULL);
+        else if (memchr(change.removed, conn->handshake.peer.secret, change.removed_count) != NULL)
+            gr_conn_close(conn, "its cluster secret has been retired");
+    }
+}
+
 void gr_links_look(struct gr_server *server)
 {
     uint64_t now = uv_now(&server->loop);
+    bool renewed = false;
     for (struct gr_list_node *at = server->links.conns.first, *after; at != NULL; at = after) {
         after = at->after;
         struct gr_conn *conn = GR_CONTAINER(at, struct gr_conn, in_all);
@@ -641,6 +655,10 @@ void gr_links_look(struct gr_server *server)
         }
         if (now - conn->heard_ms > SILENCE_MS) {
             gr_conn_close(conn, "timed out: no data received for 5 s");
+        } else if (conn->outdated && !renewed) {
+            renewed = true;
+            conn->peer->backoff_ms = 0;
+            gr_conn_close(conn, NULL);
         } else if (now - conn->sent_ms > KEEPALIVE_MS && conn->out.size == 0 &&
                    !conn->stream.writing) {
             gr_frame_keepalive(&conn->out);

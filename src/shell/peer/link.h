@@ -14,6 +14,7 @@ struct gr_conn {
     bool ended;           // by the other side
     bool joins, answered; // it asks to join: admit.c
     bool may_join;        // it has presented a certificate, and its first bytes are still to come
+    bool outdated;        // its HELLO lacks a secret that this node has gained since
     bool visit;           // link-4
     struct gr_handshake handshake;
     struct gr_writer in, out;

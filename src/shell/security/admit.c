@@ -4,12 +4,15 @@
 //       once, even during a network partition.
 //   admit-2  A member with tls_cert admits only a node that presents a certificate from tls_ca. Nodes
 //       of release 0.2.0 present none, so a token suffices while such nodes can still be members.
+//   admit-3  A node that proves a secret has a cluster file already, so it receives only the cluster
+//       ID. The file could have a newer secret (secrets-1).
 //
 // Limits: GR_TOKENS_MAX tokens.
 #include <stdio.h>
 #include <sys/random.h>
 
 #include "shell/membership/switch.h"
+#include "shell/os/file.h"
 #include "shell/os/log.h"
 #include "shell/peer/link.h"
 #include "shell/security/certificates.h"
@@ -28,8 +31,8 @@ void gr_admit_token(
 }
 
 // NULL: it has proven key->secret. Else why it is refused.
-static const char *judge(
-    const struct gr_conn *conn, const struct gr_join_request *request, struct gr_join_key *key)
+static const char *judge(const struct gr_conn *conn, const struct gr_join_request *request,
+    struct gr_join_key *key, bool *ret_by_token)
 {
     static const char no_certificate[] =
         "joining requires a certificate from a CA in the member's tls_ca; set tls_cert, tls_key and "
@@ -37,9 +40,12 @@ static const char *judge(
     struct gr_server *server = conn->server;
     bool lacks_certificate = gr_certificates_has(server->config, GR_SETTING_TLS_CERT) &&
                              !gr_trust_is_shown(conn->stream.tls); // admit-2
-    key->secret = server->cluster.secret;
-    if (gr_join_proves(request, key))
-        return lacks_certificate ? no_certificate : NULL;
+    for (uint8_t i = 0; i < server->cluster.secrets.count; i++) {
+        key->secret = server->cluster.secrets.secret[i].key;
+        if (gr_join_proves(request, key))
+            return lacks_certificate ? no_certificate : NULL;
+    }
+    *ret_by_token = true;
     for (uint64_t i = 0; i < GR_MIN(server->tokens.count, GR_TOKENS_MAX); i++) {
         struct gr_token_given *given = &server->tokens.given[i];
         key->secret = given->secret;
@@ -61,18 +67,24 @@ static const char *judge(
            "since its last start";
 }
 
-static void welcome(struct gr_conn *conn, const struct gr_join_key *key, const char *name)
+static void welcome(
+    struct gr_conn *conn, const struct gr_join_key *key, const char *name, bool by_token)
 {
     struct gr_server *server = conn->server;
     struct gr_writer file;
-    char what[GR_JOIN_REASON_BYTES];
+    char what[GR_JOIN_REASON_BYTES], id[2 * GR_CLUSTER_ID_BYTES + 1];
     snprintf(what, sizeof what, "%s was admitted with %s", name,
-        key->secret == server->cluster.secret ? "the cluster secret" : "a token");
+        by_token ? "a token" : "the cluster secret");
     gr_log(GR_LOG_INFO, "peer %s: %s", conn->from, what);
     gr_audit_change(server,
         &(struct gr_audit_event){"members", gr_bytes_text(""), conn->from, gr_bytes_text(what)});
     gr_writer_init(&file, GR_CLUSTER_FILE_BYTES_MAX);
-    gr_cluster_print(&file, &server->cluster);
+    if (by_token) {
+        gr_cluster_print(&file, &server->cluster);
+    } else { // admit-3
+        gr_text_format_hex(server->cluster.id, sizeof server->cluster.id, id);
+        gr_write_bytes(&file, gr_bytes_text(id));
+    }
     gr_join_welcome(&conn->out, key, gr_writer_bytes(&file), &server->talks.members.facts);
     explicit_bzero(file.data, file.size);
     gr_writer_deinit(&file);
@@ -82,14 +94,15 @@ bool gr_admit_take(struct gr_conn *conn, struct gr_bytes input)
 {
     struct gr_join_request request;
     struct gr_join_key key;
+    bool by_token = false;
     enum gr_err err = gr_join_read_request(input, &request);
     if (err == GR_ERR_NOT_FOUND)
         return false;
     gr_tls_binding(conn->stream.tls, key.binding);
     const char *why = err != GR_OK ? "the peer sent neither a certificate nor a join request"
-                                   : judge(conn, &request, &key);
+                                   : judge(conn, &request, &key, &by_token);
     if (why == NULL) {
-        welcome(conn, &key, request.name);
+        welcome(conn, &key, request.name, by_token);
         return true;
     }
     gr_log(GR_LOG_WARN, "peer %s: refused: %s", conn->from, why);

@@ -22,14 +22,22 @@
 
 enum { FORMAT = 1, DAY_S = 86400, EARLY_S = 30 * DAY_S, CA_S = 3650 * DAY_S, DER_BYTES_MAX = 4096 };
 
-static EVP_PKEY *key_of(const struct gr_cluster *cluster, const uint8_t salt[32])
+static void derive(const struct gr_cluster *cluster, const struct gr_authority *authority,
+    const char *label, uint8_t ret[GR_MAC_BYTES])
+{
+    const struct gr_secret *secret = gr_secrets_find(&cluster->secrets, authority->secret);
+    gr_assert(secret != NULL);
+    gr_mac(secret->key, label, gr_bytes(authority->salt, sizeof authority->salt), ret);
+}
+
+static EVP_PKEY *key_of(const struct gr_cluster *cluster, const struct gr_authority *authority)
 {
     // An ECPrivateKey of P-256 (RFC 5915) around its number, which stays below the curve's order.
     enum { HEAD = 7 };
     uint8_t der[] = {0x30, 49, 2, 1, 1, 4, GR_MAC_BYTES, [HEAD + GR_MAC_BYTES] = 0xa0, 10, 6, 8,
         0x2a, 0x86, 0x48, 0xce, 0x3d, 3, 1, 7};
     const uint8_t *at = der;
-    gr_mac(cluster->secret, "gramme authority 1", gr_bytes(salt, 32), der + HEAD);
+    derive(cluster, authority, "gramme authority 1", der + HEAD);
     der[HEAD] &= 0x7f;
     EVP_PKEY *key = d2i_PrivateKey(EVP_PKEY_EC, NULL, &at, sizeof der);
     explicit_bzero(der, sizeof der);
@@ -69,21 +77,22 @@ static X509 *draft(
     return made;
 }
 
-static void sign(X509 *certificate, const struct gr_cluster *cluster, const uint8_t salt[32])
+static void sign(
+    X509 *certificate, const struct gr_cluster *cluster, const struct gr_authority *authority)
 {
-    EVP_PKEY *key = key_of(cluster, salt);
+    EVP_PKEY *key = key_of(cluster, authority);
     gr_assert(X509_sign(certificate, key, EVP_sha256()) > 0);
     EVP_PKEY_free(key);
 }
 
-static X509 *draft_ca(
-    const struct gr_cluster *cluster, const uint8_t salt[32], X509 *issuer, struct gr_wall now)
+static X509 *draft_ca(const struct gr_cluster *cluster, const struct gr_authority *authority,
+    X509 *issuer, struct gr_wall now)
 {
     char name[32] = "Gramme CA ";
     uint8_t mark[GR_MAC_BYTES];
-    gr_mac(cluster->secret, "gramme authority 1 name", gr_bytes(salt, 32), mark);
+    derive(cluster, authority, "gramme authority 1 name", mark);
     gr_text_format_hex(mark, 8, name + strlen(name));
-    EVP_PKEY *key = key_of(cluster, salt);
+    EVP_PKEY *key = key_of(cluster, authority);
     X509 *made = draft(key, name, issuer, now, CA_S);
     extend(made, NULL, NID_basic_constraints, "critical,CA:TRUE");
     extend(made, NULL, NID_key_usage, "critical,keyCertSign");
@@ -94,15 +103,17 @@ static X509 *draft_ca(
 void gr_authority_advance(
     struct gr_authority *authority, const struct gr_cluster *cluster, struct gr_wall now)
 {
-    struct gr_authority next = {.former = authority->present}; // authority-1
+    struct gr_authority next = {
+        .former = authority->present, .secret = cluster->secrets.secret[0].number}; // authority-1
     gr_assert(authority->former == NULL);
     if (next.former != NULL) { // authority-2
+        next.secret = gr_secrets_newest(&cluster->secrets)->number;
         gr_assert(RAND_bytes(next.salt, sizeof next.salt) == 1);
-        next.bridge = draft_ca(cluster, next.salt, next.former, now);
-        sign(next.bridge, cluster, authority->salt);
+        next.bridge = draft_ca(cluster, &next, next.former, now);
+        sign(next.bridge, cluster, authority);
     }
-    next.present = draft_ca(cluster, next.salt, NULL, now);
-    sign(next.present, cluster, next.salt);
+    next.present = draft_ca(cluster, &next, NULL, now);
+    sign(next.present, cluster, &next);
     *authority = next;
 }
 
@@ -146,7 +157,7 @@ X509 *gr_authority_issue(const struct gr_authority *authority, const struct gr_c
         add_host(names, host);
     gr_assert(X509_add1_ext_i2d(made, NID_subject_alt_name, names, 0, 0) == 1);
     GENERAL_NAMES_free(names);
-    sign(made, cluster, authority->salt);
+    sign(made, cluster, authority);
     return made;
 }
 
@@ -175,6 +186,19 @@ static X509 *read_certificate(struct gr_reader *in)
     return read;
 }
 
+// Sets authority->secret. False: none of the secrets yields the CA's key.
+static bool find_secret(const struct gr_cluster *cluster, struct gr_authority *authority)
+{
+    bool found = false;
+    for (uint8_t i = 0; i < cluster->secrets.count && !found; i++) {
+        authority->secret = cluster->secrets.secret[i].number;
+        EVP_PKEY *key = key_of(cluster, authority);
+        found = X509_verify(authority->present, key) == 1;
+        EVP_PKEY_free(key);
+    }
+    return found;
+}
+
 bool gr_authority_decode(
     struct gr_bytes value, const struct gr_cluster *cluster, struct gr_authority *ret)
 {
@@ -189,11 +213,9 @@ bool gr_authority_decode(
         ret->former = read_certificate(&in);
         ret->bridge = read_certificate(&in);
     }
-    EVP_PKEY *key = key_of(cluster, salt);
     bool good =
-        gr_reader_done(&in) && X509_verify(ret->present, key) == 1 &&
+        gr_reader_done(&in) && find_secret(cluster, ret) &&
         (ret->former == NULL || X509_verify(ret->bridge, X509_get0_pubkey(ret->former)) == 1);
-    EVP_PKEY_free(key);
     (void)gr_tls_reason();
     if (!good)
         gr_authority_deinit(ret);

@@ -10,11 +10,12 @@
 // Owns its certificates. Zeroed, there is none.
 struct gr_authority {
     uint8_t salt[32];
+    uint8_t secret; // the number of the cluster secret that the present CA is derived from
     X509 *present;
     X509 *former, *bridge; // while it is being replaced; the present one, signed by the former
 };
 
-// The first CA; or the next, if there is one and no former.
+// The first CA, of the oldest secret; or the next, of the newest secret, if there is one and no former.
 void gr_authority_advance(
     struct gr_authority *authority, const struct gr_cluster *cluster, struct gr_wall now);
 void gr_authority_retire(struct gr_authority *authority);

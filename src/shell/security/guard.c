@@ -46,6 +46,9 @@ void gr_guard_info(const struct gr_server *server, struct gr_redis_info *info)
     info->tls_ends = gr_trust_ends(server);
     info->tls_ends_soon = gr_trust_ends_soon(server);
     info->tls_rotating = server->trust.rotating;
+    for (uint8_t i = 0; i < server->cluster.secrets.count; i++)
+        info->secret[i] = server->cluster.secrets.secret[i].number;
+    info->secret_awaits = gr_secrets_awaited(server);
 }
 
 // ---- news ------------------------------------------------------------------------------------
@@ -140,7 +143,13 @@ int gr_guard_open(struct gr_server *server, const char *exposed)
 {
     char why[GR_WHY_BYTES], asked[GR_WHY_BYTES] = "", member[GR_CONFIG_TEXT_MAX];
     gr_users_load(&server->clients.shared.users, &server->talks.members.facts);
-    if (!gr_audit_open(server, why) || !gr_trust_load(server, why))
+    if (!gr_audit_open(server, why))
+        return gr_prepare_complain(GR_SERVER_USAGE, why);
+    // A data directory that has missed a rotation of the secret knows only a CA that is gone.
+    if (!gr_trust_fits(server, &server->cluster) && gr_join_by_secret(server, member, asked) &&
+        !take_access(server, member, why))
+        return gr_prepare_complain(GR_SERVER_FAILED, why);
+    if (!gr_trust_load(server, why))
         return gr_prepare_complain(GR_SERVER_USAGE, why);
     // One that is put back from a copy may know only a CA that is gone.
     bool asks = server->trust.made.ms != 0 && !gr_config_is(server->config, GR_SETTING_JOIN, "");
@@ -238,6 +247,14 @@ static bool change_authority(
         return fail(why, "ERR",
             rotates ? "the previous CA is still trusted; run `gramme tls retire` first"
                     : "there is no previous CA to retire; run `gramme tls rotate` first");
+    const char *awaited = gr_secrets_awaited(server);
+    if (rotates && awaited != NULL) {
+        snprintf(why, GR_GUARD_WHY_BYTES,
+            "ERR %s is unreachable, or has not loaded the new cluster secret, or does not use peer "
+            "protocol version 6",
+            awaited);
+        return false;
+    }
     if (rotates)
         gr_authority_advance(authority, &server->cluster, gr_talks_time(server));
     else if (may_retire(server, why))
@@ -287,6 +304,9 @@ static bool ask(
     if (server->trust.peers == NULL)
         return fail(
             why, "ERR", "join tokens require TLS, which is not configured; see `gramme tls init`");
+    if (server->cluster.secrets.count > 1) // secrets-4
+        return fail(
+            why, "ERR", "join tokens are refused while the cluster secret is being rotated");
     gr_admit_token(server, gr_span_ms(number), text);
     gr_resp_text(resp, text);
     return true;

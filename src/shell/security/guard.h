@@ -2,6 +2,7 @@
 //
 //   guard.c     connection policy by source address; users and the CA as cluster metadata
 //   trust.c     this node's certificate and its trusted CAs
+//   secrets.c   rotation of the cluster secret
 //   logins.c    password checks off the event loop, with rate limiting
 //   audit.c     the audit log
 //   admit.c     join tokens and the admission of joining nodes
@@ -14,6 +15,7 @@
 #include <uv.h>
 
 #include "redis/redis.h"
+#include "shell/config/cluster.h"
 #include "shell/config/config.h"
 #include "wire/peer/join.h"
 
@@ -68,6 +70,8 @@ struct gr_trust {
 // From the files, or the cluster's CA; there may be neither. If the load for a port fails, that
 // port keeps its certificate.
 bool gr_trust_load(struct gr_server *server, char *why);
+// The cluster CA is not in use, or it is derived from one of this file's secrets.
+bool gr_trust_fits(const struct gr_server *server, const struct gr_cluster *cluster);
 void gr_trust_look(struct gr_server *server); // once a second
 void gr_trust_deinit(struct gr_trust *trust);
 struct gr_wall gr_trust_ends(const struct gr_server *server); // the first expiry
@@ -75,6 +79,28 @@ bool gr_trust_ends_soon(const struct gr_server *server);
 // The other side has shown a certificate, which was good; and it is one for that member (trust-2).
 bool gr_trust_is_shown(const struct gr_tls *tls);
 bool gr_trust_names(const struct gr_tls *tls, const struct gr_member *member);
+
+// ---- secrets.c -------------------------------------------------------------------------------
+
+struct gr_secrets_state {
+    struct gr_token_key token_key[GR_SECRETS_MAX]; // one for each secret
+};
+
+// The links must be told of it (gr_links_on_secrets).
+struct gr_secrets_change {
+    uint8_t removed[GR_SECRETS_MAX]; // their numbers
+    uint8_t removed_count;
+    bool added;
+};
+
+// The cluster file has been read.
+void gr_secrets_open(struct gr_server *server);
+// SIGHUP. Reads the secrets from the cluster file again, and logs the outcome.
+struct gr_secrets_change gr_secrets_reload(struct gr_server *server);
+// The key that signs contexts now.
+const struct gr_token_key *gr_secrets_token_key(const struct gr_server *server);
+// During a rotation, the name of a member that is not linked by the new secret; otherwise NULL.
+const char *gr_secrets_awaited(const struct gr_server *server);
 
 // ---- logins.c --------------------------------------------------------------------------------
 

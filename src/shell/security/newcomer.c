@@ -230,8 +230,11 @@ bool gr_join_by_secret(
     char at[GR_CONFIG_TEXT_MAX];
     uint32_t named = gr_roster_join(server->config, 0, at),
              count = named > 0 ? named : cluster->member_count;
-    for (uint32_t i = 0; i < GR_MIN(count, ASKED_MAX); i++) {
-        struct visit visit = {.config = server->config, .at = at, .key.secret = cluster->secret};
+    for (uint32_t turn = 0; turn < GR_MIN(count, ASKED_MAX) * cluster->secrets.count; turn++) {
+        uint32_t i = turn / cluster->secrets.count;
+        const struct gr_secret *secret =
+            gr_secrets_newest(&cluster->secrets) - turn % cluster->secrets.count;
+        struct visit visit = {.config = server->config, .at = at, .key.secret = secret->key};
         if (gr_roster_join(server->config, i, at) == 0)
             visit.at = cluster->member[i].peer;
         if (strcmp(visit.at, server->roster.card.peer) != 0 && ask(&visit, why)) {

@@ -12,7 +12,7 @@ enum { PASSES = 2, MEMORY_KIB = 19 << 10, LANES = 1 };
 struct gr_digest gr_password_salt(const struct gr_cluster *cluster, struct gr_bytes user)
 {
     struct gr_digest salt;
-    gr_mac(cluster->secret, "gramme passwords 1", user, salt.byte);
+    gr_mac(cluster->pepper, "gramme passwords 1", user, salt.byte);
     return salt;
 }
 

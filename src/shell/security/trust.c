@@ -124,7 +124,7 @@ static bool use_authority(
     if (!gr_authority_decode(gr_bytes(known->value, known->size), &server->cluster, &authority)) {
         snprintf(why, GR_WHY_BYTES,
             "The cluster CA does not match the secret in this node's cluster file. Restore the "
-            "original secret.");
+            "original secret. If the secret was rotated, set join to the peer address of a member.");
         return false;
     }
     gr_assert(gr_address_parse(card->peer, &peer) && gr_address_parse(card->resp, &resp));
@@ -208,6 +208,19 @@ static bool load_client_port(struct gr_server *server, char *why)
     include_expiry(&trust->client_port_expiry, SSL_CTX_get0_certificate(context));
     (void)include_chain_expiry(&trust->client_port_expiry, context);
     return true;
+}
+
+bool gr_trust_fits(const struct gr_server *server, const struct gr_cluster *cluster)
+{
+    const struct gr_known *known =
+        gr_facts_find(&server->talks.members.facts, GR_FACT_AUTHORITY, 0);
+    struct gr_authority authority;
+    if (known == NULL || gr_certificates_has(server->config, GR_SETTING_TLS_CERT) ||
+        gr_config_is(server->config, GR_SETTING_TLS, "off"))
+        return true;
+    bool fits = gr_authority_decode(gr_bytes(known->value, known->size), cluster, &authority);
+    gr_authority_deinit(&authority);
+    return fits;
 }
 
 bool gr_trust_load(struct gr_server *server, char *why)

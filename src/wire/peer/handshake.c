@@ -14,6 +14,8 @@
 //   handshake-3  Before the proof a stranger costs us one struct and at most GR_HANDSHAKE_BYTES_MAX
 //       bytes.
 //   handshake-4  Whatever came from the other side is printable before it gets into a reason.
+//   handshake-5  A HELLO has a mark for each secret of its sender. The proofs use the newest secret
+//       that both sides have. Without such a secret each side uses its oldest one.
 //
 //      step      dialler (begins at START)           acceptor (begins at HELLO)
 //      START     send HELLO -> HELLO
@@ -44,6 +46,8 @@ enum message {
 enum {
     HEAD_BYTES = 5, // 'G' 'r', type, length of the body
     BODY_BYTES_MAX = GR_HANDSHAKE_BYTES_MAX - HEAD_BYTES,
+    MARK_BYTES = 8,
+    MARKS_VERSION = 7, // the first version whose HELLO has marks
     PROOF_BYTES = GR_MAC_BYTES + 8,
     SENT_REASON_BYTES_MAX = 200, // leaves room for "rejected by the peer: "
 };
@@ -69,7 +73,7 @@ static void end(struct gr_handshake *h, enum gr_handshake_state state)
 {
     h->state = state;
     h->step = STEP_END;
-    OPENSSL_cleanse(h->self.secret, sizeof h->self.secret);
+    OPENSSL_cleanse(&h->self.secrets, sizeof h->self.secrets);
 }
 
 // The reason is in h->reason: one sentence that reads right on both sides.
@@ -104,6 +108,15 @@ static int own_role(const struct gr_handshake *h)
     return h->dialled ? 0 : 1;
 }
 
+// handshake-5. It identifies the secret within one HELLO.
+static void make_mark(
+    const struct gr_secret *secret, const uint8_t *nonce, uint8_t ret[GR_MAC_BYTES])
+{
+    uint8_t input[1 + GR_HANDSHAKE_NONCE_BYTES] = {secret->number};
+    memcpy(input + 1, nonce, GR_HANDSHAKE_NONCE_BYTES);
+    gr_mac(secret->key, "gramme handshake 7 secret", gr_bytes(input, sizeof input), ret);
+}
+
 static void send_hello(struct gr_handshake *h, struct gr_writer *out)
 {
     const struct gr_handshake_identity *self = &h->self;
@@ -123,6 +136,12 @@ static void send_hello(struct gr_handshake *h, struct gr_writer *out)
     gr_write_bytes(&body, gr_bytes(h->nonce, sizeof h->nonce));
     gr_write_block(&body, gr_bytes_text(self->name));
     gr_write_u64(&body, self->called);
+    gr_write_u8(&body, self->secrets.count);
+    for (uint8_t i = 0; i < self->secrets.count; i++) {
+        uint8_t mark[GR_MAC_BYTES];
+        make_mark(&self->secrets.secret[i], h->nonce, mark);
+        gr_write_bytes(&body, gr_bytes(mark, MARK_BYTES));
+    }
     gr_assert(!body.bad);
     int role = own_role(h);
     h->hello_bytes[role] = (uint16_t)body.size;
@@ -142,7 +161,8 @@ static void make_proof(
         gr_write_bytes(&both, gr_bytes(h->hello[role], h->hello_bytes[role]));
     }
     gr_write_u64(&both, seen);
-    gr_mac(h->self.secret, proof_label[dialler], gr_writer_bytes(&both), ret_mac);
+    gr_mac(gr_secrets_find(&h->self.secrets, h->peer.secret)->key, proof_label[dialler],
+        gr_writer_bytes(&both), ret_mac);
     gr_writer_deinit(&both);
 }
 
@@ -165,6 +185,7 @@ static void send_proof(struct gr_handshake *h, struct gr_writer *out)
 struct hello {
     uint8_t frame_version_min, frame_version_max;
     const uint8_t *cluster, *nonce;
+    struct gr_bytes marks;
     uint32_t partitions;
     uint8_t durability;
     uint64_t origin, expected, store, run, called;
@@ -203,6 +224,8 @@ static bool parse_hello(struct gr_reader *reader, uint8_t version, struct hello 
     ret->nonce = gr_read_bytes(reader, GR_HANDSHAKE_NONCE_BYTES).data;
     struct gr_bytes name = gr_read_block(reader, GR_NAME_BYTES_MAX);
     ret->called = gr_read_u64(reader);
+    ret->marks = gr_read_bytes(
+        reader, version < MARKS_VERSION ? 0 : (size_t)gr_read_u8(reader) * MARK_BYTES);
     if (reader->bad || (!later && !gr_reader_done(reader)) || !is_name(name) ||
         !is_durability(ret->durability) || ret->frame_version_min > ret->frame_version_max)
         return false;
@@ -328,6 +351,19 @@ static bool check_handshake(
     return true;
 }
 
+// handshake-5.
+static uint8_t choose_secret(const struct gr_secrets *secrets, const struct hello *peer)
+{
+    for (uint8_t i = secrets->count - 1; i > 0; i--) {
+        uint8_t mark[GR_MAC_BYTES];
+        make_mark(&secrets->secret[i], peer->nonce, mark);
+        for (size_t at = 0; at < peer->marks.size; at += MARK_BYTES)
+            if (gr_mac_equal(mark, peer->marks.data + at, MARK_BYTES))
+                return secrets->secret[i].number;
+    }
+    return secrets->secret[0].number;
+}
+
 static void take_hello(struct gr_handshake *h, struct gr_bytes body, struct gr_writer *out)
 {
     struct gr_reader reader = gr_reader_of(body);
@@ -350,6 +386,7 @@ static void take_hello(struct gr_handshake *h, struct gr_bytes body, struct gr_w
         .store = peer.store,
         .run = peer.run,
         .called = peer.called,
+        .secret = choose_secret(&h->self.secrets, &peer),
         .frame_version = GR_MIN(peer.frame_version_max, h->self.frame_version_max),
         .frame_version_min = peer.frame_version_min,
     };
@@ -426,6 +463,7 @@ void gr_handshake_init(struct gr_handshake *h, const struct gr_handshake_identit
     gr_assert(is_name(gr_bytes_text(self->name)));
     gr_assert(self->expected <= GR_MEMBER_ID_MAX && is_durability(self->durability));
     gr_assert(self->frame_version_min <= self->frame_version_max);
+    gr_assert(self->secrets.count > 0 && self->secrets.count <= GR_SECRETS_MAX);
     *h = (struct gr_handshake){
         .state = GR_HANDSHAKE_IN_PROGRESS,
         .self = *self,
@@ -438,8 +476,11 @@ void gr_handshake_init(struct gr_handshake *h, const struct gr_handshake_identit
 void gr_handshake_bind(struct gr_handshake *h, struct gr_bytes binding)
 {
     uint8_t bound[GR_MAC_BYTES];
-    gr_mac(h->self.secret, "gramme handshake 6 within TLS", binding, bound);
-    memcpy(h->self.secret, bound, sizeof bound);
+    for (uint8_t i = 0; i < h->self.secrets.count; i++) {
+        uint8_t *key = h->self.secrets.secret[i].key;
+        gr_mac(key, "gramme handshake 6 within TLS", binding, bound);
+        memcpy(key, bound, sizeof bound);
+    }
     OPENSSL_cleanse(bound, sizeof bound);
 }
 
@@ -463,6 +504,7 @@ static bool next_message(struct gr_handshake *h, struct gr_bytes input, struct g
         }
     if (input.size < HEAD_BYTES)
         return false;
+    gr_assert(input.data != NULL);
     struct gr_reader reader = gr_reader_of(input);
     (void)gr_read_bytes(&reader, sizeof magic);
     uint8_t type = gr_read_u8(&reader);

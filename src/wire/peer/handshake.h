@@ -26,6 +26,7 @@
 
 #include "base/bytes.h"
 #include "core/data/ring.h"
+#include "wire/secrets.h"
 
 enum {
     GR_HANDSHAKE_VERSION = 7,        // the newest that this program speaks
@@ -39,7 +40,7 @@ enum {
 // What a node says of itself, and the secret that it does not say.
 struct gr_handshake_identity {
     uint8_t cluster[16];
-    uint8_t secret[32];
+    struct gr_secrets secrets;
     uint32_t partitions; // Q
     uint8_t durability;  // enum gr_durability of the own cluster file, or GR_HANDSHAKE_AGREED
     uint64_t origin;     // of the cluster's layouts (core/placement/layout.h); 0: not known yet
@@ -84,6 +85,7 @@ struct gr_handshake_peer {
     uint64_t called; // as of the identity
     uint64_t seen;   // the highest run of our store of which it knows; 0: none
     char name[GR_NAME_BYTES_MAX + 1];
+    uint8_t secret;            // the number of the cluster secret that both have proven
     uint8_t frame_version;     // the highest that both know
     uint8_t frame_version_min; // the lowest that it speaks
 };

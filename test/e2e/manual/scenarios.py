@@ -23,7 +23,7 @@ NOT_RUN = {
     "deployment.md: Configuring HAProxy": "HAProxy is not a test dependency; only its gramme commands are run",
     "upgrade.md: Postponing the switchover": "it needs release 0.2.0; test/e2e/switch covers it",
     "upgrade.md: Rolling downgrade": "it needs an older release; test/e2e/rolling covers it",
-    "troubleshooting.md: Recovery from a full disk": "it needs a file system to fill; test/e2e/disk covers it",
+    "troubleshooting.md: Recovery from a full disk": "it needs a file system to fill; test/e2e/reserve covers it",
     "troubleshooting.md: Recovery from clock skew": "it needs a host with a wrong clock; test/e2e/clocks covers it",
 }
 
@@ -113,7 +113,7 @@ def write_configuration(reader: Reader) -> None:
 def access(reader: Reader) -> None:
     start(reader)
     for heading in ("Setting up TLS", "Creating a user", "Changing a password", "Deleting a user",
-                    "Reading the audit log", "Rotating the cluster CA"):
+                    "Reading the audit log", "Rotating the cluster CA", "Rotating the cluster secret"):
         reader.follow(f"security.md: {heading}")
     for step in steps_of(reader.procedures["deployment.md: Configuring HAProxy"].parts["Commands"]):
         if step.command.startswith("gramme "):
