@@ -13,8 +13,8 @@
 //   oracle-3  A get with R + W > N, counting owners, covers every write acknowledged before it
 //       began. (promise 2) Not of writes from before a disk lost what was durable: its vote is
 //       empty. Not of writes that were acknowledged while its partition changed hands, until that
-//       is settled; nor of one that, when a disk lost it, only nodes held that nobody takes for
-//       holders.
+//       is settled; nor of one that only nodes held that nobody takes for holders, when a disk lost it
+//       or an owner stopped being a holder.
 //   oracle-4  A rejected write never has a dot. (promise 7)
 //   oracle-5  No dot names two writes, a write has one dot, and every request is answered at most
 //       once, by as many as were asked for.
@@ -661,6 +661,21 @@ void sim_oracle_loses(struct sim_oracle *oracle, int node, int key, bool votes)
         // Who has handed a partition over owes nothing of it: if it comes back, it begins anew.
         if (lost && key >= 0 && sim_keeps(oracle->sim, node, op->partition))
             op->lost_with[node] |= held;
+    }
+}
+
+void sim_oracle_stops_holding(struct sim_oracle *oracle, int node, uint32_t partition)
+{
+    unsigned others = sim_holders(oracle->sim, partition) & ~(1u << node);
+    for (int i = 0; i < oracle->count; i++) {
+        struct sim_op *op = &oracle->op[i];
+        if (op->partition != partition || op->dot.counter == 0 ||
+            !sim_holds(oracle->sim, node, op, &op->dot))
+            continue;
+        bool elsewhere = false;
+        for (int m = 0; m < sim_node_count(oracle->sim); m++)
+            elsewhere |= (others >> m & 1) && sim_holds(oracle->sim, m, op, &op->dot);
+        op->unmet |= !elsewhere; // oracle-3
     }
 }
 

@@ -82,6 +82,12 @@ static void say(struct sim *sim, int n, uint64_t bare_in, const uint64_t *held)
 {
     struct sim_said *said = &sim->said[n];
     note_changes(sim, said->held, held);
+    const struct sim_node *host = &sim->node[n];
+    for (uint32_t p = 0; p < sim->ring.partitions && host->node != NULL; p++)
+        if (((said->held[p / 64] & ~held[p / 64]) >> (p % 64) & 1) &&
+            !gr_node_held(host->node, p) &&
+            gr_ring_position(&sim->rings[host->ring].ring, p, (uint16_t)n) >= 0)
+            sim_oracle_stops_holding(&sim->oracle, n, p);
     memcpy(said->held, held, words_of(sim) * sizeof *held);
     said->run = sim->node[n].config.run;
     said->bare_in = bare_in;

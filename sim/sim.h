@@ -160,6 +160,8 @@ void sim_oracle_damaged_state(
 // A disk is about to lose what it holds of a key (-1: of every key): a write that no other disk
 // holds for certain may be lost from then on. `votes`: its node may go on answering gets.
 void sim_oracle_loses(struct sim_oracle *oracle, int node, int key, bool votes);
+// An owner has cleared its flag because it may have missed writes (holder-5). It keeps its data.
+void sim_oracle_stops_holding(struct sim_oracle *oracle, int node, uint32_t partition);
 // A node that lost something of a partition says that it is whole again.
 void sim_oracle_whole(struct sim_oracle *oracle, int node, uint32_t partition);
 // The end: all replicas' states of a key merged. Nothing acknowledged may be missing.
