@@ -38,7 +38,8 @@ static void additions_are_refused(void)
     trio_expect(A, "MSET text v number 1", "OK");
     all_low(true);
     static const char *const commands[] = {"SET k v", "SET text w", "SETNX k v", "APPEND text w",
-        "INCR number", "HSET k f v", "HINCRBY k f 1", "SADD k m", "RENAME text k", "COPY text k"};
+        "INCR number", "HSET k f v", "HINCRBY k f 1", "SADD k m", "RENAME text k", "COPY text k",
+        "EXPIRE text 10"};
     for (size_t i = 0; i < GR_COUNT(commands); i++)
         trio_everywhere(commands[i], "-ERR");
     all_low(false);
@@ -49,7 +50,8 @@ static void additions_are_refused(void)
 
 static void removals_work(void)
 {
-    trio_expect(A, "MSET a v b v c v d v", "OK");
+    trio_expect(A, "MSET a v b v d v", "OK");
+    trio_expect(A, "SET c v EX 10", "OK");
     trio_expect(A, "INCR n", "1");
     trio_expect(A, "HSET h f 1 g 2", "2");
     trio_expect(A, "HINCRBY h sum 5", "5");
@@ -59,7 +61,6 @@ static void removals_work(void)
     trio_expect(B, "GETDEL b", "v");
     trio_expect(C, "HDEL h f sum", "2");
     trio_expect(C, "SREM s x", "1");
-    trio_expect(B, "EXPIRE c 10", "1");
     trio_expect(B, "EXPIRE n 10", "1");
     trio_expect(B, "EXPIRE h 10", "1");
     trio_expect(C, "MULTI", "OK");
