@@ -450,6 +450,7 @@ struct gr_space {
     struct gr_store_usage usage;
     uint64_t usage_ms;
     struct gr_reclaim reclaim;
+    bool wrote; // since gr_space_check
 };
 
 // The reserve for a run that begins now.

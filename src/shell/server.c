@@ -362,7 +362,7 @@ static void end_run(struct gr_server *server)
 static uint64_t space_wanted(const struct gr_server *server)
 {
     uint64_t times = server->run_wait_ms / RUN_WAIT_MS_MIN;
-    uint64_t most = server->space.reserve > 0 ? server->space.reserve * 3 / 4 : SPACE_BYTES_MAX;
+    uint64_t most = server->space.reserve > 0 ? server->space.reserve / 2 : SPACE_BYTES_MAX;
     return GR_MIN(times * SPACE_BYTES_MIN, most);
 }
 

@@ -3,8 +3,8 @@
 // A delete is a write, and it frees nothing until a compaction has written its output. A store that
 // has filled its disk can therefore not be emptied. The reserve keeps it from getting there.
 //
-//   space-1  Free space is read every second, every LOW_LOOK_MS while it is low, and whenever an
-//       eighth of the reserve has been written.
+//   space-1  Free space is read every second, every LOW_LOOK_MS while it is low, and whenever a
+//       sixteenth of the reserve has been written.
 //   space-2  The node is told to refuse new data (replica-9) while less than the reserve is free,
 //       or less than the storage engine needs for its next compaction. It resumes when a quarter of
 //       the reserve more is free.
@@ -66,7 +66,9 @@ static void warn(struct gr_server *server, const struct gr_volume *volume)
 static void keep_reserve(struct gr_server *server, uint64_t free)
 {
     struct gr_space *space = &server->space;
-    uint64_t needed = GR_MAX(space->reserve, space->usage.needed_bytes);
+    // Pending writes will take free space, and will enlarge the next compaction as much.
+    uint64_t needed =
+        GR_MAX(space->reserve, space->usage.needed_bytes) + 2 * gr_storage_pending(server->storage);
     uint64_t resumes = needed + space->reserve / 4;
     bool low = free < (space->low ? resumes : needed);
     if (low == space->low)
@@ -118,7 +120,8 @@ static void look(struct gr_server *server)
         gr_storage_pause(server->storage,
             volume.free < space->reserve / 2 && space->usage.compacting); // space-3
     }
-    if (gr_storage_state(server->storage) == GR_OK)
+    // There may be no space for a second compaction.
+    if (gr_storage_state(server->storage) == GR_OK && !(space->low && space->usage.compacting))
         reclaim(server);
     uv_timer_start(&space->timer, on_timer, space->low ? LOW_LOOK_MS : LOOK_MS, 0); // space-1
 }
@@ -130,9 +133,10 @@ static void on_timer(uv_timer_t *timer)
 
 void gr_space_check(struct gr_server *server)
 {
-    const struct gr_space *space = &server->space;
+    struct gr_space *space = &server->space;
+    space->wrote = false;
     if (space->reserve > 0 &&
-        gr_storage_written(server->storage) - space->written >= space->reserve / 8) // space-1
+        gr_storage_written(server->storage) - space->written >= space->reserve / 16) // space-1
         look(server);
 }
 

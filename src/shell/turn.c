@@ -64,6 +64,7 @@ static void emit(void *host, const struct gr_effect *effect)
     case GR_EFFECT_WRITE:
         gr_storage_write(server->storage, effect->write);
         gr_reclaim_count(&server->space.reclaim, effect->write);
+        server->space.wrote = true;
         return;
     case GR_EFFECT_READ:
         gr_storage_read(server->storage, effect->ticket, &effect->key, effect->scope, effect->bare);
@@ -135,6 +136,8 @@ void gr_turn_step(struct gr_server *server, struct gr_event *event)
 {
     bool reads = event->type == GR_EVENT_MESSAGE;
     step(server, event, reads ? arrival(server) : GR_NEVER, instant_now());
+    if (server->space.wrote) // One turn can admit many large repairs.
+        gr_space_check(server);
 }
 
 // ---- requests --------------------------------------------------------------------------------

@@ -48,19 +48,17 @@ void gr_rocks_reclaim_stop(struct gr_rocks *rocks)
 }
 
 // Keys are spread evenly, so the tables of level 0 are merged with the whole base level. No option
-// limits the size of that compaction. The base level is the first one that has tables, or an empty
-// one above it if the size of the store calls for more levels.
+// limits the size of that compaction. The base level is at worst the one that the size of the last
+// level calls for, and all levels above it may have been merged into it by then.
 static uint64_t largest_compaction(struct gr_rocks *rocks, const uint64_t *level_bytes)
 {
-    uint64_t size = 0, base_max = rocksdb_options_get_max_bytes_for_level_base(rocks->options);
-    for (int level = 1; level < GR_ROCKS_LEVELS; level++)
-        size = GR_MAX(size, level_bytes[level]);
-    int base = GR_ROCKS_LEVELS - 1, first = 1;
-    for (; base > 1 && size > base_max; base--)
+    uint64_t base_max = rocksdb_options_get_max_bytes_for_level_base(rocks->options), bytes = 0;
+    int base = GR_ROCKS_LEVELS - 1;
+    for (uint64_t size = level_bytes[base]; base > 1 && size > base_max; base--)
         size /= LEVEL_RATIO;
-    while (first < base && level_bytes[first] == 0)
-        first++;
-    return level_bytes[0] + level_bytes[first];
+    for (int level = 0; level <= base; level++)
+        bytes += level_bytes[level];
+    return bytes;
 }
 
 struct gr_store_usage gr_rocks_usage(struct gr_store *store)
@@ -77,7 +75,8 @@ struct gr_store_usage gr_rocks_usage(struct gr_store *store)
         usage.tombstones += rocksdb_livefiles_deletions(files, i);
     }
     rocksdb_livefiles_destroy(files);
-    usage.needed_bytes = largest_compaction(rocks, level_bytes) + rocks->slack_bytes;
+    // Twice, because a scan can keep the inputs of one compaction on disk during the next.
+    usage.needed_bytes = 2 * largest_compaction(rocks, level_bytes) + rocks->slack_bytes;
     rocksdb_property_int(rocks->db, "rocksdb.num-running-compactions", &running);
     usage.compacting = running > 0;
     return usage;

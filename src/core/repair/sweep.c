@@ -15,6 +15,7 @@
 //       value whose TTL was updated elsewhere, or a context beyond a gap) is revisited by the next
 //       sweep, so the current sweep cannot loop on it.
 //   sweep-3  The expiry index is read once per `expire_rest`, because its resolution is one minute.
+//   sweep-4  Below the disk reserve no context is stripped, because that rewrites the record.
 //
 //   idle -timer-> expiry page -> keys -> (page was full: again) -> leftover page -> keys -> idle
 //                 (before each page: -timer-> until the throttle admits it)
@@ -158,7 +159,7 @@ static void go_on(struct gr_node *node)
         node->sweep_pending++;
         if (due) {
             gr_expire_start(node, index);
-        } else if (!restrip(node, &node->sweep_entry[index])) {
+        } else if (node->low_space || !restrip(node, &node->sweep_entry[index])) { // sweep-4
             node->sweep_pending--;
             give_up_page(node); // overload: this work waits for the next round
         }

@@ -53,7 +53,7 @@ bool gr_leftover_strips(const struct gr_node *node, uint32_t partition)
 {
     gr_assert(partition < node->ring->partitions);
     bool now = node->sweep_phase == GR_SWEEP_LEFTOVER && gr_leftover_present(node) == partition;
-    return now || node->partition[partition].strippable;
+    return (now || node->partition[partition].strippable) && !node->low_space; // sweep-4
 }
 
 void gr_leftover_moved(struct gr_partition *p, struct gr_actor actor)

@@ -248,6 +248,17 @@ static bool admits(const struct gr_node *node, const struct gr_keyop *op)
     return write && !op->unreadable ? gr_holder_takes(node, op->partition) : !dropping;
 }
 
+// replica-9. A repair that removes nothing could change only the context, which rewrites the value.
+static bool needs_space(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_record *incoming, const struct gr_record *filled)
+{
+    bool repairs =
+        op->kind == GR_KEYOP_OFFER || op->kind == GR_KEYOP_OFFERED || op->kind == GR_KEYOP_REPAIR;
+    if (op->kind != GR_KEYOP_PUT && gr_replica_lacks_space(node, incoming, filled))
+        return true;
+    return repairs && filled->count > 0 && !gr_absence_takes(filled, incoming);
+}
+
 // The write itself: merge into what is stored, and let the clock learn in the same step (replica-2).
 static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
     const struct gr_record *stored, const struct gr_record *filled, const struct gr_record *brought,
@@ -257,7 +268,7 @@ static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
     struct gr_record incoming = *brought;
     if (GR_RULE(node, FLOOR_LEAKS))
         gr_floors_cut(node, op->partition, &op->key, &incoming);
-    bool refuses = op->kind != GR_KEYOP_PUT && gr_replica_lacks_space(node, &incoming, filled);
+    bool refuses = node->low_space && needs_space(node, op, &incoming, filled);
     *ret_err = refuses ? GR_ERR_NO_SPACE : gr_absence_admit(node, op, filled, &incoming);
     if (*ret_err != GR_OK)
         return APPLIED;

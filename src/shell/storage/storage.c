@@ -558,7 +558,12 @@ void gr_storage_pause(struct gr_storage *storage, bool paused)
 
 uint64_t gr_storage_written(const struct gr_storage *storage)
 {
-    return gr_writes_stats(storage->writes).bytes;
+    return gr_writes_stats(storage->writes).bytes + gr_storage_pending(storage);
+}
+
+uint64_t gr_storage_pending(const struct gr_storage *storage)
+{
+    return gr_writes_pending_bytes(storage->writes);
 }
 
 bool gr_storage_quiet(const struct gr_storage *storage)

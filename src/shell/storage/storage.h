@@ -77,6 +77,8 @@ enum gr_err gr_storage_state(const struct gr_storage *storage);
 void gr_storage_pause(struct gr_storage *storage, bool paused);
 // Bytes of all batches of this run.
 uint64_t gr_storage_written(const struct gr_storage *storage);
+// The part of them that is not in the store yet.
+uint64_t gr_storage_pending(const struct gr_storage *storage);
 // Nothing is collected, under way or unsynced, or the store has failed.
 bool gr_storage_quiet(const struct gr_storage *storage);
 

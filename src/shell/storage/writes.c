@@ -70,6 +70,7 @@ struct gr_writes {
 
     struct load load[2];
     struct load *open, *handed; // handed: NULL if none waits
+    uint64_t handed_bytes;
     uint64_t handed_at;         // uv_hrtime
     uint64_t last;              // node's number of the last write collected
     uint64_t last_applied;      // of the last one that is in the store
@@ -342,6 +343,7 @@ static void hand_over(struct gr_writes *writes)
     writes->handed = load;
     writes->open = &writes->load[load == &writes->load[0]];
     writes->handed_at = uv_hrtime();
+    writes->handed_bytes = gr_store_batch_size(load->batch);
     uv_mutex_lock(&writes->sync_lock);
     writes->wanted = load->batch;
     uv_mutex_unlock(&writes->sync_lock);
@@ -527,6 +529,12 @@ bool gr_writes_quiet(const struct gr_writes *writes)
 {
     return writes->open->last == 0 && writes->handed == NULL && writes->group_count == 0 &&
            !writes->applied_news;
+}
+
+uint64_t gr_writes_pending_bytes(const struct gr_writes *writes)
+{
+    return gr_store_batch_size(writes->open->batch) +
+           (writes->handed == NULL ? 0 : writes->handed_bytes);
 }
 
 struct gr_writes_stats gr_writes_stats(const struct gr_writes *writes)

@@ -48,6 +48,8 @@ bool gr_writes_stalled(const struct gr_writes *writes);
 void gr_writes_pause(struct gr_writes *writes, bool paused);
 // Everything is durable, and told.
 bool gr_writes_quiet(const struct gr_writes *writes);
+// Of the writes that are not in the store yet.
+uint64_t gr_writes_pending_bytes(const struct gr_writes *writes);
 
 struct gr_writes_stats {
     uint64_t bytes; // of the batches that have ended
