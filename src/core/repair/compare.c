@@ -16,8 +16,6 @@
 //       found behind take turns: neither may wait for the other to end.
 //   compare-5  While a horizon waits for it (horizon-5) a round is begun at once, and has HURRY_MS
 //       at most: a member that restarts every ten seconds begins another view each time.
-//       Rounds are equally short while a partition is corrupt, because the peer whose turn it is
-//       may be unable to repair it.
 //
 //   rest -timer-> PROBE -PROBED-> grace -timer-> COVER -COVERED-> ... -> work: exchanges -> rest
 //     ^------- equal ------'                        '-- all covered --> rest
@@ -103,7 +101,7 @@ static void wait(struct gr_node *node, enum gr_compare_state state, struct gr_sp
 // compare-5. Not if an owner is away: it would wait for him all the same.
 static int64_t hurry(const struct gr_node *node, struct gr_span span)
 {
-    bool hurries = gr_horizon_waits(node) || node->stats.damaged > 0;
+    bool hurries = gr_horizon_waits(node);
     for (uint16_t m = 0; m < node->ring->member_count && hurries; m++)
         hurries = node->ring->member[m].out || m == node->config.self || node->peer[m].up;
     return hurries ? GR_MIN(span.ns, gr_span_ms(HURRY_MS).ns) : span.ns;
