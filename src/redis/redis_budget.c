@@ -15,6 +15,9 @@
 //       waiting for its locks.
 //   redis_budget-5  If the estimates were too low and the budget is exhausted, a large reply fails
 //       with BUSY, unless its command has removed the data.
+//   redis_budget-6  The size of recent reads is trusted only for as many concurrent reads as the
+//       session has had before. That number grows like a TCP window in slow start. A connection that
+//       has only sent single GETs can therefore not start hundreds of large reads at once.
 //
 // Owns: the queue of waiting sessions, which has each session at most once.
 #include "redis/redis_inside.h"
@@ -23,7 +26,9 @@ enum { LIGHT_BYTES = 128 << 10 };
 
 static size_t reserved(const struct gr_redis *session)
 {
-    return session->reads * session->read_bytes;
+    uint32_t proven = GR_MIN(session->reads, session->proven);
+    return proven * session->read_bytes +
+           (session->reads - proven) * gr_redis_budget_of_read(session, session->proven);
 }
 
 static bool is_read(const struct gr_redis_command *cmd)
@@ -56,7 +61,7 @@ static bool may_reserve(const struct gr_redis *session)
     const struct gr_redis_budget *budget = &session->host.shared->budget;
     size_t max = budget->pressed ? budget->reserved_max / 4 : budget->reserved_max;
     return (budget->reserved < max && !budget->contended) ||
-           reserved(session) + session->read_bytes <= LIGHT_BYTES;
+           reserved(session) + gr_redis_budget_of_read(session, session->reads) <= LIGHT_BYTES;
 }
 
 static bool wait_in_queue(struct gr_redis *session)
@@ -91,6 +96,14 @@ bool gr_redis_budget_admits(struct gr_redis *session, const struct gr_redis_comm
 bool gr_redis_budget_refuses(const struct gr_redis *session, const struct gr_redis_command *cmd)
 {
     return cmd->answer_bytes > LIGHT_BYTES && session->host.shared->budget.finisher != session;
+}
+
+void gr_redis_budget_prove(struct gr_redis *session)
+{
+    struct gr_redis_budget *budget = &session->host.shared->budget;
+    budget->reserved -= reserved(session);
+    session->proven++;
+    budget->reserved += reserved(session);
 }
 
 void gr_redis_budget_learn(struct gr_redis *session, size_t bytes)

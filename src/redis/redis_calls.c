@@ -278,8 +278,7 @@ static void submit(struct gr_redis *session, struct gr_redis_command *cmd)
     cmd->pending++;
     if (request.op == GR_OP_GET) {
         call->reads = true;
-        session->reads++;
-        session->host.shared->budget.reserved += session->read_bytes;
+        session->host.shared->budget.reserved += gr_redis_budget_of_read(session, session->reads++);
     }
     session->host.submit(session->host.host, session, &request);
 }
@@ -398,8 +397,9 @@ void gr_redis_result(struct gr_redis *session, const struct gr_result *result)
     call->durable = GR_MAX(call->durable, result->durable);
     cmd->pending--;
     if (call->reads) {
-        session->reads--;
-        session->host.shared->budget.reserved -= session->read_bytes;
+        session->host.shared->budget.reserved -= gr_redis_budget_of_read(session, --session->reads);
+        if (session->reads >= session->proven)
+            gr_redis_budget_prove(session);
     }
     bool unsure = result->outcome == GR_INDETERMINATE && !cmd->unsure;
     cmd->unsure |= unsure;

@@ -273,6 +273,7 @@ struct gr_redis {
     size_t gathered;   // bytes of keys and set members that commands have collected so far
     size_t read_bytes; // reserved for each read
     uint32_t reads;    // in flight
+    uint32_t proven;   // reads in flight for which read_bytes is trusted
     uint32_t stalled;  // commands
     bool has_read;
 
@@ -310,6 +311,12 @@ void gr_redis_run(struct gr_redis *session, struct gr_redis_command *cmd);
 
 // ---- redis_budget.c --------------------------------------------------------------------------
 
+// What one more read reserves when the session has that many in flight (redis_budget-6).
+static inline size_t gr_redis_budget_of_read(const struct gr_redis *session, uint32_t reads)
+{
+    return reads < session->proven ? session->read_bytes
+                                   : GR_MAX(session->read_bytes, (size_t)GR_REDIS_READ_BYTES_FIRST);
+}
 // False: everything is admitted.
 static inline bool gr_redis_budget_is_tight(const struct gr_redis *session)
 {
@@ -320,6 +327,8 @@ static inline bool gr_redis_budget_is_tight(const struct gr_redis *session)
 bool gr_redis_budget_admits(struct gr_redis *session, const struct gr_redis_command *cmd);
 // True if the command must fail while the budget is exhausted (redis_budget-5).
 bool gr_redis_budget_refuses(const struct gr_redis *session, const struct gr_redis_command *cmd);
+// A read has returned while the session had more than `proven` in flight.
+void gr_redis_budget_prove(struct gr_redis *session);
 // A read has returned that many bytes.
 void gr_redis_budget_learn(struct gr_redis *session, size_t bytes);
 // Submits the reads of stalled commands, as far as they are admitted.

@@ -48,6 +48,7 @@ unit_tests = [
     ['resp', gr_wire_dep],
     ['resp_reply', gr_wire_dep],
     ['redis', gr_redis_dep],
+    ['redis_budget', gr_redis_dep],
     ['redis_keys', gr_redis_dep],
     ['redis_repair', gr_redis_dep],
     ['redis_scan', gr_redis_dep],

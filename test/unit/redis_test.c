@@ -507,41 +507,6 @@ static void full_output(void **state)
         "-ERR reply exceeds the limit of 0 MiB; request less data at a time; 29 of 30 keys were processed\r\n");
 }
 
-static void resume_session(void *arg, struct gr_redis *session)
-{
-    (void)arg;
-    gr_redis_flushed(session);
-}
-
-// redis_budget-1, redis_budget-5.
-static void shared_budget(void **state)
-{
-    (void)state;
-    struct gr_redis_budget *budget = &host.shared.budget;
-    ask("MSET a 1 b 2", "+OK\r\n");
-    budget->reserved = budget->reserved_max = 1; // by another session
-    say("MGET a b\r\nPING\r\n");
-    assert_int_equal(gr_redis_reads(host.session), 0);
-    budget->reserved = 0;
-    gr_redis_budget_resume(budget, resume_session);
-    assert_int_equal(gr_redis_reads(host.session), 1);
-    host_answer_all(&host);
-    expect("*2\r\n$1\r\n1\r\n$1\r\n2\r\n+PONG\r\n");
-    assert_int_equal(budget->reserved, 0);
-
-    say("SET c ");
-    for (int i = 0; i < 16; i++)
-        say("0123456789abcdef");
-    ask("", "+OK\r\n");
-    budget->exhausted = true;
-    say("MGET");
-    for (int i = 0; i < 513; i++) // one value more than 128 KiB
-        say(" c");
-    ask("",
-        "-BUSY the replies of all clients exceed client_memory; try again later; 512 of 513 keys were processed\r\n");
-    ask("GET a", "$1\r\n1\r\n");
-}
-
 static void split_input(void **state)
 {
     (void)state;
@@ -638,7 +603,6 @@ int main(void)
         REDIS_TEST(parked_time),
         REDIS_TEST(window),
         REDIS_TEST(full_output),
-        REDIS_TEST(shared_budget),
         REDIS_TEST(split_input),
         REDIS_TEST(protocol_errors),
         REDIS_TEST(input_end),

@@ -1,0 +1,69 @@
+// The memory budget that the sessions of the Redis server share (redis/redis_budget.c).
+#include "test/unit/redis_parts.h"
+
+static void resume_session(void *arg, struct gr_redis *session)
+{
+    (void)arg;
+    gr_redis_flushed(session);
+}
+
+// redis_budget-1, redis_budget-5.
+static void shared_budget(void **state)
+{
+    (void)state;
+    struct gr_redis_budget *budget = &host.shared.budget;
+    ask("MSET a 1 b 2", "+OK\r\n");
+    budget->reserved = budget->reserved_max = 1; // by another session
+    say("MGET a b\r\nPING\r\n");
+    assert_int_equal(gr_redis_reads(host.session), 0);
+    budget->reserved = 0;
+    gr_redis_budget_resume(budget, resume_session);
+    assert_int_equal(gr_redis_reads(host.session), 1);
+    host_answer_all(&host);
+    expect("*2\r\n$1\r\n1\r\n$1\r\n2\r\n+PONG\r\n");
+    assert_int_equal(budget->reserved, 0);
+
+    say("SET c ");
+    for (int i = 0; i < 16; i++)
+        say("0123456789abcdef");
+    ask("", "+OK\r\n");
+    budget->exhausted = true;
+    say("MGET");
+    for (int i = 0; i < 513; i++) // one value more than 128 KiB
+        say(" c");
+    ask("",
+        "-BUSY the replies of all clients exceed client_memory; try again later; 512 of 513 keys were processed\r\n");
+    ask("GET a", "$1\r\n1\r\n");
+}
+
+// redis_budget-6.
+static void slow_start(void **state)
+{
+    (void)state;
+    struct gr_redis_budget *budget = &host.shared.budget;
+    const char *pipeline =
+        "GET a\r\nGET b\r\nGET c\r\nGET d\r\nGET e\r\nGET f\r\nGET g\r\nGET h\r\n";
+    for (int i = 0; i < 50; i++)
+        ask("GET a", "$-1\r\n");
+    budget->reserved_max = 1 << 20;
+    say(pipeline);
+    assert_int_equal(gr_redis_reads(host.session), 2);
+    for (int i = 0; i < 8; i++) {
+        host_answer_all(&host);
+        gr_redis_budget_resume(budget, resume_session);
+    }
+    expect("$-1\r\n$-1\r\n$-1\r\n$-1\r\n$-1\r\n$-1\r\n$-1\r\n$-1\r\n");
+    assert_int_equal(budget->reserved, 0);
+    say(pipeline);
+    assert_in_range(gr_redis_reads(host.session), 3, 8);
+    host_answer_all(&host);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        REDIS_TEST(shared_budget),
+        REDIS_TEST(slow_start),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
