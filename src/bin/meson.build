@@ -24,12 +24,18 @@ gramme_sources = [gr_shell_hooks] + files(
     'verify.c',
 )
 
+allocator_dep = []
+if get_option('b_sanitize') == 'none'
+    allocator_dep = declare_dependency(sources: files('allocator.c'), dependencies: dependency('jemalloc'))
+endif
+
 if gramme_sources.length() > 0
     gramme_exe = executable(
         'gramme',
         gramme_sources,
         include_directories: [inc, inc_public],
         dependencies: [
+            allocator_dep,
             gr_base_dep,
             gr_core_dep,
             gr_wire_dep,

@@ -1,11 +1,7 @@
 // `gramme server` and `gramme config show`: settings, and the node that runs with them.
 //
 // Both load the settings the same way, so that what is shown is what would be used.
-#include <errno.h>
-#include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "bin/output.h"
@@ -30,30 +26,9 @@ int gr_verb_settings(struct gr_config *ret, int argc, char **argv)
         "%s\n  `gramme config show` lists the settings.", why);
 }
 
-// Headers, tables and requests lie all over the heap: on large pages a request costs a tenth less. glibc
-// takes that from the environment alone, and when a program begins.
-static void begin_with_large_pages(int argc, char **argv)
-{
-    static const char name[] = "GLIBC_TUNABLES";
-    char path[PATH_MAX];
-    ssize_t size = readlink("/proc/self/exe", path, sizeof path - 1);
-    char **words = calloc((size_t)argc + 3, sizeof *words);
-    if (getenv(name) == NULL && size > 0 && words != NULL) {
-        static char verb[] = "server";
-        path[size] = 0;
-        words[0] = program_invocation_name;
-        words[1] = verb;
-        memcpy(words + 2, argv, (size_t)argc * sizeof *words);
-        (void)setenv(name, "glibc.malloc.hugetlb=1", 1);
-        (void)execv(path, words); // else it goes on as it is
-    }
-    free(words);
-}
-
 int gr_verb_server(const struct gr_options *options, int argc, char **argv)
 {
     (void)options;
-    begin_with_large_pages(argc, argv);
     int code = gr_verb_settings(&config, argc, argv);
     return code != GR_EXIT_OK ? code : gr_server_run(&config);
 }

@@ -347,8 +347,7 @@ const struct gr_term gr_variables[] = {
     {"XDG_RUNTIME_DIR", "Base directory of the default demo directory."},
     {"TMPDIR", "Replaces `XDG_RUNTIME_DIR` if that is unset or not writable (default `/tmp`)."},
     {"NO_COLOR", "If set, `gramme status` prints warnings without color."},
-    {"GLIBC_TUNABLES",
-        "If unset, `gramme server` sets it so that the heap uses transparent huge pages."},
+    {"MALLOC_CONF", "Options of the jemalloc allocator. `thp:default` turns huge pages off."},
 };
 const size_t gr_variable_count = GR_COUNT(gr_variables);
 
