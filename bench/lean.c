@@ -1,20 +1,22 @@
-// Measures the cost of one SET, GET, INCR or HSET in instructions and bytes.
+// Measures the cost of one command in instructions and bytes.
 //
 // Three nodes run in one process, from the bytes of the client's request to the reply. Sessions, core
 // steps, frames, rows and the storage engine are real. There are no sockets, threads or clocks, so one
 // build always executes the same instructions, regardless of the load on the machine.
 //
-//     lean COMMAND PIPELINE    bench/lean_test runs this under callgrind, which counts inside `measured`
+//     lean WORKLOAD    bench/lean_test runs this under callgrind, which counts inside `measured`
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "bench/lean_workloads.h"
 #include "redis/redis.h"
+#include "shell/lua/script.h"
 #include "store/store.h"
 #include "wire/disk/disk.h"
 #include "wire/peer/frame.h"
 
-enum { NODES = 3, PARTITIONS = 64, KEYS = 1000, OPERATIONS = 2000, QUEUE_MAX = 4096, VALUE = 100 };
+enum { NODES = 3, PARTITIONS = 64, OPERATIONS = 960, QUEUE_MAX = 4096 };
 
 struct read {
     uint64_t ticket;
@@ -27,6 +29,7 @@ struct node {
     struct gr_node *core;
     struct gr_redis *session;
     struct gr_redis_shared shared;
+    struct gr_scripts scripts;
     struct gr_store *store;
     struct gr_store_batch *batch;
     struct gr_disk_scratch scratch;
@@ -41,6 +44,7 @@ struct node {
     uint32_t laters;
     struct gr_arena asked;
     bool stepping;
+    bool timer_set;               // of the session: it fires in the next turn
     struct gr_writer link[NODES]; // frames to each peer
     struct gr_frame_open frame[NODES];
 };
@@ -143,7 +147,7 @@ static enum gr_err get_row(
     return GR_OK;
 }
 
-// No hash is read whole here.
+// No element rows are scanned here.
 static void answer_reads(struct node *self)
 {
     for (uint32_t i = 0; i < self->reads; i++) {
@@ -214,6 +218,15 @@ static void settle(void)
             any |= node[n].reads + node[n].scans + node[n].laters > 0 ||
                    node[n].written > node[n].synced;
             ask_later(&node[n]);
+            if (gr_instant_reached(now, gr_node_deadline(node[n].core))) {
+                any = true;
+                step(&node[n], (struct gr_event){.type = GR_EVENT_TICK});
+            }
+            if (node[n].timer_set) {
+                any = true;
+                node[n].timer_set = false;
+                gr_redis_timer(node[n].session);
+            }
             answer_reads(&node[n]);
             commit(&node[n]);
         }
@@ -255,9 +268,8 @@ static uint32_t agreed(void *host, enum gr_agreed_key key)
 
 static void timer(void *host, struct gr_redis *session, struct gr_span span)
 {
-    (void)host;
     (void)session;
-    (void)span;
+    ((struct node *)host)->timer_set = span.ns != 0;
 }
 
 static struct gr_instant instant(void *host)
@@ -272,8 +284,26 @@ static const struct gr_ring *ring_of(void *host)
     return &ring;
 }
 
+static const struct gr_node *core_of(void *host)
+{
+    return ((struct node *)host)->core;
+}
+
+static bool others_wait(void *host, const struct gr_redis *session)
+{
+    (void)host;
+    (void)session;
+    return false;
+}
+
 static void begin(void)
 {
+    static const uint64_t counter;
+    const struct gr_scripts_host scripts = {.loop = uv_default_loop(),
+        .turns = &counter,
+        .steps = &counter,
+        .input = &counter,
+        .others_wait = others_wait};
     struct gr_member member[NODES] = {{.id = 0}};
     for (int n = 0; n < NODES; n++)
         snprintf(member[n].name, sizeof member[n].name, "n%d", n);
@@ -295,13 +325,16 @@ static void begin(void)
         config.blank = true;
         config.exchange_interval = config.scrub_interval = (struct gr_span){0};
         self->core = gr_node_new(&config);
+        gr_scripts_init(&self->scripts, &scripts);
         struct gr_redis_host host = {.host = self,
+            .scripts = &self->scripts.face,
             .shared = &self->shared,
             .agreed = agreed,
             .submit = submit,
             .wall = wall,
             .ready = ready,
             .timer = timer,
+            .node = core_of,
             .now = instant,
             .ring = ring_of};
         self->session = gr_redis_new(
@@ -318,72 +351,67 @@ static void begin(void)
 // ---- load ----------------------------------------------------------------------------------------
 
 static uint64_t dice = 1;
-static int next_key = -1; // while there are none: the one that is written next
 
-enum op { GET, SET, INCR, HSET10, HSET1000, OPS };
-static const char *const op_name[OPS] = {"get", "set", "incr", "hset10", "hset1000"};
-
-// So many commands of one client, and their answers.
-static void ask(struct node *self, enum op op, uint32_t pipeline)
+static uint32_t random_key(void)
 {
-    // Of INCR: each key is counted less than ten times.
-    static const size_t reply_bytes[OPS] = {sizeof "$100\r\n\r\n" - 1 + VALUE, sizeof "+OK\r\n" - 1,
-        sizeof ":1\r\n" - 1, sizeof ":0\r\n" - 1, sizeof ":0\r\n" - 1};
-    static char text[64 * (VALUE + 100)];
-    static const char value[VALUE + 1] =
-        "0123456789012345678901234567890123456789012345678901234567890"
-        "123456789012345678901234567890123456789";
-    size_t size = 0;
-    for (uint32_t i = 0; i < pipeline; i++) {
-        dice = dice * 6364136223846793005 + 1442695040888963407;
-        int key = 10000 + (next_key >= 0 ? next_key : (int)((dice >> 33) % KEYS));
-        next_key = next_key < 0 || next_key + 1 == KEYS ? -1 : next_key + 1;
-        int more =
-            op == SET      ? snprintf(text + size, sizeof text - size,
-                                 "*3\r\n$3\r\nSET\r\n$9\r\nkey:%d\r\n$%d\r\n%s\r\n", key, VALUE, value)
-            : op >= HSET10 ? snprintf(text + size, sizeof text - size, "HSET h:%05d f:%d %s\r\n",
-                                 key / (op == HSET10 ? 10 : KEYS), key, value)
-            : op == INCR   ? snprintf(text + size, sizeof text - size,
-                                 "*2\r\n$4\r\nINCR\r\n$9\r\nkey:%d\r\n", key)
-                           : snprintf(text + size, sizeof text - size,
-                                 "*2\r\n$3\r\nGET\r\n$9\r\nkey:%d\r\n", key);
-        size += (size_t)more;
-    }
-    gr_redis_input(self->session, gr_bytes(text, size));
-    settle();
+    dice = dice * 6364136223846793005 + 1442695040888963407;
+    return (uint32_t)(dice >> 33) % LEAN_KEYS;
+}
+
+static void expect_replies(struct node *self, const struct lean_workload *workload, size_t bytes)
+{
     struct gr_writer *output = gr_redis_output(self->session);
-    size_t want = pipeline * reply_bytes[op];
-    if (output->size != want) {
-        fprintf(stderr, "lean: not what was asked for: %.*s\n", (int)GR_MIN(output->size, 200u),
-            (const char *)output->data);
+    bool good = output->size > 0 && output->data[0] != '-' && (bytes == 0 || output->size == bytes);
+    if (!good) {
+        fprintf(stderr, "lean: unexpected reply to %s: %.*s\n", workload->name,
+            (int)GR_MIN(output->size, 200u), (const char *)output->data);
         exit(1);
     }
     gr_writer_consume(output, output->size);
     gr_redis_flushed(self->session);
 }
 
-__attribute__((noinline)) static void measured(enum op op, uint32_t pipeline)
+// The nodes take turns. The clients of a hot key send at once.
+__attribute__((noinline)) static void measured(
+    const struct lean_workload *workload, const struct gr_writer *input, uint32_t count)
 {
-    for (uint32_t i = 0; i < OPERATIONS; i += pipeline)
-        ask(&node[i / pipeline % NODES], op, pipeline);
+    uint32_t clients = workload->hot ? NODES : 1;
+    for (uint32_t i = 0; i < count; i += clients) {
+        uv_update_time(uv_default_loop()); // A script pauses when it has held the loop for long.
+        for (uint32_t k = i; k < i + clients; k++)
+            gr_redis_input(node[k % NODES].session, gr_writer_bytes(&input[k]));
+        settle();
+        for (uint32_t k = i; k < i + clients; k++)
+            expect_replies(&node[k % NODES], workload, workload->pipeline * workload->reply_bytes);
+    }
 }
 
 int main(int argc, char **argv)
 {
-    uint32_t pipeline = argc == 3 ? (uint32_t)strtoul(argv[2], NULL, 10) : 0;
-    enum op op = GET;
-    while (op < OPS && (argc != 3 || strcmp(argv[1], op_name[op]) != 0))
-        op++;
-    if (pipeline < 1 || pipeline > 64 || op == OPS) {
-        fprintf(stderr, "usage: lean get|set|incr|hset10|hset1000 PIPELINE (1 to 64)\n");
+    const struct lean_workload *workload = argc == 2 ? lean_workload_named(argv[1]) : NULL;
+    if (workload == NULL) {
+        fprintf(stderr, "usage: lean WORKLOAD (bench/lean_workloads.c lists them)\n");
         return 2;
     }
     begin();
-    for (next_key = 0; next_key >= 0;) // each of them once
-        ask(&node[0], op == GET ? SET : op, 1);
+    static struct gr_writer input[OPERATIONS];
+    for (uint32_t key = 0; key < LEAN_KEYS && workload->fill != NULL; key++) {
+        gr_writer_init(&input[0], 1 << 20);
+        lean_command(&input[0], workload->fill, key, random_key);
+        gr_redis_input(node[0].session, gr_writer_bytes(&input[0]));
+        settle();
+        expect_replies(&node[0], workload, 0);
+        gr_writer_deinit(&input[0]);
+    }
+    uint32_t count = OPERATIONS / workload->pipeline;
+    for (uint32_t i = 0; i < count; i++) {
+        gr_writer_init(&input[i], 1 << 20);
+        for (uint32_t k = 0; k < workload->pipeline; k++)
+            lean_command(&input[i], workload->command, random_key(), random_key);
+    }
     bytes_sent = bytes_written = 0;
-    measured(op, pipeline);
-    printf("%u operations, %zu bytes sent, %zu written\n",
-        (OPERATIONS + pipeline - 1) / pipeline * pipeline, bytes_sent, bytes_written);
+    measured(workload, input, count);
+    printf("%u operations, %zu bytes sent, %zu written\n", (unsigned)OPERATIONS, bytes_sent,
+        bytes_written);
     return 0;
 }

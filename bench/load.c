@@ -40,8 +40,10 @@
 #include <unistd.h>
 
 #include "base/random.h"
+#include "bench/command.h"
 #include "bench/histogram.h"
 #include "bench/options.h"
+#include "bench/reply.h"
 #include "bench/seconds.h"
 #include "bench/socket.h"
 
@@ -90,7 +92,8 @@ struct load {
     // What every SET has before and behind its value.
     char size_line[16], tail[96];
     size_t size_line_size, tail_size;
-    size_t out_bytes, in_bytes; // of each connection's buffers
+    struct gr_load_command command; // in place of SET or GET, if it has bytes
+    size_t out_bytes, in_bytes;     // of each connection's buffers
     int epoll;
     struct connection *connection;
     uint32_t open; // connections
@@ -245,65 +248,9 @@ static void lose(struct load *load, struct connection *connection, const char *w
 
 // ---- replies ---------------------------------------------------------------------------------
 
-struct reply {
-    uint8_t kind; // + - : $, or _ for nil
-    struct gr_bytes text;
-    int64_t number;
-};
-
-static bool read_number(struct gr_bytes text, int64_t *ret_number)
-{
-    bool negative = text.size > 0 && text.data[0] == '-';
-    int64_t number = 0;
-    size_t i = negative ? 1 : 0;
-    if (text.size == i || text.size > 18)
-        return false;
-    for (; i < text.size; i++) {
-        if (text.data[i] < '0' || text.data[i] > '9')
-            return false;
-        number = number * 10 + (text.data[i] - '0');
-    }
-    *ret_number = negative ? -number : number;
-    return true;
-}
-
-// Parses the reply that begins at `data`. Returns its size, 0 when it is not complete, or -1 when
-// it is none that SET, GET or WAIT can have.
-static ssize_t parse(const uint8_t *data, size_t size, struct reply *ret_reply)
-{
-    const uint8_t *end = size > 0 ? memchr(data, '\n', size) : NULL;
-    if (end == NULL)
-        return 0;
-    size_t line = (size_t)(end - data) + 1;
-    if (line < 3 || end[-1] != '\r')
-        return -1;
-    struct reply reply = {.kind = data[0], .text = gr_bytes(data + 1, line - 3)};
-    ssize_t used = (ssize_t)line;
-    if (reply.kind == ':' || reply.kind == '$') {
-        if (!read_number(reply.text, &reply.number))
-            return -1;
-    } else if (reply.kind != '+' && reply.kind != '-') {
-        return -1;
-    }
-    if (reply.kind == '$' && reply.number < 0) {
-        reply.kind = '_';
-    } else if (reply.kind == '$') {
-        if (reply.number > GR_LOAD_VALUE_BYTES_MAX)
-            return -1;
-        reply.text = gr_bytes(data + line, (size_t)reply.number);
-        used += reply.number + 2;
-        if ((size_t)used > size)
-            return 0;
-        if (memcmp(data + used - 2, "\r\n", 2) != 0)
-            return -1;
-    }
-    *ret_reply = reply;
-    return used;
-}
-
 // The text of the error that this reply is, or no bytes at all (data NULL) when it is good.
 static struct gr_bytes verdict(
-    struct load *load, const struct reply *reply, uint32_t key, bool is_wait)
+    struct load *load, const struct gr_load_reply *reply, uint32_t key, bool is_wait)
 {
     const struct gr_bytes good = {0};
     if (reply->kind == '-')
@@ -311,6 +258,10 @@ static struct gr_bytes verdict(
     if (is_wait)
         return reply->kind == ':' && reply->number >= load->options.wait ? good
                                                                          : gr_bytes_text("WAIT");
+    if (load->options.word != NULL) {
+        load->absent += reply->kind == '_';
+        return good;
+    }
     if (!load->options.get)
         return reply->kind == '+' ? good : gr_bytes_text("WRONG");
     if (reply->kind == '_') {
@@ -320,8 +271,8 @@ static struct gr_bytes verdict(
     return reply->kind == '$' && is_value(load, key, reply->text) ? good : gr_bytes_text("WRONG");
 }
 
-static void take_reply(
-    struct load *load, struct connection *connection, const struct reply *reply, int64_t at_ns)
+static void take_reply(struct load *load, struct connection *connection,
+    const struct gr_load_reply *reply, int64_t at_ns)
 {
     bool is_wait = connection->is_set_answered;
     uint32_t key = connection->sent[connection->first].key;
@@ -345,8 +296,9 @@ static bool take_replies(struct load *load, struct connection *connection, int64
 {
     size_t taken = 0;
     while (taken < connection->in_size) {
-        struct reply reply;
-        ssize_t size = parse(connection->in + taken, connection->in_size - taken, &reply);
+        struct gr_load_reply reply;
+        ssize_t size =
+            gr_load_reply_parse(connection->in + taken, connection->in_size - taken, &reply);
         if (size < 0 || (size > 0 && connection->count == 0))
             return false;
         if (size == 0)
@@ -379,6 +331,26 @@ static void append(struct load *load, struct connection *connection, uint32_t ke
         at = (uint8_t *)mempcpy(at, load->tail, load->tail_size);
     }
     connection->out_size += (size_t)(at - begin);
+}
+
+// Further keys of the command are random.
+static void append_command(struct load *load, struct connection *connection, uint32_t key)
+{
+    const struct gr_load_command *command = &load->command;
+    uint8_t *at = connection->out + connection->out_size, text[KEY_BYTES];
+    memcpy(at, command->bytes.data, command->bytes.size);
+    if (command->value_at != 0)
+        (void)write_value(load, key, at + command->value_at);
+    for (uint32_t i = 0; i < command->key_count; i++) {
+        key_text(i == 0 ? key
+                        : load->options.first +
+                              (uint32_t)gr_random_below(&load->random, load->options.keys),
+            text);
+        memcpy(at + command->key_at[i], text + KEY_BYTES - GR_COMMAND_KEY_DIGITS,
+            GR_COMMAND_KEY_DIGITS);
+    }
+    memcpy(at + command->bytes.size, load->tail + 2, load->tail_size - 2); // the WAIT
+    connection->out_size += command->bytes.size + load->tail_size - 2;
 }
 
 // When the next operation is due: with --rate at its own time, else always.
@@ -415,7 +387,7 @@ static void top_up(struct load *load, struct connection *connection)
         if (!is_again && (is_all_issued(load, at_ns) || due_ns(load) > at_ns))
             break;
         uint32_t key = is_again ? load->again[--load->again_count] : next_key(load);
-        append(load, connection, key);
+        (options->word != NULL ? append_command : append)(load, connection, key);
         uint32_t last = (connection->first + connection->count) % options->pipeline;
         connection->sent[last] =
             (struct sent){.at_ns = options->rate > 0 ? due_ns(load) : at_ns, .key = key};
@@ -595,7 +567,13 @@ static bool start(struct load *load)
     make_filler(load);
     gr_random_init(&load->random, options->seed);
     make_tail(load);
-    load->out_bytes = options->pipeline * ((size_t)options->value_bytes + REQUEST_EXTRA_BYTES);
+    if (options->word != NULL && !gr_load_command_init(&load->command, options->word,
+                                     options->word_count, options->value_bytes)) {
+        fprintf(stderr, "load: a command has at most %d keys and one value\n", GR_COMMAND_KEYS_MAX);
+        return false;
+    }
+    load->out_bytes =
+        options->pipeline * (options->value_bytes + load->command.bytes.size + REQUEST_EXTRA_BYTES);
     load->in_bytes =
         READ_BYTES + (size_t)GR_LOAD_VALUE_BYTES_MAX *
                          (GR_MAX(options->value_bytes, options->other_bytes) > READ_BYTES / 2);
@@ -648,10 +626,13 @@ static void print(const struct load *load)
                       : "%s, %u connections, pipeline %u: "
                         "%llu done in %.3f s, %.0f ops/s, p50 %.3f, p99 %.3f, p99.9 %.3f, "
                         "max %.3f ms, %llu absent, own CPU %.2f us/op, errors %llu";
-    printf(form, options->get ? "get" : "set", options->connections, options->pipeline,
-        (unsigned long long)load->done, seconds, rate, ms_at(load, 500), ms_at(load, 990),
-        ms_at(load, 999), (double)load->latency.max_us / 1000, (unsigned long long)load->absent,
-        own_cpu_us(load), (unsigned long long)failed);
+    printf(form,
+        options->word != NULL ? "command"
+        : options->get        ? "get"
+                              : "set",
+        options->connections, options->pipeline, (unsigned long long)load->done, seconds, rate,
+        ms_at(load, 500), ms_at(load, 990), ms_at(load, 999), (double)load->latency.max_us / 1000,
+        (unsigned long long)load->absent, own_cpu_us(load), (unsigned long long)failed);
     for (int i = 0; i < ERROR_WORDS && load->error[i].count > 0; i++) {
         const struct error *error = &load->error[i];
         printf(options->json ? "%s\"%.*s\": %llu" : "%s%.*s %llu",

@@ -1,7 +1,7 @@
-# The load generator that bench/run drives. Built by `make bench` and by the tests, not by `make build`.
+# The load generator that bench/run and bench/workloads drive. Built by `make bench` and by the tests, not by `make build`.
 executable(
     'load',
-    [gr_shell_hooks] + files('histogram.c', 'load.c', 'options.c', 'seconds.c', 'socket.c'),
+    [gr_shell_hooks] + files('command.c', 'histogram.c', 'load.c', 'options.c', 'reply.c', 'seconds.c', 'socket.c'),
     include_directories: [inc, inc_top],
     dependencies: [gr_base_dep, ssl_dep],
     build_by_default: false,
@@ -48,12 +48,12 @@ if cmocka_dep.found() and not get_option('fuzz')
     )
 endif
 
-# Instructions for each SET and GET: bench/lean_test holds them to a budget.
+# Instructions for each command: bench/lean_test holds them to a budget.
 lean_exe = executable(
     'lean',
-    [gr_shell_hooks] + files('lean.c'),
+    [gr_shell_hooks] + files('lean.c', 'lean_workloads.c'),
     include_directories: [inc, inc_top],
-    dependencies: [gr_core_dep, gr_redis_dep, gr_store_dep],
+    dependencies: [gr_core_dep, gr_redis_dep, gr_store_dep, gr_shell_dep],
     build_by_default: false,
 )
 if get_option('b_sanitize') == 'none' and get_option('optimization') != '0' and not get_option('fuzz')

@@ -142,6 +142,8 @@ static bool is_sound(const struct gr_load_options *options)
 {
     if (options->addresses == 0)
         return complain("--at HOST:PORT is missing; --help lists all options");
+    if (options->word != NULL && (options->word_count == 0 || options->get || options->ttl > 0))
+        return complain("-- takes a command, and excludes --op get and --ttl");
     if (options->get && (options->wait > 0 || options->ttl > 0 || options->done_file != NULL))
         return complain("--wait, --ttl and --done-file are for --op set");
     if ((uint64_t)options->pipeline * options->value_bytes > GR_LOAD_WINDOW_BYTES_MAX)
@@ -163,6 +165,11 @@ bool gr_load_options_parse(int argc, char **argv, struct gr_load_options *ret_op
         if (strcmp(name, "--fill") == 0) {
             options.fill = true;
             continue;
+        }
+        if (strcmp(name, "--") == 0) {
+            options.word = argv + i + 1;
+            options.word_count = (uint32_t)(argc - i - 1);
+            break;
         }
         if (++i == argc)
             return complain("%s: no such option, or its value is missing; --help lists all", name);
@@ -193,13 +200,16 @@ bool gr_load_options_parse(int argc, char **argv, struct gr_load_options *ret_op
 
 void gr_load_options_help(void)
 {
-    puts("usage: load --at HOST:PORT[,HOST:PORT ...] [OPTION VALUE ...]\n"
-         "\n"
-         "Puts Redis-speaking servers on this machine under load and says how they did.\n"
-         "\n"
-         "    --at LIST           the servers; loopback only\n"
-         "    --op set|get        what to do (set)\n"
-         "    --fill              every key once, in order, instead of keys at random");
+    puts(
+        "usage: load --at HOST:PORT[,HOST:PORT ...] [OPTION VALUE ...] [-- COMMAND ...]\n"
+        "\n"
+        "Puts Redis-speaking servers on this machine under load and says how they did.\n"
+        "\n"
+        "    --at LIST           the servers; loopback only\n"
+        "    --op set|get        what to do (set)\n"
+        "    -- COMMAND ...      this command instead. A word that ends in __key__ ends in a key's\n"
+        "                        number, and __value__ is a value. Any reply but an error is good\n"
+        "    --fill              every key once, in order, instead of keys at random");
     for (size_t i = 0; i < GR_COUNT(counts); i++)
         printf("    %-19s %s\n", counts[i].name, counts[i].help);
     puts(

@@ -32,8 +32,10 @@ struct gr_load_options {
     const char *seconds_file; // what each second was like (seconds.h); NULL: nobody asks
     const char *done_file;    // keys of SETs that were answered OK; NULL: nobody asks
     const char *tls_ca;       // NULL: plain text
-    bool get;                 // else set
-    bool fill;                // keys one after the other instead of at random
+    char *const *word;        // a command in place of SET or GET (command.h)
+    uint32_t word_count;
+    bool get;  // else set
+    bool fill; // keys one after the other instead of at random
     bool json;
 };
 

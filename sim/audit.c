@@ -37,6 +37,20 @@ void sim_audit_key(struct sim *sim, int n, int key)
     gr_arena_deinit(&arena);
 }
 
+// write-1.
+void sim_audit_expiry_row(struct sim *sim, int n, const struct gr_key *key)
+{
+    struct sim_disk *disk = &sim->node[n].disk;
+    struct gr_arena arena = {0};
+    struct gr_record stored = GR_RECORD_NOTHING;
+    if (key->key.size > 0)
+        (void)sim_disk_read_part(disk, key, &(struct gr_scope){0}, &arena, &stored);
+    struct gr_wall end = gr_record_first_end(&stored);
+    if (end.ms != 0 && !sim_disk_indexes(disk, key, end))
+        sim_oracle_fail(&sim->oracle, "node %d stores a TTL without an expiry row in time", n);
+    gr_arena_deinit(&arena);
+}
+
 void sim_audit_reply(struct sim *sim, const struct gr_result *result)
 {
     if (result->ticket >= TYPED_TICKET) {

@@ -74,6 +74,8 @@ static void fill_in(
     switch (op->kind) {
     case SIM_GET:
         request->op = GR_OP_GET;
+        request->for_context = number % 3 == 0;
+        op->plain = !request->for_context;
         return;
     case SIM_PUT:
     case SIM_DELETE:
@@ -190,7 +192,8 @@ void sim_clients_result(struct sim_clients *clients, const struct gr_result *res
     client->waits_for = -1;
     struct sim_op *op = &clients->oracle->op[number];
     bool learns = result->outcome == GR_DONE &&
-                  (op->kind == SIM_GET || op->kind == SIM_PUT || op->kind == SIM_DELETE);
+                  ((op->kind == SIM_GET && !sim_oracle_is_batched(op, result)) ||
+                      op->kind == SIM_PUT || op->kind == SIM_DELETE);
     if (!learns)
         return;
     remember(client, op->key, &result->record.context);

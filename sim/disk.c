@@ -74,9 +74,6 @@ static void take(void *host, struct gr_bytes key)
     gr_store_batch_delete(disk->batch, key);
 }
 
-static void walk(struct sim_disk *disk, struct gr_disk_range range, struct gr_arena *arena,
-    bool (*row)(void *host, struct gr_bytes key, struct gr_bytes value), void *host);
-
 static bool take_row(void *host, struct gr_bytes key, struct gr_bytes value)
 {
     (void)value;
@@ -87,7 +84,7 @@ static bool take_row(void *host, struct gr_bytes key, struct gr_bytes value)
 static void clear(void *host, struct gr_bytes from, struct gr_bytes to)
 {
     struct gr_arena arena = {0};
-    walk(host, (struct gr_disk_range){from, to}, &arena, take_row, host);
+    sim_disk_walk(host, (struct gr_disk_range){from, to}, &arena, take_row, host);
     gr_arena_deinit(&arena);
 }
 
@@ -211,10 +208,10 @@ static struct gr_bytes any_row(
     struct gr_record stored = GR_RECORD_NOTHING;
     (void)sim_disk_read(disk, key, arena, &stored);
     uint64_t at = (draw >> 8) % (gr_record_elements(&stored) + 1);
-    if (at == 0)
+    if (at == 0 || stored.folder->layout == GR_ROWS_INLINE)
         return gr_disk_record_key(arena, key);
     const struct gr_element *element = &stored.folder->element[at - 1];
-    return gr_disk_element_key(arena, key, element->type, element->name);
+    return gr_disk_element_key(arena, key, stored.folder->layout, element->type, element->name);
 }
 
 bool sim_disk_lose(struct sim_disk *disk, const struct gr_key *key, uint64_t draw)
@@ -357,8 +354,7 @@ enum gr_err sim_disk_read(
 
 // ---- scans -----------------------------------------------------------------------------------
 
-// Walks a range of a snapshot; `row` returns false to stop.
-static void walk(struct sim_disk *disk, struct gr_disk_range range, struct gr_arena *arena,
+void sim_disk_walk(struct sim_disk *disk, struct gr_disk_range range, struct gr_arena *arena,
     bool (*row)(void *host, struct gr_bytes key, struct gr_bytes value), void *host)
 {
     struct gr_store_snapshot *snapshot = gr_store_snapshot_open(disk->store);
@@ -369,6 +365,25 @@ static void walk(struct sim_disk *disk, struct gr_disk_range range, struct gr_ar
             break;
     gr_store_scan_close(scan);
     gr_store_snapshot_close(disk->store, snapshot);
+}
+
+static bool is_not_of(void *host, struct gr_bytes row_key, struct gr_bytes value)
+{
+    const struct gr_key **wanted = host;
+    struct gr_key key;
+    (void)value;
+    must(gr_disk_read_due(row_key, &(struct gr_wall){0}, &key));
+    *wanted = gr_key_equal(&key, *wanted) ? NULL : *wanted;
+    return *wanted != NULL;
+}
+
+bool sim_disk_indexes(struct sim_disk *disk, const struct gr_key *key, struct gr_wall by)
+{
+    struct gr_arena arena = {0};
+    struct gr_wall minute = {gr_wall_minute(by) * 60000};
+    sim_disk_walk(disk, gr_disk_range_due(&arena, minute, minute, NULL), &arena, is_not_of, &key);
+    gr_arena_deinit(&arena);
+    return key == NULL;
 }
 
 struct page {
@@ -475,11 +490,11 @@ void sim_disk_scan(struct sim_disk *disk, uint32_t partitions, const struct gr_e
     gr_cursor end;
     switch (effect->scan) {
     case GR_SCAN_RECORDS:
-        walk(disk, gr_disk_range_clock(arena, effect->partition), arena, clock_row, &page);
+        sim_disk_walk(disk, gr_disk_range_clock(arena, effect->partition), arena, clock_row, &page);
         end = effect->cursor_end != 0
                   ? effect->cursor_end
                   : (gr_cursor)((effect->partition + 1) * (GR_SLOTS / partitions)) << 38;
-        walk(disk,
+        sim_disk_walk(disk,
             effect->cursor_end != 0
                 ? gr_disk_range_cursors(arena, effect->cursor, end)
                 : gr_disk_range_records(arena, partitions, effect->partition, effect->cursor),
@@ -490,17 +505,17 @@ void sim_disk_scan(struct sim_disk *disk, uint32_t partitions, const struct gr_e
         ret->number = disk->applied;
         break;
     case GR_SCAN_DUE:
-        walk(disk, gr_disk_range_due(arena, effect->wall, effect->due, after), arena, index_row,
-            &page);
+        sim_disk_walk(disk, gr_disk_range_due(arena, effect->wall, effect->due, after), arena,
+            index_row, &page);
         break;
     case GR_SCAN_LEFTOVER:
-        walk(
+        sim_disk_walk(
             disk, gr_disk_range_leftover(arena, effect->partition, after), arena, index_row, &page);
         break;
     case GR_SCAN_HINTS:
         page.end = GR_CURSOR_END;
-        walk(disk, gr_disk_range_hints(arena, effect->owner, effect->cursor), arena, hint_row,
-            &page);
+        sim_disk_walk(disk, gr_disk_range_hints(arena, effect->owner, effect->cursor), arena,
+            hint_row, &page);
         ret->cursor = page.end;
         ret->hint = page.hint;
         ret->hint_count = page.hint_count;
@@ -560,100 +575,7 @@ uint64_t sim_disk_hints(struct sim_disk *disk, uint64_t owner)
 {
     struct gr_arena arena = {0};
     uint64_t count = 0;
-    walk(disk, gr_disk_range_hints(&arena, owner, 0), &arena, count_row, &count);
+    sim_disk_walk(disk, gr_disk_range_hints(&arena, owner, 0), &arena, count_row, &count);
     gr_arena_deinit(&arena);
     return count;
-}
-
-// ---- starting --------------------------------------------------------------------------------
-
-struct load {
-    struct gr_node *node;
-    struct gr_arena *arena;
-};
-
-static bool load_clock(void *host, struct gr_bytes key, struct gr_bytes value)
-{
-    struct load *load = host;
-    uint32_t partition;
-    struct gr_clock_row row;
-    must(gr_disk_read_clock(key, value, load->arena, &partition, &row));
-    if (row.base > 0)
-        gr_node_load_clock(load->node, partition, row.actor, (struct gr_interval){1, row.base});
-    for (uint32_t i = 0; i < row.interval_count; i++)
-        gr_node_load_clock(load->node, partition, row.actor, row.interval[i]);
-    return true;
-}
-
-static bool load_partition(void *host, struct gr_bytes key, struct gr_bytes value)
-{
-    struct load *load = host;
-    uint32_t partition;
-    struct gr_disk_partition row;
-    must(gr_disk_read_partition(key, value, &partition, &row));
-    gr_node_load_partition(load->node, partition, row.count, row.sum);
-    return true;
-}
-
-static bool load_leftover(void *host, struct gr_bytes key, struct gr_bytes value)
-{
-    struct load *load = host;
-    (void)value;
-    uint32_t partition;
-    struct gr_key at;
-    must(gr_disk_read_leftover(key, &partition, &at));
-    gr_node_load_leftover(load->node, partition);
-    return true;
-}
-
-static bool load_owed(void *host, struct gr_bytes key, struct gr_bytes value)
-{
-    struct load *load = host;
-    uint32_t partition;
-    struct gr_clock owed;
-    must(gr_disk_read_owed(key, value, load->arena, &partition, &owed));
-    gr_node_load_owed(load->node, partition, &owed);
-    return true;
-}
-
-static bool load_floor(void *host, struct gr_bytes key, struct gr_bytes value)
-{
-    struct load *load = host;
-    struct gr_floor floor;
-    must(gr_disk_read_floor(key, value, load->arena, &floor));
-    gr_node_load_floor(load->node, &floor);
-    return true;
-}
-
-static bool load_hint(void *host, struct gr_bytes key, struct gr_bytes value)
-{
-    struct load *load = host;
-    struct gr_hint hint;
-    must(gr_disk_read_hint(key, value, load->arena, &hint));
-    gr_node_load_hint(load->node, &hint);
-    return true;
-}
-
-static bool load_holds(void *arg, struct gr_bytes key, struct gr_bytes value)
-{
-    struct load *load = arg;
-    struct gr_holds holds;
-    enum gr_err err = gr_disk_read_holds(key, value, load->arena, &holds);
-    gr_assert(err == GR_OK);
-    gr_node_load_holds(load->node, &holds);
-    return true;
-}
-
-void sim_disk_load(struct sim_disk *disk, struct gr_node *node)
-{
-    struct gr_arena arena = {0};
-    struct load load = {.node = node, .arena = &arena};
-    walk(disk, gr_disk_range_kind(&arena, GR_DISK_CLOCK), &arena, load_clock, &load);
-    walk(disk, gr_disk_range_kind(&arena, GR_DISK_PARTITION), &arena, load_partition, &load);
-    walk(disk, gr_disk_range_kind(&arena, GR_DISK_HOLDS), &arena, load_holds, &load);
-    walk(disk, gr_disk_range_kind(&arena, GR_DISK_LEFTOVER), &arena, load_leftover, &load);
-    walk(disk, gr_disk_range_kind(&arena, GR_DISK_OWED), &arena, load_owed, &load);
-    walk(disk, gr_disk_range_kind(&arena, GR_DISK_FLOOR), &arena, load_floor, &load);
-    walk(disk, gr_disk_range_kind(&arena, GR_DISK_HINT), &arena, load_hint, &load);
-    gr_arena_deinit(&arena);
 }

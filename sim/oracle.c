@@ -34,6 +34,8 @@
 //   oracle-12  A node deletes a value as due only when it is, by the latest touch that most owners
 //       have; and in the end a value has the latest end that was acknowledged.
 //   oracle-13  A put or a delete with a context replaces exactly what that context covers.
+//   oracle-14  A get without a context shows each write of oracle-3 unless something replaced it. It
+//       shows nothing that such a write replaced, and no expiry time that such a write changed.
 //
 // In the modes that do not wait for the disk (§6.1) a node that acknowledged may crash before its
 // sync, and lose a write or a hint of it. Then oracle-3 holds as far as those owners that held the
@@ -489,9 +491,33 @@ static int kept_of(const struct sim_oracle *oracle, const struct sim_op *op)
     return GR_MIN(op->primaries, __builtin_popcount(op->keeps & holders));
 }
 
+// oracle-14.
+static bool reflects(const struct sim_oracle *oracle, const struct sim_op *get,
+    const struct gr_record *record, const struct sim_op *op)
+{
+    const struct sim_history *history = &oracle->history[get->key];
+    int write = write_of(history, &op->dot);
+    struct sim_set all = {0};
+    bool stale = false;
+    set_add(&all, write);
+    for (uint32_t i = 0; i < record->count; i++) {
+        int shown = write_of(history, &record->sibling[i].dot);
+        if (shown < 0)
+            return false;
+        set_add(&all, shown);
+        stale |=
+            set_has(&history->write[write]->past, shown) ||
+            (is_touch_of(op, history->write[shown]->op) && record->sibling[i].touch < op->touch);
+    }
+    bool missing = gr_record_find(record, &op->dot) == NULL && !set_has(&history->removes, write) &&
+                   !was_replaced(history, write);
+    return sim_was_suspect(oracle->sim, get->key, get->issued) ||
+           (!missing && (!stale || oracle->damage || is_blind(oracle, history, &all, &all)));
+}
+
 // oracle-3: whatever was acknowledged before the get began.
 static void check_acknowledged(
-    struct sim_oracle *oracle, int number, const struct gr_record *record)
+    struct sim_oracle *oracle, int number, const struct gr_record *record, bool batched)
 {
     const struct sim_op *get = &oracle->op[number];
     bool calm = sim_was_calm(oracle->sim, get);
@@ -505,7 +531,8 @@ static void check_acknowledged(
             kept_of(oracle, op) + get->primaries > sim_n_most(oracle->sim, op->first_ring) &&
             op->issued >= oracle->lossy &&
             (calm || sim_is_met(oracle->sim, op->partition, op->issued, op->ended));
-        if (acknowledged && !op->excused && !op->unmet && !covers(&record->context, op))
+        if (acknowledged && !op->excused && !op->unmet &&
+            !(batched ? reflects(oracle, get, record, op) : covers(&record->context, op)))
             sim_oracle_fail(oracle,
                 "get %d (R=%d) of key %d does not cover write %d (W=%d), acknowledged before",
                 number, get->r, get->key, i, op->w);
@@ -566,7 +593,7 @@ void sim_oracle_result(struct sim_oracle *oracle, int number, const struct gr_re
     if (op->kind == SIM_GET && result->outcome == GR_DONE) {
         struct claim claim = {.where = "get", .get = op};
         check_claim(oracle, &claim, op->key, &result->record);
-        check_acknowledged(oracle, number, &result->record);
+        check_acknowledged(oracle, number, &result->record, sim_oracle_is_batched(op, result));
         if (op->by_site != 0)
             sim_sites_read(oracle, number, result, strict);
         for (uint32_t i = 0; i < result->record.count; i++)
@@ -598,103 +625,6 @@ void sim_oracle_damaged_state(
     for (int i = 0; i < oracle->count; i++)
         if (oracle->op[i].key == key && covers(&filled->context, &oracle->op[i]))
             came(&oracle->op[i], node, sim_written(oracle->sim, node));
-}
-
-void sim_oracle_synced(struct sim_oracle *oracle, int node, uint64_t number)
-{
-    unsigned bit = 1u << node;
-    for (int i = 0; i < oracle->count; i++) {
-        struct sim_op *op = &oracle->op[i];
-        if ((op->holds & bit) && op->held_at[node] <= number)
-            op->safe |= bit;
-        if ((op->came & bit) && op->came_at[node] <= number)
-            op->was_safe |= bit;
-    }
-}
-
-void sim_oracle_crashed(struct sim_oracle *oracle, int node, uint64_t number)
-{
-    sim_oracle_synced(oracle, node, number);
-    unsigned bit = 1u << node;
-    for (int i = 0; i < oracle->count; i++) {
-        struct sim_op *op = &oracle->op[i];
-        if (!(op->was_safe & bit))
-            op->came &= ~bit;
-        if ((op->holds & bit) && !(op->safe & bit)) {
-            op->holds &= ~bit;
-            op->keeps &= ~bit;
-        }
-    }
-}
-
-void sim_oracle_loses(struct sim_oracle *oracle, int node, int key, bool votes)
-{
-    if (votes)
-        oracle->lossy = sim_order(oracle->sim) + 1;
-    for (int i = 0; i < oracle->count; i++) {
-        struct sim_op *op = &oracle->op[i];
-        if (key >= 0 && op->key != key)
-            continue;
-        bool lost = op->dot.counter != 0 && sim_holds(oracle->sim, node, op, &op->dot);
-        op->holds &= ~(1u << node);
-        op->safe &= ~(1u << node);
-        op->keeps &= ~(1u << node);
-        if (key < 0)
-            op->lost_with[node] = 0; // nothing is left that it could owe
-        for (int m = 0; m < sim_node_count(oracle->sim); m++)
-            op->lost_with[m] &= ~(1u << node); // what it has again later, it did not keep
-        if (op->dot.counter == 0)
-            continue;
-        unsigned held = 0;
-        bool given = false, known = false;
-        for (int m = 0; m < sim_node_count(oracle->sim); m++) {
-            bool holder = m != node && sim_holds(oracle->sim, m, op, &op->dot);
-            held |= (unsigned)holder << m;
-            given |= holder && sim_gives(oracle->sim, node, m, op->partition);
-            known |= holder && sim_replaced(oracle->sim, m, op);
-        }
-        op->forgotten |= !known && sim_replaced(oracle->sim, node, op);
-        if (op->excused)
-            continue;
-        op->unmet |= !given;
-        op->excused = held == 0;
-        // Who has handed a partition over owes nothing of it: if it comes back, it begins anew.
-        if (lost && key >= 0 && sim_keeps(oracle->sim, node, op->partition))
-            op->lost_with[node] |= held;
-    }
-}
-
-void sim_oracle_stops_holding(struct sim_oracle *oracle, int node, uint32_t partition)
-{
-    unsigned others = sim_holders(oracle->sim, partition) & ~(1u << node);
-    for (int i = 0; i < oracle->count; i++) {
-        struct sim_op *op = &oracle->op[i];
-        if (op->partition != partition || op->dot.counter == 0 ||
-            !sim_holds(oracle->sim, node, op, &op->dot))
-            continue;
-        bool elsewhere = false;
-        for (int m = 0; m < sim_node_count(oracle->sim); m++)
-            elsewhere |= (others >> m & 1) && sim_holds(oracle->sim, m, op, &op->dot);
-        op->unmet |= !elsewhere; // oracle-3
-    }
-}
-
-void sim_oracle_whole(struct sim_oracle *oracle, int node, uint32_t partition)
-{
-    for (int i = 0; i < oracle->count; i++) {
-        struct sim_op *op = &oracle->op[i];
-        if (op->partition != partition)
-            continue;
-        for (int m = 0; m < sim_node_count(oracle->sim); m++)
-            if ((op->lost_with[node] >> m & 1) && sim_gives(oracle->sim, node, m, partition) &&
-                sim_holds(oracle->sim, m, op, &op->dot) &&
-                !sim_has_seen(oracle->sim, node, partition, &op->dot))
-                sim_oracle_fail(oracle,
-                    "node %d says that it is whole, and lacks write %d, "
-                    "which it had and node %d has",
-                    node, i, m);
-        op->lost_with[node] = 0;
-    }
 }
 
 void sim_oracle_final(struct sim_oracle *oracle, int key, const struct gr_record *merged)

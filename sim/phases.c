@@ -25,6 +25,8 @@ static void build_nodes(struct sim *sim)
     struct gr_random random;
     sim_stream_init(&random, sim->plan.seed, SIM_STREAM_NODE, 0);
     static const size_t caches[] = {0, 1000, 1 << 20}; // none, one or two keys, all
+    static const size_t cached_values[] = {0, 128, 4096};
+    static const size_t inline_bytes[] = {0, 140, 200, 300, 4096}; // an element takes 40 to 110
     int64_t skew = sim->plan.skew_ms_max;
     sim->skew_ms_max = skew;
     for (int i = 0; i < sim->node_count; i++) {
@@ -36,8 +38,11 @@ static void build_nodes(struct sim *sim)
         host->config.newcomer = true;
         host->config.r = host->config.w = (uint8_t)(sim->ring.n / 2 + 1);
         host->config.canary = sim->options->canary;
-        host->config.header_bytes_max = caches[gr_random_below(&random, 3)];
-        host->config.header_value_max = (sim->plan.seed + (uint64_t)i) % 2 * 128;
+        host->config.cache_bytes_max = caches[gr_random_below(&random, 3)];
+        uint64_t turn = sim->plan.seed / 2 + (uint64_t)i;
+        host->config.cache_value_max = cached_values[turn % GR_COUNT(cached_values)];
+        host->config.inline_bytes_max = inline_bytes[turn % GR_COUNT(inline_bytes)];
+        host->config.read_batch_max = turn % 2 == 0 ? 2 : GR_MATCH_KEYS_MAX;
         host->config.durability = sim->plan.durability;
         host->config.background.target = gr_span_ms(400); // the network's delays are no load
         if (sim->plan.slow && i % 2 == 0)

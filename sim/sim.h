@@ -64,6 +64,7 @@ struct sim_history {
 
 // One request of a client. Operation n has number n + 1 in its value and request id.
 struct sim_op {
+    bool plain; // a get that needs no context
     enum sim_op_kind kind;
     int key;
     uint32_t partition; // of the key: dots are counted per partition
@@ -150,6 +151,11 @@ void sim_oracle_kept(
 void sim_oracle_synced(struct sim_oracle *oracle, int node, uint64_t number);
 void sim_oracle_crashed(struct sim_oracle *oracle, int node, uint64_t number);
 // A client was answered.
+// The get may have been answered in a batch, whose results have no context (get_batch-4).
+static inline bool sim_oracle_is_batched(const struct sim_op *op, const struct gr_result *result)
+{
+    return op->plain && op->by_site == 0 && op->r == 2 && gr_context_empty(&result->record.context);
+}
 void sim_oracle_result(struct sim_oracle *oracle, int op, const struct gr_result *result);
 // What a replica holds of a key (filled): its clock must claim nothing that it cannot show.
 void sim_oracle_state(struct sim_oracle *oracle, int node, int key, const struct gr_record *filled);

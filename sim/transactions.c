@@ -474,11 +474,19 @@ static int64_t think(struct sim *sim)
     return sim_within(&all->random, 1, slow ? 400000 : 500);
 }
 
-void sim_transactions_saw(struct sim *sim, uint64_t ticket, const struct gr_result *read)
+void sim_transactions_saw(
+    struct sim *sim, const struct gr_command *command, const struct gr_result *read)
 {
-    struct sim_tx_op *op = &sim->transactions.op[(ticket - TRANSACTION_TICKET) / TICKETS_PER_OP];
-    op->now = read->now.ms;
-    op->step[0].follows = sim->transactions.written[op->step[0].key];
+    struct sim_tx_op *next = NULL;
+    for (uint32_t i = command->combined_count + 1; i-- > 0;) {
+        uint64_t ticket = i == 0 ? command->request.ticket : command->combined[i - 1];
+        struct sim_tx_op *op =
+            &sim->transactions.op[(ticket - TRANSACTION_TICKET) / TICKETS_PER_OP];
+        op->now = read->now.ms;
+        op->step[0].follows = sim->transactions.written[op->step[0].key];
+        op->combined = next;
+        next = op;
+    }
 }
 
 void sim_transactions_result(struct sim *sim, const struct gr_result *result)

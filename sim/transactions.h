@@ -60,6 +60,7 @@ struct sim_tx_step {
 
 // A single request, or a transaction with all its attempts.
 struct sim_tx_op {
+    struct sim_tx_op *combined; // the next increment that was last executed together with this one
     int client, node;
     uint64_t life; // of that node
     struct sim_tx_step step[SIM_TX_STEPS_MAX];
@@ -129,7 +130,8 @@ void sim_transactions_init(struct sim *sim);
 void sim_transactions_act(struct sim *sim, int client);
 void sim_transactions_result(struct sim *sim, const struct gr_result *result);
 // The coordinator of a single command has decided it.
-void sim_transactions_saw(struct sim *sim, uint64_t ticket, const struct gr_result *read);
+void sim_transactions_saw(
+    struct sim *sim, const struct gr_command *command, const struct gr_result *read);
 // Waits for the operations that are open. Then reads
 // every key from all its replicas. These reads are the last SIM_TX_KEYS operations.
 void sim_transactions_read_all(struct sim *sim);

@@ -59,11 +59,10 @@ static void check_register(
     *latest = (struct sim_tx_write){write->dot, number_of(sim, op)};
 }
 
-void sim_transactions_named(struct sim *sim, int node, const struct gr_named *write)
+static void check_write(struct sim *sim, int node, struct sim_tx_op *op, struct sim_tx_step *step,
+    const struct gr_named *write)
 {
-    int number = (int)(write->id.number / (SIM_TX_STEPS_MAX + 1));
-    struct sim_tx_op *op = &sim->transactions.op[number];
-    struct sim_tx_step *step = &op->step[write->id.number % (SIM_TX_STEPS_MAX + 1)];
+    int number = number_of(sim, op);
     sim_tell(sim, "node %d writes %s for operation %d", node,
         (const char *)sim->transactions.key[step->key].key.data, number);
     step->writes++;
@@ -77,6 +76,14 @@ void sim_transactions_named(struct sim *sim, int node, const struct gr_named *wr
         sim_oracle_fail(&sim->oracle, "operation %d deletes the source of a move first", number);
     if (step->key == SIM_TX_REGISTER)
         check_register(sim, node, op, write);
+}
+
+void sim_transactions_named(struct sim *sim, int node, const struct gr_named *write)
+{
+    struct sim_tx_op *op = &sim->transactions.op[write->id.number / (SIM_TX_STEPS_MAX + 1)];
+    check_write(sim, node, op, &op->step[write->id.number % (SIM_TX_STEPS_MAX + 1)], write);
+    while ((op = op->combined) != NULL)
+        check_write(sim, node, op, &op->step[0], write);
 }
 
 static bool must_succeed(const struct sim *sim, const struct sim_tx_op *op)

@@ -115,6 +115,24 @@ static void send(struct sim *sim, int node, int number)
     (void)sim_submit(sim, node, &request);
 }
 
+// More increments of the same counter at once, which its coordinator may combine.
+static void burst(struct sim *sim, int node, const struct sim_typed_op *first)
+{
+    struct sim_typed *typed = &sim->typed;
+    int name = __builtin_ctz(first->names);
+    for (int i = 0;
+         i < 3 && sim_node_up(sim, node) && typed->count < part_of(typed, SIM_TYPED_OPS_MAX) &&
+         typed->digits[first->key][name] < part_of(typed, SIM_TYPED_DIGITS);
+         i++) {
+        typed->op[typed->count] = (struct sim_typed_op){.key = first->key,
+            .type = first->type,
+            .verb = GR_VERB_ADD,
+            .names = first->names,
+            .digit = typed->digits[first->key][name]++};
+        send(sim, node, typed->count++);
+    }
+}
+
 void sim_typed_act(struct sim *sim)
 {
     struct sim_typed *typed = &sim->typed;
@@ -142,6 +160,8 @@ void sim_typed_act(struct sim *sim)
     typed->batch += !goes_on && below(typed, 10) == 0 ? 3 : 0;
     typed->batch_node = node;
     send(sim, node, typed->count++);
+    if (op->verb == GR_VERB_ADD && !op->ticketed && below(typed, 8) == 0)
+        burst(sim, node, op);
 }
 
 // A plain SET does not run at the node that holds the counter's share. A run that ends with it

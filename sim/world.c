@@ -188,6 +188,7 @@ static void on_write(struct sim *sim, int n, const struct gr_store_write *write)
                 sim_oracle_kept(&sim->oracle, n, key, &write->hint[i].dot, write->number);
     for (int key = 0; key < sim->clients.keys; key++)
         sim_audit_key(sim, n, key);
+    sim_audit_expiry_row(sim, n, &write->key);
     if (write->sync)
         host->urgent = write->number;
     start_sync(sim, n, false);
@@ -297,7 +298,7 @@ static void emit(void *host, const struct gr_effect *effect)
         break;
     case GR_EFFECT_SAW:
         if (effect->ticket >= TRANSACTION_TICKET)
-            sim_transactions_saw(sim, effect->ticket, effect->result);
+            sim_transactions_saw(sim, effect->command, effect->result);
         else
             sim_typed_saw(sim, effect->ticket, effect->result);
         break;
@@ -328,7 +329,10 @@ void sim_step(struct sim *sim, int n, struct gr_event *event)
     struct gr_instant deadline = gr_node_deadline(host->node);
     if (deadline.ns < host->tick_at) {
         host->tick_at = deadline.ns;
-        sim_push(sim, TICK, n, GR_MAX(deadline.ns - sim->now, 0));
+        // Requests that the node collects until its next tick wait for the rest of a loop turn.
+        bool collects = deadline.ns == sim->now;
+        sim_push(sim, TICK, n,
+            collects ? sim_within(&host->random, 1, 1000) : GR_MAX(deadline.ns - sim->now, 0));
     }
 }
 

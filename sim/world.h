@@ -8,6 +8,7 @@
 #include "sim/sim.h"
 #include "sim/transactions.h"
 #include "sim/typed.h"
+#include "wire/disk/disk.h"
 
 // ---- disks -----------------------------------------------------------------------------------
 
@@ -50,6 +51,8 @@ void sim_disk_found(struct sim_disk *disk, const struct gr_holds *holds);
 // none.
 bool sim_disk_lose(struct sim_disk *disk, const struct gr_key *key, uint64_t draw);
 bool sim_disk_rot(struct sim_disk *disk, const struct gr_key *key, uint64_t draw);
+// True if the expiry index has a row of the key in or before that minute.
+bool sim_disk_indexes(struct sim_disk *disk, const struct gr_key *key, struct gr_wall by);
 // True if the clock that would be there after a power cut covers the dot.
 bool sim_disk_covers(struct sim_disk *disk, uint32_t partition, const struct gr_dot *dot);
 // True if that store would say of the dot that it was replaced.
@@ -78,6 +81,9 @@ void sim_disk_sums(
 // What can be read of it becomes another store; `lost` per mille of the rows cannot.
 void sim_disk_salvage(struct sim_disk *disk, uint32_t partitions, struct gr_random *random,
     uint32_t lost, bool clocks);
+// Walks a range of a snapshot; `row` returns false to stop.
+void sim_disk_walk(struct sim_disk *disk, struct gr_disk_range range, struct gr_arena *arena,
+    bool (*row)(void *host, struct gr_bytes key, struct gr_bytes value), void *host);
 // Tells a new node what the store holds.
 void sim_disk_load(struct sim_disk *disk, struct gr_node *node);
 
@@ -347,6 +353,8 @@ void sim_audit_store(struct sim *sim, int node);
 // audit.c
 void sim_audit_reply(struct sim *sim, const struct gr_result *result);
 void sim_audit(struct sim *sim);
+// After a write, which may have no key: the key's TTL is in the expiry index.
+void sim_audit_expiry_row(struct sim *sim, int n, const struct gr_key *key);
 // What a replica holds of a key, told to the oracle.
 void sim_audit_key(struct sim *sim, int node, int key);
 

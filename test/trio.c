@@ -23,6 +23,7 @@ struct host {
     struct sim_disk disk;
     struct gr_instant timer;      // of the session; 0: not set
     struct gr_instant slow_until; // scrub pages are delayed
+    bool delays;                  // so are messages to it
 };
 
 // An event that waits for its step.
@@ -40,8 +41,9 @@ static struct {
     struct gr_list queue, delayed;
     struct gr_instant now;
     struct gr_arena arena; // of what was handed out
-    bool up[TRIO][TRIO];
+    bool up[TRIO][TRIO], holds_syncs;
     uint64_t number; // of the latest actor
+    uint64_t sent[GR_MSG_TYPE_COUNT], expiry_changes;
     char wrong[1024];
 } trio;
 
@@ -90,6 +92,9 @@ static void carry(int from, int to, const struct gr_message *message)
         gr_frame_decode(body, GR_FRAME_VERSION, &next->arena, came) != GR_OK)
         gr_unreachable("a frame is read as it was written");
     next->event.message = came;
+    trio.sent[message->type]++;
+    if (trio.host[to].delays)
+        delay(next);
 }
 
 static void emit(void *arg, const struct gr_effect *effect)
@@ -102,7 +107,10 @@ static void emit(void *arg, const struct gr_effect *effect)
     } else if (effect->type == GR_EFFECT_WRITE) {
         sim_disk_write(&host->disk, effect->write, host->config.actor);
         sim_disk_synced(&host->disk, effect->write->number);
-        push(n, (struct gr_event){.type = GR_EVENT_SYNCED, .number = effect->write->number});
+        trio.expiry_changes += effect->write->due_add_count + effect->write->due_remove_count;
+        next = push(n, (struct gr_event){.type = GR_EVENT_SYNCED, .number = effect->write->number});
+        if (trio.holds_syncs)
+            delay(next);
     } else if (effect->type == GR_EFFECT_READ) {
         next = push(n, (struct gr_event){.type = GR_EVENT_READ_DONE, .ticket = effect->ticket});
         next->event.status = sim_disk_read_part(
@@ -114,6 +122,8 @@ static void emit(void *arg, const struct gr_effect *effect)
             delay(next);
     } else if (effect->type == GR_EFFECT_REPLY && host->session != NULL) {
         gr_redis_result(host->session, effect->result);
+    } else if (effect->type == GR_EFFECT_ACKED && host->session != NULL) {
+        gr_redis_acked(host->session, effect->ticket, effect->acks, effect->durable);
     }
     for (int i = 1; i < TRIO && effect->type == GR_EFFECT_WORD; i++) {
         next = push((n + i) % TRIO, (struct gr_event){.type = GR_EVENT_WORD, .peer = (uint16_t)n});
@@ -216,8 +226,9 @@ static void restart(int node, const char *lost)
         gr_store_batch_delete(batch, gr_disk_record_key(&trio.arena, &key));
         for (uint32_t i = 0; i < gr_record_elements(&stored); i++) {
             const struct gr_element *at = &stored.folder->element[i];
-            gr_store_batch_delete(
-                batch, gr_disk_element_key(&trio.arena, &key, at->type, at->name));
+            if (stored.folder->layout != GR_ROWS_INLINE)
+                gr_store_batch_delete(batch, gr_disk_element_key(&trio.arena, &key,
+                                                 stored.folder->layout, at->type, at->name));
         }
         uint64_t number;
         trio_check(
@@ -237,6 +248,25 @@ void trio_restart_without(int node, const char *key)
 {
     trio.host[node].slow_until = gr_instant_after(trio.now, gr_span_ms(MEND_MS / 10));
     restart(node, key);
+}
+
+void trio_delay(int node, bool delays)
+{
+    trio.host[node].delays = delays;
+}
+
+void trio_hold_syncs(bool holds)
+{
+    trio.holds_syncs = holds;
+}
+
+void trio_switch_over(void)
+{
+    for (int n = 0; n < TRIO; n++) {
+        trio.host[n].config.spoken = GR_SPOKEN_NEWEST;
+        push(n, (struct gr_event){.type = GR_EVENT_SPOKEN, .spoken = GR_SPOKEN_NEWEST});
+    }
+    settle();
 }
 
 void trio_low_space(int node, bool low)
@@ -402,6 +432,56 @@ void trio_everywhere(const char *command, const char *reply)
         trio_expect(n, command, reply);
 }
 
+struct gr_node_config *trio_config(int node)
+{
+    return &trio.host[node].config;
+}
+
+uint64_t trio_reached(int node, enum gr_probe probe)
+{
+    return gr_node_probes(trio.host[node].node)->reached[probe];
+}
+
+uint64_t trio_sent(enum gr_message_type type)
+{
+    return trio.sent[type];
+}
+
+uint64_t trio_expiry_changes(void)
+{
+    return trio.expiry_changes;
+}
+
+uint32_t trio_rows(int node, enum gr_disk_kind kind)
+{
+    struct gr_store *store = trio.host[node].disk.store;
+    struct gr_disk_range range = gr_disk_range_kind(&trio.arena, kind);
+    struct gr_store_snapshot *snapshot = gr_store_snapshot_open(store);
+    struct gr_store_scan *scan = gr_store_scan_open(store, snapshot, range.from, range.to);
+    struct gr_bytes key, value;
+    uint32_t count = 0;
+    enum gr_err err;
+    while ((err = gr_store_scan_next(scan, &key, &value)) == GR_OK)
+        count++;
+    trio_check(err == GR_ERR_NOT_FOUND, "the rows can be read");
+    gr_store_scan_close(scan);
+    gr_store_snapshot_close(store, snapshot);
+    return count;
+}
+
+struct gr_sum trio_sum(int node)
+{
+    struct gr_sum sum = {0};
+    for (uint32_t p = 0; p < PARTITIONS; p++)
+        sum = gr_sum_add(sum, gr_node_sum(trio.host[node].node, p));
+    return sum;
+}
+
+int64_t trio_ms(void)
+{
+    return trio.now.ns / 1000000;
+}
+
 void trio_nothing_is_left(const char *key)
 {
     trio_mend();
@@ -458,6 +538,8 @@ static void begin(uint8_t owners, uint8_t quorum, enum gr_canary canary, uint8_t
 
 static void end(void)
 {
+    for (int n = 0; n < TRIO; n++)
+        trio_delay(n, false);
     if (trio.delayed.count > 0)
         trio_mend();
     for (int n = 0; n < TRIO; n++) {

@@ -6,6 +6,7 @@
 #define GR_TEST_TRIO_H
 
 #include "core/node.h"
+#include "wire/disk/disk.h"
 
 enum { A, B, C, TRIO };
 
@@ -28,13 +29,24 @@ void trio_restart(int node);
 // is slow: a page takes TRIO_SCRUB_PAGE_MS.
 enum { TRIO_SCRUB_PAGE_MS = 100 };
 void trio_restart_without(int node, const char *key);
+enum { TRIO_DELAY_MS = TRIO_SCRUB_PAGE_MS };
+void trio_delay(int node, bool delays);  // messages that are sent to it from now on take so long
+void trio_hold_syncs(bool holds);        // likewise the syncs of all disks
 void trio_low_space(int node, bool low); // its disk is below the reserve, or not any more
 void trio_anew_with(uint8_t owners);     // all begin again, and only the first so many own keys
 void trio_anew_mixed(void);              // all begin again, as if a member ran release 0.2.0
+void trio_switch_over(void);             // all members support the newest protocol now
 void trio_reconnect(int node);           // its client's session is freed, and a new one begins
 void trio_horizon(void);                 // it comes to stand for all actors so far
 
 const struct gr_node *trio_node(int node);
+struct gr_node_config *trio_config(int node); // for its next restart
+uint64_t trio_reached(int node, enum gr_probe probe);
+uint64_t trio_sent(enum gr_message_type type); // by all nodes
+uint64_t trio_expiry_changes(void); // rows that all nodes have added to or removed from that index
+uint32_t trio_rows(int node, enum gr_disk_kind kind);
+struct gr_sum trio_sum(int node); // of the Merkle trees of all partitions
+int64_t trio_ms(void);
 // What its disk has of a key; likewise.
 struct gr_record trio_stored(int node, const char *key);
 

@@ -79,9 +79,14 @@
     X(COUNT_READ, "an owner had a key read before it counted")                                     \
     X(SHARE_FOLDED, "a share of an earlier run was emptied")                                       \
     X(TICKET_COUNTED, "an increment came again, and its ticket was counted")                       \
+    X(LAYOUT_CHANGED, "a collection was rewritten in another row layout")                          \
+    X(INCREMENTS_COMBINED, "several increments of a key were executed as one")                     \
     X(FLOOR_CLEARED, "a row below a floor was cleared")                                            \
     X(HINT_OWN, "a node applied a hint that it kept of a partition of its own")                    \
     X(GET_STEADY, "a get was answered where nothing was wrong")                                    \
+    X(GET_BATCHED, "a get was answered in a batch")                                                \
+    X(GET_BATCH_LATE, "a batch of gets was late and continued as single gets")                     \
+    X(EXPIRY_ROW_MOVED, "an early row of the expiry index was moved")                              \
     X(GET_SUBSTITUTE, "a get was answered by a node that keeps hints for the key")                 \
     X(HINT_DELIVERED, "a hint was delivered")                                                      \
     X(HINT_FAILED, "a hint could not be delivered and was kept")                                   \

@@ -41,6 +41,14 @@ void *gr_call_new(struct gr_node *node, enum gr_call_kind kind, size_t bytes,
     return call;
 }
 
+void gr_call_rename(struct gr_node *node, struct gr_call *call, uint64_t id)
+{
+    gr_assert(id <= node->ids && gr_map_first(&node->calls, id) == NULL); // node-2
+    gr_map_remove(&node->calls, &call->by_id);
+    call->id = id;
+    gr_map_insert(&node->calls, &call->by_id, id);
+}
+
 void *gr_call_find(struct gr_node *node, enum gr_call_kind kind, uint64_t id)
 {
     struct gr_map_node *link = gr_map_first(&node->calls, id);
@@ -67,7 +75,7 @@ struct gr_span gr_call_waited(
 struct gr_instant gr_call_end(const struct gr_call *call)
 {
     gr_assert(call->kind == GR_CALL_GET || call->kind == GR_CALL_PUT ||
-              call->kind == GR_CALL_ROUTE); // call-1
+              call->kind == GR_CALL_BATCH || call->kind == GR_CALL_ROUTE); // call-1
     int64_t times = call->asker.timed ? 1 : PATIENCE;
     return gr_instant_after(call->begun, (struct gr_span){times * call->timeout.ns});
 }
@@ -91,7 +99,8 @@ void gr_call_late(struct gr_node *node, struct gr_call *call)
 {
     gr_assert(!call->late.in);
     gr_assert(call->kind == GR_CALL_GET || call->kind == GR_CALL_PUT ||
-              call->kind == GR_CALL_TRANSACTION); // no other goes on listening
+              call->kind == GR_CALL_TRANSACTION ||
+              call->kind == GR_CALL_INCREMENTS); // no other goes on listening
     gr_assert(node->call_count > 0);
     node->call_count--;
     node->tracked_count -= call->kind >= GR_CALL_ROUTE;

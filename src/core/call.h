@@ -25,6 +25,7 @@ struct gr_asker {
         bool settled);
     uint64_t call;
     uint64_t transaction; // of a command that is executed for one
+    uint64_t group;       // the call that has combined increments into this command, or 0
     uint16_t peer;        // if `remote`: the node where the client is
     bool remote;
     bool timed; // CLIENT, HERE: by a timeout that the client set
@@ -46,6 +47,7 @@ void gr_asker_acked(struct gr_node *node, const struct gr_asker *asker, uint8_t 
 enum gr_call_kind {
     GR_CALL_PUT,
     GR_CALL_GET,
+    GR_CALL_BATCH, // gets that share a message
     GR_CALL_UPDATE,
     GR_CALL_SCAN,
     GR_CALL_COUNT,
@@ -56,6 +58,7 @@ enum gr_call_kind {
     GR_CALL_ROUTE,       // a command on its way to its coordinator
     GR_CALL_TRANSACTION, // at the node where its client is
     GR_CALL_LOCK_HOLDER, // a transaction that has locks here
+    GR_CALL_INCREMENTS,  // increments that are executed as one
 };
 
 struct gr_call {
@@ -74,6 +77,8 @@ struct gr_call {
 // A call of `bytes` bytes whose first member is struct gr_call; in node->calls, timer not set.
 void *gr_call_new(struct gr_node *node, enum gr_call_kind kind, size_t bytes,
     const struct gr_asker *asker, struct gr_span timeout);
+// Gives the call an id that was reserved for it, before anything has used its first id.
+void gr_call_rename(struct gr_node *node, struct gr_call *call, uint64_t id);
 void *gr_call_find(struct gr_node *node, enum gr_call_kind kind, uint64_t id);
 // Brings node->memory up to date with what the call's arena has taken.
 void gr_call_account(struct gr_node *node, struct gr_call *call);

@@ -21,7 +21,7 @@
     X(STEADY_BLIND, "steady-blind", "a get shows what this node has, whatever the other shows")    \
     X(STEADY_PAST, "steady-past", "a get of two equal values knows the past of one")               \
     X(REJECT_LATE, "reject-late", "a write that was sent is called rejected")                      \
-    X(OLD_CACHE, "old-cache", "the version header cache is not changed by a write")                \
+    X(OLD_CACHE, "old-cache", "the record cache is not changed by a write")                        \
     X(NO_DEDUPE, "no-dedupe", "a frame that comes twice is taken twice")                           \
     X(HINT_EARLY, "hint-deleted-early", "a hint goes when it is sent, not when its owner has it")  \
     X(HINT_FOLD, "fold", "a fallback folds its own dots into a range")                             \
@@ -146,6 +146,10 @@
     X(HORIZON_HINT_TAKEN, "horizon-hint-taken", "who is done keeps a write of such an actor")      \
     X(UNVERIFIED_BELIEVED, "unverified-believed", "an unverified replica's absence wins a read")   \
     X(RESERVE_IGNORED, "reserve-ignored", "a node below its disk reserve stores new data")         \
+    X(BATCH_BLIND, "batch-blind", "a peer confirms a batched read without comparing")              \
+    X(EXPIRY_ROW_DROPPED, "expiry-row-dropped", "an early expiry row is deleted and not replaced") \
+    X(SHORTER_TTL_UNINDEXED, "shorter-ttl-unindexed", "a shortened TTL gets no expiry row")        \
+    X(EVICTED_ABSENT, "evicted-absent", "a key that was evicted from the cache counts as absent")  \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
     X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \
     X(DOWN_UNCALLED, "down-uncalled", "nobody ever calls a member that is down")                   \

@@ -26,6 +26,9 @@
 #include "core/pace.h"
 #include "core/peer.h"
 
+// Which of a partition's stored keys have an entry in the record cache (cache-3).
+enum gr_cached { GR_CACHED_SOME, GR_CACHED_FILLING, GR_CACHED_ALL };
+
 struct gr_partition {
     struct gr_clock clock;
     uint64_t counter;       // of this run's last dot here
@@ -57,7 +60,8 @@ struct gr_partition {
     struct gr_floors floors; // owned; whether this node has the partition or not
     bool unswept;            // some row may be below one
     struct gr_clock tray;    // dots of the hints that were kept since there last was none
-    bool strippable;         // it has, or what is awaited is not known
+    enum gr_cached cached;
+    bool strippable; // it has, or what is awaited is not known
 };
 
 enum gr_timer_kind {
@@ -102,11 +106,13 @@ struct gr_horizon {
 
 enum gr_sweep_phase { GR_SWEEP_IDLE, GR_SWEEP_DUE, GR_SWEEP_LEFTOVER };
 
-// What is remembered of stored records (replica/header.c).
-struct gr_headers {
+// The record cache (replica/cache.c).
+struct gr_cache {
     struct gr_map map;
-    size_t bytes;
-    uint32_t hand; // the bucket where those that nobody asked for are looked for next
+    struct gr_list large; // entries with large values, oldest first
+    size_t bytes, large_bytes;
+    uint32_t hand; // the bucket that the last eviction looked at
+    uint32_t turn; // counts evictions
 };
 
 // Rows below floors go (repair/clear.c).
@@ -159,7 +165,9 @@ struct gr_node {
     struct gr_map calls, latches, keyops, pages, hint_reads;
     struct gr_map transactions, lock_holders; // command/transaction.c, command/locks.c
     struct gr_list unsent;                    // commands that wait for a ping (command/route.c)
-    uint32_t executing;                       // commands that this node coordinates, and commits
+    struct gr_list open_batches;    // reads that wait for the next tick (request/get_batch.c)
+    struct gr_list open_increments; // likewise (command/increments.c)
+    uint32_t executing;             // commands that this node coordinates, and commits
     struct gr_timer reach_timer;
     struct gr_ownerless ownerless;
     struct gr_horizon horizon;
@@ -174,7 +182,7 @@ struct gr_node {
     uint32_t owed_count;
     uint64_t hint_bytes; // of all what is owed
     struct gr_list late; // calls that have answered
-    struct gr_headers headers;
+    struct gr_cache cache;
     struct gr_list unapplied; // keyops whose write is not known to be applied, in order
     struct gr_list unsynced;  // likewise to be durable
     uint32_t call_count;      // calls that have not answered

@@ -56,6 +56,10 @@ enum gr_message_type {
     GR_MSG_PING,   // draining; `id` is 0, or a transaction of the receiver that has locks here
     GR_MSG_PONG,   // draining: the receiver's PING said so
     GR_MSG_UNLOCK, // the sender's transaction `id` has ended; not answered
+    // Batched reads (core/request/get_batch.c).
+    GR_MSG_MATCH, // do these keys have these fingerprints: key_list, hash_list. If key i does not,
+                  // it counts as a READ with the id `id` + 1 + i, without values
+    GR_MSG_MATCHED, // hash: bit i is set if key i does
     GR_MSG_TYPE_COUNT
 };
 
@@ -67,7 +71,12 @@ enum {
     GR_SPOKEN_SCRIPTS = 6,    // nodes share their script caches
     GR_SPOKEN_SECRETS = 6,    // the cluster secret can be rotated
     GR_SPOKEN_UNVERIFIED = 6, // replicas say that they are unverified (replica/unverified.c)
+    GR_SPOKEN_BATCHES = 6,    // reads are batched (request/get_batch.c)
+    GR_SPOKEN_LAYOUTS = 6,    // collections have the row layouts of data format 4
+    GR_SPOKEN_EARLY_ROWS = 6, // a longer TTL leaves its expiry row where it is (write-1)
 };
+
+enum { GR_MATCH_KEYS_MAX = 64 };
 
 struct gr_node;
 struct gr_put;
@@ -135,13 +144,18 @@ struct gr_command {
     const struct gr_record *replica;
     // Never sent. The node that received the request coordinates it without its replica (route-4).
     bool local;
-    bool counts;         // COMMIT: the draft has increments
+    bool counts; // COMMIT: the draft has increments
+    // RUN: the tickets of other increments that `request` includes (increments.c); borrowed.
+    const uint64_t *combined;
+    uint32_t combined_count;
     enum gr_err refusal; // not GR_OK: an owner refused for this reason, so increments fail
 };
 
 // Like gr_request_copy and gr_request_bytes.
 struct gr_command gr_command_copy(struct gr_arena *arena, const struct gr_command *command);
 size_t gr_command_bytes(const struct gr_command *command);
+// The elements that the coordinator reads for a RUN or a LOCK.
+struct gr_scope gr_command_scope(const struct gr_command *command);
 
 // A lock that was granted.
 struct gr_lock_grant {
@@ -187,6 +201,7 @@ struct gr_message {
         uint64_t ticket;
         struct gr_draw draw;
         struct gr_scope scope;
+        const struct gr_key *key_list; // hash_count of them
     };
     struct gr_record record;
     struct gr_dot dot;

@@ -24,33 +24,6 @@
 
 enum { AWAY_NS = 50 * 1000000 };
 
-struct gr_node_config gr_node_config_default(void)
-{
-    return (struct gr_node_config){
-        .r = 2,
-        .w = 2,
-        .value_max = GR_VALUE_BYTES_MAX,
-        .siblings_max = GR_SIBLINGS_MAX,
-        .spoken = GR_SPOKEN_NEWEST,
-        .read_timeout = gr_span_ms(500),
-        .write_timeout = gr_span_ms(2000),
-        .failover_timeout = gr_span_ms(250),
-        .calls_max = 16384,
-        .memory_max = 256u << 20,
-        .latch_queue_max = 1024,
-        .header_bytes_max = (size_t)128 << 20,
-        .header_value_max = 128,
-        .exchange_interval = gr_span_ms(10000),
-        .exchange_grace = gr_span_ms(10000),
-        .scrub_interval = gr_span_ms(24 * 3600 * 1000),
-        .expire_rest = gr_span_ms(10000),
-        .expire_patience = gr_span_ms(3600 * 1000),
-        .hint_bytes_max = 1u << 30,
-        .queue_wait_max = gr_span_ms(5000),
-        .background = gr_throttle_config_default(),
-    };
-}
-
 // ---- events --------------------------------------------------------------------------------
 
 static bool is_write(const struct gr_request *request)
@@ -140,6 +113,12 @@ static void hand_on(struct gr_node *node, uint16_t peer, const struct gr_message
         else
             gr_replica_on_message(node, peer, message);
         break;
+    case GR_MSG_MATCH:
+        gr_replica_on_match(node, peer, message);
+        break;
+    case GR_MSG_MATCHED:
+        gr_get_batch_on_matched(node, peer, message);
+        break;
     case GR_MSG_DRAWN:
         gr_put_on_drawn(node, peer, message);
         break;
@@ -218,6 +197,9 @@ static void call_link_down(struct gr_node *node, struct gr_call *call, uint16_t 
     case GR_CALL_GET:
         gr_get_on_link_down(node, call, peer);
         break;
+    case GR_CALL_BATCH:
+        gr_get_batch_on_link_down(node, call, peer);
+        break;
     case GR_CALL_SCAN:
         gr_keys_on_link_down(node, call, peer);
         break;
@@ -231,6 +213,7 @@ static void call_link_down(struct gr_node *node, struct gr_call *call, uint16_t 
         gr_hint_on_link_down(node, call, peer);
         break;
     case GR_CALL_UPDATE:
+    case GR_CALL_INCREMENTS:
         break; // its get or its put notices
     case GR_CALL_EXECUTE:
     case GR_CALL_ROUTE:
@@ -313,6 +296,9 @@ static void call_timer(struct gr_node *node, struct gr_call *call)
     case GR_CALL_GET:
         gr_get_timer(node, call);
         break;
+    case GR_CALL_BATCH:
+        gr_get_batch_timer(node, call);
+        break;
     case GR_CALL_SCAN:
         gr_keys_timer(node, call);
         break;
@@ -330,6 +316,9 @@ static void call_timer(struct gr_node *node, struct gr_call *call)
     case GR_CALL_TRANSACTION:
     case GR_CALL_LOCK_HOLDER:
         gr_command_timer(node, call);
+        break;
+    case GR_CALL_INCREMENTS: // no more acknowledgements are expected
+        gr_call_free(node, call);
         break;
     case GR_CALL_UPDATE:
         gr_unreachable("an update waits for its get and its put, which have timers");
@@ -419,7 +408,7 @@ static void on_store(struct gr_node *node, enum gr_err status)
     node->store = status;
     if (gr_err_info(status)->class == GR_CLASS_OURS ||
         gr_err_info(status)->class == GR_CLASS_CORRUPTION)
-        gr_headers_forget(node);
+        gr_cache_clear(node);
 }
 
 static void on_space(struct gr_node *node, enum gr_err status)
@@ -437,6 +426,19 @@ static void on_service(struct gr_node *node, enum gr_service service)
     gr_reach_soon(node);
 }
 
+static void on_tick(struct gr_node *node)
+{
+    gr_get_batches_send(node);
+    gr_increments_execute(node);
+}
+
+static void on_moves(struct gr_node *node, uint16_t peer)
+{
+    gr_assert(peer < node->ring->member_count && peer != node->config.self);
+    node->peer[peer].heard = node->now;
+    gr_reach_alive(node, peer);
+}
+
 static void on_holds(struct gr_node *node, const struct gr_event *event)
 {
     gr_holder_on_holds(node, event);
@@ -448,6 +450,7 @@ static void take(struct gr_node *node, const struct gr_event *event)
 {
     switch (event->type) {
     case GR_EVENT_TICK:
+        on_tick(node);
         break;
     case GR_EVENT_REQUEST:
         on_request(node, event->request);
@@ -480,10 +483,7 @@ static void take(struct gr_node *node, const struct gr_event *event)
         on_link(node, event->peer, event->up, event->run);
         break;
     case GR_EVENT_MOVES:
-        gr_assert(event->peer < node->ring->member_count);
-        gr_assert(event->peer != node->config.self);
-        node->peer[event->peer].heard = node->now;
-        gr_reach_alive(node, event->peer);
+        on_moves(node, event->peer);
         break;
     case GR_EVENT_STORE:
         on_store(node, event->status);
@@ -543,7 +543,7 @@ void gr_node_step(struct gr_node *node, const struct gr_event *event, struct gr_
     gr_assert(node->called == 0); // nobody is forgotten until the next step
     gr_assert(node->unapplied.count + node->unsynced.count <= node->keyop_count);
     gr_assert(node->applied <= node->writes && node->synced <= node->applied);
-    gr_assert(node->headers.bytes <= node->config.header_bytes_max);
+    gr_assert(node->cache.bytes <= node->config.cache_bytes_max);
     gr_assert(node->call_count + node->late.count == node->calls.count);
     gr_assert(node->stats.unread <= node->stats.partitions);
     node->sink = NULL;
@@ -551,101 +551,6 @@ void gr_node_step(struct gr_node *node, const struct gr_event *event, struct gr_
 
 struct gr_instant gr_node_deadline(const struct gr_node *node)
 {
-    return gr_timers_next(&node->timers);
-}
-
-// ---- beginning and end ---------------------------------------------------------------------
-
-// A partition that is empty for certain needs no scrub before it has a tree.
-static void begin_trees(struct gr_node *node)
-{
-    bool skipped = !GR_RULE(node, PASS_SKIPPED);
-    for (uint32_t p = 0; (skipped || node->config.blank) && p < node->ring->partitions; p++) {
-        if (!skipped && !gr_holder_owns(node, p))
-            continue;
-        gr_assert(node->partition[p].leaf == NULL);
-        size_t size = gr_merkle_leaves(node->ring) * sizeof(struct gr_sum);
-        node->partition[p].leaf = gr_hook_memory(NULL, size);
-        for (uint32_t i = 0; i < gr_merkle_leaves(node->ring); i++)
-            node->partition[p].leaf[i] = (struct gr_sum){0};
-    }
-}
-
-struct gr_node *gr_node_new(const struct gr_node_config *config)
-{
-    const struct gr_ring *ring = config->ring;
-    gr_assert(config->self < ring->member_count);
-    gr_assert(config->latch_queue_max >= 1);
-    gr_assert(config->calls_max >= 1);
-    gr_assert(config->failover_timeout.ns > 0);
-    gr_assert(gr_quorum_fits(config->r, ring->n));
-    gr_assert(gr_quorum_fits(config->w, ring->n));
-    gr_assert((unsigned)config->durability < GR_DURABILITY_COUNT);
-    gr_assert(config->value_max > 0 && config->value_max <= GR_VALUE_BYTES_MAX);
-    gr_assert(config->siblings_max > 0 && config->siblings_max <= GR_SIBLINGS_MAX);
-    gr_assert(config->spoken <= GR_SPOKEN_NEWEST);
-    gr_ring_check(ring);
-    struct gr_node *node = gr_hook_memory(NULL, sizeof *node);
-    *node = (struct gr_node){.config = *config, .ring = ring};
-    gr_random_init(&node->random, config->seed);
-    node->run = gr_random_next(&node->random);
-    node->partition = gr_hook_memory(NULL, ring->partitions * sizeof *node->partition);
-    for (uint32_t p = 0; p < ring->partitions; p++)
-        node->partition[p] = (struct gr_partition){0};
-    gr_adopt_members(node, ring->member_count);
-    gr_holder_init(node);
-    gr_site_on_ring(node);
-    gr_throttle_init(&node->throttle, &config->background);
-    node->sweep_timer.kind = GR_TIMER_SWEEP;
-    node->reach_timer.kind = GR_TIMER_REACH;
-    gr_sweep_init(node);
-    gr_horizon_init(node);
-    gr_board_init(node);
-    gr_repair_init(node);
-    gr_handover_init(node);
-    gr_compare_wants(node, gr_job_next);
-    begin_trees(node);
-    gr_holder_count(node);
-    // An answer to a call of the run before may come over the new link: its id must name no call.
-    node->ids = gr_random_next(&node->random) >> 8;
-    return node;
-}
-
-void gr_node_free(struct gr_node *node)
-{
-    gr_assert(node->sink == NULL);
-    gr_transactions_deinit(node);
-    gr_locks_deinit(node);
-    gr_ownerless_deinit(node);
-    for (uint32_t i = 0; i < node->calls.bucket_count; i++)
-        while (node->calls.bucket[i] != NULL)
-            gr_call_free(node, GR_CONTAINER(node->calls.bucket[i], struct gr_call, by_id));
-    gr_assert(node->call_count == 0 && node->late.count == 0);
-    gr_replica_deinit(node);
-    gr_damage_deinit(node);
-    gr_absence_deinit(node);
-    gr_handover_deinit(node);
-    gr_repair_deinit(node);
-    gr_board_deinit(node);
-    gr_pages_deinit(node);
-    gr_hint_deinit(node);
-    gr_dots_deinit(node);
-    gr_assert(node->unapplied.count + node->unsynced.count == 0);
-    gr_assert(node->lookups.count == 0 && node->givens.count == 0);
-    for (uint32_t p = 0; p < node->ring->partitions; p++) {
-        gr_clock_deinit(&node->partition[p].clock);
-        gr_hook_memory(node->partition[p].leaf, 0);
-        gr_source_forget(&node->partition[p]);
-        gr_hook_memory(node->partition[p].awaited, 0);
-    }
-    gr_map_deinit(&node->calls);
-    gr_timers_deinit(&node->timers);
-    gr_arena_deinit(&node->scratch);
-    gr_arena_deinit(&node->sweep_arena);
-    gr_holder_deinit(node);
-    gr_assert(node->memory == 0);
-    gr_assert(node->keyop_count == 0);
-    gr_hook_memory(node->partition, 0);
-    gr_hook_memory(node->peer, 0);
-    gr_hook_memory(node, 0);
+    bool collects = node->open_batches.count > 0 || node->open_increments.count > 0;
+    return collects ? node->now : gr_timers_next(&node->timers);
 }

@@ -55,12 +55,15 @@ struct gr_node_config {
     struct gr_span read_timeout, write_timeout;
     struct gr_span failover_timeout; // after which a silent peer is unreachable (reach.c)
     enum gr_service service;
-    uint32_t calls_max;            // requests and peers' requests under way; over it: BUSY
-    size_t memory_max;             // bytes that they may take; over it: BUSY
-    uint32_t latch_queue_max;      // writers waiting for one key; over it: BUSY
-    size_t header_bytes_max;       // of the version headers that are remembered of keys,
-    size_t header_value_max;       // with values that together take at most so many bytes
-    uint64_t hint_bytes_max;       // of hints kept for others; over it this node does not stand in
+    uint32_t calls_max;          // requests and peers' requests under way; over it: BUSY
+    size_t memory_max;           // bytes that they may take; over it: BUSY
+    uint32_t latch_queue_max;    // writers waiting for one key; over it: BUSY
+    size_t cache_bytes_max;      // of the record cache
+    size_t cache_value_max;      // a record with more value bytes is cached without its values
+    uint32_t cache_keys_percent; // of the cache, that a scrub may fill with keys (cache-3); 0: none
+    size_t inline_bytes_max;     // of a collection that is stored in one row (data/row_layout.c)
+    uint32_t read_batch_max;     // reads that share a message, up to GR_MATCH_KEYS_MAX; 0: none do
+    uint64_t hint_bytes_max;     // of hints kept for others; over it this node does not stand in
     struct gr_span queue_wait_max; // a request that waited longer before its step: BUSY (node-5)
     struct gr_throttle_config background;
     // Anti-entropy (§4.7): how often a peer's clocks are compared with ours (0: none at all, and no
@@ -194,7 +197,8 @@ struct gr_store_write {
     struct gr_key key;
     const struct gr_record *record; // as stored; NULL: the key's row is removed
     const struct gr_record *before; // as it was read: elements that are the same are not written
-    bool anew; // rows of the key may be there that could not be read: all go first
+    bool anew;       // rows of the key may be there that could not be read: all go first
+    bool index_only; // only the expiry index changes; the key's record stays
     const struct gr_entry *copy; // instead: these records, where there were none
     uint32_t copy_count;
     const struct gr_clock_row *const *row; // clock rows that changed
@@ -257,12 +261,13 @@ struct gr_effect {
     gr_cursor cursor_end; // SCAN of GR_SCAN_RECORDS: nothing from here on; 0 = the partition's end
     uint32_t limit;
     struct gr_wall wall;
-    const struct gr_result *result; // REPLY
-    uint8_t acks, durable;          // ACKED: replicas that have acknowledged so far; on disk
-    const struct gr_holds *holds;   // HOLDS: but for `dropping`
-    const struct gr_word *word;     // WORD
-    const struct gr_named *named;   // NAMED
-    const char *text;               // LOG
+    const struct gr_result *result;   // REPLY
+    uint8_t acks, durable;            // ACKED: replicas that have acknowledged so far; on disk
+    const struct gr_holds *holds;     // HOLDS: but for `dropping`
+    const struct gr_word *word;       // WORD
+    const struct gr_named *named;     // NAMED
+    const struct gr_command *command; // SAW
+    const char *text;                 // LOG
 };
 
 // Where effects go. `emit` must not call back into the node.
@@ -292,7 +297,8 @@ void gr_node_step(struct gr_node *node, const struct gr_event *event, struct gr_
 // The key of an event that follows soon: what is remembered of it is fetched from memory meanwhile, in
 // two steps (gr_map_fetch). Changes nothing.
 void gr_node_expect(const struct gr_node *node, const struct gr_key *key, bool again);
-// When a GR_EVENT_TICK is wanted, or GR_NEVER.
+// When a GR_EVENT_TICK is wanted, or GR_NEVER. The node collects some requests until the next tick,
+// so a host should first step the other events that are ready.
 struct gr_instant gr_node_deadline(const struct gr_node *node);
 
 // ---- looking: for faces, status pages and audits ---------------------------------------------
@@ -349,11 +355,11 @@ struct gr_owed_view {
 struct gr_owed_view gr_node_owed(const struct gr_node *node, uint16_t member);
 
 struct gr_node_stats {
-    uint32_t calls;      // requests and peers' requests under way
-    size_t memory;       // bytes that they take
-    uint32_t given;      // dots of others' writes that have not come
-    uint32_t latches;    // keys with something under way or remembered, and
-    size_t header_bytes; // what those that are only remembered take
+    uint32_t calls;     // requests and peers' requests under way
+    size_t memory;      // bytes that they take
+    uint32_t given;     // dots of others' writes that have not come
+    uint32_t latches;   // keys with something under way or remembered, and
+    size_t cache_bytes; // of the record cache
     uint64_t gets, puts, busy, rejected, indeterminate;
     uint32_t tracked; // transactions, lock holders and routed commands; not included in `calls`
     uint32_t locks;   // keys that are locked here

@@ -53,3 +53,9 @@ size_t gr_request_bytes(const struct gr_request *request)
             request->scope.name[i].size + (request->values == NULL ? 0 : request->values[i].size);
     return bytes;
 }
+
+struct gr_scope gr_command_scope(const struct gr_command *command)
+{
+    return command->kind == GR_COMMAND_LOCK ? command->request.scope
+                                            : gr_request_scope(&command->request);
+}

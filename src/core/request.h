@@ -82,7 +82,7 @@ struct gr_request {
     struct gr_transaction_tag transaction;
     bool ordered;     // COMMIT: one key after the other, in the order of their last change
     bool paced;       // the transaction's commit yields to other clients (commit-7)
-    bool for_context; // GET: the client receives the context, so a working copy cannot answer
+    bool for_context; // GET: the result needs a context, so no working copy or batch can answer
     bool last;        // UPDATE: the source of a move; the transaction writes this key last
 
     struct gr_scope scope; // GET, UPDATE: which fields or members; SCAN: only keys of its type

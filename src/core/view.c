@@ -84,8 +84,8 @@ struct gr_node_stats gr_node_stats(const struct gr_node *node)
     stats.calls = node->call_count - node->tracked_count;
     stats.tracked = node->tracked_count;
     stats.memory = node->memory;
-    stats.latches = node->latches.count + node->headers.map.count;
-    stats.header_bytes = node->headers.bytes;
+    stats.latches = node->latches.count + node->cache.map.count;
+    stats.cache_bytes = node->cache.bytes;
     stats.given = gr_dots_missing(node, (struct gr_span){0});
     stats.background_slices = node->throttle.slices;
     stats.background_rate = node->throttle.slice_rate;

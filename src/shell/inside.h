@@ -450,7 +450,8 @@ struct gr_space {
     struct gr_store_usage usage;
     uint64_t usage_ms;
     struct gr_reclaim reclaim;
-    bool wrote; // since gr_space_check
+    uint64_t key_began_ms, key_due_ms; // space-5: of the running compaction, or 0; of the next one
+    bool wrote;                        // since gr_space_check
 };
 
 // The reserve for a run that begins now.

@@ -45,9 +45,8 @@ enum {
     RUN_WAIT_MS_MIN = 1000,
     RUN_WAIT_MS_MAX = 60000,
     RUN_GOOD_MS = 60000, // a run that lasted so long was no quick failure
-    WRITE_BUFFER_BYTES = 64 << 20,
-    ASLEEP_MS = 2500, // between two looks that should be a second apart
-    GRACE_MS = 1000,  // to learn which members hold which partitions
+    ASLEEP_MS = 2500,    // between two looks that should be a second apart
+    GRACE_MS = 1000,     // to learn which members hold which partitions
     // A node with too few links serves after this time. Before a peer connects, it may wait a full
     // backoff for each address that it knows for this node (dial-2).
     LINKS_WAIT_MS = GR_WHERE_MAX * GR_DIAL_BACKOFF_MS_MAX + 1000,
@@ -88,7 +87,7 @@ static struct gr_node *make_node(struct gr_server *server)
     node.scrub_interval = gr_config_span(config, GR_SETTING_SCRUB_INTERVAL);
     node.calls_max = (uint32_t)gr_config_number(config, GR_SETTING_REQUESTS_MAX);
     node.memory_max = (size_t)gr_config_number(config, GR_SETTING_MEMORY_MAX);
-    node.header_bytes_max = (size_t)gr_config_number(config, GR_SETTING_HEADER_CACHE);
+    node.cache_bytes_max = (size_t)gr_config_number(config, GR_SETTING_HEADER_CACHE);
     node.hint_bytes_max = (uint64_t)gr_config_number(config, GR_SETTING_HINT_BYTES_MAX);
     node.queue_wait_max = gr_config_span(config, GR_SETTING_QUEUE_WAIT_MAX);
     node.background.target = gr_config_span(config, GR_SETTING_BACKGROUND_TARGET);
@@ -224,10 +223,11 @@ static enum gr_err open_run(struct gr_server *server, char *ret_why, size_t why_
         .engine = gr_store_engine_named(gr_config_text(server->config, GR_SETTING_ENGINE)),
         .dir = server->datadir.store_path,
         .cache_bytes = (uint64_t)gr_config_number(server->config, GR_SETTING_CACHE),
-        .buffer_bytes = gr_machine_budget(WRITE_BUFFER_BYTES, gr_machine_memory("")),
+        .buffer_bytes = gr_machine_memtables(gr_machine_memory("")),
         .reserve_bytes = server->space.reserve,
         .partitions = server->cluster.partitions,
         .loop = &server->loop,
+        .reclaim = &server->space.reclaim,
         // Of what nobody waits for.
         .sync_interval = gr_span_ms(server->roster.agreed[GR_AGREED_SYNC_INTERVAL]),
     };

@@ -12,6 +12,8 @@
 //       wait. Deletes would take the space that the compaction needs.
 //   space-4  A warning is logged when the free space is within a tenth of the volume of the
 //       reserve.
+//   space-5  Compacting one collection (reclaim-5) also flushes the memtables and merges level 0.
+//       It is therefore done at most once in KEY_PAUSE_MS, and less often if it takes long.
 //
 // Owns: server->space.
 #include <inttypes.h>
@@ -26,6 +28,8 @@ enum {
     LOW_LOOK_MS = 100,
     USAGE_MS = 10000,  // Listing the files of a large store takes milliseconds.
     NEAR_RESERVES = 8, // With less free space they are listed each time.
+    KEY_PAUSE_MS = 10000,
+    KEY_PAUSE_TIMES = 5, // of the compaction's duration
     VOLUME_SHARES = 10,
     TOMBSTONE_SHARES = 5,
 };
@@ -92,8 +96,18 @@ static void reclaim(struct gr_server *server)
     struct gr_store *store = gr_storage_store(server->storage);
     struct gr_arena arena = {0};
     struct gr_disk_range range;
-    if (!gr_store_is_reclaiming(store) &&
-        gr_reclaim_take(&space->reclaim, space->usage.bytes, space->low, &arena, &range))
+    uint64_t now = uv_now(&server->loop);
+    if (gr_store_is_reclaiming(store)) {
+        if (space->key_began_ms != 0)
+            space->key_due_ms =
+                GR_MAX(space->key_due_ms, now + KEY_PAUSE_TIMES * (now - space->key_began_ms));
+        return;
+    }
+    bool of_key = now >= space->key_due_ms && gr_reclaim_take_key(&space->reclaim, &arena, &range);
+    space->key_began_ms = of_key ? now : 0;
+    if (of_key)
+        space->key_due_ms = now + KEY_PAUSE_MS; // space-5
+    if (of_key || gr_reclaim_take(&space->reclaim, space->usage.bytes, space->low, &arena, &range))
         gr_store_reclaim(store, range.from, range.to);
     gr_arena_deinit(&arena);
 }

@@ -199,6 +199,7 @@ void gr_turn_submit(struct gr_server *server, const struct gr_request *request, 
 {
     gr_assert(server->node != NULL);
     struct gr_turn_state *turn = &server->turn;
+    gr_node_expect(server->node, &request->key, false);
     // What comes of an answer is new; what is read from a socket may be old.
     struct gr_instant now = instant_now();
     struct gr_instant arrived = turn->inside || turn->stepping ? now : arrival(server);

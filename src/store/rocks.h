@@ -78,6 +78,7 @@ struct gr_store_scan *gr_rocks_scan_open(struct gr_store *store, struct gr_store
     struct gr_bytes from, struct gr_bytes to);
 enum gr_err gr_rocks_scan_next(
     struct gr_store_scan *base, struct gr_bytes *ret_key, struct gr_bytes *ret_value);
+uint64_t gr_rocks_scan_skipped(struct gr_store_scan *base);
 void gr_rocks_scan_close(struct gr_store_scan *base);
 
 #endif

@@ -38,7 +38,7 @@
 //       through a journal (journal.h); whoever opens the store puts it back in its place, or, where
 //       nothing may be written, reads it from there.
 //
-// Bounds: cache_bytes (64 MiB) for blocks, indexes and filters; buffer_bytes (64 MiB) of recent
+// Bounds: cache_bytes for blocks, indexes and filters; buffer_bytes of recent
 // writes; a log of twice that; 512 open tables; 2 background threads; rocksdb_batch.c.
 #include <stdatomic.h>
 #include <stdio.h>
@@ -544,6 +544,7 @@ const struct gr_store_engine gr_store_rocksdb = {
     .scan_open = gr_rocks_scan_open,
     .scan_next = gr_rocks_scan_next,
     .scan_close = gr_rocks_scan_close,
+    .scan_skipped = gr_rocks_scan_skipped,
     .checkpoint = rocks_checkpoint,
     .keep = rocks_keep,
     .settle = rocks_settle,

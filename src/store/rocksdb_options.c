@@ -1,6 +1,6 @@
 // The RocksDB options for a store; see rocksdb.c for the behavior that the engine relies on.
 //
-// Limits: cache_bytes (64 MiB) for blocks, indexes and filters; buffer_bytes (64 MiB) for
+// Limits: cache_bytes for blocks, indexes and filters; buffer_bytes for
 // memtables; twice that for the write-ahead log; 512 open tables; 2 background threads. A small
 // reserve_bytes lowers the sizes of memtables, tables and compactions.
 #include <sys/resource.h>
@@ -12,8 +12,9 @@ enum {
     CACHE_BYTES_DEFAULT = 64 << 20,
     BUFFER_BYTES_DEFAULT = 64 << 20,
     BUFFER_BYTES_MIN = 256 << 10,
-    BUFFER_PARTS = 4, // memtables: one is filled while others are written out
-    BLOCK_BYTES = 16 << 10,
+    BUFFER_PARTS = 4, // one is filled while others are written out
+    MEMTABLE_BYTES_MAX = 8 << 20,
+    BLOCK_BYTES = 4 << 10,    // an uncached read decompresses one
     METADATA_BYTES = 4 << 10, // a part of an index or a filter
     OPEN_FILES_MAX = 512,
     TABLE_SYNC_BYTES = 1 << 20,
@@ -102,6 +103,17 @@ static uint64_t fit_reserve(rocksdb_options_t *options, uint64_t reserve)
     return reserve / 8;
 }
 
+// An insert into a large memtable misses the CPU cache more often. A part is therefore made of several
+// small memtables, which are flushed into one table.
+static void set_memtables(rocksdb_options_t *options, uint64_t buffer_bytes)
+{
+    uint64_t part = buffer_bytes / BUFFER_PARTS;
+    int count = (int)((part + MEMTABLE_BYTES_MAX - 1) / MEMTABLE_BYTES_MAX);
+    rocksdb_options_set_write_buffer_size(options, part / (uint64_t)count);
+    rocksdb_options_set_min_write_buffer_number_to_merge(options, count);
+    rocksdb_options_set_max_write_buffer_number(options, BUFFER_PARTS * count);
+}
+
 void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options *options)
 {
     uint64_t cache_bytes = options->cache_bytes != 0 ? options->cache_bytes : CACHE_BYTES_DEFAULT;
@@ -134,8 +146,7 @@ void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options 
     rocksdb_options_set_wal_recovery_mode(rocks->options, rocksdb_point_in_time_recovery);
     rocksdb_options_set_paranoid_checks(rocks->options, !options->damaged);
     gr_rocks_compress(rocks, rocksdb_lz4_compression);
-    rocksdb_options_set_write_buffer_size(rocks->options, buffer_bytes / BUFFER_PARTS);
-    rocksdb_options_set_max_write_buffer_number(rocks->options, BUFFER_PARTS);
+    set_memtables(rocks->options, buffer_bytes);
     // Most keys that are read were not written just now: a filter says so sooner than a search.
     rocksdb_options_set_memtable_prefix_bloom_size_ratio(rocks->options, buffer_filter_share);
     rocksdb_options_set_memtable_whole_key_filtering(rocks->options, 1);

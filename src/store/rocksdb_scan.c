@@ -17,9 +17,10 @@ struct rocks_scan {
     rocksdb_readoptions_t *read;
     rocksdb_iterator_t *iterator; // NULL before the first step
     enum { SCAN_NEW, SCAN_UNDER_WAY, SCAN_OVER } state;
-    uint32_t told;   // the next row of rocks->told
-    bool passed;     // the iterator's row was shown, or is outdated
-    enum gr_err end; // what every call answers once over
+    uint32_t told;           // the next row of rocks->told
+    bool passed;             // the iterator's row was shown, or is outdated
+    enum gr_err end;         // what every call answers once over
+    uint64_t skipped_before; // skipped_here() when the scan began
     size_t from_size, to_size;
     char bounds[]; // from, then to
 };
@@ -67,13 +68,31 @@ struct gr_store_scan *gr_rocks_scan_open(struct gr_store *store, struct gr_store
     // A scan passes over much and comes back to nothing: the cache is for single keys.
     rocksdb_readoptions_set_fill_cache(scan->read, 0);
     rocksdb_readoptions_set_snapshot(scan->read, ((struct rocks_snapshot *)snapshot)->snapshot);
+    if (from.size > 0)
+        rocksdb_readoptions_set_iterate_lower_bound(scan->read, scan->bounds, from.size);
     if (to.size > 0)
         rocksdb_readoptions_set_iterate_upper_bound(scan->read, scan->bounds + from.size, to.size);
     return &scan->base;
 }
 
+// The tombstones that all iterators of this thread have stepped over.
+static uint64_t skipped_here(void)
+{
+    rocksdb_perfcontext_t *counters = rocksdb_perfcontext_create();
+    uint64_t count = rocksdb_perfcontext_metric(counters, rocksdb_internal_delete_skipped_count);
+    rocksdb_perfcontext_destroy(counters);
+    return count;
+}
+
+uint64_t gr_rocks_scan_skipped(struct gr_store_scan *base)
+{
+    struct rocks_scan *scan = (struct rocks_scan *)base;
+    return scan->iterator == NULL ? 0 : skipped_here() - scan->skipped_before;
+}
+
 static void begin_scan(struct rocks_scan *scan)
 {
+    scan->skipped_before = skipped_here();
     scan->iterator = rocksdb_create_iterator(scan->rocks->db, scan->read);
     rocksdb_iter_seek(scan->iterator, scan->bounds, scan->from_size);
     scan->told = gr_rocks_find_told(scan->rocks, gr_bytes(scan->bounds, scan->from_size));

@@ -131,6 +131,11 @@ enum gr_err gr_store_scan_next(
     return scan->engine->scan_next(scan, ret_key, ret_value);
 }
 
+uint64_t gr_store_scan_skipped(struct gr_store_scan *scan)
+{
+    return scan->engine->scan_skipped == NULL ? 0 : scan->engine->scan_skipped(scan);
+}
+
 void gr_store_scan_close(struct gr_store_scan *scan)
 {
     if (scan != NULL)

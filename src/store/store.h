@@ -81,6 +81,7 @@ struct gr_store_engine {
     enum gr_err (*scan_next)(
         struct gr_store_scan *scan, struct gr_bytes *ret_key, struct gr_bytes *ret_value);
     void (*scan_close)(struct gr_store_scan *scan);
+    uint64_t (*scan_skipped)(struct gr_store_scan *scan); // NULL: an engine without tombstones
     enum gr_err (*checkpoint)(struct gr_store *store, const char *dir);
     // NULL: an engine that keeps all rows alike.
     void (*keep)(struct gr_store *store, const char *first);
@@ -210,6 +211,9 @@ struct gr_store_scan *gr_store_scan_open(struct gr_store *store, struct gr_store
 // or GR_ERR_IO: the scan is over and what was not shown is unknown.
 GR_MUST_USE enum gr_err gr_store_scan_next(
     struct gr_store_scan *scan, struct gr_bytes *ret_key, struct gr_bytes *ret_value);
+// How many tombstones the scan has stepped over. The count is exact if one thread has made all calls
+// of the scan, and has run no other scan meanwhile. On the thread that opened the store it is 0.
+uint64_t gr_store_scan_skipped(struct gr_store_scan *scan);
 void gr_store_scan_close(struct gr_store_scan *scan);
 
 // Writes a consistent copy of the store, as it is now and durable, into directory `dir`, which must

@@ -82,6 +82,10 @@ static void read_clock(struct gr_arena *arena, struct gr_bytes key, struct gr_by
     const struct gr_clock_row *changed[] = {&row};
     struct gr_store_write w = {.partition = partition, .row = changed, .row_count = 1};
     gr_disk_write(&w, (struct gr_actor){1, 1}, &sink);
+    bool empty = row.base == 0 && row.interval_count == 0; // it is written as a removal
+    gr_assert(empty == (written.value.size == 0));
+    if (empty)
+        return;
     gr_assert(gr_disk_read_clock(key, written.value, arena, &partition, &again) == GR_OK);
     gr_assert(same_row(&row, &again));
 }
@@ -148,7 +152,7 @@ static void salvage_and_verify(struct gr_arena *arena, struct gr_bytes key, stru
     }
     gr_salvage_deinit(&salvage);
     uint64_t count = 0;
-    struct gr_verify_host host = {get_nothing, count_finding, &count};
+    struct gr_verify_host host = {get_nothing, count_finding, &count, value.size % 2 == 0};
     struct gr_verify *verify = gr_verify_new(64, &host);
     gr_verify_row(verify, key, value);
     gr_verify_gap(verify, key, gr_bytes("", 0));
@@ -173,17 +177,23 @@ static void read_all(struct gr_arena *arena, struct gr_bytes key, struct gr_byte
 }
 
 // Format and sum before `content`, as a row under `key` has them.
-static struct gr_bytes sealed(
-    struct gr_arena *arena, struct gr_bytes key, const uint8_t *content, size_t size)
+static struct gr_bytes sealed_as(struct gr_arena *arena, uint8_t format, struct gr_bytes key,
+    const uint8_t *content, size_t size)
 {
     uint8_t *value = gr_arena_take(arena, 5 + size);
-    uint64_t sum = gr_hash64(gr_bytes(content, size), gr_hash64(key, GR_DISK_FORMAT));
-    value[0] = GR_DISK_FORMAT;
+    uint64_t sum = gr_hash64(gr_bytes(content, size), gr_hash64(key, format));
+    value[0] = format;
     for (int i = 0; i < 4; i++)
         value[1 + i] = (uint8_t)(sum >> (8 * i));
     if (size > 0)
         memcpy(value + 5, content, size);
     return gr_bytes(value, 5 + size);
+}
+
+static struct gr_bytes sealed(
+    struct gr_arena *arena, struct gr_bytes key, const uint8_t *content, size_t size)
+{
+    return sealed_as(arena, GR_DISK_FORMAT, key, content, size);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -202,6 +212,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         struct gr_bytes row = gr_disk_record_key(&arena, &name);
         read_record(&arena, row, sealed(&arena, row, rest, left));
         salvage_and_verify(&arena, row, sealed(&arena, row, rest, left));
+        read_all(&arena, row, sealed_as(&arena, GR_DISK_FORMAT_LAYOUT, row, rest, left));
         row = gr_disk_clock_key(&arena, 5, (struct gr_actor){1, 2});
         read_clock(&arena, row, sealed(&arena, row, rest, left));
         row = hint_key(&arena);

@@ -196,8 +196,10 @@ static void on_ring(struct player *player, const struct line *line, enum gr_cana
     config.calls_max = (uint32_t)number_or(player, line, "calls", "100");
     config.memory_max = (size_t)number_or(player, line, "memory", "1000000");
     config.latch_queue_max = (uint32_t)number_or(player, line, "queue", "100");
-    config.header_bytes_max = (size_t)number_or(player, line, "headers", "100000");
-    config.header_value_max = (size_t)number_or(player, line, "remembers", "0");
+    config.cache_bytes_max = (size_t)number_or(player, line, "headers", "100000");
+    config.cache_value_max = (size_t)number_or(player, line, "remembers", "0");
+    config.cache_keys_percent = 0; // so that the script decides what a read finds
+    config.read_batch_max = 0;     // test/unit/get_batch_test.c has batches
     config.exchange_interval = gr_span_ms(number_or(player, line, "exchange", "0"));
     config.exchange_grace = gr_span_ms(number_or(player, line, "grace", "1000"));
     config.scrub_interval = gr_span_ms(number_or(player, line, "scrub", "86400000"));

@@ -48,6 +48,8 @@ static const char *const type_name[GR_MSG_TYPE_COUNT] = {
     [GR_MSG_PING] = "ping",
     [GR_MSG_PONG] = "pong",
     [GR_MSG_UNLOCK] = "unlock",
+    [GR_MSG_MATCH] = "match",
+    [GR_MSG_MATCHED] = "matched",
 };
 
 const char *show_type_name(enum gr_message_type type)
@@ -194,7 +196,9 @@ static void show_store_write(struct text *text, const struct gr_store_write *wri
     bool keyed = write->key.key.size > 0;
     if (!keyed && write->hint_count == 0 && write->copy_count == 0)
         text_add(text, "clocks");
-    else if (keyed && write->record == NULL) {
+    else if (write->index_only) {
+        text_add(text, " index");
+    } else if (keyed && write->record == NULL) {
         text_add(text, " gone");
     } else if (keyed) {
         text_add(text, " ");
@@ -215,7 +219,7 @@ static void show_store_write(struct text *text, const struct gr_store_write *wri
             text_add(text, "+%llu..%llu", (unsigned long long)row->interval[k].first,
                 (unsigned long long)row->interval[k].last);
     }
-    if (keyed || write->hint_count == 0)
+    if (!write->index_only && (keyed || write->hint_count == 0))
         text_add(text, " keys=%lld", (long long)write->count);
     for (uint32_t p = 0; write->holds != NULL && p < write->holds->words * 64; p++) {
         if (write->holds->held[p / 64] >> (p % 64) & 1)

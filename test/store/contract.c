@@ -2,6 +2,7 @@
 //
 // The rules are store-1..store-5. store-2, store-3 and store-5 need a disk and a crash: see
 // crash.c. The random test against a model is in model.c, the one with threads in threads.c.
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -403,6 +404,39 @@ static void test_threads(void **state)
     test_from_threads(store);
 }
 
+static void *count_skipped(void *ret_count)
+{
+    struct gr_store_snapshot *snapshot = gr_store_snapshot_open(store);
+    struct gr_store_scan *scan = gr_store_scan_open(store, snapshot, text("b"), text("c"));
+    struct gr_bytes key, value;
+    gr_assert(gr_store_scan_next(scan, &key, &value) == GR_OK && gr_bytes_equal(key, text("bz")));
+    gr_assert(gr_store_scan_next(scan, &key, &value) == GR_ERR_NOT_FOUND);
+    *(uint64_t *)ret_count = gr_store_scan_skipped(scan);
+    gr_store_scan_close(scan);
+    gr_store_snapshot_close(store, snapshot);
+    return NULL;
+}
+
+// A scan steps over the tombstones in its own range, and over none of its neighbors.
+static void test_skipped_tombstones(void **state)
+{
+    (void)state;
+    enum { TOMBSTONES = 50 };
+    struct gr_store_batch *batch = gr_store_batch_new();
+    for (int i = 0; i < 3 * TOMBSTONES; i++) {
+        const char key[] = {(char)('a' + i / TOMBSTONES), (char)('0' + i % TOMBSTONES)};
+        gr_store_batch_delete(batch, gr_bytes(key, sizeof key));
+    }
+    gr_store_batch_put(batch, text("bz"), text("stays"));
+    test_apply(store, batch);
+    gr_store_batch_free(batch);
+    uint64_t skipped = UINT64_MAX;
+    pthread_t thread;
+    assert_int_equal(pthread_create(&thread, NULL, count_skipped, &skipped), 0);
+    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_int_equal(skipped, on_disk() ? TOMBSTONES : 0);
+}
+
 // A stall leaves no trace: no number is used up and no key appears.
 static void test_stall(void **state)
 {
@@ -528,6 +562,7 @@ int main(int count, char **arguments)
         CASE(test_scan_bounds),
         CASE(test_snapshots),
         CASE(test_threads),
+        CASE(test_skipped_tombstones),
         CASE(test_checkpoint),
         CASE(test_model),
         // On disk only; cmocka's TAP calls a skipped case failed, so they are left out instead.

@@ -132,7 +132,7 @@ static int end(void **state)
 static void test_first_blocks(void **state)
 {
     (void)state;
-    enum { BLOCK_KEYS_MAX = 300 }; // 16 KiB
+    enum { BLOCK_KEYS_MAX = 75 }; // 4 KiB
     char dir[512], table[1024];
     enum gr_err err;
     int tables = 0;

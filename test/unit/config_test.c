@@ -56,7 +56,8 @@ static void test_defaults_fit_the_memory(void **state)
         uint64_t memory_mib;
         const char *cache, *header_cache, *memory_max, *client_memory;
     } table[] = {
-        {8192, "64mb", "1024mb", "256mb", "256mb"},
+        {8192, "128mb", "1024mb", "256mb", "256mb"},
+        {4096, "64mb", "512mb", "256mb", "256mb"},
         {1024, "64mb", "128mb", "256mb", "256mb"},
         {256, "16mb", "32mb", "64mb", "64mb"},
         {64, "4mb", "8mb", "32mb", "64mb"},
@@ -70,6 +71,10 @@ static void test_defaults_fit_the_memory(void **state)
         assert_string_equal(
             gr_config_text(&config, GR_SETTING_CLIENT_MEMORY), table[i].client_memory);
     }
+    gr_config_init_for(&config, (uint64_t)8 << 30);
+    assert_string_equal(gr_config_text(&config, GR_SETTING_DISK_RESERVE), "1024mb");
+    gr_config_init_for(&config, (uint64_t)64 << 30);
+    assert_string_equal(gr_config_text(&config, GR_SETTING_DISK_RESERVE), "2048mb");
 }
 
 static void test_defaults(void **state)
@@ -78,7 +83,6 @@ static void test_defaults(void **state)
     gr_config_init(&config);
     assert_string_equal(gr_config_text(&config, GR_SETTING_RESP), "127.0.0.1:7379");
     assert_string_equal(gr_config_origin(&config, GR_SETTING_RESP), "default");
-    assert_int_equal(gr_config_number(&config, GR_SETTING_CACHE), 64 << 20);
     int64_t headers = gr_config_number(&config, GR_SETTING_HEADER_CACHE);
     assert_true(
         headers >= 128 << 20 && headers <= GR_MAX((int64_t)uv_get_total_memory() / 8, 128 << 20));

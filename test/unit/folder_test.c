@@ -7,6 +7,8 @@
 #include <cmocka.h>
 
 #include "core/data/change.h"
+#include "core/data/packed.h"
+#include "core/data/row_layout.h"
 #include "sim/world.h"
 #include "wire/disk/disk.h"
 #include "wire/field.h"
@@ -19,6 +21,7 @@ static const struct gr_bytes names[] = {{(const uint8_t *)"", 0}, {(const uint8_
 static struct gr_random dice;
 static struct gr_arena arena;
 static struct gr_key key;
+static uint32_t packed; // records that look_packed could pack
 
 static uint32_t below(uint32_t bound)
 {
@@ -143,6 +146,11 @@ static struct gr_sum growth(struct gr_record before, struct gr_record after)
         gr_merkle_hash(&arena, &key, &after), gr_merkle_hash(&arena, &key, &before));
 }
 
+static struct gr_record some_layout(struct gr_record record)
+{
+    return gr_row_layout_set(&arena, &record, (enum gr_row_layout)below(GR_ROWS_INLINE + 1));
+}
+
 // folder-4, merkle-3, disk_folder-1, disk_folder-2.
 static void look_disk(const struct gr_record *r, struct gr_record write)
 {
@@ -150,11 +158,13 @@ static void look_disk(const struct gr_record *r, struct gr_record write)
     struct gr_scope scope = gr_scope_of(&arena, &write);
     struct gr_record part = GR_RECORD_NOTHING, whole = merge(r[1], write);
     sim_disk_init(&disk);
-    store(&disk, GR_RECORD_NOTHING, r[1], false);
+    enum gr_row_layout layout = below(2) == 0 ? GR_ROWS_BY_NAME : GR_ROWS_BY_HASH;
+    store(&disk, GR_RECORD_NOTHING, gr_row_layout_set(&arena, &r[1], layout), false);
     assert_int_not_equal(sim_disk_read_part(&disk, &key, &scope, &arena, &part), GR_ERR_CORRUPT);
     same(part, gr_folder_part(&arena, &r[1], &scope));
     size_t rows = disk.undo_count;
-    store(&disk, part, merge(part, write), false);
+    struct gr_record after = merge(part, write);
+    store(&disk, part, gr_row_layout_set(&arena, &after, layout), false);
     assert_true(scope.all ||
                 disk.undo_count - rows <= gr_record_elements(&write) + 2); // and the partition's
     same(walk(&disk).record, whole);
@@ -164,11 +174,69 @@ static void look_disk(const struct gr_record *r, struct gr_record write)
             (below(2) == 0 ? sim_disk_lose : sim_disk_rot)(&disk, &key, gr_random_next(&dice)));
         assert_true(walk(&disk).unreadable);
         assert_int_not_equal(sim_disk_read(&disk, &key, &arena, &part), GR_OK);
-        store(&disk, GR_RECORD_NOTHING, r[2], true);
+        store(&disk, GR_RECORD_NOTHING, some_layout(r[2]), true);
         assert_false(walk(&disk).unreadable);
         same(walk(&disk).record, r[2]);
     }
     sim_disk_deinit(&disk);
+}
+
+// disk_folder-2. Any layout can replace any other, and leaves no row behind.
+static void look_layouts(const struct gr_record *r, struct gr_record write)
+{
+    struct sim_disk disk;
+    struct gr_record before = some_layout(r[1]), after = some_layout(merge(r[1], write));
+    sim_disk_init(&disk);
+    store(&disk, GR_RECORD_NOTHING, before, false);
+    store(&disk, before, after, false);
+    struct gr_entry entry = walk(&disk);
+    assert_false(entry.unreadable);
+    same(entry.record, after);
+    assert_true(after.folder == NULL || entry.record.folder->layout == after.folder->layout);
+    store(&disk, after, GR_RECORD_NOTHING, false);
+    assert_int_equal(walk(&disk).key.key.size, 0);
+    sim_disk_deinit(&disk);
+}
+
+// replica-10.
+static void look_splice(const struct gr_record *r, struct gr_record write)
+{
+    struct gr_scope scope = gr_scope_of(&arena, &write);
+    struct gr_record part = gr_folder_part(&arena, &r[1], &scope), after = merge(part, write);
+    same(gr_record_is_part(&part) ? gr_folder_splice(&arena, &r[1], &part, &after) : after,
+        merge(r[1], write));
+}
+
+// packed-1, packed-2.
+static void look_packed(const struct gr_record *r, struct gr_record write)
+{
+    struct gr_record record = some_layout(r[1]);
+    struct gr_scope scope = gr_scope_of(&arena, &write);
+    struct gr_record part = gr_folder_part(&arena, &record, &scope);
+    assert_true(!gr_record_is_part(&part) || gr_packed_room(&part, false) == 0);
+    size_t room = gr_packed_room(&record, false);
+    if (room == 0) // a context is too large
+        return;
+    uint8_t *bytes = gr_arena_take(&arena, room);
+    assert_true(gr_packed_write(bytes, &record, false) <= room);
+    struct gr_record back = gr_packed_read(&arena, gr_bytes(bytes, room), false);
+    same(back, record);
+    assert_true(record.folder == NULL || back.folder->layout == record.folder->layout);
+    for (struct gr_siblings all = {.of = &record}; gr_siblings_next(&all);) {
+        const struct gr_sibling *read = gr_record_has(&back, &all);
+        assert_true(gr_bytes_equal(read->value, all.at->value));
+        assert_int_equal(gr_origin_compare(&read->origin, &all.at->origin), 0);
+    }
+    packed++;
+}
+
+// get_batch-1.
+static void look_fingerprint(const struct gr_record *r, struct gr_record write)
+{
+    struct gr_record after = merge(r[1], write), bare = gr_record_copy(&arena, &after, true);
+    bool equal = !gr_record_lacks(&r[1], &after) && !gr_record_lacks(&after, &r[1]);
+    assert_int_equal(gr_merkle_fingerprint(&r[1]) == gr_merkle_fingerprint(&after), equal);
+    assert_true(gr_merkle_fingerprint(&bare) == gr_merkle_fingerprint(&after));
 }
 
 // value-3.
@@ -192,12 +260,24 @@ TEST(merge_is_a_join, look_lattice)
 TEST(what_is_sent_is_read, look_wire)
 TEST(a_part_is_written_as_the_whole_would_be, look_disk)
 TEST(a_part_that_tells_is_right, look_value)
+TEST(layouts_replace_each_other, look_layouts)
+TEST(a_spliced_part_is_the_whole, look_splice)
+TEST(fingerprints_tell_siblings_apart, look_fingerprint)
+
+static void what_is_packed_is_read(void **state)
+{
+    (void)state;
+    histories(look_packed);
+    assert_true(packed > SEEDS * STEPS / 2);
+}
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(merge_is_a_join),
         cmocka_unit_test(what_is_sent_is_read),
         cmocka_unit_test(a_part_is_written_as_the_whole_would_be),
-        cmocka_unit_test(a_part_that_tells_is_right)};
+        cmocka_unit_test(layouts_replace_each_other), cmocka_unit_test(a_spliced_part_is_the_whole),
+        cmocka_unit_test(fingerprints_tell_siblings_apart),
+        cmocka_unit_test(what_is_packed_is_read), cmocka_unit_test(a_part_that_tells_is_right)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

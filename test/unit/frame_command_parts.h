@@ -161,6 +161,19 @@ static inline void add_command(
         m->acks = some_replicas(random);
         m->durable_acks = (uint8_t)gr_random_below(random, m->acks + 1u);
     }
+    if (m->type == GR_MSG_MATCH) {
+        m->hash_count = 1 + (uint32_t)gr_random_below(random, GR_MATCH_KEYS_MAX);
+        struct gr_key *key = gr_arena_array(arena, struct gr_key, m->hash_count);
+        uint64_t *fingerprint = gr_arena_array(arena, uint64_t, m->hash_count);
+        for (uint32_t i = 0; i < m->hash_count; i++) {
+            key[i] = some_key(random, arena);
+            fingerprint[i] = gr_random_next(random);
+        }
+        m->key_list = key;
+        m->hash_list = fingerprint;
+    }
+    if (m->type == GR_MSG_MATCHED)
+        m->hash = gr_random_next(random);
     m->draining = (m->type == GR_MSG_PING || m->type == GR_MSG_PONG) && some_flag(random);
 }
 

@@ -272,6 +272,11 @@ static inline bool same_union(const struct gr_message *a, const struct gr_messag
         return same_result(a->result, b->result);
     case GR_MSG_ACKED:
         return a->ticket == b->ticket;
+    case GR_MSG_MATCH:
+        for (uint32_t i = 0; i < GR_MIN(a->hash_count, b->hash_count); i++)
+            if (!same_key(&a->key_list[i], &b->key_list[i]))
+                return false;
+        return true;
     case GR_MSG_READ:
         return same_scope(&a->scope, &b->scope);
     default:

@@ -13,7 +13,8 @@
 static bool needs_version_6(enum gr_message_type type)
 {
     return type == GR_MSG_COMMAND || type == GR_MSG_RESULT || type == GR_MSG_ACKED ||
-           type == GR_MSG_PING || type == GR_MSG_PONG || type == GR_MSG_UNLOCK;
+           type == GR_MSG_PING || type == GR_MSG_PONG || type == GR_MSG_UNLOCK ||
+           type == GR_MSG_MATCH || type == GR_MSG_MATCHED;
 }
 
 // Every field comes back. A type that the version lacks is dropped, and does not end the link.
@@ -497,6 +498,11 @@ static void test_known_commands(void **state)
     check_fields(&(struct gr_message){.type = GR_MSG_PING, .draining = true}, 32, "01");
     check_fields(&(struct gr_message){.type = GR_MSG_PONG}, 33, "00");
     check_fields(&(struct gr_message){.type = GR_MSG_UNLOCK}, 34, "");
+    struct gr_key key = gr_key_make(gr_bytes_text("b"), gr_bytes_text("k"));
+    m = (struct gr_message){
+        .type = GR_MSG_MATCH, .key_list = &key, .hash_list = &(uint64_t){5}, .hash_count = 1};
+    check_fields(&m, 35, "010162016b0500000000000000");
+    check_fields(&(struct gr_message){.type = GR_MSG_MATCHED, .hash = 6}, 36, "0600000000000000");
 }
 
 // What an exchange begins and ends with: clocks as rows of bases and distances, sums, a partition.

@@ -57,6 +57,14 @@ static void test_least_limit_counts(void **state)
     assert_true(gr_machine_memory(root) == 4 << 20);
 }
 
+static void test_memtables(void **state)
+{
+    (void)state;
+    static const uint64_t mib[][2] = {{256, 16}, {1024, 64}, {4096, 64}, {8192, 128}, {65536, 256}};
+    for (size_t i = 0; i < sizeof mib / sizeof mib[0]; i++)
+        assert_int_equal(gr_machine_memtables(mib[i][0] << 20), mib[i][1] << 20);
+}
+
 static int drop(const char *path, const struct stat *status, int type, struct FTW *at)
 {
     (void)status;
@@ -69,7 +77,8 @@ int main(void)
 {
     if (mkdtemp(root) == NULL)
         return 1;
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_least_limit_counts)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_least_limit_counts), cmocka_unit_test(test_memtables)};
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return nftw(root, drop, 8, FTW_DEPTH | FTW_PHYS) != 0 || failed != 0;
 }

@@ -77,6 +77,11 @@ unit_tests = [
     ['transaction', trio_dep],
     ['unverified', trio_dep],
     ['reserve', trio_dep],
+    ['cache', trio_dep],
+    ['expiry_index', trio_dep],
+    ['get_batch', trio_dep],
+    ['increments', trio_dep],
+    ['row_layout', trio_dep],
     ['scan', gr_shell_dep],
     ['storage_damage', gr_shell_dep],
 ]

@@ -170,6 +170,15 @@ static void answer_peer(struct world *world, struct pending *p)
         m.type = GR_MSG_STATE;
         m.record = some_record(world, false);
         break;
+    case GR_MSG_MATCH:
+        m = (struct gr_message){.type = GR_MSG_MATCHED, .id = p->ticket, .hash = UINT64_MAX};
+        if (!world->calm && chance(world, 300)) { // its first key does not match
+            m.hash--;
+            say(world, p->peer, &m);
+            m = (struct gr_message){
+                .type = GR_MSG_STATE, .id = p->ticket + 1, .record = some_record(world, false)};
+        }
+        break;
     case GR_MSG_SCAN:
         m.type = GR_MSG_PAGE;
         m.cursor = (gr_cursor)gr_ring_first_slot(&world->ring, p->partition + 1) << 38;
@@ -235,7 +244,8 @@ static void answer_disk(struct world *world, struct pending *p)
     for (int k = 0; k < KEYS && index; k++)
         if (p->scan == GR_SCAN_DUE ||
             gr_ring_partition(&world->ring, world->key[k].slot) == p->partition)
-            entry[event.entry_count++] = (struct gr_entry){.key = world->key[k]};
+            entry[event.entry_count++] = (struct gr_entry){
+                .key = world->key[k], .due.ms = world->wall_ms + 60000 * (int64_t)below(world, 5)};
     event.entry = entry;
     step(world, event);
 }
@@ -288,6 +298,8 @@ static void ask(struct world *world)
     request.expires.ms = chance(world, 500) ? world->wall_ms + below(world, 9000) : 0;
     if (chance(world, 200))
         request.context = some_record(world, true).context;
+    if (request.op == GR_OP_GET && chance(world, 500)) // as a Redis client sends it
+        request = (struct gr_request){.ticket = request.ticket, .key = request.key};
     step(world, (struct gr_event){.type = GR_EVENT_REQUEST, .request = &request});
 }
 
@@ -314,7 +326,7 @@ static struct gr_command some_command(struct world *world, struct gr_key key)
 static void peer_asks(struct world *world)
 {
     static const enum gr_message_type type[] = {GR_MSG_COMMAND, GR_MSG_DRAW, GR_MSG_DELTA,
-        GR_MSG_READ, GR_MSG_REPAIR, GR_MSG_SCAN, GR_MSG_COUNT};
+        GR_MSG_READ, GR_MSG_REPAIR, GR_MSG_SCAN, GR_MSG_COUNT, GR_MSG_MATCH};
     struct gr_message m = {.type = type[below(world, GR_COUNT(type))],
         .id = 1 + below(world, 1000),
         .key = world->key[below(world, KEYS)],
@@ -350,6 +362,12 @@ static void peer_asks(struct world *world)
         command.replica = &absent;
     if (m.type == GR_MSG_COMMAND)
         m.command = &command;
+    static const uint64_t fingerprints[KEYS] = {1, 1, 1}; // of absent keys
+    if (m.type == GR_MSG_MATCH) {
+        m.key_list = world->key;
+        m.hash_list = fingerprints;
+        m.hash_count = 1 + below(world, KEYS);
+    }
     uint16_t list[] = {1, 2};
     m.partition_list = list;
     m.partition_count = 2;
@@ -455,8 +473,8 @@ static void begin(struct world *world, uint64_t seed)
     config.calls_max = 1 + below(world, 60);
     config.memory_max = 2000 + below(world, 100000);
     config.latch_queue_max = 1 + below(world, 5);
-    config.header_bytes_max = below(world, 2000);
-    config.header_value_max = below(world, 200);
+    config.cache_bytes_max = below(world, 2000);
+    config.cache_value_max = below(world, 200);
     config.hint_bytes_max = below(world, 20000);
     config.exchange_interval = gr_span_ms(1 + below(world, 40));
     config.exchange_grace = gr_span_ms(1 + below(world, 10));
@@ -537,8 +555,8 @@ static void test_whatever_happens(void **state)
         struct gr_node_stats stats = gr_node_stats(world.node);
         assert_int_equal(stats.calls, 0);
         assert_int_equal(stats.memory, 0);
-        assert_true(stats.header_bytes <= gr_node_config(world.node)->header_bytes_max);
-        assert_int_equal(stats.latches > 0, stats.header_bytes > 0);
+        assert_true(stats.cache_bytes <= gr_node_config(world.node)->cache_bytes_max);
+        assert_int_equal(stats.latches > 0, stats.cache_bytes > 0);
         assert_true(gr_node_deadline(world.node).ns <= world.now.ns + 1000000000);
         for (int p = 0; p < GR_PROBE_COUNT; p++)
             reached.reached[p] += gr_node_probes(world.node)->reached[p];

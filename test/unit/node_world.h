@@ -139,8 +139,8 @@ static inline void on_write(struct world *world, const struct gr_store_write *wr
     world->written = write->number;
     for (uint32_t i = 0; i < write->hint_count; i++)
         on_hint(world, &write->hint[i], write->hint_remove);
-    if (write->key.key.size == 0)
-        return; // hints, or clock rows alone
+    if (write->key.key.size == 0 || write->index_only)
+        return; // hints, clock rows or index rows alone
     int k = find_key(world, &write->key);
     struct gr_arena arena = {0};
     struct gr_record copy = GR_RECORD_NOTHING;

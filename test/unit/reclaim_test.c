@@ -93,6 +93,27 @@ static void test_restart(void **state)
     expect(&reclaim, false, 0, GR_RECLAIM_RECORD_RANGES);
 }
 
+// reclaim-5.
+static void test_tombstones(void **state)
+{
+    (void)state;
+    struct gr_reclaim reclaim = {0};
+    struct gr_arena arena = {0};
+    struct gr_disk_range taken;
+    struct gr_key few = gr_key_make(gr_bytes_text("b"), gr_bytes_text("few"));
+    struct gr_key many = gr_key_make(gr_bytes_text("b"), gr_bytes_text("many"));
+    gr_reclaim_skipped(&reclaim, &few, 1000);
+    assert_false(gr_reclaim_take_key(&reclaim, &arena, &taken));
+    gr_reclaim_skipped(&reclaim, &many, 5000);
+    gr_reclaim_skipped(&reclaim, &few, 1001);
+    assert_true(gr_reclaim_take_key(&reclaim, &arena, &taken));
+    struct gr_bytes row =
+        gr_disk_element_key(&arena, &many, GR_ROWS_BY_HASH, GR_TYPE_SET, gr_bytes_text("m"));
+    assert_true(gr_bytes_compare(taken.from, row) <= 0 && gr_bytes_compare(row, taken.to) < 0);
+    assert_false(gr_reclaim_take_key(&reclaim, &arena, &taken));
+    gr_arena_deinit(&arena);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -100,6 +121,7 @@ int main(void)
         cmocka_unit_test(test_overwrites),
         cmocka_unit_test(test_order),
         cmocka_unit_test(test_restart),
+        cmocka_unit_test(test_tombstones),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -111,6 +111,15 @@ static void one_is_behind(void)
     trio_everywhere("SMEMBERS t", "[b]");
 }
 
+// Without the record cache, reads are not batched, and replicas show parts (get-4).
+static void one_is_behind_without_a_cache(void)
+{
+    trio_config(A)->cache_bytes_max = 0;
+    trio_restart(A);
+    trio_mend();
+    one_is_behind();
+}
+
 static void one_is_behind_in_a_mixed_cluster(void)
 {
     trio_anew_mixed();
@@ -200,7 +209,9 @@ int main(void)
         {"after the end", after_the_end, 2, {GR_CANARY_LEFT_BEHIND}},
         {"two types", two_types, 1, {GR_CANARY_HIDDEN_STAY}},
         {"two types behind a gap", two_types_behind_a_gap, 2, {GR_CANARY_NONE}},
-        {"one is behind", one_is_behind, 2, {GR_CANARY_PART_BELIEVED, GR_CANARY_COMMAND_UNREAD}},
+        {"one is behind", one_is_behind, 2, {GR_CANARY_COMMAND_UNREAD}},
+        {"one is behind without a cache", one_is_behind_without_a_cache, 2,
+            {GR_CANARY_PART_BELIEVED}},
         {"one is behind in a mixed cluster", one_is_behind_in_a_mixed_cluster, 2,
             {GR_CANARY_COUNT_ALONE}},
         {"a share without its write", share_without_its_write, 2, {GR_CANARY_SHARE_NAMED}},

@@ -17,6 +17,7 @@ enum { PARTITIONS = 16, MINUTE_MS = 60000 };
 static const struct gr_actor self = {7, 1}, other = {9, 1};
 
 struct world {
+    bool early_rows;
     struct gr_store *store;
     struct gr_store_batch *batch;
     struct gr_store_snapshot *snapshot;
@@ -143,7 +144,7 @@ static void found(void *host, const struct gr_verify_finding *finding)
 static void look(struct world *world)
 {
     memset(world->found, 0, sizeof(world->found));
-    struct gr_verify_host host = {get, found, world};
+    struct gr_verify_host host = {get, found, world, world->early_rows};
     struct gr_verify *verify = gr_verify_new(PARTITIONS, &host);
     world->snapshot = gr_store_snapshot_open(world->store);
     struct gr_store_scan *scan =
@@ -241,6 +242,29 @@ static void test_marker_gone(void **state)
     expect(world, GR_VERIFY_SUM, 1, GR_VERIFY_LEFTOVER_EXTRA, 1);
 }
 
+static void move_expiry_row(struct world *world, int64_t from_minute, int64_t to_minute)
+{
+    struct gr_key key = key_of("expires");
+    gr_store_batch_put(world->batch,
+        gr_disk_due_key(&world->arena, (struct gr_wall){to_minute * MINUTE_MS}, &key),
+        gr_bytes("", 0));
+    remove_row(
+        world, gr_disk_due_key(&world->arena, (struct gr_wall){from_minute * MINUTE_MS}, &key));
+}
+
+// verify-3. The key expires in minute 5.
+static void test_early_expiry_row(void **state)
+{
+    struct world *world = *state;
+    move_expiry_row(world, 5, 2);
+    expect(world, GR_VERIFY_DUE_MISSING, 1, GR_VERIFY_DUE_EXTRA, 1);
+    world->early_rows = true;
+    expect_sound(world);
+    move_expiry_row(world, 2, 6);
+    expect(world, GR_VERIFY_DUE_MISSING, 1, GR_VERIFY_DUE_EXTRA, 0);
+    assert_int_equal(world->last.partition, partition_of("expires"));
+}
+
 static void test_record_of_another_time(void **state)
 {
     struct world *world = *state;
@@ -333,7 +357,7 @@ static void test_gap(void **state)
 {
     struct world *world = *state;
     memset(world->found, 0, sizeof(world->found));
-    struct gr_verify_host host = {get, found, world};
+    struct gr_verify_host host = {get, found, world, world->early_rows};
     struct gr_verify *verify = gr_verify_new(PARTITIONS, &host);
     world->snapshot = gr_store_snapshot_open(world->store);
     struct gr_store_scan *scan =
@@ -438,6 +462,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_record_gone, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_marker_gone, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_record_of_another_time, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_early_expiry_row, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_clock, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_partition, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_expiry_index, set_up, tear_down),

@@ -80,6 +80,17 @@ void gr_route_resume(struct gr_node *node);
 void gr_execute_start(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_command *command);
 void gr_execute_timer(struct gr_node *node, struct gr_call *call);
+// Reports more acknowledgements of a command's write to the node where its client is.
+void gr_execute_acked(struct gr_node *node, const struct gr_asker *asker, uint8_t acks,
+    uint8_t durable, bool settled);
+
+// ---- increments.c ---------------------------------------------------------------------------
+
+// Like gr_execute_start, but an increment of a hot key may wait for the next tick.
+void gr_increments_start(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_command *command);
+// Executes all that wait.
+void gr_increments_execute(struct gr_node *node);
 
 // ---- locks.c --------------------------------------------------------------------------------
 

@@ -72,6 +72,9 @@ void gr_request_start(struct gr_node *node, const struct gr_request *request)
     }
     switch (request->op) {
     case GR_OP_GET:
+        if (!gr_get_batch_add(node, request))
+            start_get(node, &asker, request);
+        break;
     case GR_OP_EXPLAIN:
         start_get(node, &asker, request);
         break;
@@ -118,7 +121,7 @@ static void on_command(struct gr_node *node, uint16_t peer, const struct gr_mess
         .call = message->id,
         .peer = peer,
         .remote = true};
-    gr_execute_start(node, &asker, message->command);
+    gr_increments_start(node, &asker, message->command);
 }
 
 void gr_command_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)

@@ -124,7 +124,7 @@ static void on_written(
 }
 
 // The task may be gone by now.
-static void on_acked(
+void gr_execute_acked(
     struct gr_node *node, const struct gr_asker *asker, uint8_t acks, uint8_t durable, bool settled)
 {
     (void)settled;
@@ -143,7 +143,8 @@ static struct gr_asker asker_of(const struct task *task)
 {
     return (struct gr_asker){.kind = GR_ASKER_HERE,
         .told = on_written,
-        .later = on_acked,
+        .later = task->call.asker.group != 0 ? task->call.asker.later : gr_execute_acked,
+        .group = task->call.asker.group,
         .call = task->call.id,
         .ticket = task->command.request.ticket,
         .transaction = task->command.transaction,
@@ -191,9 +192,10 @@ static bool run(struct gr_node *node, struct task *task, struct gr_keyop *op,
         refuse(node, task, task->command.refusal);
         return false;
     }
-    gr_node_emit(
-        node, &(struct gr_effect){
-                  .type = GR_EFFECT_SAW, .ticket = request->ticket, .result = &decision.read});
+    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_SAW,
+                           .ticket = request->ticket,
+                           .result = &decision.read,
+                           .command = &task->command});
     keep_result(node, task, &decision.result);
     if (op != NULL)
         gr_pending_add(op->latch, &task->pending);
@@ -361,12 +363,6 @@ static void on_read(
     }
 }
 
-static struct gr_scope scope_of(const struct gr_command *command)
-{
-    return command->kind == GR_COMMAND_LOCK ? command->request.scope
-                                            : gr_request_scope(&command->request);
-}
-
 static void start_read(struct gr_node *node, struct task *task, bool whole)
 {
     const struct gr_command *command = &task->command;
@@ -375,7 +371,7 @@ static void start_read(struct gr_node *node, struct task *task, bool whole)
     asker.told = on_read;
     struct gr_get_options options = {.r = request->r,
         .pr = request->pr,
-        .scope = whole ? GR_SCOPE_ALL : scope_of(command),
+        .scope = whole ? GR_SCOPE_ALL : gr_command_scope(command),
         .counted = is_counted(command),
         .anyhow = command->kind == GR_COMMAND_LOCK ? command->anyhow : gr_decide_only_adds(request),
         .background = whole,
@@ -424,7 +420,8 @@ static void enqueue(struct gr_node *node, struct task *task)
         refuse(node, task, GR_ERR_BUSY);
         return;
     }
-    struct gr_scope scope = gr_record_is_part(&task->read) ? scope_of(command) : GR_SCOPE_ALL;
+    struct gr_scope scope =
+        gr_record_is_part(&task->read) ? gr_command_scope(command) : GR_SCOPE_ALL;
     if (command->kind == GR_COMMAND_COMMIT)
         scope = gr_scope_of(&node->scratch, &command->draft); // folder-4
     op->scope = gr_scope_copy(&op->arena, &scope);

@@ -160,9 +160,10 @@ static bool send_command(struct gr_node *node, struct route *route)
         .key = command->request.key,
         .command = command};
     struct gr_record own;
+    struct gr_scope scope = gr_command_scope(command);
     if (command->kind != GR_COMMAND_COMMIT && command->request.r == 2 &&
         !gr_unverified(node, gr_ring_partition(node->ring, message.key.slot)) &&
-        gr_replica_glance(node, &message.key, true, &own))
+        gr_replica_glance(node, &message.key, &scope, true, &own))
         command->replica = &own; // route-6
     bool sent = gr_node_send(node, route->target, &message);
     command->replica = NULL;
@@ -176,7 +177,7 @@ static void send_to_target(struct gr_node *node, struct route *route)
         gr_timer_stop(&node->timers, &route->call.timer);
         struct gr_asker asker = {
             .kind = GR_ASKER_HERE, .told = on_own_result, .call = route->call.id};
-        gr_execute_start(node, &asker, &route->command);
+        gr_increments_start(node, &asker, &route->command);
         return;
     }
     if (!gr_reach_is_reachable(node, route->target) ||

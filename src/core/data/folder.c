@@ -23,6 +23,7 @@
 #include "core/data/folder.h"
 
 #include <endian.h>
+#include <string.h>
 
 #include "base/hash.h"
 #include "core/data/counter.h"
@@ -38,8 +39,8 @@ int gr_element_compare(const struct gr_element *a, const struct gr_element *b)
     return gr_bytes_compare(a->name, b->name);
 }
 
-const struct gr_folder *gr_folder_make(struct gr_arena *arena, struct gr_element *element,
-    uint32_t count, const struct gr_census *rest)
+static const struct gr_folder *make(struct gr_arena *arena, struct gr_element *element,
+    uint32_t count, const struct gr_census *rest, enum gr_row_layout layout)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < count; i++) {
@@ -52,8 +53,33 @@ const struct gr_folder *gr_folder_make(struct gr_arena *arena, struct gr_element
     if (kept == 0 && !part)
         return NULL;
     struct gr_folder *folder = gr_arena_array(arena, struct gr_folder, 1);
-    *folder = (struct gr_folder){element, kept, part ? *rest : (struct gr_census){0}};
+    *folder = (struct gr_folder){element, kept, part ? *rest : (struct gr_census){0}, layout};
     return folder;
+}
+
+const struct gr_folder *gr_folder_make(struct gr_arena *arena, struct gr_element *element,
+    uint32_t count, const struct gr_census *rest)
+{
+    return make(arena, element, count, rest, GR_ROWS_BY_NAME);
+}
+
+// False: the record has no such element, and `ret_index` is where it would be inserted.
+static bool locate(
+    const struct gr_record *record, const struct gr_element *wanted, uint32_t *ret_index)
+{
+    uint32_t low = 0;
+    for (uint32_t high = gr_record_elements(record); low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+        int order = gr_element_compare(&record->folder->element[middle], wanted);
+        if (order == 0) {
+            *ret_index = middle;
+            return true;
+        }
+        low = order < 0 ? middle + 1 : low;
+        high = order < 0 ? high : middle;
+    }
+    *ret_index = low;
+    return false;
 }
 
 const struct gr_record *gr_folder_find(
@@ -61,16 +87,10 @@ const struct gr_record *gr_folder_find(
 {
     if (type == GR_TYPE_STRING)
         return record;
-    const struct gr_element wanted = {.type = type, .name = name};
-    for (uint32_t low = 0, high = gr_record_elements(record); low < high;) {
-        uint32_t middle = low + (high - low) / 2;
-        int order = gr_element_compare(&record->folder->element[middle], &wanted);
-        if (order == 0)
-            return &record->folder->element[middle].record;
-        low = order < 0 ? middle + 1 : low;
-        high = order < 0 ? high : middle;
-    }
-    return &nothing;
+    uint32_t index;
+    return locate(record, &(struct gr_element){.type = type, .name = name}, &index)
+               ? &record->folder->element[index].record
+               : &nothing;
 }
 
 bool gr_pairs_next(struct gr_pairs *both)
@@ -197,11 +217,11 @@ struct gr_record gr_folder_part(
     uint32_t count = 0, at = 0;
     for (uint32_t i = 0; i < whole->folder->count; i++) {
         const struct gr_element *element = &whole->folder->element[i];
-        bool typed = element->type == scope->type;
-        while (typed && at < scope->count && gr_bytes_compare(scope->name[at], element->name) < 0)
+        int order = -1;
+        while (element->type == scope->type && at < scope->count &&
+               (order = gr_bytes_compare(scope->name[at], element->name)) < 0)
             at++;
-        if (element->type == GR_TYPE_END ||
-            (typed && at < scope->count && gr_bytes_equal(scope->name[at], element->name)))
+        if (element->type == GR_TYPE_END || order == 0)
             kept[count++] = *element;
         else
             gr_census_add(&rest, element);
@@ -209,6 +229,32 @@ struct gr_record gr_folder_part(
     gr_assert(count <= scope->count + 1);
     part.folder = gr_folder_make(arena, kept, count, &rest);
     return part;
+}
+
+struct gr_record gr_folder_splice(struct gr_arena *arena, const struct gr_record *whole,
+    const struct gr_record *before, const struct gr_record *after)
+{
+    gr_assert(!gr_record_is_part(whole) && gr_record_is_part(before) && gr_record_is_part(after));
+    uint32_t count = 0, total = after->folder->rest.rows + after->folder->count;
+    struct gr_element *element = gr_arena_array(arena, struct gr_element, total);
+    struct gr_pairs changed = {.of_a = before, .of_b = after};
+    for (uint32_t next = 0, more = 1; more;) {
+        uint32_t index = whole->folder->count;
+        more = gr_pairs_next(&changed);
+        bool replaced = more && locate(whole, changed.a != NULL ? changed.a : changed.b, &index);
+        gr_assert(count + (index - next) + (changed.b != NULL) <= total); // folder-4
+        memcpy(&element[count], &whole->folder->element[next], (index - next) * sizeof *element);
+        count += index - next;
+        next = index + replaced;
+        if (changed.b != NULL)
+            element[count++] = *changed.b;
+    }
+    gr_assert(count == total);
+    struct gr_folder *folder = gr_arena_array(arena, struct gr_folder, 1);
+    *folder = (struct gr_folder){.element = element, .count = count};
+    struct gr_record spliced = *after;
+    spliced.folder = folder;
+    return spliced;
 }
 
 // ---- the lattice -----------------------------------------------------------------------------
@@ -277,7 +323,7 @@ const struct gr_folder *gr_folder_copy(
         element[i].name = gr_arena_copy(arena, element[i].name);
         element[i].record = gr_record_copy(arena, &element[i].record, bare);
     }
-    return gr_folder_make(arena, element, folder->count, &folder->rest);
+    return make(arena, element, folder->count, &folder->rest, folder->layout);
 }
 
 const struct gr_folder *gr_folder_borrow(struct gr_arena *arena, const struct gr_folder *folder)

@@ -31,6 +31,10 @@ const struct gr_record *gr_folder_find(
 struct gr_record gr_folder_part(
     struct gr_arena *arena, const struct gr_record *whole, const struct gr_scope *scope);
 
+// The complete record after a write has changed its part `before` into `after`.
+struct gr_record gr_folder_splice(struct gr_arena *arena, const struct gr_record *whole,
+    const struct gr_record *before, const struct gr_record *after);
+
 // A walk over the elements of two records, name by name; NULL where one of them has none of that name.
 struct gr_pairs {
     const struct gr_record *of_a, *of_b;

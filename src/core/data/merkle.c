@@ -107,6 +107,24 @@ struct gr_sum gr_merkle_hash(
     return sum;
 }
 
+uint64_t gr_merkle_fingerprint(const struct gr_record *whole)
+{
+    gr_assert(!gr_record_is_part(whole));
+    uint64_t hash = 0;
+    for (struct gr_siblings all = {.of = whole}; gr_siblings_next(&all);) {
+        const struct gr_sibling *at = all.at;
+        uint64_t word[] = {htole64(at->dot.actor.store), htole64(at->dot.actor.run),
+            htole64(at->dot.counter), htole64(at->origin.time), htole64(at->touch),
+            htole64((uint64_t)at->expires.ms)};
+        if (all.in != NULL)
+            hash = gr_hash64(all.in->name, hash + all.in->type);
+        hash = gr_hash64(gr_bytes(word, sizeof word), hash);
+        if (at->share)
+            hash = gr_hash64(at->value, hash);
+    }
+    return hash | 1;
+}
+
 // How many bits of a cursor count within a leaf.
 static unsigned leaf_bits(const struct gr_ring *ring)
 {

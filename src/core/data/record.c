@@ -408,12 +408,13 @@ uint32_t gr_record_ends(
     return count;
 }
 
-bool gr_record_ends_in(const struct gr_record *record, struct gr_wall minute)
+struct gr_wall gr_record_first_end(const struct gr_record *record)
 {
+    struct gr_wall first = {0};
     for (struct gr_siblings all = {.of = record}; gr_siblings_next(&all);)
-        if (all.at->expires.ms != 0 && gr_wall_minute(all.at->expires) == gr_wall_minute(minute))
-            return true;
-    return false;
+        if (all.at->expires.ms != 0 && (first.ms == 0 || all.at->expires.ms < first.ms))
+            first = all.at->expires;
+    return first;
 }
 
 const struct gr_sibling *gr_record_end(const struct gr_record *record)

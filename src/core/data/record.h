@@ -87,11 +87,19 @@ struct gr_census {
     uint64_t digest;          // equal where their siblings are
 };
 
+// How a replica stores the elements of a key (row_layout.c).
+enum gr_row_layout {
+    GR_ROWS_BY_NAME, // a row for each, ordered by name; the only layout before data format 4
+    GR_ROWS_BY_HASH, // a row for each, ordered by a hash of the name
+    GR_ROWS_INLINE,  // in the key's row
+};
+
 // Elements by type, then name. A record is a part if `rest` counts some that are left out.
 struct gr_folder {
     const struct gr_element *element;
     uint32_t count;
     struct gr_census rest;
+    enum gr_row_layout layout; // only of a stored record
 };
 
 #define GR_RECORD_NOTHING ((struct gr_record){0})
@@ -206,8 +214,8 @@ gr_hybrid gr_record_time_max(const struct gr_record *record);
 // When its values end, of those that do, in `arena`; how many.
 uint32_t gr_record_ends(
     struct gr_arena *arena, const struct gr_record *record, struct gr_wall **ret);
-// One of its values ends in that minute, under which it has an index row (core/replica/replica.c).
-bool gr_record_ends_in(const struct gr_record *record, struct gr_wall minute);
+// The earliest of those times; 0 if no value expires.
+struct gr_wall gr_record_first_end(const struct gr_record *record);
 // Whose end is that of the key, if there are shares: whichever was set last. NULL: nobody's.
 const struct gr_sibling *gr_record_end(const struct gr_record *record);
 // There are siblings, and all are due; with shares, the key is.

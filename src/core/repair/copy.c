@@ -15,6 +15,7 @@
 //
 // Source: §4.9, §6.2. Owns: the copies of this node's anti-entropy exchange. Limits: COPY_BYTES_MAX
 // bytes of copies. Records that do not fit are offered.
+#include "core/data/row_layout.h"
 #include "core/repair/repair.h"
 
 #include <string.h>
@@ -88,13 +89,16 @@ void gr_copy_bring(struct gr_node *node, struct gr_store_write *write)
     gr_assert(write->number == node->writes); // it is about to be emitted
     gr_assert(write->partition == x->partition && x->copy_count > 0);
     for (uint32_t i = 0; i < x->copy_count; i++) {
-        const struct gr_entry *copy = &x->copy[i];
+        struct gr_entry *copy = &x->copy[i];
+        if (copy->record.folder != NULL)
+            copy->record = gr_row_layout_set(&node->scratch, &copy->record,
+                gr_write_layout(node, &GR_RECORD_NOTHING, &copy->record));
         struct gr_keyop op = {
             .kind = GR_KEYOP_COPY, .key = copy->key, .partition = write->partition, .call = x->id};
         gr_tally_written(node, &op, &copy->record, none,
             gr_tally_hash(node, &copy->key, &copy->record), gr_value_exists(&copy->record));
         gr_tally_mix(node, &copy->key, &copy->record);
-        gr_header_forget(node, &copy->key); // that nothing is there
+        gr_cache_forget(node, &copy->key); // the entry may say that the key is absent
         gr_leftover_await(p, &copy->record);
     }
     write->copy = x->copy;

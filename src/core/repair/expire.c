@@ -15,8 +15,8 @@
 //   expire-3  No hint is stored for the delete, and no acknowledgement is awaited. A replica that
 //       misses it has its own expiry index row, and its partition clock shows the missing dot.
 //
-//   index row (sweep.c) -> ask all owners -all expired-> delete here -> send to the other owners
-//                                         '-otherwise-> the row stays for a later sweep
+//   index row (sweep.c) -expired here-> ask all owners -all expired-> delete, and tell the owners
+//     '-otherwise: move the row (write-2)              '-otherwise: the row stays for a later sweep
 //
 // Owns: nothing. A key stays in the sweep's page until all keys of that page are done.
 #include "core/repair/repair.h"
@@ -59,20 +59,45 @@ bool gr_expire_is_ours(const struct gr_node *node, const struct gr_entry *entry)
     struct gr_preference list = gr_holder_list(node, partition);
     int rank = rank_of(node, &list);
     struct gr_wall since = before(node->wall, node->config.expire_rest);
-    return rank == 0 || (rank > 0 && entry->due.ms + rank * MINUTE_MS <= since.ms);
+    if (rank < 0) // its row may be an early one, which nobody else removes
+        rank = list.n;
+    return rank == 0 || entry->due.ms + rank * MINUTE_MS <= since.ms;
 }
 
 static void on_result(struct gr_node *node, const struct gr_asker *asker,
     const struct gr_result *result, bool settled);
 
-void gr_expire_start(struct gr_node *node, uint32_t index)
+static void on_checked(
+    struct gr_node *node, const struct gr_keyop *op, enum gr_err err, bool durable)
 {
-    gr_assert(index < node->sweep_count);
-    gr_assert(node->sweep_phase == GR_SWEEP_DUE);
-    struct gr_asker asker = {.kind = GR_ASKER_HERE, .told = on_result, .call = index};
+    (void)durable;
+    struct gr_preference list = gr_holder_list(node, op->partition);
+    if (err != GR_OK || !op->expired || rank_of(node, &list) < 0) {
+        gr_sweep_on_keyop(node);
+        return;
+    }
+    struct gr_asker asker = {.kind = GR_ASKER_HERE, .told = on_result, .call = op->index};
     struct gr_get_options options = {
         .explain = true, .background = true, .timeout = node->config.read_timeout};
-    gr_get_start(node, &asker, &node->sweep_entry[index].key, &options);
+    gr_get_start(node, &asker, &op->key, &options);
+}
+
+void gr_expire_start(struct gr_node *node, uint32_t index)
+{
+    static const struct gr_keyop_to to_check = {.stored = on_checked};
+    gr_assert(index < node->sweep_count);
+    gr_assert(node->sweep_phase == GR_SWEEP_DUE);
+    const struct gr_entry *entry = &node->sweep_entry[index];
+    struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_REINDEX, &entry->key, 0);
+    if (op != NULL) {
+        op->to = &to_check;
+        op->index = index;
+        op->due = entry->due;
+        op->bare = true;
+        op->scope.all = false;
+    }
+    if (op == NULL || gr_replica_submit(node, op) != GR_OK)
+        gr_sweep_on_keyop(node);
 }
 
 // expire-1: what the owners that answered show together may go.
@@ -94,23 +119,13 @@ static bool may_go(struct gr_node *node, const struct gr_result *result, struct 
            gr_value_is_over(ret, before(node->wall, wait));
 }
 
-// The index row names a value that is not here, or has another end: its record was lost.
-static bool is_stale(
-    const struct gr_node *node, const struct gr_entry *entry, const struct gr_result *result)
-{
-    for (uint32_t i = 0; i < result->view_count; i++)
-        if (result->view[i].member == node->config.self && result->view[i].err == GR_OK)
-            return !gr_record_ends_in(&result->view[i].record, entry->due);
-    return false;
-}
-
 // expire-3.
 static void on_written(
     struct gr_node *node, const struct gr_keyop *op, const struct gr_record *ended)
 {
     gr_assert(op->kind == GR_KEYOP_EXPIRE);
     if (op->dot.counter == 0)
-        return; // only its index row was there
+        return;
     gr_probe(&node->probes, GR_PROBE_RECORD_EXPIRED);
     gr_replica_tell(node, op, ended);
 }
@@ -135,16 +150,13 @@ static void on_result(struct gr_node *node, const struct gr_asker *asker,
     struct gr_record shown = GR_RECORD_NOTHING;
     bool goes = result->err == GR_OK && may_go(node, result, &shown);
     struct gr_keyop *op = NULL;
-    if (node->store == GR_OK && (goes || is_stale(node, entry, result)))
+    if (node->store == GR_OK && goes)
         op = gr_keyop_new(node, GR_KEYOP_EXPIRE, &entry->key, 0);
     if (op != NULL) {
         op->to = &to_sweep;
-        op->due = entry->due;
-        if (goes) {
-            struct gr_record shares = gr_change_remains(&node->scratch, &shown);
-            op->incoming = gr_record_copy(&op->arena, &shares, false);
-            op->incoming.context = gr_context_copy(&op->arena, &shown.context);
-        }
+        struct gr_record shares = gr_change_remains(&node->scratch, &shown);
+        op->incoming = gr_record_copy(&op->arena, &shares, false);
+        op->incoming.context = gr_context_copy(&op->arena, &shown.context);
     }
     if (op == NULL || gr_replica_submit(node, op) != GR_OK)
         gr_sweep_on_keyop(node);

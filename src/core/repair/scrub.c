@@ -122,6 +122,8 @@ void gr_scrub_timer(struct gr_node *node)
         }
         uint32_t p = scrub->partition;
         scrub->asked_for = gr_job_wants_read(node, p);
+        if (node->partition[p].cached == GR_CACHED_SOME && node->config.cache_keys_percent > 0)
+            node->partition[p].cached = GR_CACHED_FILLING;
         gr_range_open(node, &scrub->range, on_page, p, gr_merkle_first(node->ring, p, 0),
             gr_merkle_first(node->ring, p, gr_merkle_leaves(node->ring)), true);
     }
@@ -181,7 +183,10 @@ static void on_page(
     for (uint32_t i = 0; i < event->entry_count && err == GR_OK; i++) {
         gr_spent_look(node, &event->entry[i].key, &event->entry[i].record);
         gr_tally_mix(node, &event->entry[i].key, &event->entry[i].record);
+        gr_cache_note(node, &event->entry[i].key);
     }
+    if (err == GR_OK && at_end && p->cached == GR_CACHED_FILLING)
+        p->cached = GR_CACHED_ALL; // cache-3
     if (err == GR_ERR_CORRUPT && !is_being_summed(node, p))
         gr_damage_partition(node, range->partition, GR_DAMAGE_PARTITION_UNREADABLE);
     else if (err == GR_OK && at_end)

@@ -1,4 +1,4 @@
-// Handles peer requests to a replica: READ, DELTA, REPAIR and DRAW (§4.5).
+// Handles peer requests to a replica: READ, MATCH, DELTA, REPAIR and DRAW (§4.5).
 //
 // A DELTA carries one write, and a DRAW asks for a dot. Each request becomes a key operation
 // (struct gr_keyop) or is rejected.
@@ -212,7 +212,7 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
         return;
     }
     struct gr_record shown;
-    if (reads && gr_replica_glance(node, &message->key, message->bare, &shown)) {
+    if (reads && gr_replica_glance(node, &message->key, &message->scope, message->bare, &shown)) {
         gr_node_foreground(node, node->arrived);
         show(node, peer, message->id, &message->key, message->bare, GR_OK, &shown);
         return;
@@ -237,6 +237,37 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
     take_over(op, message);
     if (gr_replica_submit(node, op) != GR_OK)
         refuse(node, peer, message, GR_ERR_BUSY);
+}
+
+// get_batch-2.
+void gr_replica_on_match(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+{
+    gr_assert(message->hash_count <= GR_MATCH_KEYS_MAX);
+    if (gr_instant_reached(
+            node->now, gr_instant_after(node->arrived, gr_span_ms(message->deadline_ms)))) {
+        gr_probe(&node->probes, GR_PROBE_MESSAGE_LATE);
+        return;
+    }
+    for (uint32_t i = 0; i < 2 * message->hash_count; i++)
+        gr_map_fetch(&node->cache.map, message->key_list[i % message->hash_count].hash,
+            i >= message->hash_count);
+    struct gr_message reply = {.type = GR_MSG_MATCHED, .id = message->id};
+    for (uint32_t i = 0; i < message->hash_count; i++) {
+        uint64_t own = gr_replica_fingerprint(node, &message->key_list[i], GR_CACHE_BARE, NULL);
+        if (own != 0 && (own == message->hash_list[i] || !GR_RULE(node, BATCH_BLIND)))
+            reply.hash |= UINT64_C(1) << i;
+    }
+    gr_node_foreground(node, node->arrived);
+    (void)gr_node_send(node, peer, &reply);
+    for (uint32_t i = 0; i < message->hash_count; i++)
+        if (!(reply.hash >> i & 1))
+            gr_replica_on_message(node, peer,
+                &(struct gr_message){.type = GR_MSG_READ,
+                    .id = message->id + 1 + i,
+                    .deadline_ms = message->deadline_ms,
+                    .key = message->key_list[i],
+                    .bare = true,
+                    .scope = GR_SCOPE_ALL});
 }
 
 static void on_looked(struct gr_node *node, const struct gr_keyop *op, enum gr_err status,

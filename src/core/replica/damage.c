@@ -143,7 +143,7 @@ void gr_damage_unsummed(struct gr_node *node, uint32_t partition, enum gr_damage
     // The cache of headers knows what was written, not what is there: what is written next must be
     // counted against the store, or count and sum are wrong again at once.
     if (node->store == GR_OK)
-        gr_headers_forget(node);
+        gr_cache_clear(node);
     gr_damage_partition(node, partition, cause);
 }
 

@@ -1,4 +1,4 @@
-// Per-key latches, which admit one writer at a time (replica-1; §4.5).
+// Allocates key operations and the per-key latches, which admit one writer at a time (replica-1; §4.5).
 //
 // A latch exists only while an operation on its key is in flight, or the key is locked (lock.c):
 //
@@ -9,6 +9,35 @@
 #include "core/replica/replica.h"
 
 #include <string.h>
+
+enum { ONE_SIBLING_BYTES = 384 }; // what a record with one takes beside its value, and a few dots
+
+struct gr_keyop *gr_keyop_new(
+    struct gr_node *node, enum gr_keyop_kind kind, const struct gr_key *key, size_t bytes)
+{
+    gr_assert((unsigned)kind <= GR_KEYOP_HINT);
+    if (node->keyop_count >= 2 * node->config.calls_max ||
+        node->memory + bytes > node->config.memory_max)
+        return NULL;
+    struct gr_keyop *op = gr_hook_memory(NULL, sizeof *op);
+    *op = (struct gr_keyop){
+        .kind = kind, .scope.all = true, .since = node->arrived, .deadline = GR_NEVER};
+    gr_arena_reserve(&op->arena, bytes + key->key.size + key->bucket.size + ONE_SIBLING_BYTES);
+    op->key = gr_key_copy(&op->arena, key);
+    op->partition = gr_ring_partition(node->ring, key->slot);
+    node->keyop_count++;
+    return op;
+}
+
+void gr_keyop_free(struct gr_node *node, struct gr_keyop *op)
+{
+    gr_assert(op->ticket == 0 && !op->link.in && node->keyop_count > 0);
+    gr_assert(node->memory >= op->arena.bytes);
+    node->keyop_count--;
+    node->memory -= op->arena.bytes;
+    gr_arena_deinit(&op->arena);
+    gr_hook_memory(op, 0);
+}
 
 void gr_latch_free(struct gr_node *node, struct gr_latch *latch)
 {

@@ -165,7 +165,7 @@ static void on_read(struct gr_node *node, const struct gr_page *page, const stru
     for (uint32_t i = 0; i < event->entry_count && err == GR_OK; i++) {
         if (!event->entry[i].unreadable)
             continue;
-        gr_headers_forget(node); // what is cached of that row is not what is there
+        gr_cache_clear(node); // what is cached of that row is not what is there
         gr_replica_unreadable(node, &event->entry[i].key);
     }
     range->on_page(node, range, event, err);

@@ -15,7 +15,7 @@
 //       cluster's durability mode allows an earlier reply to clients, it is acknowledged once the
 //       write is applied, and the acknowledgement is marked as not yet durable. An acknowledgement
 //       that lets another node discard data always waits for the disk (`durable`).
-//   replica-4  A cached record equals the stored record (header-1).
+//   replica-4  A cached record equals the stored record (cache-1).
 //   replica-5  An unreadable record is an error. It is never reported as absent.
 //   replica-6  An incoming state may contain a value that this replica would discard as seen and
 //       removed. That operation keeps the latch and waits until the key's Merkle leaf has been
@@ -23,10 +23,12 @@
 //   replica-7  A record is not returned if the node gave up its partition during the read, because
 //       the partition clock that is needed to fill it is gone.
 //   replica-8  A read of a hash or set that overlaps a write is repeated under the latch. The cache
-//       cannot answer it, so a key that is written continuously would starve the reader.
+//       may not hold it, so a key that is written continuously would starve the reader.
 //   replica-9  Below its disk reserve a node refuses every write, repair and hint that adds data. It
 //       does so before it assigns or learns a dot. Removals are stored. So is the
 //       commit of a transaction whose lock this node has already granted.
+//   replica-10  An operation works on the elements that it names, even if the cache or the store has
+//       returned all of them. Replicas with different row layouts therefore show the same part.
 //
 //   submit --busy--> freed
 //     | reader:  from the cache, or READ -> gr_replica_on_read -> answered (replica-1)
@@ -42,38 +44,9 @@
 
 #include <string.h>
 
-enum { ONE_SIBLING_BYTES = 384 }; // what a record with one takes beside its value, and a few dots
-
 static void on_verified(struct gr_node *node, uint64_t ticket, bool sound);
 
 // ---- keyops --------------------------------------------------------------------------------
-
-struct gr_keyop *gr_keyop_new(
-    struct gr_node *node, enum gr_keyop_kind kind, const struct gr_key *key, size_t bytes)
-{
-    gr_assert((unsigned)kind <= GR_KEYOP_HINT);
-    if (node->keyop_count >= 2 * node->config.calls_max ||
-        node->memory + bytes > node->config.memory_max)
-        return NULL;
-    struct gr_keyop *op = gr_hook_memory(NULL, sizeof *op);
-    *op = (struct gr_keyop){
-        .kind = kind, .scope.all = true, .since = node->arrived, .deadline = GR_NEVER};
-    gr_arena_reserve(&op->arena, bytes + key->key.size + key->bucket.size + ONE_SIBLING_BYTES);
-    op->key = gr_key_copy(&op->arena, key);
-    op->partition = gr_ring_partition(node->ring, key->slot);
-    node->keyop_count++;
-    return op;
-}
-
-void gr_keyop_free(struct gr_node *node, struct gr_keyop *op)
-{
-    gr_assert(op->ticket == 0 && !op->link.in && node->keyop_count > 0);
-    gr_assert(node->memory >= op->arena.bytes);
-    node->keyop_count--;
-    node->memory -= op->arena.bytes;
-    gr_arena_deinit(&op->arena);
-    gr_hook_memory(op, 0);
-}
 
 static void emit_read(struct gr_node *node, struct gr_keyop *op)
 {
@@ -104,6 +77,15 @@ static bool is_reader(const struct gr_keyop *op)
     return op->kind == GR_KEYOP_READ || op->kind == GR_KEYOP_SHOW;
 }
 
+// replica-10, floors-3.
+static struct gr_record part_of(struct gr_node *node, uint32_t partition,
+    const struct gr_record *stored, const struct gr_scope *scope)
+{
+    bool all = stored->folder == NULL || gr_record_is_part(stored) ||
+               (node->partition[partition].unswept && GR_RULE(node, FLOOR_PARTS));
+    return all ? *stored : gr_folder_part(&node->scratch, stored, scope);
+}
+
 // The filled state of a record as it is stored now. `kept`: the partition may be shown (replica-7).
 static enum gr_err fill(struct gr_node *node, uint32_t partition, const struct gr_key *key,
     bool kept, bool reads, const struct gr_record *stored, struct gr_record *ret)
@@ -118,14 +100,33 @@ static enum gr_err fill(struct gr_node *node, uint32_t partition, const struct g
     return GR_OK;
 }
 
-bool gr_replica_glance(
-    struct gr_node *node, const struct gr_key *key, bool bare, struct gr_record *ret)
+// Both the cache and an inline row return elements with their values.
+static struct gr_record read_part(struct gr_node *node, uint32_t partition,
+    const struct gr_record *stored, const struct gr_scope *scope, bool bare)
+{
+    struct gr_record part = part_of(node, partition, stored, scope);
+    return bare && part.folder != NULL ? gr_record_copy(&node->scratch, &part, true) : part;
+}
+
+bool gr_replica_glance(struct gr_node *node, const struct gr_key *key, const struct gr_scope *scope,
+    bool bare, struct gr_record *ret)
 {
     uint32_t partition = gr_ring_partition(node->ring, key->slot);
     struct gr_record stored;
-    return gr_header_find(node, key, bare ? GR_HEADER_BARE : GR_HEADER_WHOLE, &stored) &&
-           fill(node, partition, key, gr_holder_shows(node, partition), true, &stored, ret) ==
-               GR_OK;
+    if (!gr_cache_find(node, key, bare ? GR_CACHE_BARE : GR_CACHE_WHOLE, &stored))
+        return false;
+    stored = read_part(node, partition, &stored, scope, bare);
+    return fill(node, partition, key, gr_holder_shows(node, partition), true, &stored, ret) ==
+           GR_OK;
+}
+
+uint64_t gr_replica_fingerprint(struct gr_node *node, const struct gr_key *key,
+    enum gr_cache_values values, struct gr_record *ret)
+{
+    uint32_t partition = gr_ring_partition(node->ring, key->slot);
+    const struct gr_partition *p = &node->partition[partition];
+    bool shown = gr_holder_shows(node, partition) && p->damage == NULL && !p->unswept;
+    return shown ? gr_cache_fingerprint(node, key, values, ret) : 0;
 }
 
 static void tell_state(
@@ -136,8 +137,10 @@ static void tell_state(
     bool reads = op->kind == GR_KEYOP_READ;
     bool kept = reads && !op->repairs ? gr_holder_shows(node, op->partition)
                                       : gr_holder_has(node, op->partition);
-    if (status == GR_OK)
-        status = fill(node, op->partition, &op->key, kept, reads, stored, &filled);
+    if (status == GR_OK) {
+        struct gr_record part = read_part(node, op->partition, stored, &op->scope, op->bare);
+        status = fill(node, op->partition, &op->key, kept, reads, &part, &filled);
+    }
     op->to->shown(node, op, status, &filled);
 }
 
@@ -260,9 +263,10 @@ static bool needs_space(struct gr_node *node, const struct gr_keyop *op,
 }
 
 // The write itself: merge into what is stored, and let the clock learn in the same step (replica-2).
+// `stored` is the part of `read` that the operation names.
 static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
-    const struct gr_record *stored, const struct gr_record *filled, const struct gr_record *brought,
-    enum gr_err *ret_err)
+    const struct gr_record *read, const struct gr_record *stored, const struct gr_record *filled,
+    const struct gr_record *brought, enum gr_err *ret_err)
 {
     struct gr_partition *p = &node->partition[op->partition];
     struct gr_record incoming = *brought;
@@ -293,10 +297,11 @@ static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
     struct gr_record after = gr_record_strip(&node->scratch, &merged, &p->clock);
     bool changed = !gr_record_equal(&after, stored);
     gr_leftover_await(p, &after);
-    bool stale = gr_write_is_stale(op, stored) ||
-                 (op->kind == GR_KEYOP_RESTRIP && !gr_folder_has_context(stored));
+    bool stale = (op->kind == GR_KEYOP_RESTRIP && !gr_folder_has_context(stored)) ||
+                 (op->kind == GR_KEYOP_CONVERT && stored->folder != NULL &&
+                     gr_write_layout(node, stored, stored) != stored->folder->layout);
     if (learned || changed || op->unreadable || stale)
-        gr_write_emit(node, op, stored, &after, &incoming);
+        gr_write_emit(node, op, read, stored, &after, &incoming);
     gr_spent_look(node, &op->key, &merged);
     op->write_number = node->writes;
     if (op->kind == GR_KEYOP_PUT && merged.count > 1)
@@ -311,15 +316,20 @@ static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
 
 // The turn of a writer has come: finds what it brings, and merges that.
 static enum applied apply(
-    struct gr_node *node, struct gr_keyop *op, const struct gr_record *stored, enum gr_err *ret_err)
+    struct gr_node *node, struct gr_keyop *op, const struct gr_record *read, enum gr_err *ret_err)
 {
     if (node->store != GR_OK || !admits(node, op)) {
         // A clock must not learn what the store will not hold.
         *ret_err = node->store != GR_OK ? node->store : GR_ERR_NOT_OWNER;
         return APPLIED;
     }
+    if (op->kind == GR_KEYOP_REINDEX) {
+        gr_write_reindex(node, op, read);
+        return APPLIED;
+    }
     struct gr_partition *p = &node->partition[op->partition];
-    struct gr_record filled = gr_record_fill(&node->scratch, stored, &p->clock);
+    struct gr_record stored = part_of(node, op->partition, read, &op->scope);
+    struct gr_record filled = gr_record_fill(&node->scratch, &stored, &p->clock);
     gr_floors_cut(node, op->partition, &op->key, &filled);
     if (op->kind == GR_KEYOP_PUT && op->to->turn != NULL) {
         enum gr_turn turn = op->to->turn(node, op, &filled);
@@ -344,7 +354,7 @@ static enum applied apply(
         if (op->dot.counter == 0)
             return APPLIED;
     }
-    return merge_in(node, op, stored, &filled, &incoming, ret_err);
+    return merge_in(node, op, read, &stored, &filled, &incoming, ret_err);
 }
 
 // The write is durable, or failed: tells whoever waits and frees the op.
@@ -380,7 +390,7 @@ void gr_keyop_wait(struct gr_node *node, struct gr_keyop *op)
         gr_keyop_applied(node, op);
 }
 
-// Lets `op` write from the header if it is known and enough. False: a READ is under way, or it
+// Lets `op` write from the cache if the key is known and enough. False: a READ is under way, or it
 // waits for its witness.
 static bool run_writer(struct gr_node *node, struct gr_keyop *op)
 {
@@ -393,7 +403,7 @@ static bool run_writer(struct gr_node *node, struct gr_keyop *op)
     }
     enum gr_err err = GR_OK;
     struct gr_record stored;
-    bool known = !is_reader(op) && gr_header_find(node, &op->key, GR_HEADER_ANY, &stored);
+    bool known = !is_reader(op) && gr_cache_find(node, &op->key, GR_CACHE_ANY, &stored);
     enum applied done = known ? apply(node, op, &stored, &err) : NEEDS_VALUES;
     if (done == WAITS)
         return false;
@@ -463,8 +473,8 @@ enum gr_err gr_replica_submit(struct gr_node *node, struct gr_keyop *op)
     node->memory += op->arena.bytes;
     bool reads = is_reader(op);
     struct gr_record stored;
-    enum gr_header_values values = op->bare ? GR_HEADER_BARE : GR_HEADER_WHOLE;
-    if (reads && gr_header_find(node, &op->key, values, &stored)) {
+    enum gr_cache_values values = op->bare ? GR_CACHE_BARE : GR_CACHE_WHOLE;
+    if (reads && gr_cache_find(node, &op->key, values, &stored)) {
         end_reader(node, op, GR_OK, &stored);
         return GR_OK;
     }
@@ -511,9 +521,9 @@ static void reader_done(
     if (status == GR_OK && changed)
         status = GR_ERR_TIMEOUT;
     else if (status != GR_OK)
-        gr_header_forget(node, &op->key);
+        gr_cache_forget(node, &op->key);
     else if (latch->version == op->version)
-        gr_header_remember(node, &op->key, stored);
+        gr_cache_remember(node, &op->key, stored);
     gr_assert(status != GR_OK || latch->version == op->version || !GR_RULE(node, FILL_NOW));
     end_reader(node, op, status, stored);
 }
@@ -531,10 +541,10 @@ static void writer_done(
         gr_unreachable("a record that was read with its values has them");
     if (done == WAITS)
         return;
-    if (status != GR_OK)
-        gr_header_forget(node, &latch->key);
+    if (status != GR_OK || (op->unreadable && latch->version == op->version))
+        gr_cache_forget(node, &latch->key);
     else if (latch->version == op->version)
-        gr_header_remember(node, &latch->key, stored); // nothing was written
+        gr_cache_remember(node, &latch->key, stored); // nothing was written
     if (err == GR_OK)
         gr_keyop_wait(node, op);
     else
@@ -560,6 +570,28 @@ void gr_replica_unreadable(struct gr_node *node, const struct gr_key *key)
     op->unreadable = true; // damage-4: nothing is merged into it, and it goes
     if (gr_replica_submit(node, op) != GR_OK)
         return;
+}
+
+static void on_converted(
+    struct gr_node *node, const struct gr_keyop *op, enum gr_err err, bool durable)
+{
+    (void)node, (void)err, (void)durable;
+    op->latch->converts = false;
+}
+
+// write-3. `op` has read a collection whose row layout is outdated.
+static void convert_soon(struct gr_node *node, const struct gr_keyop *op)
+{
+    static const struct gr_keyop_to to_latch = {.stored = on_converted};
+    if (op->latch->converts || !gr_node_background(node, 1))
+        return;
+    struct gr_keyop *convert = gr_keyop_new(node, GR_KEYOP_CONVERT, &op->key, 0);
+    if (convert == NULL)
+        return;
+    convert->to = &to_latch;
+    op->latch->converts = true;
+    if (gr_replica_submit(node, convert) != GR_OK)
+        op->latch->converts = false;
 }
 
 void gr_replica_on_read(struct gr_node *node, const struct gr_event *event)
@@ -595,6 +627,8 @@ void gr_replica_on_read(struct gr_node *node, const struct gr_event *event)
         stored = GR_RECORD_NOTHING;
         op->unreadable = true;
     }
+    if (status == GR_OK && gr_write_wants_conversion(node, &stored))
+        convert_soon(node, op);
     if (is_reader(op))
         reader_done(node, op, status, &stored);
     else
@@ -655,11 +689,11 @@ void gr_replica_deinit(struct gr_node *node)
             gr_latch_free(node, latch);
         }
     }
-    gr_headers_forget(node);
+    gr_cache_clear(node);
     gr_spent_deinit(node);
     gr_floors_deinit(node);
     gr_assert(node->keyops.count == 0 && node->latches.count == 0);
     gr_map_deinit(&node->keyops);
     gr_map_deinit(&node->latches);
-    gr_map_deinit(&node->headers.map);
+    gr_map_deinit(&node->cache.map);
 }

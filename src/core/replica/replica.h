@@ -14,6 +14,7 @@ struct gr_latch {
     struct gr_keyop *holder; // the one writer between its read and its write
     struct gr_list queue;    // writers that wait
     uint32_t readers;        // reads under way
+    bool converts;           // a GR_KEYOP_CONVERT has been submitted
     uint64_t version;        // counts writes, to tell a read that its key has changed
     struct gr_lock *lock;    // NULL: the key is not locked
     struct gr_list blocked;  // writers that wait for the lock
@@ -69,20 +70,26 @@ void gr_pending_remove(struct gr_node *node, struct gr_pending *pending);
 void gr_pending_reply(struct gr_node *node, struct gr_pending *pending,
     void (*reply)(struct gr_node *node, struct gr_pending *pending));
 
-// ---- header.c -------------------------------------------------------------------------------
+// ---- cache.c --------------------------------------------------------------------------------
 
-// What is stored of the key, as it is after all writes emitted so far, in node->scratch. False: that is
-// not remembered.
-enum gr_header_values { GR_HEADER_BARE, GR_HEADER_WHOLE, GR_HEADER_ANY };
-bool gr_header_find(struct gr_node *node, const struct gr_key *key, enum gr_header_values values,
+// Which values a lookup needs: none, all, or those that the cache has. Elements always have theirs.
+enum gr_cache_values { GR_CACHE_BARE, GR_CACHE_WHOLE, GR_CACHE_ANY };
+// The stored record after all writes emitted so far, in node->scratch. It is never partial. False:
+// the key is not cached.
+bool gr_cache_find(struct gr_node *node, const struct gr_key *key, enum gr_cache_values values,
     struct gr_record *ret);
-// That is stored now; too much is not remembered.
-void gr_header_remember(
+// The same, but it returns the record's gr_merkle_fingerprint or 0, and `ret` may be NULL.
+uint64_t gr_cache_fingerprint(struct gr_node *node, const struct gr_key *key,
+    enum gr_cache_values values, struct gr_record *ret);
+// This is the stored record now. If it cannot be cached, the key is forgotten.
+void gr_cache_remember(
     struct gr_node *node, const struct gr_key *key, const struct gr_record *stored);
-// It is not known any more what is stored.
-void gr_header_forget(struct gr_node *node, const struct gr_key *key);
-// Of no key: the store failed, and may not hold what was last written.
-void gr_headers_forget(struct gr_node *node);
+// The key may be stored, and its record is not known any more.
+void gr_cache_forget(struct gr_node *node, const struct gr_key *key);
+// A scrub has found the key in the store (cache-3).
+void gr_cache_note(struct gr_node *node, const struct gr_key *key);
+// For a store that has failed, and may not hold what was last written.
+void gr_cache_clear(struct gr_node *node);
 
 // ---- replica.c ------------------------------------------------------------------------------
 
@@ -92,6 +99,8 @@ enum gr_keyop_kind {
     GR_KEYOP_DELTA,   // a write that has its dot
     GR_KEYOP_REPAIR,  // a state from read repair
     GR_KEYOP_EXPIRE,  // delete what was due wherever it is (expire.c)
+    GR_KEYOP_REINDEX, // check a row of the expiry index, and move it if it is early (write-2)
+    GR_KEYOP_CONVERT, // rewrite a collection in another row layout (write-3)
     GR_KEYOP_RESTRIP, // strip left-over context again
     GR_KEYOP_SHOW,    // read the filled state for an exchange that began here
     GR_KEYOP_OFFER,   // merge a state that a peer's exchange offers, and answer with the outcome
@@ -166,7 +175,8 @@ struct gr_keyop {
     uint16_t peer;              // the node that does,
     uint64_t peer_call;         // and its call
     struct gr_instant since;    // when what it is for arrived here
-    struct gr_wall due;         // EXPIRE: the minute that its index row stands under
+    struct gr_wall due;         // REINDEX: the minute of the index row,
+    bool expired;               // and whether a value has expired by then
     bool again;                 // its READ has failed once
     bool unreadable;            // there is a row that says nothing: it is replaced, or goes
     bool verified;              // REPAIR, OFFER, TAKEN: may refuse what it is shown (absence.c)
@@ -186,8 +196,11 @@ struct gr_keyop *gr_keyop_new(
 GR_MUST_USE enum gr_err gr_replica_submit(struct gr_node *node, struct gr_keyop *op);
 // The same at once, without a keyop, in node->scratch: what a reader is shown of a key that is
 // remembered. False: submit one.
-bool gr_replica_glance(
-    struct gr_node *node, const struct gr_key *key, bool bare, struct gr_record *ret);
+bool gr_replica_glance(struct gr_node *node, const struct gr_key *key, const struct gr_scope *scope,
+    bool bare, struct gr_record *ret);
+// gr_cache_fingerprint, if a reader would be shown exactly the cached siblings; else 0.
+uint64_t gr_replica_fingerprint(struct gr_node *node, const struct gr_key *key,
+    enum gr_cache_values values, struct gr_record *ret);
 // Runs the writers that can run, and frees the latch if nothing needs it.
 void gr_replica_run(struct gr_node *node, struct gr_latch *latch);
 // Its requester still waits for it.
@@ -220,16 +233,24 @@ static inline bool gr_replica_lacks_space(
 // The clock learns the dots of what the keyop brings (replica-2). False: it knew them.
 bool gr_write_learn(
     struct gr_node *node, const struct gr_keyop *op, const struct gr_record *incoming);
-// The index row that led here names a value that is not there: its record was lost.
-bool gr_write_is_stale(const struct gr_keyop *op, const struct gr_record *record);
-// One WRITE: the record, and what follows from it for clock, sums and indices.
-void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_record *before,
-    const struct gr_record *after, const struct gr_record *incoming);
+// One WRITE: the record, and what follows from it for clock, sums and indices. `before` is the part
+// of `stored` that the write has changed into `after`, or all of it.
+void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_record *stored,
+    const struct gr_record *before, const struct gr_record *after,
+    const struct gr_record *incoming);
+// write-2, for a GR_KEYOP_REINDEX.
+void gr_write_reindex(struct gr_node *node, struct gr_keyop *op, const struct gr_record *stored);
+// write-3. The row layout in which `whole`, a complete collection, replaces `stored`.
+enum gr_row_layout gr_write_layout(
+    const struct gr_node *node, const struct gr_record *stored, const struct gr_record *whole);
+// write-3.
+bool gr_write_wants_conversion(const struct gr_node *node, const struct gr_record *stored);
 
 // ---- answer.c -------------------------------------------------------------------------------
 
 // A peer's DELTA, READ, REPAIR or DRAW.
 void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+void gr_replica_on_match(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 // A write that this node sends itself: `to` is told with `call`. Not GR_OK: it certainly is not taken.
 GR_MUST_USE enum gr_err gr_replica_take(struct gr_node *node, const struct gr_message *delta,
     const struct gr_keyop_to *to, uint64_t call);

@@ -5,8 +5,20 @@
 // effect. For a hash or set, the record before and after the write may be partial. All derived
 // state is a sum over elements, so the elements that were not read are not needed.
 //
+//   write-1  A key with a TTL has a row in the expiry index at or before the minute of its first
+//       expiry. A first or shorter TTL writes that row, and a longer TTL writes none. Release 0.2.0
+//       would drop an early row, so until the upgrade switchover every expiry time has its own row.
+//   write-2  A row that comes due before its key expires is moved to the right minute. If the key has
+//       no TTL or is gone, the row is deleted. Neither case sends a message.
+//   write-3  A write of a complete collection chooses its row layout (data/row_layout.c). A read that
+//       finds an outdated layout causes such a write, without a new dot, if the throttle admits it.
+//       Below the disk reserve, element rows stay as they are.
+//
 // Owns: nothing. The data that a WRITE points to is in node->scratch.
+#include "core/data/row_layout.h"
 #include "core/replica/replica.h"
+
+// ---- the expiry index ------------------------------------------------------------------------
 
 // The ends of one record that the index of minutes does not have for the other. With `exact` those that
 // the other has not to the millisecond.
@@ -29,6 +41,86 @@ static uint32_t due_of(struct gr_arena *arena, const struct gr_record *record,
     *ret = due;
     return kept;
 }
+
+// write-1. `end` has room for the two times that the write may point to.
+static void index_expiry(struct gr_node *node, const struct gr_record *before,
+    const struct gr_record *after, struct gr_wall end[2], struct gr_store_write *write)
+{
+    if (node->config.spoken < GR_SPOKEN_EARLY_ROWS) {
+        write->due_add_count = due_of(&node->scratch, after, before, true, &write->due_add);
+        write->due_remove_count = due_of(&node->scratch, before, after, false, &write->due_remove);
+        return;
+    }
+    struct gr_wall old = end[0] = gr_record_first_end(before),
+                   new = end[1] = gr_record_first_end(after);
+    bool sooner = new.ms != 0 && (old.ms == 0 || (gr_wall_minute(new) < gr_wall_minute(old) &&
+                                                     GR_RULE(node, SHORTER_TTL_UNINDEXED)));
+    write->due_add = &end[1];
+    write->due_add_count = sooner;
+    write->due_remove = &end[0]; // if the row is an early one, it stays until its minute
+    write->due_remove_count = old.ms != 0 && (new.ms == 0 || sooner);
+}
+
+void gr_write_reindex(struct gr_node *node, struct gr_keyop *op, const struct gr_record *stored)
+{
+    gr_assert(op->kind == GR_KEYOP_REINDEX);
+    struct gr_wall end = gr_record_first_end(stored);
+    op->expired = end.ms != 0 && gr_wall_minute(end) <= gr_wall_minute(op->due);
+    if (op->expired)
+        return;
+    if (end.ms != 0)
+        gr_probe(&node->probes, GR_PROBE_EXPIRY_ROW_MOVED);
+    struct gr_store_write write = {.number = ++node->writes,
+        .partition = op->partition,
+        .key = op->key,
+        .index_only = true,
+        .due_remove = &op->due,
+        .due_remove_count = 1,
+        .due_add = &end,
+        .due_add_count = end.ms != 0 && GR_RULE(node, EXPIRY_ROW_DROPPED)};
+    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
+}
+
+// ---- row layouts -----------------------------------------------------------------------------
+
+static bool may_convert(const struct gr_node *node)
+{
+    return node->config.spoken >= GR_SPOKEN_LAYOUTS && !node->low_space;
+}
+
+enum gr_row_layout gr_write_layout(
+    const struct gr_node *node, const struct gr_record *stored, const struct gr_record *whole)
+{
+    if (stored->folder != NULL && stored->folder->layout != GR_ROWS_INLINE && !may_convert(node))
+        return stored->folder->layout;
+    if (node->config.spoken < GR_SPOKEN_LAYOUTS)
+        return GR_ROWS_BY_NAME;
+    return gr_row_layout_choose(stored, whole, node->config.inline_bytes_max);
+}
+
+bool gr_write_wants_conversion(const struct gr_node *node, const struct gr_record *stored)
+{
+    return may_convert(node) && gr_row_layout_is_outdated(stored, node->config.inline_bytes_max);
+}
+
+// What is stored of the key after the write: all of it if `stored` is complete, else the part.
+static struct gr_record lay_out(struct gr_node *node, const struct gr_record *stored,
+    const struct gr_record *before, const struct gr_record *after)
+{
+    if (after->folder == NULL)
+        return *after;
+    if (gr_record_is_part(stored))
+        return gr_row_layout_set(&node->scratch, after, stored->folder->layout);
+    struct gr_record whole = *after;
+    if (gr_record_is_part(before)) // replica-10
+        whole = gr_folder_splice(&node->scratch, stored, before, after);
+    enum gr_row_layout layout = gr_write_layout(node, stored, &whole);
+    if (stored->folder != NULL && stored->folder->layout != layout)
+        gr_probe(&node->probes, GR_PROBE_LAYOUT_CHANGED);
+    return gr_row_layout_set(&node->scratch, &whole, layout);
+}
+
+// ---- the clock -------------------------------------------------------------------------------
 
 static uint32_t with_row(const struct gr_clock *clock, const struct gr_dot *seen,
     const struct gr_clock_row **row, uint32_t count)
@@ -85,10 +177,7 @@ bool gr_write_learn(
     return learned;
 }
 
-bool gr_write_is_stale(const struct gr_keyop *op, const struct gr_record *record)
-{
-    return op->kind == GR_KEYOP_EXPIRE && op->due.ms != 0 && !gr_record_ends_in(record, op->due);
-}
+// ---- the write -------------------------------------------------------------------------------
 
 // decide-5. A value that is new stands beside another.
 static bool is_contested(const struct gr_record *before, const struct gr_record *after)
@@ -106,8 +195,8 @@ static bool is_contested(const struct gr_record *before, const struct gr_record 
     return false;
 }
 
-void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_record *before,
-    const struct gr_record *after, const struct gr_record *incoming)
+void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_record *stored,
+    const struct gr_record *before, const struct gr_record *after, const struct gr_record *incoming)
 {
     gr_assert(op->latch->holder == op || !GR_RULE(node, NO_LATCH)); // replica-1
     gr_assert(gr_record_complete(after));                           // absence-2
@@ -123,12 +212,13 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
     gr_tally_written(node, op, after, gr_tally_hash(node, &op->key, before),
         gone ? (struct gr_sum){0} : gr_tally_hash(node, &op->key, after),
         gr_value_exists(after) - gr_value_exists(before));
+    struct gr_record record = lay_out(node, stored, before, after);
     struct gr_store_write write = {
         .number = node->writes,
         .partition = op->partition,
         .key = op->key,
-        .record = gone ? NULL : after,
-        .before = before,
+        .record = gone ? NULL : &record,
+        .before = stored,
         .anew = op->unreadable,
         .counter = gr_holder_counter(node, p),
         .count = p->count,
@@ -137,12 +227,8 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
         .sync = gr_keyop_wants_sync(node, op),
     };
     write.row_count = changed_rows(node, &p->clock, incoming, &op->dot, &write.row);
-    write.due_add_count = due_of(&node->scratch, after, before, true, &write.due_add);
-    write.due_remove_count = due_of(&node->scratch, before, after, false, &write.due_remove);
-    if (gr_write_is_stale(op, before) && gr_write_is_stale(op, after)) {
-        write.due_remove = &op->due;
-        write.due_remove_count = 1;
-    }
+    struct gr_wall end[2];
+    index_expiry(node, before, after, end, &write);
     if (gone && before->count > 0)
         gr_probe(&node->probes, GR_PROBE_RECORD_GONE);
     if (after->count == 0 && left_after)
@@ -157,8 +243,8 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
     gr_holder_wrote(node);
     op->latch->version++;
     if (gone)
-        gr_header_remember(node, &op->key, &GR_RECORD_NOTHING);
+        gr_cache_remember(node, &op->key, &GR_RECORD_NOTHING);
     else if (GR_RULE(node, OLD_CACHE))
-        gr_header_remember(node, &op->key, after);
+        gr_cache_remember(node, &op->key, &record);
     gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
 }

@@ -6,6 +6,14 @@
 
 // ---- get.c ----------------------------------------------------------------------------------
 
+// A question that a batch has already sent (get_batch-2).
+struct gr_get_sent {
+    uint64_t id; // 0: there is none
+    uint64_t fingerprint;
+    struct gr_instant at;
+    uint16_t member;
+};
+
 struct gr_get_options {
     uint8_t r, pr;
     bool explain; // ask all, answer with what each holds
@@ -14,6 +22,7 @@ struct gr_get_options {
     struct gr_scope scope;
     bool background; // no client waits for it: it is not counted
     struct gr_span timeout;
+    struct gr_get_sent sent;
 };
 
 void gr_get_start(struct gr_node *node, const struct gr_asker *asker, const struct gr_key *key,
@@ -25,6 +34,16 @@ void gr_get_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t pe
 // A replica's answer; `member` may be this node.
 void gr_get_on_state(struct gr_node *node, struct gr_call *call, uint16_t member,
     enum gr_err status, bool unverified, const struct gr_record *record);
+
+// ---- get_batch.c ----------------------------------------------------------------------------
+
+// Takes a client's GET. False: it does not qualify, and needs a get of its own.
+bool gr_get_batch_add(struct gr_node *node, const struct gr_request *request);
+// Sends all open batches.
+void gr_get_batches_send(struct gr_node *node);
+void gr_get_batch_on_matched(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+void gr_get_batch_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
+void gr_get_batch_timer(struct gr_node *node, struct gr_call *call);
 
 // ---- put.c ----------------------------------------------------------------------------------
 

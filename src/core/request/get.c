@@ -159,6 +159,8 @@ static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
         explain(node, get, &result);
     else if (err == GR_OK && !show(node, get, &result))
         return;
+    if (get->confirmed)
+        result.record.context = GR_CONTEXT_NOTHING;
     gr_asker_tell(node, &get->call.asker, &result, true);
 }
 

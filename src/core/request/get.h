@@ -26,6 +26,7 @@ struct gr_get {
     bool steady;   // this node has answered, one other was asked, and nothing is wrong yet
     bool starting; // explain: not all were asked yet
     bool answered;
+    bool confirmed;             // a peer has only confirmed this node's siblings (get_batch-4)
     bool asked_values;          // one replica was asked for the data
     uint8_t fetching;           // positions that are asked for missing values, a bit each
     uint8_t unverified;         // positions that have answered so, a bit each;
@@ -49,6 +50,9 @@ struct gr_get {
 
 // ---- get_steady.c ----------------------------------------------------------------------------
 
+// The position of the owner that the fast path asks; -1 if the fast path does not apply.
+int gr_get_steady_peer(
+    const struct gr_node *node, uint32_t partition, const struct gr_preference *list);
 // Nothing is wrong so far: this node has answered, and the other who counts was asked. False: who is
 // asked is open.
 bool gr_get_steady_start(struct gr_node *node, struct gr_get *get);
@@ -76,7 +80,8 @@ bool gr_get_ask_substitute(struct gr_node *node, struct gr_get *get);
 // That one, if it was asked and has not answered, or NULL.
 struct gr_get_substitute *gr_get_substitute(struct gr_get *get, uint16_t member);
 // Of two other owners, at these positions, the first is to be asked before the second.
-bool gr_get_prefers(const struct gr_node *node, const struct gr_get *get, int a, int b);
+bool gr_get_prefers(
+    const struct gr_node *node, uint32_t partition, const struct gr_preference *list, int a, int b);
 // When the voter of the position is late.
 struct gr_instant gr_get_hedge_at(
     const struct gr_node *node, const struct gr_get *get, uint8_t position);

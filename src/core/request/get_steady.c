@@ -11,10 +11,12 @@
 // Owns: nothing. The get belongs to get.c.
 #include "core/request/get.h"
 
-// The nearest of the other owners; -1 if any of them cannot be asked.
-static int nearest(const struct gr_node *node, const struct gr_get *get)
+// The nearest of the other owners, if all of them can be asked.
+int gr_get_steady_peer(
+    const struct gr_node *node, uint32_t partition, const struct gr_preference *list)
 {
-    const struct gr_preference *list = &get->list;
+    if (list->n <= 2 || gr_preference_voted(list, node->config.self) < 0)
+        return -1;
     int best = -1;
     for (int i = 0; i < list->n; i++) {
         uint16_t voter = list->voter[i];
@@ -22,7 +24,7 @@ static int nearest(const struct gr_node *node, const struct gr_get *get)
             continue;
         if (!node->peer[voter].up || !(list->held >> i & 1))
             return -1;
-        if (best < 0 || gr_get_prefers(node, get, i, best))
+        if (best < 0 || gr_get_prefers(node, partition, list, i, best))
             best = i;
     }
     return best;
@@ -32,17 +34,22 @@ bool gr_get_steady_start(struct gr_node *node, struct gr_get *get)
 {
     const struct gr_get_options *options = &get->options;
     int own = gr_preference_voted(&get->list, node->config.self);
-    int other = nearest(node, get);
+    int other = gr_get_steady_peer(node, get->partition, &get->list);
+    if (other >= 0 && options->sent.id != 0)
+        other = gr_preference_voted(&get->list, options->sent.member);
     struct gr_record shown;
-    if (options->explain || options->r != 2 || options->pr > 0 || get->list.n <= 2 || own < 0 ||
-        other < 0 || !gr_replica_glance(node, &get->key, false, &shown))
+    if (options->explain || options->r != 2 || options->pr > 0 || other < 0 ||
+        !gr_replica_glance(node, &get->key, &options->scope, false, &shown))
         return false;
     get->record[own] = gr_record_copy(&get->call.arena, &shown, false);
     get->state[own] = GR_GET_ANSWERED;
     get->unverified = (uint8_t)(gr_unverified(node, get->partition) << own);
     get->asked_values = true;
     get->state[other] = GR_GET_ASKED;
-    if (!gr_get_ask(node, get, (uint8_t)other, true)) {
+    if (options->sent.id != 0) {
+        gr_call_rename(node, &get->call, options->sent.id);
+        get->asked_at[other] = options->sent.at;
+    } else if (!gr_get_ask(node, get, (uint8_t)other, true)) {
         get->state[other] = GR_GET_FAILED;
         get->error[other] = GR_ERR_BUSY;
         return false;
@@ -58,7 +65,7 @@ bool gr_get_steady_end(struct gr_node *node, struct gr_get *get, const struct gr
     int position = gr_preference_voted(&get->list, node->config.self);
     gr_assert(position >= 0 && get->state[position] == GR_GET_ANSWERED);
     const struct gr_record *own = &get->record[position];
-    bool same = own->count == other->count && other->folder == NULL;
+    bool same = own->count == other->count && own->folder == NULL && other->folder == NULL;
     for (uint32_t i = 0; i < own->count && same; i++)
         same = gr_sibling_same(&own->sibling[i], &other->sibling[i]);
     if (!same && GR_RULE(node, STEADY_BLIND))

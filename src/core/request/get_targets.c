@@ -143,11 +143,12 @@ static bool helps(const struct gr_get *get, uint8_t may, uint8_t position)
     return gr_need_reached(&get->need, with) > gr_need_reached(&get->need, may);
 }
 
-bool gr_get_prefers(const struct gr_node *node, const struct gr_get *get, int a, int b)
+bool gr_get_prefers(
+    const struct gr_node *node, uint32_t partition, const struct gr_preference *list, int a, int b)
 {
-    uint16_t first = get->list.voter[a], second = get->list.voter[b];
-    int further = gr_board_lag(node, get->partition, (uint32_t)a) -
-                  gr_board_lag(node, get->partition, (uint32_t)b);
+    uint16_t first = list->voter[a], second = list->voter[b];
+    int further =
+        gr_board_lag(node, partition, (uint32_t)a) - gr_board_lag(node, partition, (uint32_t)b);
     if (further != 0 && gr_ring_same_site(node->ring, first, second))
         return further < 0;
     return gr_site_nearer(node, GR_ASK_READ, first, second);
@@ -172,7 +173,8 @@ static int next_position(struct gr_node *node, const struct gr_get *get)
         if (!more && !any)
             continue;
         bool nearer = best < 0 || self ||
-                      (owner[best] != node->config.self && gr_get_prefers(node, get, i, best));
+                      (owner[best] != node->config.self &&
+                          gr_get_prefers(node, get->partition, &get->list, i, best));
         if (best < 0 || (more != best_helps ? more : nearer)) {
             best = i;
             best_helps = more;

@@ -28,6 +28,7 @@ enum {
     NAME_BYTES_MAX = 64,
     FRAME_VERSION_RELEASED = 3, // the lowest frame_version that any release took
     HEADER_CACHE_SHARE = 8,     // of the memory, by default
+    RESERVE_MEMTABLES = 8, // the storage engine limits its memtables to an eighth of the reserve
 };
 
 static const struct gr_setting_info settings[GR_SETTING_COUNT] = {
@@ -320,17 +321,22 @@ static void set_default_size(struct gr_config_value *value, uint64_t bytes)
     snprintf(value->text, sizeof value->text, "%llumb", (unsigned long long)(bytes >> 20));
 }
 
-// The header cache also grows with the memory, because every miss is a read from the store.
+// The caches also grow with the memory, because every miss is a read from the store or the disk.
 static void fit_memory(struct gr_config *config, uint64_t memory)
 {
-    static const enum gr_setting budgets[] = {
-        GR_SETTING_CACHE, GR_SETTING_MEMORY_MAX, GR_SETTING_CLIENT_MEMORY};
+    static const enum gr_setting budgets[] = {GR_SETTING_MEMORY_MAX, GR_SETTING_CLIENT_MEMORY};
     for (size_t i = 0; i < GR_COUNT(budgets); i++) {
         struct gr_config_value *value = &config->value[budgets[i]];
         set_default_size(value, GR_MAX(gr_machine_budget((uint64_t)value->number, memory),
                                     (uint64_t)settings[budgets[i]].least));
     }
     set_default_size(&config->value[GR_SETTING_HEADER_CACHE], memory / HEADER_CACHE_SHARE);
+    struct gr_config_value *cache = &config->value[GR_SETTING_CACHE];
+    set_default_size(cache, GR_MAX(gr_machine_share((uint64_t)cache->number, memory),
+                                (uint64_t)settings[GR_SETTING_CACHE].least));
+    struct gr_config_value *reserve = &config->value[GR_SETTING_DISK_RESERVE];
+    set_default_size(reserve,
+        GR_MAX((uint64_t)reserve->number, RESERVE_MEMTABLES * gr_machine_memtables(memory)));
 }
 
 void gr_config_init(struct gr_config *config)

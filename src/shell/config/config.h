@@ -64,7 +64,7 @@ enum gr_config_kind {
     X(CACHE, "cache", SIZE, "64mb", 1 << 20, (int64_t)1 << 40, "",                                 \
         "size of the storage engine's block cache")                                                \
     X(HEADER_CACHE, "header_cache", SIZE, "128mb", 0, (int64_t)1 << 40, "",                        \
-        "size of the cache of key metadata and small values")                                      \
+        "size of the record cache")                                                                \
     X(READ_TIMEOUT, "read_timeout", SPAN, "500ms", 1, 60000, "",                                   \
         "time a read waits for unresponsive replicas")                                             \
     X(WRITE_TIMEOUT, "write_timeout", SPAN, "2s", 1, 60000, "",                                    \

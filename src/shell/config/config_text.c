@@ -248,7 +248,8 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
         },
     [GR_SETTING_CACHE] =
         {
-            .initial = "or proportionally less with under 1 GiB of memory",
+            .initial = "or a 64th of the memory if that is more; proportionally less with under "
+                       "1 GiB of memory",
             .effect = "The size of the storage engine's block cache, which holds data recently "
                       "read from disk.",
             .when = "Raise it if frequently used values are read from disk.",
@@ -257,12 +258,13 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
     [GR_SETTING_HEADER_CACHE] =
         {
             .initial = "for each GiB of memory of the machine, container or service",
-            .effect = "The memory for caching key metadata and small values. An entry takes 96 "
-                      "bytes, plus the key, plus a value of up to 128 bytes. A hit avoids a read "
-                      "from the store, which takes several times the CPU.",
+            .effect = "The memory of the record cache. It holds the metadata of keys, and values, "
+                      "hashes and sets of up to 4 KiB. When it is full, values are evicted before "
+                      "metadata. A hit avoids a read from the store, which takes several times "
+                      "the CPU.",
             .when = "Raise it if the keys in active use do not fit. Lower it if several nodes "
                     "share a machine, because each computes its default from the whole memory.",
-            .page = "reference/benchmarks.md",
+            .page = "deployment.md",
         },
     [GR_SETTING_READ_TIMEOUT] =
         {
@@ -359,12 +361,14 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
         },
     [GR_SETTING_DISK_RESERVE] =
         {
-            .initial = "or a tenth of the volume if that is less",
-            .effect = "The free disk space that the node keeps for deletes and compactions. Below "
-                      "it, the node refuses writes that add data, and other nodes take them. "
-                      "Reads, deletes, flushes and expiry continue, and writes resume when space "
-                      "returns. A reserve below 1 GiB also makes the storage engine use smaller "
-                      "files. `0b` turns the reserve off; a full disk then also stops deletes.",
+            .initial =
+                "and up to 2gb with more than 8 GiB of memory; at most a tenth of the volume",
+            .effect =
+                "The free disk space that the node keeps for deletes and compactions. Below "
+                "it, the node refuses writes that add data, and other nodes take them. "
+                "Reads, deletes, flushes and expiry continue, and writes resume when space "
+                "returns. A reserve below 2 GiB also limits the storage engine's memtables and "
+                "files. `0b` turns the reserve off; a full disk then also stops deletes.",
             .when = "Raise it if other programs write to the same volume.",
             .page = "deployment.md",
         },

@@ -11,7 +11,13 @@
 
 #include "base/base.h"
 
-enum { PATH_BYTES = 4096, FULL_BUDGETS_MIB = 1024 };
+enum {
+    PATH_BYTES = 4096,
+    FULL_BUDGETS_MIB = 1024,
+    SHARES = 64,
+    MEMTABLE_BYTES = 64 << 20,
+    MEMTABLE_BYTES_MAX = 256 << 20,
+};
 
 static const struct limit_file {
     const char *controller; // as /proc/self/cgroup names it, between two colons
@@ -80,4 +86,15 @@ uint64_t gr_machine_memory(const char *root)
 uint64_t gr_machine_budget(uint64_t usual, uint64_t memory)
 {
     return usual / FULL_BUDGETS_MIB * GR_MIN(memory >> 20, (uint64_t)FULL_BUDGETS_MIB);
+}
+
+uint64_t gr_machine_share(uint64_t usual, uint64_t memory)
+{
+    return GR_MAX(gr_machine_budget(usual, memory), memory / SHARES);
+}
+
+// Larger memtables would lengthen recovery and need a larger disk reserve.
+uint64_t gr_machine_memtables(uint64_t memory)
+{
+    return GR_MIN(gr_machine_share(MEMTABLE_BYTES, memory), (uint64_t)MEMTABLE_BYTES_MAX);
 }

@@ -9,5 +9,9 @@
 uint64_t gr_machine_memory(const char *root);
 // A default memory budget: `usual` bytes with at least 1 GiB of `memory`, and proportionally less below.
 uint64_t gr_machine_budget(uint64_t usual, uint64_t memory);
+// A budget that also grows: a 64th of `memory`, but at least gr_machine_budget(usual, memory).
+uint64_t gr_machine_share(uint64_t usual, uint64_t memory);
+// The memory of the storage engine's memtables.
+uint64_t gr_machine_memtables(uint64_t memory);
 
 #endif

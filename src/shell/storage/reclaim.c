@@ -9,14 +9,19 @@
 //   reclaim-3  The range with the most to gain goes first. Adjacent ranges that also qualify go with
 //       it, because they share table files.
 //   reclaim-4  The counts do not survive a restart. Every range then has obsolete data.
+//   reclaim-5  The rows of a collection are compacted when a read of it has skipped more than
+//       TOMBSTONES_MAX tombstones. The collection with the most goes first.
 //
 // Owns: nothing.
 #include "shell/storage/reclaim.h"
+
+#include "core/data/row_layout.h"
 
 enum {
     SLOTS_PER_RANGE = GR_SLOTS / GR_RECLAIM_RECORD_RANGES,
     ROW_BYTES = 64, // that a row takes besides its key and values
     SHARES = 5,
+    TOMBSTONES_MAX = 1000,
     SHRUNK_BYTES_MIN = 64 << 10,
 };
 
@@ -31,6 +36,8 @@ static uint64_t bytes_of(const struct gr_key *key, const struct gr_record *recor
 {
     if (record == NULL || (record->count == 0 && record->folder == NULL))
         return 0;
+    if (record->folder != NULL && record->folder->layout == GR_ROWS_INLINE)
+        return ROW_BYTES + key->key.size + gr_row_layout_bytes(record);
     uint64_t bytes = (uint64_t)(1 + gr_record_elements(record)) * (ROW_BYTES + key->key.size);
     for (struct gr_siblings all = {.of = record}; gr_siblings_next(&all);)
         bytes += all.at->value.size + all.at->omitted + (all.in == NULL ? 0 : all.in->name.size);
@@ -59,6 +66,24 @@ void gr_reclaim_count(struct gr_reclaim *reclaim, const struct gr_store_write *w
         change(&reclaim->range[GR_RECLAIM_HINTS], write->hint_remove ? bytes : 0,
             write->hint_remove ? 0 : bytes);
     }
+}
+
+void gr_reclaim_skipped(struct gr_reclaim *reclaim, const struct gr_key *key, uint64_t tombstones)
+{
+    if (tombstones <= GR_MAX(reclaim->tombstones, (uint64_t)TOMBSTONES_MAX))
+        return;
+    reclaim->littered = gr_cursor_of(key->slot, key->hash);
+    reclaim->tombstones = tombstones;
+}
+
+bool gr_reclaim_take_key(
+    struct gr_reclaim *reclaim, struct gr_arena *arena, struct gr_disk_range *ret)
+{
+    if (reclaim->tombstones == 0)
+        return false;
+    reclaim->tombstones = 0;
+    *ret = gr_disk_range_cursors(arena, reclaim->littered, reclaim->littered + 1);
+    return true;
 }
 
 // reclaim-1, reclaim-2. 0: the range is left alone.

@@ -19,11 +19,19 @@ struct gr_reclaim {
         uint64_t obsolete; // bytes that were deleted or overwritten since its last compaction
         uint64_t shrunk;   // the same, less the bytes that were written afterwards
     } range[GR_RECLAIM_RANGES];
+    // reclaim-5: the key whose read has skipped the most tombstones, and how many; 0: there is none.
+    gr_cursor littered;
+    uint64_t tombstones;
 };
 
 // For a store that was just opened. `shrunk`: much of it has been deleted.
 void gr_reclaim_init(struct gr_reclaim *reclaim, bool shrunk);
 void gr_reclaim_count(struct gr_reclaim *reclaim, const struct gr_store_write *write);
+// A read of a collection has stepped over so many tombstones.
+void gr_reclaim_skipped(struct gr_reclaim *reclaim, const struct gr_key *key, uint64_t tombstones);
+// reclaim-5. Takes the rows of that key, in `arena`. False: no key has too many tombstones.
+bool gr_reclaim_take_key(
+    struct gr_reclaim *reclaim, struct gr_arena *arena, struct gr_disk_range *ret);
 // Takes the keys that should be compacted next, in `arena`. False: there are none.
 bool gr_reclaim_take(struct gr_reclaim *reclaim, uint64_t store_bytes, bool low_space,
     struct gr_arena *arena, struct gr_disk_range *ret);

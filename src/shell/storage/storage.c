@@ -11,8 +11,10 @@
 //       nothing more.
 //   storage-3  Keys with a lost write are muted: reading them fails with GR_ERR_IO. Scans still
 //       return results, because their causal context comes from rows of their own snapshot.
-//   storage-4  The rows of a hash or set are read as of one point in time: on the event loop while
+//   storage-4  The element rows of a hash or set are read as of one point in time: on the event loop while
 //       no write to the key is pending, and otherwise from a snapshot.
+//   storage-5  A try from memory that fails is wasted. While more than two in three fail, most reads go
+//       directly to a reader thread.
 //
 // Ownership: a job owns its arena, its snapshot and its value. It is in one list at a time
 // (waiting, ready, a thread's queue, finished), and in `delivered` while its event is being
@@ -35,7 +37,9 @@ enum {
     READERS = 3,
     LOOP_NAMES_MAX = 64, // more elements than these are not read on the loop
     SPARE_JOBS_MAX = 1024,
-    TURN_MS = 50, // while something waits the loop turns so often at least
+    FAILED_TRIES_MAX = 32,
+    SAMPLED_READS = 8, // one of these is tried from memory in any case
+    TURN_MS = 50,      // while something waits the loop turns so often at least
 };
 
 struct job {
@@ -53,6 +57,7 @@ struct job {
     struct gr_store_value value;
     bool has_value;
     struct gr_record record;
+    uint64_t tombstones; // among the key's element rows
     // A scan.
     struct gr_scan_page page;
     struct gr_store_snapshot *snapshot;
@@ -81,12 +86,14 @@ struct gr_storage {
     struct gr_list waiting, ready, spare;
     uint32_t out; // jobs with a crew, or finished and not delivered
     struct job *delivered;
+    uint32_t failed_tries; // recent ones, less two for each success (storage-5)
 
     struct crew readers, scanner;
     uv_mutex_t finished_lock;
     struct gr_list finished;
     atomic_bool finished_news;
     struct gr_storage_stats stats;
+    struct gr_reclaim *reclaim;
 };
 
 // ---- jobs ------------------------------------------------------------------------------------
@@ -162,7 +169,7 @@ static enum gr_err source_next(void *host, const struct gr_disk_range *range,
     return err;
 }
 
-// storage-4. The key's own row was read, and says that there are elements.
+// storage-4. The key's own row was read, and says that there are element rows.
 static enum gr_err read_folder(struct gr_store *store, struct job *job, enum gr_store_read mode)
 {
     struct source from = {.store = store, .job = job};
@@ -173,8 +180,10 @@ static enum gr_err read_folder(struct gr_store *store, struct job *job, enum gr_
     struct gr_disk_source source = {source_get, source_next, &from};
     enum gr_err err =
         gr_disk_read(&source, &job->key, &job->scope, job->bare, &job->arena, &job->record);
-    if (from.scan != NULL)
+    if (from.scan != NULL) {
+        job->tombstones = gr_store_scan_skipped(from.scan);
         gr_store_scan_close(from.scan);
+    }
     if (from.snapshot != NULL)
         gr_store_snapshot_close(store, from.snapshot);
     return err;
@@ -194,7 +203,7 @@ static enum gr_err job_read(struct gr_store *store, struct job *job, enum gr_sto
     // A row of a later format is as unreadable as a damaged one; neither is "not found".
     if (err != GR_OK)
         return GR_ERR_CORRUPT;
-    return job->record.folder == NULL ? GR_OK : read_folder(store, job, mode);
+    return gr_record_is_part(&job->record) ? read_folder(store, job, mode) : GR_OK;
 }
 
 static void job_run(struct gr_storage *storage, struct job *job)
@@ -290,6 +299,7 @@ enum gr_err gr_storage_open(const struct gr_storage_config *config, struct gr_st
     memset(storage, 0, sizeof(*storage));
     storage->store = store;
     storage->partitions = config->partitions;
+    storage->reclaim = config->reclaim;
     gr_assert(uv_async_init(config->loop, &storage->async, on_wake) == 0);
     gr_assert(uv_timer_init(config->loop, &storage->timer) == 0);
     storage->open_handles = 2;
@@ -469,6 +479,8 @@ static void deliver(struct gr_storage *storage, struct job *job, struct gr_event
         return;
     }
     ret_event->type = GR_EVENT_READ_DONE;
+    if (job->tombstones > 0 && storage->reclaim != NULL)
+        gr_reclaim_skipped(storage->reclaim, &job->key, job->tombstones);
     if (gr_writes_mute(storage->writes, job->key.slot)) // storage-3
         ret_event->status = GR_ERR_IO;
     if (ret_event->status == GR_OK)
@@ -501,18 +513,32 @@ static enum gr_err read_waiting(const struct gr_storage *storage, struct job *jo
     return gr_disk_read_record(job->row_key, value, job->bare, &job->arena, &job->record);
 }
 
+// storage-5.
+static enum gr_err try_from_memory(struct gr_storage *storage, struct job *job)
+{
+    if (storage->failed_tries > FAILED_TRIES_MAX / 2 &&
+        storage->stats.reads_waited % SAMPLED_READS != 0)
+        return GR_ERR_WOULD_BLOCK;
+    enum gr_err err = job_read(storage->store, job, GR_STORE_READ_CACHED);
+    if (err == GR_ERR_WOULD_BLOCK && !job->has_value)
+        storage->failed_tries += storage->failed_tries < FAILED_TRIES_MAX;
+    else
+        storage->failed_tries -= GR_MIN(storage->failed_tries, 2U);
+    return err;
+}
+
 // The next read that memory can answer; those that it cannot are handed on.
 static struct job *next_cached(struct gr_storage *storage)
 {
     for (struct gr_list_node *link; (link = gr_list_take(&storage->ready)) != NULL;) {
         struct job *job = GR_CONTAINER(link, struct job, link);
         job->status = read_waiting(storage, job);
-        if (job->status == GR_OK && job->record.folder != NULL) { // storage-4
+        if (job->status == GR_OK && gr_record_is_part(&job->record)) { // storage-4
             gr_list_append(&storage->waiting, link);
             continue;
         }
         if (job->status == GR_ERR_WOULD_BLOCK)
-            job->status = job_read(storage->store, job, GR_STORE_READ_CACHED);
+            job->status = try_from_memory(storage, job);
         if (job->status != GR_ERR_WOULD_BLOCK) {
             storage->stats.reads_cached++;
             return job;

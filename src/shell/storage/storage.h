@@ -14,6 +14,7 @@
 #include <uv.h>
 
 #include "core/node.h"
+#include "shell/storage/reclaim.h"
 #include "shell/storage/writes.h"
 #include "store/store.h"
 
@@ -28,6 +29,7 @@ struct gr_storage_config {
     // time has passed since the last one, or when a write says that it does not wait.
     struct gr_span sync_interval;
     uv_loop_t *loop;
+    struct gr_reclaim *reclaim; // is told of reads that meet tombstones; may be NULL
 };
 
 // Opens the store and starts the threads. On failure ret_why holds one sentence and nothing is

@@ -133,10 +133,11 @@ static void look_at_run(struct look *look)
 
 // ---- the whole ---------------------------------------------------------------------------------
 
-static enum gr_err look_at(struct look *look, uint32_t partitions,
+static enum gr_err look_at(struct look *look, uint32_t partitions, bool early_rows,
     struct gr_verify_counts *ret_counts, char *ret_why, size_t why_size)
 {
-    struct gr_verify_host host = {.get = on_get, .found = on_found, .host = look};
+    struct gr_verify_host host = {
+        .get = on_get, .found = on_found, .host = look, .early_rows = early_rows};
     struct gr_rows_visitor visitor = {.row = on_row, .gap = on_gap, .host = look};
     look->verify = gr_verify_new(partitions, &host);
     look->snapshot = gr_store_snapshot_open(look->store);
@@ -204,7 +205,8 @@ static enum gr_err look_into(const struct gr_datadir *datadir, const struct gr_d
     }
     if (err != GR_OK)
         return err;
-    err = look_at(look, (uint32_t)about->partitions, ret_counts, ret_why, why_size);
+    err = look_at(look, (uint32_t)about->partitions, datadir->format >= GR_DATADIR_FORMAT,
+        ret_counts, ret_why, why_size);
     gr_store_close(look->store);
     if (err == GR_OK && damaged && look->findings == 0)
         on_found(look, &all); // Every row is sound, and some are missing.

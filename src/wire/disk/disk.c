@@ -272,8 +272,8 @@ static void value_end(
     struct gr_writer *value, struct gr_bytes row_key, const struct gr_disk_sink *sink)
 {
     gr_assert(!value->bad);
-    uint32_t sum = gr_disk_sum(
-        row_key, gr_bytes(value->data + VALUE_HEAD_BYTES, value->size - VALUE_HEAD_BYTES));
+    uint32_t sum = gr_disk_sum(row_key, value->data[0],
+        gr_bytes(value->data + VALUE_HEAD_BYTES, value->size - VALUE_HEAD_BYTES));
     for (int i = 0; i < 4; i++)
         value->data[1 + i] = (uint8_t)(sum >> (8 * i));
     sink->put(sink->host, row_key, gr_writer_bytes(value));
@@ -306,6 +306,8 @@ void gr_disk_put_record(struct gr_writer *value, struct gr_bytes row_key,
     const struct gr_record *record, const struct gr_disk_sink *sink)
 {
     value_begin(value);
+    if (record->folder != NULL && record->folder->layout != GR_ROWS_BY_NAME)
+        value->data[0] = GR_DISK_FORMAT_LAYOUT;
     write_fields(value, record);
     value_end(value, row_key, sink);
 }
@@ -321,10 +323,11 @@ static void write_record(struct gr_arena *arena, struct gr_writer *value,
         sink->remove(sink->host, row_key);
         return;
     }
-    struct gr_record own = *w->record; // the part that has no element
-    if (own.folder != NULL) {
-        struct gr_census census = gr_folder_census(&own);
-        own.folder = gr_folder_make(arena, NULL, 0, &census);
+    struct gr_record own = *w->record;
+    struct gr_folder summary;
+    if (own.folder != NULL && own.folder->layout != GR_ROWS_INLINE) {
+        summary = (struct gr_folder){.rest = gr_folder_census(&own), .layout = own.folder->layout};
+        own.folder = &summary;
     }
     gr_disk_put_record(value, row_key, &own, sink);
 }
@@ -451,10 +454,11 @@ void gr_disk_write(
     struct gr_arena *arena = sink->scratch != NULL ? &sink->scratch->arena : &own.arena;
     struct gr_writer *value = sink->scratch != NULL ? &sink->scratch->value : &own.value;
     value->size_max = UINT32_MAX;
-    if (w->key.key.size > 0) {
+    bool has_record = w->key.key.size > 0 && !w->index_only;
+    if (has_record)
         write_record(arena, value, w, sink);
+    if (w->key.key.size > 0)
         write_indices(arena, w, sink);
-    }
     write_copies(arena, value, w, sink);
     for (uint32_t i = 0; i < w->floors.count; i++)
         write_floor(arena, value, &w->floors.floor[i], sink);
@@ -466,7 +470,7 @@ void gr_disk_write(
         write_clock(arena, value, w->partition, w->row[i], sink);
     if (w->holds != NULL)
         write_holds(arena, value, w->holds, sink);
-    if (w->key.key.size > 0 || w->copy_count > 0 || w->owed_changed || w->holds != NULL)
+    if (has_record || w->copy_count > 0 || w->owed_changed || w->holds != NULL)
         write_partition(arena, value, w, self, sink);
     if (value->capacity > VALUE_BYTES_KEPT || sink->scratch == NULL)
         gr_writer_deinit(value);

@@ -13,7 +13,8 @@
 #include "core/node.h"
 
 enum {
-    GR_DISK_FORMAT = 1, // first byte of every value
+    GR_DISK_FORMAT = 1,        // first byte of a value,
+    GR_DISK_FORMAT_LAYOUT = 2, // but for the key's row of a collection that is not GR_ROWS_BY_NAME
     GR_DISK_KEY_BYTES_MAX =
         1 + 8 + 2 + 8 + 1 + GR_BUCKET_BYTES_MAX + GR_KEY_BYTES_MAX + 24, // and an element's name
 };
@@ -113,8 +114,8 @@ struct gr_disk_range gr_disk_range_due(
 // True if the row's format is known and its sum covers it: what can be said of a row with a value
 // without knowing what it holds.
 bool gr_disk_is_sound(struct gr_bytes row_key, struct gr_bytes value);
-// A key's own row: its record as stored, or, if it has elements, the part without any. Values are borrowed from `value`, arrays are in `arena`; with `bare` the
-// values are left out (the row is still checked whole). row_key may be borrowed from anywhere.
+// A key's own row: its record as stored, or, if its elements have rows, the part without any. Values are borrowed from `value`, arrays are in `arena`; with `bare` the
+// values of a row in GR_DISK_FORMAT are left out (the row is still checked whole). row_key may be borrowed from anywhere.
 GR_MUST_USE enum gr_err gr_disk_read_record(struct gr_bytes row_key, struct gr_bytes value,
     bool bare, struct gr_arena *arena, struct gr_record *ret);
 // The key of a record's row; bucket and key are borrowed from row_key.
@@ -152,8 +153,9 @@ GR_MUST_USE enum gr_err gr_disk_read_owed(struct gr_bytes row_key, struct gr_byt
 
 // ---- hashes and sets (disk_folder.c) -----------------------------------------------------------
 
-struct gr_bytes gr_disk_element_key(
-    struct gr_arena *arena, const struct gr_key *key, enum gr_type type, struct gr_bytes name);
+// `layout` is one with element rows.
+struct gr_bytes gr_disk_element_key(struct gr_arena *arena, const struct gr_key *key,
+    enum gr_row_layout layout, enum gr_type type, struct gr_bytes name);
 
 // The rows of one moment of a store. Each gives GR_OK, GR_ERR_NOT_FOUND, or why it cannot.
 struct gr_disk_source {
@@ -167,7 +169,8 @@ struct gr_disk_source {
     void *host;
 };
 
-// A key with the elements of that scope, all in `arena`. Errors: those of the source; GR_ERR_CORRUPT.
+// A key with the elements of that scope, all in `arena`. An inline collection is returned complete and
+// with its values, whatever was asked for. Errors: those of the source; GR_ERR_CORRUPT.
 GR_MUST_USE enum gr_err gr_disk_read(const struct gr_disk_source *source, const struct gr_key *key,
     const struct gr_scope *scope, bool bare, struct gr_arena *arena, struct gr_record *ret);
 

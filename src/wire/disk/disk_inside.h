@@ -12,9 +12,9 @@ enum {
 };
 
 // disk-1.
-static inline uint32_t gr_disk_sum(struct gr_bytes row_key, struct gr_bytes content)
+static inline uint32_t gr_disk_sum(struct gr_bytes row_key, uint8_t format, struct gr_bytes content)
 {
-    return (uint32_t)gr_hash64(content, gr_hash64(row_key, GR_DISK_FORMAT));
+    return (uint32_t)gr_hash64(content, gr_hash64(row_key, format));
 }
 
 // Hands over a row whose value is that record. `value` is room to write it in.

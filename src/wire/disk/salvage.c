@@ -22,6 +22,8 @@
 
 #include <string.h>
 
+#include "core/data/row_layout.h"
+
 static void on_record(void *host, const struct gr_entry *entry);
 
 void gr_salvage_init(struct gr_salvage *salvage, uint32_t partitions)
@@ -52,6 +54,8 @@ static void keep_record(struct gr_salvage *salvage, struct gr_arena *arena,
 {
     struct gr_record record = gr_record_fill(arena, stored, &(struct gr_clock){0}); // salvage-2
     gr_assert(gr_folder_has_context(&record));
+    if (stored->folder != NULL)
+        record = gr_row_layout_set(arena, &record, stored->folder->layout);
     uint32_t number = key->slot / (GR_SLOTS / salvage->partitions);
     struct gr_salvage_partition *partition = &salvage->partition[number];
     partition->sum = gr_sum_add(partition->sum, gr_merkle_hash(arena, key, &record));

@@ -8,9 +8,11 @@
 //
 //   verify-1  A store that a node wrote has no finding, whenever the node was stopped.
 //   verify-2  Nothing is said about rows that could not be read, but that they could not.
+//   verify-3  An early expiry row cannot be looked up from its record. A record without an exact row
+//       is noted by its cursor, and the expiry index must tick it off. Such a finding names no key.
 //
 // Owns: the clocks, counts and sums of all partitions. Bounds: memory for
-// the clocks, as in a node.
+// the clocks, as in a node, and 8 bytes for each key with an early expiry row.
 #include "wire/disk/verify.h"
 
 #include <string.h>
@@ -30,6 +32,9 @@ struct gr_verify {
     struct gr_verify_summary summary;
     struct gr_disk_gather gather;
     struct gr_arena arena; // of the row under way
+    uint64_t *early;       // verify-3: twice the cursor, plus 1 when its row was found; sorted
+    size_t early_count, early_room;
+    bool index_unsure; // some rows of the expiry index could not be read
 };
 
 const struct gr_verify_text *gr_verify_text(enum gr_verify_kind kind)
@@ -169,6 +174,43 @@ static void leftover_row(struct gr_verify *verify, struct gr_bytes row_key)
                          .row_key = row_key});
 }
 
+// verify-3.
+static void expect_early_row(struct gr_verify *verify, const struct gr_key *key)
+{
+    if (verify->early_count == verify->early_room) {
+        verify->early_room = GR_MAX(2 * verify->early_room, (size_t)64);
+        verify->early = gr_hook_memory(verify->early, verify->early_room * sizeof *verify->early);
+    }
+    verify->early[verify->early_count++] = 2 * gr_cursor_of(key->slot, key->hash);
+}
+
+static void tick_off(struct gr_verify *verify, const struct gr_key *key)
+{
+    uint64_t wanted = 2 * gr_cursor_of(key->slot, key->hash);
+    size_t low = 0, high = verify->early_count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        low = verify->early[middle] < wanted ? middle + 1 : low;
+        high = verify->early[middle] < wanted ? high : middle;
+    }
+    for (; low < verify->early_count && verify->early[low] / 2 == wanted / 2; low++)
+        verify->early[low] |= 1;
+}
+
+static void find_unindexed(struct gr_verify *verify)
+{
+    for (size_t i = 0; i < verify->early_count && !verify->index_unsure; i++) {
+        gr_cursor cursor = verify->early[i] / 2;
+        gr_arena_clear(&verify->arena);
+        if (!(verify->early[i] & 1))
+            find(
+                verify, (struct gr_verify_finding){.kind = GR_VERIFY_DUE_MISSING,
+                            .partition = partition_of(verify, (uint16_t)(cursor >> 38)),
+                            .row_key = gr_disk_range_cursors(&verify->arena, cursor, cursor).from});
+    }
+    gr_hook_memory(verify->early, 0);
+}
+
 static void due_row(struct gr_verify *verify, struct gr_bytes row_key)
 {
     struct gr_wall minute;
@@ -183,6 +225,12 @@ static void due_row(struct gr_verify *verify, struct gr_bytes row_key)
         return;
     }
     bool there = read_named(verify, &key, &unsure, &record);
+    if (verify->host.early_rows) {
+        if (unsure ||
+            (there && gr_wall_minute(minute) <= gr_wall_minute(gr_record_first_end(&record))))
+            tick_off(verify, &key);
+        return;
+    }
     for (struct gr_siblings all = {.of = &record}; there && gr_siblings_next(&all);) {
         struct gr_wall expires = all.at->expires;
         named |= expires.ms != 0 &&
@@ -232,9 +280,13 @@ static void on_record(void *host, const struct gr_entry *entry)
         const struct gr_sibling *sibling = all.at;
         seen &= partition->clock_unsure || gr_record_saw(&record, &all) ||
                 gr_clock_has(&partition->clock, &sibling->dot);
-        due &= sibling->expires.ms == 0 ||
+        due &= sibling->expires.ms == 0 || verify->host.early_rows ||
                is_indexed(verify, gr_disk_due_key(&verify->arena, sibling->expires, &key));
     }
+    struct gr_wall end = gr_record_first_end(&record);
+    if (verify->host.early_rows && end.ms != 0 &&
+        !is_indexed(verify, gr_disk_due_key(&verify->arena, end, &key)))
+        expect_early_row(verify, &key);
     finding.kind = GR_VERIFY_UNSEEN;
     if (!seen)
         find(verify, finding);
@@ -326,6 +378,7 @@ void gr_verify_gap(struct gr_verify *verify, struct gr_bytes last, struct gr_byt
                      .partition = GR_VERIFY_NOWHERE,
                      .row_key = last,
                      .row_end = next});
+    verify->index_unsure |= next.size == 0 || next.data[0] >= GR_DISK_DUE;
     for (size_t i = 0; i < GR_COUNT(kinds); i++) {
         uint32_t first, end;
         if (!numbers_between(kinds[i], last, next, &first, &end))
@@ -344,6 +397,7 @@ void gr_verify_gap(struct gr_verify *verify, struct gr_bytes last, struct gr_byt
 struct gr_verify_summary gr_verify_end(struct gr_verify *verify)
 {
     gr_disk_gather_end(&verify->gather);
+    find_unindexed(verify);
     for (uint32_t i = 0; i < verify->partitions; i++) {
         struct partition *partition = &verify->partition[i];
         struct gr_verify_finding finding = {.partition = i};

@@ -83,6 +83,8 @@ struct gr_verify_host {
         void *host, struct gr_bytes row_key, struct gr_arena *arena, struct gr_bytes *ret_value);
     void (*found)(void *host, const struct gr_verify_finding *finding);
     void *host;
+    bool
+        early_rows; // the store has data format 4, whose expiry rows may be early or unused (write-1)
 };
 
 // Rows looked at, and findings.

@@ -13,6 +13,7 @@
 //   6 says, 5 cannot                       over a link of version 5
 //   COMMAND, RESULT, ACKED, UNLOCK         not sent: each node executes the commands it receives
 //   PING, PONG                             not sent: a peer with a link counts as reachable
+//   MATCH, MATCHED                         not sent: each read has its own READ
 //   script lookups and flushes (talk.h)    not sent: each node uses its own script cache
 //   statuses from GR_ERR_KEY_LOCKED on     not sent: only RESULT carries them
 //

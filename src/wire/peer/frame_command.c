@@ -157,6 +157,7 @@ static const struct gr_record *read_replica(struct gr_field_in *in)
     if (!gr_field_read_u8(in, 1))
         return NULL;
     struct gr_record *replica = gr_arena_array(in->arena, struct gr_record, 1);
+    in->parts = true;
     *replica = gr_field_read_record(in, GR_FIELD_VALUES_NONE);
     return replica;
 }
@@ -317,6 +318,32 @@ static const struct gr_result *read_result(struct gr_field_in *in)
     return result;
 }
 
+// ---- MATCH -----------------------------------------------------------------------------------
+
+static void write_match(struct gr_field_out *out, const struct gr_message *m)
+{
+    gr_assert(m->hash_count > 0 && m->hash_count <= GR_MATCH_KEYS_MAX);
+    gr_write_u8(out->writer, (uint8_t)m->hash_count);
+    for (uint32_t i = 0; i < m->hash_count; i++) {
+        gr_field_write_key(out, &m->key_list[i]);
+        gr_write_u64(out->writer, m->hash_list[i]);
+    }
+}
+
+static void read_match(struct gr_field_in *in, struct gr_message *m)
+{
+    m->hash_count = gr_field_read_u8(in, GR_MATCH_KEYS_MAX);
+    require(in, m->hash_count > 0);
+    struct gr_key *key = gr_arena_array(in->arena, struct gr_key, m->hash_count);
+    uint64_t *fingerprint = gr_arena_array(in->arena, uint64_t, m->hash_count);
+    for (uint32_t i = 0; i < m->hash_count; i++) {
+        key[i] = gr_field_read_key(in);
+        fingerprint[i] = gr_read_u64(&in->reader);
+    }
+    m->key_list = key;
+    m->hash_list = fingerprint;
+}
+
 // ---- all types -------------------------------------------------------------------------------
 
 void gr_frame_write_command(struct gr_field_out *out, const struct gr_message *m)
@@ -329,6 +356,10 @@ void gr_frame_write_command(struct gr_field_out *out, const struct gr_message *m
         gr_write_varint(out->writer, m->ticket);
         gr_write_u8(out->writer, m->acks);
         gr_write_u8(out->writer, m->durable_acks);
+    } else if (m->type == GR_MSG_MATCH) {
+        write_match(out, m);
+    } else if (m->type == GR_MSG_MATCHED) {
+        gr_write_u64(out->writer, m->hash);
     } else if (m->type != GR_MSG_UNLOCK) {
         gr_write_u8(out->writer, m->draining);
     }
@@ -344,6 +375,10 @@ void gr_frame_read_command(struct gr_field_in *in, struct gr_message *m)
         m->ticket = gr_read_varint(&in->reader);
         m->acks = gr_field_read_u8(in, GR_REPLICAS_MAX);
         m->durable_acks = gr_field_read_u8(in, m->acks);
+    } else if (m->type == GR_MSG_MATCH) {
+        read_match(in, m);
+    } else if (m->type == GR_MSG_MATCHED) {
+        m->hash = gr_read_u64(&in->reader);
     } else if (m->type != GR_MSG_UNLOCK) {
         m->draining = gr_field_read_u8(in, 1);
     }

@@ -1,0 +1,101 @@
+// Gives a starting node what its simulated disk holds.
+#include "sim/world.h"
+#include "wire/disk/disk.h"
+
+struct load {
+    struct gr_node *node;
+    struct gr_arena *arena;
+};
+
+static bool load_clock(void *host, struct gr_bytes key, struct gr_bytes value)
+{
+    struct load *load = host;
+    uint32_t partition;
+    struct gr_clock_row row;
+    enum gr_err err = gr_disk_read_clock(key, value, load->arena, &partition, &row);
+    gr_assert(err == GR_OK);
+    if (row.base > 0)
+        gr_node_load_clock(load->node, partition, row.actor, (struct gr_interval){1, row.base});
+    for (uint32_t i = 0; i < row.interval_count; i++)
+        gr_node_load_clock(load->node, partition, row.actor, row.interval[i]);
+    return true;
+}
+
+static bool load_partition(void *host, struct gr_bytes key, struct gr_bytes value)
+{
+    struct load *load = host;
+    uint32_t partition;
+    struct gr_disk_partition row;
+    enum gr_err err = gr_disk_read_partition(key, value, &partition, &row);
+    gr_assert(err == GR_OK);
+    gr_node_load_partition(load->node, partition, row.count, row.sum);
+    return true;
+}
+
+static bool load_leftover(void *host, struct gr_bytes key, struct gr_bytes value)
+{
+    struct load *load = host;
+    (void)value;
+    uint32_t partition;
+    struct gr_key at;
+    enum gr_err err = gr_disk_read_leftover(key, &partition, &at);
+    gr_assert(err == GR_OK);
+    gr_node_load_leftover(load->node, partition);
+    return true;
+}
+
+static bool load_owed(void *host, struct gr_bytes key, struct gr_bytes value)
+{
+    struct load *load = host;
+    uint32_t partition;
+    struct gr_clock owed;
+    enum gr_err err = gr_disk_read_owed(key, value, load->arena, &partition, &owed);
+    gr_assert(err == GR_OK);
+    gr_node_load_owed(load->node, partition, &owed);
+    return true;
+}
+
+static bool load_floor(void *host, struct gr_bytes key, struct gr_bytes value)
+{
+    struct load *load = host;
+    struct gr_floor floor;
+    enum gr_err err = gr_disk_read_floor(key, value, load->arena, &floor);
+    gr_assert(err == GR_OK);
+    gr_node_load_floor(load->node, &floor);
+    return true;
+}
+
+static bool load_hint(void *host, struct gr_bytes key, struct gr_bytes value)
+{
+    struct load *load = host;
+    struct gr_hint hint;
+    enum gr_err err = gr_disk_read_hint(key, value, load->arena, &hint);
+    gr_assert(err == GR_OK);
+    gr_node_load_hint(load->node, &hint);
+    return true;
+}
+
+static bool load_holds(void *arg, struct gr_bytes key, struct gr_bytes value)
+{
+    struct load *load = arg;
+    struct gr_holds holds;
+    enum gr_err err = gr_disk_read_holds(key, value, load->arena, &holds);
+    gr_assert(err == GR_OK);
+    gr_node_load_holds(load->node, &holds);
+    return true;
+}
+
+void sim_disk_load(struct sim_disk *disk, struct gr_node *node)
+{
+    struct gr_arena arena = {0};
+    struct load load = {.node = node, .arena = &arena};
+    sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_CLOCK), &arena, load_clock, &load);
+    sim_disk_walk(
+        disk, gr_disk_range_kind(&arena, GR_DISK_PARTITION), &arena, load_partition, &load);
+    sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_HOLDS), &arena, load_holds, &load);
+    sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_LEFTOVER), &arena, load_leftover, &load);
+    sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_OWED), &arena, load_owed, &load);
+    sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_FLOOR), &arena, load_floor, &load);
+    sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_HINT), &arena, load_hint, &load);
+    gr_arena_deinit(&arena);
+}

@@ -1,0 +1,100 @@
+// Tracks which nodes still have each write after syncs, crashes, corruption and partition moves.
+// oracle.c has the rules that use this.
+#include "sim/sim.h"
+
+void sim_oracle_synced(struct sim_oracle *oracle, int node, uint64_t number)
+{
+    unsigned bit = 1u << node;
+    for (int i = 0; i < oracle->count; i++) {
+        struct sim_op *op = &oracle->op[i];
+        if ((op->holds & bit) && op->held_at[node] <= number)
+            op->safe |= bit;
+        if ((op->came & bit) && op->came_at[node] <= number)
+            op->was_safe |= bit;
+    }
+}
+
+void sim_oracle_crashed(struct sim_oracle *oracle, int node, uint64_t number)
+{
+    sim_oracle_synced(oracle, node, number);
+    unsigned bit = 1u << node;
+    for (int i = 0; i < oracle->count; i++) {
+        struct sim_op *op = &oracle->op[i];
+        if (!(op->was_safe & bit))
+            op->came &= ~bit;
+        if ((op->holds & bit) && !(op->safe & bit)) {
+            op->holds &= ~bit;
+            op->keeps &= ~bit;
+        }
+    }
+}
+
+void sim_oracle_loses(struct sim_oracle *oracle, int node, int key, bool votes)
+{
+    if (votes)
+        oracle->lossy = sim_order(oracle->sim) + 1;
+    for (int i = 0; i < oracle->count; i++) {
+        struct sim_op *op = &oracle->op[i];
+        if (key >= 0 && op->key != key)
+            continue;
+        bool lost = op->dot.counter != 0 && sim_holds(oracle->sim, node, op, &op->dot);
+        op->holds &= ~(1u << node);
+        op->safe &= ~(1u << node);
+        op->keeps &= ~(1u << node);
+        if (key < 0)
+            op->lost_with[node] = 0; // nothing is left that it could owe
+        for (int m = 0; m < sim_node_count(oracle->sim); m++)
+            op->lost_with[m] &= ~(1u << node); // what it has again later, it did not keep
+        if (op->dot.counter == 0)
+            continue;
+        unsigned held = 0;
+        bool given = false, known = false;
+        for (int m = 0; m < sim_node_count(oracle->sim); m++) {
+            bool holder = m != node && sim_holds(oracle->sim, m, op, &op->dot);
+            held |= (unsigned)holder << m;
+            given |= holder && sim_gives(oracle->sim, node, m, op->partition);
+            known |= holder && sim_replaced(oracle->sim, m, op);
+        }
+        op->forgotten |= !known && sim_replaced(oracle->sim, node, op);
+        if (op->excused)
+            continue;
+        op->unmet |= !given;
+        op->excused = held == 0;
+        // Who has handed a partition over owes nothing of it: if it comes back, it begins anew.
+        if (lost && key >= 0 && sim_keeps(oracle->sim, node, op->partition))
+            op->lost_with[node] |= held;
+    }
+}
+
+void sim_oracle_stops_holding(struct sim_oracle *oracle, int node, uint32_t partition)
+{
+    unsigned others = sim_holders(oracle->sim, partition) & ~(1u << node);
+    for (int i = 0; i < oracle->count; i++) {
+        struct sim_op *op = &oracle->op[i];
+        if (op->partition != partition || op->dot.counter == 0 ||
+            !sim_holds(oracle->sim, node, op, &op->dot))
+            continue;
+        bool elsewhere = false;
+        for (int m = 0; m < sim_node_count(oracle->sim); m++)
+            elsewhere |= (others >> m & 1) && sim_holds(oracle->sim, m, op, &op->dot);
+        op->unmet |= !elsewhere; // oracle-3
+    }
+}
+
+void sim_oracle_whole(struct sim_oracle *oracle, int node, uint32_t partition)
+{
+    for (int i = 0; i < oracle->count; i++) {
+        struct sim_op *op = &oracle->op[i];
+        if (op->partition != partition)
+            continue;
+        for (int m = 0; m < sim_node_count(oracle->sim); m++)
+            if ((op->lost_with[node] >> m & 1) && sim_gives(oracle->sim, node, m, partition) &&
+                sim_holds(oracle->sim, m, op, &op->dot) &&
+                !sim_has_seen(oracle->sim, node, partition, &op->dot))
+                sim_oracle_fail(oracle,
+                    "node %d says that it is whole, and lacks write %d, "
+                    "which it had and node %d has",
+                    node, i, m);
+        op->lost_with[node] = 0;
+    }
+}
