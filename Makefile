@@ -65,9 +65,10 @@ fuzz: ## run every fuzzer for SECONDS
 	@ninja -C build/fuzz
 	@tools/fuzz-all $(SECONDS)
 
-bench: build ## measure throughput and latency, beside Redis on the same machine
+bench: build ## measure application workloads beside Valkey or Redis, and plot the result
 	@tools/install-deps test
-	@bench/run
+	@tools/install-deps figure
+	@bench/workloads --picture $(RELEASE)/workloads.svg
 
 sessions: build ## benchmark a session store on three sites with a network partition; SMALL=1
 	@tools/install-deps test
