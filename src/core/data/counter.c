@@ -28,6 +28,7 @@
 //       together with its own.
 //   counter-7  A share that was emptied under counter-6 is kept until the horizon covers the actor
 //       that emptied it. Until then a reset mark can still arrive that cancels the amount moved.
+//       That debt moves on only together with the amount, so a flush cannot keep the debt alone.
 //   counter-8  An increment copies the counter's expiry time to its share, and DEL leaves that time
 //       on the shares that it resets. An increment that survives a concurrent DEL therefore still
 //       expires. An increment that has seen the DEL clears the time (change-2).
@@ -298,9 +299,11 @@ struct gr_record gr_counter_add(struct gr_arena *arena, const struct gr_record *
             continue;
         struct gr_share share = gr_share_read(old);
         gr_number moved = gr_share_worth(&share); // counter-6
+        bool settled = old->origin.id.number <= pen->over || !GR_RULE_OF(pen->canary, FOLD_UNMET);
+        if (moved != 0 && !settled && old->origin.id.number != now.id.number)
+            continue; // counter-7
         named[names++] = old->dot;
         amount = plus(amount, moved);
-        bool settled = old->origin.id.number <= pen->over || !GR_RULE_OF(pen->canary, FOLD_UNMET);
         if ((moved == 0 && settled) || !GR_RULE_OF(pen->canary, FOLD_KILLS)) // counter-7
             continue;
         held[count] = *old;
