@@ -45,7 +45,8 @@ static bool wants_all(const struct gr_node *node, uint32_t partition)
     return node->partition[partition].given_passed || !gr_holder_any(node, partition);
 }
 
-// It holds nothing, or did so when this ring came: what it holds it has made its own since.
+// It held nothing when this ring came, and has claimed only empty partitions since. Or it holds nothing
+// in the founding ring. In a later ring such a member may have the writes of an unfinished transfer.
 static bool is_bare(const struct gr_node *node, uint16_t member)
 {
     const struct gr_holding *holding = &node->holding[member];
@@ -53,7 +54,7 @@ static bool is_bare(const struct gr_node *node, uint16_t member)
     for (uint32_t w = 0; holding->bits != NULL && w < (node->ring->partitions + 63) / 64; w++)
         any |= holding->bits[w] != 0;
     gr_assert(member != node->config.self);
-    return !any || holding->bare_in == node->ring->version;
+    return (!any && node->ring->version == 1) || holding->bare_in == node->ring->version;
 }
 
 // A member behind `after` that has yet to give, among those who hold the partition, or among the
