@@ -39,9 +39,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/histogram.h"
 #include "base/random.h"
 #include "bench/command.h"
-#include "bench/histogram.h"
 #include "bench/options.h"
 #include "bench/reply.h"
 #include "bench/seconds.h"

@@ -1,7 +1,7 @@
 # The load generator that bench/run and bench/workloads drive. Built by `make bench` and by the tests, not by `make build`.
 executable(
     'load',
-    [gr_shell_hooks] + files('command.c', 'histogram.c', 'load.c', 'options.c', 'reply.c', 'seconds.c', 'socket.c'),
+    [gr_shell_hooks] + files('command.c', 'load.c', 'options.c', 'reply.c', 'seconds.c', 'socket.c'),
     include_directories: [inc, inc_top],
     dependencies: [gr_base_dep, ssl_dep],
     build_by_default: false,
@@ -31,22 +31,6 @@ test(
     suite: 'unit',
     protocol: 'tap',
 )
-
-if cmocka_dep.found() and not get_option('fuzz')
-    test(
-        'bench-histogram',
-        executable(
-            'histogram_test',
-            files('histogram.c', 'histogram_test.c'),
-            include_directories: [inc, inc_top],
-            dependencies: [gr_base_dep, test_hooks_dep, cmocka_dep],
-            build_by_default: false,
-        ),
-        suite: 'unit',
-        protocol: 'tap',
-        env: test_env,
-    )
-endif
 
 # Instructions for each command: bench/lean_test holds them to a budget.
 lean_exe = executable(

@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-#include "bench/histogram.h"
+#include "base/histogram.h"
 
 // All zero counts nothing, and writes nothing.
 struct gr_seconds {

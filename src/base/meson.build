@@ -5,6 +5,7 @@ gr_base_sources = files(
     'error.c',
     'guess.c',
     'hash.c',
+    'histogram.c',
     'map.c',
     'probe.c',
     'random.c',

@@ -7,6 +7,7 @@ unit_tests = [
     ['timers', gr_base_dep],
     ['random', gr_base_dep],
     ['hash', gr_base_dep],
+    ['histogram', gr_base_dep],
     ['list', gr_base_dep],
     ['error', gr_base_dep],
     ['guess', gr_base_dep],

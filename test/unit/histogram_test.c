@@ -1,4 +1,4 @@
-// The buckets of bench/histogram.h against the values themselves.
+// The buckets of base/histogram.h against the values themselves.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
+#include "base/histogram.h"
 #include "base/random.h"
-#include "bench/histogram.h"
 
 enum { VALUES = 2000 };
 
