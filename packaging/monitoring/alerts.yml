@@ -1,0 +1,147 @@
+# Prometheus alert rules for Gramme. docs/monitoring.md explains each alert and the response to it.
+# The rules expect one scrape job per cluster. GrammeNodeDown expects that job's name to begin with "gramme".
+groups:
+  - name: gramme
+    rules:
+      - alert: GrammeNodeDown
+        expr: up{job=~"gramme.*"} == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} does not answer scrapes."
+      - alert: GrammeNodeNotReady
+        expr: gramme_ready == 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} is loading, or reaches too few members for a quorum."
+      - alert: GrammeMemberUnreachable
+        expr: gramme_members_up < gramme_members
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach every member."
+      - alert: GrammeUnderReplicated
+        expr: gramme_partitions_under_replicated > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} sees partitions with fewer than N reachable replicas."
+      - alert: GrammeStoreNotWritable
+        expr: gramme_store_writable == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} has a full, stalled, failing or corrupt disk."
+      - alert: GrammeDiskLow
+        expr: gramme_disk_low == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is near its disk reserve."
+      - alert: GrammeCorruption
+        expr: gramme_partitions_corrupt > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} has corrupt partitions that are not repaired yet."
+      - alert: GrammeReplicaBehind
+        expr: gramme_partitions_behind > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} stays behind other replicas."
+      - alert: GrammeHintsOld
+        expr: gramme_hint_oldest_age_seconds > 3600
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has held hints for over an hour."
+      - alert: GrammeHintsRefused
+        expr: increase(gramme_hints_refused_total[10m]) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} has reached hint_bytes_max."
+      - alert: GrammeOverloaded
+        expr: rate(gramme_busy_total[5m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} refuses requests because of overload."
+      - alert: GrammeWritesFailing
+        expr: rate(gramme_indeterminate_writes_total[5m]) > 0
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} coordinates writes that miss their quorum."
+      - alert: GrammeLatencyHigh
+        expr: >-
+          histogram_quantile(0.999, sum by (job, instance, le)
+          (rate(gramme_request_duration_seconds_bucket{operation=~"read|write"}[5m]))) > 0.3
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} takes over 300 ms for the slowest 0.1% of reads and writes."
+      - alert: GrammeManySiblings
+        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(gramme_read_siblings_bucket[10m]))) > 10
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} reads keys with over 10 siblings."
+      - alert: GrammeConnectionsNearLimit
+        expr: gramme_connected_clients > 0.9 * gramme_max_clients
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} uses over 90% of maxclients."
+      - alert: GrammeClockSkew
+        expr: abs(gramme_clock_skew_seconds) > 2
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has a clock that differs from cluster time by over 2 s."
+      - alert: GrammePruningPaused
+        expr: gramme_pruning_wait_seconds > 86400
+        for: 5m
+        labels:
+          severity: info
+        annotations:
+          summary: "{{ $labels.instance }} has waited over a day to prune version vectors."
+      - alert: GrammeCertificateExpiring
+        expr: gramme_tls_expires_soon == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has a certificate that expires soon."
+      - alert: GrammeInsecure
+        expr: gramme_insecure == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} admits other hosts without TLS or a password."
+      - alert: GrammeLoginsFailing
+        expr: rate(gramme_failed_logins_total[5m]) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing logins."
