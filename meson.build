@@ -66,7 +66,9 @@ cmocka_dep = dependency('cmocka', required: get_option('tests'))
 subdir('src/base')
 subdir('src/core')
 subdir('src/wire')
+subdir('src/api')
 subdir('src/redis')
+subdir('src/http')
 subdir('src/store')
 subdir('src/shell')
 subdir('src/client')
@@ -81,7 +83,7 @@ subdir('bench')
 
 # What `make build` builds: everything but the tests, which Ninja's own `all` includes.
 programs = []
-foreach room : ['base', 'core', 'wire', 'redis', 'store', 'shell', 'client']
+foreach room : ['base', 'core', 'wire', 'api', 'redis', 'http', 'store', 'shell', 'client']
     if is_variable('gr_' + room + '_lib')
         programs += get_variable('gr_' + room + '_lib')
     endif

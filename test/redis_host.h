@@ -22,7 +22,7 @@ struct host_entry {
     size_t key_size, value_size;
     int64_t expires;
     uint64_t counter;
-    bool used;
+    bool used, has_metadata;
 };
 
 // One request that is not answered yet; its bytes are in `arena`.
@@ -85,6 +85,17 @@ static inline void host_store(
         memcpy(entry->value, value.data, entry->value_size);
     entry->expires = expires;
     entry->counter = ++host->counter;
+    entry->has_metadata = false;
+}
+
+// A value that the table has cut loses its metadata.
+static inline void host_store_value(
+    struct host *host, const struct gr_request *request, int64_t expires)
+{
+    host_store(host, request->key.key, request->value, expires);
+    struct host_entry *entry = host_find(host, request->key.key, false);
+    if (entry != NULL)
+        entry->has_metadata = request->has_metadata && entry->value_size == request->value.size;
 }
 
 static inline struct gr_actor host_actor(void)
@@ -138,8 +149,8 @@ static inline void host_update(struct host *host, const struct gr_request *reque
     case GR_VERB_SET:
         result->written = there ? !request->nx : !request->xx;
         if (result->written)
-            host_store(host, key, request->value,
-                request->keep_ttl && there ? before : request->expires.ms);
+            host_store_value(
+                host, request, request->keep_ttl && there ? before : request->expires.ms);
         break;
     case GR_VERB_DELETE:
     case GR_VERB_GETDEL:
@@ -239,6 +250,7 @@ static inline void host_answer(struct host *host, const struct gr_request *reque
             sibling.dot = dot;
             sibling.origin.time = (gr_hybrid)1000 << 16;
             sibling.expires.ms = entry->expires;
+            sibling.has_metadata = entry->has_metadata;
             sibling.value = gr_bytes(entry->value, entry->value_size);
             result.record = (struct gr_record){.sibling = &sibling, .count = 1};
             result.record.context = (struct gr_context){.vv = &dot, .vv_count = 1};
@@ -248,7 +260,7 @@ static inline void host_answer(struct host *host, const struct gr_request *reque
         if (request->remove && entry != NULL)
             entry->used = false;
         if (!request->remove)
-            host_store(host, request->key.key, request->value, request->expires.ms);
+            host_store_value(host, request, request->expires.ms);
         dot.counter = GR_MAX(host->counter, 1);
         result.record.context = (struct gr_context){.vv = &dot, .vv_count = 1};
         break;
@@ -273,7 +285,10 @@ static inline void host_answer(struct host *host, const struct gr_request *reque
     struct gr_replica_view view[2] = {
         {.member = 0, .record = result.record}, {.member = 2, .err = GR_ERR_TIMEOUT}};
     result.view = view;
-    result.merged = &result.record;
+    const struct gr_record stored = result.record;
+    bool counts;
+    result.merged = &stored;
+    result.record = gr_counter_view(&arena, &stored, &counts);
     result.value = gr_value_of(&arena, &result.record, host->wall);
     result.view_count = request->op == GR_OP_EXPLAIN ? 2 : 0;
     gr_redis_result(host->session, &result);
@@ -288,6 +303,10 @@ static inline uint32_t host_agreed(void *host, enum gr_agreed_key key)
         return ((struct host *)host)->ordered;
     if (key == GR_AGREED_VALUE_MAX)
         return GR_VALUE_BYTES_MAX;
+    if (key == GR_AGREED_R || key == GR_AGREED_W)
+        return key == GR_AGREED_R ? 1 : 2;
+    if (key == GR_AGREED_SYNC_INTERVAL || key == GR_AGREED_SIBLINGS_MAX)
+        return 100;
     return key == GR_AGREED_DATABASES ? GR_DATABASES_DEFAULT : 0;
 }
 
@@ -427,21 +446,20 @@ static inline const struct gr_token_key *host_token(void *arg)
     return &((struct host *)arg)->token;
 }
 
-static inline void host_info(void *arg, struct gr_redis_info *ret)
+static inline void host_info(void *arg, struct gr_metrics *ret)
 {
     (void)arg;
-    *ret = (struct gr_redis_info){.version = "0.1.0",
+    *ret = (struct gr_metrics){.version = "0.1.0",
         .config_file = "",
         .process_id = 42,
         .port = 7379,
-        .keys = 5,
         .durability = "interval",
         .sync_interval_ms = 100,
         .store = GR_ERR_NO_SPACE,
-        .r = 1,
-        .w = 2,
         .run = 3,
         .run_seen = 4,
+        .horizon.awaits = GR_AWAITS_NOBODY,
+        .tls = "off",
         .disk_free_bytes = 4096};
 }
 
@@ -525,10 +543,41 @@ static inline bool host_ask_guard(
     return false;
 }
 
+static inline bool host_has_bucket_room(void *arg, struct gr_bytes name)
+{
+    (void)name;
+    return ((struct host *)arg)->shared.buckets.by_id.count < GR_BUCKETS_MAX;
+}
+
+static inline bool host_keep_bucket(
+    void *arg, struct gr_bytes name, struct gr_bytes value, char *why)
+{
+    why[0] = 0;
+    gr_buckets_take(&((struct host *)arg)->shared.buckets, gr_bucket_id(name), value);
+    return true;
+}
+
+// A node that knows no ring yet.
+static inline const struct gr_cluster_view *host_cluster(void *arg)
+{
+    static const struct gr_layout none;
+    static struct gr_cluster_view view = {.now = &none};
+    for (enum gr_agreed_key key = GR_AGREED_R; key < GR_AGREED_KEYS; key++)
+        view.agreed[key].value = host_agreed(arg, key);
+    return &view;
+}
+
+static inline const char *host_stage(void *arg, const struct gr_stage_ask *ask, char *why)
+{
+    (void)arg;
+    snprintf(why, GR_PLAN_WHY_BYTES, "this host has no member %s", ask->name);
+    return ask->what == GR_STAGE_SET ? NULL : why;
+}
+
 static inline struct gr_redis *host_connect(struct host *host, const struct gr_redis_config *config)
 {
-    static const struct gr_redis_guard guard = {
-        host_hash, host_has_room, host_keep_users, host_audit, host_ask_guard};
+    static const struct gr_redis_guard guard = {host_hash, host_has_room, host_keep_users,
+        host_audit, host_ask_guard, host_has_bucket_room, host_keep_bucket};
     struct gr_redis_host face = {.host = host,
         .guard = &guard,
         .shared = &host->shared,
@@ -552,6 +601,8 @@ static inline struct gr_redis *host_connect(struct host *host, const struct gr_r
         .node = host_node,
         .now = host_now,
         .repair = host_repair,
+        .cluster = host_cluster,
+        .stage = host_stage,
         .link = host->demo ? host_link : NULL};
     host->session = gr_redis_new(&face, config);
     return host->session;

@@ -412,6 +412,20 @@ void trio_expect(int node, const char *command, const char *reply)
             command, came, reply);
 }
 
+void trio_props(const char *bucket, const char *name, const char *value)
+{
+    struct gr_props props = {0};
+    struct gr_writer fact;
+    gr_assert(gr_prop_read(&props, gr_prop_find(gr_bytes_text(name)), gr_bytes_text(value), TRIO) ==
+              NULL);
+    gr_writer_init(&fact, GR_BUCKET_FACT_BYTES);
+    gr_bucket_encode(&fact, gr_bytes_text(bucket), &props);
+    for (int n = 0; n < TRIO; n++)
+        gr_buckets_take(&trio.host[n].shared.buckets, gr_bucket_id(gr_bytes_text(bucket)),
+            gr_writer_bytes(&fact));
+    gr_writer_deinit(&fact);
+}
+
 const struct gr_node *trio_node(int node)
 {
     return trio.host[node].node;
@@ -546,6 +560,7 @@ static void end(void)
         trio_check(gr_node_stats(trio.host[n].node).damaged == 0, "nothing is damaged");
         trio_check(gr_node_stats(trio.host[n].node).locks == 0, "no lock is left");
         gr_redis_free(trio.host[n].session);
+        gr_redis_shared_deinit(&trio.host[n].shared);
         gr_node_free(trio.host[n].node);
         sim_disk_deinit(&trio.host[n].disk);
     }

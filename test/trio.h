@@ -37,7 +37,8 @@ void trio_anew_with(uint8_t owners);     // all begin again, and only the first 
 void trio_anew_mixed(void);              // all begin again, as if a member ran release 0.2.0
 void trio_switch_over(void);             // all members support the newest protocol now
 void trio_reconnect(int node);           // its client's session is freed, and a new one begins
-void trio_horizon(void);                 // it comes to stand for all actors so far
+void trio_props(const char *bucket, const char *name, const char *value); // its only property
+void trio_horizon(void); // it comes to stand for all actors so far
 
 const struct gr_node *trio_node(int node);
 struct gr_node_config *trio_config(int node); // for its next restart

@@ -32,7 +32,7 @@ static const struct gr_err_info table[GR_ERR_COUNT] = {
         "the write's timestamp is not later than that of the value it replaces"},
     [GR_ERR_UNREACHABLE] = {GR_CLASS_RETRY, "UNREACHABLE", "TRYAGAIN", 503,
         "the node is unreachable"},
-    [GR_ERR_TIMEOUT] = {GR_CLASS_UNKNOWN, "TIMEOUT", "TRYAGAIN", 504,
+    [GR_ERR_TIMEOUT] = {GR_CLASS_UNKNOWN, "TIMEOUT", "TRYAGAIN", 503,
         "the request timed out before a reply arrived"},
     [GR_ERR_LOADING] = {GR_CLASS_RETRY, "LOADING", "LOADING", 503,
         "the node is not ready to serve requests yet"},

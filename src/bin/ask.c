@@ -10,6 +10,8 @@
 
 #include "bin/output.h"
 
+enum { ERROR_BYTES = 128 };
+
 int gr_complain(int code, const char *format, ...)
 {
     va_list list;
@@ -157,63 +159,40 @@ void gr_ask_print_json(const struct gramme_reply *reply)
 
 // ---- INFO ------------------------------------------------------------------------------------
 
-struct gr_bytes gr_ask_info(struct gramme_bytes info, const char *name)
+void gr_ask_status(const struct gr_options *options, const struct gr_status_member *member,
+    int count, struct gr_arena *arena, struct gr_status_node *ret_node)
 {
-    const char *at = info.data, *end = at + info.size;
-    size_t size = strlen(name);
-    while (at < end) {
-        const char *line_end = memchr(at, '\r', (size_t)(end - at));
-        if (line_end == NULL)
-            line_end = end;
-        if ((size_t)(line_end - at) > size && memcmp(at, name, size) == 0 && at[size] == ':')
-            return gr_bytes(at + size + 1, (size_t)(line_end - at) - size - 1);
-        at = line_end + GR_MIN(2, end - line_end);
-    }
-    return gr_bytes(NULL, 0);
-}
-
-// The value of "name=value" in a line "a=1,b=2", cut to fit.
-static void copy_part(struct gr_bytes line, const char *name, char *ret_text, size_t text_size)
-{
-    size_t size = strlen(name);
-    ret_text[0] = 0;
-    for (size_t at = 0; at < line.size;) {
-        const char *part = (const char *)line.data + at;
-        const char *comma = memchr(part, ',', line.size - at);
-        size_t part_size = comma != NULL ? (size_t)(comma - part) : line.size - at;
-        if (part_size > size && memcmp(part, name, size) == 0 && part[size] == '=')
-            snprintf(ret_text, text_size, "%.*s", (int)(part_size - size - 1), part + size + 1);
-        at += part_size + 1;
+    for (int i = 0; i < count; i++) {
+        struct gramme *client = gr_ask_open_at(options, member[i].address);
+        const struct gramme_reply *reply = NULL;
+        ret_node[i] = (struct gr_status_node){.member = member[i]};
+        if (gr_ask(client, &reply, "INFO", NULL) == GRAMME_OK) {
+            ret_node[i].info = gr_arena_copy(arena, gr_ask_bytes(reply->text));
+        } else {
+            char *error = gr_arena_take(arena, ERROR_BYTES);
+            snprintf(error, ERROR_BYTES, "%s", gramme_error(client));
+            ret_node[i].error = error;
+        }
+        gramme_close(client);
     }
 }
 
 enum gramme_outcome gr_ask_members(
-    struct gramme *client, struct gr_ask_member *ret_member, int max, int *ret_count)
+    struct gramme *client, struct gr_status_member *ret_member, int max, int *ret_count)
 {
     const struct gramme_reply *reply = NULL;
     enum gramme_outcome outcome = gr_ask(client, &reply, "INFO", "members", NULL);
     if (outcome != GRAMME_OK)
         return outcome;
     int count = 0;
-    for (; count < max; count++) {
-        char line_name[32], state[8];
-        snprintf(line_name, sizeof(line_name), "member%d", count);
-        struct gr_bytes line = gr_ask_info(reply->text, line_name);
-        if (line.size == 0)
-            break;
-        struct gr_ask_member *member = &ret_member[count];
-        copy_part(line, "name", member->name, sizeof(member->name));
-        copy_part(line, "address", member->address, sizeof(member->address));
-        copy_part(line, "state", state, sizeof(state));
-        copy_part(line, "status", member->status, sizeof(member->status));
-        member->up = strcmp(state, "up") == 0;
-    }
+    while (count < max && gr_info_member(gr_ask_bytes(reply->text), count, &ret_member[count]))
+        count++;
     *ret_count = count;
     return GRAMME_OK;
 }
 
 int gr_ask_cluster(
-    const struct gr_options *options, struct gr_ask_member *ret_member, int max, int *ret_count)
+    const struct gr_options *options, struct gr_status_member *ret_member, int max, int *ret_count)
 {
     struct gramme *client = gr_ask_open(options);
     enum gramme_outcome outcome = gr_ask_members(client, ret_member, max, ret_count);

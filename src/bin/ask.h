@@ -3,6 +3,8 @@
 #ifndef GR_BIN_ASK_H
 #define GR_BIN_ASK_H
 
+#include "api/status.h"
+#include "base/arena.h"
 #include "bin/verb.h"
 #include "core/data/ring.h"
 #include "gramme/gramme.h"
@@ -33,30 +35,26 @@ const char *gr_ask_text(const struct gramme_reply *map, const char *name);
 
 // The same as a number; 0 if there is none.
 int64_t gr_ask_number(const struct gramme_reply *map, const char *name);
+// Sends `command` with these words, prints the reply, and returns an exit code.
+int gr_ask_relay(
+    const struct gr_options *options, const char *command, int argc, const char *const *argv);
 // The reply to stdout.
 void gr_ask_print_json(const struct gramme_reply *reply);
 
 // ---- INFO ------------------------------------------------------------------------------------
 
-// A member, as one node knows it.
-struct gr_ask_member {
-    char name[GR_NAME_BYTES_MAX + 1];
-    char address[GR_NAME_BYTES_MAX + 1];
-    bool up;         // as the node that was asked believes
-    char status[12]; // as the cluster says
-};
-
 // The members of the cluster, as the node of --at knows them: at least one. 0, or an exit code
 // after it was said why not.
 int gr_ask_cluster(
-    const struct gr_options *options, struct gr_ask_member *ret_member, int max, int *ret_count);
+    const struct gr_options *options, struct gr_status_member *ret_member, int max, int *ret_count);
 // Before each member is asked for that (`sub` may be NULL): may this user? 0, or an exit code after it was said that not.
 int gr_ask_may(const struct gr_options *options, const char *command, const char *sub);
 // The members of the cluster, in the order of the ring; at most `max` of them.
 enum gramme_outcome gr_ask_members(
-    struct gramme *client, struct gr_ask_member *ret_member, int max, int *ret_count);
+    struct gramme *client, struct gr_status_member *ret_member, int max, int *ret_count);
 
-// The value of a line "name:value" of INFO, up to the end of the line; empty if there is none.
-struct gr_bytes gr_ask_info(struct gramme_bytes info, const char *name);
+// Asks each of these members for its INFO. The texts of ret_node are in `arena`.
+void gr_ask_status(const struct gr_options *options, const struct gr_status_member *member,
+    int count, struct gr_arena *arena, struct gr_status_node *ret_node);
 
 #endif

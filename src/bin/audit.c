@@ -38,7 +38,7 @@ static void print_table(const struct event *event, size_t count)
 
 int gr_verb_audit(const struct gr_options *options, int argc, char **argv)
 {
-    static struct gr_ask_member member[GR_MEMBERS_MAX];
+    static struct gr_status_member member[GR_MEMBERS_MAX];
     static struct gramme *client[GR_MEMBERS_MAX];
     const char *wanted = argc > 0 ? argv[0] : "100";
     uint64_t most = 0;

@@ -345,7 +345,7 @@ struct transfers {
 };
 
 static struct transfers ask_node(
-    const struct gr_options *options, const struct gr_ask_member *member, bool json)
+    const struct gr_options *options, const struct gr_status_member *member, bool json)
 {
     struct transfers said = {.wanted = -1, .left = -1};
     struct gramme *client = gr_ask_open_at(options, member->address);
@@ -385,7 +385,7 @@ static const char *bar(struct gr_table *table, int64_t wanted, int64_t all)
 }
 
 static void add_row(
-    struct gr_table *table, const struct gr_ask_member *member, const struct transfers *said)
+    struct gr_table *table, const struct gr_status_member *member, const struct transfers *said)
 {
     if (said->wanted < 0) {
         gr_table_row(table, (const char *const[]){member->name, "no answer", "-", "-", "-"});
@@ -404,7 +404,7 @@ static void add_row(
 
 // Prints once; how many partitions are still on their way, or are not known to be.
 static int64_t show_transfers(
-    const struct gr_options *options, const struct gr_ask_member *member, int count)
+    const struct gr_options *options, const struct gr_status_member *member, int count)
 {
     int64_t open = 0;
     int silent = 0;
@@ -434,7 +434,7 @@ int gr_verb_transfers(const struct gr_options *options, int argc, char **argv)
 {
     (void)argc;
     (void)argv;
-    static struct gr_ask_member member[GR_MEMBERS_MAX];
+    static struct gr_status_member member[GR_MEMBERS_MAX];
     for (;;) {
         int count = 0;
         int code = gr_ask_cluster(options, member, GR_MEMBERS_MAX, &count);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "api/json.h"
 #include "base/bytes.h"
 #include "bin/ask.h"
 #include "bin/output.h"
@@ -75,20 +76,15 @@ static void print_siblings(const char *key, const struct gramme_value *value)
 // Fields with their values, or members: `step` words each.
 static void print_elements_json(const char *key, const struct gramme_reply *words, size_t step)
 {
-    printf("{\"key\": ");
-    gr_json_text(key);
-    printf(
-        step == 2 ? ", \"type\": \"hash\", \"fields\": [" : ", \"type\": \"set\", \"members\": [");
-    for (size_t i = 0; i + step <= words->count; i += step) {
-        printf("%s%s", i == 0 ? "" : ", ", step == 2 ? "{\"field\": " : "");
-        gr_json_bytes(gr_ask_bytes(words->item[i].text));
-        if (step == 2) {
-            printf(", \"value\": ");
-            gr_json_bytes(gr_ask_bytes(words->item[i + 1].text));
-            printf("}");
-        }
-    }
-    printf("]}\n");
+    struct gr_arena arena = {0};
+    struct gr_bytes *word = gr_arena_array(&arena, struct gr_bytes, words->count);
+    struct gr_writer text;
+    for (size_t i = 0; i < words->count; i++)
+        word[i] = gr_ask_bytes(words->item[i].text);
+    gr_writer_init(&text, GR_OUTPUT_BYTES_MAX);
+    gr_json_write_collection(&text, gr_bytes_text(key), step == 2, word, words->count);
+    gr_output_flush(&text);
+    gr_arena_deinit(&arena);
 }
 
 // A hash or set, which gramme_get does not show: one line for each field or member.

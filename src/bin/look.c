@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "api/text.h"
 #include "bin/ask.h"
 #include "bin/output.h"
 #include "core/members/time.h"
@@ -20,33 +21,33 @@ enum { WAITS_BYTES = 4096 };
 // What a member said of itself.
 struct asked {
     bool answered;
+    const char *state;
     char error[128];
-    char version[32], keys[24], clients[24], uptime[24], process[24], loading[4];
-    char set_aside[512], unreadable[24];
+    char version[32], keys[24], clients[24], uptime[24];
+    char set_aside[512];
     char clock_ahead[24]; // in ms, of the time that the node goes by
-    char store[24], durability[12], run[16], run_seen[16], disk_free[24], frames[8];
+    char store[24], run_seen[16], disk_free[24];
     char disk_reserve[24], disk_low[4];
     // Actors that clocks name, and who keeps old names there, for how long, and because its store
     // was put back.
     char names[16], horizon[64], horizon_s[24], horizon_restored[4];
-    char tls[12], insecure[4], plain_links[8], tls_left_s[24], tls_soon[4], tls_rotating[4];
+    char tls[12], insecure[4], tls_left_s[24], tls_soon[4], tls_rotating[4];
     char secret[4], secret_next[4], secret_awaits[64];
     bool waits_known;        // an old program does not say
     char waits[WAITS_BYTES]; // names, with a space between
 };
 
-static void copy_info(struct gramme_bytes info, const char *name, char *ret_text, size_t size)
+static void copy_info(struct gr_bytes info, const char *name, char *ret_text, size_t size)
 {
-    struct gr_bytes value = gr_ask_info(info, name);
+    struct gr_bytes value = gr_info_field(info, name);
     snprintf(
         ret_text, size, "%.*s", (int)value.size, value.size > 0 ? (const char *)value.data : "");
 }
 
-static void copy_security(struct gramme_bytes info, struct asked *ret)
+static void copy_security(struct gr_bytes info, struct asked *ret)
 {
     copy_info(info, "gramme_tls", ret->tls, sizeof(ret->tls));
     copy_info(info, "gramme_insecure", ret->insecure, sizeof(ret->insecure));
-    copy_info(info, "gramme_plain_links", ret->plain_links, sizeof(ret->plain_links));
     copy_info(info, "gramme_tls_expires_in_seconds", ret->tls_left_s, sizeof(ret->tls_left_s));
     copy_info(info, "gramme_tls_expires_soon", ret->tls_soon, sizeof(ret->tls_soon));
     copy_info(info, "gramme_tls_rotating", ret->tls_rotating, sizeof(ret->tls_rotating));
@@ -55,129 +56,36 @@ static void copy_security(struct gramme_bytes info, struct asked *ret)
     copy_info(info, "gramme_secret_awaits", ret->secret_awaits, sizeof(ret->secret_awaits));
 }
 
-static void copy_disk(struct gramme_bytes info, struct asked *ret)
+static void copy_disk(struct gr_bytes info, struct asked *ret)
 {
     copy_info(info, "gramme_disk_free_bytes", ret->disk_free, sizeof(ret->disk_free));
     copy_info(info, "gramme_disk_reserve_bytes", ret->disk_reserve, sizeof(ret->disk_reserve));
     copy_info(info, "gramme_disk_low", ret->disk_low, sizeof(ret->disk_low));
 }
 
-static void ask_member(
-    const struct gr_options *options, const struct gr_ask_member *member, struct asked *ret_asked)
+static void read_answer(const struct gr_status_node *node, struct asked *ret)
 {
-    *ret_asked = (struct asked){.answered = false};
-    struct gramme *client = gr_ask_open_at(options, member->address);
-    const struct gramme_reply *reply = NULL;
-    if (gr_ask(client, &reply, "INFO", NULL) == GRAMME_OK) {
-        char keyspace[64];
-        ret_asked->answered = true;
-        copy_info(reply->text, "gramme_version", ret_asked->version, sizeof(ret_asked->version));
-        copy_info(reply->text, "connected_clients", ret_asked->clients, sizeof(ret_asked->clients));
-        copy_info(reply->text, "uptime_in_seconds", ret_asked->uptime, sizeof(ret_asked->uptime));
-        copy_info(reply->text, "process_id", ret_asked->process, sizeof(ret_asked->process));
-        copy_info(reply->text, "loading", ret_asked->loading, sizeof(ret_asked->loading));
-        copy_info(
-            reply->text, "gramme_set_aside", ret_asked->set_aside, sizeof(ret_asked->set_aside));
-        copy_info(
-            reply->text, "gramme_unreadable", ret_asked->unreadable, sizeof(ret_asked->unreadable));
-        copy_info(reply->text, "gramme_store", ret_asked->store, sizeof(ret_asked->store));
-        copy_info(
-            reply->text, "gramme_durability", ret_asked->durability, sizeof(ret_asked->durability));
-        copy_info(reply->text, "gramme_store_run", ret_asked->run, sizeof(ret_asked->run));
-        copy_info(
-            reply->text, "gramme_store_run_seen", ret_asked->run_seen, sizeof(ret_asked->run_seen));
-        copy_disk(reply->text, ret_asked);
-        copy_info(
-            reply->text, "gramme_frame_version", ret_asked->frames, sizeof(ret_asked->frames));
-        copy_info(reply->text, "gramme_clock_ahead_ms", ret_asked->clock_ahead,
-            sizeof(ret_asked->clock_ahead));
-        copy_info(reply->text, "gramme_clock_names", ret_asked->names, sizeof(ret_asked->names));
-        copy_info(
-            reply->text, "gramme_horizon_awaits", ret_asked->horizon, sizeof(ret_asked->horizon));
-        copy_info(reply->text, "gramme_horizon_awaits_s", ret_asked->horizon_s,
-            sizeof(ret_asked->horizon_s));
-        copy_info(reply->text, "gramme_horizon_restored", ret_asked->horizon_restored,
-            sizeof(ret_asked->horizon_restored));
-        static const char waits[] = "gramme_frame_version_awaits";
-        ret_asked->waits_known = gr_ask_info(reply->text, waits).data != NULL;
-        copy_info(reply->text, waits, ret_asked->waits, sizeof(ret_asked->waits));
-        // "keys=12,expires=0,avg_ttl=0", and no line at all for none.
-        copy_info(reply->text, "db0", keyspace, sizeof(keyspace));
-        bool some = strncmp(keyspace, "keys=", 5) == 0;
-        snprintf(ret_asked->keys, sizeof(ret_asked->keys), "%.*s",
-            some ? (int)strcspn(keyspace + 5, ",") : 1, some ? keyspace + 5 : "0");
-        if (strstr(reply->text.data, "# Keyspace") == NULL) // not for this user
-            ret_asked->keys[0] = 0;
-        copy_security(reply->text, ret_asked);
-    } else {
-        snprintf(ret_asked->error, sizeof(ret_asked->error), "%s", gramme_error(client));
-    }
-    gramme_close(client);
-}
-
-static const char *state_of(const struct asked *asked)
-{
-    return !asked->answered ? "down" : strcmp(asked->loading, "1") == 0 ? "loading" : "up";
-}
-
-static void print_waits_json(const char *names)
-{
-    printf(", \"waits_for\": [");
-    for (const char *at = names; *at != 0;) {
-        char name[64];
-        size_t size = strcspn(at, " ");
-        snprintf(name, sizeof(name), "%.*s", (int)size, at);
-        printf(at == names ? "" : ", ");
-        gr_json_text(name);
-        at += size + (at[size] == ' ');
-    }
-    printf("]");
-}
-
-static void print_member_json(const struct gr_ask_member *member, const struct asked *asked)
-{
-    const char *const number[][2] = {{"keys", asked->keys}, {"clients", asked->clients},
-        {"uptime_s", asked->uptime}, {"process", asked->process}, {"store_run", asked->run},
-        {"store_run_seen", asked->run_seen}, {"disk_free_bytes", asked->disk_free},
-        {"frame_version", asked->frames}, {"clock_ahead_ms", asked->clock_ahead},
-        {"clock_names", asked->names}, {"plain_links", asked->plain_links},
-        {"tls_expires_in_s", asked->tls_left_s}, {"disk_reserve_bytes", asked->disk_reserve},
-        {"secret", asked->secret}, {"secret_next", asked->secret_next}};
-    printf("{\"name\": ");
-    gr_json_text(member->name);
-    printf(", \"address\": ");
-    gr_json_text(member->address);
-    printf(", \"seen\": \"%s\", \"status\": \"%s\", \"asked\": \"%s\"", member->up ? "up" : "down",
-        member->status, state_of(asked));
-    if (!asked->answered) {
-        printf(", \"error\": ");
-        gr_json_text(asked->error);
-    } else {
-        printf(", \"version\": ");
-        gr_json_text(asked->version);
-        printf(", \"store\": ");
-        gr_json_text(asked->store);
-        printf(", \"durability\": ");
-        gr_json_text(asked->durability);
-        for (size_t i = 0; i < GR_COUNT(number); i++)
-            printf(", \"%s\": %s", number[i][0], number[i][1][0] != 0 ? number[i][1] : "null");
-        if (asked->tls[0] != 0) {
-            printf(", \"insecure\": %s, \"tls\": ", asked->insecure[0] == '1' ? "true" : "false");
-            gr_json_text(asked->tls);
-        }
-        if (asked->waits_known)
-            print_waits_json(asked->waits);
-        if (asked->names[0] != 0) {
-            printf(", \"horizon_waits_for\": ");
-            gr_json_text(asked->horizon);
-        }
-    }
-    if (asked->set_aside[0] != 0) {
-        printf(", \"set_aside\": ");
-        gr_json_text(asked->set_aside);
-        printf(", \"unreadable\": %s", asked->unreadable);
-    }
-    printf("}");
+    static const char waits[] = "gramme_frame_version_awaits";
+    struct gr_bytes info = node->info, keys = gr_info_keys(info);
+    *ret = (struct asked){.answered = node->error == NULL, .state = gr_status_state(node)};
+    snprintf(ret->error, sizeof(ret->error), "%s", ret->answered ? "" : node->error);
+    snprintf(ret->keys, sizeof(ret->keys), "%.*s", GR_TEXT_SHOWN(keys));
+    copy_info(info, "gramme_version", ret->version, sizeof(ret->version));
+    copy_info(info, "connected_clients", ret->clients, sizeof(ret->clients));
+    copy_info(info, "uptime_in_seconds", ret->uptime, sizeof(ret->uptime));
+    copy_info(info, "gramme_set_aside", ret->set_aside, sizeof(ret->set_aside));
+    copy_info(info, "gramme_store", ret->store, sizeof(ret->store));
+    copy_info(info, "gramme_store_run_seen", ret->run_seen, sizeof(ret->run_seen));
+    copy_info(info, "gramme_clock_ahead_ms", ret->clock_ahead, sizeof(ret->clock_ahead));
+    copy_info(info, "gramme_clock_names", ret->names, sizeof(ret->names));
+    copy_info(info, "gramme_horizon_awaits", ret->horizon, sizeof(ret->horizon));
+    copy_info(info, "gramme_horizon_awaits_s", ret->horizon_s, sizeof(ret->horizon_s));
+    copy_info(
+        info, "gramme_horizon_restored", ret->horizon_restored, sizeof(ret->horizon_restored));
+    ret->waits_known = gr_info_field(info, waits).data != NULL;
+    copy_info(info, waits, ret->waits, sizeof(ret->waits));
+    copy_disk(info, ret);
+    copy_security(info, ret);
 }
 
 // "ok", why it takes no writes, or that it is older than what it wrote before.
@@ -190,21 +98,21 @@ static const char *store_of(const struct asked *asked)
 }
 
 static void add_member_row(
-    struct gr_table *table, const struct gr_ask_member *member, const struct asked *asked)
+    struct gr_table *table, const struct gr_status_member *member, const struct asked *asked)
 {
     const char *uptime = "-";
     if (asked->answered)
         uptime = gr_table_seconds(table, strtoll(asked->uptime, NULL, 10));
     gr_table_row(
         table, (const char *const[]){member->name, member->address, member->up ? "up" : "down",
-                   member->status, state_of(asked), asked->answered ? asked->version : "-",
+                   member->status, asked->state, asked->answered ? asked->version : "-",
                    asked->keys[0] != 0 ? asked->keys : "-", asked->answered ? asked->clients : "-",
                    store_of(asked), uptime});
 }
 
 // What a person should know beside the table.
 static void add_note(
-    struct gr_table *note, const struct gr_ask_member *member, const struct asked *asked)
+    struct gr_table *note, const struct gr_status_member *member, const struct asked *asked)
 {
     if (asked->set_aside[0] != 0)
         gr_table_row(note, (const char *const[]){gr_table_format(note,
@@ -319,16 +227,21 @@ static void add_horizon_note(struct gr_table *note, const struct asked *most)
                                most->horizon, most->names)});
 }
 
-int gr_verb_status(const struct gr_options *options, int argc, char **argv)
+static void add_balance_note(
+    struct gr_table *note, const struct gr_status_node *node, int count, int index)
 {
-    (void)argc;
-    (void)argv;
-    static struct gr_ask_member member[GR_MEMBERS_MAX];
-    int count = 0;
-    int code = gr_ask_cluster(options, member, GR_MEMBERS_MAX, &count);
-    if (code != GR_EXIT_OK)
-        return code;
-    bool json = options->output == GR_OUTPUT_JSON;
+    int percent = gr_status_imbalance(node, count, index);
+    if (percent != 0)
+        gr_table_row(note,
+            (const char *const[]){gr_table_format(note,
+                "%s: out of balance: its request load of %s per second is %d%% %s its share.",
+                node[index].member.name,
+                gr_table_number(note, gr_info_number(node[index].info, "gramme_request_load")),
+                abs(percent), percent > 0 ? "above" : "below")});
+}
+
+static void print_status(const struct gr_status_node *node, int count)
+{
     struct gr_table table;
     struct gr_table note;
     struct waits waits = {.known = false};
@@ -338,31 +251,47 @@ int gr_verb_status(const struct gr_options *options, int argc, char **argv)
     gr_table_row(&table, (const char *const[]){"NODE", "REDIS", "SEEN", "CLUSTER", "ASKED",
                              "VERSION", "KEYS", "CLIENTS", "STORE", "UPTIME"});
     for (int i = 0; i < count; i++) {
+        const struct gr_status_member *member = &node[i].member;
         struct asked asked;
-        ask_member(options, &member[i], &asked);
-        if (json) {
-            printf(i == 0 ? "[" : ",\n ");
-            print_member_json(&member[i], &asked);
-        } else {
-            add_member_row(&table, &member[i], &asked);
-            add_note(&note, &member[i], &asked);
-            add_disk_note(&note, member[i].name, &asked);
-            add_security_notes(&note, member[i].name, &asked);
-            add_waits(&waits, &asked);
-            if (strtol(asked.names, NULL, 10) > strtol(most.names, NULL, 10))
-                most = asked;
-        }
+        read_answer(&node[i], &asked);
+        add_member_row(&table, member, &asked);
+        add_note(&note, member, &asked);
+        add_disk_note(&note, member->name, &asked);
+        add_security_notes(&note, member->name, &asked);
+        add_balance_note(&note, node, count, i);
+        add_waits(&waits, &asked);
+        if (strtol(asked.names, NULL, 10) > strtol(most.names, NULL, 10))
+            most = asked;
     }
     add_waits_note(&note, &waits);
     add_horizon_note(&note, &most);
-    if (json) {
-        printf("]\n");
-    } else {
-        gr_table_print(&table);
-        gr_table_print(&note);
-    }
+    gr_table_print(&table);
+    gr_table_print(&note);
     gr_table_deinit(&table);
     gr_table_deinit(&note);
+}
+
+int gr_verb_status(const struct gr_options *options, int argc, char **argv)
+{
+    (void)argc;
+    (void)argv;
+    static struct gr_status_member member[GR_MEMBERS_MAX];
+    static struct gr_status_node node[GR_MEMBERS_MAX];
+    struct gr_arena arena = {0};
+    int count = 0;
+    int code = gr_ask_cluster(options, member, GR_MEMBERS_MAX, &count);
+    if (code != GR_EXIT_OK)
+        return code;
+    gr_ask_status(options, member, count, &arena, node);
+    if (options->output == GR_OUTPUT_JSON) {
+        struct gr_writer text;
+        gr_writer_init(&text, GR_OUTPUT_BYTES_MAX);
+        gr_status_write_json(&text, node, count);
+        gr_output_flush(&text);
+    } else {
+        print_status(node, count);
+    }
+    gr_arena_deinit(&arena);
     return GR_EXIT_OK;
 }
 
@@ -398,7 +327,7 @@ static void add_hint_rows(
 }
 
 // Asks each of the members, or the one of that name.
-static int show_hints(const struct gr_options *options, const struct gr_ask_member *member,
+static int show_hints(const struct gr_options *options, const struct gr_status_member *member,
     int count, const char *name)
 {
     bool json = options->output == GR_OUTPUT_JSON;
@@ -439,7 +368,7 @@ static int show_hints(const struct gr_options *options, const struct gr_ask_memb
 
 int gr_verb_hints(const struct gr_options *options, int argc, char **argv)
 {
-    static struct gr_ask_member member[GR_MEMBERS_MAX];
+    static struct gr_status_member member[GR_MEMBERS_MAX];
     int count = 0;
     int code = gr_ask_cluster(options, member, GR_MEMBERS_MAX, &count);
     if (code == GR_EXIT_OK)

@@ -27,6 +27,7 @@ static void print_overview(void)
            "    gramme help COMMAND            Usage and options of one command\n"
            "    gramme help cli                Command-line reference\n"
            "    gramme help configuration      Configuration reference\n"
+           "    gramme help metrics            Metrics reference\n"
            "    gramme help redis              Redis compatibility reference\n"
            "    gramme help man | man -l -     Man page\n"
            "\nExit codes:");
@@ -100,6 +101,10 @@ int gr_verb_help(const struct gr_options *options, int argc, char **argv)
     }
     if (argc == 1 && strcmp(argv[0], "configuration") == 0) {
         gr_reference_configuration();
+        return GR_EXIT_OK;
+    }
+    if (argc == 1 && strcmp(argv[0], "metrics") == 0) {
+        gr_reference_metrics();
         return GR_EXIT_OK;
     }
     if (argc == 1 && strcmp(argv[0], "man") == 0) {

@@ -6,6 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/json.h"
+#include "api/text.h"
+
 void gr_table_init(struct gr_table *table, int columns)
 {
     gr_assert(columns > 0 && columns <= GR_TABLE_COLUMNS_MAX);
@@ -80,54 +83,9 @@ const char *gr_table_seconds(struct gr_table *table, int64_t seconds)
 
 // ---- JSON ----------------------------------------------------------------------------------
 
-// How many bytes the UTF-8 sequence at `at` has; 0 when it is none (overlong and surrogates too).
-static size_t utf8_sequence(const uint8_t *at, size_t left)
-{
-    static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
-    size_t size = at[0] < 0x80             ? 1
-                  : (at[0] & 0xe0) == 0xc0 ? 2
-                  : (at[0] & 0xf0) == 0xe0 ? 3
-                  : (at[0] & 0xf8) == 0xf0 ? 4
-                                           : 0;
-    if (size < 2 || size > left)
-        return size == 1 ? 1 : 0;
-    uint32_t code = at[0] & (0x7fu >> size);
-    for (size_t i = 1; i < size; i++) {
-        if ((at[i] & 0xc0) != 0x80)
-            return 0;
-        code = code << 6 | (at[i] & 0x3fu);
-    }
-    bool surrogate = code >= 0xd800 && code < 0xe000;
-    return code < least[size] || code > 0x10ffff || surrogate ? 0 : size;
-}
-
-static bool is_utf8(struct gr_bytes bytes)
-{
-    for (size_t i = 0; i < bytes.size;) {
-        size_t size = utf8_sequence(bytes.data + i, bytes.size - i);
-        if (size == 0)
-            return false;
-        i += size;
-    }
-    return true;
-}
-
-static void print_base64(struct gr_bytes bytes)
-{
-    static const char digit[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    for (size_t i = 0; i < bytes.size; i += 3) {
-        size_t left = GR_MIN(bytes.size - i, 3);
-        uint32_t group = (uint32_t)bytes.data[i] << 16;
-        group |= left > 1 ? (uint32_t)bytes.data[i + 1] << 8 : 0;
-        group |= left > 2 ? (uint32_t)bytes.data[i + 2] : 0;
-        for (size_t d = 0; d < 4; d++)
-            putchar(d <= left ? digit[group >> (18 - 6 * d) & 63] : '=');
-    }
-}
-
 const char *gr_text_shown(struct gr_arena *arena, struct gr_bytes bytes)
 {
-    bool text = is_utf8(bytes);
+    bool text = gr_text_is_utf8(bytes);
     char *shown = gr_arena_take_zero(arena, 4 * bytes.size + 1), *at = shown;
     for (size_t i = 0; i < bytes.size; i++) {
         uint8_t byte = bytes.data[i];
@@ -139,27 +97,19 @@ const char *gr_text_shown(struct gr_arena *arena, struct gr_bytes bytes)
     return bytes.size == 0 ? "\"\"" : shown;
 }
 
+void gr_output_flush(struct gr_writer *text)
+{
+    if (text->size > 0)
+        fwrite(text->data, 1, text->size, stdout);
+    gr_writer_deinit(text);
+}
+
 void gr_json_bytes(struct gr_bytes bytes)
 {
-    if (!is_utf8(bytes)) {
-        printf("{\"base64\":\"");
-        print_base64(bytes);
-        printf("\"}");
-        return;
-    }
-    putchar('"');
-    for (size_t i = 0; i < bytes.size; i++) {
-        uint8_t c = bytes.data[i];
-        if (c == '"' || c == '\\')
-            printf("\\%c", c);
-        else if (c == '\n')
-            printf("\\n");
-        else if (c < 0x20 || c == 0x7f)
-            printf("\\u%04x", c);
-        else
-            putchar(c);
-    }
-    putchar('"');
+    struct gr_writer text;
+    gr_writer_init(&text, GR_OUTPUT_BYTES_MAX);
+    gr_json_write_bytes(&text, bytes);
+    gr_output_flush(&text);
 }
 
 void gr_json_text(const char *text)

@@ -3,6 +3,7 @@
 #define GR_BIN_OUTPUT_H
 
 #include "base/arena.h"
+#include "base/bytes.h"
 
 enum { GR_TABLE_COLUMNS_MAX = 10, GR_TABLE_ROWS_MAX = 1025 };
 
@@ -25,6 +26,10 @@ void gr_table_print(const struct gr_table *table);
 
 // Users' bytes for one line of a terminal, in `arena`: control characters, and what is no UTF-8, as \xNN.
 const char *gr_text_shown(struct gr_arena *arena, struct gr_bytes bytes);
+
+enum { GR_OUTPUT_BYTES_MAX = 1 << 30 };
+// Writes the text to stdout, and frees it.
+void gr_output_flush(struct gr_writer *text);
 
 // To stdout: a JSON string, or {"base64":"..."} where the bytes are no UTF-8.
 void gr_json_bytes(struct gr_bytes bytes);

@@ -63,7 +63,7 @@ static const char *age_of(struct gr_table *table, const struct gramme_reply *map
 // code after it was said why not.
 static int find_node(const struct gr_options *options, const char *name, char *ret, size_t size)
 {
-    static struct gr_ask_member member[GR_MEMBERS_MAX];
+    static struct gr_status_member member[GR_MEMBERS_MAX];
     int count = 0;
     snprintf(ret, size, "%s", name);
     if (strchr(name, ':') != NULL)
@@ -296,7 +296,7 @@ static void add_node_row(
 // A row for each node.
 static int show_all(const struct gr_options *options)
 {
-    static struct gr_ask_member member[GR_MEMBERS_MAX];
+    static struct gr_status_member member[GR_MEMBERS_MAX];
     int count = 0, silent = 0;
     int code = gr_ask_cluster(options, member, GR_MEMBERS_MAX, &count);
     if (code == GR_EXIT_OK)

@@ -1,11 +1,10 @@
-// The commands that secure a cluster: `gramme tls`, `gramme token create` and `gramme acl`.
+// The commands that secure a cluster: `gramme tls` and `gramme token create`.
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "bin/ask.h"
 #include "bin/credentials.h"
-#include "bin/output.h"
 #include "shell/config/config.h"
 #include "shell/config/datadir.h"
 #include "shell/security/setup.h"
@@ -165,58 +164,11 @@ int gr_verb_tls_init(const struct gr_options *options, int argc, char **argv)
 
 // ---- what a node is asked for ----------------------------------------------------------------
 
-// A list has a line for each item, and a map one for each entry.
-static void print_reply(struct gr_arena *arena, const struct gramme_reply *reply, bool top)
-{
-    if (reply->kind == GRAMME_INTEGER)
-        printf("%lld", (long long)reply->integer);
-    else if (reply->text.size > 0)
-        printf("%s", gr_text_shown(arena, gr_ask_bytes(reply->text)));
-    for (size_t i = 0; i < reply->count; i++) {
-        printf("%s", i == 0                                    ? ""
-                     : reply->kind == GRAMME_MAP && i % 2 == 1 ? ": "
-                     : top                                     ? "\n"
-                                                               : ", ");
-        print_reply(arena, &reply->item[i], false);
-    }
-}
-
-// Sends `command` with these words, and prints the reply.
-static int relay(
-    const struct gr_options *options, const char *command, int argc, const char *const *argv)
-{
-    struct gr_arena arena = {0};
-    struct gramme_bytes *word = gr_arena_array(&arena, struct gramme_bytes, (size_t)argc + 1);
-    for (int i = 0; i <= argc; i++)
-        word[i] = gramme_text(i == 0 ? command : argv[i - 1]);
-    struct gramme *client = gr_ask_open(options);
-    const struct gramme_reply *reply = NULL;
-    enum gramme_outcome outcome = gr_ask(client, NULL, "HELLO", "3", NULL);
-    if (outcome == GRAMME_OK)
-        outcome = gramme_command(client, argc + 1, word, &reply);
-    int code = GR_EXIT_OK;
-    if (outcome != GRAMME_OK)
-        code = gr_ask_failed(options, client, outcome);
-    else if (reply->kind == GRAMME_NIL)
-        code = gr_complain(GR_EXIT_NOT_FOUND, "user not found");
-    else if (options->output == GR_OUTPUT_JSON)
-        gr_ask_print_json(reply);
-    else if (strcmp(command, "GR.TLS") == 0)
-        printf("%.*s", (int)reply->text.size - 1, (const char *)reply->text.data);
-    else
-        print_reply(&arena, reply, true);
-    if (code == GR_EXIT_OK)
-        printf("\n");
-    gramme_close(client);
-    gr_arena_deinit(&arena);
-    return code;
-}
-
 // tls ca, tls rotate, tls retire
 int gr_verb_tls(const struct gr_options *options, int argc, char **argv)
 {
     (void)argc, (void)argv;
-    int code = relay(options, "GR.TLS", 1, &options->verb);
+    int code = gr_ask_relay(options, "GR.TLS", 1, &options->verb);
     if (code == GR_EXIT_OK && strcmp(options->verb, "rotate") == 0)
         return gr_complain(
             code, "Distribute both certificates to all clients, then run: gramme tls retire");
@@ -230,14 +182,9 @@ int gr_verb_token_create(const struct gr_options *options, int argc, char **argv
     snprintf(ms, sizeof ms, "%lld", (long long)options->ttl_ms);
     if (options->ttl_ms > GR_JOIN_TOKEN_MS_MAX)
         return gr_complain(GR_EXIT_USAGE, "--ttl must be at most 7d for a join token");
-    int code = relay(options, "GR.TOKEN", options->ttl_ms > 0, (const char *const[]){ms});
+    int code = gr_ask_relay(options, "GR.TOKEN", options->ttl_ms > 0, (const char *const[]){ms});
     return code != GR_EXIT_OK
                ? code
                : gr_complain(code, "This token admits one node. On that node, run: "
                                    "gramme server --name NAME --data DIR --join TOKEN");
-}
-
-int gr_verb_acl(const struct gr_options *options, int argc, char **argv)
-{
-    return relay(options, "ACL", argc, (const char *const *)argv);
 }

@@ -132,6 +132,15 @@ const struct gr_verb gr_verbs[] = {
         "Prints every key in database 0, one per line, in no particular order. A key that\n"
         "is created or deleted during the scan may or may not be listed.",
         ASKING | GR_TAKES(MATCH), 0, 0, gr_verb_keys},
+    {"bucket", "List, configure and drop buckets", "SUBCOMMAND [ARGUMENT]...",
+        "Sends the command `GR.BUCKET`. Changes apply to the whole cluster. For example:\n"
+        "\n"
+        "    gramme bucket list                      List the buckets that have keys\n"
+        "    gramme bucket get carts                 Show the properties of a bucket\n"
+        "    gramme bucket set carts w 3 ttl 86400   Set properties\n"
+        "    gramme bucket reset carts               Unset all properties\n"
+        "    gramme bucket drop carts                Delete all keys and properties",
+        ASKING, 1, INT_MAX, gr_verb_bucket},
     {"status", "Show the health of every node", "",
         "Gets the member list from one node, then queries every member directly. Three\n"
         "columns report whether a member is available:\n"
@@ -143,6 +152,17 @@ const struct gr_verb gr_verbs[] = {
         "If the columns disagree, there is a network partition, or a recent change has\n"
         "not yet reached every node. Warnings are printed below the table.",
         ASKING, 0, 0, gr_verb_status},
+    {"top", "Show the load of every node, live", "[COUNT]",
+        "Queries every member once per second, until Ctrl-C or COUNT times. A terminal is\n"
+        "redrawn each time. Other output gets one table after another. `-o json` prints\n"
+        "the array of `gramme status` each time.\n"
+        "\n"
+        "    REQ/S       Client requests per second that the node has completed\n"
+        "    P99         99th percentile of its recent request latency\n"
+        "    HINTS       Writes that it stores for other nodes\n"
+        "    TRANSFERS   Partitions that it still has to receive or send\n"
+        "    BALANCE     Deviation of its request load from its share, if above 15%",
+        ASKING, 0, 1, gr_verb_top},
     {"cluster show", "Show the members and their partitions", "",
         "Prints the node's current ring: each member, the number of partitions it owns,\n"
         "and any staged changes. FIRST counts the partitions for which the member is\n"
@@ -312,6 +332,7 @@ const struct gr_verb gr_verbs[] = {
         "\n"
         "    gramme help cli             Command-line reference, in Markdown\n"
         "    gramme help configuration   Configuration reference, in Markdown\n"
+        "    gramme help metrics         Metrics reference, in Markdown\n"
         "    gramme help redis           Redis compatibility reference, in Markdown\n"
         "    gramme help man             Man page, in roff format",
         0, 0, 2, gr_verb_help},
@@ -353,8 +374,8 @@ const size_t gr_variable_count = GR_COUNT(gr_variables);
 
 const char gr_about_program[] =
     "Gramme is an eventually consistent, replicated key-value store that speaks the\n"
-    "Redis protocol. Any node accepts any request. Reads and writes continue while\n"
-    "nodes are down, as long as a quorum is reachable.\n"
+    "Redis protocol and HTTP. Any node accepts any request. Reads and writes continue\n"
+    "while nodes are down, as long as a quorum is reachable.\n"
     "\n"
     "Concurrent writes to a string key are kept as siblings. `GR.GET` and\n"
     "`gramme get` return all siblings, and `GR.PUT` and `gramme put` replace only the\n"

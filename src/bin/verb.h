@@ -83,6 +83,8 @@ int gr_verb_tls_init(const struct gr_options *options, int argc, char **argv);
 int gr_verb_tls(const struct gr_options *options, int argc, char **argv);
 int gr_verb_token_create(const struct gr_options *options, int argc, char **argv);
 int gr_verb_acl(const struct gr_options *options, int argc, char **argv);
+int gr_verb_bucket(const struct gr_options *options, int argc, char **argv);
+int gr_verb_top(const struct gr_options *options, int argc, char **argv);
 int gr_verb_audit(const struct gr_options *options, int argc, char **argv);
 
 // The settings of a server, from these flags, its file and the environment. Returns an exit code, having said why.

@@ -38,15 +38,16 @@ struct gr_partition {
     struct gr_list ranges;  // open over it: every write is told to them,
     struct gr_list watches; // and to these
     struct gr_sum *leaf;    // its tree; NULL until it was passed over once in this run
-    bool urgent;            // its first scrub is (unverified-3)
-    struct gr_damage *damage; // what is stored was not what was written: damage.c. NULL: it is
-    uint32_t damages;         // how often its clock began anew in this run
-    bool held;                // all that its owners are to hold is here (holder.c)
-    bool leaving;             // others vote, and this node is no owner: it takes no writes
-    bool passed;              // it may have missed writes so
-    bool slept;               // it was so when the last run ended, and is owned again (holder-5)
-    bool dropping;            // its records are going (drop.c)
-    uint16_t *given;          // who gave all that they hold, while it was not held (source.c)
+    struct gr_keyspace keyspace; // valid while it has a tree
+    bool urgent;                 // its first scrub is (unverified-3)
+    struct gr_damage *damage;    // what is stored was not what was written: damage.c. NULL: it is
+    uint32_t damages;            // how often its clock began anew in this run
+    bool held;                   // all that its owners are to hold is here (holder.c)
+    bool leaving;                // others vote, and this node is no owner: it takes no writes
+    bool passed;                 // it may have missed writes so
+    bool slept;                  // it was so when the last run ended, and is owned again (holder-5)
+    bool dropping;               // its records are going (drop.c)
+    uint16_t *given;             // who gave all that they hold, while it was not held (source.c)
     uint16_t given_count;
     bool given_passed;          // by one whom writes may have gone past: other owners give too
     struct gr_instant tried_at; // an exchange for that began

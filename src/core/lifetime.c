@@ -117,6 +117,7 @@ void gr_node_free(struct gr_node *node)
     for (uint32_t p = 0; p < node->ring->partitions; p++) {
         gr_clock_deinit(&node->partition[p].clock);
         gr_hook_memory(node->partition[p].leaf, 0);
+        gr_keyspace_deinit(&node->partition[p].keyspace);
         gr_source_forget(&node->partition[p]);
         gr_hook_memory(node->partition[p].awaited, 0);
     }

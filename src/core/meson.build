@@ -17,6 +17,7 @@ gr_core_sources = files(
     'data/counter.c',
     'data/floor.c',
     'data/folder.c',
+    'data/keyspace.c',
     'data/merkle.c',
     'data/number.c',
     'data/packed.c',

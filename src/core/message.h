@@ -73,6 +73,8 @@ enum {
     GR_SPOKEN_UNVERIFIED = 6, // replicas say that they are unverified (replica/unverified.c)
     GR_SPOKEN_BATCHES = 6,    // reads are batched (request/get_batch.c)
     GR_SPOKEN_LAYOUTS = 6,    // collections have the row layouts of data format 4
+    GR_SPOKEN_BUCKETS = 6,    // named buckets, bucket properties and the metadata of values
+    GR_SPOKEN_REPORTS = 6,    // a node asks its peers for their status
     GR_SPOKEN_EARLY_ROWS = 6, // a longer TTL leaves its expiry row where it is (write-1)
 };
 
@@ -117,7 +119,8 @@ struct gr_write {
     // Not empty: the whole write, with provisional dots (data/draft.h). Of the other fields only
     // `id`, `ownerless` and the quorums are used.
     struct gr_record draft;
-    bool ownerless; // the draft adds to shares of this node, which no owner knows (ownerless.c)
+    bool ownerless;    // the draft adds to shares of this node, which no owner knows (ownerless.c)
+    bool has_metadata; // as in struct gr_sibling
     struct gr_bytes value;
     struct gr_context context; // what the client saw
     uint8_t w, pw, dw;         // w as in struct gr_request

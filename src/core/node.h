@@ -23,6 +23,7 @@
 
 #include "base/probe.h"
 #include "core/canary.h"
+#include "core/data/keyspace.h"
 #include "core/data/merkle.h"
 #include "core/message.h"
 #include "core/progress.h"
@@ -307,6 +308,11 @@ struct gr_probes *gr_node_probes(struct gr_node *node);
 const struct gr_node_config *gr_node_config(const struct gr_node *node);
 const struct gr_clock *gr_node_clock(const struct gr_node *node, uint32_t partition);
 int64_t gr_node_count(const struct gr_node *node, uint32_t partition);
+// Adds the partition's keys to ret[0 .. GR_DATABASE_NAMED]. Before its first scrub only their number
+// is known, and they count as keys of database 0 without a TTL.
+void gr_node_keyspace(const struct gr_node *node, uint32_t partition, struct gr_key_count *ret);
+// Of all partitions, those of which fewer than N replicas are held by reachable members.
+uint32_t gr_node_under_replicated(const struct gr_node *node);
 // The partition's tree (gr_merkle_leaves sums), or NULL before its first scrub; and what all
 // records add up to, as the writes say.
 const struct gr_sum *gr_node_tree(const struct gr_node *node, uint32_t partition);
@@ -365,6 +371,8 @@ struct gr_node_stats {
     uint32_t locks;   // keys that are locked here
     uint64_t commits, restarts, lock_waits; // of transactions that began here; of any request here
     uint64_t replica_reads, replica_writes;
+    uint64_t load;                  // requests for keys, from clients and from peers (§6.2)
+    uint64_t discards;              // siblings that a write under last-write-wins replaced unread
     uint64_t conditional_conflicts; // writes that met another here, one of them with a condition
     uint64_t cleared;               // keys that were below a floor
     uint32_t uncleared;             // partitions that may have rows below a floor

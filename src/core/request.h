@@ -4,6 +4,7 @@
 #define GR_CORE_REQUEST_H
 
 #include "base/error.h"
+#include "core/data/bucket.h"
 #include "core/data/ring.h"
 #include "core/data/value.h"
 
@@ -74,12 +75,14 @@ struct gr_request {
     uint64_t ticket; // the host's own word; comes back in the result
     enum gr_op op;
     struct gr_request_id id; // of a write; {0, 0}: the node gives it one
-    struct gr_key key;       // GET PUT UPDATE EXPLAIN; SCAN, FLUSH: only bucket, empty for all
-    uint8_t r, pr;           // 0 = the cluster's R; 0 = none
-    uint8_t w, pw, dw;       // 0 = the cluster's W; 0 = none; 0 = none
-                             // r and w may be GR_QUORUM_LOCAL or GR_QUORUM_EACH
-    struct gr_span timeout;  // 0 = the default
+    struct gr_key key; // GET PUT UPDATE EXPLAIN; SCAN, FLUSH: only the bucket. Empty: a SCAN covers
+                       // all buckets, and a FLUSH all Redis databases
+    uint8_t r, pr;     // 0 = the cluster's R; 0 = none
+    uint8_t w, pw, dw; // 0 = the cluster's W; 0 = none; 0 = none
+                       // r and w may be GR_QUORUM_LOCAL or GR_QUORUM_EACH
+    struct gr_span timeout; // 0 = the default
     struct gr_transaction_tag transaction;
+    bool inherited;   // the quorums are those of the key's bucket (transaction-5)
     bool ordered;     // COMMIT: one key after the other, in the order of their last change
     bool paced;       // the transaction's commit yields to other clients (commit-7)
     bool for_context; // GET: the result needs a context, so no working copy or batch can answer
@@ -92,6 +95,7 @@ struct gr_request {
     struct gr_wall expires;    // 0 = never
     struct gr_context context; // PUT: what the client saw; nothing = a blind write
     bool remove;               // PUT: a delete
+    bool has_metadata;         // PUT, and a SET without options: as in struct gr_sibling
     enum gr_verb verb;         // UPDATE
     enum gr_expire_condition condition;
     bool nx, xx, keep_ttl, want_old, persist;
@@ -120,7 +124,6 @@ enum gr_outcome {
 
 // What may be among the keys that were counted, beside those of GR_BUCKET_FIRST that are there.
 enum gr_mixture { GR_MIXED_BUCKETS = 1, GR_MIXED_FLUSHED = 2, GR_MIXED_DUE = 4 };
-#define GR_BUCKET_FIRST "default"
 
 // What one replica holds of a key, for EXPLAIN.
 struct gr_replica_view {

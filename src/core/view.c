@@ -25,6 +25,32 @@ int64_t gr_node_count(const struct gr_node *node, uint32_t partition)
     return node->partition[partition].count;
 }
 
+void gr_node_keyspace(const struct gr_node *node, uint32_t partition, struct gr_key_count *ret)
+{
+    gr_assert(partition < node->ring->partitions);
+    const struct gr_partition *p = &node->partition[partition];
+    ret[0].keys += p->leaf == NULL ? p->count : 0;
+    for (uint16_t i = 0; p->leaf != NULL && i < p->keyspace.size; i++) {
+        const struct gr_key_count *count = &p->keyspace.count[i];
+        ret[count->database].keys += count->keys;
+        ret[count->database].expiring += count->expiring;
+        ret[count->database].expiry_s += count->expiry_s;
+    }
+}
+
+uint32_t gr_node_under_replicated(const struct gr_node *node)
+{
+    uint32_t count = 0;
+    for (uint32_t p = 0; p < node->ring->partitions; p++) {
+        struct gr_preference list = gr_holder_list(node, p);
+        uint8_t replicas = 0;
+        for (uint8_t i = 0; i < list.n; i++)
+            replicas += (list.held >> i & 1) && gr_node_peer_up(node, list.voter[i]);
+        count += replicas < list.n;
+    }
+    return count;
+}
+
 struct gr_owed_view gr_node_owed(const struct gr_node *node, uint16_t member)
 {
     gr_assert(member < node->ring->member_count);

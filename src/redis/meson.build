@@ -8,9 +8,11 @@ gr_redis_sources = files(
     'admin/redis_docs.c',
     'admin/redis_guard.c',
     'admin/redis_info.c',
+    'admin/redis_monitor.c',
     'admin/redis_repair.c',
     'admin/selector.c',
     'admin/user.c',
+    'data/redis_bucket.c',
     'data/redis_context.c',
     'data/redis_elements.c',
     'data/redis_expire.c',
@@ -22,6 +24,7 @@ gr_redis_sources = files(
     'redis.c',
     'redis_batch.c',
     'redis_budget.c',
+    'redis_caller.c',
     'redis_calls.c',
     'redis_login.c',
     'redis_permit.c',
@@ -29,13 +32,14 @@ gr_redis_sources = files(
     'redis_refuse.c',
     'redis_script.c',
     'redis_script_cache.c',
+    'redis_stats.c',
     'redis_table.c',
     'redis_transaction.c',
     'redis_wait.c',
     'redis_words.c',
 )
 
-gr_redis_deps = [gr_base_dep, gr_core_dep, gr_wire_dep]
+gr_redis_deps = [gr_base_dep, gr_core_dep, gr_wire_dep, gr_api_dep]
 gr_redis_lib = static_library(
     'gr_redis',
     gr_redis_sources,

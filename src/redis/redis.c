@@ -131,6 +131,7 @@ static void look_up(struct gr_redis *session, struct gr_redis_command *cmd)
 static void prepare(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     cmd->error = gr_bytes(NULL, 0);
+    cmd->err = GR_OK;
     cmd->failed = cmd->barrier = cmd->writes = cmd->takes = false;
     cmd->ask = (struct gr_request){0};
     cmd->key = NULL;
@@ -144,6 +145,11 @@ static void prepare(struct gr_redis *session, struct gr_redis_command *cmd)
     cmd->database = session->database;
     look_up(session, cmd);
     bool known = !cmd->failed && (session->user->unlimited || gr_redis_permit(session, cmd));
+    if (known && session->caller.mode == GR_API_CHECK) {
+        static const struct gr_redis_spec allowed = {
+            "ping", -1, GR_REDIS_LOADING, .run = gr_redis_run_ok};
+        cmd->spec = &allowed;
+    }
     if (known && (!(cmd->spec->flags & GR_REDIS_CONDITION) || gr_redis_condition(session, cmd)) &&
         cmd->spec->prepare != NULL)
         cmd->spec->prepare(session, cmd);
@@ -232,6 +238,8 @@ static bool may_start(struct gr_redis *session, struct gr_redis_command *cmd)
 void gr_redis_run(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     cmd->spec->run(session, cmd);
+    if (!(cmd->spec->flags & GR_REDIS_FAST) && !cmd->inner)
+        session->host.shared->now = session->host.now(session->host.host);
     if (cmd->failed)
         gr_redis_finish_with_error(session, cmd);
     else if (!cmd->waiting)
@@ -247,6 +255,27 @@ static void note_denial(struct gr_redis *session, const struct gr_redis_command 
     if (cmd->spec->run == gr_redis_run_select && !session->batch.open &&
         (session->database != 0 || !gr_redis_is(cmd->arg[1], "0")))
         gr_redis_unselect(session, cmd);
+    if (cmd->spec->run == gr_redis_run_gr_bucket_use && !session->batch.open)
+        gr_redis_unselect(session, cmd);
+}
+
+// redis_stats-2, redis_stats-3.
+static void begin_sample(struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    const struct gr_redis_spec *spec = cmd->spec;
+    bool is_queued = session->batch.open && !(spec->flags & GR_REDIS_BATCH);
+    bool is_transaction = cmd->inner && !cmd->called && !session->transaction.block;
+    if (cmd->top == NULL || is_queued || is_transaction)
+        return;
+    cmd->sample = (struct gr_redis_sample){
+        .spec = spec, .top = cmd->top, .began = session->host.shared->now, .words = cmd->arg_count};
+    if (cmd->inner || cmd->arg_count < 2 || spec != cmd->top ||
+        !(spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE | GR_REDIS_SCRIPT)))
+        return;
+    struct gr_bytes first = cmd->arg[1];
+    cmd->sample.first_size = (uint32_t)first.size;
+    first.size = GR_MIN(first.size, (size_t)GR_REDIS_SLOW_WORD_BYTES);
+    cmd->sample.first = gr_arena_copy(&cmd->arena, first).data;
 }
 
 static void start(struct gr_redis *session, struct gr_redis_command *cmd)
@@ -268,9 +297,11 @@ static void start(struct gr_redis *session, struct gr_redis_command *cmd)
         cmd->total = cmd->key_count = 0;
         cmd->takes = false;
         note_denial(session, cmd);
+        gr_redis_stats_reject(session, cmd);
         gr_redis_finish_with_error(session, cmd);
         return;
     }
+    begin_sample(session, cmd);
     session->taking += cmd->takes;
     if (begins_transaction(cmd)) {
         gr_redis_transaction_of_one(session, cmd);
@@ -387,7 +418,7 @@ static struct gr_redis_command *read_command(struct gr_redis *session)
             session->ending = true;
             return NULL;
         }
-        session->commands++;
+        session->commands += !session->caller.active;
         session->burst++;
         if (cmd->arg_count > GR_REDIS_CALLS_MAX)
             keep_words(session, cmd); // it may have more calls than are made at once
@@ -534,6 +565,7 @@ struct gr_redis *gr_redis_new(
     struct gr_redis *session = gr_hook_memory(NULL, sizeof *session);
     *session = (struct gr_redis){.host = *host, .id = config->id, .login.far = config->far};
     session->read_bytes = GR_REDIS_READ_BYTES_FIRST;
+    gr_traffic_prepare(&host->shared->traffic);
     if (host->shared->budget.reserved_max == 0)
         host->shared->budget.reserved_max = SIZE_MAX;
     gr_redis_log_out(session);
@@ -580,6 +612,9 @@ void gr_redis_shared_deinit(struct gr_redis_shared *shared)
 {
     gr_users_deinit(&shared->users);
     gr_redis_forget_denials(shared);
+    gr_buckets_deinit(&shared->buckets);
+    gr_traffic_deinit(&shared->traffic);
+    gr_redis_stats_deinit(&shared->stats);
 }
 
 const char *gr_redis_address(const struct gr_redis *session)

@@ -15,6 +15,8 @@
 #ifndef GR_WIRE_REDIS_H
 #define GR_WIRE_REDIS_H
 
+#include "api/commands.h"
+#include "api/metrics.h"
 #include "base/bytes.h"
 #include "base/map.h"
 #include "core/members/agreed.h"
@@ -23,6 +25,7 @@
 #include "core/placement/stage.h"
 #include "redis/admin/user.h"
 #include "redis/redis_scripts.h"
+#include "redis/redis_stats.h"
 #include "wire/resp.h"
 #include "wire/token.h"
 
@@ -53,57 +56,6 @@ struct gr_redis_budget {
 // Calls `resume` for each waiting session that may continue. `resume` calls gr_redis_flushed.
 void gr_redis_budget_resume(
     struct gr_redis_budget *budget, void (*resume)(void *host, struct gr_redis *session));
-
-// What this process knows and INFO shows; everything else INFO derives from the ring. Texts are
-// borrowed for the call that they were returned to.
-struct gr_redis_info {
-    struct gr_horizon_view horizon; // actors that are over
-    uint64_t horizon_s;             // since when what was called last waits for `horizon.awaits`
-    bool horizon_twice;             // for good, while that member has its present store
-    const char *version;            // of Gramme
-    const char *config_file;        // "" if none
-    uint64_t process_id;
-    uint16_t port; // for Redis clients
-    uint64_t uptime_s;
-    uint32_t clients, clients_max;
-    uint64_t connections_total, connections_refused;
-    uint64_t commands_total;
-    uint64_t bytes_in_total, bytes_out_total;
-    uint64_t cpu_user_us, cpu_system_us;
-    uint64_t run_id;
-    uint32_t scripts;          // that it knows
-    uint64_t memory_bytes;     // resident
-    uint64_t memory_max_bytes; // 0 = no limit is set
-    int64_t keys;              // with values, in the partitions that this node holds
-    const char *set_aside;     // directory of a damaged store; NULL: there is none
-    uint64_t salvaged, unread; // of it: rows that were kept; rows and ranges that could not be read
-    bool salvaging;            // a damaged store is being read
-    struct gr_node_stats node; // anti-entropy and the rest; zero when no node runs
-    uint64_t hint_bytes_max;
-    const char *durability;    // commit, interval, buffered
-    uint64_t sync_interval_ms; // of the last two
-    enum gr_err store;         // GR_OK, or why it takes no writes
-    uint32_t run;              // of the store; 0: there is none
-    uint8_t r, w;              // of the cluster; may be by site (core/data/quorum.h)
-    uint32_t run_seen;         // a later run of this store that peers have seen; 0: none
-    uint64_t disk_free_bytes;  // UINT64_MAX: unknown
-    uint64_t disk_reserve_bytes;
-    bool disk_low; // the free space is approaching the reserve, or is below it
-    // Load: what is under way and what it takes, what was refused, and how background work fares.
-    uint32_t requests, requests_waiting;
-    uint64_t request_bytes, client_bytes, client_bytes_max;
-    uint64_t busy_total, late_total;
-    uint32_t background_rate;
-    uint64_t background_slices_total, foreground_p99_us, background_target_us;
-    // Who gets in.
-    const char *tls; // off, optional, on (plain text on loopback only), required
-    bool insecure;   // the setting
-    uint32_t plain_links, plain_clients;
-    struct gr_wall tls_ends; // of the first certificate that nobody renews; 0: there is none
-    bool tls_ends_soon, tls_rotating;
-    uint8_t secret[2];         // numbers of the cluster secrets, the oldest first; 0: none
-    const char *secret_awaits; // a member that is not linked by the newer one, or NULL
-};
 
 // What an operator asks of the members (core/placement/stage.h).
 enum { GR_PLAN_WHY_BYTES = 600, GR_PLAN_NAME_BYTES = 9 };
@@ -138,17 +90,19 @@ struct gr_cluster_view {
     struct gr_agreed agreed[GR_AGREED_KEYS];
 };
 
-enum gr_denied { GR_DENIED_NOT, GR_DENIED_AUTH, GR_DENIED_COMMAND, GR_DENIED_KEY, GR_DENIED_KINDS };
-
 // What all sessions of a node have in common. Zeroed at first.
 struct gr_redis_shared {
     struct gr_redis_budget budget;
     uint64_t transactions; // attempts that have begun
-    uint64_t hits, misses; // of reads
+    // Set by the host.
+    struct gr_instant now; // recent, at each call into a session
+    uint64_t slow_us;      // commands that take so long enter the slow log; 0: none do
+    struct gr_buckets buckets;
     struct gr_users
         users; // the host changes them, then calls gr_redis_users_changed for every session
     struct gr_list denials; // ACL LOG
-    uint64_t denied[GR_DENIED_KINDS];
+    struct gr_traffic traffic;
+    struct gr_redis_stats stats;
 };
 void gr_redis_shared_deinit(struct gr_redis_shared *shared); // when all sessions are freed
 
@@ -184,6 +138,9 @@ struct gr_redis_guard {
     // Writes the reply. `number`: of events; of milliseconds that a token lasts.
     bool (*ask)(
         void *host, enum gr_guard_ask what, int64_t number, const struct gr_resp *resp, char *why);
+    // Likewise for the properties of a bucket (gr_bucket_encode).
+    bool (*has_bucket_room)(void *host, struct gr_bytes name);
+    bool (*keep_bucket)(void *host, struct gr_bytes name, struct gr_bytes value, char *why);
 };
 
 // What a session asks of its host. Every function gets `host`. None may free the session; submit
@@ -223,12 +180,14 @@ struct gr_redis_host {
     struct gr_owed_view (*owed)(void *host, uint16_t member);
     const struct gr_token_key *(*token_key)(void *host);
 
-    void (*info)(void *host, struct gr_redis_info *ret_info);
+    void (*info)(void *host, struct gr_metrics *ret_info);
     // Calls visit for every setting, in order of names; CONFIG GET chooses among them.
     void (*settings)(
         void *host, void (*visit)(void *arg, const char *name, const char *value), void *arg);
     // Calls visit for every session of this face, in order of ids.
     void (*sessions)(void *host, void (*visit)(void *arg, struct gr_redis *session), void *arg);
+    // Closes the connection of another session.
+    void (*kill)(void *host, struct gr_redis *session);
     // For GR.REPAIR (core/progress.h): the node to look at, NULL while it is loading; the clock
     // that it lives by; and what an operator asks of it, which is done as soon as it can be: the
     // number that the ask will have, 0 if too many are waiting.
@@ -245,6 +204,9 @@ struct gr_redis_host {
     const char *(*link)(
         void *host, const char *action, const struct gr_bytes *name, uint32_t name_count);
 };
+
+// The node is ready, and reaches enough members for the cluster's R and W.
+bool gr_redis_host_serves(const struct gr_redis_host *host);
 
 // How one connection begins. Texts are copied.
 struct gr_redis_config {
@@ -302,6 +264,18 @@ bool gr_redis_awaits_reader(const struct gr_redis *session);
 bool gr_redis_awaits_input(const struct gr_redis *session);
 // True once nothing more will be written: close when the output is sent.
 bool gr_redis_closing(const struct gr_redis *session);
+
+// ---- for another protocol (api/commands.h), instead of input and output ---------------------
+
+void gr_redis_call(struct gr_redis *session, const struct gr_api_call *call);
+// The reply to that call, in `arena`; NULL: it has none yet.
+const struct gr_reply *gr_redis_call_reply(
+    struct gr_redis *session, struct gr_arena *arena, struct gr_api_failure *ret_failure);
+// As a new connection is.
+void gr_redis_log_out(struct gr_redis *session);
+// The session acts as this user, without a password. False: there is no such user.
+bool gr_redis_act_as(struct gr_redis *session, struct gr_bytes name);
+struct gr_bytes gr_redis_user_name(const struct gr_redis *session);
 
 // ---- looking -------------------------------------------------------------------------------
 

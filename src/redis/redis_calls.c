@@ -49,6 +49,7 @@ struct gr_redis_command *gr_redis_command_new(struct gr_redis *session)
         cmd = gr_hook_memory(NULL, sizeof *cmd);
         *cmd = (struct gr_redis_command){0};
     }
+    cmd->session = session;
     gr_writer_init(&cmd->reply, session->output.size_max);
     return cmd;
 }
@@ -138,7 +139,7 @@ struct gr_writer *gr_redis_sink(struct gr_redis *session)
 
 struct gr_resp gr_redis_reply(struct gr_redis *session, struct gr_redis_command *cmd)
 {
-    bool now = cmd == gr_redis_first(session) && !cmd->mute;
+    bool now = cmd == gr_redis_first(session) && !cmd->mute && !cmd->holds_reply;
     return (struct gr_resp){now ? gr_redis_sink(session) : &cmd->reply, session->resp3};
 }
 
@@ -183,6 +184,7 @@ void gr_redis_send_error(struct gr_redis *session, struct gr_bytes error)
         {"NOREPLICAS ", "INCOMPLETE "}, {"INCOMPLETE ", "INCOMPLETE "}};
     const struct gr_resp resp = {gr_redis_sink(session), session->resp3};
     bool block = session->transaction.block;
+    session->transaction.counted = gr_redis_in_transaction(session);
     bool company = block || session->burst > 1 || gr_redis_has_more(session);
     for (size_t i = 0; i < GR_COUNT(words); i++) {
         size_t size = strlen(words[i].known);
@@ -198,10 +200,12 @@ void gr_redis_send_error(struct gr_redis *session, struct gr_bytes error)
         gr_write_bytes(&text, gr_bytes_text(words[i].unknown));
         gr_write_bytes(&text, gr_bytes(error.data + size, error.size - size));
         gr_resp_error(&resp, gr_writer_bytes(&text));
+        gr_redis_stats_error(session, gr_writer_bytes(&text));
         gr_writer_deinit(&text);
         return;
     }
     gr_resp_error(&resp, error);
+    gr_redis_stats_error(session, error);
 }
 
 // Sends what is done at the head of the queue.
@@ -231,6 +235,9 @@ static void send_done(struct gr_redis *session)
 void gr_redis_finish(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     gr_assert(!cmd->done && cmd->pending == 0);
+    if (cmd->sample.spec != NULL)
+        gr_redis_stats_count(
+            session, &cmd->sample, cmd->inner ? GR_REDIS_INNER : GR_REDIS_SINGLE, cmd->refused);
     for (uint32_t i = 0; cmd->answer != NULL && i < cmd->total; i++)
         session->held -= cmd->answer[i].size;
     cmd->answer = NULL;
@@ -251,11 +258,54 @@ void gr_redis_finish(struct gr_redis *session, struct gr_redis_command *cmd)
 void gr_redis_finish_with_error(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     cmd->refused = true;
+    if (cmd->holds_reply)
+        gr_writer_clear(&cmd->reply);
+    if (session->caller.failure.err == GR_OK)
+        session->caller.failure.err = cmd->err;
     gr_redis_batch_failed(session, cmd);
     gr_redis_finish(session, cmd);
 }
 
 // ---- calls ---------------------------------------------------------------------------------
+
+// `request` has everything but its ticket, its transaction and the properties of its bucket.
+static inline void send_request(
+    struct gr_redis *session, struct gr_redis_call *call, struct gr_request *request)
+{
+    struct gr_redis_command *cmd = call->cmd;
+    request->ticket = ++session->ticket;
+    if (cmd->inner)
+        gr_redis_transaction_tag(session, request);
+    if ((session->host.shared->buckets.by_id.count > 0 || session->caller.active) &&
+        gr_redis_apply_props(session, request)) {
+        struct gr_key *key = gr_arena_array(&cmd->arena, struct gr_key, 1);
+        *key = gr_key_copy(&cmd->arena, &request->key);
+        call->key = key;
+        cmd->holds_reply = true;
+    }
+    gr_map_insert(&session->calls, &call->link, request->ticket);
+    cmd->pending++;
+    if (request->op == GR_OP_GET) {
+        call->reads = true;
+        session->host.shared->budget.reserved += gr_redis_budget_of_read(session, session->reads++);
+    }
+    session->host.submit(session->host.host, session, request);
+}
+
+// redis_bucket-2. Its result may arrive at once, and must not finish the command yet.
+static void set_default_ttl(struct gr_redis *session, const struct gr_redis_call *written)
+{
+    struct gr_redis_command *cmd = written->cmd;
+    struct gr_request request;
+    if (!gr_redis_default_ttl(session, written->key, &request))
+        return;
+    struct gr_redis_call *call = gr_arena_array(&cmd->arena, struct gr_redis_call, 1);
+    *call = (struct gr_redis_call){.cmd = cmd, .in = true, .sets_ttl = true};
+    bool going = cmd->going;
+    cmd->going = true;
+    send_request(session, call, &request);
+    cmd->going = going;
+}
 
 static void submit(struct gr_redis *session, struct gr_redis_command *cmd)
 {
@@ -263,7 +313,6 @@ static void submit(struct gr_redis *session, struct gr_redis_command *cmd)
     struct gr_redis_call *call = &cmd->call[i];
     *call = (struct gr_redis_call){.cmd = cmd, .index = i, .in = true};
     struct gr_request request = cmd->ask;
-    request.ticket = ++session->ticket;
     if (cmd->key != NULL)
         request.key = cmd->key[i];
     if (cmd->value != NULL)
@@ -272,15 +321,7 @@ static void submit(struct gr_redis *session, struct gr_redis_command *cmd)
         request.cursor = cmd->from[i];
         request.until = cmd->from[i + 1];
     }
-    if (cmd->inner)
-        gr_redis_transaction_tag(session, &request);
-    gr_map_insert(&session->calls, &call->link, request.ticket);
-    cmd->pending++;
-    if (request.op == GR_OP_GET) {
-        call->reads = true;
-        session->host.shared->budget.reserved += gr_redis_budget_of_read(session, session->reads++);
-    }
-    session->host.submit(session->host.host, session, &request);
+    send_request(session, call, &request);
 }
 
 // The first call was admitted with its command. Calls whose words are borrowed cannot wait.
@@ -374,7 +415,7 @@ static void count_done(struct gr_redis_command *cmd)
         return;
     }
     // redis_calls-3. Programs with the first libgramme know one word for it, and say GR.PUT and GR.DEL only.
-    const char *word = cmd->ask.op == GR_OP_PUT ? "NOREPLICAS" : "INCOMPLETE";
+    const char *word = cmd->spec->take == gr_redis_take_gr_put ? "NOREPLICAS" : "INCOMPLETE";
     size_t rest = error.size - (size_t)(space + 1 - error.data);
     gr_redis_fail(cmd, "%s %s%s%.*s", word, done,
         done[0] != 0 ? "; another operation failed: " : "", (int)rest, (const char *)space + 1);
@@ -384,6 +425,40 @@ static struct gr_redis_call *find_call(const struct gr_redis *session, uint32_t 
 {
     struct gr_map_node *link = gr_map_first(&session->calls, ticket);
     return link == NULL ? NULL : GR_CONTAINER(link, struct gr_redis_call, link);
+}
+
+static void count_read(
+    struct gr_redis *session, struct gr_redis_command *cmd, const struct gr_result *result)
+{
+    struct gr_traffic *traffic = &session->host.shared->traffic;
+    if (session->caller.mode == GR_API_TRUSTED) // no client has asked for it
+        return;
+    ++*(result->value.type != GR_TYPE_NONE ? &traffic->counters.hits : &traffic->counters.misses);
+    if (result->value.type == GR_TYPE_STRING)
+        gr_histogram_add(traffic->siblings,
+            1 + (result->record.count > 1
+                        ? gr_record_conflicts(&cmd->arena, &result->record, result->now)
+                        : 0));
+}
+
+static void take_result(
+    struct gr_redis *session, struct gr_redis_call *call, const struct gr_result *result)
+{
+    struct gr_redis_command *cmd = call->cmd;
+    if (result->op == GR_OP_GET)
+        count_read(session, cmd, result);
+    bool wrote = result->op == GR_OP_PUT || result->written;
+    call->wrote = wrote && (!cmd->inner || result->acks > 0); // not just a working copy
+    cmd->wrote |= wrote || result->op == GR_OP_FLUSH;
+    bool failed_before = cmd->failed;
+    size_t before = cmd->answer_bytes;
+    if (!failed_before)
+        cmd->spec->take(session, cmd, call->index, result);
+    size_t bytes = cmd->answer_bytes - before;
+    if (call->reads && !failed_before &&
+        GR_MAX(bytes, session->read_bytes) > GR_REDIS_READ_BYTES_MIN)
+        gr_redis_budget_learn(session, bytes);
+    cmd->answered += failed_before || !cmd->failed;
 }
 
 void gr_redis_result(struct gr_redis *session, const struct gr_result *result)
@@ -407,27 +482,20 @@ void gr_redis_result(struct gr_redis *session, const struct gr_result *result)
     session->transaction.tag.continues |= cmd->inner;
     if (result->aborted || (cmd->essential && result->err != GR_OK))
         gr_redis_transaction_failed(session, result);
-    if (result->err == GR_OK) {
-        if (result->op == GR_OP_GET)
-            ++*(result->value.type != GR_TYPE_NONE ? &session->host.shared->hits
-                                                   : &session->host.shared->misses);
-        bool wrote = result->op == GR_OP_PUT || result->written;
-        call->wrote = wrote && (!cmd->inner || result->acks > 0); // not just a working copy
-        cmd->wrote |= wrote || result->op == GR_OP_FLUSH;
-        bool failed_before = cmd->failed;
-        size_t before = cmd->answer_bytes;
-        if (!failed_before)
-            cmd->spec->take(session, cmd, call->index, result);
-        size_t bytes = cmd->answer_bytes - before;
-        if (call->reads && !failed_before &&
-            GR_MAX(bytes, session->read_bytes) > GR_REDIS_READ_BYTES_MIN)
-            gr_redis_budget_learn(session, bytes);
-        cmd->answered += failed_before || !cmd->failed;
-    } else if (!cmd->failed || unsure) { // of what is refused, nothing else needs to be known
+    if (call->sets_ttl)
+        gr_map_remove(&session->calls, &call->link);
+    if (result->err == GR_OK && !call->sets_ttl) {
+        take_result(session, call, result);
+    } else if (result->err != GR_OK &&
+               (!cmd->failed || unsure)) { // of what is refused, nothing else needs to be known
         gr_redis_fail_with(cmd, result);
+        if (session->caller.active)
+            gr_redis_call_failed(session, result);
     }
     if (cmd->failed && cmd->pending == 0)
         count_done(cmd);
+    else if (call->key != NULL && result->written && result->expires.ms == 0 && !cmd->failed)
+        set_default_ttl(session, call);
     gr_redis_go_on(session, cmd);
     gr_redis_pump(session);
 }

@@ -6,10 +6,12 @@
 #ifndef GR_WIRE_REDIS_INSIDE_H
 #define GR_WIRE_REDIS_INSIDE_H
 
+#include "api/text.h"
 #include "base/list.h"
 #include "base/map.h"
 #include "base/random.h"
 #include "redis/redis.h"
+#include "redis/redis_handlers.h"
 #include "wire/resp.h"
 
 enum {
@@ -43,7 +45,11 @@ enum gr_redis_flag {
     GR_REDIS_STRING = 1 << 18,
     GR_REDIS_SLOW = 1 << 19,
     GR_REDIS_EMPTY = 1 << 20,
-    GR_REDIS_ATOMIC = 1 << 21, // not a category: runs as a transaction
+    GR_REDIS_ATOMIC = 1 << 21,     // not a category: runs as a transaction
+    GR_REDIS_BLOCKS = 1 << 22,     // not a category: the client chooses how long it waits
+    GR_REDIS_BUCKET = 1 << 23,     // not a category: its third word is a bucket
+    GR_REDIS_ANY_BUCKET = 1 << 24, // not a category: with WHOLE, it is not limited to one bucket
+    GR_REDIS_ANY_TYPE = 1 << 25, // not a category: its key has any type, but it is not in @keyspace
 };
 
 struct gr_redis_command;
@@ -80,6 +86,8 @@ struct gr_redis_call {
     uint32_t index;
     uint8_t acks, durable; // replicas that acknowledged, when it wrote; that have synced it
     bool in, wrote, reads;
+    bool sets_ttl;            // it follows a call of the command (redis_bucket-2)
+    const struct gr_key *key; // not NULL: such a call may have to follow this one
 };
 
 // One key that a command under way touches, found by the key's hash.
@@ -91,7 +99,16 @@ struct gr_redis_hold {
 // Why a user may not run a command.
 struct gr_redis_denial {
     enum gr_denied why;
-    struct gr_bytes object; // the command's name, or the key; borrowed
+    struct gr_bytes object; // the command's name, the key or the bucket; borrowed
+    bool is_bucket;
+};
+
+// What the statistics need of a command, whose words may be gone when it ends (redis_stats.c).
+struct gr_redis_sample {
+    const struct gr_redis_spec *spec, *top; // NULL: it is not counted
+    struct gr_instant began;
+    const uint8_t *first; // the beginning of its first argument
+    uint32_t first_size, words;
 };
 
 struct gr_redis_command {
@@ -104,6 +121,9 @@ struct gr_redis_command {
     struct gr_bytes *arg;   // the words; borrowed from the input until gr_redis_keep_words
     uint32_t arg_count;
     struct gr_bytes error; // said instead of a result; empty = none
+    enum gr_err err;       // behind `error`, if it is one of the core
+    struct gr_redis_sample sample;
+    bool holds_reply; // a later call may still fail
     bool mute, kept, done, waiting, going, failed;
     bool stalled; // its next read waits for the budget
     bool ends;    // the connection ends with this reply
@@ -114,6 +134,7 @@ struct gr_redis_command {
     bool denied;    // it has failed for its condition
     bool essential; // if it fails, its transaction fails
     uint32_t database;
+    const struct gr_redis *session;
     bool wrote, unsure; // something was written, or may have been; the latter
 
     // Set by prepare.
@@ -180,8 +201,10 @@ struct gr_redis_transaction {
     enum gr_redis_stage state;
     bool block; // of MULTI/EXEC
     bool mute, ordered;
-    bool paced;    // it has run a script
-    bool answered; // the reply of an earlier part has been sent
+    bool paced;                    // it has run a script
+    bool counted;                  // its error reply is in the statistics
+    struct gr_redis_sample sample; // of the command that began it
+    bool answered;                 // the reply of an earlier part has been sent
     struct gr_arena arena;
     struct gr_key *key; // locked first, and
     uint64_t *mark;     // compared with these, unless NULL
@@ -231,6 +254,15 @@ struct gr_redis_login {
     uint64_t born;                    // by which its user is found again
     size_t name_size;
     uint8_t name[GR_USER_NAME_BYTES_MAX];
+};
+
+// The call of another protocol that runs (redis_caller.c).
+struct gr_redis_caller {
+    bool active; // the session has had such a call
+    enum gr_api_mode mode;
+    struct gr_props props;
+    struct gr_span timeout;
+    struct gr_api_failure failure;
 };
 
 struct gr_redis {
@@ -283,7 +315,10 @@ struct gr_redis {
     uint64_t synced[GR_REPLICAS_MAX + 1]; // and durable ones
     bool told;                            // a WAIT has run out of time for these
 
-    uint32_t database;
+    uint32_t database; // GR_DATABASE_NAMED: `bucket`
+    size_t bucket_size;
+    uint8_t bucket[GR_BUCKET_BYTES_MAX];
+    struct gr_redis_caller caller;
     char unselected
         [GR_REDIS_UNSELECTED_BYTES]; // as a SELECT named it that was refused (redis_refuse-2); else empty
     const struct gr_user *user;
@@ -346,8 +381,6 @@ static inline void gr_redis_gather(
 // ---- redis_login.c, redis_permit.c, redis_acl.c, redis_guard.c -------------------------------
 
 extern const struct gr_user gr_redis_stranger; // the user of a session that has none
-// As a new connection is.
-void gr_redis_log_out(struct gr_redis *session);
 // From `run` of a barrier. False, NULL: the command has failed, or waits and is run again.
 bool gr_redis_log_in(struct gr_redis *session, struct gr_redis_command *cmd, struct gr_bytes name,
     struct gr_bytes password);
@@ -357,9 +390,9 @@ const struct gr_digest *gr_redis_hash(struct gr_redis *session, struct gr_redis_
 struct gr_redis_denial gr_redis_judge(const struct gr_user *user, const struct gr_attempt *attempt);
 // False: failed.
 bool gr_redis_permit(struct gr_redis *session, struct gr_redis_command *cmd);
-// The command may show that the key is there; NULL: that of every key.
+// The command may show that the key is there; NULL: that of every key in every bucket.
 bool gr_redis_sees(
-    const struct gr_redis *session, const struct gr_redis_command *cmd, const struct gr_bytes *key);
+    const struct gr_redis *session, const struct gr_redis_command *cmd, const struct gr_key *key);
 void gr_redis_note_denial(
     struct gr_redis *session, const struct gr_redis_denial *denial, struct gr_bytes user);
 void gr_redis_forget_denials(struct gr_redis_shared *shared);
@@ -400,9 +433,9 @@ bool gr_redis_places(const struct gr_redis_spec *spec, const struct gr_bytes *wo
 
 // From `cmd`, a barrier that then ends without a reply. The commands (gr_redis_queued) are borrowed.
 void gr_redis_transaction_begin(
-    struct gr_redis *session, const struct gr_redis_command *cmd, const struct gr_list *commands);
+    struct gr_redis *session, struct gr_redis_command *cmd, const struct gr_list *commands);
 // Likewise, for a copy of `cmd` itself.
-void gr_redis_transaction_of_one(struct gr_redis *session, const struct gr_redis_command *cmd);
+void gr_redis_transaction_of_one(struct gr_redis *session, struct gr_redis_command *cmd);
 // Takes one step, which may park a command. False: it has to wait.
 bool gr_redis_transaction_go_on(struct gr_redis *session);
 // The request is about to be submitted.
@@ -479,6 +512,31 @@ bool gr_redis_room(struct gr_redis *session, struct gr_redis_command *cmd, size_
 void gr_redis_keep_answer(
     struct gr_redis *session, struct gr_redis_command *cmd, uint32_t index, struct gr_bytes bytes);
 
+// ---- redis_stats.c, redis_caller.c, redis_bucket.c -------------------------------------------
+
+enum gr_redis_scope { GR_REDIS_SINGLE, GR_REDIS_TRANSACTIONAL, GR_REDIS_INNER };
+// A command has ended, or was refused before it began; an error reply is sent.
+void gr_redis_stats_count(struct gr_redis *session, const struct gr_redis_sample *sample,
+    enum gr_redis_scope scope, bool failed);
+void gr_redis_stats_reject(struct gr_redis *session, const struct gr_redis_command *cmd);
+void gr_redis_stats_error(struct gr_redis *session, struct gr_bytes error);
+void gr_redis_stats_deinit(struct gr_redis_stats *stats);
+
+// The result is the reason for the error reply to the current call.
+void gr_redis_call_failed(struct gr_redis *session, const struct gr_result *result);
+
+// False: the command has failed, because a member does not support that feature.
+bool gr_redis_needs_buckets(
+    const struct gr_redis *session, struct gr_redis_command *cmd, const char *feature);
+void gr_redis_use_bucket(struct gr_redis *session, struct gr_bytes name);
+// Those of the bucket, with those of the current call.
+struct gr_props gr_redis_props(const struct gr_redis *session, struct gr_bytes bucket);
+// True: the request may leave its key without the bucket's TTL.
+bool gr_redis_apply_props(struct gr_redis *session, struct gr_request *request);
+// The request that gives the key that TTL. False: the bucket has none any more.
+bool gr_redis_default_ttl(
+    const struct gr_redis *session, const struct gr_key *key, struct gr_request *ret);
+
 // ---- redis_wait.c ----------------------------------------------------------------------------
 
 // The calls of this command are over: WAIT will ask about what they wrote.
@@ -488,8 +546,8 @@ bool gr_redis_write_acked(struct gr_redis *session, uint32_t ticket, uint8_t ack
 
 // ---- redis_words.c: looking at words ---------------------------------------------------------
 
-// Equal but for ASCII case. `word` is lower case.
-bool gr_redis_is(struct gr_bytes text, const char *word);
+#define gr_redis_is    gr_text_is
+#define gr_redis_print gr_text_print
 // White space, or a zero byte.
 bool gr_redis_has_space(struct gr_bytes text);
 // Redis' glob: * ? [a-z] [^a] and backslash.
@@ -498,6 +556,9 @@ bool gr_redis_glob(struct gr_bytes pattern, struct gr_bytes text, bool any_case)
 // between them cmd->value; each key at most once if `once`, with its last value. False: failed.
 bool gr_redis_keys(
     struct gr_redis_command *cmd, uint32_t first, uint32_t end, uint32_t step, bool once);
+// The bucket of a database of the session. The name may be in `room`.
+enum { GR_REDIS_BUCKET_BYTES = 2 + GR_DECIMAL_BYTES };
+struct gr_bytes gr_redis_bucket_name(const struct gr_redis *session, uint32_t database, char *room);
 // The bucket of the command's database.
 struct gr_bytes gr_redis_bucket(struct gr_redis_command *cmd);
 // arg[1] is the one key. False: failed.
@@ -522,10 +583,6 @@ const struct gr_sibling *gr_redis_visible(const struct gr_result *result);
 // The first one changes if something was written (redis_calls-3).
 void gr_redis_result_text(struct gr_writer *to, const struct gr_result *result);
 
-// printf into a writer.
-__attribute__((format(printf, 2, 3))) void gr_redis_print(
-    struct gr_writer *to, const char *format, ...);
-
 // ---- redis_table.c, redis_refuse.c -----------------------------------------------------------
 
 extern const struct gr_redis_spec gr_redis_table[];
@@ -546,196 +603,11 @@ extern const struct gr_redis_group gr_redis_refused[];
 bool gr_redis_group_has(const struct gr_redis_group *group, struct gr_bytes word);
 // Why a Redis command is not offered, or NULL if Redis has no such command either.
 const char *gr_redis_refusal(struct gr_bytes name);
-// The command is a SELECT that was refused.
+// The command is a SELECT or a GR.BUCKET USE that was refused.
 void gr_redis_unselect(struct gr_redis *session, const struct gr_redis_command *cmd);
 // From `prepare`: the command has a condition. False: it has failed, because the cluster refuses them.
 bool gr_redis_condition(struct gr_redis *session, struct gr_redis_command *cmd);
 // Of a command that starts: what was refused before it may refuse it too.
 void gr_redis_follow(struct gr_redis *session, struct gr_redis_command *cmd);
-
-// ---- what the table names --------------------------------------------------------------------
-
-#define GR_REDIS_PREPARE(name)                                                                     \
-    void gr_redis_prepare_##name(struct gr_redis *session, struct gr_redis_command *cmd)
-#define GR_REDIS_RUN(name)                                                                         \
-    void gr_redis_run_##name(struct gr_redis *session, struct gr_redis_command *cmd)
-#define GR_REDIS_TAKE(name)                                                                        \
-    void gr_redis_take_##name(struct gr_redis *session, struct gr_redis_command *cmd,              \
-        uint32_t index, const struct gr_result *result)
-#define GR_REDIS_CLOSE(name)                                                                       \
-    bool gr_redis_close_##name(struct gr_redis *session, struct gr_redis_command *cmd)
-
-// redis_keys.c: one key
-GR_REDIS_PREPARE(get);
-GR_REDIS_TAKE(get);
-GR_REDIS_TAKE(strlen);
-GR_REDIS_TAKE(type);
-GR_REDIS_PREPARE(set);
-GR_REDIS_PREPARE(setex);
-GR_REDIS_TAKE(set);
-GR_REDIS_PREPARE(append);
-GR_REDIS_TAKE(integer);
-GR_REDIS_PREPARE(add);
-GR_REDIS_TAKE(add);
-GR_REDIS_PREPARE(getdel);
-GR_REDIS_PREPARE(getex);
-GR_REDIS_TAKE(getex);
-GR_REDIS_PREPARE(setnx);
-GR_REDIS_PREPARE(getrange);
-GR_REDIS_PREPARE(setrange);
-GR_REDIS_PREPARE(object);
-GR_REDIS_TAKE(setnx);
-GR_REDIS_TAKE(getrange);
-GR_REDIS_TAKE(object);
-// redis_elements.c: one hash or set
-GR_REDIS_PREPARE(insert);
-GR_REDIS_PREPARE(remove);
-GR_REDIS_PREPARE(named);
-GR_REDIS_PREPARE(whole);
-GR_REDIS_PREPARE(matching);
-GR_REDIS_PREPARE(any);
-GR_REDIS_PREPARE(spop);
-GR_REDIS_TAKE(fields);
-GR_REDIS_TAKE(there);
-GR_REDIS_TAKE(hstrlen);
-GR_REDIS_TAKE(count);
-GR_REDIS_TAKE(whole);
-GR_REDIS_TAKE(matching);
-GR_REDIS_TAKE(any);
-GR_REDIS_TAKE(spop);
-// redis_sets.c: several sets
-GR_REDIS_PREPARE(sets);
-GR_REDIS_PREPARE(sintercard);
-GR_REDIS_PREPARE(store);
-GR_REDIS_TAKE(sets);
-GR_REDIS_CLOSE(sets);
-// redis_expire.c: times
-GR_REDIS_PREPARE(expire);
-GR_REDIS_PREPARE(persist);
-GR_REDIS_TAKE(ttl);
-// redis_many.c: many keys
-GR_REDIS_PREPARE(mget);
-GR_REDIS_TAKE(mget);
-GR_REDIS_CLOSE(mget);
-GR_REDIS_PREPARE(mset);
-GR_REDIS_TAKE(nothing);
-GR_REDIS_CLOSE(ok);
-GR_REDIS_PREPARE(exists);
-GR_REDIS_TAKE(exists);
-GR_REDIS_PREPARE(del);
-GR_REDIS_TAKE(sum);
-GR_REDIS_CLOSE(sum);
-GR_REDIS_PREPARE(msetnx);
-GR_REDIS_CLOSE(msetnx);
-GR_REDIS_PREPARE(flush);
-// redis_scan.c: a page of keys
-GR_REDIS_PREPARE(scan);
-GR_REDIS_TAKE(scan);
-GR_REDIS_CLOSE(scan);
-GR_REDIS_PREPARE(keys);
-GR_REDIS_PREPARE(randomkey);
-GR_REDIS_PREPARE(dbsize);
-GR_REDIS_TAKE(dbsize);
-GR_REDIS_CLOSE(keys);
-GR_REDIS_CLOSE(randomkey);
-GR_REDIS_CLOSE(dbsize);
-// redis_move.c
-GR_REDIS_PREPARE(rename);
-GR_REDIS_PREPARE(copy);
-GR_REDIS_TAKE(copy);
-GR_REDIS_CLOSE(copy);
-GR_REDIS_PREPARE(smove);
-GR_REDIS_TAKE(smove);
-GR_REDIS_CLOSE(smove);
-// For `close`, which calls it until it returns true: replaces the key with a set of these sorted members.
-bool gr_redis_store_set(struct gr_redis *session, struct gr_redis_command *cmd,
-    const struct gr_key *key, const struct gr_bytes *member, size_t count);
-// redis_batch.c
-GR_REDIS_RUN(multi);
-GR_REDIS_RUN(discard);
-GR_REDIS_RUN(unwatch);
-GR_REDIS_RUN(exec);
-GR_REDIS_PREPARE(watch);
-GR_REDIS_TAKE(watch);
-// redis_script.c
-GR_REDIS_PREPARE(eval);
-GR_REDIS_RUN(eval);
-GR_REDIS_RUN(script_load);
-GR_REDIS_RUN(script_exists);
-GR_REDIS_RUN(script_flush);
-// redis_wait.c: all replicas
-GR_REDIS_PREPARE(wait);
-GR_REDIS_RUN(wait);
-GR_REDIS_PREPARE(waitaof);
-GR_REDIS_RUN(waitaof);
-// redis_context.c: our own
-GR_REDIS_PREPARE(gr_get);
-GR_REDIS_TAKE(gr_get);
-GR_REDIS_PREPARE(gr_put);
-GR_REDIS_PREPARE(gr_del);
-GR_REDIS_TAKE(gr_put);
-GR_REDIS_PREPARE(gr_ticket);
-GR_REDIS_TAKE(gr_ticket);
-GR_REDIS_PREPARE(gr_incr);
-GR_REDIS_PREPARE(gr_explain);
-GR_REDIS_TAKE(gr_explain);
-GR_REDIS_RUN(gr_where);
-GR_REDIS_RUN(gr_hints);
-GR_REDIS_RUN(gr_link);
-// redis_repair.c
-GR_REDIS_RUN(gr_repair);
-// redis_cluster.c
-GR_REDIS_RUN(gr_cluster_cancel);
-GR_REDIS_RUN(gr_cluster_commit);
-GR_REDIS_RUN(gr_cluster_history);
-GR_REDIS_RUN(gr_cluster_plan);
-GR_REDIS_RUN(gr_cluster_set);
-GR_REDIS_RUN(gr_cluster_settings);
-GR_REDIS_RUN(gr_cluster_show);
-GR_REDIS_RUN(gr_cluster_stage);
-GR_REDIS_RUN(gr_cluster_transfers);
-// redis_admin.c: the connection
-GR_REDIS_RUN(ping);
-GR_REDIS_RUN(echo);
-GR_REDIS_RUN(time);
-GR_REDIS_RUN(hello);
-GR_REDIS_RUN(select);
-GR_REDIS_RUN(quit);
-GR_REDIS_RUN(reset);
-GR_REDIS_RUN(ok);
-GR_REDIS_RUN(client_id);
-GR_REDIS_RUN(client_setname);
-GR_REDIS_RUN(client_getname);
-GR_REDIS_RUN(client_setinfo);
-GR_REDIS_RUN(client_info);
-GR_REDIS_RUN(client_list);
-GR_REDIS_RUN(client_reply);
-GR_REDIS_RUN(config_get);
-// redis_login.c, redis_acl.c, redis_permit.c, redis_guard.c: who gets in
-GR_REDIS_PREPARE(acl_setuser);
-GR_REDIS_RUN(auth);
-GR_REDIS_RUN(acl_cat);
-GR_REDIS_RUN(acl_deluser);
-GR_REDIS_RUN(acl_dryrun);
-GR_REDIS_RUN(acl_genpass);
-GR_REDIS_RUN(acl_getuser);
-GR_REDIS_RUN(acl_list);
-GR_REDIS_RUN(acl_log);
-GR_REDIS_RUN(acl_setuser);
-GR_REDIS_RUN(acl_whoami);
-GR_REDIS_RUN(gr_audit);
-GR_REDIS_RUN(gr_tls);
-GR_REDIS_RUN(gr_token);
-// redis_info.c
-GR_REDIS_RUN(info);
-// redis_docs.c: what commands do
-GR_REDIS_RUN(command_docs);
-GR_REDIS_RUN(help);
-// redis_command.c: COMMAND
-GR_REDIS_RUN(command);
-GR_REDIS_RUN(command_count);
-GR_REDIS_RUN(command_info);
-GR_REDIS_RUN(command_list);
-GR_REDIS_RUN(command_getkeys);
 
 #endif

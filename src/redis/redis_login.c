@@ -57,6 +57,19 @@ void gr_redis_users_changed(struct gr_redis *session)
     become(session, gone ? &gr_redis_stranger : user);
 }
 
+bool gr_redis_act_as(struct gr_redis *session, struct gr_bytes name)
+{
+    const struct gr_user *user = gr_users_find(&session->host.shared->users, name);
+    if (user != NULL)
+        become(session, user);
+    return user != NULL;
+}
+
+struct gr_bytes gr_redis_user_name(const struct gr_redis *session)
+{
+    return session->user->name;
+}
+
 bool gr_redis_is_stranger(const struct gr_redis *session)
 {
     return session->user == &gr_redis_stranger;
@@ -106,7 +119,7 @@ bool gr_redis_log_in(struct gr_redis *session, struct gr_redis_command *cmd, str
     const struct gr_user *user = gr_users_find(&session->host.shared->users, name);
     if (!gr_user_admits(user, hash, asked.far)) {
         gr_redis_note_denial(
-            session, &(struct gr_redis_denial){GR_DENIED_AUTH, gr_bytes_text("AUTH")}, name);
+            session, &(struct gr_redis_denial){GR_DENIED_AUTH, gr_bytes_text("AUTH"), false}, name);
         gr_redis_fail(cmd, "WRONGPASS invalid username-password pair or user is disabled.");
         return false;
     }

@@ -8,8 +8,12 @@
 //   redis_permit-2  Unlike in Redis, keys that a user may not read are invisible to that user.
 //       Commands that scan keys omit them (redis_scan-4). Commands that count or remove all keys at
 //       once require access to all keys.
+//   redis_permit-3  That selector must also allow every bucket that the command uses. FLUSHALL needs
+//       all of them.
 //
 // Owns: the log. Limits: LOG_MAX entries, TEXT_BYTES_MAX per text.
+#include <stdio.h>
+
 #include "redis/redis_inside.h"
 
 enum { LOG_MAX = 128, LIKE_MAX = 10, LIKE_MS = 60000, TEXT_BYTES_MAX = 2048 };
@@ -41,8 +45,9 @@ static const struct gr_bytes *find_closed(
     static const struct gr_bytes every = {(const uint8_t *)"*", 1};
     uint32_t flags = attempt->spec->flags;
     struct gr_redis_places keys;
-    if ((flags & GR_REDIS_WHOLE) && !gr_selector_reaches(selector, NULL,
-                                        flags & GR_REDIS_WRITE ? GR_ACCESS_WRITE : GR_ACCESS_READ))
+    bool writes = (flags & GR_REDIS_WRITE) || attempt->spec->key_use == 'd';
+    if ((flags & GR_REDIS_WHOLE) &&
+        !gr_selector_reaches(selector, NULL, writes ? GR_ACCESS_WRITE : GR_ACCESS_READ))
         return &every; // redis_permit-2
     if (!gr_redis_places(attempt->spec, attempt->word, attempt->count, &keys))
         return NULL; // it fails for its words
@@ -52,22 +57,58 @@ static const struct gr_bytes *find_closed(
     return NULL;
 }
 
+// redis_permit-3. A bucket that the selector does not allow; its data is NULL if there is none.
+static struct gr_bytes find_closed_bucket(
+    const struct gr_selector *selector, const struct gr_attempt *attempt)
+{
+    const struct gr_redis_spec *spec = attempt->spec;
+    const struct gr_bytes none = {0}, *used = &attempt->bucket;
+    if (selector->buckets.count == 0)
+        return none;
+    if (spec->flags & GR_REDIS_ANY_BUCKET)
+        return gr_selector_enters(selector, NULL) ? none : gr_bytes_text("*");
+    if (spec->flags & GR_REDIS_BUCKET)
+        used = attempt->count > 2 ? &attempt->word[2] : NULL;
+    else if (!(spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE)) && spec->first == 0)
+        used = NULL; // the commands of a script are checked one by one
+    if (used != NULL && !gr_selector_enters(selector, used))
+        return *used;
+    for (uint32_t i = 4; spec->prepare == gr_redis_prepare_copy && i < attempt->count; i++) {
+        char name[GR_DECIMAL_BYTES + 3];
+        if (!gr_redis_is(attempt->word[i - 1], "db"))
+            continue;
+        snprintf(name, sizeof name, "db%.*s", GR_TEXT_SHOWN(attempt->word[i]));
+        struct gr_bytes target = gr_bytes_text(strcmp(name, "db0") == 0 ? GR_BUCKET_FIRST : name);
+        if (!gr_selector_enters(selector, &target))
+            return attempt->word[i];
+    }
+    return none;
+}
+
 struct gr_redis_denial gr_redis_judge(const struct gr_user *user, const struct gr_attempt *attempt)
 {
     const struct gr_bytes *key = NULL;
+    struct gr_bytes bucket = {0};
     if (attempt->spec->flags & GR_REDIS_OPEN)
         return (struct gr_redis_denial){0};
     for (uint8_t i = 0; i < user->selector_count; i++) {
         if (!gr_selector_runs(&user->selector[i], attempt))
             continue;
+        struct gr_bytes closed_bucket = find_closed_bucket(&user->selector[i], attempt);
+        if (closed_bucket.data != NULL) {
+            bucket = closed_bucket;
+            continue;
+        }
         const struct gr_bytes *closed = find_closed(&user->selector[i], attempt);
         if (closed == NULL)
             return (struct gr_redis_denial){0};
         key = key == NULL || closed > key ? closed : key;
     }
     if (key != NULL)
-        return (struct gr_redis_denial){GR_DENIED_KEY, *key};
-    return (struct gr_redis_denial){GR_DENIED_COMMAND, gr_bytes_text(attempt->spec->name)};
+        return (struct gr_redis_denial){GR_DENIED_KEY, *key, false};
+    if (bucket.data != NULL)
+        return (struct gr_redis_denial){GR_DENIED_KEY, bucket, true};
+    return (struct gr_redis_denial){GR_DENIED_COMMAND, gr_bytes_text(attempt->spec->name), false};
 }
 
 static void fail_denied(const struct gr_redis *session, struct gr_redis_command *cmd)
@@ -85,6 +126,9 @@ static void fail_denied(const struct gr_redis *session, struct gr_redis_command 
         gr_redis_fail(cmd,
             "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This command is no longer allowed for the following reason: no permission to %s",
             key ? "touch the specified keys" : "execute the command or subcommand");
+    else if (cmd->denial.is_bucket)
+        gr_redis_fail(cmd, "NOPERM this user has no permissions to access the '%.*s' bucket",
+            GR_TEXT_SHOWN(cmd->denial.object));
     else if (key && (cmd->spec->flags & GR_REDIS_WHOLE))
         gr_redis_fail(cmd,
             "NOPERM this user has no permissions to access all keys, which the '%s' command needs",
@@ -99,8 +143,10 @@ static void fail_denied(const struct gr_redis *session, struct gr_redis_command 
 
 bool gr_redis_permit(struct gr_redis *session, struct gr_redis_command *cmd)
 {
-    cmd->denial = gr_redis_judge(
-        session->user, &(struct gr_attempt){cmd->spec, cmd->top, cmd->arg, cmd->arg_count});
+    if (session->caller.mode == GR_API_TRUSTED && !gr_redis_is_stranger(session))
+        return true;
+    cmd->denial = gr_redis_judge(session->user,
+        &(struct gr_attempt){cmd->spec, cmd->top, cmd->arg, cmd->arg_count, gr_redis_bucket(cmd)});
     if (cmd->denial.why != GR_DENIED_NOT)
         fail_denied(session, cmd);
     return cmd->denial.why == GR_DENIED_NOT;
@@ -108,12 +154,13 @@ bool gr_redis_permit(struct gr_redis *session, struct gr_redis_command *cmd)
 
 // redis_permit-2.
 bool gr_redis_sees(
-    const struct gr_redis *session, const struct gr_redis_command *cmd, const struct gr_bytes *key)
+    const struct gr_redis *session, const struct gr_redis_command *cmd, const struct gr_key *key)
 {
     const struct gr_attempt attempt = {.spec = cmd->spec, .top = cmd->top};
     for (uint8_t i = 0; i < session->user->selector_count; i++) {
         const struct gr_selector *selector = &session->user->selector[i];
-        if (gr_selector_reaches(selector, key, GR_ACCESS_READ) &&
+        if (gr_selector_reaches(selector, key != NULL ? &key->key : NULL, GR_ACCESS_READ) &&
+            gr_selector_enters(selector, key != NULL ? &key->bucket : NULL) &&
             gr_selector_runs(selector, &attempt))
             return true;
     }
@@ -185,7 +232,7 @@ void gr_redis_note_denial(
     gr_list_append(log, &entry->link);
     if (log->count > LOG_MAX)
         drop(log, log->first);
-    session->host.shared->denied[denial->why]++;
+    session->host.shared->traffic.counters.denied[denial->why]++;
 }
 
 static void reply_entry(const struct gr_resp *resp, const struct entry *entry, struct gr_wall now)

@@ -8,7 +8,7 @@
 //
 //   redis_refuse-1  No command in redis_table.c is listed here. The unit test asserts this.
 //   redis_refuse-2  Clients pipeline commands that depend on an earlier command before they read
-//       its reply. After a rejected SELECT, commands on keys are therefore rejected too, until the
+//       its reply. After a rejected SELECT or GR.BUCKET USE, commands on keys are therefore rejected too, until the
 //       client selects another database. A rejected WATCH aborts its MULTI/EXEC block
 //       (redis_batch-1). No other rejection changes the meaning of later commands: ASKING chooses
 //       among nodes that all serve the key; a rejected HELLO, AUTH or CLIENT REPLY leaves the
@@ -49,9 +49,8 @@ const struct gr_redis_group gr_redis_refused[] = {
         " swapdb "},
     {"key accesses are not tracked and keys are never evicted; set a TTL with EXPIRE",
         " object|idletime object|freq "},
-    {"a node sees only its own clients and does not pause them; stop the client or the "
-     "node",
-        " client|kill client|pause client|unpause client|unblock client|no-evict "},
+    {"a node does not pause or unblock its clients; use CLIENT KILL, or stop the client",
+        " client|pause client|unpause client|unblock client|no-evict "},
     {"Redis' serialization format cannot represent siblings and contexts; use GR.GET and "
      "GR.PUT",
         " dump restore restore-asking "},
@@ -64,7 +63,7 @@ const struct gr_redis_group gr_redis_refused[] = {
     {"invalidation messages are not sent, so a client-side cache would become stale",
         " client|tracking client|caching client|getredir client|trackinginfo "},
     {"use INFO for the state and metrics of one node, or `gramme status` for the cluster",
-        " latency slowlog memory debug monitor role lolwut config|resetstat "},
+        " latency|doctor latency|graph latency|histogram latency|history memory|doctor memory|malloc-stats memory|purge memory|stats debug monitor lolwut config|resetstat "},
     {"there is no ACL file; every node persists changes to users automatically",
         " acl|load acl|save "},
     {"send SIGTERM to the node's process, or use `gramme demo stop` in a demo cluster",
@@ -101,7 +100,8 @@ const char *gr_redis_refusal(struct gr_bytes name)
 
 void gr_redis_unselect(struct gr_redis *session, const struct gr_redis_command *cmd)
 {
-    struct gr_bytes name = cmd->arg[1].size == 0 ? gr_bytes_text("''") : cmd->arg[1];
+    struct gr_bytes last = cmd->arg[cmd->arg_count - 1];
+    struct gr_bytes name = last.size == 0 ? gr_bytes_text("''") : last;
     if (!cmd->called)
         snprintf(session->unselected, sizeof session->unselected, "%.*s",
             (int)GR_MIN(name.size, sizeof session->unselected - 1),
@@ -121,8 +121,12 @@ bool gr_redis_condition(struct gr_redis *session, struct gr_redis_command *cmd)
 // redis_refuse-2.
 void gr_redis_follow(struct gr_redis *session, struct gr_redis_command *cmd)
 {
-    if (session->unselected[0] != 0 && !cmd->failed &&
-        (cmd->spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE | GR_REDIS_CONDITION)))
+    if ((session->unselected[0] == 0 && session->database != GR_DATABASE_NAMED) || cmd->failed ||
+        !(cmd->spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE | GR_REDIS_CONDITION)))
+        return;
+    if (session->unselected[0] == 0)
+        (void)gr_redis_needs_buckets(session, cmd, "named buckets");
+    else
         gr_redis_fail(cmd,
             "ERR command not executed: the preceding SELECT %s failed; select a valid database, "
             "such as SELECT 0, to continue",

@@ -143,7 +143,9 @@ enum gr_script_permission gr_redis_script_permission(
 {
     const struct gr_user *user = session->user;
     const struct gr_redis_spec *top = gr_redis_find(word[0]);
-    struct gr_attempt attempt = {top, top, word, count};
+    char name[GR_REDIS_BUCKET_BYTES];
+    struct gr_attempt attempt = {
+        top, top, word, count, gr_redis_bucket_name(session, session->database, name)};
     if (top != NULL && top->sub_count > 0 && count > 1)
         attempt.spec = gr_redis_find_sub(top, word[1]);
     if (attempt.spec == NULL)

@@ -35,6 +35,8 @@
 #define MULTI (GR_REDIS_TRANSACTION)
 #define RISK (GR_REDIS_DANGEROUS)
 #define WHOLE (GR_REDIS_WHOLE)
+#define BUCKET (GR_REDIS_BUCKET)
+#define ANY_BUCKET (GR_REDIS_WHOLE | GR_REDIS_ANY_BUCKET)
 #define ONE_KEY .first = 1, .last = 1, .step = 1
 #define ALL_KEYS .first = 1, .last = -1, .step = 1
 #define COUNTED_KEYS(at) .counted = at, .first = 0, .last = 0, .step = 0
@@ -73,6 +75,10 @@ static const struct gr_redis_spec client_subs[] = {
     {"client|id", 2, CONN, DO_RUN(client_id), TEXT("5.0.0", "Get the connection ID")},
     {"client|info", 2, CONN, DO_RUN(client_info),
         TEXT("6.2.0", "Get information about the connection")},
+    {"client|kill", -3, CONN | GR_REDIS_ADMIN | BARRIER, DO_RUN(client_kill),
+        HOW("[ip:port] [ID id] [ADDR ip:port] [LADDR ip:port] [USER username] [TYPE type] [SKIPME yes/no] "
+            "[MAXAGE seconds]"),
+        TEXT("2.4.0", "Close client connections of this node")},
     {"client|list", -2, CONN | GR_REDIS_ADMIN | BARRIER, DO_RUN(client_list),
         HOW("[TYPE type|ID id...]"), TEXT("2.4.0", "List the client connections of this node")},
     {"client|reply", 3, CONN, DO_RUN(client_reply),
@@ -108,6 +114,23 @@ static const struct gr_redis_spec config_subs[] = {
         TEXT("2.0.0", "Get the values of configuration settings")},
 };
 
+// Properties are changed only where they have been heard of: not while the node is loading.
+static const struct gr_redis_spec gr_bucket_subs[] = {
+    {"gr.bucket|drop", 3, GR_REDIS_ADMIN | BARRIER | BUCKET | WHOLE, .key_use = 'd',
+        DO_CALL(gr_bucket_drop, gr_bucket_drop),
+        HOW("bucket"), TEXT("0.3.0", "Delete all keys and the properties of a bucket")},
+    {"gr.bucket|get", -2, READ | FAST | KEYS | BUCKET, DO_RUN(gr_bucket_get),
+        HOW("[bucket]"), TEXT("0.3.0", "Get the properties of a bucket")},
+    {"gr.bucket|list", 2, READ | BARRIER | KEYS | BUCKET, DO_CALLS(gr_bucket_list, scan, gr_bucket_list),
+        TEXT("0.3.0", "List the buckets that have keys")},
+    {"gr.bucket|reset", 3, GR_REDIS_ADMIN | BARRIER | BUCKET, DO_RUN(gr_bucket_reset),
+        HOW("bucket"), TEXT("0.3.0", "Reset the properties of a bucket")},
+    {"gr.bucket|set", -3, GR_REDIS_ADMIN | BARRIER | BUCKET, DO_RUN(gr_bucket_set),
+        HOW("bucket (property value)..."), TEXT("0.3.0", "Change properties of a bucket")},
+    {"gr.bucket|use", 3, CONN | FAST | BARRIER, DO_RUN(gr_bucket_use),
+        HOW("bucket"), TEXT("0.3.0", "Select a bucket by its name")},
+};
+
 static const struct gr_redis_spec gr_cluster_subs[] = {
     {"gr.cluster|cancel", 2, ADMIN, DO_RUN(gr_cluster_cancel),
         TEXT("0.1.0", "Discard the staged changes")},
@@ -117,6 +140,8 @@ static const struct gr_redis_spec gr_cluster_subs[] = {
         TEXT("0.1.0", "List recent ring versions")},
     {"gr.cluster|plan", 2, ADMIN, DO_RUN(gr_cluster_plan),
         TEXT("0.1.0", "Preview the effect of the staged changes")},
+    {"gr.cluster|ring", 2, ADMIN, DO_RUN(gr_cluster_ring),
+        TEXT("0.3.0", "Show the owners of every partition")},
     {"gr.cluster|set", 4, ADMIN, DO_RUN(gr_cluster_set),
         HOW("name value"), TEXT("0.1.0", "Change a cluster-wide setting")},
     {"gr.cluster|settings", 2, ADMIN, DO_RUN(gr_cluster_settings),
@@ -136,6 +161,26 @@ static const struct gr_redis_spec gr_tls_subs[] = {
     {"gr.tls|retire", 2, GR_REDIS_ADMIN, DO_RUN(gr_tls),
         TEXT("0.2.0", "Stop trusting the previous CA")},
     {"gr.tls|rotate", 2, GR_REDIS_ADMIN, DO_RUN(gr_tls), TEXT("0.2.0", "Create a new cluster CA")},
+};
+
+static const struct gr_redis_spec latency_subs[] = {
+    {"latency|latest", 2, ADMIN, DO_RUN(latency_latest),
+        TEXT("2.8.13", "Get the latest and the highest latency of slow commands")},
+    {"latency|reset", -2, ADMIN, DO_RUN(latency_reset),
+        HOW("[event...]"), TEXT("2.8.13", "Reset the latency events")},
+};
+
+static const struct gr_redis_spec memory_subs[] = {
+    {"memory|usage", -3, READ | GR_REDIS_ANY_TYPE, KEYS_AT(2, 2), 'e', DO_CALL(memory_usage, memory_usage),
+        HOW("key [SAMPLES count]"), TEXT("4.0.0", "Get the size of a key")},
+};
+
+static const struct gr_redis_spec slowlog_subs[] = {
+    {"slowlog|get", -2, ADMIN, DO_RUN(slowlog_get),
+        HOW("[count]"), TEXT("2.2.12", "Get the newest entries of the slow log")},
+    {"slowlog|len", 2, ADMIN, DO_RUN(slowlog_len),
+        TEXT("2.2.12", "Get the number of entries in the slow log")},
+    {"slowlog|reset", 2, ADMIN, DO_RUN(slowlog_reset), TEXT("2.2.12", "Empty the slow log")},
 };
 
 static const struct gr_redis_spec object_subs[] = {
@@ -201,7 +246,7 @@ const struct gr_redis_spec gr_redis_table[] = {
         TEXT("1.2.0", "Set the expiry of a key as a Unix time in seconds")},
     {"expiretime", 2, READ | FAST | KEYS, ONE_KEY, 'r', DO_CALL(get, ttl),
         HOW("key"), TEXT("7.0.0", "Get the expiry of a key as a Unix time in seconds")},
-    {"flushall", -1, WRITE | BARRIER | KEYS | RISK | WHOLE, DO_CALLS(flush, nothing, ok),
+    {"flushall", -1, WRITE | BARRIER | KEYS | RISK | ANY_BUCKET, DO_CALLS(flush, nothing, ok),
         HOW("[ASYNC|SYNC]"), TEXT("1.0.0", "Delete all keys in all databases")},
     {"flushdb", -1, WRITE | BARRIER | KEYS | RISK | WHOLE, DO_CALLS(flush, nothing, ok),
         HOW("[ASYNC|SYNC]"), TEXT("1.0.0", "Delete all keys in the current database")},
@@ -220,6 +265,7 @@ const struct gr_redis_spec gr_redis_table[] = {
         HOW("key value"), TEXT("1.0.0", "Set the value of a key and return the previous value")},
     {"gr.audit", -1, ADMIN, DO_RUN(gr_audit),
         HOW("[count]"), TEXT("0.2.0", "List recent audit events of this node")},
+    {"gr.bucket", -2, LOADING, SUBS(gr_bucket_subs), TEXT("0.3.0", "Manage buckets")},
     {"gr.cluster", -2, LOADING, SUBS(gr_cluster_subs),
         TEXT("0.1.0", "Manage cluster membership and settings")},
     {"gr.del", -3, WRITE, ONE_KEY, 'd', DO_CALL(gr_del, gr_put),
@@ -228,9 +274,9 @@ const struct gr_redis_spec gr_redis_table[] = {
     {"gr.explain", -2, READ, ONE_KEY, 'r', DO_CALL(gr_explain, gr_explain),
         HOW("key [TIMEOUT ms]"), TEXT("0.1.0", "Show the state of a key on each replica")},
     {"gr.get", -2, READ, ONE_KEY, 'r', DO_CALL(gr_get, gr_get),
-        HOW("key [R n] [PR n] [TIMEOUT ms] [WITHMETA]"),
+        HOW("key [R n] [PR n] [TIMEOUT ms] [WITHMETA] [WITHHEADERS]"),
         TEXT("0.1.0", "Get all siblings of a key and their context")},
-    {"gr.hints", 1, READ | WHOLE, DO_RUN(gr_hints),
+    {"gr.hints", 1, READ | ANY_BUCKET, DO_RUN(gr_hints),
         TEXT("0.1.0", "Show the hints that this node stores for other nodes")},
     {"gr.incr", -2, WRITE, ONE_KEY, 'w', DO_CALL(gr_incr, add),
         HOW("key [BY increment] [ID ticket] [W n] [PW n] [DW n] [TIMEOUT ms]"),
@@ -240,7 +286,8 @@ const struct gr_redis_spec gr_redis_table[] = {
         TEXT("0.1.0", "Simulate or heal a network partition in a demo cluster")},
     {"gr.put", -4, WRITE, ONE_KEY, 'o', DO_CALL(gr_put, gr_put),
         HOW("key context value [W n] [PW n] [DW n] [EX seconds|PX milliseconds|"
-            "EXAT unix-time-seconds|PXAT unix-time-milliseconds] [TIMEOUT ms] [WITHMETA]"),
+            "EXAT unix-time-seconds|PXAT unix-time-milliseconds] [TIMEOUT ms] [WITHMETA] "
+            "[OVERWRITE] [HEADER header...]"),
         TEXT("0.1.0", "Write a value that replaces the values that a context covers")},
     {"gr.repair", -2, GR_REDIS_ADMIN, DO_RUN(gr_repair),
         HOW("(STATUS|RUN|SCRUB) [partition]"),
@@ -299,6 +346,8 @@ const struct gr_redis_spec gr_redis_table[] = {
         TEXT("1.0.0", "Get information and metrics about this node")},
     {"keys", 2, READ | BARRIER | KEYS | RISK, DO_CALLS(keys, scan, keys),
         HOW("pattern"), TEXT("1.0.0", "List all keys that match a pattern")},
+    {"latency", -2, LOADING, SUBS(latency_subs), TEXT("2.8.13", "Report latency events")},
+    {"memory", -2, LOADING, SUBS(memory_subs), TEXT("4.0.0", "Report the size of keys")},
     {"mget", -2, READ | FAST, ALL_KEYS, 'r', DO_CALLS(mget, mget, mget),
         HOW("key..."), TEXT("1.0.0", "Get the values of several keys, not atomically")},
     {"mset", -3, WRITE, .first = 1, .last = -1, .step = 2, 'o', DO_CALLS(mset, nothing, ok),
@@ -337,6 +386,7 @@ const struct gr_redis_spec gr_redis_table[] = {
         HOW("key newkey"), TEXT("1.0.0", "Rename a key if the new key does not exist")},
     {"reset", 1, CONN | FAST | BATCH | OPEN, DO_RUN(reset),
         TEXT("6.2.0", "Reset the connection to its initial state")},
+    {"role", 1, ADMIN | FAST, DO_RUN(role), TEXT("2.8.12", "Get the role of this node")},
     {"sadd", -3, WRITE | FAST | SET, ONE_KEY, 'u', DO_CALL(insert, integer),
         HOW("key member..."), TEXT("1.0.0", "Add members to a set")},
     {"scan", -2, READ | BARRIER | KEYS, DO_CALLS(scan, scan, scan),
@@ -373,6 +423,7 @@ const struct gr_redis_spec gr_redis_table[] = {
         HOW("destination key..."), TEXT("1.0.0", "Store the intersection of sets in a key")},
     {"sismember", 3, READ | FAST | SET, ONE_KEY, 'e', DO_CALL(named, there),
         HOW("key member"), TEXT("1.0.0", "Check whether a value is a member of a set")},
+    {"slowlog", -2, LOADING, SUBS(slowlog_subs), TEXT("2.2.12", "Read the log of slow commands")},
     {"smembers", 2, READ | SET, ONE_KEY, 'r', DO_CALL(whole, whole),
         HOW("key"), TEXT("1.0.0", "Get all members of a set")},
     {"smismember", -3, READ | FAST | SET, ONE_KEY, 'r', DO_CALL(named, there),
@@ -409,10 +460,10 @@ const struct gr_redis_spec gr_redis_table[] = {
         HOW("key..."), TEXT("4.0.0", "Delete keys")},
     {"unwatch", 1, BARRIER | FAST | LOADING | MULTI, DO_RUN(unwatch),
         TEXT("2.2.0", "Stop watching all keys")},
-    {"wait", 3, BARRIER | GR_REDIS_CONNECTION, .prepare = gr_redis_prepare_wait, DO_RUN(wait),
+    {"wait", 3, BARRIER | GR_REDIS_BLOCKS | GR_REDIS_CONNECTION, .prepare = gr_redis_prepare_wait, DO_RUN(wait),
         HOW("numreplicas timeout"),
         TEXT("3.0.0", "Wait for replicas to acknowledge this connection's writes")},
-    {"waitaof", 4, BARRIER | GR_REDIS_CONNECTION, .prepare = gr_redis_prepare_waitaof,
+    {"waitaof", 4, BARRIER | GR_REDIS_BLOCKS | GR_REDIS_CONNECTION, .prepare = gr_redis_prepare_waitaof,
         DO_RUN(waitaof),
         HOW("numlocal numreplicas timeout"),
         TEXT("7.2.0", "Wait for replicas to sync this connection's writes to disk")},
@@ -422,6 +473,7 @@ const struct gr_redis_spec gr_redis_table[] = {
 };
 // clang-format on
 
+_Static_assert(GR_COUNT(gr_redis_table) <= GR_REDIS_TABLE_MAX, "each command has statistics");
 const uint32_t gr_redis_table_count = GR_COUNT(gr_redis_table);
 
 enum { NAME_BYTES_MAX = 16 };

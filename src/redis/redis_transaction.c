@@ -35,7 +35,7 @@ static void begin_attempt(struct gr_redis *session)
     tx->state = tx->key_count > 0 ? GR_REDIS_CHECKING : GR_REDIS_RUNNING;
     tx->next = tx->first;
     tx->started = 0;
-    tx->open = tx->changed = tx->splits = false;
+    tx->open = tx->changed = tx->splits = tx->counted = false;
     tx->failure = (struct gr_result){0};
     tx->attempts++;
     gr_writer_clear(&tx->reply);
@@ -55,11 +55,16 @@ static void begin_part(struct gr_redis *session)
 }
 
 void gr_redis_transaction_begin(
-    struct gr_redis *session, const struct gr_redis_command *cmd, const struct gr_list *commands)
+    struct gr_redis *session, struct gr_redis_command *cmd, const struct gr_list *commands)
 {
     struct gr_redis_transaction *tx = &session->transaction;
     gr_assert(tx->state == GR_REDIS_IDLE && session->queue.count == 1);
     tx->mute = cmd->mute;
+    tx->sample = cmd->sample; // redis_stats-2
+    tx->sample.first = gr_arena_copy(&tx->arena,
+        gr_bytes(cmd->sample.first, GR_MIN(cmd->sample.first_size, GR_REDIS_SLOW_WORD_BYTES)))
+                           .data;
+    cmd->sample.spec = NULL;
     tx->ordered = session->host.agreed(session->host.host, GR_AGREED_WRITE_ORDER) != 0;
     tx->first = commands->first;
     tx->left = commands->count;
@@ -76,7 +81,7 @@ static bool locks_declared_keys(const struct gr_redis *session, const struct gr_
            gr_node_config(node)->spoken < GR_SPOKEN_COMMANDS;
 }
 
-void gr_redis_transaction_of_one(struct gr_redis *session, const struct gr_redis_command *cmd)
+void gr_redis_transaction_of_one(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     struct gr_redis_transaction *tx = &session->transaction;
     struct gr_list commands = {0};
@@ -187,10 +192,23 @@ static void reply_with_failure(struct gr_redis *session)
     }
     gr_write_bytes(&error, gr_bytes(rest, text.size - (size_t)(rest - text.data)));
     gr_writer_clear(&tx->reply);
+    if (session->caller.active)
+        gr_redis_call_failed(session, &tx->failure);
     for (uint32_t i = 0; i < (tx->answered ? tx->left : 1); i++)
         gr_redis_send_error(session, gr_writer_bytes(&error));
     gr_writer_deinit(&text);
     gr_writer_deinit(&error);
+}
+
+// A script writes its error reply itself.
+static void count(struct gr_redis *session)
+{
+    const struct gr_redis_transaction *tx = &session->transaction;
+    bool is_error = tx->reply.size > 0 && tx->reply.data[0] == '-';
+    if (is_error && !tx->counted)
+        gr_redis_stats_error(session, gr_bytes(tx->reply.data + 1, tx->reply.size - 1));
+    if (tx->sample.spec != NULL)
+        gr_redis_stats_count(session, &tx->sample, GR_REDIS_TRANSACTIONAL, is_error);
 }
 
 // The core has ended the attempt.
@@ -214,6 +232,7 @@ static void conclude(struct gr_redis *session)
         gr_write_bytes(&session->output, gr_writer_bytes(&tx->reply));
     session->output.bad |= tx->reply.bad;
     if (failed || tx->changed || tx->next == NULL) {
+        count(session);
         gr_redis_transaction_end(session);
         return;
     }

@@ -10,7 +10,6 @@
 //
 // Owns nothing.
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,16 +19,6 @@
 static uint8_t lower(uint8_t byte)
 {
     return byte >= 'A' && byte <= 'Z' ? (uint8_t)(byte + ('a' - 'A')) : byte;
-}
-
-bool gr_redis_is(struct gr_bytes text, const char *word)
-{
-    size_t i = 0;
-    for (; i < text.size && word[i] != 0; i++) {
-        if (lower(text.data[i]) != (uint8_t)word[i])
-            return false;
-    }
-    return i == text.size && word[i] == 0;
 }
 
 bool gr_redis_has_space(struct gr_bytes text)
@@ -124,6 +113,7 @@ static bool fail_limit(struct gr_redis_command *cmd, enum gr_err err)
 {
     const struct gr_err_info *info = gr_err_info(err);
     gr_redis_fail(cmd, "%s %s", info->resp, info->text);
+    cmd->err = err;
     return false;
 }
 
@@ -132,12 +122,21 @@ bool gr_redis_value_fits(struct gr_redis_command *cmd, struct gr_bytes value)
     return value.size <= GR_VALUE_BYTES_MAX || fail_limit(cmd, GR_ERR_LIMIT_VALUE);
 }
 
+struct gr_bytes gr_redis_bucket_name(const struct gr_redis *session, uint32_t database, char *room)
+{
+    if (database == 0)
+        return gr_bytes(GR_BUCKET_FIRST, sizeof GR_BUCKET_FIRST - 1);
+    if (database == GR_DATABASE_NAMED) // redis_bucket-4
+        return gr_bytes(session->bucket, session->bucket_size);
+    room[0] = 'd';
+    room[1] = 'b';
+    return gr_bytes(room, 2 + gr_decimal(database, room + 2));
+}
+
 struct gr_bytes gr_redis_bucket(struct gr_redis_command *cmd)
 {
-    if (cmd->database == 0)
-        return gr_bytes(GR_BUCKET_FIRST, sizeof GR_BUCKET_FIRST - 1);
-    char name[2 + GR_DECIMAL_BYTES] = "db";
-    return gr_arena_copy(&cmd->arena, gr_bytes(name, 2 + gr_decimal(cmd->database, name + 2)));
+    return gr_redis_bucket_name(cmd->session, cmd->database,
+        cmd->database == 0 ? NULL : gr_arena_take(&cmd->arena, GR_REDIS_BUCKET_BYTES));
 }
 
 static bool make_key(struct gr_redis_command *cmd, struct gr_bytes text, struct gr_key *ret)
@@ -320,15 +319,4 @@ void gr_redis_result_text(struct gr_writer *to, const struct gr_result *result)
         if (result->outcome == GR_INDETERMINATE && result->err != GR_ERR_NO_TICKET)
             gr_redis_print(to, "; it may still take effect");
     }
-}
-
-void gr_redis_print(struct gr_writer *to, const char *format, ...)
-{
-    char text[1024];
-    va_list args;
-    va_start(args, format);
-    int size = vsnprintf(text, sizeof text, format, args);
-    va_end(args);
-    gr_assert(size >= 0);
-    gr_write_bytes(to, gr_bytes(text, GR_MIN((size_t)size, sizeof text - 1)));
 }

@@ -2,6 +2,7 @@
 //
 //   server.c     startup, shutdown, and a new incarnation after a store failure
 //   prepare.c    checks before startup
+//   listeners.c  the addresses on which the node listens
 //   turn.c       one turn of the event loop: events in, effects out, commit, flush
 //   hooks.c      the panic and memory hooks of base/base.h
 //
@@ -24,8 +25,7 @@
 //                frames.c    decoding of received frames
 //                identity.c  this node's identity in a handshake
 //                dial.c      which peers this node connects to, and when
-//   clients/     client.c    the Redis listener and its connections
-//                face.c      host callbacks of the Redis server: settings, metrics, GR.LINK
+//   clients/     the Redis port and the HTTP port; clients.h lists the files
 //
 // The server runs on one thread. libuv callbacks step the node when bytes arrive and only set flags
 // for other events. gr_turn, which runs before and after the event loop waits, does the rest.
@@ -189,6 +189,8 @@ struct gr_talk_scripts {
 struct gr_talks {
     struct gr_members members;
     struct gr_talk_scripts scripts;
+    // Takes GR_TALK_REPORT_GET and GR_TALK_REPORT (clients/reports.c).
+    void (*on_report)(struct gr_server *server, uint16_t member, const struct gr_talk *talk);
     uv_timer_t timer;
     struct gr_arena arena;      // of the talk that is being taken
     bool told[GR_MEMBERS_MAX];  // that member has said what time it is
@@ -353,10 +355,27 @@ void gr_staged_said(struct gr_server *server);
 
 struct gr_client;
 
+struct gr_client_listener {
+    uv_tcp_t tcp;               // first: callbacks get it
+    const struct gr_port *port; // NULL: it does not listen
+    bool is_loopback;
+    char local[GR_ADDRESS_TEXT_BYTES];
+};
+
+struct gr_reports {
+    struct gr_list requests;
+    uv_timer_t timer; // runs while there are requests
+    uint64_t last_id;
+    bool is_closed;
+};
+
 struct gr_clients {
     struct gr_redis_shared shared;
     struct gr_scripts scripts;
-    uv_tcp_t listener;
+    struct gr_client_listener redis, http;
+    char http_host[GR_ADDRESS_HOST_BYTES]; // the name by which that listener was configured
+    struct gr_reports reports;
+    struct gr_list demo_calls;
     struct gr_redis_host host;
     struct gr_map by_id;
     struct gr_list all;     // in order of ids
@@ -371,12 +390,19 @@ struct gr_clients {
     size_t input;          // the commands among `held`
     int pressure;          // 0: room; 1: over held_max; 2: commands alone exceed it by a quarter
     struct gr_client *favoured; // under pressure the only one that may go on with a long command
-    char local[64];             // of the listener
+    // For the metrics (face.c).
+    struct gr_pace load;
+    uint64_t load_seen;
+    struct gr_histogram syncs;
 };
 
 void gr_clients_init(struct gr_server *server);
 const char *gr_clients_listen(struct gr_server *server, const struct sockaddr *address);
+// At `configured`, or if that is NULL next to the Redis port. NULL, or why the former has failed.
+const char *gr_clients_listen_http(struct gr_server *server, const struct sockaddr_storage *resp,
+    const struct sockaddr_storage *configured);
 void gr_clients_stop_listening(struct gr_server *server);
+void gr_clients_close(struct gr_server *server); // all handles; connections must have ended
 // What is under way is answered, and nothing more is read; each closes when it is done.
 void gr_clients_drain(struct gr_server *server);
 void gr_clients_end(struct gr_server *server); // closes all connections
@@ -388,14 +414,6 @@ void gr_clients_acked(struct gr_server *server, uint64_t ticket, uint8_t acks, u
 bool gr_clients_flush(struct gr_server *server);
 void gr_clients_look(struct gr_server *server);
 uint64_t gr_clients_commands(const struct gr_server *server);
-
-// ---- face.c ----------------------------------------------------------------------------------
-
-struct gr_redis_host gr_face_host(struct gr_server *server);
-int64_t gr_face_keys(const struct gr_server *server); // of the partitions that it owns
-void gr_face_timer(void *host, struct gr_redis *session, struct gr_span span); // client.c
-void gr_face_sessions(
-    void *host, void (*visit)(void *arg, struct gr_redis *session), void *arg); // client.c
 
 // ---- turn.c ----------------------------------------------------------------------------------
 
@@ -540,6 +558,8 @@ GR_MUST_USE enum gr_err gr_prepare_reach(
 // Raises the limit of open files as far as needed; serves fewer clients where that is not allowed.
 int gr_prepare_files(struct gr_server *server);
 
+// listeners.c. Returns an exit code, having said why.
+int gr_server_listen(struct gr_server *server);
 // The store has failed: a new run is wanted.
 void gr_server_run_failed(struct gr_server *server);
 // Closes everything at once.

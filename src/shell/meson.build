@@ -1,7 +1,12 @@
 # The only room with sockets, threads, clocks and certificates.
 gr_shell_sources = files(
     'clients/client.c',
+    'clients/demo_socket.c',
     'clients/face.c',
+    'clients/http_port.c',
+    'clients/pressure.c',
+    'clients/redis_port.c',
+    'clients/reports.c',
     'config/cluster.c',
     'config/config.c',
     'config/config_doc.c',
@@ -54,6 +59,7 @@ gr_shell_sources = files(
     'storage/storage.c',
     'storage/verify.c',
     'storage/writes.c',
+    'listeners.c',
     'prepare.c',
     'server.c',
     'shutdown.c',
@@ -68,6 +74,7 @@ gr_shell_deps = [
     gr_core_dep,
     gr_wire_dep,
     gr_redis_dep,
+    gr_http_dep,
     gr_store_dep,
     uv_dep,
     ssl_dep,

@@ -101,7 +101,7 @@ static void announce(struct gr_server *server)
     if (server->announced)
         return;
     server->announced = true;
-    printf("ready: redis %s, peers %s, data %s\n", server->clients.local, server->links.local,
+    printf("ready: redis %s, peers %s, data %s\n", server->clients.redis.local, server->links.local,
         gr_config_text(server->config, GR_SETTING_DATA));
     fflush(stdout);
 }
@@ -443,7 +443,7 @@ void gr_server_finish(struct gr_server *server)
         end_talks(server);
     server->waiting = false;
     end_run(server);
-    gr_clients_stop_listening(server);
+    gr_clients_close(server);
     gr_links_close(server);
     gr_roster_close(server);
     gr_logins_close(server);
@@ -528,38 +528,6 @@ static void init_loop(struct gr_server *server)
     gr_logins_init(server);
 }
 
-static int listen_both(struct gr_server *server)
-{
-    char at[GR_ADDRESS_TEXT_BYTES], why[GR_WHY_BYTES];
-    struct gr_addresses resp, peer;
-    const struct gr_card *card = &server->roster.card;
-    int code = gr_prepare_address(server, GR_SETTING_RESP, card->resp, &resp);
-    if (code == GR_SERVER_OK)
-        code = gr_prepare_address(server, GR_SETTING_PEER, card->peer, &peer);
-    if (code != GR_SERVER_OK)
-        return code;
-    gr_address_format((const struct sockaddr *)&resp.at[0], server->clients.local);
-    gr_address_format((const struct sockaddr *)&peer.at[0], server->links.local);
-    code = gr_guard_open(server, !gr_addresses_are_loopback(&resp)   ? server->clients.local
-                                 : !gr_addresses_are_loopback(&peer) ? server->links.local
-                                                                     : NULL);
-    if (code != GR_SERVER_OK)
-        return code;
-    const char *name = "peer", *failed = gr_links_listen(server, &peer, at);
-    if (failed == NULL) {
-        name = "resp";
-        gr_address_format((const struct sockaddr *)&resp.at[0], at);
-        failed = gr_clients_listen(server, (const struct sockaddr *)&resp.at[0]);
-    }
-    if (failed == NULL)
-        return GR_SERVER_OK;
-    snprintf(why, sizeof(why),
-        "Cannot listen on %s: %s. Stop the process that uses this address, or set %s to an "
-        "address of this host (0.0.0.0:PORT for all addresses).",
-        at, failed, name);
-    return gr_prepare_complain(GR_SERVER_FAILED, why);
-}
-
 static int open_data(struct gr_server *server)
 {
     char why[GR_WHY_BYTES];
@@ -595,7 +563,7 @@ static int start(struct gr_server *server)
     }
     code = gr_prepare_files(server);
     if (code == GR_SERVER_OK)
-        code = listen_both(server);
+        code = gr_server_listen(server);
     if (code != GR_SERVER_OK)
         return code;
     server->waiting = server->roster.layout.version == 0;

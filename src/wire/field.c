@@ -28,6 +28,8 @@ enum {
     // No touch is of these times. They say that one follows:
     RENEWED = 1, // made since the write
     SHARE = 2,   // or none, and what was counted
+    // In place of a value's size. The size of the value with its metadata follows.
+    WITH_METADATA = GR_VALUE_BYTES_MAX + 2,
 };
 _Static_assert((int)SHARE < (int)GR_HYBRID_FIRST, "a time is no mark");
 
@@ -185,6 +187,9 @@ static void write_siblings(struct gr_field_out *out, const struct gr_record *rec
         // 0 says "bare"; a value of n bytes says n + 1.
         if ((bare && !sibling->share) || sibling->bare) {
             gr_write_varint(out->writer, 0);
+        } else if (sibling->has_metadata) {
+            gr_write_varint(out->writer, WITH_METADATA);
+            gr_write_block(out->writer, sibling->value);
         } else {
             gr_assert(sibling->value.size <= GR_VALUE_BYTES_MAX);
             gr_write_varint(out->writer, sibling->value.size + 1);
@@ -393,6 +398,18 @@ struct gr_key gr_field_read_key(struct gr_field_in *in)
     return in->reader.bad ? (struct gr_key){0} : gr_key_make(bucket, key);
 }
 
+static struct gr_bytes read_with_metadata(struct gr_field_in *in)
+{
+    struct gr_bytes stored = gr_read_block(
+        &in->reader, GR_VALUE_BYTES_MAX + GR_METADATA_BYTES_MAX + GR_METADATA_SIZE_BYTES);
+    size_t end = stored.size - GR_MIN(stored.size, (size_t)GR_METADATA_SIZE_BYTES);
+    size_t size = end == 0 ? 0 : stored.data[end] | (size_t)stored.data[end + 1] << 8;
+    if (size == 0 || size > GR_MIN(end, (size_t)GR_METADATA_BYTES_MAX) ||
+        end - size > GR_VALUE_BYTES_MAX)
+        gr_reader_fail(&in->reader);
+    return stored;
+}
+
 static struct gr_sibling read_sibling(struct gr_field_in *in, enum gr_field_values values)
 {
     struct gr_sibling sibling = {.dot = read_dot_of_write(in)};
@@ -405,9 +422,12 @@ static struct gr_sibling read_sibling(struct gr_field_in *in, enum gr_field_valu
     if (sibling.touch > 0 ? sibling.touch <= SHARE : sibling.renewed)
         gr_reader_fail(&in->reader);
     sibling.expires.ms = (int64_t)gr_read_varint(&in->reader);
-    uint64_t size = gr_field_read_varint(in, GR_VALUE_BYTES_MAX + 1);
+    uint64_t size = gr_field_read_varint(in, WITH_METADATA);
     sibling.bare = size == 0;
-    if (size > 0)
+    sibling.has_metadata = size == WITH_METADATA;
+    if (sibling.has_metadata)
+        sibling.value = read_with_metadata(in);
+    else if (size > 0)
         sibling.value = gr_read_bytes(&in->reader, (size_t)size - 1);
     if (sibling.share) {
         if (size != GR_SHARE_BYTES + 1)

@@ -146,11 +146,11 @@ def port_block():
             time.sleep(LOOK_S)
 
 
-def free_port_base(nodes, offsets=(0, 11)):
+def free_port_base(nodes, offsets=(-9, 0, 11)):
     """A port base for --port-base such that every port of the demo is free right now; `offsets` are
     the ports of a node, from its own base on, which is 100 above that of the node before."""
     first = PORT_FIRST + PORT_BLOCK * port_block()
-    for base in range(first, first + PORT_BLOCK - 100 * nodes, 37):
+    for base in range(first + 9, first + PORT_BLOCK - 100 * nodes, 37):
         if all(is_port_free(base + 100 * i + more) for i in range(nodes) for more in offsets):
             return base
     raise RuntimeError("no free ports")
@@ -353,6 +353,9 @@ class Demo:
 
     def at(self, node=1):
         return f"127.0.0.1:{self.port(node)}"
+
+    def http_port(self, node=1):
+        return self.port(node) - 9
 
     def tell(self, *words):
         """`gramme demo kill 2` and its kin; returns when it has happened, raises if it did not."""

@@ -16,6 +16,7 @@ fuzzers = [
     ['resp', gr_wire_dep],
     ['resp_reply', gr_wire_dep],
     ['redis', gr_redis_dep],
+    ['http', [gr_redis_dep, gr_http_dep]],
     ['talk', gr_wire_dep],
     ['layout', gr_wire_dep],
     ['lua_pattern', gr_shell_dep, 2000],

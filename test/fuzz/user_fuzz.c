@@ -21,7 +21,7 @@ static void assert_kept(const struct gr_user *user)
         for (uint32_t i = 0; i < gr_redis_table_count; i++) {
             const struct gr_redis_spec *top = &gr_redis_table[i];
             const struct gr_attempt attempt = {
-                top->sub_count > 0 ? top->sub : top, top, word, GR_COUNT(word)};
+                top->sub_count > 0 ? top->sub : top, top, word, GR_COUNT(word), word[1]};
             enum gr_denied why = gr_redis_judge(user, &attempt).why;
             gr_assert(why == gr_redis_judge(&kept, &attempt).why &&
                       (!kept.unlimited || why == GR_DENIED_NOT));

@@ -283,8 +283,9 @@ static void standing_in(void **state)
                     "$14\r\n127.0.0.1:7479\r\n$5\r\nstate\r\n$2\r\nup\r\n"
                     "$5\r\nhints\r\n:7\r\n$5\r\nbytes\r\n:890\r\n"
                     "$14\r\noldest-seconds\r\n:12\r\n");
-    ask("INFO hints", "$154\r\n# Hints\r\nhints:7\r\nhint_bytes:890\r\nhint_bytes_max:0\r\n"
+    ask("INFO hints", "$178\r\n# Hints\r\nhints:7\r\nhint_bytes:890\r\nhint_bytes_max:0\r\n"
                       "hints_kept:0\r\nhints_delivered:0\r\nhints_refused:0\r\n"
+                      "hint_oldest_seconds:12\r\n"
                       "hints1:name=n2,hints=7,bytes=890,oldest_seconds=12\r\n\r\n");
     ask("GR.HINTS n2", "-ERR wrong number of arguments for 'gr.hints' command\r\n");
     struct gr_result result = {.op = GR_OP_PUT, .acks = 3, .primaries = 1, .needed = 2};

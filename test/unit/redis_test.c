@@ -334,8 +334,7 @@ static void settings(void **state)
     ask("GR.CLUSTER foo", "-ERR unknown subcommand 'foo'. Try GR.CLUSTER HELP.\r\n");
     ask("CONFIG FOO", "-ERR unknown subcommand 'FOO'. Try CONFIG HELP.\r\n");
     ask("INFO nothing", "$0\r\n\r\n");
-    ask("INFO keyspace Cluster", "$76\r\n# Cluster\r\ncluster_enabled:0\r\n\r\n# Keyspace\r\n"
-                                 "db0:keys=5,expires=0,avg_ttl=0\r\n\r\n");
+    ask("INFO keyspace Cluster", "$44\r\n# Cluster\r\ncluster_enabled:0\r\n\r\n# Keyspace\r\n\r\n");
     // HAProxy's usual check looks for the role: a node that is alone cannot reach W.
     static const char *const roles[] = {"role:master\r\nconnected_slaves:0\r\n",
         "role:slave\r\nmaster_link_status:down\r\nconnected_slaves:0\r\n"};

@@ -61,6 +61,9 @@ static struct gr_talk draw(struct gr_random *random, enum gr_talk_type type, str
     }
     if (talk.script.found)
         talk.script.source = gr_bytes("return 1", gr_random_below(random, 9));
+    if (type == GR_TALK_REPORT_GET || type == GR_TALK_REPORT)
+        talk.report = (struct gr_talk_report){
+            (uint8_t)gr_random_next(random), gr_bytes("+a report", gr_random_below(random, 10))};
     talk.fact_list = facts;
     talk.want_list = wants;
     return talk;
@@ -101,6 +104,8 @@ static void test_round_trip(void **state)
         assert_true(heard.script.found == said.script.found &&
                     gr_bytes_equal(heard.script.name, said.script.name) &&
                     gr_bytes_equal(heard.script.source, said.script.source));
+        assert_true(heard.report.kind == said.report.kind &&
+                    gr_bytes_equal(heard.report.bytes, said.report.bytes));
         assert_int_equal(heard.bucket_count, said.bucket_count);
         if (heard.bucket_count > 0)
             assert_memory_equal(heard.bucket_list, buckets, sizeof buckets);
@@ -170,9 +175,9 @@ static void test_malformed(void **state)
             &arena, &talk),
         GR_OK);
     // A type of a later program, whatever it says; a kind of fact of one is a fact like any other.
-    assert_int_equal(gr_talk_decode(gr_bytes("\x0a\x01zz", 4), &arena, &talk), GR_ERR_FORMAT);
+    assert_int_equal(gr_talk_decode(gr_bytes("\x0c\x01zz", 4), &arena, &talk), GR_ERR_FORMAT);
     assert_int_equal(gr_talk_decode(gr_bytes("\xff\x01", 2), &arena, &talk), GR_ERR_FORMAT);
-    assert_int_equal(gr_talk_decode(gr_bytes("\x0a", 1), &arena, &talk), GR_ERR_MALFORMED);
+    assert_int_equal(gr_talk_decode(gr_bytes("\x0c", 1), &arena, &talk), GR_ERR_MALFORMED);
     assert_int_equal(
         gr_talk_decode(
             gr_bytes("\x05\x01\x01\xc8\x03\x00\x00\x00\x00\x00\x00\x00\x05\x01x\x00", 16), &arena,

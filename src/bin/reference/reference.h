@@ -9,5 +9,7 @@
 void gr_reference_cli(void);
 // Prints docs/reference/configuration.md to stdout.
 void gr_reference_configuration(void);
+// Prints docs/reference/metrics.md to stdout.
+void gr_reference_metrics(void);
 
 #endif

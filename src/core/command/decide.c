@@ -100,7 +100,7 @@ static struct effect compute(
     case GR_VERB_SET:
         if (old == NULL ? request->xx : request->nx)
             return none;
-        if (request->value.size > node->config.value_max)
+        if (gr_value_size(request->value, request->has_metadata) > node->config.value_max)
             return (struct effect){.err = GR_ERR_LIMIT_VALUE};
         return (struct effect){.action = REPLACE,
             .value = request->value,
@@ -132,7 +132,10 @@ static struct gr_record write_string(struct gr_node *node, const struct gr_decis
     struct gr_arena *arena = &node->scratch;
     const struct gr_sibling *text = effect->action == TOUCH ? gr_record_winner(d->seen) : NULL;
     struct gr_sibling *sibling = gr_arena_new(arena, struct gr_sibling);
-    *sibling = (struct gr_sibling){.dot = d->dot, .origin = *origin, .value = effect->value};
+    *sibling = (struct gr_sibling){.dot = d->dot,
+        .origin = *origin,
+        .has_metadata = d->request->has_metadata,
+        .value = effect->value};
     struct gr_context context = d->seen->context;
     if (text != NULL) {
         *sibling = *text;
@@ -183,6 +186,8 @@ static enum gr_err update_value(
     d->result.expires = effect.expires;
     if (folder && effect.action == TOUCH)
         return gr_edit(node, d, origin);
+    if (effect.action == REPLACE && d->seen->count > 1)
+        node->stats.discards += gr_record_conflicts(&node->scratch, d->seen, d->now);
     d->delta = write_string(node, d, &effect, origin);
     return GR_OK;
 }

@@ -41,6 +41,7 @@ static void start_put(
     write.remove = request->remove;
     write.exact = true;
     write.value = request->value;
+    write.has_metadata = request->has_metadata;
     write.context = request->context;
     gr_put_start(node, asker, &request->key, &write,
         asker->timed ? request->timeout : node->config.write_timeout);
@@ -64,6 +65,7 @@ void gr_request_start(struct gr_node *node, const struct gr_request *request)
 {
     struct gr_asker asker = gr_asker_client(node, request);
     node->requested = node->now;
+    node->stats.load++;
     if (!asker.timed)
         node->counted = node->now; // node-5
     if (request->transaction.number != 0) {
@@ -112,6 +114,7 @@ static void send_result(struct gr_node *node, const struct gr_asker *asker,
 static void on_command(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     struct gr_instant deadline = gr_instant_after(node->arrived, gr_span_ms(message->deadline_ms));
+    node->stats.load++;
     if (gr_instant_reached(node->now, deadline)) {
         gr_probe(&node->probes, GR_PROBE_MESSAGE_LATE);
         return;

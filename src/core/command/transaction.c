@@ -15,7 +15,8 @@
 //   transaction-5  A request that cannot run on a working copy is a barrier: a scan, a count, a
 //       flush, a read or write with a context or with its own quorums, or an increment that an owner
 //       executes. The changes so far are committed first. The locks are kept, unless the request
-//       writes a key and could wait for them.
+//       writes a key and could wait for them. The quorums of a bucket make no barrier: its keys are
+//       read and committed with them.
 //   transaction-6  A step that is refused changes nothing, and the transaction continues. A step that
 //       needs a read quorum is refused without one, unless the transaction has changed the key.
 //
@@ -104,10 +105,17 @@ static struct gr_used_key *find_key(const struct gr_transaction *tx, const struc
 }
 
 static struct gr_used_key *add_key(
-    struct gr_node *node, struct gr_transaction *tx, const struct gr_key *key)
+    struct gr_node *node, struct gr_transaction *tx, const struct gr_request *first)
 {
+    const struct gr_key *key = &first->key;
     struct gr_used_key *used = gr_hook_memory(NULL, key_bytes(key));
-    *used = (struct gr_used_key){.key = *key, .index = tx->key_count};
+    *used = (struct gr_used_key){.key = *key,
+        .index = tx->key_count,
+        .r = first->r,
+        .pr = first->pr,
+        .w = first->w,
+        .pw = first->pw,
+        .dw = first->dw};
     memcpy(used->bytes, key->key.data, key->key.size);
     memcpy(used->bytes + key->key.size, key->bucket.data, key->bucket.size);
     used->key.key.data = used->bytes;
@@ -171,7 +179,12 @@ struct gr_command gr_transaction_command(
     const struct gr_transaction *tx, const struct gr_used_key *key, enum gr_command_kind kind)
 {
     return (struct gr_command){.kind = kind,
-        .request = {.key = key->key, .r = tx->r, .w = tx->w},
+        .request = {.key = key->key,
+            .r = key->r,
+            .pr = key->pr,
+            .w = key->w,
+            .pw = key->pw,
+            .dw = key->dw},
         .transaction = tx->call.id,
         .age = tx->tag.age,
         .local = key->locked ? key->local : tx->local,
@@ -243,8 +256,9 @@ static bool may_change(struct gr_node *node, const struct gr_used_key *key,
         *ret_refusal = (struct gr_result){.outcome = GR_REJECTED, .err = key->refusal};
         return false;
     }
-    return key->in_dirty.in || gr_put_is_possible(node, asker, &key->key,
-                                   &(struct gr_write){.w = decision->request->w}, ret_refusal);
+    return key->in_dirty.in ||
+           gr_put_is_possible(node, asker, &key->key,
+               &(struct gr_write){.w = key->w, .pw = key->pw, .dw = key->dw}, ret_refusal);
 }
 
 static void change(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
@@ -395,12 +409,15 @@ static void fail_steps(struct gr_node *node, struct gr_transaction *tx)
 
 // ---- barriers (transaction-5) ----------------------------------------------------------------
 
-static bool is_barrier(const struct gr_transaction *tx, const struct gr_request *request)
+static bool is_barrier(
+    const struct gr_node *node, const struct gr_transaction *tx, const struct gr_request *request)
 {
     if (request->op == GR_OP_GET)
         return request->for_context;
-    if (request->op != GR_OP_UPDATE || request->w != tx->w || request->pw != 0 ||
-        request->dw != 0 || request->timeout.ns > 0)
+    bool own =
+        request->w != tx->w || request->pw != 0 || request->dw != 0 || request->timeout.ns > 0;
+    if (request->op != GR_OP_UPDATE ||
+        (own && !(request->inherited && GR_RULE(node, BUCKET_SPLITS))))
         return true;
     return request->verb == GR_VERB_ADD &&
            (tx->local || request->add == GR_ADD_TICKET || request->once.counter != 0);
@@ -480,7 +497,6 @@ static struct gr_transaction *begin(struct gr_node *node, const struct gr_transa
     struct gr_transaction *tx = gr_call_new(
         node, GR_CALL_TRANSACTION, sizeof *tx, &(struct gr_asker){0}, node->config.write_timeout);
     tx->tag = *tag;
-    tx->r = node->config.r;
     tx->w = node->config.w;
     tx->local = node->config.spoken < GR_SPOKEN_COMMANDS;
     gr_map_insert(&node->transactions, &tx->by_number, tag->number);
@@ -504,7 +520,7 @@ static void add_key_step(struct gr_node *node, struct gr_transaction *tx,
         gr_asker_refuse(node, asker, GR_ERR_BUSY);
         return;
     }
-    key = key != NULL ? key : add_key(node, tx, name);
+    key = key != NULL ? key : add_key(node, tx, request);
     add_step(node, &key->steps, request);
     tx->queued++;
     make_ready(tx, key);
@@ -521,7 +537,7 @@ void gr_transaction_request(struct gr_node *node, const struct gr_request *asked
     request.id = gr_node_request_id(node, request.id);
     if (request.op == GR_OP_ABORT && tx->failure.err == GR_OK)
         tx->failure = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_REFUSED};
-    if (is_barrier(tx, &request))
+    if (is_barrier(node, tx, &request))
         add_step(node, &tx->barriers, &request);
     else
         add_key_step(node, tx, &request, &asker);

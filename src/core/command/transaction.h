@@ -49,7 +49,8 @@ struct gr_used_key {
     uint32_t index;       // in the transaction's array
     struct gr_list steps; // client requests that wait for it
     struct gr_working copy;
-    size_t accounted; // bytes of the copy that the transaction counts
+    size_t accounted;         // bytes of the copy that the transaction counts
+    uint8_t r, pr, w, pw, dw; // of its first step
     bool locked, loading;
     // From the grant.
     uint16_t coordinator;
@@ -81,7 +82,7 @@ struct gr_transaction {
     struct gr_call call; // its id identifies the transaction to coordinators
     struct gr_map_node by_number;
     struct gr_transaction_tag tag;
-    uint8_t r, w;
+    uint8_t w;  // the cluster's
     bool local; // dispatch-2
     bool ended;
     bool wrote;               // something was written, or may have been

@@ -115,6 +115,22 @@ static bool has_shares(const struct gr_record *record)
     return false;
 }
 
+static bool is_shown_as_stored(const struct gr_record *record)
+{
+    for (uint32_t i = 0; i < record->count; i++)
+        if (record->sibling[i].share || record->sibling[i].has_metadata)
+            return false;
+    return true;
+}
+
+static struct gr_sibling without_metadata(const struct gr_sibling *stored)
+{
+    struct gr_sibling shown = *stored;
+    shown.value.size = gr_value_size(stored->value, stored->has_metadata && !stored->bare);
+    shown.has_metadata = false;
+    return shown;
+}
+
 gr_hybrid gr_counter_written(const struct gr_record *record)
 {
     gr_hybrid last = 0;
@@ -128,7 +144,7 @@ struct gr_record gr_counter_view(
     struct gr_arena *arena, const struct gr_record *record, bool *ret_counts)
 {
     *ret_counts = false;
-    if (!has_shares(record))
+    if (is_shown_as_stored(record))
         return (struct gr_record){record->sibling, record->count, record->context, NULL};
     struct gr_sibling *text = gr_arena_array(arena, struct gr_sibling, record->count);
     struct gr_sibling shown = {0};
@@ -137,7 +153,7 @@ struct gr_record gr_counter_view(
     for (uint32_t i = 0; i < record->count; i++) {
         const struct gr_sibling *sibling = &record->sibling[i];
         if (!sibling->share) {
-            text[texts++] = *sibling;
+            text[texts++] = without_metadata(sibling);
             continue;
         }
         struct gr_share share = gr_share_read(sibling);

@@ -14,11 +14,14 @@
 //       the sibling but keeps its dot: a TTL update, or an increment of a counter share.
 //   floor-3  The dots of a watermark are never added to a partition clock or to a context, because
 //       they also identify writes to other buckets.
+//   floor-4  A watermark without a bucket (FLUSHALL) applies to every Redis database, and to no
+//       named bucket.
 //
 // Owns: nothing. Results live in the caller's arena.
 #include "core/data/floor.h"
 
 #include "base/hash.h"
+#include "core/data/bucket.h"
 
 static bool is_below(
     const struct gr_floors *floors, struct gr_bytes bucket, const struct gr_dot *dot)
@@ -26,8 +29,9 @@ static bool is_below(
     for (uint32_t i = 0; i < floors->count; i++) {
         const struct gr_floor *floor = &floors->floor[i];
         gr_assert(floor->partition == floors->floor[0].partition);
-        if ((floor->bucket.size == 0 || gr_bytes_equal(floor->bucket, bucket)) &&
-            gr_clock_has(&floor->below, dot))
+        bool applies = floor->bucket.size == 0 ? gr_bucket_database(bucket) != GR_DATABASE_NAMED
+                                               : gr_bytes_equal(floor->bucket, bucket); // floor-4
+        if (applies && gr_clock_has(&floor->below, dot))
             return true;
     }
     return false;

@@ -6,7 +6,7 @@
 
 struct gr_floor {
     uint32_t partition;
-    struct gr_bytes bucket; // empty: every bucket
+    struct gr_bytes bucket; // empty: every Redis database
     struct gr_clock below;  // the writes that are gone
     bool swept;             // of a store's own: none of its rows is below it
     bool unwritten;         // of a node's own: its store took no writes when it came

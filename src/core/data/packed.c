@@ -32,6 +32,7 @@ enum {
     RENEWED = 8,
     SHARE = 16,
     BARE = 32,
+    METADATA = 64,
 };
 
 _Static_assert(GR_VALUE_BYTES_MAX / OMITTED_UNIT <= UINT16_MAX, "an omitted size fits");
@@ -101,7 +102,8 @@ static uint8_t *write_row(
         *previous = at;
         *to++ = (uint8_t)((same ? SAME_WRITE : 0) | (at->touch != 0 ? TOUCHED : 0) |
                           (at->expires.ms != 0 ? EXPIRES : 0) | (at->renewed ? RENEWED : 0) |
-                          (at->share ? SHARE : 0) | (bare ? BARE : 0));
+                          (at->share ? SHARE : 0) | (bare ? BARE : 0) |
+                          (at->has_metadata ? METADATA : 0));
         if (!same)
             to = put(put(to, &at->dot, sizeof at->dot), &at->origin, sizeof at->origin);
         if (at->touch != 0)
@@ -178,6 +180,7 @@ static inline void read_sibling(struct unpacker *from, bool bare, struct gr_sibl
         .origin = from->previous->origin,
         .renewed = flags & RENEWED,
         .share = flags & SHARE,
+        .has_metadata = flags & METADATA,
         .bare = (flags & BARE) || (bare && !(flags & SHARE))};
     from->previous = ret;
     if (!(flags & SAME_WRITE)) {

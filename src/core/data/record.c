@@ -321,6 +321,20 @@ const struct gr_sibling *gr_record_find(const struct gr_record *record, const st
     return NULL;
 }
 
+struct gr_bytes gr_metadata_join(
+    struct gr_arena *arena, struct gr_bytes value, struct gr_bytes metadata)
+{
+    gr_assert(metadata.size > 0 && metadata.size <= GR_METADATA_BYTES_MAX);
+    size_t end = value.size + metadata.size;
+    uint8_t *bytes = gr_arena_take(arena, end + GR_METADATA_SIZE_BYTES);
+    if (value.size > 0)
+        memcpy(bytes, value.data, value.size);
+    memcpy(bytes + value.size, metadata.data, metadata.size);
+    bytes[end] = (uint8_t)metadata.size;
+    bytes[end + 1] = (uint8_t)(metadata.size >> 8);
+    return gr_bytes(bytes, end + GR_METADATA_SIZE_BYTES);
+}
+
 bool gr_record_equal(const struct gr_record *a, const struct gr_record *b)
 {
     if (a->count != b->count || !gr_context_equal(&a->context, &b->context))
@@ -382,6 +396,17 @@ uint32_t gr_record_values(
         ret[kept++] = ret[i];
     }
     return kept;
+}
+
+uint32_t gr_record_conflicts(
+    struct gr_arena *arena, const struct gr_record *record, struct gr_wall now)
+{
+    const struct gr_sibling **live =
+        gr_arena_array(arena, const struct gr_sibling *, record->count);
+    uint32_t count = gr_record_values(record, now, live), values = 0;
+    for (uint32_t i = 0; i < count; i++)
+        values += !live[i]->share;
+    return values > 0 ? values - 1 : 0;
 }
 
 gr_hybrid gr_record_time_max(const struct gr_record *record)

@@ -47,6 +47,7 @@ struct gr_sibling {
                             // in values that release 0.1.0 wrote
     bool bare;              // the value was not asked for: only the dot and the rest are here
     bool share;             // no value, but what one run has counted (counter.h); never bare
+    bool has_metadata;      // `value` ends with metadata and its size (gr_metadata_split)
     uint32_t omitted;       // if bare: about the size of the value, or 0 if unknown; never sent
     struct gr_bytes value;  // borrowed
 };
@@ -108,12 +109,35 @@ enum {
     GR_BUCKET_BYTES_MAX = 255,
     GR_KEY_BYTES_MAX = 4096,
     GR_VALUE_BYTES_MAX = 8 << 20,
+    GR_METADATA_BYTES_MAX = 16 << 10, // of a value, beyond GR_VALUE_BYTES_MAX
+    GR_METADATA_SIZE_BYTES = 2,
     GR_SIBLINGS_MAX = 100,            // refused to client puts; merges never truncate
     GR_SIBLINGS_BYTES_MAX = 32 << 20, // of all values of a key, likewise
     GR_CONTEXT_BYTES_MAX = 64 << 10,
     GR_ELEMENTS_MAX = 10000, // of a key, which have GR_VALUE_BYTES_MAX together; likewise
     GR_ELEMENT_NAME_BYTES_MAX = 64 << 10,
 };
+
+// Metadata, such as a content type, is opaque to the core. It is stored and sent as the tail of its
+// value, followed by its size in two bytes, little-endian. Only the client's view separates the two
+// (gr_counter_view). Returns the value alone; *ret_metadata is borrowed from `stored`.
+static inline struct gr_bytes gr_metadata_split(
+    struct gr_bytes stored, struct gr_bytes *ret_metadata)
+{
+    gr_assert(stored.size >= GR_METADATA_SIZE_BYTES);
+    size_t end = stored.size - GR_METADATA_SIZE_BYTES;
+    size_t size = stored.data[end] | (size_t)stored.data[end + 1] << 8;
+    gr_assert(size <= end);
+    *ret_metadata = gr_bytes(stored.data + end - size, size);
+    return gr_bytes(stored.data, end - size);
+}
+
+// The size that counts toward the limit for values.
+static inline size_t gr_value_size(struct gr_bytes stored, bool has_metadata)
+{
+    struct gr_bytes metadata;
+    return has_metadata ? gr_metadata_split(stored, &metadata).size : stored.size;
+}
 
 static inline bool gr_record_empty(const struct gr_record *record)
 {
@@ -199,6 +223,10 @@ const struct gr_sibling *gr_record_find(const struct gr_record *record, const st
 // Same dots and ends in the same order, and equal contexts.
 bool gr_record_equal(const struct gr_record *a, const struct gr_record *b);
 
+// The value followed by its metadata, in `arena`. The metadata is not empty.
+struct gr_bytes gr_metadata_join(
+    struct gr_arena *arena, struct gr_bytes value, struct gr_bytes metadata);
+
 // ---- views: taken at the coordinator, they remove nothing ------------------------------------
 
 bool gr_sibling_due(const struct gr_sibling *sibling, struct gr_wall now);
@@ -209,6 +237,9 @@ const struct gr_sibling *gr_record_winner(const struct gr_record *record);
 // origin; writes up to record->count pointers to ret and returns how many.
 uint32_t gr_record_values(
     const struct gr_record *record, struct gr_wall now, const struct gr_sibling **ret);
+// How many live values a read under last-write-wins does not show.
+uint32_t gr_record_conflicts(
+    struct gr_arena *arena, const struct gr_record *record, struct gr_wall now);
 // The largest origin time or touch among the siblings, 0 if none: what a new write must exceed.
 gr_hybrid gr_record_time_max(const struct gr_record *record);
 // When its values end, of those that do, in `arena`; how many.

@@ -108,6 +108,17 @@ bool gr_value_is_mixed(const struct gr_record *record)
     return is_mixed(&all);
 }
 
+struct gr_wall gr_value_counted_expiry(struct gr_arena *arena, const struct gr_record *record)
+{
+    if (gr_record_first_end(record).ms == 0)
+        return (struct gr_wall){0};
+    struct survey all = survey(record);
+    gr_assert(all.last != GR_TYPE_NONE);
+    bool is_collection = all.count[GR_TYPE_HASH] > 0 || all.count[GR_TYPE_SET] > 0;
+    const struct gr_sibling *end = is_collection ? end_of(record) : end_of_string(arena, record);
+    return (struct gr_wall){end == NULL ? 0 : end->expires.ms};
+}
+
 bool gr_value_is_over(const struct gr_record *whole, struct gr_wall now)
 {
     enum gr_type type = survey(whole).last;

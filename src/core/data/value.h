@@ -26,6 +26,9 @@ bool gr_value_tells(const struct gr_record *part, const struct gr_value *value);
 // Due or not: it counts as a key; as one of more than one type.
 bool gr_value_exists(const struct gr_record *record);
 bool gr_value_is_mixed(const struct gr_record *record);
+// The expiry time of a key that exists; 0: none. A key of several types has that of its hash or set
+// here, so that a partial record gives the same result as the whole one.
+struct gr_wall gr_value_counted_expiry(struct gr_arena *arena, const struct gr_record *record);
 // All of it may go for good at that time.
 bool gr_value_is_over(const struct gr_record *whole, struct gr_wall now);
 // What is shown of the key's own siblings, or of an element's: the latest, with what was counted on

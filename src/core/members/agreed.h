@@ -6,6 +6,7 @@
 #ifndef GR_CORE_MEMBERS_AGREED_H
 #define GR_CORE_MEMBERS_AGREED_H
 
+#include "core/data/bucket.h"
 #include "core/data/record.h"
 #include "core/data/ring.h"
 #include "core/members/facts.h"
@@ -27,7 +28,7 @@ enum gr_agreed_key {
     "r, w, durability, sync_interval, value_max, siblings_max, conditional, databases and "        \
     "write_order"
 enum { GR_SYNC_INTERVAL_MS_DEFAULT = 100, GR_SYNC_INTERVAL_MS_MAX = 1000 };
-enum { GR_DATABASES_DEFAULT = 16, GR_DATABASES_MAX = 256 };
+enum { GR_DATABASES_DEFAULT = 16 };
 
 // GR_FACT_SETTING, key: one of these.
 struct gr_agreed {

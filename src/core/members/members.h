@@ -29,6 +29,8 @@ enum gr_talk_type {
     GR_TALK_SCRIPT_GET,   // asks for the source of a script: script.name
     GR_TALK_SCRIPT_FLUSH, // empties the script cache
     GR_TALK_SCRIPT_REPLY, // answers either: script, whose name is empty after a flush
+    GR_TALK_REPORT_GET,   // asks for a status report: report.kind, and in report.bytes the user
+    GR_TALK_REPORT,       // answers it: report.kind, and in report.bytes the reply in RESP3
     GR_TALK_COUNT
 };
 
@@ -36,6 +38,11 @@ struct gr_talk_script {
     struct gr_bytes name; // the SHA-1 in hexadecimal
     bool found;
     struct gr_bytes source; // if found
+};
+
+struct gr_talk_report {
+    uint8_t kind; // enum gr_report of api/commands.h
+    struct gr_bytes bytes;
 };
 
 // What members say to each other. Taken twice it says what it said once; borrowed for the call that
@@ -50,6 +57,7 @@ struct gr_talk {
     uint32_t fact_count, want_count;
     struct gr_time_told told;
     struct gr_talk_script script;
+    struct gr_talk_report report;
 };
 
 enum { GR_RELAYS_MAX = 64 };

@@ -95,8 +95,10 @@ void gr_copy_bring(struct gr_node *node, struct gr_store_write *write)
                 gr_write_layout(node, &GR_RECORD_NOTHING, &copy->record));
         struct gr_keyop op = {
             .kind = GR_KEYOP_COPY, .key = copy->key, .partition = write->partition, .call = x->id};
+        struct gr_key_count counted =
+            gr_keyspace_change(&node->scratch, copy->key.bucket, &GR_RECORD_NOTHING, &copy->record);
         gr_tally_written(node, &op, &copy->record, none,
-            gr_tally_hash(node, &copy->key, &copy->record), gr_value_exists(&copy->record));
+            gr_tally_hash(node, &copy->key, &copy->record), &counted);
         gr_tally_mix(node, &copy->key, &copy->record);
         gr_cache_forget(node, &copy->key); // the entry may say that the key is absent
         gr_leftover_await(p, &copy->record);

@@ -157,6 +157,9 @@ static void compare(struct gr_node *node, struct gr_partition *p, struct gr_rang
     p->urgent = false;
     p->count = range->count;
     p->sum = range->sum;
+    gr_keyspace_deinit(&p->keyspace);
+    p->keyspace = range->keyspace;
+    range->keyspace = (struct gr_keyspace){0};
     p->leaf = range->leaf;
     range->leaf = NULL;
     gr_assert(gr_holder_ready(node, range->partition)); // scrub-1

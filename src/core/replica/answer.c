@@ -191,6 +191,7 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
         peer = (uint16_t)asker;
     }
     gr_assert(peer != node->config.self);
+    node->stats.load++;
     if (reads || draws ? !gr_holder_shows(node, partition) : !gr_holder_takes(node, partition)) {
         bool fills = gr_holder_owns(node, partition); // one day it will hold what it owns
         refuse(node, peer, message, fills ? GR_ERR_LOADING : GR_ERR_NOT_OWNER);
@@ -243,6 +244,7 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
 void gr_replica_on_match(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     gr_assert(message->hash_count <= GR_MATCH_KEYS_MAX);
+    node->stats.load += message->hash_count;
     if (gr_instant_reached(
             node->now, gr_instant_after(node->arrived, gr_span_ms(message->deadline_ms)))) {
         gr_probe(&node->probes, GR_PROBE_MESSAGE_LATE);

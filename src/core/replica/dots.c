@@ -236,6 +236,8 @@ enum gr_err gr_dots_name(struct gr_node *node, const struct gr_keyop *op,
     if (!gr_horizon_signs(node, &ret->seen))
         return GR_ERR_BUSY;
     ret->dot = gr_dot_draw(node, op->partition);
+    if (draw->plain && filled->count > 1)
+        node->stats.discards += gr_record_conflicts(&node->scratch, filled, node->wall);
     if (!GR_RULE(node, FILLED_DELTA))
         ret->seen = filled->context;
     return GR_OK;

@@ -100,6 +100,7 @@ void gr_range_close(struct gr_node *node, struct gr_range *range)
     }
     gr_hook_memory(range->leaf, 0);
     gr_hook_memory(range->note, 0);
+    gr_keyspace_deinit(&range->keyspace);
     range->page = NULL;
     range->leaf = NULL;
     range->note = NULL;
@@ -132,8 +133,10 @@ static void add_page(struct gr_node *node, struct gr_range *range, const struct 
         const struct gr_entry *entry = &event->entry[i];
         gr_cursor cursor = gr_cursor_of(entry->key.slot, entry->key.hash);
         gr_assert(cursor >= range->frontier && cursor < end);
-        gr_tally_add(node, range, cursor, none, gr_tally_hash(node, &entry->key, &entry->record),
-            gr_value_exists(&entry->record));
+        struct gr_key_count counted = gr_keyspace_change(
+            &node->scratch, entry->key.bucket, &GR_RECORD_NOTHING, &entry->record);
+        gr_tally_add(
+            node, range, cursor, none, gr_tally_hash(node, &entry->key, &entry->record), &counted);
     }
     for (uint32_t i = 0; i < range->note_count; i++) {
         const struct gr_range_note *note = &range->note[i];
@@ -141,7 +144,7 @@ static void add_page(struct gr_node *node, struct gr_range *range, const struct 
         bool later = note->number > event->number;
         gr_probe(&node->probes, later ? GR_PROBE_WALK_NOTED : GR_PROBE_WALK_SHOWN);
         if (later && note->cursor < end)
-            gr_tally_add(node, range, note->cursor, note->before, note->after, note->counted);
+            gr_tally_add(node, range, note->cursor, note->before, note->after, &note->counted);
     }
     range->frontier = end;
 }

@@ -428,7 +428,7 @@ struct gr_range_note {
     uint64_t number;
     gr_cursor cursor;
     struct gr_sum before, after;
-    int32_t counted;
+    struct gr_key_count counted;
 };
 
 // Told of each page that was added, or could not be read.
@@ -446,7 +446,8 @@ struct gr_range {
     struct gr_sum *leaf; // owned; one for each leaf of the partition, or NULL: not wanted
     struct gr_sum sum;
     int64_t count;
-    struct gr_range_note *note; // owned
+    struct gr_keyspace keyspace; // only with `leaf`
+    struct gr_range_note *note;  // owned
     uint32_t note_count, note_capacity;
     bool overflow; // more notes than GR_RANGE_NOTES_MAX: the page is asked for again
 };
@@ -463,7 +464,7 @@ void gr_range_ask(struct gr_node *node, struct gr_range *range, uint32_t limit);
 
 // Something came (`before` nothing), went or changed in what the range has read.
 void gr_tally_add(struct gr_node *node, struct gr_range *range, gr_cursor cursor,
-    struct gr_sum before, struct gr_sum after, int counted);
+    struct gr_sum before, struct gr_sum after, const struct gr_key_count *counted);
 // That is among the keys that this node counts.
 void gr_tally_mix(struct gr_node *node, const struct gr_key *key, const struct gr_record *stored);
 // The leaf hash of a record as it is stored here.
@@ -472,7 +473,8 @@ struct gr_sum gr_tally_hash(
 // A write was emitted, after which the store holds `record`: for every range over its partition,
 // its count, sum and tree.
 void gr_tally_written(struct gr_node *node, const struct gr_keyop *op,
-    const struct gr_record *record, struct gr_sum before, struct gr_sum after, int counted);
+    const struct gr_record *record, struct gr_sum before, struct gr_sum after,
+    const struct gr_key_count *counted);
 enum { GR_WATCH_BYTES_MAX = 4 << 20 };
 // A partition as it was when its clock was copied, and the keys that were written since. A clock
 // may be joined only for states that it is the clock of: what is compared later may have lost a

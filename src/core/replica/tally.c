@@ -114,13 +114,14 @@ void gr_node_expect(const struct gr_node *node, const struct gr_key *key, bool a
 }
 
 void gr_tally_add(struct gr_node *node, struct gr_range *range, gr_cursor cursor,
-    struct gr_sum before, struct gr_sum after, int counted)
+    struct gr_sum before, struct gr_sum after, const struct gr_key_count *counted)
 {
     gr_assert(cursor >= range->first && cursor < range->end); // tally-1
     range->sum = gr_sum_add(gr_sum_subtract(range->sum, before), after);
-    range->count += counted;
+    range->count += counted->keys;
     if (range->leaf == NULL)
         return;
+    gr_keyspace_add(&range->keyspace, counted);
     struct gr_sum *leaf = &range->leaf[gr_merkle_leaf(node->ring, range->partition, cursor)];
     *leaf = gr_sum_add(gr_sum_subtract(*leaf, before), after);
 }
@@ -144,8 +145,7 @@ struct gr_sum gr_tally_hash(
 
 void gr_tally_mix(struct gr_node *node, const struct gr_key *key, const struct gr_record *stored)
 {
-    if (key->bucket.size != sizeof GR_BUCKET_FIRST - 1 ||
-        memcmp(key->bucket.data, GR_BUCKET_FIRST, sizeof GR_BUCKET_FIRST - 1) != 0)
+    if (gr_bucket_database(key->bucket) != 0)
         node->mixture |= GR_MIXED_BUCKETS;
     for (struct gr_siblings all = {.of = stored}; gr_siblings_next(&all);)
         node->mixture |= all.at->expires.ms != 0 ? GR_MIXED_DUE : 0;
@@ -167,17 +167,19 @@ static void take_note(struct gr_range *range, const struct gr_range_note *note)
 }
 
 void gr_tally_written(struct gr_node *node, const struct gr_keyop *op,
-    const struct gr_record *record, struct gr_sum before, struct gr_sum after, int counted)
+    const struct gr_record *record, struct gr_sum before, struct gr_sum after,
+    const struct gr_key_count *counted)
 {
-    gr_assert(counted >= -1 && counted <= 1);
+    gr_assert(counted->keys >= -1 && counted->keys <= 1);
     uint32_t partition = op->partition;
     const struct gr_key *key = &op->key;
     struct gr_partition *p = &node->partition[partition];
-    gr_assert(!p->dropping || counted <= 0); // drop-1
+    gr_assert(!p->dropping || counted->keys <= 0); // drop-1
     gr_cursor cursor = gr_cursor_of(key->slot, key->hash);
-    p->count += counted;
+    p->count += counted->keys;
     p->sum = gr_sum_add(gr_sum_subtract(p->sum, before), after);
     if (p->leaf != NULL) {
+        gr_keyspace_add(&p->keyspace, counted);
         struct gr_sum *leaf = &p->leaf[gr_merkle_leaf(node->ring, partition, cursor)];
         *leaf = gr_sum_add(gr_sum_subtract(*leaf, before), after);
     }
@@ -188,6 +190,7 @@ void gr_tally_written(struct gr_node *node, const struct gr_keyop *op,
         if (cursor >= range->first && cursor < range->frontier)
             gr_tally_add(node, range, cursor, before, after, counted);
         else if (cursor >= range->frontier && cursor < range->end && range->page != NULL)
-            take_note(range, &(struct gr_range_note){node->writes, cursor, before, after, counted});
+            take_note(
+                range, &(struct gr_range_note){node->writes, cursor, before, after, *counted});
     }
 }

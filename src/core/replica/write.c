@@ -209,9 +209,9 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
     bool left_after = !gone && gr_folder_has_context(after);
     gr_assert(op->kind != GR_KEYOP_PUT || op->dot.counter > 0);
     ++node->writes;
+    struct gr_key_count counted = gr_keyspace_change(&node->scratch, op->key.bucket, before, after);
     gr_tally_written(node, op, after, gr_tally_hash(node, &op->key, before),
-        gone ? (struct gr_sum){0} : gr_tally_hash(node, &op->key, after),
-        gr_value_exists(after) - gr_value_exists(before));
+        gone ? (struct gr_sum){0} : gr_tally_hash(node, &op->key, after), &counted);
     struct gr_record record = lay_out(node, stored, before, after);
     struct gr_store_write write = {
         .number = node->writes,

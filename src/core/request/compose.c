@@ -30,7 +30,9 @@ static struct gr_draw draw_of_draft(struct gr_put *put)
     struct gr_record context = {.context = draft->context};
     struct gr_record known = gr_draft_known(arena, put->adopted ? &context : draft);
     return (struct gr_draw){.remove = text == NULL,
-        .bytes = text == NULL || !gr_dot_is_provisional(&text->dot) ? 0 : text->value.size, // put-6
+        .bytes = text == NULL || !gr_dot_is_provisional(&text->dot)
+                     ? 0
+                     : gr_value_size(text->value, text->has_metadata), // put-6
         .seen = known.context,
         .shares = put->adopted || gr_context_empty(&known.context)
                       ? GR_RECORD_NOTHING
@@ -46,7 +48,7 @@ struct gr_draw gr_compose_draw(struct gr_put *put)
         .remove = write->remove,
         .exact = write->exact,
         .count = write->count,
-        .bytes = write->value.size,
+        .bytes = gr_value_size(write->value, write->has_metadata),
         .seen = write->plain ? GR_CONTEXT_NOTHING : write->context,
         .shares = write->shares};
 }
@@ -110,6 +112,7 @@ struct gr_record gr_compose(struct gr_node *node, struct gr_put *put, const stru
     *sibling = (struct gr_sibling){.dot = drawn->dot,
         .origin = write->origin,
         .expires = write->expires,
+        .has_metadata = write->has_metadata,
         .value = write->value};
     bool all = write->plain || !GR_RULE(node, FILLED_DELTA);
     struct gr_named named = {.key = put->key,

@@ -46,6 +46,7 @@ struct gr_keys {
     gr_cursor cursor, until;
     uint32_t partition;
     struct gr_preference list; // of that partition
+    struct gr_need need;       // what `r` means for that list
     struct gr_instant enough;  // from then on, what there is will do
     bool disputed, pauses;     // keys-4
     uint32_t retries;
@@ -142,18 +143,25 @@ void gr_keys_on_message(struct gr_node *node, uint16_t peer, const struct gr_mes
 
 // ---- the coordinator's side ------------------------------------------------------------------
 
+// The positions whose pages are in that state, a bit each.
+static uint8_t positions(const struct gr_keys *scan, enum page_state state)
+{
+    unsigned found = 0;
+    for (uint8_t i = 0; i < scan->list.n; i++)
+        found |= (unsigned)(scan->page[i].state == state) << i;
+    return (uint8_t)found;
+}
+
 static void answer(struct gr_node *node, struct gr_keys *scan, enum gr_err err)
 {
-    uint8_t answered = 0;
-    for (uint8_t i = 0; i < scan->list.n; i++)
-        answered += scan->page[i].state == ANSWERED;
-    gr_assert(err != GR_OK || answered >= scan->r); // keys-3
+    uint8_t answered = gr_need_bits(positions(scan, ANSWERED));
+    gr_assert(err != GR_OK || gr_need_met(&scan->need, positions(scan, ANSWERED))); // keys-3
     struct gr_result result = {
         .outcome = err == GR_OK ? GR_DONE : GR_REJECTED,
         .err = err,
         .acks = answered,
         .primaries = answered,
-        .needed = scan->r,
+        .needed = gr_need_total(&scan->need),
         .timeout = gr_call_waited(node, &scan->call, node->config.read_timeout),
         .now = node->wall,
         .key = scan->key,
@@ -306,26 +314,25 @@ static bool ask(struct gr_node *node, struct gr_keys *scan, uint8_t position)
 static void ask_more(struct gr_node *node, struct gr_keys *scan)
 {
     const uint16_t *owner = scan->list.voter;
-    uint8_t busy = 0;
-    for (uint8_t i = 0; i < scan->list.n; i++)
-        busy += scan->page[i].state == ASKED || scan->page[i].state == ANSWERED;
+    uint8_t busy = positions(scan, ASKED) | positions(scan, ANSWERED);
     for (int local = 1; local >= 0; local--) {
-        for (uint8_t i = 0; i < scan->list.n && busy < scan->r; i++) {
-            if (scan->page[i].state != UNASKED || (owner[i] == node->config.self) != local)
+        for (uint8_t i = 0; i < scan->list.n; i++) {
+            uint8_t more = (uint8_t)(busy | 1u << i);
+            if (scan->page[i].state != UNASKED || (owner[i] == node->config.self) != local ||
+                gr_need_reached(&scan->need, more) == gr_need_reached(&scan->need, busy))
                 continue;
             bool asked = ask(node, scan, i);
             scan->page[i].state = asked ? ASKED : FAILED;
-            busy += asked;
+            busy = asked ? more : busy;
         }
     }
-    bool waits = false; // a late page must not be taken for that of the next attempt
-    for (uint8_t i = 0; i < scan->list.n; i++)
-        waits |= scan->page[i].state == ASKED;
-    scan->pauses = busy < scan->r && scan->disputed && !waits && scan->retries < RETRIES_MAX;
+    // A late page must not be taken for that of the next attempt.
+    bool waits = positions(scan, ASKED) != 0, enough = gr_need_met(&scan->need, busy);
+    scan->pauses = !enough && scan->disputed && !waits && scan->retries < RETRIES_MAX;
     if (scan->pauses)
         gr_timer_set(
             &node->timers, &scan->call.timer, gr_instant_after(node->now, gr_span_ms(RETRY_MS)));
-    else if (busy < scan->r)
+    else if (!enough)
         answer(node, scan, GR_ERR_READ_QUORUM);
 }
 
@@ -334,6 +341,7 @@ static void ask_partition(struct gr_node *node, struct gr_keys *scan)
     gr_assert(scan->cursor < GR_CURSOR_END);
     scan->partition = gr_ring_partition(node->ring, (uint16_t)(scan->cursor >> 38));
     scan->list = gr_holder_list(node, scan->partition);
+    scan->need = gr_site_need(node->ring, &scan->list, scan->r, node->config.self);
     memset(scan->page, 0, sizeof scan->page);
     scan->disputed = false;
     scan->call.deadline = gr_instant_after(node->now, node->config.read_timeout);
@@ -372,11 +380,9 @@ void gr_keys_on_page(
         .end = message->cursor,
     };
     gr_call_account(node, call);
-    uint8_t answered = 0;
-    for (uint8_t i = 0; i < scan->list.n; i++)
-        answered += scan->page[i].state == ANSWERED;
-    gr_assert(answered <= scan->r); // no more are asked at a time
-    if (answered >= scan->r)
+    uint8_t answered = positions(scan, ANSWERED);
+    gr_assert(gr_need_bits(answered) <= gr_need_total(&scan->need)); // no more are asked at a time
+    if (gr_need_met(&scan->need, answered))
         merge_pages(node, scan);
 }
 
@@ -412,7 +418,8 @@ static void refuse(struct gr_node *node, const struct gr_request *request, enum 
 
 void gr_keys_start(struct gr_node *node, const struct gr_request *request)
 {
-    bool valid = request->r <= node->ring->n && request->cursor < GR_CURSOR_END;
+    bool valid = (request->r <= node->ring->n || gr_quorum_by_site(request->r)) &&
+                 request->cursor < GR_CURSOR_END;
     if (!valid || !gr_node_has_room(node, 0)) {
         refuse(node, request, valid ? GR_ERR_BUSY : GR_ERR_INVALID);
         return;

@@ -183,6 +183,7 @@ static void leave_unused(struct gr_node *node, const struct gr_put *put, const s
     struct gr_sibling again = {.dot = *dot};
     if (!GR_RULE(node, RENAMED) && put != NULL && put->delta.count > 0) {
         again.value = put->delta.sibling[0].value;
+        again.has_metadata = put->delta.sibling[0].has_metadata;
         again.origin = put->delta.sibling[0].origin;
         nothing.record.sibling = &again;
         nothing.record.count = 1;
@@ -586,7 +587,7 @@ static enum gr_err check_limits(
         return GR_ERR_LIMIT_BUCKET;
     if (key->key.size == 0 || key->key.size > GR_KEY_BYTES_MAX)
         return GR_ERR_LIMIT_KEY;
-    if (write->value.size > node->config.value_max)
+    if (gr_value_size(write->value, write->has_metadata) > node->config.value_max)
         return GR_ERR_LIMIT_VALUE;
     return GR_OK;
 }

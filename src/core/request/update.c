@@ -145,6 +145,7 @@ void gr_update_start(struct gr_node *node, const struct gr_request *request)
         write.expires = request->expires;
         write.plain = true;
         write.value = request->value;
+        write.has_metadata = request->has_metadata;
         put(node, &asker, request, &write);
         return;
     }

@@ -141,6 +141,9 @@ GR_REDIS_RUN(acl_setuser)
     if (!gr_user_decode(gr_writer_bytes(&value), &user))
         gr_user_init(&user, cmd->arg[2], gr_random_next(&session->random));
     apply_rules(session, cmd, &user);
+    for (uint8_t i = 0; i < user.selector_count && !cmd->failed && !cmd->waiting; i++)
+        if (user.selector[i].buckets.count > 0)
+            (void)gr_redis_needs_buckets(session, cmd, "bucket rules");
     if (!cmd->failed && !cmd->waiting) {
         gr_writer_clear(&value);
         gr_user_encode(&value, &user);
@@ -217,6 +220,11 @@ static void reply_selector(
         gr_selector_print_part(text, selector, order[i]);
         reply_text(resp, text);
     }
+    if (selector->buckets.count > 0) {
+        gr_resp_text(resp, "buckets");
+        gr_selector_print_buckets(text, selector);
+        reply_text(resp, text);
+    }
 }
 
 GR_REDIS_RUN(acl_getuser)
@@ -231,7 +239,7 @@ GR_REDIS_RUN(acl_getuser)
     const char *flag[3];
     uint32_t flags = flags_of(user, flag);
     gr_writer_init(&text, RULES_BYTES_MAX);
-    gr_resp_map(&resp, 3 + GR_GRANTS);
+    gr_resp_map(&resp, 3u + GR_GRANTS + (user->selector[0].buckets.count > 0));
     gr_resp_text(&resp, "flags");
     gr_resp_set(&resp, flags);
     for (uint32_t i = 0; i < flags; i++)
@@ -246,7 +254,7 @@ GR_REDIS_RUN(acl_getuser)
     gr_resp_text(&resp, "selectors");
     gr_resp_array(&resp, user->selector_count - 1u);
     for (uint8_t i = 1; i < user->selector_count; i++) {
-        gr_resp_map(&resp, GR_GRANTS);
+        gr_resp_map(&resp, GR_GRANTS + (user->selector[i].buckets.count > 0));
         reply_selector(&resp, &user->selector[i], &text);
     }
 }
@@ -353,7 +361,7 @@ static void reply_denial(const struct gr_resp *resp, struct gr_redis_denial deni
     gr_writer_init(&text, denial.object.size + 1024);
     gr_redis_print(&text, "This user has no permissions to %s the '", key ? "access" : "run");
     gr_write_bytes(&text, denial.object);
-    gr_redis_print(&text, "' %s", key ? "key" : "command");
+    gr_redis_print(&text, "' %s", denial.is_bucket ? "bucket" : key ? "key" : "command");
     reply_text(resp, &text);
 }
 
@@ -361,7 +369,7 @@ GR_REDIS_RUN(acl_dryrun)
 {
     const struct gr_user *user = find(session, cmd->arg[2]);
     const struct gr_redis_spec *top = gr_redis_find(cmd->arg[3]);
-    struct gr_attempt attempt = {top, top, cmd->arg + 3, cmd->arg_count - 3};
+    struct gr_attempt attempt = {top, top, cmd->arg + 3, cmd->arg_count - 3, gr_redis_bucket(cmd)};
     struct gr_resp resp = gr_redis_reply(session, cmd);
     if (top != NULL && top->sub_count > 0 && attempt.count > 1)
         attempt.spec = gr_redis_find_sub(top, attempt.word[1]);

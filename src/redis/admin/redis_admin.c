@@ -223,14 +223,15 @@ void gr_redis_print_client(struct gr_writer *to, const struct gr_redis *client, 
         client->address, client->local, client->name, (now.ms - client->born.ms) / 1000,
         (now.ms - client->active.ms) / 1000);
     gr_redis_print(to,
-        " flags=%s db=%u sub=0 psub=0 ssub=0 multi=%d qbuf=%zu qbuf-free=%zu argv-mem=0 multi-mem=0 "
+        " flags=%s db=%d sub=0 psub=0 ssub=0 multi=%d qbuf=%zu qbuf-free=%zu argv-mem=0 multi-mem=0 "
         "rbs=0 rbp=0 obl=%zu oll=0 omem=0 tot-mem=%zu events=%s cmd=%s",
         client->waiting != NULL ? "b"
         : client->batch.open    ? "x"
                                 : "N",
-        client->database, client->batch.open ? (int)client->batch.commands.count : -1,
-        client->input.size, client->input.capacity - client->input.size, client->output.size,
-        gr_redis_memory(client), gr_redis_wants_input(client) ? "r" : "w",
+        client->database == GR_DATABASE_NAMED ? -1 : (int)client->database,
+        client->batch.open ? (int)client->batch.commands.count : -1, client->input.size,
+        client->input.capacity - client->input.size, client->output.size, gr_redis_memory(client),
+        gr_redis_wants_input(client) ? "r" : "w",
         client->last == NULL ? "NULL" : client->last->name);
     gr_redis_print(to, " user=");
     gr_write_bytes(to, client->user->name);
@@ -341,6 +342,7 @@ static const struct {
     {"replica-read-only", "no"},
     {"save", ""},
     {"slave-read-only", "no"},
+    {"slowlog-max-len", "128"},
     {"timeout", "0"},
 };
 
@@ -370,6 +372,10 @@ static void visit_settings(struct gr_redis *session, struct config_get *get)
     session->host.settings(session->host.host, visit_setting, get);
     for (size_t i = 0; i < GR_COUNT(redis_settings); i++)
         visit_setting(get, redis_settings[i].name, redis_settings[i].value);
+    char digits[GR_DECIMAL_BYTES + 1] = "";
+    (void)gr_decimal((int64_t)session->host.shared->slow_us, digits);
+    visit_setting(
+        get, "slowlog-log-slower-than", session->host.shared->slow_us > 0 ? digits : "-1");
     for (enum gr_agreed_key key = GR_AGREED_CONDITIONAL; key < GR_AGREED_KEYS; key++) {
         char value[GR_AGREED_TEXT];
         gr_agreed_print(key, session->host.agreed(session->host.host, key), value);

@@ -1,6 +1,7 @@
 // The Redis face: GR.CLUSTER, the operator's view of members and the ring (§4.8.1, §4.9, §6.2).
 //
 //   GR.CLUSTER SHOW        the members, what each owns, and what is staged
+//   GR.CLUSTER RING        the owners of every partition
 //   GR.CLUSTER STAGE ...   one change more; GR.CLUSTER CANCEL: none at all
 //   GR.CLUSTER PLAN        what would become of it
 //   GR.CLUSTER COMMIT      it becomes the next ring; with the name of a plan only if it is that
@@ -129,6 +130,26 @@ GR_REDIS_RUN(gr_cluster_show)
         const struct gr_card *card = &view->guest[i];
         gr_resp_map(&resp, 5);
         reply_labels(&resp, card->name, card->host, card->rack, card->site, card->weight);
+    }
+}
+
+// The owners of a partition are positions in `members`.
+GR_REDIS_RUN(gr_cluster_ring)
+{
+    const struct gr_layout *now = view_of(session)->now;
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    gr_resp_map(&resp, 3);
+    gr_resp_entry_integer(&resp, "version", now->version);
+    gr_resp_text(&resp, "members");
+    gr_resp_array(&resp, now->member_count);
+    for (uint16_t i = 0; i < now->member_count; i++)
+        gr_resp_text(&resp, now->member[i].name);
+    gr_resp_text(&resp, "owners");
+    gr_resp_array(&resp, now->partitions);
+    for (uint32_t p = 0; p < now->partitions; p++) {
+        gr_resp_array(&resp, now->n);
+        for (uint8_t i = 0; i < now->n; i++)
+            gr_resp_integer(&resp, now->owner[(size_t)p * now->n + i]);
     }
 }
 

@@ -68,7 +68,7 @@ uint32_t gr_redis_categories(const struct gr_redis_spec *spec)
 {
     uint32_t flags = spec->flags;
     if ((flags & (GR_REDIS_READ | GR_REDIS_WRITE)) &&
-        !(flags & (GR_REDIS_KEYSPACE | GR_REDIS_HASH | GR_REDIS_SET)))
+        !(flags & (GR_REDIS_KEYSPACE | GR_REDIS_HASH | GR_REDIS_SET | GR_REDIS_ANY_TYPE)))
         flags |= GR_REDIS_STRING;
     if (flags & GR_REDIS_ADMIN)
         flags |= GR_REDIS_DANGEROUS;

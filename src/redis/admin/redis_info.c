@@ -1,40 +1,59 @@
-// The Redis face: INFO.
-//
-// Tools read INFO line by line and take decisions from it: a client waits while `loading:1`, a
-// library reads redis_version. Lines that Redis has are here where they are true of this node;
-// invented numbers are not.
+// INFO: reads all metrics of this node (api/metrics.h), which the table of metrics then prints.
 //
 // Source: redis.io/commands/info; section names and order as redis-server 7.0 has them.
 //
 //   redis_info-1  A section is a line "# Name", its lines, and an empty line before the next
 //       section.
+//   redis_info-2  `INFO prometheus` returns the same metrics in the Prometheus text format. One
+//       permission therefore covers both forms.
 //
-// Owns nothing: see redis.c.
+// Owns nothing: a reading lives in the arena of its command.
 #include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
 
 #include "redis/redis_inside.h"
 
-struct section {
-    struct gr_redis *session;
-    const struct gr_redis_info *info;
-    struct gr_writer *to;
+enum { TEXT_BYTES_MAX = 2 << 20 };
+
+struct reading {
+    const struct gr_redis_host *host;
+    const struct gr_ring *ring;
+    struct gr_arena *arena;
+    struct gr_wall now;
+    uint16_t order[GR_MEMBERS_MAX]; // the members by name
+    struct gr_metrics *metrics;
 };
 
-static void print_server(const struct section *section)
+__attribute__((format(printf, 2, 3))) static const char *format_text(
+    struct gr_arena *arena, const char *format, ...)
 {
-    const struct gr_redis_info *info = section->info;
-    const struct gr_redis_host *host = &section->session->host;
-    int64_t ahead = 0;
-    gr_redis_print(section->to,
-        "redis_version:%s\r\ngramme_version:%s\r\nredis_mode:standalone\r\narch_bits:%zu\r\n"
-        "process_id:%" PRIu64 "\r\ntcp_port:%u\r\nserver_time_usec:%" PRId64 "\r\n"
-        "uptime_in_seconds:%" PRIu64 "\r\nuptime_in_days:%" PRIu64 "\r\nconfig_file:%s\r\n",
-        GR_REDIS_VERSION, info->version, 8 * sizeof(void *), info->process_id, info->port,
-        host->wall(host->host).ms * 1000, info->uptime_s, info->uptime_s / 86400,
-        info->config_file);
-    gr_redis_print(section->to, "os:Linux\r\nrun_id:%040" PRIx64 "\r\n", info->run_id);
-    if (host->clock_ahead(host->host, host->self(host->host), &ahead))
-        gr_redis_print(section->to, "gramme_clock_ahead_ms:%" PRId64 "\r\n", ahead);
+    char text[128];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    return (const char *)gr_arena_copy(arena, gr_bytes(text, strlen(text) + 1)).data;
+}
+
+// ---- the node and its members ----------------------------------------------------------------
+
+static uint32_t members_up(const struct gr_redis_host *host)
+{
+    const struct gr_ring *ring = host->ring(host->host);
+    uint32_t up = 0;
+    for (uint16_t i = 0; i < ring->member_count; i++)
+        up += !ring->member[i].out && host->peer_up(host->host, i);
+    return up;
+}
+
+bool gr_redis_host_serves(const struct gr_redis_host *host)
+{
+    uint32_t up = members_up(host);
+    uint8_t r = (uint8_t)host->agreed(host->host, GR_AGREED_R);
+    uint8_t w = (uint8_t)host->agreed(host->host, GR_AGREED_W);
+    return host->ready(host->host) && up >= (gr_quorum_by_site(r) ? 1 : r) &&
+           up >= (gr_quorum_by_site(w) ? 1 : w);
 }
 
 static void count_blocked(void *arg, struct gr_redis *client)
@@ -42,320 +61,253 @@ static void count_blocked(void *arg, struct gr_redis *client)
     *(uint32_t *)arg += client->waiting != NULL;
 }
 
-static void print_clients(const struct section *section)
+static void read_server(const struct reading *reading)
 {
-    const struct gr_redis_host *host = &section->session->host;
-    uint32_t blocked = 0;
-    host->sessions(host->host, count_blocked, &blocked);
-    gr_redis_print(section->to, "connected_clients:%u\r\nmaxclients:%u\r\nblocked_clients:%u\r\n",
-        section->info->clients, section->info->clients_max, blocked);
-}
-
-static void print_memory(const struct section *section)
-{
-    gr_redis_print(section->to,
-        "used_memory:%" PRIu64 "\r\nused_memory_rss:%" PRIu64 "\r\nmaxmemory:%" PRIu64 "\r\n"
-        "maxmemory_policy:noeviction\r\ngramme_request_bytes:%" PRIu64 "\r\n"
-        "gramme_client_bytes:%" PRIu64 "\r\ngramme_client_bytes_max:%" PRIu64 "\r\n",
-        section->info->memory_bytes, section->info->memory_bytes, section->info->memory_max_bytes,
-        section->info->request_bytes, section->info->client_bytes, section->info->client_bytes_max);
-    gr_redis_print(section->to, "used_memory_human:%.2fM\r\nnumber_of_cached_scripts:%u\r\n",
-        (double)section->info->memory_bytes / (1 << 20), section->info->scripts);
-}
-
-static void print_persistence(const struct section *section)
-{
-    bool ready = section->session->host.ready(section->session->host.host);
-    const struct gr_redis_info *info = section->info;
-    const char *store = "ok";
-    if (info->store != GR_OK)
-        store = gr_err_info(info->store)->name;
-    gr_redis_print(section->to, "loading:%d\r\nasync_loading:0\r\ngramme_salvaging:%d\r\n",
-        ready ? 0 : 1, info->salvaging);
-    gr_redis_print(
-        section->to, "rdb_bgsave_in_progress:0\r\naof_enabled:1\r\naof_rewrite_in_progress:0\r\n");
-    if (info->set_aside != NULL)
-        gr_redis_print(section->to,
-            "gramme_set_aside:%s\r\ngramme_salvaged_rows:%" PRIu64 "\r\n"
-            "gramme_unreadable:%" PRIu64 "\r\n",
-            info->set_aside, info->salvaged, info->unread);
-    gr_redis_print(section->to, "gramme_durability:%s\r\n", info->durability);
-    if (info->sync_interval_ms > 0)
-        gr_redis_print(
-            section->to, "gramme_sync_interval_ms:%" PRIu64 "\r\n", info->sync_interval_ms);
-    // The name of an error of base/error.h while the store takes no writes.
-    gr_redis_print(section->to, "gramme_store:%s\r\ngramme_store_run:%u\r\n", store, info->run);
-    if (info->run_seen > 0)
-        gr_redis_print(section->to, "gramme_store_run_seen:%u\r\n", info->run_seen);
-    if (info->disk_free_bytes != UINT64_MAX)
-        gr_redis_print(section->to,
-            "gramme_disk_free_bytes:%" PRIu64 "\r\ngramme_disk_reserve_bytes:%" PRIu64 "\r\n"
-            "gramme_disk_low:%d\r\n",
-            info->disk_free_bytes, info->disk_reserve_bytes, info->disk_low);
-}
-
-static void print_stats(const struct section *section)
-{
-    const struct gr_redis_info *info = section->info;
-    gr_redis_print(section->to,
-        "total_connections_received:%" PRIu64 "\r\ntotal_commands_processed:%" PRIu64 "\r\n"
-        "total_net_input_bytes:%" PRIu64 "\r\ntotal_net_output_bytes:%" PRIu64 "\r\n"
-        "rejected_connections:%" PRIu64 "\r\n",
-        info->connections_total, info->commands_total, info->bytes_in_total, info->bytes_out_total,
-        info->connections_refused);
-    gr_redis_print(section->to,
-        "gramme_requests:%u\r\ngramme_requests_waiting:%u\r\ngramme_busy_total:%" PRIu64 "\r\n"
-        "gramme_late_total:%" PRIu64 "\r\ngramme_foreground_p99_us:%" PRIu64 "\r\n"
-        "gramme_background_target_us:%" PRIu64 "\r\ngramme_background_slices_per_second:%u\r\n"
-        "gramme_background_slices_total:%" PRIu64 "\r\n",
-        info->requests, info->requests_waiting, info->busy_total, info->late_total,
-        info->foreground_p99_us, info->background_target_us, info->background_rate,
-        info->background_slices_total);
-    const struct gr_redis_shared *shared = section->session->host.shared;
-    gr_redis_print(section->to,
-        "keyspace_hits:%" PRIu64 "\r\nkeyspace_misses:%" PRIu64 "\r\nevicted_keys:0\r\n"
-        "gramme_type_conflicts_total:%" PRIu64 "\r\ngramme_conditional_conflicts_total:%" PRIu64
-        "\r\n",
-        shared->hits, shared->misses, info->node.type_conflicts, info->node.conditional_conflicts);
-    gr_redis_print(section->to,
-        "gramme_locked_keys:%" PRIu32 "\r\ngramme_lock_waits_total:%" PRIu64
-        "\r\ngramme_transactions_total:%" PRIu64 "\r\ngramme_transaction_restarts_total:%" PRIu64
-        "\r\n",
-        info->node.locks, info->node.lock_waits, info->node.commits, info->node.restarts);
-}
-
-static void print_security(const struct section *section)
-{
-    const struct gr_redis_info *info = section->info;
-    const struct gr_redis_host *host = &section->session->host;
-    const uint64_t *denied = host->shared->denied;
-    gr_redis_print(section->to,
-        "gramme_tls:%s\r\ngramme_insecure:%d\r\ngramme_plain_links:%u\r\ngramme_plain_clients:%u\r\n",
-        info->tls, info->insecure, info->plain_links, info->plain_clients);
-    if (info->tls_ends.ms != 0)
-        gr_redis_print(section->to,
-            "gramme_tls_expires_in_seconds:%" PRId64
-            "\r\ngramme_tls_expires_soon:%d\r\ngramme_tls_rotating:%d\r\n",
-            (info->tls_ends.ms - host->wall(host->host).ms) / 1000, info->tls_ends_soon,
-            info->tls_rotating);
-    if (info->secret[0] != 0)
-        gr_redis_print(section->to, "gramme_secret:%u\r\n", info->secret[0]);
-    if (info->secret[1] != 0)
-        gr_redis_print(section->to, "gramme_secret_next:%u\r\ngramme_secret_awaits:%s\r\n",
-            info->secret[1], info->secret_awaits == NULL ? "" : info->secret_awaits);
-    gr_redis_print(section->to,
-        "acl_access_denied_auth:%" PRIu64 "\r\nacl_access_denied_cmd:%" PRIu64
-        "\r\nacl_access_denied_key:%" PRIu64 "\r\n",
-        denied[GR_DENIED_AUTH], denied[GR_DENIED_COMMAND], denied[GR_DENIED_KEY]);
-}
-
-static void print_cpu(const struct section *section)
-{
-    gr_redis_print(section->to, "used_cpu_sys:%.6f\r\nused_cpu_user:%.6f\r\n",
-        (double)section->info->cpu_system_us / 1e6, (double)section->info->cpu_user_us / 1e6);
-}
-
-// What contexts cost, and who keeps them from getting smaller.
-static void print_horizon(const struct section *section)
-{
-    const struct gr_redis_host *host = &section->session->host;
-    const struct gr_redis_info *info = section->info;
-    bool waits = info->horizon.awaits != GR_AWAITS_NOBODY;
-    gr_redis_print(section->to,
-        "gramme_clock_names:%u\r\ngramme_horizon_awaits:%s\r\ngramme_horizon_awaits_s:%" PRIu64
-        "\r\ngramme_horizon_restored:%d\r\n",
-        info->horizon.names, waits ? host->ring(host->host)->member[info->horizon.awaits].name : "",
-        waits ? info->horizon_s : 0, waits && info->horizon_twice);
-}
-
-// Names, with a space between, of those for whom what is new waits.
-static void print_awaited(const struct section *section)
-{
-    const struct gr_redis_host *host = &section->session->host;
-    const struct gr_ring *ring = host->ring(host->host);
-    uint16_t order[GR_MEMBERS_MAX];
-    gr_ring_by_name(ring, order);
-    gr_redis_print(section->to, "gramme_frame_version_awaits:");
-    for (uint16_t i = 0, shown = 0; i < ring->member_count; i++)
-        if (host->awaited(host->host, order[i]))
-            gr_redis_print(
-                section->to, "%s%s", shown++ > 0 ? " " : "", ring->member[order[i]].name);
-    gr_redis_print(section->to, "\r\n");
-}
-
-static uint32_t needed(uint8_t quorum)
-{
-    return gr_quorum_by_site(quorum) ? 1 : quorum;
+    const struct gr_redis_host *host = reading->host;
+    struct gr_metrics *m = reading->metrics;
+    m->arch_bits = 8 * sizeof(void *);
+    m->time_us = reading->now.ms * 1000;
+    m->uptime_days = m->uptime_s / 86400;
+    m->run_text = format_text(reading->arena, "%040" PRIx64, m->run_id);
+    m->has_clock = host->clock_ahead(host->host, host->self(host->host), &m->clock_ahead_ms);
+    host->sessions(host->host, count_blocked, &m->blocked_clients);
+    m->memory_text = format_text(reading->arena, "%.2fM", (double)m->memory_bytes / (1 << 20));
+    m->loading = !host->ready(host->host);
+    m->writable = m->store == GR_OK && !m->loading;
+    m->store_text = m->store == GR_OK ? "ok" : gr_err_info(m->store)->name;
+    m->has_disk = m->disk_free_bytes != UINT64_MAX;
+    m->tls_left_s = (m->tls_ends.ms - reading->now.ms) / 1000;
+    m->counters = host->shared->traffic.counters;
+    m->buckets = host->shared->buckets.by_id.count;
+    m->repair.left_s = GR_PACE_UNKNOWN;
+    const struct gr_node *node = host->node(host->host);
+    if (node == NULL)
+        return;
+    gr_repair_look(node, host->now(host->host), &m->repair);
+    m->transfers = gr_node_transfers(node);
+    m->under_replicated = gr_node_under_replicated(node);
 }
 
 // Every node takes writes, so each is a master to a client that asks; but for one that reaches too
 // few others for the R and W of the cluster. Load balancers look for this word.
-static void print_replication(const struct section *section)
+static void read_replication(const struct reading *reading)
 {
-    const struct gr_redis_host *host = &section->session->host;
-    const struct gr_ring *ring = host->ring(host->host);
-    uint32_t members = 0, up = 0;
+    const struct gr_redis_host *host = reading->host;
+    const struct gr_ring *ring = reading->ring;
+    struct gr_metrics *m = reading->metrics;
+    m->ready = gr_redis_host_serves(host);
+    m->role = m->ready ? "master" : "slave";
+    m->link_status = m->ready ? NULL : "down";
+    m->n = ring->n;
+    m->members_up = members_up(host);
+    m->partitions = ring->partitions;
+    m->ring_version = ring->version;
+    m->name = ring->member[host->self(host->host)].name;
+    m->frame_version = host->frame_version(host->host, host->self(host->host));
+    bool waits = m->horizon.awaits != GR_AWAITS_NOBODY;
+    m->horizon_awaits = waits ? ring->member[m->horizon.awaits].name : "";
+    m->horizon_s = waits ? m->horizon_s : 0;
+    size_t size = (size_t)ring->member_count * (GR_NAME_BYTES_MAX + 1) + 1, used = 0;
+    char *awaited = gr_arena_take_zero(reading->arena, size);
     for (uint16_t i = 0; i < ring->member_count; i++) {
-        members += !ring->member[i].out;
-        up += !ring->member[i].out && host->peer_up(host->host, i);
+        m->members += !ring->member[i].out;
+        if (host->awaited(host->host, reading->order[i]))
+            used += (size_t)snprintf(awaited + used, size - used, "%s%s", used > 0 ? " " : "",
+                ring->member[reading->order[i]].name);
     }
-    bool serves =
-        host->ready(host->host) && up >= needed(section->info->r) && up >= needed(section->info->w);
-    gr_redis_print(section->to,
-        "role:%s\r\nconnected_slaves:0\r\ngramme_replicas_per_key:%u\r\n"
-        "gramme_members:%u\r\ngramme_members_up:%u\r\ngramme_partitions:%u\r\n"
-        "gramme_ring_version:%" PRIu64 "\r\ngramme_node:%s\r\n"
-        "gramme_frame_version:%u\r\n",
-        serves ? "master" : "slave\r\nmaster_link_status:down", ring->n, members, up,
-        ring->partitions, ring->version, ring->member[host->self(host->host)].name,
-        host->frame_version(host->host, host->self(host->host)));
-    print_awaited(section);
-    print_horizon(section);
+    m->upgrade_awaits = awaited;
 }
 
-static void print_cluster(const struct section *section)
+static void read_members(const struct reading *reading)
 {
-    gr_redis_print(section->to, "cluster_enabled:0\r\n");
-}
-
-// One line per member, with what this node believes of it.
-static void print_members(const struct section *section)
-{
-    const struct gr_redis_host *host = &section->session->host;
-    const struct gr_ring *ring = host->ring(host->host);
-    uint16_t order[GR_MEMBERS_MAX];
-    gr_ring_by_name(ring, order);
-    for (uint16_t i = 0, shown = 0; i < ring->member_count; i++) {
-        const struct gr_member *member = &ring->member[order[i]];
+    const struct gr_redis_host *host = reading->host;
+    struct gr_member_line *line =
+        gr_arena_array(reading->arena, struct gr_member_line, reading->ring->member_count);
+    uint32_t count = 0;
+    for (uint16_t i = 0; i < reading->ring->member_count; i++) {
+        uint16_t at = reading->order[i];
+        const struct gr_member *member = &reading->ring->member[at];
         if (member->gone)
             continue;
-        int64_t ahead = 0;
-        gr_redis_print(section->to,
-            "member%u:name=%s,address=%s,host=%s,state=%s,status=%s,frames=%u", shown++,
-            member->name, member->resp, member->host,
-            host->peer_up(host->host, order[i]) ? "up" : "down",
-            gr_status_name(host->status(host->host, order[i])),
-            host->frame_version(host->host, order[i]));
-        if (host->clock_ahead(host->host, order[i], &ahead))
-            gr_redis_print(section->to, ",clock_ahead_ms=%" PRId64, ahead);
-        gr_redis_print(section->to, "\r\n");
+        bool up = host->peer_up(host->host, at);
+        line[count] = (struct gr_member_line){
+            .line = {format_text(reading->arena, "member%u", count), {member->name}},
+            .name = member->name,
+            .address = member->resp,
+            .host = member->host,
+            .up = up,
+            .state = up ? "up" : "down",
+            .status = gr_status_name(host->status(host->host, at)),
+            .frames = host->frame_version(host->host, at)};
+        line[count].has_clock = host->clock_ahead(host->host, at, &line[count].clock_ahead_ms);
+        count++;
     }
+    reading->metrics->member_lines = (struct gr_metric_lines){line, count};
 }
 
-// What is kept for others, and a line for each of those who are owed something.
-static void print_hints(const struct section *section)
+static void read_hints(const struct reading *reading)
 {
-    const struct gr_redis_host *host = &section->session->host;
-    const struct gr_redis_info *info = section->info;
-    const struct gr_ring *ring = host->ring(host->host);
-    int64_t now = host->wall(host->host).ms;
-    struct gr_owed_view all = {0};
-    for (uint16_t i = 0; i < ring->member_count; i++) {
-        struct gr_owed_view owed = host->owed(host->host, i);
-        all.count += owed.count;
-        all.bytes += owed.bytes;
+    struct gr_metrics *m = reading->metrics;
+    struct gr_hint_line *line =
+        gr_arena_array(reading->arena, struct gr_hint_line, reading->ring->member_count);
+    uint32_t count = 0;
+    for (uint16_t i = 0; i < reading->ring->member_count; i++) {
+        const char *name = reading->ring->member[reading->order[i]].name;
+        struct gr_owed_view owed = reading->host->owed(reading->host->host, reading->order[i]);
+        if (owed.count == 0)
+            continue;
+        int64_t age_s = GR_MAX(reading->now.ms - owed.oldest.ms, 0) / 1000;
+        line[count++] = (struct gr_hint_line){{format_text(reading->arena, "hints%u", i), {name}},
+            name, owed.count, owed.bytes, age_s};
+        m->hints.count += owed.count;
+        m->hints.bytes += owed.bytes;
+        m->hint_age_s = GR_MAX(m->hint_age_s, age_s);
     }
-    gr_redis_print(section->to,
-        "hints:%" PRIu64 "\r\nhint_bytes:%" PRIu64 "\r\nhint_bytes_max:%" PRIu64 "\r\n"
-        "hints_kept:%" PRIu64 "\r\nhints_delivered:%" PRIu64 "\r\nhints_refused:%" PRIu64 "\r\n",
-        all.count, all.bytes, info->hint_bytes_max, info->node.hints_kept,
-        info->node.hints_delivered, info->node.hints_refused);
-    uint16_t order[GR_MEMBERS_MAX];
-    gr_ring_by_name(ring, order);
-    for (uint16_t i = 0; i < ring->member_count; i++) {
-        struct gr_owed_view owed = host->owed(host->host, order[i]);
-        if (owed.count > 0)
-            gr_redis_print(section->to,
-                "hints%u:name=%s,hints=%" PRIu64 ",bytes=%" PRIu64 ",oldest_seconds=%" PRId64
-                "\r\n",
-                i, ring->member[order[i]].name, owed.count, owed.bytes,
-                GR_MAX(now - owed.oldest.ms, 0) / 1000);
+    m->hint_lines = (struct gr_metric_lines){line, count};
+}
+
+// Of the partitions that this node owns. DBSIZE asks the cluster.
+static void read_keyspace(const struct reading *reading)
+{
+    const struct gr_redis_host *host = reading->host;
+    const struct gr_node *node = host->node(host->host);
+    struct gr_key_count sum[GR_DATABASE_NAMED + 1] = {0};
+    for (uint32_t p = 0; node != NULL && p < reading->ring->partitions; p++)
+        if (gr_ring_position(reading->ring, p, host->self(host->host)) >= 0)
+            gr_node_keyspace(node, p, sum);
+    struct gr_database_line *line =
+        gr_arena_array(reading->arena, struct gr_database_line, GR_COUNT(sum));
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < GR_COUNT(sum); i++) {
+        if (sum[i].keys <= 0)
+            continue;
+        bool named = i == GR_DATABASE_NAMED;
+        const char *name = named ? "gramme_named_buckets" : format_text(reading->arena, "db%u", i);
+        int64_t expiry_ms = sum[i].expiring > 0 ? sum[i].expiry_s / sum[i].expiring * 1000 : 0;
+        line[count++] = (struct gr_database_line){{name, {named ? "named" : name}}, sum[i].keys,
+            sum[i].expiring, GR_MAX(expiry_ms - reading->now.ms, 0)};
+        reading->metrics->keys += sum[i].keys;
     }
+    reading->metrics->database_lines = (struct gr_metric_lines){line, count};
 }
 
-// Keys of the partitions that this node holds; DBSIZE asks the cluster.
-static void print_keyspace(const struct section *section)
+// ---- client traffic --------------------------------------------------------------------------
+
+static void read_latency(const struct reading *reading)
 {
-    if (section->info->keys > 0)
-        gr_redis_print(
-            section->to, "db0:keys=%" PRId64 ",expires=0,avg_ttl=0\r\n", section->info->keys);
+    static const char *const protocols[GR_CLIENT_PROTOCOLS] = {"redis", "http"};
+    static const char *const operations[GR_OPERATIONS] = {
+        "read", "write", "transaction", "scan", "other"};
+    const struct gr_traffic *traffic = &reading->host->shared->traffic;
+    struct gr_latency_line *line =
+        gr_arena_array(reading->arena, struct gr_latency_line, GR_CLIENT_PROTOCOLS * GR_OPERATIONS);
+    uint32_t count = 0;
+    for (int protocol = 0; protocol < GR_CLIENT_PROTOCOLS; protocol++) {
+        for (int operation = 0; operation < GR_OPERATIONS; operation++) {
+            const struct gr_histogram *us = traffic->latency[protocol][operation];
+            const char *label[] = {protocols[protocol], operations[operation]};
+            if (protocol == GR_CLIENT_HTTP && operation == GR_OPERATION_TRANSACTION)
+                continue;
+            line[count++] = (struct gr_latency_line){
+                {format_text(reading->arena, "latency_%s_%s", label[0], label[1]),
+                    {label[0], label[1]}},
+                us};
+            if (us != NULL && operation != GR_OPERATION_OTHER)
+                reading->metrics->client_requests_total += us->count;
+        }
+    }
+    reading->metrics->latency_lines = (struct gr_metric_lines){line, count};
+    reading->metrics->siblings = traffic->siblings;
 }
 
-// How replicas are kept equal (§4.7): what is held, what is not known to be whole, what was moved.
-static void print_entropy(const struct section *section)
+static void read_commands(const struct reading *reading)
 {
-    const struct gr_node_stats *stats = &section->info->node;
-    gr_redis_print(section->to,
-        "partitions:%u\r\npartitions_unread:%u\r\npartitions_damaged:%u\r\n"
-        "partitions_behind:%u\r\nexchanges:%" PRIu64 "\r\nexchanges_failed:%" PRIu64 "\r\n"
-        "keys_offered:%" PRIu64 "\r\nkeys_taken:%" PRIu64 "\r\npasses:%" PRIu64 "\r\n",
-        stats->partitions, stats->unread, stats->damaged, stats->behind, stats->exchanges,
-        stats->exchanges_failed, stats->keys_offered, stats->keys_taken, stats->passes);
-    gr_redis_print(section->to, "partitions_uncleared:%u\r\n", stats->uncleared);
-    const struct gr_redis_host *host = &section->session->host;
-    struct gr_repair_view view = {.left_s = GR_PACE_UNKNOWN};
-    if (host->node(host->host) != NULL)
-        gr_repair_look(host->node(host->host), host->now(host->host), &view);
-    // -1: nobody can tell, as yet.
-    gr_redis_print(section->to,
-        "partitions_whole:%u\r\npartitions_lacking:%u\r\npartitions_unknown:%u\r\n"
-        "keys_received:%" PRIu64 "\r\nkeys_sent:%" PRIu64 "\r\nbytes_received:%" PRIu64 "\r\n"
-        "bytes_sent:%" PRIu64 "\r\nrepair_keys_per_second:%" PRIu64 "\r\n"
-        "repair_seconds_left:%" PRId64 "\r\n",
-        view.whole, view.behind, view.unknown, view.total[GR_REPAIR_KEYS_IN],
-        view.total[GR_REPAIR_KEYS_OUT], view.total[GR_REPAIR_BYTES_IN],
-        view.total[GR_REPAIR_BYTES_OUT], view.keys_per_second, view.left_s);
+    const struct gr_redis_stats *stats = &reading->host->shared->stats;
+    uint32_t room = 0, count = 0;
+    for (uint32_t i = 0; i < gr_redis_table_count; i++)
+        room += stats->command[i] != NULL ? 1u + gr_redis_table[i].sub_count : 0;
+    struct gr_command_line *line = gr_arena_array(reading->arena, struct gr_command_line, room);
+    for (uint32_t i = 0; i < gr_redis_table_count; i++) {
+        const struct gr_redis_spec *top = &gr_redis_table[i];
+        for (uint32_t k = 0; stats->command[i] != NULL && k <= top->sub_count; k++) {
+            const struct gr_redis_command_stats *of = &stats->command[i][k];
+            const char *name = k == 0 ? top->name : top->sub[k - 1].name;
+            if (of->calls + of->rejected > 0)
+                line[count++] = (struct gr_command_line){
+                    {format_text(reading->arena, "cmdstat_%s", name), {name}}, of->calls, of->us,
+                    of->rejected, of->failed, (double)of->us / (double)GR_MAX(of->calls, 1u)};
+        }
+    }
+    reading->metrics->command_lines = (struct gr_metric_lines){line, count};
 }
 
-static const struct {
-    const char *name, *title;
-    void (*print)(const struct section *section);
-    bool counts; // it tells of all keys (redis_permit-2)
-} sections[] = {
-    {"server", "Server", print_server, false},
-    {"clients", "Clients", print_clients, false},
-    {"memory", "Memory", print_memory, true},
-    {"persistence", "Persistence", print_persistence, false},
-    {"stats", "Stats", print_stats, true},
-    {"replication", "Replication", print_replication, false},
-    {"cpu", "CPU", print_cpu, true},
-    {"cluster", "Cluster", print_cluster, false},
-    {"members", "Members", print_members, false},
-    {"security", "Security", print_security, false},
-    {"entropy", "Entropy", print_entropy, true},
-    {"hints", "Hints", print_hints, true},
-    {"keyspace", "Keyspace", print_keyspace, true},
-};
+static void read_errors(const struct reading *reading)
+{
+    const struct gr_redis_stats *stats = &reading->host->shared->stats;
+    struct gr_count_line *line =
+        gr_arena_array(reading->arena, struct gr_count_line, GR_REDIS_ERROR_PREFIXES_MAX);
+    uint32_t count = 0;
+    for (uint32_t i = 0; stats->error != NULL && i < GR_REDIS_ERROR_PREFIXES_MAX; i++) {
+        const char *prefix = i < stats->error_count ? stats->error[i].prefix : "OTHER";
+        if (stats->error[i].count > 0)
+            line[count++] = (struct gr_count_line){
+                {format_text(reading->arena, "errorstat_%s", prefix), {prefix}},
+                stats->error[i].count};
+    }
+    reading->metrics->error_lines = (struct gr_metric_lines){line, count};
+    line = gr_arena_array(reading->arena, struct gr_count_line, GR_HTTP_STATUS_CLASSES);
+    for (uint32_t i = 2; i < GR_HTTP_STATUS_CLASSES; i++)
+        line[i - 2] = (struct gr_count_line){{format_text(reading->arena, "http_responses_%uxx", i),
+                                                 {format_text(reading->arena, "%uxx", i)}},
+            reading->metrics->counters.http_responses[i]};
+    reading->metrics->status_lines = (struct gr_metric_lines){line, GR_HTTP_STATUS_CLASSES - 2};
+}
 
-static bool is_wanted(const struct gr_redis_command *cmd, const char *name)
+// ---- the command -----------------------------------------------------------------------------
+
+static void read_all(
+    const struct gr_redis_host *host, struct gr_arena *arena, struct gr_metrics *ret)
+{
+    struct reading reading = {.host = host,
+        .ring = host->ring(host->host),
+        .arena = arena,
+        .now = host->wall(host->host),
+        .metrics = ret};
+    gr_ring_by_name(reading.ring, reading.order);
+    host->info(host->host, ret);
+    read_server(&reading);
+    read_replication(&reading);
+    read_members(&reading);
+    read_hints(&reading);
+    read_keyspace(&reading);
+    read_latency(&reading);
+    read_commands(&reading);
+    read_errors(&reading);
+}
+
+static bool is_wanted(const struct gr_redis_command *cmd, const struct gr_metric_section *section)
 {
     for (uint32_t i = 1; i < cmd->arg_count; i++) {
-        if (gr_redis_is(cmd->arg[i], name) || gr_redis_is(cmd->arg[i], "all") ||
-            gr_redis_is(cmd->arg[i], "default") || gr_redis_is(cmd->arg[i], "everything"))
+        if (gr_redis_is(cmd->arg[i], section->name) || gr_redis_is(cmd->arg[i], "all") ||
+            gr_redis_is(cmd->arg[i], "everything") ||
+            (gr_redis_is(cmd->arg[i], "default") && !section->on_request))
             return true;
     }
-    return cmd->arg_count == 1;
+    return cmd->arg_count == 1 && !section->on_request;
 }
 
 GR_REDIS_RUN(info)
 {
-    struct gr_redis_info info = {.version = "", .config_file = "", .durability = "", .tls = "off"};
-    session->host.info(session->host.host, &info);
-    bool sees_all = gr_redis_sees(session, cmd, NULL);
-    if (!sees_all) {
-        info.disk_free_bytes = UINT64_MAX;
-        info.set_aside = NULL;
-    }
+    struct gr_metrics metrics = {0};
+    read_all(&session->host, &cmd->arena, &metrics);
+    bool sees_all = gr_redis_sees(session, cmd, NULL); // redis_permit-2
     struct gr_writer text;
-    // A line per member, of which there are at most GR_MEMBERS_MAX.
-    gr_writer_init(&text, 512 << 10);
-    struct section section = {session, &info, &text};
-    for (size_t i = 0; i < GR_COUNT(sections); i++) {
-        if (!is_wanted(cmd, sections[i].name) || (sections[i].counts && !sees_all))
-            continue;
-        gr_redis_print(&text, "%s# %s\r\n", text.size > 0 ? "\r\n" : "", sections[i].title);
-        sections[i].print(&section);
-    }
+    gr_writer_init(&text, TEXT_BYTES_MAX);
+    if (cmd->arg_count == 2 && gr_redis_is(cmd->arg[1], "prometheus")) // redis_info-2
+        gr_metrics_write_prometheus(&text, &metrics, sees_all);
+    for (size_t i = 0; i < gr_metric_section_count; i++)
+        if (is_wanted(cmd, &gr_metric_sections[i]))
+            gr_metrics_write_info(&text, &metrics, &gr_metric_sections[i], sees_all);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_verbatim(&resp, gr_writer_bytes(&text));
     gr_writer_deinit(&text);

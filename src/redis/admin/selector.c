@@ -7,6 +7,8 @@
 //   selector-2  A single pattern must grant all the access that a command needs to a key.
 //   selector-3  Rules for channels and for unsupported commands are stored but have no effect, so
 //       ACLs written for Redis are accepted unchanged.
+//   selector-4  A selector with bucket patterns applies only in the buckets that match one. Its key
+//       patterns apply in each of them.
 //
 // Owns nothing: rules are in their user's arena. Limits: RULES_MAX rules of each kind.
 #include "redis/redis_inside.h"
@@ -93,6 +95,40 @@ bool gr_selector_reaches(
             return true;
     }
     return selector->all[GR_GRANT_KEYS];
+}
+
+// ---- buckets (selector-4) --------------------------------------------------------------------
+
+static const char bucket_mark[] = "bucket:";
+
+static const char *add_bucket(
+    struct gr_selector *selector, struct gr_arena *arena, struct gr_bytes pattern)
+{
+    for (const struct gr_list_node *at = selector->buckets.first; at != NULL; at = at->after)
+        if (gr_bytes_equal(((const struct rule *)at)->text, pattern))
+            return NULL;
+    return pattern.size == 0 ? syntax
+                             : add(&selector->buckets, arena,
+                                   &(struct rule){.text = gr_arena_copy(arena, pattern)});
+}
+
+bool gr_selector_enters(const struct gr_selector *selector, const struct gr_bytes *bucket)
+{
+    for (const struct gr_list_node *at = selector->buckets.first; at != NULL; at = at->after) {
+        const struct rule *rule = (const struct rule *)at;
+        if (bucket != NULL ? gr_redis_glob(rule->text, *bucket, false)
+                           : gr_redis_is(rule->text, "*"))
+            return true;
+    }
+    return selector->buckets.count == 0;
+}
+
+void gr_selector_print_buckets(struct gr_writer *to, const struct gr_selector *selector)
+{
+    for (const struct gr_list_node *at = selector->buckets.first; at != NULL; at = at->after) {
+        gr_redis_print(to, " %s", bucket_mark);
+        gr_write_bytes(to, ((const struct rule *)at)->text);
+    }
 }
 
 // ---- commands --------------------------------------------------------------------------------
@@ -205,6 +241,12 @@ const char *gr_selector_apply(
         return NULL;
     if (gr_redis_has_space(rule))
         return syntax;
+    if (gr_redis_is(rule, "allbuckets")) {
+        selector->buckets = (struct gr_list){0};
+        return NULL;
+    }
+    if (gr_text_begins(rule, bucket_mark))
+        return add_bucket(selector, arena, behind(rule, sizeof bucket_mark - 1));
     uint8_t mark = rule.data[0];
     if (mark == '~' || mark == '&')
         return add_pattern(selector, arena, mark == '~' ? GR_GRANT_KEYS : GR_GRANT_CHANNELS,
@@ -244,6 +286,7 @@ void gr_selector_print_part(
 void gr_selector_print(struct gr_writer *to, const struct gr_selector *selector)
 {
     gr_selector_print_part(to, selector, GR_GRANT_KEYS);
+    gr_selector_print_buckets(to, selector);
     if (!selector->all[GR_GRANT_CHANNELS])
         gr_redis_print(to, " resetchannels");
     gr_selector_print_part(to, selector, GR_GRANT_CHANNELS);

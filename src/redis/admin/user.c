@@ -166,7 +166,7 @@ bool gr_user_decode(struct gr_bytes value, struct gr_user *ret)
     while (gr_reader_left(&in) > 0 && ret->selector_count < GR_USER_SELECTORS_MAX);
     const struct gr_selector *first = &ret->selector[0];
     ret->unlimited = first->all[GR_GRANT_KEYS] && first->all[GR_GRANT_COMMANDS] &&
-                     first->rules[GR_GRANT_COMMANDS].count == 0;
+                     first->rules[GR_GRANT_COMMANDS].count == 0 && first->buckets.count == 0;
     good &= gr_reader_done(&in);
     if (!good)
         gr_user_deinit(ret);
@@ -205,6 +205,7 @@ const struct gr_user *gr_users_default(const struct gr_users *users)
 void gr_users_take(struct gr_users *users, uint64_t id, struct gr_bytes value)
 {
     struct gr_user user;
+    users->version++;
     for (uint32_t at = 0; at < users->count; at++)
         if (gr_user_id(users->sorted[at].name) == id) {
             gr_user_deinit(&users->sorted[at]);

@@ -28,6 +28,7 @@ enum gr_grant { GR_GRANT_KEYS, GR_GRANT_CHANNELS, GR_GRANT_COMMANDS, GR_GRANTS }
 struct gr_selector {
     bool all[GR_GRANTS];
     struct gr_list rules[GR_GRANTS];
+    struct gr_list buckets; // patterns; none: every bucket
 };
 
 struct gr_user {
@@ -50,6 +51,7 @@ struct gr_attempt {
     const struct gr_redis_spec *spec, *top; // the same but for a subcommand
     const struct gr_bytes *word;
     uint32_t count;
+    struct gr_bytes bucket; // of its session
 };
 
 // "+@read", "~app:*". NULL, or why not, in the words of Redis. If it was `kept`, it may name a later program's command.
@@ -63,6 +65,9 @@ void gr_selector_print_part(
     struct gr_writer *to, const struct gr_selector *selector, enum gr_grant grant);
 void gr_selector_print(struct gr_writer *to, const struct gr_selector *selector);
 bool gr_selector_runs(const struct gr_selector *selector, const struct gr_attempt *attempt);
+void gr_selector_print_buckets(struct gr_writer *to, const struct gr_selector *selector);
+// `bucket` NULL: every bucket there may be.
+bool gr_selector_enters(const struct gr_selector *selector, const struct gr_bytes *bucket);
 // `access` 0: either will do. `key` NULL: every key there may be.
 bool gr_selector_reaches(
     const struct gr_selector *selector, const struct gr_bytes *key, unsigned access);
@@ -89,6 +94,7 @@ bool gr_user_decode(struct gr_bytes value, struct gr_user *ret);
 struct gr_users {
     struct gr_user *sorted; // by name; without a `default` that nobody has changed
     uint32_t count;
+    uint64_t version; // counts the changes
 };
 // What was found before is not valid afterwards.
 void gr_users_take(struct gr_users *users, uint64_t id, struct gr_bytes value);

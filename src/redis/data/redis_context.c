@@ -12,11 +12,14 @@
 //       cannot be printed the reply is nil, and the key has to be read.
 //   redis_context-3  A ticket is the token of one dot, made as for another cluster: no context is taken
 //       for a ticket, nor a ticket for a context.
+//   redis_context-4  In a bucket without siblings (allow_mult = false, or last_write_wins), GR.GET
+//       returns the value that GET returns. GR.PUT then works like SET, and GR.DEL like DEL.
 //
 // Owns nothing: see redis.c. Bounds: a token's 64 KiB; TIMEOUT_MS_MAX.
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "api/metadata.h"
 #include "redis/data/redis_time.h"
 
 enum { TIMEOUT_MS_MAX = 600000 };
@@ -24,6 +27,7 @@ enum { TIMEOUT_MS_MAX = 600000 };
 // ---- options -------------------------------------------------------------------------------
 
 enum { OPT_READ = 1, OPT_WRITE = 2, OPT_VALUE = 4, OPT_TIMEOUT = 8, OPT_COUNT = 16 };
+enum { WITH_HEADERS = 1, OVERWRITE = 2 }; // in cmd->option
 
 // One of R W PR PW DW, the number of replicas; R and W may ask by site. False: failed.
 static bool read_replicas(const struct gr_redis *session, struct gr_redis_command *cmd,
@@ -104,18 +108,45 @@ static bool read_count(const struct gr_redis *session, struct gr_redis_command *
     return true;
 }
 
-// Options from arg[at] on; cmd->flag = WITHMETA. False: failed.
-static bool read_options(
-    const struct gr_redis *session, struct gr_redis_command *cmd, uint32_t at, uint32_t may)
+// An option without a value. False: the word is none.
+static bool read_flag(struct gr_redis_command *cmd, struct gr_bytes word, uint32_t may)
+{
+    if ((may & (OPT_READ | OPT_WRITE)) && !(may & OPT_COUNT) && gr_redis_is(word, "withmeta"))
+        cmd->flag = true;
+    else if ((may & OPT_READ) && gr_redis_is(word, "withheaders"))
+        cmd->option |= WITH_HEADERS;
+    else if ((may & OPT_VALUE) && gr_redis_is(word, "overwrite"))
+        cmd->option |= OVERWRITE;
+    else
+        return false;
+    return true;
+}
+
+// HEADER name value, of which arg[at] is the name. False: failed.
+static bool read_header(struct gr_redis_command *cmd, uint32_t at, struct gr_writer *metadata)
+{
+    if (at + 1 == cmd->arg_count) {
+        gr_redis_fail_syntax(cmd);
+        return false;
+    }
+    const char *why =
+        gr_metadata_add(metadata, &(struct gr_header){cmd->arg[at], cmd->arg[at + 1]});
+    if (why != NULL)
+        gr_redis_fail(
+            cmd, "ERR cannot store the header '%.*s': %s", GR_TEXT_SHOWN(cmd->arg[at]), why);
+    return why == NULL;
+}
+
+// Options from arg[at] on; cmd->flag = WITHMETA. `metadata` is NULL without OPT_VALUE. False: failed.
+static bool read_options(const struct gr_redis *session, struct gr_redis_command *cmd, uint32_t at,
+    uint32_t may, struct gr_writer *metadata)
 {
     struct gr_redis_time time = {GR_REDIS_TIME_NONE, gr_bytes(NULL, 0)};
     cmd->flag = false;
     for (; at < cmd->arg_count; at++) {
         struct gr_bytes word = cmd->arg[at];
-        if ((may & (OPT_READ | OPT_WRITE)) && !(may & OPT_COUNT) && gr_redis_is(word, "withmeta")) {
-            cmd->flag = true;
+        if (read_flag(cmd, word, may))
             continue;
-        }
         if (++at == cmd->arg_count) {
             gr_redis_fail_syntax(cmd);
             return false;
@@ -130,6 +161,9 @@ static bool read_options(
                 return false;
         } else if ((may & OPT_COUNT) && (gr_redis_is(word, "by") || gr_redis_is(word, "id"))) {
             if (!read_count(session, cmd, word, cmd->arg[at]))
+                return false;
+        } else if (metadata != NULL && gr_redis_is(word, "header")) {
+            if (!read_header(cmd, at++, metadata))
                 return false;
         } else if ((may & OPT_VALUE) && what != GR_REDIS_TIME_NONE &&
                    (time.what == GR_REDIS_TIME_NONE || time.what == what)) {
@@ -201,13 +235,20 @@ static bool reply_token(struct gr_redis *session, struct gr_redis_command *cmd,
 
 // ---- GR.GET GR.PUT GR.DEL ------------------------------------------------------------------
 
-// GR.GET key [R n] [PR n] [TIMEOUT ms] [WITHMETA]
+// redis_context-4.
+static bool keeps_latest(const struct gr_redis *session, const struct gr_redis_command *cmd)
+{
+    return gr_props_keep_latest(
+        gr_buckets_find(&session->host.shared->buckets, cmd->key[0].bucket));
+}
+
+// GR.GET key [R n] [PR n] [TIMEOUT ms] [WITHMETA] [WITHHEADERS]
 GR_REDIS_PREPARE(gr_get)
 {
     cmd->ask.op = GR_OP_GET;
     cmd->ask.for_context = true;
     cmd->ask.scope = GR_SCOPE_ALL;
-    (void)(read_options(session, cmd, 2, OPT_READ) && read_key(cmd));
+    (void)(read_options(session, cmd, 2, OPT_READ, NULL) && read_key(cmd));
 }
 
 // No context, for none can say what was seen of them; the fields or members; the type.
@@ -229,6 +270,23 @@ static void reply_typed(
     gr_resp_text(&resp, gr_redis_type_name(result->value.type));
 }
 
+// Names and values alternate. `stored` may be NULL.
+static void reply_headers(const struct gr_resp *resp, const struct gr_sibling *stored)
+{
+    struct gr_bytes metadata = {0};
+    struct gr_header header;
+    size_t count = 0;
+    if (stored != NULL && stored->has_metadata)
+        (void)gr_metadata_split(stored->value, &metadata);
+    for (struct gr_reader in = gr_reader_of(metadata); gr_metadata_next(&in, &header);)
+        count++;
+    gr_resp_array(resp, 2 * count);
+    for (struct gr_reader in = gr_reader_of(metadata); gr_metadata_next(&in, &header);) {
+        gr_resp_bulk(resp, header.name);
+        gr_resp_bulk(resp, header.value);
+    }
+}
+
 GR_REDIS_TAKE(gr_get)
 {
     (void)index;
@@ -240,8 +298,14 @@ GR_REDIS_TAKE(gr_get)
     const struct gr_sibling **seen =
         gr_arena_array(&cmd->arena, const struct gr_sibling *, record->count);
     uint32_t count = gr_record_values(record, result->now, seen);
+    if (record->count > 1 && keeps_latest(session, cmd)) {
+        seen[0] = gr_redis_visible(result);
+        count = seen[0] != NULL;
+    }
     if (!gr_redis_room(session, cmd, gr_record_value_bytes(record)))
         return;
+    bool with_headers = cmd->option & WITH_HEADERS;
+    cmd->flag |= with_headers;
     struct gr_resp resp = gr_redis_reply(session, cmd);
     size_t start = resp.to->size;
     gr_resp_array(&resp, 2);
@@ -256,23 +320,40 @@ GR_REDIS_TAKE(gr_get)
     gr_resp_array(&resp, count);
     for (uint32_t i = 0; i < count; i++) {
         if (cmd->flag)
-            gr_resp_array(&resp, 4);
+            gr_resp_array(&resp, 4 + with_headers);
         gr_resp_bulk(&resp, seen[i]->value);
         if (cmd->flag) {
             gr_resp_integer(&resp, gr_hybrid_ms(seen[i]->origin.time));
             reply_expiry(&resp, seen[i]->expires);
             reply_dot(&resp, &seen[i]->dot);
         }
+        if (with_headers)
+            reply_headers(&resp, gr_record_find(result->merged, &seen[i]->dot));
     }
 }
 
 // GR.PUT key context value [W n] [PW n] [DW n] [EX s|PX ms|EXAT s|PXAT ms] [TIMEOUT ms] [WITHMETA]
+//     [OVERWRITE] [HEADER name value ...]
 GR_REDIS_PREPARE(gr_put)
 {
     cmd->ask.op = GR_OP_PUT;
     cmd->ask.value = cmd->arg[3];
-    (void)(read_options(session, cmd, 4, OPT_WRITE | OPT_VALUE) &&
-           gr_redis_value_fits(cmd, cmd->arg[3]) && read_key(cmd) && read_context(session, cmd));
+    struct gr_writer metadata;
+    gr_writer_init(&metadata, 2 * (size_t)GR_METADATA_BYTES_MAX);
+    if (read_options(session, cmd, 4, OPT_WRITE | OPT_VALUE, &metadata) &&
+        gr_redis_value_fits(cmd, cmd->arg[3]) && read_key(cmd) && read_context(session, cmd) &&
+        metadata.size > 0 &&
+        gr_redis_needs_buckets(
+            session, cmd, "metadata, or a content type other than " GR_CONTENT_TYPE_DEFAULT ",")) {
+        cmd->ask.value = gr_metadata_join(&cmd->arena, cmd->arg[3], gr_writer_bytes(&metadata));
+        cmd->ask.has_metadata = true;
+    }
+    gr_writer_deinit(&metadata);
+    if (!cmd->failed && ((cmd->option & OVERWRITE) || keeps_latest(session, cmd))) {
+        cmd->ask.op = GR_OP_UPDATE;
+        cmd->ask.verb = GR_VERB_SET;
+        cmd->ask.context = GR_CONTEXT_NOTHING;
+    }
 }
 
 // GR.DEL key context [W n] [PW n] [DW n] [TIMEOUT ms] [WITHMETA]
@@ -280,7 +361,12 @@ GR_REDIS_PREPARE(gr_del)
 {
     cmd->ask.op = GR_OP_PUT;
     cmd->ask.remove = true;
-    (void)(read_options(session, cmd, 3, OPT_WRITE) && read_key(cmd) && read_context(session, cmd));
+    if (read_options(session, cmd, 3, OPT_WRITE, NULL) && read_key(cmd) &&
+        read_context(session, cmd) && keeps_latest(session, cmd)) {
+        cmd->ask.op = GR_OP_UPDATE;
+        cmd->ask.verb = GR_VERB_DELETE;
+        cmd->ask.context = GR_CONTEXT_NOTHING;
+    }
 }
 
 GR_REDIS_TAKE(gr_put)
@@ -325,7 +411,7 @@ GR_REDIS_PREPARE(gr_incr)
 {
     cmd->ask = (struct gr_request){
         .op = GR_OP_UPDATE, .verb = GR_VERB_ADD, .add = GR_ADD_WHOLE, .amount = GR_NUMBER_ONE};
-    (void)(gr_redis_key(cmd) && read_options(session, cmd, 2, OPT_WRITE | OPT_COUNT));
+    (void)(gr_redis_key(cmd) && read_options(session, cmd, 2, OPT_WRITE | OPT_COUNT, NULL));
 }
 
 // ---- GR.WHERE GR.EXPLAIN -------------------------------------------------------------------
@@ -372,7 +458,7 @@ GR_REDIS_RUN(gr_where)
 GR_REDIS_PREPARE(gr_explain)
 {
     cmd->ask.op = GR_OP_EXPLAIN;
-    (void)(read_options(session, cmd, 2, OPT_TIMEOUT) && read_key(cmd));
+    (void)(read_options(session, cmd, 2, OPT_TIMEOUT, NULL) && read_key(cmd));
 }
 
 static void reply_dots(

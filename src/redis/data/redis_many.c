@@ -137,7 +137,6 @@ GR_REDIS_CLOSE(sum)
 // FLUSHALL and FLUSHDB [ASYNC|SYNC]: both wait until it is done.
 GR_REDIS_PREPARE(flush)
 {
-    (void)session;
     if (cmd->arg_count > 2 || (cmd->arg_count == 2 && !gr_redis_is(cmd->arg[1], "async") &&
                                   !gr_redis_is(cmd->arg[1], "sync"))) {
         gr_redis_fail_syntax(cmd);
@@ -147,4 +146,8 @@ GR_REDIS_PREPARE(flush)
     if (strcmp(cmd->spec->name, "flushdb") == 0)
         cmd->ask.key.bucket = gr_redis_bucket(cmd);
     cmd->total = 1;
+    if (cmd->ask.key.bucket.size > 0 && cmd->database == GR_DATABASE_NAMED && // redis_bucket-3
+        gr_buckets_find(&session->host.shared->buckets, cmd->ask.key.bucket)->set == 0)
+        gr_redis_fail(cmd,
+            "ERR FLUSHDB is not allowed in a named bucket without properties; use GR.BUCKET DROP");
 }

@@ -140,13 +140,26 @@ GR_REDIS_PREPARE(copy)
         gr_redis_fail(cmd, "ERR source and destination objects are the same");
 }
 
+// `text` is the value as it is shown, without its metadata.
+static struct gr_request string_of(
+    struct gr_arena *arena, const struct gr_result *read, const struct gr_sibling *text)
+{
+    const struct gr_sibling *stored = gr_record_find(read->merged, &text->dot);
+    struct gr_bytes metadata = {0};
+    if (stored != NULL && stored->has_metadata)
+        (void)gr_metadata_split(stored->value, &metadata);
+    return (struct gr_request){.verb = GR_VERB_SET,
+        .value = metadata.size > 0 ? gr_metadata_join(arena, text->value, metadata)
+                                   : gr_arena_copy(arena, text->value),
+        .has_metadata = metadata.size > 0,
+        .expires = text->expires};
+}
+
 static struct gr_request content_of(struct gr_arena *arena, const struct gr_result *read)
 {
     const struct gr_sibling *text = gr_redis_visible(read);
     if (text != NULL)
-        return (struct gr_request){.verb = GR_VERB_SET,
-            .value = gr_arena_copy(arena, text->value),
-            .expires = text->expires};
+        return string_of(arena, read, text);
     struct gr_bytes *name = gr_arena_array(arena, struct gr_bytes, read->item_count);
     struct gr_bytes *value = gr_arena_array(arena, struct gr_bytes, read->item_count);
     for (uint32_t i = 0; i < read->item_count; i++) {

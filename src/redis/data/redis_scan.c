@@ -1,4 +1,5 @@
-// SCAN, and the commands that scan keys in the same way: KEYS, RANDOMKEY and DBSIZE.
+// SCAN, and the commands that scan keys in the same way: KEYS, RANDOMKEY, DBSIZE and
+// GR.BUCKET LIST.
 //
 // The core scans one partition at a time, and each costs a round trip to other nodes. A sequential
 // scan of an empty store would take one round trip per partition. A page therefore starts with one
@@ -50,6 +51,8 @@ struct gr_redis_walk {
     uint32_t count;          // keys to meet
     uint32_t met, shown, partitions;
     struct gr_instant enough; // from then on, what there is will do
+    bool lists_buckets;
+    struct gr_bytes *bucket; // sorted; there are `shown` of them
     gr_cursor cursor;
     struct part *first, **last; // the reply
     struct part part[SIDE_BY_SIDE];
@@ -138,13 +141,38 @@ GR_REDIS_PREPARE(scan)
 static bool meets(
     const struct gr_redis *session, const struct gr_redis_command *cmd, const struct gr_key *key)
 {
-    return !cmd->walk->narrow || gr_redis_sees(session, cmd, &key->key);
+    return !cmd->walk->narrow || gr_redis_sees(session, cmd, key);
 }
 
 static bool shows(const struct gr_redis_walk *walk, const struct gr_key *key)
 {
     return !walk->none &&
            (walk->pattern.data == NULL || gr_redis_glob(walk->pattern, key->key, false));
+}
+
+// A bucket counts as soon as one of its keys is seen, even in a page that is asked for again.
+static void note_bucket(
+    struct gr_redis *session, struct gr_redis_command *cmd, struct gr_bytes name)
+{
+    struct gr_redis_walk *walk = cmd->walk;
+    uint32_t low = 0, high = walk->shown;
+    while (low < high) {
+        uint32_t middle = (low + high) / 2;
+        int order = gr_bytes_compare(walk->bucket[middle], name);
+        if (order == 0)
+            return;
+        low = order < 0 ? middle + 1 : low;
+        high = order < 0 ? high : middle;
+    }
+    if ((walk->shown & (walk->shown - 1)) == 0) {
+        struct gr_bytes *more = gr_arena_array(&cmd->arena, struct gr_bytes, 2 * walk->shown + 1);
+        if (walk->shown > 0)
+            memcpy(more, walk->bucket, walk->shown * sizeof *more);
+        walk->bucket = more;
+    }
+    memmove(walk->bucket + low + 1, walk->bucket + low, (walk->shown++ - low) * sizeof name);
+    walk->bucket[low] = gr_arena_copy(&cmd->arena, name);
+    gr_redis_gather(session, cmd, name.size);
 }
 
 GR_REDIS_TAKE(scan)
@@ -157,6 +185,8 @@ GR_REDIS_TAKE(scan)
         if (!meets(session, cmd, &result->key[i]))
             continue;
         part->met++;
+        if (walk->lists_buckets)
+            note_bucket(session, cmd, result->key[i].bucket);
         if (shows(walk, &result->key[i])) {
             part->shown++;
             bytes += result->key[i].key.size;
@@ -255,6 +285,29 @@ GR_REDIS_CLOSE(keys)
     else
         reply_keys(&resp, cmd->walk);
     return !cmd->failed;
+}
+
+GR_REDIS_PREPARE(gr_bucket_list)
+{
+    begin(session, cmd, gr_arena_new(&cmd->arena, struct gr_redis_walk), UINT32_MAX, GR_NEVER);
+    cmd->ask.key.bucket = gr_bytes(NULL, 0);
+    cmd->walk->none = cmd->walk->lists_buckets = true;
+}
+
+GR_REDIS_CLOSE(gr_bucket_list)
+{
+    if (!is_over(session, cmd))
+        return false;
+    if (cmd->walk->shown > KEYS_MAX) {
+        gr_redis_fail(
+            cmd, "ERR there are more than %d buckets, which is too many to list", KEYS_MAX);
+        return false;
+    }
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    gr_resp_array(&resp, cmd->walk->shown);
+    for (uint32_t i = 0; i < cmd->walk->shown; i++)
+        gr_resp_bulk(&resp, cmd->walk->bucket[i]);
+    return true;
 }
 
 // The first behind any place; if there is none (cmd->option), the first of all.

@@ -1,4 +1,7 @@
-// The Redis listener and its connections: bytes between sockets and sessions (redis/redis.h).
+// The client listeners and their connections: bytes between sockets and sessions (api/protocol.h).
+//
+// Every connection has a command session (redis/redis.h), which knows its user and submits its
+// requests. On the Redis port that is also the session of the protocol.
 //
 //   client-1  A session is freed only when its socket is gone, so no call into a session can free
 //       it.
@@ -30,7 +33,7 @@
 #include <string.h>
 
 #include "redis/redis_wait.h"
-#include "shell/inside.h"
+#include "shell/clients/connection.h"
 #include "shell/os/log.h"
 
 enum {
@@ -40,7 +43,6 @@ enum {
     SLOW_MS = 30000,
     PRESSED_BYTES = 64 << 10, // the same under pressure (client-4)
     PRESSED_MS = 5000,
-    OVERRUN_BYTES_MIN = 256 << 20, // over held_max, before large replies fail (redis_budget-5)
     STRANGER_MS = 10000,
     GIVES_WAY_MS = 1000,
     NEAR_MIN = 16,
@@ -49,29 +51,15 @@ enum {
     HANDLES = 2, // the socket and the timer
 };
 
-struct gr_client {
-    struct gr_stream stream; // first: callbacks get it
-    struct gr_server *server;
-    struct gr_list_node in_all, in_dirty, in_strangers;
-    uint64_t stranger_ms; // since when
-    bool spare;           // client-6
-    struct gr_map_node by_id;
-    uint64_t id;
-    struct gr_redis *session; // NULL: refused, only the words why are sent
-    struct gr_writer refusal;
-    uv_timer_t timer;
-    int handles;
-    bool ended;               // the other side will send no more
-    bool lost;                // replies cannot be delivered (client-7)
-    size_t held, input;       // as clients->held and clients->input count them
-    size_t unsent_last;       // at the last look
-    uint64_t unsent_since_ms; // when it last changed
-    size_t unread_last;
-    uint64_t unread_since_ms;
-};
+static struct gr_writer *output_of(const struct gr_client *client)
+{
+    return client->protocol->output(client->session);
+}
 
-static const char full[] =
-    "ERR max number of clients reached"; // the words of Redis, which clients know
+static void read_clock(struct gr_server *server)
+{
+    server->clients.shared.now.ns = (int64_t)uv_hrtime();
+}
 
 static void touch(struct gr_client *client)
 {
@@ -85,91 +73,6 @@ static struct gr_client *find(const struct gr_clients *clients, uint32_t id)
     return link == NULL ? NULL : GR_CONTAINER(link, struct gr_client, by_id);
 }
 
-// ---- what they hold (client-4) ------------------------------------------------------------------
-
-static bool wants_input(const struct gr_client *client)
-{
-    const struct gr_clients *clients = &client->server->clients;
-    if (client->ended)
-        return false;
-    if (!gr_redis_wants_input(client->session)) // client-3
-        return clients->pressure == 0 && gr_redis_awaits_reader(client->session);
-    return clients->pressure == 0 || client == clients->favoured ||
-           (clients->pressure == 1 && client->held == 0);
-}
-
-static void account(struct gr_client *client, size_t held, size_t input)
-{
-    client->server->clients.held += held - client->held;
-    client->held = held;
-    client->server->clients.input += input - client->input;
-    client->input = input;
-}
-
-// The longest unfinished command: it frees most when it ends. NULL if nobody has begun one.
-static struct gr_client *find_longest(const struct gr_clients *clients)
-{
-    struct gr_client *longest = NULL;
-    size_t most = 0;
-    for (struct gr_list_node *at = clients->all.first; at != NULL; at = at->after) {
-        struct gr_client *client = GR_CONTAINER(at, struct gr_client, in_all);
-        if (client->stream.closing || client->ended || !gr_redis_awaits_input(client->session))
-            continue;
-        size_t unread = gr_redis_unread(client->session);
-        if (unread > most) {
-            most = unread;
-            longest = client;
-        }
-    }
-    return longest;
-}
-
-static void read_who_may(const struct gr_clients *clients)
-{
-    for (struct gr_list_node *at = clients->all.first; at != NULL; at = at->after) {
-        struct gr_client *client = GR_CONTAINER(at, struct gr_client, in_all);
-        if (!client->stream.closing)
-            gr_stream_read(&client->stream, wants_input(client));
-    }
-}
-
-// After `held` has changed: who may be read.
-static void press(struct gr_server *server)
-{
-    struct gr_clients *clients = &server->clients;
-    size_t max = clients->held_max, held = clients->held + server->turn.deferred_bytes;
-    int pressure = clients->pressure;
-    size_t input = clients->input + server->turn.deferred_bytes;
-    if (input >= max + max / 4)
-        pressure = 2;
-    else if (held < max - max / 4)
-        pressure = 0;
-    else if (input < max)
-        pressure = GR_MIN(pressure, 1);
-    if (held >= max)
-        pressure = GR_MAX(pressure, 1);
-    clients->shared.budget.pressed = pressure > 0;
-    clients->shared.budget.exhausted =
-        clients->held >= max + GR_MAX(max, (size_t)OVERRUN_BYTES_MIN);
-    struct gr_client *favoured = pressure > 0 ? clients->favoured : NULL;
-    bool goes_on = favoured != NULL && !favoured->stream.closing && !favoured->ended &&
-                   gr_redis_awaits_input(favoured->session);
-    if (pressure > 0 && !goes_on)
-        favoured = find_longest(clients);
-    if (favoured != NULL && favoured != clients->favoured)
-        favoured->unread_since_ms = uv_now(&server->loop);
-    if (pressure == clients->pressure && favoured == clients->favoured)
-        return;
-    if (pressure > 0 && clients->pressure == 0)
-        gr_log(GR_LOG_WARN,
-            "client buffers hold %zu bytes of commands and replies (client_memory is %zu): "
-            "throttling reads from clients",
-            held, max);
-    clients->pressure = pressure;
-    clients->favoured = favoured;
-    read_who_may(clients);
-}
-
 // ---- the end ---------------------------------------------------------------------------------
 
 static void release(struct gr_client *client)
@@ -180,13 +83,13 @@ static void release(struct gr_client *client)
     if (client->in_dirty.in)
         gr_list_remove(&clients->dirty, &client->in_dirty);
     if (client->session != NULL) {
-        clients->commands_gone += gr_redis_commands(client->session);
+        clients->commands_gone += gr_redis_commands(client->commands);
         gr_list_remove(&clients->all, &client->in_all);
         clients->near -= client->stream.loopback && !client->spare;
         clients->spare -= client->spare;
         clients->plain -= client->stream.open && client->stream.tls == NULL;
         gr_map_remove(&clients->by_id, &client->by_id);
-        gr_redis_free(client->session);
+        client->protocol->free(client->session);
     }
     gr_writer_deinit(&client->refusal);
     gr_hook_memory(client, 0);
@@ -220,17 +123,17 @@ static void client_close(struct gr_client *client)
 
 static void say_refused(struct gr_client *client, const char *why)
 {
-    const char *address = gr_redis_address(client->session);
-    gr_log(GR_LOG_WARN, "redis client %s: refused: %s", address, why);
+    const char *address = gr_redis_address(client->commands);
+    gr_log(GR_LOG_WARN, "%s client %s: refused: %s", client->protocol->name, address, why);
     gr_audit_refused(client->server, address, why);
 }
 
-static void send_away(struct gr_client *client, const char *error)
+static void send_away(struct gr_client *client, enum gr_refusal why)
 {
     if (client->stream.first != 0 && !client->spare) // else it only looked whether somebody listens
-        say_refused(client, strchr(error, ' ') + 1);
-    gr_redis_send_away(client->session, error);
-    gr_stream_flush(&client->stream, gr_redis_output(client->session));
+        say_refused(client, strchr(gr_refusal_text(why), ' ') + 1);
+    client->protocol->send_away(client->session, why);
+    gr_stream_flush(&client->stream, output_of(client));
     client_close(client);
 }
 
@@ -248,8 +151,7 @@ static void on_patience(uv_timer_t *timer)
     struct gr_server *server = timer->data;
     struct gr_client *client;
     while ((client = oldest_stranger(server, STRANGER_MS)) != NULL)
-        send_away(
-            client, client->spare ? full : "NOAUTH Authentication required within 10 seconds.");
+        send_away(client, client->spare ? GR_REFUSAL_FULL : GR_REFUSAL_NO_LOGIN);
     if ((client = oldest_stranger(server, 0)) != NULL)
         uv_timer_start(
             timer, on_patience, client->stranger_ms + STRANGER_MS - uv_now(&server->loop), 0);
@@ -258,7 +160,7 @@ static void on_patience(uv_timer_t *timer)
 static void note_stranger(struct gr_client *client)
 {
     struct gr_clients *clients = &client->server->clients;
-    bool is = client->spare || gr_redis_is_stranger(client->session);
+    bool is = client->spare || gr_redis_is_stranger(client->commands);
     if (is == client->in_strangers.in || client->stream.closing)
         return;
     if (!is) {
@@ -280,7 +182,7 @@ static bool is_open(const struct gr_server *server, uint64_t id)
 static void wake_session(struct gr_server *server, uint64_t id)
 {
     if (is_open(server, id))
-        gr_redis_script_wake(find(&server->clients, (uint32_t)id)->session);
+        gr_redis_script_wake(find(&server->clients, (uint32_t)id)->commands);
 }
 
 static void on_hashed(struct gr_server *server, uint64_t id, const struct gr_digest *hash)
@@ -288,7 +190,8 @@ static void on_hashed(struct gr_server *server, uint64_t id, const struct gr_dig
     struct gr_client *client = find(&server->clients, (uint32_t)id);
     if (client == NULL || client->stream.closing)
         return;
-    gr_redis_hashed(client->session, hash);
+    read_clock(server);
+    gr_redis_hashed(client->commands, hash);
     note_stranger(client);
     touch(client);
 }
@@ -297,8 +200,8 @@ static void on_users_changed(struct gr_server *server)
 {
     for (struct gr_list_node *at = server->clients.all.first; at != NULL; at = at->after) {
         struct gr_client *client = GR_CONTAINER(at, struct gr_client, in_all);
-        gr_redis_users_changed(client->session);
-        if (gr_redis_is_stranger(client->session))
+        gr_redis_users_changed(client->commands);
+        if (gr_redis_is_stranger(client->commands))
             touch(client);
     }
 }
@@ -310,13 +213,11 @@ static void on_opened(struct gr_stream *stream)
     struct gr_client *client = (struct gr_client *)stream;
     client->server->clients.plain += stream->tls == NULL;
     if (client->spare)
-        send_away(client, full);
+        send_away(client, GR_REFUSAL_FULL);
     else if (stream->tls == NULL && stream->first == GR_TLS_FIRST_BYTE)
-        send_away(client, "ERR TLS is not configured on this node; see `gramme help tls init`");
+        send_away(client, GR_REFUSAL_NO_TLS);
     else if (stream->tls == NULL && !gr_guard_takes_plain(client->server, stream->loopback))
-        send_away(client,
-            "DENIED plaintext connections are refused; connect with TLS, for example with "
-            "`redis-cli --tls --cacert ca.pem` or a rediss:// URL");
+        send_away(client, GR_REFUSAL_PLAINTEXT);
 }
 
 static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
@@ -325,15 +226,17 @@ static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
     if (client->session == NULL)
         return;
     client->server->clients.reads++;
-    gr_redis_input(client->session, bytes);
+    read_clock(client->server);
+    client->protocol->input(client->session, bytes);
     if (stream->writing && client->server->clients.pressure == 0) // client-3
         client->unsent_since_ms = uv_now(&client->server->loop);
     if (client->in_strangers.in)
         note_stranger(client);
     touch(client);
-    account(client, gr_redis_held(client->session), gr_redis_unread(client->session));
-    press(client->server);
-    if (!wants_input(client))
+    struct gr_session_state state = state_of(client);
+    account(client, state.held, state.unread);
+    gr_clients_press(client->server);
+    if (!may_read(client, &state))
         gr_stream_read(stream, false);
 }
 
@@ -353,7 +256,7 @@ static void on_end(struct gr_stream *stream, const char *why)
     }
     if (stream->input_ended && !client->ended) {
         client->ended = true;
-        gr_redis_input_end(client->session);
+        client->protocol->input_end(client->session);
     }
     touch(client);
 }
@@ -371,7 +274,8 @@ static void on_timer(uv_timer_t *timer)
     struct gr_client *client = timer->data;
     if (client->stream.closing)
         return;
-    gr_redis_timer(client->session);
+    read_clock(client->server);
+    gr_redis_timer(client->commands);
     touch(client);
 }
 
@@ -393,8 +297,23 @@ void gr_face_sessions(void *host, void (*visit)(void *arg, struct gr_redis *sess
     for (struct gr_list_node *at = server->clients.all.first; at != NULL; at = at->after) {
         struct gr_client *client = GR_CONTAINER(at, struct gr_client, in_all);
         if (!client->stream.closing)
-            visit(arg, client->session);
+            visit(arg, client->commands);
     }
+}
+
+void gr_face_kill(void *host, struct gr_redis *session)
+{
+    struct gr_server *server = host;
+    client_close(find(&server->clients, (uint32_t)gr_redis_id(session)));
+}
+
+void *gr_clients_wake(struct gr_server *server, uint64_t id)
+{
+    if (!is_open(server, id))
+        return NULL;
+    struct gr_client *client = find(&server->clients, (uint32_t)id);
+    touch(client);
+    return client->session;
 }
 
 // ---- new connections -------------------------------------------------------------------------
@@ -420,7 +339,7 @@ static uint64_t new_id(struct gr_clients *clients)
     return clients->last_id;
 }
 
-static void client_begin(struct gr_client *client)
+static void client_begin(struct gr_client *client, const struct gr_client_listener *listener)
 {
     struct gr_clients *clients = &client->server->clients;
     char address[64];
@@ -432,7 +351,7 @@ static void client_begin(struct gr_client *client)
     struct gr_redis_config config = {
         .id = client->id,
         .address = address,
-        .local = clients->local,
+        .local = listener->local,
         .output_max = OUTPUT_BYTES_MAX,
         .backlog_max = clients->held_max,
         .far = gr_guard_is_far(client->server, client->stream.loopback),
@@ -440,7 +359,9 @@ static void client_begin(struct gr_client *client)
     gr_list_append(&clients->all, &client->in_all);
     gr_map_insert(&clients->by_id, &client->by_id, (uint32_t)client->id);
     clients->shared.budget.reserved_max = clients->held_max / 4;
-    client->session = gr_redis_new(&clients->host, &config);
+    client->commands = gr_redis_new(&clients->host, &config);
+    client->session =
+        listener->port->open(client->server, client->commands, client->stream.loopback);
     note_stranger(client);
     gr_stream_answer(&client->stream, &client->server->trust.clients);
 }
@@ -448,7 +369,7 @@ static void client_begin(struct gr_client *client)
 static void client_refuse(struct gr_client *client)
 {
     gr_writer_init(&client->refusal, 256);
-    gr_resp_error(&(struct gr_resp){.to = &client->refusal}, gr_bytes_text(full));
+    client->protocol->write_refusal(&client->refusal, GR_REFUSAL_FULL);
     gr_stream_flush(&client->stream, &client->refusal);
     client_close(client);
 }
@@ -461,22 +382,24 @@ static bool find_room(struct gr_server *server, bool loopback)
         (loopback && clients->near < GR_MIN(clients->max, NEAR_MIN)))
         return true;
     for (struct gr_client *stranger; (stranger = oldest_stranger(server, GIVES_WAY_MS)) != NULL;) {
-        send_away(stranger, full);
+        send_away(stranger, GR_REFUSAL_FULL);
         if (!stranger->spare)
             return true;
     }
     return false;
 }
 
-static void on_connection(uv_stream_t *listener, int status)
+static void on_connection(uv_stream_t *socket, int status)
 {
-    struct gr_server *server = listener->data;
+    const struct gr_client_listener *listener = (struct gr_client_listener *)socket;
+    struct gr_server *server = socket->data;
     if (status < 0) {
-        gr_log(GR_LOG_WARN, "redis listener: %s", uv_strerror(status));
+        gr_log(GR_LOG_WARN, "%s listener: %s", listener->port->protocol.name, uv_strerror(status));
         return;
     }
     struct gr_client *client = client_new(server);
-    if (uv_accept(listener, (uv_stream_t *)&client->stream.tcp) != 0 || server->stopping) {
+    client->protocol = &listener->port->protocol;
+    if (uv_accept(socket, (uv_stream_t *)&client->stream.tcp) != 0 || server->stopping) {
         client_close(client);
         return;
     }
@@ -486,7 +409,7 @@ static void on_connection(uv_stream_t *listener, int status)
     if (client->spare && (server->trust.clients == NULL || server->clients.spare >= SPARE_MAX))
         client_refuse(client);
     else
-        client_begin(client);
+        client_begin(client, listener);
 }
 
 // True if the loop has input to read, requests to start or output to send to somebody else.
@@ -512,26 +435,47 @@ void gr_clients_init(struct gr_server *server)
                                &server->turn.steps, &clients->reads, others_wait});
     gr_talk_scripts_init(server, wake_session);
     clients->host = gr_face_host(server);
-    gr_assert(uv_tcp_init(&server->loop, &clients->listener) == 0);
+    clients->shared.slow_us =
+        1000 * (uint64_t)gr_config_number(server->config, GR_SETTING_SLOWLOG_THRESHOLD);
+    gr_reports_init(server);
+    gr_assert(uv_tcp_init(&server->loop, &clients->redis.tcp) == 0);
+    gr_assert(uv_tcp_init(&server->loop, &clients->http.tcp) == 0);
     gr_assert(uv_timer_init(&server->loop, &clients->patience) == 0);
-    clients->listener.data = clients->patience.data = server;
+    clients->redis.tcp.data = clients->http.tcp.data = clients->patience.data = server;
+}
+
+int gr_clients_open_listener(
+    struct gr_client_listener *listener, const struct gr_port *port, const struct sockaddr *address)
+{
+    int failed = uv_tcp_bind(&listener->tcp, address, 0);
+    if (failed == 0)
+        failed = uv_listen((uv_stream_t *)&listener->tcp, BACKLOG, on_connection);
+    gr_address_format(address, listener->local);
+    listener->is_loopback = gr_address_is_loopback(address);
+    listener->port = failed == 0 ? port : NULL;
+    return failed;
 }
 
 const char *gr_clients_listen(struct gr_server *server, const struct sockaddr *address)
 {
-    uv_tcp_t *listener = &server->clients.listener;
-    int failed = uv_tcp_bind(listener, address, 0);
-    if (failed == 0)
-        failed = uv_listen((uv_stream_t *)listener, BACKLOG, on_connection);
+    int failed = gr_clients_open_listener(&server->clients.redis, &gr_redis_port, address);
     return failed == 0 ? NULL : uv_strerror(failed);
 }
 
 void gr_clients_stop_listening(struct gr_server *server)
 {
-    if (uv_is_closing((uv_handle_t *)&server->clients.listener))
+    if (uv_is_closing((uv_handle_t *)&server->clients.redis.tcp))
         return;
     uv_close((uv_handle_t *)&server->clients.patience, NULL);
-    uv_close((uv_handle_t *)&server->clients.listener, NULL);
+    uv_close((uv_handle_t *)&server->clients.redis.tcp, NULL);
+    uv_close((uv_handle_t *)&server->clients.http.tcp, NULL);
+}
+
+void gr_clients_close(struct gr_server *server)
+{
+    gr_clients_stop_listening(server);
+    gr_reports_close(server);
+    gr_demo_close(server);
 }
 
 void gr_clients_drain(struct gr_server *server)
@@ -542,7 +486,7 @@ void gr_clients_drain(struct gr_server *server)
             continue;
         gr_stream_read(&client->stream, false);
         client->ended = true;
-        gr_redis_input_end(client->session);
+        client->protocol->input_end(client->session);
         touch(client);
     }
 }
@@ -568,7 +512,8 @@ void gr_clients_result(struct gr_server *server, const struct gr_result *result)
     struct gr_client *client = find(&server->clients, (uint32_t)(result->ticket >> 32));
     if (client == NULL || client->stream.closing)
         return;
-    gr_redis_result(client->session, result);
+    server->clients.shared.now.ns = GR_MAX(server->clients.shared.now.ns, server->turn.now.ns);
+    client->protocol->result(client->session, result);
     touch(client);
 }
 
@@ -577,7 +522,7 @@ void gr_clients_acked(struct gr_server *server, uint64_t ticket, uint8_t acks, u
     struct gr_client *client = find(&server->clients, (uint32_t)(ticket >> 32));
     if (client == NULL || client->stream.closing)
         return;
-    gr_redis_acked(client->session, ticket & UINT32_MAX, acks, durable);
+    gr_redis_acked(client->commands, ticket & UINT32_MAX, acks, durable);
     touch(client);
 }
 
@@ -585,20 +530,21 @@ void gr_clients_acked(struct gr_server *server, uint64_t ticket, uint8_t acks, u
 static void settle(struct gr_client *client)
 {
     struct gr_stream *stream = &client->stream;
-    struct gr_writer *out = gr_redis_output(client->session);
-    gr_redis_flushed(client->session);
-    if (client->lost && gr_redis_awaits_replicas(client->session)) { // client-7
-        gr_redis_timer(client->session);
+    struct gr_writer *out = output_of(client);
+    client->protocol->flushed(client->session);
+    if (client->lost && gr_redis_awaits_replicas(client->commands)) { // client-7
+        gr_redis_timer(client->commands);
         touch(client);
     }
     note_stranger(client);
-    account(client, gr_redis_held(client->session), gr_redis_unread(client->session));
+    struct gr_session_state state = state_of(client);
+    account(client, state.held, state.unread);
     if (out->size > 0 && !stream->writing)
         touch(client); // Answers that needed no step: the next round sends them.
-    if (gr_redis_closing(client->session) && (client->lost || gr_stream_unsent(stream, out) == 0))
+    if (state.closing && (client->lost || gr_stream_unsent(stream, out) == 0))
         client_close(client);
     else
-        gr_stream_read(stream, wants_input(client));
+        gr_stream_read(stream, may_read(client, &state));
 }
 
 static void resume(void *host, struct gr_redis *session)
@@ -607,7 +553,7 @@ static void resume(void *host, struct gr_redis *session)
     struct gr_client *client = find(&server->clients, (uint32_t)gr_redis_id(session));
     if (client->stream.closing)
         return;
-    gr_redis_flushed(session);
+    client->protocol->flushed(client->session);
     touch(client);
 }
 
@@ -619,19 +565,21 @@ bool gr_clients_flush(struct gr_server *server)
         if (client->stream.closing || client->session == NULL)
             continue;
         gr_list_append(&clients->flushed, at);
-        struct gr_writer *out = gr_redis_output(client->session);
+        struct gr_writer *out = output_of(client);
         if (client->lost)
             out->size = client->stream.taken = 0;
         else
             gr_stream_flush(&client->stream, out);
     }
+    if (clients->flushed.count > 0)
+        read_clock(server);
     // Only when all have been sent: from here on sessions may step the node again (turn-1).
     for (struct gr_list_node *at; (at = gr_list_take(&clients->flushed)) != NULL;) {
         struct gr_client *client = GR_CONTAINER(at, struct gr_client, in_dirty);
         if (!client->stream.closing)
             settle(client);
     }
-    press(server);
+    gr_clients_press(server);
     gr_redis_budget_resume(&clients->shared.budget, resume);
     return clients->dirty.count > 0;
 }
@@ -639,7 +587,7 @@ bool gr_clients_flush(struct gr_server *server)
 // The others wait for this one, it is read, and nothing comes.
 static bool is_stuck(struct gr_client *client, uint64_t now)
 {
-    size_t unread = gr_redis_unread(client->session);
+    size_t unread = state_of(client).unread;
     if (unread != client->unread_last || !wants_input(client))
         client->unread_since_ms = now;
     client->unread_last = unread;
@@ -650,36 +598,51 @@ static void close_slow(struct gr_client *client, const char *why, size_t bytes)
 {
     char address[64];
     gr_stream_address(&client->stream, true, address, sizeof(address));
-    gr_log(GR_LOG_WARN, "redis client %s: connection closed: %s (%zu bytes)", address, why, bytes);
+    gr_log(GR_LOG_WARN, "%s client %s: connection closed: %s (%zu bytes)", client->protocol->name,
+        address, why, bytes);
     client_close(client);
+}
+
+// The timeouts of its protocol. False: it has read nothing for too long.
+static bool is_in_time(struct gr_client *client, uint64_t now)
+{
+    if (client->protocol->look == NULL)
+        return true;
+    size_t size = output_of(client)->size;
+    bool stays = client->protocol->look(client->session,
+        client->lost ? UINT64_MAX : now - client->unsent_since_ms, client->stream.reading);
+    if (output_of(client)->size != size || state_of(client).closing)
+        touch(client);
+    return stays || client->lost;
 }
 
 void gr_clients_look(struct gr_server *server)
 {
     uint64_t now = uv_now(&server->loop);
+    gr_face_look(server);
     for (struct gr_list_node *at = server->clients.all.first; at != NULL; at = at->after) {
         struct gr_client *client = GR_CONTAINER(at, struct gr_client, in_all);
         if (client->stream.closing)
             continue;
-        if (gr_redis_awaits_replicas(client->session) &&
+        if (gr_redis_awaits_replicas(client->commands) &&
             (client->ended || gr_stream_peer_closed(&client->stream))) { // client-7
-            gr_redis_timer(client->session);
+            gr_redis_timer(client->commands);
             touch(client);
         }
-        size_t unsent = gr_stream_unsent(&client->stream, gr_redis_output(client->session));
+        size_t unsent = gr_stream_unsent(&client->stream, output_of(client));
         if (unsent != client->unsent_last || unsent == 0)
             client->unsent_since_ms = now;
         client->unsent_last = unsent;
         bool pressed = server->clients.pressure > 0;
         bool slow = unsent > (pressed ? PRESSED_BYTES : SLOW_BYTES) &&
                     now - client->unsent_since_ms > (pressed ? PRESSED_MS : SLOW_MS);
-        if (slow || unsent > HARD_BYTES_MAX)
+        if (slow || unsent > HARD_BYTES_MAX || !is_in_time(client, now))
             close_slow(client, "slow client with too many unread replies", unsent);
         else if (client == server->clients.favoured && is_stuck(client, now))
             close_slow(client, "incomplete command stalled while client_memory is full",
                 client->unread_last);
     }
-    press(server);
+    gr_clients_press(server);
     gr_scripts_trim(&server->clients.scripts);
 }
 
@@ -687,6 +650,6 @@ uint64_t gr_clients_commands(const struct gr_server *server)
 {
     uint64_t commands = server->clients.commands_gone;
     for (const struct gr_list_node *at = server->clients.all.first; at != NULL; at = at->after)
-        commands += gr_redis_commands(GR_CONTAINER(at, struct gr_client, in_all)->session);
+        commands += gr_redis_commands(GR_CONTAINER(at, struct gr_client, in_all)->commands);
     return commands;
 }

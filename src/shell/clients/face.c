@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "shell/inside.h"
+#include "shell/clients/clients.h"
 #include "shell/membership/switch.h"
 #include "shell/os/volume.h"
 
@@ -139,15 +139,28 @@ static uint64_t resident_bytes(void)
     return pages * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
-int64_t gr_face_keys(const struct gr_server *server)
+// The load is counted by the node, which starts again at 0 when the store is reopened.
+void gr_face_look(struct gr_server *server)
 {
-    int64_t keys = 0;
-    if (server->node == NULL)
-        return 0;
-    for (uint32_t i = 0; i < server->cluster.partitions; i++)
-        if (gr_ring_position(&server->roster.ring, i, 0) >= 0)
-            keys += gr_node_count(server->node, i);
-    return keys;
+    struct gr_clients *clients = &server->clients;
+    uint64_t load = server->node != NULL ? gr_node_stats(server->node).load : 0;
+    gr_pace_add(&clients->load, now(server), 0,
+        load - (load >= clients->load_seen ? clients->load_seen : 0));
+    clients->load_seen = load;
+}
+
+static uint64_t request_load(struct gr_server *server)
+{
+    struct gr_instant at = now(server), started = {(int64_t)server->started_ms * 1000000};
+    return gr_pace_rate(gr_pace_minute(&server->clients.load, at, 0), gr_pace_span(at, started));
+}
+
+static const struct gr_histogram *syncs(struct gr_server *server)
+{
+    if (server->storage == NULL)
+        return NULL;
+    gr_storage_syncs(server->storage, &server->clients.syncs);
+    return &server->clients.syncs;
 }
 
 static uint16_t port_of(const char *address)
@@ -163,7 +176,7 @@ static enum gr_err store_state(const struct gr_server *server)
                                                                             : state;
 }
 
-static void info(void *host, struct gr_redis_info *ret_info)
+static void info(void *host, struct gr_metrics *ret_info)
 {
     const struct gr_server *server = host;
     const struct gr_clients *clients = &server->clients;
@@ -181,7 +194,7 @@ static void info(void *host, struct gr_redis_info *ret_info)
     }
     uv_rusage_t used = {0};
     (void)uv_getrusage(&used);
-    *ret_info = (struct gr_redis_info){
+    *ret_info = (struct gr_metrics){
         .cpu_user_us = (uint64_t)(used.ru_utime.tv_sec * 1000000 + used.ru_utime.tv_usec),
         .cpu_system_us = (uint64_t)(used.ru_stime.tv_sec * 1000000 + used.ru_stime.tv_usec),
         .run_id = server->this_run,
@@ -193,7 +206,8 @@ static void info(void *host, struct gr_redis_info *ret_info)
         .version = GRAMME_VERSION,
         .config_file = server->config->file,
         .process_id = (uint64_t)getpid(),
-        .port = port_of(clients->local),
+        .port = port_of(clients->redis.local),
+        .http_port = clients->http.port != NULL ? port_of(clients->http.local) : 0,
         .uptime_s = (uv_now(&server->loop) - server->started_ms) / 1000,
         .clients = clients->all.count,
         .clients_max = clients->max,
@@ -203,10 +217,8 @@ static void info(void *host, struct gr_redis_info *ret_info)
         .bytes_in_total = server->pool.bytes_in,
         .bytes_out_total = server->pool.bytes_out,
         .memory_bytes = resident_bytes(),
-        .memory_max_bytes = 0,
-        .keys = gr_face_keys(server),
-        .r = (uint8_t)agreed[GR_AGREED_R],
-        .w = (uint8_t)agreed[GR_AGREED_W],
+        .request_load = request_load(host),
+        .syncs = syncs(host),
         .hint_bytes_max = (uint64_t)gr_config_number(server->config, GR_SETTING_HINT_BYTES_MAX),
         .set_aside = aside ? done->aside : NULL,
         .salvaged = aside ? done->records + done->hints : 0,
@@ -326,6 +338,7 @@ struct gr_redis_host gr_face_host(struct gr_server *server)
         .info = info,
         .settings = settings,
         .sessions = gr_face_sessions,
+        .kill = gr_face_kill,
         .node = node,
         .now = now,
         .repair = repair,

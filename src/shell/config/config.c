@@ -195,7 +195,8 @@ void gr_config_allowed(const struct gr_setting_info *info, char *ret, size_t siz
         snprintf(ret, size, "a duration from %s to %s (units: ms, s, m, h)", least, most);
         break;
     case GR_CONFIG_LISTEN:
-        snprintf(ret, size, "an address such as 127.0.0.1:7379 or [::1]:7379");
+        snprintf(ret, size, "an address such as 127.0.0.1:7379 or [::1]:7379%s%s",
+            info->choices[0] != 0 ? ", or " : "", info->choices);
         break;
     case GR_CONFIG_PLACES:
         snprintf(ret, size,
@@ -234,7 +235,8 @@ static bool parse_value(const struct gr_setting_info *info, const char *text, in
     case GR_CONFIG_HOSTS:
         return are_hosts(text);
     case GR_CONFIG_LISTEN:
-        return gr_address_parse(text, &address);
+        return gr_address_parse(text, &address) ||
+               (info->choices[0] != 0 && is_choice(info->choices, text));
     case GR_CONFIG_CHOICE:
         return is_choice(info->choices, text);
     case GR_CONFIG_FLAG:

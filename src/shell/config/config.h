@@ -31,6 +31,8 @@ enum gr_config_kind {
         "path of the cluster file (default: in the data directory)")                               \
     X(RESP, "resp", LISTEN, "127.0.0.1:7379", 0, 0, "", "listen address for Redis clients")        \
     X(PEER, "peer", LISTEN, "127.0.0.1:7390", 0, 0, "", "listen address for other nodes")          \
+    X(HTTP, "http", LISTEN, "127.0.0.1:7370", 0, 0, "off",                                         \
+        "listen address for HTTP clients, or off")                                                 \
     X(JOIN, "join", PLACES, "", 0, 0, "",                                                          \
         "join token, or comma-separated peer addresses of members")                                \
     X(HOST, "host", WORD, "", 0, 0, "",                                                            \
@@ -69,6 +71,8 @@ enum gr_config_kind {
         "time a read waits for unresponsive replicas")                                             \
     X(WRITE_TIMEOUT, "write_timeout", SPAN, "2s", 1, 60000, "",                                    \
         "time a write waits for unresponsive replicas")                                            \
+    X(HTTP_TIMEOUT, "http_timeout", SPAN, "30s", 1000, 3600000, "",                                \
+        "time for an HTTP request to arrive, and for its response to be read")                     \
     X(FAILOVER_TIMEOUT, "failover_timeout", SPAN, "250ms", 10, 60000, "",                          \
         "time after which a silent peer is treated as unreachable")                                \
     X(EXCHANGE_INTERVAL, "exchange_interval", SPAN, "10s", 10, 86400000, "",                       \
@@ -97,7 +101,11 @@ enum gr_config_kind {
         "highest peer protocol version that this node uses")                                       \
     X(LOG_LEVEL, "log_level", CHOICE, "info", 0, 0, "error warn info debug",                       \
         "minimum severity of log messages")                                                        \
-    X(DEMO, "demo", FLAG, "no", 0, 1, "", "enable GR.LINK, which simulates network partitions")
+    X(SLOWLOG_THRESHOLD, "slowlog_threshold", SPAN, "50ms", 0, 3600000, "",                        \
+        "duration from which a command enters the slow log")                                       \
+    X(DEMO, "demo", FLAG, "no", 0, 1, "", "enable GR.LINK, which simulates network partitions")    \
+    X(DEMO_CONTROL, "demo_control", PATH, "", 0, 0, "",                                            \
+        "control socket of the demo that runs this node")
 
 enum gr_setting {
 #define X(symbol, name, kind, initial, least, most, choices, help) GR_SETTING_##symbol,
@@ -111,7 +119,7 @@ struct gr_setting_info {
     enum gr_config_kind kind;
     const char *initial; // the default, as it would be written in a file
     int64_t least, most; // of COUNT, SIZE (bytes) and SPAN (milliseconds)
-    const char *choices; // of CHOICE, with spaces between
+    const char *choices; // of CHOICE, with spaces between; of LISTEN, a word instead of an address
     const char *help;
 };
 

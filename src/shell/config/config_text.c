@@ -41,6 +41,18 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
                     "cluster file.",
             .page = "deployment.md",
         },
+    [GR_SETTING_HTTP] =
+        {
+            .effect = "The address of the HTTP API, the metrics and the console. `off` disables "
+                      "them. The port has the TLS rules and the users of the Redis port.\n\n"
+                      "When this is not set, the node listens on the address of its Redis port, "
+                      "with port 7370. It skips that port with a warning if the port is in use, "
+                      "or if an address of any member has it. An address that is set must be "
+                      "available, or the node does not start.",
+            .when =
+                "Set it when several nodes share a host, or to serve HTTP on another interface.",
+            .page = "reference/http-api.md",
+        },
     [GR_SETTING_PEER] =
         {
             .effect = "The address on which the node accepts connections from other nodes. When "
@@ -286,6 +298,13 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
             .when = "Raise it if replicas are far apart, for example in different regions.",
             .page = "errors.md",
         },
+    [GR_SETTING_HTTP_TIMEOUT] =
+        {
+            .effect = "A request must arrive within this time, plus one second for every 16 KiB "
+                      "of it, or it gets status 408. A client that reads nothing of a response "
+                      "for this time is disconnected. Idle connections stay open.",
+            .when = "Raise it for clients on very slow networks, or that pause during a listing.",
+        },
     [GR_SETTING_FAILOVER_TIMEOUT] =
         {
             .effect = "How long a peer may leave a ping unanswered before this node treats it as "
@@ -422,6 +441,21 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
         {
             .effect = "The lowest severity that the node writes to its log on standard error.",
             .when = "Use `debug` to diagnose a problem, or `warn` to log only problems.",
+        },
+    [GR_SETTING_SLOWLOG_THRESHOLD] =
+        {
+            .effect =
+                "Commands that take at least this long appear in `SLOWLOG GET`. The time "
+                "includes the wait for replicas and for the disk. `0ms` disables the slow log.",
+            .when = "Set it above the usual latency of a write, which is higher across sites.",
+            .page = "monitoring.md",
+        },
+    [GR_SETTING_DEMO_CONTROL] =
+        {
+            .effect = "The socket through which the console kills and starts nodes, and creates "
+                      "network partitions. With this setting, the default HTTP port is the Redis "
+                      "port minus 9.",
+            .when = "`gramme demo` sets it. Do not set it yourself.",
         },
     [GR_SETTING_DEMO] =
         {

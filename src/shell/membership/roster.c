@@ -384,6 +384,7 @@ void gr_roster_learned(struct gr_server *server, const struct gr_fact *fact)
         return;
     case GR_FACT_USER:
     case GR_FACT_AUTHORITY:
+    case GR_FACT_BUCKET:
         gr_guard_learned(server, fact);
         break;
     case GR_FACT_STATUS:

@@ -249,6 +249,10 @@ bool gr_talks_take(struct gr_server *server, uint16_t member, struct gr_bytes by
         return err == GR_ERR_FORMAT; // a later program's: it is as if it had been lost
     if (gr_talk_scripts_take(server, member, &talk))
         return true;
+    if (talk.type == GR_TALK_REPORT_GET || talk.type == GR_TALK_REPORT) {
+        talks->on_report(server, member, &talk);
+        return true;
+    }
     gr_members_on_message(&talks->members, member, &talk, instant_now());
     if (talk.type == GR_TALK_TIME) {
         talks->told[member] = true;

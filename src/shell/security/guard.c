@@ -1,13 +1,13 @@
-// The connection policy by source address, and the storage of users and the CA as cluster metadata;
-// see guard.h.
+// The connection policy by source address, and the storage of users, bucket properties and the CA as
+// cluster metadata; see guard.h.
 //
 //   guard-1  Non-loopback connections require TLS and a password, unless `insecure = yes` or `tls =
 //       optional` is set. With `tls = required`, plaintext is refused from all addresses.
 //   guard-2  A node that is reachable from other hosts does not start without a certificate and a
 //       user with a password, unless `insecure = yes` is set. It first tries to fetch the missing
 //       items from other members.
-//   guard-3  Changes to one user, or to the CA, are last-write-wins for the whole entry. Their
-//       versions are cluster timestamps.
+//   guard-3  Changes to one user, to one bucket or to the CA are last-write-wins for the whole
+//       entry. Their versions are cluster timestamps.
 //   guard-4  The previous CA can be retired only while every member is reachable.
 #include <stdio.h>
 #include <unistd.h>
@@ -34,7 +34,7 @@ bool gr_guard_takes_plain(const struct gr_server *server, bool loopback)
     return !gr_guard_is_far(server, loopback) && !tls_is(server, "required");
 }
 
-void gr_guard_info(const struct gr_server *server, struct gr_redis_info *info)
+void gr_guard_info(const struct gr_server *server, struct gr_metrics *info)
 {
     info->tls = server->trust.peers == NULL           ? "off"
                 : tls_is(server, "required")          ? "required"
@@ -59,6 +59,8 @@ void gr_guard_learned(struct gr_server *server, const struct gr_fact *fact)
     if (fact->kind == GR_FACT_USER) {
         gr_users_take(&server->clients.shared.users, fact->key, fact->value);
         server->guard_clients.users_changed(server);
+    } else if (fact->kind == GR_FACT_BUCKET) {
+        gr_buckets_take(&server->clients.shared.buckets, fact->key, fact->value);
     } else if (!gr_trust_load(server, why)) {
         gr_log(GR_LOG_ERROR, "%s", why);
     }
@@ -143,6 +145,7 @@ int gr_guard_open(struct gr_server *server, const char *exposed)
 {
     char why[GR_WHY_BYTES], asked[GR_WHY_BYTES] = "", member[GR_CONFIG_TEXT_MAX];
     gr_users_load(&server->clients.shared.users, &server->talks.members.facts);
+    gr_buckets_load(&server->clients.shared.buckets, &server->talks.members.facts);
     if (!gr_audit_open(server, why))
         return gr_prepare_complain(GR_SERVER_USAGE, why);
     // A data directory that has missed a rotation of the secret knows only a CA that is gone.
@@ -203,15 +206,32 @@ static bool save(struct gr_server *server, char *why)
         "INCOMPLETE the change is in effect but is not yet saved on this node's disk:", trouble);
 }
 
+static bool fits(const struct gr_server *server, enum gr_fact_kind kind, uint64_t key, uint32_t max)
+{
+    const struct gr_facts *facts = &server->talks.members.facts;
+    uint32_t count = 0;
+    for (const struct gr_known *known = NULL; (known = gr_facts_next(facts, kind, known)) != NULL;)
+        count++;
+    return (count < max && facts->map.count < GR_FACTS_MAX) ||
+           gr_facts_find(facts, kind, key) != NULL;
+}
+
 static bool has_room(void *host, struct gr_bytes name)
 {
-    const struct gr_facts *facts = &((struct gr_server *)host)->talks.members.facts;
-    uint32_t count = 0;
-    for (const struct gr_known *user = NULL;
-         (user = gr_facts_next(facts, GR_FACT_USER, user)) != NULL;)
-        count++;
-    return (count < GR_USERS_MAX && facts->map.count < GR_FACTS_MAX) ||
-           gr_facts_find(facts, GR_FACT_USER, gr_user_id(name)) != NULL;
+    return fits(host, GR_FACT_USER, gr_user_id(name), GR_USERS_MAX);
+}
+
+static bool has_bucket_room(void *host, struct gr_bytes name)
+{
+    return fits(host, GR_FACT_BUCKET, gr_bucket_id(name), GR_BUCKETS_MAX);
+}
+
+static bool keep_bucket(void *host, struct gr_bytes name, struct gr_bytes value, char *why)
+{
+    if (has_bucket_room(host, name))
+        return say(host, GR_FACT_BUCKET, gr_bucket_id(name), value, why) && save(host, why);
+    snprintf(why, GR_GUARD_WHY_BYTES, "ERR " GR_BUCKETS_FULL, GR_BUCKETS_MAX);
+    return false;
 }
 
 static bool keep(
@@ -312,4 +332,5 @@ static bool ask(
     return true;
 }
 
-const struct gr_redis_guard gr_guard_face = {gr_logins_hash, has_room, keep, gr_audit_change, ask};
+const struct gr_redis_guard gr_guard_face = {
+    gr_logins_hash, has_room, keep, gr_audit_change, ask, has_bucket_room, keep_bucket};

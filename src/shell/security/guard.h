@@ -1,6 +1,7 @@
 // Access control: TLS, authentication, joining and audit. Private to the shell.
 //
-//   guard.c     connection policy by source address; users and the CA as cluster metadata
+//   guard.c     connection policy by source address; users, bucket properties and the CA as
+//               cluster metadata
 //   trust.c     this node's certificate and its trusted CAs
 //   secrets.c   rotation of the cluster secret
 //   logins.c    password checks off the event loop, with rate limiting
@@ -42,7 +43,7 @@ void gr_guard_learned(struct gr_server *server, const struct gr_fact *fact);
 // guard-1, for one who is on `loopback` or not.
 bool gr_guard_is_far(const struct gr_server *server, bool loopback);
 bool gr_guard_takes_plain(const struct gr_server *server, bool loopback);
-void gr_guard_info(const struct gr_server *server, struct gr_redis_info *info);
+void gr_guard_info(const struct gr_server *server, struct gr_metrics *info);
 
 // ---- trust.c ---------------------------------------------------------------------------------
 

@@ -600,6 +600,11 @@ bool gr_storage_quiet(const struct gr_storage *storage)
            storage->ready.count == 0 && storage->out == 0;
 }
 
+void gr_storage_syncs(struct gr_storage *storage, struct gr_histogram *ret_us)
+{
+    gr_writes_syncs(storage->writes, ret_us);
+}
+
 struct gr_storage_stats gr_storage_stats(const struct gr_storage *storage)
 {
     struct gr_storage_stats stats = storage->stats;

@@ -90,6 +90,7 @@ struct gr_storage_stats {
     uint64_t reads_waited; // answered by a thread
     uint64_t scans;
 };
+void gr_storage_syncs(struct gr_storage *storage, struct gr_histogram *ret_us);
 struct gr_storage_stats gr_storage_stats(const struct gr_storage *storage);
 
 #endif

@@ -38,6 +38,7 @@
 #include <stdatomic.h>
 #include <string.h>
 
+#include "base/histogram.h"
 #include "shell/os/log.h"
 #include "wire/disk/disk.h"
 
@@ -93,6 +94,7 @@ struct gr_writes {
     uint64_t applied, synced;            // under sync_lock
     uint64_t urgent;                     // under sync_lock: the last batch that does not wait
     uint64_t sync_began;                 // uv_hrtime; 0: never yet
+    struct gr_histogram sync_us;         // under sync_lock
     enum gr_err sync_failed;             // under sync_lock
     const struct gr_store_batch *wanted; // under sync_lock: to be applied by the thread, or NULL
     enum gr_err wanted_err;              // under sync_lock: what came of the last one,
@@ -137,6 +139,7 @@ static void sync_all(struct gr_writes *writes)
     if (err != GR_OK)
         log_failure(writes->store, err, "a sync");
     uv_mutex_lock(&writes->sync_lock);
+    gr_histogram_add(&writes->sync_us, (uv_hrtime() - writes->sync_began) / 1000);
     if (err == GR_OK)
         writes->synced = number;
     else
@@ -535,6 +538,13 @@ uint64_t gr_writes_pending_bytes(const struct gr_writes *writes)
 {
     return gr_store_batch_size(writes->open->batch) +
            (writes->handed == NULL ? 0 : writes->handed_bytes);
+}
+
+void gr_writes_syncs(struct gr_writes *writes, struct gr_histogram *ret_us)
+{
+    uv_mutex_lock(&writes->sync_lock);
+    *ret_us = writes->sync_us;
+    uv_mutex_unlock(&writes->sync_lock);
 }
 
 struct gr_writes_stats gr_writes_stats(const struct gr_writes *writes)

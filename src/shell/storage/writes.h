@@ -56,6 +56,8 @@ struct gr_writes_stats {
     uint64_t syncs;
     uint64_t stalls; // batches that the engine would not take at once
 };
+struct gr_histogram;
+void gr_writes_syncs(struct gr_writes *writes, struct gr_histogram *ret_us); // their durations
 struct gr_writes_stats gr_writes_stats(const struct gr_writes *writes);
 
 #endif

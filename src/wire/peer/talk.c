@@ -94,6 +94,12 @@ void gr_talk_encode(struct gr_writer *out, const struct gr_talk *talk)
         if (talk->script.found)
             gr_write_block(out, talk->script.source);
         break;
+    case GR_TALK_REPORT_GET:
+    case GR_TALK_REPORT:
+        out->bad |= talk->report.bytes.size > GR_TALK_REPORT_BYTES_MAX;
+        gr_write_u8(out, talk->report.kind);
+        gr_write_block(out, talk->report.bytes);
+        break;
     case GR_TALK_COUNT:
         gr_unreachable("a type of talk");
     }
@@ -182,6 +188,11 @@ enum gr_err gr_talk_decode(struct gr_bytes bytes, struct gr_arena *arena, struct
         talk.script = read_script(&in, type == GR_TALK_SCRIPT_REPLY);
         break;
     case GR_TALK_SCRIPT_FLUSH:
+        break;
+    case GR_TALK_REPORT_GET:
+    case GR_TALK_REPORT:
+        talk.report.kind = gr_read_u8(&in);
+        talk.report.bytes = gr_read_block(&in, GR_TALK_REPORT_BYTES_MAX);
         break;
     default: // a later program's, or not even a type
         return in.bad || type == 0 ? GR_ERR_MALFORMED : GR_ERR_FORMAT;

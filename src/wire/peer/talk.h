@@ -10,6 +10,7 @@
 enum { GR_TALK_FACTS_MAX = GR_FACTS_MAX }; // of either list
 #define GR_TALK_MS_MAX ((uint64_t)1 << 47) // of a time: what hybrid time has room for
 
+enum { GR_TALK_REPORT_BYTES_MAX = 1 << 20 };
 enum { GR_TALK_SCRIPT_NAME_BYTES = 40, GR_TALK_SCRIPT_BYTES_MAX = 256 << 10 };
 
 // Appends one talk. Only the fields that members.h names at the type are looked at. When it does

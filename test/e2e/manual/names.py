@@ -34,7 +34,7 @@ def threats(cases: Cases) -> None:
 
 
 def generated_references(cases: Cases) -> None:
-    for topic in ("configuration", "cli"):
+    for topic in ("configuration", "cli", "metrics"):
         page = f"docs/reference/{topic}.md"
         cases.ok(read(page) == gramme("help", topic).stdout, f"{page} is the output of `gramme help {topic}`")
 
@@ -49,12 +49,13 @@ def settings(reader: Reader) -> None:
 
 
 def info_fields(reader: Reader) -> None:
-    first_column = "".join(re.findall(r"^\| (`.*?) \|", read("docs/monitoring.md"), re.M))
-    monitored = set(re.findall(r"`(\w+)`", first_column))
+    column = "".join(re.findall(r"^\| `Gramme\w+` \| (.*?) \|", read("docs/monitoring.md"), re.M))
+    monitored = set(re.findall(r"`(\w+_\w+|role|maxclients)`", column))
     # The functions of the C library have the same prefix, but are written with their arguments.
     named = {field for page in OPERATIONS for field in re.findall(r"`(gramme_\w+)`", read(page))}
     with reader.hosts.connect() as client:
-        info = client.ask("INFO").decode()
-    missing = sorted(field for field in monitored | named if not re.search(rf"^{field}:", info, re.M))
+        info = client.ask("INFO", "all").decode()
+        exported = re.findall(r"^# TYPE (\w+)", client.ask("INFO", "prometheus").decode(), re.M)
+    missing = sorted(field for field in monitored | (named - set(exported)) if not re.search(rf"^{field}:", info, re.M))
     reader.cases.ok(len(monitored) > 8 and named and not missing, "every INFO field that the manual names exists",
                     missing)

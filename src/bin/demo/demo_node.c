@@ -20,7 +20,7 @@
 #include <unistd.h>
 
 #include "bin/ask.h"
-#include "bin/demo.h"
+#include "bin/demo/demo.h"
 #include "shell/server.h"
 
 enum { LOG_BYTES = 4096, LOG_LINES = 10 };
@@ -52,6 +52,8 @@ _Noreturn static void become_server(
 {
     const struct gr_card *member = &demo->member[i];
     char data[GR_DEMO_PATH_MAX], cluster[GR_DEMO_PATH_MAX], path[GR_DEMO_PATH_MAX];
+    char control[GR_DEMO_PATH_MAX];
+    snprintf(control, sizeof(control), "%s/control", demo->dir);
     char join[GR_DEMO_NODES_MAX * sizeof(member->peer)] = "";
     for (int k = 0, used = 0; k < demo->founders; k++)
         used += snprintf(join + used, sizeof(join) - (size_t)used, "%s%s", k > 0 ? "," : "",
@@ -60,9 +62,10 @@ _Noreturn static void become_server(
     snprintf(cluster, sizeof(cluster), "%s/cluster", demo->dir);
     // The addresses are given although the cluster file has them: a GRAMME_RESP in the environment
     // must not send all nodes to one port.
-    const char *argv[24] = {"gramme", "server", "--name", member->name, "--data", data, "--cluster",
-        cluster, "--resp", member->resp, "--peer", member->peer, "--demo", "yes"};
-    int words = 14;
+    const char *argv[26] = {"gramme", "server", "--name", member->name, "--data", data, "--cluster",
+        cluster, "--resp", member->resp, "--peer", member->peer, "--demo", "yes", "--demo-control",
+        control};
+    int words = 16;
     if (demo->engine != NULL) {
         argv[words++] = "--engine";
         argv[words++] = demo->engine;
@@ -291,7 +294,7 @@ static bool should_see(const struct gr_demo *demo, int i, int k)
 // which it is wrong, -1 if there is none, or i itself if it does not answer.
 static int find_wrong(const struct gr_demo *demo, int i)
 {
-    struct gr_ask_member seen[GR_DEMO_NODES_MAX];
+    struct gr_status_member seen[GR_DEMO_NODES_MAX];
     struct gramme *client = gr_ask_open_at(&demo->asks, demo->member[i].resp);
     int count = 0;
     int wrong = i;

@@ -22,7 +22,7 @@
 #include <unistd.h>
 
 #include "bin/credentials.h"
-#include "bin/demo.h"
+#include "bin/demo/demo.h"
 #include "shell/config/config.h"
 #include "shell/config/datadir.h"
 #include "shell/security/setup.h"

@@ -10,7 +10,7 @@
 //   demo-1  No process outlives the demo: each is ended by its id and waited for; a demo that dies
 //       itself takes its nodes with it (demo_node.c).
 //   demo-2  Every wait has an end: GR_DEMO_START_MS_MAX, GR_DEMO_STOP_MS_MAX.
-#include "bin/demo.h"
+#include "bin/demo/demo.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -21,6 +21,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "bin/ask.h"
 #include "bin/credentials.h"
 
 // How often the nodes are asked about their links while somebody waits for that.
@@ -161,6 +162,23 @@ static void stop_all(struct gr_demo *demo)
 
 // ---- what the terminal shows -----------------------------------------------------------------
 
+// The node is asked, because it has no HTTP listener if another program uses the port.
+static void say_http(const struct gr_demo *demo)
+{
+    struct gr_status_member first = {0};
+    struct gr_status_node node;
+    struct gr_arena arena = {0};
+    snprintf(first.address, sizeof first.address, "%s", demo->member[0].resp);
+    gr_ask_status(&demo->asks, &first, 1, &arena, &node);
+    long long port = gr_info_number(node.info, "gramme_http_port");
+    gr_arena_deinit(&arena);
+    if (port == 0)
+        gr_demo_say("\nNode 1 has no HTTP port and no web console; its log says why.");
+    else
+        gr_demo_say("\nWeb console and HTTP API: %s://127.0.0.1:%lld/",
+            demo->asks.tls_ca != NULL ? "https" : "http", port);
+}
+
 // What to try next, in the words that work in the terminal that this demo was started from.
 static void say_try(const struct gr_demo *demo, const struct gr_options *options)
 {
@@ -173,6 +191,7 @@ static void say_try(const struct gr_demo *demo, const struct gr_options *options
         snprintf(at, sizeof(at), " --at %s", member[0].resp);
     if (options->dir != NULL)
         snprintf(dir, sizeof(dir), " --dir %s", demo->dir);
+    say_http(demo);
     if (demo->asks.tls_ca != NULL) {
         gr_demo_say(
             "\nClients must use TLS and log in. Try these commands in another terminal:\n"

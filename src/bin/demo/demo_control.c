@@ -20,7 +20,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "bin/demo.h"
+#include "bin/demo/demo.h"
 
 static struct sockaddr_un address_of(const char *dir)
 {

@@ -1,0 +1,234 @@
+// Bucket properties, their encoding in cluster metadata, and their effect on requests.
+//
+// A bucket exists as soon as a key is written to it. Only its properties are cluster metadata. The
+// node that receives a request applies them, so the core needs no table of buckets.
+//
+//   bucket-1  A property that is not set follows the cluster's settings.
+//   bucket-2  A quorum or a TTL of the request takes precedence over that of its bucket.
+//   bucket-3  A quorum never exceeds the replication factor, which may have been lowered since.
+//   bucket-4  A property that this release does not know is skipped.
+//
+// Owns: the entries of a table. Limits: GR_BUCKETS_MAX.
+#include "api/bucket.h"
+
+#include "api/text.h"
+#include "base/hash.h"
+#include "wire/resp.h"
+
+enum { FORMAT = 1 };
+#define TTL_S_MAX UINT32_C(3153600000) // 100 years
+
+static const char *const names[GR_PROP_COUNT] = {"r", "w", "rw", "pr", "pw", "dw", "allow_mult",
+    "last_write_wins", "basic_quorum", "notfound_ok", "ttl"};
+
+// ---- one property ----------------------------------------------------------------------------
+
+const char *gr_prop_name(enum gr_prop prop)
+{
+    gr_assert(prop < GR_PROP_COUNT);
+    return names[prop];
+}
+
+enum gr_prop gr_prop_find(struct gr_bytes name)
+{
+    enum gr_prop prop = 0;
+    while (prop < GR_PROP_COUNT && !gr_text_is(name, names[prop]))
+        prop++;
+    return prop;
+}
+
+const char *gr_prop_quorum_name(uint32_t quorum)
+{
+    static const char *const name[] = {"quorum", "all", "local", "each"};
+    return quorum >= GR_QUORUM_MAJORITY && quorum <= GR_QUORUM_EACH
+               ? name[quorum - GR_QUORUM_MAJORITY]
+               : NULL;
+}
+
+static bool fits(enum gr_prop prop, int64_t value, uint8_t n)
+{
+    if (prop == GR_PROP_TTL)
+        return value >= 0 && value <= TTL_S_MAX;
+    if (prop > GR_PROP_DW)
+        return value == 0 || value == 1;
+    bool by_site = prop <= GR_PROP_RW;
+    return (value >= by_site && value <= n) ||
+           (value >= GR_QUORUM_MAJORITY && value <= (by_site ? GR_QUORUM_EACH : GR_QUORUM_ALL));
+}
+
+// -1: the text is no value of that property.
+static int64_t read_value(enum gr_prop prop, struct gr_bytes text)
+{
+    int64_t number = -1;
+    if (prop == GR_PROP_TTL)
+        return gr_decimal_read(text, &number) ? number : -1;
+    if (prop > GR_PROP_DW)
+        return gr_text_is(text, "true") ? 1 : gr_text_is(text, "false") ? 0 : -1;
+    for (uint32_t quorum = GR_QUORUM_MAJORITY; quorum <= GR_QUORUM_EACH; quorum++)
+        if (gr_text_is(text, gr_prop_quorum_name(quorum)))
+            return quorum;
+    if (gr_text_is(text, "one"))
+        return 1;
+    return gr_decimal_read(text, &number) && number <= GR_REPLICAS_MAX ? number : -1;
+}
+
+const char *gr_prop_read(struct gr_props *props, enum gr_prop prop, struct gr_bytes text, uint8_t n)
+{
+    gr_assert(prop < GR_PROP_COUNT);
+    int64_t value = read_value(prop, text);
+    if (gr_text_is(text, "default"))
+        props->set &= ~(1u << prop);
+    else if (fits(prop, value, n))
+        gr_props_put(props, prop, (uint32_t)value);
+    else if (prop == GR_PROP_TTL)
+        return "a whole number of seconds, at most 100 years, or 0 for no TTL";
+    else if (prop > GR_PROP_DW)
+        return "true or false";
+    else if (prop > GR_PROP_RW)
+        return "a number from 0 to the replication factor, or one, quorum, all or default";
+    else
+        return "a number from 1 to the replication factor, or one, quorum, all, local, each or "
+               "default";
+    return NULL;
+}
+
+// bucket-3.
+uint8_t gr_prop_replicas(uint32_t quorum, uint8_t n)
+{
+    return quorum == GR_QUORUM_MAJORITY ? n / 2 + 1 : gr_quorum_cut((uint8_t)quorum, n);
+}
+
+// ---- requests --------------------------------------------------------------------------------
+
+struct gr_props gr_props_overlay(const struct gr_props *base, const struct gr_props *over)
+{
+    struct gr_props both = *base;
+    for (enum gr_prop prop = 0; over->set != 0 && prop < GR_PROP_COUNT; prop++)
+        if (gr_props_has(over, prop))
+            gr_props_put(&both, prop, over->value[prop]);
+    return both;
+}
+
+// bucket-1, bucket-2. A quorum of 0 in a request is the cluster's.
+static void inherit(uint8_t *quorum, const struct gr_props *props, enum gr_prop prop, uint8_t n)
+{
+    if (*quorum == 0)
+        *quorum = gr_prop_replicas(gr_props_get(props, prop, 0), n);
+}
+
+bool gr_props_apply(
+    const struct gr_props *props, uint8_t n, struct gr_wall now, struct gr_request *request)
+{
+    bool updates = request->op == GR_OP_UPDATE;
+    enum gr_verb verb = request->verb;
+    request->inherited = (request->w | request->pw | request->dw) == 0 && request->timeout.ns == 0;
+    if (updates ? verb == GR_VERB_DELETE : request->remove) {
+        inherit(&request->r, props, GR_PROP_RW, n);
+        inherit(&request->w, props, GR_PROP_RW, n);
+    }
+    inherit(&request->r, props, GR_PROP_R, n);
+    inherit(&request->w, props, GR_PROP_W, n);
+    inherit(&request->pr, props, GR_PROP_PR, n);
+    inherit(&request->pw, props, GR_PROP_PW, n);
+    inherit(&request->dw, props, GR_PROP_DW, n);
+    int64_t ttl_s = gr_props_get(props, GR_PROP_TTL, 0);
+    if (ttl_s == 0)
+        return false;
+    if (updates ? verb == GR_VERB_SET && !request->keep_ttl
+                : request->op == GR_OP_PUT && !request->remove) {
+        request->expires.ms =
+            request->expires.ms != 0 ? request->expires.ms : now.ms + 1000 * ttl_s;
+        return false;
+    }
+    return updates && (verb == GR_VERB_SET || verb == GR_VERB_APPEND || verb == GR_VERB_PATCH ||
+                          verb == GR_VERB_INSERT || verb == GR_VERB_ADD);
+}
+
+const char *gr_bucket_check_name(struct gr_bytes name)
+{
+    if (name.size == 0 || name.size > GR_BUCKET_BYTES_MAX)
+        return gr_err_info(GR_ERR_LIMIT_BUCKET)->text;
+    if (gr_bytes_equal(name, gr_bytes_text("db0")))
+        return "the bucket name db0 is reserved; Redis database 0 is the bucket 'default'";
+    return NULL;
+}
+
+// ---- the table -------------------------------------------------------------------------------
+
+struct entry {
+    struct gr_map_node link; // first
+    struct gr_props props;
+};
+
+uint64_t gr_bucket_id(struct gr_bytes name)
+{
+    return gr_hash64(name, 0);
+}
+
+void gr_bucket_encode(struct gr_writer *out, struct gr_bytes name, const struct gr_props *props)
+{
+    gr_write_u8(out, FORMAT);
+    gr_write_block(out, name);
+    for (enum gr_prop prop = 0; prop < GR_PROP_COUNT; prop++) {
+        if (gr_props_has(props, prop)) {
+            gr_write_u8(out, (uint8_t)prop);
+            gr_write_varint(out, props->value[prop]);
+        }
+    }
+}
+
+// A value that cannot be decoded sets no property.
+static struct gr_props decode(uint64_t id, struct gr_bytes value)
+{
+    struct gr_props props = {0};
+    struct gr_reader in = gr_reader_of(value);
+    bool good =
+        gr_read_u8(&in) == FORMAT && gr_bucket_id(gr_read_block(&in, GR_BUCKET_BYTES_MAX)) == id;
+    while (good && gr_reader_left(&in) > 0) {
+        enum gr_prop prop = gr_read_u8(&in);
+        uint64_t number = gr_read_varint(&in);
+        if (prop >= GR_PROP_COUNT) // bucket-4
+            continue;
+        good = number <= UINT32_MAX && fits(prop, (int64_t)number, GR_REPLICAS_MAX);
+        gr_props_put(&props, prop, (uint32_t)number);
+    }
+    return good && gr_reader_done(&in) ? props : (struct gr_props){0};
+}
+
+void gr_buckets_take(struct gr_buckets *buckets, uint64_t id, struct gr_bytes value)
+{
+    struct gr_map_node *old = gr_map_first(&buckets->by_id, id);
+    if (old != NULL) {
+        gr_map_remove(&buckets->by_id, old);
+        gr_hook_memory(old, 0);
+    }
+    struct gr_props props = decode(id, value);
+    if (props.set == 0)
+        return;
+    struct entry *entry = gr_hook_memory(NULL, sizeof *entry);
+    entry->props = props;
+    gr_map_insert(&buckets->by_id, &entry->link, id);
+}
+
+void gr_buckets_load(struct gr_buckets *buckets, const struct gr_facts *facts)
+{
+    for (const struct gr_known *known = NULL;
+         (known = gr_facts_next(facts, GR_FACT_BUCKET, known)) != NULL;)
+        gr_buckets_take(buckets, known->key, gr_bytes(known->value, known->size));
+}
+
+void gr_buckets_deinit(struct gr_buckets *buckets)
+{
+    for (uint32_t i = 0; i < buckets->by_id.bucket_count; i++)
+        while (buckets->by_id.bucket[i] != NULL)
+            gr_buckets_take(buckets, buckets->by_id.bucket[i]->hash, gr_bytes(NULL, 0));
+    gr_map_deinit(&buckets->by_id);
+}
+
+const struct gr_props *gr_buckets_find(const struct gr_buckets *buckets, struct gr_bytes name)
+{
+    static const struct gr_props none;
+    const struct gr_map_node *link =
+        buckets->by_id.count == 0 ? NULL : gr_map_first(&buckets->by_id, gr_bucket_id(name));
+    return link == NULL ? &none : &((const struct entry *)link)->props;
+}

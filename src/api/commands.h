@@ -1,0 +1,62 @@
+// How another protocol runs the server's commands.
+//
+// Authentication, ACLs, the audit log, memory budgets and key operations are implemented once, by
+// the command session of src/redis. The HTTP server has one such session for each connection, and
+// translates each request into commands. Replies come back as RESP3 values.
+#ifndef GR_API_COMMANDS_H
+#define GR_API_COMMANDS_H
+
+#include "api/bucket.h"
+#include "wire/resp_reply.h"
+
+enum gr_api_mode {
+    GR_API_RUN,     // it is authorized, then executed
+    GR_API_CHECK,   // it is only authorized, and the reply is OK or the denial
+    GR_API_TRUSTED, // it is only executed, as a step of a request that was authorized
+};
+
+// One command. A session has one in flight at most. Everything is borrowed for the call.
+struct gr_api_call {
+    const struct gr_bytes *word;
+    uint32_t count;
+    enum gr_api_mode mode;
+    bool continues;         // keys stay watched, and a MULTI/EXEC block stays open
+    struct gr_bytes bucket; // a valid name; empty: "default"
+    struct gr_props props;  // they take precedence over those of the bucket
+    struct gr_span timeout; // 0: the default
+};
+
+// What an error reply says in words. Zeroed if the error did not come from the core.
+struct gr_api_failure {
+    enum gr_err err;
+    bool indeterminate;  // a write may still take effect
+    uint8_t got, wanted; // replicas, if a quorum was not met
+};
+
+// The read-only commands that a node runs for its peers. The numbers are sent: append only.
+enum gr_report {
+    GR_REPORT_INFO,
+    GR_REPORT_HINTS,
+    GR_REPORT_TRANSFERS,
+    GR_REPORT_REPAIR,
+    GR_REPORTS
+};
+
+// Its words, with a space between. The INFO omits the members, so its size is the same in any cluster.
+static inline const char *gr_report_command(enum gr_report report)
+{
+    static const char *const command[GR_REPORTS] = {
+        "INFO server clients memory persistence stats replication security entropy", "GR.HINTS",
+        "GR.CLUSTER TRANSFERS", "GR.REPAIR STATUS"};
+    gr_assert(report < GR_REPORTS);
+    return command[report];
+}
+
+// What one member has reported.
+struct gr_member_report {
+    const char *name;
+    struct gr_bytes reply; // in RESP3
+    const char *error;     // why there is no reply, or NULL
+};
+
+#endif

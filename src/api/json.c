@@ -1,0 +1,98 @@
+// JSON output; see json.h.
+#include "api/json.h"
+
+#include <inttypes.h>
+
+#include "api/text.h"
+#include "wire/base64.h"
+
+// With the standard alphabet, and padded.
+static void write_base64(struct gr_writer *to, struct gr_bytes bytes)
+{
+    size_t start = to->size;
+    gr_base64_write(to, bytes);
+    for (size_t i = start; i < to->size; i++)
+        to->data[i] = to->data[i] == '-' ? '+' : to->data[i] == '_' ? '/' : to->data[i];
+    gr_write_bytes(to, gr_bytes("==", (3 - bytes.size % 3) % 3));
+}
+
+void gr_json_write_bytes(struct gr_writer *to, struct gr_bytes bytes)
+{
+    if (!gr_text_is_utf8(bytes)) {
+        gr_text_add(to, "{\"base64\":\"");
+        write_base64(to, bytes);
+        gr_text_add(to, "\"}");
+        return;
+    }
+    gr_write_u8(to, '"');
+    for (size_t i = 0; i < bytes.size; i++) {
+        uint8_t byte = bytes.data[i];
+        if (byte == '"' || byte == '\\')
+            gr_write_u8(to, '\\');
+        if (byte == '\n')
+            gr_text_add(to, "\\n");
+        else if (byte < 0x20 || byte == 0x7f)
+            gr_text_print(to, "\\u%04x", byte);
+        else
+            gr_write_u8(to, byte);
+    }
+    gr_write_u8(to, '"');
+}
+
+void gr_json_write_text(struct gr_writer *to, const char *text)
+{
+    gr_json_write_bytes(to, gr_bytes_text(text));
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): the parser limits the depth to GR_REPLY_DEPTH_MAX
+void gr_json_write_reply(struct gr_writer *to, const struct gr_reply *reply)
+{
+    bool is_map = reply->type == GR_REPLY_MAP;
+    switch (reply->type) {
+    case GR_REPLY_NULL:
+        gr_text_add(to, "null");
+        break;
+    case GR_REPLY_INTEGER:
+        gr_text_print(to, "%" PRId64, reply->integer);
+        break;
+    case GR_REPLY_DOUBLE:
+        gr_text_print(to, "%g", reply->number);
+        break;
+    case GR_REPLY_BOOL:
+        gr_text_add(to, reply->integer != 0 ? "true" : "false");
+        break;
+    case GR_REPLY_ARRAY:
+    case GR_REPLY_MAP:
+    case GR_REPLY_SET:
+    case GR_REPLY_PUSH:
+        gr_write_u8(to, is_map ? '{' : '[');
+        for (uint32_t i = 0; i < reply->count; i++) {
+            gr_text_add(to, i == 0 ? "" : is_map && i % 2 == 1 ? ": " : ", ");
+            gr_json_write_reply(to, &reply->value[i]);
+        }
+        gr_write_u8(to, is_map ? '}' : ']');
+        break;
+    default:
+        gr_json_write_bytes(to, reply->text);
+    }
+}
+
+void gr_json_write_collection(struct gr_writer *to, struct gr_bytes key, bool is_hash,
+    const struct gr_bytes *word, size_t count)
+{
+    size_t step = is_hash ? 2 : 1;
+    gr_text_add(to, "{\"key\": ");
+    gr_json_write_bytes(to, key);
+    gr_text_add(to,
+        is_hash ? ", \"type\": \"hash\", \"fields\": [" : ", \"type\": \"set\", \"members\": [");
+    for (size_t i = 0; i + step <= count; i += step) {
+        gr_text_print(to, "%s%s", i == 0 ? "" : ", ", is_hash ? "{\"field\": " : "");
+        gr_json_write_bytes(to, word[i]);
+        if (is_hash) {
+            gr_text_add(to, ", \"value\": ");
+            gr_json_write_bytes(to, word[i + 1]);
+            gr_write_u8(to, '}');
+        }
+    }
+    gr_text_add(to, "]}\n");
+}

@@ -1,0 +1,38 @@
+// The status of a cluster, from the INFO reply of each member: `gramme status` and /v1/members.
+#ifndef GR_API_STATUS_H
+#define GR_API_STATUS_H
+
+#include "base/bytes.h"
+#include "core/data/ring.h"
+
+// A member, as one node knows it.
+struct gr_status_member {
+    char name[GR_NAME_BYTES_MAX + 1];
+    char address[GR_NAME_BYTES_MAX + 1];
+    bool up;         // as the node that was asked believes
+    char status[12]; // as the cluster says
+};
+
+// A member and its own INFO. Both texts are borrowed.
+struct gr_status_node {
+    struct gr_status_member member;
+    struct gr_bytes info;
+    const char *error; // why it has not answered, or NULL
+};
+
+// The value of a line "name:value" of INFO. Its data is NULL if there is no such line.
+struct gr_bytes gr_info_field(struct gr_bytes info, const char *name);
+int64_t gr_info_number(struct gr_bytes info, const char *name); // 0 if it is absent
+// The member at that position of the section Members. False: there is none.
+bool gr_info_member(struct gr_bytes info, int index, struct gr_status_member *ret);
+// The keys that the node stores, in digits. Empty if the user may not see that.
+struct gr_bytes gr_info_keys(struct gr_bytes info);
+
+// "down", "loading" or "up".
+const char *gr_status_state(const struct gr_status_node *node);
+// By how many percent the request load of node[index] is above (or, negative, below) its share of
+// the cluster's load. 0 if it is in balance, or if that is not known.
+int gr_status_imbalance(const struct gr_status_node *node, int count, int index);
+void gr_status_write_json(struct gr_writer *to, const struct gr_status_node *node, int count);
+
+#endif

@@ -1,0 +1,294 @@
+// Reads an HTTP request with llhttp, and a JSON body with Jansson.
+//
+// Source: RFC 9112, RFC 3986.
+//
+//   http_parser-1  The parser pauses after the head and after the body. It never reads into the next
+//       request.
+//   http_parser-2  A CR in the head must be followed by LF. Some versions of llhttp take a bare CR for
+//       a line end, and a proxy in front of the node might not.
+//   http_parser-3  Trailers are dropped, and no upgrade to another protocol is accepted.
+//
+// Owns: http->head and http->body. Limits: GR_HTTP_HEAD_BYTES_MAX, GR_HTTP_HEADERS_MAX, body_max.
+#include <jansson.h>
+
+#include "http/http_inside.h"
+#include "wire/resp.h"
+
+// ---- llhttp's callbacks ----------------------------------------------------------------------
+
+static int on_head_bytes(llhttp_t *parser, const char *at, size_t size)
+{
+    struct gr_http *http = parser->data;
+    if (!http->request.has_head) // http_parser-3
+        gr_write_bytes(&http->head, gr_bytes(at, size));
+    return 0;
+}
+
+static int on_target_end(llhttp_t *parser)
+{
+    struct gr_http *http = parser->data;
+    http->request.target_size = http->request.field_end = http->head.size;
+    return 0;
+}
+
+static int on_name_end(llhttp_t *parser)
+{
+    struct gr_http *http = parser->data;
+    http->request.value_start = http->head.size;
+    return 0;
+}
+
+static int on_value_end(llhttp_t *parser)
+{
+    struct gr_http *http = parser->data;
+    struct gr_http_request *request = &http->request;
+    if (request->has_head)
+        return 0;
+    if (request->header_count == GR_HTTP_HEADERS_MAX) {
+        request->too_large = true;
+        return -1;
+    }
+    if (request->header_count == http->header_capacity) {
+        http->header_capacity = GR_MAX(2 * http->header_capacity, 16u);
+        http->header = gr_hook_memory(http->header, http->header_capacity * sizeof *http->header);
+    }
+    http->header[request->header_count++] = (struct gr_http_place){(uint32_t)request->field_end,
+        (uint32_t)GR_MAX(request->value_start, request->field_end), (uint32_t)http->head.size};
+    request->field_end = http->head.size;
+    return 0;
+}
+
+static int on_head_end(llhttp_t *parser)
+{
+    parser->upgrade = 0; // http_parser-3
+    return HPE_PAUSED;   // http_parser-1
+}
+
+static int on_body(llhttp_t *parser, const char *at, size_t size)
+{
+    struct gr_http *http = parser->data;
+    http->request.too_large = size > http->request.body_max - http->body.size;
+    if (http->request.too_large)
+        return -1;
+    gr_write_bytes(&http->body, gr_bytes(at, size));
+    return 0;
+}
+
+static int on_end(llhttp_t *parser)
+{
+    (void)parser;
+    return HPE_PAUSED;
+}
+
+void gr_http_parser_begin(struct gr_http *http)
+{
+    static const llhttp_settings_t settings = {.on_url = on_head_bytes,
+        .on_url_complete = on_target_end,
+        .on_header_field = on_head_bytes,
+        .on_header_field_complete = on_name_end,
+        .on_header_value = on_head_bytes,
+        .on_header_value_complete = on_value_end,
+        .on_headers_complete = on_head_end,
+        .on_body = on_body,
+        .on_message_complete = on_end};
+    llhttp_init(&http->parser, HTTP_REQUEST, &settings);
+    http->parser.data = http;
+}
+
+// ---- parsing ---------------------------------------------------------------------------------
+
+// http_parser-2.
+static bool has_bare_cr(struct gr_http_request *request, struct gr_bytes bytes)
+{
+    if (bytes.size == 0)
+        return false;
+    bool found = request->after_cr && bytes.data[0] != '\n';
+    const uint8_t *last = bytes.data + bytes.size - 1;
+    for (const uint8_t *at = bytes.data; (at = memchr(at, '\r', (size_t)(last - at))) != NULL; at++)
+        found |= at[1] != '\n';
+    request->after_cr = *last == '\r';
+    return found;
+}
+
+static enum gr_http_method method_of(const llhttp_t *parser)
+{
+    switch (parser->method) {
+    case HTTP_GET:
+        return GR_GET;
+    case HTTP_HEAD:
+        return GR_HEAD;
+    case HTTP_PUT:
+        return GR_PUT;
+    case HTTP_POST:
+        return GR_POST;
+    default:
+        return parser->method == HTTP_DELETE ? GR_DELETE : 0;
+    }
+}
+
+static void take_head(struct gr_http *http)
+{
+    struct gr_http_request *request = &http->request;
+    request->has_head = true;
+    request->method = method_of(&http->parser);
+    request->is_old = http->parser.http_major == 0 ||
+                      (http->parser.http_major == 1 && http->parser.http_minor == 0);
+    request->keeps_alive = llhttp_should_keep_alive(&http->parser) != 0;
+    request->query = gr_bytes(http->head.data, request->target_size);
+    request->path = gr_text_cut(&request->query, '?');
+}
+
+static void refuse(struct gr_http *http, llhttp_errno_t err, bool has_cr)
+{
+    struct gr_http_request *request = &http->request;
+    const char *reason = llhttp_get_error_reason(&http->parser);
+    request->keeps_alive = false;
+    if (request->too_large && request->has_head)
+        gr_http_fail(http, 413, "the body exceeds the limit of %zu bytes", request->body_max);
+    else if (request->too_large)
+        gr_http_fail(http, request->target_size == 0 ? 414 : 431,
+            "the request line and headers exceed the limit of %d KiB or %d headers",
+            GR_HTTP_HEAD_BYTES_MAX >> 10, GR_HTTP_HEADERS_MAX);
+    else
+        gr_http_fail(http, 400, "the request is not valid HTTP/1.1: %s",
+            has_cr           ? "a CR is not followed by LF"
+            : reason != NULL ? reason
+                             : llhttp_errno_name(err));
+}
+
+enum gr_http_parsed gr_http_parse(struct gr_http *http, struct gr_bytes input, size_t *ret_used)
+{
+    struct gr_http_request *request = &http->request;
+    bool in_head = !request->has_head;
+    if (in_head)
+        input.size = GR_MIN(input.size, GR_HTTP_HEAD_BYTES_MAX - request->received);
+    llhttp_errno_t err = llhttp_execute(&http->parser, (const char *)input.data, input.size);
+    if (err == HPE_PAUSED) {
+        input.size = (size_t)(llhttp_get_error_pos(&http->parser) - (const char *)input.data);
+        llhttp_resume(&http->parser);
+    }
+    *ret_used = input.size;
+    request->received += input.size;
+    request->too_large |= in_head && err == HPE_OK && request->received == GR_HTTP_HEAD_BYTES_MAX;
+    bool has_cr = in_head && (err == HPE_OK || err == HPE_PAUSED) && has_bare_cr(request, input);
+    if ((err != HPE_OK && err != HPE_PAUSED) || request->too_large || has_cr) {
+        refuse(http, err, has_cr);
+        return GR_HTTP_BROKEN;
+    }
+    if (err == HPE_OK)
+        return GR_HTTP_MORE;
+    if (in_head)
+        take_head(http);
+    request->is_complete = !in_head;
+    return in_head ? GR_HTTP_GOT_HEAD : GR_HTTP_GOT_ALL;
+}
+
+// ---- looking at a request --------------------------------------------------------------------
+
+bool gr_http_has_body(const struct gr_http *http)
+{
+    return (http->parser.flags & (F_CHUNKED | F_TRANSFER_ENCODING)) ||
+           http->parser.content_length > 0 || http->body.size > 0;
+}
+
+struct gr_header gr_http_header_at(const struct gr_http *http, uint32_t index)
+{
+    const struct gr_http_place *place = &http->header[index];
+    return (struct gr_header){gr_bytes(http->head.data + place->name, place->value - place->name),
+        gr_text_strip(gr_bytes(http->head.data + place->value, place->end - place->value))};
+}
+
+struct gr_bytes gr_http_header(const struct gr_http *http, const char *name)
+{
+    size_t size = strlen(name);
+    for (uint32_t i = 0; i < http->request.header_count; i++)
+        if (http->header[i].value - http->header[i].name == size &&
+            gr_text_is(gr_http_header_at(http, i).name, name))
+            return gr_http_header_at(http, i).value;
+    return gr_bytes(NULL, 0);
+}
+
+bool gr_http_accepts(const struct gr_http *http, const char *type)
+{
+    for (struct gr_bytes list = gr_http_header(http, "accept"); list.size > 0;) {
+        struct gr_bytes item = gr_text_cut(&list, ',');
+        if (gr_text_is(gr_text_strip(gr_text_cut(&item, ';')), type))
+            return !gr_text_is(gr_text_strip(item), "q=0");
+    }
+    return false;
+}
+
+static int hex_digit(uint8_t byte)
+{
+    uint8_t letter = byte | 0x20;
+    return byte >= '0' && byte <= '9'       ? byte - '0'
+           : letter >= 'a' && letter <= 'f' ? letter - 'a' + 10
+                                            : -1;
+}
+
+bool gr_http_decode(
+    struct gr_arena *arena, struct gr_bytes text, bool is_query, struct gr_bytes *ret)
+{
+    uint8_t *decoded = gr_arena_take(arena, text.size + 1);
+    size_t size = 0;
+    for (size_t i = 0; i < text.size; i++) {
+        uint8_t byte = text.data[i];
+        if (byte == '%') {
+            if (i + 2 >= text.size || hex_digit(text.data[i + 1]) < 0 ||
+                hex_digit(text.data[i + 2]) < 0)
+                return false;
+            byte = (uint8_t)(16 * hex_digit(text.data[i + 1]) + hex_digit(text.data[i + 2]));
+            i += 2;
+        } else if (byte == '+' && is_query) {
+            byte = ' ';
+        }
+        decoded[size++] = byte;
+    }
+    *ret = gr_bytes(decoded, size);
+    return true;
+}
+
+// The route has checked that the query can be decoded.
+struct gr_bytes gr_http_parameter(struct gr_http *http, const char *name)
+{
+    for (struct gr_bytes query = http->request.query; query.size > 0;) {
+        struct gr_bytes value = gr_text_cut(&query, '&');
+        if (gr_text_is(gr_text_cut(&value, '='), name) &&
+            gr_http_decode(&http->arena, value, true, &value))
+            return value;
+    }
+    return gr_bytes(NULL, 0);
+}
+
+// ---- JSON ------------------------------------------------------------------------------------
+
+json_t *gr_http_json_body(struct gr_http *http)
+{
+    struct gr_bytes text = http->body.size > 0 ? gr_writer_bytes(&http->body) : gr_bytes("", 0);
+    if (gr_text_begins(text, "\xef\xbb\xbf")) // a byte order mark
+        text = gr_bytes(text.data + 3, text.size - 3);
+    json_error_t error;
+    json_t *root = json_loadb((const char *)text.data, text.size, JSON_REJECT_DUPLICATES, &error);
+    if (root == NULL)
+        gr_http_fail(http, 400, "the body is not valid JSON: %s (line %d, column %d)", error.text,
+            error.line, error.column);
+    else if (!json_is_object(root))
+        gr_http_fail(http, 400, "the body must be a JSON object");
+    else
+        return root;
+    json_decref(root);
+    return NULL;
+}
+
+struct gr_bytes gr_http_json_word(struct gr_http *http, const json_t *value)
+{
+    char digits[GR_DECIMAL_BYTES];
+    if (json_is_boolean(value))
+        return gr_bytes_text(json_is_true(value) ? "true" : "false");
+    if (json_is_integer(value))
+        return gr_arena_copy(
+            &http->arena, gr_bytes(digits, gr_decimal(json_integer_value(value), digits)));
+    if (json_is_string(value))
+        return gr_arena_copy(&http->arena, gr_bytes_text(json_string_value(value)));
+    return gr_bytes(NULL, 0);
+}

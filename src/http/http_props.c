@@ -1,0 +1,118 @@
+// Reads and changes the properties of a bucket, and drops a bucket.
+//
+//   http_props-1  A property of Riak that has no meaning here is shown with Riak's default. Setting it
+//       is accepted if that has no effect that an application could rely on, and refused otherwise.
+//   http_props-2  A PUT changes all its properties or none.
+//
+// Owns nothing.
+#include <jansson.h>
+
+#include "api/json.h"
+#include "http/http_inside.h"
+
+static const char hooks[] = "commit hooks are not supported";
+static const char search[] = "search is not supported";
+
+// http_props-1.
+static const struct foreign {
+    const char *name;
+    const char *shown;   // in JSON; NULL: it is not shown
+    const char *refusal; // of any value but false, null and an empty list; NULL: it is ignored
+} foreign[] = {
+    {"big_vclock", "50", NULL},
+    {"small_vclock", "50", NULL},
+    {"old_vclock", "86400", NULL},
+    {"young_vclock", "20", NULL},
+    {"dvv_enabled", "true", NULL},
+    {"chash_keyfun", "{\"mod\": \"riak_core_util\", \"fun\": \"chash_std_keyfun\"}", NULL},
+    {"linkfun", "{\"mod\": \"riak_kv_wm_link_walker\", \"fun\": \"mapreduce_linkfun\"}", NULL},
+    {"name", NULL, NULL},
+    {"precommit", "[]", hooks},
+    {"postcommit", "[]", hooks},
+    {"search", "false", search},
+    {"search_index", NULL, search},
+    {"backend", NULL, "all buckets share one storage engine"},
+    {"datatype", NULL, "Riak's data types are not supported"},
+    {"consistent", NULL, "Gramme has no strongly consistent buckets"},
+    {"write_once", NULL, "write-once buckets are not supported"},
+    {"repl", NULL, "every bucket is replicated to all sites of the cluster"},
+};
+
+static void on_props(struct gr_http *http, const struct gr_reply *reply)
+{
+    gr_text_add(&http->text, "{\"props\": ");
+    gr_json_write_reply(&http->text, reply);
+    http->text.size--; // the closing brace
+    for (size_t i = 0; i < GR_COUNT(foreign); i++)
+        if (foreign[i].shown != NULL)
+            gr_text_print(&http->text, ", \"%s\": %s", foreign[i].name, foreign[i].shown);
+    gr_text_add(&http->text, "}}\n");
+    gr_http_send_json(http);
+}
+
+void gr_http_get_props(struct gr_http *http)
+{
+    const struct gr_bytes *bucket = &http->request.bucket;
+    gr_http_call_text(http, GR_API_RUN, "GR.BUCKET GET", bucket, bucket->size > 0, on_props);
+}
+
+static void on_changed(struct gr_http *http, const struct gr_reply *reply)
+{
+    (void)reply;
+    gr_http_respond(http, 204, GR_HTTP_EMPTY_TYPE, gr_bytes(NULL, 0));
+}
+
+void gr_http_change_bucket(struct gr_http *http)
+{
+    gr_http_call_text(
+        http, GR_API_RUN, http->request.route->command, &http->request.bucket, 1, on_changed);
+}
+
+static const struct foreign *find_foreign(const char *name)
+{
+    for (size_t i = 0; i < GR_COUNT(foreign); i++)
+        if (strcmp(foreign[i].name, name) == 0)
+            return &foreign[i];
+    return NULL;
+}
+
+// Appends the names and values for GR.BUCKET SET. False: the request has been answered.
+static bool read_props(struct gr_http *http, json_t *props, struct gr_bytes *word, uint32_t *count)
+{
+    for (void *at = json_object_iter(props); at != NULL; at = json_object_iter_next(props, at)) {
+        const char *name = json_object_iter_key(at);
+        const json_t *value = json_object_iter_value(at);
+        const struct foreign *other = find_foreign(name);
+        bool is_off = json_is_false(value) || json_is_null(value) ||
+                      (json_is_array(value) && json_array_size(value) == 0);
+        if (other != NULL && other->refusal != NULL && !is_off) {
+            gr_http_fail(http, 400, "the property %s cannot be set: %s", name, other->refusal);
+            return false;
+        }
+        if (other != NULL)
+            continue;
+        word[(*count)++] = gr_arena_copy(&http->arena, gr_bytes_text(name));
+        word[(*count)++] =
+            json_is_null(value) ? gr_bytes_text("default") : gr_http_json_word(http, value);
+    }
+    return true;
+}
+
+void gr_http_put_props(struct gr_http *http)
+{
+    json_t *root = gr_http_json_body(http);
+    if (root == NULL)
+        return;
+    json_t *props = json_object_get(root, "props");
+    struct gr_bytes *word =
+        gr_arena_array(&http->arena, struct gr_bytes, 3 + 2 * json_object_size(props));
+    uint32_t count = 3;
+    word[0] = gr_bytes_text("GR.BUCKET");
+    word[1] = gr_bytes_text("SET");
+    word[2] = http->request.bucket;
+    if (!json_is_object(props))
+        gr_http_fail(http, 400, "the body must have the form {\"props\": {...}}");
+    else if (read_props(http, props, word, &count))
+        gr_http_call(http, GR_API_RUN, word, count, on_changed); // http_props-2
+    json_decref(root);
+}

@@ -1,0 +1,247 @@
+// Buckets on the Redis port: GR.BUCKET, and the effect of bucket properties on every command.
+//
+//   redis_bucket-1  Named buckets, properties and metadata are refused until every member supports
+//       them. Release 0.2.0 would ignore the properties, and its FLUSHALL would delete the keys.
+//   redis_bucket-2  In a bucket with a default TTL, no write leaves its key without a TTL, except
+//       PERSIST. A write that cannot carry an expiry time, such as HSET, is followed by a TTL update
+//       if the key has no TTL. The command is acknowledged after both.
+//   redis_bucket-3  A drop resets the properties and flushes the bucket. Each name that was ever
+//       dropped has a watermark in every partition, so it counts toward GR_BUCKETS_MAX. FLUSHDB
+//       is allowed only in a named bucket that already counts, because it has properties.
+//   redis_bucket-4  The name of a session's bucket cannot change during a transaction.
+//
+// Owns: nothing.
+#include "redis/redis_inside.h"
+
+// ---- which bucket ----------------------------------------------------------------------------
+
+// redis_bucket-1. A node that is loading refuses data commands anyway.
+bool gr_redis_needs_buckets(
+    const struct gr_redis *session, struct gr_redis_command *cmd, const char *feature)
+{
+    const struct gr_node *node = session->host.node(session->host.host);
+    if (node == NULL || gr_node_config(node)->spoken >= GR_SPOKEN_BUCKETS)
+        return true;
+    gr_redis_fail(cmd,
+        "ERR %s cannot be used until every member supports peer protocol version %d; "
+        "`gramme status` shows which members must be upgraded",
+        feature, GR_SPOKEN_BUCKETS);
+    cmd->err = GR_ERR_OLD_MEMBER;
+    return false;
+}
+
+void gr_redis_use_bucket(struct gr_redis *session, struct gr_bytes name)
+{
+    gr_assert(name.size > 0 && name.size <= sizeof session->bucket);
+    session->unselected[0] = 0;
+    session->database = gr_bucket_database(name);
+    session->bucket_size = name.size;
+    memcpy(session->bucket, name.data, name.size);
+}
+
+// arg[2] is the name. False: failed.
+static bool read_name(struct gr_redis_command *cmd)
+{
+    const char *why = gr_bucket_check_name(cmd->arg[2]);
+    if (why != NULL)
+        gr_redis_fail(cmd, "ERR %s", why);
+    return why == NULL;
+}
+
+GR_REDIS_RUN(gr_bucket_use)
+{
+    if (cmd->inner) // redis_bucket-4
+        gr_redis_fail(cmd, "ERR GR.BUCKET USE is not allowed in a MULTI/EXEC block");
+    else if (read_name(cmd) && gr_bucket_database(cmd->arg[2]) == GR_DATABASE_NAMED)
+        (void)gr_redis_needs_buckets(session, cmd, "named buckets");
+    if (cmd->failed) {
+        gr_redis_unselect(session, cmd);
+        return;
+    }
+    gr_redis_use_bucket(session, cmd->arg[2]);
+    gr_redis_run_ok(session, cmd);
+}
+
+// ---- applying properties ---------------------------------------------------------------------
+
+struct gr_props gr_redis_props(const struct gr_redis *session, struct gr_bytes bucket)
+{
+    return gr_props_overlay(
+        gr_buckets_find(&session->host.shared->buckets, bucket), &session->caller.props);
+}
+
+bool gr_redis_apply_props(struct gr_redis *session, struct gr_request *request)
+{
+    if (request->key.bucket.size == 0) // FLUSHALL, or the end of a transaction
+        return false;
+    struct gr_props props = gr_redis_props(session, request->key.bucket);
+    struct gr_wall now = {0};
+    if (gr_props_has(&props, GR_PROP_TTL))
+        now = request->transaction.number != 0 ? request->transaction.time
+                                               : session->host.wall(session->host.host);
+    bool may_lack_ttl =
+        gr_props_apply(&props, session->host.ring(session->host.host)->n, now, request);
+    if (request->timeout.ns == 0)
+        request->timeout = session->caller.timeout;
+    return may_lack_ttl;
+}
+
+// redis_bucket-2.
+bool gr_redis_default_ttl(
+    const struct gr_redis *session, const struct gr_key *key, struct gr_request *ret)
+{
+    struct gr_props props = gr_redis_props(session, key->bucket);
+    int64_t ttl_s = gr_props_get(&props, GR_PROP_TTL, 0);
+    *ret = (struct gr_request){.op = GR_OP_UPDATE,
+        .verb = GR_VERB_EXPIRE,
+        .condition = GR_EXPIRE_NX,
+        .key = *key,
+        .expires.ms = session->host.wall(session->host.host).ms + 1000 * ttl_s};
+    return ttl_s > 0;
+}
+
+// ---- reading and changing properties ---------------------------------------------------------
+
+// A majority is shown by its name, which Riak's clients expect of a new bucket.
+static void reply_quorum(const struct gr_resp *resp, enum gr_prop prop, uint32_t quorum)
+{
+    if (gr_prop_quorum_name(quorum) != NULL)
+        gr_resp_entry_text(resp, gr_prop_name(prop), gr_prop_quorum_name(quorum));
+    else
+        gr_resp_entry_integer(resp, gr_prop_name(prop), quorum);
+}
+
+static uint32_t cluster_quorum(const struct gr_redis *session, enum gr_agreed_key key, uint8_t n)
+{
+    uint32_t quorum = session->host.agreed(session->host.host, key);
+    return quorum == n / 2u + 1 ? GR_QUORUM_MAJORITY : quorum;
+}
+
+static void reply_flag(const struct gr_resp *resp, enum gr_prop prop, bool value)
+{
+    gr_resp_text(resp, gr_prop_name(prop));
+    gr_resp_bool(resp, value);
+}
+
+// GR.BUCKET GET [name]. Without a name: the properties of a new bucket.
+GR_REDIS_RUN(gr_bucket_get)
+{
+    if (cmd->arg_count > 3)
+        gr_redis_fail_arity(cmd);
+    if (cmd->failed || (cmd->arg_count == 3 && !read_name(cmd)))
+        return;
+    bool named = cmd->arg_count == 3;
+    const struct gr_props *props =
+        gr_buckets_find(&session->host.shared->buckets, named ? cmd->arg[2] : gr_bytes(NULL, 0));
+    uint8_t n = session->host.ring(session->host.host)->n;
+    uint32_t w = gr_props_get(props, GR_PROP_W, cluster_quorum(session, GR_AGREED_W, n));
+    bool syncs =
+        session->host.agreed(session->host.host, GR_AGREED_DURABILITY) == GR_DURABILITY_COMMIT;
+    uint32_t dw = syncs && w <= GR_QUORUM_ALL ? w : 0;
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    gr_resp_map(&resp, GR_PROP_COUNT + 1u + named);
+    if (named) {
+        gr_resp_text(&resp, "name");
+        gr_resp_bulk(&resp, cmd->arg[2]);
+    }
+    gr_resp_entry_integer(&resp, "n_val", n);
+    reply_quorum(
+        &resp, GR_PROP_R, gr_props_get(props, GR_PROP_R, cluster_quorum(session, GR_AGREED_R, n)));
+    reply_quorum(&resp, GR_PROP_W, w);
+    reply_quorum(&resp, GR_PROP_RW, gr_props_get(props, GR_PROP_RW, w));
+    reply_quorum(&resp, GR_PROP_PR, gr_props_get(props, GR_PROP_PR, 0));
+    reply_quorum(&resp, GR_PROP_PW, gr_props_get(props, GR_PROP_PW, 0));
+    reply_quorum(&resp, GR_PROP_DW, gr_props_get(props, GR_PROP_DW, dw));
+    reply_flag(&resp, GR_PROP_ALLOW_MULT, !gr_props_keep_latest(props));
+    reply_flag(&resp, GR_PROP_LAST_WRITE_WINS, gr_props_get(props, GR_PROP_LAST_WRITE_WINS, false));
+    reply_flag(&resp, GR_PROP_BASIC_QUORUM, gr_props_get(props, GR_PROP_BASIC_QUORUM, false));
+    reply_flag(&resp, GR_PROP_NOTFOUND_OK, gr_props_get(props, GR_PROP_NOTFOUND_OK, true));
+    gr_resp_entry_integer(&resp, "ttl", gr_props_get(props, GR_PROP_TTL, 0));
+}
+
+// False: failed.
+static bool keep(
+    struct gr_redis *session, struct gr_redis_command *cmd, const struct gr_props *props)
+{
+    char why[GR_GUARD_WHY_BYTES];
+    struct gr_writer value;
+    gr_writer_init(&value, GR_BUCKET_FACT_BYTES);
+    gr_bucket_encode(&value, cmd->arg[2], props);
+    gr_assert(!value.bad);
+    if (!session->host.guard->keep_bucket(
+            session->host.host, cmd->arg[2], gr_writer_bytes(&value), why))
+        gr_redis_fail(cmd, "%s", why);
+    if (!cmd->failed || strncmp(why, "ERR ", 4) != 0)
+        gr_redis_audit(session, cmd, "buckets", "");
+    gr_writer_deinit(&value);
+    return !cmd->failed;
+}
+
+static void read_prop(const struct gr_redis *session, struct gr_redis_command *cmd,
+    struct gr_props *props, struct gr_bytes name, struct gr_bytes value)
+{
+    uint8_t n = session->host.ring(session->host.host)->n;
+    enum gr_prop prop = gr_prop_find(name);
+    const char *allowed = prop == GR_PROP_COUNT ? NULL : gr_prop_read(props, prop, value, n);
+    int64_t number = 0;
+    if (allowed != NULL)
+        gr_redis_fail(cmd, "ERR %s must be %s", gr_prop_name(prop), allowed);
+    else if (gr_redis_is(name, "n_val") && (!gr_decimal_read(value, &number) || number != n))
+        gr_redis_fail(cmd,
+            "ERR n_val must be %u: all buckets have the cluster's replication factor, because a "
+            "partition has one clock and one Merkle tree for all its keys",
+            n);
+    else if (prop == GR_PROP_COUNT && !gr_redis_is(name, "n_val"))
+        gr_redis_fail(cmd, "ERR unknown bucket property '%.*s'", GR_TEXT_SHOWN(name));
+}
+
+// GR.BUCKET SET name [property value ...]
+GR_REDIS_RUN(gr_bucket_set)
+{
+    if (cmd->arg_count % 2 == 0)
+        gr_redis_fail_arity(cmd);
+    if (cmd->failed || !read_name(cmd))
+        return;
+    struct gr_props props = *gr_buckets_find(&session->host.shared->buckets, cmd->arg[2]);
+    for (uint32_t i = 3; i < cmd->arg_count && !cmd->failed; i += 2)
+        read_prop(session, cmd, &props, cmd->arg[i], cmd->arg[i + 1]);
+    if (!cmd->failed && gr_props_get(&props, GR_PROP_ALLOW_MULT, false) &&
+        gr_props_get(&props, GR_PROP_LAST_WRITE_WINS, false))
+        gr_redis_fail(cmd, "ERR allow_mult and last_write_wins cannot both be true: "
+                           "last-write-wins keeps no siblings");
+    if (!cmd->failed && gr_redis_needs_buckets(session, cmd, "bucket properties") &&
+        keep(session, cmd, &props))
+        gr_redis_run_ok(session, cmd);
+}
+
+GR_REDIS_RUN(gr_bucket_reset)
+{
+    if (read_name(cmd) && gr_redis_needs_buckets(session, cmd, "bucket properties") &&
+        (gr_buckets_find(&session->host.shared->buckets, cmd->arg[2])->set == 0 ||
+            keep(session, cmd, &(struct gr_props){0})))
+        gr_redis_run_ok(session, cmd);
+}
+
+// ---- dropping (redis_bucket-3) ---------------------------------------------------------------
+
+GR_REDIS_PREPARE(gr_bucket_drop)
+{
+    gr_redis_keep_words(cmd);
+    if (!read_name(cmd) || !gr_redis_needs_buckets(session, cmd, "GR.BUCKET DROP"))
+        return;
+    if (!session->host.guard->has_bucket_room(session->host.host, cmd->arg[2])) {
+        gr_redis_fail(cmd, "ERR " GR_BUCKETS_FULL, GR_BUCKETS_MAX);
+        return;
+    }
+    cmd->ask = (struct gr_request){.op = GR_OP_FLUSH, .key.bucket = cmd->arg[2]};
+    cmd->total = 1;
+}
+
+// The properties stay if the flush has failed, because the keys do.
+GR_REDIS_TAKE(gr_bucket_drop)
+{
+    (void)index;
+    (void)result;
+    if (keep(session, cmd, &(struct gr_props){0}))
+        gr_redis_run_ok(session, cmd);
+}
