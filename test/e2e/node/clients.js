@@ -5,22 +5,9 @@
 const assert = require('node:assert/strict');
 const Redis = require('ioredis');
 const { createClient } = require('redis');
+const { check, run } = require('./cases');
 
 const port = Number(process.argv[2]);
-let passed = 0;
-let failed = 0;
-
-async function check(what, body) {
-    try {
-        await body();
-        passed++;
-        console.log(`ok - ${what}`);
-    } catch (error) {
-        failed++;
-        console.log(`not ok - ${what}`);
-        console.log(`    ${String(error.stack || error).split('\n').slice(0, 12).join('\n    ')}`);
-    }
-}
 
 async function withIoredis() {
     const client = new Redis({ host: '127.0.0.1', port });
@@ -133,19 +120,4 @@ async function main() {
     await withNodeRedis(3);
 }
 
-// A client that keeps trying to connect must not keep the suite.
-setTimeout(() => {
-    console.log('not ok - all is done within 60 s');
-    console.log(`${passed} passed, ${failed + 1} failed`);
-    process.exit(1);
-}, 60000).unref();
-
-main()
-    .catch((error) => {
-        failed++;
-        console.log(`not ok - ${error.stack}`);
-    })
-    .finally(() => {
-        console.log(`${passed} passed, ${failed} failed`);
-        process.exit(failed > 0 ? 1 : 0);
-    });
+run(main);
