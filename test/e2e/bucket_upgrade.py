@@ -1,0 +1,57 @@
+"""HTTP works beside release 0.2.0, but named buckets, properties and metadata wait for the switchover."""
+from __future__ import annotations
+
+from cluster import Cluster, wait_until
+from lib import GRAMME, Cases, Resp, run
+from web import Web
+
+OLD_KEY, NEW_KEY = "/buckets/db2/keys/old", "/buckets/default/keys/new"
+UNTYPED = "application/octet-stream"
+WAIT_S = 60
+
+
+def try_features(cluster: Cluster) -> dict[str, str]:
+    """For each feature: "works", "refused" if that is said with the reason, or the reply."""
+    web = Web(cluster.port(1) - 9)
+    responses = {"a named bucket": web.put("/buckets/carts/keys/k", "v", Content_Type=UNTYPED),
+                 "a content type": web.put("/buckets/default/keys/typed", "v"),
+                 "metadata": web.put("/buckets/default/keys/meta", "v", Content_Type=UNTYPED, X_Riak_Meta_A="b"),
+                 "properties": web.put("/buckets/db9/props", {"props": {"ttl": 5}}),
+                 "a drop": web.delete("/buckets/db8")}
+    replies = {name: "OK" if response.status == 204 else response.text for name, response in responses.items()}
+    with Resp(cluster.port(1)) as node:
+        for name, command in (("GR.BUCKET USE", ("GR.BUCKET", "USE", "carts")),
+                              ("an ACL rule", ("ACL", "SETUSER", "shop", "bucket:carts"))):
+            reply = node.ask(*command)
+            replies[name] = "OK" if reply == b"OK" else str(reply)
+    return {name: "works" if reply == "OK" else "refused" if "peer protocol version 6" in reply else reply
+            for name, reply in replies.items()}
+
+
+def check_buckets(cases: Cases, old: str, options: list[str], held: list[str]) -> None:
+    cluster = Cluster(nodes=2, n=2, r=2, w=2, options=options, partitions=16)
+    cluster.program.update({1: old, 2: old})
+    http = ["--http", f"127.0.0.1:{cluster.port(1) - 9}"]
+    with cluster:
+        with Resp(cluster.port(2)) as node:
+            node.write_all([("SELECT", 2), ("SET", "old", "by 0.2.0", "EX", 9000)])
+        cluster.replace(1, options=[*held, *http])
+        web = Web(cluster.port(1) - 9)
+        written = web.put(NEW_KEY, "over HTTP", Content_Type=UNTYPED).status
+        cases.equal((web.get(OLD_KEY).text, written, Resp(cluster.port(2)).ask("GET", "new")),
+                    ("by 0.2.0", 204, b"over HTTP"), "HTTP reads and writes the Redis databases of a mixed cluster")
+        features = try_features(cluster)
+        cases.equal(features, dict.fromkeys(features, "refused"), "the new features are refused with the reason")
+        members = web.get("/v1/members").json()
+        cases.ok("error" not in members[0] and "older" in members[1]["error"], "a report names the old node", members)
+        cluster.end(1)
+        done = run(old, "verify", "--data", cluster.data[1])
+        cases.ok(done.returncode == 0, "0.2.0 can read all that was stored over HTTP", done.stdout + done.stderr)
+        cluster.program[1], cluster.own_options[1] = GRAMME, http
+        cluster.start(1)
+        cluster.replace(2)
+        wait_until(lambda: set(cluster.formats().values()) == {4}, WAIT_S, "all have switched over")
+        cluster.settle()
+        cases.equal(try_features(cluster), dict.fromkeys(features, "works"), "after the switchover they work")
+        wait_until(lambda: b"db2:keys=1,expires=1," in Resp(cluster.port(2)).ask("INFO", "keyspace"), WAIT_S,
+                   "the keys that 0.2.0 wrote are counted in their database")
