@@ -228,12 +228,12 @@ static uint32_t stirred_by(enum gr_canary canary)
 // Of typed values and floors the oracle knows what is lost, back or counted twice. What else their rules are for has a story
 // each (test/unit/types_test.c, flush_test.c), or schedules of the model (test/model/replay_types.py).
 // The oracle excuses reads of a silently lost record, and its disks have no size. Those two rules
-// have stories in test/unit/unverified_test.c and reserve_test.c. Bucket properties are applied outside
-// the core (test/unit/bucket_test.c).
+// have stories in test/unit/unverified_test.c and reserve_test.c. Its clients use neither named buckets
+// nor metrics, so those rules have stories in test/unit/bucket_test.c.
 static bool is_hunted(enum gr_canary canary)
 {
     if (canary == GR_CANARY_UNVERIFIED_BELIEVED || canary == GR_CANARY_RESERVE_IGNORED ||
-        canary == GR_CANARY_BUCKET_SPLITS)
+        (canary >= GR_CANARY_BUCKET_SPLITS && canary <= GR_CANARY_KEYSPACE_STALE))
         return false;
     if (canary >= GR_CANARY_THIN_WRITE && canary <= GR_CANARY_FLOOR_PARTS)
         return canary == GR_CANARY_REMOVE_WINS || canary == GR_CANARY_HIDDEN_STAY ||

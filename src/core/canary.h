@@ -87,6 +87,8 @@
     X(WRITE_UNLOCKED, "write-unlocked", "plain writes and share cleanup do not wait for a lock")   \
     X(COMMIT_EACH, "commit-each", "a transaction writes a key after every command")                \
     X(BUCKET_SPLITS, "bucket-splits", "a write with its bucket's quorums commits the transaction") \
+    X(FLUSHALL_NAMED, "flushall-named", "FLUSHALL also clears named buckets")                      \
+    X(KEYSPACE_STALE, "keyspace-stale", "only a scrub updates the key counts of a database")       \
     X(MANY_TIMES, "many-times", "each command of a transaction reads the clock")                   \
     X(ALWAYS_WAIT, "always-wait", "a transaction with locks waits for an older one")               \
     X(WAITERS_IGNORED, "waiters-ignored", "a transaction with locks waits behind an older waiter") \

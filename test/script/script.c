@@ -128,7 +128,8 @@ static bool all_named(void)
         bool of_disks = c == GR_CANARY_UNVERIFIED_BELIEVED || c == GR_CANARY_RESERVE_IGNORED;
         // test/unit/get_batch_test.c, expiry_index_test.c and cache_test.c
         bool of_speed = c >= GR_CANARY_BATCH_BLIND && c <= GR_CANARY_EVICTED_ABSENT;
-        bool of_buckets = c == GR_CANARY_BUCKET_SPLITS; // test/unit/bucket_test.c
+        // test/unit/bucket_test.c
+        bool of_buckets = c >= GR_CANARY_BUCKET_SPLITS && c <= GR_CANARY_KEYSPACE_STALE;
         if (!named[c] && !of_buckets && !of_speed && !of_disks && !of_types && !of_host &&
             !of_members && !of_time) {
             fprintf(stderr, "no script names %s\n", gr_canary_name((enum gr_canary)c));

@@ -257,7 +257,7 @@ int main(void)
 {
     static const struct trio_story stories[] = {
         {"buckets have separate keys, and FLUSHALL spares named ones", separate_keys, 2,
-            {GR_CANARY_NONE}},
+            {GR_CANARY_FLUSHALL_NAMED}},
         {"quorums", quorums, 2, {GR_CANARY_NONE}},
         {"a scan with a quorum by site", scan_by_site, 2, {GR_CANARY_NONE}},
         {"a transaction commits with the bucket's quorums", transaction, 2,
@@ -266,7 +266,7 @@ int main(void)
         {"last write wins", last_write_wins, 1, {GR_CANARY_NONE}},
         {"metadata", metadata, 1, {GR_CANARY_NONE}},
         {"mixed cluster", mixed_cluster, 2, {GR_CANARY_NONE}},
-        {"key counts", key_counts, 1, {GR_CANARY_NONE}},
+        {"key counts", key_counts, 1, {GR_CANARY_KEYSPACE_STALE}},
         {"key counts with type conflicts", key_counts_with_type_conflicts, 1, {GR_CANARY_NONE}},
         {"under-replicated partitions", under_replicated, 2, {GR_CANARY_NONE}},
     };

@@ -357,8 +357,8 @@ static inline void gr_floors_cut(
     struct gr_node *node, uint32_t partition, const struct gr_key *key, struct gr_record *record)
 {
     if (node->floored)
-        *record =
-            gr_floor_cut(&node->scratch, &node->partition[partition].floors, key->bucket, record);
+        *record = gr_floor_cut(&node->scratch, &node->partition[partition].floors,
+            GR_RULE(node, FLUSHALL_NAMED) ? key->bucket : gr_bytes_text(GR_BUCKET_FIRST), record);
 }
 
 // ---- horizon.c -------------------------------------------------------------------------------
