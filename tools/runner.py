@@ -92,18 +92,20 @@ class Runner:
         self.groups: set[int] = set()
         self.changed = threading.Condition()
 
-    def on_signal(self, number: int, _frame: object) -> None:
+    def abort(self, number: int, _frame: object = None) -> None:
         for group in list(self.groups):
             kill_group(group)
-        print(f"interrupted by {signal.Signals(number).name}", flush=True)
-        os._exit(128 + number)
+        try:
+            print(f"interrupted by {signal.Signals(number).name}", flush=True)
+        finally:
+            os._exit(128 + number)
 
     def run(self, parts: list[Part]) -> int:
         """Returns the exit status, after the summary and the closing line."""
         shutil.rmtree(os.path.join(self.log_dir, "failed"), ignore_errors=True)
         os.makedirs(self.log_dir, exist_ok=True)
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-            signal.signal(number, self.on_signal)
+            signal.signal(number, self.abort)
         began, waiting = time.monotonic(), list(parts)
         with self.changed:
             while len(self.results) < len(parts):
@@ -133,7 +135,10 @@ class Runner:
         except OSError as error:
             result = Result(Counts(failed=1), output=f"{part.name}: {error}")
         with self.changed:
-            self.report(part, result, quiet=bool(broken))
+            try:
+                self.report(part, result, quiet=bool(broken))
+            except BrokenPipeError:  # as in `make test | head`
+                self.abort(signal.SIGPIPE)
             self.results[part] = result
             self.free[part.queue] += 1
             self.changed.notify()

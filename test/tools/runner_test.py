@@ -5,6 +5,8 @@ from __future__ import annotations
 import contextlib
 import io
 import os
+import signal
+import subprocess
 import sys
 from pathlib import Path
 
@@ -72,6 +74,13 @@ def test(cases: Cases) -> None:
     kept = {path.name: path.read_text() for path in Path(runner.log_dir, "failed").rglob("*") if path.is_file()}
     cases.equal(kept, {"output.txt": "not ok - on purpose\n0 passed, 1 failed\n", "log": "a node's log"},
                 "only the failed suite keeps its output and its nodes' logs")
+
+    reader, writer = os.pipe()
+    os.close(reader)
+    one_part = f"from runner import *; Runner({{'cpu': 1}}, {temporary_dir()!r}).run([Part('a', ['true'], 300)])"
+    done = subprocess.run([sys.executable, "-B", "-c", one_part], cwd=os.path.join(HERE, "../../tools"), stdout=writer,
+                          timeout=120)
+    cases.equal(done.returncode, 128 + signal.SIGPIPE, "the runner ends when nobody reads its output")
 
 
 if __name__ == "__main__":
