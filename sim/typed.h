@@ -31,6 +31,7 @@ struct sim_typed_op {
     int ended;          // how many commands there were when it was answered; 0: it was not
     // Of each command the names under which this one has read it.
     uint8_t saw[SIM_TYPED_OPS_MAX];
+    int winner;         // the SET whose value its last read showed, if it showed one
     bool read;          // it has,
     enum gr_type shown; // and this is what the key was
 };

@@ -72,6 +72,8 @@ void sim_typed_saw(struct sim *sim, uint64_t ticket, const struct gr_result *rea
         return; // an increment replaces nothing
     op->read = true;
     op->shown = read->value.type;
+    const struct gr_sibling *winner = gr_record_winner(read->merged);
+    op->winner = winner == NULL ? -1 : (int)(winner->origin.id.number & ~GR_ORIGIN_CONDITIONAL);
     if (!decode(&sim->typed, op->key, read->merged, op->saw) && !is_lossy(sim))
         sim_oracle_fail(&sim->oracle, "typed %d reads a sum that no increments make", number);
 }
@@ -113,6 +115,10 @@ static const char *judge(struct sim *sim, int number, int name, bool there)
             must_go |= heard && write->done && write->ended <= i &&
                        !(adds && was_added_to(typed, i, write));
         }
+        // decide-1. A TTL update keeps the value that it has read, but not the siblings that this hides.
+        may_go |= (by->verb == GR_VERB_EXPIRE || by->verb == GR_VERB_PERSIST) &&
+                  by->key == write->key && write->verb == GR_VERB_SET &&
+                  (by->saw[number] >> name & 1) && by->winner != number && by->rejected == 0;
         if (by->flush || !replaces(by, write, name))
             continue;
         bool saw = by->saw[number] >> name & 1;

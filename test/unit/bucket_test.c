@@ -123,6 +123,10 @@ static void last_write_wins(void)
     trio_mend();
     trio_check(trio_stored(B, "k").count == 1, "a write without a context replaces both");
     trio_check(gr_node_stats(trio_node(A)).discards == 1, "the hidden value counts as discarded");
+    write_on_both_sides("SET j early", "SET j late");
+    trio_expect(A, "EXPIRE j 1000", "1");
+    trio_check(trio_stored(A, "j").count == 1 && gr_node_stats(trio_node(A)).discards == 2,
+        "a TTL update discards it too");
 }
 
 static void metadata(void)

@@ -186,7 +186,7 @@ static enum gr_err update_value(
     d->result.expires = effect.expires;
     if (folder && effect.action == TOUCH)
         return gr_edit(node, d, origin);
-    if (effect.action == REPLACE && d->seen->count > 1)
+    if (effect.action != REMOVE && d->seen->count > 1)
         node->stats.discards += gr_record_conflicts(&node->scratch, d->seen, d->now);
     d->delta = write_string(node, d, &effect, origin);
     return GR_OK;
