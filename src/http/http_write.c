@@ -232,11 +232,11 @@ static void authorize(struct gr_http *http)
 
 static void make_key(struct gr_http *http)
 {
-    static const char letters[] = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+    static const char alphabet[] = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
     uint8_t *key = gr_arena_take(&http->arena, NEW_KEY_BYTES);
     http->host.random(http->host.host, key, NEW_KEY_BYTES);
     for (size_t i = 0; i < NEW_KEY_BYTES; i++)
-        key[i] = (uint8_t)letters[key[i] % (sizeof letters - 1)];
+        key[i] = (uint8_t)alphabet[key[i] % (sizeof alphabet - 1)];
     http->request.key = gr_bytes(key, NEW_KEY_BYTES);
     http->request.is_created = true;
 }
