@@ -98,3 +98,8 @@ test(
 
 # Flushing: the rules hold, and each is needed.
 test('floors', find_program('python3'), args: files('floors.py'), suite: 'model', timeout: 240)
+
+# Replication lag and bounded reads. `make proof` runs more schedules, and shows that each rule is needed.
+if get_option('b_sanitize') == 'none'
+    test('staleness', find_program('python3'), args: [files('staleness.py'), '100'], suite: 'model', timeout: 240)
+endif
