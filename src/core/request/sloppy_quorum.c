@@ -28,7 +28,8 @@
 //       that is cut off from all others has more owners to remember than nodes to spare.
 //   sloppy_quorum-9  One who stood in for an owner that has voted after all is spare: before another
 //       seat is given up, one that does not keep a hint for its owner yet does, and votes there. The seat
-//       waits while somebody may still come to be spare.
+//       waits while somebody may still come to be spare. Except in a per-site quorum, a fallback node
+//       is also spare if another fallback node of its seat has synced the write.
 //
 //   seat: owner asked --ack--> voted
 //           | passed on by another (sloppy_quorum-7), hedge delay over: asked from here
@@ -310,6 +311,16 @@ static void keep_too(struct gr_node *node, struct gr_put *put, uint8_t position)
     put->seat[position].keeper = keeper->member;
 }
 
+// sloppy_quorum-9.
+static bool is_duplicate(const struct gr_put *put, const struct gr_asked *asked)
+{
+    for (const struct gr_asked *other = put->asked; other < put->asked + put->asked_count; other++)
+        if (other != asked && other->position == asked->position && other->durable &&
+            !is_newcomer(put, other))
+            return !put->need.by_site;
+    return false;
+}
+
 // sloppy_quorum-9. False: nobody is spare, or may come to be.
 static bool ask_spare(struct gr_node *node, struct gr_put *put, uint8_t position)
 {
@@ -323,7 +334,7 @@ static bool ask_spare(struct gr_node *node, struct gr_put *put, uint8_t position
             asked->member == put->seat[position].keeper) // whose hint would be the same
             continue;
         // Both have said all that they will: what comes from now on is for the other seat.
-        bool spare = asked->durable && voter->durable;
+        bool spare = asked->durable && (voter->durable || is_duplicate(put, asked));
         hope |=
             !spare && (asked->durable || !asked->answered) && (voter->durable || !voter->answered);
         if (!spare || !send_delta(node, put, asked->member, position, NULL, 0))
