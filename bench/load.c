@@ -369,12 +369,16 @@ static bool is_all_issued(const struct load *load, int64_t at_ns)
            (load->options.rate > 0 ? due_ns(load) : at_ns) >= load->deadline_ns;
 }
 
-static uint32_t next_key(struct load *load)
+static uint32_t next_key(struct load *load, const struct connection *connection)
 {
     const struct gr_load_options *options = &load->options;
-    return options->first + (options->fill
-                                    ? (uint32_t)(load->issued % options->keys)
-                                    : (uint32_t)gr_random_below(&load->random, options->keys));
+    uint32_t address = (uint32_t)(connection - load->connection) % options->addresses, key;
+    if (options->fill)
+        return options->first + (uint32_t)(load->issued % options->keys);
+    do
+        key = (uint32_t)gr_random_below(&load->random, options->keys);
+    while (options->route != NULL && options->route[key] != address);
+    return options->first + key;
 }
 
 // Fills the window of the connection with new operations, as far as they are due.
@@ -386,7 +390,7 @@ static void top_up(struct load *load, struct connection *connection)
         bool is_again = load->again_count > 0 && at_ns < load->deadline_ns;
         if (!is_again && (is_all_issued(load, at_ns) || due_ns(load) > at_ns))
             break;
-        uint32_t key = is_again ? load->again[--load->again_count] : next_key(load);
+        uint32_t key = is_again ? load->again[--load->again_count] : next_key(load, connection);
         (options->word != NULL ? append_command : append)(load, connection, key);
         uint32_t last = (connection->first + connection->count) % options->pipeline;
         connection->sent[last] =
@@ -619,18 +623,20 @@ static void print(const struct load *load)
     double rate = seconds > 0 ? (double)load->done / seconds : 0;
     uint64_t failed = load->finished - load->done;
     const char *form =
-        options->json ? "{\"op\": \"%s\", \"connections\": %u, \"pipeline\": %u, \"done\": %llu, "
-                        "\"seconds\": %.3f, \"ops_per_s\": %.0f, \"p50_ms\": %.3f, "
-                        "\"p99_ms\": %.3f, \"p999_ms\": %.3f, \"max_ms\": %.3f, \"absent\": %llu, "
-                        "\"load_cpu_us\": %.2f, \"failed\": %llu, \"errors\": {"
-                      : "%s, %u connections, pipeline %u: "
-                        "%llu done in %.3f s, %.0f ops/s, p50 %.3f, p99 %.3f, p99.9 %.3f, "
-                        "max %.3f ms, %llu absent, own CPU %.2f us/op, errors %llu";
+        options->json
+            ? "{\"op\": \"%s\", \"connections\": %u, \"pipeline\": %u, \"done\": %llu, "
+              "\"seconds\": %.3f, \"ops_per_s\": %.0f, \"mean_ms\": %.3f, \"p50_ms\": %.3f, "
+              "\"p99_ms\": %.3f, \"p999_ms\": %.3f, \"max_ms\": %.3f, \"absent\": %llu, "
+              "\"load_cpu_us\": %.2f, \"failed\": %llu, \"errors\": {"
+            : "%s, %u connections, pipeline %u: "
+              "%llu done in %.3f s, %.0f ops/s, mean %.3f, p50 %.3f, p99 %.3f, p99.9 %.3f, "
+              "max %.3f ms, %llu absent, own CPU %.2f us/op, errors %llu";
     printf(form,
         options->word != NULL ? "command"
         : options->get        ? "get"
                               : "set",
         options->connections, options->pipeline, (unsigned long long)load->done, seconds, rate,
+        (double)load->latency.sum_us / 1000 / (double)GR_MAX(load->done, UINT64_C(1)),
         ms_at(load, 500), ms_at(load, 990), ms_at(load, 999), (double)load->latency.max_us / 1000,
         (unsigned long long)load->absent, own_cpu_us(load), (unsigned long long)failed);
     for (int i = 0; i < ERROR_WORDS && load->error[i].count > 0; i++) {

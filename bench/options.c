@@ -12,6 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/base.h"
+
 __attribute__((format(printf, 1, 2))) static bool complain(const char *format, ...)
 {
     va_list list;
@@ -138,6 +140,22 @@ static bool set_choice(
     return true;
 }
 
+// The file has one byte for each key. Every address needs a key.
+static bool read_routes(struct gr_load_options *options, const char *path)
+{
+    FILE *file = fopen(path, "rbe");
+    if (file == NULL)
+        return complain("%s: %s", path, strerror(errno));
+    uint8_t *route = gr_hook_memory(NULL, options->keys);
+    bool good = fread(route, 1, options->keys, file) == options->keys && !options->fill;
+    (void)fclose(file);
+    for (uint32_t i = 0; i < options->addresses && good; i++)
+        good = memchr(route, (int)i, options->keys) != NULL;
+    options->route = route;
+    return good || complain("--routes needs a byte for each key and a key for each address, and "
+                            "excludes --fill");
+}
+
 static bool is_sound(const struct gr_load_options *options)
 {
     if (options->addresses == 0)
@@ -160,6 +178,7 @@ bool gr_load_options_parse(int argc, char **argv, struct gr_load_options *ret_op
         .keys = 100000,
         .seed = 1,
         .seconds_max = 60};
+    const char *routes = NULL;
     for (int i = 1; i < argc; i++) {
         const char *name = argv[i];
         if (strcmp(name, "--fill") == 0) {
@@ -183,6 +202,8 @@ bool gr_load_options_parse(int argc, char **argv, struct gr_load_options *ret_op
             good = (options.seconds_file = value) != NULL;
         else if (strcmp(name, "--done-file") == 0)
             good = (options.done_file = value) != NULL;
+        else if (strcmp(name, "--routes") == 0)
+            good = (routes = value) != NULL;
         else if (strcmp(name, "--tls-ca") == 0)
             good = (options.tls_ca = value) != NULL;
         else if (strcmp(name, "-o") == 0)
@@ -195,7 +216,7 @@ bool gr_load_options_parse(int argc, char **argv, struct gr_load_options *ret_op
     if (options.operations == 0)
         options.operations = options.fill ? options.keys : 100000;
     *ret_options = options;
-    return is_sound(&options);
+    return is_sound(&options) && (routes == NULL || read_routes(ret_options, routes));
 }
 
 void gr_load_options_help(void)
@@ -215,6 +236,7 @@ void gr_load_options_help(void)
     puts(
         "    --seconds-file FILE for each second a line of latencies and their counts\n"
         "    --done-file FILE    the number of each key whose SET was answered OK, one a line\n"
+        "    --routes FILE       one byte for each key: the index of the address that gets it\n"
         "    --tls-ca FILE       with TLS, trusting these CAs\n"
         "    -o table|json       one line for people, or for programs (table)\n"
         "\n"

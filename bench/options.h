@@ -32,6 +32,7 @@ struct gr_load_options {
     const char *seconds_file; // what each second was like (seconds.h); NULL: nobody asks
     const char *done_file;    // keys of SETs that were answered OK; NULL: nobody asks
     const char *tls_ca;       // NULL: plain text
+    const uint8_t *route;     // for each key, the index of its address; NULL: any. Never freed
     char *const *word;        // a command in place of SET or GET (command.h)
     uint32_t word_count;
     bool get;  // else set

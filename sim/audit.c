@@ -221,6 +221,7 @@ void sim_audit(struct sim *sim)
             sim_oracle_fail(
                 &sim->oracle, "request %d was never answered", sim->clients.client[c].waits_for);
     sim_audit_replicas(sim);
+    sim_staleness_audit(sim);
     sim_typed_audit(sim);
     if (sim->scenario != SIM_SCENARIO_NONE && !sim->oracle.failed)
         sim_transactions_audit(sim);

@@ -152,6 +152,8 @@ void sim_clients_act(struct sim_clients *clients, int c)
     struct sim_op *op = &clients->oracle->op[number];
     op->node = node;
     sim_progress_begin(clients->sim, op);
+    if (kind == SIM_GET)
+        sim_staleness_ask(clients->sim, op, &request);
     sim_tell(clients->sim, "client %d asks node %d: %s %s as %d (R=%d W=%d)%s", c, node,
         kind_name[kind], clients->name[key], number, request.r, request.w,
         op->must ? ", must succeed" : "");
@@ -183,6 +185,7 @@ void sim_clients_result(struct sim_clients *clients, const struct gr_result *res
     sim_tell(clients->sim, "client %d is answered: %d %s (%s), %u of %u, %u siblings", c, number,
         outcomes[result->outcome], gr_err_info(result->err)->name, result->acks, result->needed,
         result->record.count);
+    sim_staleness_result(clients->sim, &clients->oracle->op[number], result);
     sim_oracle_result(clients->oracle, number, result);
     sim_progress_end(clients->sim, number, result);
     if (client->waits_for != number) {

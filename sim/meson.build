@@ -28,6 +28,7 @@ sim_sources = files(
     'seeds.c',
     'serial.c',
     'sites.c',
+    'staleness.c',
     'transactions.c',
     'transactions_oracle.c',
     'typed.c',

@@ -81,7 +81,10 @@ void sim_network_send(struct sim *sim, int from, const struct gr_effect *effect)
     sim_note(sim, gr_hash64(gr_writer_bytes(&writer), (uint64_t)to));
     uint64_t n = ++sim->sent[from][to];
     int copies = strikes(sim, SIM_DUPLICATE, from, to, n) ? 2 : 1;
-    if (sim->cut[from][to] || strikes(sim, SIM_LOSS, from, to, n))
+    // A link of the older version leads to a run that has ended, which has yet to be noticed.
+    bool dead =
+        version < sim->node[from].config.spoken && effect->message->to != sim->node[to].config.run;
+    if (sim->cut[from][to] || strikes(sim, SIM_LOSS, from, to, n) || dead)
         copies = 0;
     sim->lost_any |= copies == 0 && names(effect->message);
     sim_tell(sim, "node %d sends node %d message type %d of call %llu, status %s%s", from, to,

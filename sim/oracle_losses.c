@@ -23,6 +23,7 @@ void sim_oracle_crashed(struct sim_oracle *oracle, int node, uint64_t number)
         if (!(op->was_safe & bit))
             op->came &= ~bit;
         if ((op->holds & bit) && !(op->safe & bit)) {
+            sim_staleness_lost(oracle->sim, op, node);
             op->holds &= ~bit;
             op->keeps &= ~bit;
         }
@@ -38,6 +39,7 @@ void sim_oracle_loses(struct sim_oracle *oracle, int node, int key, bool votes)
         if (key >= 0 && op->key != key)
             continue;
         bool lost = op->dot.counter != 0 && sim_holds(oracle->sim, node, op, &op->dot);
+        sim_staleness_lost(oracle->sim, op, node);
         op->holds &= ~(1u << node);
         op->safe &= ~(1u << node);
         op->keeps &= ~(1u << node);
@@ -71,6 +73,8 @@ void sim_oracle_stops_holding(struct sim_oracle *oracle, int node, uint32_t part
     unsigned others = sim_holders(oracle->sim, partition) & ~(1u << node);
     for (int i = 0; i < oracle->count; i++) {
         struct sim_op *op = &oracle->op[i];
+        if (op->partition == partition)
+            sim_staleness_lost(oracle->sim, op, node);
         if (op->partition != partition || op->dot.counter == 0 ||
             !sim_holds(oracle->sim, node, op, &op->dot))
             continue;

@@ -49,6 +49,7 @@ static void build_nodes(struct sim *sim)
             host->config.background.slice_rate_min = host->config.background.slice_rate_max = 64;
         host->config.exchange_interval = gr_span_ms(sim->plan.hasty ? 40 : 300);
         host->config.exchange_grace = gr_span_ms(sim->plan.hasty ? 1 : 100);
+        host->config.lag_interval = sim_staleness_interval(sim);
         host->config.expire_rest = gr_span_ms(5000);
         host->config.expire_patience = gr_span_ms(8000);
         host->config.scrub_interval = gr_span_ms(4000);

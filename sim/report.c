@@ -18,6 +18,7 @@ void sim_total_add(struct sim_total *total, const struct sim_report *r, int runs
     total->writable += r->writable;
     total->served += r->served;
     total->serialized += r->serialized;
+    total->alone += r->alone;
     total->virtual_ms += (uint64_t)(r->virtual_ms * runs);
     if (r->nodes >= 0 && r->nodes <= SIM_NODES_MAX)
         total->nodes[r->nodes]++;
@@ -48,6 +49,7 @@ void sim_total_check(struct sim_total *total)
     must_be_reached(total, total->writable, "a put whose W owners were reachable all the time");
     must_be_reached(total, total->served, "a request that a healed core had to serve");
     must_be_reached(total, total->serialized, "a history that had to be serializable");
+    must_be_reached(total, total->alone, "an answer of one replica that had a bound");
 }
 
 static void print_nodes(const struct sim_total *total)
@@ -79,6 +81,7 @@ void sim_total_print(const struct sim_total *total, int64_t cpu_us)
     printf("# always writable: %llu puts had to succeed; a healed core: %llu requests had to\n",
         (unsigned long long)total->writable, (unsigned long long)total->served);
     printf("# %llu histories had to be serializable\n", (unsigned long long)total->serialized);
+    printf("# %llu answers of one replica kept their bound\n", (unsigned long long)total->alone);
     printf("# %llu events, %llu messages, %llu writes\n", (unsigned long long)total->events,
         (unsigned long long)total->messages, (unsigned long long)total->writes);
     printf("# %llu runs of %llu seeds: %.2f simulated hours in %.2f CPU minutes, "

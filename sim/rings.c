@@ -68,7 +68,8 @@ static void tell_holds(struct sim *sim, int from, int to)
     host->heard[from] = *said;
     if (host->node == NULL)
         return;
-    struct gr_holds holds = {.bare_in = said->bare_in, .words = words_of(sim), .held = said->held};
+    struct gr_holds holds = {
+        .bare_in = said->bare_in, .ring = said->ring, .words = words_of(sim), .held = said->held};
     sim_step(sim, to,
         &(struct gr_event){
             .type = GR_EVENT_HOLDS, .peer = (uint16_t)from, .run = said->run, .holds = &holds});
@@ -91,6 +92,7 @@ static void say(struct sim *sim, int n, uint64_t bare_in, const uint64_t *held)
     memcpy(said->held, held, words_of(sim) * sizeof *held);
     said->run = sim->node[n].config.run;
     said->bare_in = bare_in;
+    said->ring = host->node != NULL ? gr_node_ring_digest(host->node) : 0;
     said->version++;
     sim->moves++;
     spread(sim, n, -1);
@@ -429,7 +431,7 @@ void sim_rings_init(struct sim *sim, const struct gr_member *member)
     first->members = (1u << members) - 1;
     sim->ring = first->ring;
     for (int n = 0; n < sim->node_count; n++) {
-        sim->said[n].version = 1;
+        sim->said[n].version = 1; // under no ring: its start reports that
         for (uint32_t p = 0; p < plan_of->partitions && !plan_of->blank; p++)
             if (gr_ring_position(&first->ring, p, (uint16_t)n) >= 0)
                 sim->said[n].held[p / 64] |= 1ull << (p % 64);

@@ -188,7 +188,8 @@ struct noticed {
 // The faults without which nobody would notice: every seed of the hunt has them.
 static uint32_t stirred_by(enum gr_canary canary)
 {
-    bool of_rings = canary >= GR_CANARY_SERVE_EARLY && canary <= GR_CANARY_HINT_ASTRAY;
+    bool of_rings = (canary >= GR_CANARY_SERVE_EARLY && canary <= GR_CANARY_HINT_ASTRAY) ||
+                    canary == GR_CANARY_LAG_OWNERS_ONLY;
     bool of_sites = canary >= GR_CANARY_RELAY_ACKS_FOR_ALL && canary <= GR_CANARY_AWAY_COUNTS;
     bool of_clocks = canary >= GR_CANARY_OWN_CLOCK && canary <= GR_CANARY_OWN_START;
     return canary == GR_CANARY_UNWITNESSED ? 1u << SIM_LOST_RECORD
@@ -233,7 +234,8 @@ static uint32_t stirred_by(enum gr_canary canary)
 static bool is_hunted(enum gr_canary canary)
 {
     if (canary == GR_CANARY_UNVERIFIED_BELIEVED || canary == GR_CANARY_RESERVE_IGNORED ||
-        (canary >= GR_CANARY_BUCKET_SPLITS && canary <= GR_CANARY_KEYSPACE_STALE))
+        (canary >= GR_CANARY_BUCKET_SPLITS && canary <= GR_CANARY_KEYSPACE_STALE) ||
+        (canary >= GR_CANARY_LAG_ANY_REPORT && canary <= GR_CANARY_PW_IGNORED))
         return false;
     if (canary >= GR_CANARY_THIN_WRITE && canary <= GR_CANARY_FLOOR_PARTS)
         return canary == GR_CANARY_REMOVE_WINS || canary == GR_CANARY_HIDDEN_STAY ||

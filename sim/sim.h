@@ -9,6 +9,7 @@
 //   clients   what is asked: contexts, stale contexts and none, plain commands
 //   oracle    what is true: every write's causal past, and the promises that follow from it
 //   scenario  a second run of each seed, with commands and transactions (transactions.h)
+//   staleness replication lag and bounded reads
 //   progress  promise 1: what had to succeed
 //   audit     what must be true once everything is healed and quiet
 //   seeds     many seeds on all cores; report, minimise and main are around it
@@ -101,6 +102,11 @@ struct sim_op {
     int64_t expires_ms;                // 0: never
     gr_hybrid touch;                   // of a value that keeps its dot:
     int touched;                       // the operation that wrote it
+    // staleness.c. Of a get: what it asked for. Of a write, for each node: since when that has it as a
+    // holder, and when it first acknowledged or showed it to a client; 0: never.
+    enum gr_freshness freshness;
+    int64_t max_age_ns, connected_ns;
+    int64_t held_ns[SIM_NODES_MAX], told_ns[SIM_NODES_MAX];
 };
 
 struct sim_oracle {
@@ -200,6 +206,7 @@ struct sim_report {
     uint64_t events, writes, messages, gets, puts, ok, rejected, indeterminate;
     uint64_t writable;   // puts whose W owners were reachable all the time: all succeeded
     uint64_t served;     // requests that a healed core had to serve: it did
+    uint64_t alone;      // answers of one replica that were checked against their bound
     uint64_t serialized; // histories of transactions that were checked for a serial order
     uint64_t fault[SIM_FAULT_COUNT];  // injected
     uint32_t action[SIM_FAULT_COUNT]; // bits of the actions that were in the plan
@@ -252,6 +259,22 @@ bool sim_has_seen(const struct sim *sim, int node, uint32_t partition, const str
 // True if some copy of the key had silently gone wrong since that order: what was read then may be
 // wrong about it.
 bool sim_was_suspect(const struct sim *sim, int key, uint64_t since);
+
+// ---- staleness: replication lag and bounded reads --------------------------------------------
+
+struct gr_span sim_staleness_interval(const struct sim *sim); // between polls
+// Makes some gets bounded ones.
+void sim_staleness_ask(struct sim *sim, struct sim_op *op, struct gr_request *request);
+// Before the other oracles see the result.
+void sim_staleness_result(struct sim *sim, struct sim_op *op, const struct gr_result *result);
+// The node has started; it has written.
+void sim_staleness_started(struct sim *sim, int node);
+void sim_staleness_written(struct sim *sim, int node);
+// The node has no longer what it had of the write, or does not hold its partition any more.
+void sim_staleness_lost(struct sim *sim, struct sim_op *op, int node);
+// After each step of the node.
+void sim_staleness_check(struct sim *sim, int node);
+void sim_staleness_audit(struct sim *sim);
 
 // ---- progress: promise 1 ---------------------------------------------------------------------
 

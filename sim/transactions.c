@@ -258,7 +258,7 @@ static void send_step(struct sim *sim, struct sim_tx_op *op, int index)
             .name = &names[step->name],
             .count = named && step->type != GR_TYPE_STRING,
             .all = step->whole},
-        .value = value,
+        .value = step->op == GR_OP_COUNT ? gr_bytes(NULL, 0) : value,
         .values = step->verb == GR_VERB_INSERT && step->type == GR_TYPE_HASH ? &value : NULL,
         .expires.ms = step->expires,
         .nx = step->nx,

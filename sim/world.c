@@ -188,6 +188,7 @@ static void on_write(struct sim *sim, int n, const struct gr_store_write *write)
                 sim_oracle_kept(&sim->oracle, n, key, &write->hint[i].dot, write->number);
     for (int key = 0; key < sim->clients.keys; key++)
         sim_audit_key(sim, n, key);
+    sim_staleness_written(sim, n);
     sim_audit_expiry_row(sim, n, &write->key);
     if (write->sync)
         host->urgent = write->number;
@@ -326,6 +327,7 @@ void sim_step(struct sim *sim, int n, struct gr_event *event)
         sim_crash(sim, n);
         return;
     }
+    sim_staleness_check(sim, n);
     struct gr_instant deadline = gr_node_deadline(host->node);
     if (deadline.ns < host->tick_at) {
         host->tick_at = deadline.ns;
@@ -470,6 +472,7 @@ void sim_start(struct sim *sim, int n)
     learn_spoken(sim, n);
     for (int key = 0; key < sim->clients.keys; key++)
         sim_audit_key(sim, n, key);
+    sim_staleness_started(sim, n);
     for (int m = 0; m < sim->node_count; m++)
         if (m != n && sim->node[m].node != NULL && !(sim->cut[n][m] && sim->cut[m][n]))
             sim_link_changes(sim, n, m, true, 20000);

@@ -138,7 +138,7 @@ enum { SIM_RINGS_MAX = 24, SIM_HOLD_WORDS = 1 };
 
 // What a node has said last that it holds.
 struct sim_said {
-    uint64_t version, run, bare_in, held[SIM_HOLD_WORDS];
+    uint64_t version, run, bare_in, ring, held[SIM_HOLD_WORDS];
     struct gr_word word;
     uint64_t called; // the highest number of actors that it knows to be over
 };
@@ -187,6 +187,7 @@ struct sim_node {
     bool suspect[SIM_KEYS_MAX];           // the record is not what the clock says
     uint64_t finding[SIM_KEYS_MAX];       // the write, not durable yet, that says so; or 0
     uint64_t found[SIM_KEYS_MAX];         // order of when that was last found out, or 0
+    int64_t complete_ns[SIM_KEYS_MAX];    // of each key's partition, when that was last checked
     int64_t bad_at;                       // when something was last wrong with it
 };
 

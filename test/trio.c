@@ -13,7 +13,7 @@
 #include "wire/disk/disk.h"
 #include "wire/peer/frame.h"
 
-enum { PARTITIONS = 4, MEND_MS = 90000 };
+enum { PARTITIONS = 4, MEND_MS = 90000, RINGS_MAX = 4 };
 
 struct host {
     struct gr_node *node;
@@ -24,6 +24,7 @@ struct host {
     struct gr_instant timer;      // of the session; 0: not set
     struct gr_instant slow_until; // scrub pages are delayed
     bool delays;                  // so are messages to it
+    bool uninformed;              // reports of holders do not reach it
 };
 
 // An event that waits for its step.
@@ -37,7 +38,9 @@ struct waiting {
 
 static struct {
     struct host host[TRIO];
-    struct gr_ring ring;
+    struct gr_ring ring, later_ring[RINGS_MAX];
+    int later_rings;
+    uint32_t agreed[GR_AGREED_KEYS];
     struct gr_list queue, delayed;
     struct gr_instant now;
     struct gr_arena arena; // of what was handed out
@@ -97,6 +100,22 @@ static void carry(int from, int to, const struct gr_message *message)
         delay(next);
 }
 
+static void report(int from, const struct gr_holds *holds)
+{
+    for (int n = 0; n < TRIO; n++) {
+        if (n == from || trio.host[n].uninformed)
+            continue;
+        struct waiting *next = push(n,
+            (struct gr_event){
+                .type = GR_EVENT_HOLDS, .peer = (uint16_t)from, .run = trio.host[from].config.run});
+        struct gr_holds *copy = gr_arena_new(&next->arena, struct gr_holds);
+        uint64_t *held = gr_arena_new(&next->arena, uint64_t);
+        *held = holds->held[0];
+        *copy = (struct gr_holds){.ring = holds->ring, .words = 1, .held = held};
+        next->event.holds = copy;
+    }
+}
+
 static void emit(void *arg, const struct gr_effect *effect)
 {
     struct host *host = arg;
@@ -120,6 +139,8 @@ static void emit(void *arg, const struct gr_effect *effect)
         sim_disk_scan(&host->disk, PARTITIONS, effect, &next->arena, &next->event);
         if (effect->lenient && trio.now.ns < host->slow_until.ns)
             delay(next);
+    } else if (effect->type == GR_EFFECT_HOLDS) {
+        report(n, effect->holds);
     } else if (effect->type == GR_EFFECT_REPLY && host->session != NULL) {
         gr_redis_result(host->session, effect->result);
     } else if (effect->type == GR_EFFECT_ACKED && host->session != NULL) {
@@ -275,6 +296,42 @@ void trio_low_space(int node, bool low)
     settle();
 }
 
+void trio_set(enum gr_agreed_key key, uint32_t value)
+{
+    trio.agreed[key] = value;
+    for (int n = 0; n < TRIO && key == GR_AGREED_PW; n++) {
+        const struct gr_node_config *config = &trio.host[n].config;
+        push(n, (struct gr_event){.type = GR_EVENT_AGREED,
+                    .r = config->r,
+                    .w = config->w,
+                    .pw = (uint8_t)value,
+                    .durability = config->durability,
+                    .value_max = config->value_max,
+                    .siblings_max = config->siblings_max});
+    }
+    settle();
+}
+
+void trio_ring(const char *owners, const char *known_to)
+{
+    gr_assert(trio.later_rings < RINGS_MAX);
+    struct gr_ring *ring = &trio.later_ring[trio.later_rings];
+    const struct gr_ring *before = trio.later_rings++ == 0 ? &trio.ring : ring - 1;
+    uint16_t owner[PARTITIONS * TRIO];
+    size_t count = strlen(owners);
+    for (size_t i = 0; i < PARTITIONS * count; i++)
+        owner[i] = (uint16_t)(owners[i % count] - 'A');
+    gr_ring_follow(ring, before, before->member, TRIO, (uint8_t)count, owner);
+    for (; *known_to != 0; known_to++)
+        push(*known_to - 'A', (struct gr_event){.type = GR_EVENT_RING, .ring = ring});
+    settle();
+}
+
+void trio_withhold_reports(int node)
+{
+    trio.host[node].uninformed = true;
+}
+
 void trio_horizon(void)
 {
     uint64_t called = trio.number++;
@@ -307,7 +364,7 @@ static uint32_t agreed(void *host, enum gr_agreed_key key)
     (void)host;
     if (key == GR_AGREED_VALUE_MAX)
         return GR_VALUE_BYTES_MAX;
-    return key == GR_AGREED_DATABASES ? GR_DATABASES_DEFAULT : 0;
+    return key == GR_AGREED_DATABASES ? GR_DATABASES_DEFAULT : trio.agreed[key];
 }
 
 static void set_timer(void *host, struct gr_redis *session, struct gr_span span)
@@ -565,6 +622,8 @@ static void end(void)
         sim_disk_deinit(&trio.host[n].disk);
     }
     gr_ring_deinit(&trio.ring);
+    for (int i = 0; i < trio.later_rings; i++)
+        gr_ring_deinit(&trio.later_ring[i]);
     gr_arena_deinit(&trio.arena);
 }
 

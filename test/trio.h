@@ -5,6 +5,7 @@
 #ifndef GR_TEST_TRIO_H
 #define GR_TEST_TRIO_H
 
+#include "core/members/agreed.h"
 #include "core/node.h"
 #include "wire/disk/disk.h"
 
@@ -38,7 +39,11 @@ void trio_anew_mixed(void);              // all begin again, as if a member ran 
 void trio_switch_over(void);             // all members support the newest protocol now
 void trio_reconnect(int node);           // its client's session is freed, and a new one begins
 void trio_props(const char *bucket, const char *name, const char *value); // its only property
-void trio_horizon(void); // it comes to stand for all actors so far
+void trio_set(enum gr_agreed_key key, uint32_t value); // on all nodes: pw, max_age or reads
+// Makes the next ring, in which these nodes own all keys, such as "BC". The nodes in `known_to` adopt it.
+void trio_ring(const char *owners, const char *known_to);
+void trio_withhold_reports(int node); // it does not learn any more what the others hold
+void trio_horizon(void);              // it comes to stand for all actors so far
 
 const struct gr_node *trio_node(int node);
 struct gr_node_config *trio_config(int node); // for its next restart

@@ -59,6 +59,20 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} stays behind other replicas."
+      - alert: GrammeReplicationLag
+        expr: gramme_replication_lag_seconds > gramme_max_age_seconds or gramme_replication_lag_seconds > 60
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has a replication lag above max_age or a minute."
+      - alert: GrammeReplicationLagUnknown
+        expr: gramme_replication_lag_unknown_partitions > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot measure its replication lag."
       - alert: GrammeHintsOld
         expr: gramme_hint_oldest_age_seconds > 3600
         for: 5m

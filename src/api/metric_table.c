@@ -31,14 +31,16 @@ static const struct gr_metric server[] = {
         "The Redis version whose commands Gramme follows. Libraries choose features by it."),
     TEXT("gramme_version", "version", NONE, version,
         "The Gramme release."),
-    PLACEHOLDER("redis_mode", "standalone",
-        "Clients treat a node as a standalone server."),
+    TEXT("redis_mode", NULL, NONE, mode,
+        "`cluster` on the Redis Cluster port, and otherwise `standalone`."),
     GAUGE("arch_bits", NULL, NONE, arch_bits,
         "Pointer width of the binary."),
     TEXT("process_id", NULL, NONE, process_id,
         "Process ID."),
     TEXT("tcp_port", NULL, NONE, port,
         "Port for Redis clients."),
+    TEXT("gramme_cluster_port", NULL, NONE, cluster_port,
+        "Port for Redis Cluster clients. Absent if the node has no such listener.", WHEN(cluster_port)),
     TEXT("gramme_http_port", NULL, NONE, http_port,
         "HTTP port. Absent if the node has no HTTP listener.", WHEN(http_port)),
     GAUGE("server_time_usec", NULL, US, time_us,
@@ -248,6 +250,25 @@ static const struct gr_metric replication[] = {
         "Partitions that this node owns but has not received yet."),
     GAUGE("gramme_transfers_outgoing", "gramme_transfers_outgoing", NONE, transfers.leaving,
         "Partitions that this node still stores but does not own any more."),
+    GAUGE("gramme_lag_ms", "gramme_replication_lag_seconds", MS, lag_ms,
+        "The worst known replication lag among the partitions that this node owns. Up to about a "
+        "second is normal. Absent if none is known.", WHEN(has_lag)),
+    GAUGE("gramme_lag_unknown_partitions", "gramme_replication_lag_unknown_partitions", NONE, lag.unknown,
+        "Owned partitions whose lag is unknown, as after a restart or a ring change. Absent before "
+        "the switchover to peer protocol version 6.", WHEN(lag.tracked)),
+    TEXT("gramme_lag_awaits", NULL, NONE, lag_awaits,
+        "The member for which the worst partition is waiting. Absent while its lag is at most two "
+        "seconds.", WHEN(lag_awaits)),
+    TEXT("gramme_lag_partition", NULL, NONE, lag.partition,
+        "That partition. Present with `gramme_lag_awaits`.", WHEN(lag_awaits)),
+    GAUGE("gramme_max_age_ms", "gramme_max_age_seconds", MS, max_age_ms,
+        "The cluster setting `max_age`. Absent while it is `off`.", WHEN(max_age_ms)),
+    COUNTER("gramme_bounded_reads_single", "gramme_bounded_reads_single_total", NONE, node.reads_alone,
+        "Bounded reads of this node's clients that one replica answered alone."),
+    COUNTER("gramme_bounded_reads_quorum", "gramme_bounded_reads_quorum_total", NONE, node.reads_widened,
+        "Bounded reads that fell back to R or more replicas."),
+    COUNTER("gramme_bounded_reads_stale", "gramme_bounded_reads_stale_total", NONE, node.reads_stale,
+        "Reads with `MAXAGE` or `AFTER` that failed with `STALE`."),
     TEXT("gramme_node", "node", NONE, name,
         "The node's name."),
     GAUGE("gramme_frame_version", "gramme_peer_protocol_version", NONE, frame_version,
@@ -279,8 +300,14 @@ static const struct gr_metric cpu[] = {
 
 #define BASE struct gr_metrics
 static const struct gr_metric cluster[] = {
-    PLACEHOLDER("cluster_enabled", "0",
-        "Gramme does not implement Redis Cluster mode."),
+    GAUGE("cluster_enabled", NULL, FLAG, cluster_session,
+        "1 on the Redis Cluster port."),
+    COUNTER("gramme_cluster_commands_direct", "gramme_cluster_commands_direct_total", NONE, counters.cluster_direct,
+        "Commands on keys that reached this node through the Redis Cluster port as the slot map says."),
+    COUNTER("gramme_cluster_commands_indirect", "gramme_cluster_commands_indirect_total", NONE, counters.cluster_indirect,
+        "Commands that it served there although the slot map names another node."),
+    COUNTER("gramme_cluster_commands_moved", "gramme_cluster_commands_moved_total", NONE, counters.cluster_moved,
+        "Commands that it answered with `MOVED`."),
 };
 #undef BASE
 

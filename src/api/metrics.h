@@ -27,6 +27,8 @@ struct gr_counters {
     uint64_t denied[GR_DENIED_KINDS];
     uint64_t errors, refused; // error replies; those to unknown and unsupported commands
     uint64_t slow;            // commands that were entered in the slow log
+    // Commands on keys at the Redis Cluster port: run by the node of the slot map; by another; MOVED.
+    uint64_t cluster_direct, cluster_indirect, cluster_moved;
     uint64_t http_responses[GR_HTTP_STATUS_CLASSES]; // by the first digit of the status
 };
 
@@ -129,6 +131,7 @@ struct gr_metrics {
     uint8_t secret[2];         // numbers of the cluster secrets, the oldest first; 0: none
     const char *secret_awaits; // a member that is not linked by the newer one, or NULL
     uint16_t http_port;        // 0: it has no HTTP listener
+    uint16_t cluster_port;     // likewise for Redis Cluster clients
     uint64_t request_load;     // per second, over the last minute
     const struct gr_histogram *syncs;
 
@@ -149,6 +152,13 @@ struct gr_metrics {
     int64_t hint_age_s;
     struct gr_repair_view repair;
     struct gr_transfer_view transfers;
+    struct gr_lag_view lag;
+    int64_t lag_ms;
+    bool has_lag;           // of at least one partition
+    const char *lag_awaits; // a member, or NULL
+    uint32_t max_age_ms;
+    bool cluster_session; // it was asked through the Redis Cluster port
+    const char *mode;
     struct gr_metric_lines member_lines, hint_lines, database_lines;
     struct gr_metric_lines command_lines, error_lines, latency_lines, status_lines;
 };

@@ -146,7 +146,10 @@ static void write_answer(struct gr_writer *to, struct gr_bytes info)
         {"disk_reserve_bytes", "gramme_disk_reserve_bytes"}, {"secret", "gramme_secret"},
         {"secret_next", "gramme_secret_next"}, {"http_port", "gramme_http_port"},
         {"requests_total", "gramme_client_requests_total"}, {"p99_us", "gramme_foreground_p99_us"},
-        {"request_load", "gramme_request_load"}, {"memory_bytes", "used_memory"}};
+        {"request_load", "gramme_request_load"}, {"memory_bytes", "used_memory"},
+        {"cluster_port", "gramme_cluster_port"}, {"lag_ms", "gramme_lag_ms"},
+        {"lag_unknown_partitions", "gramme_lag_unknown_partitions"},
+        {"oldest_hint_s", "hint_oldest_seconds"}};
     write_text(to, "version", gr_info_field(info, "gramme_version"));
     write_text(to, "store", gr_info_field(info, "gramme_store"));
     write_text(to, "durability", gr_info_field(info, "gramme_durability"));
@@ -169,6 +172,8 @@ static void write_answer(struct gr_writer *to, struct gr_bytes info)
     }
     if (gr_info_field(info, "gramme_clock_names").size > 0)
         write_text(to, "horizon_waits_for", gr_info_field(info, "gramme_horizon_awaits"));
+    if (gr_info_field(info, "gramme_lag_unknown_partitions").size > 0)
+        write_text(to, "lag_waits_for", gr_info_field(info, "gramme_lag_awaits"));
     if (gr_info_field(info, "gramme_set_aside").size > 0) {
         write_text(to, "set_aside", gr_info_field(info, "gramme_set_aside"));
         write_number(to, "unreadable", gr_info_field(info, "gramme_unreadable"));

@@ -80,6 +80,8 @@ static const struct gr_err_info table[GR_ERR_COUNT] = {
         "the key's coordinator did not reply"},
     [GR_ERR_PARTIAL_COMMIT] = {GR_CLASS_UNKNOWN, "PARTIAL_COMMIT", "INCOMPLETE", 503,
         "the transaction was not acknowledged for all its keys"},
+    [GR_ERR_STALE] = {GR_CLASS_RETRY, "STALE", "STALE", 503,
+        "the reachable replicas cannot prove that they are as recent as requested"},
     [GR_ERR_REFUSED] = {GR_CLASS_CALLER, "REFUSED", "ERR", 403, "the peer handshake was rejected"},
 };
 

@@ -47,6 +47,7 @@ enum gr_err {
     GR_ERR_RESTART = 38,        // the transaction lost a lock or a conflict; it wrote nothing
     GR_ERR_NO_REPLY = 39,       // the coordinator may have executed the command
     GR_ERR_PARTIAL_COMMIT = 40, // the transaction may have written some of its keys
+    GR_ERR_STALE = 41,          // a read cannot be shown to be as recent as was asked for
     GR_ERR_COUNT
 };
 

@@ -74,6 +74,8 @@
     X(PARTITION_DROPPED, "a former holder let a partition go")                                     \
     X(PUT_NEWCOMER, "a put counted an owner that does not hold yet")                               \
     X(HINT_REROUTED, "a hint was owed to one who is no owner any more, and is owed to all owners") \
+    X(LAG_PENDING, "a polled clock had writes that had not arrived")                               \
+    X(LAG_FETCHED, "an exchange was requested for a polled clock")                                 \
     X(HORIZON_ROSE, "one number took the place of actors that are over")                           \
     X(GET_WHOLE, "the parts of a key would not do, and all of it was read")                        \
     X(COUNT_READ, "an owner had a key read before it counted")                                     \
@@ -86,6 +88,10 @@
     X(GET_STEADY, "a get was answered where nothing was wrong")                                    \
     X(GET_BATCHED, "a get was answered in a batch")                                                \
     X(GET_BATCH_LATE, "a batch of gets was late and continued as single gets")                     \
+    X(GET_ALONE_HERE, "a bounded read was answered from this node's cache")                        \
+    X(GET_ALONE, "a bounded read was answered by its source alone")                                \
+    X(GET_NOT_ALONE, "a bounded read needed more replicas than its source")                        \
+    X(GET_STALE, "a strict read could not keep its bound")                                         \
     X(EXPIRY_ROW_MOVED, "an early row of the expiry index was moved")                              \
     X(GET_SUBSTITUTE, "a get was answered by a node that keeps hints for the key")                 \
     X(HINT_DELIVERED, "a hint was delivered")                                                      \

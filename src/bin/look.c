@@ -33,6 +33,7 @@ struct asked {
     char names[16], horizon[64], horizon_s[24], horizon_restored[4];
     char tls[12], insecure[4], tls_left_s[24], tls_soon[4], tls_rotating[4];
     char secret[4], secret_next[4], secret_awaits[64];
+    char lag_ms[24], lag_unknown[12], lag_awaits[64], lag_partition[12], hint_s[24];
     bool waits_known;        // an old program does not say
     char waits[WAITS_BYTES]; // names, with a space between
 };
@@ -63,6 +64,15 @@ static void copy_disk(struct gr_bytes info, struct asked *ret)
     copy_info(info, "gramme_disk_low", ret->disk_low, sizeof(ret->disk_low));
 }
 
+static void copy_lag(struct gr_bytes info, struct asked *ret)
+{
+    copy_info(info, "gramme_lag_ms", ret->lag_ms, sizeof(ret->lag_ms));
+    copy_info(info, "gramme_lag_unknown_partitions", ret->lag_unknown, sizeof(ret->lag_unknown));
+    copy_info(info, "gramme_lag_awaits", ret->lag_awaits, sizeof(ret->lag_awaits));
+    copy_info(info, "gramme_lag_partition", ret->lag_partition, sizeof(ret->lag_partition));
+    copy_info(info, "hint_oldest_seconds", ret->hint_s, sizeof(ret->hint_s));
+}
+
 static void read_answer(const struct gr_status_node *node, struct asked *ret)
 {
     static const char waits[] = "gramme_frame_version_awaits";
@@ -85,6 +95,7 @@ static void read_answer(const struct gr_status_node *node, struct asked *ret)
     ret->waits_known = gr_info_field(info, waits).data != NULL;
     copy_info(info, waits, ret->waits, sizeof(ret->waits));
     copy_disk(info, ret);
+    copy_lag(info, ret);
     copy_security(info, ret);
 }
 
@@ -97,6 +108,17 @@ static const char *store_of(const struct asked *asked)
     return restored ? "restored" : asked->store;
 }
 
+static const char *lag_of(struct gr_table *table, const struct asked *asked)
+{
+    int64_t ms = strtoll(asked->lag_ms, NULL, 10);
+    if (strtol(asked->lag_unknown, NULL, 10) > 0)
+        return "unknown";
+    if (asked->lag_ms[0] == 0)
+        return "-";
+    return ms < 10000 ? gr_table_format(table, "%.1fs", (double)ms / 1000)
+                      : gr_table_seconds(table, ms / 1000);
+}
+
 static void add_member_row(
     struct gr_table *table, const struct gr_status_member *member, const struct asked *asked)
 {
@@ -107,7 +129,7 @@ static void add_member_row(
         table, (const char *const[]){member->name, member->address, member->up ? "up" : "down",
                    member->status, asked->state, asked->answered ? asked->version : "-",
                    asked->keys[0] != 0 ? asked->keys : "-", asked->answered ? asked->clients : "-",
-                   store_of(asked), uptime});
+                   store_of(asked), uptime, lag_of(table, asked)});
 }
 
 // What a person should know beside the table.
@@ -153,6 +175,22 @@ static void add_disk_note(struct gr_table *note, const char *name, const struct 
                 "low disk space: %lld MiB are free. "
                 "Below %lld MiB (disk_reserve) the node stores no new data.",
                 free_mib, reserve_mib));
+}
+
+static void add_lag_note(struct gr_table *note, const char *name, const struct asked *asked)
+{
+    int64_t hint_s = strtoll(asked->hint_s, NULL, 10);
+    if (asked->lag_awaits[0] == 0)
+        return;
+    const char *cause = strcmp(asked->lag_awaits, name) == 0
+                            ? "is still being transferred, scrubbed or repaired"
+                            : gr_table_format(note, "waits for %s", asked->lag_awaits);
+    const char *hints = hint_s > 0 ? gr_table_format(note, " Its oldest hint is %s old.",
+                                         gr_table_seconds(note, hint_s))
+                                   : "";
+    gr_table_row(note,
+        (const char *const[]){gr_table_format(note, "%s: replication lag %s: partition %s %s.%s",
+            name, lag_of(note, asked), asked->lag_partition, cause, hints)});
 }
 
 static void add_security_notes(struct gr_table *note, const char *name, const struct asked *asked)
@@ -246,10 +284,10 @@ static void print_status(const struct gr_status_node *node, int count)
     struct gr_table note;
     struct waits waits = {.known = false};
     struct asked most = {.answered = false};
-    gr_table_init(&table, 10);
+    gr_table_init(&table, 11);
     gr_table_init(&note, 1);
     gr_table_row(&table, (const char *const[]){"NODE", "REDIS", "SEEN", "CLUSTER", "ASKED",
-                             "VERSION", "KEYS", "CLIENTS", "STORE", "UPTIME"});
+                             "VERSION", "KEYS", "CLIENTS", "STORE", "UPTIME", "LAG"});
     for (int i = 0; i < count; i++) {
         const struct gr_status_member *member = &node[i].member;
         struct asked asked;
@@ -257,6 +295,7 @@ static void print_status(const struct gr_status_node *node, int count)
         add_member_row(&table, member, &asked);
         add_note(&note, member, &asked);
         add_disk_note(&note, member->name, &asked);
+        add_lag_note(&note, member->name, &asked);
         add_security_notes(&note, member->name, &asked);
         add_balance_note(&note, node, count, i);
         add_waits(&waits, &asked);

@@ -5,7 +5,7 @@
 #include "base/arena.h"
 #include "base/bytes.h"
 
-enum { GR_TABLE_COLUMNS_MAX = 10, GR_TABLE_ROWS_MAX = 1025 };
+enum { GR_TABLE_COLUMNS_MAX = 11, GR_TABLE_ROWS_MAX = 1025 };
 
 // Copies its cells. A zeroed table with `columns` set is empty; the first row is the head.
 struct gr_table {

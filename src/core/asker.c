@@ -24,7 +24,9 @@ struct gr_asker gr_asker_client(const struct gr_node *node, const struct gr_requ
         .op = request->op,
         .ticket = request->ticket,
         .since = node->arrived,
-        .timed = request->timeout.ns > 0};
+        .key_hash = request->key.hash,
+        .timed = request->timeout.ns > 0,
+        .stamps = true};
 }
 
 uint16_t gr_asker_member(const struct gr_node *node, const struct gr_asker *asker)
@@ -53,6 +55,18 @@ static void sample_client(
         gr_node_foreground(node, asker->since);
 }
 
+// stamps-1, stamps-2.
+static void stamp(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_result *result)
+{
+    bool writes = asker->op == GR_OP_PUT || asker->op == GR_OP_UPDATE;
+    if (asker->op == GR_OP_FLUSH)
+        gr_stamps_all(node);
+    else if (asker->stamps && (writes ? GR_RULE(node, WRITES_UNSTAMPED)
+                                      : asker->op == GR_OP_GET && result->err == GR_OK))
+        gr_stamps_key(node, asker->key_hash);
+}
+
 void gr_asker_tell(
     struct gr_node *node, const struct gr_asker *asker, struct gr_result *result, bool settled)
 {
@@ -65,6 +79,8 @@ void gr_asker_tell(
                         : result->err == GR_ERR_LIMIT_SIBLINGS ? node->config.siblings_max
                                                                : 0;
         sample_client(node, asker, result);
+        if (node->stamps != NULL)
+            stamp(node, asker, result);
         gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_REPLY, .result = result});
         break;
     case GR_ASKER_HERE:

@@ -23,12 +23,16 @@ struct gr_asker {
         bool settled);
     void (*later)(struct gr_node *node, const struct gr_asker *asker, uint8_t acks, uint8_t durable,
         bool settled);
-    uint64_t call;
+    union {
+        uint64_t call;     // HERE
+        uint64_t key_hash; // CLIENT
+    };
     uint64_t transaction; // of a command that is executed for one
     uint64_t group;       // the call that has combined increments into this command, or 0
     uint16_t peer;        // if `remote`: the node where the client is
     bool remote;
-    bool timed; // CLIENT, HERE: by a timeout that the client set
+    bool timed;  // CLIENT, HERE: by a timeout that the client set
+    bool stamps; // CLIENT: its result stamps the key (stamps-1)
 };
 
 // Who is told of a client's request that is being stepped.

@@ -153,6 +153,31 @@
     X(EXPIRY_ROW_DROPPED, "expiry-row-dropped", "an early expiry row is deleted and not replaced") \
     X(SHORTER_TTL_UNINDEXED, "shorter-ttl-unindexed", "a shortened TTL gets no expiry row")        \
     X(EVICTED_ABSENT, "evicted-absent", "a key that was evicted from the cache counts as absent")  \
+    X(LAG_QUORUM, "lag-quorum", "one other replica is enough to measure the lag")                  \
+    X(LAG_OWNERS_ONLY, "lag-owners-only", "former holders are not polled")                         \
+    X(LAG_FROM_REPLY, "lag-from-reply", "the lag counts from the reply, not from the poll")        \
+    X(LAG_LATE_REPLY, "lag-late-reply", "a late reply counts for the latest poll")                 \
+    X(LAG_OVER_GAPS, "lag-over-gaps", "a clock with gaps counts as including a peer's")            \
+    X(LAG_WHILE_DAMAGED, "lag-while-damaged", "the lag of a corrupt partition stays known")        \
+    X(AGE_IGNORED, "age-ignored", "one replica answers whatever its lag")                          \
+    X(WRITES_UNSTAMPED, "writes-unstamped", "an acknowledged write stamps no key")                 \
+    X(CONNECTION_UNSTAMPED, "connection-unstamped", "a new connection has no stamp")               \
+    X(STRICT_AT_QUORUM, "strict-at-quorum", "a strict read settles for R replicas")                \
+    X(LAG_ANY_REPORT, "lag-any-report", "holders' reports of other rings are good enough")         \
+    X(LAG_ANY_RING, "lag-any-ring", "a poll is answered under another ring")                       \
+    X(SOURCE_ANY_RING, "source-any-ring", "an owner holds before any holder knows its ring")       \
+    X(READS_UNSTAMPED, "reads-unstamped", "a read that its source lacks stamps no key")            \
+    X(STRICT_ANY_RING, "strict-any-ring", "a strict read trusts owners under another ring")        \
+    X(LAG_NO_FLOORS, "lag-no-floors", "flush watermarks do not count for the lag")                 \
+    X(LAG_UNSCRUBBED, "lag-unscrubbed", "the lag is known before the first scrub")                 \
+    X(LAG_WAITS_FOREVER, "lag-waits-forever", "a polled clock is never given up")                  \
+    X(LAG_UNFETCHED, "lag-unfetched", "no exchange fetches what a polled clock has")               \
+    X(SOURCE_UNSTAMPED, "source-unstamped", "a change of source stamps nothing")                   \
+    X(FLUSH_UNSTAMPED, "flush-unstamped", "a flush stamps nothing")                                \
+    X(COMMIT_UNSTAMPED, "commit-unstamped", "the commit of a transaction stamps nothing")          \
+    X(STAMPS_BEGIN_EMPTY, "stamps-begin-empty", "the first bounded read stamps nothing")           \
+    X(AFTER_IGNORED, "after-ignored", "a read ignores the context that it is to follow")           \
+    X(PW_IGNORED, "pw-ignored", "the cluster's PW does not apply to writes")                       \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
     X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \
     X(DOWN_UNCALLED, "down-uncalled", "nobody ever calls a member that is down")                   \

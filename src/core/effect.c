@@ -134,8 +134,8 @@ bool gr_node_send(struct gr_node *node, uint16_t peer, struct gr_message *messag
 void gr_node_call_for(struct gr_node *node, enum gr_timer_kind chapter)
 {
     // node.c goes to these.
-    gr_assert(
-        chapter == GR_TIMER_SCRUB || chapter == GR_TIMER_COMPARE || chapter == GR_TIMER_TRANSFER);
+    gr_assert(chapter == GR_TIMER_SCRUB || chapter == GR_TIMER_COMPARE ||
+              chapter == GR_TIMER_TRANSFER || chapter == GR_TIMER_LAG);
     node->called |= 1u << chapter;
 }
 

@@ -25,6 +25,7 @@
 #include "core/node.h"
 #include "core/pace.h"
 #include "core/peer.h"
+#include "core/stamps.h"
 
 // Which of a partition's stored keys have an entry in the record cache (cache-3).
 enum gr_cached { GR_CACHED_SOME, GR_CACHED_FILLING, GR_CACHED_ALL };
@@ -59,10 +60,12 @@ struct gr_partition {
     struct gr_dot *awaited;
     uint32_t awaited_count, awaited_capacity;
     struct gr_floors floors; // owned; whether this node has the partition or not
+    uint64_t floor_hash;     // gr_floor_hash of them
     bool unswept;            // some row may be below one
     struct gr_clock tray;    // dots of the hints that were kept since there last was none
     enum gr_cached cached;
-    bool strippable; // it has, or what is awaited is not known
+    bool strippable;            // it has, or what is awaited is not known
+    struct gr_instant complete; // repair/lag.c; 0: unknown
 };
 
 enum gr_timer_kind {
@@ -79,6 +82,7 @@ enum gr_timer_kind {
     GR_TIMER_DROP,
     GR_TIMER_CLEAR,
     GR_TIMER_REACH,
+    GR_TIMER_LAG,
     GR_TIMER_HORIZON,
 };
 
@@ -136,6 +140,7 @@ struct gr_ownerless {
 struct gr_node {
     struct gr_node_config config;
     const struct gr_ring *ring;
+    uint64_t ring_digest; // never 0
     struct gr_random random;
     struct gr_probes probes;
     struct gr_node_stats stats;
@@ -208,6 +213,8 @@ struct gr_node {
     uint32_t sweep_partition;         // whose left-over contexts are next, and
     uint32_t sweep_left;              // how many partitions this round has still to look at
     struct gr_pace pace;              // of what exchanges give and take
+    struct gr_stamps *stamps;         // NULL until a client asks for a bounded read
+    bool serves_bounded;              // a client or a peer has
     struct gr_board *board;
     struct gr_repair *repair;
     struct gr_handover *handover;

@@ -25,6 +25,7 @@ struct gr_node_config gr_node_config_default(void)
         .read_batch_max = GR_MATCH_KEYS_MAX,
         .exchange_interval = gr_span_ms(10000),
         .exchange_grace = gr_span_ms(10000),
+        .lag_interval = gr_span_ms(1000),
         .scrub_interval = gr_span_ms(24 * 3600 * 1000),
         .expire_rest = gr_span_ms(10000),
         .expire_patience = gr_span_ms(3600 * 1000),
@@ -58,14 +59,15 @@ struct gr_node *gr_node_new(const struct gr_node_config *config)
     gr_assert(config->read_batch_max <= GR_MATCH_KEYS_MAX);
     gr_assert(config->failover_timeout.ns > 0);
     gr_assert(gr_quorum_fits(config->r, ring->n));
-    gr_assert(gr_quorum_fits(config->w, ring->n));
+    gr_assert(gr_quorum_fits(config->w, ring->n) && config->pw <= ring->n);
     gr_assert((unsigned)config->durability < GR_DURABILITY_COUNT);
     gr_assert(config->value_max > 0 && config->value_max <= GR_VALUE_BYTES_MAX);
     gr_assert(config->siblings_max > 0 && config->siblings_max <= GR_SIBLINGS_MAX);
     gr_assert(config->spoken <= GR_SPOKEN_NEWEST);
     gr_ring_check(ring);
     struct gr_node *node = gr_hook_memory(NULL, sizeof *node);
-    *node = (struct gr_node){.config = *config, .ring = ring};
+    *node =
+        (struct gr_node){.config = *config, .ring = ring, .ring_digest = gr_ring_digest(ring) | 1};
     gr_random_init(&node->random, config->seed);
     node->run = gr_random_next(&node->random);
     node->partition = gr_hook_memory(NULL, ring->partitions * sizeof *node->partition);
@@ -83,6 +85,7 @@ struct gr_node *gr_node_new(const struct gr_node_config *config)
     gr_repair_init(node);
     gr_handover_init(node);
     gr_compare_wants(node, gr_job_next);
+    gr_lag_init(node);
     begin_trees(node);
     for (uint32_t p = 0; config->blank && config->cache_keys_percent > 0 && p < ring->partitions;
          p++)
@@ -107,6 +110,7 @@ void gr_node_free(struct gr_node *node)
     gr_damage_deinit(node);
     gr_absence_deinit(node);
     gr_handover_deinit(node);
+    gr_lag_deinit(node);
     gr_repair_deinit(node);
     gr_board_deinit(node);
     gr_pages_deinit(node);
@@ -129,6 +133,7 @@ void gr_node_free(struct gr_node *node)
     gr_assert(node->memory == 0);
     gr_assert(node->keyop_count == 0);
     gr_hook_memory(node->partition, 0);
+    gr_hook_memory(node->stamps, 0);
     gr_hook_memory(node->peer, 0);
     gr_hook_memory(node, 0);
 }

@@ -14,8 +14,8 @@ enum gr_message_type {
                         // asked_by
     GR_MSG_ACK,         // it was stored: status, durable. One that is not durable yet is followed
                         // by another that is
-    GR_MSG_READ,        // what do you hold: key, bare, owed_to, scope
-    GR_MSG_STATE,       // this: status, unverified, record (filled)
+    GR_MSG_READ,        // what do you hold: key, bare, owed_to, scope, bounded
+    GR_MSG_STATE,       // this: status, unverified, record (filled); if `bounded`, recency
     GR_MSG_REPAIR,      // you were behind: key, record (filled, with values); not answered. Of a
                         // witness the id is 0 (absence-6)
     GR_MSG_SCAN,        // one page of a partition: partition, cursor, limit
@@ -60,6 +60,9 @@ enum gr_message_type {
     GR_MSG_MATCH, // do these keys have these fingerprints: key_list, hash_list. If key i does not,
                   // it counts as a READ with the id `id` + 1 + i, without values
     GR_MSG_MATCHED, // hash: bit i is set if key i does
+    // Replication lag (core/repair/lag.c). `id` is the time of the poll.
+    GR_MSG_POLL,   // what are the clocks of my partitions: ring, hash (of mine)
+    GR_MSG_POLLED, // `bare`: the same. Else partition list, clock list, hash_list (of the floors)
     GR_MSG_TYPE_COUNT
 };
 
@@ -75,6 +78,7 @@ enum {
     GR_SPOKEN_LAYOUTS = 6,    // collections have the row layouts of data format 4
     GR_SPOKEN_BUCKETS = 6,    // named buckets, bucket properties and the metadata of values
     GR_SPOKEN_REPORTS = 6,    // a node asks its peers for their status
+    GR_SPOKEN_LAG = 6,        // replication lag is measured, and reads can be bounded
     GR_SPOKEN_EARLY_ROWS = 6, // a longer TTL leaves its expiry row where it is (write-1)
 };
 
@@ -178,6 +182,13 @@ struct gr_entry {
     bool unreadable;    // only from a store: there is a row, and it is not what was written
 };
 
+// How recent a replica's state is, for a bounded read.
+struct gr_recency {
+    uint64_t ring; // the digest of the replica's
+    bool known;
+    struct gr_span lag;
+};
+
 // Borrowed for the duration of the step or emission that it travels in. Only the fields named at
 // its type are used.
 struct gr_message {
@@ -197,8 +208,11 @@ struct gr_message {
     bool draining;
     bool bare;
     bool unverified; // the sender has not scrubbed the partition since it started
+    bool bounded;
     struct gr_key key;
     union {
+        struct gr_recency recency;
+        uint64_t ring; // a digest
         const struct gr_command *command;
         const struct gr_result *result;
         uint64_t ticket;

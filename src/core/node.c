@@ -61,6 +61,8 @@ static void on_request(struct gr_node *node, const struct gr_request *asked)
     struct gr_request request = *asked;
     request.r = request.r != 0 ? request.r : node->config.r;
     request.w = request.w != 0 ? request.w : node->config.w;
+    if (node->config.pw > request.pw && GR_RULE(node, PW_IGNORED))
+        request.pw = node->config.pw;
     gr_assert(request.r > 0 && request.w > 0); // or nobody would have to answer
     gr_request_start(node, &request);
 }
@@ -82,7 +84,7 @@ static void on_answer(struct gr_node *node, uint16_t peer, const struct gr_messa
     else if (message->type == GR_MSG_ACK && call->kind == GR_CALL_HINT)
         gr_hint_on_ack(node, call, message);
     else if (message->type == GR_MSG_STATE && call->kind == GR_CALL_GET)
-        gr_get_on_state(node, call, peer, message->status, message->unverified, &message->record);
+        gr_get_on_message(node, call, peer, message);
     else if (message->type == GR_MSG_STATE && call->kind == GR_CALL_PUT)
         gr_reset_on_report(node, (struct gr_put *)call, &message->record);
     else if (message->type == GR_MSG_PAGE && call->kind == GR_CALL_SCAN)
@@ -108,16 +110,17 @@ static void hand_on(struct gr_node *node, uint16_t peer, const struct gr_message
     case GR_MSG_READ:
     case GR_MSG_REPAIR:
     case GR_MSG_DRAW:
-        if (message->owed_to != 0)
-            gr_hint_on_message(node, peer, message);
-        else
-            gr_replica_on_message(node, peer, message);
+        (message->owed_to != 0 ? gr_hint_on_message : gr_replica_on_message)(node, peer, message);
         break;
     case GR_MSG_MATCH:
         gr_replica_on_match(node, peer, message);
         break;
     case GR_MSG_MATCHED:
         gr_get_batch_on_matched(node, peer, message);
+        break;
+    case GR_MSG_POLL:
+    case GR_MSG_POLLED:
+        gr_lag_on_message(node, peer, message);
         break;
     case GR_MSG_DRAWN:
         gr_put_on_drawn(node, peer, message);
@@ -144,10 +147,8 @@ static void hand_on(struct gr_node *node, uint16_t peer, const struct gr_message
     case GR_MSG_PROBE:
     case GR_MSG_PROBED:
     case GR_MSG_COVER:
-        gr_compare_on_message(node, peer, message);
-        break;
     case GR_MSG_COVERED:
-        if (!gr_leave_on_covered(node, peer, message))
+        if (message->type != GR_MSG_COVERED || !gr_leave_on_covered(node, peer, message))
             gr_compare_on_message(node, peer, message);
         break;
     case GR_MSG_BEGIN:
@@ -384,6 +385,9 @@ static void on_timer(struct gr_node *node, struct gr_timer *timer)
     case GR_TIMER_REACH:
         on_reach_timer(node);
         break;
+    case GR_TIMER_LAG:
+        gr_lag_timer(node);
+        break;
     case GR_TIMER_HORIZON:
         gr_horizon_look(node);
         break;
@@ -394,7 +398,11 @@ static void on_timer(struct gr_node *node, struct gr_timer *timer)
 static void go_to(struct gr_node *node)
 {
     uint32_t called = node->called;
+    if (called == 0)
+        return;
     node->called = 0;
+    if (called >> GR_TIMER_LAG & 1)
+        gr_lag_soon(node);
     if ((called >> GR_TIMER_SCRUB & 1) && node->stats.unread > 0)
         gr_scrub_soon(node);
     if (called >> GR_TIMER_COMPARE & 1)
@@ -444,6 +452,7 @@ static void on_holds(struct gr_node *node, const struct gr_event *event)
     gr_holder_on_holds(node, event);
     gr_transfer_soon(node);
     gr_damage_on_holds(node);
+    gr_lag_on_holds(node);
 }
 
 static void take(struct gr_node *node, const struct gr_event *event)

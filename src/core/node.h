@@ -50,6 +50,7 @@ struct gr_node_config {
     // What the cluster has agreed on, and may change (GR_EVENT_AGREED): R and W of requests that do
     // not say otherwise, and
     uint8_t r, w;
+    uint8_t pw; // the least PW of all writes
     enum gr_durability durability;
     uint32_t value_max, siblings_max; // of puts that this node coordinates: core/members/agreed.h
     uint8_t spoken; // every member reads frames of this version, and that stays so
@@ -71,6 +72,7 @@ struct gr_node_config {
     // passes over the store), how long a difference may last before it is looked into, and how long
     // one round of re-reading and comparing everything takes.
     struct gr_span exchange_interval, exchange_grace, scrub_interval;
+    struct gr_span lag_interval; // between polls (repair/lag.c); 0: the lag is not measured
     // A due value goes for good so long after its end: if all owners can be asked, and if only more
     // than half of them can (core/repair/expire.c).
     struct gr_span expire_rest, expire_patience;
@@ -114,7 +116,7 @@ enum gr_event_type {
     GR_EVENT_REPAIR,    // an operator asks for `repair`
     GR_EVENT_RING,      // `ring` takes the place of the one before, which is not used any more
     GR_EVENT_HOLDS,     // a member says what it holds: peer, run, holds
-    GR_EVENT_AGREED,    // the cluster has agreed on r, w, durability, value_max, siblings_max
+    GR_EVENT_AGREED,    // the cluster has agreed on r, w, pw, durability, value_max, siblings_max
     GR_EVENT_SPOKEN,    // every member reads frames of version `spoken`, for good
     GR_EVENT_WORD,      // a member says `word`: peer
     GR_EVENT_CALLED,    // actors numbered up to `number` are over, for good; this node goes on as
@@ -126,7 +128,7 @@ enum gr_event_type {
 // Borrowed for the duration of the step.
 struct gr_event {
     enum gr_event_type type;
-    struct gr_instant now; // never goes back
+    struct gr_instant now; // never goes back, and continues while the machine is suspended
     struct gr_wall wall;   // may jump
     bool unsure;           // of that time (time-6): nothing goes for good by it
     // REQUEST, MESSAGE: how long it has waited at this host before this step. Deadlines count from
@@ -142,7 +144,7 @@ struct gr_event {
     // stands elsewhere. Its members begin with those of the ring before, in the same places.
     const struct gr_ring *ring;
     const struct gr_holds *holds; // HOLDS: but for `dropping`
-    uint8_t r, w;                 // AGREED: as in a request, and fit for the ring
+    uint8_t r, w, pw;             // AGREED: as in a request, and fit for the ring
     enum gr_durability durability;
     uint32_t value_max, siblings_max; // AGREED: with durability, all of them
     uint8_t spoken;                   // SPOKEN: no less than before
@@ -186,6 +188,7 @@ enum { GR_HOLDS_WORDS_MAX = GR_PARTITIONS_MAX / 64 };
 struct gr_holds {
     uint64_t bare_in; // the last ring in which, in this run, nothing was held, if nobody gave
                       // anything since; 0: none. Not stored
+    uint64_t ring;    // gr_node_ring_digest when this was reported. Not stored
     uint32_t words;   // (Q + 63) / 64
     const uint64_t *held, *dropping;
     const uint64_t *parting; // held, and owned by others. Only in a store; NULL: it does not say
@@ -334,6 +337,10 @@ struct gr_transfer_view {
     uint32_t wanted, gained, leaving;
 };
 struct gr_transfer_view gr_node_transfers(const struct gr_node *node);
+// The preference list of the partition, with its voters as this node knows them.
+struct gr_preference gr_node_voters(const struct gr_node *node, uint32_t partition);
+// The run of a peer that is reachable and not draining; else 0.
+uint64_t gr_node_serving_run(const struct gr_node *node, uint16_t peer);
 bool gr_node_peer_up(const struct gr_node *node, uint16_t peer); // true for itself
 // A draining node can stop without failing a command: its peers send it no new ones, and it has no
 // command, lock or commit in progress.
@@ -353,6 +360,20 @@ struct gr_horizon_view gr_node_horizon(const struct gr_node *node);
 // to `called` are over, as far as it `knows` (horizon-7).
 uint64_t gr_actor_next(uint64_t called, uint64_t now, bool knows);
 
+// Replication lag (core/repair/lag.c), of the partitions that this node owns.
+struct gr_lag_view {
+    bool tracked;            // false: not every member supports it yet
+    struct gr_span lag;      // the worst of those that are known
+    uint32_t known, unknown; // partitions
+    uint32_t partition;      // the worst; an unknown one if there is one
+    uint16_t awaits;         // the member that it waits for; GR_AWAITS_NOBODY if the lag is normal
+};
+struct gr_lag_view gr_node_lag(const struct gr_node *node, struct gr_instant now);
+// This replica has everything that any holder had at that time; 0: no such time is known.
+struct gr_instant gr_node_complete(const struct gr_node *node, uint32_t partition);
+// Names its ring in a report of what it holds; 0 while a member does not support that.
+uint64_t gr_node_ring_digest(const struct gr_node *node);
+
 // What this node keeps for a member until that has it (§4.6).
 struct gr_owed_view {
     uint64_t count, bytes;
@@ -370,6 +391,8 @@ struct gr_node_stats {
     uint32_t tracked; // transactions, lock holders and routed commands; not included in `calls`
     uint32_t locks;   // keys that are locked here
     uint64_t commits, restarts, lock_waits; // of transactions that began here; of any request here
+    // Bounded reads: answered by one replica; by more; with GR_ERR_STALE.
+    uint64_t reads_alone, reads_widened, reads_stale;
     uint64_t replica_reads, replica_writes;
     uint64_t load;                  // requests for keys, from clients and from peers (§6.2)
     uint64_t discards;              // siblings that a write under last-write-wins replaced unread

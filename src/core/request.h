@@ -60,6 +60,14 @@ enum gr_expire_condition {
     GR_EXPIRE_XX_LT, // likewise, and only if there is one
 };
 
+// How recent the answer to a GET must be (request/get_bounded.c).
+enum gr_freshness {
+    GR_FRESH_QUORUM,  // as R replicas have it
+    GR_FRESH_BOUNDED, // one replica answers if it is within max_age, else R do
+    GR_FRESH_STRICT,  // within max_age, or GR_ERR_STALE
+    GR_FRESH_ANY,     // only `context` says how recent
+};
+
 // Identifies one attempt at a transaction. The first request with a new number begins the attempt.
 // The host must end it with GR_OP_COMMIT or GR_OP_ABORT. It must not have two requests for one key
 // in flight if either of them writes.
@@ -82,21 +90,23 @@ struct gr_request {
                        // r and w may be GR_QUORUM_LOCAL or GR_QUORUM_EACH
     struct gr_span timeout; // 0 = the default
     struct gr_transaction_tag transaction;
-    bool inherited;   // the quorums are those of the key's bucket (transaction-5)
-    bool ordered;     // COMMIT: one key after the other, in the order of their last change
-    bool paced;       // the transaction's commit yields to other clients (commit-7)
-    bool for_context; // GET: the result needs a context, so no working copy or batch can answer
-    bool last;        // UPDATE: the source of a move; the transaction writes this key last
+    bool inherited;    // the quorums are those of the key's bucket (transaction-5)
+    bool ordered;      // COMMIT: one key after the other, in the order of their last change
+    bool paced;        // the transaction's commit yields to other clients (commit-7)
+    bool for_context;  // GET: the result needs a context, so no working copy or batch can answer
+    bool last;         // UPDATE: the source of a move; the transaction writes this key last
+    uint8_t freshness; // GET outside a transaction: enum gr_freshness
 
     struct gr_scope scope; // GET, UPDATE: which fields or members; SCAN: only keys of its type
 
     // PUT and UPDATE
-    struct gr_bytes value;
-    struct gr_wall expires;    // 0 = never
-    struct gr_context context; // PUT: what the client saw; nothing = a blind write
-    bool remove;               // PUT: a delete
-    bool has_metadata;         // PUT, and a SET without options: as in struct gr_sibling
-    enum gr_verb verb;         // UPDATE
+    struct gr_bytes value;  // COUNT: the partitions to count, a bit each; empty: all
+    struct gr_wall expires; // 0 = never
+    struct gr_context
+        context; // PUT: what the client saw; nothing = a blind write. GET with a `freshness`: what the answer must include
+    bool remove; // PUT: a delete
+    bool has_metadata; // PUT, and a SET without options: as in struct gr_sibling
+    enum gr_verb verb; // UPDATE
     enum gr_expire_condition condition;
     bool nx, xx, keep_ttl, want_old, persist;
     enum gr_add add;
@@ -104,11 +114,24 @@ struct gr_request {
     struct gr_dot once;            // a ticket: with it an increment counts once; counter 0: none
     const struct gr_bytes *values; // one for each name of `scope`; NULL of a set
 
-    // SCAN
-    gr_cursor cursor; // where to go on; 0 = the beginning
-    gr_cursor until;  // a page that comes as far ends there; 0 = the end
-    uint32_t limit;   // about how many keys a page has: it may have more, or none
+    union {
+        struct {              // SCAN
+            gr_cursor cursor; // where to go on; 0 = the beginning
+            gr_cursor until;  // a page that comes as far ends there; 0 = the end
+        };
+        struct { // GET with a `freshness`
+            struct gr_span max_age;
+            struct gr_instant connected; // the stamp of the client's connection
+        };
+    };
+    uint32_t limit; // SCAN: about how many keys a page has: it may have more, or none
 };
+
+// `partitions` as in a COUNT.
+static inline bool gr_partitions_have(struct gr_bytes partitions, uint32_t partition)
+{
+    return partitions.size == 0 || (partitions.data[partition / 8] >> partition % 8 & 1);
+}
 
 // A copy that borrows nothing; and the bytes of its value, or of its names and values.
 struct gr_request gr_request_copy(struct gr_arena *arena, const struct gr_request *request);
@@ -157,6 +180,7 @@ struct gr_result {
     const struct gr_item *item;     // GET: fields or members by name: those of the scope, or more
     uint32_t item_count;
     struct gr_wall now; // the time at which expiry was looked at
+    bool alone;         // GET: one replica has answered, within the request's `freshness`
     bool aborted;       // the request's transaction has failed as a whole, with this outcome
     const struct gr_lock_grant *grant; // inside the core only: the result of a lock request
 

@@ -51,6 +51,23 @@ uint32_t gr_node_under_replicated(const struct gr_node *node)
     return count;
 }
 
+struct gr_preference gr_node_voters(const struct gr_node *node, uint32_t partition)
+{
+    return gr_holder_list(node, partition);
+}
+
+uint64_t gr_node_serving_run(const struct gr_node *node, uint16_t peer)
+{
+    gr_assert(peer < node->ring->member_count && peer != node->config.self);
+    return gr_reach_is_reachable(node, peer) && !node->peer[peer].draining ? node->peer[peer].run
+                                                                           : 0;
+}
+
+uint64_t gr_node_ring_digest(const struct gr_node *node)
+{
+    return gr_holder_ring(node);
+}
+
 struct gr_owed_view gr_node_owed(const struct gr_node *node, uint16_t member)
 {
     gr_assert(member < node->ring->member_count);

@@ -11,7 +11,9 @@
 // Owns nothing.
 #include "api/json.h"
 #include "base/hash.h"
+#include "core/members/agreed.h"
 #include "http/http_inside.h"
+#include "wire/resp.h"
 
 // ---- contexts (http_object-1) ----------------------------------------------------------------
 
@@ -20,8 +22,8 @@ struct gr_bytes gr_http_url_base64(struct gr_arena *arena, struct gr_bytes text)
     while (text.size > 0 && text.data[text.size - 1] == '=')
         text.size--;
     uint8_t *copy = (uint8_t *)gr_arena_copy(arena, text).data;
-    for (size_t i = 0; i < text.size; i++)
-        copy[i] = copy[i] == '+' ? '-' : copy[i] == '/' ? '_' : copy[i];
+    for (size_t i = 0; i < text.size; i++) // a query turns an unescaped + into a space
+        copy[i] = copy[i] == '+' || copy[i] == ' ' ? '-' : copy[i] == '/' ? '_' : copy[i];
     return gr_bytes(copy, text.size);
 }
 
@@ -295,6 +297,27 @@ static void on_read(struct gr_http *http, const struct gr_reply *reply)
 
 void gr_http_get_object(struct gr_http *http)
 {
-    if (gr_http_read_parameters(http, " r pr basic_quorum notfound_ok "))
-        gr_http_read_object(http, GR_API_RUN, on_read);
+    struct gr_bytes word[7] = {
+        gr_bytes_text("GR.GET"), http->request.key, gr_bytes_text("WITHHEADERS")};
+    struct gr_bytes max_age = gr_http_parameter(http, "max_age");
+    struct gr_bytes after = gr_http_parameter(http, "after");
+    uint32_t count = 3;
+    int64_t ms;
+    if (!gr_http_read_parameters(http, " r pr basic_quorum notfound_ok "))
+        return;
+    if (max_age.data != NULL &&
+        (!gr_decimal_read(max_age, &ms) || ms < 0 || ms > GR_MAX_AGE_MS_MAX)) {
+        gr_http_fail(http, 400, "the parameter max_age must be from 0 to %d milliseconds",
+            GR_MAX_AGE_MS_MAX);
+        return;
+    }
+    if (max_age.data != NULL) {
+        word[count++] = gr_bytes_text("MAXAGE");
+        word[count++] = max_age;
+    }
+    if (after.data != NULL) {
+        word[count++] = gr_bytes_text("AFTER");
+        word[count++] = gr_http_url_base64(&http->arena, after);
+    }
+    gr_http_call(http, GR_API_RUN, word, count, on_read);
 }

@@ -31,7 +31,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "redis/redis_inside.h"
+#include "redis/cluster/slots.h"
 
 enum {
     COMMAND_BYTES_MAX = 32 << 20,
@@ -119,6 +119,11 @@ static void look_up(struct gr_redis *session, struct gr_redis_command *cmd)
             fail_unknown(cmd);
         return;
     }
+    if (cmd->spec->sub_count > 0 && !session->cluster && strcmp(cmd->spec->name, "cluster") == 0) {
+        gr_redis_fail(cmd, "ERR CLUSTER is not supported: %s", gr_redis_cluster_refusal);
+        cmd->spec = cmd->top = NULL;
+        return;
+    }
     if (cmd->spec->sub_count > 0 && cmd->arg_count > 1) {
         cmd->spec = look_up_sub(cmd, cmd->spec);
         if (cmd->spec == NULL)
@@ -136,7 +141,7 @@ static void prepare(struct gr_redis *session, struct gr_redis_command *cmd)
     cmd->ask = (struct gr_request){0};
     cmd->key = NULL;
     cmd->value = NULL;
-    cmd->from = NULL;
+    cmd->span = NULL;
     cmd->key_count = cmd->total = 0;
     cmd->sum = 0;
     cmd->option = 0;
@@ -288,6 +293,8 @@ static void start(struct gr_redis *session, struct gr_redis_command *cmd)
     if (!cmd->essential)
         session->last = cmd->spec;
     gr_redis_follow(session, cmd);
+    if (session->cluster)
+        gr_slots_redirect(session, cmd);
     if (!cmd->failed && !(cmd->spec->flags & GR_REDIS_LOADING) &&
         !session->host.ready(session->host.host)) {
         const struct gr_err_info *info = gr_err_info(GR_ERR_LOADING);
@@ -571,6 +578,10 @@ struct gr_redis *gr_redis_new(
     gr_redis_log_out(session);
     snprintf(session->address, sizeof session->address, "%s", config->address);
     snprintf(session->local, sizeof session->local, "%s", config->local);
+    session->cluster = config->cluster;
+    session->stateless = config->stateless;
+    session->members_lost = host->shared->members_lost;
+    session->connected = host->now(host->host);
     session->born = session->active = host->wall(host->host);
     gr_random_init(&session->random, config->id ^ (uint64_t)session->born.ms << 20);
     session->output_max = config->output_max > 0 ? config->output_max : OUTPUT_BYTES_MAX;

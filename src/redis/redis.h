@@ -95,8 +95,10 @@ struct gr_redis_shared {
     struct gr_redis_budget budget;
     uint64_t transactions; // attempts that have begun
     // Set by the host.
-    struct gr_instant now; // recent, at each call into a session
-    uint64_t slow_us;      // commands that take so long enter the slow log; 0: none do
+    struct gr_instant now;          // recent, at each call into a session
+    struct gr_instant ring_changed; // when that last happened
+    uint64_t members_lost;          // counts the members that have dropped out of the slot map
+    uint64_t slow_us;               // commands that take so long enter the slow log; 0: none do
     struct gr_buckets buckets;
     struct gr_users
         users; // the host changes them, then calls gr_redis_users_changed for every session
@@ -167,6 +169,8 @@ struct gr_redis_host {
     const struct gr_ring *(*ring)(void *host);
     uint16_t (*self)(void *host);
     bool (*peer_up)(void *host, uint16_t member); // true for self
+    // Where it accepts Redis Cluster clients now, "host:port"; NULL: it does not. The node is ready.
+    const char *(*cluster_address)(void *host, uint16_t member);
     // Of the link to it, 0 if it is down; for self, the highest that this node speaks.
     uint8_t (*frame_version)(void *host, uint16_t member);
     // Before it speaks the newest frames nothing begins that older programs cannot read.
@@ -216,6 +220,8 @@ struct gr_redis_config {
     size_t command_max;  // bytes of one command; 0 = 32 MiB
     size_t output_max;   // see gr_redis_output; 0 = 64 MiB
     size_t backlog_max;  // input that the host may add while gr_redis_awaits_reader is true
+    bool cluster;        // it came through the Redis Cluster port
+    bool stateless;      // its requests are unrelated, as in HTTP
     bool far;            // not of this machine, nor of a network that is trusted (user-1)
 };
 

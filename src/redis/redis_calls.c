@@ -287,6 +287,8 @@ static inline void send_request(
     cmd->pending++;
     if (request->op == GR_OP_GET) {
         call->reads = true;
+        if (session->host.agreed(session->host.host, GR_AGREED_MAX_AGE) != 0)
+            gr_redis_bound(session, cmd, request);
         session->host.shared->budget.reserved += gr_redis_budget_of_read(session, session->reads++);
     }
     session->host.submit(session->host.host, session, request);
@@ -317,9 +319,9 @@ static void submit(struct gr_redis *session, struct gr_redis_command *cmd)
         request.key = cmd->key[i];
     if (cmd->value != NULL)
         request.value = cmd->value[i];
-    if (cmd->from != NULL) {
-        request.cursor = cmd->from[i];
-        request.until = cmd->from[i + 1];
+    if (cmd->span != NULL) {
+        request.cursor = cmd->span[i].from;
+        request.until = cmd->span[i].until;
     }
     send_request(session, call, &request);
 }

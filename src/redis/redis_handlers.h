@@ -54,6 +54,16 @@ GR_REDIS_TAKE(whole);
 GR_REDIS_TAKE(matching);
 GR_REDIS_TAKE(any);
 GR_REDIS_TAKE(spop);
+// redis_bounded.c
+GR_REDIS_RUN(readonly);
+GR_REDIS_RUN(readwrite);
+// cluster/topology.c
+GR_REDIS_RUN(cluster_info);
+GR_REDIS_RUN(cluster_keyslot);
+GR_REDIS_RUN(cluster_myid);
+GR_REDIS_RUN(cluster_nodes);
+GR_REDIS_RUN(cluster_shards);
+GR_REDIS_RUN(cluster_slots);
 // redis_sets.c: several sets
 GR_REDIS_PREPARE(sets);
 GR_REDIS_PREPARE(sintercard);

@@ -90,6 +90,10 @@ struct gr_redis_call {
     const struct gr_key *key; // not NULL: such a call may have to follow this one
 };
 
+struct gr_redis_span {
+    gr_cursor from, until;
+};
+
 // One key that a command under way touches, found by the key's hash.
 struct gr_redis_hold {
     struct gr_map_node link;
@@ -138,12 +142,12 @@ struct gr_redis_command {
     bool wrote, unsure; // something was written, or may have been; the latter
 
     // Set by prepare.
-    struct gr_request ask;  // of every call, but for:
-    struct gr_key *key;     // of call i, or NULL
-    struct gr_bytes *value; // of call i, or NULL
-    gr_cursor *from;        // call i walks from from[i] until from[i + 1]; or NULL
-    uint32_t key_count;     // keys that this command touches
-    uint32_t total;         // calls
+    struct gr_request ask;      // of every call, but for:
+    struct gr_key *key;         // of call i, or NULL
+    struct gr_bytes *value;     // of call i, or NULL
+    struct gr_redis_span *span; // that call i scans, or NULL
+    uint32_t key_count;         // keys that this command touches
+    uint32_t total;             // calls
 
     // The calls.
     struct gr_redis_call *call;
@@ -280,6 +284,11 @@ struct gr_redis {
     bool resp3, replies_off, skip_next, ending, input_ended, pumping;
     size_t output_max;
     struct gr_random random;
+    enum { GR_REDIS_READS_DEFAULT, GR_REDIS_READONLY, GR_REDIS_READWRITE } read_mode;
+    bool cluster;                // as in struct gr_redis_config
+    uint64_t members_lost;       // of the shared state, at the connection's start or last MOVED
+    struct gr_instant connected; // or its latest READONLY (redis_bounded-2)
+    bool stateless;              // as in struct gr_redis_config
 
     struct gr_resp_parser parser;
     struct gr_writer input; // bytes that could not be taken yet, from input_at on
@@ -526,7 +535,7 @@ void gr_redis_stats_deinit(struct gr_redis_stats *stats);
 void gr_redis_call_failed(struct gr_redis *session, const struct gr_result *result);
 
 // False: the command has failed, because a member does not support that feature.
-bool gr_redis_needs_buckets(
+bool gr_redis_needs_switchover(
     const struct gr_redis *session, struct gr_redis_command *cmd, const char *feature);
 void gr_redis_use_bucket(struct gr_redis *session, struct gr_bytes name);
 // Those of the bucket, with those of the current call.
@@ -536,6 +545,17 @@ bool gr_redis_apply_props(struct gr_redis *session, struct gr_request *request);
 // The request that gives the key that TTL. False: the bucket has none any more.
 bool gr_redis_default_ttl(
     const struct gr_redis *session, const struct gr_key *key, struct gr_request *ret);
+
+// ---- redis_bounded.c -------------------------------------------------------------------------
+
+// The option MAXAGE or AFTER, once cmd->key is set. False: failed.
+bool gr_redis_read_max_age(
+    const struct gr_redis *session, struct gr_redis_command *cmd, struct gr_bytes ms);
+bool gr_redis_read_after(
+    const struct gr_redis *session, struct gr_redis_command *cmd, struct gr_bytes token);
+// The GET is about to be submitted, and max_age is set.
+void gr_redis_bound(
+    const struct gr_redis *session, const struct gr_redis_command *cmd, struct gr_request *request);
 
 // ---- redis_wait.c ----------------------------------------------------------------------------
 
@@ -601,6 +621,8 @@ struct gr_redis_group {
 extern const struct gr_redis_group gr_redis_refused[];
 // Whatever its case.
 bool gr_redis_group_has(const struct gr_redis_group *group, struct gr_bytes word);
+// Why CLUSTER is not offered on the Redis port.
+extern const char gr_redis_cluster_refusal[];
 // Why a Redis command is not offered, or NULL if Redis has no such command either.
 const char *gr_redis_refusal(struct gr_bytes name);
 // The command is a SELECT or a GR.BUCKET USE that was refused.

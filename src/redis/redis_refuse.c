@@ -10,9 +10,9 @@
 //   redis_refuse-2  Clients pipeline commands that depend on an earlier command before they read
 //       its reply. After a rejected SELECT or GR.BUCKET USE, commands on keys are therefore rejected too, until the
 //       client selects another database. A rejected WATCH aborts its MULTI/EXEC block
-//       (redis_batch-1). No other rejection changes the meaning of later commands: ASKING chooses
-//       among nodes that all serve the key; a rejected HELLO, AUTH or CLIENT REPLY leaves the
-//       protocol, user or reply mode unchanged; and a rejected SUBSCRIBE delivers no messages.
+//       (redis_batch-1). No other rejection changes the meaning of later commands: a rejected
+//       HELLO, AUTH or CLIENT REPLY leaves the protocol, user or reply mode unchanged; and a rejected
+//       SUBSCRIBE delivers no messages.
 //
 // Owns nothing.
 #include <stdio.h>
@@ -54,9 +54,11 @@ const struct gr_redis_group gr_redis_refused[] = {
     {"Redis' serialization format cannot represent siblings and contexts; use GR.GET and "
      "GR.PUT",
         " dump restore restore-asking "},
-    {"Gramme does not implement Redis Cluster mode; use a standalone client with any "
-     "node, and GR.WHERE to find the owners of a key",
-        " cluster asking "},
+    {"membership and placement are managed with `gramme cluster`",
+        " cluster|addslots cluster|addslotsrange cluster|delslots cluster|delslotsrange cluster|flushslots cluster|setslot cluster|meet cluster|forget cluster|replicate cluster|failover cluster|reset cluster|bumpepoch cluster|set-config-epoch cluster|saveconfig "},
+    {"nodes have no roles and no cluster bus; use `gramme status`",
+        " cluster|replicas cluster|slaves cluster|links cluster|count-failure-reports "},
+    {"keys are not indexed by slot; use SCAN", " cluster|countkeysinslot cluster|getkeysinslot "},
     {"a node reads its configuration file at startup (see `gramme config show`); use "
      "GR.CLUSTER SET for cluster-wide settings",
         " config|set config|rewrite "},
@@ -78,9 +80,13 @@ const struct gr_redis_group gr_redis_refused[] = {
     {NULL, NULL},
 };
 
+const char gr_redis_cluster_refusal[] =
+    "this is the port for standalone clients; connect Redis Cluster clients to the node's "
+    "resp_cluster port, 7380 by default";
+
 bool gr_redis_group_has(const struct gr_redis_group *group, struct gr_bytes word)
 {
-    char name[32] = " ";
+    char name[40] = " ";
     if (word.size > sizeof name - 3 || gr_redis_has_space(word))
         return false;
     for (size_t i = 0; i < word.size; i++)
@@ -125,7 +131,7 @@ void gr_redis_follow(struct gr_redis *session, struct gr_redis_command *cmd)
         !(cmd->spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE | GR_REDIS_CONDITION)))
         return;
     if (session->unselected[0] == 0)
-        (void)gr_redis_needs_buckets(session, cmd, "named buckets");
+        (void)gr_redis_needs_switchover(session, cmd, "named buckets");
     else
         gr_redis_fail(cmd,
             "ERR command not executed: the preceding SELECT %s failed; select a valid database, "

@@ -92,6 +92,15 @@ static const struct gr_redis_spec client_subs[] = {
         TEXT("2.6.9", "Set the connection name")},
 };
 
+static const struct gr_redis_spec cluster_subs[] = {
+    {"cluster|info", 2, 0, DO_RUN(cluster_info), TEXT("3.0.0", "Get the state of the slot map")},
+    {"cluster|keyslot", 3, LOADING, DO_RUN(cluster_keyslot), HOW("name"), TEXT("3.0.0", "Get the hash slot of a key")},
+    {"cluster|myid", 2, LOADING, DO_RUN(cluster_myid), TEXT("3.0.0", "Get the ID of this node")},
+    {"cluster|nodes", 2, 0, DO_RUN(cluster_nodes), TEXT("3.0.0", "Get the slot map as text, by node")},
+    {"cluster|shards", 2, 0, DO_RUN(cluster_shards), TEXT("7.0.0", "Get the slot map, by node")},
+    {"cluster|slots", 2, 0, DO_RUN(cluster_slots), TEXT("3.0.0", "Get the slot map, by slot range")},
+};
+
 static const struct gr_redis_spec command_subs[] = {
     {"command|count", 2, CONN, DO_RUN(command_count), TEXT("2.8.13", "Get the number of commands")},
     {"command|docs", -2, CONN, DO_RUN(command_docs),
@@ -203,10 +212,12 @@ const struct gr_redis_spec gr_redis_table[] = {
     {"acl", -2, LOADING, SUBS(acl_subs), TEXT("6.0.0", "Manage users and access control lists")},
     {"append", 3, WRITE | FAST, ONE_KEY, 'u', DO_CALL(append, integer),
         HOW("key value"), TEXT("2.0.0", "Append to the value of a key")},
+    {"asking", 1, CONN | FAST, DO_RUN(ok), TEXT("3.0.0", "No effect: a node never replies with ASK")},
     {"auth", -2, CONN | FAST | BARRIER | OPEN, DO_RUN(auth),
         HOW("[username] password"),
         TEXT("1.0.0", "Authenticate the connection")},
     {"client", -2, LOADING, SUBS(client_subs), TEXT("2.4.0", "Manage client connections")},
+    {"cluster", -2, LOADING, SUBS(cluster_subs), TEXT("3.0.0", "Get the slot map for Redis Cluster clients")},
     {"command", -1, CONN, DO_RUN(command), SUBS(command_subs),
         TEXT("2.8.13", "Get information about commands")},
     {"config", -2, LOADING, SUBS(config_subs), TEXT("2.0.0", "Read the configuration")},
@@ -274,7 +285,7 @@ const struct gr_redis_spec gr_redis_table[] = {
     {"gr.explain", -2, READ, ONE_KEY, 'r', DO_CALL(gr_explain, gr_explain),
         HOW("key [TIMEOUT ms]"), TEXT("0.1.0", "Show the state of a key on each replica")},
     {"gr.get", -2, READ, ONE_KEY, 'r', DO_CALL(gr_get, gr_get),
-        HOW("key [R n] [PR n] [TIMEOUT ms] [WITHMETA] [WITHHEADERS]"),
+        HOW("key [R n] [PR n] [MAXAGE ms] [AFTER context] [TIMEOUT ms] [WITHMETA] [WITHHEADERS]"),
         TEXT("0.1.0", "Get all siblings of a key and their context")},
     {"gr.hints", 1, READ | ANY_BUCKET, DO_RUN(gr_hints),
         TEXT("0.1.0", "Show the hints that this node stores for other nodes")},
@@ -378,8 +389,8 @@ const struct gr_redis_spec gr_redis_table[] = {
     {"quit", -1, CONN | FAST | BATCH | OPEN, DO_RUN(quit), TEXT("1.0.0", "Close the connection")},
     {"randomkey", 1, READ | BARRIER | KEYS, DO_CALLS(randomkey, scan, randomkey),
         TEXT("1.0.0", "Get a random key")},
-    {"readonly", 1, CONN | FAST, DO_RUN(ok), TEXT("3.0.0", "No effect: every node serves reads")},
-    {"readwrite", 1, CONN | FAST, DO_RUN(ok), TEXT("3.0.0", "No effect: every node serves writes")},
+    {"readonly", 1, CONN | FAST, DO_RUN(readonly), TEXT("3.0.0", "Accept reads that are up to max_age stale")},
+    {"readwrite", 1, CONN | FAST, DO_RUN(readwrite), TEXT("3.0.0", "Read at quorum R, whatever max_age is")},
     {"rename", 3, WRITE | ATOMIC | KEYS, KEYS_AT(1, 2), 'w', DO_CALLS(rename, copy, copy),
         HOW("key newkey"), TEXT("1.0.0", "Rename a key")},
     {"renamenx", 3, WRITE | ATOMIC | KEYS | IF | FAST, KEYS_AT(1, 2), 'w', DO_CALLS(rename, copy, copy),

@@ -45,6 +45,7 @@
 #include "shell/config/datadir.h"
 #include "shell/lua/script.h"
 #include "shell/os/listen.h"
+#include "shell/os/machine.h"
 #include "shell/os/stream.h"
 #include "shell/security/guard.h"
 #include "shell/storage/reclaim.h"
@@ -213,8 +214,6 @@ bool gr_talks_take(struct gr_server *server, uint16_t member, struct gr_bytes by
 enum gr_status gr_talks_status(const struct gr_server *server, uint16_t member);
 // What time it is in this cluster: whoever asks for the time of day wants this, not a clock.
 struct gr_wall gr_talks_time(const struct gr_server *server);
-// How long the machine has slept, which the loop's clock leaves out.
-struct gr_span gr_talks_slept(void);
 // This node knows what time it is, or nobody will tell (talk-2).
 bool gr_talks_know_time(struct gr_server *server);
 // How far the clock of a member's machine is ahead of that. False: it was not heard.
@@ -228,6 +227,12 @@ bool gr_talk_scripts_take(struct gr_server *server, uint16_t member, const struc
 
 // ---- roster ----------------------------------------------------------------------------------
 
+// Where a member accepts Redis Cluster clients in one of its runs.
+struct gr_announced {
+    uint64_t run;                        // not used of this node
+    char address[GR_NAME_BYTES_MAX + 1]; // empty: nowhere
+};
+
 struct gr_roster {
     struct gr_ring ring;     // of this node: its table has this node at 0
     struct gr_ring told[2];  // the same as the node was told of it, and the one before; they own
@@ -239,8 +244,10 @@ struct gr_roster {
     struct gr_card card;               // this node's own
     uint64_t held[GR_HOLDS_WORDS_MAX]; // what this node has said that it holds
     uint64_t bare_in;                  // and in which ring it last held nothing (core/node.h)
-    bool holds_news[GR_MEMBERS_MAX];   // the node is to be told what it holds
-    bool news, any_holds_news;         // for gr_roster_settle
+    uint64_t reported_ring;            // the digest of the ring under which it said so
+    struct gr_announced announced[GR_MEMBERS_MAX];
+    bool holds_news[GR_MEMBERS_MAX]; // the node is to be told what it holds
+    bool news, any_holds_news;       // for gr_roster_settle
     bool staged_news;
     char path[GR_DATADIR_PATH_BYTES + 8]; // the file FACTS
     uv_timer_t save;
@@ -255,6 +262,8 @@ void gr_roster_init(struct gr_server *server);
 GR_MUST_USE enum gr_err gr_roster_open(struct gr_server *server, char *ret_why, size_t why_size);
 void gr_roster_close(struct gr_server *server);
 void gr_roster_deinit(struct gr_server *server);
+// This node has begun to serve, and can be listed in slot maps.
+void gr_roster_serves(struct gr_server *server);
 // A run begins: the node is told what all hold.
 void gr_roster_begin(struct gr_server *server);
 // Something was heard; gr_roster_settle makes of it what it means.
@@ -372,7 +381,7 @@ struct gr_reports {
 struct gr_clients {
     struct gr_redis_shared shared;
     struct gr_scripts scripts;
-    struct gr_client_listener redis, http;
+    struct gr_client_listener redis, cluster, http;
     char http_host[GR_ADDRESS_HOST_BYTES]; // the name by which that listener was configured
     struct gr_reports reports;
     struct gr_list demo_calls;
@@ -397,10 +406,9 @@ struct gr_clients {
 };
 
 void gr_clients_init(struct gr_server *server);
-const char *gr_clients_listen(struct gr_server *server, const struct sockaddr *address);
-// At `configured`, or if that is NULL next to the Redis port. NULL, or why the former has failed.
-const char *gr_clients_listen_http(struct gr_server *server, const struct sockaddr_storage *resp,
-    const struct sockaddr_storage *configured);
+// Opens the listener of GR_SETTING_RESP, GR_SETTING_RESP_CLUSTER or GR_SETTING_HTTP. NULL, or why not.
+const char *gr_clients_listen(
+    struct gr_server *server, enum gr_setting setting, const struct sockaddr *address);
 void gr_clients_stop_listening(struct gr_server *server);
 void gr_clients_close(struct gr_server *server); // all handles; connections must have ended
 // What is under way is answered, and nothing more is read; each closes when it is done.

@@ -74,6 +74,7 @@ static struct gr_node *make_node(struct gr_server *server)
     node.blank = server->datadir.created && server->this_run >> 32 == 1;
     node.r = (uint8_t)server->roster.agreed[GR_AGREED_R];
     node.w = (uint8_t)server->roster.agreed[GR_AGREED_W];
+    node.pw = (uint8_t)server->roster.agreed[GR_AGREED_PW];
     node.durability = (enum gr_durability)server->roster.agreed[GR_AGREED_DURABILITY];
     node.value_max = server->roster.agreed[GR_AGREED_VALUE_MAX];
     node.siblings_max = server->roster.agreed[GR_AGREED_SIBLINGS_MAX];
@@ -155,6 +156,7 @@ void gr_server_look(struct gr_server *server)
         return;
     server->serving = true;
     gr_server_coordinate(server);
+    gr_roster_serves(server);
     uv_timer_stop(&server->grace);
     announce(server);
 }

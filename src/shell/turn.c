@@ -31,6 +31,7 @@
 
 #include "shell/inside.h"
 #include "shell/os/log.h"
+#include "shell/os/machine.h"
 
 enum {
     ROUNDS_MAX = 16,
@@ -47,9 +48,10 @@ struct deferred {
     struct gr_request request;
 };
 
-static struct gr_instant instant_now(void)
+// How long the machine has been suspended, which the loop's clock leaves out.
+static struct gr_span time_suspended(void)
 {
-    return (struct gr_instant){(int64_t)uv_hrtime()};
+    return (struct gr_span){gr_machine_now().ns - (int64_t)uv_hrtime()};
 }
 
 // ---- effects ---------------------------------------------------------------------------------
@@ -100,7 +102,7 @@ static void emit(void *host, const struct gr_effect *effect)
 
 static struct gr_instant loop_time(const struct gr_server *server)
 {
-    return (struct gr_instant){(int64_t)uv_now(&server->loop) * 1000000};
+    return (struct gr_instant){(int64_t)uv_now(&server->loop) * 1000000 + server->turn.slept.ns};
 }
 
 // The earliest moment at which what is being read can have come. After a wait it came just now.
@@ -122,8 +124,7 @@ static void step(struct gr_server *server, struct gr_event *event, struct gr_ins
     const struct gr_time *time = &server->talks.members.time;
     event->now = turn->now = now;
     // talk-2: by 0 nothing has ended yet.
-    event->wall =
-        time->knows ? gr_time_at(time, gr_instant_after(now, turn->slept)) : (struct gr_wall){0};
+    event->wall = time->knows ? gr_time_at(time, now) : (struct gr_wall){0};
     event->unsure = !time->sure;
     event->waited.ns = GR_MAX(event->now.ns - arrived.ns, 0);
     turn->stepping = true;
@@ -135,7 +136,7 @@ static void step(struct gr_server *server, struct gr_event *event, struct gr_ins
 void gr_turn_step(struct gr_server *server, struct gr_event *event)
 {
     bool reads = event->type == GR_EVENT_MESSAGE;
-    step(server, event, reads ? arrival(server) : GR_NEVER, instant_now());
+    step(server, event, reads ? arrival(server) : GR_NEVER, gr_machine_now());
     if (server->space.wrote) // One turn can admit many large repairs.
         gr_space_check(server);
 }
@@ -201,7 +202,7 @@ void gr_turn_submit(struct gr_server *server, const struct gr_request *request, 
     struct gr_turn_state *turn = &server->turn;
     gr_node_expect(server->node, &request->key, false);
     // What comes of an answer is new; what is read from a socket may be old.
-    struct gr_instant now = instant_now();
+    struct gr_instant now = gr_machine_now();
     struct gr_instant arrived = turn->inside || turn->stepping ? now : arrival(server);
     // What was deferred first is stepped first.
     if (!turn->stepping && first_deferred(server) == NULL && !is_late(server, now) &&
@@ -233,7 +234,7 @@ static bool step_deferred(struct gr_server *server)
         gr_list_remove(deferred->queue, &deferred->link);
         turn->bulk_is_next = deferred->queue != &turn->bulk;
         turn->deferred_bytes -= bytes_of(deferred);
-        step_request(server, &deferred->request, deferred->arrived, instant_now());
+        step_request(server, &deferred->request, deferred->arrived, gr_machine_now());
         deferred_free(deferred);
     }
     return i > 0;
@@ -283,7 +284,7 @@ static bool step_ready(struct gr_server *server)
     bool any = gr_links_tell(server);
     any |= gr_roster_settle(server);
     struct gr_instant deadline = gr_node_deadline(server->node);
-    if (deadline.ns != GR_NEVER.ns && gr_instant_reached(instant_now(), deadline)) {
+    if (deadline.ns != GR_NEVER.ns && gr_instant_reached(gr_machine_now(), deadline)) {
         struct gr_event tick = {.type = GR_EVENT_TICK};
         gr_turn_step(server, &tick);
         any = true;
@@ -310,7 +311,7 @@ static void settle(struct gr_server *server, uint32_t *rounds)
     for (;;) {
         gr_space_check(server);
         gr_storage_commit(server->storage);
-        if (*rounds >= ROUNDS_MAX || (*rounds > 0 && is_late(server, instant_now()))) {
+        if (*rounds >= ROUNDS_MAX || (*rounds > 0 && is_late(server, gr_machine_now()))) {
             uv_async_send(&server->turn.again);
             return;
         }
@@ -336,7 +337,7 @@ static void arm_tick(struct gr_server *server)
         uv_timer_stop(&server->turn.tick);
         return;
     }
-    int64_t away = deadline.ns - instant_now().ns;
+    int64_t away = deadline.ns - gr_machine_now().ns;
     // Rounded up: a tick that comes too early would only come again.
     uint64_t ms = away > 0 ? (uint64_t)(away / 1000000) + 1 : 0;
     uv_timer_start(&server->turn.tick, on_tick, ms, 0);
@@ -359,7 +360,7 @@ void gr_turn(struct gr_server *server)
         return;
     }
     turn->turns++;
-    turn->began = instant_now();
+    turn->began = gr_machine_now();
     uint32_t rounds = 0;
     bool more = true;
     while (more) {
@@ -368,7 +369,7 @@ void gr_turn(struct gr_server *server)
         gr_links_flush(server);
         more = gr_clients_flush(server);
         more |= turn->steps != steps || is_ready(server) || turn->ask_count > 0;
-        if (more && (++rounds >= ROUNDS_MAX || is_late(server, instant_now()))) {
+        if (more && (++rounds >= ROUNDS_MAX || is_late(server, gr_machine_now()))) {
             uv_async_send(&turn->again);
             break;
         }
@@ -381,14 +382,14 @@ static void on_prepare(uv_prepare_t *prepare)
 {
     struct gr_server *server = prepare->data;
     gr_turn(server);
-    server->turn.asleep = instant_now();
+    server->turn.asleep = gr_machine_now();
 }
 
 static void on_check(uv_check_t *check)
 {
     struct gr_server *server = check->data;
+    server->turn.slept = time_suspended();
     server->turn.woken = loop_time(server);
-    server->turn.slept = gr_talks_slept();
     gr_turn(server);
 }
 
@@ -406,7 +407,7 @@ void gr_turn_init(struct gr_server *server)
     gr_assert(uv_async_init(&server->loop, &turn->again, on_again) == 0);
     turn->prepare.data = turn->check.data = turn->tick.data = server;
     turn->armed = GR_NEVER;
-    turn->slept = gr_talks_slept();
+    turn->slept = time_suspended();
     uv_prepare_start(&turn->prepare, on_prepare);
     uv_check_start(&turn->check, on_check);
 }

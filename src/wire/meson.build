@@ -10,6 +10,7 @@ gr_wire_sources = files(
     'peer/frame_command.c',
     'peer/frame_entropy.c',
     'peer/frame_flush.c',
+    'peer/frame_lag.c',
     'peer/handshake.c',
     'peer/join.c',
     'peer/layout.c',

@@ -1,8 +1,8 @@
-"""HTTP works beside release 0.2.0, but named buckets, properties and metadata wait for the switchover."""
+"""HTTP works beside release 0.2.0. Buckets, metadata, bounded reads and the slot map wait for the switchover."""
 from __future__ import annotations
 
 from cluster import Cluster, wait_until
-from lib import GRAMME, Cases, Resp, run
+from lib import GRAMME, Cases, Resp, RespError, run
 from web import Web
 
 OLD_KEY, NEW_KEY = "/buckets/db2/keys/old", "/buckets/default/keys/new"
@@ -21,9 +21,16 @@ def try_features(cluster: Cluster) -> dict[str, str]:
     replies = {name: "OK" if response.status == 204 else response.text for name, response in responses.items()}
     with Resp(cluster.port(1)) as node:
         for name, command in (("GR.BUCKET USE", ("GR.BUCKET", "USE", "carts")),
-                              ("an ACL rule", ("ACL", "SETUSER", "shop", "bucket:carts"))):
+                              ("an ACL rule", ("ACL", "SETUSER", "shop", "bucket:carts")),
+                              ("MAXAGE", ("GR.GET", "k", "MAXAGE", 5000)), ("AFTER", ("GR.GET", "k", "AFTER", "")),
+                              ("max_age", ("GR.CLUSTER", "SET", "max_age", "5s")),
+                              ("reads", ("GR.CLUSTER", "SET", "reads", "bounded")),
+                              ("pw", ("GR.CLUSTER", "SET", "pw", 1))):
             reply = node.ask(*command)
-            replies[name] = "OK" if reply == b"OK" else str(reply)
+            replies[name] = str(reply) if isinstance(reply, RespError) else "OK"
+    with Resp(cluster.port(1) + 1) as node:
+        reply = node.ask("CLUSTER", "SLOTS")
+        replies["the slot map"] = str(reply) if isinstance(reply, RespError) else "OK"
     return {name: "works" if reply == "OK" else "refused" if "peer protocol version 6" in reply else reply
             for name, reply in replies.items()}
 
@@ -31,7 +38,7 @@ def try_features(cluster: Cluster) -> dict[str, str]:
 def check_buckets(cases: Cases, old: str, options: list[str], held: list[str]) -> None:
     cluster = Cluster(nodes=2, n=2, r=2, w=2, options=options, partitions=16)
     cluster.program.update({1: old, 2: old})
-    http = ["--http", f"127.0.0.1:{cluster.port(1) - 9}"]
+    http = ["--http", f"127.0.0.1:{cluster.port(1) - 9}", "--resp-cluster", f"127.0.0.1:{cluster.port(1) + 1}"]
     with cluster:
         with Resp(cluster.port(2)) as node:
             node.write_all([("SELECT", 2), ("SET", "old", "by 0.2.0", "EX", 9000)])
@@ -42,6 +49,8 @@ def check_buckets(cases: Cases, old: str, options: list[str], held: list[str]) -
                     ("by 0.2.0", 204, b"over HTTP"), "HTTP reads and writes the Redis databases of a mixed cluster")
         features = try_features(cluster)
         cases.equal(features, dict.fromkeys(features, "refused"), "the new features are refused with the reason")
+        cases.equal(Resp(cluster.port(1)).ask_all([("READONLY",), ("GET", "new")]), [b"OK", b"over HTTP"],
+                    "READONLY is accepted, as it is by 0.2.0")
         members = web.get("/v1/members").json()
         cases.ok("error" not in members[0] and "older" in members[1]["error"], "a report names the old node", members)
         cluster.end(1)

@@ -146,7 +146,7 @@ def port_block():
             time.sleep(LOOK_S)
 
 
-def free_port_base(nodes, offsets=(-9, 0, 11)):
+def free_port_base(nodes, offsets=(-9, 0, 1, 11)):
     """A port base for --port-base such that every port of the demo is free right now; `offsets` are
     the ports of a node, from its own base on, which is 100 above that of the node before."""
     first = PORT_FIRST + PORT_BLOCK * port_block()
@@ -353,6 +353,9 @@ class Demo:
 
     def at(self, node=1):
         return f"127.0.0.1:{self.port(node)}"
+
+    def cluster_port(self, node=1):
+        return self.port(node) + 1
 
     def http_port(self, node=1):
         return self.port(node) - 9

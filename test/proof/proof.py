@@ -85,7 +85,7 @@ class Load:
         at = ",".join(demo.at(node) for node in nodes)
         endless = () if "--fill" in words else ("--operations", str(10**11))
         self.process = subprocess.Popen(
-            [LOAD, "--at", at, "--op", op, "--keys", str(keys), "-o", "json", *map(str, words), *endless],
+            [LOAD, "--at", at, "--op", op, "--keys", str(keys), "-o", "json", *endless, *map(str, words)],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         atexit.register(self.kill)
 

@@ -191,6 +191,7 @@ static void on_ring(struct player *player, const struct line *line, enum gr_cana
     config.seed = 1;
     config.ring = &player->ring;
     config.canary = canary;
+    config.lag_interval.ns = 0; // test/unit/lag_test.c has the polls
     config.r = words_quorum(&player->words, line, "r", "2");
     config.w = words_quorum(&player->words, line, "w", "2");
     config.calls_max = (uint32_t)number_or(player, line, "calls", "100");

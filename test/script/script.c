@@ -130,8 +130,10 @@ static bool all_named(void)
         bool of_speed = c >= GR_CANARY_BATCH_BLIND && c <= GR_CANARY_EVICTED_ABSENT;
         // test/unit/bucket_test.c
         bool of_buckets = c >= GR_CANARY_BUCKET_SPLITS && c <= GR_CANARY_KEYSPACE_STALE;
-        if (!named[c] && !of_buckets && !of_speed && !of_disks && !of_types && !of_host &&
-            !of_members && !of_time) {
+        // sim/staleness.c and test/unit/bounded_test.c
+        bool of_lag = c >= GR_CANARY_LAG_QUORUM && c <= GR_CANARY_PW_IGNORED;
+        if (!named[c] && !of_lag && !of_buckets && !of_speed && !of_disks && !of_types &&
+            !of_host && !of_members && !of_time) {
             fprintf(stderr, "no script names %s\n", gr_canary_name((enum gr_canary)c));
             all = false;
         }

@@ -50,6 +50,8 @@ static const char *const type_name[GR_MSG_TYPE_COUNT] = {
     [GR_MSG_UNLOCK] = "unlock",
     [GR_MSG_MATCH] = "match",
     [GR_MSG_MATCHED] = "matched",
+    [GR_MSG_POLL] = "poll",
+    [GR_MSG_POLLED] = "polled",
 };
 
 const char *show_type_name(enum gr_message_type type)

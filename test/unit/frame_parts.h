@@ -171,6 +171,30 @@ static inline void add_draw(struct gr_random *random, struct gr_arena *arena, st
 }
 
 // Only the fields that message.h names at the type; the others are zero, as a decoder leaves them.
+static inline void add_lag(struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
+{
+    if (m->type == GR_MSG_READ || m->type == GR_MSG_STATE)
+        m->bounded = gr_random_chance(random, 500);
+    if (m->type == GR_MSG_STATE && m->bounded) {
+        m->recency.ring = gr_random_next(random);
+        m->recency.known = gr_random_chance(random, 500);
+        m->recency.lag.ns = m->recency.known ? (int64_t)(some_u64(random) >> 2) : 0;
+    }
+    if (m->type == GR_MSG_POLL) {
+        m->ring = gr_random_next(random);
+        m->hash = gr_random_next(random);
+    }
+    if (m->type != GR_MSG_POLLED || (m->bare = gr_random_chance(random, 300)))
+        return;
+    add_partitions(random, arena, m);
+    add_clocks(random, arena, m, m->partition_count);
+    uint64_t *hash = gr_arena_array(arena, uint64_t, m->partition_count);
+    for (uint32_t i = 0; i < m->partition_count; i++)
+        hash[i] = some_u64(random);
+    m->hash_list = hash;
+    m->hash_count = m->partition_count;
+}
+
 static inline struct gr_message some_message(
     struct gr_random *random, struct gr_arena *arena, enum gr_message_type type)
 {
@@ -228,6 +252,7 @@ static inline struct gr_message some_message(
         add_clocks(random, arena, &m, m.partition_count);
     }
     add_entropy(random, arena, &m);
+    add_lag(random, arena, &m);
     return m;
 }
 
@@ -279,6 +304,11 @@ static inline bool same_union(const struct gr_message *a, const struct gr_messag
         return true;
     case GR_MSG_READ:
         return same_scope(&a->scope, &b->scope);
+    case GR_MSG_POLL:
+        return a->ring == b->ring;
+    case GR_MSG_STATE:
+        return a->recency.ring == b->recency.ring && a->recency.known == b->recency.known &&
+               a->recency.lag.ns == b->recency.lag.ns;
     default:
         return same_draw(&a->draw, &b->draw);
     }
@@ -291,7 +321,7 @@ static inline bool same_message(const struct gr_message *a, const struct gr_mess
                 a->deadline_ms == b->deadline_ms && a->status == b->status && a->acks == b->acks &&
                 a->durable_acks == b->durable_acks && a->owed_to == b->owed_to &&
                 a->draining == b->draining && a->durable == b->durable && a->bare == b->bare &&
-                same_key(&a->key, &b->key) && same_union(a, b) &&
+                a->bounded == b->bounded && same_key(&a->key, &b->key) && same_union(a, b) &&
                 same_record(&a->record, &b->record) && gr_dot_equal(&a->dot, &b->dot) &&
                 gr_context_equal(&a->context, &b->context) && a->above == b->above &&
                 a->partition == b->partition && a->cursor == b->cursor && a->limit == b->limit &&

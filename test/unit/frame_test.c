@@ -14,7 +14,8 @@ static bool needs_version_6(enum gr_message_type type)
 {
     return type == GR_MSG_COMMAND || type == GR_MSG_RESULT || type == GR_MSG_ACKED ||
            type == GR_MSG_PING || type == GR_MSG_PONG || type == GR_MSG_UNLOCK ||
-           type == GR_MSG_MATCH || type == GR_MSG_MATCHED;
+           type == GR_MSG_MATCH || type == GR_MSG_MATCHED || type == GR_MSG_POLL ||
+           type == GR_MSG_POLLED;
 }
 
 // Every field comes back. A type that the version lacks is dropped, and does not end the link.
@@ -503,6 +504,9 @@ static void test_known_commands(void **state)
         .type = GR_MSG_MATCH, .key_list = &key, .hash_list = &(uint64_t){5}, .hash_count = 1};
     check_fields(&m, 35, "010162016b0500000000000000");
     check_fields(&(struct gr_message){.type = GR_MSG_MATCHED, .hash = 6}, 36, "0600000000000000");
+    check_fields(&(struct gr_message){.type = GR_MSG_POLL, .ring = 1, .hash = 2}, 37,
+        "01000000000000000200000000000000");
+    check_fields(&(struct gr_message){.type = GR_MSG_POLLED, .bare = true}, 38, "01");
 }
 
 // What an exchange begins and ends with: clocks as rows of bases and distances, sums, a partition.

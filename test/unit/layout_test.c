@@ -206,6 +206,13 @@ static void test_holdings(void **state)
         gr_write_u8(&out, 0);
         assert_int_equal(
             gr_holdings_decode(gr_writer_bytes(&out), &arena, &read), GR_ERR_MALFORMED);
+        gr_writer_clear(&out);
+        said.ring = gr_random_next(&random) | 1;
+        memcpy(said.cluster_address, "[::1]:7380", sizeof "[::1]:7380");
+        gr_holdings_encode(&out, &said);
+        assert_int_equal(gr_holdings_decode(gr_writer_bytes(&out), &arena, &read), GR_OK);
+        assert_true(read.ring == said.ring);
+        assert_string_equal(read.cluster_address, said.cluster_address);
         gr_writer_deinit(&out);
         gr_arena_clear(&arena);
     }
@@ -385,7 +392,7 @@ static void test_no_room(void **state)
     static const uint64_t bits[1] = {3};
     struct gr_arena arena = {0};
     struct gr_card card = {.name = "a", .peer = "b", .resp = "c", .weight = 1};
-    struct gr_holdings holdings = {1, 2, 0, 2, bits};
+    struct gr_holdings holdings = {.store = 1, .run = 2, .partitions = 2, .bits = bits};
     struct gr_layout layout = largest(&arena, 8, 1, 2, 1);
     for (int i = 0; i < 3; i++) {
         struct gr_writer out;

@@ -169,6 +169,12 @@ static void answer_peer(struct world *world, struct pending *p)
     case GR_MSG_READ:
         m.type = GR_MSG_STATE;
         m.record = some_record(world, false);
+        m.bounded = chance(world, 500);
+        m.recency = (struct gr_recency){
+            .ring = gr_node_ring_digest(world->node), .known = chance(world, 800)};
+        break;
+    case GR_MSG_POLL:
+        m = (struct gr_message){.type = GR_MSG_POLLED, .id = p->ticket, .bare = true};
         break;
     case GR_MSG_MATCH:
         m = (struct gr_message){.type = GR_MSG_MATCHED, .id = p->ticket, .hash = UINT64_MAX};
@@ -295,11 +301,17 @@ static void ask(struct world *world)
         .persist = chance(world, 300),
         .limit = below(world, 5),
     };
+    if (request.op == GR_OP_COUNT)
+        request.value.size = 0;
     request.expires.ms = chance(world, 500) ? world->wall_ms + below(world, 9000) : 0;
     if (chance(world, 200))
         request.context = some_record(world, true).context;
     if (request.op == GR_OP_GET && chance(world, 500)) // as a Redis client sends it
         request = (struct gr_request){.ticket = request.ticket, .key = request.key};
+    if (request.op == GR_OP_GET && chance(world, 300)) {
+        request.freshness = (uint8_t)(GR_FRESH_BOUNDED + below(world, 3));
+        request.max_age = gr_span_ms(below(world, 5000));
+    }
     step(world, (struct gr_event){.type = GR_EVENT_REQUEST, .request = &request});
 }
 

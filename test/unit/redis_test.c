@@ -187,8 +187,11 @@ static void databases(void **state)
 static void refusals(void **state)
 {
     (void)state;
-    static const char *names[] = {
-        "SUBSCRIBE", "LPUSH", "MOVE", "ZADD", "XADD", "SWAPDB", "CLUSTER", "SAVE"};
+    static const char *names[] = {"SUBSCRIBE", "LPUSH", "MOVE", "ZADD", "XADD", "SWAPDB", "SAVE"};
+    say("CLUSTER SLOTS\r\n");
+    assert_non_null(memmem(gr_redis_output(host.session)->data, gr_redis_output(host.session)->size,
+        "-ERR CLUSTER is not supported: ", 31));
+    gr_writer_clear(gr_redis_output(host.session));
     for (size_t i = 0; i < GR_COUNT(names); i++) {
         assert_non_null(gr_redis_refusal(gr_bytes_text(names[i])));
         say(names[i]);
@@ -334,7 +337,9 @@ static void settings(void **state)
     ask("GR.CLUSTER foo", "-ERR unknown subcommand 'foo'. Try GR.CLUSTER HELP.\r\n");
     ask("CONFIG FOO", "-ERR unknown subcommand 'FOO'. Try CONFIG HELP.\r\n");
     ask("INFO nothing", "$0\r\n\r\n");
-    ask("INFO keyspace Cluster", "$44\r\n# Cluster\r\ncluster_enabled:0\r\n\r\n# Keyspace\r\n\r\n");
+    ask("INFO keyspace Cluster",
+        "$147\r\n# Cluster\r\ncluster_enabled:0\r\ngramme_cluster_commands_direct:0\r\n"
+        "gramme_cluster_commands_indirect:0\r\ngramme_cluster_commands_moved:0\r\n\r\n# Keyspace\r\n\r\n");
     // HAProxy's usual check looks for the role: a node that is alone cannot reach W.
     static const char *const roles[] = {"role:master\r\nconnected_slaves:0\r\n",
         "role:slave\r\nmaster_link_status:down\r\nconnected_slaves:0\r\n"};

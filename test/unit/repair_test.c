@@ -144,6 +144,7 @@ static int open_world(void **state)
     config.run = RUN;
     config.seed = 1;
     config.ring = &world.ring;
+    config.lag_interval.ns = 0; // nobody answers polls here
     world.node = gr_node_new(&config);
     return 0;
 }

@@ -163,7 +163,7 @@ static void stop_all(struct gr_demo *demo)
 // ---- what the terminal shows -----------------------------------------------------------------
 
 // The node is asked, because it has no HTTP listener if another program uses the port.
-static void say_http(const struct gr_demo *demo)
+static void say_other_ports(const struct gr_demo *demo)
 {
     struct gr_status_member first = {0};
     struct gr_status_node node;
@@ -171,12 +171,15 @@ static void say_http(const struct gr_demo *demo)
     snprintf(first.address, sizeof first.address, "%s", demo->member[0].resp);
     gr_ask_status(&demo->asks, &first, 1, &arena, &node);
     long long port = gr_info_number(node.info, "gramme_http_port");
+    long long cluster_port = gr_info_number(node.info, "gramme_cluster_port");
     gr_arena_deinit(&arena);
     if (port == 0)
         gr_demo_say("\nNode 1 has no HTTP port and no web console; its log says why.");
     else
         gr_demo_say("\nWeb console and HTTP API: %s://127.0.0.1:%lld/",
             demo->asks.tls_ca != NULL ? "https" : "http", port);
+    if (cluster_port != 0)
+        gr_demo_say("Redis Cluster clients:    127.0.0.1:%lld", cluster_port);
 }
 
 // What to try next, in the words that work in the terminal that this demo was started from.
@@ -191,7 +194,7 @@ static void say_try(const struct gr_demo *demo, const struct gr_options *options
         snprintf(at, sizeof(at), " --at %s", member[0].resp);
     if (options->dir != NULL)
         snprintf(dir, sizeof(dir), " --dir %s", demo->dir);
-    say_http(demo);
+    say_other_ports(demo);
     if (demo->asks.tls_ca != NULL) {
         gr_demo_say(
             "\nClients must use TLS and log in. Try these commands in another terminal:\n"

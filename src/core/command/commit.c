@@ -56,6 +56,8 @@ static void on_committed(struct gr_node *node, const struct gr_asker *asker,
     struct gr_transaction *tx = gr_call_find(node, GR_CALL_TRANSACTION, asker->call);
     gr_assert(tx != NULL && asker->ticket < tx->key_count && tx->in_flight > 0);
     struct gr_used_key *key = tx->key[asker->ticket];
+    if (node->stamps != NULL && key->write != 0 && GR_RULE(node, COMMIT_UNSTAMPED))
+        gr_stamps_key(node, key->key.hash); // stamps-1
     tx->in_flight--;
     tx->bytes_in_flight -= key->write_bytes;
     if (result->err != GR_OK)

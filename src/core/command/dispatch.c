@@ -58,7 +58,10 @@ static void start_get(
         .counted = request->scope.count == 0,
         .timeout = asker->timed ? request->timeout : node->config.read_timeout,
     };
-    gr_get_start(node, asker, &request->key, &options);
+    if (request->freshness != GR_FRESH_QUORUM)
+        gr_get_bounded_start(node, asker, request, &options);
+    else
+        gr_get_start(node, asker, &request->key, &options);
 }
 
 void gr_request_start(struct gr_node *node, const struct gr_request *request)
@@ -74,7 +77,7 @@ void gr_request_start(struct gr_node *node, const struct gr_request *request)
     }
     switch (request->op) {
     case GR_OP_GET:
-        if (!gr_get_batch_add(node, request))
+        if (request->freshness != GR_FRESH_QUORUM || !gr_get_batch_add(node, request))
             start_get(node, &asker, request);
         break;
     case GR_OP_EXPLAIN:

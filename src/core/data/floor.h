@@ -26,7 +26,7 @@ struct gr_record gr_floor_cut(struct gr_arena *arena, const struct gr_floors *fl
     struct gr_bytes bucket, const struct gr_record *record);
 // What is filled with that clock says all that the floors do.
 bool gr_floor_is_in_base(const struct gr_floors *floors, const struct gr_clock *clock);
-// The same on every node that has these floors; 0 of none.
+// The same on every node that has these floors: the sum of their hashes.
 uint64_t gr_floor_hash(const struct gr_floors *floors);
 
 #endif

@@ -25,7 +25,7 @@ static size_t find_byte(struct gr_bytes bytes, size_t at, uint8_t byte)
     return at;
 }
 
-struct gr_key gr_key_make(struct gr_bytes bucket, struct gr_bytes key)
+uint16_t gr_key_slot(struct gr_bytes key)
 {
     // Redis Cluster's hash tag: if the key holds a non-empty {tag}, only the tag is hashed.
     struct gr_bytes tag = key;
@@ -34,13 +34,18 @@ struct gr_key gr_key_make(struct gr_bytes bucket, struct gr_bytes key)
     if (close < key.size && close > open + 1)
         tag = gr_bytes(key.data + open + 1, close - (open + 1));
     gr_assert(tag.size > 0 || key.size == 0); // or all such keys would share a slot
+    return gr_crc16(tag) % GR_SLOTS;
+}
+
+struct gr_key gr_key_make(struct gr_bytes bucket, struct gr_bytes key)
+{
     // The bucket's hash seeds the key's, so bucket "ab" key "c" and bucket "a" key "bc" differ.
     uint64_t seed = gr_hash64(bucket, bucket.size);
     return (struct gr_key){
         .bucket = bucket,
         .key = key,
         .hash = gr_hash64(key, seed),
-        .slot = gr_crc16(tag) % GR_SLOTS,
+        .slot = gr_key_slot(key),
     };
 }
 

@@ -24,6 +24,7 @@ struct gr_key {
     uint16_t slot;
 };
 
+uint16_t gr_key_slot(struct gr_bytes key);
 struct gr_key gr_key_make(struct gr_bytes bucket, struct gr_bytes key);
 struct gr_key gr_key_copy(struct gr_arena *arena, const struct gr_key *key);
 bool gr_key_equal(const struct gr_key *a, const struct gr_key *b);

@@ -8,7 +8,7 @@
 //       the previous ring.
 //   adopt-2  The result of an anti-entropy comparison with a peer is kept for as long as both nodes
 //       own the partition.
-//   adopt-3  The default R and W always fit the ring: a value above N is reduced to N.
+//   adopt-3  The default R, W and PW always fit the ring: a value above N is reduced to N.
 //   adopt-4  A raised durability mode applies to every reply that this node sends afterward,
 //       including replies to puts already in flight. Earlier replies keep the guarantee under which
 //       they were sent.
@@ -33,6 +33,15 @@ void gr_adopt_members(struct gr_node *node, uint16_t count)
         gr_serve_members(node, had, count);
 }
 
+// holder-7, lag-4.
+static void report_ring(struct gr_node *node)
+{
+    if (gr_holder_ring(node) == 0)
+        return;
+    gr_holder_report(node);
+    gr_lag_restart(node);
+}
+
 void gr_adopt_ring(struct gr_node *node, const struct gr_ring *ring)
 {
     const struct gr_ring *before = node->ring;
@@ -45,6 +54,7 @@ void gr_adopt_ring(struct gr_node *node, const struct gr_ring *ring)
     gr_ring_check(ring);
     node->config.r = gr_quorum_cut(node->config.r, ring->n); // adopt-3
     node->config.w = gr_quorum_cut(node->config.w, ring->n);
+    node->config.pw = GR_MIN(node->config.pw, ring->n);
     gr_assert(gr_quorum_fits(node->config.r, ring->n)); // adopt-3
     gr_assert(gr_quorum_fits(node->config.w, ring->n));
     gr_probe(&node->probes, GR_PROBE_RING_ADOPTED);
@@ -52,7 +62,11 @@ void gr_adopt_ring(struct gr_node *node, const struct gr_ring *ring)
         gr_probe(&node->probes, GR_PROBE_RING_OF_OTHER_N);
     gr_adopt_members(node, ring->member_count);
     node->ring = node->config.ring = ring;
+    uint64_t digest = node->ring_digest;
+    node->ring_digest = gr_ring_digest(ring) | 1;
     gr_holder_on_ring(node, before);
+    if (node->ring_digest != digest)
+        report_ring(node);
     gr_site_on_ring(node);
     gr_holder_count(node);
     gr_board_on_ring(node, before);
@@ -82,7 +96,7 @@ static void raise_puts(struct gr_node *node)
 void gr_adopt_agreed(struct gr_node *node, const struct gr_event *event)
 {
     gr_assert(gr_quorum_fits(event->r, node->ring->n));
-    gr_assert(gr_quorum_fits(event->w, node->ring->n));
+    gr_assert(gr_quorum_fits(event->w, node->ring->n) && event->pw <= node->ring->n);
     gr_assert((unsigned)event->durability < GR_DURABILITY_COUNT);
     gr_assert(event->value_max > 0 && event->value_max <= GR_VALUE_BYTES_MAX);
     gr_assert(event->siblings_max > 0 && event->siblings_max <= GR_SIBLINGS_MAX);
@@ -90,6 +104,7 @@ void gr_adopt_agreed(struct gr_node *node, const struct gr_event *event)
                   node->config.durability != GR_DURABILITY_COMMIT;
     node->config.r = event->r;
     node->config.w = event->w;
+    node->config.pw = event->pw;
     node->config.durability = event->durability;
     node->config.value_max = event->value_max;
     node->config.siblings_max = event->siblings_max;
@@ -101,7 +116,10 @@ void gr_adopt_spoken(struct gr_node *node, uint8_t spoken)
 {
     gr_assert(spoken >= node->config.spoken);
     gr_assert(spoken <= GR_SPOKEN_NEWEST);
+    bool raised = spoken > node->config.spoken;
     node->config.spoken = spoken;
+    if (raised)
+        report_ring(node);
     gr_probe(&node->probes, GR_PROBE_ALL_SPEAK);
 }
 

@@ -27,6 +27,9 @@
 //       the current ring, and has neither been transferred data nor written any since, it holds
 //       only partitions that had no holder. This node may then claim such a partition on the same
 //       grounds.
+//   transfer-6  The flag is set only after a holder has reported under this node's ring (holder-7).
+//       That holder no longer answers polls under an earlier ring, so an owner that does not know of
+//       the new holder stops measuring its lag (lag-3).
 //
 //   owner, not held -> exchange with its source -clocks joined-> (transfer-3) -> held -> announced
 //                        ^-- failed: retry after AGAIN_MS --'
@@ -45,7 +48,7 @@ void gr_transfer_soon(struct gr_node *node)
     gr_leave_soon(node);
 }
 
-// transfer-1, transfer-5: every member has said, in the run that this node is linked to, that it
+// transfer-1, transfer-5: every member has said, under this ring and in the run that this node is linked to, that it
 // does not hold it. Who stands outside the ring is only waited for if it holds.
 static bool is_nobodys(const struct gr_node *node, uint32_t partition)
 {
@@ -56,10 +59,21 @@ static bool is_nobodys(const struct gr_node *node, uint32_t partition)
         if (m == node->config.self || (node->ring->member[m].out && !holds))
             continue;
         if (!node->peer[m].up || holding->bits == NULL || holding->run != node->peer[m].run ||
+            !gr_holder_is_current(node, m) ||
             (holds && holding->bare_in != node->ring->version && !given))
             return false;
     }
     return true;
+}
+
+// transfer-6.
+static bool is_ring_known(const struct gr_node *node, uint32_t partition)
+{
+    for (uint16_t m = 0; m < node->ring->member_count; m++)
+        if (m != node->config.self && gr_holder_says(node, m, partition) &&
+            (gr_holder_is_current(node, m) || !GR_RULE(node, SOURCE_ANY_RING)))
+            return true;
+    return false;
 }
 
 static bool may_hold(const struct gr_node *node, uint32_t partition)
@@ -68,7 +82,7 @@ static bool may_hold(const struct gr_node *node, uint32_t partition)
     if (!gr_holder_ready(node, partition) || node->partition[partition].damage != NULL ||
         node->store != GR_OK || gr_hint_own_pending(node)) // transfer-3
         return false;
-    bool given = gr_holder_any(node, partition) && gr_source_next(node, partition, -1) < 0;
+    bool given = is_ring_known(node, partition) && gr_source_next(node, partition, -1) < 0;
     return given || (is_nobodys(node, partition) && !gr_source_is_left(node, partition));
 }
 

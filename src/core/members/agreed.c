@@ -15,6 +15,9 @@ const char *gr_agreed_name(enum gr_agreed_key key)
         [GR_AGREED_CONDITIONAL] = "conditional",
         [GR_AGREED_DATABASES] = "databases",
         [GR_AGREED_WRITE_ORDER] = "write_order",
+        [GR_AGREED_PW] = "pw",
+        [GR_AGREED_MAX_AGE] = "max_age",
+        [GR_AGREED_READS] = "reads",
     };
     gr_assert(key > 0 && key < GR_AGREED_KEYS);
     return name[key];
@@ -36,7 +39,12 @@ bool gr_agreed_fits(enum gr_agreed_key key, uint32_t value)
         return value > 0 && value <= GR_SIBLINGS_MAX;
     case GR_AGREED_CONDITIONAL:
     case GR_AGREED_WRITE_ORDER:
+    case GR_AGREED_READS:
         return value <= 1;
+    case GR_AGREED_PW:
+        return value <= GR_REPLICAS_MAX;
+    case GR_AGREED_MAX_AGE:
+        return value <= GR_MAX_AGE_MS_MAX;
     case GR_AGREED_DATABASES:
         return value > 0 && value <= GR_DATABASES_MAX;
     case GR_AGREED_KEYS:

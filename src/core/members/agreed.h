@@ -22,13 +22,16 @@ enum gr_agreed_key {
     GR_AGREED_CONDITIONAL,   // 0: conditions are tested as well as can be; 1: they are refused
     GR_AGREED_DATABASES,     // that Redis clients may select
     GR_AGREED_WRITE_ORDER,   // of a connection's writes. 0: per key; 1: across keys
+    GR_AGREED_PW,            // the least PW of all writes
+    GR_AGREED_MAX_AGE,       // ms, of a bounded read; 0: there are none
+    GR_AGREED_READS,         // 0: bounded after READONLY; 1: bounded on every connection
     GR_AGREED_KEYS
 };
 #define GR_AGREED_NAMES                                                                            \
-    "r, w, durability, sync_interval, value_max, siblings_max, conditional, databases and "        \
-    "write_order"
+    "r, w, durability, sync_interval, value_max, siblings_max, conditional, databases, "           \
+    "write_order, pw, max_age and reads"
 enum { GR_SYNC_INTERVAL_MS_DEFAULT = 100, GR_SYNC_INTERVAL_MS_MAX = 1000 };
-enum { GR_DATABASES_DEFAULT = 16 };
+enum { GR_DATABASES_DEFAULT = 16, GR_MAX_AGE_MS_MAX = 24 * 3600 * 1000 };
 
 // GR_FACT_SETTING, key: one of these.
 struct gr_agreed {

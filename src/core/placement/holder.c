@@ -30,6 +30,7 @@
 //       still transfers the data that it has, and reports that it may have missed writes
 //       (`passed`). A node that starts up as a holder but not an owner reports the same, because it
 //       cannot know (source.c, leave.c).
+//   holder-7  A report names the ring under which it was made, and is repeated under each new ring.
 //
 // Source: §4.9. Owns: node->holding. Limits: Q bits (one per partition) for each member.
 #include "core/placement/holder.h"
@@ -63,6 +64,26 @@ bool gr_holder_any(const struct gr_node *node, uint32_t partition)
         if (m != node->config.self && gr_holder_says(node, m, partition))
             return true;
     return false;
+}
+
+uint64_t gr_holder_ring(const struct gr_node *node)
+{
+    bool tracked = node->config.lag_interval.ns > 0 && node->config.spoken >= GR_SPOKEN_LAG;
+    return tracked ? node->ring_digest : 0;
+}
+
+bool gr_holder_is_current(const struct gr_node *node, uint16_t member)
+{
+    uint64_t ring = node->holding[member].ring;
+    return ring == node->ring_digest || ring == gr_holder_ring(node);
+}
+
+int gr_holder_unreported(const struct gr_node *node)
+{
+    for (uint16_t m = 0; m < node->ring->member_count; m++)
+        if (m != node->config.self && !node->ring->member[m].gone && !gr_holder_is_current(node, m))
+            return m;
+    return -1;
 }
 
 // ---- who votes -------------------------------------------------------------------------------
@@ -221,8 +242,11 @@ const struct gr_holds *gr_holder_all(struct gr_node *node)
         dropping[p / 64] |= (uint64_t)node->partition[p].dropping << (p % 64);
     }
     struct gr_holds *holds = gr_arena_new(&node->scratch, struct gr_holds);
-    *holds = (struct gr_holds){
-        .bare_in = node->bare_in, .words = words, .held = held, .dropping = dropping};
+    *holds = (struct gr_holds){.bare_in = node->bare_in,
+        .ring = gr_holder_ring(node),
+        .words = words,
+        .held = held,
+        .dropping = dropping};
     return holds;
 }
 
@@ -394,13 +418,20 @@ void gr_holder_on_ring(struct gr_node *node, const struct gr_ring *before)
         write_parting(node, parting);
 }
 
+void gr_holder_report(struct gr_node *node)
+{
+    if (node->holds_number == 0) // else gr_holder_on_synced does
+        gr_node_emit(
+            node, &(struct gr_effect){.type = GR_EFFECT_HOLDS, .holds = gr_holder_all(node)});
+}
+
 void gr_holder_on_synced(struct gr_node *node)
 {
     gr_assert(node->holds_number <= node->writes); // holder-3
     if (node->holds_number == 0 || node->synced < node->holds_number)
         return;
     node->holds_number = 0;
-    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_HOLDS, .holds = gr_holder_all(node)});
+    gr_holder_report(node);
 }
 
 void gr_holder_on_holds(struct gr_node *node, const struct gr_event *event)
@@ -415,6 +446,7 @@ void gr_holder_on_holds(struct gr_node *node, const struct gr_event *event)
     memcpy(holding->bits, event->holds->held, words * sizeof *holding->bits);
     holding->run = event->run;
     holding->bare_in = event->holds->bare_in;
+    holding->ring = event->holds->ring;
     bool some = false;
     uint32_t last = 0;
     for (uint32_t p = 0; p < node->ring->partitions; p++) {
@@ -439,6 +471,7 @@ static void assume_held(struct gr_node *node)
     for (uint16_t m = 0; m < node->ring->member_count; m++) {
         struct gr_holding *holding = &node->holding[m];
         gr_assert(holding->bits == NULL);
+        holding->ring = gr_holder_ring(node);
         holding->bits = gr_hook_memory(NULL, words * sizeof *holding->bits);
         memset(holding->bits, 0, words * sizeof *holding->bits);
         for (uint32_t p = 0; p < node->ring->partitions; p++)

@@ -12,6 +12,7 @@ struct gr_holding {
     uint64_t run;
     uint64_t *bits;      // owned; NULL: nothing was heard
     uint64_t bare_in;    // the last ring in which, in this run, it held nothing; 0: none
+    uint64_t ring;       // the digest of the ring under which it said so; 0: it did not say
     struct gr_word word; // horizon.c. Of this node: what it has said itself
 };
 
@@ -34,6 +35,14 @@ bool gr_holder_says(const struct gr_node *node, uint16_t member, uint32_t partit
 bool gr_holder_shares(const struct gr_node *node, uint16_t member, uint32_t partition);
 // Some member but this one holds it.
 bool gr_holder_any(const struct gr_node *node, uint32_t partition);
+// The ring that this node names in its reports (holder-7); 0 while the lag is not measured.
+uint64_t gr_holder_ring(const struct gr_node *node);
+// The member has reported what it holds under this node's ring, or is too old to say.
+bool gr_holder_is_current(const struct gr_node *node, uint16_t member);
+// A member that has not, or -1.
+int gr_holder_unreported(const struct gr_node *node);
+// Reports what this node holds, as soon as that is durable.
+void gr_holder_report(struct gr_node *node);
 // What this node holds, to be written or told; in scratch memory.
 const struct gr_holds *gr_holder_all(struct gr_node *node);
 // From now on this node holds the partition; `given`: others gave it.

@@ -521,7 +521,7 @@ static void answer_cover(struct gr_node *node, uint16_t peer, const struct gr_me
             behind[count++] = p;
         if (p < node->ring->partitions && i < message->clock_count && gr_holder_ready(node, p))
             gr_board_here(node, p, peer, covers,
-                gr_clock_hash(&message->clock_list[i]) + gr_floor_hash(&node->partition[p].floors));
+                gr_clock_hash(&message->clock_list[i]) + node->partition[p].floor_hash);
         if (covers)
             gr_horizon_met(node, p, peer, message->view, message->done);
     }

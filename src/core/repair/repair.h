@@ -37,7 +37,7 @@ enum gr_compare_state {
 // chapter that may want some says so once.
 typedef bool (*gr_exchange_wanted)(
     struct gr_node *node, uint16_t *ret_peer, uint32_t *ret_partition);
-enum { GR_WANTS_MAX = 3 };
+enum { GR_WANTS_MAX = 4 };
 struct gr_compare {
     gr_exchange_wanted wants[GR_WANTS_MAX]; // asked in this order
     uint32_t wants_count;
@@ -244,12 +244,41 @@ bool gr_expire_is_ours(const struct gr_node *node, const struct gr_entry *entry)
 // Ends a key of the sweep's page, if all owners agree; gr_sweep_on_keyop is told when that is done.
 void gr_expire_start(struct gr_node *node, uint32_t index);
 
+// ---- lag.c ----------------------------------------------------------------------------------
+
+struct gr_lag {
+    uint16_t *partition; // owned or held here, in order; NULL: not listed under this ring yet
+    uint32_t partition_count;
+    struct gr_lag_pair *pair;
+    uint32_t pair_count;
+    bool holders_changed;       // since the pairs were made
+    bool overdue;               // a pair may need an exchange,
+    uint32_t next;              // and the search for it continues behind this one
+    struct gr_instant since;    // polls until then were made under another ring
+    struct gr_instant polled;   // when the latest poll began; 0: none has under this ring
+    struct gr_instant poll_at;  // when the next one is due
+    struct gr_instant hurry_at; // from when on gr_lag_soon has an effect again
+    struct gr_timer timer;
+};
+
+void gr_lag_timer(struct gr_node *node);
+// POLL or POLLED.
+void gr_lag_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+// Polls now, at most twice per interval.
+void gr_lag_soon(struct gr_node *node);
+void gr_lag_on_holds(struct gr_node *node);
+// The ring has changed, or all members have come to support polls.
+void gr_lag_restart(struct gr_node *node);
+void gr_lag_init(struct gr_node *node);
+void gr_lag_deinit(struct gr_node *node);
+
 // ---- all of it ------------------------------------------------------------------------------
 
 struct gr_repair {
     struct gr_scrub scrub;
     struct gr_compare compare;
     struct gr_exchange exchange;
+    struct gr_lag lag;
     struct gr_served **served; // by member, each owned
     struct gr_list offers;     // keyops of keys that were offered and wait for a slice
     struct gr_timer offers_timer;

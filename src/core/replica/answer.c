@@ -48,15 +48,21 @@ static int relay(struct gr_node *node, uint16_t peer, const struct gr_message *m
 }
 
 static void show(struct gr_node *node, uint16_t peer, uint64_t call, const struct gr_key *key,
-    bool bare, enum gr_err status, const struct gr_record *filled)
+    bool bare, bool bounded, enum gr_err status, const struct gr_record *filled)
 {
+    uint32_t partition = gr_ring_partition(node->ring, key->slot);
     struct gr_message state = {.type = GR_MSG_STATE,
         .id = call,
         .status = status,
         .key = *key,
         .bare = bare,
-        .unverified = gr_unverified_flag(node, gr_ring_partition(node->ring, key->slot)),
+        .unverified = gr_unverified_flag(node, partition),
+        .bounded = bounded,
         .record = *filled};
+    if (bounded) {
+        state.recency = gr_replica_recency(node, partition);
+        node->serves_bounded = true;
+    }
     (void)gr_node_send(node, peer, &state);
 }
 
@@ -65,7 +71,7 @@ static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_er
 {
     gr_assert(op->kind == GR_KEYOP_READ);
     if (!gr_instant_reached(node->now, op->deadline)) // else the asker has given up
-        show(node, op->peer, op->peer_call, &op->key, op->bare, status, filled);
+        show(node, op->peer, op->peer_call, &op->key, op->bare, op->bounded, status, filled);
 }
 
 // The peer sends the write itself.
@@ -104,7 +110,7 @@ static void on_written(
         return;
     struct gr_record missed = gr_counter_before(&node->scratch, merged, value->origin.time);
     if (missed.count > 0)
-        show(node, op->peer, op->peer_call, &op->key, false, GR_OK, &missed);
+        show(node, op->peer, op->peer_call, &op->key, false, false, GR_OK, &missed);
 }
 
 static void on_stored(
@@ -166,6 +172,7 @@ static void take_over(struct gr_keyop *op, const struct gr_message *message)
 {
     if (message->type == GR_MSG_READ) {
         op->scope = gr_scope_copy(&op->arena, &message->scope);
+        op->bounded = message->bounded;
     } else if (message->type == GR_MSG_DRAW) {
         op->draw = message->draw;
         op->draw.seen = gr_context_copy(&op->arena, &message->draw.seen);
@@ -215,7 +222,8 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
     struct gr_record shown;
     if (reads && gr_replica_glance(node, &message->key, &message->scope, message->bare, &shown)) {
         gr_node_foreground(node, node->arrived);
-        show(node, peer, message->id, &message->key, message->bare, GR_OK, &shown);
+        show(
+            node, peer, message->id, &message->key, message->bare, message->bounded, GR_OK, &shown);
         return;
     }
     enum gr_keyop_kind kind = reads                           ? GR_KEYOP_READ

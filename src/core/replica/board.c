@@ -201,7 +201,7 @@ uint64_t gr_board_hash(struct gr_node *node, uint32_t partition)
     gr_assert(partition < node->ring->partitions);
     struct gr_partition *p = &node->partition[partition];
     if (!p->hashed) {
-        p->clock_hash = gr_clock_hash(&p->clock) + gr_floor_hash(&p->floors);
+        p->clock_hash = gr_clock_hash(&p->clock) + p->floor_hash;
         if (p->damage != NULL)
             p->clock_hash += node->ring->member[node->config.self].id;
         p->hashed = true;

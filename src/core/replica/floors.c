@@ -34,7 +34,10 @@ static struct gr_floor *own_floor(struct gr_node *node, const struct gr_floor *l
 static void rise(struct gr_node *node, struct gr_floor *own, const struct gr_clock *to, bool swept)
 {
     struct gr_partition *p = &node->partition[own->partition];
+    struct gr_floors one = {own, 1};
+    p->floor_hash -= own->below.count > 0 ? gr_floor_hash(&one) : 0;
     gr_clock_join(&own->below, to); // floor-1
+    p->floor_hash += gr_floor_hash(&one);
     own->swept = swept;
     p->hashed = false;
     if (swept)

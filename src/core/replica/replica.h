@@ -165,6 +165,7 @@ struct gr_keyop {
     uint64_t version;      // of the latch when the read was emitted
     struct gr_scope scope; // what it reads of the key: all, unless who makes it says less
     bool bare;             // READ: values are not wanted
+    bool bounded;          // READ: the peer wants to know how recent the state is
     bool repairs;          // READ: for `peer`, which is behind (absence.c)
     bool durable;          // PUT, DELTA, HINT: acknowledged once it is durable, whatever the mode
     bool told;             // it was acknowledged when it was applied; its arena is empty
@@ -552,6 +553,32 @@ void gr_unverified_hurry(struct gr_node *node, uint32_t partition);
 // For a writer that has its turn. True: a quorum read disputes this replica's state.
 bool gr_unverified_refuses(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, const struct gr_record *read);
+
+// ---- replication lag, which repair/lag.c measures --------------------------------------------
+
+// This node holds the partition, and its records are what its clock says (lag-4).
+static inline bool gr_replica_is_sound(const struct gr_node *node, uint32_t partition)
+{
+    const struct gr_partition *p = &node->partition[partition];
+    return p->held && (p->damage == NULL || !GR_RULE(node, LAG_WHILE_DAMAGED)) &&
+           node->store == GR_OK &&
+           (!gr_unverified(node, partition) || !GR_RULE(node, LAG_UNSCRUBBED));
+}
+
+// See gr_node_complete.
+static inline struct gr_instant gr_replica_complete(const struct gr_node *node, uint32_t partition)
+{
+    return gr_replica_is_sound(node, partition) ? node->partition[partition].complete
+                                                : (struct gr_instant){0};
+}
+
+static inline struct gr_recency gr_replica_recency(const struct gr_node *node, uint32_t partition)
+{
+    struct gr_instant complete = gr_replica_complete(node, partition);
+    return (struct gr_recency){.ring = node->ring_digest,
+        .known = complete.ns != 0,
+        .lag.ns = complete.ns != 0 ? node->now.ns - complete.ns : 0};
+}
 
 // ---- damage.c -------------------------------------------------------------------------------
 

@@ -14,6 +14,15 @@ struct gr_get_sent {
     uint16_t member;
 };
 
+// What a bounded read demands of its answer (get_bounded.c).
+struct gr_get_bound {
+    enum gr_freshness freshness;
+    uint16_t source;          // or GR_NO_SOURCE
+    struct gr_instant oldest; // up to when the answer must be complete
+    struct gr_instant stamp;  // beyond when one replica must be, to answer alone
+    struct gr_context after;
+};
+
 struct gr_get_options {
     uint8_t r, pr;
     bool explain; // ask all, answer with what each holds
@@ -23,6 +32,7 @@ struct gr_get_options {
     bool background; // no client waits for it: it is not counted
     struct gr_span timeout;
     struct gr_get_sent sent;
+    const struct gr_get_bound *bound; // NULL: an ordinary get
 };
 
 void gr_get_start(struct gr_node *node, const struct gr_asker *asker, const struct gr_key *key,
@@ -31,9 +41,18 @@ void gr_get_start(struct gr_node *node, const struct gr_asker *asker, const stru
 void gr_get_show(struct gr_node *node, const struct gr_record *merged, struct gr_result *result);
 void gr_get_timer(struct gr_node *node, struct gr_call *call);
 void gr_get_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
+// A peer's STATE.
+void gr_get_on_message(
+    struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_message *message);
 // A replica's answer; `member` may be this node.
 void gr_get_on_state(struct gr_node *node, struct gr_call *call, uint16_t member,
     enum gr_err status, bool unverified, const struct gr_record *record);
+
+// ---- get_source.c ---------------------------------------------------------------------------
+
+// Starts a client's GET that has a `freshness`.
+void gr_get_bounded_start(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_request *request, struct gr_get_options *options);
 
 // ---- get_batch.c ----------------------------------------------------------------------------
 

@@ -161,6 +161,10 @@ static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
         return;
     if (get->confirmed)
         result.record.context = GR_CONTEXT_NOTHING;
+    if (get->bounded != NULL)
+        result.err = gr_get_bounded_end(node, get, err, &result.alone);
+    if (node->stamps != NULL && merged && gr_get_source_has(node, get))
+        get->call.asker.stamps = false;
     gr_asker_tell(node, &get->call.asker, &result, true);
 }
 
@@ -347,9 +351,71 @@ static void retry_disputed(struct gr_node *node, struct gr_get *get)
     progress(node, get);
 }
 
-static void progress(struct gr_node *node, struct gr_get *get)
+// Asks as many replicas as `need` may take.
+static void ask_enough(struct gr_node *node, struct gr_get *get)
 {
     uint64_t id = get->call.id;
+    while (!may_be_met(get)) {
+        bool owners = owners_may_answer(node, get) >= get->options.pr;
+        if (!owners || !gr_get_ask_next(node, get)) {
+            if ((owners && gr_get_outstanding(get) > 0) || get->disputed != 0)
+                break;
+            answer(node, get, GR_ERR_READ_QUORUM);
+            gr_call_free(node, &get->call);
+            return;
+        }
+        get = gr_call_find(node, GR_CALL_GET, id);
+        if (get == NULL || get->answered)
+            return;
+    }
+    gr_get_set_timer(node, get);
+}
+
+// True: a bounded read waits for its source, or has been answered.
+static bool waits_for_source(struct gr_node *node, struct gr_get *get)
+{
+    uint64_t id = get->call.id;
+    enum gr_get_verdict verdict = gr_get_bounded_begin(node, get);
+    if (verdict == GR_GET_ASK_SOURCE &&
+        !gr_get_ask_first(node, get, (uint8_t)get->bounded->position))
+        verdict = gr_get_bounded_begin(node, get);
+    if (verdict == GR_GET_GO_ON)
+        return false;
+    get = gr_call_find(node, GR_CALL_GET, id);
+    if (get != NULL)
+        gr_get_set_timer(node, get);
+    return true;
+}
+
+// `need` is met.
+static void conclude(struct gr_node *node, struct gr_get *get)
+{
+    gr_assert(gr_get_answers(get) > 0); // get-2
+    merge_all(node, get);
+    if (get->bounded != NULL && !gr_get_bounded_will_do(node, get)) {
+        if (!is_met(get)) {
+            ask_enough(node, get);
+            return;
+        }
+        answer(node, get, GR_ERR_READ_QUORUM);
+        gr_call_free(node, &get->call);
+        return;
+    }
+    if (!gr_record_complete(&get->merged)) {
+        progress_fetch(node, get);
+        return;
+    }
+    answer(node, get, GR_OK);
+    if (gr_get_outstanding(get) == 0) {
+        end(node, get);
+        return;
+    }
+    gr_call_late(node, &get->call);
+    gr_get_set_timer(node, get);
+}
+
+static void progress(struct gr_node *node, struct gr_get *get)
+{
     if (get->options.explain) {
         progress_explain(node, get);
         return;
@@ -361,37 +427,12 @@ static void progress(struct gr_node *node, struct gr_get *get)
     }
     if (get->unverified != 0)
         set_disputed_aside(node, get);
-    uint8_t answered = gr_get_answers(get);
-    if (is_met(get) || (answered > 0 && !GR_RULE(node, ONE_READ))) {
-        gr_assert(answered > 0); // get-2
-        merge_all(node, get);
-        if (!gr_record_complete(&get->merged)) {
-            progress_fetch(node, get);
-            return;
-        }
-        answer(node, get, GR_OK);
-        if (gr_get_outstanding(get) == 0)
-            end(node, get);
-        else {
-            gr_call_late(node, &get->call);
-            gr_get_set_timer(node, get);
-        }
+    if (get->bounded != NULL && waits_for_source(node, get))
         return;
-    }
-    while (!may_be_met(get)) {
-        bool owners = owners_may_answer(node, get) >= get->options.pr;
-        if (!owners || !gr_get_ask_next(node, get)) {
-            if ((owners && gr_get_outstanding(get) > 0) || get->disputed != 0)
-                break;
-            answer(node, get, GR_ERR_READ_QUORUM);
-            gr_call_free(node, &get->call);
-            return;
-        }
-        get = gr_call_find(node, GR_CALL_GET, id);
-        if (get == NULL)
-            return;
-    }
-    gr_get_set_timer(node, get);
+    if (is_met(get) || (!GR_RULE(node, ONE_READ) && gr_get_answers(get) > 0))
+        conclude(node, get);
+    else
+        ask_enough(node, get);
 }
 
 // A node that stands in for the owner of a position has answered, or cannot be asked any more.
@@ -465,6 +506,16 @@ void gr_get_on_state(struct gr_node *node, struct gr_call *call, uint16_t member
     progress(node, get);
 }
 
+void gr_get_on_message(
+    struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_message *message)
+{
+    struct gr_get *get = (struct gr_get *)call;
+    int position = get->bounded == NULL ? -1 : gr_preference_voted(&get->list, peer);
+    if (position >= 0 && message->bounded && get->state[position] == GR_GET_ASKED)
+        gr_get_bounded_on_state(get, position, &message->recency);
+    gr_get_on_state(node, call, peer, message->status, message->unverified, &message->record);
+}
+
 void gr_get_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer)
 {
     gr_assert(call->kind == GR_CALL_GET);
@@ -512,6 +563,13 @@ void gr_get_timer(struct gr_node *node, struct gr_call *call)
     check_answers(get);
     get->steady = false;
     uint64_t id = call->id;
+    if (get->bounded != NULL && get->bounded->stage == GR_GET_SOURCE && !get->answered) {
+        gr_get_bounded_widen(node, get);
+        progress(node, get);
+        get = gr_call_find(node, GR_CALL_GET, id);
+        if (get == NULL || get->answered)
+            return;
+    }
     if (!gr_instant_reached(node->now, call->deadline)) {
         if (get->disputed != 0 && !get->answered && gr_instant_reached(node->now, get->retry_at)) {
             retry_disputed(node, get);
@@ -582,6 +640,8 @@ void gr_get_start(struct gr_node *node, const struct gr_asker *asker, const stru
         get->state[i] = GR_GET_FAILED; // nobody holds it there
         get->error[i] = GR_ERR_LOADING;
     }
+    if (options->bound != NULL)
+        gr_get_bounded_init(node, get);
     uint64_t id = get->call.id;
     bool steady = gr_get_steady_start(node, get);
     gr_call_account(node, &get->call);

@@ -16,6 +16,18 @@ struct gr_get_substitute {
     struct gr_instant asked_at;
 };
 
+enum gr_get_stage { GR_GET_SOURCE, GR_GET_QUORUM, GR_GET_ALL };
+
+// The state of a bounded read.
+struct gr_get_bounded {
+    struct gr_get_bound bound;
+    enum gr_get_stage stage;
+    int position;               // of the source, or -1
+    struct gr_instant complete; // of the source's answer; 0 or less: unknown
+    uint64_t ring;              // under which the owners were the only holders; 0: they were not
+    uint8_t same_ring;          // positions that have answered under it, a bit each
+};
+
 struct gr_get {
     struct gr_call call;
     struct gr_key key;
@@ -23,6 +35,7 @@ struct gr_get {
     struct gr_preference list;
     struct gr_need need; // what R comes to
     struct gr_get_options options;
+    struct gr_get_bounded *bounded; // or NULL
     bool steady;   // this node has answered, one other was asked, and nothing is wrong yet
     bool starting; // explain: not all were asked yet
     bool answered;
@@ -59,6 +72,29 @@ bool gr_get_steady_start(struct gr_node *node, struct gr_get *get);
 // The other shows what this node has shown: get->merged. False: it has to be merged.
 bool gr_get_steady_end(struct gr_node *node, struct gr_get *get, const struct gr_record *other);
 
+// ---- get_bounded.c ---------------------------------------------------------------------------
+
+enum gr_get_verdict { GR_GET_ASK_SOURCE, GR_GET_WAIT, GR_GET_GO_ON };
+
+// Whether a source that is complete up to that time, and its record, will do alone.
+bool gr_get_is_recent(const struct gr_get_bound *bound, struct gr_instant complete);
+bool gr_get_is_covered(
+    const struct gr_node *node, const struct gr_get_bound *bound, const struct gr_record *record);
+void gr_get_bounded_init(struct gr_node *node, struct gr_get *get);
+// Before the answer of that position is taken.
+void gr_get_bounded_on_state(struct gr_get *get, int position, const struct gr_recency *recency);
+// Deals with the source. From GR_GET_GO_ON on, `need` says how many replicas must answer.
+enum gr_get_verdict gr_get_bounded_begin(struct gr_node *node, struct gr_get *get);
+// The source is late.
+void gr_get_bounded_widen(struct gr_node *node, struct gr_get *get);
+// `need` is met, and `merged` is up to date. False: all replicas are needed from now on.
+bool gr_get_bounded_will_do(struct gr_node *node, struct gr_get *get);
+// Counts the outcome, and returns the error that the client gets.
+enum gr_err gr_get_bounded_end(
+    struct gr_node *node, const struct gr_get *get, enum gr_err err, bool *ret_alone);
+// stamps-1, for any get.
+bool gr_get_source_has(const struct gr_node *node, const struct gr_get *get);
+
 // ---- get_targets.c ---------------------------------------------------------------------------
 
 // Positions in that state.
@@ -73,6 +109,8 @@ uint8_t gr_get_outstanding(const struct gr_get *get);
 // Sends the question; false if it certainly did not leave. May answer at once: the caller must not
 // touch the get after a local question unless it finds it again.
 bool gr_get_ask(struct gr_node *node, struct gr_get *get, uint8_t position, bool bare);
+// Asks a position that has not been asked. Likewise; false: it has failed.
+bool gr_get_ask_first(struct gr_node *node, struct gr_get *get, uint8_t position);
 // Asks one more; false if nobody is left. Likewise.
 bool gr_get_ask_next(struct gr_node *node, struct gr_get *get);
 // Asks one who may stand in for an owner that does not answer; false if there is none.

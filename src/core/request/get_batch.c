@@ -37,16 +37,20 @@ struct batch {
     uint64_t *fingerprint;
 };
 
-static struct gr_asker asker_of(const struct read *read)
+static struct gr_asker asker_of(const struct batch *batch, uint32_t i)
 {
-    return (struct gr_asker){
-        .kind = GR_ASKER_CLIENT, .op = GR_OP_GET, .ticket = read->ticket, .since = read->since};
+    return (struct gr_asker){.kind = GR_ASKER_CLIENT,
+        .op = GR_OP_GET,
+        .ticket = batch->read[i].ticket,
+        .since = batch->read[i].since,
+        .key_hash = batch->key[i].hash,
+        .stamps = true};
 }
 
 // get_batch-2. `sent`: the peer has been asked for this key.
 static void start_get(struct gr_node *node, const struct batch *batch, uint32_t i, bool sent)
 {
-    struct gr_asker asker = asker_of(&batch->read[i]);
+    struct gr_asker asker = asker_of(batch, i);
     struct gr_get_options options = {.r = 2,
         .scope = sent ? GR_SCOPE_ALL : batch->read[i].scope,
         .counted = sent || batch->read[i].scope.count == 0,
@@ -180,7 +184,10 @@ static bool answer(struct gr_node *node, const struct batch *batch, uint32_t i)
     stored.context = GR_CONTEXT_NOTHING; // get_batch-4
     struct gr_result result = {
         .acks = 2, .primaries = 2, .needed = 2, .quorum = 2, .reached = 2, .now = node->wall};
-    struct gr_asker asker = asker_of(&batch->read[i]);
+    struct gr_asker asker = asker_of(batch, i);
+    if (node->stamps != NULL) // stamps-1
+        asker.stamps = gr_stamps_source(node, gr_ring_partition(node->ring, batch->key[i].slot)) !=
+                       node->config.self;
     gr_probe(&node->probes, GR_PROBE_GET_BATCHED);
     node->stats.gets++;
     gr_get_show(node, &stored, &result);

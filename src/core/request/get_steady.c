@@ -38,8 +38,8 @@ bool gr_get_steady_start(struct gr_node *node, struct gr_get *get)
     if (other >= 0 && options->sent.id != 0)
         other = gr_preference_voted(&get->list, options->sent.member);
     struct gr_record shown;
-    if (options->explain || options->r != 2 || options->pr > 0 || other < 0 ||
-        !gr_replica_glance(node, &get->key, &options->scope, false, &shown))
+    if (options->explain || options->bound != NULL || options->r != 2 || options->pr > 0 ||
+        other < 0 || !gr_replica_glance(node, &get->key, &options->scope, false, &shown))
         return false;
     get->record[own] = gr_record_copy(&get->call.arena, &shown, false);
     get->state[own] = GR_GET_ANSWERED;

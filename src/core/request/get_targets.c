@@ -71,9 +71,16 @@ static void on_own(
     struct gr_node *node, uint64_t id, enum gr_err status, const struct gr_record *filled)
 {
     struct gr_call *call = gr_call_find(node, GR_CALL_GET, id);
-    if (call != NULL)
-        gr_get_on_state(node, call, node->config.self, status,
-            gr_unverified(node, ((struct gr_get *)call)->partition), filled);
+    struct gr_get *get = (struct gr_get *)call;
+    if (call == NULL)
+        return;
+    int position = get->bounded == NULL ? -1 : gr_preference_voted(&get->list, node->config.self);
+    if (position >= 0) {
+        struct gr_recency recency = gr_replica_recency(node, get->partition);
+        gr_get_bounded_on_state(get, position, &recency);
+    }
+    gr_get_on_state(
+        node, call, node->config.self, status, gr_unverified(node, get->partition), filled);
 }
 
 static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_err status,
@@ -104,6 +111,7 @@ bool gr_get_ask(struct gr_node *node, struct gr_get *get, uint8_t position, bool
             .deadline_ms = gr_node_remaining_ms(node, gr_call_end(&get->call)),
             .key = get->key,
             .bare = bare,
+            .bounded = get->bounded != NULL,
             .scope = get->options.scope,
         };
         return gr_node_send(node, member, &read);
@@ -305,28 +313,32 @@ bool gr_get_ask_substitute(struct gr_node *node, struct gr_get *get)
     return false;
 }
 
+bool gr_get_ask_first(struct gr_node *node, struct gr_get *get, uint8_t position)
+{
+    uint64_t id = get->call.id;
+    bool bare = get->asked_values || get->options.explain;
+    gr_assert(get->state[position] == GR_GET_UNASKED);
+    get->state[position] = GR_GET_ASKED;
+    get->asked_values = true;
+    if (gr_get_ask(node, get, position, bare) || gr_call_find(node, GR_CALL_GET, id) == NULL)
+        return true;
+    gr_assert(get->state[position] == GR_GET_ASKED);
+    get->state[position] = GR_GET_FAILED;
+    get->error[position] = GR_ERR_BUSY;
+    get->asked_values = bare && !get->options.explain;
+    return false;
+}
+
 // Asks one more; false if nobody is left.
 bool gr_get_ask_next(struct gr_node *node, struct gr_get *get)
 {
     gr_assert(!get->answered);
-    uint64_t id = get->call.id;
     for (;;) {
         int position = next_position(node, get);
         if (position < 0)
             return gr_get_ask_substitute(node, get);
-        bool bare = get->asked_values || get->options.explain;
-        gr_assert(get->state[position] == GR_GET_UNASKED);
-        get->state[position] = GR_GET_ASKED;
-        get->asked_values = true;
-        if (gr_get_ask(node, get, (uint8_t)position, bare))
+        if (gr_get_ask_first(node, get, (uint8_t)position))
             return true;
-        get = gr_call_find(node, GR_CALL_GET, id);
-        if (get == NULL)
-            return true; // answered on the way
-        gr_assert(get->state[position] == GR_GET_ASKED);
-        get->state[position] = GR_GET_FAILED;
-        get->error[position] = GR_ERR_BUSY;
-        get->asked_values = bare && !get->options.explain;
     }
 }
 

@@ -534,12 +534,15 @@ void gr_count_start(struct gr_node *node, const struct gr_request *request)
     int32_t *counter = gr_arena_array(&node->scratch, int32_t, partitions);
     uint16_t *list = gr_arena_array(&node->scratch, uint16_t, partitions);
     enum gr_err err = GR_OK;
+    uint32_t counted = 0;
+    gr_assert(request->value.size == 0 || request->value.size == (partitions + 7) / 8);
     for (uint32_t p = 0; p < partitions; p++) {
-        counter[p] = counter_of(node, p);
-        if (counter[p] < 0)
+        bool wanted = gr_partitions_have(request->value, p);
+        counter[p] = wanted ? counter_of(node, p) : -1;
+        counted += !wanted;
+        if (wanted && counter[p] < 0)
             err = GR_ERR_READ_QUORUM;
     }
-    uint32_t counted = 0;
     for (uint16_t m = 0; m < node->ring->member_count && err == GR_OK; m++) {
         uint32_t size = 0;
         for (uint32_t p = 0; p < partitions; p++)

@@ -66,6 +66,17 @@ static uint8_t reached(const struct gr_put *put, uint8_t acks)
     return gr_quorum_by_site(put->write.w) ? counted : acks;
 }
 
+// stamps-1.
+static bool source_has(const struct gr_node *node, const struct gr_put *put)
+{
+    uint16_t source = gr_stamps_source(node, put->partition);
+    int at = source == GR_NO_SOURCE ? -1 : gr_preference_voted(&put->list, source);
+    if (put->state != GR_PUT_SENT || at < 0)
+        return false;
+    return at == put->own ||
+           (put->quorum.vote[at] == GR_VOTE_YES && put->quorum.by[at] == GR_VOTER_OWNER);
+}
+
 static void answer(struct gr_node *node, struct gr_put *put, enum gr_outcome outcome,
     enum gr_err err, uint8_t acks, bool settled)
 {
@@ -107,6 +118,8 @@ static void answer(struct gr_node *node, struct gr_put *put, enum gr_outcome out
     gr_number sum;
     if (adds(put) && gr_number_read_whole(put->shown, &sum))
         result.integer = (int64_t)(sum / GR_NUMBER_ONE);
+    if (node->stamps != NULL && !adds(put) && source_has(node, put))
+        put->call.asker.stamps = false;
     gr_asker_tell(node, &put->call.asker, &result, settled);
     gr_pending_remove(node, &put->pending);
 }

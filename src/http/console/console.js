@@ -178,10 +178,16 @@ function healthOf(member) {
   return member.out_of_balance ? ["warn", "up, out of balance"] : ["good", "up"];
 }
 
+function lagOf(member) {
+  if (member.lag_ms == null && !member.lag_unknown_partitions) return null;
+  const lag = member.lag_unknown_partitions ? "unknown" : `${(member.lag_ms / 1000).toFixed(member.lag_ms < 10000 ? 1 : 0)} s`;
+  return `lag ${lag}${member.lag_waits_for && member.lag_waits_for !== member.name ? `, waits for ${member.lag_waits_for}` : ""}`;
+}
+
 function describe(member) {
   const [level, health] = healthOf(member);
   const owned = state.ring?.members.find(other => other.name === member.name)?.partitions;
-  const facts = [member.keys != null && count(member.keys, "key"), state.ring && count(owned ?? 0, "partition")];
+  const facts = [member.keys != null && count(member.keys, "key"), state.ring && count(owned ?? 0, "partition"), lagOf(member)];
   return [label(member.name), " ", html("span", {class: `state ${level}`}, health), note(facts.filter(Boolean).join(" · "))];
 }
 

@@ -143,7 +143,7 @@ GR_REDIS_RUN(acl_setuser)
     apply_rules(session, cmd, &user);
     for (uint8_t i = 0; i < user.selector_count && !cmd->failed && !cmd->waiting; i++)
         if (user.selector[i].buckets.count > 0)
-            (void)gr_redis_needs_buckets(session, cmd, "bucket rules");
+            (void)gr_redis_needs_switchover(session, cmd, "bucket rules");
     if (!cmd->failed && !cmd->waiting) {
         gr_writer_clear(&value);
         gr_user_encode(&value, &user);

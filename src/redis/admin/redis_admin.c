@@ -135,7 +135,7 @@ GR_REDIS_RUN(hello)
     gr_resp_text(&resp, "id");
     gr_resp_integer(&resp, (int64_t)session->id);
     gr_resp_text(&resp, "mode");
-    gr_resp_text(&resp, "standalone");
+    gr_resp_text(&resp, session->cluster ? "cluster" : "standalone");
     gr_resp_text(&resp, "role");
     gr_resp_text(&resp, "master");
     gr_resp_text(&resp, "modules");
@@ -172,6 +172,7 @@ GR_REDIS_RUN(reset)
     session->resp3 = session->replies_off = cmd->mute = false;
     session->name[0] = session->unselected[0] = 0;
     session->database = 0;
+    session->read_mode = GR_REDIS_READS_DEFAULT;
     gr_redis_batch_end(session);
     gr_redis_log_out(session);
     struct gr_resp resp = gr_redis_reply(session, cmd);

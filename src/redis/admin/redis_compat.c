@@ -55,6 +55,10 @@ static const struct gr_redis_group differences[] = {
      "were given.",
         " acl|getuser acl|list "},
     {"Covers supported commands only.", " acl|cat acl|dryrun "},
+    {"Only on the [Redis Cluster port](../cluster-clients.md).",
+        " cluster|info cluster|keyslot cluster|myid cluster|nodes cluster|shards cluster|slots "},
+    {"Has no effect: a node never replies with `ASK`.", " asking "},
+    {"On the Redis Cluster port, covers only the node's slots.", " scan keys randomkey dbsize "},
     {"Omits keys that the user may not read.", " scan keys randomkey dbsize "},
     {"Requires write permission for all keys.", " flushall flushdb "},
     {"The keyspace section counts the keys that this node stores. See [Metrics](metrics.md).",
@@ -70,7 +74,8 @@ static const struct gr_redis_group differences[] = {
     {"Returns Gramme's settings and the Redis settings that client libraries query.",
         " config|get "},
     {"Hashes and sets are always reported as `hashtable`.", " object|encoding "},
-    {"Has no effect: every node serves reads and writes.", " readonly readwrite "},
+    {"Turns [bounded reads](../bounded-reads.md) on or off for the connection. Every node serves reads and writes.",
+        " readonly readwrite "},
     {NULL, NULL},
 };
 

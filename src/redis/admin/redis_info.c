@@ -118,6 +118,21 @@ static void read_replication(const struct reading *reading)
     m->upgrade_awaits = awaited;
 }
 
+static void read_lag(const struct reading *reading)
+{
+    const struct gr_redis_host *host = reading->host;
+    const struct gr_node *node = host->node(host->host);
+    struct gr_metrics *m = reading->metrics;
+    m->max_age_ms = host->agreed(host->host, GR_AGREED_MAX_AGE);
+    if (node == NULL)
+        return;
+    m->lag = gr_node_lag(node, host->now(host->host));
+    m->has_lag = m->lag.tracked && m->lag.known > 0;
+    m->lag_ms = m->lag.lag.ns / 1000000;
+    if (m->lag.awaits != GR_AWAITS_NOBODY)
+        m->lag_awaits = reading->ring->member[m->lag.awaits].name;
+}
+
 static void read_members(const struct reading *reading)
 {
     const struct gr_redis_host *host = reading->host;
@@ -277,6 +292,7 @@ static void read_all(
     host->info(host->host, ret);
     read_server(&reading);
     read_replication(&reading);
+    read_lag(&reading);
     read_members(&reading);
     read_hints(&reading);
     read_keyspace(&reading);
@@ -300,6 +316,8 @@ GR_REDIS_RUN(info)
 {
     struct gr_metrics metrics = {0};
     read_all(&session->host, &cmd->arena, &metrics);
+    metrics.cluster_session = session->cluster;
+    metrics.mode = session->cluster ? "cluster" : "standalone";
     bool sees_all = gr_redis_sees(session, cmd, NULL); // redis_permit-2
     struct gr_writer text;
     gr_writer_init(&text, TEXT_BYTES_MAX);

@@ -16,7 +16,7 @@
 // ---- which bucket ----------------------------------------------------------------------------
 
 // redis_bucket-1. A node that is loading refuses data commands anyway.
-bool gr_redis_needs_buckets(
+bool gr_redis_needs_switchover(
     const struct gr_redis *session, struct gr_redis_command *cmd, const char *feature)
 {
     const struct gr_node *node = session->host.node(session->host.host);
@@ -53,7 +53,7 @@ GR_REDIS_RUN(gr_bucket_use)
     if (cmd->inner) // redis_bucket-4
         gr_redis_fail(cmd, "ERR GR.BUCKET USE is not allowed in a MULTI/EXEC block");
     else if (read_name(cmd) && gr_bucket_database(cmd->arg[2]) == GR_DATABASE_NAMED)
-        (void)gr_redis_needs_buckets(session, cmd, "named buckets");
+        (void)gr_redis_needs_switchover(session, cmd, "named buckets");
     if (cmd->failed) {
         gr_redis_unselect(session, cmd);
         return;
@@ -209,14 +209,14 @@ GR_REDIS_RUN(gr_bucket_set)
         gr_props_get(&props, GR_PROP_LAST_WRITE_WINS, false))
         gr_redis_fail(cmd, "ERR allow_mult and last_write_wins cannot both be true: "
                            "last-write-wins keeps no siblings");
-    if (!cmd->failed && gr_redis_needs_buckets(session, cmd, "bucket properties") &&
+    if (!cmd->failed && gr_redis_needs_switchover(session, cmd, "bucket properties") &&
         keep(session, cmd, &props))
         gr_redis_run_ok(session, cmd);
 }
 
 GR_REDIS_RUN(gr_bucket_reset)
 {
-    if (read_name(cmd) && gr_redis_needs_buckets(session, cmd, "bucket properties") &&
+    if (read_name(cmd) && gr_redis_needs_switchover(session, cmd, "bucket properties") &&
         (gr_buckets_find(&session->host.shared->buckets, cmd->arg[2])->set == 0 ||
             keep(session, cmd, &(struct gr_props){0})))
         gr_redis_run_ok(session, cmd);
@@ -227,7 +227,7 @@ GR_REDIS_RUN(gr_bucket_reset)
 GR_REDIS_PREPARE(gr_bucket_drop)
 {
     gr_redis_keep_words(cmd);
-    if (!read_name(cmd) || !gr_redis_needs_buckets(session, cmd, "GR.BUCKET DROP"))
+    if (!read_name(cmd) || !gr_redis_needs_switchover(session, cmd, "GR.BUCKET DROP"))
         return;
     if (!session->host.guard->has_bucket_room(session->host.host, cmd->arg[2])) {
         gr_redis_fail(cmd, "ERR " GR_BUCKETS_FULL, GR_BUCKETS_MAX);

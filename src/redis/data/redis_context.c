@@ -26,7 +26,14 @@ enum { TIMEOUT_MS_MAX = 600000 };
 
 // ---- options -------------------------------------------------------------------------------
 
-enum { OPT_READ = 1, OPT_WRITE = 2, OPT_VALUE = 4, OPT_TIMEOUT = 8, OPT_COUNT = 16 };
+enum {
+    OPT_READ = 1,
+    OPT_WRITE = 2,
+    OPT_VALUE = 4,
+    OPT_TIMEOUT = 8,
+    OPT_COUNT = 16,
+    OPT_BOUND = 32
+};
 enum { WITH_HEADERS = 1, OVERWRITE = 2 }; // in cmd->option
 
 // One of R W PR PW DW, the number of replicas; R and W may ask by site. False: failed.
@@ -159,6 +166,12 @@ static bool read_options(const struct gr_redis *session, struct gr_redis_command
         } else if (gr_redis_is(word, "timeout")) {
             if (!read_timeout(cmd, cmd->arg[at]))
                 return false;
+        } else if ((may & OPT_BOUND) && gr_redis_is(word, "maxage")) {
+            if (!gr_redis_read_max_age(session, cmd, cmd->arg[at]))
+                return false;
+        } else if ((may & OPT_BOUND) && gr_redis_is(word, "after")) {
+            if (!gr_redis_read_after(session, cmd, cmd->arg[at]))
+                return false;
         } else if ((may & OPT_COUNT) && (gr_redis_is(word, "by") || gr_redis_is(word, "id"))) {
             if (!read_count(session, cmd, word, cmd->arg[at]))
                 return false;
@@ -242,13 +255,13 @@ static bool keeps_latest(const struct gr_redis *session, const struct gr_redis_c
         gr_buckets_find(&session->host.shared->buckets, cmd->key[0].bucket));
 }
 
-// GR.GET key [R n] [PR n] [TIMEOUT ms] [WITHMETA] [WITHHEADERS]
+// GR.GET key [R n] [PR n] [MAXAGE ms] [AFTER context] [TIMEOUT ms] [WITHMETA] [WITHHEADERS]
 GR_REDIS_PREPARE(gr_get)
 {
     cmd->ask.op = GR_OP_GET;
     cmd->ask.for_context = true;
     cmd->ask.scope = GR_SCOPE_ALL;
-    (void)(read_options(session, cmd, 2, OPT_READ, NULL) && read_key(cmd));
+    (void)(read_key(cmd) && read_options(session, cmd, 2, OPT_READ | OPT_BOUND, NULL));
 }
 
 // No context, for none can say what was seen of them; the fields or members; the type.
@@ -343,7 +356,7 @@ GR_REDIS_PREPARE(gr_put)
     if (read_options(session, cmd, 4, OPT_WRITE | OPT_VALUE, &metadata) &&
         gr_redis_value_fits(cmd, cmd->arg[3]) && read_key(cmd) && read_context(session, cmd) &&
         metadata.size > 0 &&
-        gr_redis_needs_buckets(
+        gr_redis_needs_switchover(
             session, cmd, "metadata, or a content type other than " GR_CONTENT_TYPE_DEFAULT ",")) {
         cmd->ask.value = gr_metadata_join(&cmd->arena, cmd->arg[3], gr_writer_bytes(&metadata));
         cmd->ask.has_metadata = true;

@@ -23,10 +23,12 @@
 //       information about the key at that position.
 //   redis_scan-5  In a script the default COUNT is the largest one. A script usually scans all keys
 //       while it holds locks, and each page costs a round trip.
+//   redis_scan-6  On the Redis Cluster port, a scan or a count covers only the slots of this node.
+//       Clients of that port ask every node and add up.
 //
 // Owns: the returned keys, in the command's arena. Limits: SIDE_BY_SIDE calls of COUNT_MAX keys
 // each; read-ahead results are kept only while they fit within the output limit.
-#include "redis/redis_inside.h"
+#include "redis/cluster/slots.h"
 
 enum {
     COUNT_DEFAULT = 10,
@@ -56,27 +58,47 @@ struct gr_redis_walk {
     gr_cursor cursor;
     struct part *first, **last; // the reply
     struct part part[SIDE_BY_SIDE];
-    gr_cursor from[SIDE_BY_SIDE + 1];
+    struct gr_redis_span span[SIDE_BY_SIDE];
+    struct gr_bytes own; // redis_scan-6: gr_slots_own
 };
+
+static gr_cursor end_of_partition(const struct gr_ring *ring, gr_cursor at)
+{
+    if (at >= GR_CURSOR_END || ring->partitions == 0)
+        return GR_CURSOR_END;
+    return (gr_cursor)gr_ring_first_slot(ring, gr_ring_partition(ring, (uint16_t)(at >> 38)) + 1)
+           << 38;
+}
+
+static bool is_own(const struct gr_ring *ring, const struct gr_redis_walk *walk, uint16_t slot)
+{
+    return walk->own.size == 0 || gr_partitions_have(walk->own, gr_ring_partition(ring, slot));
+}
+
+// redis_scan-6. The first cursor from `at` on that is in a slot of this node, or the end.
+static gr_cursor next_own(
+    const struct gr_redis *session, const struct gr_redis_walk *walk, gr_cursor at)
+{
+    const struct gr_ring *ring = session->host.ring(session->host.host);
+    while (at < GR_CURSOR_END && !is_own(ring, walk, (uint16_t)(at >> 38)))
+        at = end_of_partition(ring, at);
+    return at;
+}
 
 // The next calls: `width` partitions from the cursor on.
 static void ask_parts(struct gr_redis *session, struct gr_redis_command *cmd, uint32_t width)
 {
     const struct gr_ring *ring = session->host.ring(session->host.host);
     struct gr_redis_walk *walk = cmd->walk;
-    gr_cursor at = walk->cursor;
+    gr_cursor at = next_own(session, walk, walk->cursor);
     uint32_t calls = 0;
+    if (at == GR_CURSOR_END && walk->cursor < at) // a command makes at least one call
+        at--;
     do {
-        walk->from[calls++] = at;
-        if (at < GR_CURSOR_END && ring->partitions > 0) {
-            uint32_t partition = gr_ring_partition(ring, (uint16_t)(at >> 38));
-            at = (gr_cursor)gr_ring_first_slot(ring, partition + 1) << 38;
-        } else {
-            at = GR_CURSOR_END;
-        }
+        walk->span[calls] = (struct gr_redis_span){at, end_of_partition(ring, at)};
+        at = next_own(session, walk, walk->span[calls++].until);
     } while (calls < width && at < GR_CURSOR_END);
-    walk->from[calls] = at;
-    cmd->from = walk->from;
+    cmd->span = walk->span;
     cmd->ask.limit =
         walk->narrow ? COUNT_MAX : GR_MIN(walk->count - walk->met, (uint32_t)COUNT_MAX);
     cmd->total = calls;
@@ -89,8 +111,11 @@ static void begin(struct gr_redis *session, struct gr_redis_command *cmd,
     walk->narrow = !gr_redis_sees(session, cmd, NULL);
     walk->last = &walk->first;
     walk->enough = enough;
+    if (cmd->spec->close != gr_redis_close_gr_bucket_list)
+        walk->own = gr_slots_own(session, &cmd->arena);
     cmd->walk = walk;
     cmd->ask.op = GR_OP_SCAN;
+    cmd->ask.value = gr_bytes(NULL, 0);
     cmd->ask.key.bucket = gr_redis_bucket(cmd);
     ask_parts(session, cmd, 1);
 }
@@ -141,7 +166,8 @@ GR_REDIS_PREPARE(scan)
 static bool meets(
     const struct gr_redis *session, const struct gr_redis_command *cmd, const struct gr_key *key)
 {
-    return !cmd->walk->narrow || gr_redis_sees(session, cmd, key);
+    return is_own(session->host.ring(session->host.host), cmd->walk, key->slot) &&
+           (!cmd->walk->narrow || gr_redis_sees(session, cmd, key));
 }
 
 static bool shows(const struct gr_redis_walk *walk, const struct gr_key *key)
@@ -194,7 +220,7 @@ GR_REDIS_TAKE(scan)
     }
     if (index > 0 &&
         gr_redis_sink(session)->size + cmd->answer_bytes + bytes > session->output_max) {
-        *part = (struct part){.end = walk->from[index]}; // not begun
+        *part = (struct part){.end = walk->span[index].from}; // not begun
         return;
     }
     if (!gr_redis_room(session, cmd, bytes))
@@ -208,7 +234,7 @@ GR_REDIS_TAKE(scan)
 }
 
 // Takes what joins on to the cursor. False: something is missing there.
-static bool join_parts(struct gr_redis_command *cmd)
+static bool join_parts(const struct gr_redis *session, struct gr_redis_command *cmd)
 {
     struct gr_redis_walk *walk = cmd->walk;
     for (uint32_t i = 0; i < cmd->total && (walk->midway || walk->met < walk->count); i++) {
@@ -216,12 +242,12 @@ static bool join_parts(struct gr_redis_command *cmd)
         *part = walk->part[i];
         *walk->last = part;
         walk->last = &part->next;
-        walk->cursor = part->end;
+        walk->cursor = next_own(session, walk, part->end);
         walk->met += part->met;
         walk->shown += part->shown;
         walk->partitions++;
-        walk->midway = walk->narrow && part->end < walk->from[i + 1];
-        if (part->end < walk->from[i + 1])
+        walk->midway = walk->narrow && part->end < walk->span[i].until;
+        if (part->end < walk->span[i].until)
             return false;
     }
     return true;
@@ -240,7 +266,7 @@ static void reply_keys(const struct gr_resp *resp, const struct gr_redis_walk *w
 static bool is_over(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     struct gr_redis_walk *walk = cmd->walk;
-    uint32_t width = join_parts(cmd) ? GR_MIN(2 * cmd->total, SIDE_BY_SIDE) : 1;
+    uint32_t width = join_parts(session, cmd) ? GR_MIN(2 * cmd->total, SIDE_BY_SIDE) : 1;
     bool enough = walk->met >= walk->count || walk->shown > KEYS_MAX ||
                   session->host.now(session->host.host).ns >= walk->enough.ns;
     if (walk->cursor >= GR_CURSOR_END || (enough && !walk->midway))
@@ -340,8 +366,8 @@ GR_REDIS_CLOSE(randomkey)
 
 GR_REDIS_PREPARE(dbsize)
 {
-    (void)session;
     cmd->ask.op = GR_OP_COUNT;
+    cmd->ask.value = gr_slots_own(session, &cmd->arena); // redis_scan-6
     cmd->ask.key.bucket = gr_redis_bucket(cmd);
     cmd->total = 1;
 }

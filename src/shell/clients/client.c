@@ -58,7 +58,7 @@ static struct gr_writer *output_of(const struct gr_client *client)
 
 static void read_clock(struct gr_server *server)
 {
-    server->clients.shared.now.ns = (int64_t)uv_hrtime();
+    server->clients.shared.now = gr_machine_now();
 }
 
 static void touch(struct gr_client *client)
@@ -354,6 +354,8 @@ static void client_begin(struct gr_client *client, const struct gr_client_listen
         .local = listener->local,
         .output_max = OUTPUT_BYTES_MAX,
         .backlog_max = clients->held_max,
+        .cluster = listener == &clients->cluster,
+        .stateless = listener == &clients->http,
         .far = gr_guard_is_far(client->server, client->stream.loopback),
     };
     gr_list_append(&clients->all, &client->in_all);
@@ -439,27 +441,30 @@ void gr_clients_init(struct gr_server *server)
         1000 * (uint64_t)gr_config_number(server->config, GR_SETTING_SLOWLOG_THRESHOLD);
     gr_reports_init(server);
     gr_assert(uv_tcp_init(&server->loop, &clients->redis.tcp) == 0);
+    gr_assert(uv_tcp_init(&server->loop, &clients->cluster.tcp) == 0);
     gr_assert(uv_tcp_init(&server->loop, &clients->http.tcp) == 0);
     gr_assert(uv_timer_init(&server->loop, &clients->patience) == 0);
-    clients->redis.tcp.data = clients->http.tcp.data = clients->patience.data = server;
+    clients->redis.tcp.data = clients->cluster.tcp.data = clients->http.tcp.data =
+        clients->patience.data = server;
 }
 
-int gr_clients_open_listener(
-    struct gr_client_listener *listener, const struct gr_port *port, const struct sockaddr *address)
+const char *gr_clients_listen(
+    struct gr_server *server, enum gr_setting setting, const struct sockaddr *address)
 {
+    struct gr_clients *clients = &server->clients;
+    bool http = setting == GR_SETTING_HTTP;
+    struct gr_client_listener *listener = http                         ? &clients->http
+                                          : setting == GR_SETTING_RESP ? &clients->redis
+                                                                       : &clients->cluster;
     int failed = uv_tcp_bind(&listener->tcp, address, 0);
     if (failed == 0)
         failed = uv_listen((uv_stream_t *)&listener->tcp, BACKLOG, on_connection);
+    if (failed != 0)
+        return uv_strerror(failed);
     gr_address_format(address, listener->local);
     listener->is_loopback = gr_address_is_loopback(address);
-    listener->port = failed == 0 ? port : NULL;
-    return failed;
-}
-
-const char *gr_clients_listen(struct gr_server *server, const struct sockaddr *address)
-{
-    int failed = gr_clients_open_listener(&server->clients.redis, &gr_redis_port, address);
-    return failed == 0 ? NULL : uv_strerror(failed);
+    listener->port = http ? &gr_http_port : &gr_redis_port;
+    return NULL;
 }
 
 void gr_clients_stop_listening(struct gr_server *server)
@@ -468,6 +473,7 @@ void gr_clients_stop_listening(struct gr_server *server)
         return;
     uv_close((uv_handle_t *)&server->clients.patience, NULL);
     uv_close((uv_handle_t *)&server->clients.redis.tcp, NULL);
+    uv_close((uv_handle_t *)&server->clients.cluster.tcp, NULL);
     uv_close((uv_handle_t *)&server->clients.http.tcp, NULL);
 }
 

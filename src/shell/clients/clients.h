@@ -4,7 +4,7 @@
 //   pressure.c       which connections are read while client buffers are full
 //   face.c           the host of the command sessions
 //   redis_port.c     a connection that speaks the Redis protocol
-//   http_port.c      a connection that speaks HTTP, and the choice of its port
+//   http_port.c      a connection that speaks HTTP
 //   reports.c        status reports of all members, for the admin routes
 //   demo_socket.c    the console's requests to `gramme demo`
 #ifndef GR_SHELL_CLIENTS_H
@@ -19,13 +19,10 @@ struct gr_port {
     // A new session, which takes over the connection's command session.
     void *(*open)(struct gr_server *server, struct gr_redis *commands, bool loopback);
 };
-extern const struct gr_port gr_redis_port;
+extern const struct gr_port gr_redis_port, gr_http_port;
 
 // ---- client.c --------------------------------------------------------------------------------
 
-// Returns libuv's error number.
-int gr_clients_open_listener(struct gr_client_listener *listener, const struct gr_port *port,
-    const struct sockaddr *address);
 // The session of that connection, which is flushed in this turn; NULL if it has been closed.
 void *gr_clients_wake(struct gr_server *server, uint64_t id);
 void gr_face_timer(void *host, struct gr_redis *session, struct gr_span span);

@@ -26,7 +26,7 @@ static void on_closed(uv_handle_t *pipe)
 {
     struct call *call = pipe->data;
     void *session = gr_clients_wake(call->server, call->connection);
-    call->server->clients.shared.now.ns = (int64_t)uv_hrtime();
+    call->server->clients.shared.now = gr_machine_now();
     if (session != NULL)
         call->done(session, gr_bytes(call->answer, call->size));
     gr_hook_memory(call, 0);

@@ -58,6 +58,14 @@ static bool peer_up(void *host, uint16_t member)
     return gr_node_peer_up(server->node, member);
 }
 
+static const char *cluster_address(void *host, uint16_t member)
+{
+    const struct gr_server *server = host;
+    const struct gr_announced *announced = &server->roster.announced[member];
+    bool serves = member == 0 || gr_node_serving_run(server->node, member) == announced->run;
+    return serves && announced->address[0] != '\0' ? announced->address : NULL;
+}
+
 static uint8_t frame_version(void *host, uint16_t member)
 {
     return gr_links_version(host, member);
@@ -98,7 +106,7 @@ static const struct gr_node *node(void *host)
 static struct gr_instant now(void *host)
 {
     (void)host;
-    return (struct gr_instant){(int64_t)uv_hrtime()};
+    return gr_machine_now();
 }
 
 static uint64_t repair(void *host, const struct gr_repair_ask *ask)
@@ -151,7 +159,8 @@ void gr_face_look(struct gr_server *server)
 
 static uint64_t request_load(struct gr_server *server)
 {
-    struct gr_instant at = now(server), started = {(int64_t)server->started_ms * 1000000};
+    struct gr_instant at = now(server),
+                      started = {(int64_t)server->started_ms * 1000000 + server->turn.slept.ns};
     return gr_pace_rate(gr_pace_minute(&server->clients.load, at, 0), gr_pace_span(at, started));
 }
 
@@ -208,6 +217,7 @@ static void info(void *host, struct gr_metrics *ret_info)
         .process_id = (uint64_t)getpid(),
         .port = port_of(clients->redis.local),
         .http_port = clients->http.port != NULL ? port_of(clients->http.local) : 0,
+        .cluster_port = clients->cluster.port != NULL ? port_of(clients->cluster.local) : 0,
         .uptime_s = (uv_now(&server->loop) - server->started_ms) / 1000,
         .clients = clients->all.count,
         .clients_max = clients->max,
@@ -329,6 +339,7 @@ struct gr_redis_host gr_face_host(struct gr_server *server)
         .ring = ring,
         .self = self,
         .peer_up = peer_up,
+        .cluster_address = cluster_address,
         .frame_version = frame_version,
         .awaited = awaited,
         .status = status,

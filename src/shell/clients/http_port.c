@@ -1,19 +1,10 @@
-// The HTTP port: its listener, and its connections, each of which joins an HTTP session
-// (http/http.h) to a command session.
-//
-//   http_port-1  By default the listener has the address of the Redis port, with port 7370. In a demo it
-//       has the Redis port minus 9.
-//   http_port-2  A default port is skipped with a warning if it cannot be opened, or if an address of any
-//       member uses it. Nodes that share a host therefore still start. A configured port must open.
-#include <netinet/in.h>
+// A connection of the HTTP port. It joins an HTTP session (http/http.h) to a command session.
 #include <stdio.h>
 #include <sys/random.h>
 
 #include "http/http.h"
 #include "shell/clients/clients.h"
 #include "shell/os/log.h"
-
-enum { DEMO_PORT_DISTANCE = 9 };
 
 struct connection {
     struct gr_server *server;
@@ -186,84 +177,6 @@ static bool look(void *session, uint64_t stalled_ms, bool reading)
     return gr_http_look(http_of(session), stalled_ms, reading);
 }
 
-static const struct gr_port http_port = {
-    {"http", free_session, input, input_end, result, output, flushed, gr_http_write_refusal,
-        send_away, state, look},
+const struct gr_port gr_http_port = {{"http", free_session, input, input_end, result, output,
+                                         flushed, gr_http_write_refusal, send_away, state, look},
     open_session};
-
-// ---- the listener ----------------------------------------------------------------------------
-
-static bool uses_port(const struct gr_card *card, uint16_t port)
-{
-    struct gr_address resp, peer;
-    return (gr_address_parse(card->resp, &resp) && resp.port == port) ||
-           (gr_address_parse(card->peer, &peer) && peer.port == port);
-}
-
-// http_port-2. The name of a member, or NULL.
-static const char *find_user_of(const struct gr_server *server, uint16_t port)
-{
-    const struct gr_ring *ring = &server->roster.ring;
-    for (uint16_t i = 0; i < ring->member_count; i++) {
-        struct gr_card card;
-        memcpy(card.resp, ring->member[i].resp, sizeof card.resp);
-        memcpy(card.peer, ring->member[i].peer, sizeof card.peer);
-        if (!ring->member[i].gone && uses_port(&card, port))
-            return ring->member[i].name;
-    }
-    for (uint16_t i = 0; i < server->cluster.member_count; i++)
-        if (uses_port(&server->cluster.member[i], port))
-            return server->cluster.member[i].name;
-    return NULL;
-}
-
-// The port is at the same place in both kinds of address.
-static in_port_t *port_in(struct sockaddr_storage *address)
-{
-    return &((struct sockaddr_in *)address)->sin_port;
-}
-
-// http_port-1, http_port-2.
-static void listen_by_default(struct gr_server *server, struct sockaddr_storage address)
-{
-    struct gr_address usual;
-    char text[GR_ADDRESS_TEXT_BYTES];
-    gr_assert(gr_address_parse(gr_setting_info(GR_SETTING_HTTP)->initial, &usual));
-    uint16_t resp = ntohs(*port_in(&address));
-    uint16_t port =
-        is_demo(server) && resp > DEMO_PORT_DISTANCE ? resp - DEMO_PORT_DISTANCE : usual.port;
-    *port_in(&address) = htons(port);
-    gr_address_format((const struct sockaddr *)&address, text);
-    const char *member = find_user_of(server, port);
-    int failed = member != NULL ? 0
-                                : gr_clients_open_listener(&server->clients.http, &http_port,
-                                      (const struct sockaddr *)&address);
-    if (member != NULL || failed != 0)
-        gr_log(GR_LOG_WARN,
-            "HTTP is disabled, because the default address %s cannot be used: %s%s. Set http to "
-            "another address, or to off",
-            text, member != NULL ? "its port belongs to the member " : uv_strerror(failed),
-            member != NULL ? member : "");
-}
-
-const char *gr_clients_listen_http(struct gr_server *server, const struct sockaddr_storage *resp,
-    const struct sockaddr_storage *configured)
-{
-    struct gr_clients *clients = &server->clients;
-    struct gr_address named;
-    bool has_resp = strcmp(gr_config_origin(server->config, GR_SETTING_RESP), "default") != 0;
-    if (gr_address_parse(configured != NULL ? gr_config_text(server->config, GR_SETTING_HTTP)
-                         : has_resp         ? gr_config_text(server->config, GR_SETTING_RESP)
-                                            : server->roster.card.resp,
-            &named))
-        memcpy(clients->http_host, named.host, sizeof named.host);
-    int failed = 0;
-    if (configured != NULL)
-        failed = gr_clients_open_listener(
-            &clients->http, &http_port, (const struct sockaddr *)configured);
-    else
-        listen_by_default(server, *resp);
-    if (clients->http.port != NULL)
-        gr_log(GR_LOG_INFO, "listening for HTTP clients on %s", clients->http.local);
-    return failed == 0 ? NULL : uv_strerror(failed);
-}

@@ -49,7 +49,7 @@ static void end(struct gr_server *server, struct request *request)
 {
     void *session = gr_clients_wake(server, request->connection);
     gr_list_remove(&server->clients.reports.requests, &request->link);
-    server->clients.shared.now.ns = (int64_t)uv_hrtime();
+    server->clients.shared.now = gr_machine_now();
     if (session != NULL)
         request->done(session, request->report, request->count);
     gr_arena_deinit(&request->arena);

@@ -33,6 +33,8 @@ enum gr_config_kind {
     X(PEER, "peer", LISTEN, "127.0.0.1:7390", 0, 0, "", "listen address for other nodes")          \
     X(HTTP, "http", LISTEN, "127.0.0.1:7370", 0, 0, "off",                                         \
         "listen address for HTTP clients, or off")                                                 \
+    X(RESP_CLUSTER, "resp_cluster", LISTEN, "127.0.0.1:7380", 0, 0, "off",                         \
+        "listen address for Redis Cluster clients, or off")                                        \
     X(JOIN, "join", PLACES, "", 0, 0, "",                                                          \
         "join token, or comma-separated peer addresses of members")                                \
     X(HOST, "host", WORD, "", 0, 0, "",                                                            \
@@ -44,6 +46,8 @@ enum gr_config_kind {
         "peer address advertised to other nodes")                                                  \
     X(ANNOUNCE_RESP, "announce_resp", LISTEN, "", 0, 0, "",                                        \
         "client address advertised to other nodes and tools")                                      \
+    X(ANNOUNCE_RESP_CLUSTER, "announce_resp_cluster", LISTEN, "", 0, 0, "",                        \
+        "address advertised to Redis Cluster clients")                                             \
     X(ENGINE, "engine", CHOICE, "rocksdb", 0, 0, "rocksdb memory", "storage engine")               \
     X(INSECURE, "insecure", FLAG, "no", 0, 1, "",                                                  \
         "allow remote connections without TLS or a password")                                      \

@@ -288,6 +288,45 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
                     "slower, because each waits for the quorum of the previous one.",
             .page = "transactions.md",
         },
+    [GR_AGREED_PW] =
+        {
+            .type = "integer",
+            .effect =
+                "The number of a key's owners that must acknowledge every write. Fallback "
+                "nodes do not count. A request or a bucket can raise it, but not lower it. "
+                "With 0, any W nodes can accept a write. "
+                "It can be changed only after the [switchover](../upgrade.md#the-switchover).",
+            .when = "Use 1 if the bound of `max_age` must count from the acknowledgement of every "
+                    "write. A write then fails while no owner of its key is reachable.",
+            .page = "bounded-reads.md",
+        },
+    [GR_AGREED_MAX_AGE] =
+        {
+            .type = "duration",
+            .effect =
+                "The staleness that a bounded read accepts. One replica answers such a read "
+                "alone while its replication lag is within this bound. Otherwise R replicas "
+                "are read. With `off`, every read asks R replicas. "
+                "It can be changed only after the [switchover](../upgrade.md#the-switchover).",
+            .when =
+                "Set it if applications accept slightly stale data, for cheaper reads that stay "
+                "in their data center. A healthy cluster has a lag of about one second, so use "
+                "at least `2s`.",
+            .page = "bounded-reads.md",
+        },
+    [GR_AGREED_READS] =
+        {
+            .type = "choice",
+            .effect =
+                "The connections to which `max_age` applies.\n\n"
+                "- `quorum`: only those that have sent `READONLY`.\n"
+                "- `bounded`: all, including HTTP, except those that have sent `READWRITE`.\n\n"
+                "It can be changed only after the [switchover](../upgrade.md#the-switchover).",
+            .when =
+                "Use `bounded` if all applications accept `max_age`, and you cannot change them "
+                "to send `READONLY`.",
+            .page = "bounded-reads.md",
+        },
 };
 
 // The value that applies when neither the cluster file nor `gramme cluster set` gives one.
@@ -304,6 +343,9 @@ static uint32_t built_in(enum gr_agreed_key key)
         return GR_SIBLINGS_MAX;
     case GR_AGREED_CONDITIONAL:
     case GR_AGREED_WRITE_ORDER:
+    case GR_AGREED_PW:
+    case GR_AGREED_MAX_AGE:
+    case GR_AGREED_READS:
         return 0;
     case GR_AGREED_DATABASES:
         return GR_DATABASES_DEFAULT;

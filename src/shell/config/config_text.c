@@ -53,6 +53,17 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
                 "Set it when several nodes share a host, or to serve HTTP on another interface.",
             .page = "reference/http-api.md",
         },
+    [GR_SETTING_RESP_CLUSTER] =
+        {
+            .effect = "The address on which the node accepts Redis Cluster clients. `off` disables "
+                      "it. The port has the TLS rules and the users of the Redis port.\n\n"
+                      "When this is not set, the node listens on the address of its Redis port, "
+                      "with port 7380. It skips that port with a warning if the port is in use, "
+                      "or if an address of any member has it. An address that is set must be "
+                      "available, or the node does not start.",
+            .when = "Set it when several nodes share a host.",
+            .page = "cluster-clients.md",
+        },
     [GR_SETTING_PEER] =
         {
             .effect = "The address on which the node accepts connections from other nodes. When "
@@ -142,6 +153,18 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
             .when = "Set it together with `resp` if the node is behind address translation (NAT "
                     "or container port mapping) or listens on a wildcard address.",
             .page = "deployment.md",
+        },
+    [GR_SETTING_ANNOUNCE_RESP_CLUSTER] =
+        {
+            .initial =
+                "the port of `resp_cluster`, on the host of the advertised client address. If "
+                "`resp_cluster` names a host and `announce_resp` is not set, that host",
+            .effect =
+                "The address that the slot map and `MOVED` replies give for this node. It has "
+                "at most 63 bytes and cannot be a wildcard address.",
+            .when = "Set it if Redis Cluster clients reach the node through address translation "
+                    "(NAT or container port mapping).",
+            .page = "cluster-clients.md",
         },
     [GR_SETTING_ENGINE] =
         {
@@ -454,7 +477,7 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
         {
             .effect = "The socket through which the console kills and starts nodes, and creates "
                       "network partitions. With this setting, the default HTTP port is the Redis "
-                      "port minus 9.",
+                      "port minus 9, and the default Redis Cluster port is the Redis port plus 1.",
             .when = "`gramme demo` sets it. Do not set it yourself.",
         },
     [GR_SETTING_DEMO] =

@@ -617,18 +617,24 @@ static const char *set(struct gr_server *server, const struct gr_stage_ask *ask,
 {
     struct gr_agreed agreed = {.value = ask->value, .at = gr_talks_time(server)};
     uint8_t n = server->roster.layout.n;
-    bool quorum = ask->key == GR_AGREED_R || ask->key == GR_AGREED_W;
     if (server->roster.layout.version == 0)
         return "This node has not received the ring yet; retry after it has joined the cluster";
-    if (quorum && !gr_quorum_fits((uint8_t)ask->value, n)) {
+    if ((ask->key == GR_AGREED_R || ask->key == GR_AGREED_W) &&
+        !gr_quorum_fits((uint8_t)ask->value, n)) {
         snprintf(why, GR_PLAN_WHY_BYTES,
             "%s must be 1 to %u (the replication factor), local or each", gr_agreed_name(ask->key),
             n);
         return why;
     }
-    if (ask->key == GR_AGREED_WRITE_ORDER && gr_switch_spoken(server) < GR_SPOKEN_COMMANDS)
-        return "write_order cannot be set until all members use peer protocol version 6. Finish "
-               "the rolling upgrade; `gramme status` lists the members that it waits for";
+    if (ask->key == GR_AGREED_PW && ask->value > n)
+        return "pw cannot exceed the replication factor";
+    if (ask->key >= GR_AGREED_WRITE_ORDER && gr_switch_spoken(server) < GR_SPOKEN_COMMANDS) {
+        snprintf(why, GR_PLAN_WHY_BYTES,
+            "%s cannot be set until all members use peer protocol version 6. Finish "
+            "the rolling upgrade; `gramme status` lists the members that it waits for",
+            gr_agreed_name(ask->key));
+        return why;
+    }
     memcpy(agreed.by, server->roster.card.name, sizeof agreed.by);
     struct gr_writer value;
     gr_writer_init(&value, GR_FACT_BYTES_MAX);

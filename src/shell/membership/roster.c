@@ -14,6 +14,9 @@
 //       here; what is heard from others, soon. A file that is older than it could be is late news.
 //   roster-4  The founders that the cluster file names make the same first ring of it. Everybody
 //       else, and whoever has forgotten all, waits to be told of one.
+//   roster-5  A node reports a ring only after saving it, so that it does not return to an earlier
+//       one (holder-7). A member that is outside the ring, holds nothing and is down has left for
+//       good or has never joined. Its report under a new ring is not waited for.
 //
 // Owns: the ring; the file FACTS. Bounds: GR_MEMBERS_MAX members, GR_FACTS_MAX facts.
 #include <stdio.h>
@@ -102,11 +105,15 @@ static void say_holdings(struct gr_server *server)
     struct gr_holdings holdings = {.store = server->datadir.store_id,
         .run = server->this_run,
         .bare_in = server->roster.bare_in,
+        .ring = server->roster.reported_ring,
         .partitions = server->cluster.partitions,
         .bits = server->roster.held};
     struct gr_writer value;
     if (server->node == NULL)
         return;
+    if (server->serving)
+        memcpy(holdings.cluster_address, server->roster.announced[0].address,
+            sizeof holdings.cluster_address);
     gr_writer_init(&value, GR_FACT_BYTES_MAX);
     gr_holdings_encode(&value, &holdings);
     gr_roster_say(server, GR_FACT_HOLDS, gr_writer_bytes(&value));
@@ -128,10 +135,24 @@ void gr_roster_introduce(struct gr_server *server, uint8_t version, struct gr_wr
     gr_frame_talk(out, version, &talk);
 }
 
+void gr_roster_serves(struct gr_server *server)
+{
+    say_holdings(server);
+}
+
+// roster-5.
+static void report_ring(struct gr_server *server, uint64_t digest)
+{
+    if (digest != server->roster.reported_ring && server->roster.save_ms != 0)
+        on_save(&server->roster.save);
+    server->roster.reported_ring = digest;
+}
+
 void gr_roster_holds(struct gr_server *server, const struct gr_holds *holds)
 {
     memcpy(server->roster.held, holds->held, holds->words * sizeof *holds->held);
     server->roster.bare_in = holds->bare_in;
+    report_ring(server, holds->ring);
     say_holdings(server);
 }
 
@@ -287,8 +308,10 @@ static void take_layout(struct gr_server *server)
     const struct gr_layout_step *step = &layout.step[layout.step_count - 1];
     gr_log(GR_LOG_INFO, "ring %llu: %s%s%s", (unsigned long long)layout.version, step->what,
         step->by[0] != '\0' ? ", committed on " : "", step->by);
-    if (roster->layout.version > 0)
+    if (roster->layout.version > 0) {
         gr_plan_replaced(server, &roster->layout, &layout);
+        server->clients.shared.ring_changed = gr_machine_now();
+    }
     gr_arena_deinit(&roster->arena);
     roster->arena = arena;
     roster->layout = layout;
@@ -304,8 +327,9 @@ static void adopt(struct gr_server *server)
     roster->told_last ^= 1; // the node looks at the one before once more
     roster->told[roster->told_last] = ring;
     gr_links_grow(server, &before);
-    for (uint16_t m = had; m < ring.member_count; m++)
-        roster->holds_news[m] = roster->any_holds_news = true;
+    for (uint16_t m = 0; m < ring.member_count; m++)
+        if (m >= had || (m > 0 && ring.member[m].out))
+            roster->holds_news[m] = roster->any_holds_news = true;
     if (server->node != NULL) {
         struct gr_event event = {.type = GR_EVENT_RING, .ring = &roster->told[roster->told_last]};
         gr_turn_step(server, &event);
@@ -318,17 +342,26 @@ static void adopt(struct gr_server *server)
 static void tell_holds(struct gr_server *server, uint16_t place)
 {
     struct gr_arena arena = {0};
-    struct gr_holdings holdings;
-    if (find_holdings(server, place, &arena, &holdings)) {
-        uint64_t none[GR_HOLDS_WORDS_MAX] = {0};
-        bool gone = gr_roster_is_banned(server, holdings.store);
-        struct gr_holds holds = {.bare_in = holdings.bare_in,
-            .words = (holdings.partitions + 63) / 64,
-            .held = gone ? none : holdings.bits};
-        struct gr_event event = {
-            .type = GR_EVENT_HOLDS, .peer = place, .run = holdings.run, .holds = &holds};
-        gr_turn_step(server, &event);
-    }
+    static const uint64_t none[GR_HOLDS_WORDS_MAX];
+    struct gr_holdings holdings = {0};
+    bool known = find_holdings(server, place, &arena, &holdings);
+    bool counts = known && !gr_roster_is_banned(server, holdings.store);
+    struct gr_holds holds = {.bare_in = holdings.bare_in,
+        .ring = holdings.ring,
+        .words = (server->cluster.partitions + 63) / 64,
+        .held = counts ? holdings.bits : none};
+    bool absent = server->roster.ring.member[place].out && // roster-5
+                  memcmp(holds.held, none, holds.words * sizeof *none) == 0 &&
+                  gr_members_status(&server->talks.members, place) == GR_STATUS_DOWN;
+    struct gr_announced *announced = &server->roster.announced[place];
+    announced->run = holdings.run;
+    memcpy(announced->address, holdings.cluster_address, sizeof announced->address);
+    if (absent)
+        holds.ring = gr_node_ring_digest(server->node);
+    if (known || absent)
+        gr_turn_step(server,
+            &(struct gr_event){
+                .type = GR_EVENT_HOLDS, .peer = place, .run = holdings.run, .holds = &holds});
     gr_arena_deinit(&arena);
 }
 
@@ -438,6 +471,7 @@ void gr_roster_begin(struct gr_server *server)
     roster->bare_in = 0;
     for (uint32_t p = 0; p < server->cluster.partitions; p++)
         roster->held[p / 64] |= (uint64_t)gr_node_held(server->node, p) << (p % 64);
+    report_ring(server, gr_node_ring_digest(server->node));
     say_holdings(server);
     memset(roster->holds_news, true, roster->ring.member_count);
     tell_all_holds(server);

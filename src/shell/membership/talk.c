@@ -15,18 +15,11 @@
 #include "base/hash.h"
 #include "shell/inside.h"
 #include "shell/os/log.h"
+#include "shell/os/machine.h"
 
 enum { PERIOD_MS = 1000, TIMEOUT_MS = 400, HOUR_MS = 3600000, MINUTE_MS = 60000 };
 enum { ALONE_MS = 1000, TOLD_MS_MAX = 5000 };
 enum { TELLS_TIME = 5 }; // the version of frames whose programs do
-
-// One that goes on while the machine sleeps; the loop's does not.
-static struct gr_instant instant_now(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_BOOTTIME, &now);
-    return (struct gr_instant){(int64_t)now.tv_sec * 1000000000 + now.tv_nsec};
-}
 
 static struct gr_wall read_clock(void *host)
 {
@@ -53,6 +46,7 @@ static void learned(void *host, const struct gr_fact *fact)
     if (status == GR_STATUS_SUSPECT || *down == (status == GR_STATUS_DOWN))
         return;
     *down = status == GR_STATUS_DOWN;
+    server->roster.holds_news[place] = server->roster.any_holds_news = true; // roster-5
     gr_log(*down ? GR_LOG_WARN : GR_LOG_INFO, "peer %s: the cluster marked it as %s",
         server->roster.ring.member[place].name, gr_status_name(status));
 }
@@ -61,12 +55,7 @@ static void learned(void *host, const struct gr_fact *fact)
 
 struct gr_wall gr_talks_time(const struct gr_server *server)
 {
-    return gr_time_at(&server->talks.members.time, instant_now());
-}
-
-struct gr_span gr_talks_slept(void)
-{
-    return (struct gr_span){instant_now().ns - (int64_t)uv_hrtime()};
+    return gr_time_at(&server->talks.members.time, gr_machine_now());
 }
 
 // Machines are told apart by the names of hosts; 0 is none.
@@ -155,7 +144,7 @@ static void on_timer(uv_timer_t *timer);
 
 static void arm(struct gr_server *server)
 {
-    int64_t away = gr_members_deadline(&server->talks.members).ns - instant_now().ns;
+    int64_t away = gr_members_deadline(&server->talks.members).ns - gr_machine_now().ns;
     uint64_t ms = away > 0 ? (uint64_t)(away / 1000000) + 1 : 0;
     uv_timer_start(&server->talks.timer, on_timer, ms, 0);
 }
@@ -164,7 +153,7 @@ static void on_timer(uv_timer_t *timer)
 {
     struct gr_server *server = timer->data;
     count_machines(server);
-    gr_members_tick(&server->talks.members, instant_now());
+    gr_members_tick(&server->talks.members, gr_machine_now());
     look_at_clock(server, 0);
     arm(server);
 }
@@ -179,7 +168,7 @@ void gr_talks_init(struct gr_server *server)
     };
     gr_assert(getrandom(&config.seed, sizeof(config.seed), 0) == (ssize_t)sizeof(config.seed));
     struct gr_members_host host = {server, send_talk, learned, read_clock};
-    gr_members_init(&talks->members, &config, &host, instant_now());
+    gr_members_init(&talks->members, &config, &host, gr_machine_now());
     gr_assert(uv_timer_init(&server->loop, &talks->timer) == 0);
     talks->timer.data = server;
 }
@@ -210,7 +199,7 @@ void gr_talks_deinit(struct gr_server *server)
 
 void gr_talks_greet(struct gr_server *server, uint16_t member)
 {
-    gr_members_greet(&server->talks.members, member, instant_now());
+    gr_members_greet(&server->talks.members, member, gr_machine_now());
 }
 
 bool gr_talks_say(struct gr_server *server, const struct gr_fact *fact)
@@ -253,7 +242,7 @@ bool gr_talks_take(struct gr_server *server, uint16_t member, struct gr_bytes by
         talks->on_report(server, member, &talk);
         return true;
     }
-    gr_members_on_message(&talks->members, member, &talk, instant_now());
+    gr_members_on_message(&talks->members, member, &talk, gr_machine_now());
     if (talk.type == GR_TALK_TIME) {
         talks->told[member] = true;
         gr_server_look(server); // it may have waited for that

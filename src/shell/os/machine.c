@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 #include <uv.h>
 
 #include "base/base.h"
@@ -97,4 +98,11 @@ uint64_t gr_machine_share(uint64_t usual, uint64_t memory)
 uint64_t gr_machine_memtables(uint64_t memory)
 {
     return GR_MIN(gr_machine_share(MEMTABLE_BYTES, memory), (uint64_t)MEMTABLE_BYTES_MAX);
+}
+
+struct gr_instant gr_machine_now(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_BOOTTIME, &now);
+    return (struct gr_instant){(int64_t)now.tv_sec * 1000000000 + now.tv_nsec};
 }

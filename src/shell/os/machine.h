@@ -1,8 +1,8 @@
-// The memory available to this process.
+// The memory available to this process, and the machine's monotonic clock.
 #ifndef GR_SHELL_MACHINE_H
 #define GR_SHELL_MACHINE_H
 
-#include <stdint.h>
+#include "base/base.h"
 
 // Bytes of memory: the machine's, or less where a container or a service may have less. `root` is "",
 // or what /proc and /sys stand under.
@@ -13,5 +13,8 @@ uint64_t gr_machine_budget(uint64_t usual, uint64_t memory);
 uint64_t gr_machine_share(uint64_t usual, uint64_t memory);
 // The memory of the storage engine's memtables.
 uint64_t gr_machine_memtables(uint64_t memory);
+
+// Unlike the event loop's clock, it continues while the machine is suspended (lag-4).
+struct gr_instant gr_machine_now(void);
 
 #endif

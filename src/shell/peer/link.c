@@ -193,6 +193,10 @@ static void tell(struct gr_peer_link *peer, bool up)
     struct gr_event event = {.type = GR_EVENT_LINK, .peer = peer->member, .up = up};
     if (up)
         event.run = peer->conn->handshake.peer.run;
+    struct gr_server *server = peer->server;
+    if (!up && server->roster.announced[peer->member].address[0] != '\0' &&
+        gr_ring_same_site(&server->roster.ring, 0, peer->member))
+        server->clients.shared.members_lost++; // slots-5
     peer->told = up;
     gr_turn_step(peer->server, &event);
 }

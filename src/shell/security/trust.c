@@ -120,7 +120,7 @@ static bool use_authority(
     const struct gr_card *card = &server->roster.card;
     struct gr_authority authority;
     struct gr_address peer, resp;
-    char hosts[GR_CONFIG_TEXT_MAX];
+    char hosts[GR_CONFIG_TEXT_MAX + GR_NAME_BYTES_MAX];
     if (!gr_authority_decode(gr_bytes(known->value, known->size), &server->cluster, &authority)) {
         snprintf(why, GR_WHY_BYTES,
             "The cluster CA does not match the secret in this node's cluster file. Restore the "
@@ -128,8 +128,10 @@ static bool use_authority(
         return false;
     }
     gr_assert(gr_address_parse(card->peer, &peer) && gr_address_parse(card->resp, &resp));
-    snprintf(hosts, sizeof hosts, "%.63s,%.63s,%s,%s,localhost,127.0.0.1,::1,%.*s", resp.host,
-        peer.host, card->name, card->host, GR_CONFIG_HOSTS_BYTES_MAX,
+    struct gr_address cluster = resp;
+    (void)gr_address_parse(server->roster.announced[0].address, &cluster); // it may have none
+    snprintf(hosts, sizeof hosts, "%.63s,%.63s,%.63s,%s,%s,localhost,127.0.0.1,::1,%.*s", resp.host,
+        cluster.host, peer.host, card->name, card->host, GR_CONFIG_HOSTS_BYTES_MAX,
         gr_config_text(server->config, GR_SETTING_TLS_NAMES));
     trust->made = gr_talks_time(server);
     trust->rotating = authority.former != NULL;

@@ -111,6 +111,7 @@ static bool read_number(struct gr_bytes text, const struct unit *unit, uint64_t 
 }
 
 static const struct unit times[] = {{"ms", 1}, {"s", 1000}, {NULL, 0}};
+static const struct unit ages[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {NULL, 0}};
 static const struct unit sizes[] = {{"b", 1}, {"kb", 1 << 10}, {"mb", 1 << 20}, {NULL, 0}};
 static const struct unit counts[] = {{"", 1}, {NULL, 0}};
 
@@ -146,6 +147,17 @@ bool gr_agreed_read(enum gr_agreed_key key, struct gr_bytes text, uint32_t *ret_
         if (is(text, "key") || is(text, "connection"))
             value = is(text, "connection");
         break;
+    case GR_AGREED_READS:
+        if (is(text, "quorum") || is(text, "bounded"))
+            value = is(text, "bounded");
+        break;
+    case GR_AGREED_MAX_AGE:
+        if (is(text, "off") || is(text, "0"))
+            value = 0;
+        else if (!read_number(text, ages, &value))
+            return false;
+        break;
+    case GR_AGREED_PW:
     case GR_AGREED_DATABASES:
     case GR_AGREED_SIBLINGS_MAX:
         if (!read_number(text, counts, &value))
@@ -196,6 +208,16 @@ void gr_agreed_print(enum gr_agreed_key key, uint32_t value, char ret[GR_AGREED_
     case GR_AGREED_WRITE_ORDER:
         snprintf(ret, GR_AGREED_TEXT, "%s", value ? "connection" : "key");
         return;
+    case GR_AGREED_READS:
+        snprintf(ret, GR_AGREED_TEXT, "%s", value ? "bounded" : "quorum");
+        return;
+    case GR_AGREED_MAX_AGE:
+        if (value == 0)
+            snprintf(ret, GR_AGREED_TEXT, "off");
+        else
+            print_number(value, ages, ret);
+        return;
+    case GR_AGREED_PW:
     case GR_AGREED_DATABASES:
     case GR_AGREED_SIBLINGS_MAX:
         print_number(value, counts, ret);
@@ -218,6 +240,9 @@ const char *gr_agreed_possible(enum gr_agreed_key key)
         [GR_AGREED_CONDITIONAL] = "best-effort or refuse",
         [GR_AGREED_DATABASES] = "a number from 1 to 256",
         [GR_AGREED_WRITE_ORDER] = "key or connection",
+        [GR_AGREED_PW] = "0 to N",
+        [GR_AGREED_MAX_AGE] = "off, or a duration from 1ms to 24h",
+        [GR_AGREED_READS] = "quorum or bounded",
     };
     gr_assert(key > 0 && key < GR_AGREED_KEYS);
     return words[key];

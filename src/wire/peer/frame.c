@@ -3,7 +3,7 @@
 // A frame has a length, a checksum and a sequence of messages. The length and checksum are checked
 // first (gr_frame_split). Messages are decoded only from a complete, valid frame (gr_frame_next).
 // The encoder and decoder of each message type are adjacent because they must agree field by field.
-// Request messages are in this file, and those for anti-entropy, flushes and commands have their own.
+// Request messages are in this file, and those for anti-entropy, flushes, commands and lag have their own.
 //
 //   frame-1  A decoded message is valid: every field is within the range of its type, every array
 //       is in order, and every sibling that will be stored with a value has one.
@@ -28,7 +28,9 @@ enum {
     DRAW_READ = 64,    // its record is what R replicas show
     DRAW_RECORD = 128, // one follows the context
     READ_BARE = 1,
-    READ_SCOPE = 2,            // follows
+    READ_SCOPE = 2, // follows
+    READ_BOUNDED = 4,
+    STATUS_BOUNDED = 64,       // added to the status of a STATE: its recency follows
     STATUS_UNVERIFIED = 128,   // added to the status of a STATE or a PAGE
     BODY_BYTES_MIN = 2,        // version, type
     TYPE_FLOORS = 128,         // added to a type: floors follow its fields
@@ -158,7 +160,8 @@ static struct gr_draw read_draw(struct gr_field_in *in)
 static void write_read(struct gr_field_out *out, const struct gr_message *m)
 {
     bool scope = m->scope.all || m->scope.count > 0;
-    gr_write_u8(out->writer, (uint8_t)((m->bare ? READ_BARE : 0) | (scope ? READ_SCOPE : 0)));
+    gr_write_u8(out->writer, (uint8_t)((m->bare ? READ_BARE : 0) | (scope ? READ_SCOPE : 0) |
+                                       (m->bounded ? READ_BOUNDED : 0)));
     gr_write_varint(out->writer, m->owed_to);
     if (scope)
         gr_field_write_scope(out, &m->scope);
@@ -166,7 +169,8 @@ static void write_read(struct gr_field_out *out, const struct gr_message *m)
 
 static void read_read(struct gr_field_in *in, struct gr_message *m)
 {
-    uint8_t flags = gr_field_read_u8(in, READ_BARE | READ_SCOPE);
+    uint8_t flags = gr_field_read_u8(in, READ_BARE | READ_SCOPE | READ_BOUNDED);
+    m->bounded = flags & READ_BOUNDED;
     m->bare = flags & READ_BARE;
     m->owed_to = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
     if (flags & READ_SCOPE)
@@ -244,12 +248,22 @@ static bool has_key(enum gr_message_type type)
            type == GR_MSG_DRAWN;
 }
 
+static void write_status(struct gr_field_out *out, const struct gr_message *m)
+{
+    _Static_assert((int)GR_ERR_COUNT <= (int)STATUS_BOUNDED, "flags are added to a status");
+    bool bounded = m->bounded && m->type == GR_MSG_STATE;
+    gr_write_u8(out->writer,
+        (uint8_t)(m->status | (m->unverified && shows_state(m->type) ? STATUS_UNVERIFIED : 0) |
+                  (bounded ? STATUS_BOUNDED : 0)));
+    if (bounded)
+        gr_frame_write_recency(out, &m->recency);
+}
+
 static void write_fields(struct gr_field_out *out, const struct gr_message *m)
 {
     struct gr_writer *w = out->writer;
     if (has_status(m->type))
-        gr_write_u8(w,
-            (uint8_t)(m->status | (m->unverified && shows_state(m->type) ? STATUS_UNVERIFIED : 0)));
+        write_status(out, m);
     if (has_key(m->type))
         gr_field_write_key(out, &m->key);
     if (is_entropy(m->type)) {
@@ -311,6 +325,11 @@ static void read_status(struct gr_field_in *in, struct gr_message *m)
     uint8_t status = gr_read_u8(&in->reader);
     m->unverified = (status & STATUS_UNVERIFIED) && shows_state(m->type);
     status -= m->unverified ? STATUS_UNVERIFIED : 0;
+    if ((status & STATUS_BOUNDED) && m->type == GR_MSG_STATE) {
+        status -= STATUS_BOUNDED;
+        m->bounded = true;
+        m->recency = gr_frame_read_recency(in);
+    }
     if (status < GR_ERR_COUNT)
         m->status = (enum gr_err)status;
     else

@@ -360,6 +360,8 @@ void gr_frame_write_command(struct gr_field_out *out, const struct gr_message *m
         write_match(out, m);
     } else if (m->type == GR_MSG_MATCHED) {
         gr_write_u64(out->writer, m->hash);
+    } else if (m->type == GR_MSG_POLL || m->type == GR_MSG_POLLED) {
+        gr_frame_write_poll(out, m);
     } else if (m->type != GR_MSG_UNLOCK) {
         gr_write_u8(out->writer, m->draining);
     }
@@ -379,6 +381,8 @@ void gr_frame_read_command(struct gr_field_in *in, struct gr_message *m)
         read_match(in, m);
     } else if (m->type == GR_MSG_MATCHED) {
         m->hash = gr_read_u64(&in->reader);
+    } else if (m->type == GR_MSG_POLL || m->type == GR_MSG_POLLED) {
+        gr_frame_read_poll(in, m);
     } else if (m->type != GR_MSG_UNLOCK) {
         m->draining = gr_field_read_u8(in, 1);
     }

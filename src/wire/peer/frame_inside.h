@@ -1,4 +1,4 @@
-// Internal declarations shared by frame.c, frame_command.c, frame_entropy.c and frame_flush.c.
+// Internal declarations shared by frame.c and the frame_*.c files.
 #ifndef GR_WIRE_FRAME_INSIDE_H
 #define GR_WIRE_FRAME_INSIDE_H
 
@@ -17,6 +17,12 @@ void gr_frame_read_entropy(struct gr_field_in *in, struct gr_message *m);
 bool gr_frame_is_command(enum gr_message_type type);
 void gr_frame_write_command(struct gr_field_out *out, const struct gr_message *m);
 void gr_frame_read_command(struct gr_field_in *in, struct gr_message *m);
+
+// frame_lag.c: POLL and POLLED; and the recency of a STATE.
+void gr_frame_write_poll(struct gr_field_out *out, const struct gr_message *m);
+void gr_frame_read_poll(struct gr_field_in *in, struct gr_message *m);
+void gr_frame_write_recency(struct gr_field_out *out, const struct gr_recency *recency);
+struct gr_recency gr_frame_read_recency(struct gr_field_in *in);
 
 // frame_flush.c: BOOKS, BOOKED and FLOOR; and the floors behind any message.
 void gr_frame_write_flush(struct gr_field_out *out, const struct gr_message *m);

@@ -153,7 +153,9 @@ enum gr_err gr_card_decode(struct gr_bytes bytes, struct gr_card *ret)
 static bool is_holdings(const struct gr_holdings *holdings)
 {
     uint32_t tail = holdings->partitions % 64;
-    return is_partitions(holdings->partitions) &&
+    const char *address = holdings->cluster_address;
+    return is_partitions(holdings->partitions) && is_word(address) &&
+           (address[0] == '\0' || strchr(address, ':') > address) &&
            (tail == 0 || holdings->bits[holdings->partitions / 64] >> tail == 0);
 }
 
@@ -167,6 +169,10 @@ void gr_holdings_encode(struct gr_writer *out, const struct gr_holdings *holding
     gr_write_u32(out, holdings->partitions);
     for (uint32_t i = 0; i < (holdings->partitions + 7) / 8; i++)
         gr_write_u8(out, (uint8_t)(holdings->bits[i / 8] >> i % 8 * 8));
+    if (holdings->ring != 0) {
+        gr_write_u64(out, holdings->ring);
+        write_text(out, holdings->cluster_address);
+    }
     end(out, start);
 }
 
@@ -182,7 +188,12 @@ enum gr_err gr_holdings_decode(
     if (in.bad || !is_partitions(holdings.partitions))
         return GR_ERR_MALFORMED;
     struct gr_bytes bits = gr_read_bytes(&in, (holdings.partitions + 7) / 8);
-    if (!gr_reader_done(&in))
+    bool names_ring = gr_reader_left(&in) > 0;
+    if (names_ring) {
+        holdings.ring = gr_read_u64(&in);
+        read_text(&in, holdings.cluster_address, sizeof holdings.cluster_address);
+    }
+    if (!gr_reader_done(&in) || names_ring != (holdings.ring != 0))
         return GR_ERR_MALFORMED;
     size_t words = (holdings.partitions + 63) / 64;
     uint64_t *word = gr_arena_take_zero(arena, words * sizeof *word);

@@ -1,5 +1,6 @@
 // Preloaded into a node to simulate clock skew. The file $CLOCK_AHEAD holds one int64_t: the number
-// of seconds by which the clock is ahead.
+// of seconds by which the clock is ahead. With $CLOCK_SUSPENDED, it is the time for which the machine
+// was suspended.
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE
 #endif
@@ -13,6 +14,7 @@
 #include <unistd.h>
 
 static const volatile int64_t *ahead;
+static int suspended;
 static int (*real)(clockid_t, struct timespec *);
 
 __attribute__((constructor)) static void begin(void)
@@ -24,6 +26,7 @@ __attribute__((constructor)) static void begin(void)
         close(fd);
     if (at != MAP_FAILED)
         ahead = at;
+    suspended = getenv("CLOCK_SUSPENDED") != NULL;
 }
 
 int clock_gettime(clockid_t clock, struct timespec *now)
@@ -31,7 +34,8 @@ int clock_gettime(clockid_t clock, struct timespec *now)
     if (real == NULL)
         *(void **)&real = dlsym(RTLD_NEXT, "clock_gettime");
     int failed = real(clock, now);
-    if (failed == 0 && clock == CLOCK_REALTIME && ahead != NULL)
+    if (failed == 0 && ahead != NULL &&
+        (clock == CLOCK_REALTIME || (suspended && clock == CLOCK_BOOTTIME)))
         now->tv_sec += *ahead;
     return failed;
 }

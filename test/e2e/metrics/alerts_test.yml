@@ -22,6 +22,13 @@ tests:
       - {series: 'gramme_partitions_corrupt{job="gramme",instance="good"}', values: 0x120}
       - {series: 'gramme_partitions_behind{job="gramme",instance="bad"}', values: 9x120}
       - {series: 'gramme_partitions_behind{job="gramme",instance="good"}', values: 0x60 9x60}
+      - {series: 'gramme_replication_lag_seconds{job="gramme",instance="bad"}', values: 9x120}
+      - {series: 'gramme_replication_lag_seconds{job="gramme",instance="good"}', values: 1x87 9x33}
+      - {series: 'gramme_replication_lag_seconds{job="gramme",instance="unbounded"}', values: 30x60 90x60}
+      - {series: 'gramme_max_age_seconds{job="gramme",instance="bad"}', values: 5x120}
+      - {series: 'gramme_max_age_seconds{job="gramme",instance="good"}', values: 5x120}
+      - {series: 'gramme_replication_lag_unknown_partitions{job="gramme",instance="bad"}', values: 9x120}
+      - {series: 'gramme_replication_lag_unknown_partitions{job="gramme",instance="good"}', values: 0x60 9x60}
       - {series: 'gramme_hint_oldest_age_seconds{job="gramme",instance="bad"}', values: 0+60x120}
       - {series: 'gramme_hint_oldest_age_seconds{job="gramme",instance="good"}', values: 5x120}
       - {series: 'gramme_hints_refused_total{job="gramme",instance="bad"}', values: 0+1x120}
@@ -97,6 +104,18 @@ tests:
         exp_alerts:
           - exp_labels: {job: gramme, instance: bad, severity: warning}
             exp_annotations: {summary: "bad stays behind other replicas."}
+      - eval_time: 90m
+        alertname: GrammeReplicationLag
+        exp_alerts:
+          - exp_labels: {job: gramme, instance: bad, severity: warning}
+            exp_annotations: {summary: "bad has a replication lag above max_age or a minute."}
+          - exp_labels: {job: gramme, instance: unbounded, severity: warning}
+            exp_annotations: {summary: "unbounded has a replication lag above max_age or a minute."}
+      - eval_time: 90m
+        alertname: GrammeReplicationLagUnknown
+        exp_alerts:
+          - exp_labels: {job: gramme, instance: bad, severity: warning}
+            exp_annotations: {summary: "bad cannot measure its replication lag."}
       - eval_time: 90m
         alertname: GrammeHintsOld
         exp_alerts:

@@ -1,0 +1,154 @@
+// Client-driven coordination (§6.4): tells Redis Cluster clients which node to send each key to.
+//
+// Every node serves every key, so the slot map only saves a network hop. It is computed when needed.
+//
+//   slots-1  A partition goes to the first voter of its preference list that is at this node's site
+//       and accepts cluster clients. That is also where its commands run (route-1).
+//   slots-2  If the site has no such voter, the partition goes to another node of the site. A client
+//       refreshes its map from any node in it, so one node elsewhere would draw the client away.
+//   slots-3  All nodes of a site rank the candidates alike, and a node ranks itself by what it knows
+//       best. MOVED therefore points up the ranking, and cannot loop. While nodes may still go by
+//       different rings, for SETTLE_MS after a change, it is not sent.
+//   slots-4  A command is redirected by its first key. Commands between WATCH and EXEC are never
+//       redirected, and keys of different slots may be mixed.
+//   slots-5  node-redis and go-redis wait for MOVED before they refresh their map, and a node that
+//       fails sends none. After such a failure each of their connections gets one MOVED, even if it
+//       names this node. It is the reply to a read that came alone, so that no pipeline fails and no
+//       write is reordered. Other libraries do not get it: redis-py would take the node for a replica.
+//
+// Owns nothing.
+#include "redis/cluster/slots.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/hash.h"
+
+enum { SETTLE_MS = 1000 };
+
+static bool accepts(const struct gr_redis_host *host, uint16_t member)
+{
+    return host->cluster_address(host->host, member) != NULL;
+}
+
+static bool is_near(const struct gr_redis_host *host, uint16_t member)
+{
+    return gr_ring_same_site(host->ring(host->host), member, host->self(host->host));
+}
+
+// slots-2. -1: no member of the ring qualifies.
+static int any_member(const struct gr_redis_host *host, uint32_t partition, bool near)
+{
+    const struct gr_ring *ring = host->ring(host->host);
+    uint64_t best_rank = 0;
+    int best = -1;
+    for (uint16_t m = 0; m < ring->member_count; m++) {
+        if (ring->member[m].out || (near && !is_near(host, m)) || !accepts(host, m))
+            continue;
+        uint64_t rank = gr_hash64(gr_bytes(&partition, sizeof partition), ring->member[m].id);
+        if (best < 0 || rank > best_rank) {
+            best = m;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
+// slots-1.
+static int first_voter(
+    const struct gr_redis_host *host, const struct gr_preference *list, bool near)
+{
+    for (uint8_t i = 0; i < list->n; i++)
+        if ((list->held >> i & 1) && (!near || is_near(host, list->voter[i])) &&
+            accepts(host, list->voter[i]))
+            return list->voter[i];
+    return -1;
+}
+
+// Other sites are used only by a node outside the ring that is alone at its site.
+uint16_t gr_slots_member(const struct gr_redis_host *host, uint32_t partition)
+{
+    struct gr_preference list = gr_node_voters(host->node(host->host), partition);
+    for (int near = 1; near >= 0; near--) {
+        int member = first_voter(host, &list, near);
+        member = member >= 0 ? member : any_member(host, partition, near);
+        if (member >= 0)
+            return (uint16_t)member;
+    }
+    return host->self(host->host);
+}
+
+bool gr_slots_lists(const struct gr_redis_host *host, uint16_t member)
+{
+    return member == host->self(host->host) || (!host->ring(host->host)->member[member].out &&
+                                                   is_near(host, member) && accepts(host, member));
+}
+
+struct gr_endpoint gr_slots_endpoint(const struct gr_redis_host *host, uint16_t member)
+{
+    const char *address = host->cluster_address(host->host, member);
+    const char *colon = strrchr(address, ':');
+    gr_assert(colon != NULL);
+    int brackets = address[0] == '[';
+    struct gr_endpoint endpoint = {.port = (unsigned)strtoul(colon + 1, NULL, 10)};
+    snprintf(endpoint.host, sizeof endpoint.host, "%.*s", (int)(colon - address) - 2 * brackets,
+        address + brackets);
+    return endpoint;
+}
+
+static bool has_map(const struct gr_redis *session)
+{
+    return session->cluster && session->host.ready(session->host.host);
+}
+
+struct gr_bytes gr_slots_own(const struct gr_redis *session, struct gr_arena *arena)
+{
+    const struct gr_redis_host *host = &session->host;
+    if (!has_map(session))
+        return gr_bytes(NULL, 0);
+    uint32_t partitions = host->ring(host->host)->partitions;
+    uint8_t *bits = gr_arena_take_zero(arena, (partitions + 7) / 8);
+    for (uint32_t p = 0; p < partitions; p++)
+        bits[p / 8] |= (uint8_t)((gr_slots_member(host, p) == host->self(host->host)) << p % 8);
+    return gr_bytes(bits, (partitions + 7) / 8);
+}
+
+static bool uses_library(const struct gr_redis *session, const char *name)
+{
+    return strncmp(session->lib_name, name, strlen(name)) == 0;
+}
+
+// slots-5.
+static bool may_notify(const struct gr_redis *session, const struct gr_redis_command *cmd)
+{
+    return session->members_lost != session->host.shared->members_lost &&
+           (uses_library(session, "node-redis") || uses_library(session, "go-redis")) &&
+           (cmd->spec->flags & GR_REDIS_READ) && !cmd->writes && session->queue.count == 1 &&
+           session->burst == 1 && !gr_redis_has_more(session);
+}
+
+void gr_slots_redirect(struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    const struct gr_redis_host *host = &session->host;
+    struct gr_redis_shared *shared = host->shared;
+    struct gr_redis_places places;
+    if (cmd->failed || cmd->inner || !has_map(session) ||
+        !gr_redis_places(cmd->spec, cmd->arg, cmd->arg_count, &places) || places.count == 0)
+        return;
+    uint16_t slot = gr_key_slot(cmd->arg[places.first]);
+    uint16_t member = gr_slots_member(host, gr_ring_partition(host->ring(host->host), slot));
+    bool here = member == host->self(host->host);
+    bool stays = (cmd->spec->flags & GR_REDIS_BATCH) ||
+                 session->batch.watched.count > 0 || // slots-4
+                 cmd->mute || shared->now.ns - shared->ring_changed.ns < gr_span_ms(SETTLE_MS).ns;
+    if (stays || (here && !may_notify(session, cmd))) {
+        ++*(here ? &shared->traffic.counters.cluster_direct
+                 : &shared->traffic.counters.cluster_indirect);
+        return;
+    }
+    struct gr_endpoint to = gr_slots_endpoint(host, member);
+    session->members_lost = shared->members_lost;
+    shared->traffic.counters.cluster_moved++;
+    gr_redis_fail(cmd, "MOVED %u %s:%u", slot, to.host, to.port);
+}

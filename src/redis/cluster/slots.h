@@ -1,0 +1,25 @@
+// The slot map that Redis Cluster clients get, and the redirection of their commands.
+#ifndef GR_REDIS_SLOTS_H
+#define GR_REDIS_SLOTS_H
+
+#include "redis/redis_inside.h"
+
+// An address as Redis prints it: an IPv6 host has no brackets.
+struct gr_endpoint {
+    char host[GR_NAME_BYTES_MAX + 1];
+    unsigned port;
+};
+
+// The member to which clients of this node should send the keys of the partition. The node is ready.
+uint16_t gr_slots_member(const struct gr_redis_host *host, uint32_t partition);
+// The member is one of those that this node shows to its clients.
+bool gr_slots_lists(const struct gr_redis_host *host, uint16_t member);
+// Of such a member, or of one that gr_slots_member has returned.
+struct gr_endpoint gr_slots_endpoint(const struct gr_redis_host *host, uint16_t member);
+// The partitions that the map gives to this node, a bit each, in `arena`. Empty if the session is
+// not of the Redis Cluster port, where every node answers for all keys.
+struct gr_bytes gr_slots_own(const struct gr_redis *session, struct gr_arena *arena);
+// Before a command of the Redis Cluster port starts. It may fail with MOVED.
+void gr_slots_redirect(struct gr_redis *session, struct gr_redis_command *cmd);
+
+#endif

@@ -1,0 +1,61 @@
+// Encoding and decoding of the messages that measure replication lag. The rules of frame.c apply.
+//
+// Owns nothing.
+#include "wire/peer/frame_inside.h"
+
+void gr_frame_write_poll(struct gr_field_out *out, const struct gr_message *m)
+{
+    if (m->type == GR_MSG_POLL) {
+        gr_write_u64(out->writer, m->ring);
+        gr_write_u64(out->writer, m->hash);
+        return;
+    }
+    gr_write_u8(out->writer, m->bare);
+    if (m->bare)
+        return;
+    gr_assert(m->clock_count == m->partition_count && m->hash_count == m->partition_count);
+    gr_frame_write_partitions(out, m);
+    for (uint32_t i = 0; i < m->partition_count; i++) {
+        gr_field_write_clock(out, &m->clock_list[i]);
+        gr_write_varint(out->writer, m->hash_list[i]);
+    }
+}
+
+void gr_frame_read_poll(struct gr_field_in *in, struct gr_message *m)
+{
+    if (m->type == GR_MSG_POLL) {
+        m->ring = gr_read_u64(&in->reader);
+        m->hash = gr_read_u64(&in->reader);
+        return;
+    }
+    m->bare = gr_field_read_u8(in, 1);
+    if (m->bare)
+        return;
+    gr_frame_read_partitions(in, m);
+    struct gr_clock *clock = gr_arena_array(in->arena, struct gr_clock, m->partition_count);
+    uint64_t *hash = gr_arena_array(in->arena, uint64_t, m->partition_count);
+    for (uint32_t i = 0; i < m->partition_count; i++) {
+        clock[i] = gr_field_read_clock(in);
+        hash[i] = gr_read_varint(&in->reader);
+    }
+    m->clock_list = clock;
+    m->hash_list = hash;
+    m->clock_count = m->hash_count = m->partition_count;
+}
+
+// The lag is sent as nanoseconds plus one. 0 means unknown.
+void gr_frame_write_recency(struct gr_field_out *out, const struct gr_recency *recency)
+{
+    gr_assert(recency->lag.ns >= 0);
+    gr_write_u64(out->writer, recency->ring);
+    gr_write_varint(out->writer, recency->known ? (uint64_t)recency->lag.ns + 1 : 0);
+}
+
+struct gr_recency gr_frame_read_recency(struct gr_field_in *in)
+{
+    struct gr_recency recency = {.ring = gr_read_u64(&in->reader)};
+    uint64_t lag = gr_field_read_varint(in, INT64_MAX);
+    recency.known = lag > 0;
+    recency.lag.ns = (int64_t)lag - recency.known;
+    return recency;
+}

@@ -1,0 +1,173 @@
+// Tests of the replication lag (core/repair/lag.c), on three nodes. sim/staleness.c has the oracle.
+#include <string.h>
+
+#include "test/trio.h"
+
+enum { POLL_MS = 1500, TRANSFER_MS = 5000 };
+
+static struct gr_lag_view lag_of(int node)
+{
+    return gr_node_lag(trio_node(node), (struct gr_instant){(trio_ms() + 1) * 1000000});
+}
+
+static bool is_normal(int node)
+{
+    struct gr_lag_view view = lag_of(node);
+    return view.tracked && view.unknown == 0 && view.lag.ns <= gr_span_ms(POLL_MS).ns &&
+           view.awaits == GR_AWAITS_NOBODY;
+}
+
+// `k` was changed from "old" more than two seconds ago.
+static void expect_nothing_old(int node)
+{
+    trio_check(strstr(trio_ask(node, "GR.GET k MAXAGE 2000"), "[old]") == NULL, "the bound holds");
+}
+
+static void healthy(void)
+{
+    uint64_t polls = trio_sent(GR_MSG_POLL);
+    trio_expect(A, "MSET a 1 b 2 c 3", "OK");
+    trio_pass(10000);
+    trio_check(is_normal(A) && is_normal(B) && is_normal(C), "the lag is about a second");
+    trio_check(trio_sent(GR_MSG_POLL) - polls == 60, "each node polls each peer once a second");
+}
+
+static void dead_holder(void)
+{
+    trio_cut(C);
+    trio_pass(10000);
+    trio_check(lag_of(A).lag.ns >= gr_span_ms(10000).ns && lag_of(A).awaits == C, "A waits for C");
+    trio_heal();
+    trio_pass(POLL_MS);
+    trio_check(is_normal(A) && is_normal(C), "it is normal again");
+}
+
+static void single_owner(void)
+{
+    trio_anew_with(1);
+    trio_cut(A);
+    trio_pass(10000);
+    trio_check(is_normal(A), "the only holder is complete");
+    trio_check(lag_of(B).known + lag_of(B).unknown == 0, "a node without partitions has no lag");
+}
+
+// lag-2.
+static void missed_flush(void)
+{
+    trio_expect(A, "SET k old", "OK");
+    trio_cut(B);
+    trio_expect(A, "FLUSHALL", "OK");
+    trio_pass(2100);
+    trio_heal();
+    trio_pass(POLL_MS);
+    trio_check(lag_of(B).lag.ns > gr_span_ms(2000).ns, "equal clocks are not enough");
+}
+
+// lag-3. B holds under a ring that A has not seen, and A does not know that.
+static void unreported_holder(void)
+{
+    trio_anew_with(1);
+    trio_expect(A, "SET k old", "OK");
+    trio_withhold_reports(A);
+    trio_ring("AB", "AB");
+    trio_pass(TRANSFER_MS);
+    trio_ring("A", "A");
+    trio_cut(B);
+    trio_expect(B, "SET k new", "OK");
+    trio_pass(2 * POLL_MS);
+    trio_check(lag_of(A).known == 0 && lag_of(A).awaits != GR_AWAITS_NOBODY, "A waits for reports");
+    expect_nothing_old(A);
+}
+
+// lag-3, get_bounded-3. C has become a holder, and A goes by the old ring.
+static void peer_under_another_ring(void)
+{
+    trio_anew_with(2);
+    trio_expect(A, "SET k old", "OK");
+    trio_withhold_reports(A);
+    trio_ring("ABC", "BC");
+    trio_pass(TRANSFER_MS);
+    trio_low_space(B, true);
+    trio_link(A, C, false);
+    trio_expect(C, "SET k new", "OK");
+    trio_pass(2 * POLL_MS);
+    expect_nothing_old(A);
+    trio_low_space(B, false);
+}
+
+// transfer-6.
+static void source_under_another_ring(void)
+{
+    trio_anew_with(1);
+    trio_expect(A, "SET k old", "OK");
+    trio_withhold_reports(A);
+    trio_ring("B", "B");
+    trio_pass(TRANSFER_MS);
+    trio_expect(B, "SET k new", "OK");
+    trio_pass(2 * POLL_MS);
+    expect_nothing_old(A);
+}
+
+static void after_rebalancing(void)
+{
+    trio_anew_with(2);
+    trio_expect(A, "SET k v", "OK");
+    trio_ring("CB", "ABC");
+    trio_check(lag_of(B).known == 0, "a new ring makes the lag unknown");
+    trio_pass(TRANSFER_MS);
+    trio_check(is_normal(B) && is_normal(C), "the new owners know their lag");
+}
+
+// lag-4.
+static void restart(void)
+{
+    trio_config(B)->lag_interval = gr_span_ms(TRIO_SCRUB_PAGE_MS / 10);
+    trio_restart_without(B, NULL);
+    trio_pass(TRIO_SCRUB_PAGE_MS / 2);
+    trio_check(lag_of(B).known == 0 && lag_of(B).awaits == B, "it waits for its first scrub");
+    trio_pass(TRANSFER_MS);
+    trio_check(is_normal(B), "it is known afterwards");
+}
+
+// lag-5.
+static void peer_loses_a_write(void)
+{
+    trio_cut(A);
+    trio_expect(A, "SET k lost", "OK");
+    trio_heal();
+    trio_pass(2 * POLL_MS);
+    trio_check(lag_of(B).awaits == A, "B waits for the write");
+    trio_restart_without(A, "k");
+    trio_mend();
+    trio_check(is_normal(B), "it has stopped waiting");
+}
+
+// lag-5. Ordinary anti-entropy waits ten seconds.
+static void missed_write_is_fetched(void)
+{
+    (void)trio_ask(B, "GR.GET other MAXAGE 5000");
+    trio_cut(B);
+    trio_expect(A, "SET k v", "OK");
+    trio_heal();
+    trio_pass(4500);
+    trio_check(trio_stored(B, "k").count == 1 && is_normal(B), "B has caught up");
+}
+
+int main(void)
+{
+    static const struct trio_story story[] = {
+        {"a healthy cluster", healthy, 2, {0}},
+        {"an unreachable holder", dead_holder, 2, {GR_CANARY_LAG_QUORUM}},
+        {"a replication factor of 1", single_owner, 1, {0}},
+        {"a missed flush", missed_flush, 2, {GR_CANARY_LAG_NO_FLOORS}},
+        {"a holder that has not reported", unreported_holder, 1, {GR_CANARY_LAG_ANY_REPORT}},
+        {"a peer under another ring", peer_under_another_ring, 1,
+            {GR_CANARY_LAG_ANY_RING, GR_CANARY_STRICT_ANY_RING}},
+        {"a source under another ring", source_under_another_ring, 1, {GR_CANARY_SOURCE_ANY_RING}},
+        {"after rebalancing", after_rebalancing, 2, {0}},
+        {"after a restart", restart, 2, {GR_CANARY_LAG_UNSCRUBBED}},
+        {"a peer loses a write", peer_loses_a_write, 1, {GR_CANARY_LAG_WAITS_FOREVER}},
+        {"a missed write is fetched", missed_write_is_fetched, 2, {GR_CANARY_LAG_UNFETCHED}},
+    };
+    return trio_tell(story, GR_COUNT(story));
+}
