@@ -180,8 +180,8 @@ function healthOf(member) {
 
 function lagOf(member) {
   if (member.lag_ms == null && !member.lag_unknown_partitions) return null;
-  const lag = member.lag_unknown_partitions ? "unknown" : `${(member.lag_ms / 1000).toFixed(member.lag_ms < 10000 ? 1 : 0)} s`;
-  return `lag ${lag}${member.lag_waits_for && member.lag_waits_for !== member.name ? `, waits for ${member.lag_waits_for}` : ""}`;
+  const lag = member.lag_unknown_partitions ? "unknown" : `${(member.lag_ms / 1000).toFixed(member.lag_ms < 10000 ? 1 : 0)}\u00a0s`;
+  return `lag\u00a0${lag}${member.lag_waits_for && member.lag_waits_for !== member.name ? `, waits for ${member.lag_waits_for}` : ""}`;
 }
 
 function describe(member) {
