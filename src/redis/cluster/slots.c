@@ -7,7 +7,7 @@
 //   slots-2  If the site has no such voter, the partition goes to another node of the site. A client
 //       refreshes its map from any node in it, so one node elsewhere would draw the client away.
 //   slots-3  All nodes of a site rank the candidates alike, and a node ranks itself by what it knows
-//       best. MOVED therefore points up the ranking, and cannot loop. While nodes may still go by
+//       best. MOVED therefore points up the ranking, and cannot loop. While nodes may still use
 //       different rings, for SETTLE_MS after a change, it is not sent.
 //   slots-4  A command is redirected by its first key. Commands between WATCH and EXEC are never
 //       redirected, and keys of different slots may be mixed.
@@ -15,6 +15,8 @@
 //       fails sends none. After such a failure each of their connections gets one MOVED, even if it
 //       names this node. It is the reply to a read that came alone, so that no pipeline fails and no
 //       write is reordered. Other libraries do not get it: redis-py would take the node for a replica.
+//   slots-6  A member that has left in the latest ring change keeps one slot while it runs. node-redis
+//       fails the commands in flight to a node that drops out of its map, and one slot has few.
 //
 // Owns nothing.
 #include "redis/cluster/slots.h"
@@ -79,6 +81,19 @@ uint16_t gr_slots_member(const struct gr_redis_host *host, uint32_t partition)
     return host->self(host->host);
 }
 
+// slots-6.
+int gr_slots_kept(const struct gr_redis_host *host, uint16_t member)
+{
+    const struct gr_ring *ring = host->ring(host->host);
+    if (!ring->member[member].out || ring->before == NULL || !is_near(host, member) ||
+        !accepts(host, member))
+        return -1;
+    for (size_t i = 0; i < (size_t)ring->partitions * ring->before_n; i++)
+        if (ring->before[i] == member)
+            return (int)(ring->member[member].id % GR_SLOTS);
+    return -1;
+}
+
 bool gr_slots_lists(const struct gr_redis_host *host, uint16_t member)
 {
     return member == host->self(host->host) || (!host->ring(host->host)->member[member].out &&
@@ -138,7 +153,8 @@ void gr_slots_redirect(struct gr_redis *session, struct gr_redis_command *cmd)
         return;
     uint16_t slot = gr_key_slot(cmd->arg[places.first]);
     uint16_t member = gr_slots_member(host, gr_ring_partition(host->ring(host->host), slot));
-    bool here = member == host->self(host->host);
+    uint16_t self = host->self(host->host);
+    bool here = member == self || gr_slots_kept(host, self) == slot;
     bool stays = (cmd->spec->flags & GR_REDIS_BATCH) ||
                  session->batch.watched.count > 0 || // slots-4
                  cmd->mute || shared->now.ns - shared->ring_changed.ns < gr_span_ms(SETTLE_MS).ns;
@@ -147,7 +163,7 @@ void gr_slots_redirect(struct gr_redis *session, struct gr_redis_command *cmd)
                  : &shared->traffic.counters.cluster_indirect);
         return;
     }
-    struct gr_endpoint to = gr_slots_endpoint(host, member);
+    struct gr_endpoint to = gr_slots_endpoint(host, here ? self : member);
     session->members_lost = shared->members_lost;
     shared->traffic.counters.cluster_moved++;
     gr_redis_fail(cmd, "MOVED %u %s:%u", slot, to.host, to.port);

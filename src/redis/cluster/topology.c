@@ -36,6 +36,23 @@ struct map {
     uint32_t listed, with_slots;
 };
 
+static const uint16_t *members_by_slot(const struct gr_redis_host *host, struct gr_arena *arena)
+{
+    const struct gr_ring *ring = host->ring(host->host);
+    uint16_t *by_slot = gr_arena_array(arena, uint16_t, GR_SLOTS);
+    for (uint32_t p = 0, slot = 0; p < ring->partitions; p++) {
+        uint16_t member = gr_slots_member(host, p);
+        for (uint32_t end = gr_ring_first_slot(ring, p + 1); slot < end; slot++)
+            by_slot[slot] = member;
+    }
+    for (uint16_t m = 0; m < ring->member_count; m++) {
+        int kept = gr_slots_kept(host, m);
+        if (kept >= 0)
+            by_slot[kept] = m;
+    }
+    return by_slot;
+}
+
 // topology-1. False: the command has failed.
 static bool read_map(struct gr_redis *session, struct gr_redis_command *cmd, struct map *ret)
 {
@@ -45,19 +62,21 @@ static bool read_map(struct gr_redis *session, struct gr_redis_command *cmd, str
         return false;
     struct map map = {.host = host,
         .ring = ring,
-        .range = gr_arena_array(&cmd->arena, struct range, ring->partitions),
+        .range =
+            gr_arena_array(&cmd->arena, struct range, ring->partitions + 2U * ring->member_count),
         .shard = gr_arena_take_zero(&cmd->arena, ring->member_count * sizeof *map.shard)};
     struct range *last = NULL;
-    for (uint32_t p = 0; p < ring->partitions; p++) {
-        uint16_t member = gr_slots_member(host, p);
+    const uint16_t *by_slot = members_by_slot(host, &cmd->arena);
+    for (uint32_t slot = 0; slot < GR_SLOTS; slot++) {
+        uint16_t member = by_slot[slot];
         struct shard *shard = &map.shard[member];
         if (last == NULL || last->member != member) {
             last = &map.range[map.range_count++];
-            *last = (struct range){.first = gr_ring_first_slot(ring, p), .member = member};
+            *last = (struct range){.first = slot, .member = member};
             *(shard->count++ == 0 ? &shard->first : &shard->last->next) = last;
             shard->last = last;
         }
-        last->last = gr_ring_first_slot(ring, p + 1) - 1;
+        last->last = slot;
     }
     for (uint16_t m = 0; m < ring->member_count; m++) {
         map.shard[m].listed = map.shard[m].count > 0 || gr_slots_lists(host, m);
