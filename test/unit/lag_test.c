@@ -79,7 +79,7 @@ static void unreported_holder(void)
     expect_nothing_old(A);
 }
 
-// lag-3, get_bounded-3. C has become a holder, and A goes by the old ring.
+// lag-3, get_bounded-3. C has become a holder, and A still uses the old ring.
 static void peer_under_another_ring(void)
 {
     trio_anew_with(2);

@@ -212,8 +212,17 @@ static void make_ring(uint16_t members, uint32_t partitions)
 
 int main(int count, char **word)
 {
-    uint16_t members = count > 2 ? (uint16_t)strtoul(word[1], NULL, 10) : 20;
-    make_ring(members, count > 2 ? (uint32_t)strtoul(word[2], NULL, 10) : 64);
+    unsigned long asked = count > 2 ? strtoul(word[1], NULL, 10) : 20;
+    unsigned long partitions = count > 2 ? strtoul(word[2], NULL, 10) : 64;
+    if (asked < 4 || asked > GR_MEMBERS_MAX || partitions < asked ||
+        partitions > GR_PARTITIONS_MAX || (partitions & (partitions - 1)) != 0) {
+        (void)fprintf(stderr,
+            "MEMBERS is 4 to %d, and PARTITIONS a power of two from MEMBERS to %d\n",
+            GR_MEMBERS_MAX, GR_PARTITIONS_MAX);
+        return 2;
+    }
+    uint16_t members = (uint16_t)asked;
+    make_ring(members, (uint32_t)partitions);
     hosts = gr_hook_memory(NULL, members * sizeof *hosts);
     for (uint16_t m = 0; m < members; m++) {
         struct host *host = &hosts[m];

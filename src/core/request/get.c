@@ -392,7 +392,7 @@ static void conclude(struct gr_node *node, struct gr_get *get)
 {
     gr_assert(gr_get_answers(get) > 0); // get-2
     merge_all(node, get);
-    if (get->bounded != NULL && !gr_get_bounded_will_do(node, get)) {
+    if (get->bounded != NULL && !gr_get_bounded_suffices(node, get)) {
         if (!is_met(get)) {
             ask_enough(node, get);
             return;

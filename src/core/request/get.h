@@ -76,7 +76,7 @@ bool gr_get_steady_end(struct gr_node *node, struct gr_get *get, const struct gr
 
 enum gr_get_verdict { GR_GET_ASK_SOURCE, GR_GET_WAIT, GR_GET_GO_ON };
 
-// Whether a source that is complete up to that time, and its record, will do alone.
+// Whether a source that is complete up to that time, and its record, suffice alone.
 bool gr_get_is_recent(const struct gr_get_bound *bound, struct gr_instant complete);
 bool gr_get_is_covered(
     const struct gr_node *node, const struct gr_get_bound *bound, const struct gr_record *record);
@@ -88,7 +88,7 @@ enum gr_get_verdict gr_get_bounded_begin(struct gr_node *node, struct gr_get *ge
 // The source is late.
 void gr_get_bounded_widen(struct gr_node *node, struct gr_get *get);
 // `need` is met, and `merged` is up to date. False: all replicas are needed from now on.
-bool gr_get_bounded_will_do(struct gr_node *node, struct gr_get *get);
+bool gr_get_bounded_suffices(struct gr_node *node, struct gr_get *get);
 // Counts the outcome, and returns the error that the client gets.
 enum gr_err gr_get_bounded_end(
     struct gr_node *node, const struct gr_get *get, enum gr_err err, bool *ret_alone);

@@ -1,7 +1,7 @@
 // Bounded reads: one replica answers alone while it is provably recent enough.
 //
 // Such a get asks the partition's source first (get_source.c), which reports its replication lag with
-// its state. If that state will not do, the get continues as an ordinary one.
+// its state. If that state does not suffice, the get continues as an ordinary one.
 //
 //   get_bounded-1  The source answers alone only if it is complete up to the start of the get less
 //       max_age, beyond the key's stamp, and beyond the stamp of the connection. Only a duration is
@@ -15,9 +15,9 @@
 //       merged context includes it. It fails with GR_ERR_STALE if that has not happened and a replica
 //       is silent. It is the client's own guarantee, so without max_age no stamp applies.
 //
-//   SOURCE -will do-> answered
-//     '-> QUORUM -will do-> answered
-//           '-> ALL -will do-> answered, else GR_ERR_STALE
+//   SOURCE -suffices-> answered
+//     '-> QUORUM -suffices-> answered
+//           '-> ALL -suffices-> answered, else GR_ERR_STALE
 //
 // Owns: nothing. The get belongs to get.c.
 #include "core/request/get.h"
@@ -137,7 +137,7 @@ enum gr_get_verdict gr_get_bounded_begin(struct gr_node *node, struct gr_get *ge
     return GR_GET_GO_ON;
 }
 
-bool gr_get_bounded_will_do(struct gr_node *node, struct gr_get *get)
+bool gr_get_bounded_suffices(struct gr_node *node, struct gr_get *get)
 {
     bool all = have_all_answered(get);
     if (keeps_bound(node, get) &&
