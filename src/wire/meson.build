@@ -14,6 +14,7 @@ gr_wire_sources = files(
     'peer/handshake.c',
     'peer/join.c',
     'peer/layout.c',
+    'peer/publish.c',
     'peer/talk.c',
     'base64.c',
     'field.c',

@@ -18,6 +18,7 @@ fuzzers = [
     ['redis', gr_redis_dep],
     ['http', [gr_redis_dep, gr_http_dep]],
     ['talk', gr_wire_dep],
+    ['publish', gr_wire_dep],
     ['layout', gr_wire_dep],
     ['lua_pattern', gr_shell_dep, 2000],
     ['lua_json', gr_shell_dep],

@@ -35,6 +35,7 @@ enum {
     BODY_BYTES_MIN = 2,        // version, type
     TYPE_FLOORS = 128,         // added to a type: floors follow its fields
     TYPE_TALK = 255,           // in place of a message's
+    TYPE_PUBLISH = 254,        // likewise
     ENTRY_BYTES_MIN = 7,       // bucket, key: a length and a byte each; no siblings, no context
     JOIN_BYTES_MAX = 64 << 10, // of a frame that one more message goes into
 };
@@ -517,6 +518,26 @@ bool gr_frame_is_talk(struct gr_bytes frame_body, uint8_t version, struct gr_byt
     if (gr_read_u8(&reader) != TYPE_TALK || !same || reader.bad)
         return false;
     *ret_talk = gr_read_bytes(&reader, gr_reader_left(&reader));
+    return true;
+}
+
+void gr_frame_publish(struct gr_writer *out, uint8_t version, const struct gr_publish *publish)
+{
+    gr_assert(version >= GR_SPOKEN_PUBLISH);
+    if (out->bad)
+        return;
+    size_t start = out->size;
+    begin(out, version, TYPE_PUBLISH);
+    gr_publish_encode(out, publish);
+    finish(out, start);
+}
+
+bool gr_frame_is_publish(struct gr_bytes frame_body, uint8_t version, struct gr_bytes *ret_publish)
+{
+    if (frame_body.size < BODY_BYTES_MIN || frame_body.data[1] != TYPE_PUBLISH ||
+        frame_body.data[0] != version || version < GR_SPOKEN_PUBLISH)
+        return false;
+    *ret_publish = gr_bytes(frame_body.data + BODY_BYTES_MIN, frame_body.size - BODY_BYTES_MIN);
     return true;
 }
 

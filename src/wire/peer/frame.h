@@ -15,6 +15,7 @@
 //   PING, PONG                             not sent: a peer with a link counts as reachable
 //   MATCH, MATCHED                         not sent: each read has its own READ
 //   script lookups and flushes (talk.h)    not sent: each node uses its own script cache
+//   published messages (publish.h)         not sent: PUBLISH is refused
 //   statuses from GR_ERR_KEY_LOCKED on     not sent: only RESULT carries them
 //
 // A new version: GR_FRAME_VERSION goes up by one and GR_FRAME_VERSION_MIN with it; what only the
@@ -31,6 +32,7 @@
 #include "base/error.h"
 #include "core/members/members.h"
 #include "core/message.h"
+#include "wire/peer/publish.h"
 
 enum {
     GR_FRAME_VERSION = GR_SPOKEN_NEWEST,
@@ -69,6 +71,10 @@ void gr_frame_keepalive(struct gr_writer *out);
 // whether it is one; gr_frame_decode does not take those, gr_talk_decode takes what is in them.
 void gr_frame_talk(struct gr_writer *out, uint8_t version, const struct gr_talk *talk);
 bool gr_frame_is_talk(struct gr_bytes frame_body, uint8_t version, struct gr_bytes *ret_talk);
+
+// Likewise for a PUBLISH frame, from version GR_SPOKEN_PUBLISH on. gr_publish_decode takes its contents.
+void gr_frame_publish(struct gr_writer *out, uint8_t version, const struct gr_publish *publish);
+bool gr_frame_is_publish(struct gr_bytes frame_body, uint8_t version, struct gr_bytes *ret_publish);
 
 // Finds the first frame in `input`. GR_OK: *ret_body is its body (borrowed from input), and
 // *ret_consumed the bytes that it took with its head. GR_ERR_NOT_FOUND: it is not all there yet;

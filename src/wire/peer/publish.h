@@ -1,0 +1,41 @@
+// Publish/subscribe between nodes, as bytes and back (docs/internals/peer-protocol.md).
+#ifndef GR_WIRE_PUBLISH_H
+#define GR_WIRE_PUBLISH_H
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+enum {
+    GR_SPOKEN_PUBLISH = 6, // the first peer protocol version that has this frame
+    GR_CHANNEL_BYTES_MAX = 4096,
+    GR_PAYLOAD_BYTES_MAX = 1 << 20,
+};
+
+enum gr_publication_kind {
+    GR_PUBLICATION_NONE,    // no message: the frame only states the sender's latest number
+    GR_PUBLICATION_PLAIN,   // of PUBLISH
+    GR_PUBLICATION_SHARDED, // of SPUBLISH
+};
+
+// One published message. The bytes are borrowed.
+struct gr_publication {
+    enum gr_publication_kind kind;
+    struct gr_bytes channel, payload;
+};
+
+// Appends the fields of a publication, which must be within the limits.
+void gr_publication_write(struct gr_writer *out, const struct gr_publication *publication);
+// The reader is bad if the fields are malformed.
+struct gr_publication gr_publication_read(struct gr_reader *in);
+
+// The contents of a PUBLISH frame.
+struct gr_publish {
+    uint64_t number; // 1, 2, 3 ... in each incarnation of the sender
+    struct gr_publication publication;
+};
+
+void gr_publish_encode(struct gr_writer *out, const struct gr_publish *publish);
+// Parses all of `bytes`, and borrows from them. GR_ERR_MALFORMED leaves *ret untouched.
+GR_MUST_USE enum gr_err gr_publish_decode(struct gr_bytes bytes, struct gr_publish *ret);
+
+#endif

@@ -1,0 +1,33 @@
+// The body of a PUBLISH frame: whatever is accepted is within the limits, and survives another encoding.
+#include "wire/peer/frame.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static bool decode(struct gr_bytes body, struct gr_publish *ret)
+{
+    struct gr_bytes contents;
+    return gr_frame_is_publish(body, GR_FRAME_VERSION, &contents) &&
+           gr_publish_decode(contents, ret) == GR_OK;
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct gr_publish publish, again;
+    struct gr_writer out;
+    struct gr_bytes body;
+    size_t used;
+    if (!decode(gr_bytes(data, size), &publish))
+        return 0;
+    const struct gr_publication *message = &publish.publication;
+    gr_assert(publish.number > 0 && message->channel.size <= GR_CHANNEL_BYTES_MAX &&
+              message->payload.size <= GR_PAYLOAD_BYTES_MAX);
+    gr_writer_init(&out, GR_FRAME_BYTES_MAX);
+    gr_frame_publish(&out, GR_FRAME_VERSION, &publish);
+    enum gr_err err = gr_frame_split(gr_writer_bytes(&out), GR_FRAME_BYTES_MAX, &body, &used);
+    gr_assert(err == GR_OK && used == out.size && decode(body, &again));
+    gr_assert(again.number == publish.number && again.publication.kind == message->kind &&
+              gr_bytes_equal(again.publication.channel, message->channel) &&
+              gr_bytes_equal(again.publication.payload, message->payload));
+    gr_writer_deinit(&out);
+    return 0;
+}
