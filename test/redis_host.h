@@ -51,6 +51,8 @@ struct host {
     struct gr_repair_ask repaired;
     bool slow, hashing; // passwords are hashed by host_hashed; one waits for that
     struct gr_digest hash;
+    uint32_t killed, woken, broadcasts, warnings;
+    char warning[640]; // the latest
 };
 
 static inline struct host_entry *host_find(struct host *host, struct gr_bytes key, bool make)
@@ -477,6 +479,31 @@ static inline void host_sessions(
     visit(visit_arg, ((struct host *)arg)->session);
 }
 
+static inline void host_kill(void *arg, struct gr_redis *session)
+{
+    (void)session;
+    ((struct host *)arg)->killed++;
+}
+
+static inline void host_wake(void *arg, struct gr_redis *session)
+{
+    (void)session;
+    ((struct host *)arg)->woken++;
+}
+
+static inline void host_broadcast(void *arg, const struct gr_publication *publication)
+{
+    gr_assert(publication->kind != GR_PUBLICATION_NONE);
+    ((struct host *)arg)->broadcasts++;
+}
+
+static inline void host_warn(void *arg, const char *text)
+{
+    struct host *host = arg;
+    host->warnings++;
+    snprintf(host->warning, sizeof host->warning, "%s", text);
+}
+
 static inline const char *host_link(
     void *arg, const char *action, const struct gr_bytes *name, uint32_t count)
 {
@@ -598,6 +625,10 @@ static inline struct gr_redis *host_connect(struct host *host, const struct gr_r
         .info = host_info,
         .settings = host_settings,
         .sessions = host_sessions,
+        .kill = host_kill,
+        .wake = host_wake,
+        .broadcast = host_broadcast,
+        .warn = host_warn,
         .node = host_node,
         .now = host_now,
         .repair = host_repair,

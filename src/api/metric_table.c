@@ -69,6 +69,8 @@ static const struct gr_metric clients[] = {
         "too low."),
     GAUGE("blocked_clients", "gramme_blocked_clients", NONE, blocked_clients,
         "Clients waiting in `WAIT` or `WAITAOF`."),
+    GAUGE("pubsub_clients", "gramme_pubsub_clients", NONE, pubsub_clients,
+        "Connections with at least one subscription."),
 };
 #undef BASE
 
@@ -219,6 +221,22 @@ static const struct gr_metric stats[] = {
         "Transactions of this node's clients that committed."),
     COUNTER("gramme_transaction_restarts_total", "gramme_transaction_restarts_total", NONE, node.restarts,
         "Attempts of transactions that lost a conflict or a lock."),
+    GAUGE("pubsub_channels", "gramme_pubsub_channels", NONE, pubsub_channels,
+        "Channels that have a subscriber on this node."),
+    GAUGE("pubsub_patterns", "gramme_pubsub_patterns", NONE, pubsub_patterns,
+        "Patterns that have a subscriber on this node."),
+    GAUGE("pubsubshard_channels", "gramme_pubsub_shard_channels", NONE, pubsub_shard_channels,
+        "Shard channels that have a subscriber on this node."),
+    COUNTER("gramme_pubsub_published_total", "gramme_pubsub_published_total", NONE, counters.published,
+        "Messages that this node's clients have published."),
+    COUNTER("gramme_pubsub_delivered_total", "gramme_pubsub_delivered_total", NONE, counters.delivered,
+        "Messages queued for this node's subscribers. A message counts once for each subscription."),
+    COUNTER("gramme_pubsub_dropped_total", "gramme_pubsub_dropped_total", NONE, counters.dropped,
+        "Messages not sent to a linked member because its link was full."),
+    COUNTER("gramme_pubsub_slow_disconnects_total", "gramme_pubsub_slow_disconnects_total", NONE, counters.slow_subscribers,
+        "Subscribers disconnected because they had too many unread messages."),
+    COUNTER("gramme_pubsub_loss_disconnects_total", "gramme_pubsub_loss_disconnects_total", NONE, counters.loss_subscribers,
+        "Subscribers disconnected because messages from another node did not arrive."),
 };
 #undef BASE
 
@@ -368,6 +386,8 @@ static const struct gr_metric security[] = {
         "Commands denied because the user may not run them."),
     COUNTER("acl_access_denied_key", "gramme_denied_keys_total", NONE, counters.denied[GR_DENIED_KEY],
         "Commands denied because the user may not access a key or a bucket."),
+    COUNTER("acl_access_denied_channel", "gramme_denied_channels_total", NONE, counters.denied[GR_DENIED_CHANNEL],
+        "Commands denied because the user may not access a channel."),
 };
 #undef BASE
 
@@ -484,6 +504,10 @@ static const struct gr_metric command[] = {
 #undef BASE
 
 #define BASE struct gr_count_line
+static const struct gr_metric unsupported[] = {
+    COUNTER("count", "gramme_unsupported_commands_total", NONE, count,
+        "Refusals of an unsupported or unknown command, including those in transactions and scripts."),
+};
 static const struct gr_metric error[] = {
     COUNTER("count", "gramme_errors_total", NONE, count,
         "Error replies to Redis clients, by error prefix."),
@@ -566,6 +590,10 @@ const struct gr_metric_section gr_metric_sections[] = {
         LINES("errorstat_PREFIX", error_lines, gr_count_line, error),
         .notes = "There is one line for each [error prefix](../errors.md). Scripts can return any "
             "prefix, so those after the first 63 are counted as `OTHER`."},
+    {"unsupported", "Unsupported", PRIVATE, .label = {"command"},
+        LINES("unsupported_COMMAND", unsupported_lines, gr_count_line, unsupported),
+        .notes = "There is one line for each [unsupported command](../monitoring.md#unsupported-commands) "
+            "that a client has sent. Their sum is `gramme_refused_commands_total`."},
     {"http", "HTTP", PRIVATE, .label = {"status"},
         LINES("http_responses_CLASS", status_lines, gr_count_line, status),
         .notes = "The class is `2xx`, `3xx`, `4xx` or `5xx`."},

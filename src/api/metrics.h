@@ -19,7 +19,14 @@ enum gr_operation {
     GR_OPERATION_OTHER,
     GR_OPERATIONS
 };
-enum gr_denied { GR_DENIED_NOT, GR_DENIED_AUTH, GR_DENIED_COMMAND, GR_DENIED_KEY, GR_DENIED_KINDS };
+enum gr_denied {
+    GR_DENIED_NOT,
+    GR_DENIED_AUTH,
+    GR_DENIED_COMMAND,
+    GR_DENIED_KEY,
+    GR_DENIED_CHANNEL,
+    GR_DENIED_KINDS
+};
 enum { GR_HTTP_STATUS_CLASSES = 6 };
 
 struct gr_counters {
@@ -27,6 +34,8 @@ struct gr_counters {
     uint64_t denied[GR_DENIED_KINDS];
     uint64_t errors, refused; // error replies; those to unknown and unsupported commands
     uint64_t slow;            // commands that were entered in the slow log
+    uint64_t published, delivered, dropped;      // messages of publish/subscribe
+    uint64_t slow_subscribers, loss_subscribers; // disconnected for either reason
     // Commands on keys at the Redis Cluster port: run by the node of the slot map; by another; MOVED.
     uint64_t cluster_direct, cluster_indirect, cluster_moved;
     uint64_t http_responses[GR_HTTP_STATUS_CLASSES]; // by the first digit of the status
@@ -142,6 +151,7 @@ struct gr_metrics {
     uint64_t uptime_days;
     bool has_clock, has_disk, loading, ready, writable;
     uint32_t arch_bits, blocked_clients;
+    uint32_t pubsub_clients, pubsub_channels, pubsub_patterns, pubsub_shard_channels;
     uint8_t n, frame_version;
     uint32_t members, members_up, partitions, under_replicated, buckets;
     uint64_t ring_version;
@@ -160,7 +170,8 @@ struct gr_metrics {
     bool cluster_session; // it was asked through the Redis Cluster port
     const char *mode;
     struct gr_metric_lines member_lines, hint_lines, database_lines;
-    struct gr_metric_lines command_lines, error_lines, latency_lines, status_lines;
+    struct gr_metric_lines command_lines, error_lines, unsupported_lines, latency_lines,
+        status_lines;
 };
 
 // ---- the table --------------------------------------------------------------------------------

@@ -24,6 +24,10 @@ gr_redis_sources = files(
     'data/redis_move.c',
     'data/redis_scan.c',
     'data/redis_sets.c',
+    'pubsub/channels.c',
+    'pubsub/deliver.c',
+    'pubsub/publish.c',
+    'pubsub/subscribe.c',
     'redis.c',
     'redis_batch.c',
     'redis_budget.c',
@@ -38,6 +42,7 @@ gr_redis_sources = files(
     'redis_stats.c',
     'redis_table.c',
     'redis_transaction.c',
+    'redis_unsupported.c',
     'redis_wait.c',
     'redis_words.c',
 )

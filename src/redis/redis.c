@@ -32,6 +32,7 @@
 #include <string.h>
 
 #include "redis/cluster/slots.h"
+#include "redis/pubsub/channels.h"
 
 enum {
     COMMAND_BYTES_MAX = 32 << 20,
@@ -150,6 +151,8 @@ static void prepare(struct gr_redis *session, struct gr_redis_command *cmd)
     cmd->database = session->database;
     look_up(session, cmd);
     bool known = !cmd->failed && (session->user->unlimited || gr_redis_permit(session, cmd));
+    if (known && gr_pubsub_is_subscriber(session))
+        known = gr_pubsub_admits(session, cmd);
     if (known && session->caller.mode == GR_API_CHECK) {
         static const struct gr_redis_spec allowed = {
             "ping", -1, GR_REDIS_LOADING, .run = gr_redis_run_ok};
@@ -606,6 +609,7 @@ void gr_redis_free(struct gr_redis *session)
         session->spare = (struct gr_redis_command *)cmd->link.after;
         gr_redis_command_destroy(cmd);
     }
+    gr_pubsub_remove_all(session);
     gr_redis_script_end(session);
     gr_map_deinit(&session->calls);
     gr_redis_transaction_end(session); // no call is left that its result could reach
@@ -626,6 +630,7 @@ void gr_redis_shared_deinit(struct gr_redis_shared *shared)
     gr_buckets_deinit(&shared->buckets);
     gr_traffic_deinit(&shared->traffic);
     gr_redis_stats_deinit(&shared->stats);
+    gr_pubsub_deinit(&shared->pubsub);
 }
 
 const char *gr_redis_address(const struct gr_redis *session)
@@ -651,7 +656,8 @@ size_t gr_redis_unread(const struct gr_redis *session)
 size_t gr_redis_held(const struct gr_redis *session)
 {
     return unread(session).size + session->output.size + session->transaction.reply.size +
-           session->held + session->gathered;
+           session->held + session->gathered + session->transaction.published.size +
+           session->subscriber.deferred.size;
 }
 
 size_t gr_redis_memory(const struct gr_redis *session)
@@ -660,6 +666,8 @@ size_t gr_redis_memory(const struct gr_redis *session)
     bytes += session->parser.capacity * sizeof(struct gr_resp_place);
     bytes += session->batch.arena.bytes + session->transaction.arena.bytes;
     bytes += session->transaction.reply.capacity;
+    bytes += session->transaction.published.capacity;
+    bytes += session->subscriber.bytes + session->subscriber.deferred.capacity;
     bytes += session->write_capacity * sizeof(struct gr_redis_write);
     for (const struct gr_list_node *link = session->queue.first; link != NULL; link = link->after) {
         const struct gr_redis_command *cmd = GR_CONTAINER(link, struct gr_redis_command, link);

@@ -24,6 +24,7 @@
 #include "core/node.h"
 #include "core/placement/stage.h"
 #include "redis/admin/user.h"
+#include "redis/pubsub/pubsub.h"
 #include "redis/redis_scripts.h"
 #include "redis/redis_stats.h"
 #include "wire/resp.h"
@@ -105,6 +106,7 @@ struct gr_redis_shared {
     struct gr_list denials; // ACL LOG
     struct gr_traffic traffic;
     struct gr_redis_stats stats;
+    struct gr_pubsub pubsub;
 };
 void gr_redis_shared_deinit(struct gr_redis_shared *shared); // when all sessions are freed
 
@@ -190,8 +192,13 @@ struct gr_redis_host {
         void *host, void (*visit)(void *arg, const char *name, const char *value), void *arg);
     // Calls visit for every session of this face, in order of ids.
     void (*sessions)(void *host, void (*visit)(void *arg, struct gr_redis *session), void *arg);
-    // Closes the connection of another session.
+    // Closes the connection of a session at once, and discards its output.
     void (*kill)(void *host, struct gr_redis *session);
+    // The session has new output or has begun to close, possibly outside any call into it.
+    void (*wake)(void *host, struct gr_redis *session);
+    // Sends a published message to the other nodes, whose hosts call gr_pubsub_deliver.
+    void (*broadcast)(void *host, const struct gr_publication *publication);
+    void (*warn)(void *host, const char *text); // writes one line to the log; may be NULL
     // For GR.REPAIR (core/progress.h): the node to look at, NULL while it is loading; the clock
     // that it lives by; and what an operator asks of it, which is done as soon as it can be: the
     // number that the ask will have, 0 if too many are waiting.
@@ -245,7 +252,8 @@ void gr_redis_result(struct gr_redis *session, const struct gr_result *result);
 void gr_redis_acked(struct gr_redis *session, uint64_t ticket, uint8_t acks, uint8_t durable);
 void gr_redis_timer(struct gr_redis *session);
 void gr_redis_hashed(struct gr_redis *session, const struct gr_digest *hash);
-// May be called within any other call. The session ends if its user is gone.
+// May be called within any other call. The session ends if its user is gone, or has lost access to
+// one of its subscriptions.
 void gr_redis_users_changed(struct gr_redis *session);
 // The session ends with this error, if it does not end already.
 void gr_redis_send_away(struct gr_redis *session, const char *error);

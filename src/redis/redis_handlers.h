@@ -197,6 +197,14 @@ GR_REDIS_RUN(acl_whoami);
 GR_REDIS_RUN(gr_audit);
 GR_REDIS_RUN(gr_tls);
 GR_REDIS_RUN(gr_token);
+// pubsub/publish.c, pubsub/subscribe.c
+GR_REDIS_RUN(publish);
+GR_REDIS_RUN(spublish);
+GR_REDIS_RUN(subscribe);
+GR_REDIS_RUN(unsubscribe);
+GR_REDIS_RUN(pubsub_channels);
+GR_REDIS_RUN(pubsub_numpat);
+GR_REDIS_RUN(pubsub_numsub);
 // redis_info.c
 GR_REDIS_RUN(info);
 // redis_monitor.c

@@ -50,6 +50,7 @@ enum gr_redis_flag {
     GR_REDIS_BUCKET = 1 << 23,     // not a category: its third word is a bucket
     GR_REDIS_ANY_BUCKET = 1 << 24, // not a category: with WHOLE, it is not limited to one bucket
     GR_REDIS_ANY_TYPE = 1 << 25, // not a category: its key has any type, but it is not in @keyspace
+    GR_REDIS_PUBSUB = 1 << 30,   // a category
 };
 
 struct gr_redis_command;
@@ -103,7 +104,7 @@ struct gr_redis_hold {
 // Why a user may not run a command.
 struct gr_redis_denial {
     enum gr_denied why;
-    struct gr_bytes object; // the command's name, the key or the bucket; borrowed
+    struct gr_bytes object; // the command's name, the key, the bucket or the channel; borrowed
     bool is_bucket;
 };
 
@@ -229,6 +230,7 @@ struct gr_redis_transaction {
     bool splits;  // the part takes no further command
     struct gr_result failure;
     struct gr_writer reply;
+    struct gr_writer published; // publish-2
 };
 
 // The list of keys that a script may be iterating over (redis_prefetch.c).
@@ -337,6 +339,7 @@ struct gr_redis {
     struct gr_redis_script_wait script_wait;
     struct gr_redis_transaction transaction;
     bool rests; // the transaction continues when the timer fires
+    struct gr_subscriber subscriber;
 };
 
 // ---- redis.c ---------------------------------------------------------------------------------
@@ -414,6 +417,9 @@ void gr_redis_audit(struct gr_redis *session, const struct gr_redis_command *cmd
     const char *more);
 // Its line of CLIENT LIST (redis_admin.c).
 void gr_redis_print_client(struct gr_writer *to, const struct gr_redis *client, struct gr_wall now);
+// The TYPE filter of CLIENT LIST and CLIENT KILL. A type whose data is NULL matches every client.
+bool gr_redis_client_has_type(const struct gr_redis *client, struct gr_bytes type);
+void gr_redis_check_client_type(struct gr_redis_command *cmd, struct gr_bytes type);
 
 // ---- redis_command.c: what follows from a line of the table ----------------------------------
 
@@ -530,6 +536,8 @@ void gr_redis_stats_count(struct gr_redis *session, const struct gr_redis_sample
 void gr_redis_stats_reject(struct gr_redis *session, const struct gr_redis_command *cmd);
 void gr_redis_stats_error(struct gr_redis *session, struct gr_bytes error);
 void gr_redis_stats_deinit(struct gr_redis_stats *stats);
+// The command was refused because it is not in the table (redis_unsupported.c).
+void gr_redis_count_unsupported(struct gr_redis *session, const struct gr_redis_command *cmd);
 
 // The result is the reason for the error reply to the current call.
 void gr_redis_call_failed(struct gr_redis *session, const struct gr_result *result);

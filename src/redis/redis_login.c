@@ -15,7 +15,7 @@
 //       would be admitted too.
 //
 // Owns: the password hashes of a command, in the command's arena.
-#include "redis/redis_inside.h"
+#include "redis/pubsub/channels.h"
 
 const struct gr_user gr_redis_stranger = {.name = {(const uint8_t *)"default", 7}};
 
@@ -55,6 +55,7 @@ void gr_redis_users_changed(struct gr_redis *session)
     session->ending |= gone;
     gone |= login->early && !gr_user_admits(user, NULL, login->far); // redis_login-3
     become(session, gone ? &gr_redis_stranger : user);
+    gr_pubsub_check_user(session);
 }
 
 bool gr_redis_act_as(struct gr_redis *session, struct gr_bytes name)

@@ -4,7 +4,7 @@
 //
 //   redis_permit-1  Every command is checked here when it is prepared, including commands in
 //       MULTI/EXEC blocks and scripts. A single selector of the user must allow the command and all
-//       its keys.
+//       its keys and channels.
 //   redis_permit-2  Unlike in Redis, keys that a user may not read are invisible to that user.
 //       Commands that scan keys omit them (redis_scan-4). Commands that count or remove all keys at
 //       once require access to all keys.
@@ -85,10 +85,24 @@ static struct gr_bytes find_closed_bucket(
     return none;
 }
 
+// The first channel that the selector does not allow; NULL: there is none. Any user may unsubscribe.
+static const struct gr_bytes *find_closed_channel(
+    const struct gr_selector *selector, const struct gr_attempt *attempt)
+{
+    const struct gr_redis_spec *spec = attempt->spec;
+    bool publishes = spec->run == gr_redis_run_publish || spec->run == gr_redis_run_spublish;
+    uint32_t end = publishes ? 2 : spec->run == gr_redis_run_subscribe ? attempt->count : 0;
+    for (uint32_t i = 1; i < end; i++)
+        if (!gr_selector_hears(selector, attempt->word[i], strcmp(spec->name, "psubscribe") == 0))
+            return &attempt->word[i];
+    return NULL;
+}
+
 struct gr_redis_denial gr_redis_judge(const struct gr_user *user, const struct gr_attempt *attempt)
 {
     const struct gr_bytes *key = NULL;
     struct gr_bytes bucket = {0};
+    bool has_channels = attempt->spec->flags & GR_REDIS_PUBSUB; // and then no keys
     if (attempt->spec->flags & GR_REDIS_OPEN)
         return (struct gr_redis_denial){0};
     for (uint8_t i = 0; i < user->selector_count; i++) {
@@ -99,13 +113,16 @@ struct gr_redis_denial gr_redis_judge(const struct gr_user *user, const struct g
             bucket = closed_bucket;
             continue;
         }
-        const struct gr_bytes *closed = find_closed(&user->selector[i], attempt);
+        const struct gr_bytes *closed = has_channels
+                                            ? find_closed_channel(&user->selector[i], attempt)
+                                            : find_closed(&user->selector[i], attempt);
         if (closed == NULL)
             return (struct gr_redis_denial){0};
         key = key == NULL || closed > key ? closed : key;
     }
     if (key != NULL)
-        return (struct gr_redis_denial){GR_DENIED_KEY, *key, false};
+        return (struct gr_redis_denial){
+            has_channels ? GR_DENIED_CHANNEL : GR_DENIED_KEY, *key, false};
     if (bucket.data != NULL)
         return (struct gr_redis_denial){GR_DENIED_KEY, bucket, true};
     return (struct gr_redis_denial){GR_DENIED_COMMAND, gr_bytes_text(attempt->spec->name), false};
@@ -113,19 +130,25 @@ struct gr_redis_denial gr_redis_judge(const struct gr_user *user, const struct g
 
 static void fail_denied(const struct gr_redis *session, struct gr_redis_command *cmd)
 {
-    bool key = cmd->denial.why == GR_DENIED_KEY;
+    bool key = cmd->denial.why == GR_DENIED_KEY, channel = cmd->denial.why == GR_DENIED_CHANNEL;
     const char *exec =
         cmd->spec->run == gr_redis_run_exec ? "EXECABORT Transaction discarded because of: " : "";
     if (gr_redis_is_stranger(session))
         gr_redis_fail(cmd, "%sNOAUTH Authentication required.", exec);
     else if (session->run.script != NULL)
         gr_redis_fail(cmd, "ERR The user executing the script can't %s",
-            key ? "access at least one of the keys mentioned in the command arguments"
-                : "run this command or subcommand");
+            key       ? "access at least one of the keys mentioned in the command arguments"
+            : channel ? "publish to the channel mentioned in the command"
+                      : "run this command or subcommand");
     else if (session->transaction.block)
         gr_redis_fail(cmd,
             "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This command is no longer allowed for the following reason: no permission to %s",
-            key ? "touch the specified keys" : "execute the command or subcommand");
+            key       ? "touch the specified keys"
+            : channel ? "access one of the channels used as arguments"
+                      : "execute the command or subcommand");
+    else if (channel)
+        gr_redis_fail(cmd,
+            "NOPERM this user has no permissions to access one of the channels used as arguments");
     else if (cmd->denial.is_bucket)
         gr_redis_fail(cmd, "NOPERM this user has no permissions to access the '%.*s' bucket",
             GR_TEXT_SHOWN(cmd->denial.object));
@@ -143,6 +166,8 @@ static void fail_denied(const struct gr_redis *session, struct gr_redis_command 
 
 bool gr_redis_permit(struct gr_redis *session, struct gr_redis_command *cmd)
 {
+    if (session->user->lacks_only_channels && !(cmd->spec->flags & GR_REDIS_PUBSUB))
+        return true;
     if (session->caller.mode == GR_API_TRUSTED && !gr_redis_is_stranger(session))
         return true;
     cmd->denial = gr_redis_judge(session->user,
@@ -237,7 +262,7 @@ void gr_redis_note_denial(
 
 static void reply_entry(const struct gr_resp *resp, const struct entry *entry, struct gr_wall now)
 {
-    static const char *const reason[GR_DENIED_KINDS] = {"", "auth", "command", "key"};
+    static const char *const reason[GR_DENIED_KINDS] = {"", "auth", "command", "key", "channel"};
     gr_resp_map(resp, 7);
     gr_resp_entry_integer(resp, "count", entry->count);
     gr_resp_entry_text(resp, "reason", reason[entry->denial.why]);

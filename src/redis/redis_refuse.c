@@ -25,9 +25,6 @@ const struct gr_redis_group gr_redis_refused[] = {
     {"scripts do not block the node and are terminated at their resource limits; use "
      "redis.log for debugging",
         " script|kill script|debug "},
-    {"Pub/Sub messages are not stored, so a network partition would drop them; use a "
-     "message broker",
-        " subscribe unsubscribe psubscribe punsubscribe ssubscribe sunsubscribe publish spublish pubsub "},
     {"each side of a network partition would order a list differently; use a hash or a "
      "set, or a message broker for queues",
         " lpush rpush lpushx rpushx lpop rpop llen lrange lindex lset lrem ltrim linsert lpos lmove lmpop rpoplpush "},

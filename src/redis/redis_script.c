@@ -82,7 +82,8 @@ void gr_redis_script_answered(struct gr_redis *session, const struct gr_redis_co
 // Why a script may not call that; NULL: it may.
 static const char *forbidden(const struct gr_redis *session, const struct gr_redis_command *cmd)
 {
-    static const struct gr_redis_group harmless = {.names = " ping echo select time info "};
+    static const struct gr_redis_group harmless = {
+        .names = " ping echo select time info publish spublish pubsub "};
     const struct gr_redis_spec *spec = cmd->spec;
     if (spec == NULL)
         return gr_redis_refusal(cmd->arg[0]) == NULL ? "Unknown Redis command called from script"
@@ -92,7 +93,9 @@ static const char *forbidden(const struct gr_redis *session, const struct gr_red
     if (!(spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE)) &&
         !gr_redis_group_has(&harmless, cmd->arg[0]))
         return "This Redis command is not allowed from script";
-    if ((spec->flags & GR_REDIS_WRITE) && session->run.reads_only)
+    if (session->run.reads_only &&
+        ((spec->flags & GR_REDIS_WRITE) || spec->run == gr_redis_run_publish ||
+            spec->run == gr_redis_run_spublish))
         return "Write commands are not allowed from read-only scripts.";
     return NULL;
 }

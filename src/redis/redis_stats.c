@@ -24,6 +24,7 @@ void gr_redis_stats_deinit(struct gr_redis_stats *stats)
     for (size_t i = 0; i < GR_COUNT(stats->command); i++)
         gr_hook_memory(stats->command[i], 0);
     gr_hook_memory(stats->error, 0);
+    gr_hook_memory(stats->unsupported.named, 0);
     gr_hook_memory(stats->slow, 0);
     *stats = (struct gr_redis_stats){0};
 }
@@ -103,11 +104,13 @@ void gr_redis_stats_reject(struct gr_redis *session, const struct gr_redis_comma
     struct gr_redis_shared *shared = session->host.shared;
     if (session->caller.active || cmd->arg_count == 0)
         return;
-    if (cmd->spec == NULL)
+    if (cmd->spec == NULL) {
         shared->traffic.counters.refused++;
-    else
-        stats_of(&shared->stats, &(struct gr_redis_sample){.spec = cmd->spec, .top = cmd->top})
-            ->rejected++;
+        gr_redis_count_unsupported(session, cmd);
+        return;
+    }
+    stats_of(&shared->stats, &(struct gr_redis_sample){.spec = cmd->spec, .top = cmd->top})
+        ->rejected++;
 }
 
 void gr_redis_stats_error(struct gr_redis *session, struct gr_bytes error)

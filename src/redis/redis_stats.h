@@ -9,6 +9,8 @@ enum {
     GR_REDIS_ERROR_PREFIXES_MAX = 64,
     GR_REDIS_SLOWLOG_MAX = 128,
     GR_REDIS_SLOW_WORD_BYTES = 128,
+    GR_REDIS_UNKNOWN_NAMES_MAX = 32,
+    GR_REDIS_UNSUPPORTED_NAME_BYTES = 41, // with the terminating zero
 };
 
 struct gr_redis_command_stats {
@@ -18,6 +20,18 @@ struct gr_redis_command_stats {
 struct gr_redis_error_stats {
     char prefix[32];
     uint64_t count;
+};
+
+// Refusals of unsupported and unknown commands (redis_unsupported.c).
+#define GR_REDIS_OTHER_NAME "other"
+struct gr_redis_unsupported {
+    struct gr_redis_refusals {
+        char name[GR_REDIS_UNSUPPORTED_NAME_BYTES];
+        uint64_t count;
+    } * named;
+    uint32_t count, unknown_count; // of `named`; those of them that Redis does not have either
+    uint64_t other;                // refusals that have no entry there
+    bool has_logged_other;
 };
 
 struct gr_redis_slow {
@@ -36,6 +50,7 @@ struct gr_redis_stats {
     struct gr_redis_command_stats *command[GR_REDIS_TABLE_MAX];
     struct gr_redis_error_stats *error;
     uint32_t error_count;
+    struct gr_redis_unsupported unsupported;
     struct gr_redis_slow *slow; // entry N is at N % GR_REDIS_SLOWLOG_MAX
     uint32_t slow_count;        // the newest ones that SLOWLOG shows
     // LATENCY LATEST; `at` is 0 if there has been no slow command.

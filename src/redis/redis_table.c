@@ -36,6 +36,7 @@
 #define RISK (GR_REDIS_DANGEROUS)
 #define WHOLE (GR_REDIS_WHOLE)
 #define BUCKET (GR_REDIS_BUCKET)
+#define PUBSUB (GR_REDIS_PUBSUB)
 #define ANY_BUCKET (GR_REDIS_WHOLE | GR_REDIS_ANY_BUCKET)
 #define ONE_KEY .first = 1, .last = 1, .step = 1
 #define ALL_KEYS .first = 1, .last = -1, .step = 1
@@ -197,6 +198,19 @@ static const struct gr_redis_spec object_subs[] = {
         HOW("key"), TEXT("2.2.3", "Get the Redis encoding name of a value")},
     {"object|refcount", 3, READ | KEYS, KEYS_AT(2, 2), 'e', DO_CALL(object, object),
         HOW("key"), TEXT("2.2.3", "Get the reference count of a value (always 1)")},
+};
+
+static const struct gr_redis_spec pubsub_subs[] = {
+    {"pubsub|channels", -2, PUBSUB | LOADING, DO_RUN(pubsub_channels),
+        HOW("[pattern]"), TEXT("2.8.0", "List the channels that have subscribers")},
+    {"pubsub|numpat", 2, PUBSUB | LOADING, DO_RUN(pubsub_numpat),
+        TEXT("2.8.0", "Count the patterns that have subscribers")},
+    {"pubsub|numsub", -2, PUBSUB | LOADING, DO_RUN(pubsub_numsub),
+        HOW("[channel...]"), TEXT("2.8.0", "Count the subscribers of channels")},
+    {"pubsub|shardchannels", -2, PUBSUB | LOADING, DO_RUN(pubsub_channels),
+        HOW("[pattern]"), TEXT("7.0.0", "List the shard channels that have subscribers")},
+    {"pubsub|shardnumsub", -2, PUBSUB | LOADING, DO_RUN(pubsub_numsub),
+        HOW("[shardchannel...]"), TEXT("7.0.0", "Count the subscribers of shard channels")},
 };
 
 static const struct gr_redis_spec script_subs[] = {
@@ -384,8 +398,15 @@ const struct gr_redis_spec gr_redis_table[] = {
     {"psetex", 4, WRITE, ONE_KEY, 'o', DO_CALL(setex, set),
         HOW("key milliseconds value"),
         TEXT("2.6.0", "Set the value of a key with a TTL in milliseconds")},
+    {"psubscribe", -2, PUBSUB | BARRIER, DO_RUN(subscribe),
+        HOW("pattern..."), TEXT("2.0.0", "Subscribe to the channels that match patterns")},
     {"pttl", 2, READ | FAST | KEYS, ONE_KEY, 'r', DO_CALL(get, ttl),
         HOW("key"), TEXT("2.6.0", "Get the TTL of a key in milliseconds")},
+    {"publish", 3, PUBSUB | BARRIER | FAST, DO_RUN(publish),
+        HOW("channel message"), TEXT("2.0.0", "Send a message to the subscribers of a channel")},
+    {"pubsub", -2, LOADING, SUBS(pubsub_subs), TEXT("2.8.0", "Inspect the subscriptions of this node")},
+    {"punsubscribe", -1, PUBSUB | BARRIER | LOADING, DO_RUN(unsubscribe),
+        HOW("[pattern...]"), TEXT("2.0.0", "Unsubscribe from patterns")},
     {"quit", -1, CONN | FAST | BATCH | OPEN, DO_RUN(quit), TEXT("1.0.0", "Close the connection")},
     {"randomkey", 1, READ | BARRIER | KEYS, DO_CALLS(randomkey, scan, randomkey),
         TEXT("1.0.0", "Get a random key")},
@@ -444,6 +465,8 @@ const struct gr_redis_spec gr_redis_table[] = {
     {"spop", -2, WRITE | FAST | SET | TAKES, ONE_KEY, 'w', DO_CALL(spop, spop),
         HOW("key [count]"),
         TEXT("1.0.0", "Remove and return random members of a set")},
+    {"spublish", 3, PUBSUB | BARRIER | FAST, DO_RUN(spublish),
+        HOW("shardchannel message"), TEXT("7.0.0", "Send a message to the subscribers of a shard channel")},
     {"srandmember", -2, READ | SET, ONE_KEY, 'r', DO_CALL(any, any),
         HOW("key [count]"), TEXT("1.0.0", "Get random members of a set")},
     {"srem", -3, WRITE | FAST | SET, ONE_KEY, 'u', DO_CALL(remove, integer),
@@ -451,14 +474,20 @@ const struct gr_redis_spec gr_redis_table[] = {
     {"sscan", -3, READ | SET, ONE_KEY, 'r', DO_CALL(matching, matching),
         HOW("key cursor [MATCH pattern] [COUNT count]"),
         TEXT("2.8.0", "Get the matching members of a set in one page")},
+    {"ssubscribe", -2, PUBSUB | BARRIER, DO_RUN(subscribe),
+        HOW("shardchannel..."), TEXT("7.0.0", "Subscribe to shard channels")},
     {"strlen", 2, READ | FAST, ONE_KEY, 'e', DO_CALL(get, strlen),
         HOW("key"), TEXT("2.2.0", "Get the length of the value of a key")},
+    {"subscribe", -2, PUBSUB | BARRIER, DO_RUN(subscribe),
+        HOW("channel..."), TEXT("2.0.0", "Subscribe to channels")},
     {"substr", 4, READ, ONE_KEY, 'r', DO_CALL(getrange, getrange),
         HOW("key start end"), TEXT("1.0.0", "Get a substring of the value of a key")},
     {"sunion", -2, READ | SET, ALL_KEYS, 'r', DO_CALLS(sets, sets, sets),
         HOW("key..."), TEXT("1.0.0", "Get the union of sets")},
     {"sunionstore", -3, WRITE | ATOMIC | SET, ALL_KEYS, 'w', DO_CALLS(store, sets, sets),
         HOW("destination key..."), TEXT("1.0.0", "Store the union of sets in a key")},
+    {"sunsubscribe", -1, PUBSUB | BARRIER | LOADING, DO_RUN(unsubscribe),
+        HOW("[shardchannel...]"), TEXT("7.0.0", "Unsubscribe from shard channels")},
     {"time", 1, LOADING | FAST, DO_RUN(time),
         TEXT("2.6.0", "Get the cluster time as Unix seconds and microseconds")},
     {"touch", -2, READ | FAST | KEYS, ALL_KEYS, 'e', DO_CALLS(exists, exists, sum),
@@ -469,6 +498,8 @@ const struct gr_redis_spec gr_redis_table[] = {
         HOW("key"), TEXT("1.0.0", "Get the type of a key: string, hash, set or none")},
     {"unlink", -2, WRITE | FAST | KEYS, ALL_KEYS, 'd', DO_CALLS(del, sum, sum),
         HOW("key..."), TEXT("4.0.0", "Delete keys")},
+    {"unsubscribe", -1, PUBSUB | BARRIER | LOADING, DO_RUN(unsubscribe),
+        HOW("[channel...]"), TEXT("2.0.0", "Unsubscribe from channels")},
     {"unwatch", 1, BARRIER | FAST | LOADING | MULTI, DO_RUN(unwatch),
         TEXT("2.2.0", "Stop watching all keys")},
     {"wait", 3, BARRIER | GR_REDIS_BLOCKS | GR_REDIS_CONNECTION, .prepare = gr_redis_prepare_wait, DO_RUN(wait),

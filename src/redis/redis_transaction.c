@@ -20,7 +20,7 @@
 // Owns: session->transaction.
 #include <string.h>
 
-#include "redis/redis_inside.h"
+#include "redis/pubsub/channels.h"
 
 enum { PATIENCE_MS = 10000, ATTEMPTS_MIN = 3, BACKOFF_US_MIN = 500, BACKOFF_DOUBLINGS = 6 };
 
@@ -38,6 +38,7 @@ static void begin_attempt(struct gr_redis *session)
     tx->open = tx->changed = tx->splits = tx->counted = false;
     tx->failure = (struct gr_result){0};
     tx->attempts++;
+    tx->published.size = 0; // publish-2
     gr_writer_clear(&tx->reply);
     if (tx->block && !tx->answered)
         gr_resp_array(&(struct gr_resp){&tx->reply, session->resp3}, tx->left);
@@ -106,6 +107,10 @@ void gr_redis_transaction_end(struct gr_redis *session)
         gr_redis_batch_end(session);
     gr_arena_deinit(&tx->arena);
     gr_writer_deinit(&tx->reply);
+    if (tx->published.data != NULL)
+        gr_writer_deinit(&tx->published);
+    if (gr_pubsub_is_subscriber(session))
+        gr_pubsub_resume(session);
     *tx = (struct gr_redis_transaction){0};
 }
 
@@ -231,6 +236,9 @@ static void conclude(struct gr_redis *session)
     if (!tx->mute)
         gr_write_bytes(&session->output, gr_writer_bytes(&tx->reply));
     session->output.bad |= tx->reply.bad;
+    tx->answered = true; // The session's own messages wait for the rest of the reply (deliver-2).
+    if (!failed && tx->published.size > 0)
+        gr_pubsub_commit(session);
     if (failed || tx->changed || tx->next == NULL) {
         count(session);
         gr_redis_transaction_end(session);
@@ -240,7 +248,6 @@ static void conclude(struct gr_redis *session)
     tx->first = tx->next;
     tx->left -= tx->started;
     tx->key_count = 0;
-    tx->answered = true;
     tx->state = GR_REDIS_BETWEEN_PARTS;
 }
 
@@ -250,8 +257,10 @@ static void conclude(struct gr_redis *session)
 static bool runs_alone(const struct gr_redis_command *cmd)
 {
     const struct gr_redis_spec *spec = cmd->spec;
-    return spec != NULL && ((spec->flags & (GR_REDIS_ADMIN | GR_REDIS_OPEN)) ||
-                               spec->run == gr_redis_run_wait || spec->run == gr_redis_run_waitaof);
+    return spec != NULL &&
+           ((spec->flags & (GR_REDIS_ADMIN | GR_REDIS_OPEN)) || spec->run == gr_redis_run_wait ||
+               spec->run == gr_redis_run_waitaof ||
+               ((spec->flags & GR_REDIS_PUBSUB) && gr_pubsub_changes_subscriptions(spec)));
 }
 
 // NULL: this part has no further command.

@@ -23,6 +23,7 @@
 //   peer/        link.c      connections to the other members
 //                link_state.c  queries about those connections
 //                frames.c    decoding of received frames
+//                broadcast.c published messages, and detection of their loss
 //                identity.c  this node's identity in a handshake
 //                dial.c      which peers this node connects to, and when
 //   clients/     the Redis port and the HTTP port; clients.h lists the files
@@ -78,6 +79,15 @@ struct gr_peer_link {
     uint32_t backoff_ms;
     uint32_t turn;                        // of the addresses at which it may be: dial-2
     char said[GR_HANDSHAKE_REASON_BYTES]; // the last trouble that was logged
+    uint64_t heard_run, heard_number;     // of its latest published message (broadcast-1)
+};
+
+// Published messages (broadcast.c).
+struct gr_broadcast {
+    // Set by clients/subscribers.c. on_loss returns the number of subscribers that it has disconnected.
+    void (*on_message)(struct gr_server *server, const struct gr_publication *publication);
+    uint32_t (*on_loss)(struct gr_server *server);
+    uint64_t run, number; // of this node's latest message
 };
 
 struct gr_links {
@@ -91,6 +101,7 @@ struct gr_links {
     bool news;            // a link went down that the node believes up
     char said[GR_HANDSHAKE_REASON_BYTES];
     struct gr_arena arena; // of the frame that is being stepped
+    struct gr_broadcast broadcast;
     // The way in, while no link is up: the setting `join`.
     uv_timer_t seek;
     uv_getaddrinfo_t lookup;
@@ -145,6 +156,12 @@ bool gr_link_is_up(const struct gr_peer_link *peer);
 const char *gr_link_name(const struct gr_peer_link *peer);
 // Trouble is logged when it is news: not again and again while the same thing goes wrong.
 void gr_link_say(char said[GR_HANDSHAKE_REASON_BYTES], const char *who, const char *what);
+
+// broadcast.c
+// Sends a message of this node's clients to all linked members.
+void gr_broadcast_send(struct gr_server *server, const struct gr_publication *publication);
+void gr_broadcast_greet(struct gr_server *server, uint16_t member); // a link is up
+void gr_broadcast_look(struct gr_server *server);                   // once a second
 
 // identity.c
 // What a handshake shows of this node, to a member of that id, or to anybody: 0. It has the secret:

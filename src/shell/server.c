@@ -486,6 +486,7 @@ static void on_second(uv_timer_t *timer)
     if (now - last > ASLEEP_MS)
         return;
     gr_links_look(server);
+    gr_broadcast_look(server);
     gr_clients_look(server);
     gr_switch_look(server);
     gr_called_look(server);

@@ -369,6 +369,7 @@ void gr_turn(struct gr_server *server)
         gr_links_flush(server);
         more = gr_clients_flush(server);
         more |= turn->steps != steps || is_ready(server) || turn->ask_count > 0;
+        more |= server->links.dirty.count > 0; // A session has published without a reply.
         if (more && (++rounds >= ROUNDS_MAX || is_late(server, gr_machine_now()))) {
             uv_async_send(&turn->again);
             break;

@@ -1,4 +1,7 @@
-"""HTTP works beside release 0.2.0. Buckets, metadata, bounded reads and the slot map wait for the switchover."""
+"""HTTP works beside release 0.2.0.
+
+Buckets, metadata, bounded reads, the slot map and publish/subscribe wait for the switchover.
+"""
 from __future__ import annotations
 
 from cluster import Cluster, wait_until
@@ -25,7 +28,10 @@ def try_features(cluster: Cluster) -> dict[str, str]:
                               ("MAXAGE", ("GR.GET", "k", "MAXAGE", 5000)), ("AFTER", ("GR.GET", "k", "AFTER", "")),
                               ("max_age", ("GR.CLUSTER", "SET", "max_age", "5s")),
                               ("reads", ("GR.CLUSTER", "SET", "reads", "bounded")),
-                              ("pw", ("GR.CLUSTER", "SET", "pw", 1))):
+                              ("pw", ("GR.CLUSTER", "SET", "pw", 1)),
+                              ("PUBLISH", ("PUBLISH", "news", 1)), ("SPUBLISH", ("SPUBLISH", "news", 1)),
+                              ("SUBSCRIBE", ("SUBSCRIBE", "news")), ("PSUBSCRIBE", ("PSUBSCRIBE", "n*")),
+                              ("SSUBSCRIBE", ("SSUBSCRIBE", "news"))):
             reply = node.ask(*command)
             replies[name] = str(reply) if isinstance(reply, RespError) else "OK"
     with Resp(cluster.port(1) + 1) as node:

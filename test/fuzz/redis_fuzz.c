@@ -1,6 +1,6 @@
 // A whole Redis session: any bytes from the client, while the host answers in random order, at
-// random times, with successes, errors, late acknowledgements and timers. Every command must be
-// answered in the end, and the replies must parse.
+// random times, with successes, errors, late acknowledgements, timers and the messages of other
+// nodes. Every command must be answered in the end, and the replies must parse.
 #define HOST_KEYS_MAX  64 // few, so that commands meet
 #define HOST_ASKED_MAX (GR_REDIS_WINDOW * GR_REDIS_CALLS_MAX)
 
@@ -66,10 +66,26 @@ static void drain(void)
     gr_redis_flushed(host.session);
 }
 
+// Another node publishes a message, or messages are lost.
+static void publish_one(struct gr_random *random)
+{
+    static const uint8_t payload[300];
+    const uint8_t channel = (uint8_t)('a' + gr_random_below(random, 3));
+    const struct gr_publication publication = {
+        gr_random_chance(random, 700) ? GR_PUBLICATION_PLAIN : GR_PUBLICATION_SHARDED,
+        gr_bytes(&channel, 1), gr_bytes(payload, gr_random_below(random, sizeof payload))};
+    if (gr_random_chance(random, 5))
+        gr_assert(gr_pubsub_disconnect_all(&host.shared.pubsub) == 1);
+    else
+        (void)gr_pubsub_deliver(&host.shared.pubsub, &publication);
+}
+
 static void run(struct gr_bytes input, struct gr_random *random)
 {
     size_t at = 0;
     for (uint32_t round = 0; round < ROUNDS_MAX; round++) {
+        if (host.shared.pubsub.subscribers.count > 0 && gr_random_chance(random, 200))
+            publish_one(random);
         if (at < input.size && gr_random_chance(random, 300)) {
             size_t size = 1 + (size_t)gr_random_below(random, 64);
             size = GR_MIN(size, input.size - at);

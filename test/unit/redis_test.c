@@ -187,7 +187,7 @@ static void databases(void **state)
 static void refusals(void **state)
 {
     (void)state;
-    static const char *names[] = {"SUBSCRIBE", "LPUSH", "MOVE", "ZADD", "XADD", "SWAPDB", "SAVE"};
+    static const char *names[] = {"BLPOP", "LPUSH", "MOVE", "ZADD", "XADD", "SWAPDB", "SAVE"};
     say("CLUSTER SLOTS\r\n");
     assert_non_null(memmem(gr_redis_output(host.session)->data, gr_redis_output(host.session)->size,
         "-ERR CLUSTER is not supported: ", 31));

@@ -26,11 +26,15 @@ static const struct gr_user *find(const struct gr_redis *session, struct gr_byte
 
 bool gr_redis_acl_has_one(struct gr_redis_command *cmd)
 {
-    if (cmd->arg_count > 3)
-        gr_redis_fail(cmd,
-            "ERR unknown subcommand or wrong number of arguments for '%.*s'. Try ACL HELP.",
-            SHOWN(cmd->arg[1]));
-    return !cmd->failed;
+    char name[16] = "";
+    if (cmd->arg_count <= 3)
+        return true;
+    for (size_t i = 0; i < sizeof name - 1 && cmd->top->name[i] != 0; i++)
+        name[i] = (char)(cmd->top->name[i] - 'a' + 'A');
+    gr_redis_fail(cmd,
+        "ERR unknown subcommand or wrong number of arguments for '%.*s'. Try %s HELP.",
+        SHOWN(cmd->arg[1]), name);
+    return false;
 }
 
 // ---- changing --------------------------------------------------------------------------------
@@ -352,16 +356,21 @@ GR_REDIS_RUN(acl_cat)
 
 static void reply_denial(const struct gr_resp *resp, struct gr_redis_denial denial)
 {
-    bool key = denial.why == GR_DENIED_KEY;
+    bool key = denial.why == GR_DENIED_KEY, channel = denial.why == GR_DENIED_CHANNEL;
     struct gr_writer text;
     if (denial.why == GR_DENIED_NOT) {
         gr_resp_simple(resp, "OK");
         return;
     }
     gr_writer_init(&text, denial.object.size + 1024);
-    gr_redis_print(&text, "This user has no permissions to %s the '", key ? "access" : "run");
+    gr_redis_print(
+        &text, "This user has no permissions to %s the '", key || channel ? "access" : "run");
     gr_write_bytes(&text, denial.object);
-    gr_redis_print(&text, "' %s", denial.is_bucket ? "bucket" : key ? "key" : "command");
+    gr_redis_print(&text, "' %s",
+        denial.is_bucket ? "bucket"
+        : key            ? "key"
+        : channel        ? "channel"
+                         : "command");
     reply_text(resp, &text);
 }
 

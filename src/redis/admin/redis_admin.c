@@ -15,7 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "redis/redis_inside.h"
+#include "redis/pubsub/channels.h"
 #include "wire/peer/agreed.h"
 
 GR_REDIS_RUN(ok)
@@ -31,10 +31,15 @@ GR_REDIS_RUN(ping)
         return;
     }
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    if (cmd->arg_count == 2)
+    if (gr_pubsub_is_subscriber(session) && !session->resp3 && !cmd->called) { // subscribe-1
+        gr_resp_array(&resp, 2);
+        gr_resp_text(&resp, "pong");
+        gr_resp_bulk(&resp, cmd->arg_count == 2 ? cmd->arg[1] : gr_bytes_text(""));
+    } else if (cmd->arg_count == 2) {
         gr_resp_bulk(&resp, cmd->arg[1]);
-    else
+    } else {
         gr_resp_simple(&resp, "PONG");
+    }
 }
 
 GR_REDIS_RUN(echo)
@@ -174,6 +179,7 @@ GR_REDIS_RUN(reset)
     session->database = 0;
     session->read_mode = GR_REDIS_READS_DEFAULT;
     gr_redis_batch_end(session);
+    gr_pubsub_remove_all(session);
     gr_redis_log_out(session);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_simple(&resp, "RESET");
@@ -223,13 +229,19 @@ void gr_redis_print_client(struct gr_writer *to, const struct gr_redis *client, 
         "id=%" PRIu64 " addr=%s laddr=%s fd=-1 name=%s age=%" PRId64 " idle=%" PRId64, client->id,
         client->address, client->local, client->name, (now.ms - client->born.ms) / 1000,
         (now.ms - client->active.ms) / 1000);
+    const struct gr_list *subscriptions = client->subscriber.subscriptions;
+    bool is_subscriber = gr_pubsub_is_subscriber(client);
     gr_redis_print(to,
-        " flags=%s db=%d sub=0 psub=0 ssub=0 multi=%d qbuf=%zu qbuf-free=%zu argv-mem=0 multi-mem=0 "
+        " flags=%s%s db=%d sub=%u psub=%u ssub=%u multi=%d qbuf=%zu qbuf-free=%zu argv-mem=0 multi-mem=0 "
         "rbs=0 rbp=0 obl=%zu oll=0 omem=0 tot-mem=%zu events=%s cmd=%s",
+        is_subscriber ? "P" : "",
         client->waiting != NULL ? "b"
         : client->batch.open    ? "x"
+        : is_subscriber         ? ""
                                 : "N",
         client->database == GR_DATABASE_NAMED ? -1 : (int)client->database,
+        subscriptions[GR_TOPIC_CHANNEL].count, subscriptions[GR_TOPIC_PATTERN].count,
+        subscriptions[GR_TOPIC_SHARD].count,
         client->batch.open ? (int)client->batch.commands.count : -1, client->input.size,
         client->input.capacity - client->input.size, client->output.size, gr_redis_memory(client),
         gr_redis_wants_input(client) ? "r" : "w",
@@ -245,7 +257,21 @@ struct client_list {
     struct gr_wall now;
     const struct gr_redis_command *cmd; // arg[3] and on are ids
     bool by_id;
+    struct gr_bytes type; // data NULL: any
 };
+
+bool gr_redis_client_has_type(const struct gr_redis *client, struct gr_bytes type)
+{
+    return type.data == NULL ||
+           gr_redis_is(type, gr_pubsub_is_subscriber(client) ? "pubsub" : "normal");
+}
+
+void gr_redis_check_client_type(struct gr_redis_command *cmd, struct gr_bytes type)
+{
+    static const struct gr_redis_group types = {.names = " normal pubsub master replica slave "};
+    if (!gr_redis_group_has(&types, type))
+        gr_redis_fail(cmd, "ERR Unknown client type '%.*s'", GR_TEXT_SHOWN(type));
+}
 
 static void list_client(void *arg, struct gr_redis *client)
 {
@@ -255,7 +281,7 @@ static void list_client(void *arg, struct gr_redis *client)
         int64_t id;
         wanted |= gr_decimal_read(list->cmd->arg[i], &id) && (uint64_t)id == client->id;
     }
-    if (wanted)
+    if (wanted && gr_redis_client_has_type(client, list->type))
         gr_redis_print_client(&list->text, client, list->now);
 }
 
@@ -282,17 +308,14 @@ GR_REDIS_RUN(client_info)
     reply_client_list(session, cmd, &list);
 }
 
-// CLIENT LIST [TYPE type] | [ID id ...]. All clients are of type "normal".
+// CLIENT LIST [TYPE type] | [ID id ...].
 GR_REDIS_RUN(client_list)
 {
-    bool none = false, by_id = false;
+    struct gr_bytes type = {0};
+    bool by_id = false;
     if (cmd->arg_count == 4 && gr_redis_is(cmd->arg[2], "type")) {
-        struct gr_bytes type = cmd->arg[3];
-        none = gr_redis_is(type, "master") || gr_redis_is(type, "replica") ||
-               gr_redis_is(type, "slave") || gr_redis_is(type, "pubsub");
-        if (!none && !gr_redis_is(type, "normal"))
-            gr_redis_fail(cmd, "ERR Unknown client type '%.*s'", (int)GR_MIN(type.size, 128),
-                (const char *)type.data);
+        type = cmd->arg[3];
+        gr_redis_check_client_type(cmd, type);
     } else if (cmd->arg_count > 3 && gr_redis_is(cmd->arg[2], "id")) {
         by_id = true;
         for (uint32_t i = 3; i < cmd->arg_count && !cmd->failed; i++) {
@@ -307,8 +330,8 @@ GR_REDIS_RUN(client_list)
         return;
     struct client_list list = client_list_of(session, cmd);
     list.by_id = by_id;
-    if (!none)
-        session->host.sessions(session->host.host, list_client, &list);
+    list.type = type;
+    session->host.sessions(session->host.host, list_client, &list);
     reply_client_list(session, cmd, &list);
 }
 

@@ -39,6 +39,7 @@ static void reply_flags(const struct gr_resp *resp, const struct gr_redis_spec *
     add(&words, spec->flags & GR_REDIS_WRITE, "write");
     add(&words, spec->flags & GR_REDIS_READ, "readonly");
     add(&words, spec->flags & GR_REDIS_ADMIN, "admin");
+    add(&words, spec->flags & GR_REDIS_PUBSUB, "pubsub");
     add(&words, spec->flags & GR_REDIS_LOADING, "loading");
     add(&words, spec->flags & GR_REDIS_LOADING, "stale");
     add(&words, spec->flags & GR_REDIS_FAST, "fast");
@@ -51,7 +52,7 @@ const struct gr_redis_category gr_redis_category_list[GR_REDIS_CATEGORIES] = {
     {"@set", GR_REDIS_SET}, {"@sortedset", GR_REDIS_EMPTY}, {"@list", GR_REDIS_EMPTY},
     {"@hash", GR_REDIS_HASH}, {"@string", GR_REDIS_STRING}, {"@bitmap", GR_REDIS_EMPTY},
     {"@hyperloglog", GR_REDIS_EMPTY}, {"@geo", GR_REDIS_EMPTY}, {"@stream", GR_REDIS_EMPTY},
-    {"@pubsub", GR_REDIS_EMPTY}, {"@admin", GR_REDIS_ADMIN}, {"@fast", GR_REDIS_FAST},
+    {"@pubsub", GR_REDIS_PUBSUB}, {"@admin", GR_REDIS_ADMIN}, {"@fast", GR_REDIS_FAST},
     {"@slow", GR_REDIS_SLOW}, {"@blocking", GR_REDIS_EMPTY}, {"@dangerous", GR_REDIS_DANGEROUS},
     {"@connection", GR_REDIS_CONNECTION}, {"@transaction", GR_REDIS_TRANSACTION},
     {"@scripting", GR_REDIS_SCRIPT}};

@@ -278,6 +278,31 @@ static void read_errors(const struct reading *reading)
     reading->metrics->status_lines = (struct gr_metric_lines){line, GR_HTTP_STATUS_CLASSES - 2};
 }
 
+static void read_unsupported(const struct reading *reading)
+{
+    const struct gr_redis_unsupported *all = &reading->host->shared->stats.unsupported;
+    struct gr_count_line *line =
+        gr_arena_array(reading->arena, struct gr_count_line, all->count + 1);
+    uint32_t count = all->count + (all->other > 0);
+    for (uint32_t i = 0; i < count; i++) {
+        const char *name = i < all->count ? all->named[i].name : GR_REDIS_OTHER_NAME;
+        line[i] =
+            (struct gr_count_line){{format_text(reading->arena, "unsupported_%s", name), {name}},
+                i < all->count ? all->named[i].count : all->other};
+    }
+    reading->metrics->unsupported_lines = (struct gr_metric_lines){line, count};
+}
+
+static void read_pubsub(const struct reading *reading)
+{
+    const struct gr_pubsub *pubsub = &reading->host->shared->pubsub;
+    struct gr_metrics *m = reading->metrics;
+    m->pubsub_clients = pubsub->subscribers.count;
+    m->pubsub_channels = pubsub->topics[GR_TOPIC_CHANNEL].count;
+    m->pubsub_patterns = pubsub->topics[GR_TOPIC_PATTERN].count;
+    m->pubsub_shard_channels = pubsub->topics[GR_TOPIC_SHARD].count;
+}
+
 // ---- the command -----------------------------------------------------------------------------
 
 static void read_all(
@@ -299,6 +324,8 @@ static void read_all(
     read_latency(&reading);
     read_commands(&reading);
     read_errors(&reading);
+    read_unsupported(&reading);
+    read_pubsub(&reading);
 }
 
 static bool is_wanted(const struct gr_redis_command *cmd, const struct gr_metric_section *section)

@@ -163,8 +163,8 @@ GR_REDIS_RUN(role)
 struct kill {
     struct gr_redis *own;
     int64_t id, age_s, killed;
-    struct gr_bytes address, local, user;
-    bool spares_own, matches_none;
+    struct gr_bytes address, local, user, type;
+    bool spares_own;
 };
 
 static bool differs(struct gr_bytes filter, struct gr_bytes value)
@@ -181,7 +181,8 @@ static void kill_if_matching(void *arg, struct gr_redis *client)
         (kill->age_s != 0 && age_ms / 1000 < kill->age_s) ||
         differs(kill->address, gr_bytes_text(client->address)) ||
         differs(kill->local, gr_bytes_text(client->local)) ||
-        differs(kill->user, client->user->name) || (client == kill->own && kill->spares_own))
+        differs(kill->user, client->user->name) || !gr_redis_client_has_type(client, kill->type) ||
+        (client == kill->own && kill->spares_own))
         return;
     kill->killed++;
     if (client == kill->own)
@@ -193,7 +194,6 @@ static void kill_if_matching(void *arg, struct gr_redis *client)
 static void read_filter(
     struct gr_redis_command *cmd, struct kill *kill, struct gr_bytes name, struct gr_bytes value)
 {
-    static const struct gr_redis_group absent = {.names = " master replica slave pubsub "};
     if (gr_redis_is(name, "id")) {
         if (!gr_decimal_read(value, &kill->id) || kill->id < 1)
             gr_redis_fail(cmd, "ERR client-id should be greater than 0");
@@ -208,9 +208,8 @@ static void read_filter(
         if (gr_users_find(&kill->own->host.shared->users, value) == NULL)
             gr_redis_fail(cmd, "ERR No such user '%.*s'", GR_TEXT_SHOWN(value));
     } else if (gr_redis_is(name, "type")) {
-        kill->matches_none = gr_redis_group_has(&absent, value);
-        if (!kill->matches_none && !gr_redis_is(value, "normal"))
-            gr_redis_fail(cmd, "ERR Unknown client type '%.*s'", GR_TEXT_SHOWN(value));
+        kill->type = value;
+        gr_redis_check_client_type(cmd, value);
     } else if (gr_redis_is(name, "skipme") &&
                (gr_redis_is(value, "yes") || gr_redis_is(value, "no"))) {
         kill->spares_own = gr_redis_is(value, "yes");
@@ -232,8 +231,7 @@ GR_REDIS_RUN(client_kill)
         read_filter(cmd, &kill, cmd->arg[i], cmd->arg[i + 1]);
     if (cmd->failed)
         return;
-    if (!kill.matches_none)
-        session->host.sessions(session->host.host, kill_if_matching, &kill);
+    session->host.sessions(session->host.host, kill_if_matching, &kill);
     if (has_filters)
         reply_integer(session, cmd, kill.killed);
     else if (kill.killed == 0)

@@ -1,14 +1,16 @@
-// ACL selectors: the commands that a user may run and the keys that it may access. See user.h.
+// ACL selectors: the commands that a user may run and the keys and channels that it may access.
+// See user.h.
 //
 // Source: redis.io/docs (ACL). Error texts match redis-server 7.0.
 //
 //   selector-1  The last rule that matches a command decides. Rules are stored as given, so a
 //       category also covers commands that a later release adds.
 //   selector-2  A single pattern must grant all the access that a command needs to a key.
-//   selector-3  Rules for channels and for unsupported commands are stored but have no effect, so
-//       ACLs written for Redis are accepted unchanged.
+//   selector-3  Rules for unsupported commands are stored but have no effect, so ACLs written for
+//       Redis are accepted unchanged.
 //   selector-4  A selector with bucket patterns applies only in the buckets that match one. Its key
 //       patterns apply in each of them.
+//   selector-5  A subscription to a pattern needs a rule with exactly that pattern, or all channels.
 //
 // Owns nothing: rules are in their user's arena. Limits: RULES_MAX rules of each kind.
 #include "redis/redis_inside.h"
@@ -95,6 +97,18 @@ bool gr_selector_reaches(
             return true;
     }
     return selector->all[GR_GRANT_KEYS];
+}
+
+bool gr_selector_hears(const struct gr_selector *selector, struct gr_bytes name, bool is_pattern)
+{
+    for (const struct gr_list_node *at = selector->rules[GR_GRANT_CHANNELS].first; at != NULL;
+         at = at->after) {
+        struct gr_bytes rule = ((const struct rule *)at)->text;
+        if (is_pattern ? gr_bytes_equal(rule, name)
+                       : gr_redis_glob(rule, name, false)) // selector-5
+            return true;
+    }
+    return selector->all[GR_GRANT_CHANNELS];
 }
 
 // ---- buckets (selector-4) --------------------------------------------------------------------

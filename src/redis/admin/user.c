@@ -165,8 +165,10 @@ bool gr_user_decode(struct gr_bytes value, struct gr_user *ret)
                     gr_read_block(&in, GR_USER_BYTES_MAX), true) == NULL;
     while (gr_reader_left(&in) > 0 && ret->selector_count < GR_USER_SELECTORS_MAX);
     const struct gr_selector *first = &ret->selector[0];
-    ret->unlimited = first->all[GR_GRANT_KEYS] && first->all[GR_GRANT_COMMANDS] &&
-                     first->rules[GR_GRANT_COMMANDS].count == 0 && first->buckets.count == 0;
+    bool runs_all = first->all[GR_GRANT_KEYS] && first->all[GR_GRANT_COMMANDS] &&
+                    first->rules[GR_GRANT_COMMANDS].count == 0 && first->buckets.count == 0;
+    ret->unlimited = runs_all && first->all[GR_GRANT_CHANNELS];
+    ret->lacks_only_channels = runs_all && !ret->unlimited;
     good &= gr_reader_done(&in);
     if (!good)
         gr_user_deinit(ret);

@@ -1,4 +1,4 @@
-// Redis-compatible ACL users: credentials, and permissions for commands and keys.
+// Redis-compatible ACL users: credentials, and permissions for commands, keys and channels.
 #ifndef GR_WIRE_USER_H
 #define GR_WIRE_USER_H
 
@@ -36,7 +36,8 @@ struct gr_user {
     struct gr_bytes name;
     uint64_t born; // tells it from a deleted one of that name
     bool on, nopass;
-    bool unlimited; // nothing needs to be looked at
+    bool unlimited;           // nothing needs to be looked at
+    bool lacks_only_channels; // likewise, except for the commands of publish/subscribe
     enum { GR_SANITIZE_UNSAID, GR_SANITIZE, GR_SANITIZE_SKIP } sanitize; // only shown
     uint8_t password_count, selector_count;           // the first selector is always there
     struct gr_digest password[GR_USER_PASSWORDS_MAX]; // slow hashes
@@ -71,6 +72,8 @@ bool gr_selector_enters(const struct gr_selector *selector, const struct gr_byte
 // `access` 0: either will do. `key` NULL: every key there may be.
 bool gr_selector_reaches(
     const struct gr_selector *selector, const struct gr_bytes *key, unsigned access);
+// True if it allows the channel, or a subscription to the pattern.
+bool gr_selector_hears(const struct gr_selector *selector, struct gr_bytes name, bool is_pattern);
 
 // ---- user.c ----------------------------------------------------------------------------------
 

@@ -82,6 +82,7 @@ static void release(struct gr_client *client)
     struct gr_clients *clients = &client->server->clients;
     if (client->in_dirty.in)
         gr_list_remove(&clients->dirty, &client->in_dirty);
+    account(client, 0, 0); // It may have been closed by its own command, and counted again.
     if (client->session != NULL) {
         clients->commands_gone += gr_redis_commands(client->commands);
         gr_list_remove(&clients->all, &client->in_all);
@@ -440,6 +441,7 @@ void gr_clients_init(struct gr_server *server)
     clients->shared.slow_us =
         1000 * (uint64_t)gr_config_number(server->config, GR_SETTING_SLOWLOG_THRESHOLD);
     gr_reports_init(server);
+    gr_subscribers_init(server);
     gr_assert(uv_tcp_init(&server->loop, &clients->redis.tcp) == 0);
     gr_assert(uv_tcp_init(&server->loop, &clients->cluster.tcp) == 0);
     gr_assert(uv_tcp_init(&server->loop, &clients->http.tcp) == 0);

@@ -6,6 +6,7 @@
 //   redis_port.c     a connection that speaks the Redis protocol
 //   http_port.c      a connection that speaks HTTP
 //   reports.c        status reports of all members, for the admin routes
+//   subscribers.c    published messages between sessions and links
 //   demo_socket.c    the console's requests to `gramme demo`
 #ifndef GR_SHELL_CLIENTS_H
 #define GR_SHELL_CLIENTS_H
@@ -29,10 +30,12 @@ void gr_face_timer(void *host, struct gr_redis *session, struct gr_span span);
 void gr_face_sessions(void *host, void (*visit)(void *arg, struct gr_redis *session), void *arg);
 void gr_face_kill(void *host, struct gr_redis *session);
 
-// ---- face.c, redis_port.c --------------------------------------------------------------------
+// ---- face.c, redis_port.c, subscribers.c -----------------------------------------------------
 
 struct gr_redis_host gr_face_host(struct gr_server *server);
 void gr_face_look(struct gr_server *server); // once a second
+// Completes server->clients.host.
+void gr_subscribers_init(struct gr_server *server);
 // The error that a Redis client gets.
 const char *gr_refusal_text(enum gr_refusal why);
 

@@ -7,6 +7,7 @@
 
 #include "shell/clients/clients.h"
 #include "shell/membership/switch.h"
+#include "shell/os/log.h"
 #include "shell/os/volume.h"
 
 static void submit(void *host, struct gr_redis *session, const struct gr_request *request)
@@ -132,6 +133,12 @@ static const char *stage(void *host, const struct gr_stage_ask *ask, char *why)
 static const struct gr_token_key *token_key(void *host)
 {
     return gr_secrets_token_key(host);
+}
+
+static void warn(void *host, const char *text)
+{
+    (void)host;
+    gr_log(GR_LOG_WARN, "%s", text);
 }
 
 // Bytes of this process that are in memory; 0 when the system does not say.
@@ -350,6 +357,7 @@ struct gr_redis_host gr_face_host(struct gr_server *server)
         .settings = settings,
         .sessions = gr_face_sessions,
         .kill = gr_face_kill,
+        .warn = warn,
         .node = node,
         .now = now,
         .repair = repair,

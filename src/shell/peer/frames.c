@@ -1,8 +1,9 @@
-// Decodes the frames received on a peer link. Each frame carries messages for the node, or gossip.
+// Decodes the frames received on a peer link. Each frame carries messages for the node, gossip, or a
+// published message.
 //
 // A few messages are decoded ahead of their steps, so that the node's cached state for their keys
-// can be prefetched from memory. Messages are stepped in arrival order, and before any gossip that
-// follows them.
+// can be prefetched from memory. Messages are stepped in arrival order, and before any other frame
+// that follows them.
 //
 // Limits: AHEAD messages.
 #include "shell/peer/link.h"
@@ -77,6 +78,13 @@ static void take_frame(struct gr_conn *conn, struct gr_bytes body, struct ahead 
         step_ahead(conn, ahead);
         if (!conn->stream.closing)
             take_other(conn, is_talk, talk);
+        return;
+    }
+    struct gr_bytes publish;
+    if (gr_frame_is_publish(body, gr_conn_version(conn), &publish)) {
+        step_ahead(conn, ahead);
+        if (!conn->stream.closing && !gr_broadcast_take(conn, publish))
+            gr_conn_close(conn, "received a malformed published message");
         return;
     }
     struct gr_frame_messages from = {.left = body, .version = gr_conn_version(conn)};

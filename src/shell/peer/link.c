@@ -69,12 +69,6 @@ static void flush(struct gr_conn *conn)
     gr_stream_flush(&conn->stream, &conn->out);
 }
 
-static void mark_dirty(struct gr_conn *conn)
-{
-    if (!conn->in_dirty.in && !conn->stream.closing)
-        gr_list_append(&conn->server->links.dirty, &conn->in_dirty);
-}
-
 // Who connects and goes without a word only looked whether somebody listens.
 static void say_stranger(struct gr_conn *conn, const char *why)
 {
@@ -172,7 +166,7 @@ static void say_moves(struct gr_conn *conn)
 
 static void on_drained(struct gr_stream *stream)
 {
-    mark_dirty((struct gr_conn *)stream);
+    gr_conn_mark_dirty((struct gr_conn *)stream);
     say_moves((struct gr_conn *)stream);
 }
 
@@ -258,6 +252,7 @@ static void attach(struct gr_conn *conn, struct gr_peer_link *peer)
         tell(peer, true);
     }
     gr_talks_greet(server, peer->member);
+    gr_broadcast_greet(server, peer->member);
     gr_server_look(server);
     gr_switch_look(server);
 }
@@ -291,7 +286,7 @@ static void on_done(struct gr_conn *conn)
     if (conn->stream.closing)
         return;
     gr_roster_introduce(server, gr_conn_version(conn), &conn->out);
-    mark_dirty(conn);
+    gr_conn_mark_dirty(conn);
     if (place >= 0)
         attach(conn, server->links.peer[place]);
 }
@@ -345,7 +340,7 @@ static size_t take_handshake(struct gr_conn *conn, struct gr_bytes input)
     size_t consumed = 0;
     enum gr_handshake_state state =
         gr_handshake_feed(&conn->handshake, input, &consumed, &conn->out);
-    mark_dirty(conn);
+    gr_conn_mark_dirty(conn);
     if (state == GR_HANDSHAKE_REFUSED)
         on_refused(conn);
     else if (state == GR_HANDSHAKE_DONE)
@@ -390,7 +385,7 @@ static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
     if (conn->joins) {
         conn->answered = conn->answered || gr_admit_take(conn, input);
         gr_stream_read(stream, !conn->answered);
-        mark_dirty(conn);
+        gr_conn_mark_dirty(conn);
     } else if (!conn->done && !conn->may_join)
         taken = take_handshake(conn, input);
     if (conn->done && !stream->closing)
@@ -583,7 +578,7 @@ void gr_links_send(struct gr_server *server, uint16_t member, const struct gr_me
     if (!gr_link_is_up(peer))
         return;
     gr_frame_add(&conn->out, &conn->frame, gr_conn_version(conn), message);
-    mark_dirty(conn);
+    gr_conn_mark_dirty(conn);
     if (conn->out.bad) {
         conn->out.bad = false;
         gr_log(GR_LOG_WARN,
@@ -602,7 +597,7 @@ bool gr_links_talk(struct gr_server *server, uint16_t member, const struct gr_ta
     gr_frame_close(&conn->out, &conn->frame);
     gr_frame_talk(&conn->out, gr_conn_version(conn), talk);
     conn->out.bad = false;
-    mark_dirty(conn);
+    gr_conn_mark_dirty(conn);
     return true;
 }
 
@@ -666,7 +661,7 @@ void gr_links_look(struct gr_server *server)
         } else if (now - conn->sent_ms > KEEPALIVE_MS && conn->out.size == 0 &&
                    !conn->stream.writing) {
             gr_frame_keepalive(&conn->out);
-            mark_dirty(conn);
+            gr_conn_mark_dirty(conn);
         }
     }
 }

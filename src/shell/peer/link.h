@@ -20,10 +20,19 @@ struct gr_conn {
     struct gr_writer in, out;
     struct gr_frame_open frame; // in `out`
     uint64_t opened_ms, sent_ms, moved_ms;
-    uint64_t heard_ms; // 0: nothing was heard yet
+    uint64_t heard_ms;      // 0: nothing was heard yet
+    uint64_t published;     // the number in the latest PUBLISH frame in `out`
+    size_t published_bytes; // an upper bound of such frames that are unsent
     uv_connect_t connect;
     char from[GR_ADDRESS_TEXT_BYTES]; // who dialled
 };
+
+// Its output is flushed in this turn.
+static inline void gr_conn_mark_dirty(struct gr_conn *conn)
+{
+    if (!conn->in_dirty.in && !conn->stream.closing)
+        gr_list_append(&conn->server->links.dirty, &conn->in_dirty);
+}
 
 // The version of its frames, once the handshake is done.
 uint8_t gr_conn_version(const struct gr_conn *conn);
@@ -34,5 +43,7 @@ void gr_conn_guest(struct gr_conn *conn, struct gr_bytes talk);
 
 // Steps every whole frame; returns how much of the input they took.
 size_t gr_frames_take(struct gr_conn *conn, struct gr_bytes input);
+// Handles the contents of a PUBLISH frame (broadcast.c). False: they are malformed.
+bool gr_broadcast_take(struct gr_conn *conn, struct gr_bytes bytes);
 
 #endif
