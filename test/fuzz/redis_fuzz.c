@@ -59,9 +59,12 @@ static void drain(void)
             gr_reply_parse(&parser, gr_bytes(output->data + at, output->size - at), &used, &reply);
         gr_assert(parsed != GR_REPLY_BROKEN);
         at += used;
-        gr_arena_clear(&replies);
+        if (parser.depth == 0)
+            gr_arena_clear(&replies);
     }
-    gr_assert(parser.depth == 0 && parser.bulk < 0 && parser.line.size == 0);
+    // A block in several parts sends its array part by part (redis_transaction-3).
+    gr_assert(parser.depth <= (host.session->transaction.answered ? 1 : 0));
+    gr_assert(parser.bulk < 0 && parser.line.size == 0);
     gr_writer_clear(output);
     gr_redis_flushed(host.session);
 }
