@@ -41,6 +41,8 @@ schedules are directed. An oracle knows what each command had really seen, compu
   shares    After all old shares are folded, a counter has at most two shares per owner.
   grows     After everything is deleted, no record, context or expiry remains.
 
+paging.py extends the model to keys that are too large to be loaded whole.
+
     python3 merging.py [runs] [first_seed]        test the rules with random schedules
     python3 merging.py --canaries [runs]          disable one rule at a time
 """
@@ -297,11 +299,14 @@ class Owner(Node):
         merged = merge(self.state(key), state)
         if dot:
             self.add(dot)
-        for siblings, _ in state[0].values():
-            for d in siblings:
-                self.add(d)
+        for d in self.learned(state):
+            self.add(d)
         self.write(key, merged)
         self.known[key] = self.known.get(key, 0) | ids
+
+    def learned(self, state: State) -> list[Dot]:
+        """M3."""
+        return [d for siblings, _ in state[0].values() for d in siblings]
 
     def learn(self, clock: Clock, known: Any) -> None:
         self.clock.union(clock)
@@ -645,13 +650,16 @@ class World:
                     guest.drain(owner, pens)
             self.done |= {pen for pen in self.drawn if pen not in pens}
 
+    def exchange(self, a: Owner, b: Owner, between: Callable[[], object] | None = None) -> None:
+        exchange(a, b, between or (lambda: self.client() if self.rng.random() < 0.2 else None))
+
     def background(self) -> None:
         rng = self.rng
         a = rng.choice(self.owners)
         near = [b for b in self.owners if b is not a and a.side == b.side]
         kind = rng.random()
         if kind < 0.4 and near:
-            exchange(a, rng.choice(near), lambda: self.client() if rng.random() < 0.2 else None)
+            self.exchange(a, rng.choice(near))
         elif kind < 0.55 and near:  # a read, and its repair
             b, key = rng.choice(near + self.near(a, self.guests)), rng.choice(self.keys)
             a.receive((key, b.state(key), None, b.known.get(key, 0)))
@@ -745,7 +753,7 @@ class World:
                     guest.drain(owner)
             for i, a in enumerate(self.owners):
                 for b in self.owners[:i]:
-                    exchange(a, b)
+                    self.exchange(a, b, lambda: None)
 
     def audit(self) -> list[str]:
         while self.net:
@@ -833,15 +841,21 @@ def run(seed: int, steps: int = 100) -> list[str]:
     return world.audit()
 
 
-def attack(runs: int, first: int) -> int:
+def attack(runs: int, first: int, schedule: Callable[[int], list[str]] = run) -> int:
     bad = 0
     for seed in range(first, first + runs):
-        errors = run(seed)
+        errors = schedule(seed)
         if errors:
             bad += 1
             if bad <= 10:
                 print(f"seed {seed}: {'; '.join(errors[:3])}", flush=True)
     return bad
+
+
+def report(schedule: Callable[[int], list[str]], runs: int, first: int) -> int:
+    bad = attack(runs, first, schedule)
+    print(f"{runs - bad} passed, {bad} failed")
+    return 1 if bad else 0
 
 
 def main(args: list[str]) -> int:
@@ -857,10 +871,7 @@ def main(args: list[str]) -> int:
             print(f"{broken:16} {when:20} {sign:9} {story}", flush=True)
         print(f"{len(CANARIES) - missed} passed, {missed} failed")
         return 1 if missed else 0
-    runs = int(args[0]) if args else 2000
-    bad = attack(runs, int(args[1]) if len(args) > 1 else 0)
-    print(f"{runs - bad} passed, {bad} failed")
-    return 1 if bad else 0
+    return report(run, int(args[0]) if args else 2000, int(args[1]) if len(args) > 1 else 0)
 
 
 if __name__ == "__main__":

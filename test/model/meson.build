@@ -99,7 +99,8 @@ test(
 # Flushing: the rules hold, and each is needed.
 test('floors', find_program('python3'), args: files('floors.py'), suite: 'model', timeout: 240)
 
-# Replication lag and bounded reads. `make proof` runs more schedules, and shows that each rule is needed.
+# Bounded reads and paged keys. `make proof` runs more schedules, and shows that each rule is needed.
 if get_option('b_sanitize') == 'none'
     test('staleness', find_program('python3'), args: [files('staleness.py'), '100'], suite: 'model', timeout: 240)
+    test('paging', find_program('python3'), args: [files('paging.py'), '60'], suite: 'model', timeout: 240)
 endif
