@@ -449,19 +449,31 @@ static struct gr_store_scan *memory_scan_open(struct gr_store *store,
     return &scan->base;
 }
 
+// The entry that the scan visits after `at`, which is NULL at first. NULL: there is none.
+static struct entry *step(const struct memory_scan *scan, const struct entry *at)
+{
+    struct gr_bytes from = gr_bytes(scan->bounds, scan->from_size);
+    struct gr_bytes to = gr_bytes(scan->bounds + scan->from_size, scan->to_size);
+    if (!scan->base.reverse)
+        return at == NULL ? seek(scan->store, from, NULL) : at->next[0];
+    struct entry *before[LEVELS];
+    (void)seek(scan->store, at == NULL ? to : key_of(at), before);
+    bool ends = before[0] == scan->store->head || gr_bytes_compare(key_of(before[0]), from) < 0;
+    return ends ? NULL : before[0];
+}
+
 static enum gr_err memory_scan_next(
     struct gr_store_scan *base, struct gr_bytes *ret_key, struct gr_bytes *ret_value)
 {
     struct memory_scan *scan = (struct memory_scan *)base;
-    struct gr_bytes from = gr_bytes(scan->bounds, scan->from_size);
     struct gr_bytes to = gr_bytes(scan->bounds + scan->from_size, scan->to_size);
     if (scan->over)
         return GR_ERR_NOT_FOUND;
     pthread_mutex_lock(&scan->store->lock);
-    struct entry *entry = scan->at == NULL ? seek(scan->store, from, NULL) : scan->at->next[0];
+    struct entry *entry = step(scan, scan->at);
     struct version *version = NULL;
     while (entry != NULL && (version = version_at(entry, scan->snapshot->number)) == NULL)
-        entry = entry->next[0];
+        entry = step(scan, entry);
     pthread_mutex_unlock(&scan->store->lock);
     scan->at = entry;
     if (entry == NULL || (to.size > 0 && gr_bytes_compare(key_of(entry), to) >= 0)) {

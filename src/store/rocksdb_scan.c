@@ -65,8 +65,6 @@ struct gr_store_scan *gr_rocks_scan_open(struct gr_store *store, struct gr_store
     if (to.size > 0 && gr_bytes_compare(from, to) >= 0)
         scan->state = SCAN_OVER;
     scan->read = gr_rocks_reading();
-    // A scan passes over much and comes back to nothing: the cache is for single keys.
-    rocksdb_readoptions_set_fill_cache(scan->read, 0);
     rocksdb_readoptions_set_snapshot(scan->read, ((struct rocks_snapshot *)snapshot)->snapshot);
     if (from.size > 0)
         rocksdb_readoptions_set_iterate_lower_bound(scan->read, scan->bounds, from.size);
@@ -93,7 +91,14 @@ uint64_t gr_rocks_scan_skipped(struct gr_store_scan *base)
 static void begin_scan(struct rocks_scan *scan)
 {
     scan->skipped_before = skipped_here();
+    // A background scan passes over much and comes back to nothing.
+    rocksdb_readoptions_set_fill_cache(scan->read, scan->base.cached);
     scan->iterator = rocksdb_create_iterator(scan->rocks->db, scan->read);
+    if (scan->base.reverse) {
+        rocksdb_iter_seek_to_last(scan->iterator);
+        scan->told = scan->rocks->told.count;
+        return;
+    }
     rocksdb_iter_seek(scan->iterator, scan->bounds, scan->from_size);
     scan->told = gr_rocks_find_told(scan->rocks, gr_bytes(scan->bounds, scan->from_size));
 }
@@ -119,7 +124,7 @@ static bool next_row(struct rocks_scan *scan, const struct gr_journal_row **ret_
         told = NULL;
     do {
         if (scan->passed)
-            rocksdb_iter_next(scan->iterator);
+            (scan->base.reverse ? rocksdb_iter_prev : rocksdb_iter_next)(scan->iterator);
         scan->passed = rocksdb_iter_valid(scan->iterator);
         size_t size = 0;
         const char *bytes = scan->passed ? rocksdb_iter_key(scan->iterator, &size) : NULL;

@@ -125,6 +125,16 @@ struct gr_store_scan *gr_store_scan_open(struct gr_store *store, struct gr_store
     return scan;
 }
 
+struct gr_store_scan *gr_store_range_open(struct gr_store *store,
+    struct gr_store_snapshot *snapshot, struct gr_bytes from, struct gr_bytes to, bool reverse)
+{
+    gr_assert(to.size > 0);
+    struct gr_store_scan *scan = gr_store_scan_open(store, snapshot, from, to);
+    scan->reverse = reverse;
+    scan->cached = true;
+    return scan;
+}
+
 enum gr_err gr_store_scan_next(
     struct gr_store_scan *scan, struct gr_bytes *ret_key, struct gr_bytes *ret_value)
 {

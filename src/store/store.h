@@ -104,6 +104,7 @@ struct gr_store {
 // Every scan begins with this, likewise; gr_store_scan_open fills it in.
 struct gr_store_scan {
     const struct gr_store_engine *engine;
+    bool reverse, cached;
 };
 
 extern const struct gr_store_engine gr_store_memory;  // forgets everything at close; dir unused
@@ -207,6 +208,10 @@ GR_MUST_USE enum gr_err gr_store_snapshot_get(struct gr_store *store,
 // the scan. An empty `to` means to the end.
 struct gr_store_scan *gr_store_scan_open(struct gr_store *store, struct gr_store_snapshot *snapshot,
     struct gr_bytes from, struct gr_bytes to);
+// A scan for a client's request: it keeps what it reads in the cache. With `reverse` it begins at the
+// last key. `to` is not empty, and the range has no rows of gr_store_keep.
+struct gr_store_scan *gr_store_range_open(struct gr_store *store,
+    struct gr_store_snapshot *snapshot, struct gr_bytes from, struct gr_bytes to, bool reverse);
 // GR_OK and the next pair, valid until the next call; GR_ERR_NOT_FOUND at the end; GR_ERR_CORRUPT
 // or GR_ERR_IO: the scan is over and what was not shown is unknown.
 GR_MUST_USE enum gr_err gr_store_scan_next(

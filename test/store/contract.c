@@ -351,6 +351,42 @@ static void test_scan_bounds(void **state)
     gr_store_snapshot_close(store, snapshot);
 }
 
+// The one-letter keys of a range.
+static const char *keys_of(
+    struct gr_store_snapshot *snapshot, const char *from, const char *to, bool reverse)
+{
+    static char keys[8];
+    struct gr_store_scan *scan =
+        gr_store_range_open(store, snapshot, gr_bytes_text(from), gr_bytes_text(to), reverse);
+    struct gr_bytes key, value;
+    size_t count = 0;
+    enum gr_err err;
+    while ((err = gr_store_scan_next(scan, &key, &value)) == GR_OK && count < sizeof keys - 1)
+        keys[count++] = (char)key.data[0];
+    assert_int_equal(err, GR_ERR_NOT_FOUND);
+    gr_store_scan_close(scan);
+    keys[count] = 0;
+    return keys;
+}
+
+static void test_reverse_ranges(void **state)
+{
+    (void)state;
+    test_put(store, "b", "2");
+    test_put(store, "d", "4");
+    test_put(store, "f", "6");
+    struct gr_store_snapshot *snapshot = gr_store_snapshot_open(store);
+    test_put(store, "c", "later");
+    assert_string_equal(keys_of(snapshot, "a", "g", false), "bdf");
+    assert_string_equal(keys_of(snapshot, "a", "g", true), "fdb");
+    assert_string_equal(keys_of(snapshot, "b", "f", true), "db");
+    assert_string_equal(keys_of(snapshot, "c", "e", true), "d");
+    assert_string_equal(keys_of(snapshot, "a", "b", true), "");
+    assert_string_equal(keys_of(snapshot, "g", "h", true), "");
+    assert_string_equal(keys_of(snapshot, "d", "d", true), "");
+    gr_store_snapshot_close(store, snapshot);
+}
+
 // store-4, with changes of each kind between snapshots, and snapshots closed out of order.
 static void test_snapshots(void **state)
 {
@@ -560,6 +596,7 @@ int main(int count, char **arguments)
         CASE(test_value_outlives_its_key),
         CASE(test_cached_reads),
         CASE(test_scan_bounds),
+        CASE(test_reverse_ranges),
         CASE(test_snapshots),
         CASE(test_threads),
         CASE(test_skipped_tombstones),
