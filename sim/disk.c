@@ -5,6 +5,7 @@
 // node.
 #include <string.h>
 
+#include "core/data/pages.h"
 #include "sim/world.h"
 #include "wire/disk/disk.h"
 
@@ -322,34 +323,56 @@ static enum gr_err source_get(
     return GR_OK;
 }
 
-static enum gr_err source_next(void *host, const struct gr_disk_range *range,
-    struct gr_bytes *ret_key, struct gr_bytes *ret_value)
+static void end_scan(struct source *from)
+{
+    if (from->scan == NULL)
+        return;
+    gr_store_scan_close(from->scan);
+    gr_store_snapshot_close(from->store, from->snapshot);
+}
+
+static enum gr_err source_seek(void *host, const struct gr_disk_range *range, bool reverse)
 {
     struct source *from = host;
-    if (from->scan == NULL) {
-        from->snapshot = gr_store_snapshot_open(from->store);
-        from->scan = gr_store_scan_open(from->store, from->snapshot, range->from, range->to);
-    }
-    return gr_store_scan_next(from->scan, ret_key, ret_value);
+    end_scan(from);
+    from->snapshot = gr_store_snapshot_open(from->store);
+    from->scan = gr_store_range_open(from->store, from->snapshot, range->from, range->to, reverse);
+    return GR_OK;
+}
+
+static enum gr_err source_next(void *host, struct gr_bytes *ret_key, struct gr_bytes *ret_value)
+{
+    return gr_store_scan_next(((struct source *)host)->scan, ret_key, ret_value);
 }
 
 enum gr_err sim_disk_read_part(struct sim_disk *disk, const struct gr_key *key,
     const struct gr_scope *scope, struct gr_arena *arena, struct gr_record *ret)
 {
     struct source from = {.store = disk->store};
-    struct gr_disk_source source = {source_get, source_next, &from};
+    struct gr_disk_source source = {source_get, source_seek, source_next, &from};
     enum gr_err err = gr_disk_read(&source, key, scope, false, arena, ret);
-    if (from.scan != NULL) {
-        gr_store_scan_close(from.scan);
-        gr_store_snapshot_close(from.store, from.snapshot);
-    }
+    end_scan(&from);
     return err;
+}
+
+void sim_disk_answer(struct sim_disk *disk, const struct gr_effect *read, struct gr_arena *arena,
+    struct gr_event *ret)
+{
+    enum { DISCARDED_ROWS = 2 };
+    ret->status = sim_disk_read_part(disk, &read->key, read->scope, arena, &ret->record);
+    if (ret->status != GR_ERR_CORRUPT && !(read->scope->flags & GR_SCOPE_REMAINS))
+        return;
+    struct source from = {.store = disk->store};
+    struct gr_disk_source source = {source_get, source_seek, source_next, &from};
+    ret->remains = gr_disk_remains(&source, &read->key, DISCARDED_ROWS, arena);
+    end_scan(&from);
 }
 
 enum gr_err sim_disk_read(
     struct sim_disk *disk, const struct gr_key *key, struct gr_arena *arena, struct gr_record *ret)
 {
-    return sim_disk_read_part(disk, key, &GR_SCOPE_ALL, arena, ret);
+    struct gr_scope whole = {.all = true, .flags = GR_SCOPE_UNPAGED};
+    return sim_disk_read_part(disk, key, &whole, arena, ret);
 }
 
 // ---- scans -----------------------------------------------------------------------------------
@@ -393,7 +416,8 @@ struct page {
     struct gr_entry *entry;
     uint32_t count, capacity;
     struct gr_disk_gather gather;
-    gr_cursor end; // of the page, once it is full
+    struct gr_bytes resume; // rows before it are skipped
+    gr_cursor end;          // of the page, once it is full
     bool full;
     enum gr_err status;
     struct gr_hint *hint;
@@ -426,11 +450,15 @@ static void on_record(void *host, const struct gr_entry *entry)
 static bool record_row(void *host, struct gr_bytes key, struct gr_bytes value)
 {
     struct page *page = host;
+    if (gr_bytes_compare(key, page->resume) < 0)
+        return true;
     gr_cursor cursor = gr_disk_cursor(key);
     page->full = page->count >= page->effect->limit && cursor >= page->end;
     if (page->full)
         return false;
     must(gr_disk_gather_row(&page->gather, key, value));
+    if (page->gather.resume.size > 0)
+        page->resume = gr_arena_copy(page->arena, page->gather.resume);
     page->end = cursor + 1;
     return page->status == GR_OK;
 }
@@ -484,8 +512,11 @@ static bool index_row(void *host, struct gr_bytes key, struct gr_bytes value)
 void sim_disk_scan(struct sim_disk *disk, uint32_t partitions, const struct gr_effect *effect,
     struct gr_arena *arena, struct gr_event *ret)
 {
-    struct page page = {
-        .effect = effect, .arena = arena, .gather = {.found = on_record, .host = &page}};
+    struct source from = {.store = disk->store};
+    struct gr_disk_source source = {.get = source_get, .host = &from};
+    struct page page = {.effect = effect,
+        .arena = arena,
+        .gather = {.source = &source, .rows_max = 1, .found = on_record, .host = &page}};
     const struct gr_key *after = effect->key.key.size > 0 ? &effect->key : NULL;
     gr_cursor end;
     switch (effect->scan) {
@@ -541,6 +572,7 @@ void sim_disk_sums(
         struct gr_sum *leaf =
             &sums->leaf[gr_merkle_leaf(ring, partition, gr_cursor_of(at->key.slot, at->key.hash))];
         *leaf = gr_sum_add(*leaf, gr_merkle_hash(&arena, &at->key, &at->record));
+        *leaf = gr_sum_add(*leaf, gr_pages_sum(&at->record));
         sums->count += gr_value_exists(&at->record);
         sums->leftover += gr_folder_has_context(&at->record);
     }

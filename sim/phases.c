@@ -20,6 +20,15 @@ enum {
     SMALL_HINT_BYTES = 2000,
 };
 
+// In half of the runs, a collection is paged from a few elements on. The limit differs by node.
+static uint32_t draw_page_rows(const struct sim *sim, uint64_t turn)
+{
+    static const uint32_t tiny[] = {1, 2, 3, 2};
+    bool may_page = sim->scenario == SIM_SCENARIO_NONE || sim->scenario == SIM_SCENARIO_HEALTHY;
+    return may_page && sim->plan.seed / 16 % 2 == 1 ? tiny[turn % GR_COUNT(tiny)]
+                                                    : gr_node_config_default().page_rows;
+}
+
 static void build_nodes(struct sim *sim)
 {
     struct gr_random random;
@@ -42,6 +51,7 @@ static void build_nodes(struct sim *sim)
         uint64_t turn = sim->plan.seed / 2 + (uint64_t)i;
         host->config.cache_value_max = cached_values[turn % GR_COUNT(cached_values)];
         host->config.inline_bytes_max = inline_bytes[turn % GR_COUNT(inline_bytes)];
+        host->config.page_rows = draw_page_rows(sim, turn);
         host->config.read_batch_max = turn % 2 == 0 ? 2 : GR_MATCH_KEYS_MAX;
         host->config.durability = sim->plan.durability;
         host->config.background.target = gr_span_ms(400); // the network's delays are no load

@@ -103,6 +103,10 @@ static bool update(const struct sim_tx_step *step, struct sim_tx_value *value)
         take(value, step->name);
         return step->integer == has;
     case GR_VERB_POP:
+        for (int name = 0; name < SIM_TX_NAMES && step->type == GR_TYPE_ZSET; name++)
+            if ((old.names >> name & 1) && step->shown.names != 0 &&
+                old.number[name] < old.number[__builtin_ctzll((uint64_t)step->shown.names)])
+                return false;
         if (step->shown.names != 0)
             take(value, __builtin_ctzll((uint64_t)step->shown.names));
         return step->integer == exists && (step->shown.names & ~old.names) == 0;

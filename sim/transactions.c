@@ -5,6 +5,7 @@
 // Each run uses a random subset of the kinds of operations, and has one hot key.
 #include <stdio.h>
 
+#include "core/data/score.h"
 #include "sim/world.h"
 
 enum kind { COMMAND, READ_KEY, PLAIN_SET, BLOCK, MOVE, LIMIT, WATCH, COUNT, BARRIER, KINDS };
@@ -40,6 +41,8 @@ void sim_transactions_init(struct sim *sim)
     for (int k = 0; k < SIM_TX_KEYS; k++)
         all->key[k] = gr_key_make(gr_bytes_text("blocks"), gr_bytes_text(key[k]));
     all->kinds = below(all, 1u << KINDS) | 1u << below(all, KINDS);
+    all->paged = sim->node[0].config.page_rows <= SIM_TX_NAMES;
+    all->sorted = all->paged || sim->plan.seed / 32 % 2 == 1;
     all->hot = below(all, 900);
     all->hot_key = below(all, SIM_TX_LIMITER);
     all->pace_us = paces[below(all, GR_COUNT(paces))];
@@ -84,11 +87,16 @@ static void add_command(struct sim_transactions *all, struct sim_tx_op *op, enum
         [GR_TYPE_HASH] = {GR_VERB_INSERT, GR_VERB_INSERT, GR_VERB_ADD, GR_VERB_ADD, GR_VERB_REMOVE,
             GR_VERB_DELETE, GR_VERB_EXPIRE, GR_VERB_PERSIST},
         [GR_TYPE_SET] = {GR_VERB_INSERT, GR_VERB_INSERT, GR_VERB_INSERT, GR_VERB_POP,
+            GR_VERB_REMOVE, GR_VERB_DELETE, GR_VERB_EXPIRE, GR_VERB_PERSIST},
+        [GR_TYPE_ZSET] = {GR_VERB_INSERT, GR_VERB_INSERT, GR_VERB_INSERT, GR_VERB_POP,
             GR_VERB_REMOVE, GR_VERB_DELETE, GR_VERB_EXPIRE, GR_VERB_PERSIST}};
     enum gr_type type = key == SIM_TX_HASH ? GR_TYPE_HASH : GR_TYPE_STRING;
     if (key == SIM_TX_MIXED)
-        type = GR_TYPE_HASH + below(all, 3);
-    enum gr_verb verb = verbs[type][below(all, 8)];
+        type = all->paged ? GR_TYPE_SET : GR_TYPE_HASH + below(all, 3);
+    if (type == GR_TYPE_SET && all->sorted)
+        type = GR_TYPE_ZSET;
+    bool is_paged = all->paged && type != GR_TYPE_STRING; // its deletion would not be atomic
+    enum gr_verb verb = verbs[type][below(all, is_paged ? 5 : 8)];
     struct sim_tx_step *step =
         add(op, key, key == SIM_TX_REGISTER && verb == GR_VERB_ADD ? GR_VERB_SET : verb);
     step->type = type;
@@ -206,7 +214,7 @@ static void draw(struct sim *sim, struct sim_tx_op *op)
     } else if (kind == READ_KEY) {
         add_read(op, draw_key(all));
     } else if (kind == PLAIN_SET) {
-        draw_plain_set(sim, op, draw_key(all));
+        draw_plain_set(sim, op, all->paged ? SIM_TX_REGISTER : draw_key(all));
     } else if (kind == BLOCK || kind == BARRIER) {
         draw_block(sim, op, kind == BARRIER);
     } else if (kind == MOVE) {
@@ -243,7 +251,10 @@ static void send_step(struct sim *sim, struct sim_tx_op *op, int index)
         step->number = op->step[0].shown.number[0];
     char digits[24];
     snprintf(digits, sizeof digits, "%lld", (long long)step->number);
-    struct gr_bytes value = gr_bytes_text(digits);
+    struct gr_arena arena = {0};
+    struct gr_bytes value = step->type == GR_TYPE_ZSET
+                                ? gr_rank_join(&arena, (uint64_t)step->number, gr_bytes(NULL, 0))
+                                : gr_bytes_text(digits);
     bool named = step->op == GR_OP_GET
                      ? !step->whole
                      : step->verb == GR_VERB_INSERT || step->verb == GR_VERB_REMOVE ||
@@ -259,14 +270,25 @@ static void send_step(struct sim *sim, struct sim_tx_op *op, int index)
             .count = named && step->type != GR_TYPE_STRING,
             .all = step->whole},
         .value = step->op == GR_OP_COUNT ? gr_bytes(NULL, 0) : value,
-        .values = step->verb == GR_VERB_INSERT && step->type == GR_TYPE_HASH ? &value : NULL,
+        .values = step->verb == GR_VERB_INSERT && step->type != GR_TYPE_SET ? &value : NULL,
         .expires.ms = step->expires,
         .nx = step->nx,
-        .want_old = step->want_old,
+        .want_old = step->want_old || step->verb == GR_VERB_POP,
         .last = step->last,
         .add = step->verb == GR_VERB_ADD ? GR_ADD_WHOLE : GR_ADD_NOTHING,
         .amount = step->number * GR_NUMBER_ONE,
-        .limit = 1};
+        .limit = step->verb == GR_VERB_POP};
+    struct gr_section section = gr_section_all(GR_ORDER_PLACE);
+    bool pops = step->op == GR_OP_UPDATE && step->verb == GR_VERB_POP;
+    if (pops && step->type == GR_TYPE_ZSET)
+        section = gr_section_first(1, false);
+    if (pops)
+        request.scope.section = &section;
+    bool is_collection =
+        step->key == SIM_TX_HASH || step->key == SIM_TX_MIXED || step->key == SIM_TX_LEDGERS;
+    if (step->whole && sim->transactions.paged && is_collection)
+        request.scope = (struct gr_scope){
+            .type = step->key == SIM_TX_MIXED ? GR_TYPE_ZSET : GR_TYPE_HASH, .section = &section};
     sim_tell(sim,
         "operation %d.%d at node %d, attempt %llu: op %d, verb %d%s, %s, type %d, name %d, "
         "number %s, TTL %lld",
@@ -274,6 +296,7 @@ static void send_step(struct sim *sim, struct sim_tx_op *op, int index)
         step->op, step->verb, step->nx ? " NX" : "", (const char *)request.key.key.data, step->type,
         step->name, digits, (long long)step->ttl_ms);
     submit(sim, op, index, &request);
+    gr_arena_deinit(&arena);
 }
 
 static bool is_needed(const struct sim_tx_op *op, int index)
@@ -429,7 +452,8 @@ static struct sim_tx_value shown_by(struct sim *sim, const struct gr_result *res
     for (uint32_t i = 0; i < result->item_count; i++) {
         int name = result->item[i].name.data[0] - 'a';
         shown.names |= 1 << name;
-        shown.number[name] = number_of(sim, result->item[i].value);
+        shown.number[name] = result->item[i].rank != 0 ? (int64_t)result->item[i].rank
+                                                       : number_of(sim, result->item[i].value);
     }
     return shown;
 }

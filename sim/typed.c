@@ -1,15 +1,16 @@
-// Simulated clients for counters, hashes and sets.
+// Simulated clients for counters and collections.
 //
-// In every second run, these clients run alongside the string clients. They write one counter, one hash,
-// one set and one key of mixed types through any node that is up. They do not wait for replies, so many
+// In every second run, these clients run alongside the string clients. They write one counter, two
+// collections and one key of mixed types through any node that is up. They do not wait for replies, so many
 // writes are concurrent, although some commands are sent in batches.
 //
 // The keys have their own bucket, which is flushed in half of these runs. The flush must not affect the
 // other clients.
+#include "core/data/score.h"
 #include "sim/world.h"
 
-static const struct gr_bytes names[SIM_TYPED_NAMES] = {
-    {(const uint8_t *)"a", 1}, {(const uint8_t *)"b", 1}, {(const uint8_t *)"c", 1}};
+// Two are in the last page, two in the first, and one is alone.
+static const char *const names[SIM_TYPED_NAMES] = {"a9", "b141", "c19", "d148", "e757"};
 
 static uint32_t below(struct sim_typed *typed, uint32_t bound)
 {
@@ -30,6 +31,9 @@ void sim_typed_init(struct sim *sim)
     sim_stream_init(&typed->random, sim->plan.seed, SIM_STREAM_COUNTS, 0);
     for (int k = 0; k < SIM_TYPED_KEYS; k++)
         typed->key[k] = gr_key_make(gr_bytes_text("typed"), gr_bytes_text(key[k]));
+    typed->type[SIM_KEY_COUNTER] = GR_TYPE_STRING;
+    typed->type[SIM_KEY_HASH] = below(typed, 2) == 0 ? GR_TYPE_HASH : GR_TYPE_ZSET;
+    typed->type[SIM_KEY_SET] = below(typed, 3) > 0 ? GR_TYPE_SET : GR_TYPE_LIST;
     typed->pace = paces[below(typed, GR_COUNT(paces))];
     typed->removes = removes[below(typed, GR_COUNT(removes))];
 }
@@ -39,25 +43,34 @@ static enum gr_verb draw_verb(struct sim_typed *typed, enum gr_type type)
     static const enum gr_verb takes[][4] = {
         [GR_TYPE_STRING] = {GR_VERB_DELETE, GR_VERB_DELETE, GR_VERB_SET, GR_VERB_SET},
         [GR_TYPE_HASH] = {GR_VERB_DELETE, GR_VERB_REMOVE, GR_VERB_REMOVE, GR_VERB_INSERT},
-        [GR_TYPE_SET] = {GR_VERB_DELETE, GR_VERB_REMOVE, GR_VERB_REMOVE, GR_VERB_POP}};
+        [GR_TYPE_SET] = {GR_VERB_DELETE, GR_VERB_REMOVE, GR_VERB_REMOVE, GR_VERB_POP},
+        [GR_TYPE_ZSET] = {GR_VERB_DELETE, GR_VERB_REMOVE, GR_VERB_POP, GR_VERB_POP},
+        [GR_TYPE_LIST] = {GR_VERB_DELETE, GR_VERB_POP, GR_VERB_POP, GR_VERB_POP}};
     if (gr_random_chance(&typed->random, typed->removes))
         return takes[type][below(typed, 4)];
     if (below(typed, 10) == 0)
         return below(typed, 3) == 0 ? GR_VERB_PERSIST : GR_VERB_EXPIRE;
-    return type == GR_TYPE_SET || (type == GR_TYPE_HASH && below(typed, 4) == 0) ? GR_VERB_INSERT
-                                                                                 : GR_VERB_ADD;
+    if (type == GR_TYPE_STRING || !gr_collections[type].is_counted)
+        return type == GR_TYPE_STRING ? GR_VERB_ADD : GR_VERB_INSERT;
+    return below(typed, type == GR_TYPE_HASH ? 4 : 2) == 0 ? GR_VERB_INSERT : GR_VERB_ADD;
 }
 
-// False: that name has had all its increments.
-static bool draw(struct sim_typed *typed, struct sim_typed_op *ret)
+// False: that name has had all its increments, or the node does not support the type yet.
+static bool draw(struct sim_typed *typed, bool has_ordered, struct sim_typed_op *ret)
 {
-    static const enum gr_type types[] = {GR_TYPE_STRING, GR_TYPE_HASH, GR_TYPE_SET};
     enum sim_typed_key key = below(typed, SIM_TYPED_KEYS);
-    enum gr_type type = types[key == SIM_KEY_MIXED ? below(typed, 3) : key];
-    uint32_t name = type == GR_TYPE_STRING ? 0 : below(typed, SIM_TYPED_NAMES);
+    enum gr_type type = typed->type[key == SIM_KEY_MIXED ? below(typed, 3) : key];
+    if (gr_collections[type].is_ordered && !has_ordered)
+        return false;
+    bool has_names = type != GR_TYPE_STRING && type != GR_TYPE_LIST;
+    uint32_t name = has_names ? below(typed, SIM_TYPED_NAMES) : 0;
     *ret = (struct sim_typed_op){
         .key = key, .type = type, .verb = draw_verb(typed, type), .names = (uint8_t)(1u << name)};
-    if (ret->verb == GR_VERB_INSERT || ret->verb == GR_VERB_REMOVE)
+    if (type != GR_TYPE_STRING && below(typed, 10) == 0) {
+        *ret = (struct sim_typed_op){.key = key, .type = type, .verb = GR_VERB_MARK, .reads = true};
+        return true;
+    }
+    if (has_names && (ret->verb == GR_VERB_INSERT || ret->verb == GR_VERB_REMOVE))
         ret->names |= (uint8_t)(below(typed, 3) == 0 ? 1u << below(typed, SIM_TYPED_NAMES) : 0);
     if (ret->verb == GR_VERB_DELETE || ret->verb == GR_VERB_POP)
         ret->names = (1u << SIM_TYPED_NAMES) - 1;
@@ -71,6 +84,42 @@ static bool draw(struct sim_typed *typed, struct sim_typed_op *ret)
     return true;
 }
 
+// What a read or a pop selects, or the end at which a list grows.
+static struct gr_section draw_section(struct sim_typed *typed, const struct sim_typed_op *op)
+{
+    if (!gr_collections[op->type].is_ordered) {
+        struct gr_section section = gr_section_all(GR_ORDER_PLACE);
+        section.from.rank = gr_random_below(&typed->random, GR_PLACES);
+        section.to.rank += section.from.rank;
+        section.stop = below(typed, 3);
+        return section;
+    }
+    struct gr_section section = gr_section_first(1, below(typed, 2) == 0);
+    if (op->reads) {
+        section.start = below(typed, 3);
+        section.stop = section.start + below(typed, 4);
+        section.limit = 1 + below(typed, 4);
+    }
+    return section;
+}
+
+// The values of an INSERT. That of a list element is the number of its command.
+static const struct gr_bytes *draw_values(
+    struct sim_typed *typed, int number, struct gr_arena *arena)
+{
+    enum gr_type type = typed->op[number].type;
+    struct gr_bytes *value = gr_arena_array(arena, struct gr_bytes, SIM_TYPED_NAMES);
+    for (int i = 0; i < SIM_TYPED_NAMES; i++) {
+        value[i] = gr_bytes_text("0");
+        if (type == GR_TYPE_ZSET)
+            value[i] = gr_rank_join(arena,
+                gr_rank_add(GR_RANK_ZERO, below(typed, 4) * GR_NUMBER_ONE), gr_bytes(NULL, 0));
+        if (type == GR_TYPE_LIST)
+            value[i] = gr_arena_copy(arena, gr_bytes(&(uint8_t){(uint8_t)number}, 1));
+    }
+    return gr_collections[type].has_values ? value : NULL;
+}
+
 static void send(struct sim *sim, int node, int number)
 {
     static const char *const verbs[] = {[GR_VERB_SET] = "set",
@@ -80,29 +129,38 @@ static void send(struct sim *sim, int node, int number)
         [GR_VERB_ADD] = "add to",
         [GR_VERB_INSERT] = "insert into",
         [GR_VERB_REMOVE] = "remove from",
-        [GR_VERB_POP] = "pop from"};
+        [GR_VERB_POP] = "pop from",
+        [GR_VERB_MARK] = "read"};
     struct sim_typed *typed = &sim->typed;
     struct sim_typed_op *op = &typed->op[number];
-    struct gr_bytes name[SIM_TYPED_NAMES], zero = gr_bytes_text("0"), zeros[] = {zero, zero, zero};
+    struct gr_bytes name[SIM_TYPED_NAMES];
+    struct gr_arena arena = {0};
+    struct gr_section section = draw_section(typed, op);
     bool asks = op->ticketed && op->once.counter == 0;
-    struct gr_request request = {.op = op->flush ? GR_OP_FLUSH : GR_OP_UPDATE,
+    struct gr_request request = {.op = op->flush   ? GR_OP_FLUSH
+                                       : op->reads ? GR_OP_GET
+                                                   : GR_OP_UPDATE,
         .nx = op->nx,
         .verb = op->verb,
         .ticket = TYPED_TICKET + (uint64_t)number,
         .id = {TYPED_TICKET, (uint64_t)number},
         .key = typed->key[op->key],
         .scope = {.type = (uint8_t)op->type, .name = name},
-        .value = zero,
-        .values = op->verb == GR_VERB_INSERT && op->type == GR_TYPE_HASH ? zeros : NULL,
+        .value = gr_bytes_text("0"),
+        .values = op->verb == GR_VERB_INSERT ? draw_values(typed, number, &arena) : NULL,
+        .want_old = op->verb == GR_VERB_POP,
         .add = asks ? GR_ADD_TICKET : GR_ADD_WHOLE,
         .amount = GR_NUMBER_ONE,
         .once = op->once,
-        .limit = 1};
+        .limit = op->verb == GR_VERB_POP};
+    if (op->reads || op->verb == GR_VERB_POP ||
+        (op->verb == GR_VERB_INSERT && op->type == GR_TYPE_LIST))
+        request.scope.section = &section;
     bool named =
         op->verb == GR_VERB_INSERT || op->verb == GR_VERB_REMOVE || op->verb == GR_VERB_ADD;
     for (int i = 0; i < SIM_TYPED_NAMES && named && op->type != GR_TYPE_STRING; i++)
         if (op->names >> i & 1)
-            name[request.scope.count++] = names[i];
+            name[request.scope.count++] = gr_bytes_text(names[i]);
     for (int i = 0; i < op->digit; i++)
         request.amount *= 3;
     if (op->verb == GR_VERB_EXPIRE)
@@ -113,6 +171,7 @@ static void send(struct sim *sim, int node, int number)
         node, asks ? "for a ticket " : "", op->flush ? "flush" : verbs[op->verb],
         (const char *)request.key.key.data, op->type, op->names, op->digit);
     (void)sim_submit(sim, node, &request);
+    gr_arena_deinit(&arena);
 }
 
 // More increments of the same counter at once, which its coordinator may combine.
@@ -155,7 +214,7 @@ void sim_typed_act(struct sim *sim)
         return;
     if (sim->plan.seed % 8 > 4 && below(typed, 30) == 0)
         *op = (struct sim_typed_op){.flush = true, .verb = GR_VERB_DELETE};
-    else if (!draw(typed, op))
+    else if (!draw(typed, gr_node_config(sim->node[node].node)->spoken >= GR_SPOKEN_PAGES, op))
         return;
     typed->batch += !goes_on && below(typed, 10) == 0 ? 3 : 0;
     typed->batch_node = node;
@@ -206,7 +265,13 @@ void sim_typed_result(struct sim *sim, const struct gr_result *result)
     op->heard = result->unheard == 0 && !sim_plan_has(&sim->plan, SIM_MEMBERS);
     op->rejected += result->outcome == GR_REJECTED || (result->outcome == GR_DONE && !op->done);
     op->ended = sim->typed.count;
-    if (op->verb == GR_VERB_POP && result->item_count == 1)
+    if (op->reads && result->err == GR_OK)
+        sim_typed_check_section(sim, number, result);
+    if (op->verb != GR_VERB_POP || result->item_count != 1)
+        return;
+    if (op->type == GR_TYPE_LIST)
+        op->popped = result->item[0].value.data[0] + 1;
+    else
         op->names = (uint8_t)(1u << (result->item[0].name.data[0] - 'a'));
 }
 

@@ -1,8 +1,8 @@
-// Checks counters, hashes and sets without relying on their merge algorithm.
+// Checks counters and collections without relying on their merge algorithm.
 //
 // Each write is identifiable in the stored data: an insert by its origin, and an increment by its own
 // digit in the sum. The oracle therefore knows which writes each command had read. At the end of a run,
-// these rules hold for each counter, field and member:
+// these rules hold for each counter and element:
 //
 //   typed_oracle-1  All owners have the same state.
 //   typed_oracle-2  No increment is counted twice or a negative number of times. No rejected write is
@@ -15,9 +15,11 @@
 //       began, except sums that moved to another share in the meantime (counter-6). It removes no write
 //       that began after it ended. If some members did not answer, increments may be removed together
 //       with their shares (floor-2).
+//   typed_oracle-7  A section has no element twice, and none that only a rejected command has written.
 //
 // Rules 3 and 4 are not checked if a disk lost acknowledged writes. Rule 3 is not checked for the key of
 // mixed types.
+#include "core/data/pages.h"
 #include "sim/world.h"
 
 // Of each command the names under which a record has it. False: typed_oracle-2.
@@ -51,8 +53,10 @@ static bool decode(const struct sim_typed *typed, enum sim_typed_key key,
     bool sound = decode_row(typed, key, GR_TYPE_STRING, 0, record, ret);
     for (uint32_t i = 0; i < gr_record_elements(record); i++) {
         const struct gr_element *at = &record->folder->element[i];
-        if (at->type != GR_TYPE_END)
-            sound &= decode_row(typed, key, at->type, at->name.data[0] - 'a', &at->record, ret);
+        if (at->type == GR_TYPE_END)
+            continue;
+        int name = at->type == GR_TYPE_LIST ? 0 : at->name.data[0] - 'a';
+        sound &= decode_row(typed, key, at->type, name, &at->record, ret);
     }
     return sound;
 }
@@ -68,25 +72,56 @@ void sim_typed_saw(struct sim *sim, uint64_t ticket, const struct gr_result *rea
         return;
     int number = (int)(ticket - TYPED_TICKET);
     struct sim_typed_op *op = &sim->typed.op[number];
-    if (op->verb == GR_VERB_ADD)
-        return; // an increment replaces nothing
+    if (op->verb == GR_VERB_ADD || op->reads)
+        return; // it replaces nothing
     op->read = true;
     op->shown = read->value.type;
+    op->paged = gr_record_is_paged(read->merged);
     const struct gr_sibling *winner = gr_record_winner(read->merged);
     op->winner = winner == NULL ? -1 : (int)(winner->origin.id.number & ~GR_ORIGIN_CONDITIONAL);
     if (!decode(&sim->typed, op->key, read->merged, op->saw) && !is_lossy(sim))
         sim_oracle_fail(&sim->oracle, "typed %d reads a sum that no increments make", number);
 }
 
-// `by` takes away what it has seen of that write under that name.
-static bool replaces(const struct sim_typed_op *by, const struct sim_typed_op *write, int name)
+void sim_typed_check_section(struct sim *sim, int number, const struct gr_result *result)
+{
+    const struct sim_typed *typed = &sim->typed;
+    const struct sim_typed_op *read = &typed->op[number];
+    for (uint32_t i = 0; i < result->item_count && result->value.type == read->type; i++) {
+        const struct gr_item *item = &result->item[i];
+        bool sound = false;
+        for (int k = 0; k < typed->count; k++) {
+            const struct sim_typed_op *op = &typed->op[k];
+            sound |= op->key == read->key && op->type == read->type && op->rejected < op->sent &&
+                     (op->verb == GR_VERB_INSERT || op->verb == GR_VERB_ADD) &&
+                     (op->type == GR_TYPE_LIST ? k == item->value.data[0]
+                                               : op->names >> (item->name.data[0] - 'a') & 1);
+        }
+        for (uint32_t k = 0; k < i; k++)
+            sound &= !gr_bytes_equal(result->item[k].name, item->name);
+        if (!sound)
+            sim_oracle_fail(&sim->oracle, "typed %d reads a wrong element at %u", number, i);
+    }
+}
+
+// `by` takes away what it has seen of that write under that name, whatever the key's type is.
+static bool replaces_shown(
+    const struct sim_typed_op *by, const struct sim_typed_op *write, int number, int name)
 {
     bool named =
         by->verb == GR_VERB_INSERT || by->verb == GR_VERB_REMOVE || by->verb == GR_VERB_POP;
+    if (by->type == GR_TYPE_LIST)
+        named = by->verb == GR_VERB_POP && (by->popped == 0 || by->popped == number + 1);
+    return by->verb == GR_VERB_SET || by->verb == GR_VERB_DELETE ||
+           (named && by->type == write->type && (by->names >> name & 1));
+}
+
+static bool replaces(
+    const struct sim_typed_op *by, const struct sim_typed_op *write, int number, int name)
+{
     bool hidden = by->read && by->shown != write->type; // or due
     return by != write && by->key == write->key &&
-           (by->verb == GR_VERB_SET || by->verb == GR_VERB_DELETE || hidden ||
-               (named && by->type == write->type && (by->names >> name & 1)));
+           (hidden || replaces_shown(by, write, number, name));
 }
 
 // Some increment to that write's name was under way during a flush.
@@ -119,13 +154,13 @@ static const char *judge(struct sim *sim, int number, int name, bool there)
         may_go |= (by->verb == GR_VERB_EXPIRE || by->verb == GR_VERB_PERSIST) &&
                   by->key == write->key && write->verb == GR_VERB_SET &&
                   (by->saw[number] >> name & 1) && by->winner != number && by->rejected == 0;
-        if (by->flush || !replaces(by, write, name))
+        if (by->flush || !replaces(by, write, number, name))
             continue;
         bool saw = by->saw[number] >> name & 1;
         // A SET reads nothing: it has seen at most what began before it ended.
         bool blind = by->verb == GR_VERB_SET && !by->nx && (by->ended == 0 || number < by->ended);
         may_go |= (saw || blind) && by->rejected == 0;
-        must_go |= saw && by->done;
+        must_go |= saw && by->done && (!by->paged || replaces_shown(by, write, number, name));
     }
     if (there && write->rejected == write->sent)
         return "is there, and was rejected";

@@ -500,8 +500,7 @@ static void read_store(struct sim *sim, struct sim_event *event)
         host->misread |= bit;
         done->answer.status = GR_ERR_CORRUPT;
     } else {
-        done->answer.status = sim_disk_read_part(&host->disk, &event->effect.key,
-            event->effect.scope, &done->arena, &done->answer.record);
+        sim_disk_answer(&host->disk, &event->effect, &done->arena, &done->answer);
     }
 }
 

@@ -61,6 +61,9 @@ bool sim_disk_replaced(
 // The record of a key as stored, in `arena`; GR_ERR_NOT_FOUND if there is none.
 enum gr_err sim_disk_read_part(struct sim_disk *disk, const struct gr_key *key,
     const struct gr_scope *scope, struct gr_arena *arena, struct gr_record *ret);
+// Sets the status, the record and the remains of a READ_DONE.
+void sim_disk_answer(struct sim_disk *disk, const struct gr_effect *read, struct gr_arena *arena,
+    struct gr_event *ret);
 enum gr_err sim_disk_read(
     struct sim_disk *disk, const struct gr_key *key, struct gr_arena *arena, struct gr_record *ret);
 // Carries out a SCAN effect: entries and, of records, the fill of the clock and the page's end.

@@ -188,6 +188,7 @@ static inline void host_update(struct host *host, const struct gr_request *reque
     case GR_VERB_INSERT: // the table has strings only; test/trio.c has all
     case GR_VERB_REMOVE:
     case GR_VERB_POP:
+    case GR_VERB_PURGE:
     case GR_VERB_PATCH:
         result->outcome = GR_REJECTED;
         result->err = GR_ERR_WRONG_TYPE;
@@ -218,8 +219,7 @@ static inline void host_scan(struct host *host, const struct gr_request *request
             break;
         }
         const struct host_entry *entry = &host->entry[i];
-        if (entry->used && request->scope.type != GR_TYPE_HASH &&
-            request->scope.type != GR_TYPE_SET)
+        if (entry->used && !gr_type_is_collection(request->scope.type))
             key[result->key_count++] =
                 gr_key_make(gr_bytes_text("default"), gr_bytes(entry->key, entry->key_size));
     }

@@ -132,8 +132,7 @@ static void emit(void *arg, const struct gr_effect *effect)
             delay(next);
     } else if (effect->type == GR_EFFECT_READ) {
         next = push(n, (struct gr_event){.type = GR_EVENT_READ_DONE, .ticket = effect->ticket});
-        next->event.status = sim_disk_read_part(
-            &host->disk, &effect->key, effect->scope, &next->arena, &next->event.record);
+        sim_disk_answer(&host->disk, effect, &next->arena, &next->event);
     } else if (effect->type == GR_EFFECT_SCAN) {
         next = push(n, (struct gr_event){.type = GR_EVENT_SCAN_DONE, .ticket = effect->ticket});
         sim_disk_scan(&host->disk, PARTITIONS, effect, &next->arena, &next->event);

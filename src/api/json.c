@@ -77,19 +77,35 @@ void gr_json_write_reply(struct gr_writer *to, const struct gr_reply *reply)
     }
 }
 
-void gr_json_write_collection(struct gr_writer *to, struct gr_bytes key, bool is_hash,
-    const struct gr_bytes *word, size_t count)
+static const struct gr_json_collection collections[] = {
+    {"hash", "fields", "field", "value"},
+    {"set", "members", NULL, NULL},
+    {"zset", "members", "member", "score"},
+    {"list", "elements", NULL, NULL},
+};
+
+const struct gr_json_collection *gr_json_collection(struct gr_bytes type)
 {
-    size_t step = is_hash ? 2 : 1;
+    for (size_t i = 0; i < GR_COUNT(collections); i++)
+        if (gr_bytes_equal(type, gr_bytes_text(collections[i].type)))
+            return &collections[i];
+    return NULL;
+}
+
+void gr_json_write_collection(struct gr_writer *to, struct gr_bytes key,
+    const struct gr_json_collection *form, const struct gr_bytes *word, size_t count)
+{
+    size_t step = form->first != NULL ? 2 : 1;
     gr_text_add(to, "{\"key\": ");
     gr_json_write_bytes(to, key);
-    gr_text_add(to,
-        is_hash ? ", \"type\": \"hash\", \"fields\": [" : ", \"type\": \"set\", \"members\": [");
+    gr_text_print(to, ", \"type\": \"%s\", \"%s\": [", form->type, form->list);
     for (size_t i = 0; i + step <= count; i += step) {
-        gr_text_print(to, "%s%s", i == 0 ? "" : ", ", is_hash ? "{\"field\": " : "");
+        gr_text_add(to, i == 0 ? "" : ", ");
+        if (step == 2)
+            gr_text_print(to, "{\"%s\": ", form->first);
         gr_json_write_bytes(to, word[i]);
-        if (is_hash) {
-            gr_text_add(to, ", \"value\": ");
+        if (step == 2) {
+            gr_text_print(to, ", \"%s\": ", form->second);
             gr_json_write_bytes(to, word[i + 1]);
             gr_write_u8(to, '}');
         }

@@ -10,8 +10,16 @@ void gr_json_write_bytes(struct gr_writer *to, struct gr_bytes bytes);
 void gr_json_write_text(struct gr_writer *to, const char *text);
 // A reply in RESP3, whose maps become objects.
 void gr_json_write_reply(struct gr_writer *to, const struct gr_reply *reply);
-// A hash, whose fields and values alternate in `word`, or a set.
-void gr_json_write_collection(struct gr_writer *to, struct gr_bytes key, bool is_hash,
-    const struct gr_bytes *word, size_t count);
+
+// How a collection type appears in JSON: its name, that of its array, and, if its elements are pairs,
+// the names of their two parts.
+struct gr_json_collection {
+    const char *type, *list, *first, *second;
+};
+// `type` as TYPE replies. NULL: it is no collection.
+const struct gr_json_collection *gr_json_collection(struct gr_bytes type);
+// `word` as GR.GET replies.
+void gr_json_write_collection(struct gr_writer *to, struct gr_bytes key,
+    const struct gr_json_collection *form, const struct gr_bytes *word, size_t count);
 
 #endif

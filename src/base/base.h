@@ -54,7 +54,13 @@ static inline struct gr_bytes gr_bytes(const void *data, size_t size)
 
 // The bytes of a C string without its end.
 struct gr_bytes gr_bytes_text(const char *text);
-bool gr_bytes_equal(struct gr_bytes a, struct gr_bytes b);
+
+static inline bool gr_bytes_equal(struct gr_bytes a, struct gr_bytes b)
+{
+    return a.size == b.size &&
+           (a.size == 0 || a.data == b.data || __builtin_memcmp(a.data, b.data, a.size) == 0);
+}
+
 // Byte order, the shorter first: <0, 0, >0.
 int gr_bytes_compare(struct gr_bytes a, struct gr_bytes b);
 

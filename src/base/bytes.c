@@ -11,11 +11,6 @@ struct gr_bytes gr_bytes_text(const char *text)
     return gr_bytes(text, size);
 }
 
-bool gr_bytes_equal(struct gr_bytes a, struct gr_bytes b)
-{
-    return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
-}
-
 int gr_bytes_compare(struct gr_bytes a, struct gr_bytes b)
 {
     size_t common = GR_MIN(a.size, b.size);

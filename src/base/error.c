@@ -62,8 +62,18 @@ static const struct gr_err_info table[GR_ERR_COUNT] = {
     [GR_ERR_OLD_MEMBER] = {GR_CLASS_CALLER, "OLD_MEMBER", "ERR", 409,
         "a member runs an older release that does not support this operation; upgrade it "
         "first"},
+    [GR_ERR_LIMIT_PAGED] = {GR_CLASS_CALLER, "LIMIT_PAGED", "ERR", 413,
+        "a hash, set or sorted set is limited to 1,000,000 elements and 256 MiB; split it across "
+        "several keys"},
+    [GR_ERR_LIMIT_LIST] = {GR_CLASS_CALLER, "LIMIT_LIST", "ERR", 413,
+        "a list is limited to 10,000 elements and 8 MiB; trim it, or use a sorted set"},
     [GR_ERR_LIMIT_ELEMENTS] = {GR_CLASS_CALLER, "LIMIT_ELEMENTS", "ERR", 413,
-        "a hash or set is limited to 10,000 elements and 8 MiB; split it across several keys"},
+        "a hash or set is limited to 10,000 elements and 8 MiB until every member supports "
+        "peer protocol version 6; upgrade them, or split the key"},
+    [GR_ERR_PAGED] = {GR_CLASS_RETRY, "PAGED", "TRYAGAIN", 503,
+        "a large collection under this key must be deleted first"},
+    [GR_ERR_PARTIAL_DELETE] = {GR_CLASS_UNKNOWN, "PARTIAL_DELETE", "INCOMPLETE", 503,
+        "the large collection under this key was deleted only in part, so repeat the command"},
     [GR_ERR_READ_FIRST] = {GR_CLASS_RETRY, "READ_FIRST", "TRYAGAIN", 503,
         "the key's owner may have missed writes; nothing was done"},
     [GR_ERR_NO_TICKET] = {GR_CLASS_UNKNOWN, "NO_TICKET", "INCOMPLETE", 503,

@@ -9,6 +9,7 @@ gr_base_sources = files(
     'map.c',
     'probe.c',
     'random.c',
+    'sort.c',
     'timers.c',
 )
 

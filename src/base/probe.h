@@ -103,6 +103,12 @@
     X(PEER_TIME_AHEAD, "a peer's hybrid time was too far ahead and was not adopted")               \
     X(REQUEST_LATE, "a request had waited too long and was refused at once")                       \
     X(MESSAGE_LATE, "a peer's question came after its deadline and was dropped")                   \
+    X(PAGE_STEP, "an operation on a paged key went on to its next step")                           \
+    X(PAGES_OFFERED, "an exchange compared the pages of a key")                                    \
+    X(PAGES_DISCARDED, "rows of a large unreadable key were removed")                              \
+    X(PARTS_DIVERGED, "the replicas of a paged key had each missed a write")                       \
+    X(SECTION_RESOLVED, "the names of a section were read in a second round")                      \
+    X(KEY_PURGED, "a command waited for the deletion of a paged key")                              \
     X(BACKGROUND_WAITED, "a slice of background work waited for its turn")
 
 enum gr_probe {

@@ -74,7 +74,8 @@ static void print_siblings(const char *key, const struct gramme_value *value)
 }
 
 // Fields with their values, or members: `step` words each.
-static void print_elements_json(const char *key, const struct gramme_reply *words, size_t step)
+static void print_elements_json(
+    const char *key, const struct gramme_reply *words, const struct gr_json_collection *form)
 {
     struct gr_arena arena = {0};
     struct gr_bytes *word = gr_arena_array(&arena, struct gr_bytes, words->count);
@@ -82,12 +83,12 @@ static void print_elements_json(const char *key, const struct gramme_reply *word
     for (size_t i = 0; i < words->count; i++)
         word[i] = gr_ask_bytes(words->item[i].text);
     gr_writer_init(&text, GR_OUTPUT_BYTES_MAX);
-    gr_json_write_collection(&text, gr_bytes_text(key), step == 2, word, words->count);
+    gr_json_write_collection(&text, gr_bytes_text(key), form, word, words->count);
     gr_output_flush(&text);
     gr_arena_deinit(&arena);
 }
 
-// A hash or set, which gramme_get does not show: one line for each field or member.
+// A collection, which gramme_get does not show: one line for each element.
 static int get_elements(struct gramme *client, const struct gr_options *options, const char *key)
 {
     char r[16], pr[16];
@@ -104,12 +105,16 @@ static int get_elements(struct gramme *client, const struct gr_options *options,
     if (reply->count != 3)
         return gr_complain(GR_EXIT_ERROR, "'%s' changed type during the read; try again", key);
     const struct gramme_reply *words = &reply->item[1];
-    size_t step = gr_bytes_equal(gr_ask_bytes(reply->item[2].text), gr_bytes_text("hash")) ? 2 : 1;
+    const struct gr_json_collection *form = gr_json_collection(gr_ask_bytes(reply->item[2].text));
+    if (form == NULL)
+        return gr_complain(
+            GR_EXIT_ERROR, "'%s' has a type that this program does not know; upgrade it", key);
+    size_t step = form->first != NULL ? 2 : 1;
     if (options->output == GR_OUTPUT_RAW)
-        return gr_complain(GR_EXIT_ERROR, "'%s' is a %s, which -o raw cannot print; use -o json",
-            key, step == 2 ? "hash" : "set");
+        return gr_complain(
+            GR_EXIT_ERROR, "'%s' is a %s, which -o raw cannot print; use -o json", key, form->type);
     if (options->output == GR_OUTPUT_JSON) {
-        print_elements_json(key, words, step);
+        print_elements_json(key, words, form);
         return GR_EXIT_OK;
     }
     struct gr_arena arena = {0};

@@ -492,7 +492,7 @@ static const char *format_holds(
     if (name == NULL)
         return share ? gr_table_format(table, "share of %s", worth)
                      : gr_table_format(table, "value %zu", index + 1);
-    if (strcmp(of, "end") == 0)
+    if (strcmp(of, "end") == 0 || strcmp(of, "element") == 0) // their names say nothing
         return of;
     return gr_table_format(table, "%s %s%s%s", of,
         gr_text_shown(&table->arena, gr_ask_bytes(name->text)), share ? ", share of " : "",
@@ -505,7 +505,13 @@ static void add_replica_rows(struct gr_table *table, const struct gramme_reply *
     const char *name = gr_ask_text(replica, "node");
     const char *answer = gr_ask_text(replica, "answer");
     bool answered = strcmp(answer, "OK") == 0;
-    if (!answered || siblings == NULL || siblings->count == 0) {
+    const struct gramme_reply *elements = gr_ask_field(replica, "elements");
+    if (elements != NULL)
+        gr_table_row(table, (const char *const[]){name, gr_ask_text(replica, "state"),
+                                gr_table_format(table, "%lld elements, digest %s",
+                                    (long long)elements->integer, gr_ask_text(replica, "digest")),
+                                "-", "-", "-"});
+    if (elements == NULL && (!answered || siblings == NULL || siblings->count == 0)) {
         gr_table_row(table, (const char *const[]){name, gr_ask_text(replica, "state"),
                                 answered ? "no value" : answer, "-", "-", "-"});
         return;

@@ -100,8 +100,8 @@ const struct gr_verb gr_verbs[] = {
         "prints one object per line. Exits with status 1 if a node could not be queried.",
         ASKING, 0, 1, gr_verb_audit},
     {"get", "Print the value of a key", "KEY",
-        "Prints the value, followed by a newline. A hash or set is printed with one field\n"
-        "or member per line. Exits with status 3 if the key does not exist.\n"
+        "Prints the value, followed by a newline. A collection is printed with one\n"
+        "element per line. Exits with status 3 if the key does not exist.\n"
         "\n"
         "Concurrent writes can leave a key with several values, called siblings. The\n"
         "siblings are printed as a numbered list, and standard error explains how to\n"
@@ -116,7 +116,7 @@ const struct gr_verb gr_verbs[] = {
         "produced that context. With `--blind`, it replaces nothing, and existing values\n"
         "become its siblings.\n"
         "\n"
-        "A counter, hash or set has no such context and is overwritten with a plain\n"
+        "A counter or a collection has no such context and is overwritten with a plain\n"
         "`SET`. For these types, the command fails if you pass `--blind`, `--context`,\n"
         "`--ttl` or a quorum option, or read the value from standard input.",
         WRITING | GR_TAKES(TTL), 2, 2, gr_verb_put},

@@ -78,7 +78,7 @@ enum gramme_outcome gramme_get(struct gramme *client, struct gramme_bytes key,
         return of_read(outcome);
     if (reply->type == GR_REPLY_ARRAY && reply->count == 3)
         return gr_client_fail(client, GRAMME_REJECTED, "WRONGTYPE",
-            "the key is a hash or a set; read it with HGETALL or SMEMBERS");
+            "the key is a collection; read it with HGETALL, SMEMBERS, ZRANGE or LRANGE");
     bool fits = reply->type == GR_REPLY_ARRAY && reply->count == 2 &&
                 (is_text(&reply->value[0]) || reply->value[0].type == GR_REPLY_NULL) &&
                 reply->value[1].type == GR_REPLY_ARRAY;

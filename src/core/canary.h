@@ -178,6 +178,14 @@
     X(STAMPS_BEGIN_EMPTY, "stamps-begin-empty", "the first bounded read stamps nothing")           \
     X(AFTER_IGNORED, "after-ignored", "a read ignores the context that it is to follow")           \
     X(PW_IGNORED, "pw-ignored", "the cluster's PW does not apply to writes")                       \
+    X(PAGE_RAISES, "page-raises", "a page raises the context of its whole key")                    \
+    X(PAGE_LEARNS, "page-learns", "a clock learns the dots of a repaired page")                    \
+    X(STATE_LEARNS, "state-learns", "a clock learns the dot of every element of a state")          \
+    X(HEAD_FIRST, "head-first", "the head of a paged key is merged without its pages")             \
+    X(PAGES_SKIPPED, "pages-skipped", "a write with a key context changes only the head")          \
+    X(STALE_TOTALS, "stale-totals", "the totals of a paged key are used after a flush")            \
+    X(ANY_LEADER, "any-leader", "any replica answers for a paged key")                             \
+    X(PURGE_UNEXPIRED, "purge-unexpired", "a purge for expiry does not check the expiry time")     \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
     X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \
     X(DOWN_UNCALLED, "down-uncalled", "nobody ever calls a member that is down")                   \

@@ -63,18 +63,19 @@ __attribute__((noinline)) static void count_offer(
     for (struct gr_siblings all = {.of = &message->record}; gr_siblings_next(&all);)
         siblings += !all.at->bare;
     // An answer counts if it brings something.
-    if (message->type == GR_MSG_OFFERED && siblings == 0)
+    if (message->type != GR_MSG_OFFER && siblings == 0)
         return;
     if (message->type == GR_MSG_OFFER)
         bytes += message->key.key.size;
-    count(node, out, 1, bytes);
+    count(node, out, message->type == GR_MSG_OFFER || message->type == GR_MSG_OFFERED, bytes);
 }
 
 void gr_node_count_given(struct gr_node *node, const struct gr_message *message, bool out)
 {
     if (message->type == GR_MSG_PAGE)
         count_page(node, message, out);
-    else if (message->type == GR_MSG_OFFER || message->type == GR_MSG_OFFERED)
+    else if (message->type == GR_MSG_OFFER || message->type == GR_MSG_OFFERED ||
+             message->type >= GR_MSG_PART)
         count_offer(node, message, out);
 }
 
@@ -83,7 +84,8 @@ static struct gr_floors floors_of(struct gr_node *node, const struct gr_message 
 {
     bool carries = message->type == GR_MSG_COMMAND && message->command->replica != NULL; // route-6
     enum gr_message_type type = carries ? GR_MSG_STATE : message->type;
-    if (type == GR_MSG_STATE || type == GR_MSG_REPAIR) {
+    if (type == GR_MSG_STATE || type == GR_MSG_REPAIR || type == GR_MSG_PART ||
+        (type == GR_MSG_PARTED && message->key.key.size > 0)) {
         const struct gr_partition *p =
             &node->partition[gr_ring_partition(node->ring, message->key.slot)];
         bool said = type == GR_MSG_STATE &&

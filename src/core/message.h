@@ -15,7 +15,8 @@ enum gr_message_type {
     GR_MSG_ACK,         // it was stored: status, durable. One that is not durable yet is followed
                         // by another that is
     GR_MSG_READ,        // what do you hold: key, bare, owed_to, scope, bounded
-    GR_MSG_STATE,       // this: status, unverified, record (filled); if `bounded`, recency
+    GR_MSG_STATE,       // this: status, unverified, record (filled); if `bounded`, recency; a
+                        // clock list (one) if the scope asked for it
     GR_MSG_REPAIR,      // you were behind: key, record (filled, with values); not answered. Of a
                         // witness the id is 0 (absence-6)
     GR_MSG_SCAN,        // one page of a partition: partition, cursor, limit
@@ -63,6 +64,9 @@ enum gr_message_type {
     // Replication lag (core/repair/lag.c). `id` is the time of the poll.
     GR_MSG_POLL,   // what are the clocks of my partitions: ring, hash (of mine)
     GR_MSG_POLLED, // `bare`: the same. Else partition list, clock list, hash_list (of the floors)
+    // Paged keys in an exchange (core/repair/offer_pages.c).
+    GR_MSG_PART,   // like OFFER, for `part` of the key; that of the page table has no record
+    GR_MSG_PARTED, // like OFFERED; for the table the head and hash_list, for the head no record
     GR_MSG_TYPE_COUNT
 };
 
@@ -79,6 +83,7 @@ enum {
     GR_SPOKEN_BUCKETS = 6,    // named buckets, bucket properties and the metadata of values
     GR_SPOKEN_REPORTS = 6,    // a node asks its peers for their status
     GR_SPOKEN_LAG = 6,        // replication lag is measured, and reads can be bounded
+    GR_SPOKEN_PAGES = 6,      // sorted sets, lists, sections and paged keys
     GR_SPOKEN_EARLY_ROWS = 6, // a longer TTL leaves its expiry row where it is (write-1)
 };
 
@@ -128,6 +133,8 @@ struct gr_write {
     struct gr_bytes value;
     struct gr_context context; // what the client saw
     uint8_t w, pw, dw;         // w as in struct gr_request
+    // Of a plain write: starts it again as a command, because the key is paged.
+    void (*as_command)(struct gr_node *node, const struct gr_put *put);
 };
 
 enum gr_command_kind {
@@ -259,6 +266,7 @@ struct gr_message {
     uint32_t branches; // bit i: branch i
     gr_cursor cursor_end;
     uint32_t index;
+    uint16_t part; // a page, GR_PART_TABLE or GR_PART_HEAD
     bool verified; // the sender has summed the key's leaf after it read the key
                    // (core/replica/witness.c)
 };

@@ -96,6 +96,12 @@ static void on_answer(struct gr_node *node, uint16_t peer, const struct gr_messa
         gr_flush_on_answer(node, call, peer, message);
 }
 
+static void on_comparison(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+{
+    if (message->type != GR_MSG_COVERED || !gr_leave_on_covered(node, peer, message))
+        gr_compare_on_message(node, peer, message);
+}
+
 static void hand_on(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     switch (message->type) {
@@ -148,19 +154,20 @@ static void hand_on(struct gr_node *node, uint16_t peer, const struct gr_message
     case GR_MSG_PROBED:
     case GR_MSG_COVER:
     case GR_MSG_COVERED:
-        if (message->type != GR_MSG_COVERED || !gr_leave_on_covered(node, peer, message))
-            gr_compare_on_message(node, peer, message);
+        on_comparison(node, peer, message);
         break;
     case GR_MSG_BEGIN:
     case GR_MSG_BRANCH:
     case GR_MSG_RANGE:
     case GR_MSG_OFFER:
+    case GR_MSG_PART:
     case GR_MSG_JOIN:
         gr_serve_on_message(node, peer, message);
         break;
     case GR_MSG_BEGUN:
     case GR_MSG_LEAVES:
     case GR_MSG_OFFERED:
+    case GR_MSG_PARTED:
     case GR_MSG_JOINED:
         (void)gr_exchange_on_message(node, peer, message);
         break;

@@ -64,6 +64,7 @@ struct gr_node_config {
     size_t cache_value_max;      // a record with more value bytes is cached without its values
     uint32_t cache_keys_percent; // of the cache, that a scrub may fill with keys (cache-3); 0: none
     size_t inline_bytes_max;     // of a collection that is stored in one row (data/row_layout.c)
+    uint32_t page_rows;          // a collection with more rows is paged; likewise
     uint32_t read_batch_max;     // reads that share a message, up to GR_MATCH_KEYS_MAX; 0: none do
     uint64_t hint_bytes_max;     // of hints kept for others; over it this node does not stand in
     struct gr_span queue_wait_max; // a request that waited longer before its step: BUSY (node-5)
@@ -152,9 +153,10 @@ struct gr_event {
     const struct gr_word *word;       // WORD
     struct gr_actor actor;            // CALLED: numbered above that, and durable
     uint64_t ticket;                  // READ_DONE, SCAN_DONE
-    enum gr_err status;           // READ_DONE (GR_OK, GR_ERR_NOT_FOUND, GR_ERR_CORRUPT, GR_ERR_IO),
-                                  // SCAN_DONE, STORE, SPACE
-    struct gr_record record;      // READ_DONE: as stored
+    enum gr_err status;      // READ_DONE (GR_OK, GR_ERR_NOT_FOUND, GR_ERR_CORRUPT, GR_ERR_IO),
+                             // SCAN_DONE, STORE, SPACE
+    struct gr_record record; // READ_DONE: as stored
+    struct gr_bytes remains; // READ_DONE: gr_disk_remains, if the key is corrupt or the scope asks
     struct gr_context context;    // SCAN_DONE of GR_SCAN_RECORDS: the snapshot clock's fill
     const struct gr_entry *entry; // SCAN_DONE
     uint32_t entry_count;
@@ -203,7 +205,8 @@ struct gr_store_write {
     const struct gr_record *before; // as it was read: elements that are the same are not written
     bool anew;       // rows of the key may be there that could not be read: all go first
     bool index_only; // only the expiry index changes; the key's record stays
-    const struct gr_entry *copy; // instead: these records, where there were none
+    struct gr_bytes discard_until; // with index_only: the key's element rows before this one go
+    const struct gr_entry *copy;   // instead: these records, where there were none
     uint32_t copy_count;
     const struct gr_clock_row *const *row; // clock rows that changed
     uint32_t row_count;

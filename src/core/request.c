@@ -41,7 +41,7 @@ size_t gr_command_bytes(const struct gr_command *command)
 struct gr_scope gr_request_scope(const struct gr_request *request)
 {
     enum gr_verb verb = request->verb;
-    bool replaces = verb == GR_VERB_SET || verb == GR_VERB_DELETE || verb == GR_VERB_POP;
+    bool replaces = verb == GR_VERB_SET || verb == GR_VERB_DELETE;
     return request->op == GR_OP_UPDATE && replaces ? GR_SCOPE_ALL : request->scope;
 }
 

@@ -33,15 +33,29 @@ enum gr_verb {
     GR_VERB_GETEX,   // answers the value and sets expires, or removes it with `persist`
     GR_VERB_GETDEL,  // answers the value and deletes it
     GR_VERB_ADD,     // add, amount; what is added on two sides adds up; old_value = the sum,
-                     // integer too. To the field that `scope` names, if it does; `once`
-    // Of a hash or set, as `scope` says:
-    GR_VERB_INSERT, // its names, with `values`; integer = how many are new. nx: only if all are
+                     // integer too. To the field or member that `scope` names, if it does;
+    // `once`. Of a sorted set old_value is the rank, and the options of INSERT apply
+    // Of a collection, as `scope` says:
+    GR_VERB_INSERT, // its names, with `values`; integer = how many are new. nx: only if all are.
+    // `limit` more names will follow. Of a sorted set nx, xx and `options` apply to each.
+    // The names of a list are suffixes of unique ones. It grows at the end that the section
+    // selects; xx: only if it exists;
+    // integer = its length
     GR_VERB_REMOVE, // its names; integer = how many were there
-    GR_VERB_POP,    // any `limit` of them, which are the result's items
+    GR_VERB_POP, // what its section selects, which with want_old are the result's items; integer =
+                 // how many. `limit`, unless 0: at most so many, chosen at random if by place
+    GR_VERB_PURGE, // inside the core only: one step of the deletion of a paged key (command/purge.c)
     // These write nothing:
     GR_VERB_MARK, // integer = a digest that changes with every write of the key; 0: no such key
     GR_VERB_LOCK, // only takes the key's lock for the request's transaction
     GR_VERB_LOAD, // likewise, and reads `scope` at quorum R for the transaction's later commands
+};
+
+enum gr_option {
+    GR_ONLY_GREATER = 1,  // INSERT, ADD: a member's score changes only if it rises,
+    GR_ONLY_LESS = 2,     // or falls
+    GR_COUNT_CHANGED = 4, // INSERT: members whose score has changed are counted too
+    GR_ONLY_EQUAL = 8,    // POP: only elements that equal `value`
 };
 
 enum gr_add {
@@ -97,7 +111,7 @@ struct gr_request {
     bool last;         // UPDATE: the source of a move; the transaction writes this key last
     uint8_t freshness; // GET outside a transaction: enum gr_freshness
 
-    struct gr_scope scope; // GET, UPDATE: which fields or members; SCAN: only keys of its type
+    struct gr_scope scope; // GET, UPDATE: which elements; SCAN: only keys of its type
 
     // PUT and UPDATE
     struct gr_bytes value;  // COUNT: the partitions to count, a bit each; empty: all
@@ -109,6 +123,7 @@ struct gr_request {
     enum gr_verb verb; // UPDATE
     enum gr_expire_condition condition;
     bool nx, xx, keep_ttl, want_old, persist;
+    uint8_t options; // enum gr_option
     enum gr_add add;
     gr_number amount;
     struct gr_dot once;            // a ticket: with it an increment counts once; counter 0: none
@@ -177,12 +192,16 @@ struct gr_result {
     struct gr_record record;
     const struct gr_record *merged; // GET: all that was read, with shares and elements
     struct gr_value value;          // GET; if names were asked for, `count` is one replica's
-    const struct gr_item *item;     // GET: fields or members by name: those of the scope, or more
-    uint32_t item_count;
+    const struct gr_item *item;     // GET: elements by name: those of the scope, or more; or those
+    uint32_t item_count;            // that its section selects, and then `integer` are before them
+    const struct gr_section
+        *more;          // GET, POP: not NULL: the request must be repeated with this section;
+                        // a GET then has its `key`
     struct gr_wall now; // the time at which expiry was looked at
     bool alone;         // GET: one replica has answered, within the request's `freshness`
     bool aborted;       // the request's transaction has failed as a whole, with this outcome
-    const struct gr_lock_grant *grant; // inside the core only: the result of a lock request
+    uint8_t combined;   // inside the core only: enum gr_combined,
+    const struct gr_lock_grant *grant; // and the result of a lock request
 
     // UPDATE
     bool existed;              // there was a value that was not due
@@ -201,7 +220,10 @@ struct gr_result {
     uint8_t mixture;  // COUNT
     uint16_t unheard; // FLUSH: members that did not answer
 
-    const struct gr_replica_view *view; // EXPLAIN, in preference-list order
+    union {
+        const struct gr_replica_view *view; // EXPLAIN, in preference-list order
+        const struct gr_scope *scope;       // with `combined`: what was read
+    };
     uint32_t view_count;
 };
 

@@ -207,7 +207,7 @@ static void send_collection(struct gr_http *http, const struct gr_reply *reply)
     for (uint32_t i = 0; i < items->count; i++)
         word[i] = items->value[i].text;
     gr_json_write_collection(&http->text, http->request.key,
-        gr_text_is(reply->value[2].text, "hash"), word, items->count);
+        gr_json_collection(reply->value[2].text), word, items->count);
     gr_http_send_json(http);
 }
 

@@ -259,7 +259,7 @@ void gr_http_fail_with(struct gr_http *http, const struct gr_reply *error)
     http->request.failure.indeterminate |=
         gr_text_begins(message, "incomplete ") || gr_text_begins(message, "noreplicas ");
     if (gr_text_begins(message, "wrongtype "))
-        message = gr_bytes_text("the key holds a counter, a hash or a set; change it on the Redis "
+        message = gr_bytes_text("the key holds a counter or a collection; change it on the Redis "
                                 "port, or delete it without X-Riak-Vclock");
     else
         (void)gr_text_cut(&message, ' '); // the prefix is for Redis clients

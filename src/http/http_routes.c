@@ -152,7 +152,7 @@ static void admin_index(struct gr_http *http);
 #define REFUSED(pattern, why) {ANY, pattern, "PING", GR_OPERATION_OTHER, unsupported, why}
 
 static const char data_types[] =
-    "Riak's data types are not supported; use counters, hashes and sets on the Redis port";
+    "Riak's data types are not supported; use counters and collections on the Redis port";
 static const char search[] = "search is not supported; list the keys of a bucket instead";
 
 const struct gr_http_route gr_http_routes[] = {

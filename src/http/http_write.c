@@ -14,6 +14,7 @@
 //       without siblings writes without one, so the key's type is read first, if that is possible.
 //
 // Owns nothing. Limits: ATTEMPTS_MAX transactions for one request.
+#include "api/json.h"
 #include "http/http_inside.h"
 #include "wire/resp.h"
 
@@ -195,7 +196,7 @@ static void watch(struct gr_http *http)
 static void on_type(struct gr_http *http, const struct gr_reply *reply)
 {
     http->request.failure = (struct gr_api_failure){0};
-    if (gr_text_is(reply->text, "hash") || gr_text_is(reply->text, "set"))
+    if (gr_json_collection(reply->text) != NULL)
         refuse_collection(http);
     else
         call_write(http, on_written);

@@ -447,7 +447,7 @@ static void take_result(
     struct gr_redis *session, struct gr_redis_call *call, const struct gr_result *result)
 {
     struct gr_redis_command *cmd = call->cmd;
-    if (result->op == GR_OP_GET)
+    if (result->op == GR_OP_GET && !call->continues)
         count_read(session, cmd, result);
     bool wrote = result->op == GR_OP_PUT || result->written;
     call->wrote = wrote && (!cmd->inner || result->acks > 0); // not just a working copy
@@ -460,7 +460,25 @@ static void take_result(
     if (call->reads && !failed_before &&
         GR_MAX(bytes, session->read_bytes) > GR_REDIS_READ_BYTES_MIN)
         gr_redis_budget_learn(session, bytes);
-    cmd->answered += failed_before || !cmd->failed;
+    cmd->answered += cmd->again == NULL && (failed_before || !cmd->failed);
+}
+
+// Its result may arrive at once, and must not finish the command yet.
+static void continue_call(struct gr_redis *session, struct gr_redis_call *call)
+{
+    struct gr_redis_command *cmd = call->cmd;
+    struct gr_request request = *cmd->again;
+    cmd->again = NULL;
+    if (cmd->failed)
+        return;
+    if (call->wrote)
+        gr_redis_remember_writes(session, cmd);
+    gr_map_remove(&session->calls, &call->link);
+    *call = (struct gr_redis_call){.cmd = cmd, .index = call->index, .in = true, .continues = true};
+    bool going = cmd->going;
+    cmd->going = true;
+    send_request(session, call, &request);
+    cmd->going = going;
 }
 
 void gr_redis_result(struct gr_redis *session, const struct gr_result *result)
@@ -496,8 +514,11 @@ void gr_redis_result(struct gr_redis *session, const struct gr_result *result)
     }
     if (cmd->failed && cmd->pending == 0)
         count_done(cmd);
-    else if (call->key != NULL && result->written && result->expires.ms == 0 && !cmd->failed)
+    else if (call->key != NULL && result->written && result->expires.ms == 0 && !cmd->failed &&
+             cmd->again == NULL)
         set_default_ttl(session, call);
+    if (cmd->again != NULL)
+        continue_call(session, call);
     gr_redis_go_on(session, cmd);
     gr_redis_pump(session);
 }

@@ -197,6 +197,27 @@ GR_REDIS_RUN(acl_whoami);
 GR_REDIS_RUN(gr_audit);
 GR_REDIS_RUN(gr_tls);
 GR_REDIS_RUN(gr_token);
+// redis_collect.c, redis_lists.c, redis_zrange.c, redis_zset.c
+GR_REDIS_TAKE(batch);
+GR_REDIS_TAKE(total);
+GR_REDIS_PREPARE(push);
+GR_REDIS_PREPARE(lpop);
+GR_REDIS_TAKE(lpop);
+GR_REDIS_PREPARE(lrange);
+GR_REDIS_PREPARE(lindex);
+GR_REDIS_TAKE(lindex);
+GR_REDIS_PREPARE(ltrim);
+GR_REDIS_TAKE(ltrim);
+GR_REDIS_PREPARE(lrem);
+GR_REDIS_PREPARE(zrange);
+GR_REDIS_TAKE(range);
+GR_REDIS_PREPARE(zbetween);
+GR_REDIS_PREPARE(zpop);
+GR_REDIS_PREPARE(zadd);
+GR_REDIS_TAKE(zadd);
+GR_REDIS_TAKE(scores);
+GR_REDIS_PREPARE(zrank);
+GR_REDIS_TAKE(zrank);
 // pubsub/publish.c, pubsub/subscribe.c
 GR_REDIS_RUN(publish);
 GR_REDIS_RUN(spublish);

@@ -33,11 +33,11 @@ enum gr_redis_flag {
     GR_REDIS_CONNECTION = 1 << 7, // a category: about this connection
     GR_REDIS_TAKES = 1 << 8,      // the reply may hold what the write removed: it must not be lost
     GR_REDIS_HASH = 1 << 9,       // its keys are hashes,
-    GR_REDIS_SET = 1 << 10,       // or sets; with neither, and not KEYSPACE, strings
-    GR_REDIS_CONDITION = 1 << 11, // refused under `conditional = refuse`
-    GR_REDIS_BATCH = 1 << 12,     // is not queued behind MULTI
-    GR_REDIS_SCRIPT = 1 << 13,    // about scripts
-    GR_REDIS_DANGEROUS = 1 << 14, // a category, as all of ADMIN are
+    GR_REDIS_SET = 1 << 10, // or sets, or as ZSET or LIST say; with none, and not KEYSPACE, strings
+    GR_REDIS_CONDITION = 1 << 11,   // refused under `conditional = refuse`
+    GR_REDIS_BATCH = 1 << 12,       // is not queued behind MULTI
+    GR_REDIS_SCRIPT = 1 << 13,      // about scripts
+    GR_REDIS_DANGEROUS = 1 << 14,   // a category, as all of ADMIN are
     GR_REDIS_TRANSACTION = 1 << 15, // a category
     GR_REDIS_OPEN = 1 << 16,        // to everybody, strangers too
     GR_REDIS_WHOLE = 1 << 17,       // counts or removes keys that it does not name (redis_permit-2)
@@ -50,8 +50,12 @@ enum gr_redis_flag {
     GR_REDIS_BUCKET = 1 << 23,     // not a category: its third word is a bucket
     GR_REDIS_ANY_BUCKET = 1 << 24, // not a category: with WHOLE, it is not limited to one bucket
     GR_REDIS_ANY_TYPE = 1 << 25, // not a category: its key has any type, but it is not in @keyspace
-    GR_REDIS_PUBSUB = 1 << 30,   // a category
+    GR_REDIS_ZSET = 1 << 26,
+    GR_REDIS_LIST = 1 << 27,
+    GR_REDIS_PUBSUB = 1 << 30, // a category
 };
+
+enum { GR_REDIS_COLLECTION = GR_REDIS_HASH | GR_REDIS_SET | GR_REDIS_ZSET | GR_REDIS_LIST };
 
 struct gr_redis_command;
 
@@ -87,6 +91,7 @@ struct gr_redis_call {
     uint32_t index;
     uint8_t acks, durable; // replicas that acknowledged, when it wrote; that have synced it
     bool in, wrote, reads;
+    bool continues;           // it is not the first request of its call
     bool sets_ttl;            // it follows a call of the command (redis_bucket-2)
     const struct gr_key *key; // not NULL: such a call may have to follow this one
 };
@@ -167,6 +172,9 @@ struct gr_redis_command {
     struct gr_redis_walk *walk;       // redis_scan.c
     struct gr_redis_members *members; // redis_sets.c: of call i
     struct gr_redis_move *move;       // redis_move.c
+    struct gr_redis_steps *steps;     // redis_collect.c: of call i,
+    struct gr_request *rest;          // and the names that are not sent yet
+    const struct gr_request *again;   // set by `take`: the same call continues with this request
     struct gr_redis_hash *hashes;     // redis_login.c
 };
 
@@ -599,7 +607,9 @@ void gr_redis_keep_words(struct gr_redis_command *cmd);
 // arg[2], arg[2 + step] ... before arg[end] become cmd->ask.scope, and with step 2 the words between them its
 // values; of a name that stands twice the last. False: failed.
 bool gr_redis_names(struct gr_redis_command *cmd, uint32_t end, uint32_t step);
-// "string", "hash", "set", "none".
+// False: failed.
+bool gr_redis_name_fits(struct gr_redis_command *cmd, struct gr_bytes name);
+// As TYPE replies.
 const char *gr_redis_type_name(enum gr_type type);
 // The type that the command is for.
 enum gr_type gr_redis_type(const struct gr_redis_spec *spec);

@@ -25,15 +25,19 @@ const struct gr_redis_group gr_redis_refused[] = {
     {"scripts do not block the node and are terminated at their resource limits; use "
      "redis.log for debugging",
         " script|kill script|debug "},
-    {"each side of a network partition would order a list differently; use a hash or a "
-     "set, or a message broker for queues",
-        " lpush rpush lpushx rpushx lpop rpop llen lrange lindex lset lrem ltrim linsert lpos lmove lmpop rpoplpush "},
+    {"lists change only at their ends, because concurrent changes at an index cannot be merged; use "
+     "LRANGE, LREM and RPUSH in a MULTI/EXEC block",
+        " lset linsert lpos "},
+    {"Gramme is not a job queue: both sides of a network partition could move the same element; use a "
+     "message broker",
+        " lmove lmpop rpoplpush "},
     {"both sides of a network partition could deliver the same element; use a message "
      "broker",
         " blpop brpop blmove blmpop brpoplpush bzpopmin bzpopmax bzmpop "},
-    {"ranks need a total order of writes; store scores in a hash (HSET, HINCRBY) and sort "
-     "in the client",
-        " zadd zrem zscore zmscore zincrby zcard zcount zrange zrangestore zrangebyscore zrevrangebyscore zrangebylex zrevrangebylex zrevrange zrank zrevrank zremrangebyrank zremrangebyscore zremrangebylex zlexcount zpopmin zpopmax zmpop zrandmember zunion zunionstore zinter zinterstore zintercard zdiff zdiffstore zscan geoadd geodist geohash geopos geosearch geosearchstore georadius georadius_ro georadiusbymember georadiusbymember_ro sort sort_ro "},
+    {"the sorted sets are on different nodes; read them with ZRANGE, and combine them in the application",
+        " zrangestore zmpop zunion zunionstore zinter zinterstore zintercard zdiff zdiffstore "},
+    {"use a sorted set with your own scores, or sort in the application",
+        " geoadd geodist geohash geopos geosearch geosearchstore georadius georadius_ro georadiusbymember georadiusbymember_ro sort sort_ro "},
     {"streams need a total order of writes; use a message broker or a log service",
         " xadd xread xreadgroup xrange xrevrange xlen xdel xtrim xack xclaim xautoclaim xgroup xinfo xpending xsetid "},
     {"concurrent changes to the bits of a string cannot be merged; use a set, or counters "

@@ -11,8 +11,6 @@
 //       one call also has `close`.
 //
 // Owns nothing.
-#include <string.h>
-
 #include "redis/redis_inside.h"
 
 // clang-format off
@@ -23,6 +21,8 @@
 #define KEYS (GR_REDIS_KEYSPACE)
 #define HASH (GR_REDIS_HASH)
 #define SET (GR_REDIS_SET)
+#define ZSET (GR_REDIS_ZSET)
+#define LIST (GR_REDIS_LIST)
 #define IF (GR_REDIS_CONDITION)
 #define BATCH (GR_REDIS_BATCH | GR_REDIS_BARRIER)
 #define SCRIPT (GR_REDIS_SCRIPT | GR_REDIS_BARRIER)
@@ -324,7 +324,7 @@ const struct gr_redis_spec gr_redis_table[] = {
         HOW("[milliseconds]"), TEXT("0.2.0", "Create a join token for one node")},
     {"gr.where", 2, READ | LOADING, ONE_KEY, 'e', DO_RUN(gr_where),
         HOW("key"), TEXT("0.1.0", "Show the slot, partition and owners of a key")},
-    {"hdel", -3, WRITE | FAST | HASH, ONE_KEY, 'u', DO_CALL(remove, integer),
+    {"hdel", -3, WRITE | FAST | HASH, ONE_KEY, 'u', DO_CALL(remove, batch),
         HOW("key field..."), TEXT("2.0.0", "Delete hash fields")},
     {"hello", -1, CONN | FAST | BARRIER | OPEN, DO_RUN(hello),
         HOW("[protover] [AUTH username password] [SETNAME clientname]"),
@@ -351,10 +351,10 @@ const struct gr_redis_spec gr_redis_table[] = {
         HOW("key [count] [WITHVALUES]"), TEXT("6.2.0", "Get random fields of a hash")},
     {"hscan", -3, READ | HASH, ONE_KEY, 'r', DO_CALL(matching, matching),
         HOW("key cursor [MATCH pattern] [COUNT count]"),
-        TEXT("2.8.0", "Get the matching fields and values of a hash in one page")},
-    {"hset", -4, WRITE | FAST | HASH, ONE_KEY, 'u', DO_CALL(insert, integer),
+        TEXT("2.8.0", "Iterate over the fields and values of a hash")},
+    {"hset", -4, WRITE | FAST | HASH, ONE_KEY, 'u', DO_CALL(insert, batch),
         HOW("key (field value)..."), TEXT("2.0.0", "Set hash fields")},
-    {"hsetnx", 4, WRITE | IF | FAST | HASH, ONE_KEY, 'u', DO_CALL(insert, integer),
+    {"hsetnx", 4, WRITE | IF | FAST | HASH, ONE_KEY, 'u', DO_CALL(insert, batch),
         HOW("key field value"), TEXT("2.0.0", "Set a hash field if it does not exist")},
     {"hstrlen", 3, READ | FAST | HASH, ONE_KEY, 'e', DO_CALL(named, hstrlen),
         HOW("key field"), TEXT("3.2.0", "Get the length of the value of a hash field")},
@@ -372,6 +372,22 @@ const struct gr_redis_spec gr_redis_table[] = {
     {"keys", 2, READ | BARRIER | KEYS | RISK, DO_CALLS(keys, scan, keys),
         HOW("pattern"), TEXT("1.0.0", "List all keys that match a pattern")},
     {"latency", -2, LOADING, SUBS(latency_subs), TEXT("2.8.13", "Report latency events")},
+    {"lindex", 3, READ | LIST, ONE_KEY, 'r', DO_CALL(lindex, lindex),
+        HOW("key index"), TEXT("1.0.0", "Get a list element by its index")},
+    {"llen", 2, READ | FAST | LIST, ONE_KEY, 'e', DO_CALL(get, count),
+        HOW("key"), TEXT("1.0.0", "Get the length of a list")},
+    {"lpop", -2, WRITE | FAST | TAKES | LIST, ONE_KEY, 'w', DO_CALL(lpop, lpop),
+        HOW("key [count]"), TEXT("1.0.0", "Remove and return the first elements of a list")},
+    {"lpush", -3, WRITE | FAST | LIST, ONE_KEY, 'u', DO_CALL(push, integer),
+        HOW("key element..."), TEXT("1.0.0", "Prepend elements to a list")},
+    {"lpushx", -3, WRITE | FAST | LIST, ONE_KEY, 'u', DO_CALL(push, integer),
+        HOW("key element..."), TEXT("2.2.0", "Prepend elements to a list that exists")},
+    {"lrange", 4, READ | LIST, ONE_KEY, 'r', DO_CALL(lrange, range),
+        HOW("key start stop"), TEXT("1.0.0", "Get a range of list elements")},
+    {"lrem", 4, WRITE | LIST, ONE_KEY, 'u', DO_CALL(lrem, total),
+        HOW("key count element"), TEXT("1.0.0", "Remove equal elements from a list")},
+    {"ltrim", 4, WRITE | LIST, ONE_KEY, 'u', DO_CALL(ltrim, ltrim),
+        HOW("key start stop"), TEXT("1.0.0", "Keep only a range of a list")},
     {"memory", -2, LOADING, SUBS(memory_subs), TEXT("4.0.0", "Report the size of keys")},
     {"mget", -2, READ | FAST, ALL_KEYS, 'r', DO_CALLS(mget, mget, mget),
         HOW("key..."), TEXT("1.0.0", "Get the values of several keys, not atomically")},
@@ -419,7 +435,13 @@ const struct gr_redis_spec gr_redis_table[] = {
     {"reset", 1, CONN | FAST | BATCH | OPEN, DO_RUN(reset),
         TEXT("6.2.0", "Reset the connection to its initial state")},
     {"role", 1, ADMIN | FAST, DO_RUN(role), TEXT("2.8.12", "Get the role of this node")},
-    {"sadd", -3, WRITE | FAST | SET, ONE_KEY, 'u', DO_CALL(insert, integer),
+    {"rpop", -2, WRITE | FAST | TAKES | LIST, ONE_KEY, 'w', DO_CALL(lpop, lpop),
+        HOW("key [count]"), TEXT("1.0.0", "Remove and return the last elements of a list")},
+    {"rpush", -3, WRITE | FAST | LIST, ONE_KEY, 'u', DO_CALL(push, integer),
+        HOW("key element..."), TEXT("1.0.0", "Append elements to a list")},
+    {"rpushx", -3, WRITE | FAST | LIST, ONE_KEY, 'u', DO_CALL(push, integer),
+        HOW("key element..."), TEXT("2.2.0", "Append elements to a list that exists")},
+    {"sadd", -3, WRITE | FAST | SET, ONE_KEY, 'u', DO_CALL(insert, batch),
         HOW("key member..."), TEXT("1.0.0", "Add members to a set")},
     {"scan", -2, READ | BARRIER | KEYS, DO_CALLS(scan, scan, scan),
         HOW("cursor [MATCH pattern] [COUNT count] [TYPE type]"),
@@ -469,11 +491,11 @@ const struct gr_redis_spec gr_redis_table[] = {
         HOW("shardchannel message"), TEXT("7.0.0", "Send a message to the subscribers of a shard channel")},
     {"srandmember", -2, READ | SET, ONE_KEY, 'r', DO_CALL(any, any),
         HOW("key [count]"), TEXT("1.0.0", "Get random members of a set")},
-    {"srem", -3, WRITE | FAST | SET, ONE_KEY, 'u', DO_CALL(remove, integer),
+    {"srem", -3, WRITE | FAST | SET, ONE_KEY, 'u', DO_CALL(remove, batch),
         HOW("key member..."), TEXT("1.0.0", "Remove members from a set")},
     {"sscan", -3, READ | SET, ONE_KEY, 'r', DO_CALL(matching, matching),
         HOW("key cursor [MATCH pattern] [COUNT count]"),
-        TEXT("2.8.0", "Get the matching members of a set in one page")},
+        TEXT("2.8.0", "Iterate over the members of a set")},
     {"ssubscribe", -2, PUBSUB | BARRIER, DO_RUN(subscribe),
         HOW("shardchannel..."), TEXT("7.0.0", "Subscribe to shard channels")},
     {"strlen", 2, READ | FAST, ONE_KEY, 'e', DO_CALL(get, strlen),
@@ -512,54 +534,62 @@ const struct gr_redis_spec gr_redis_table[] = {
     {"watch", -2, BATCH | FAST | IF | MULTI, ALL_KEYS, 'e', DO_CALLS(watch, watch, ok),
         HOW("key..."),
         TEXT("2.2.0", "Abort the next EXEC if it finds that these keys have changed")},
+    {"zadd", -4, WRITE | FAST | ZSET, ONE_KEY, 'u', DO_CALL(zadd, zadd),
+        HOW("key [NX|XX] [GT|LT] [CH] [INCR] (score member)..."),
+        TEXT("1.2.0", "Add members to a sorted set, or change their scores")},
+    {"zcard", 2, READ | FAST | ZSET, ONE_KEY, 'e', DO_CALL(get, count),
+        HOW("key"), TEXT("1.2.0", "Get the number of members in a sorted set")},
+    {"zcount", 4, READ | FAST | ZSET, ONE_KEY, 'r', DO_CALL(zbetween, total),
+        HOW("key min max"), TEXT("2.0.0", "Count the members in a range of scores")},
+    {"zincrby", 4, WRITE | FAST | ZSET, ONE_KEY, 'w', DO_CALL(zadd, zadd),
+        HOW("key increment member"), TEXT("1.2.0", "Increment the score of a member")},
+    {"zlexcount", 4, READ | FAST | ZSET, ONE_KEY, 'r', DO_CALL(zbetween, total),
+        HOW("key min max"), TEXT("2.8.9", "Count the members in a range of names")},
+    {"zmscore", -3, READ | FAST | ZSET, ONE_KEY, 'r', DO_CALL(named, scores),
+        HOW("key member..."), TEXT("6.2.0", "Get the scores of members")},
+    {"zpopmax", -2, WRITE | FAST | TAKES | ZSET, ONE_KEY, 'w', DO_CALL(zpop, range),
+        HOW("key [count]"), TEXT("5.0.0", "Remove and return the members with the highest scores")},
+    {"zpopmin", -2, WRITE | FAST | TAKES | ZSET, ONE_KEY, 'w', DO_CALL(zpop, range),
+        HOW("key [count]"), TEXT("5.0.0", "Remove and return the members with the lowest scores")},
+    {"zrandmember", -2, READ | ZSET, ONE_KEY, 'r', DO_CALL(any, any),
+        HOW("key [count] [WITHSCORES]"), TEXT("6.2.0", "Get random members of a sorted set")},
+    {"zrange", -4, READ | ZSET, ONE_KEY, 'r', DO_CALL(zrange, range),
+        HOW("key start stop [BYSCORE|BYLEX] [REV] [LIMIT offset count] [WITHSCORES]"),
+        TEXT("1.2.0", "Get a range of members")},
+    {"zrangebylex", -4, READ | ZSET, ONE_KEY, 'r', DO_CALL(zrange, range),
+        HOW("key min max [LIMIT offset count]"),
+        TEXT("2.8.9", "Get the members in a range of names")},
+    {"zrangebyscore", -4, READ | ZSET, ONE_KEY, 'r', DO_CALL(zrange, range),
+        HOW("key min max [WITHSCORES] [LIMIT offset count]"),
+        TEXT("1.0.5", "Get the members in a range of scores")},
+    {"zrank", 3, READ | FAST | ZSET, ONE_KEY, 'r', DO_CALL(zrank, zrank),
+        HOW("key member"), TEXT("2.0.0", "Get the index of a member by rising score")},
+    {"zrem", -3, WRITE | FAST | ZSET, ONE_KEY, 'u', DO_CALL(remove, batch),
+        HOW("key member..."), TEXT("1.2.0", "Remove members from a sorted set")},
+    {"zremrangebylex", 4, WRITE | ZSET, ONE_KEY, 'u', DO_CALL(zbetween, total),
+        HOW("key min max"), TEXT("2.8.9", "Remove the members in a range of names")},
+    {"zremrangebyrank", 4, WRITE | ZSET, ONE_KEY, 'u', DO_CALL(zbetween, total),
+        HOW("key start stop"), TEXT("2.0.0", "Remove the members in a range of indexes")},
+    {"zremrangebyscore", 4, WRITE | ZSET, ONE_KEY, 'u', DO_CALL(zbetween, total),
+        HOW("key min max"), TEXT("1.2.0", "Remove the members in a range of scores")},
+    {"zrevrange", -4, READ | ZSET, ONE_KEY, 'r', DO_CALL(zrange, range),
+        HOW("key start stop [WITHSCORES]"),
+        TEXT("1.2.0", "Get a range of members by falling score")},
+    {"zrevrangebylex", -4, READ | ZSET, ONE_KEY, 'r', DO_CALL(zrange, range),
+        HOW("key max min [LIMIT offset count]"),
+        TEXT("2.8.9", "Get the members in a range of names, in reverse")},
+    {"zrevrangebyscore", -4, READ | ZSET, ONE_KEY, 'r', DO_CALL(zrange, range),
+        HOW("key max min [WITHSCORES] [LIMIT offset count]"),
+        TEXT("2.2.0", "Get the members in a range of scores, in reverse")},
+    {"zrevrank", 3, READ | FAST | ZSET, ONE_KEY, 'r', DO_CALL(zrank, zrank),
+        HOW("key member"), TEXT("2.0.0", "Get the index of a member by falling score")},
+    {"zscan", -3, READ | ZSET, ONE_KEY, 'r', DO_CALL(matching, matching),
+        HOW("key cursor [MATCH pattern] [COUNT count]"),
+        TEXT("2.8.0", "Iterate over the members and scores of a sorted set")},
+    {"zscore", 3, READ | FAST | ZSET, ONE_KEY, 'r', DO_CALL(named, scores),
+        HOW("key member"), TEXT("1.2.0", "Get the score of a member")},
 };
 // clang-format on
 
 _Static_assert(GR_COUNT(gr_redis_table) <= GR_REDIS_TABLE_MAX, "each command has statistics");
 const uint32_t gr_redis_table_count = GR_COUNT(gr_redis_table);
-
-enum { NAME_BYTES_MAX = 16 };
-
-const struct gr_redis_spec *gr_redis_find(struct gr_bytes name)
-{
-    char word[NAME_BYTES_MAX + 1] = {0};
-    if (name.size > NAME_BYTES_MAX)
-        return NULL;
-    for (size_t i = 0; i < name.size; i++) {
-        char byte = (char)name.data[i];
-        word[i] = byte >= 'A' && byte <= 'Z' ? (char)(byte + ('a' - 'A')) : byte;
-    }
-    uint32_t low = 0, high = gr_redis_table_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        const char *other = gr_redis_table[middle].name;
-        int order = word[0] != other[0] ? word[0] - other[0] : strcmp(word, other);
-        if (order == 0) // a name with a zero byte in it is longer than what strcmp saw
-            return strlen(word) == name.size ? &gr_redis_table[middle] : NULL;
-        if (order < 0)
-            high = middle;
-        else
-            low = middle + 1;
-    }
-    return NULL;
-}
-
-const struct gr_redis_spec *gr_redis_find_sub(
-    const struct gr_redis_spec *spec, struct gr_bytes name)
-{
-    for (uint32_t i = 0; i < spec->sub_count; i++) {
-        if (gr_redis_is(name, strchr(spec->sub[i].name, '|') + 1))
-            return &spec->sub[i];
-    }
-    return NULL;
-}
-
-const struct gr_redis_spec *gr_redis_find_full(struct gr_bytes name)
-{
-    const uint8_t *bar = name.size == 0 ? NULL : memchr(name.data, '|', name.size);
-    if (bar == NULL)
-        return gr_redis_find(name);
-    size_t before = (size_t)(bar - name.data);
-    const struct gr_redis_spec *spec = gr_redis_find(gr_bytes(name.data, before));
-    return spec == NULL ? NULL : gr_redis_find_sub(spec, gr_bytes(bar + 1, name.size - before - 1));
-}

@@ -207,17 +207,22 @@ static int word_compare(const void *a, const void *b)
     return order != 0 ? order : (first > second) - (first < second);
 }
 
+bool gr_redis_name_fits(struct gr_redis_command *cmd, struct gr_bytes name)
+{
+    if (name.size > GR_ELEMENT_NAME_BYTES_MAX)
+        gr_redis_fail(cmd, "ERR field name or set member exceeds the limit of %d KiB",
+            GR_ELEMENT_NAME_BYTES_MAX >> 10);
+    return name.size <= GR_ELEMENT_NAME_BYTES_MAX;
+}
+
 bool gr_redis_names(struct gr_redis_command *cmd, uint32_t end, uint32_t step)
 {
     uint32_t count = (end - 2) / step, kept = 0;
     const struct gr_bytes **word = gr_arena_array(&cmd->arena, const struct gr_bytes *, count);
     for (uint32_t i = 0; i < count; i++) {
         word[i] = &cmd->arg[2 + i * step];
-        if (word[i]->size > GR_ELEMENT_NAME_BYTES_MAX) {
-            gr_redis_fail(cmd, "ERR field name or set member exceeds the limit of %d KiB",
-                GR_ELEMENT_NAME_BYTES_MAX >> 10);
+        if (!gr_redis_name_fits(cmd, *word[i]))
             return false;
-        }
     }
     qsort(word, count, sizeof(const struct gr_bytes *), word_compare);
     struct gr_bytes *name = gr_arena_array(&cmd->arena, struct gr_bytes, count * step);
@@ -231,25 +236,23 @@ bool gr_redis_names(struct gr_redis_command *cmd, uint32_t end, uint32_t step)
     cmd->ask.scope =
         (struct gr_scope){.type = (uint8_t)gr_redis_type(cmd->spec), .name = name, .count = kept};
     cmd->ask.values = step == 2 ? name + count : NULL;
-    return cmd->ask.verb != GR_VERB_INSERT || kept <= GR_ELEMENTS_MAX ||
-           fail_limit(cmd, GR_ERR_LIMIT_ELEMENTS);
+    return true;
 }
 
 // ---- results -------------------------------------------------------------------------------
 
 const char *gr_redis_type_name(enum gr_type type)
 {
-    return type == GR_TYPE_STRING ? "string"
-           : type == GR_TYPE_HASH ? "hash"
-           : type == GR_TYPE_SET  ? "set"
-                                  : "none";
+    return gr_collections[type].name;
 }
 
 enum gr_type gr_redis_type(const struct gr_redis_spec *spec)
 {
-    return spec->flags & GR_REDIS_HASH  ? GR_TYPE_HASH
-           : spec->flags & GR_REDIS_SET ? GR_TYPE_SET
-                                        : GR_TYPE_STRING;
+    return !(spec->flags & GR_REDIS_COLLECTION) ? GR_TYPE_STRING
+           : spec->flags & GR_REDIS_HASH        ? GR_TYPE_HASH
+           : spec->flags & GR_REDIS_SET         ? GR_TYPE_SET
+           : spec->flags & GR_REDIS_ZSET        ? GR_TYPE_ZSET
+                                                : GR_TYPE_LIST;
 }
 
 bool gr_redis_typed(struct gr_redis_command *cmd, const struct gr_result *result)

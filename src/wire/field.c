@@ -23,8 +23,16 @@ enum {
     ORIGIN_BYTES = 17,                                    // time, run, number
     SIBLING_BYTES_MIN = DOT_BYTES_MIN + ORIGIN_BYTES + 3, // touch, expires, value
     ACTORS_FIRST = 16,
-    ELEMENT_BYTES_MIN = 5,  // type, name, three counts
-    FOLDER = (1 << 21) - 1, // no record has so many siblings: it says that elements follow them
+    ELEMENT_BYTES_MIN = 5,    // type, name, three counts
+    FOLDER = (1 << 21) - 1,   // no record has so many siblings: it says that elements follow them
+    FOLDER_MORE = FOLDER - 1, // the same, with a census that release 0.2.0 cannot read
+    CENSUS_PAGED = 1,
+    CENSUS_WINDOW = 2,
+    CENSUS_MORE = 4,
+    SCOPE_MORE = 128, // in place of a scope's type: a scope that release 0.2.0 cannot read
+    SCOPE_FLAGS = GR_SCOPE_CLOCK | GR_SCOPE_SUMMARY | GR_SCOPE_UNSKIPPED,
+    SCOPE_ALL = 8,
+    SCOPE_SECTION = 16,
     // No touch is of these times. They say that one follows:
     RENEWED = 1, // made since the write
     SHARE = 2,   // or none, and what was counted
@@ -204,22 +212,54 @@ static void write_census(struct gr_writer *out, const struct gr_census *census)
     gr_write_varint(out, census->rows);
     if (census->rows == 0)
         return;
-    gr_write_varint(out, census->fields);
-    gr_write_varint(out, census->members);
+    gr_write_varint(out, census->count[GR_TYPE_HASH]);
+    gr_write_varint(out, census->count[GR_TYPE_SET]);
     gr_write_varint(out, census->contexts);
     gr_write_varint(out, census->bytes);
     gr_write_u64(out, census->digest);
 }
 
+static void write_position(struct gr_writer *out, const struct gr_position *position)
+{
+    gr_write_u64(out, position->rank);
+    gr_write_block(out, position->name);
+}
+
+static bool has_more(const struct gr_census *census)
+{
+    return census->rows > 0 &&
+           (census->paged || census->window != NULL ||
+               gr_census_live(census) > census->count[GR_TYPE_HASH] + census->count[GR_TYPE_SET]);
+}
+
+static void write_more(struct gr_writer *out, const struct gr_census *census)
+{
+    const struct gr_window *window = census->window;
+    gr_write_u8(
+        out, (uint8_t)((census->paged ? CENSUS_PAGED : 0) | (window != NULL ? CENSUS_WINDOW : 0) |
+                       (window != NULL && window->more ? CENSUS_MORE : 0)));
+    for (int type = GR_TYPE_ZSET; type < GR_TYPE_COUNT; type++)
+        gr_write_varint(out, census->count[type]);
+    gr_write_u64(out, census->not_low);
+    gr_write_u64(out, census->high);
+    if (window != NULL)
+        gr_write_varint(out, window->passed);
+    if (window != NULL && window->more)
+        write_position(out, &window->last);
+}
+
 void gr_field_write_record(struct gr_field_out *out, const struct gr_record *record, bool bare)
 {
     const struct gr_folder *folder = record->folder;
+    bool more = folder != NULL && has_more(&folder->rest);
     if (folder != NULL)
-        gr_write_varint(out->writer, FOLDER);
+        gr_write_varint(out->writer, more ? FOLDER_MORE : FOLDER);
     write_siblings(out, record, bare);
     if (folder == NULL)
         return;
     write_census(out->writer, &folder->rest);
+    if (more)
+        write_more(out->writer, &folder->rest);
     gr_field_spend(out, folder->count);
     gr_write_varint(out->writer, folder->count);
     for (uint32_t i = 0; i < folder->count && !out->writer->bad; i++) {
@@ -230,12 +270,36 @@ void gr_field_write_record(struct gr_field_out *out, const struct gr_record *rec
     }
 }
 
+void gr_field_write_section(struct gr_field_out *out, const struct gr_section *section)
+{
+    struct gr_writer *w = out->writer;
+    gr_write_u8(w, section->order);
+    gr_write_u8(w, section->reverse);
+    gr_write_u8(w, section->inverts);
+    write_position(w, &section->from);
+    write_position(w, &section->to);
+    gr_write_varint(w, (uint64_t)section->start);
+    gr_write_varint(w, (uint64_t)section->stop);
+    gr_write_varint(w, section->limit);
+}
+
 void gr_field_write_scope(struct gr_field_out *out, const struct gr_scope *scope)
 {
-    gr_write_u8(out->writer, scope->all          ? GR_TYPE_NONE
-                             : scope->count == 0 ? GR_TYPE_END
-                                                 : scope->type);
-    if (scope->all || scope->count == 0)
+    uint8_t flags = scope->flags & SCOPE_FLAGS;
+    bool more = scope->section != NULL || flags != 0 || (scope->all && scope->count > 0);
+    if (more) {
+        gr_write_u8(out->writer, SCOPE_MORE);
+        gr_write_u8(out->writer, (uint8_t)(flags | (scope->all ? SCOPE_ALL : 0) |
+                                           (scope->section != NULL ? SCOPE_SECTION : 0)));
+        gr_write_u8(out->writer, scope->type);
+    } else {
+        gr_write_u8(out->writer, scope->all          ? GR_TYPE_NONE
+                                 : scope->count == 0 ? GR_TYPE_END
+                                                     : scope->type);
+    }
+    if (scope->section != NULL)
+        gr_field_write_section(out, scope->section);
+    if (!more && scope->count == 0)
         return;
     gr_field_spend(out, scope->count);
     gr_write_varint(out->writer, scope->count);
@@ -398,7 +462,7 @@ struct gr_key gr_field_read_key(struct gr_field_in *in)
     return in->reader.bad ? (struct gr_key){0} : gr_key_make(bucket, key);
 }
 
-static struct gr_bytes read_with_metadata(struct gr_field_in *in)
+struct gr_bytes gr_field_read_with_metadata(struct gr_field_in *in)
 {
     struct gr_bytes stored = gr_read_block(
         &in->reader, GR_VALUE_BYTES_MAX + GR_METADATA_BYTES_MAX + GR_METADATA_SIZE_BYTES);
@@ -426,7 +490,7 @@ static struct gr_sibling read_sibling(struct gr_field_in *in, enum gr_field_valu
     sibling.bare = size == 0;
     sibling.has_metadata = size == WITH_METADATA;
     if (sibling.has_metadata)
-        sibling.value = read_with_metadata(in);
+        sibling.value = gr_field_read_with_metadata(in);
     else if (size > 0)
         sibling.value = gr_read_bytes(&in->reader, (size_t)size - 1);
     if (sibling.share) {
@@ -467,30 +531,60 @@ static struct gr_census read_census(struct gr_field_in *in)
         .rows = (uint32_t)gr_field_read_varint(in, in->parts ? INT32_MAX : 0)};
     if (census.rows == 0)
         return census;
-    census.fields = (uint32_t)gr_field_read_varint(in, INT32_MAX);
-    census.members = (uint32_t)gr_field_read_varint(in, INT32_MAX);
+    census.count[GR_TYPE_HASH] = (uint32_t)gr_field_read_varint(in, INT32_MAX);
+    census.count[GR_TYPE_SET] = (uint32_t)gr_field_read_varint(in, INT32_MAX);
     census.contexts = (uint32_t)gr_field_read_varint(in, INT32_MAX);
     census.bytes = gr_field_read_varint(in, INT64_MAX);
     census.digest = gr_read_u64(&in->reader);
     return census;
 }
 
+// A bound may be the position after the longest name.
+static struct gr_position read_position(struct gr_field_in *in)
+{
+    struct gr_position position = {.rank = gr_read_u64(&in->reader)};
+    position.name = gr_read_block(&in->reader, GR_ELEMENT_NAME_BYTES_MAX + 1);
+    return position;
+}
+
+static void read_more(struct gr_field_in *in, struct gr_census *census)
+{
+    uint8_t flags = gr_field_read_u8(in, CENSUS_PAGED | CENSUS_WINDOW | CENSUS_MORE);
+    census->paged = flags & CENSUS_PAGED;
+    for (int type = GR_TYPE_ZSET; type < GR_TYPE_COUNT; type++)
+        census->count[type] = (uint32_t)gr_field_read_varint(in, INT32_MAX);
+    census->not_low = gr_read_u64(&in->reader);
+    census->high = gr_read_u64(&in->reader);
+    if (flags & CENSUS_WINDOW) {
+        struct gr_window *window = gr_arena_new(in->arena, struct gr_window);
+        window->passed = (uint32_t)gr_field_read_varint(in, INT32_MAX);
+        window->more = flags & CENSUS_MORE;
+        window->last = window->more ? read_position(in) : window->last;
+        census->window = window;
+    }
+    if (!has_more(census))
+        gr_reader_fail(&in->reader);
+}
+
 struct gr_record gr_field_read_record(struct gr_field_in *in, enum gr_field_values values)
 {
     struct gr_reader ahead = in->reader;
-    if (gr_read_varint(&ahead) != FOLDER)
+    uint64_t mark = gr_read_varint(&ahead);
+    if (mark != FOLDER && mark != FOLDER_MORE)
         return read_siblings(in, values);
     in->reader = ahead;
     struct gr_record record = read_siblings(in, values);
     struct gr_census rest = read_census(in);
+    if (mark == FOLDER_MORE)
+        read_more(in, &rest);
     uint32_t count = gr_field_read_count(in, ELEMENT_BYTES_MIN);
     struct gr_element *element = gr_arena_array(in->arena, struct gr_element, count);
     for (uint32_t i = 0; i < count && !in->reader.bad; i++) {
-        enum gr_type type = element[i].type = (enum gr_type)gr_field_read_u8(in, GR_TYPE_SET);
+        enum gr_type type = element[i].type = (enum gr_type)gr_field_read_u8(in, GR_TYPE_COUNT - 1);
         element[i].name =
             gr_read_block(&in->reader, type == GR_TYPE_END ? 0 : GR_ELEMENT_NAME_BYTES_MAX);
         element[i].record = read_siblings(in, values);
-        if (type == GR_TYPE_NONE || gr_record_empty(&element[i].record) ||
+        if (!gr_type_has_rows(type) || gr_record_empty(&element[i].record) ||
             (i > 0 && gr_element_compare(&element[i - 1], &element[i]) >= 0))
             gr_reader_fail(&in->reader);
     }
@@ -502,17 +596,55 @@ struct gr_record gr_field_read_record(struct gr_field_in *in, enum gr_field_valu
     return record;
 }
 
+const struct gr_section *gr_field_read_section(struct gr_field_in *in)
+{
+    struct gr_section *section = gr_arena_new(in->arena, struct gr_section);
+    section->order = gr_field_read_u8(in, GR_ORDER_ROWS);
+    bool by_place = section->order == GR_ORDER_PLACE || section->order == GR_ORDER_ROWS;
+    section->reverse = gr_field_read_u8(in, !by_place);
+    section->inverts = gr_field_read_u8(in, !by_place);
+    section->from = read_position(in);
+    section->to = read_position(in);
+    section->start = (int64_t)gr_read_varint(&in->reader);
+    section->stop = (int64_t)gr_read_varint(&in->reader);
+    section->limit = (uint32_t)gr_field_read_varint(in, GR_BATCH_ELEMENTS);
+    if (section->limit == 0 ||
+        (by_place && (section->from.rank > section->to.rank || section->to.rank > 2 * GR_PLACES ||
+                         section->from.name.size + section->to.name.size > 0)))
+        gr_reader_fail(&in->reader);
+    return section;
+}
+
+// Names and a section need a collection type, and ranks an ordered one.
+static bool fits_type(const struct gr_scope *scope)
+{
+    if (scope->section != NULL && !gr_scope_selects(scope))
+        return scope->count == 0;
+    if (scope->section != NULL && scope->section->order != GR_ORDER_PLACE)
+        return gr_collections[scope->type].is_ordered;
+    return (scope->count == 0 && scope->section == NULL) || gr_type_is_collection(scope->type);
+}
+
 struct gr_scope gr_field_read_scope(struct gr_field_in *in)
 {
-    uint8_t type = gr_field_read_u8(in, GR_TYPE_SET);
+    uint8_t type = gr_field_read_u8(in, SCOPE_MORE), flags = 0;
     if (type <= GR_TYPE_END)
         return (struct gr_scope){.all = type == GR_TYPE_NONE};
-    uint32_t count = gr_field_read_count(in, 1);
-    struct gr_bytes *name = gr_arena_array(in->arena, struct gr_bytes, count);
-    for (uint32_t i = 0; i < count && !in->reader.bad; i++) {
+    if (type == SCOPE_MORE) {
+        flags = gr_field_read_u8(in, SCOPE_FLAGS | SCOPE_ALL | SCOPE_SECTION);
+        type = gr_read_u8(&in->reader);
+    }
+    struct gr_scope scope = {.type = type, .all = flags & SCOPE_ALL, .flags = flags & SCOPE_FLAGS};
+    scope.section = flags & SCOPE_SECTION ? gr_field_read_section(in) : NULL;
+    scope.count = gr_field_read_count(in, 1);
+    struct gr_bytes *name = gr_arena_array(in->arena, struct gr_bytes, scope.count);
+    for (uint32_t i = 0; i < scope.count && !in->reader.bad; i++) {
         name[i] = gr_read_block(&in->reader, GR_ELEMENT_NAME_BYTES_MAX);
         if (i > 0 && gr_bytes_compare(name[i - 1], name[i]) >= 0)
             gr_reader_fail(&in->reader);
     }
-    return (struct gr_scope){.type = type, .name = name, .count = in->reader.bad ? 0 : count};
+    scope.name = name;
+    if (type >= GR_TYPE_COUNT || !fits_type(&scope))
+        gr_reader_fail(&in->reader);
+    return in->reader.bad ? (struct gr_scope){0} : scope;
 }

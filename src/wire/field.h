@@ -42,6 +42,7 @@ void gr_field_write_origin(struct gr_field_out *out, const struct gr_origin *ori
 void gr_field_write_key(struct gr_field_out *out, const struct gr_key *key);
 // With `bare` no value is written, whatever the siblings have.
 void gr_field_write_record(struct gr_field_out *out, const struct gr_record *record, bool bare);
+void gr_field_write_section(struct gr_field_out *out, const struct gr_section *section);
 void gr_field_write_scope(struct gr_field_out *out, const struct gr_scope *scope);
 
 // ---- reading: everything is checked; what is not as it should be turns the reader bad ---------
@@ -90,6 +91,9 @@ struct gr_origin gr_field_read_origin(struct gr_field_in *in);
 // Bucket and key not empty and within their limits; slot and hash computed.
 struct gr_key gr_field_read_key(struct gr_field_in *in);
 
+// A block that is a value followed by its metadata (gr_metadata_split). It is borrowed.
+struct gr_bytes gr_field_read_with_metadata(struct gr_field_in *in);
+
 enum gr_field_values {
     GR_FIELD_VALUES_ANY,  // each sibling may be bare or not
     GR_FIELD_VALUES_ALL,  // none may be bare
@@ -98,6 +102,7 @@ enum gr_field_values {
 };
 // Siblings sorted by dot, none twice. Values are borrowed from the input.
 struct gr_record gr_field_read_record(struct gr_field_in *in, enum gr_field_values values);
+const struct gr_section *gr_field_read_section(struct gr_field_in *in);
 // Names sorted, none twice.
 struct gr_scope gr_field_read_scope(struct gr_field_in *in);
 

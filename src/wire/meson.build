@@ -2,7 +2,9 @@
 gr_wire_sources = files(
     'disk/disk.c',
     'disk/disk_folder.c',
+    'disk/disk_gather.c',
     'disk/disk_read.c',
+    'disk/disk_section.c',
     'disk/salvage.c',
     'disk/verify.c',
     'peer/agreed.c',

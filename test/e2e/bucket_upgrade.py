@@ -23,12 +23,14 @@ def try_features(cluster: Cluster) -> dict[str, str]:
                  "a drop": web.delete("/buckets/db8")}
     replies = {name: "OK" if response.status == 204 else response.text for name, response in responses.items()}
     with Resp(cluster.port(1)) as node:
-        for name, command in (("GR.BUCKET USE", ("GR.BUCKET", "USE", "carts")),
+        for name, command in (("a large set", ("SADD", "tag", *range(10_002))),
+                              ("GR.BUCKET USE", ("GR.BUCKET", "USE", "carts")),
                               ("an ACL rule", ("ACL", "SETUSER", "shop", "bucket:carts")),
                               ("MAXAGE", ("GR.GET", "k", "MAXAGE", 5000)), ("AFTER", ("GR.GET", "k", "AFTER", "")),
                               ("max_age", ("GR.CLUSTER", "SET", "max_age", "5s")),
                               ("reads", ("GR.CLUSTER", "SET", "reads", "bounded")),
                               ("pw", ("GR.CLUSTER", "SET", "pw", 1)),
+                              ("ZADD", ("ZADD", "ranks", 1, "ann")), ("RPUSH", ("RPUSH", "recent", "a")),
                               ("PUBLISH", ("PUBLISH", "news", 1)), ("SPUBLISH", ("SPUBLISH", "news", 1)),
                               ("SUBSCRIBE", ("SUBSCRIBE", "news")), ("PSUBSCRIBE", ("PSUBSCRIBE", "n*")),
                               ("SSUBSCRIBE", ("SSUBSCRIBE", "news"))):
@@ -39,6 +41,20 @@ def try_features(cluster: Cluster) -> dict[str, str]:
         replies["the slot map"] = str(reply) if isinstance(reply, RespError) else "OK"
     return {name: "works" if reply == "OK" else "refused" if "peer protocol version 6" in reply else reply
             for name, reply in replies.items()}
+
+
+def check_old_limits(cases: Cases, cluster: Cluster) -> None:
+    """Until the switchover, a collection has the limits of release 0.2.0."""
+    with Resp(cluster.port(1)) as node:
+        filled = node.ask_all([("SADD", "many", *range(10000)),
+                               ("HSET", "large", "a", "x" * (4 << 20), "b", "x" * ((4 << 20) - 2))], 1)
+        cases.equal(filled, [10000, 2], "a set takes 10,000 members, and a hash 8 MiB")
+        for words in (("SADD", "many", "more"), ("HSET", "large", "c", ""), ("HINCRBY", "large", "c", 1)):
+            said = str(node.ask(*words))
+            cases.ok("limited to 10,000 elements and 8 MiB" in said, f"{words[0]} beyond that is refused", said)
+        told = [node.ask("SADD", "many", 7), node.ask("HSET", "large", "a", "x"), len(node.ask("SMEMBERS", "many")),
+                len(node.ask("SSCAN", "many", 0, "COUNT", 100)[1]), node.ask("DEL", "large", "many", "tag")]
+        cases.equal(told, [0, 0, 10000, 10000, 2], "commands that do not make them larger work")
 
 
 def check_buckets(cases: Cases, old: str, options: list[str], held: list[str]) -> None:
@@ -55,6 +71,7 @@ def check_buckets(cases: Cases, old: str, options: list[str], held: list[str]) -
                     ("by 0.2.0", 204, b"over HTTP"), "HTTP reads and writes the Redis databases of a mixed cluster")
         features = try_features(cluster)
         cases.equal(features, dict.fromkeys(features, "refused"), "the new features are refused with the reason")
+        check_old_limits(cases, cluster)
         cases.equal(Resp(cluster.port(1)).ask_all([("READONLY",), ("GET", "new")]), [b"OK", b"over HTTP"],
                     "READONLY is accepted, as it is by 0.2.0")
         members = web.get("/v1/members").json()

@@ -213,6 +213,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         read_record(&arena, row, sealed(&arena, row, rest, left));
         salvage_and_verify(&arena, row, sealed(&arena, row, rest, left));
         read_all(&arena, row, sealed_as(&arena, GR_DISK_FORMAT_LAYOUT, row, rest, left));
+        read_all(&arena, row, sealed_as(&arena, GR_DISK_FORMAT_PAGED, row, rest, left));
         row = gr_disk_clock_key(&arena, 5, (struct gr_actor){1, 2});
         read_clock(&arena, row, sealed(&arena, row, rest, left));
         row = hint_key(&arena);

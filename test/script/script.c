@@ -132,8 +132,10 @@ static bool all_named(void)
         bool of_buckets = c >= GR_CANARY_BUCKET_SPLITS && c <= GR_CANARY_KEYSPACE_STALE;
         // sim/staleness.c and test/unit/bounded_test.c
         bool of_lag = c >= GR_CANARY_LAG_QUORUM && c <= GR_CANARY_PW_IGNORED;
-        if (!named[c] && !of_lag && !of_buckets && !of_speed && !of_disks && !of_types &&
-            !of_host && !of_members && !of_time) {
+        // test/unit/collections_test.c
+        bool of_pages = c >= GR_CANARY_PAGE_RAISES && c <= GR_CANARY_PURGE_UNEXPIRED;
+        if (!named[c] && !of_pages && !of_lag && !of_buckets && !of_speed && !of_disks &&
+            !of_types && !of_host && !of_members && !of_time) {
             fprintf(stderr, "no script names %s\n", gr_canary_name((enum gr_canary)c));
             all = false;
         }

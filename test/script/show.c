@@ -52,6 +52,8 @@ static const char *const type_name[GR_MSG_TYPE_COUNT] = {
     [GR_MSG_MATCHED] = "matched",
     [GR_MSG_POLL] = "poll",
     [GR_MSG_POLLED] = "polled",
+    [GR_MSG_PART] = "part",
+    [GR_MSG_PARTED] = "parted",
 };
 
 const char *show_type_name(enum gr_message_type type)

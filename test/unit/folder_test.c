@@ -66,7 +66,9 @@ static void same(struct gr_record a, struct gr_record b)
 {
     struct gr_census of_a = gr_folder_census(&a), of_b = gr_folder_census(&b);
     assert_true(gr_record_equal(&a, &b));
-    assert_memory_equal(&of_a, &of_b, sizeof of_a);
+    assert_memory_equal(of_a.count, of_b.count, sizeof of_a.count);
+    assert_true(of_a.rows == of_b.rows && of_a.contexts == of_b.contexts);
+    assert_true(of_a.bytes == of_b.bytes && of_a.digest == of_b.digest);
 }
 
 // `look` is shown the replicas, and what the first of them is about to write.

@@ -31,8 +31,27 @@ static inline struct gr_scope some_names(struct gr_arena *arena, uint8_t type, u
     return (struct gr_scope){.name = name, .count = count, .type = type};
 }
 
+static inline const struct gr_section *some_section(
+    struct gr_random *random, struct gr_arena *arena, enum gr_order order)
+{
+    struct gr_section section = gr_section_all(order);
+    section.from.rank = gr_random_below(random, GR_PLACES);
+    section.start = (int64_t)(some_u64(random) - 5);
+    section.limit = 1 + (uint32_t)gr_random_below(random, GR_BATCH_ELEMENTS);
+    if (order == GR_ORDER_SCORE || order == GR_ORDER_NAME) {
+        section.from.name = some_bytes(random, arena, 0, 50);
+        section.to = (struct gr_position){some_u64(random), some_bytes(random, arena, 0, 50)};
+        section.reverse = some_flag(random);
+        section.inverts = some_flag(random);
+    }
+    return gr_section_copy(arena, &section);
+}
+
 static inline struct gr_scope some_scope(struct gr_random *random, struct gr_arena *arena)
 {
+    if (gr_random_chance(random, 300))
+        return (struct gr_scope){.type = GR_TYPE_ZSET,
+            .section = some_section(random, arena, gr_random_below(random, GR_ORDER_ROWS + 1))};
     uint32_t count = (uint32_t)gr_random_below(random, 5);
     if (count == 0)
         return (struct gr_scope){.all = some_flag(random)};
@@ -61,8 +80,12 @@ static inline void add_run(
     request->expires.ms = (int64_t)(some_u64(random) - 5);
     request->condition = (enum gr_expire_condition)gr_random_below(random, GR_EXPIRE_XX_LT + 1);
     request->limit = (uint32_t)some_u64(random);
+    request->options = (uint8_t)gr_random_below(random, 2 * GR_ONLY_EQUAL);
     if (request->verb == GR_VERB_POP)
-        request->scope.type = GR_TYPE_SET;
+        request->scope = (struct gr_scope){
+            .type = GR_TYPE_LIST, .section = some_section(random, arena, GR_ORDER_SCORE)};
+    if (request->verb == GR_VERB_PURGE)
+        request->scope.section = some_section(random, arena, GR_ORDER_ROWS);
     if (request->verb != GR_VERB_INSERT && request->verb != GR_VERB_REMOVE)
         return;
     uint32_t count = 1 + (uint32_t)gr_random_below(random, 4);
@@ -144,8 +167,10 @@ static inline const struct gr_result *some_result(struct gr_random *random, stru
     result->item_count = (uint32_t)gr_random_below(random, 4);
     struct gr_item *item = gr_arena_array(arena, struct gr_item, result->item_count);
     for (uint32_t i = 0; i < result->item_count; i++)
-        item[i] = (struct gr_item){.name = some_bytes(random, arena, 0, 50)};
+        item[i] = (struct gr_item){
+            some_bytes(random, arena, 0, 50), some_bytes(random, arena, 0, 50), some_u64(random)};
     result->item = item;
+    result->more = some_flag(random) ? some_section(random, arena, GR_ORDER_SCORE) : NULL;
     return result;
 }
 
@@ -177,9 +202,20 @@ static inline void add_command(
     m->draining = (m->type == GR_MSG_PING || m->type == GR_MSG_PONG) && some_flag(random);
 }
 
+static inline bool same_section(const struct gr_section *a, const struct gr_section *b)
+{
+    if (a == NULL || b == NULL)
+        return a == b;
+    return gr_position_compare(&a->from, &b->from) == 0 &&
+           gr_position_compare(&a->to, &b->to) == 0 && a->start == b->start && a->stop == b->stop &&
+           a->limit == b->limit && a->order == b->order && a->reverse == b->reverse &&
+           a->inverts == b->inverts;
+}
+
 static inline bool same_scope(const struct gr_scope *a, const struct gr_scope *b)
 {
-    bool same = a->all == b->all && a->count == b->count && (a->count == 0 || a->type == b->type);
+    bool same = a->all == b->all && a->count == b->count && (a->count == 0 || a->type == b->type) &&
+                same_section(a->section, b->section);
     for (uint32_t i = 0; same && i < a->count; i++)
         same = gr_bytes_equal(a->name[i], b->name[i]);
     return same;
@@ -196,7 +232,8 @@ static inline bool same_request(const struct gr_request *a, const struct gr_requ
                 a->condition == b->condition && a->nx == b->nx && a->xx == b->xx &&
                 a->keep_ttl == b->keep_ttl && a->want_old == b->want_old &&
                 a->persist == b->persist && a->add == b->add && a->amount == b->amount &&
-                a->limit == b->limit && (a->values == NULL) == (b->values == NULL);
+                a->limit == b->limit && a->options == b->options &&
+                (a->values == NULL) == (b->values == NULL);
     for (uint32_t i = 0; same && a->values != NULL && i < a->scope.count; i++)
         same = gr_bytes_equal(a->values[i], b->values[i]);
     return same;
@@ -227,9 +264,12 @@ static inline bool same_result(const struct gr_result *a, const struct gr_result
                 a->durable_needed == b->durable_needed && a->timeout.ns == b->timeout.ns &&
                 a->existed == b->existed && a->written == b->written && a->integer == b->integer &&
                 gr_bytes_equal(a->old_value, b->old_value) && a->expires.ms == b->expires.ms &&
-                a->item_count == b->item_count && same_grant(a->grant, b->grant);
+                a->item_count == b->item_count && same_grant(a->grant, b->grant) &&
+                same_section(a->more, b->more);
     for (uint32_t i = 0; same && i < a->item_count; i++)
-        same = gr_bytes_equal(a->item[i].name, b->item[i].name);
+        same = gr_bytes_equal(a->item[i].name, b->item[i].name) &&
+               gr_bytes_equal(a->item[i].value, b->item[i].value) &&
+               a->item[i].rank == b->item[i].rank;
     return same;
 }
 

@@ -110,7 +110,11 @@ static void test_scope_fits_verb(void **state)
         {GR_VERB_ADD, GR_TYPE_HASH, 1, false, false, GR_OK},
         {GR_VERB_ADD, GR_TYPE_HASH, 2, false, false, GR_ERR_MALFORMED},
         {GR_VERB_ADD, GR_TYPE_SET, 1, false, false, GR_ERR_MALFORMED},
-        {GR_VERB_POP, GR_TYPE_SET, 0, false, false, GR_OK},
+        {GR_VERB_POP, GR_TYPE_SET, 0, false, false, GR_ERR_MALFORMED}, // it needs a section
+        {GR_VERB_INSERT, GR_TYPE_LIST, 1, false, true, GR_ERR_MALFORMED},
+        {GR_VERB_INSERT, GR_TYPE_ZSET, 1, false, true, GR_OK},
+        {GR_VERB_ADD, GR_TYPE_ZSET, 1, false, false, GR_OK},
+        {GR_VERB_ADD, GR_TYPE_LIST, 1, false, false, GR_ERR_MALFORMED},
         {GR_VERB_POP, GR_TYPE_SET, 1, false, false, GR_ERR_MALFORMED},
         {GR_VERB_SET, GR_TYPE_HASH, 0, false, true, GR_ERR_MALFORMED},
         {GR_VERB_SET, GR_TYPE_HASH, 0, true, false, GR_ERR_MALFORMED},
@@ -150,7 +154,7 @@ static void test_result_fields(void **state)
     const struct gr_message *m = &(struct gr_message){.type = GR_MSG_RESULT, .result = &result};
     CHECK_BYTE(m, FIELDS, GR_OK, GR_ERR_BUSY);
     CHECK_BYTE(m, FIELDS + 1, GR_DONE, GR_REJECTED);
-    CHECK_BYTE(m, FIELDS + 2, 11, 16);
+    CHECK_BYTE(m, FIELDS + 2, 11, 32);
     CHECK_BYTE(m, FIELDS + 21, 0, 100); // more items than bytes
     result = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_BUSY};
     CHECK_BYTE(m, FIELDS, GR_ERR_COUNT - 1, GR_ERR_COUNT);

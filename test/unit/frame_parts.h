@@ -2,6 +2,7 @@
 #ifndef GR_TEST_UNIT_FRAME_PARTS_H
 #define GR_TEST_UNIT_FRAME_PARTS_H
 
+#include "core/data/pages.h"
 #include "core/message.h"
 #include "test/unit/frame_command_parts.h"
 
@@ -195,6 +196,30 @@ static inline void add_lag(struct gr_random *random, struct gr_arena *arena, str
     m->hash_count = m->partition_count;
 }
 
+static inline void add_part(struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
+{
+    if (m->type == GR_MSG_STATE && gr_random_chance(random, 300))
+        add_clocks(random, arena, m, 1);
+    if (m->type != GR_MSG_PART && m->type != GR_MSG_PARTED)
+        return;
+    m->index = (uint32_t)some_u64(random);
+    m->verified = some_flag(random);
+    m->part =
+        (uint16_t)(some_flag(random) ? GR_PART_TABLE : gr_random_below(random, GR_PART_HEAD + 1));
+    m->record = some_record(random, arena, SOME_ALL);
+    if (m->type == GR_MSG_PART)
+        m->key = some_key(random, arena);
+    else
+        m->status = some_flag(random) ? GR_OK : GR_ERR_BUSY;
+    if (m->type == GR_MSG_PART || m->status != GR_OK || m->part != GR_PART_TABLE)
+        return;
+    uint64_t *digest = gr_arena_array(arena, uint64_t, GR_PAGES);
+    for (uint32_t i = 0; i < GR_PAGES; i++)
+        digest[i] = some_u64(random);
+    m->hash_list = digest;
+    m->hash_count = GR_PAGES;
+}
+
 static inline struct gr_message some_message(
     struct gr_random *random, struct gr_arena *arena, enum gr_message_type type)
 {
@@ -253,6 +278,7 @@ static inline struct gr_message some_message(
     }
     add_entropy(random, arena, &m);
     add_lag(random, arena, &m);
+    add_part(random, arena, &m);
     return m;
 }
 
@@ -277,7 +303,8 @@ static inline bool same_entropy(const struct gr_message *a, const struct gr_mess
     bool same = a->hash == b->hash && a->hash_count == b->hash_count &&
                 a->clock_count == b->clock_count && a->sum_count == b->sum_count &&
                 a->branches == b->branches && a->cursor_end == b->cursor_end &&
-                a->index == b->index && a->verified == b->verified && a->member == b->member;
+                a->index == b->index && a->part == b->part && a->verified == b->verified &&
+                a->member == b->member;
     for (uint32_t i = 0; same && i < a->hash_count; i++)
         same = a->hash_list[i] == b->hash_list[i];
     for (uint32_t i = 0; same && i < a->clock_count; i++)

@@ -78,6 +78,7 @@ unit_tests = [
     ['minimise', sim_plan_dep],
     ['pool', sim_plan_dep],
     ['folder', trio_dep],
+    ['section', trio_dep],
     ['types', trio_dep],
     ['flush', trio_dep],
     ['bucket', trio_dep],
@@ -92,6 +93,7 @@ unit_tests = [
     ['lag_traffic', trio_dep],
     ['increments', trio_dep],
     ['row_layout', trio_dep],
+    ['collections', trio_dep],
     ['scan', gr_shell_dep],
     ['storage_damage', gr_shell_dep],
 ]

@@ -51,9 +51,35 @@ bool gr_decide_counts(const struct gr_request *request);
 // decide-4. It proceeds without a read quorum.
 bool gr_decide_only_adds(const struct gr_request *request);
 void gr_decide(struct gr_node *node, struct gr_decision *decision);
-// For decide.c: INSERT, REMOVE and POP; and EXPIRE and PERSIST of a hash or set.
+// For decide.c: INSERT, REMOVE and POP; and EXPIRE and PERSIST of a collection.
 GR_MUST_USE enum gr_err gr_edit(
     struct gr_node *node, struct gr_decision *decision, const struct gr_origin *origin);
+
+// ---- edit_ordered.c -------------------------------------------------------------------------
+
+// The names and values that an INSERT into a sorted set or a list writes. They set result.integer.
+struct gr_request gr_edit_scores(struct gr_node *node, struct gr_decision *decision);
+struct gr_request gr_edit_pushes(struct gr_node *node, struct gr_decision *decision);
+// Checks an ADD to a sorted set, and sets result.old_value. *ret_allowed: its conditions hold.
+GR_MUST_USE enum gr_err gr_edit_score_increment(
+    struct gr_node *node, struct gr_decision *decision, bool *ret_allowed);
+
+// ---- purge.c --------------------------------------------------------------------------------
+
+// A command that waits for the deletion of its key. Zeroed at first.
+struct gr_purge {
+    struct gr_request command;
+    struct gr_section step;
+    uint32_t passes;
+    bool existed, wrote;
+};
+
+// A PURGE without a section only asks for the steps, if the key has expired.
+GR_MUST_USE enum gr_err gr_purge_decide(
+    struct gr_node *node, struct gr_decision *decision, gr_hybrid time);
+// *request has had that result. True: *request is what must be sent next. False: *result is the
+// client's.
+bool gr_purge_goes_on(struct gr_purge *purge, struct gr_request *request, struct gr_result *result);
 
 // ---- route.c --------------------------------------------------------------------------------
 

@@ -2,7 +2,7 @@
 //
 // The same code serves a single command at its coordinator and a command of a transaction on its
 // working copy. The change is a delta with provisional dots (data/draft.c). edit.c handles the
-// elements of hashes and sets.
+// elements of collections.
 //
 //   decide-1  A command writes with the context of exactly what it read. A write that it did not
 //       see survives as a sibling. Among siblings, clients see the one with the largest origin
@@ -26,6 +26,8 @@
 
 bool gr_decide_counts(const struct gr_request *request)
 {
+    if (gr_scope_selects(&request->scope))
+        return true;
     return request->op == GR_OP_GET ? request->scope.count == 0 : request->verb == GR_VERB_MARK;
 }
 
@@ -136,7 +138,9 @@ static struct gr_record write_string(struct gr_node *node, const struct gr_decis
         .origin = *origin,
         .has_metadata = d->request->has_metadata,
         .value = effect->value};
-    struct gr_context context = d->seen->context;
+    struct gr_record seen =
+        gr_record_is_part(d->seen) ? gr_change_narrow(arena, d->seen) : *d->seen;
+    struct gr_context context = seen.context;
     if (text != NULL) {
         *sibling = *text;
         sibling->touch = origin->time;
@@ -150,7 +154,7 @@ static struct gr_record write_string(struct gr_node *node, const struct gr_decis
     struct gr_record delta = {.sibling = has_value ? sibling : NULL,
         .count = has_value,
         .context = gr_context_with(arena, &context, &d->dot)};
-    struct gr_record shares = gr_change_remains(arena, d->seen); // counter-4
+    struct gr_record shares = gr_change_remains(arena, &seen); // counter-4
     if (gr_record_empty(&shares) || !GR_RULE(node, SHARES_TAKEN))
         return delta;
     if (effect->action != TOUCH)
@@ -167,7 +171,7 @@ static enum gr_err update_value(
 {
     const struct gr_request *request = d->request;
     enum gr_verb verb = request->verb;
-    bool folder = d->read.value.type == GR_TYPE_HASH || d->read.value.type == GR_TYPE_SET;
+    bool folder = gr_type_is_collection(d->read.value.type);
     bool shows = request->want_old || verb == GR_VERB_GETEX || verb == GR_VERB_GETDEL;
     if (folder && (shows || verb == GR_VERB_APPEND || verb == GR_VERB_PATCH))
         return GR_ERR_WRONG_TYPE;
@@ -186,6 +190,8 @@ static enum gr_err update_value(
     d->result.expires = effect.expires;
     if (folder && effect.action == TOUCH)
         return gr_edit(node, d, origin);
+    if (gr_record_is_part(d->seen) && !gr_change_can_clear(d->seen))
+        return GR_ERR_PAGED;
     if (effect.action != REMOVE && d->seen->count > 1)
         node->stats.discards += gr_record_conflicts(&node->scratch, d->seen, d->now);
     d->delta = write_string(node, d, &effect, origin);
@@ -200,11 +206,16 @@ static enum gr_err increment(struct gr_node *node, struct gr_decision *d, gr_hyb
     struct gr_increment count = gr_update_increment(d->request);
     gr_assert(
         count.once.counter == 0 && (count.add == GR_ADD_WHOLE || count.add == GR_ADD_DECIMAL));
-    gr_number sum;
-    enum gr_err err = gr_count_sum(node, &count, d->seen, &d->read.value, &sum);
-    if (err != GR_OK)
+    enum gr_type type = count.of_field ? d->request->scope.type : GR_TYPE_STRING;
+    gr_number sum = 0;
+    bool allowed = true;
+    enum gr_err err = type == GR_TYPE_ZSET
+                          ? gr_edit_score_increment(node, d, &allowed)
+                          : gr_count_sum(node, &count, d->seen, &d->read.value, &sum);
+    if (err != GR_OK || !allowed)
         return err;
-    enum gr_type type = count.of_field ? GR_TYPE_HASH : GR_TYPE_STRING;
+    if (d->read.value.due && !gr_change_can_clear(d->seen))
+        return GR_ERR_PAGED;
     struct gr_record first =
         gr_change_begin(arena, d->seen, &d->read.value, time, node->config.canary);
     struct gr_record then = gr_record_merge(arena, d->seen, &first);
@@ -219,6 +230,8 @@ static enum gr_err increment(struct gr_node *node, struct gr_decision *d, gr_hyb
     d->delta = gr_record_merge(arena, &first, &added);
     if (!gr_record_empty(&first) || (takes && !count.of_field)) // change-4
         d->delta.context = gr_context_with(arena, &d->delta.context, &d->dot);
+    if (type == GR_TYPE_ZSET)
+        return GR_OK;
     char digits[GR_NUMBER_TEXT_BYTES];
     d->result.old_value = gr_arena_copy(arena, gr_bytes(digits, gr_number_print(sum, digits)));
     d->result.integer = count.add == GR_ADD_WHOLE ? (int64_t)(sum / GR_NUMBER_ONE) : 0;
@@ -255,6 +268,8 @@ static enum gr_err update(struct gr_node *node, struct gr_decision *d)
         return GR_OK;
     case GR_VERB_ADD:
         return increment(node, d, origin.time);
+    case GR_VERB_PURGE:
+        return gr_purge_decide(node, d, origin.time);
     case GR_VERB_INSERT:
     case GR_VERB_REMOVE:
     case GR_VERB_POP:
@@ -269,7 +284,11 @@ void gr_decide(struct gr_node *node, struct gr_decision *d)
     gr_assert(gr_record_complete(d->seen) && gr_dot_is_provisional(&d->dot));
     d->read = (struct gr_result){.now = d->now};
     gr_get_show(node, d->seen, &d->read);
-    gr_assert(gr_value_tells(d->seen, &d->read.value)); // value-3
+    gr_assert(gr_value_suffices(d->seen, &d->read.value)); // value-3
+    if (d->seen->folder != NULL && (d->request->scope.section != NULL || d->request->scope.all)) {
+        d->read.key = &d->request->key;
+        gr_get_select(node, &d->request->scope, &d->read);
+    }
     if (d->request->op == GR_OP_GET) {
         d->result = d->read;
         return;

@@ -4,6 +4,7 @@
 //       update is a command, with the exceptions that request/update.c lists.
 //   dispatch-2  While a member does not support commands, each node executes the commands that it
 //       receives (route-4).
+//   dispatch-3  A plain write that meets a paged key becomes a command, which deletes that key first.
 //
 // Owns: nothing.
 #include "core/command/command.h"
@@ -11,25 +12,50 @@
 // dispatch-1. Under `w local` the first owner of all sites counts, so that the sums are unique.
 static bool is_counted_by_owner(const struct gr_node *node, const struct gr_request *request)
 {
-    return request->verb == GR_VERB_ADD &&
+    return request->verb == GR_VERB_ADD && request->scope.type != GR_TYPE_ZSET &&
            (request->add == GR_ADD_TICKET || request->once.counter != 0 ||
                node->config.spoken < GR_SPOKEN_COMMANDS ||
                (node->config.w == GR_QUORUM_LOCAL &&
                    gr_route_coordinator(node, &request->key) != GR_ROUTE_ANY));
 }
 
-static void start_update(
+static void start_command(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
 {
-    if (gr_update_is_plain(request) || is_counted_by_owner(node, request)) {
-        gr_update_start(node, request);
-        return;
-    }
     struct gr_command command = {.kind = GR_COMMAND_RUN,
         .request = *request,
         .local = node->config.spoken < GR_SPOKEN_COMMANDS}; // dispatch-2
     command.request.id = gr_node_request_id(node, request->id);
     gr_route_start(node, asker, &command, command.local ? node->config.self : GR_ROUTE_ANY);
+}
+
+// dispatch-3.
+static void set_as_command(struct gr_node *node, const struct gr_put *put)
+{
+    const struct gr_write *write = &put->write;
+    struct gr_request request = {.ticket = put->call.asker.ticket,
+        .op = GR_OP_UPDATE,
+        .verb = GR_VERB_SET,
+        .id = write->id,
+        .key = put->key,
+        .value = write->value,
+        .has_metadata = write->has_metadata,
+        .expires = write->expires,
+        .r = node->config.r,
+        .w = write->w,
+        .pw = write->pw,
+        .dw = write->dw,
+        .timeout.ns = put->call.asker.timed ? put->timeout.ns : 0};
+    start_command(node, &put->call.asker, &request);
+}
+
+static void start_update(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
+{
+    if (gr_update_is_plain(request) || is_counted_by_owner(node, request))
+        gr_update_start(node, request, set_as_command);
+    else
+        start_command(node, asker, request);
 }
 
 static void start_put(

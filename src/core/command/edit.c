@@ -1,8 +1,7 @@
-// Computes the effect of a command on a hash or set (§4.4). data/change.c builds the write.
+// Computes the effect of a command on a collection (§4.4). data/change.c builds the write.
 //
 // A command reads the key's expiry time and the elements that it names (get-4), and writes only those
-// elements. Its cost is therefore independent of the size of the key. SPOP is the exception: it
-// reads the whole set.
+// elements. Its cost is therefore independent of the size of the key. A pop reads a section instead.
 //
 //   edit-1  Adding an element that already exists writes it again. A concurrent remove has not seen
 //       this add, so the element survives.
@@ -37,47 +36,55 @@ static struct found find(
     return found;
 }
 
-// edit-3.
-static enum gr_err check_limits(const struct gr_node *node, const struct gr_request *request,
-    const struct gr_result *read, const struct found *found)
+// edit-3. `insert` has the names and values that are written.
+static enum gr_err check_limits(const struct gr_node *node, const struct gr_decision *d,
+    const struct gr_request *insert, const struct found *found)
 {
-    uint64_t bytes = 0, added = request->scope.count - found->names.count;
-    for (uint32_t i = 0; i < request->scope.count; i++) {
-        size_t size = request->values == NULL ? 0 : request->values[i].size;
-        if (size > node->config.value_max)
+    const struct gr_request *request = d->request;
+    int64_t bytes = -(int64_t)found->bytes;
+    for (uint32_t i = 0; i < insert->scope.count; i++) {
+        size_t size = insert->values == NULL ? 0 : insert->values[i].size;
+        if (insert->scope.name[i].size > GR_ELEMENT_NAME_BYTES_MAX)
+            return GR_ERR_INVALID;
+        if (insert->scope.type != GR_TYPE_ZSET && size > 0 &&
+            request->values[i].size > node->config.value_max)
             return GR_ERR_LIMIT_VALUE;
-        bytes += request->scope.name[i].size + size;
+        bytes += (int64_t)(insert->scope.name[i].size + size);
     }
-    uint64_t had = read->value.type == GR_TYPE_NONE ? 0 : gr_folder_census(read->merged).bytes;
-    gr_assert(had >= found->bytes);
-    bool many = added > 0 && read->value.count + added > GR_ELEMENTS_MAX;
-    bool large = bytes > found->bytes && had - found->bytes + bytes > GR_VALUE_BYTES_MAX;
-    return many || large ? GR_ERR_LIMIT_ELEMENTS : GR_OK;
+    uint64_t added = insert->scope.count - found->names.count;
+    return gr_count_has_room(node, d->seen, &d->read.value, insert->scope.type,
+        added > 0 ? added + request->limit : 0, bytes);
 }
 
-// Any so many of all, each as likely as the others, in their order (Knuth's algorithm S).
-static struct gr_scope pick(
-    struct gr_node *node, const struct gr_result *read, uint32_t wanted, struct gr_result *result)
+// The elements of the section that a POP removes. By place each is as likely as the others (Knuth's
+// algorithm S).
+static struct gr_scope pick(struct gr_node *node, struct gr_decision *d)
 {
-    gr_assert(!gr_record_is_part(read->merged));
-    wanted = GR_MIN(wanted, read->item_count);
-    struct gr_bytes *name = gr_arena_array(&node->scratch, struct gr_bytes, wanted);
-    struct gr_item *item = gr_arena_array(&node->scratch, struct gr_item, wanted);
-    for (uint32_t i = 0, count = 0; count < wanted; i++) {
-        if (gr_random_below(&node->random, read->item_count - i) >= wanted - count)
+    const struct gr_request *request = d->request;
+    const struct gr_result *read = &d->read;
+    gr_assert(gr_scope_selects(&request->scope));
+    uint32_t wanted = request->limit == 0 ? UINT32_MAX : request->limit, count = 0;
+    bool at_random = request->scope.section->order == GR_ORDER_PLACE;
+    struct gr_bytes *name = gr_arena_array(&node->scratch, struct gr_bytes, read->item_count);
+    struct gr_item *item = gr_arena_array(&node->scratch, struct gr_item, read->item_count);
+    for (uint32_t i = 0; i < read->item_count && count < wanted; i++) {
+        if ((at_random && gr_random_below(&node->random, read->item_count - i) >= wanted - count) ||
+            ((request->options & GR_ONLY_EQUAL) &&
+                !gr_bytes_equal(read->item[i].value, request->value)))
             continue;
         name[count] = read->item[i].name;
-        item[count] = (struct gr_item){.name = name[count]};
-        count++;
+        item[count++] = read->item[i];
     }
-    result->item = item;
-    result->item_count = wanted;
-    return (struct gr_scope){.type = (uint8_t)read->value.type, .name = name, .count = wanted};
+    d->result.item = item;
+    d->result.item_count = request->want_old ? count : 0;
+    d->result.more = count < wanted ? read->more : NULL;
+    return (struct gr_scope){
+        .type = request->scope.type, .name = name, .count = gr_names_sort(name, count)};
 }
 
 // The names are removed, and inserted anew if the command has something for them.
 static void replace(struct gr_node *node, struct gr_decision *d, const struct gr_scope *names,
-    const struct gr_origin *origin)
+    const struct gr_bytes *values, const struct gr_origin *origin)
 {
     gr_assert(names->count > 0);
     struct gr_arena *arena = &node->scratch;
@@ -86,45 +93,60 @@ static void replace(struct gr_node *node, struct gr_decision *d, const struct gr
     bool adds = request->verb == GR_VERB_INSERT || request->verb == GR_VERB_EXPIRE;
     bool last = !adds && names->type != GR_TYPE_END && names->count == d->read.value.count;
     struct gr_record first =
-        last && GR_RULE(node, END_STAYS) // edit-2
+        last && gr_change_can_clear(d->seen) && GR_RULE(node, END_STAYS) // edit-2
             ? gr_change_clear(arena, d->seen, origin->time)
             : gr_change_begin(arena, d->seen, &d->read.value, origin->time, canary);
     struct gr_record removes = gr_change_remove(arena, d->seen, names, canary);
     struct gr_sibling like = {.origin = *origin, .expires = request->expires};
     struct gr_record inserts =
-        adds ? gr_change_insert(arena, names, request->values, &like) : GR_RECORD_NOTHING;
+        adds ? gr_change_insert(arena, names, values, &like) : GR_RECORD_NOTHING;
     removes = gr_record_merge(arena, &first, &removes);
     d->delta = gr_change_sign(arena, &removes, &inserts, &d->dot);
+}
+
+static enum gr_err insert(
+    struct gr_node *node, struct gr_decision *d, const struct gr_origin *origin)
+{
+    const struct gr_request *request = d->request;
+    struct gr_request ordered;
+    if (gr_collections[request->scope.type].is_ordered) {
+        ordered =
+            request->scope.type == GR_TYPE_LIST ? gr_edit_pushes(node, d) : gr_edit_scores(node, d);
+        request = &ordered;
+    }
+    struct found found = find(node, &d->read, &request->scope);
+    if (request == d->request)
+        d->result.integer = request->scope.count - found.names.count;
+    bool known = d->result.integer == 0 && request->values == NULL;
+    if (request->scope.count == 0 || (request->nx && found.names.count > 0) ||
+        (known && !GR_RULE(node, REMOVE_WINS))) // edit-1
+        return GR_OK;
+    enum gr_err err = check_limits(node, d, request, &found);
+    if (err == GR_OK && d->read.value.due && !gr_change_can_clear(d->seen))
+        return GR_ERR_PAGED;
+    if (err == GR_OK)
+        replace(node, d, &request->scope, request->values, origin);
+    return err;
 }
 
 enum gr_err gr_edit(struct gr_node *node, struct gr_decision *d, const struct gr_origin *origin)
 {
     const struct gr_request *request = d->request;
     const struct gr_result *read = &d->read;
-    struct gr_result *result = &d->result;
     if (request->verb == GR_VERB_EXPIRE || request->verb == GR_VERB_PERSIST) {
         static const struct gr_bytes none;
         struct gr_scope end = {.type = GR_TYPE_END, .name = &none, .count = 1}; // value-2
-        replace(node, d, &end, origin);
+        replace(node, d, &end, NULL, origin);
         return GR_OK;
     }
     if (read->value.type != GR_TYPE_NONE && read->value.type != request->scope.type)
         return GR_ERR_WRONG_TYPE;
-    struct found found = find(node, read, &request->scope);
-    if (request->verb == GR_VERB_POP)
-        found.names = pick(node, read, request->limit, result);
-    if (request->verb != GR_VERB_INSERT) {
-        result->integer = found.names.count;
-        if (found.names.count > 0)
-            replace(node, d, &found.names, origin);
-        return GR_OK;
-    }
-    result->integer = request->scope.count - found.names.count;
-    bool known = result->integer == 0 && request->values == NULL;
-    if ((request->nx && found.names.count > 0) || (known && !GR_RULE(node, REMOVE_WINS))) // edit-1
-        return GR_OK;
-    enum gr_err err = check_limits(node, request, read, &found);
-    if (err == GR_OK)
-        replace(node, d, &request->scope, origin);
-    return err;
+    if (request->verb == GR_VERB_INSERT)
+        return insert(node, d, origin);
+    struct gr_scope names =
+        request->verb == GR_VERB_POP ? pick(node, d) : find(node, read, &request->scope).names;
+    d->result.integer = names.count;
+    if (names.count > 0)
+        replace(node, d, &names, NULL, origin);
+    return GR_OK;
 }

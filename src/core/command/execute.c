@@ -14,6 +14,9 @@
 //   execute-5  Without a replica (route-4) the order is reversed: lock, read at R, write, and unlock
 //       when the write is answered. While a member does not support commands, a single command takes
 //       the lock only if it has a condition or pops from a set.
+//   execute-6  Of a paged key, and for a section, the read says whether this replica includes the others
+//       (get_combine-4). If so, it alone is used. If not, the state that was read is used, merged with
+//       this replica's state of the same names.
 //
 //   with a replica:  READING -> QUEUED -> (WRITING ->) REPLYING
 //   without:         QUEUED -> READING -> (WRITING ->) REPLYING
@@ -29,11 +32,15 @@ struct task {
     enum { READING, QUEUED, WRITING, REPLYING } state;
     bool blocked;            // QUEUED: behind a lock
     struct gr_record read;   // at quorum R
+    uint8_t combined;        // enum gr_combined, and unless that is MERGED,
+    struct gr_scope scope;   // what was read
     struct gr_result result; // the reply, if the write succeeds
     struct gr_pending pending;
 };
 
-static void start_read(struct gr_node *node, struct task *task, bool whole);
+enum extent { AS_NAMED, WHOLE, LARGE };
+
+static void start_read(struct gr_node *node, struct task *task, enum extent extent);
 static void enqueue(struct gr_node *node, struct task *task);
 
 static struct task *find(struct gr_node *node, uint64_t id)
@@ -78,10 +85,12 @@ static void set_timer(struct gr_node *node, struct task *task)
     gr_timer_set(&node->timers, &task->call.timer, gr_instant_after(node->now, task->call.timeout));
 }
 
-// Sends task->result when lock-4 allows it.
+// Sends task->result when lock-4 allows it. No client sees the result of a purge step.
 static void reply(struct gr_node *node, struct task *task)
 {
     task->state = REPLYING;
+    if (task->command.request.verb == GR_VERB_PURGE)
+        gr_pending_remove(node, &task->pending);
     if (task->pending.link.before != NULL)
         set_timer(node, task);
     gr_pending_reply(node, &task->pending, on_reply_due);
@@ -94,8 +103,11 @@ static void keep_result(struct gr_node *node, struct task *task, const struct gr
     task->result.old_value = gr_arena_copy(arena, result->old_value);
     struct gr_item *item = gr_arena_array(arena, struct gr_item, result->item_count);
     for (uint32_t i = 0; i < result->item_count; i++)
-        item[i] = (struct gr_item){.name = gr_arena_copy(arena, result->item[i].name)};
+        item[i] = (struct gr_item){gr_arena_copy(arena, result->item[i].name),
+            gr_arena_copy(arena, result->item[i].value), result->item[i].rank};
     task->result.item = item;
+    if (result->more != NULL)
+        task->result.more = gr_section_copy(arena, result->more);
     gr_call_account(node, &task->call);
 }
 
@@ -222,6 +234,10 @@ static bool parts_will_do(struct gr_node *node, const struct task *task,
     if (!gr_record_is_part(seen))
         return true;
     struct gr_value value = gr_value_of(&node->scratch, seen, node->wall);
+    if (task->combined != GR_COMBINED_MERGED)
+        return gr_value_suffices(seen, &value);
+    if (gr_record_is_paged(seen) && task->command.request.verb == GR_VERB_PURGE)
+        return true;
     return gr_record_is_part(read) && gr_record_is_part(own) && gr_value_tells(read, &value) &&
            gr_value_tells(own, &value) &&
            (!is_counted(&task->command) || read->folder->rest.digest == own->folder->rest.digest);
@@ -274,6 +290,23 @@ static bool commit(struct gr_node *node, struct task *task, struct gr_keyop *op)
     return writes;
 }
 
+// execute-6.
+static struct gr_record combine(struct gr_node *node, const struct task *task,
+    const struct gr_scope *scope, const struct gr_record *own, const struct gr_record *read)
+{
+    struct gr_arena *arena = &node->scratch;
+    if (task->combined == GR_COMBINED_OWN)
+        return *own;
+    if (task->combined == GR_COMBINED_OTHER) {
+        struct gr_record named = gr_change_restate(arena, own, scope);
+        return gr_record_merge(arena, read, &named);
+    }
+    struct gr_scope rows = {.section = scope->section, .type = scope->type};
+    rows.all = !gr_record_is_part(own) && !gr_record_is_part(read);
+    struct gr_record a = gr_folder_part(arena, own, &rows), b = gr_folder_part(arena, read, &rows);
+    return gr_record_merge(arena, &a, &b);
+}
+
 static enum gr_turn on_turn(
     struct gr_node *node, struct gr_keyop *op, const struct gr_record *filled)
 {
@@ -290,7 +323,9 @@ static enum gr_turn on_turn(
         return commit(node, task, op) ? GR_TURN_WRITES : GR_TURN_DONE;
     const struct gr_record *read = GR_RULE(node, COMMAND_UNREAD) ? &task->read : filled;
     const struct gr_record *own = GR_RULE(node, OWN_REPLICA_IGNORED) ? filled : read;
-    struct gr_record seen = gr_record_merge(&node->scratch, own, read); // execute-1
+    struct gr_record seen = task->combined == GR_COMBINED_MERGED && op->scope.section == NULL
+                                ? gr_record_merge(&node->scratch, own, read) // execute-1
+                                : combine(node, task, &op->scope, own, read);
     gr_floors_cut(node, op->partition, &op->key, &seen);
     bool complete = gr_record_complete(&seen);
     if (!complete && !gr_record_complete(filled))
@@ -301,7 +336,7 @@ static enum gr_turn on_turn(
     else if (gr_unverified_refuses(node, op, own, read))
         refuse(node, task, GR_ERR_BUSY); // unverified-2
     else if (!complete || !parts_will_do(node, task, read, own, &seen))
-        start_read(node, task, true);
+        start_read(node, task, gr_record_is_paged(&seen) ? LARGE : WHOLE);
     else if (task->command.kind == GR_COMMAND_RUN)
         return run(node, task, op, &seen, &pen) ? GR_TURN_WRITES : GR_TURN_DONE;
     else if (take_lock(node, task, op))
@@ -316,7 +351,7 @@ static enum gr_turn on_local_turn(
     (void)filled;
     struct task *task = find(node, op->call);
     if (task != NULL && take_lock(node, task, op))
-        start_read(node, task, false);
+        start_read(node, task, AS_NAMED);
     return GR_TURN_DONE;
 }
 
@@ -324,8 +359,8 @@ static void on_local_read(struct gr_node *node, struct task *task, const struct 
 {
     struct gr_record own;
     struct gr_pen pen = gr_ownerless_pen(node, key_of(task), &own);
-    if (!gr_record_empty(&own) && gr_record_is_part(read)) {
-        start_read(node, task, true);
+    if (!gr_record_empty(&own) && gr_record_is_part(read) && !gr_record_is_paged(read)) {
+        start_read(node, task, WHOLE);
         return;
     }
     own = gr_record_copy(&node->scratch, &own, false); // the write replaces the entry
@@ -359,11 +394,14 @@ static void on_read(
         gr_ownerless_note_read(node, key_of(task), read->merged);
         on_local_read(node, task, read->merged);
     } else {
+        task->combined = read->combined;
+        if (read->combined != GR_COMBINED_MERGED)
+            task->scope = gr_scope_copy(&task->call.arena, read->scope);
         enqueue_with(node, task, read->merged);
     }
 }
 
-static void start_read(struct gr_node *node, struct task *task, bool whole)
+static void start_read(struct gr_node *node, struct task *task, enum extent extent)
 {
     const struct gr_command *command = &task->command;
     const struct gr_request *request = &command->request;
@@ -371,11 +409,14 @@ static void start_read(struct gr_node *node, struct task *task, bool whole)
     asker.told = on_read;
     struct gr_get_options options = {.r = request->r,
         .pr = request->pr,
-        .scope = whole ? GR_SCOPE_ALL : gr_command_scope(command),
+        .scope = gr_command_scope(command),
+        .coordinates = !command->local,
+        .is_large = extent == LARGE,
         .counted = is_counted(command),
         .anyhow = command->kind == GR_COMMAND_LOCK ? command->anyhow : gr_decide_only_adds(request),
-        .background = whole,
+        .background = extent != AS_NAMED,
         .timeout = asker.timed ? request->timeout : node->config.read_timeout};
+    options.scope.all |= extent == WHOLE;
     task->state = READING;
     gr_timer_stop(&node->timers, &task->call.timer); // the get has its own
     if (command->local && options.anyhow && gr_ownerless_skips_read(node, key_of(task)))
@@ -421,7 +462,9 @@ static void enqueue(struct gr_node *node, struct task *task)
         return;
     }
     struct gr_scope scope =
-        gr_record_is_part(&task->read) ? gr_command_scope(command) : GR_SCOPE_ALL;
+        task->combined == GR_COMBINED_MERGED ? gr_command_scope(command) : task->scope;
+    scope.all |= task->combined == GR_COMBINED_MERGED && !gr_record_is_part(&task->read);
+    scope.flags = 0;
     if (command->kind == GR_COMMAND_COMMIT)
         scope = gr_scope_of(&node->scratch, &command->draft); // folder-4
     op->scope = gr_scope_copy(&op->arena, &scope);
@@ -518,7 +561,7 @@ static void start_reading(struct gr_node *node, struct task *task, const struct 
         gr_probe(&node->probes, GR_PROBE_COMMAND_CARRIED);
         enqueue_with(node, task, sent);
     } else {
-        start_read(node, task, false);
+        start_read(node, task, AS_NAMED);
     }
 }
 

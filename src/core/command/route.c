@@ -34,6 +34,7 @@ struct route {
     struct gr_instant chosen; // when `target` was
     uint16_t tried[GR_REPLICAS_MAX];
     uint8_t tried_count;
+    struct gr_purge *purge; // NULL unless the key has turned out to be paged (purge.c)
 };
 
 static void send_to_target(struct gr_node *node, struct route *route);
@@ -91,9 +92,30 @@ static void set_state(struct gr_node *node, struct route *route, unsigned state)
     route->state = state;
 }
 
+// True: the next step of a purge, or the command itself, is sent when the timer fires.
+static bool purges(struct gr_node *node, struct route *route, struct gr_result *result)
+{
+    struct gr_call *call = &route->call;
+    if (route->purge == NULL) {
+        gr_probe(&node->probes, GR_PROBE_KEY_PURGED);
+        route->purge = gr_arena_new(&call->arena, struct gr_purge);
+        gr_call_account(node, call);
+    }
+    if (!gr_purge_goes_on(route->purge, &route->command.request, result))
+        return false;
+    set_state(node, route, IDLE);
+    route->chosen = call->begun = node->now;
+    call->deadline = gr_instant_after(node->now, call->timeout);
+    gr_timer_set(&node->timers, &call->timer, node->now);
+    return true;
+}
+
 static void finish(struct gr_node *node, struct route *route, const struct gr_result *result)
 {
     struct gr_result answer = *result;
+    if ((route->purge != NULL || answer.err == GR_ERR_PAGED) &&
+        route->command.kind == GR_COMMAND_RUN && purges(node, route, &answer))
+        return;
     struct gr_lock_grant grant;
     answer.now = node->wall; // a RESULT message has no time
     if (result->grant != NULL) {

@@ -19,6 +19,9 @@
 //       read and committed with them.
 //   transaction-6  A step that is refused changes nothing, and the transaction continues. A step that
 //       needs a read quorum is refused without one, unless the transaction has changed the key.
+//   transaction-7  A step that must delete a paged key becomes a barrier, and runs alone (purge.c). The
+//       changes of a key are committed when they have GR_BATCH_ELEMENTS elements, so that no write
+//       grows without bound.
 //
 // Owns: its keys, their working copies and the waiting steps. Limits: BYTES_MAX, memory_max.
 #include "core/command/transaction.h"
@@ -272,7 +275,8 @@ static void change(struct gr_node *node, struct gr_transaction *tx, struct gr_us
     if (key->in_dirty.in)
         gr_list_remove(&tx->dirty, &key->in_dirty);
     gr_list_append(&tx->dirty, &key->in_dirty);
-    if (!GR_RULE(node, COMMIT_EACH))
+    if (!GR_RULE(node, COMMIT_EACH) ||
+        gr_record_elements(&key->copy.draft.record) > GR_BATCH_ELEMENTS + 1) // transaction-7
         tx->wanted = GR_MAX(tx->wanted, GR_ROUND_KEEP);
 }
 
@@ -295,6 +299,10 @@ static bool run(struct gr_node *node, struct gr_transaction *tx, struct gr_used_
         .share = gr_draft_share_dot(key->pen.actor, key->copy.shares + 1),
         .conditional = key->was_read};
     gr_decide(node, &decision);
+    if (decision.result.err == GR_ERR_PAGED) { // transaction-7
+        add_step(node, &tx->barriers, request);
+        return true;
+    }
     bool changes =
         decision.result.written && may_change(node, key, &decision, asker, &decision.result);
     key->was_read |= request->op == GR_OP_GET || request->verb == GR_VERB_MARK;

@@ -22,8 +22,11 @@ struct gr_working {
     size_t compact_at;       // bytes of the arena
     uint64_t changes;        // provisional dots used so far,
     uint32_t shares;         // and those of shares
+    uint32_t asked;          // names that were loaded one by one
     bool loaded;
-    bool counted; // the census of a part is exact
+    bool counted;     // the census of a part is exact
+    bool has_section; // the state was just loaded for the section of the next command
+    bool extends;     // the scope that is being loaded adds to the state (working-4)
 };
 
 // Replaces what was read, and keeps the changes.
@@ -31,7 +34,7 @@ void gr_working_load(struct gr_working *copy, struct gr_arena *scratch,
     const struct gr_record *read, const struct gr_scope *scope, bool counted);
 // The state that a command with this scope needs, in `scratch`. It is valid until the copy changes.
 // False: *ret_scope must be loaded first.
-bool gr_working_view(const struct gr_working *copy, struct gr_arena *scratch,
+bool gr_working_view(struct gr_working *copy, struct gr_arena *scratch,
     const struct gr_request *request, struct gr_wall now, struct gr_record *ret,
     struct gr_scope *ret_scope);
 // Applies a change that was made with the next provisional dots.

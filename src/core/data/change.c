@@ -1,4 +1,4 @@
-// Builds the delta that a write to a hash, a set or a counter consists of (§4.4).
+// Builds the delta that a write to a collection or a counter consists of (§4.4).
 //
 // A delta ("change") is a small record. It has the siblings that the write adds, and contexts that
 // cover the siblings that the write has seen and removes. A replica therefore applies it with the
@@ -16,11 +16,15 @@
 //       write that removes a hidden string therefore carries all elements that must survive.
 //   change-4  If a write has a key-level context, that context includes the write's own dot. A
 //       replica can then tell the removal from data loss (absence-1).
+//   change-5  A paged key is cleared only when the part that was read has all its values. The write
+//       names them and has no key context, which would remove counter shares that were not read
+//       (counter-4). Only a write that removes a string of that key has one (change-1, change-3).
 //
 // Owns: nothing. Results live in the caller's arena.
 #include "core/data/change.h"
 
 #include "core/data/draft.h"
+#include "core/data/pages.h"
 
 // counter-2, counter-4.
 static struct gr_record removed(struct gr_arena *arena, const struct gr_record *element)
@@ -30,13 +34,13 @@ static struct gr_record removed(struct gr_arena *arena, const struct gr_record *
     return shares.count == 0 ? shares : gr_counter_reset(arena, &shares, 0);
 }
 
-// All elements are removed but those of a hash or set that `stays`.
+// All elements are removed but those of a collection that `stays`.
 static const struct gr_folder *all_but(
     struct gr_arena *arena, const struct gr_record *seen, enum gr_type stays)
 {
     if (seen->folder == NULL)
         return NULL;
-    bool ends = stays == GR_TYPE_HASH || stays == GR_TYPE_SET;
+    bool ends = gr_type_is_collection(stays);
     struct gr_element *element = gr_arena_array(arena, struct gr_element, seen->folder->count);
     for (uint32_t i = 0; i < seen->folder->count; i++) {
         element[i] = seen->folder->element[i];
@@ -48,7 +52,7 @@ static const struct gr_folder *all_but(
 
 struct gr_record gr_change_remains(struct gr_arena *arena, const struct gr_record *seen)
 {
-    gr_assert(!gr_record_is_part(seen)); // counter-4
+    gr_assert(!gr_record_is_part(seen) || seen->folder->rest.paged); // counter-4
     struct gr_record remains = gr_counter_shares(arena, seen);
     remains.folder = all_but(arena, seen, GR_TYPE_NONE);
     return remains;
@@ -79,11 +83,32 @@ struct gr_record gr_change_covered(
     return shares;
 }
 
+bool gr_change_can_clear(const struct gr_record *seen)
+{
+    return !gr_record_is_part(seen) || gr_census_live(&seen->folder->rest) == 0;
+}
+
+struct gr_record gr_change_narrow(struct gr_arena *arena, const struct gr_record *seen)
+{
+    if (!gr_record_is_part(seen))
+        return *seen;
+    gr_assert(seen->folder->rest.paged && gr_change_can_clear(seen)); // change-5
+    if (gr_counter_written(seen) != 0)
+        return *seen;
+    struct gr_record narrow = gr_record_borrow(arena, seen);
+    for (uint32_t i = 0; i < narrow.folder->count; i++) {
+        struct gr_context *own = (struct gr_context *)&narrow.folder->element[i].record.context;
+        *own = gr_context_join(arena, own, &seen->context);
+    }
+    return (struct gr_record){.folder = narrow.folder};
+}
+
 struct gr_record gr_change_clear(
     struct gr_arena *arena, const struct gr_record *seen, gr_hybrid time)
 {
-    struct gr_record remains = gr_change_remains(arena, seen);
-    remains.context = seen->context;
+    struct gr_record narrow = gr_change_narrow(arena, seen);
+    struct gr_record remains = gr_change_remains(arena, &narrow);
+    remains.context = narrow.context;
     return gr_counter_reset(arena, &remains, time);
 }
 
@@ -92,8 +117,8 @@ struct gr_record gr_change_begin(struct gr_arena *arena, const struct gr_record 
 {
     struct gr_siblings any = {.of = seen};
     if (value->type == GR_TYPE_NONE && gr_siblings_next(&any) && GR_RULE_OF(canary, LEFT_BEHIND))
-        return gr_change_clear(arena, seen, time); // change-2
-    if (!value->mixed || !GR_RULE_OF(canary, HIDDEN_STAY))
+        return gr_change_clear(arena, seen, time);                                     // change-2
+    if (!value->mixed || gr_record_is_paged(seen) || !GR_RULE_OF(canary, HIDDEN_STAY)) // value-4
         return GR_RECORD_NOTHING;
     gr_assert(!gr_record_is_part(seen)); // change-3
     struct gr_record change =
@@ -105,7 +130,7 @@ struct gr_record gr_change_begin(struct gr_arena *arena, const struct gr_record 
 struct gr_record gr_change_remove(struct gr_arena *arena, const struct gr_record *seen,
     const struct gr_scope *names, enum gr_canary canary)
 {
-    gr_assert(names->type > GR_TYPE_NONE && names->type < GR_TYPE_STRING);
+    gr_assert(gr_type_has_rows(names->type));
     struct gr_element *element = gr_arena_array(arena, struct gr_element, names->count);
     for (uint32_t i = 0; i < names->count; i++) {
         const struct gr_record *had = gr_folder_find(seen, names->type, names->name[i]);
@@ -120,10 +145,24 @@ struct gr_record gr_change_remove(struct gr_arena *arena, const struct gr_record
     return (struct gr_record){.folder = gr_folder_make(arena, element, names->count, NULL)};
 }
 
+struct gr_record gr_change_restate(
+    struct gr_arena *arena, const struct gr_record *seen, const struct gr_scope *names)
+{
+    struct gr_element *element = gr_arena_array(arena, struct gr_element, names->count + 1);
+    for (uint32_t i = 0; i <= names->count; i++) {
+        struct gr_element *at = &element[i];
+        *at = i == 0 ? (struct gr_element){.type = GR_TYPE_END}
+                     : (struct gr_element){.type = names->type, .name = names->name[i - 1]};
+        at->record = *gr_folder_find(seen, at->type, at->name);
+        at->record.context = gr_context_join(arena, &at->record.context, &seen->context);
+    }
+    return (struct gr_record){.folder = gr_folder_make(arena, element, names->count + 1, NULL)};
+}
+
 struct gr_record gr_change_insert(struct gr_arena *arena, const struct gr_scope *names,
     const struct gr_bytes *value, const struct gr_sibling *like)
 {
-    gr_assert(names->type > GR_TYPE_NONE && names->type < GR_TYPE_STRING);
+    gr_assert(gr_type_has_rows(names->type));
     struct gr_element *element = gr_arena_array(arena, struct gr_element, names->count);
     struct gr_sibling *sibling = gr_arena_array(arena, struct gr_sibling, names->count);
     for (uint32_t i = 0; i < names->count; i++) {

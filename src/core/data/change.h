@@ -1,4 +1,4 @@
-// Deltas ("changes"): a write to a hash, a set or a counter, as a record to be merged.
+// Deltas ("changes"): a write to a collection or a counter, as a record to be merged.
 //
 // In these functions, `seen` is the filled record that the writer has read, `value` is the client's
 // view of that record, and `time` is later than every timestamp in it. Results are allocated in
@@ -14,6 +14,10 @@ struct gr_record gr_change_remains(struct gr_arena *arena, const struct gr_recor
 // Of such remains the siblings that a context covers, and nothing else.
 struct gr_record gr_change_covered(
     struct gr_arena *arena, const struct gr_record *remains, const struct gr_context *context);
+// change-5. False: the key is paged, and has values that were not read.
+bool gr_change_can_clear(const struct gr_record *seen);
+// change-5. `seen` with the contexts that a write may use to replace all of it.
+struct gr_record gr_change_narrow(struct gr_arena *arena, const struct gr_record *seen);
 // Removes all that was seen.
 struct gr_record gr_change_clear(
     struct gr_arena *arena, const struct gr_record *seen, gr_hybrid time);
@@ -23,6 +27,9 @@ struct gr_record gr_change_begin(struct gr_arena *arena, const struct gr_record 
 // Removes what was seen of the elements that `names` has.
 struct gr_record gr_change_remove(struct gr_arena *arena, const struct gr_record *seen,
     const struct gr_scope *names, enum gr_canary canary);
+// The state of the expiry time and of the elements that `names` has, as a change.
+struct gr_record gr_change_restate(
+    struct gr_arena *arena, const struct gr_record *seen, const struct gr_scope *names);
 // An element for each name, with one sibling: `like`, and the value of that name if `value` is not NULL.
 // They have yet to be signed.
 struct gr_record gr_change_insert(struct gr_arena *arena, const struct gr_scope *names,

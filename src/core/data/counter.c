@@ -341,3 +341,38 @@ struct gr_record gr_counter_add(struct gr_arena *arena, const struct gr_record *
     named[names++] = own.dot;
     return (struct gr_record){held, count, gr_context_make(arena, NULL, 0, named, names), NULL};
 }
+
+// ---- the score of a member (score-2) ---------------------------------------------------------
+
+gr_number gr_score_increments(const struct gr_record *element)
+{
+    unsigned __int128 sum = 0;
+    bool counts = false;
+    for (uint32_t i = 0; i < element->count; i++) {
+        if (!element->sibling[i].share)
+            continue;
+        struct gr_share share = gr_share_read(&element->sibling[i]);
+        sum += (unsigned __int128)gr_share_worth(&share);
+        counts |= gr_share_counts(&element->sibling[i]);
+    }
+    return counts ? (gr_number)sum : 0;
+}
+
+uint64_t gr_score_after(const struct gr_record *element, gr_number amount)
+{
+    const struct gr_sibling *latest = gr_record_winner(element);
+    struct gr_bytes payload;
+    uint64_t rank = latest == NULL ? GR_RANK_ZERO : gr_rank_split(latest->value, &payload);
+    gr_number sum =
+        (gr_number)((unsigned __int128)gr_score_increments(element) + (unsigned __int128)amount);
+    return gr_rank_add(rank, sum);
+}
+
+bool gr_score_find(const struct gr_record *element, uint64_t *ret_rank)
+{
+    const struct gr_sibling *latest = gr_record_winner(element);
+    if (latest == NULL ? gr_counter_written(element) == 0 : latest->bare)
+        return false;
+    *ret_rank = gr_score_after(element, 0);
+    return true;
+}

@@ -3,8 +3,8 @@
 #define GR_CORE_DATA_COUNTER_H
 
 #include "core/canary.h"
-#include "core/data/number.h"
 #include "core/data/record.h"
+#include "core/data/score.h"
 
 // What a sibling that is a share says, beside its dot; `origin.time` is when the last increment was,
 // `origin.id.run` the member that holds it, `origin.id.number` the number of the actor that added last.
@@ -67,5 +67,12 @@ bool gr_pen_holds(const struct gr_pen *pen, const struct gr_sibling *share);
 struct gr_record gr_counter_add(struct gr_arena *arena, const struct gr_record *record,
     const struct gr_pen *pen, const struct gr_dot *dot, gr_hybrid time, gr_number amount,
     bool *ret_takes);
+
+// score-2. False: the element is not shown, or its value was not read.
+bool gr_score_find(const struct gr_record *element, uint64_t *ret_rank);
+// The rank that the element has after an increment.
+uint64_t gr_score_after(const struct gr_record *element, gr_number amount);
+// The sum of the increments that count.
+gr_number gr_score_increments(const struct gr_record *element);
 
 #endif

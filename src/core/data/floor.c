@@ -23,15 +23,20 @@
 #include "base/hash.h"
 #include "core/data/bucket.h"
 
+// floor-4.
+static bool applies(const struct gr_floor *floor, struct gr_bytes bucket)
+{
+    return floor->bucket.size == 0 ? gr_bucket_database(bucket) != GR_DATABASE_NAMED
+                                   : gr_bytes_equal(floor->bucket, bucket);
+}
+
 static bool is_below(
     const struct gr_floors *floors, struct gr_bytes bucket, const struct gr_dot *dot)
 {
     for (uint32_t i = 0; i < floors->count; i++) {
         const struct gr_floor *floor = &floors->floor[i];
         gr_assert(floor->partition == floors->floor[0].partition);
-        bool applies = floor->bucket.size == 0 ? gr_bucket_database(bucket) != GR_DATABASE_NAMED
-                                               : gr_bytes_equal(floor->bucket, bucket); // floor-4
-        if (applies && gr_clock_has(&floor->below, dot))
+        if (applies(floor, bucket) && gr_clock_has(&floor->below, dot))
             return true;
     }
     return false;
@@ -87,6 +92,15 @@ bool gr_floor_is_in_base(const struct gr_floors *floors, const struct gr_clock *
         }
     }
     return true;
+}
+
+uint64_t gr_floor_key_hash(const struct gr_floors *floors, struct gr_bytes bucket)
+{
+    uint64_t hash = 0;
+    for (uint32_t i = 0; i < floors->count; i++)
+        if (applies(&floors->floor[i], bucket))
+            hash += gr_floor_hash(&(struct gr_floors){&floors->floor[i], 1});
+    return hash;
 }
 
 uint64_t gr_floor_hash(const struct gr_floors *floors)

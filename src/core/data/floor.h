@@ -28,5 +28,7 @@ struct gr_record gr_floor_cut(struct gr_arena *arena, const struct gr_floors *fl
 bool gr_floor_is_in_base(const struct gr_floors *floors, const struct gr_clock *clock);
 // The same on every node that has these floors: the sum of their hashes.
 uint64_t gr_floor_hash(const struct gr_floors *floors);
+// The same of those that apply to a key in that bucket.
+uint64_t gr_floor_key_hash(const struct gr_floors *floors, struct gr_bytes bucket);
 
 #endif

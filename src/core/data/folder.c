@@ -1,4 +1,4 @@
-// Collections: the elements of a hash or set, each stored as a record under its key (§4.4).
+// Collections: the elements of a key, each stored as a record under its key (§4.4).
 //
 // A collection (struct gr_folder) has one record for each field or member. Each is merged on its
 // own like any other record, so writes to different elements never conflict. The key's context
@@ -15,7 +15,7 @@
 //       that it has seen beyond that context.
 //   folder-3  One dot identifies everything that its write did to a key, and a partition clock
 //       learns dots from siblings. A replica that received only some elements would claim the whole
-//       write. Replicas are therefore sent whole writes and whole keys, never partial records.
+//       write. Replicas are therefore sent whole writes and whole keys, except as pages.c says.
 //   folder-4  A write without a key-level context changes only the elements that it names. It may
 //       be merged into a partial record that includes those elements.
 //
@@ -26,7 +26,9 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/sort.h"
 #include "core/data/counter.h"
+#include "core/data/pages.h"
 
 static const struct gr_record nothing;
 
@@ -39,8 +41,8 @@ int gr_element_compare(const struct gr_element *a, const struct gr_element *b)
     return gr_bytes_compare(a->name, b->name);
 }
 
-static const struct gr_folder *make(struct gr_arena *arena, struct gr_element *element,
-    uint32_t count, const struct gr_census *rest, enum gr_row_layout layout)
+static struct gr_folder *make(struct gr_arena *arena, struct gr_element *element, uint32_t count,
+    const struct gr_census *rest, enum gr_row_layout layout)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < count; i++) {
@@ -53,7 +55,11 @@ static const struct gr_folder *make(struct gr_arena *arena, struct gr_element *e
     if (kept == 0 && !part)
         return NULL;
     struct gr_folder *folder = gr_arena_array(arena, struct gr_folder, 1);
-    *folder = (struct gr_folder){element, kept, part ? *rest : (struct gr_census){0}, layout};
+    folder->element = element;
+    folder->count = kept;
+    folder->rest = part ? *rest : (struct gr_census){0};
+    folder->layout = layout;
+    folder->pages = NULL;
     return folder;
 }
 
@@ -108,14 +114,18 @@ bool gr_pairs_next(struct gr_pairs *both)
 
 // ---- the census ------------------------------------------------------------------------------
 
-static struct gr_census census_of(const struct gr_element *element)
+// What one element adds to a census.
+struct weight {
+    bool shown, has_context;
+    uint64_t bytes, digest;
+};
+
+static inline struct weight weigh(const struct gr_element *element)
 {
     const struct gr_record *record = &element->record;
     bool there = gr_counter_written(record) != 0;
-    struct gr_census one = {.rows = 1,
-        .fields = there && element->type == GR_TYPE_HASH,
-        .members = there && element->type == GR_TYPE_SET,
-        .contexts = !gr_context_empty(&record->context),
+    struct weight one = {.shown = there && element->type != GR_TYPE_END,
+        .has_context = !gr_context_empty(&record->context),
         .bytes = there ? element->name.size : 0};
     uint64_t seed = gr_hash64(element->name, element->type);
     for (uint32_t i = 0; i < record->count; i++) {
@@ -131,29 +141,41 @@ static struct gr_census census_of(const struct gr_element *element)
 
 void gr_census_add(struct gr_census *census, const struct gr_element *element)
 {
-    struct gr_census one = census_of(element);
-    census->rows += one.rows;
-    census->fields += one.fields;
-    census->members += one.members;
-    census->contexts += one.contexts;
+    struct weight one = weigh(element);
+    census->rows++;
+    census->count[element->type] += one.shown;
+    census->contexts += one.has_context;
     census->bytes += one.bytes;
     census->digest += one.digest;
+    uint64_t rank;
+    if (gr_collections[element->type].is_ordered && gr_score_find(&element->record, &rank)) {
+        census->not_low = GR_MAX(census->not_low, ~rank);
+        census->high = GR_MAX(census->high, rank);
+    }
 }
 
+uint32_t gr_census_live(const struct gr_census *census)
+{
+    uint32_t live = 0;
+    for (int type = 0; type < GR_TYPE_COUNT; type++)
+        live += census->count[type];
+    return live;
+}
+
+// The bounds of the ranks stay, because they are still valid.
 bool gr_census_take(struct gr_census *census, const struct gr_element *element)
 {
-    struct gr_census one = census_of(element);
-    if (census->rows < one.rows || census->fields < one.fields || census->members < one.members ||
-        census->contexts < one.contexts || census->bytes < one.bytes)
+    struct weight one = weigh(element);
+    if (census->rows == 0 || census->count[element->type] < one.shown ||
+        census->contexts < one.has_context || census->bytes < one.bytes)
         return false;
-    census->rows -= one.rows;
-    census->fields -= one.fields;
-    census->members -= one.members;
-    census->contexts -= one.contexts;
+    census->rows--;
+    census->count[element->type] -= one.shown;
+    census->contexts -= one.has_context;
     census->bytes -= one.bytes;
     census->digest -= one.digest;
-    return census->rows > 0 || (census->fields | census->members | census->contexts |
-                                   census->bytes | census->digest) == 0;
+    return census->rows > 0 ||
+           (gr_census_live(census) | census->contexts | census->bytes | census->digest) == 0;
 }
 
 struct gr_census gr_folder_census(const struct gr_record *record)
@@ -162,6 +184,18 @@ struct gr_census gr_folder_census(const struct gr_record *record)
     for (uint32_t i = 0; i < gr_record_elements(record); i++)
         gr_census_add(&census, &record->folder->element[i]);
     return census;
+}
+
+struct gr_record gr_folder_with_rest(
+    struct gr_arena *arena, const struct gr_record *record, const struct gr_census *rest)
+{
+    struct gr_folder *folder = gr_arena_new(arena, struct gr_folder);
+    if (record->folder != NULL)
+        *folder = *record->folder;
+    folder->rest = rest->rows > 0 ? *rest : (struct gr_census){0};
+    struct gr_record changed = *record;
+    changed.folder = folder->count > 0 || rest->rows > 0 ? folder : NULL;
+    return changed;
 }
 
 bool gr_folder_has_context(const struct gr_record *stored)
@@ -174,9 +208,26 @@ bool gr_folder_has_context(const struct gr_record *stored)
 
 // ---- parts -----------------------------------------------------------------------------------
 
+static int by_bytes(const void *a, const void *b)
+{
+    return gr_bytes_compare(*(const struct gr_bytes *)a, *(const struct gr_bytes *)b);
+}
+
+uint32_t gr_names_sort(struct gr_bytes *name, uint32_t count)
+{
+    gr_sort(name, count, sizeof *name, by_bytes);
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < count; i++)
+        if (kept == 0 || !gr_bytes_equal(name[kept - 1], name[i]))
+            name[kept++] = name[i];
+    return kept;
+}
+
 struct gr_scope gr_scope_copy(struct gr_arena *arena, const struct gr_scope *scope)
 {
     struct gr_scope copy = *scope;
+    if (scope->section != NULL)
+        copy.section = gr_section_copy(arena, scope->section);
     if (scope->count == 0)
         return copy;
     struct gr_bytes *name = gr_arena_array(arena, struct gr_bytes, scope->count);
@@ -206,13 +257,20 @@ struct gr_scope gr_scope_of(struct gr_arena *arena, const struct gr_record *writ
     return scope;
 }
 
+static bool has_place(const struct gr_section *section, const struct gr_element *element)
+{
+    uint64_t place = gr_place_of(element->name);
+    return place >= section->from.rank && place < section->to.rank;
+}
+
 struct gr_record gr_folder_part(
     struct gr_arena *arena, const struct gr_record *whole, const struct gr_scope *scope)
 {
     struct gr_record part = *whole;
-    if (scope->all || whole->folder == NULL)
+    if (scope->all || whole->folder == NULL || gr_scope_selects(scope))
         return part;
-    struct gr_element *kept = gr_arena_array(arena, struct gr_element, scope->count + 1);
+    uint32_t room = scope->section != NULL ? whole->folder->count : scope->count + 1;
+    struct gr_element *kept = gr_arena_array(arena, struct gr_element, room);
     struct gr_census rest = whole->folder->rest;
     uint32_t count = 0, at = 0;
     for (uint32_t i = 0; i < whole->folder->count; i++) {
@@ -221,12 +279,13 @@ struct gr_record gr_folder_part(
         while (element->type == scope->type && at < scope->count &&
                (order = gr_bytes_compare(scope->name[at], element->name)) < 0)
             at++;
-        if (element->type == GR_TYPE_END || order == 0)
+        if (element->type == GR_TYPE_END || order == 0 ||
+            (scope->section != NULL && has_place(scope->section, element)))
             kept[count++] = *element;
         else
             gr_census_add(&rest, element);
     }
-    gr_assert(count <= scope->count + 1);
+    gr_assert(count <= room);
     part.folder = gr_folder_make(arena, kept, count, &rest);
     return part;
 }
@@ -275,7 +334,11 @@ const struct gr_folder *gr_folder_merge(
     }
     bool of_b =
         a->folder == NULL || (b->folder != NULL && b->folder->rest.rows > a->folder->rest.rows);
-    return gr_folder_make(arena, element, count, &(of_b ? b : a)->folder->rest);
+    struct gr_folder *merged =
+        make(arena, element, count, &(of_b ? b : a)->folder->rest, GR_ROWS_BY_NAME);
+    if (gr_record_is_paged(of_b ? a : b))
+        merged->rest.paged = true;
+    return merged;
 }
 
 static struct gr_element *elements_of(struct gr_arena *arena, const struct gr_folder *folder)
@@ -315,6 +378,16 @@ const struct gr_folder *gr_folder_strip(
     return gr_folder_make(arena, element, filled->folder->count, &filled->folder->rest);
 }
 
+static inline void keep_window(struct gr_arena *arena, struct gr_folder *folder)
+{
+    if (folder == NULL || folder->rest.window == NULL)
+        return;
+    struct gr_window *window = gr_arena_array(arena, struct gr_window, 1);
+    *window = *folder->rest.window;
+    window->last.name = gr_arena_copy(arena, window->last.name);
+    folder->rest.window = window;
+}
+
 const struct gr_folder *gr_folder_copy(
     struct gr_arena *arena, const struct gr_folder *folder, bool bare)
 {
@@ -323,7 +396,14 @@ const struct gr_folder *gr_folder_copy(
         element[i].name = gr_arena_copy(arena, element[i].name);
         element[i].record = gr_record_copy(arena, &element[i].record, bare);
     }
-    return make(arena, element, folder->count, &folder->rest, folder->layout);
+    struct gr_folder *copy = make(arena, element, folder->count, &folder->rest, folder->layout);
+    if (folder->pages != NULL) {
+        struct gr_pages *pages = gr_arena_array(arena, struct gr_pages, 1);
+        *pages = *folder->pages;
+        copy->pages = pages;
+    }
+    keep_window(arena, copy);
+    return copy;
 }
 
 const struct gr_folder *gr_folder_borrow(struct gr_arena *arena, const struct gr_folder *folder)
@@ -331,7 +411,9 @@ const struct gr_folder *gr_folder_borrow(struct gr_arena *arena, const struct gr
     struct gr_element *element = elements_of(arena, folder);
     for (uint32_t i = 0; i < folder->count; i++)
         element[i].record = gr_record_borrow(arena, &element[i].record);
-    return gr_folder_make(arena, element, folder->count, &folder->rest);
+    struct gr_folder *copy = make(arena, element, folder->count, &folder->rest, GR_ROWS_BY_NAME);
+    keep_window(arena, copy);
+    return copy;
 }
 
 bool gr_folder_equal(const struct gr_record *a, const struct gr_record *b)

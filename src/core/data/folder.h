@@ -1,20 +1,47 @@
-// Collections ("folders"): the elements of a hash or set, each a record under its key (§4.4).
+// Collections ("folders"): the elements of a key, each a record under its key (§4.4).
 #ifndef GR_CORE_DATA_FOLDER_H
 #define GR_CORE_DATA_FOLDER_H
 
-#include "core/data/record.h"
+#include "core/data/section.h"
 
-// Which elements of a key are read: all, or its end and those of one type with these names, which are
-// sorted and none twice. The key's own siblings always are. Names are borrowed.
+enum gr_scope_flag {
+    GR_SCOPE_CLOCK = 1,     // the replica also sends its partition clock
+    GR_SCOPE_SUMMARY = 2,   // the section is not read from an index
+    GR_SCOPE_UNSKIPPED = 4, // every row of the section is returned, and none is only counted
+    // These are never sent.
+    GR_SCOPE_BOUNDS = 8,   // a write follows, which may remove the first or last ordered element
+    GR_SCOPE_UNPAGED = 16, // `all` applies to a paged key too
+    GR_SCOPE_REMAINS = 32, // rows that no readable key owns are looked for (gr_disk_remains)
+    GR_SCOPE_INDEX = 64,   // a page is also checked against the index of ranks
+};
+
+// Which elements of a key are read: its end, those of one type with these names, which are sorted and
+// none twice, and those of the section. With `all` every element is, unless the key is paged. The key's
+// own siblings always are. Names and section are borrowed.
 struct gr_scope {
     const struct gr_bytes *name;
+    const struct gr_section *section; // or NULL
     uint32_t count;
     uint8_t type; // enum gr_type
     bool all;
+    uint8_t flags; // enum gr_scope_flag
 };
 
 #define GR_SCOPE_ALL ((struct gr_scope){.all = true})
 
+static inline bool gr_scope_is_empty(const struct gr_scope *scope)
+{
+    return !scope->all && scope->count == 0 && scope->section == NULL && scope->flags == 0;
+}
+
+// The replicas may return different elements for it.
+static inline bool gr_scope_selects(const struct gr_scope *scope)
+{
+    return scope->section != NULL && scope->section->order != GR_ORDER_ROWS;
+}
+
+// Sorts names for a scope and drops duplicates. Returns how many are left.
+uint32_t gr_names_sort(struct gr_bytes *name, uint32_t count);
 struct gr_scope gr_scope_copy(struct gr_arena *arena, const struct gr_scope *scope);
 // What must have been read of a key for this write to be merged into it (folder-4).
 struct gr_scope gr_scope_of(struct gr_arena *arena, const struct gr_record *write);
@@ -27,7 +54,7 @@ const struct gr_folder *gr_folder_make(struct gr_arena *arena, struct gr_element
 // The record of that element, which is empty if there is none; with GR_TYPE_STRING that of the key.
 const struct gr_record *gr_folder_find(
     const struct gr_record *record, enum gr_type type, struct gr_bytes name);
-// What a reader with that scope is shown of a whole record.
+// What a reader with that scope is shown of a whole record. A scope that selects shows all of it.
 struct gr_record gr_folder_part(
     struct gr_arena *arena, const struct gr_record *whole, const struct gr_scope *scope);
 
@@ -48,6 +75,11 @@ struct gr_census gr_folder_census(const struct gr_record *record);
 void gr_census_add(struct gr_census *census, const struct gr_element *element);
 // Takes one out. False: it cannot have been counted there.
 GR_MUST_USE bool gr_census_take(struct gr_census *census, const struct gr_element *element);
+// How many of them have a value.
+uint32_t gr_census_live(const struct gr_census *census);
+// The record with another summary of what it leaves out.
+struct gr_record gr_folder_with_rest(
+    struct gr_arena *arena, const struct gr_record *record, const struct gr_census *rest);
 // The key, or one of its elements, is stored with a context.
 bool gr_folder_has_context(const struct gr_record *stored);
 

@@ -10,7 +10,7 @@
 //   merkle-2  Equal records have equal hashes on every node, regardless of how they were written.
 //       If a value has had a TTL update (`touch`), its expiry is part of the hash: the same value
 //       with another expiry is a different record.
-//   merkle-3  Each element of a hash or set adds its own hash, so a write to one element need not
+//   merkle-3  Each element of a collection adds its own hash, so a write to one element need not
 //       read the others.
 //
 // Source: §4.7. Owns: nothing. Limits: 2^18 leaves.
@@ -89,6 +89,12 @@ static struct gr_sum hash_row(struct gr_arena *arena, const struct gr_key *key,
     gr_assert((size_t)(at - bytes) <= room);
     struct gr_hash128 hash = gr_hash128(gr_bytes(bytes, (size_t)(at - bytes)));
     return (struct gr_sum){hash.low, hash.high};
+}
+
+struct gr_sum gr_merkle_element(
+    struct gr_arena *arena, const struct gr_key *key, const struct gr_element *element)
+{
+    return hash_row(arena, key, element, &element->record);
 }
 
 struct gr_sum gr_merkle_hash(

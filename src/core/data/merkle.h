@@ -42,6 +42,9 @@ enum {
 // seen. Values need not be there: a dot names its value. An empty record adds nothing.
 struct gr_sum gr_merkle_hash(
     struct gr_arena *arena, const struct gr_key *key, const struct gr_record *stored);
+// What one element adds to that (merkle-3).
+struct gr_sum gr_merkle_element(
+    struct gr_arena *arena, const struct gr_key *key, const struct gr_element *element);
 
 // Leaves of each tree, a power of two from 16 to 256: the same on every node of the ring, and at
 // most 2^18 leaves (4 MiB) for all partitions together.

@@ -59,16 +59,19 @@ struct gr_record {
     const struct gr_sibling *sibling;
     uint32_t count;
     struct gr_context context;
-    const struct gr_folder *folder; // the elements of a hash or set; NULL: there are none
+    const struct gr_folder *folder; // the elements of a collection; NULL: there are none
 };
 
-// The numbers are stored and sent.
+// The numbers are stored and sent. collection.h has the properties of each type.
 enum gr_type {
     GR_TYPE_NONE,
-    GR_TYPE_END, // of no key: the one element, without a name, that says when a hash or set ends
+    GR_TYPE_END, // of no key: the one element, without a name, that says when a collection ends
     GR_TYPE_HASH,
     GR_TYPE_SET,
     GR_TYPE_STRING, // of no element: the siblings of the key itself
+    GR_TYPE_ZSET,
+    GR_TYPE_LIST,
+    GR_TYPE_COUNT
 };
 
 // A field of a hash, a member of a set, or their end. It has seen what its own context covers, and
@@ -79,13 +82,29 @@ struct gr_element {
     struct gr_record record;
 };
 
+// Orders elements: by rank, then by name (section.h).
+struct gr_position {
+    uint64_t rank;
+    struct gr_bytes name;
+};
+
+// What a replica has left out when it read a section (section-1).
+struct gr_window {
+    uint32_t passed; // rows of the range before those that it has returned
+    bool more;       // there are rows after `last`
+    struct gr_position last;
+};
+
 // What some elements add up to.
 struct gr_census {
-    uint32_t rows;            // all of them,
-    uint32_t fields, members; // those that have a value,
-    uint32_t contexts;        // those with a context of their own
-    uint64_t bytes;           // of names and values
-    uint64_t digest;          // equal where their siblings are
+    uint32_t rows;                  // all of them,
+    uint32_t contexts;              // those with a context of their own,
+    uint32_t count[GR_TYPE_COUNT];  // and those of each collection type that have a value
+    bool paged;                     // they belong to a key that is never read whole (pages.c)
+    uint64_t bytes;                 // of names and values
+    uint64_t digest;                // equal where their siblings are
+    uint64_t not_low, high;         // no rank of an ordered element is outside ~not_low .. high
+    const struct gr_window *window; // of the rest of a section, or NULL; never stored
 };
 
 // How a replica stores the elements of a key (row_layout.c).
@@ -93,6 +112,7 @@ enum gr_row_layout {
     GR_ROWS_BY_NAME, // a row for each, ordered by name; the only layout before data format 4
     GR_ROWS_BY_HASH, // a row for each, ordered by a hash of the name
     GR_ROWS_INLINE,  // in the key's row
+    GR_ROWS_PAGED,   // like GR_ROWS_BY_HASH, with a page table in the key's row
 };
 
 // Elements by type, then name. A record is a part if `rest` counts some that are left out.
@@ -100,7 +120,8 @@ struct gr_folder {
     const struct gr_element *element;
     uint32_t count;
     struct gr_census rest;
-    enum gr_row_layout layout; // only of a stored record
+    enum gr_row_layout layout;    // only of a stored record,
+    const struct gr_pages *pages; // and only if that is GR_ROWS_PAGED
 };
 
 #define GR_RECORD_NOTHING ((struct gr_record){0})
@@ -114,7 +135,10 @@ enum {
     GR_SIBLINGS_MAX = 100,            // refused to client puts; merges never truncate
     GR_SIBLINGS_BYTES_MAX = 32 << 20, // of all values of a key, likewise
     GR_CONTEXT_BYTES_MAX = 64 << 10,
-    GR_ELEMENTS_MAX = 10000, // of a key, which have GR_VALUE_BYTES_MAX together; likewise
+    GR_ELEMENTS_MAX = 1000000,           // of a key; likewise
+    GR_COLLECTION_BYTES_MAX = 256 << 20, // of their names and values; likewise
+    GR_BATCH_ELEMENTS = 10000,           // that one read or write handles,
+    GR_BATCH_BYTES = GR_VALUE_BYTES_MAX, // and their bytes
     GR_ELEMENT_NAME_BYTES_MAX = 64 << 10,
 };
 

@@ -7,6 +7,8 @@
 //   row_layout-2  A collection with element rows returns to the key's row only at half that size, so
 //       a key near the limit is not converted by every write.
 //   row_layout-3  New element rows are ordered by hash. Rows that are ordered by name stay readable.
+//   row_layout-4  A collection with more than `page_rows` rows or twice GR_BATCH_BYTES is paged
+//       (pages.c). It stays paged until it has half of both.
 //
 // Owns: nothing.
 #include "core/data/row_layout.h"
@@ -47,19 +49,40 @@ static bool has_element_rows(const struct gr_record *stored)
     return stored->folder != NULL && stored->folder->layout != GR_ROWS_INLINE;
 }
 
-enum gr_row_layout gr_row_layout_choose(
-    const struct gr_record *before, const struct gr_record *whole, size_t inline_max)
+// row_layout-4. The record may be partial.
+static bool needs_pages(const struct gr_record *record, bool has_pages, struct gr_row_limits limits)
 {
-    gr_assert(whole->folder != NULL && !gr_record_is_part(before));
-    bool stays = before->folder != NULL && before->folder->layout == GR_ROWS_BY_HASH &&
-                 !has_shrunk(whole, inline_max);
-    return !stays && gr_row_layout_bytes(whole) <= inline_max ? GR_ROWS_INLINE : GR_ROWS_BY_HASH;
+    const struct gr_folder *folder = record->folder;
+    uint64_t bytes = folder->rest.bytes + gr_record_value_bytes(record);
+    return folder->count + folder->rest.rows > limits.page_rows >> has_pages ||
+           bytes > (uint64_t)2 * GR_BATCH_BYTES >> has_pages;
 }
 
-bool gr_row_layout_is_outdated(const struct gr_record *stored, size_t inline_max)
+enum gr_row_layout gr_row_layout_choose(
+    const struct gr_record *before, const struct gr_record *whole, struct gr_row_limits limits)
+{
+    gr_assert(whole->folder != NULL && !gr_record_is_part(before));
+    enum gr_row_layout was = before->folder == NULL ? GR_ROWS_INLINE : before->folder->layout;
+    bool stays =
+        (was == GR_ROWS_BY_HASH || was == GR_ROWS_PAGED) && !has_shrunk(whole, limits.inline_bytes);
+    if (!stays && gr_row_layout_bytes(whole) <= limits.inline_bytes)
+        return GR_ROWS_INLINE;
+    return needs_pages(whole, was == GR_ROWS_PAGED, limits) ? GR_ROWS_PAGED : GR_ROWS_BY_HASH;
+}
+
+bool gr_row_layout_repages(const struct gr_record *stored, struct gr_row_limits limits)
+{
+    if (!has_element_rows(stored))
+        return false;
+    bool paged = stored->folder->layout == GR_ROWS_PAGED;
+    return paged != needs_pages(stored, paged, limits);
+}
+
+bool gr_row_layout_is_outdated(const struct gr_record *stored, struct gr_row_limits limits)
 {
     return has_element_rows(stored) &&
-           (stored->folder->layout == GR_ROWS_BY_NAME || has_shrunk(stored, inline_max));
+           (stored->folder->layout == GR_ROWS_BY_NAME || has_shrunk(stored, limits.inline_bytes) ||
+               gr_row_layout_repages(stored, limits));
 }
 
 struct gr_record gr_row_layout_set(
@@ -72,6 +95,7 @@ struct gr_record gr_row_layout_set(
     struct gr_folder *folder = gr_arena_array(arena, struct gr_folder, 1);
     *folder = *record->folder;
     folder->layout = layout;
+    folder->pages = NULL;
     copy.folder = folder;
     return copy;
 }

@@ -5,47 +5,65 @@
 // type from the same record, and no data is removed.
 //
 //   value-1  The type of a key is the type of its latest write. Data of other types is hidden.
-//   value-2  The expiry time of a hash or set is stored as an element of its own (GR_TYPE_END),
+//   value-2  The expiry time of a collection is stored as an element of its own (GR_TYPE_END),
 //       whose latest sibling wins. It also expires the fields that its writer had not seen. A
 //       string stores its expiry time on its siblings.
 //   value-3  A partial record (folder.c) is enough to determine the type and existence of its key
 //       if three conditions hold: an element that it omits has a value, all data is of one type,
 //       and the key has not expired. Otherwise the whole key must be read.
+//   value-4  A paged key is never read whole. Its type is the collection type with the most elements.
+//       Data of other types stays hidden until the key is deleted or has become small.
 //
 // Owns: nothing. Results live in the caller's arena.
 #include "core/data/value.h"
 
+#include <string.h>
+
+#include "core/data/score.h"
+
 struct survey {
     enum gr_type last; // value-1
-    uint32_t count[GR_TYPE_STRING + 1];
+    uint8_t types;     // that have a value
+    uint32_t count[GR_TYPE_COUNT];
 };
+
+// value-3, value-4. The part does not say which write was the latest.
+static enum gr_type largest(const struct survey *all)
+{
+    enum gr_type found = GR_TYPE_NONE;
+    for (enum gr_type type = 0; type < GR_TYPE_COUNT; type++)
+        found = gr_type_is_collection(type) && all->count[type] > all->count[found] ? type : found;
+    return found == GR_TYPE_NONE ? all->last : found;
+}
 
 static struct survey survey(const struct gr_record *record)
 {
     gr_hybrid last = gr_counter_written(record);
     struct survey all = {.last = last != 0 ? GR_TYPE_STRING : GR_TYPE_NONE};
-    all.count[GR_TYPE_STRING] = last != 0;
+    if (record->folder != NULL)
+        memcpy(all.count, record->folder->rest.count, sizeof all.count);
+    all.count[GR_TYPE_STRING] = all.types = last != 0;
     if (record->folder == NULL)
         return all;
-    all.count[GR_TYPE_HASH] = record->folder->rest.fields;
-    all.count[GR_TYPE_SET] = record->folder->rest.members;
     for (uint32_t i = 0; i < record->folder->count; i++) {
         const struct gr_element *element = &record->folder->element[i];
-        gr_assert(element->type > GR_TYPE_NONE && element->type < GR_TYPE_STRING);
+        gr_assert(element->type > GR_TYPE_NONE && element->type < GR_TYPE_COUNT);
         gr_hybrid written = element->type == GR_TYPE_END ? 0 : gr_counter_written(&element->record);
         all.count[element->type] += written != 0;
         all.last = written > last ? element->type : all.last;
         last = GR_MAX(last, written);
     }
-    if (all.last == GR_TYPE_NONE && (all.count[GR_TYPE_HASH] > 0 || all.count[GR_TYPE_SET] > 0))
-        all.last = all.count[GR_TYPE_HASH] > 0 ? GR_TYPE_HASH : GR_TYPE_SET; // value-3
+    all.types = 0;
+    for (int type = GR_TYPE_HASH; type < GR_TYPE_COUNT; type++)
+        all.types += all.count[type] > 0;
+    if (all.types > 0 && (all.last == GR_TYPE_NONE || record->folder->rest.paged))
+        all.last = largest(&all);
     return all;
 }
 
 static bool is_mixed(const struct survey *all)
 {
-    const uint32_t *count = all->count;
-    return (count[GR_TYPE_STRING] > 0) + (count[GR_TYPE_HASH] > 0) + (count[GR_TYPE_SET] > 0) > 1;
+    return all->types > 1;
 }
 
 // value-2.
@@ -92,9 +110,8 @@ bool gr_value_tells(const struct gr_record *part, const struct gr_value *value)
     if (!gr_record_is_part(part))
         return true;
     const struct gr_census *rest = &part->folder->rest;
-    return !value->mixed && value->type != GR_TYPE_NONE &&
-           (rest->fields > 0) == (value->type == GR_TYPE_HASH) &&
-           (rest->members > 0) == (value->type == GR_TYPE_SET) && value->type != GR_TYPE_STRING;
+    return !value->mixed && rest->count[value->type] > 0 &&
+           rest->count[value->type] == gr_census_live(rest);
 }
 
 bool gr_value_exists(const struct gr_record *record)
@@ -114,7 +131,7 @@ struct gr_wall gr_value_counted_expiry(struct gr_arena *arena, const struct gr_r
         return (struct gr_wall){0};
     struct survey all = survey(record);
     gr_assert(all.last != GR_TYPE_NONE);
-    bool is_collection = all.count[GR_TYPE_HASH] > 0 || all.count[GR_TYPE_SET] > 0;
+    bool is_collection = all.types > all.count[GR_TYPE_STRING];
     const struct gr_sibling *end = is_collection ? end_of(record) : end_of_string(arena, record);
     return (struct gr_wall){end == NULL ? 0 : end->expires.ms};
 }
@@ -125,7 +142,23 @@ bool gr_value_is_over(const struct gr_record *whole, struct gr_wall now)
     const struct gr_sibling *end = type == GR_TYPE_STRING ? NULL : end_of(whole);
     if (end != NULL)
         return gr_sibling_due(end, now);
-    return type != GR_TYPE_HASH && type != GR_TYPE_SET && gr_record_due(whole, now);
+    return !gr_type_is_collection(type) && gr_record_due(whole, now);
+}
+
+// False: it has no value.
+static inline bool show_element(
+    struct gr_arena *arena, const struct gr_element *element, struct gr_item *item)
+{
+    if (!gr_collections[element->type].is_ordered) {
+        const struct gr_sibling *shown = gr_value_shown(arena, &element->record);
+        if (shown != NULL)
+            item->value = shown->value;
+        return shown != NULL;
+    }
+    const struct gr_sibling *latest = gr_record_winner(&element->record);
+    if (latest != NULL)
+        (void)gr_rank_split(latest->value, &item->value);
+    return gr_score_find(&element->record, &item->rank) || latest != NULL;
 }
 
 uint32_t gr_value_items(
@@ -135,10 +168,8 @@ uint32_t gr_value_items(
     uint32_t count = 0;
     for (uint32_t i = 0; i < gr_record_elements(record); i++) {
         const struct gr_element *element = &record->folder->element[i];
-        const struct gr_sibling *shown =
-            element->type == type ? gr_value_shown(arena, &element->record) : NULL;
-        if (shown != NULL)
-            item[count++] = (struct gr_item){element->name, shown->value};
+        item[count] = (struct gr_item){.name = element->name};
+        count += element->type == type && show_element(arena, element, &item[count]);
     }
     *ret = item;
     return count;

@@ -9,13 +9,8 @@ struct gr_value {
     enum gr_type type;      // NONE: there is no such key, or it is due
     bool due;               // it would be there but for its end
     bool mixed;             // it was written as another type too, which is hidden
-    uint32_t count;         // of fields or members
+    uint32_t count;         // of elements
     struct gr_wall expires; // 0 = never
-};
-
-// A field with its value, or a member.
-struct gr_item {
-    struct gr_bytes name, value;
 };
 
 // Of a whole record, or of a part that tells.
@@ -23,10 +18,15 @@ struct gr_value gr_value_of(
     struct gr_arena *arena, const struct gr_record *record, struct gr_wall now);
 // value-3. True of every whole record.
 bool gr_value_tells(const struct gr_record *part, const struct gr_value *value);
+// value-3, value-4. The part is all that will be known of the key.
+static inline bool gr_value_suffices(const struct gr_record *part, const struct gr_value *value)
+{
+    return (part->folder != NULL && part->folder->rest.paged) || gr_value_tells(part, value);
+}
 // Due or not: it counts as a key; as one of more than one type.
 bool gr_value_exists(const struct gr_record *record);
 bool gr_value_is_mixed(const struct gr_record *record);
-// The expiry time of a key that exists; 0: none. A key of several types has that of its hash or set
+// The expiry time of a key that exists; 0: none. A key of several types has that of its collection
 // here, so that a partial record gives the same result as the whole one.
 struct gr_wall gr_value_counted_expiry(struct gr_arena *arena, const struct gr_record *record);
 // All of it may go for good at that time.

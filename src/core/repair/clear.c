@@ -48,7 +48,8 @@ static void on_page(struct gr_node *node, const struct gr_page *page, const stru
     for (uint32_t i = 0; i < event->entry_count && event->status == GR_OK; i++) {
         const struct gr_entry *entry = &event->entry[i];
         if (!gr_floor_hits(
-                &node->partition[clear->partition].floors, entry->key.bucket, &entry->record))
+                &node->partition[clear->partition].floors, entry->key.bucket, &entry->record) &&
+            !gr_steps_is_stale(node, clear->partition, &entry->key, &entry->record))
             continue;
         struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_CLEAR, &entry->key, 0);
         clear->pending++;

@@ -15,7 +15,6 @@
 //
 // Source: §4.9, §6.2. Owns: the copies of this node's anti-entropy exchange. Limits: COPY_BYTES_MAX
 // bytes of copies. Records that do not fit are offered.
-#include "core/data/row_layout.h"
 #include "core/repair/repair.h"
 
 #include <string.h>
@@ -37,7 +36,8 @@ static bool is_free(struct gr_node *node, const struct gr_entry *there)
 bool gr_copy_may(struct gr_node *node, const struct gr_entry *there)
 {
     const struct gr_exchange *x = &node->repair->exchange;
-    if (!x->copies || x->watch.overflow || x->copy_arena.bytes >= COPY_BYTES_MAX)
+    if (!x->copies || gr_record_is_part(&there->record) || x->watch.overflow ||
+        x->copy_arena.bytes >= COPY_BYTES_MAX)
         return false;
     for (uint32_t i = x->noted; i < x->watch.count && GR_RULE(node, COPY_OVER); i++)
         if (x->watch.note[i].key.hash == there->key.hash)
@@ -91,8 +91,7 @@ void gr_copy_bring(struct gr_node *node, struct gr_store_write *write)
     for (uint32_t i = 0; i < x->copy_count; i++) {
         struct gr_entry *copy = &x->copy[i];
         if (copy->record.folder != NULL)
-            copy->record = gr_row_layout_set(&node->scratch, &copy->record,
-                gr_write_layout(node, &GR_RECORD_NOTHING, &copy->record));
+            copy->record = gr_write_lay_out(node, &copy->key, &GR_RECORD_NOTHING, &copy->record);
         struct gr_keyop op = {
             .kind = GR_KEYOP_COPY, .key = copy->key, .partition = write->partition, .call = x->id};
         struct gr_key_count counted =

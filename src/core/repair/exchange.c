@@ -24,6 +24,8 @@
 //   exchange-7  An owner that does not hold the partition yet takes records of which it has nothing as the
 //       peer has them stored, out of the peer's pages. What these leave out, the peer's clock says: so
 //       they are written with the join, and not before. A key that is written here meanwhile is offered.
+//   exchange-8  The pages of a key are compared before its head is merged. An element that came in
+//       between, and that the head's context covers, is late in the sense of exchange-6.
 //
 //   idle -> BEGIN -BEGUN-> leaves -LEAVES-> run of leaves that differ: range, compare -> offer keys
 //     ^                |                      ^------------------- next run --------------'   |
@@ -38,7 +40,6 @@
 
 #include <string.h>
 
-enum { ANSWER_TIMEOUTS = 5 };
 // Equal leaves between two that differ are read along with them if they hold about so many keys: a
 // run of its own costs both sides a question, an answer and a read. At most half a branch of them.
 enum { GAP_KEYS = 32, GAP_BRANCHES = 2 };
@@ -67,15 +68,6 @@ bool gr_exchange_wants(const struct gr_node *node, uint64_t id)
 }
 
 // ---- beginning and end -----------------------------------------------------------------------
-
-void gr_exchange_expect(struct gr_node *node)
-{
-    struct gr_exchange *x = exchange_of(node);
-    gr_assert(x->state != GR_EXCHANGE_IDLE);
-    struct gr_span span = {node->config.write_timeout.ns * ANSWER_TIMEOUTS};
-    x->paused = false;
-    gr_timer_set(&node->timers, &x->timer, gr_instant_after(node->now, span));
-}
 
 static void forget_pages(struct gr_exchange *x)
 {
@@ -421,7 +413,8 @@ static void merge_pages(struct gr_node *node)
         int order = here == NULL ? 1 : there == NULL ? -1 : gr_key_compare(&here->key, &there->key);
         if (order > 0 && gr_copy_may(node, there))
             gr_copy_keep(x, there);
-        else if (order != 0 || !gr_record_equal(&here->record, &there->record))
+        else if (order != 0 || gr_record_is_part(&here->record) ||
+                 !gr_record_equal(&here->record, &there->record))
             gr_offer_add(x, order <= 0 ? &here->key : &there->key,
                 order < 0 ? &nothing : &there->record,
                 order <= 0 && gr_value_exists(&here->record));
@@ -614,6 +607,8 @@ bool gr_exchange_on_message(struct gr_node *node, uint16_t peer, const struct gr
         on_their_page(node, message);
     else if (message->type == GR_MSG_OFFERED && x->state == GR_EXCHANGE_OFFER)
         gr_offer_on_offered(node, message);
+    else if (message->type == GR_MSG_PARTED)
+        gr_offer_pages_on_parted(node, message);
     else if (message->type == GR_MSG_PAGE && x->state == GR_EXCHANGE_JOIN)
         on_late(node, message);
     else if (message->type == GR_MSG_JOINED && x->state == GR_EXCHANGE_JOIN)

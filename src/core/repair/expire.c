@@ -14,11 +14,14 @@
 //       longer than the one before, because one delete is enough.
 //   expire-3  No hint is stored for the delete, and no acknowledgement is awaited. A replica that
 //       misses it has its own expiry index row, and its partition clock shows the missing dot.
+//   expire-4  A paged key is first purged by its coordinator (command/purge.c). A later sweep deletes
+//       what is left.
 //
 //   index row (sweep.c) -expired here-> ask all owners -all expired-> delete, and tell the owners
 //     '-otherwise: move the row (write-2)              '-otherwise: the row stays for a later sweep
 //
 // Owns: nothing. A key stays in the sweep's page until all keys of that page are done.
+#include "core/command/command.h"
 #include "core/repair/repair.h"
 
 enum { MINUTE_MS = 60 * 1000 };
@@ -140,6 +143,26 @@ static void on_stored(
 
 static const struct gr_keyop_to to_sweep = {.written = on_written, .stored = on_stored};
 
+static void on_purged(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_result *result, bool settled)
+{
+    (void)asker, (void)result, (void)settled;
+    gr_sweep_on_keyop(node);
+}
+
+// expire-4.
+static void purge(struct gr_node *node, const struct gr_key *key)
+{
+    struct gr_command command = {.request = {.op = GR_OP_UPDATE,
+                                     .verb = GR_VERB_PURGE,
+                                     .id = gr_node_request_id(node, (struct gr_request_id){0}),
+                                     .key = *key,
+                                     .r = node->config.r,
+                                     .w = node->config.w}};
+    gr_route_start(
+        node, &(struct gr_asker){.kind = GR_ASKER_HERE, .told = on_purged}, &command, GR_ROUTE_ANY);
+}
+
 static void on_result(struct gr_node *node, const struct gr_asker *asker,
     const struct gr_result *result, bool settled)
 {
@@ -150,6 +173,10 @@ static void on_result(struct gr_node *node, const struct gr_asker *asker,
     struct gr_record shown = GR_RECORD_NOTHING;
     bool goes = result->err == GR_OK && may_go(node, result, &shown);
     struct gr_keyop *op = NULL;
+    if (goes && gr_record_is_part(&shown)) {
+        purge(node, &entry->key);
+        return;
+    }
     if (node->store == GR_OK && goes)
         op = gr_keyop_new(node, GR_KEYOP_EXPIRE, &entry->key, 0);
     if (op != NULL) {

@@ -15,6 +15,8 @@
 //       peer's page showed and that this node has not seen. The peer may have lost the record since,
 //       and this node would pass that absence on as verified. The next exchange checksums the leaf.
 //
+//   A key that is paged on either side continues in offer_pages.c.
+//
 //   new -> shown: read here -> sent: OFFER -TAKEN-> taken: merged here -> done
 //            ^                        '-- refused, the first time --'
 //            '------------------------------------'
@@ -145,6 +147,10 @@ static void item_refused(struct gr_node *node, uint32_t index, enum gr_err err)
     struct gr_exchange *x = exchange_of(node);
     struct gr_exchange_item *item = &x->item[index];
     gr_assert(item->state == GR_ITEM_TAKEN);
+    if (err == GR_ERR_PAGED) {
+        gr_offer_pages_begin(node, index, item_done);
+        return;
+    }
     if (err != GR_ERR_BUSY || item->again) {
         item_done(node, index, false);
         return;
@@ -194,8 +200,12 @@ static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_er
         return;
     }
     gr_assert(op->kind == GR_KEYOP_SHOW && !op->bare);
-    x->item[index].state = GR_ITEM_SENT;
     node->stats.keys_offered++;
+    if (gr_record_is_part(filled)) {
+        gr_offer_pages_begin(node, index, item_done);
+        return;
+    }
+    x->item[index].state = GR_ITEM_SENT;
     gr_slice_bytes(node, gr_record_value_bytes(filled));
     struct gr_message offer = {
         .type = GR_MSG_OFFER,

@@ -92,14 +92,22 @@ struct gr_exchange_page {
     gr_cursor end;
 };
 
-enum gr_item_state { GR_ITEM_NEW, GR_ITEM_SHOWN, GR_ITEM_SENT, GR_ITEM_TAKEN, GR_ITEM_DONE };
+enum gr_item_state {
+    GR_ITEM_NEW,
+    GR_ITEM_SHOWN,
+    GR_ITEM_SENT,
+    GR_ITEM_TAKEN,
+    GR_ITEM_PAGES,
+    GR_ITEM_DONE
+};
 
 struct gr_exchange_item {
     struct gr_key key;
     const struct gr_record *there; // what the peer's page showed, bare; NULL: that is not known
     bool had_values;               // this node's own page showed some
     enum gr_item_state state;
-    bool again; // it was refused once, as unverified maybe (absence-6)
+    bool again;                   // it was refused once, as unverified maybe (absence-6)
+    struct gr_offer_pages *pages; // GR_ITEM_PAGES
 };
 
 // GR_OK: clocks were joined. Else why not.
@@ -163,8 +171,6 @@ void gr_exchange_learn(struct gr_node *node, uint32_t partition, uint16_t peer,
     const struct gr_clock *seen, const struct gr_past *past);
 // To the peer of the exchange under way. False: it has ended.
 bool gr_exchange_tell(struct gr_node *node, struct gr_message *message);
-// Something was heard, or asked: the peer has this long for the next word.
-void gr_exchange_expect(struct gr_node *node);
 // copy.c: a record that the peer's page has may be written as it is there.
 bool gr_copy_may(struct gr_node *node, const struct gr_entry *there);
 void gr_copy_keep(struct gr_exchange *x, const struct gr_entry *there);
@@ -187,6 +193,13 @@ void gr_offer_forget(struct gr_exchange *exchange); // all of them
 void gr_offer_more(struct gr_node *node);
 void gr_offer_on_offered(struct gr_node *node, const struct gr_message *message);
 void gr_offer_again(struct gr_node *node); // what was not answered (a canary does)
+
+// ---- offer_pages.c --------------------------------------------------------------------------
+
+typedef void (*gr_offer_ended)(struct gr_node *node, uint32_t index, bool ok);
+// Continues an item whose key is paged on either replica.
+void gr_offer_pages_begin(struct gr_node *node, uint32_t index, gr_offer_ended ended);
+void gr_offer_pages_on_parted(struct gr_node *node, const struct gr_message *message);
 
 // ---- serve.c --------------------------------------------------------------------------------
 
@@ -295,5 +308,16 @@ void gr_tidy(struct gr_node *node);
 // ---- clear.c --------------------------------------------------------------------------------
 
 void gr_clear_timer(struct gr_node *node);
+
+// The peer of the exchange was asked, or has answered. Its next message must arrive in time.
+static inline void gr_exchange_expect(struct gr_node *node)
+{
+    enum { ANSWER_TIMEOUTS = 5 };
+    struct gr_exchange *x = &node->repair->exchange;
+    gr_assert(x->state != GR_EXCHANGE_IDLE);
+    struct gr_span span = {node->config.write_timeout.ns * ANSWER_TIMEOUTS};
+    x->paused = false;
+    gr_timer_set(&node->timers, &x->timer, gr_instant_after(node->now, span));
+}
 
 #endif

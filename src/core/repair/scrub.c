@@ -15,6 +15,8 @@
 //       memory proves nothing, and is read again later.
 //   scrub-4  The scrub yields while an exchange waits for the throttle. A page costs many slices and
 //       is paid for afterwards, so the scrub would otherwise take nearly all of them.
+//   scrub-5  A scan reads only the row of a paged key. The pages are then read one by one, which checks
+//       them (pages-1). The scrub does not wait for that.
 //
 //   idle -timer-> range open -page-> pause -timer-> page ... -end-> compared, next partition
 //
@@ -137,6 +139,37 @@ static bool is_being_summed(const struct gr_node *node, const struct gr_partitio
     return p->damage != NULL && (p->damage->unsummed || !GR_RULE(node, DAMAGE_ONCE));
 }
 
+static void check_page(
+    struct gr_node *node, const struct gr_key *key, const struct gr_pages *pages, uint32_t page);
+
+static void on_checked(struct gr_node *node, const struct gr_keyop *op, enum gr_err err,
+    const struct gr_record *filled)
+{
+    if (err != GR_OK || !gr_record_is_paged(filled))
+        return;
+    gr_spent_look(node, &op->key, filled);
+    check_page(node, &op->key, op->pages, op->index + 1);
+}
+
+// scrub-5. Reads the first page from `page` on that has elements.
+static void check_page(
+    struct gr_node *node, const struct gr_key *key, const struct gr_pages *pages, uint32_t page)
+{
+    static const struct gr_keyop_to to_check = {.shown = on_checked};
+    while (page < GR_PAGES && pages->digest[page] == 0)
+        page++;
+    struct gr_keyop *op = page < GR_PAGES ? gr_keyop_new(node, GR_KEYOP_SHOW, key, 0) : NULL;
+    if (op == NULL)
+        return;
+    op->to = &to_check;
+    op->index = page;
+    op->wants_pages = true;
+    op->scope = gr_page_scope(&op->arena, page);
+    op->scope.flags = GR_SCOPE_INDEX;
+    if (gr_replica_submit(node, op) != GR_OK)
+        gr_unreachable("a reader does not wait in the queue");
+}
+
 // The whole partition was read: is it what was written?
 static void compare(struct gr_node *node, struct gr_partition *p, struct gr_range *range)
 {
@@ -187,6 +220,8 @@ static void on_page(
         gr_spent_look(node, &event->entry[i].key, &event->entry[i].record);
         gr_tally_mix(node, &event->entry[i].key, &event->entry[i].record);
         gr_cache_note(node, &event->entry[i].key);
+        if (gr_record_is_part(&event->entry[i].record))
+            check_page(node, &event->entry[i].key, event->entry[i].record.folder->pages, 0);
     }
     if (err == GR_OK && at_end && p->cached == GR_CACHED_FILLING)
         p->cached = GR_CACHED_ALL; // cache-3

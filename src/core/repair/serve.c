@@ -65,6 +65,15 @@ static void answer(struct gr_node *node, uint16_t peer, const struct gr_message 
     (void)gr_node_send(node, peer, &message);
 }
 
+static enum gr_message_type answer_of(enum gr_message_type type)
+{
+    return type == GR_MSG_BRANCH  ? GR_MSG_LEAVES
+           : type == GR_MSG_RANGE ? GR_MSG_PAGE
+           : type == GR_MSG_OFFER ? GR_MSG_OFFERED
+           : type == GR_MSG_PART  ? GR_MSG_PARTED
+                                  : GR_MSG_JOINED;
+}
+
 bool gr_serve_gives(const struct gr_node *node, uint16_t peer, uint32_t partition)
 {
     gr_assert(partition < node->ring->partitions);
@@ -304,6 +313,7 @@ static void take_offers(struct gr_node *node)
         gr_list_remove(&repair->offers, &op->link);
         const struct gr_message asked = {.id = op->peer_call, .index = op->index};
         uint16_t peer = op->peer;
+        enum gr_message_type type = op->step == GR_STEP_NONE ? GR_MSG_OFFERED : GR_MSG_PARTED;
         enum gr_err err = trouble(node, repair->served[peer]);
         if (err == GR_OK) {
             gr_assert(node->memory >= op->arena.bytes);
@@ -314,7 +324,7 @@ static void take_offers(struct gr_node *node)
             gr_keyop_free(node, op);
         }
         if (err != GR_OK)
-            answer(node, peer, &asked, GR_MSG_OFFERED, err);
+            answer(node, peer, &asked, type, err);
     }
 }
 
@@ -323,11 +333,51 @@ void gr_serve_timer(struct gr_node *node)
     take_offers(node);
 }
 
+// The merged page, or only how it differs from the offered one. Each element of a change has a context.
+static struct gr_record outcome_of(
+    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *state)
+{
+    struct gr_record page = gr_pages_page(&node->scratch, state, op->page);
+    struct gr_record change =
+        gr_pages_change(&node->scratch, &op->incoming, state, op->page, node->config.canary);
+    return 2 * gr_record_elements(&change) <= gr_record_elements(&page) ? change : page;
+}
+
+// Answers a PART (offer_pages.c). `state` is what the keyop has read, or the outcome of its merge.
+static void answer_part(struct gr_node *node, const struct gr_keyop *op, enum gr_err status,
+    const struct gr_record *state)
+{
+    struct gr_message reply = {.type = GR_MSG_PARTED,
+        .id = op->peer_call,
+        .key = op->key,
+        .index = op->index,
+        .part = op->kind == GR_KEYOP_SHOW ? GR_PART_TABLE : op->page,
+        .status = status,
+        .verified = op->verified};
+    if (status == GR_OK && reply.part == GR_PART_TABLE) {
+        reply.record = gr_pages_head(&node->scratch, state);
+        reply.hash_list = op->pages->digest;
+        reply.hash_count = GR_PAGES;
+    } else if (status == GR_OK && reply.part < GR_PAGES) {
+        struct gr_record page = outcome_of(node, op, state);
+        reply.record = gr_record_spare(&node->scratch, &page, &op->incoming);
+    } else if (status == GR_OK) { // offer_pages-3
+        if (gr_absence_say(node, op->peer, &reply))
+            return;
+        reply.status = GR_ERR_BUSY;
+    }
+    (void)gr_node_send(node, op->peer, &reply);
+}
+
 // The outcome of an OFFER, bare where the offer had the value; or why there is none.
 static void tell_outcome(struct gr_node *node, const struct gr_keyop *op, enum gr_err status,
     const struct gr_record *merged)
 {
     gr_assert(op->kind == GR_KEYOP_OFFER);
+    if (op->step != GR_STEP_NONE) {
+        answer_part(node, op, status, merged);
+        return;
+    }
     struct gr_message taken = {
         .type = GR_MSG_OFFERED,
         .id = op->peer_call,
@@ -355,7 +405,8 @@ static void on_stored(
         tell_outcome(node, op, err, NULL);
 }
 
-static const struct gr_keyop_to to_peer = {.written = on_merged, .stored = on_stored};
+static const struct gr_keyop_to to_peer = {
+    .shown = answer_part, .written = on_merged, .stored = on_stored};
 
 static void take(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
@@ -363,22 +414,31 @@ static void take(struct gr_node *node, uint16_t peer, const struct gr_message *m
     gr_assert(served->open && served->id == message->id); // serve-1
     if (gr_ring_partition(node->ring, message->key.slot) != served->partition ||
         !gr_record_is_sound(&message->record)) {
-        answer(node, peer, message, GR_MSG_OFFERED, GR_ERR_INVALID);
+        answer(node, peer, message, answer_of(message->type), GR_ERR_INVALID);
         return;
     }
-    struct gr_keyop *op =
-        gr_keyop_new(node, GR_KEYOP_OFFER, &message->key, gr_record_value_bytes(&message->record));
+    bool reads = message->type == GR_MSG_PART && message->part == GR_PART_TABLE;
+    struct gr_keyop *op = gr_keyop_new(node, reads ? GR_KEYOP_SHOW : GR_KEYOP_OFFER, &message->key,
+        gr_record_value_bytes(&message->record));
     if (op == NULL) {
-        answer(node, peer, message, GR_MSG_OFFERED, GR_ERR_BUSY);
+        answer(node, peer, message, answer_of(message->type), GR_ERR_BUSY);
         return;
     }
     op->to = &to_peer;
     op->peer = peer;
     op->peer_call = message->id;
     op->index = message->index;
+    op->wants_pages = reads;
+    if (reads) {
+        if (gr_replica_submit(node, op) != GR_OK)
+            gr_unreachable("a reader does not wait in the queue");
+        return;
+    }
+    if (message->type == GR_MSG_PART)
+        gr_keyop_limit_to(op, message->part);
     op->unverified = !message->verified;
     op->incoming = gr_record_copy(&op->arena, &message->record, false);
-    node->stats.keys_taken++;
+    node->stats.keys_taken += op->step != GR_STEP_ONE_PAGE;
     node->memory += op->arena.bytes;
     gr_list_append(&node->repair->offers, &op->link);
     if (node->repair->offers.count == 1)
@@ -419,14 +479,6 @@ static void join(struct gr_node *node, uint16_t peer, const struct gr_message *m
     answer(node, peer, message, GR_MSG_JOINED, err);
 }
 
-static enum gr_message_type answer_of(enum gr_message_type type)
-{
-    return type == GR_MSG_BRANCH  ? GR_MSG_LEAVES
-           : type == GR_MSG_RANGE ? GR_MSG_PAGE
-           : type == GR_MSG_OFFER ? GR_MSG_OFFERED
-                                  : GR_MSG_JOINED;
-}
-
 // The canary: an exchange that this run knows nothing of goes on where it is.
 static bool take_up(
     struct gr_node *node, struct gr_served *served, const struct gr_message *message)
@@ -463,7 +515,7 @@ void gr_serve_on_message(struct gr_node *node, uint16_t peer, const struct gr_me
         show_leaves(node, peer, message);
     else if (message->type == GR_MSG_RANGE)
         range(node, peer, message);
-    else if (message->type == GR_MSG_OFFER)
+    else if (message->type == GR_MSG_OFFER || message->type == GR_MSG_PART)
         take(node, peer, message);
     else
         join(node, peer, message);

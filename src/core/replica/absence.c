@@ -35,8 +35,8 @@
 //       read repair sends in an older release. Anti-entropy offers such a key once more, verified.
 //   absence-7  A leaf checksum that was recomputed after a loss was detected does not verify a key
 //       that was read before.
-//   absence-8  The test of absence-1 is not applied to the elements of a hash or set. A key that
-//       has lost an element is unreadable as a whole (disk_folder-1).
+//   absence-8  The test of absence-1 is not applied to the elements of a collection. A key that
+//       has lost an element is unreadable as a whole (disk_folder-1, pages-1).
 //
 //   key read -> state held back -> leaf read page by page -> checksum matches: sent, or merged
 //                                                        '-> mismatch: corruption
@@ -189,7 +189,8 @@ bool gr_absence_takes(const struct gr_record *shown, const struct gr_record *sai
 bool gr_absence_say(struct gr_node *node, uint16_t member, const struct gr_message *message)
 {
     gr_assert(member != node->config.self);
-    gr_assert(message->type == GR_MSG_REPAIR || message->type == GR_MSG_OFFER);
+    gr_assert(message->type == GR_MSG_REPAIR || message->type == GR_MSG_OFFER ||
+              message->type == GR_MSG_PART || message->type == GR_MSG_PARTED);
     if (!GR_RULE(node, UNWITNESSED)) {
         struct gr_message now = *message;
         now.verified = true;

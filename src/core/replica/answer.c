@@ -48,7 +48,8 @@ static int relay(struct gr_node *node, uint16_t peer, const struct gr_message *m
 }
 
 static void show(struct gr_node *node, uint16_t peer, uint64_t call, const struct gr_key *key,
-    bool bare, bool bounded, enum gr_err status, const struct gr_record *filled)
+    bool bare, bool bounded, const struct gr_scope *scope, enum gr_err status,
+    const struct gr_record *filled)
 {
     uint32_t partition = gr_ring_partition(node->ring, key->slot);
     struct gr_message state = {.type = GR_MSG_STATE,
@@ -59,6 +60,10 @@ static void show(struct gr_node *node, uint16_t peer, uint64_t call, const struc
         .unverified = gr_unverified_flag(node, partition),
         .bounded = bounded,
         .record = *filled};
+    if (status == GR_OK && (scope->flags & GR_SCOPE_CLOCK)) {
+        state.clock_list = &node->partition[partition].clock;
+        state.clock_count = 1;
+    }
     if (bounded) {
         state.recency = gr_replica_recency(node, partition);
         node->serves_bounded = true;
@@ -71,7 +76,8 @@ static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_er
 {
     gr_assert(op->kind == GR_KEYOP_READ);
     if (!gr_instant_reached(node->now, op->deadline)) // else the asker has given up
-        show(node, op->peer, op->peer_call, &op->key, op->bare, op->bounded, status, filled);
+        show(node, op->peer, op->peer_call, &op->key, op->bare, op->bounded, &op->scope, status,
+            filled);
 }
 
 // The peer sends the write itself.
@@ -110,7 +116,7 @@ static void on_written(
         return;
     struct gr_record missed = gr_counter_before(&node->scratch, merged, value->origin.time);
     if (missed.count > 0)
-        show(node, op->peer, op->peer_call, &op->key, false, false, GR_OK, &missed);
+        show(node, op->peer, op->peer_call, &op->key, false, false, &GR_SCOPE_ALL, GR_OK, &missed);
 }
 
 static void on_stored(
@@ -222,8 +228,8 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
     struct gr_record shown;
     if (reads && gr_replica_glance(node, &message->key, &message->scope, message->bare, &shown)) {
         gr_node_foreground(node, node->arrived);
-        show(
-            node, peer, message->id, &message->key, message->bare, message->bounded, GR_OK, &shown);
+        show(node, peer, message->id, &message->key, message->bare, message->bounded,
+            &message->scope, GR_OK, &shown);
         return;
     }
     enum gr_keyop_kind kind = reads                           ? GR_KEYOP_READ
@@ -285,7 +291,7 @@ static void on_looked(struct gr_node *node, const struct gr_keyop *op, enum gr_e
 {
     gr_assert(op->repairs && op->peer != node->config.self);
     struct gr_message state = {.type = GR_MSG_REPAIR, .key = op->key, .record = *filled};
-    if (status == GR_OK && !gr_absence_say(node, op->peer, &state))
+    if (status == GR_OK && !gr_record_is_part(filled) && !gr_absence_say(node, op->peer, &state))
         return; // an exchange finds it
 }
 

@@ -48,6 +48,14 @@ static enum gr_type type_of(const struct gr_increment *count)
     return count->of_field ? GR_TYPE_HASH : GR_TYPE_STRING;
 }
 
+enum gr_err gr_count_has_room(const struct gr_node *node, const struct gr_record *seen,
+    const struct gr_value *value, enum gr_type type, uint64_t elements, int64_t bytes)
+{
+    uint64_t had = value->type == GR_TYPE_NONE || bytes <= 0 ? 0 : gr_folder_census(seen).bytes;
+    return gr_collection_fits(type, elements > 0 ? value->count + elements : 0,
+        bytes > 0 ? had + (uint64_t)bytes : 0, node->config.spoken >= GR_SPOKEN_PAGES);
+}
+
 // The number that an increment finds: 0 if it is not there.
 static enum gr_err find_number(struct gr_node *node, const struct gr_increment *count,
     const struct gr_record *seen, const struct gr_value *value, gr_number *ret)
@@ -57,11 +65,8 @@ static enum gr_err find_number(struct gr_node *node, const struct gr_increment *
         return value->type == GR_TYPE_NONE ? GR_OK : GR_ERR_WRONG_TYPE;
     const struct gr_sibling *shown =
         gr_value_shown(&node->scratch, gr_folder_find(seen, value->type, count->field));
-    if (shown == NULL) {
-        bool full = value->count >= GR_ELEMENTS_MAX ||
-                    gr_folder_census(seen).bytes + count->field.size > GR_VALUE_BYTES_MAX;
-        return full ? GR_ERR_LIMIT_ELEMENTS : GR_OK;
-    }
+    if (shown == NULL)
+        return gr_count_has_room(node, seen, value, value->type, 1, (int64_t)count->field.size);
     if (count->add == GR_ADD_WHOLE)
         return gr_number_read_whole(shown->value, ret) ? GR_OK : GR_ERR_NO_INTEGER;
     return gr_number_read(shown->value, ret) ? GR_OK : GR_ERR_NO_FLOAT;
@@ -132,7 +137,7 @@ static void write_increment(struct gr_node *node, const struct gr_keyop *op,
 static bool must_read(struct gr_node *node, const struct gr_keyop *op, const struct gr_record *seen,
     const struct gr_value *value)
 {
-    if (!gr_value_tells(seen, value))
+    if (!gr_value_suffices(seen, value))
         return true;
     return !op->draw.count->read && GR_RULE(node, COUNT_ALONE) &&
            (value->due || value->mixed || (value->type == GR_TYPE_NONE && seen->folder != NULL) ||
@@ -162,6 +167,8 @@ enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop *op,
     struct gr_value value = gr_value_of(&node->scratch, &seen, node->wall);
     if (must_read(node, op, &seen, &value))
         return GR_ERR_READ_FIRST;
+    if (value.type == GR_TYPE_NONE && !gr_change_can_clear(&seen))
+        return GR_ERR_PAGED;
     gr_number number;
     err = (counted ? find_number : gr_count_sum)(node, count, &seen, &value, &number);
     if (counted) {

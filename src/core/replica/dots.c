@@ -180,9 +180,12 @@ struct gr_scope gr_dots_scope(struct gr_arena *arena, const struct gr_draw *draw
     if (count == NULL)
         return (struct gr_scope){
             .all = draw->plain || draw->exact || !gr_context_empty(&draw->seen)};
-    if (!count->of_field || (count->read && !gr_record_is_part(&draw->shares)))
+    if (!count->of_field)
         return GR_SCOPE_ALL;
-    struct gr_scope field = {.type = GR_TYPE_HASH, .name = &count->field, .count = 1};
+    struct gr_scope field = {.type = GR_TYPE_HASH,
+        .name = &count->field,
+        .count = 1,
+        .all = count->read && !gr_record_is_part(&draw->shares)};
     return gr_scope_copy(arena, &field);
 }
 
@@ -192,7 +195,7 @@ static bool is_typed(struct gr_node *node, const struct gr_record *filled, bool 
     if (!counts && filled->folder == NULL)
         return false;
     enum gr_type type = gr_value_of(&node->scratch, filled, node->wall).type;
-    return counts || type == GR_TYPE_HASH || type == GR_TYPE_SET;
+    return counts || gr_type_is_collection(type);
 }
 
 enum gr_err gr_dots_name(struct gr_node *node, const struct gr_keyop *op,
@@ -209,6 +212,8 @@ enum gr_err gr_dots_name(struct gr_node *node, const struct gr_keyop *op,
         return *ret_lacks ? GR_OK : gr_count_add(node, op, filled, ret);
     }
     if (draw->plain) {
+        if (gr_record_is_part(filled))
+            return GR_ERR_PAGED;
         struct gr_record seen = all_named(node, op, filled, &ret->above);
         ret->seen = seen.context;
         ret->shares = gr_change_remains(&node->scratch, &seen);
@@ -222,7 +227,10 @@ enum gr_err gr_dots_name(struct gr_node *node, const struct gr_keyop *op,
     if (!draw->plain &&
         (is.shares || (draw->exact && filled->folder !=
                                           NULL))) { // what it had not seen is none of its business
-        struct gr_record remains = gr_change_remains(&node->scratch, filled);
+        struct gr_record read = *filled;
+        if (gr_record_is_part(filled)) // change-5
+            read = gr_folder_with_rest(&node->scratch, filled, &(struct gr_census){0});
+        struct gr_record remains = gr_change_remains(&node->scratch, &read);
         ret->shares = gr_change_covered(&node->scratch, &remains, &ret->seen);
     }
     if (filled->folder != NULL) // value-1

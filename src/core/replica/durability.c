@@ -16,7 +16,7 @@
 //   durability-4  In `commit` whoever coordinates asks every replica for what is durable, as DW
 //       does: who has not heard yet that this is the mode waits for its disk all the same.
 //
-// Source: Dynamo §6.1. Owns: an op from gr_keyop_wait (replica.c) to its end there. Bounds: ops
+// Source: Dynamo §6.1. Owns: an op from gr_keyop_wait to gr_keyop_end. Bounds: ops
 // that wait for the interval hold no values; calls_max of them ask for a sync
 // (gr_keyop_wants_sync), and with 2 * calls_max the node is BUSY.
 #include "core/replica/replica.h"
@@ -109,5 +109,55 @@ void gr_replica_on_applied(struct gr_node *node, uint64_t number)
             return;
         gr_list_remove(&node->unapplied, &op->link);
         gr_keyop_applied(node, op);
+    }
+}
+
+// The write is durable, or failed: tells whoever waits and frees the op.
+void gr_keyop_end(struct gr_node *node, struct gr_keyop *op, enum gr_err err)
+{
+    gr_assert(!op->told || err == GR_OK); // what was acknowledged is not taken back
+    gr_assert(!op->told || op->arena.bytes == 0);
+    gr_assert(err != GR_OK || !gr_keyop_waits(op) || op->write_number <= node->synced ||
+              !GR_RULE(node, ACK_BEFORE_SYNC));             // replica-3
+    bool own = op->kind == GR_KEYOP_DELTA && op->call != 0; // a hint kept here for this node
+    bool acked = !own && (op->kind == GR_KEYOP_DELTA || op->kind == GR_KEYOP_HINT);
+    bool put = op->kind == GR_KEYOP_PUT && op->call != 0;
+    // asker-3: what was told when it was applied has been sampled.
+    bool waited = put || (acked && node->config.durability == GR_DURABILITY_COMMIT);
+    if (waited && !op->told)
+        gr_node_foreground(node, op->since);
+    if (op->to != NULL && op->to->stored != NULL)
+        op->to->stored(node, op, err, err == GR_OK);
+    gr_keyop_free(node, op);
+}
+
+// replica-3: what others may count on waits for the store; housekeeping waits for nothing.
+void gr_keyop_wait(struct gr_node *node, struct gr_keyop *op)
+{
+    gr_assert(op->write_number <= node->writes);
+    if (!gr_keyop_waits(op) || op->write_number <= node->synced || !GR_RULE(node, ACK_BEFORE_SYNC))
+        gr_keyop_end(node, op, GR_OK);
+    else if (node->config.durability == GR_DURABILITY_COMMIT && node->unapplied.first == NULL)
+        gr_keyop_queue(&node->unsynced, op); // durability-3
+    else if (op->write_number > node->applied || node->unapplied.first != NULL)
+        gr_keyop_queue(&node->unapplied, op);
+    else
+        gr_keyop_applied(node, op);
+}
+
+void gr_replica_on_synced(struct gr_node *node, uint64_t number)
+{
+    gr_replica_on_applied(node, number);
+    node->synced = GR_MAX(node->synced, number);
+    gr_assert(node->synced <= node->applied);
+    gr_holder_on_synced(node);
+    while (node->unsynced.first != NULL) {
+        struct gr_keyop *op = GR_CONTAINER(node->unsynced.first, struct gr_keyop, link);
+        if (op->write_number > number)
+            return;
+        gr_list_remove(&node->unsynced, &op->link);
+        if (op->told)
+            gr_probe(&node->probes, GR_PROBE_ACK_DURABLE_LATER);
+        gr_keyop_end(node, op, GR_OK);
     }
 }

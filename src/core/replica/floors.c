@@ -7,7 +7,8 @@
 //       it. All anti-entropy comparisons include it. The receiver records the watermark before it
 //       processes the rest of the message.
 //   floors-3  Until a partition has been purged (`swept`, repair/clear.c), an element summary may
-//       count elements that are below a watermark. Keys are read whole during that time.
+//       count elements that are below a watermark. Keys are read whole during that time, unless they
+//       are paged (steps-3).
 //
 // Owns: the watermarks of each partition, and its `tray` (the dots of the hints stored for it).
 // Limits: per partition, one clock for each bucket that was ever flushed.

@@ -86,3 +86,10 @@ void gr_latch_rest(struct gr_node *node, struct gr_latch *latch)
     if (!is_needed(latch))
         gr_latch_free(node, latch);
 }
+
+// Whoever asked still waits. A key that is written all the time must not keep a reader for ever.
+bool gr_keyop_is_wanted(struct gr_node *node, const struct gr_keyop *op)
+{
+    return op->to->is_wanted != NULL ? op->to->is_wanted(node, op)
+                                     : !gr_instant_reached(node->now, op->deadline);
+}

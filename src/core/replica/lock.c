@@ -14,7 +14,8 @@
 //   lock-4  A command replies only after the writes of its key that this node executed earlier have
 //       been answered. A quorum read that follows the reply then sees what the command saw.
 //
-// Owns: nothing; replica.c keeps the queue. Limits: those of key operations (replica.c).
+// Owns: latch->pending, which lists the key's commands in the order in which they ran. replica.c keeps
+// the queue. Limits: those of key operations (replica.c).
 #include "core/replica/replica.h"
 
 bool gr_lock_is_owned(const struct gr_lock *lock, const struct gr_lock_owner *by)
@@ -64,10 +65,86 @@ static bool may_wait(const struct gr_node *node, const struct gr_keyop *op)
     return oldest;
 }
 
-enum gr_lock_verdict gr_lock_judge(const struct gr_node *node, const struct gr_keyop *op)
+enum verdict { PASS, WAIT, REFUSE };
+
+static enum verdict judge(const struct gr_node *node, const struct gr_keyop *op)
 {
     gr_assert(op->latch->holder == op && op->latch->lock != NULL);
     if (!must_wait(node, op))
-        return GR_LOCK_PASS;
-    return op->kind != GR_KEYOP_EXPIRE && may_wait(node, op) ? GR_LOCK_WAIT : GR_LOCK_REFUSE;
+        return PASS;
+    return op->kind != GR_KEYOP_EXPIRE && may_wait(node, op) ? WAIT : REFUSE;
+}
+
+// lock-3. The cost is constant per writer, because the queue has doubled since the last time.
+static void purge(struct gr_node *node, struct gr_latch *latch)
+{
+    enum { PURGE_MIN = 16 };
+    uint32_t count = latch->blocked.count;
+    if (count < PURGE_MIN || (count & (count - 1)) != 0)
+        return;
+    for (struct gr_list_node *at = latch->blocked.first, *after; at != NULL; at = after) {
+        struct gr_keyop *op = GR_CONTAINER(at, struct gr_keyop, link);
+        after = at->after;
+        if (!gr_keyop_is_wanted(node, op)) {
+            gr_list_remove(&latch->blocked, at);
+            gr_keyop_free(node, op);
+        }
+    }
+}
+
+bool gr_lock_blocks(struct gr_node *node, struct gr_keyop *op)
+{
+    enum verdict verdict = judge(node, op);
+    if (verdict == REFUSE)
+        gr_keyop_end(node, op, op->kind == GR_KEYOP_EXPIRE ? GR_ERR_BUSY : GR_ERR_RESTART);
+    if (verdict != WAIT)
+        return verdict == REFUSE;
+    node->stats.lock_waits++;
+    purge(node, op->latch);
+    gr_list_append(&op->latch->blocked, &op->link);
+    if (op->to->blocked != NULL)
+        op->to->blocked(node, op);
+    return true;
+}
+
+// ---- replies that wait (lock-4) --------------------------------------------------------------
+
+void gr_pending_add(struct gr_latch *latch, struct gr_pending *pending)
+{
+    *pending = (struct gr_pending){.latch = latch};
+    gr_list_append(&latch->pending, &pending->link);
+}
+
+static void send_replies(struct gr_node *node, struct gr_latch *latch)
+{
+    latch->readers++; // a reply may start and end other work on the key
+    while (latch->pending.first != NULL) {
+        struct gr_pending *first = GR_CONTAINER(latch->pending.first, struct gr_pending, link);
+        if (first->reply == NULL)
+            break;
+        gr_list_remove(&latch->pending, &first->link);
+        first->reply(node, first);
+    }
+    latch->readers--;
+    gr_latch_rest(node, latch);
+}
+
+void gr_pending_remove(struct gr_node *node, struct gr_pending *pending)
+{
+    if (!pending->link.in)
+        return;
+    gr_list_remove(&pending->latch->pending, &pending->link);
+    send_replies(node, pending->latch);
+}
+
+void gr_pending_reply(struct gr_node *node, struct gr_pending *pending,
+    void (*reply)(struct gr_node *node, struct gr_pending *pending))
+{
+    if (pending->link.in && GR_RULE(node, REPLY_EARLY)) {
+        pending->reply = reply;
+        send_replies(node, pending->latch);
+        return;
+    }
+    gr_pending_remove(node, pending);
+    reply(node, pending);
 }

@@ -135,8 +135,9 @@ static void add_page(struct gr_node *node, struct gr_range *range, const struct 
         gr_assert(cursor >= range->frontier && cursor < end);
         struct gr_key_count counted = gr_keyspace_change(
             &node->scratch, entry->key.bucket, &GR_RECORD_NOTHING, &entry->record);
+        struct gr_sum hash = gr_tally_hash(node, &entry->key, &entry->record);
         gr_tally_add(
-            node, range, cursor, none, gr_tally_hash(node, &entry->key, &entry->record), &counted);
+            node, range, cursor, none, gr_sum_add(hash, gr_pages_sum(&entry->record)), &counted);
     }
     for (uint32_t i = 0; i < range->note_count; i++) {
         const struct gr_range_note *note = &range->note[i];

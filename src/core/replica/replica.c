@@ -22,7 +22,7 @@
 //       checksummed, after the read of the key (absence.c).
 //   replica-7  A record is not returned if the node gave up its partition during the read, because
 //       the partition clock that is needed to fill it is gone.
-//   replica-8  A read of a hash or set that overlaps a write is repeated under the latch. The cache
+//   replica-8  A read of a collection that overlaps a write is repeated under the latch. The cache
 //       may not hold it, so a key that is written continuously would starve the reader.
 //   replica-9  Below its disk reserve a node refuses every write, repair and hint that adds data. It
 //       does so before it assigns or learns a dot. Removals are stored. So is the
@@ -48,6 +48,11 @@ static void on_verified(struct gr_node *node, uint64_t ticket, bool sound);
 
 // ---- keyops --------------------------------------------------------------------------------
 
+static bool is_reader(const struct gr_keyop *op)
+{
+    return op->kind == GR_KEYOP_READ || op->kind == GR_KEYOP_SHOW;
+}
+
 static void emit_read(struct gr_node *node, struct gr_keyop *op)
 {
     gr_assert(op->ticket == 0 && !op->link.in);
@@ -56,26 +61,18 @@ static void emit_read(struct gr_node *node, struct gr_keyop *op)
     op->version = op->latch->version;
     gr_map_insert(&node->keyops, &op->by_ticket, op->ticket);
     node->stats.replica_reads++;
+    struct gr_scope scope = op->repages ? GR_SCOPE_ALL : op->scope;
+    if (!is_reader(op))
+        scope.flags |= GR_SCOPE_BOUNDS | (op->repages ? GR_SCOPE_UNPAGED : 0) |
+                       (op->unreadable ? GR_SCOPE_REMAINS : 0);
     gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_READ,
                            .ticket = op->ticket,
                            .key = op->key,
                            .bare = op->bare,
-                           .scope = &op->scope});
-}
-
-// Whoever asked still waits. A key that is written all the time must not keep a reader for ever.
-bool gr_keyop_is_wanted(struct gr_node *node, const struct gr_keyop *op)
-{
-    return op->to->is_wanted != NULL ? op->to->is_wanted(node, op)
-                                     : !gr_instant_reached(node->now, op->deadline);
+                           .scope = &scope});
 }
 
 // ---- reading -------------------------------------------------------------------------------
-
-static bool is_reader(const struct gr_keyop *op)
-{
-    return op->kind == GR_KEYOP_READ || op->kind == GR_KEYOP_SHOW;
-}
 
 // replica-10, floors-3.
 static struct gr_record part_of(struct gr_node *node, uint32_t partition,
@@ -140,6 +137,8 @@ static void tell_state(
     if (status == GR_OK) {
         struct gr_record part = read_part(node, op->partition, stored, &op->scope, op->bare);
         status = fill(node, op->partition, &op->key, kept, reads, &part, &filled);
+        if (op->wants_pages && (!gr_record_is_part(stored) || gr_record_is_paged(stored)))
+            op->pages = gr_pages_of(&node->scratch, &op->key, stored);
     }
     op->to->shown(node, op, status, &filled);
 }
@@ -209,13 +208,17 @@ static bool name(struct gr_node *node, struct gr_keyop *op, const struct gr_reco
     return !lacks;
 }
 
+static bool brings_state(const struct gr_keyop *op)
+{
+    return op->kind == GR_KEYOP_REPAIR || op->kind == GR_KEYOP_OFFER ||
+           op->kind == GR_KEYOP_OFFERED;
+}
+
 // replica-6. False: it need not wait, or *ret_err says why it cannot.
 static bool waits_for_witness(struct gr_node *node, struct gr_keyop *op,
     const struct gr_record *stored, const struct gr_record *filled, enum gr_err *ret_err)
 {
-    bool state =
-        op->kind == GR_KEYOP_REPAIR || op->kind == GR_KEYOP_OFFER || op->kind == GR_KEYOP_OFFERED;
-    if (!state || op->verified || !gr_absence_takes(&op->incoming, filled) ||
+    if (!brings_state(op) || op->verified || !gr_absence_takes(&op->incoming, filled) ||
         node->config.exchange_interval.ns == 0 || !GR_RULE(node, UNWITNESSED))
         return false;
     gr_assert(op->latch->holder == op || !GR_RULE(node, NO_LATCH)); // replica-6
@@ -238,6 +241,7 @@ enum applied {
     APPLIED,      // or *ret_err says why not
     NEEDS_VALUES, // a sibling that stays has no value here: the record must be read first
     WAITS,        // for its witness
+    NEXT_STEP,    // it must read again (steps.c)
 };
 
 // What is let go takes nothing any more, and what is being dropped is only dropped.
@@ -255,11 +259,20 @@ static bool admits(const struct gr_node *node, const struct gr_keyop *op)
 static bool needs_space(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *incoming, const struct gr_record *filled)
 {
-    bool repairs =
-        op->kind == GR_KEYOP_OFFER || op->kind == GR_KEYOP_OFFERED || op->kind == GR_KEYOP_REPAIR;
     if (op->kind != GR_KEYOP_PUT && gr_replica_lacks_space(node, incoming, filled))
         return true;
-    return repairs && filled->count > 0 && !gr_absence_takes(filled, incoming);
+    return brings_state(op) && filled->count > 0 && !gr_absence_takes(filled, incoming);
+}
+
+// The key is written although its record stays the same.
+static bool rewrites(
+    const struct gr_node *node, const struct gr_keyop *op, const struct gr_record *stored)
+{
+    if (op->kind == GR_KEYOP_CONVERT)
+        return stored->folder != NULL && !gr_record_is_part(stored) &&
+               gr_write_layout(node, stored, stored) != stored->folder->layout;
+    return (op->kind == GR_KEYOP_RESTRIP && !gr_folder_has_context(stored)) ||
+           (op->kind == GR_KEYOP_CLEAR && op->step == GR_STEP_HEAD);
 }
 
 // The write itself: merge into what is stored, and let the clock learn in the same step (replica-2).
@@ -269,46 +282,52 @@ static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
     const struct gr_record *brought, enum gr_err *ret_err)
 {
     struct gr_partition *p = &node->partition[op->partition];
-    struct gr_record incoming = *brought;
+    if (gr_record_is_part(stored) && gr_steps_are_needed(node, op, brought)) {
+        gr_steps_defer(node, op, read, brought);
+        return NEXT_STEP;
+    }
+    struct gr_record incoming =
+        op->step == GR_STEP_NONE ? *brought : gr_steps_change(node, op, filled, brought);
     if (GR_RULE(node, FLOOR_LEAKS))
         gr_floors_cut(node, op->partition, &op->key, &incoming);
     bool refuses = node->low_space && needs_space(node, op, &incoming, filled);
     *ret_err = refuses ? GR_ERR_NO_SPACE : gr_absence_admit(node, op, filled, &incoming);
     if (*ret_err != GR_OK)
         return APPLIED;
-    if (gr_record_is_part(stored)) { // folder-4
-        struct gr_record named = gr_folder_part(&node->scratch, &incoming, &op->scope);
-        gr_assert(gr_context_empty(&incoming.context) && !gr_record_is_part(&named));
-    }
     struct gr_record merged = op->kind == GR_KEYOP_DROP
-                                  ? GR_RECORD_NOTHING
+                                  ? gr_steps_dropped(node, op, filled)
                                   : gr_record_merge(&node->scratch, filled, &incoming);
+    if (op->step == GR_STEP_ONLY_HEAD)
+        gr_watch_on_head(node, op);
     if (op->kind == GR_KEYOP_OFFERED && gr_absence_is_known(node, op, stored, &merged))
         return APPLIED;
     if (lacks_values(&merged, &GR_CONTEXT_NOTHING)) {
-        gr_assert(op->kind != GR_KEYOP_PUT);
+        gr_assert(op->kind != GR_KEYOP_PUT || op->step != GR_STEP_NONE);
         return NEEDS_VALUES;
     }
-    if (waits_for_witness(node, op, stored, filled, ret_err))
+    if (waits_for_witness(node, op, read, filled, ret_err))
         return WAITS;
     if (*ret_err != GR_OK)
         return APPLIED;
-    bool learned = gr_write_learn(node, op, &incoming);
+    const struct gr_record *learns = op->step == GR_STEP_HEAD ? brought : &incoming; // steps-1
+    bool learned = gr_write_learn(node, op, learns);
     struct gr_record after = gr_record_strip(&node->scratch, &merged, &p->clock);
     bool changed = !gr_record_equal(&after, stored);
     gr_leftover_await(p, &after);
-    bool stale = (op->kind == GR_KEYOP_RESTRIP && !gr_folder_has_context(stored)) ||
-                 (op->kind == GR_KEYOP_CONVERT && stored->folder != NULL &&
-                     gr_write_layout(node, stored, stored) != stored->folder->layout);
-    if (learned || changed || op->unreadable || stale)
-        gr_write_emit(node, op, read, stored, &after, &incoming);
+    if (learned || changed || op->unreadable || rewrites(node, op, stored))
+        gr_write_emit(node, op, read, stored, &after, learns);
     gr_spent_look(node, &op->key, &merged);
     op->write_number = node->writes;
     if (op->kind == GR_KEYOP_PUT && merged.count > 1)
         gr_probe(&node->probes, GR_PROBE_PUT_SIBLING);
     if (op->kind == GR_KEYOP_RESTRIP && changed)
         gr_probe(&node->probes, GR_PROBE_RECORD_RESTRIPPED);
-    if (op->to != NULL && op->to->written != NULL)
+    if (op->step == GR_STEP_PAGES) {
+        gr_steps_next(node, op, read);
+        return NEXT_STEP;
+    }
+    bool told = op->kind == GR_KEYOP_PUT && op->step != GR_STEP_NONE; // gr_steps_defer
+    if (op->to != NULL && op->to->written != NULL && !told)
         op->to->written(
             node, op, op->kind == GR_KEYOP_OFFER || op->kind == GR_KEYOP_DELTA ? &merged : brought);
     return APPLIED;
@@ -327,10 +346,17 @@ static enum applied apply(
         gr_write_reindex(node, op, read);
         return APPLIED;
     }
+    if (gr_record_is_paged(read) && op->step == GR_STEP_NONE) {
+        *ret_err = brings_state(op) ? GR_ERR_PAGED : GR_OK; // folder-3
+        if (*ret_err != GR_OK || gr_steps_begin(node, op, read))
+            return *ret_err != GR_OK ? APPLIED : NEXT_STEP;
+    }
     struct gr_partition *p = &node->partition[op->partition];
     struct gr_record stored = part_of(node, op->partition, read, &op->scope);
     struct gr_record filled = gr_record_fill(&node->scratch, &stored, &p->clock);
     gr_floors_cut(node, op->partition, &op->key, &filled);
+    if (op->step != GR_STEP_NONE)
+        return merge_in(node, op, read, &stored, &filled, &op->incoming, ret_err);
     if (op->kind == GR_KEYOP_PUT && op->to->turn != NULL) {
         enum gr_turn turn = op->to->turn(node, op, &filled);
         if (turn != GR_TURN_WRITES)
@@ -355,39 +381,6 @@ static enum applied apply(
             return APPLIED;
     }
     return merge_in(node, op, read, &stored, &filled, &incoming, ret_err);
-}
-
-// The write is durable, or failed: tells whoever waits and frees the op.
-void gr_keyop_end(struct gr_node *node, struct gr_keyop *op, enum gr_err err)
-{
-    gr_assert(!op->told || err == GR_OK); // what was acknowledged is not taken back
-    gr_assert(!op->told || op->arena.bytes == 0);
-    gr_assert(err != GR_OK || !gr_keyop_waits(op) || op->write_number <= node->synced ||
-              !GR_RULE(node, ACK_BEFORE_SYNC));             // replica-3
-    bool own = op->kind == GR_KEYOP_DELTA && op->call != 0; // a hint kept here for this node
-    bool acked = !own && (op->kind == GR_KEYOP_DELTA || op->kind == GR_KEYOP_HINT);
-    bool put = op->kind == GR_KEYOP_PUT && op->call != 0;
-    // asker-3: what was told when it was applied has been sampled.
-    bool waited = put || (acked && node->config.durability == GR_DURABILITY_COMMIT);
-    if (waited && !op->told)
-        gr_node_foreground(node, op->since);
-    if (op->to != NULL && op->to->stored != NULL)
-        op->to->stored(node, op, err, err == GR_OK);
-    gr_keyop_free(node, op);
-}
-
-// replica-3: what others may count on waits for the store; housekeeping waits for nothing.
-void gr_keyop_wait(struct gr_node *node, struct gr_keyop *op)
-{
-    gr_assert(op->write_number <= node->writes);
-    if (!gr_keyop_waits(op) || op->write_number <= node->synced || !GR_RULE(node, ACK_BEFORE_SYNC))
-        gr_keyop_end(node, op, GR_OK);
-    else if (node->config.durability == GR_DURABILITY_COMMIT && node->unapplied.first == NULL)
-        gr_keyop_queue(&node->unsynced, op); // durability-3
-    else if (op->write_number > node->applied || node->unapplied.first != NULL)
-        gr_keyop_queue(&node->unapplied, op);
-    else
-        gr_keyop_applied(node, op);
 }
 
 // Lets `op` write from the cache if the key is known and enough. False: a READ is under way, or it
@@ -420,45 +413,12 @@ static bool run_writer(struct gr_node *node, struct gr_keyop *op)
     return false;
 }
 
-// lock-3. The cost is constant per writer, because the queue has doubled since the last time.
-static void purge(struct gr_node *node, struct gr_latch *latch)
-{
-    enum { PURGE_MIN = 16 };
-    uint32_t count = latch->blocked.count;
-    if (count < PURGE_MIN || (count & (count - 1)) != 0)
-        return;
-    for (struct gr_list_node *at = latch->blocked.first, *after; at != NULL; at = after) {
-        struct gr_keyop *op = GR_CONTAINER(at, struct gr_keyop, link);
-        after = at->after;
-        if (!gr_keyop_is_wanted(node, op)) {
-            gr_list_remove(&latch->blocked, at);
-            gr_keyop_free(node, op);
-        }
-    }
-}
-
-// True: `op` now waits for the key's lock, or it has been ended with an error.
-static bool is_blocked(struct gr_node *node, struct gr_keyop *op)
-{
-    enum gr_lock_verdict verdict = gr_lock_judge(node, op);
-    if (verdict == GR_LOCK_REFUSE)
-        gr_keyop_end(node, op, op->kind == GR_KEYOP_EXPIRE ? GR_ERR_BUSY : GR_ERR_RESTART);
-    if (verdict != GR_LOCK_WAIT)
-        return verdict == GR_LOCK_REFUSE;
-    node->stats.lock_waits++;
-    purge(node, op->latch);
-    gr_list_append(&op->latch->blocked, &op->link);
-    if (op->to->blocked != NULL)
-        op->to->blocked(node, op);
-    return true;
-}
-
 // replica-1: one writer after the other.
 void gr_replica_run(struct gr_node *node, struct gr_latch *latch)
 {
     for (struct gr_keyop *op; latch->holder == NULL && (op = gr_lock_next(latch)) != NULL;) {
         latch->holder = op;
-        if ((latch->lock == NULL || !is_blocked(node, op)) && !run_writer(node, op))
+        if ((latch->lock == NULL || !gr_lock_blocks(node, op)) && !run_writer(node, op))
             return;
         latch->holder = NULL;
     }
@@ -541,6 +501,17 @@ static void writer_done(
         gr_unreachable("a record that was read with its values has them");
     if (done == WAITS)
         return;
+    op->repages = false;
+    if (done == NEXT_STEP && holds && gr_steps_yields(op) && latch->queue.count > 0) { // steps-2
+        gr_list_append(&latch->queue, &op->link);
+        latch->holder = NULL;
+        gr_replica_run(node, latch);
+        return;
+    }
+    if (done == NEXT_STEP) {
+        emit_read(node, op);
+        return;
+    }
     if (status != GR_OK || (op->unreadable && latch->version == op->version))
         gr_cache_forget(node, &latch->key);
     else if (latch->version == op->version)
@@ -583,7 +554,7 @@ static void on_converted(
 static void convert_soon(struct gr_node *node, const struct gr_keyop *op)
 {
     static const struct gr_keyop_to to_latch = {.stored = on_converted};
-    if (op->latch->converts || !gr_node_background(node, 1))
+    if (op->repages || op->latch->converts || !gr_node_background(node, 1))
         return;
     struct gr_keyop *convert = gr_keyop_new(node, GR_KEYOP_CONVERT, &op->key, 0);
     if (convert == NULL)
@@ -592,6 +563,45 @@ static void convert_soon(struct gr_node *node, const struct gr_keyop *op)
     op->latch->converts = true;
     if (gr_replica_submit(node, convert) != GR_OK)
         op->latch->converts = false;
+}
+
+// steps-3. False: `op` cannot wait.
+static bool waits_for_purge(struct gr_node *node, struct gr_keyop *op)
+{
+    struct gr_latch *latch = op->latch;
+    struct gr_keyop *purge = op->waited ? NULL : gr_keyop_new(node, GR_KEYOP_CLEAR, &op->key, 0);
+    if (purge == NULL)
+        return false;
+    op->waited = true;
+    purge->latch = latch;
+    node->memory += purge->arena.bytes;
+    gr_list_append(&latch->queue, &purge->link);
+    gr_list_append(&latch->queue, &op->link);
+    if (latch->holder == op)
+        latch->holder = NULL;
+    gr_replica_run(node, latch);
+    return true;
+}
+
+// `op` has read a part. True: it needs another read. Otherwise it ends if *status is set.
+static bool reads_again(
+    struct gr_node *node, struct gr_keyop *op, const struct gr_record *stored, enum gr_err *status)
+{
+    bool shows = (op->kind == GR_KEYOP_READ && !op->repairs) ||
+                 (op->kind == GR_KEYOP_PUT && op->step == GR_STEP_NONE && GR_RULE(node, NO_LATCH));
+    if (!is_reader(op) && gr_write_repages(node, stored)) {
+        op->repages = true;
+    } else if (shows && gr_steps_is_stale(node, op->partition, &op->key, stored)) {
+        *status = waits_for_purge(node, op) ? GR_OK : GR_ERR_BUSY;
+        return *status == GR_OK;
+    } else if (!gr_record_is_paged(stored) && node->partition[op->partition].unswept &&
+               GR_RULE(node, FLOOR_PARTS)) {
+        op->scope.all = true; // floors-3
+    } else {
+        return false;
+    }
+    emit_read(node, op);
+    return true;
 }
 
 void gr_replica_on_read(struct gr_node *node, const struct gr_event *event)
@@ -614,15 +624,23 @@ void gr_replica_on_read(struct gr_node *node, const struct gr_event *event)
         emit_read(node, op);
         return;
     }
-    if (status == GR_OK && gr_record_is_part(&stored) && node->partition[op->partition].unswept &&
-        GR_RULE(node, FLOOR_PARTS)) {
-        op->scope = GR_SCOPE_ALL; // floors-3
+    if (status == GR_OK && gr_record_is_part(&stored) && !op->unreadable &&
+        reads_again(node, op, &stored, &status))
+        return;
+    if (status == GR_ERR_CORRUPT && !op->unreadable)
+        gr_replica_unreadable(node, &op->key);
+    bool replaced = status == GR_ERR_CORRUPT ||
+                    (status == GR_OK && op->unreadable &&
+                        (op->discards || gr_record_is_part(&stored) || event->remains.size > 0));
+    if (replaced && !is_reader(op) && event->remains.size > 0 && node->store == GR_OK) {
+        gr_steps_discard(node, op, event->remains);
         emit_read(node, op);
         return;
     }
-    if (status == GR_ERR_CORRUPT && !op->unreadable)
-        gr_replica_unreadable(node, &op->key);
-    if (status == GR_ERR_CORRUPT && op->kind != GR_KEYOP_READ) { // what is there says nothing
+    // What is there says nothing. A page cannot be answered or merged without the rest of its key.
+    if (replaced && op->kind != GR_KEYOP_READ && !op->wants_pages &&
+        (is_reader(op) ? op->scope.all : op->step <= GR_STEP_HEAD)) {
+        op->step = op->step == GR_STEP_NONE ? GR_STEP_NONE : GR_STEP_HEAD;
         status = GR_OK;
         stored = GR_RECORD_NOTHING;
         op->unreadable = true;
@@ -646,23 +664,6 @@ static void on_verified(struct gr_node *node, uint64_t ticket, bool sound)
     gr_assert(op->latch->holder == op || !GR_RULE(node, NO_LATCH)); // replica-6
     op->verified = true;
     writer_done(node, op, sound ? GR_OK : GR_ERR_BUSY, &op->stored);
-}
-
-void gr_replica_on_synced(struct gr_node *node, uint64_t number)
-{
-    gr_replica_on_applied(node, number);
-    node->synced = GR_MAX(node->synced, number);
-    gr_assert(node->synced <= node->applied);
-    gr_holder_on_synced(node);
-    while (node->unsynced.first != NULL) {
-        struct gr_keyop *op = GR_CONTAINER(node->unsynced.first, struct gr_keyop, link);
-        if (op->write_number > number)
-            return;
-        gr_list_remove(&node->unsynced, &op->link);
-        if (op->told)
-            gr_probe(&node->probes, GR_PROBE_ACK_DURABLE_LATER);
-        gr_keyop_end(node, op, GR_OK);
-    }
 }
 
 void gr_replica_deinit(struct gr_node *node)

@@ -3,6 +3,7 @@
 #define GR_CORE_REPLICA_REPLICA_H
 
 #include "core/data/change.h"
+#include "core/data/pages.h"
 #include "core/placement/holder.h"
 
 // ---- latch.c --------------------------------------------------------------------------------
@@ -28,6 +29,8 @@ struct gr_latch *gr_latch_of(struct gr_node *node, const struct gr_key *key);
 // If nothing is under way the latch goes.
 void gr_latch_rest(struct gr_node *node, struct gr_latch *latch);
 void gr_latch_free(struct gr_node *node, struct gr_latch *latch);
+// Its requester still waits for it.
+bool gr_keyop_is_wanted(struct gr_node *node, const struct gr_keyop *op);
 
 // ---- lock.c ---------------------------------------------------------------------------------
 
@@ -60,8 +63,8 @@ bool gr_lock_is_owned(const struct gr_lock *lock, const struct gr_lock_owner *by
 // The next writer of the latch, removed from its list, or NULL.
 struct gr_keyop *gr_lock_next(struct gr_latch *latch);
 // For a writer that holds the latch of a locked key.
-enum gr_lock_verdict { GR_LOCK_PASS, GR_LOCK_WAIT, GR_LOCK_REFUSE };
-enum gr_lock_verdict gr_lock_judge(const struct gr_node *node, const struct gr_keyop *op);
+// True: `op` now waits for the key's lock, or it has been ended with an error.
+bool gr_lock_blocks(struct gr_node *node, struct gr_keyop *op);
 
 void gr_pending_add(struct gr_latch *latch, struct gr_pending *pending);
 // Does nothing if it was not added.
@@ -123,6 +126,15 @@ struct gr_drawn {
     struct gr_record shares;  // that it replaces, unless its client has said (counter-4)
     struct gr_record written; // of an increment: the write,
     struct gr_bytes shown;    // and the sum
+};
+
+// How much of its key a writer works on (steps.c).
+enum gr_step {
+    GR_STEP_NONE,      // what its scope says
+    GR_STEP_PAGES,     // `page`, and then further pages,
+    GR_STEP_HEAD,      // and last the head, or all of a key that is not paged any more
+    GR_STEP_ONE_PAGE,  // OFFER, OFFERED: only `page`
+    GR_STEP_ONLY_HEAD, // OFFER, OFFERED
 };
 
 enum gr_turn { GR_TURN_WRITES, GR_TURN_DONE, GR_TURN_NEEDS_VALUES };
@@ -188,6 +200,16 @@ struct gr_keyop {
     struct gr_dot dot;         // PUT, DELTA: of the write
     uint32_t index;            // SHOW, OFFER, TAKEN: of the key in its exchange
     uint64_t write_number;     // of the WRITE that must be durable before it is acknowledged
+    uint8_t step;              // enum gr_step
+    uint16_t page;
+    bool repages;     // it reads the whole key, to add or remove the page table
+    bool waited;      // for the purge of flushed elements (steps-3)
+    bool discards;    // steps-4
+    bool wants_pages; // a reader: `pages` is set while it is told the state
+    union {
+        const struct gr_pages *pages;
+        uint64_t floors; // CLEAR: gr_floor_key_hash when its steps began
+    };
 };
 
 // A new keyop with a copy of the key, or NULL if there is no room for `bytes` more (BUSY).
@@ -204,8 +226,6 @@ uint64_t gr_replica_fingerprint(struct gr_node *node, const struct gr_key *key,
     enum gr_cache_values values, struct gr_record *ret);
 // Runs the writers that can run, and frees the latch if nothing needs it.
 void gr_replica_run(struct gr_node *node, struct gr_latch *latch);
-// Its requester still waits for it.
-bool gr_keyop_is_wanted(struct gr_node *node, const struct gr_keyop *op);
 void gr_replica_on_read(struct gr_node *node, const struct gr_event *event);
 // There is a row of that key, and it is not what was written: the partition is damaged, the row
 // goes.
@@ -213,11 +233,6 @@ void gr_replica_unreadable(struct gr_node *node, const struct gr_key *key);
 void gr_replica_deinit(struct gr_node *node);
 // One that was not submitted goes.
 void gr_keyop_free(struct gr_node *node, struct gr_keyop *op);
-// `op` has emitted its last write: it is acknowledged when that is durable, or sooner
-// (durability.c), and ends then.
-void gr_keyop_wait(struct gr_node *node, struct gr_keyop *op);
-// Tells whoever waits how it ended, and frees it.
-void gr_keyop_end(struct gr_node *node, struct gr_keyop *op, enum gr_err err);
 
 // replica-9. True: the change must be refused. `filled` as for gr_change_adds.
 static inline bool gr_replica_lacks_space(
@@ -227,6 +242,41 @@ static inline bool gr_replica_lacks_space(
         return false;
     gr_probe(&node->probes, GR_PROBE_SPACE_REFUSED);
     return true;
+}
+
+// ---- steps.c --------------------------------------------------------------------------------
+
+// steps-3.
+bool gr_steps_is_stale(const struct gr_node *node, uint32_t partition, const struct gr_key *key,
+    const struct gr_record *stored);
+// For housekeeping that has read its key. True: it needs steps, and must read again for the first.
+bool gr_steps_begin(struct gr_node *node, struct gr_keyop *op, const struct gr_record *read);
+// folder-4. The write changes elements outside the part that `op` has read.
+bool gr_steps_are_needed(
+    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *write);
+// steps-1. The operation keeps such a write, and must read again for its first step.
+void gr_steps_defer(struct gr_node *node, struct gr_keyop *op, const struct gr_record *read,
+    const struct gr_record *write);
+// A page is done. The operation must read again for its next step.
+void gr_steps_next(struct gr_node *node, struct gr_keyop *op, const struct gr_record *read);
+// steps-2.
+bool gr_steps_yields(const struct gr_keyop *op);
+// What the current step merges of `incoming`.
+struct gr_record gr_steps_change(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_record *filled, const struct gr_record *incoming);
+// What the current step of a DROP leaves.
+struct gr_record gr_steps_dropped(
+    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *filled);
+// steps-4. `until`: gr_event.remains.
+void gr_steps_discard(struct gr_node *node, struct gr_keyop *op, struct gr_bytes until);
+// The OFFER or OFFERED merges only that page, or GR_PART_HEAD.
+void gr_keyop_limit_to(struct gr_keyop *op, uint32_t part);
+
+// pages-4, steps-1.
+static inline bool gr_step_learns(const struct gr_node *node, const struct gr_keyop *op)
+{
+    return op->step == GR_STEP_NONE || op->step == GR_STEP_HEAD ||
+           (op->step == GR_STEP_ONE_PAGE && !GR_RULE(node, PAGE_LEARNS));
 }
 
 // ---- write.c --------------------------------------------------------------------------------
@@ -246,6 +296,11 @@ enum gr_row_layout gr_write_layout(
     const struct gr_node *node, const struct gr_record *stored, const struct gr_record *whole);
 // write-3.
 bool gr_write_wants_conversion(const struct gr_node *node, const struct gr_record *stored);
+// write-4.
+bool gr_write_repages(const struct gr_node *node, const struct gr_record *stored);
+// write-3. `whole` as it is stored in place of `stored`, in node->scratch.
+struct gr_record gr_write_lay_out(struct gr_node *node, const struct gr_key *key,
+    const struct gr_record *stored, const struct gr_record *whole);
 
 // ---- answer.c -------------------------------------------------------------------------------
 
@@ -272,6 +327,9 @@ GR_MUST_USE enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop
 // The number after the increment, given the key's state and the client's view of it.
 GR_MUST_USE enum gr_err gr_count_sum(struct gr_node *node, const struct gr_increment *count,
     const struct gr_record *seen, const struct gr_value *value, gr_number *ret);
+// GR_OK if the key may grow by so many elements of that type and so many bytes.
+GR_MUST_USE enum gr_err gr_count_has_room(const struct gr_node *node, const struct gr_record *seen,
+    const struct gr_value *value, enum gr_type type, uint64_t elements, int64_t bytes);
 // This run, as one who counts in that partition.
 struct gr_pen gr_count_pen(const struct gr_node *node, uint32_t partition);
 // A deep copy; NULL of NULL.
@@ -292,6 +350,10 @@ void gr_spent_deinit(struct gr_node *node);
 // ---- durability.c ---------------------------------------------------------------------------
 
 void gr_replica_on_applied(struct gr_node *node, uint64_t number); // durability.c
+// `op` has emitted its last write: it is acknowledged when that is durable, or sooner, and ends then.
+void gr_keyop_wait(struct gr_node *node, struct gr_keyop *op);
+// Tells whoever waits how it ended, and frees it.
+void gr_keyop_end(struct gr_node *node, struct gr_keyop *op, enum gr_err err);
 void gr_replica_on_synced(struct gr_node *node, uint64_t number);
 // Whether the op is acknowledged only once its write is durable.
 bool gr_keyop_waits_for_sync(const struct gr_node *node, const struct gr_keyop *op);
@@ -495,8 +557,11 @@ struct gr_watch {
 struct gr_watch_note {
     struct gr_key key;
     struct gr_dot dot; // of a sibling that came since, and not by the exchange; counter 0: none
+    bool covered;      // by the peer's head of a paged key
 };
 
+// exchange-8. The keyop has merged the head of a paged key.
+void gr_watch_on_head(struct gr_node *node, const struct gr_keyop *op);
 void gr_watch_open(
     struct gr_node *node, struct gr_watch *watch, uint32_t partition, uint64_t exchange);
 // Nothing happens if it is not open.

@@ -84,13 +84,27 @@ static void watch_write(
         note_write(watch, &op->key, &none);
 }
 
+void gr_watch_on_head(struct gr_node *node, const struct gr_keyop *op)
+{
+    uint64_t exchange = op->kind == GR_KEYOP_OFFER ? op->peer_call : op->call;
+    for (struct gr_list_node *link = node->partition[op->partition].watches.first; link != NULL;
+         link = link->after) {
+        struct gr_watch *watch = GR_CONTAINER(link, struct gr_watch, link);
+        struct gr_watch_note *note = (struct gr_watch_note *)watch->note;
+        for (uint32_t i = 0; i < watch->count && watch->exchange == exchange && watch->late == 0;
+             i++)
+            note[i].covered |= note[i].dot.counter != 0 && gr_key_equal(&note[i].key, &op->key) &&
+                               gr_context_covers(&op->incoming.context, &note[i].dot);
+    }
+}
+
 const struct gr_key *gr_watch_late(
     struct gr_node *node, struct gr_watch *watch, const struct gr_clock *theirs)
 {
     gr_assert(watch->late <= watch->count);
     while (watch->late < watch->count) {
         const struct gr_watch_note *note = &watch->note[watch->late++];
-        if (note->dot.counter == 0 || !gr_clock_has(theirs, &note->dot))
+        if (note->dot.counter == 0 || !(note->covered || gr_clock_has(theirs, &note->dot)))
             continue;
         gr_probe(&node->probes, GR_PROBE_EXCHANGE_LATE);
         if (GR_RULE(node, LATE_UNOFFERED))

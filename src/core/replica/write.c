@@ -2,7 +2,7 @@
 //
 // replica.c has already merged the record. This file adds the incoming dots to the partition clock,
 // updates the checksums, the expiry index and the index of leftover contexts, and emits the WRITE
-// effect. For a hash or set, the record before and after the write may be partial. All derived
+// effect. For a collection, the record before and after the write may be partial. All derived
 // state is a sum over elements, so the elements that were not read are not needed.
 //
 //   write-1  A key with a TTL has a row in the expiry index at or before the minute of its first
@@ -13,6 +13,8 @@
 //   write-3  A write of a complete collection chooses its row layout (data/row_layout.c). A read that
 //       finds an outdated layout causes such a write, without a new dot, if the throttle admits it.
 //       Below the disk reserve, element rows stay as they are.
+//   write-4  The page table is added or removed by the next writer, which reads the whole key for that.
+//       It moves no row, so neither the throttle nor the disk reserve delays it.
 //
 // Owns: nothing. The data that a WRITE points to is in node->scratch.
 #include "core/data/row_layout.h"
@@ -88,39 +90,86 @@ static bool may_convert(const struct gr_node *node)
     return node->config.spoken >= GR_SPOKEN_LAYOUTS && !node->low_space;
 }
 
+static struct gr_row_limits limits_of(const struct gr_node *node)
+{
+    return (struct gr_row_limits){node->config.inline_bytes_max, node->config.page_rows};
+}
+
 enum gr_row_layout gr_write_layout(
     const struct gr_node *node, const struct gr_record *stored, const struct gr_record *whole)
 {
-    if (stored->folder != NULL && stored->folder->layout != GR_ROWS_INLINE && !may_convert(node))
-        return stored->folder->layout;
+    enum gr_row_layout was = stored->folder == NULL ? GR_ROWS_INLINE : stored->folder->layout;
     if (node->config.spoken < GR_SPOKEN_LAYOUTS)
-        return GR_ROWS_BY_NAME;
-    return gr_row_layout_choose(stored, whole, node->config.inline_bytes_max);
+        return was == GR_ROWS_INLINE ? GR_ROWS_BY_NAME : was;
+    enum gr_row_layout layout = gr_row_layout_choose(stored, whole, limits_of(node));
+    if (was == GR_ROWS_INLINE || may_convert(node))
+        return layout;
+    return was == GR_ROWS_BY_NAME ? was : layout == GR_ROWS_INLINE ? GR_ROWS_BY_HASH : layout;
 }
 
 bool gr_write_wants_conversion(const struct gr_node *node, const struct gr_record *stored)
 {
-    return may_convert(node) && gr_row_layout_is_outdated(stored, node->config.inline_bytes_max);
+    return may_convert(node) && gr_row_layout_is_outdated(stored, limits_of(node));
+}
+
+bool gr_write_repages(const struct gr_node *node, const struct gr_record *stored)
+{
+    return node->config.spoken >= GR_SPOKEN_PAGES && gr_row_layout_repages(stored, limits_of(node));
+}
+
+struct gr_record gr_write_lay_out(struct gr_node *node, const struct gr_key *key,
+    const struct gr_record *stored, const struct gr_record *whole)
+{
+    enum gr_row_layout layout = gr_write_layout(node, stored, whole);
+    if (stored->folder != NULL && stored->folder->layout != layout)
+        gr_probe(&node->probes, GR_PROBE_LAYOUT_CHANGED);
+    if (layout != GR_ROWS_PAGED)
+        return gr_row_layout_set(&node->scratch, whole, layout);
+    const struct gr_partition *p = &node->partition[gr_ring_partition(node->ring, key->slot)];
+    return gr_pages_make(&node->scratch, key, whole, gr_floor_key_hash(&p->floors, key->bucket));
+}
+
+// pages-1.
+static struct gr_record update_pages(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_record *stored, const struct gr_record *after)
+{
+    struct gr_pages *pages = gr_arena_array(&node->scratch, struct gr_pages, 1);
+    *pages = *stored->folder->pages;
+    gr_pages_take(pages, &op->key, stored);
+    gr_pages_add(pages, &op->key, after);
+    if (op->kind == GR_KEYOP_CLEAR && op->step == GR_STEP_HEAD)
+        pages->floors = op->floors; // steps-3
+    struct gr_record record = gr_folder_with_rest(&node->scratch, after, &after->folder->rest);
+    ((struct gr_folder *)record.folder)->layout = GR_ROWS_PAGED;
+    ((struct gr_folder *)record.folder)->pages = pages;
+    return record;
 }
 
 // What is stored of the key after the write: all of it if `stored` is complete, else the part.
-static struct gr_record lay_out(struct gr_node *node, const struct gr_record *stored,
-    const struct gr_record *before, const struct gr_record *after)
+static struct gr_record lay_out(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_record *stored, const struct gr_record *before, const struct gr_record *after)
 {
     if (after->folder == NULL)
         return *after;
+    if (gr_record_is_paged(stored))
+        return update_pages(node, op, stored, after);
     if (gr_record_is_part(stored))
         return gr_row_layout_set(&node->scratch, after, stored->folder->layout);
     struct gr_record whole = *after;
     if (gr_record_is_part(before)) // replica-10
         whole = gr_folder_splice(&node->scratch, stored, before, after);
-    enum gr_row_layout layout = gr_write_layout(node, stored, &whole);
-    if (stored->folder != NULL && stored->folder->layout != layout)
-        gr_probe(&node->probes, GR_PROBE_LAYOUT_CHANGED);
-    return gr_row_layout_set(&node->scratch, &whole, layout);
+    return gr_write_lay_out(node, &op->key, stored, &whole);
 }
 
 // ---- the clock -------------------------------------------------------------------------------
+
+// pages-5. The dot of the keyop itself is learned in any case.
+static bool is_learned(
+    const struct gr_node *node, const struct gr_keyop *op, const struct gr_siblings *at)
+{
+    return at->in == NULL || at->at->share || gr_context_covers(&at->of->context, &at->at->dot) ||
+           !GR_RULE(node, STATE_LEARNS) || op->step == GR_STEP_ONE_PAGE;
+}
 
 static uint32_t with_row(const struct gr_clock *clock, const struct gr_dot *seen,
     const struct gr_clock_row **row, uint32_t count)
@@ -134,15 +183,17 @@ static uint32_t with_row(const struct gr_clock *clock, const struct gr_dot *seen
 }
 
 // The rows of the actors whose dots a write made seen.
-static uint32_t changed_rows(struct gr_node *node, const struct gr_clock *clock,
-    const struct gr_record *incoming, const struct gr_dot *dot,
-    const struct gr_clock_row *const **ret)
+static uint32_t changed_rows(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_record *incoming, const struct gr_clock_row *const **ret)
 {
+    const struct gr_clock *clock = &node->partition[op->partition].clock;
+    const struct gr_dot *dot = &op->dot;
     const struct gr_clock_row **row =
         gr_arena_array(&node->scratch, const struct gr_clock_row *, clock->count + 1);
     uint32_t count = 0;
     for (struct gr_siblings all = {.of = incoming}; gr_siblings_next(&all);)
-        count = with_row(clock, &all.at->dot, row, count);
+        if (is_learned(node, op, &all))
+            count = with_row(clock, &all.at->dot, row, count);
     *ret = row;
     return dot->counter == 0 ? count : with_row(clock, dot, row, count);
 }
@@ -159,13 +210,16 @@ bool gr_write_learn(
     struct gr_node *node, const struct gr_keyop *op, const struct gr_record *incoming)
 {
     const struct gr_dot *dot = &op->dot;
+    if (!gr_step_learns(node, op))
+        return false;
     gr_assert(node->store == GR_OK); // it will hold what is learned
     struct gr_partition *p = &node->partition[op->partition];
     gr_assert(!p->dropping || (incoming->count == 0 && dot->counter == 0)); // drop-1
     bool learned = false;
     gr_assert(!gr_record_is_part(incoming)); // folder-3
     for (struct gr_siblings all = {.of = incoming}; gr_siblings_next(&all);)
-        learned |= learn(p, &all.at->dot);
+        if (is_learned(node, op, &all))
+            learned |= learn(p, &all.at->dot);
     if (dot->counter != 0) {
         learned |= learn(p, dot);
         gr_dots_came(node, &op->key, dot);
@@ -203,7 +257,7 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
     struct gr_partition *p = &node->partition[op->partition];
     bool gone = after->count == 0 && after->folder == NULL &&
                 (gr_context_empty(&after->context) || !GR_RULE(node, BARE_DELETE));
-    gr_assert(gone || op->kind != GR_KEYOP_DROP);
+    gr_assert(gone || op->kind != GR_KEYOP_DROP || op->step == GR_STEP_PAGES);
     // What is restripped stands in the index, whatever its row says: that may have been lost.
     bool left_before = gr_folder_has_context(before) || op->kind == GR_KEYOP_RESTRIP;
     bool left_after = !gone && gr_folder_has_context(after);
@@ -212,7 +266,7 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
     struct gr_key_count counted = gr_keyspace_change(&node->scratch, op->key.bucket, before, after);
     gr_tally_written(node, op, after, gr_tally_hash(node, &op->key, before),
         gone ? (struct gr_sum){0} : gr_tally_hash(node, &op->key, after), &counted);
-    struct gr_record record = lay_out(node, stored, before, after);
+    struct gr_record record = lay_out(node, op, stored, before, after);
     struct gr_store_write write = {
         .number = node->writes,
         .partition = op->partition,
@@ -226,7 +280,8 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
         .leftover = (int)left_after - (int)left_before,
         .sync = gr_keyop_wants_sync(node, op),
     };
-    write.row_count = changed_rows(node, &p->clock, incoming, &op->dot, &write.row);
+    if (gr_step_learns(node, op))
+        write.row_count = changed_rows(node, op, incoming, &write.row);
     struct gr_wall end[2];
     index_expiry(node, before, after, end, &write);
     if (gone && before->count > 0)

@@ -33,12 +33,32 @@ struct gr_get_options {
     struct gr_span timeout;
     struct gr_get_sent sent;
     const struct gr_get_bound *bound; // NULL: an ordinary get
+    // get_combine.c
+    bool coordinates; // for a command that will read this node's replica under the key's latch
+    bool is_large;    // that replica is known to be paged
+    uint8_t round;
+    const struct gr_section *selects; // the client's section, if a later round reads something else
+    struct gr_window window;          // of the last round
+};
+
+// What a get has made of the answers (get_combine.c).
+enum gr_combined {
+    GR_COMBINED_MERGED, // their ordinary merge
+    GR_COMBINED_OWN,    // this node's replica includes them all
+    GR_COMBINED_OTHER,  // a state that must not be merged with a part that has other names
+    // The get begins again:
+    GR_COMBINED_WHOLE,
+    GR_COMBINED_AGAIN,
+    GR_COMBINED_COLLECT,
+    GR_COMBINED_RESOLVE,
 };
 
 void gr_get_start(struct gr_node *node, const struct gr_asker *asker, const struct gr_key *key,
     const struct gr_get_options *options);
 // Fills in the client's view of `merged` at result->now, in node->scratch.
 void gr_get_show(struct gr_node *node, const struct gr_record *merged, struct gr_result *result);
+// After that, reduces the items to those that the scope selects, and says how to go on.
+void gr_get_select(struct gr_node *node, const struct gr_scope *scope, struct gr_result *result);
 void gr_get_timer(struct gr_node *node, struct gr_call *call);
 void gr_get_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
 // A peer's STATE.
@@ -270,7 +290,8 @@ struct gr_increment gr_update_increment(const struct gr_request *request);
 // A SET without options that depend on the current value.
 bool gr_update_is_plain(const struct gr_request *request);
 // A plain SET, or an increment that the first owner executes when it assigns the dot.
-void gr_update_start(struct gr_node *node, const struct gr_request *request);
+void gr_update_start(struct gr_node *node, const struct gr_request *request,
+    void (*as_command)(struct gr_node *node, const struct gr_put *put));
 
 // ---- flush.c --------------------------------------------------------------------------------
 

@@ -16,9 +16,9 @@
 //       shows it is asked to look again and to send what it has (absence.c). The merge is not sent:
 //       it says too that writes are gone, and one who said so may have lost them, while the one who
 //       has them did not answer.
-//   get-4  Of a hash or set replicas show the part that is asked for. That will do if each part tells what the
+//   get-4  Of a collection replicas show the part that is asked for. That will do if each part tells what the
 //       key is (value-3), and, where elements are counted, all leave out the same. Else the get begins anew, for
-//       all of the key; only such a one repairs.
+//       all of the key; only such a one repairs. get_combine.c handles paged keys and sections.
 //   get-5  A disputed answer counts as a failure, and its replica is asked again after RETRY_MS
 //       (unverified-2).
 //
@@ -44,7 +44,6 @@ static uint8_t primaries(const struct gr_get *get)
 static void explain(struct gr_node *node, struct gr_get *get, struct gr_result *result)
 {
     gr_assert(get->options.explain);
-    const uint16_t *owner = get->list.voter;
     struct gr_replica_view *view =
         gr_arena_array(&node->scratch, struct gr_replica_view, get->list.n);
     for (uint8_t i = 0; i < get->list.n; i++) {
@@ -52,14 +51,14 @@ static void explain(struct gr_node *node, struct gr_get *get, struct gr_result *
                           : get->state[i] == GR_GET_FAILED ? get->error[i]
                           : get->state[i] == GR_GET_ASKED  ? GR_ERR_TIMEOUT
                                                            : GR_ERR_UNREACHABLE;
-        view[i] =
-            (struct gr_replica_view){.member = owner[i], .err = err, .record = get->record[i]};
+        view[i] = (struct gr_replica_view){
+            .member = get->list.voter[i], .err = err, .record = get->record[i]};
     }
     result->view = view;
     result->view_count = get->list.n;
 }
 
-static void merge_all(struct gr_node *node, struct gr_get *get)
+static void merge_all(struct gr_node *node, struct gr_get *get, bool anyhow)
 {
     gr_assert(get->stood_in >> get->list.n == 0);
     gr_assert(get->substitute_count > 0 || get->stood_in == 0); // get-1
@@ -69,6 +68,17 @@ static void merge_all(struct gr_node *node, struct gr_get *get)
             merged = gr_record_merge(&node->scratch, &merged, &get->record[i]);
         if (get->stood_in >> i & 1)
             merged = gr_record_merge(&node->scratch, &merged, &get->hints[i]);
+    }
+    get->combined = GR_COMBINED_MERGED;
+    if (!get->answered || anyhow) {
+        bool plain =
+            get->options.round == 0 && !get->options.is_large && !gr_record_is_paged(&merged);
+        if (!plain && gr_combine_applies(get))
+            get->combined = (uint8_t)gr_combine(node, get, anyhow, &merged);
+        if (get->combined == GR_COMBINED_OWN) // its values are not needed
+            merged = gr_record_complete(&merged) ? merged : GR_RECORD_NOTHING;
+        if (get->combined >= GR_COMBINED_WHOLE)
+            merged = GR_RECORD_NOTHING;
     }
     gr_floors_cut(node, get->partition, &get->key, &merged);
     // Values stay where they are: in the copies of the replicas' states.
@@ -113,15 +123,31 @@ void gr_get_show(struct gr_node *node, const struct gr_record *merged, struct gr
 static bool show(struct gr_node *node, struct gr_get *get, struct gr_result *result)
 {
     gr_get_show(node, &get->merged, result);
-    if (!gr_record_is_part(&get->merged) || parts_will_do(node, get, &result->value))
+    enum gr_combined verdict = get->combined;
+    if (gr_record_is_part(&get->merged) && !gr_record_is_paged(&get->merged) &&
+        verdict != GR_COMBINED_OWN &&
+        (verdict == GR_COMBINED_MERGED ? !parts_will_do(node, get, &result->value)
+                                       : !gr_value_tells(&get->merged, &result->value))) {
+        gr_assert(!get->options.scope.all);
+        verdict = GR_COMBINED_WHOLE;
+    }
+    if (verdict >= GR_COMBINED_WHOLE) {
+        if (verdict == GR_COMBINED_WHOLE)
+            gr_probe(&node->probes, GR_PROBE_GET_WHOLE);
+        struct gr_get_options next = gr_combine_next(node, get, verdict);
+        gr_get_start(node, &get->call.asker, &get->key, &next);
+        return false;
+    }
+    if (verdict == GR_COMBINED_MERGED && get->options.selects == NULL)
         return true;
-    gr_assert(!get->options.scope.all);
-    gr_probe(&node->probes, GR_PROBE_GET_WHOLE);
-    struct gr_get_options whole = get->options;
-    whole.scope = GR_SCOPE_ALL;
-    whole.background = true;
-    gr_get_start(node, &get->call.asker, &get->key, &whole);
-    return false;
+    struct gr_scope asked = get->options.scope;
+    asked.section = get->options.selects;
+    result->combined = (uint8_t)verdict;
+    result->scope = &get->options.scope;
+    result->key = &get->key;
+    if (get->call.asker.kind == GR_ASKER_CLIENT)
+        gr_get_select(node, &asked, result);
+    return true;
 }
 
 static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
@@ -133,7 +159,7 @@ static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
     gr_assert(!merged || gr_need_met(&get->need, gr_get_counted(get)) || !GR_RULE(node, ONE_READ));
     get->answered = true;
     if (err == GR_ERR_READ_QUORUM && get->options.anyhow) {
-        merge_all(node, get);
+        merge_all(node, get, true);
         get->merged = gr_record_complete(&get->merged) ? get->merged : GR_RECORD_NOTHING;
         err = GR_OK;
     }
@@ -211,8 +237,8 @@ static void repair(struct gr_node *node, struct gr_get *get, uint8_t position)
 static void end(struct gr_node *node, struct gr_get *get)
 {
     gr_assert(get->answered);
-    for (uint8_t i = 0;
-         i < get->list.n && !get->options.explain && !gr_record_is_part(&get->merged); i++)
+    bool whole = !gr_record_is_part(&get->merged) && get->combined == GR_COMBINED_MERGED;
+    for (uint8_t i = 0; i < get->list.n && !get->options.explain && whole; i++)
         if (get->state[i] == GR_GET_ANSWERED)
             repair(node, get, i);
     gr_call_free(node, &get->call);
@@ -221,7 +247,7 @@ static void end(struct gr_node *node, struct gr_get *get)
 // Some came after the answer.
 static void end_late(struct gr_node *node, struct gr_get *get)
 {
-    merge_all(node, get);
+    merge_all(node, get, false);
     end(node, get);
 }
 
@@ -391,7 +417,7 @@ static bool waits_for_source(struct gr_node *node, struct gr_get *get)
 static void conclude(struct gr_node *node, struct gr_get *get)
 {
     gr_assert(gr_get_answers(get) > 0); // get-2
-    merge_all(node, get);
+    merge_all(node, get, false);
     if (get->bounded != NULL && !gr_get_bounded_suffices(node, get)) {
         if (!is_met(get)) {
             ask_enough(node, get);
@@ -470,7 +496,7 @@ void gr_get_on_state(struct gr_node *node, struct gr_call *call, uint16_t member
 {
     gr_assert(call->kind == GR_CALL_GET);
     struct gr_get *get = (struct gr_get *)call;
-    if (get->options.scope.all && gr_record_is_part(record))
+    if (get->options.scope.all && gr_record_is_part(record) && !gr_record_is_paged(record))
         status = GR_ERR_MALFORMED;
     int position = gr_preference_voted(&get->list, member);
     if (position < 0) {
@@ -513,6 +539,8 @@ void gr_get_on_message(
     int position = get->bounded == NULL ? -1 : gr_preference_voted(&get->list, peer);
     if (position >= 0 && message->bounded && get->state[position] == GR_GET_ASKED)
         gr_get_bounded_on_state(get, position, &message->recency);
+    if (message->clock_count == 1)
+        gr_combine_on_clock(get, peer, message->clock_list);
     gr_get_on_state(node, call, peer, message->status, message->unverified, &message->record);
 }
 
@@ -631,6 +659,8 @@ void gr_get_start(struct gr_node *node, const struct gr_asker *asker, const stru
     get->options = *options;
     get->options.scope =
         options->explain ? GR_SCOPE_ALL : gr_scope_copy(&get->call.arena, &options->scope);
+    if (options->round > 0 || options->scope.section != NULL || options->scope.all)
+        gr_combine_init(node, get);
     get->need = gr_site_need(node->ring, &get->list, options->r, gr_asker_member(node, asker));
     gr_assert(gr_need_total(&get->need) <= get->list.n); // or nobody could be answered
     gr_assert(get->list.n <= GR_REPLICAS_MAX);

@@ -51,6 +51,9 @@ struct gr_get {
     struct gr_instant asked_at[GR_REPLICAS_MAX];
     struct gr_record record[GR_REPLICAS_MAX];
     struct gr_record merged;
+    uint8_t combined;       // enum gr_combined
+    uint8_t clocks;         // positions that have sent their clock, a bit each
+    struct gr_clock *clock; // by position, or NULL
     // Those who stand in. A member is asked for one position at a time: its answer does not say
     // for which.
     struct gr_get_substitute *substitute; // GR_GET_SUBSTITUTES_MAX, once there is one
@@ -71,6 +74,20 @@ int gr_get_steady_peer(
 bool gr_get_steady_start(struct gr_node *node, struct gr_get *get);
 // The other shows what this node has shown: get->merged. False: it has to be merged.
 bool gr_get_steady_end(struct gr_node *node, struct gr_get *get, const struct gr_record *other);
+
+// ---- get_combine.c ---------------------------------------------------------------------------
+
+void gr_combine_init(const struct gr_node *node, struct gr_get *get);
+// Before the answer of that member is taken.
+void gr_combine_on_clock(struct gr_get *get, uint16_t member, const struct gr_clock *clock);
+// The answers so far need more than the ordinary merge.
+bool gr_combine_applies(const struct gr_get *get);
+// `anyhow`: there will be no quorum. *ret is in node->scratch, and borrows from the answers.
+enum gr_combined gr_combine(
+    struct gr_node *node, const struct gr_get *get, bool anyhow, struct gr_record *ret);
+// The options with which the get begins again, in node->scratch.
+struct gr_get_options gr_combine_next(
+    struct gr_node *node, const struct gr_get *get, enum gr_combined verdict);
 
 // ---- get_bounded.c ---------------------------------------------------------------------------
 

@@ -52,9 +52,10 @@ static void start_get(struct gr_node *node, const struct batch *batch, uint32_t 
 {
     struct gr_asker asker = asker_of(batch, i);
     struct gr_get_options options = {.r = 2,
-        .scope = sent ? GR_SCOPE_ALL : batch->read[i].scope,
+        .scope = batch->read[i].scope,
         .counted = sent || batch->read[i].scope.count == 0,
         .timeout = batch->call.timeout};
+    options.scope.all |= sent;
     if (sent)
         options.sent = (struct gr_get_sent){.id = batch->call.id + 1 + i,
             .fingerprint = batch->fingerprint[i],
@@ -191,6 +192,10 @@ static bool answer(struct gr_node *node, const struct batch *batch, uint32_t i)
     gr_probe(&node->probes, GR_PROBE_GET_BATCHED);
     node->stats.gets++;
     gr_get_show(node, &stored, &result);
+    if (batch->read[i].scope.section != NULL) {
+        result.key = &batch->key[i];
+        gr_get_select(node, &batch->read[i].scope, &result);
+    }
     gr_asker_tell(node, &asker, &result, true);
     return true;
 }

@@ -79,6 +79,8 @@ static bool answer_at_once(struct gr_node *node, const struct gr_asker *asker,
     node->stats.gets++;
     node->stats.reads_alone++;
     gr_get_show(node, &record, &result);
+    result.key = &request->key;
+    gr_get_select(node, &request->scope, &result);
     gr_asker_tell(node, &reader, &result, true);
     return true;
 }

@@ -79,6 +79,8 @@ static void on_own(
         struct gr_recency recency = gr_replica_recency(node, get->partition);
         gr_get_bounded_on_state(get, position, &recency);
     }
+    if (status == GR_OK && (get->options.scope.flags & GR_SCOPE_CLOCK))
+        gr_combine_on_clock(get, node->config.self, &node->partition[get->partition].clock);
     gr_get_on_state(
         node, call, node->config.self, status, gr_unverified(node, get->partition), filled);
 }

@@ -10,6 +10,8 @@
 //   keys-3  A key is shown if the merge of R holders has a value that is not due.
 //   keys-4  A page is not used if the state of one of its keys is disputed (unverified-2). If too few
 //       other holders are left, the partition is read again after RETRY_MS.
+//   keys-5  A paged key is listed with its totals only. The state whose context includes the other's
+//       decides. Totals that may count flushed elements are left out (steps-3).
 //
 // Owns: pages are copied into the call's arena. Bounds: about `limit` keys, or ARENA_BYTES_MAX and
 // the pages then at hand in one call; and it ends with the first partition behind PATIENCE_MS, so
@@ -60,6 +62,20 @@ static void ask_more(struct gr_node *node, struct gr_keys *scan);
 
 // ---- the holder's side ---------------------------------------------------------------------
 
+// keys-5.
+static const struct gr_entry *without_flushed(
+    struct gr_node *node, uint32_t partition, const struct gr_event *event)
+{
+    struct gr_entry *entry = gr_arena_array(&node->scratch, struct gr_entry, event->entry_count);
+    for (uint32_t i = 0; i < event->entry_count; i++) {
+        entry[i] = event->entry[i];
+        if (gr_steps_is_stale(node, partition, &entry[i].key, &entry[i].record))
+            entry[i].record = gr_folder_with_rest(
+                &node->scratch, &entry[i].record, &(struct gr_census){.rows = 1, .paged = true});
+    }
+    return entry;
+}
+
 // What this node holds, for a call here or for a peer.
 static void on_read(struct gr_node *node, const struct gr_page *read, const struct gr_event *event)
 {
@@ -76,6 +92,8 @@ static void on_read(struct gr_node *node, const struct gr_page *read, const stru
         .cursor = event->cursor,
         .floors = node->partition[read->partition].floors,
     };
+    if (node->partition[read->partition].unswept)
+        page.entry = without_flushed(node, read->partition, event);
     if (read->call == 0) {
         (void)gr_node_send(node, read->peer, &page);
         return;
@@ -235,6 +253,17 @@ static int find_disputed(struct gr_node *node, struct gr_keys *scan, gr_cursor e
     return found;
 }
 
+// keys-5.
+static struct gr_record merge_states(
+    struct gr_node *node, const struct gr_record *a, const struct gr_record *b)
+{
+    if (!gr_record_is_part(a) && !gr_record_is_part(b))
+        return gr_record_merge(&node->scratch, a, b);
+    const struct gr_record *paged = gr_record_is_part(a) ? a : b, *other = paged == a ? b : a;
+    bool is_behind = gr_context_includes(&other->context, &paged->context);
+    return is_behind || (paged->count == 0 && gr_change_can_clear(paged)) ? *other : *paged;
+}
+
 // keys-3, for one key: what R holders say of it together.
 static bool alive(struct gr_node *node, struct gr_keys *scan, const struct gr_key *key)
 {
@@ -244,7 +273,7 @@ static bool alive(struct gr_node *node, struct gr_keys *scan, const struct gr_ke
         if (page->state != ANSWERED)
             continue;
         struct gr_record held = take_state(node, page, key);
-        merged = gr_record_merge(&node->scratch, &merged, &held);
+        merged = merge_states(node, &merged, &held);
     }
     gr_floors_cut(node, scan->partition, key, &merged);
     enum gr_type type = gr_value_of(&node->scratch, &merged, node->wall).type;

@@ -409,6 +409,11 @@ static void next_owner(struct gr_node *node, struct gr_put *put, enum gr_err why
         finish(node, put, GR_REJECTED, why, 0);
         return;
     }
+    if (why == GR_ERR_PAGED && put->write.as_command != NULL) {
+        put->write.as_command(node, put);
+        gr_call_free(node, &put->call);
+        return;
+    }
     if (adds(put)) {
         next_counter(node, put, why);
         return;

@@ -88,10 +88,11 @@ static void start_read(
     struct gr_get_options options = {
         .r = request->r,
         .pr = request->pr,
-        .scope = all ? GR_SCOPE_ALL : request->scope,
+        .scope = request->scope,
         .anyhow = true, // update-2
         .timeout = timeout_or(request->timeout, node->config.read_timeout),
     };
+    options.scope.all = all;
     struct gr_asker inner = {
         .kind = GR_ASKER_HERE, .told = on_read, .call = update->call.id, .timed = asker->timed};
     gr_get_start(node, &inner, &update->request.key, &options);
@@ -135,7 +136,8 @@ static void start_add(struct gr_node *node, const struct gr_asker *asker,
     put(node, asker, request, &write);
 }
 
-void gr_update_start(struct gr_node *node, const struct gr_request *request)
+void gr_update_start(struct gr_node *node, const struct gr_request *request,
+    void (*as_command)(struct gr_node *node, const struct gr_put *put))
 {
     gr_assert(request->op == GR_OP_UPDATE);
     struct gr_asker asker = gr_asker_client(node, request);
@@ -144,6 +146,7 @@ void gr_update_start(struct gr_node *node, const struct gr_request *request)
         write.origin.time = gr_node_hybrid(node, 0);
         write.expires = request->expires;
         write.plain = true;
+        write.as_command = as_command;
         write.value = request->value;
         write.has_metadata = request->has_metadata;
         put(node, &asker, request, &write);

@@ -287,6 +287,7 @@ function drawVersion(version, values, everywhere) {
 function drawReplica(replica, rank, role, values, holders, answered) {
   const versions = replica.siblings, more = versions.length - VERSIONS_SHOWN;
   const body = replica.answer !== "OK" ? html("p", {class: "bad"}, `No answer: ${replica.answer}`) :
+    replica.elements !== undefined ? note(`${count(replica.elements, "element")}, digest ${replica.digest}`) :
     versions.length === 0 ? note("No value") :
     html("ul", {}, ...versions.slice(0, VERSIONS_SHOWN).map(version =>
       drawVersion(version, values, holders.get(identity(version)) === answered)));
@@ -299,13 +300,13 @@ const identity = version => JSON.stringify([version.dot, version.of, version.nam
 
 function drawValues(read) {
   if (read instanceof Error) return [html("p", {class: "bad"}, `The key could not be read: ${read.message}`)];
-  const items = read.siblings ?? read.fields ?? read.members, more = items.length - VERSIONS_SHOWN;
-  const title = read.type ? `A ${read.type} with ${count(items.length, read.fields ? "field" : "member")}` :
+  const items = read.siblings ?? read.fields ?? read.members ?? read.elements, more = items.length - VERSIONS_SHOWN;
+  const title = read.type ? `A ${read.type === "zset" ? "sorted set" : read.type} with ${count(items.length, read.fields ? "field" : read.members ? "member" : "element")}` :
     items.length > 1 ? `A read returns ${items.length} siblings` : items.length ? "A read returns one value" : "A read finds no value";
-  const about = item => item.field !== undefined ? stored(item.field) :
+  const about = item => item.field !== undefined ? stored(item.field) : item.score !== undefined ? `score ${item.score}` :
     (item.headers ?? []).map((word, at) => stored(word) + (at % 2 ? "; " : ": ")).join("").slice(0, -2);
   return [html("h3", {}, title), html("ul", {}, ...items.slice(0, VERSIONS_SHOWN).map(item =>
-    html("li", {}, note(about(item)), html("pre", {}, stored(item.value ?? item))))), more > 0 ? note(`and ${number(more)} more`) : ""];
+    html("li", {}, note(about(item)), html("pre", {}, stored(item.value ?? item.member ?? item))))), more > 0 ? note(`and ${number(more)} more`) : ""];
 }
 
 // The replicas are queried before the key is read, because a read repairs them.
@@ -314,7 +315,8 @@ async function inspect() {
   let where, replicas = [], read, summary;
   try {
     [where, replicas] = await Promise.all([request(`key/where?${query}`), request(`key/explain?${query}`)]);
-    read = await request(`key/siblings?${query}`).catch(error => error);
+    read = replicas.some(replica => replica.elements !== undefined) ? new Error("it is too large to show; use a scan") :
+      await request(`key/siblings?${query}`).catch(error => error);
   } catch (error) {
     summary = error.message;
   }
@@ -322,7 +324,8 @@ async function inspect() {
   const answered = replicas.filter(replica => replica.answer === "OK"), holders = new Map();
   for (const replica of answered)
     for (const id of new Set(replica.siblings.map(identity))) holders.set(id, (holders.get(id) ?? 0) + 1);
-  const agree = [...holders.values()].every(holding => holding === answered.length);
+  const agree = [...holders.values()].every(holding => holding === answered.length) &&
+    new Set(answered.map(replica => replica.digest)).size < 2;
   summary ??= `Slot ${where.slot}, partition ${where.partition}. ${answered.length} of ${count(replicas.length, "replica")} answered` +
     (answered.length < 2 ? "." : agree ? ", and they agree." : ", and they differ.");
   byId("replicas").replaceChildren(...replicas.map((replica, rank) => drawReplica(replica, rank,

@@ -49,7 +49,7 @@ static void reply_flags(const struct gr_resp *resp, const struct gr_redis_spec *
 
 const struct gr_redis_category gr_redis_category_list[GR_REDIS_CATEGORIES] = {
     {"@keyspace", GR_REDIS_KEYSPACE}, {"@read", GR_REDIS_READ}, {"@write", GR_REDIS_WRITE},
-    {"@set", GR_REDIS_SET}, {"@sortedset", GR_REDIS_EMPTY}, {"@list", GR_REDIS_EMPTY},
+    {"@set", GR_REDIS_SET}, {"@sortedset", GR_REDIS_ZSET}, {"@list", GR_REDIS_LIST},
     {"@hash", GR_REDIS_HASH}, {"@string", GR_REDIS_STRING}, {"@bitmap", GR_REDIS_EMPTY},
     {"@hyperloglog", GR_REDIS_EMPTY}, {"@geo", GR_REDIS_EMPTY}, {"@stream", GR_REDIS_EMPTY},
     {"@pubsub", GR_REDIS_PUBSUB}, {"@admin", GR_REDIS_ADMIN}, {"@fast", GR_REDIS_FAST},
@@ -69,7 +69,7 @@ uint32_t gr_redis_categories(const struct gr_redis_spec *spec)
 {
     uint32_t flags = spec->flags;
     if ((flags & (GR_REDIS_READ | GR_REDIS_WRITE)) &&
-        !(flags & (GR_REDIS_KEYSPACE | GR_REDIS_HASH | GR_REDIS_SET | GR_REDIS_ANY_TYPE)))
+        !(flags & (GR_REDIS_KEYSPACE | GR_REDIS_COLLECTION | GR_REDIS_ANY_TYPE)))
         flags |= GR_REDIS_STRING;
     if (flags & GR_REDIS_ADMIN)
         flags |= GR_REDIS_DANGEROUS;

@@ -131,6 +131,10 @@ GR_REDIS_TAKE(memory_usage)
     int64_t bytes = cmd->sum + (int64_t)gr_record_value_bytes(result->merged);
     for (struct gr_siblings all = {.of = result->merged}; gr_siblings_next(&all);)
         bytes += SIBLING_BYTES;
+    if (gr_record_is_part(result->merged)) {
+        const struct gr_census *rest = &result->merged->folder->rest;
+        bytes += (int64_t)rest->bytes + (int64_t)rest->rows * SIBLING_BYTES;
+    }
     if (result->value.type == GR_TYPE_NONE)
         gr_resp_null(&resp);
     else

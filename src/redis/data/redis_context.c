@@ -20,6 +20,7 @@
 #include <stdio.h>
 
 #include "api/metadata.h"
+#include "redis/data/redis_collect.h"
 #include "redis/data/redis_time.h"
 
 enum { TIMEOUT_MS_MAX = 600000 };
@@ -264,22 +265,25 @@ GR_REDIS_PREPARE(gr_get)
     (void)(read_key(cmd) && read_options(session, cmd, 2, OPT_READ | OPT_BOUND, NULL));
 }
 
-// No context, for none can say what was seen of them; the fields or members; the type.
+// No context, for none can say what was seen of them; the elements; the type.
 static void reply_typed(
     struct gr_redis *session, struct gr_redis_command *cmd, const struct gr_result *result)
 {
-    if (!gr_redis_room(session, cmd, gr_record_value_bytes(result->merged)))
+    static const unsigned shown_of[GR_TYPE_COUNT] = {
+        [GR_TYPE_HASH] = GR_REDIS_NAMES | GR_REDIS_VALUES,
+        [GR_TYPE_SET] = GR_REDIS_NAMES,
+        [GR_TYPE_ZSET] = GR_REDIS_NAMES | GR_REDIS_SCORES,
+        [GR_TYPE_LIST] = GR_REDIS_VALUES};
+    unsigned shown = shown_of[result->value.type];
+    if (!gr_redis_items_fit(session, cmd, result->item, result->item_count, shown))
         return;
-    bool hash = result->value.type == GR_TYPE_HASH;
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_array(&resp, 3);
     gr_resp_null(&resp);
-    gr_resp_array(&resp, (size_t)result->item_count * (1 + hash));
-    for (uint32_t i = 0; i < result->item_count; i++) {
-        gr_resp_bulk(&resp, result->item[i].name);
-        if (hash)
-            gr_resp_bulk(&resp, result->item[i].value);
-    }
+    gr_resp_array(&resp, (size_t)result->item_count * (size_t)__builtin_popcount(shown));
+    resp.resp3 = false; // a score is a string here
+    gr_redis_write_items(
+        &resp, gr_redis_sorted_items(&cmd->page, result), result->item_count, shown);
     gr_resp_text(&resp, gr_redis_type_name(result->value.type));
 }
 
@@ -302,8 +306,9 @@ static void reply_headers(const struct gr_resp *resp, const struct gr_sibling *s
 
 GR_REDIS_TAKE(gr_get)
 {
-    (void)index;
-    if (result->item_count > 0) {
+    if ((result = gr_redis_collect(session, cmd, index, result)) == NULL)
+        return;
+    if (gr_type_is_collection(result->value.type)) {
         reply_typed(session, cmd, result);
         return;
     }
@@ -496,10 +501,7 @@ static void reply_sibling(const struct gr_resp *resp, const struct gr_siblings *
     reply_expiry(resp, sibling->expires);
     if (all->in != NULL) {
         enum gr_type type = all->in->type;
-        gr_resp_entry_text(resp, "of",
-            type == GR_TYPE_HASH  ? "field"
-            : type == GR_TYPE_SET ? "member"
-                                  : "end");
+        gr_resp_entry_text(resp, "of", gr_collections[type].element);
         gr_resp_text(resp, "name");
         gr_resp_bulk(resp, all->in->name);
     }
@@ -509,6 +511,15 @@ static void reply_sibling(const struct gr_resp *resp, const struct gr_siblings *
         gr_resp_text(resp, "share");
         gr_resp_bulk(resp, gr_bytes(digits, gr_number_print(gr_share_worth(&share), digits)));
     }
+}
+
+// A paged key's elements are not listed. Replicas with the same elements have the same digest.
+static void reply_summary(const struct gr_resp *resp, const struct gr_census *elements)
+{
+    char digest[17];
+    snprintf(digest, sizeof digest, "%016" PRIx64, elements->digest);
+    gr_resp_entry_integer(resp, "elements", gr_census_live(elements));
+    gr_resp_entry_text(resp, "digest", digest);
 }
 
 GR_REDIS_TAKE(gr_explain)
@@ -524,7 +535,8 @@ GR_REDIS_TAKE(gr_explain)
     gr_resp_array(&resp, result->view_count);
     for (uint32_t i = 0; i < result->view_count; i++) {
         const struct gr_replica_view *view = &result->view[i];
-        gr_resp_map(&resp, 7);
+        bool is_paged = gr_record_is_part(&view->record);
+        gr_resp_map(&resp, 7 + 2 * is_paged);
         reply_node(session, &resp, view->member);
         gr_resp_text(&resp, "answer");
         gr_resp_text(&resp, gr_err_info(view->err)->name);
@@ -538,6 +550,8 @@ GR_REDIS_TAKE(gr_explain)
         const struct gr_context *context = &view->record.context;
         reply_dots(&resp, "seen-up-to", context->vv, context->vv_count);
         reply_dots(&resp, "seen-also", context->cloud, context->cloud_count);
+        if (is_paged)
+            reply_summary(&resp, &view->record.folder->rest);
     }
 }
 

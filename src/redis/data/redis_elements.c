@@ -1,49 +1,84 @@
-// Redis commands on a single hash or set.
+// Redis commands on a single hash or set, and those that sorted sets and lists have in common with them.
 //
-// The core treats both types as collections of named elements, with or without values
-// (core/request/edit.c). A command requests the elements that it names, no elements if it only
-// counts them, or all elements. Fields and members are returned sorted by name.
+// The core treats all types as collections of named elements, with or without values
+// (core/command/edit.c). A command requests the elements that it names, no elements if it only
+// counts them, a section, or all elements. Whole hashes and sets are returned sorted by name.
 //
 // Source: redis.io/commands, groups "hash" and "set". Error texts and the order of checks match
 // redis-server 7.0.
 //
-//   redis_elements-1  HSCAN and SSCAN return all elements in one page, as Redis does for small
-//       keys, because each further page would read the whole key again.
+//   redis_elements-1  The cursor of HSCAN, SSCAN and ZSCAN is the place at which the next page begins
+//       (section-3). A small key is one page, as in Redis.
+//   redis_elements-2  Random elements are chosen among those that follow a random place. The choice is
+//       uniform only if the key is small.
 //
 // Owns nothing: see redis.c. Limits: ANY_MAX random elements when repeats are allowed.
 #include <stdlib.h>
 #include <string.h>
 
-#include "redis/redis_inside.h"
+#include "redis/data/redis_collect.h"
+#include "redis/data/redis_score.h"
 
-enum { ANY_MAX = 1000000, BULK_BYTES = 8 };
-enum shown { NAMES = 1, VALUES = 2, BOTH = NAMES | VALUES };
+enum { ANY_MAX = 1000000, BULK_BYTES = 8, SCORE_BYTES = 32, POOL_MIN = 32, PAGE_DEFAULT = 10 };
+enum { NAMES = GR_REDIS_NAMES, VALUES = GR_REDIS_VALUES, BOTH = NAMES | VALUES };
 
 static bool is_hash(const struct gr_redis_command *cmd)
 {
     return cmd->spec->flags & GR_REDIS_HASH;
 }
 
-// False: failed.
-static bool has_room(struct gr_redis *session, struct gr_redis_command *cmd,
-    const struct gr_item *item, size_t count, enum shown shown)
+// What the command's type shows of an element beside its name.
+static unsigned beside_name(const struct gr_redis_command *cmd)
 {
-    size_t bytes = 0;
+    return is_hash(cmd) ? VALUES : cmd->spec->flags & GR_REDIS_ZSET ? GR_REDIS_SCORES : 0;
+}
+
+bool gr_redis_items_fit(struct gr_redis *session, struct gr_redis_command *cmd,
+    const struct gr_item *item, size_t count, unsigned shown)
+{
+    size_t bytes = shown & GR_REDIS_SCORES ? count * SCORE_BYTES : 0;
     for (size_t i = 0; i < count; i++)
         bytes += BULK_BYTES + (shown & NAMES ? item[i].name.size : 0) +
                  (shown & VALUES ? item[i].value.size : 0);
     return gr_redis_room(session, cmd, bytes);
 }
 
-static void reply_items(
-    const struct gr_resp *resp, const struct gr_item *item, size_t count, enum shown shown)
+void gr_redis_write_items(
+    const struct gr_resp *resp, const struct gr_item *item, size_t count, unsigned shown)
 {
     for (size_t i = 0; i < count; i++) {
+        const struct gr_item *at = &item[shown & GR_REDIS_FLIPPED ? count - 1 - i : i];
+        if (shown & GR_REDIS_PAIRS)
+            gr_resp_array(resp, 2);
         if (shown & NAMES)
-            gr_resp_bulk(resp, item[i].name);
+            gr_resp_bulk(resp, at->name);
         if (shown & VALUES)
-            gr_resp_bulk(resp, item[i].value);
+            gr_resp_bulk(resp, at->value);
+        if (shown & GR_REDIS_SCORES)
+            gr_resp_double(resp, gr_rank_score(at->rank));
     }
+}
+
+void gr_redis_reply_items(struct gr_redis *session, struct gr_redis_command *cmd,
+    const struct gr_item *item, size_t count, unsigned shown)
+{
+    if (!gr_redis_items_fit(session, cmd, item, count, shown))
+        return;
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    bool is_flat =
+        (shown & NAMES) && (shown & (VALUES | GR_REDIS_SCORES)) && !(shown & GR_REDIS_PAIRS);
+    gr_resp_array(&resp, is_flat ? 2 * count : count);
+    gr_redis_write_items(&resp, item, count, shown);
+}
+
+// redis_elements-2. At least `count` elements, if the key has so many.
+static struct gr_section random_section(struct gr_redis *session, uint64_t count)
+{
+    struct gr_section section = gr_section_all(GR_ORDER_PLACE);
+    section.from.rank = gr_random_below(&session->random, GR_PLACES);
+    section.to.rank = section.from.rank + (count > 0 ? GR_PLACES : 0);
+    section.stop = (int64_t)GR_MAX(count, (uint64_t)POOL_MIN) - 1;
+    return section;
 }
 
 // ---- writing ---------------------------------------------------------------------------------
@@ -55,48 +90,47 @@ GR_REDIS_PREPARE(insert)
     cmd->ask.op = GR_OP_UPDATE;
     cmd->ask.verb = GR_VERB_INSERT;
     cmd->ask.nx = cmd->spec->arity > 0;
+    cmd->flag = cmd->spec->name[1] == 'm'; // HMSET replies OK
     if (is_hash(cmd) && cmd->arg_count % 2 != 0)
         gr_redis_fail_arity(cmd);
-    else
-        (void)(gr_redis_names(cmd, cmd->arg_count, 1 + is_hash(cmd)) && gr_redis_key(cmd));
+    else if (gr_redis_names(cmd, cmd->arg_count, 1 + is_hash(cmd)) && gr_redis_key(cmd))
+        gr_redis_split(cmd);
 }
 
-// HDEL, SREM
+// HDEL, SREM, ZREM
 GR_REDIS_PREPARE(remove)
 {
     (void)session;
     cmd->ask.op = GR_OP_UPDATE;
     cmd->ask.verb = GR_VERB_REMOVE;
-    (void)(gr_redis_names(cmd, cmd->arg_count, 1) && gr_redis_key(cmd));
+    if (gr_redis_names(cmd, cmd->arg_count, 1) && gr_redis_key(cmd))
+        gr_redis_split(cmd);
 }
 
 GR_REDIS_PREPARE(spop)
 {
-    (void)session;
-    int64_t count = 1;
-    if (cmd->arg_count > 3)
+    int64_t count;
+    if (cmd->arg_count > 3) {
         gr_redis_fail_syntax(cmd);
-    else if (cmd->arg_count == 3 && (!gr_decimal_read(cmd->arg[2], &count) || count < 0))
-        gr_redis_fail(cmd, "ERR value is out of range, must be positive");
-    else
-        (void)gr_redis_key(cmd);
-    cmd->ask.op = GR_OP_UPDATE;
-    cmd->ask.verb = GR_VERB_POP;
-    cmd->ask.scope.type = GR_TYPE_SET;
-    cmd->ask.limit = (uint32_t)GR_MIN(count, (int64_t)UINT32_MAX);
+    } else if (gr_redis_read_count(cmd, 2, &count)) {
+        struct gr_section section = random_section(session, (uint64_t)count);
+        cmd->ask.limit = (uint32_t)GR_MIN(count, (int64_t)UINT32_MAX);
+        (void)gr_redis_ask_section(cmd, &section);
+    }
 }
 
 GR_REDIS_TAKE(spop)
 {
-    (void)index;
-    if (!has_room(session, cmd, result->item, result->item_count, NAMES))
+    result = gr_redis_collect(session, cmd, index, result);
+    if (result == NULL ||
+        !gr_redis_items_fit(session, cmd, result->item, result->item_count, NAMES))
         return;
     struct gr_resp resp = gr_redis_reply(session, cmd);
     if (cmd->arg_count == 3)
         gr_resp_set(&resp, result->item_count);
     else if (result->item_count == 0)
         gr_resp_null(&resp);
-    reply_items(&resp, result->item, result->item_count, NAMES);
+    gr_redis_write_items(&resp, result->item, result->item_count, NAMES);
 }
 
 // ---- by name ---------------------------------------------------------------------------------
@@ -114,7 +148,8 @@ static int name_compare(const void *name, const void *item)
     return gr_bytes_compare(*(const struct gr_bytes *)name, ((const struct gr_item *)item)->name);
 }
 
-static const struct gr_item *find(const struct gr_result *result, const struct gr_bytes *name)
+const struct gr_item *gr_redis_find_item(
+    const struct gr_result *result, const struct gr_bytes *name)
 {
     if (result->item_count == 0)
         return NULL;
@@ -127,7 +162,7 @@ GR_REDIS_TAKE(fields)
     (void)index;
     size_t bytes = 0;
     for (uint32_t i = 2; i < cmd->arg_count; i++) {
-        const struct gr_item *item = find(result, &cmd->arg[i]);
+        const struct gr_item *item = gr_redis_find_item(result, &cmd->arg[i]);
         bytes += item == NULL ? 0 : item->value.size;
     }
     if (!gr_redis_typed(cmd, result) || !gr_redis_room(session, cmd, bytes))
@@ -136,7 +171,7 @@ GR_REDIS_TAKE(fields)
     if (cmd->spec->arity < 0)
         gr_resp_array(&resp, cmd->arg_count - 2);
     for (uint32_t i = 2; i < cmd->arg_count; i++) {
-        const struct gr_item *item = find(result, &cmd->arg[i]);
+        const struct gr_item *item = gr_redis_find_item(result, &cmd->arg[i]);
         if (item == NULL)
             gr_resp_null(&resp);
         else
@@ -154,19 +189,19 @@ GR_REDIS_TAKE(there)
     if (cmd->spec->arity < 0)
         gr_resp_array(&resp, cmd->arg_count - 2);
     for (uint32_t i = 2; i < cmd->arg_count; i++)
-        gr_resp_integer(&resp, find(result, &cmd->arg[i]) != NULL);
+        gr_resp_integer(&resp, gr_redis_find_item(result, &cmd->arg[i]) != NULL);
 }
 
 GR_REDIS_TAKE(hstrlen)
 {
     (void)index;
-    const struct gr_item *item = find(result, &cmd->arg[2]);
+    const struct gr_item *item = gr_redis_find_item(result, &cmd->arg[2]);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     if (gr_redis_typed(cmd, result))
         gr_resp_integer(&resp, item == NULL ? 0 : (int64_t)item->value.size);
 }
 
-// HLEN, SCARD
+// HLEN, SCARD, ZCARD, LLEN
 GR_REDIS_TAKE(count)
 {
     (void)index;
@@ -188,13 +223,13 @@ GR_REDIS_PREPARE(whole)
 // HGETALL, HKEYS, HVALS, SMEMBERS
 GR_REDIS_TAKE(whole)
 {
-    (void)index;
     const char *name = cmd->spec->name;
-    enum shown shown = strcmp(name, "hgetall") == 0 ? BOTH
-                       : strcmp(name, "hvals") == 0 ? VALUES
-                                                    : NAMES;
+    unsigned shown = strcmp(name, "hgetall") == 0 ? BOTH
+                     : strcmp(name, "hvals") == 0 ? VALUES
+                                                  : NAMES;
     if (!gr_redis_typed(cmd, result) ||
-        !has_room(session, cmd, result->item, result->item_count, shown))
+        (result = gr_redis_collect(session, cmd, index, result)) == NULL ||
+        !gr_redis_items_fit(session, cmd, result->item, result->item_count, shown))
         return;
     struct gr_resp resp = gr_redis_reply(session, cmd);
     if (shown == BOTH)
@@ -203,71 +238,104 @@ GR_REDIS_TAKE(whole)
         gr_resp_array(&resp, result->item_count);
     else
         gr_resp_set(&resp, result->item_count);
-    reply_items(&resp, result->item, result->item_count, shown);
+    gr_redis_write_items(&resp, result->item, result->item_count, shown);
 }
 
-// HSCAN, SSCAN
-GR_REDIS_PREPARE(matching)
+// ---- HSCAN, SSCAN, ZSCAN ---------------------------------------------------------------------
+
+// The error of the options, or NULL. cmd->option is the position of the pattern, or 0.
+static const char *read_scan_options(struct gr_redis_command *cmd, int64_t *ret_count)
 {
-    int64_t cursor;
-    gr_redis_keep_words(cmd);
-    if (gr_decimal_read(cmd->arg[2], &cursor))
-        gr_redis_prepare_whole(session, cmd);
-    else
-        gr_redis_fail(cmd, "ERR invalid cursor");
+    *ret_count = PAGE_DEFAULT;
+    for (uint32_t i = 3; i < cmd->arg_count; i += 2) {
+        bool last = i + 1 == cmd->arg_count;
+        if (!last && gr_redis_is(cmd->arg[i], "match"))
+            cmd->option = i + 1;
+        else if (!last && gr_redis_is(cmd->arg[i], "count") &&
+                 !gr_decimal_read(cmd->arg[i + 1], ret_count))
+            return "ERR value is not an integer or out of range";
+        else if (last || !gr_redis_is(cmd->arg[i], "count") || *ret_count < 1)
+            return "ERR syntax error";
+    }
+    return NULL;
 }
 
 // Redis looks at the options only if the key is there.
+GR_REDIS_PREPARE(matching)
+{
+    (void)session;
+    int64_t cursor, count;
+    if (!gr_decimal_read(cmd->arg[2], &cursor)) {
+        gr_redis_fail(cmd, "ERR invalid cursor");
+        return;
+    }
+    const char *error = read_scan_options(cmd, &count);
+    cmd->text = error == NULL ? gr_bytes(NULL, 0) : gr_bytes_text(error);
+    struct gr_section section = gr_section_all(GR_ORDER_PLACE);
+    section.from.rank = (uint64_t)cursor % GR_PLACES; // redis_elements-1
+    section.limit = error != NULL ? 1 : (uint32_t)GR_MIN(count, (int64_t)GR_BATCH_ELEMENTS);
+    (void)gr_redis_ask_section(cmd, &section);
+}
+
+static int item_compare(const void *a, const void *b)
+{
+    return name_compare(&((const struct gr_item *)a)->name, b);
+}
+
 GR_REDIS_TAKE(matching)
 {
     (void)index;
-    const struct gr_bytes *pattern = NULL;
-    (void)gr_redis_typed(cmd, result);
-    for (uint32_t i = 3; i < cmd->arg_count && result->item_count > 0 && !cmd->failed; i += 2) {
-        int64_t wanted;
-        bool last = i + 1 == cmd->arg_count;
-        if (!last && gr_redis_is(cmd->arg[i], "match"))
-            pattern = &cmd->arg[i + 1];
-        else if (last || !gr_redis_is(cmd->arg[i], "count") ||
-                 (gr_redis_integer(cmd, cmd->arg[i + 1], &wanted) && wanted < 1))
-            gr_redis_fail_syntax(cmd);
-    }
+    if (gr_redis_typed(cmd, result) && cmd->text.size > 0 && result->value.type != GR_TYPE_NONE)
+        gr_redis_fail(cmd, "%.*s", (int)cmd->text.size, (const char *)cmd->text.data);
     struct gr_item *item = gr_arena_array(&cmd->page, struct gr_item, result->item_count);
     size_t count = 0;
-    for (uint32_t i = 0; i < result->item_count; i++) // redis_elements-1
-        if (pattern == NULL || gr_redis_glob(*pattern, result->item[i].name, false))
+    for (uint32_t i = 0; i < result->item_count && !cmd->failed; i++)
+        if (cmd->option == 0 || gr_redis_glob(cmd->arg[cmd->option], result->item[i].name, false))
             item[count++] = result->item[i];
-    enum shown shown = is_hash(cmd) ? BOTH : NAMES;
-    if (cmd->failed || !has_room(session, cmd, item, count, shown))
+    unsigned shown = NAMES | beside_name(cmd);
+    if (cmd->failed || !gr_redis_items_fit(session, cmd, item, count, shown))
         return;
+    if (count > 1)
+        qsort(item, count, sizeof *item, item_compare);
+    char digits[GR_DECIMAL_BYTES];
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_array(&resp, 2);
-    gr_resp_text(&resp, "0");
-    gr_resp_array(&resp, count * (1 + is_hash(cmd)));
-    reply_items(&resp, item, count, shown);
+    gr_resp_bulk(&resp,
+        gr_bytes(digits,
+            gr_decimal(result->more == NULL ? 0 : (int64_t)result->more->from.rank, digits)));
+    gr_resp_array(&resp, shown == NAMES ? count : 2 * count);
+    resp.resp3 = false; // a score is a string here
+    gr_redis_write_items(&resp, item, count, shown);
 }
 
-// HRANDFIELD key [count [WITHVALUES]], SRANDMEMBER key [count]; cmd->sum is the count.
+// ---- HRANDFIELD, SRANDMEMBER, ZRANDMEMBER ----------------------------------------------------
+
+// key [count [WITHVALUES|WITHSCORES]]; cmd->sum is the count.
 GR_REDIS_PREPARE(any)
 {
     cmd->sum = 1;
-    bool values = is_hash(cmd) && cmd->arg_count == 4 && gr_redis_is(cmd->arg[3], "withvalues");
-    if (cmd->arg_count > 2 && (is_hash(cmd) || cmd->arg_count == 3) &&
+    bool has_more = beside_name(cmd) != 0;
+    bool values = has_more && cmd->arg_count == 4 &&
+                  gr_redis_is(cmd->arg[3], is_hash(cmd) ? "withvalues" : "withscores");
+    if (cmd->arg_count > 2 && (has_more || cmd->arg_count == 3) &&
         !gr_redis_integer(cmd, cmd->arg[2], &cmd->sum))
         return;
-    if (cmd->arg_count > 3 && !values)
+    if (cmd->arg_count > 3 && !values) {
         gr_redis_fail_syntax(cmd);
-    else if (cmd->sum < -ANY_MAX)
+    } else if (cmd->sum < -ANY_MAX) {
         gr_redis_fail(cmd,
             "ERR value is out of range: a negative count can return at most %d elements", ANY_MAX);
-    else
-        gr_redis_prepare_whole(session, cmd);
+    } else {
+        struct gr_section section = random_section(session,
+            (uint64_t)(cmd->sum >= 0 ? cmd->sum : GR_MIN(-cmd->sum, (int64_t)GR_BATCH_ELEMENTS)));
+        (void)gr_redis_ask_section(cmd, &section);
+    }
 }
 
 GR_REDIS_TAKE(any)
 {
-    (void)index;
-    if (!gr_redis_typed(cmd, result))
+    if (!gr_redis_typed(cmd, result) ||
+        (result = gr_redis_collect(session, cmd, index, result)) == NULL)
         return;
     size_t all = result->item_count;
     size_t count = all == 0 ? 0 : cmd->sum < 0 ? (size_t)-cmd->sum : GR_MIN((size_t)cmd->sum, all);
@@ -278,19 +346,15 @@ GR_REDIS_TAKE(any)
         else if (gr_random_below(&session->random, all - i) < count - at)
             item[at++] = result->item[i];
     }
-    enum shown shown = cmd->arg_count == 4 ? BOTH : NAMES;
-    if (has_room(session, cmd, item, count, shown)) {
-        struct gr_resp resp = gr_redis_reply(session, cmd);
-        bool pairs = shown == BOTH && session->resp3;
-        if (cmd->arg_count > 2)
-            gr_resp_array(&resp, shown == BOTH && !pairs ? 2 * count : count);
-        else if (count == 0)
-            gr_resp_null(&resp);
-        for (size_t i = 0; i < count; i++) {
-            if (pairs)
-                gr_resp_array(&resp, 2);
-            reply_items(&resp, &item[i], 1, shown);
-        }
-    }
+    unsigned shown = NAMES;
+    if (cmd->arg_count == 4)
+        shown |= beside_name(cmd) | (session->resp3 ? GR_REDIS_PAIRS : 0);
+    struct gr_resp resp = gr_redis_reply(session, cmd);
+    if (cmd->arg_count > 2)
+        gr_redis_reply_items(session, cmd, item, count, shown);
+    else if (count == 0)
+        gr_resp_null(&resp);
+    else if (gr_redis_items_fit(session, cmd, item, 1, shown))
+        gr_resp_bulk(&resp, item[0].name);
     gr_arena_deinit(&cmd->page);
 }

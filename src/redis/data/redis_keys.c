@@ -370,6 +370,8 @@ GR_REDIS_TAKE(object)
         gr_resp_null(&resp);
     else if (strcmp(cmd->spec->name, "object|refcount") == 0)
         gr_resp_integer(&resp, 1);
+    else if (gr_collections[result->value.type].is_ordered)
+        gr_resp_text(&resp, result->value.type == GR_TYPE_LIST ? "quicklist" : "skiplist");
     else
         gr_resp_text(&resp, text == NULL                             ? "hashtable"
                             : gr_decimal_read(text->value, &number)  ? "int"

@@ -13,7 +13,8 @@
 // Owns: the value that was read and the list of writes, in the command's arena.
 #include <string.h>
 
-#include "redis/redis_inside.h"
+#include "core/data/score.h"
+#include "redis/data/redis_collect.h"
 
 enum { SOURCE, DESTINATION, WRITES_MAX = 4 };
 
@@ -21,7 +22,7 @@ struct gr_redis_move {
     struct gr_request content; // that writes what the source holds
     struct gr_wall expires;
     enum gr_type type[2]; // of the source and the destination
-    bool replaces, has_member;
+    bool replaces, has_member, begun;
     struct gr_request write[WRITES_MAX];
     uint32_t count, next;
 };
@@ -42,12 +43,15 @@ static enum gr_err check_limits(const struct gr_redis *session, const struct gr_
     size_t value_max = session->host.agreed(session->host.host, GR_AGREED_VALUE_MAX), bytes = 0;
     for (uint32_t i = 0; i < content->scope.count; i++) {
         size_t size = content->values == NULL ? 0 : content->values[i].size;
-        if (size > value_max)
+        if (size > value_max && content->scope.type != GR_TYPE_ZSET)
             return GR_ERR_LIMIT_VALUE;
         bytes += content->scope.name[i].size + size;
     }
-    bool fits = content->scope.count <= GR_ELEMENTS_MAX && bytes <= GR_VALUE_BYTES_MAX;
-    return fits ? GR_OK : GR_ERR_LIMIT_ELEMENTS;
+    const struct gr_node *node = session->host.node(session->host.host);
+    return content->scope.count == 0
+               ? GR_OK
+               : gr_collection_fits(content->scope.type, content->scope.count, bytes,
+                     node == NULL || gr_node_config(node)->spoken >= GR_SPOKEN_PAGES);
 }
 
 // The key gets move->content and move->expires.
@@ -76,7 +80,11 @@ static bool write_next(struct gr_redis *session, struct gr_redis_command *cmd)
     if (move->next == move->count)
         return strcmp(cmd->spec->name, "rename") == 0 ? gr_redis_close_ok(session, cmd)
                                                       : gr_redis_close_sum(session, cmd);
-    cmd->ask = move->write[move->next++];
+    struct gr_request *write = &move->write[move->next];
+    bool is_insert = write->verb == GR_VERB_INSERT;
+    cmd->ask = is_insert ? gr_redis_next_batch(write, true) : *write;
+    move->next += !is_insert || write->scope.count == 0;
+    move->begun = true;
     cmd->key = NULL;
     gr_redis_more(session, cmd, 1, false);
     return false;
@@ -162,19 +170,26 @@ static struct gr_request content_of(struct gr_arena *arena, const struct gr_resu
         return string_of(arena, read, text);
     struct gr_bytes *name = gr_arena_array(arena, struct gr_bytes, read->item_count);
     struct gr_bytes *value = gr_arena_array(arena, struct gr_bytes, read->item_count);
+    enum gr_type type = read->value.type;
+    const struct gr_item *item =
+        type == GR_TYPE_LIST ? gr_redis_sorted_items(arena, read) : read->item;
     for (uint32_t i = 0; i < read->item_count; i++) {
-        name[i] = gr_arena_copy(arena, read->item[i].name);
-        value[i] = gr_arena_copy(arena, read->item[i].value);
+        name[i] = gr_arena_copy(arena, item[i].name);
+        value[i] = type == GR_TYPE_ZSET ? gr_rank_join(arena, item[i].rank, item[i].value)
+                                        : gr_arena_copy(arena, item[i].value);
     }
-    return (struct gr_request){.verb = GR_VERB_INSERT,
-        .scope = {.type = (uint8_t)read->value.type, .name = name, .count = read->item_count},
-        .values = read->value.type == GR_TYPE_HASH ? value : NULL};
+    struct gr_request insert = {.verb = GR_VERB_INSERT,
+        .scope = {.type = (uint8_t)type, .name = name, .count = read->item_count},
+        .values = gr_collections[type].has_values ? value : NULL};
+    if (type == GR_TYPE_LIST) // one that is too long is refused with the other limits
+        (void)gr_redis_push(arena, value, read->item_count, true, &insert);
+    return insert;
 }
 
 GR_REDIS_TAKE(copy)
 {
-    (void)session;
-    if (result->op != GR_OP_GET)
+    if (result->op != GR_OP_GET ||
+        (index == SOURCE && (result = gr_redis_collect(session, cmd, index, result)) == NULL))
         return;
     cmd->move->type[index] = result->value.type;
     if (index == SOURCE && result->value.type != GR_TYPE_NONE) {
@@ -187,7 +202,7 @@ GR_REDIS_CLOSE(copy)
 {
     struct gr_redis_move *move = cmd->move;
     bool moves = cmd->spec->prepare == gr_redis_prepare_rename;
-    if (move->next > 0)
+    if (move->begun)
         return write_next(session, cmd);
     if (moves && move->type[SOURCE] == GR_TYPE_NONE)
         gr_redis_fail(cmd, "ERR no such key");
@@ -226,7 +241,7 @@ GR_REDIS_TAKE(smove)
 GR_REDIS_CLOSE(smove)
 {
     struct gr_redis_move *move = cmd->move;
-    if (move->next > 0 || move->type[SOURCE] == GR_TYPE_NONE)
+    if (move->begun || move->type[SOURCE] == GR_TYPE_NONE)
         return write_next(session, cmd);
     if (move->type[SOURCE] != GR_TYPE_SET ||
         (move->type[DESTINATION] != GR_TYPE_SET && move->type[DESTINATION] != GR_TYPE_NONE))

@@ -148,7 +148,7 @@ GR_REDIS_PREPARE(scan)
             walk->pattern = gr_arena_copy(&cmd->arena, cmd->arg[i + 1]);
         } else if (!last && gr_redis_is(word, "type")) {
             cmd->ask.scope.type = GR_TYPE_NONE;
-            for (enum gr_type type = GR_TYPE_HASH; type <= GR_TYPE_STRING; type++)
+            for (enum gr_type type = GR_TYPE_HASH; type < GR_TYPE_COUNT; type++)
                 if (gr_redis_is(cmd->arg[i + 1], gr_redis_type_name(type)))
                     cmd->ask.scope.type = (uint8_t)type;
             walk->none = cmd->ask.scope.type == GR_TYPE_NONE;

@@ -9,7 +9,7 @@
 // results (redis-6).
 #include <string.h>
 
-#include "redis/redis_inside.h"
+#include "redis/data/redis_collect.h"
 
 // Sorted.
 struct gr_redis_members {
@@ -76,13 +76,20 @@ GR_REDIS_TAKE(sets)
 {
     if (result->op != GR_OP_GET || !gr_redis_typed(cmd, result))
         return;
+    const struct gr_result *step = result;
+    if ((result = gr_redis_collect(session, cmd, index, step)) == NULL)
+        return;
     struct gr_bytes *name = gr_arena_array(&cmd->page, struct gr_bytes, result->item_count);
+    size_t bytes = result->item_count * sizeof *name;
     for (uint32_t i = 0; i < result->item_count; i++)
-        name[i] = gr_arena_copy(&cmd->page, result->item[i].name);
+        bytes += result->item[i].name.size;
+    for (uint32_t i = 0; i < result->item_count; i++)
+        name[i] =
+            result != step ? result->item[i].name : gr_arena_copy(&cmd->page, result->item[i].name);
     cmd->members[index] = (struct gr_redis_members){name, result->item_count};
     gr_redis_gather(session, cmd, cmd->page.bytes - cmd->gathered);
     cmd->answer_bytes = 0; // all that is kept so far is judged each time
-    (void)gr_redis_room(session, cmd, cmd->page.bytes);
+    (void)gr_redis_room(session, cmd, cmd->option += (uint32_t)bytes);
 }
 
 static struct gr_redis_members combine(

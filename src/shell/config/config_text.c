@@ -293,8 +293,8 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
     [GR_SETTING_HEADER_CACHE] =
         {
             .initial = "for each GiB of memory of the machine, container or service",
-            .effect = "The memory of the record cache. It holds the metadata of keys, and values, "
-                      "hashes and sets of up to 4 KiB. When it is full, values are evicted before "
+            .effect = "The memory of the record cache. It holds the metadata of keys, and values "
+                      "and collections of up to 4 KiB. When it is full, values are evicted before "
                       "metadata. A hit avoids a read from the store, which takes several times "
                       "the CPU.",
             .when = "Raise it if the keys in active use do not fit. Lower it if several nodes "

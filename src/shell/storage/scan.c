@@ -62,6 +62,8 @@ static enum gr_err read_fill(struct gr_store *store, struct gr_store_snapshot *s
 
 // A page that is being filled.
 struct filling {
+    struct gr_store *store;
+    struct gr_store_snapshot *snapshot;
     struct gr_scan_page *page;
     struct gr_arena *arena;
     uint32_t capacity;
@@ -102,14 +104,36 @@ static enum gr_err read_index(struct gr_store_scan *scan, struct filling *fillin
     return err;
 }
 
-static enum gr_err read_records(struct gr_store_scan *scan, struct filling *filling)
+static enum gr_err get_row(
+    void *host, struct gr_bytes row_key, struct gr_arena *arena, struct gr_bytes *ret_value)
 {
+    struct filling *filling = host;
+    struct gr_store_value value;
+    enum gr_err err = gr_store_snapshot_get(filling->store, filling->snapshot, row_key, &value);
+    filling->page->engine_corrupt |= err == GR_ERR_CORRUPT;
+    if (err != GR_OK)
+        return err;
+    *ret_value = gr_arena_copy(arena, value.bytes);
+    gr_store_value_done(filling->store, &value);
+    return GR_OK;
+}
+
+// *scan may be replaced with one that skips rows, and ends at `to` as well.
+static enum gr_err read_records(
+    struct gr_store_scan **scan, struct gr_bytes to, struct filling *filling)
+{
+    enum { GATHERED_ROWS = 128 };
     struct gr_scan_page *page = filling->page;
-    struct gr_disk_gather gather = {.bare = !page->whole, .found = add_entry, .host = filling};
+    struct gr_disk_source source = {.get = get_row, .host = filling};
+    struct gr_disk_gather gather = {.bare = !page->whole,
+        .source = &source,
+        .rows_max = GATHERED_ROWS,
+        .found = add_entry,
+        .host = filling};
     struct gr_bytes key, value;
     gr_cursor last = GR_CURSOR_END;
     enum gr_err err = GR_OK;
-    while (err == GR_OK && (err = scan_next(page, scan, &key, &value)) == GR_OK) {
+    while (err == GR_OK && (err = scan_next(page, *scan, &key, &value)) == GR_OK) {
         gr_cursor at = gr_disk_cursor(key);
         bool full = page->entry_count >= page->limit || page->bytes >= GR_PAGE_BYTES;
         if (full && at != last && at != GR_CURSOR_END) { // scan-2
@@ -118,6 +142,10 @@ static enum gr_err read_records(struct gr_store_scan *scan, struct filling *fill
         }
         last = at;
         err = gr_disk_gather_row(&gather, key, value);
+        if (gather.resume.size > 0) {
+            gr_store_scan_close(*scan);
+            *scan = gr_store_scan_open(filling->store, filling->snapshot, gather.resume, to);
+        }
     }
     gr_disk_gather_end(&gather);
     bool ended = err == GR_OK || err == GR_ERR_NOT_FOUND;
@@ -199,8 +227,9 @@ enum gr_err gr_scan_run(struct gr_store *store, struct gr_store_snapshot *snapsh
 
     struct gr_disk_range range = range_of(page, partitions, arena);
     struct gr_store_scan *scan = gr_store_scan_open(store, snapshot, range.from, range.to);
-    struct filling filling = {.page = page, .arena = arena};
-    err = page->kind == GR_SCAN_RECORDS ? read_records(scan, &filling) : read_index(scan, &filling);
+    struct filling filling = {.store = store, .snapshot = snapshot, .page = page, .arena = arena};
+    err = page->kind == GR_SCAN_RECORDS ? read_records(&scan, range.to, &filling)
+                                        : read_index(scan, &filling);
     gr_store_scan_close(scan);
     if (err == GR_OK || err == GR_ERR_NOT_FOUND)
         return GR_OK;

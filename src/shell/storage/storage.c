@@ -11,7 +11,7 @@
 //       nothing more.
 //   storage-3  Keys with a lost write are muted: reading them fails with GR_ERR_IO. Scans still
 //       return results, because their causal context comes from rows of their own snapshot.
-//   storage-4  The element rows of a hash or set are read as of one point in time: on the event loop while
+//   storage-4  The element rows of a collection are read as of one point in time: on the event loop while
 //       no write to the key is pending, and otherwise from a snapshot.
 //   storage-5  A try from memory that fails is wasted. While more than two in three fail, most reads go
 //       directly to a reader thread.
@@ -35,7 +35,8 @@
 
 enum {
     READERS = 3,
-    LOOP_NAMES_MAX = 64, // more elements than these are not read on the loop
+    LOOP_NAMES_MAX = 64,   // more elements than these are not read on the loop
+    DISCARDED_ROWS = 5000, // of an unreadable key, in one batch
     SPARE_JOBS_MAX = 1024,
     FAILED_TRIES_MAX = 32,
     SAMPLED_READS = 8, // one of these is tried from memory in any case
@@ -58,6 +59,7 @@ struct job {
     bool has_value;
     struct gr_record record;
     uint64_t tombstones; // among the key's element rows
+    struct gr_bytes remains;
     // A scan.
     struct gr_scan_page page;
     struct gr_store_snapshot *snapshot;
@@ -143,7 +145,8 @@ static enum gr_err source_get(
 {
     struct source *from = host;
     struct gr_store_value value;
-    if (from->snapshot == NULL && gr_bytes_equal(row_key, from->job->row_key)) {
+    if (from->snapshot == NULL && from->job->has_value &&
+        gr_bytes_equal(row_key, from->job->row_key)) {
         *ret_value = from->job->value.bytes;
         return GR_OK;
     }
@@ -158,41 +161,65 @@ static enum gr_err source_get(
     return GR_OK;
 }
 
-static enum gr_err source_next(void *host, const struct gr_disk_range *range,
-    struct gr_bytes *ret_key, struct gr_bytes *ret_value)
+static void end_scan(struct source *from)
+{
+    if (from->scan == NULL)
+        return;
+    from->job->tombstones += gr_store_scan_skipped(from->scan);
+    gr_store_scan_close(from->scan);
+    from->scan = NULL;
+}
+
+static enum gr_err source_seek(void *host, const struct gr_disk_range *range, bool reverse)
 {
     struct source *from = host;
-    if (from->scan == NULL)
-        from->scan = gr_store_scan_open(from->store, from->snapshot, range->from, range->to);
+    if (from->snapshot == NULL)
+        return GR_ERR_WOULD_BLOCK;
+    end_scan(from);
+    from->scan =
+        gr_scope_selects(&from->job->scope) || reverse
+            ? gr_store_range_open(from->store, from->snapshot, range->from, range->to, reverse)
+            : gr_store_scan_open(from->store, from->snapshot, range->from, range->to);
+    return GR_OK;
+}
+
+static enum gr_err source_next(void *host, struct gr_bytes *ret_key, struct gr_bytes *ret_value)
+{
+    struct source *from = host;
     enum gr_err err = gr_store_scan_next(from->scan, ret_key, ret_value);
     from->job->engine_corrupt |= err == GR_ERR_CORRUPT;
     return err;
 }
 
-// storage-4. The key's own row was read, and says that there are element rows.
+static bool looks_for_remains(const struct job *job)
+{
+    return job->scope.flags & GR_SCOPE_REMAINS;
+}
+
+// storage-4. The key has element rows, or may have.
 static enum gr_err read_folder(struct gr_store *store, struct job *job, enum gr_store_read mode)
 {
     struct source from = {.store = store, .job = job};
     if (mode == GR_STORE_READ_ANY)
         from.snapshot = gr_store_snapshot_open(store);
-    else if (job->scope.all || job->scope.count > LOOP_NAMES_MAX)
+    else if (job->scope.count > LOOP_NAMES_MAX || looks_for_remains(job))
         return GR_ERR_WOULD_BLOCK;
-    struct gr_disk_source source = {source_get, source_next, &from};
+    struct gr_disk_source source = {source_get, source_seek, source_next, &from};
     enum gr_err err =
         gr_disk_read(&source, &job->key, &job->scope, job->bare, &job->arena, &job->record);
-    if (from.scan != NULL) {
-        job->tombstones = gr_store_scan_skipped(from.scan);
-        gr_store_scan_close(from.scan);
-    }
-    if (from.snapshot != NULL)
-        gr_store_snapshot_close(store, from.snapshot);
+    if (from.snapshot == NULL)
+        return err == GR_ERR_CORRUPT && !job->engine_corrupt ? GR_ERR_WOULD_BLOCK : err;
+    if (err == GR_ERR_CORRUPT || looks_for_remains(job))
+        job->remains = gr_disk_remains(&source, &job->key, DISCARDED_ROWS, &job->arena);
+    end_scan(&from);
+    gr_store_snapshot_close(store, from.snapshot);
     return err;
 }
 
 // GR_ERR_WOULD_BLOCK only in cached mode.
 static enum gr_err job_read(struct gr_store *store, struct job *job, enum gr_store_read mode)
 {
-    if (job->has_value) // the loop has come so far
+    if (job->has_value || looks_for_remains(job)) // the loop has come so far
         return read_folder(store, job, mode);
     enum gr_err err = gr_store_get(store, job->row_key, mode, &job->value);
     job->engine_corrupt = err == GR_ERR_CORRUPT;
@@ -201,9 +228,7 @@ static enum gr_err job_read(struct gr_store *store, struct job *job, enum gr_sto
     job->has_value = true;
     err = gr_disk_read_record(job->row_key, job->value.bytes, job->bare, &job->arena, &job->record);
     // A row of a later format is as unreadable as a damaged one; neither is "not found".
-    if (err != GR_OK)
-        return GR_ERR_CORRUPT;
-    return gr_record_is_part(&job->record) ? read_folder(store, job, mode) : GR_OK;
+    return err != GR_OK || gr_record_is_part(&job->record) ? read_folder(store, job, mode) : GR_OK;
 }
 
 static void job_run(struct gr_storage *storage, struct job *job)
@@ -483,6 +508,7 @@ static void deliver(struct gr_storage *storage, struct job *job, struct gr_event
         gr_reclaim_skipped(storage->reclaim, &job->key, job->tombstones);
     if (gr_writes_mute(storage->writes, job->key.slot)) // storage-3
         ret_event->status = GR_ERR_IO;
+    ret_event->remains = job->remains;
     if (ret_event->status == GR_OK)
         ret_event->record = job->record;
 }
@@ -533,7 +559,10 @@ static struct job *next_cached(struct gr_storage *storage)
     for (struct gr_list_node *link; (link = gr_list_take(&storage->ready)) != NULL;) {
         struct job *job = GR_CONTAINER(link, struct job, link);
         job->status = read_waiting(storage, job);
-        if (job->status == GR_OK && gr_record_is_part(&job->record)) { // storage-4
+        bool needs_rows = job->status == GR_OK
+                              ? gr_record_is_part(&job->record)
+                              : job->status == GR_ERR_NOT_FOUND && looks_for_remains(job);
+        if (needs_rows) { // storage-4
             gr_list_append(&storage->waiting, link);
             continue;
         }

@@ -302,6 +302,14 @@ static void write_hint(struct gr_arena *arena, struct gr_writer *value, const st
     value_end(value, row_key, sink);
 }
 
+static void write_pages(struct gr_writer *value, const struct gr_pages *pages)
+{
+    struct gr_pages little = *pages;
+    gr_disk_swap_pages(&little);
+    value->data[0] = GR_DISK_FORMAT_PAGED;
+    gr_write_bytes(value, gr_bytes(&little, sizeof little));
+}
+
 void gr_disk_put_record(struct gr_writer *value, struct gr_bytes row_key,
     const struct gr_record *record, const struct gr_disk_sink *sink)
 {
@@ -309,6 +317,8 @@ void gr_disk_put_record(struct gr_writer *value, struct gr_bytes row_key,
     if (record->folder != NULL && record->folder->layout != GR_ROWS_BY_NAME)
         value->data[0] = GR_DISK_FORMAT_LAYOUT;
     write_fields(value, record);
+    if (gr_record_is_paged(record))
+        write_pages(value, record->folder->pages);
     value_end(value, row_key, sink);
 }
 
@@ -326,7 +336,11 @@ static void write_record(struct gr_arena *arena, struct gr_writer *value,
     struct gr_record own = *w->record;
     struct gr_folder summary;
     if (own.folder != NULL && own.folder->layout != GR_ROWS_INLINE) {
-        summary = (struct gr_folder){.rest = gr_folder_census(&own), .layout = own.folder->layout};
+        summary = (struct gr_folder){.rest = gr_folder_census(&own),
+            .layout = own.folder->layout,
+            .pages = own.folder->pages};
+        summary.rest.paged = summary.layout == GR_ROWS_PAGED;
+        summary.rest.window = NULL;
         own.folder = &summary;
     }
     gr_disk_put_record(value, row_key, &own, sink);
@@ -457,6 +471,8 @@ void gr_disk_write(
     bool has_record = w->key.key.size > 0 && !w->index_only;
     if (has_record)
         write_record(arena, value, w, sink);
+    else if (w->discard_until.size > 0)
+        gr_disk_write_elements(value, w, sink);
     if (w->key.key.size > 0)
         write_indices(arena, w, sink);
     write_copies(arena, value, w, sink);

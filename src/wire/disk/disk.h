@@ -14,7 +14,8 @@
 
 enum {
     GR_DISK_FORMAT = 1,        // first byte of a value,
-    GR_DISK_FORMAT_LAYOUT = 2, // but for the key's row of a collection that is not GR_ROWS_BY_NAME
+    GR_DISK_FORMAT_LAYOUT = 2, // but for the key's row of a collection that is not GR_ROWS_BY_NAME,
+    GR_DISK_FORMAT_PAGED = 3,  // and for one that ends with a page table
     GR_DISK_KEY_BYTES_MAX =
         1 + 8 + 2 + 8 + 1 + GR_BUCKET_BYTES_MAX + GR_KEY_BYTES_MAX + 24, // and an element's name
 };
@@ -45,7 +46,7 @@ struct gr_disk_sink {
     void (*remove)(void *host, struct gr_bytes key);
     void *host;
     struct gr_disk_scratch *scratch; // kept from one write to the next by who writes much, or NULL
-    // All keys from <= k < to go. Only a write that is `anew` needs it.
+    // All keys from <= k < to go. Only a write that is `anew` or discards rows needs it.
     void (*clear)(void *host, struct gr_bytes from, struct gr_bytes to);
 };
 struct gr_disk_scratch {
@@ -151,21 +152,25 @@ GR_MUST_USE enum gr_err gr_disk_read_floor(
 GR_MUST_USE enum gr_err gr_disk_read_owed(struct gr_bytes row_key, struct gr_bytes value,
     struct gr_arena *arena, uint32_t *ret_partition, struct gr_clock *ret_owed);
 
-// ---- hashes and sets (disk_folder.c) -----------------------------------------------------------
+// ---- collections (disk_folder.c, disk_gather.c, disk_section.c) ----------------------------------
 
 // `layout` is one with element rows.
 struct gr_bytes gr_disk_element_key(struct gr_arena *arena, const struct gr_key *key,
     enum gr_row_layout layout, enum gr_type type, struct gr_bytes name);
+
+// The element's row in the index of ranks. Empty: it has none.
+struct gr_bytes gr_disk_index_key(
+    struct gr_arena *arena, const struct gr_key *key, const struct gr_element *element);
 
 // The rows of one moment of a store. Each gives GR_OK, GR_ERR_NOT_FOUND, or why it cannot.
 struct gr_disk_source {
     // The value of a row, in `arena`.
     enum gr_err (*get)(
         void *host, struct gr_bytes row_key, struct gr_arena *arena, struct gr_bytes *ret_value);
-    // The next row of the range, which is the same each time; borrowed until the next call. Only
-    // the scope of all needs it.
-    enum gr_err (*next)(void *host, const struct gr_disk_range *range, struct gr_bytes *ret_key,
-        struct gr_bytes *ret_value);
+    // Begins a scan, and ends the previous one. A scope that only names elements needs none.
+    enum gr_err (*seek)(void *host, const struct gr_disk_range *range, bool reverse);
+    // The next row of that scan; borrowed until the next call.
+    enum gr_err (*next)(void *host, struct gr_bytes *ret_key, struct gr_bytes *ret_value);
     void *host;
 };
 
@@ -174,12 +179,22 @@ struct gr_disk_source {
 GR_MUST_USE enum gr_err gr_disk_read(const struct gr_disk_source *source, const struct gr_key *key,
     const struct gr_scope *scope, bool bare, struct gr_arena *arena, struct gr_record *ret);
 
-// Makes whole keys of the rows of records, as a walk meets them. Zeroed but for `bare`, `found` and `host`.
+// steps-4. If the key has more than `rows` element and index rows, the key of the next one, in `arena`.
+// Otherwise, or if they cannot be read, nothing.
+struct gr_bytes gr_disk_remains(const struct gr_disk_source *source, const struct gr_key *key,
+    uint32_t rows, struct gr_arena *arena);
+
+// Makes whole keys of the rows of records, as a walk meets them. Zeroed but for the fields up to `host`.
 struct gr_disk_gather {
     bool bare;
+    bool ignores_index; // its rows are not checked
+    // Not NULL: a paged key with more than `rows_max` rows is found as its head alone.
+    const struct gr_disk_source *source;
+    uint32_t rows_max;
     // A key, borrowed until it returns. It is `unreadable` if one of its rows is, or is missing.
     void (*found)(void *host, const struct gr_entry *entry);
     void *host;
+    struct gr_bytes resume; // after a row, not empty: the walk must continue at this key
     struct gr_arena arena;
     struct gr_disk_heap *heaps; // elements that wait for the rows of their keys
 };

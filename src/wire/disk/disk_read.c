@@ -1,6 +1,8 @@
 // Decoding of disk rows. Each row is fully validated before any of it is used (disk-1 to disk-3).
 //
 // Owns nothing: results are in the caller's arena or borrowed from the row.
+#include <string.h>
+
 #include "core/data/row_layout.h"
 #include "wire/disk/disk_inside.h"
 #include "wire/field.h"
@@ -18,7 +20,8 @@ static struct gr_bytes content_of(struct gr_bytes row_key, struct gr_bytes value
     uint32_t sum = gr_read_u32(&reader);
     struct gr_bytes content = gr_read_bytes(&reader, gr_reader_left(&reader));
     bool is_record = row_key.size > 0 && row_key.data[0] == GR_DISK_RECORD;
-    bool known = format == GR_DISK_FORMAT || (format == GR_DISK_FORMAT_LAYOUT && is_record);
+    bool known = format == GR_DISK_FORMAT ||
+                 ((format == GR_DISK_FORMAT_LAYOUT || format == GR_DISK_FORMAT_PAGED) && is_record);
     if (!known || sum != gr_disk_sum(row_key, format, content))
         return nothing;
     return content;
@@ -96,17 +99,28 @@ enum gr_err gr_disk_take_record(struct gr_bytes row_key, struct gr_bytes value, 
     struct gr_field_in in;
     gr_field_in_init(&in, content, arena, UINT32_MAX);
     in.parts = true;
-    bool has_layout = value.data[0] == GR_DISK_FORMAT_LAYOUT;
+    bool has_layout = value.data[0] != GR_DISK_FORMAT,
+         paged = value.data[0] == GR_DISK_FORMAT_PAGED;
     struct gr_record record =
         gr_field_read_record(&in, bare && !has_layout ? GR_FIELD_VALUES_SKIP : GR_FIELD_VALUES_ALL);
     bool is_inline = gr_record_elements(&record) > 0;
+    struct gr_bytes table = gr_read_bytes(&in.reader, paged ? sizeof(struct gr_pages) : 0);
     if (!gr_reader_done(&in.reader) || gr_record_empty(&record) ||
+        paged != gr_record_is_paged(&record) ||
+        (record.folder != NULL && record.folder->rest.window != NULL) ||
         (has_layout ? record.folder == NULL : is_inline) ||
         (is_inline && gr_record_is_part(&record)))
         return GR_ERR_CORRUPT;
     *ret = has_layout
                ? gr_row_layout_set(arena, &record, is_inline ? GR_ROWS_INLINE : GR_ROWS_BY_HASH)
                : record;
+    if (paged) {
+        struct gr_pages *pages = gr_arena_array(arena, struct gr_pages, 1);
+        memcpy(pages, table.data, sizeof *pages);
+        gr_disk_swap_pages(pages);
+        ((struct gr_folder *)ret->folder)->layout = GR_ROWS_PAGED;
+        ((struct gr_folder *)ret->folder)->pages = pages;
+    }
     return GR_OK;
 }
 

@@ -22,6 +22,7 @@
 
 #include <string.h>
 
+#include "core/data/pages.h"
 #include "core/data/row_layout.h"
 
 static void on_record(void *host, const struct gr_entry *entry);
@@ -29,8 +30,8 @@ static void on_record(void *host, const struct gr_entry *entry);
 void gr_salvage_init(struct gr_salvage *salvage, uint32_t partitions)
 {
     gr_assert(partitions > 0 && partitions <= GR_PARTITIONS_MAX && GR_SLOTS % partitions == 0);
-    *salvage = (struct gr_salvage){
-        .partitions = partitions, .gather = {.found = on_record, .host = salvage}};
+    *salvage = (struct gr_salvage){.partitions = partitions,
+        .gather = {.ignores_index = true, .found = on_record, .host = salvage}};
     size_t bytes = partitions * sizeof(*salvage->partition);
     salvage->partition = gr_hook_memory(NULL, bytes);
     memset(salvage->partition, 0, bytes);
@@ -54,7 +55,9 @@ static void keep_record(struct gr_salvage *salvage, struct gr_arena *arena,
 {
     struct gr_record record = gr_record_fill(arena, stored, &(struct gr_clock){0}); // salvage-2
     gr_assert(gr_folder_has_context(&record));
-    if (stored->folder != NULL)
+    if (stored->folder != NULL && stored->folder->layout == GR_ROWS_PAGED)
+        record = gr_pages_make(arena, key, &record, 0);
+    else if (stored->folder != NULL)
         record = gr_row_layout_set(arena, &record, stored->folder->layout);
     uint32_t number = key->slot / (GR_SLOTS / salvage->partitions);
     struct gr_salvage_partition *partition = &salvage->partition[number];

@@ -136,7 +136,7 @@ static const struct gr_increment *read_increment(struct gr_field_in *in, uint8_t
         !gr_number_fits(count->amount, count->add == GR_ADD_WHOLE) ||
         ((flags & DRAW_RECORD) && !count->read))
         gr_reader_fail(&in->reader);
-    in->parts = count->of_field && count->add != GR_ADD_TICKET;
+    in->parts = true; // of a field, or of a paged key
     return count;
 }
 
@@ -160,7 +160,7 @@ static struct gr_draw read_draw(struct gr_field_in *in)
 
 static void write_read(struct gr_field_out *out, const struct gr_message *m)
 {
-    bool scope = m->scope.all || m->scope.count > 0;
+    bool scope = !gr_scope_is_empty(&m->scope);
     gr_write_u8(out->writer, (uint8_t)((m->bare ? READ_BARE : 0) | (scope ? READ_SCOPE : 0) |
                                        (m->bounded ? READ_BOUNDED : 0)));
     gr_write_varint(out->writer, m->owed_to);
@@ -176,6 +176,32 @@ static void read_read(struct gr_field_in *in, struct gr_message *m)
     m->owed_to = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
     if (flags & READ_SCOPE)
         m->scope = gr_field_read_scope(in);
+}
+
+// It stands where a record would begin, and no record begins so.
+enum { STATE_CLOCK = (1 << 21) - 3 };
+
+static void write_state(struct gr_field_out *out, const struct gr_message *m)
+{
+    if (m->clock_count > 0) {
+        gr_write_varint(out->writer, STATE_CLOCK);
+        gr_field_write_clock(out, m->clock_list);
+    }
+    gr_field_write_record(out, &m->record, false);
+}
+
+static void read_state(struct gr_field_in *in, struct gr_message *m)
+{
+    struct gr_reader ahead = in->reader;
+    if (gr_read_varint(&ahead) == STATE_CLOCK) {
+        struct gr_clock *clock = gr_arena_array(in->arena, struct gr_clock, 1);
+        in->reader = ahead;
+        *clock = gr_field_read_clock(in);
+        m->clock_list = clock;
+        m->clock_count = 1;
+    }
+    in->parts = true;
+    m->record = gr_field_read_record(in, GR_FIELD_VALUES_ANY);
 }
 
 // ---- a page of a partition -------------------------------------------------------------------
@@ -202,7 +228,10 @@ static void read_page(struct gr_field_in *in, struct gr_message *m)
     struct gr_entry *entry = gr_arena_array(in->arena, struct gr_entry, m->entry_count);
     for (uint32_t i = 0; i < m->entry_count && !in->reader.bad; i++) {
         entry[i].key = gr_field_read_key(in);
+        in->parts = true;
         entry[i].record = gr_field_read_record(in, GR_FIELD_VALUES_ANY);
+        if (gr_record_is_part(&entry[i].record) && !entry[i].record.folder->rest.paged)
+            gr_reader_fail(&in->reader);
     }
     m->entry = entry;
 }
@@ -227,14 +256,15 @@ static int64_t read_count(struct gr_field_in *in)
 
 static bool is_entropy(enum gr_message_type type)
 {
-    return type >= GR_MSG_PROBE && type <= GR_MSG_VERIFY;
+    return (type >= GR_MSG_PROBE && type <= GR_MSG_VERIFY) || type >= GR_MSG_PART;
 }
 
 static bool has_status(enum gr_message_type type)
 {
     return type == GR_MSG_ACK || type == GR_MSG_STATE || type == GR_MSG_DRAWN ||
            type == GR_MSG_PAGE || type == GR_MSG_COUNTED || type == GR_MSG_BEGUN ||
-           type == GR_MSG_LEAVES || type == GR_MSG_OFFERED || type == GR_MSG_JOINED;
+           type == GR_MSG_LEAVES || type == GR_MSG_OFFERED || type == GR_MSG_JOINED ||
+           type == GR_MSG_PARTED;
 }
 
 static bool shows_state(enum gr_message_type type)
@@ -246,7 +276,7 @@ static bool has_key(enum gr_message_type type)
 {
     return type == GR_MSG_DELTA || type == GR_MSG_READ || type == GR_MSG_REPAIR ||
            type == GR_MSG_OFFER || type == GR_MSG_VERIFY || type == GR_MSG_DRAW ||
-           type == GR_MSG_DRAWN;
+           type == GR_MSG_DRAWN || type == GR_MSG_PART;
 }
 
 static void write_status(struct gr_field_out *out, const struct gr_message *m)
@@ -298,6 +328,8 @@ static void write_fields(struct gr_field_out *out, const struct gr_message *m)
         write_read(out, m);
         return;
     case GR_MSG_STATE:
+        write_state(out, m);
+        return;
     case GR_MSG_REPAIR:
         gr_field_write_record(out, &m->record, false);
         return;
@@ -374,8 +406,7 @@ static void read_fields(struct gr_field_in *in, struct gr_message *m)
         read_read(in, m);
         return;
     case GR_MSG_STATE:
-        in->parts = true;
-        m->record = gr_field_read_record(in, GR_FIELD_VALUES_ANY);
+        read_state(in, m);
         return;
     case GR_MSG_REPAIR:
         m->record = gr_field_read_record(in, GR_FIELD_VALUES_ALL);

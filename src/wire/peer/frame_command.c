@@ -13,6 +13,8 @@ enum {
     WANT_OLD = 1 << 4,
     PERSIST = 1 << 5,
     HAS_VALUES = 1 << 6,
+    HAS_OPTIONS = 1 << 7, // a byte follows: enum gr_option, and
+    HAS_METADATA = 1 << 4,
     // LOCK
     HAS_LOCK = 1 << 1,
     HAS_OTHERS = 1 << 2,
@@ -23,6 +25,7 @@ enum {
     WRITTEN = 1 << 1,
     GRANTED = 1 << 2,
     DISK_FULL = 1 << 3,
+    MORE = 1 << 4,
     TIMEOUT_MS_MAX = 3600 * 1000,
 };
 
@@ -63,7 +66,7 @@ static struct gr_wall read_wall(struct gr_field_in *in)
 
 static bool has_scope(const struct gr_request *request)
 {
-    return request->scope.all || request->scope.count > 0;
+    return !gr_scope_is_empty(&request->scope);
 }
 
 // A scope that a flag has announced is not empty.
@@ -76,11 +79,14 @@ static void read_scope(struct gr_field_in *in, struct gr_request *request)
 static void write_run(struct gr_field_out *out, const struct gr_request *request)
 {
     struct gr_writer *w = out->writer;
+    uint8_t options = request->options | bit(request->has_metadata, HAS_METADATA);
     gr_write_u8(w, (uint8_t)request->verb);
     gr_write_u8(w, bit(has_scope(request), HAS_SCOPE) | bit(request->nx, NX) |
                        bit(request->xx, XX) | bit(request->keep_ttl, KEEP_TTL) |
                        bit(request->want_old, WANT_OLD) | bit(request->persist, PERSIST) |
-                       bit(request->values != NULL, HAS_VALUES));
+                       bit(request->values != NULL, HAS_VALUES) | bit(options != 0, HAS_OPTIONS));
+    if (options != 0)
+        gr_write_u8(w, options);
     if (has_scope(request))
         gr_field_write_scope(out, &request->scope);
     for (uint32_t i = 0; request->values != NULL && i < request->scope.count; i++)
@@ -102,11 +108,19 @@ static bool fits_verb(const struct gr_request *request)
 {
     const struct gr_scope *scope = &request->scope;
     bool values = request->values != NULL;
+    const struct gr_collection *kind = &gr_collections[scope->type];
+    if (scope->all || scope->flags != 0)
+        return false;
     if (request->verb == GR_VERB_INSERT)
-        return scope->count > 0 && values == (scope->type == GR_TYPE_HASH);
+        return scope->count > 0 && values == kind->has_values &&
+               (scope->section != NULL) == (scope->type == GR_TYPE_LIST);
+    if (request->verb == GR_VERB_POP || request->verb == GR_VERB_PURGE)
+        return scope->count == 0 && !values &&
+               gr_scope_selects(scope) == (request->verb == GR_VERB_POP);
     if (request->verb == GR_VERB_REMOVE)
-        return scope->count > 0 && !values;
-    bool field = request->verb == GR_VERB_ADD && scope->count == 1 && scope->type == GR_TYPE_HASH;
+        return scope->count > 0 && !values && scope->section == NULL;
+    bool field = request->verb == GR_VERB_ADD && scope->count == 1 && kind->is_counted &&
+                 scope->section == NULL;
     return !values && (field || !has_scope(request));
 }
 
@@ -114,7 +128,11 @@ static void read_run(struct gr_field_in *in, struct gr_request *request)
 {
     request->op = GR_OP_UPDATE;
     request->verb = (enum gr_verb)gr_field_read_u8(in, GR_VERB_MARK);
-    uint8_t flags = gr_field_read_u8(in, 2 * HAS_VALUES - 1);
+    uint8_t flags = gr_read_u8(&in->reader);
+    uint8_t options = flags & HAS_OPTIONS ? gr_field_read_u8(in, 2 * HAS_METADATA - 1) : 0;
+    require(in, (options != 0) == ((flags & HAS_OPTIONS) != 0));
+    request->options = options & (HAS_METADATA - 1);
+    request->has_metadata = options & HAS_METADATA;
     request->nx = flags & NX;
     request->xx = flags & XX;
     request->keep_ttl = flags & KEEP_TTL;
@@ -122,8 +140,6 @@ static void read_run(struct gr_field_in *in, struct gr_request *request)
     request->persist = flags & PERSIST;
     if (flags & HAS_SCOPE)
         read_scope(in, request);
-    else if (request->verb == GR_VERB_POP)
-        request->scope.type = GR_TYPE_SET;
     if (flags & HAS_VALUES) {
         struct gr_bytes *values = gr_arena_array(in->arena, struct gr_bytes, request->scope.count);
         for (uint32_t i = 0; i < request->scope.count; i++)
@@ -139,7 +155,9 @@ static void read_run(struct gr_field_in *in, struct gr_request *request)
                         gr_number_fits(request->amount, request->add == GR_ADD_WHOLE));
         return;
     }
-    request->value = gr_read_block(&in->reader, GR_VALUE_BYTES_MAX);
+    request->value = request->has_metadata ? gr_field_read_with_metadata(in)
+                                           : gr_read_block(&in->reader, GR_VALUE_BYTES_MAX);
+    require(in, !request->has_metadata || request->verb == GR_VERB_SET);
     request->expires = read_wall(in);
     request->condition = (enum gr_expire_condition)gr_field_read_u8(in, GR_EXPIRE_XX_LT);
     request->limit = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
@@ -253,7 +271,8 @@ static void write_result(struct gr_field_out *out, const struct gr_result *resul
     gr_write_u8(w, (uint8_t)result->err);
     gr_write_u8(w, (uint8_t)result->outcome);
     gr_write_u8(w, bit(result->existed, EXISTED) | bit(result->written, WRITTEN) |
-                       bit(result->disk_full, DISK_FULL) | bit(grant != NULL, GRANTED));
+                       bit(result->disk_full, DISK_FULL) | bit(grant != NULL, GRANTED) |
+                       bit(result->more != NULL, MORE));
     if (grant != NULL) {
         gr_write_u64(w, grant->pen.actor.store);
         gr_write_u64(w, grant->pen.actor.run);
@@ -271,8 +290,13 @@ static void write_result(struct gr_field_out *out, const struct gr_result *resul
     gr_write_block(w, result->old_value);
     gr_field_spend(out, result->item_count);
     gr_write_varint(w, result->item_count);
-    for (uint32_t i = 0; i < result->item_count; i++)
+    for (uint32_t i = 0; i < result->item_count; i++) {
         gr_write_block(w, result->item[i].name);
+        gr_write_block(w, result->item[i].value);
+        gr_write_varint(w, result->item[i].rank);
+    }
+    if (result->more != NULL)
+        gr_field_write_section(out, result->more);
 }
 
 static const struct gr_lock_grant *read_grant(struct gr_field_in *in)
@@ -293,12 +317,12 @@ static const struct gr_result *read_result(struct gr_field_in *in)
     result->err = (enum gr_err)gr_field_read_u8(in, GR_ERR_COUNT - 1);
     result->outcome = (enum gr_outcome)gr_field_read_u8(in, GR_INDETERMINATE);
     require(in, (result->err == GR_OK) == (result->outcome == GR_DONE));
-    uint8_t flags = gr_field_read_u8(in, 2 * DISK_FULL - 1);
+    uint8_t flags = gr_field_read_u8(in, 2 * MORE - 1);
     result->existed = flags & EXISTED;
     result->written = flags & WRITTEN;
     result->disk_full = flags & DISK_FULL;
     if (flags & GRANTED) {
-        require(in, result->err == GR_OK);
+        require(in, result->err == GR_OK && !(flags & MORE));
         result->grant = read_grant(in);
         return result;
     }
@@ -312,9 +336,13 @@ static const struct gr_result *read_result(struct gr_field_in *in)
     result->old_value = gr_read_block(&in->reader, GR_VALUE_BYTES_MAX);
     result->item_count = gr_field_read_count(in, 1);
     struct gr_item *item = gr_arena_array(in->arena, struct gr_item, result->item_count);
-    for (uint32_t i = 0; i < result->item_count; i++)
-        item[i] = (struct gr_item){.name = gr_read_block(&in->reader, GR_ELEMENT_NAME_BYTES_MAX)};
+    for (uint32_t i = 0; i < result->item_count; i++) {
+        item[i].name = gr_read_block(&in->reader, GR_ELEMENT_NAME_BYTES_MAX);
+        item[i].value = gr_read_block(&in->reader, GR_VALUE_BYTES_MAX);
+        item[i].rank = gr_read_varint(&in->reader);
+    }
     result->item = item;
+    result->more = flags & MORE ? gr_field_read_section(in) : NULL;
     return result;
 }
 

@@ -2,6 +2,7 @@
 // partitions. See frame.c, of which this is a part: its invariants are this file's.
 //
 // Owns: nothing. Bounds: GR_FRAME_ITEMS_MAX, GR_MERKLE_LEAVES_MAX sums.
+#include "core/data/pages.h"
 #include "wire/peer/frame_inside.h"
 
 enum { HASH_BYTES = 8 };
@@ -121,6 +122,38 @@ static void read_done(struct gr_field_in *in, struct gr_message *m)
     m->view = m->done == 0 ? 0 : gr_read_u64(&in->reader);
 }
 
+static bool has_table(const struct gr_message *m)
+{
+    return m->type == GR_MSG_PARTED && m->status == GR_OK && m->part == GR_PART_TABLE;
+}
+
+static void write_part(struct gr_field_out *out, const struct gr_message *m)
+{
+    gr_assert(m->hash_count == (has_table(m) ? GR_PAGES : 0));
+    gr_write_varint(out->writer, m->index);
+    gr_write_varint(out->writer, m->part);
+    gr_write_u8(out->writer, m->verified);
+    gr_field_write_record(out, &m->record, false);
+    for (uint32_t i = 0; i < m->hash_count; i++)
+        gr_write_u64(out->writer, m->hash_list[i]);
+}
+
+static void read_part(struct gr_field_in *in, struct gr_message *m)
+{
+    m->index = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
+    m->part = (uint16_t)gr_field_read_varint(in, GR_PART_HEAD);
+    m->verified = gr_field_read_u8(in, 1);
+    bool spared = m->type == GR_MSG_PARTED && m->part < GR_PAGES;
+    m->record = gr_field_read_record(in, spared ? GR_FIELD_VALUES_ANY : GR_FIELD_VALUES_ALL);
+    if (!has_table(m))
+        return;
+    uint64_t *digest = gr_arena_array(in->arena, uint64_t, GR_PAGES);
+    for (uint32_t i = 0; i < GR_PAGES; i++)
+        digest[i] = gr_read_u64(&in->reader);
+    m->hash_list = digest;
+    m->hash_count = GR_PAGES;
+}
+
 void gr_frame_write_entropy(struct gr_field_out *out, const struct gr_message *m)
 {
     struct gr_writer *w = out->writer;
@@ -171,6 +204,10 @@ void gr_frame_write_entropy(struct gr_field_out *out, const struct gr_message *m
         gr_write_varint(w, m->index);
         gr_write_u8(w, m->verified);
         gr_field_write_record(out, &m->record, false);
+        return;
+    case GR_MSG_PART:
+    case GR_MSG_PARTED:
+        write_part(out, m);
         return;
     case GR_MSG_JOIN:
         gr_write_varint(w, m->partition);
@@ -238,6 +275,10 @@ void gr_frame_read_entropy(struct gr_field_in *in, struct gr_message *m)
         m->verified = gr_field_read_u8(in, 1);
         m->record = gr_field_read_record(
             in, m->type == GR_MSG_OFFER ? GR_FIELD_VALUES_ALL : GR_FIELD_VALUES_ANY);
+        return;
+    case GR_MSG_PART:
+    case GR_MSG_PARTED:
+        read_part(in, m);
         return;
     case GR_MSG_JOIN:
         m->partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);

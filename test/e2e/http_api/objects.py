@@ -69,7 +69,7 @@ def both_protocols(cases: Cases, demo: Demo) -> None:
         path = f"/buckets/default/keys/{key}"
         cases.equal(web.get(path).text, gramme("get", key, "-o", "json", "--at", demo.at()).stdout,
                     f"GET of the collection {key} returns the JSON of `gramme get`")
-        expect(cases, web.put(path, "x"), 409, f"PUT to the collection {key}", "a hash or a set")
+        expect(cases, web.put(path, "x"), 409, f"PUT to the collection {key}", "a counter or a collection")
     expect(cases, web.get("/buckets/default/keys/n"), 200, "a counter", "7")
     expect(cases, web.delete("/buckets/default/keys/h"), 204, "DELETE of a hash")
 

@@ -1,0 +1,293 @@
+// Combines the answers of a get when the replicas cannot be asked for the whole key (§4.5).
+//
+// That is the case for a paged key, and for a section. Two parts can be merged only if they cover the
+// same names, because a missing element counts as removed. The totals of two parts cannot be merged
+// at all. So one replica's answer is used if it is known to include the others.
+//
+//   get_combine-1  An answer includes another if both have the same elements, or if its partition clock
+//       includes the other's clock. The replicas are asked for their clocks, and asked once more if
+//       no clock includes all others. Writes in flight cause that for a moment.
+//   get_combine-2  Otherwise a key that is not paged is read whole, which also repairs it.
+//   get_combine-3  Otherwise the parts are merged by name, with the larger totals. A section needs two
+//       rounds. The first collects the names that any replica has in it, up to the nearest position
+//       at which a replica stopped. The second reads those names.
+//   get_combine-4  A coordinator only needs to know whether its own replica includes the others. If it
+//       does not, the coordinator gets a part whose names it can read itself.
+//
+// Owns: the clocks of the answers, in the get's arena.
+#include "core/data/pages.h"
+#include "core/request/get.h"
+
+enum { WITH_CLOCKS = 1, LAST_CLOCKS = 2, COLLECTS = 3, RESOLVES = 4 }; // rounds
+
+void gr_combine_init(const struct gr_node *node, struct gr_get *get)
+{
+    struct gr_get_options *options = &get->options;
+    struct gr_arena *arena = &get->call.arena;
+    if (options->selects != NULL)
+        options->selects = gr_section_copy(arena, options->selects);
+    else if (gr_scope_selects(&options->scope))
+        options->selects = options->scope.section;
+    if (options->round == RESOLVES)
+        options->window.last.name = gr_arena_copy(arena, options->window.last.name);
+    if (node->config.spoken < GR_SPOKEN_PAGES) // release 0.2.0 knows only names, or all
+        options->scope = GR_SCOPE_ALL;
+    if (options->round == 0 && gr_scope_selects(&options->scope))
+        options->round = WITH_CLOCKS;
+    options->scope.flags = 0;
+    if (options->round == WITH_CLOCKS || options->round == LAST_CLOCKS)
+        options->scope.flags = GR_SCOPE_CLOCK | (options->coordinates ? GR_SCOPE_SUMMARY : 0);
+    if (options->round == COLLECTS)
+        options->scope.flags = GR_SCOPE_UNSKIPPED;
+}
+
+void gr_combine_on_clock(struct gr_get *get, uint16_t member, const struct gr_clock *clock)
+{
+    int position = gr_preference_voted(&get->list, member);
+    if (position < 0)
+        return;
+    struct gr_arena *arena = &get->call.arena;
+    if (get->clock == NULL)
+        get->clock = gr_arena_take_zero(arena, GR_REPLICAS_MAX * sizeof *get->clock);
+    struct gr_clock_row *row = gr_arena_array(arena, struct gr_clock_row, clock->count);
+    for (uint32_t i = 0; i < clock->count; i++) {
+        row[i] = clock->row[i];
+        row[i].interval = gr_arena_array(arena, struct gr_interval, row[i].interval_count);
+        for (uint32_t k = 0; k < row[i].interval_count; k++)
+            row[i].interval[k] = clock->row[i].interval[k];
+    }
+    get->clock[position] = (struct gr_clock){.row = row, .count = clock->count};
+    get->clocks |= (uint8_t)(1U << position);
+}
+
+static bool has_answered(const struct gr_get *get, int position)
+{
+    return position >= 0 && get->state[position] == GR_GET_ANSWERED;
+}
+
+static bool any_answer(const struct gr_get *get, bool (*is)(const struct gr_record *record))
+{
+    for (int i = 0; i < get->list.n; i++)
+        if (has_answered(get, i) && is(&get->record[i]))
+            return true;
+    return false;
+}
+
+bool gr_combine_applies(const struct gr_get *get)
+{
+    if (get->options.round >= COLLECTS || get->options.is_large)
+        return true;
+    return any_answer(get, get->options.selects != NULL ? gr_record_is_part : gr_record_is_paged);
+}
+
+// ---- one answer that includes the others (get_combine-1) -------------------------------------
+
+static bool is_same(const struct gr_record *a, const struct gr_record *b)
+{
+    bool same = a->count == b->count && gr_folder_census(a).digest == gr_folder_census(b).digest;
+    for (uint32_t i = 0; i < a->count && same; i++)
+        same = gr_sibling_same(&a->sibling[i], &b->sibling[i]);
+    return same;
+}
+
+// `record` and `clock` may be NULL.
+static bool includes_all(const struct gr_node *node, const struct gr_get *get,
+    const struct gr_record *record, const struct gr_clock *clock)
+{
+    bool includes = get->stood_in == 0;
+    for (int i = 0; i < get->list.n && includes && GR_RULE(node, ANY_LEADER); i++)
+        includes =
+            !has_answered(get, i) || record == &get->record[i] ||
+            (record != NULL && is_same(record, &get->record[i])) ||
+            (clock != NULL && (get->clocks >> i & 1) && gr_clock_includes(clock, &get->clock[i]));
+    return includes;
+}
+
+// Of two answers that include each other, one may have missed a flush, which has no dot.
+static bool is_better(const struct gr_record *a, const struct gr_record *b)
+{
+    uint32_t a_rows = gr_folder_census(a).rows, b_rows = gr_folder_census(b).rows;
+    return a_rows != b_rows ? a_rows < b_rows : gr_record_complete(a) && !gr_record_complete(b);
+}
+
+// -1: there is none.
+static int find_leader(const struct gr_node *node, const struct gr_get *get)
+{
+    int leader = -1;
+    for (int i = 0; i < get->list.n; i++)
+        if (has_answered(get, i) &&
+            includes_all(
+                node, get, &get->record[i], get->clocks >> i & 1 ? &get->clock[i] : NULL) &&
+            (leader < 0 || is_better(&get->record[i], &get->record[leader])))
+            leader = i;
+    return leader;
+}
+
+// get_combine-4.
+static bool own_includes_all(const struct gr_node *node, const struct gr_get *get)
+{
+    int own = gr_preference_voted(&get->list, node->config.self);
+    return includes_all(node, get, has_answered(get, own) ? &get->record[own] : NULL,
+        &node->partition[get->partition].clock);
+}
+
+// ---- merging by name (get_combine-3) ---------------------------------------------------------
+
+static struct gr_record merge_parts(struct gr_node *node, const struct gr_get *get)
+{
+    struct gr_scope scope = get->options.scope;
+    scope.all = false;
+    scope.section = gr_scope_selects(&scope) ? NULL : scope.section;
+    struct gr_record merged = GR_RECORD_NOTHING;
+    for (int i = 0; i < 2 * get->list.n; i++) {
+        int at = i / 2;
+        if (i % 2 == 0 ? !has_answered(get, at) : !(get->stood_in >> at & 1))
+            continue;
+        const struct gr_record *answer = i % 2 == 0 ? &get->record[at] : &get->hints[at];
+        struct gr_record part = gr_folder_part(&node->scratch, answer, &scope);
+        merged = gr_record_merge(&node->scratch, &merged, &part);
+    }
+    if (!gr_record_is_part(&merged))
+        return merged;
+    struct gr_census rest = merged.folder->rest;
+    // Nothing more will be known (value-4).
+    rest.paged |= get->options.round == RESOLVES || get->options.is_large;
+    rest.window = get->options.round == RESOLVES ? &get->options.window : NULL;
+    return gr_folder_with_rest(&node->scratch, &merged, &rest);
+}
+
+// The first round has ended: `next` reads the names that it has found.
+static void collect(struct gr_node *node, const struct gr_get *get, struct gr_get_options *next)
+{
+    const struct gr_scope *scope = &get->options.scope;
+    uint32_t count = scope->count;
+    for (int i = 0; i < get->list.n; i++)
+        count += gr_record_elements(&get->record[i]) + gr_record_elements(&get->hints[i]);
+    struct gr_bytes *name = gr_arena_array(&node->scratch, struct gr_bytes, count);
+    for (count = 0; count < scope->count; count++)
+        name[count] = scope->name[count];
+    for (int i = 0; i < 2 * get->list.n; i++) {
+        const struct gr_record *answer = i % 2 == 0 ? &get->record[i / 2] : &get->hints[i / 2];
+        for (uint32_t k = 0; k < gr_record_elements(answer); k++)
+            if (answer->folder->element[k].type == scope->type)
+                name[count++] = answer->folder->element[k].name;
+        const struct gr_window *window =
+            answer->folder == NULL ? NULL : answer->folder->rest.window;
+        int order = window == NULL ? 0 : gr_position_compare(&window->last, &next->window.last);
+        if (window != NULL && window->more &&
+            (!next->window.more || (scope->section->reverse ? -order : order) < 0))
+            next->window = (struct gr_window){.more = true, .last = window->last};
+    }
+    next->scope =
+        (struct gr_scope){.type = scope->type, .name = name, .count = gr_names_sort(name, count)};
+}
+
+// get-4. Named elements of a paged key rarely need more than the ordinary merge.
+static bool parts_agree(
+    struct gr_node *node, const struct gr_get *get, const struct gr_record *merged)
+{
+    const struct gr_get_options *options = &get->options;
+    if (options->scope.section != NULL)
+        return !gr_scope_selects(&options->scope);
+    struct gr_value value = gr_value_of(&node->scratch, merged, node->wall);
+    bool agree = !options->counted && !options->is_large && !options->scope.all;
+    for (int i = 0; i < get->list.n && agree; i++)
+        agree = !has_answered(get, i) ||
+                (gr_record_is_part(&get->record[i]) && gr_value_tells(&get->record[i], &value));
+    return agree;
+}
+
+// ---- the decision ----------------------------------------------------------------------------
+
+// No answer is known to include the others.
+static enum gr_combined choose_round(struct gr_node *node, const struct gr_get *get,
+    const struct gr_record *leader, struct gr_record *merged)
+{
+    const struct gr_get_options *options = &get->options;
+    if (options->round < LAST_CLOCKS && get->stood_in == 0 && leader == NULL)
+        return GR_COMBINED_AGAIN;
+    if (!any_answer(get, gr_record_is_paged) && !options->scope.all)
+        return GR_COMBINED_WHOLE; // get_combine-2
+    if (gr_scope_selects(&options->scope))
+        return GR_COMBINED_COLLECT;
+    if (leader != NULL)
+        *merged = *leader;
+    gr_probe(&node->probes, GR_PROBE_PARTS_DIVERGED);
+    return GR_COMBINED_OTHER;
+}
+
+enum gr_combined gr_combine(
+    struct gr_node *node, const struct gr_get *get, bool anyhow, struct gr_record *ret)
+{
+    const struct gr_get_options *options = &get->options;
+    *ret = merge_parts(node, get);
+    if (options->sent.id != 0) // the peer was not asked for the scope
+        return GR_COMBINED_WHOLE;
+    if (options->round == RESOLVES)
+        return GR_COMBINED_OTHER;
+    if (anyhow)
+        return options->coordinates ? GR_COMBINED_OWN : GR_COMBINED_OTHER;
+    if (options->round == COLLECTS)
+        return GR_COMBINED_RESOLVE;
+    if (parts_agree(node, get, ret))
+        return GR_COMBINED_MERGED;
+    if (options->coordinates && own_includes_all(node, get))
+        return GR_COMBINED_OWN;
+    int leader = find_leader(node, get);
+    if (leader < 0 || options->coordinates)
+        return choose_round(node, get, leader < 0 ? NULL : &get->record[leader], ret);
+    *ret = get->record[leader];
+    return GR_COMBINED_OTHER;
+}
+
+struct gr_get_options gr_combine_next(
+    struct gr_node *node, const struct gr_get *get, enum gr_combined verdict)
+{
+    struct gr_get_options next = get->options;
+    next.background = true;
+    next.sent.id = 0;
+    if (verdict == GR_COMBINED_WHOLE) {
+        next.scope.all = true;
+        next.round = 0;
+        next.is_large = false;
+    } else if (verdict == GR_COMBINED_AGAIN) {
+        next.round++;
+    } else {
+        next.round = verdict == GR_COMBINED_COLLECT ? COLLECTS : RESOLVES;
+    }
+    if (verdict == GR_COMBINED_RESOLVE) {
+        gr_probe(&node->probes, GR_PROBE_SECTION_RESOLVED);
+        collect(node, get, &next);
+    }
+    return next;
+}
+
+// ---- the client's view -----------------------------------------------------------------------
+
+void gr_get_select(struct gr_node *node, const struct gr_scope *scope, struct gr_result *result)
+{
+    enum { SMALL = 128 }; // a key of this size is one page of a scan, as in Redis
+    const struct gr_record *merged = result->merged;
+    bool is_part = gr_record_is_part(merged);
+    if (!gr_scope_selects(scope)) {
+        struct gr_section all = gr_section_all(GR_ORDER_PLACE);
+        if (scope->all && is_part && scope->count == 0 && result->value.type != GR_TYPE_NONE) {
+            result->more = gr_section_copy(&node->scratch, &all);
+            result->item_count = 0;
+        }
+        return;
+    }
+    if (result->value.type != scope->type)
+        return;
+    struct gr_section section = *scope->section;
+    bool is_one_page = result->item_count <= SMALL || node->config.spoken < GR_SPOKEN_PAGES;
+    if (section.order == GR_ORDER_PLACE && section.from.rank < section.to.rank && !is_part &&
+        is_one_page)
+        section = gr_section_all(GR_ORDER_PLACE);
+    struct gr_selection step = gr_section_select(&node->scratch, &section, result->item,
+        result->item_count, is_part ? merged->folder->rest.window : NULL, result->value.count);
+    result->item = step.item;
+    result->item_count = step.count;
+    result->integer = step.passed;
+    result->more = step.more;
+}

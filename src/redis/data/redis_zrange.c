@@ -1,0 +1,181 @@
+// Redis commands on ranges of a sorted set: the ZRANGE, ZCOUNT, ZREMRANGEBY and ZPOP families.
+//
+// Each is one section of the key (core/data/section.c), which is read, counted or popped.
+//
+// Source: redis.io/commands, group "sorted-set". Error texts and the order of checks match redis-server
+// 7.0.
+//
+// Owns nothing: see redis.c.
+#include <string.h>
+
+#include "redis/data/redis_collect.h"
+#include "redis/data/redis_score.h"
+
+enum kind { BY_INDEX, BY_SCORE, BY_NAME };
+
+struct range {
+    enum kind kind;
+    bool reverse, with_scores;
+    int64_t offset, count; // of LIMIT
+};
+
+// ---- bounds ----------------------------------------------------------------------------------
+
+// "1.5" or "(1.5". An upper bound is the first position that is not in the range.
+static bool read_score_bound(struct gr_bytes text, bool is_upper, struct gr_position *ret)
+{
+    bool exclusive = text.size > 0 && text.data[0] == '(', rounded;
+    double score;
+    if (!gr_redis_read_double(
+            exclusive ? gr_bytes(text.data + 1, text.size - 1) : text, &score, &rounded))
+        return false;
+    *ret = (struct gr_position){.rank = gr_score_rank(score) + (exclusive != is_upper)};
+    return true;
+}
+
+// "[a", "(a", "-" or "+".
+static bool read_name_bound(
+    struct gr_arena *arena, struct gr_bytes text, bool is_upper, struct gr_position *ret)
+{
+    uint8_t mark = text.size > 0 ? text.data[0] : 0;
+    *ret = (struct gr_position){.rank = mark == '+'};
+    if (mark == '+' || mark == '-')
+        return text.size == 1;
+    if (mark != '[' && mark != '(')
+        return false;
+    bool is_cut = text.size - 1 > GR_ELEMENT_NAME_BYTES_MAX; // then no member equals it
+    ret->name = gr_bytes(text.data + 1, is_cut ? GR_ELEMENT_NAME_BYTES_MAX : text.size - 1);
+    if (is_cut || (mark == '(') != is_upper)
+        *ret = gr_position_next(arena, *ret);
+    return true;
+}
+
+// The range is in arg[2] and arg[3]. False: failed. Otherwise cmd->flag says that it is flipped.
+static bool read_range(
+    struct gr_redis_command *cmd, const struct range *range, struct gr_section *ret)
+{
+    if (range->kind == BY_INDEX) {
+        int64_t start, stop;
+        if (!gr_redis_integer(cmd, cmd->arg[2], &start) ||
+            !gr_redis_integer(cmd, cmd->arg[3], &stop))
+            return false;
+        *ret = gr_redis_by_index(start, stop, range->reverse, &cmd->flag);
+        return true;
+    }
+    struct gr_bytes min = cmd->arg[2 + range->reverse], max = cmd->arg[3 - range->reverse];
+    *ret = gr_section_all(range->kind == BY_SCORE ? GR_ORDER_SCORE : GR_ORDER_NAME);
+    ret->reverse = range->reverse;
+    if (range->kind == BY_SCORE &&
+        !(read_score_bound(min, false, &ret->from) && read_score_bound(max, true, &ret->to)))
+        gr_redis_fail(cmd, "ERR min or max is not a float");
+    if (range->kind == BY_NAME && !(read_name_bound(&cmd->arena, min, false, &ret->from) &&
+                                      read_name_bound(&cmd->arena, max, true, &ret->to)))
+        gr_redis_fail(cmd, "ERR min or max not valid string range item");
+    if (range->offset < 0 || range->count == 0) {
+        ret->to = ret->from;
+    } else {
+        ret->start = range->offset;
+        if (range->count > 0 && range->count - 1 <= INT64_MAX - range->offset)
+            ret->stop = range->offset + (range->count - 1);
+    }
+    return !cmd->failed;
+}
+
+// What the command's name says.
+static struct range range_of(const struct gr_redis_command *cmd)
+{
+    const char *name = cmd->spec->name;
+    bool by_score = strstr(name, "score") != NULL || strcmp(name, "zcount") == 0;
+    return (struct range){.kind = strstr(name, "lex") != NULL ? BY_NAME
+                                  : by_score                  ? BY_SCORE
+                                                              : BY_INDEX,
+        .reverse = strncmp(name, "zrev", 4) == 0,
+        .count = -1};
+}
+
+// ---- ZRANGE, ZREVRANGE, ZRANGEBYSCORE, ZREVRANGEBYSCORE, ZRANGEBYLEX, ZREVRANGEBYLEX ---------
+
+// False: failed.
+static bool read_options(struct gr_redis_command *cmd, struct range *range)
+{
+    bool is_general = strcmp(cmd->spec->name, "zrange") == 0;
+    for (uint32_t i = 4; i < cmd->arg_count && !cmd->failed; i++) {
+        struct gr_bytes word = cmd->arg[i];
+        if (gr_redis_is(word, "withscores")) {
+            range->with_scores = true;
+        } else if (gr_redis_is(word, "limit") && i + 2 < cmd->arg_count) {
+            (void)(gr_redis_integer(cmd, cmd->arg[i + 1], &range->offset) &&
+                   gr_redis_integer(cmd, cmd->arg[i + 2], &range->count));
+            i += 2;
+        } else if (is_general && !range->reverse && gr_redis_is(word, "rev")) {
+            range->reverse = true;
+        } else if (is_general && range->kind == BY_INDEX &&
+                   (gr_redis_is(word, "byscore") || gr_redis_is(word, "bylex"))) {
+            range->kind = gr_redis_is(word, "bylex") ? BY_NAME : BY_SCORE;
+        } else {
+            gr_redis_fail_syntax(cmd);
+        }
+    }
+    if (!cmd->failed && range->count != -1 && range->kind == BY_INDEX)
+        gr_redis_fail(cmd, "ERR syntax error, LIMIT is only supported in combination with either "
+                           "BYSCORE or BYLEX");
+    if (!cmd->failed && range->with_scores && range->kind == BY_NAME)
+        gr_redis_fail(cmd, "ERR syntax error, WITHSCORES not supported in combination with BYLEX");
+    return !cmd->failed;
+}
+
+// cmd->option says how the items are shown.
+GR_REDIS_PREPARE(zrange)
+{
+    struct range range = range_of(cmd);
+    struct gr_section section;
+    cmd->flag = false;
+    if (!read_options(cmd, &range) || !read_range(cmd, &range, &section))
+        return;
+    cmd->option = GR_REDIS_NAMES | (cmd->flag ? GR_REDIS_FLIPPED : 0);
+    if (range.with_scores)
+        cmd->option |= GR_REDIS_SCORES | (session->resp3 ? GR_REDIS_PAIRS : 0);
+    (void)gr_redis_ask_section(cmd, &section);
+}
+
+// The ZRANGE and ZPOP families, and LRANGE.
+GR_REDIS_TAKE(range)
+{
+    if (result->op == GR_OP_GET && !gr_redis_typed(cmd, result))
+        return;
+    result = gr_redis_collect(session, cmd, index, result);
+    if (result != NULL)
+        gr_redis_reply_items(session, cmd, result->item, result->item_count, cmd->option);
+}
+
+// ---- ZCOUNT, ZLEXCOUNT, ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX --------------------
+
+GR_REDIS_PREPARE(zbetween)
+{
+    (void)session;
+    struct range range = range_of(cmd);
+    struct gr_section section;
+    if (!read_range(cmd, &range, &section))
+        return;
+    if (!(cmd->spec->flags & GR_REDIS_WRITE)) // all elements are passed, and so counted
+        section.start = INT64_MAX;
+    (void)gr_redis_ask_section(cmd, &section);
+}
+
+// ---- ZPOPMIN, ZPOPMAX ------------------------------------------------------------------------
+
+GR_REDIS_PREPARE(zpop)
+{
+    int64_t count;
+    if (cmd->arg_count > 3) {
+        gr_redis_fail_syntax(cmd);
+        return;
+    }
+    if (!gr_redis_read_count(cmd, 2, &count))
+        return;
+    struct gr_section section =
+        gr_section_first((uint64_t)count, strcmp(cmd->spec->name, "zpopmax") == 0);
+    cmd->option = GR_REDIS_NAMES | GR_REDIS_SCORES |
+                  (session->resp3 && cmd->arg_count == 3 ? GR_REDIS_PAIRS : 0);
+    (void)gr_redis_ask_section(cmd, &section);
+}
