@@ -10,6 +10,8 @@
 //       exchange, that it is not missing data itself (damage-3). The exception is an owner that
 //       does not hold the partition either: whatever it has is enough. Otherwise two such owners
 //       would wait for each other.
+//   source-3  A finished transfer counts only while this node stays an owner, because it misses the
+//       writes of any other time.
 //
 // Owns: p->given (the sources that are done), while the partition is not held.
 #include "core/placement/holder.h"
