@@ -29,8 +29,6 @@ struct gr_section {
     bool inverts;   // the elements that are not between start and stop are selected
 };
 
-#define GR_POSITION_END ((struct gr_position){.rank = UINT64_MAX})
-
 // An element as clients see it.
 struct gr_item {
     struct gr_bytes name, value;
