@@ -1,5 +1,12 @@
 # Bytes to structs and back; OpenSSL authenticates contexts, and speaks TLS.
 gr_wire_sources = files(
+    'backup/archive.c',
+    'backup/entry.c',
+    'backup/rdb.c',
+    'backup/rdb_packed.c',
+    'backup/rdb_scan.c',
+    'backup/rdb_skip.c',
+    'backup/rdb_write.c',
     'disk/disk.c',
     'disk/disk_folder.c',
     'disk/disk_gather.c',
@@ -27,7 +34,7 @@ gr_wire_sources = files(
     'token.c',
 )
 
-gr_wire_deps = [gr_base_dep, gr_core_dep, crypto_dep, ssl_dep]
+gr_wire_deps = [gr_base_dep, gr_core_dep, crypto_dep, ssl_dep, dependency('libzstd'), dependency('liblzf')]
 if gr_wire_sources.length() > 0
     gr_wire_lib = static_library(
         'gr_wire',
