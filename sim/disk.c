@@ -410,6 +410,7 @@ bool sim_disk_indexes(struct sim_disk *disk, const struct gr_key *key, struct gr
 }
 
 struct page {
+    size_t bytes; // of values
     const struct gr_effect *effect;
     struct gr_arena *arena;
     struct gr_clock clock;
@@ -443,6 +444,7 @@ static void on_record(void *host, const struct gr_entry *entry)
     *add_entry(page) = (struct gr_entry){.key = gr_key_copy(page->arena, &entry->key),
         .record = gr_record_copy(page->arena, &entry->record, !page->effect->whole),
         .unreadable = entry->unreadable};
+    page->bytes += page->effect->whole ? gr_record_value_bytes(&entry->record) : 0;
     if (entry->unreadable && !page->effect->lenient)
         page->status = GR_ERR_CORRUPT;
 }
@@ -453,7 +455,8 @@ static bool record_row(void *host, struct gr_bytes key, struct gr_bytes value)
     if (gr_bytes_compare(key, page->resume) < 0)
         return true;
     gr_cursor cursor = gr_disk_cursor(key);
-    page->full = page->count >= page->effect->limit && cursor >= page->end;
+    page->full =
+        (page->count >= page->effect->limit || page->bytes >= GR_PAGE_BYTES) && cursor >= page->end;
     if (page->full)
         return false;
     must(gr_disk_gather_row(&page->gather, key, value));

@@ -231,12 +231,12 @@ static uint32_t stirred_by(enum gr_canary canary)
 // The oracle excuses reads of a silently lost record, and its disks have no size. Those two rules
 // have stories in test/unit/unverified_test.c and reserve_test.c. Its clients use neither named buckets
 // nor metrics, so those rules have stories in test/unit/bucket_test.c. The rules of paged keys have
-// theirs in test/unit/collections_test.c.
+// theirs in test/unit/collections_test.c, and those of dumps and restores in backup_test.c.
 static bool is_hunted(enum gr_canary canary)
 {
     if (canary == GR_CANARY_UNVERIFIED_BELIEVED || canary == GR_CANARY_RESERVE_IGNORED ||
         (canary >= GR_CANARY_BUCKET_SPLITS && canary <= GR_CANARY_KEYSPACE_STALE) ||
-        (canary >= GR_CANARY_LAG_ANY_REPORT && canary <= GR_CANARY_PURGE_UNEXPIRED))
+        (canary >= GR_CANARY_LAG_ANY_REPORT && canary <= GR_CANARY_RESTORE_LIMITED))
         return false;
     if (canary >= GR_CANARY_THIN_WRITE && canary <= GR_CANARY_FLOOR_PARTS)
         return canary == GR_CANARY_REMOVE_WINS || canary == GR_CANARY_HIDDEN_STAY ||

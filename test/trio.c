@@ -10,6 +10,7 @@
 #include "redis/redis.h"
 #include "sim/world.h"
 #include "test/script_stub.h"
+#include "test/short_reply.h"
 #include "wire/disk/disk.h"
 #include "wire/peer/frame.h"
 
@@ -231,6 +232,25 @@ static void start(struct host *host)
     host->config.blank = false;
 }
 
+void trio_lose(int node, const char *lost)
+{
+    struct host *host = &trio.host[node];
+    struct gr_key key = gr_key_make(gr_bytes_text("default"), gr_bytes_text(lost));
+    struct gr_record stored = trio_stored(node, lost);
+    trio_check(!gr_record_empty(&stored), "the record was there");
+    struct gr_store_batch *batch = gr_store_batch_new();
+    gr_store_batch_delete(batch, gr_disk_record_key(&trio.arena, &key));
+    for (uint32_t i = 0; i < gr_record_elements(&stored); i++) {
+        const struct gr_element *at = &stored.folder->element[i];
+        if (stored.folder->layout != GR_ROWS_INLINE)
+            gr_store_batch_delete(batch,
+                gr_disk_element_key(&trio.arena, &key, stored.folder->layout, at->type, at->name));
+    }
+    uint64_t number;
+    trio_check(gr_store_apply(host->disk.store, batch, &number) == GR_OK, "its rows are removed");
+    gr_store_batch_free(batch);
+}
+
 static void restart(int node, const char *lost)
 {
     struct host *host = &trio.host[node];
@@ -238,23 +258,8 @@ static void restart(int node, const char *lost)
     trio_cut(node);
     gr_node_free(host->node);
     sim_disk_crash(&host->disk, host->disk.applied);
-    if (lost != NULL) {
-        struct gr_key key = gr_key_make(gr_bytes_text("default"), gr_bytes_text(lost));
-        struct gr_record stored = trio_stored(node, lost);
-        trio_check(!gr_record_empty(&stored), "the record was there");
-        struct gr_store_batch *batch = gr_store_batch_new();
-        gr_store_batch_delete(batch, gr_disk_record_key(&trio.arena, &key));
-        for (uint32_t i = 0; i < gr_record_elements(&stored); i++) {
-            const struct gr_element *at = &stored.folder->element[i];
-            if (stored.folder->layout != GR_ROWS_INLINE)
-                gr_store_batch_delete(batch, gr_disk_element_key(&trio.arena, &key,
-                                                 stored.folder->layout, at->type, at->name));
-        }
-        uint64_t number;
-        trio_check(
-            gr_store_apply(host->disk.store, batch, &number) == GR_OK, "its rows are removed");
-        gr_store_batch_free(batch);
-    }
+    if (lost != NULL)
+        trio_lose(node, lost);
     start(host);
     trio_heal();
 }
@@ -401,33 +406,24 @@ static const struct gr_token_key *token_key(void *host)
     return &key;
 }
 
-// One reply of RESP2, whose texts have no line ends. Returns what follows.
-static const char *shorten(const char *reply, struct gr_writer *out)
-{
-    const char *next = strchr(reply, '\n') + 1;
-    if ((reply[0] == '$' || reply[0] == '*') && reply[1] == '-') {
-        gr_write_bytes(out, gr_bytes_text("nil"));
-    } else if (reply[0] == '$') {
-        gr_write_bytes(out, gr_bytes(next, strcspn(next, "\r")));
-        next = strchr(next, '\n') + 1;
-    } else if (reply[0] == '*') {
-        gr_write_u8(out, '[');
-        for (long left = strtol(reply + 1, NULL, 10); left > 0; left--) {
-            next = shorten(next, out);
-            gr_write_bytes(out, gr_bytes(" ", left > 1));
-        }
-        gr_write_u8(out, ']');
-    } else {
-        reply += reply[0] != '-';
-        gr_write_bytes(out, gr_bytes(reply, strcspn(reply, " \r")));
-    }
-    return next;
-}
-
 void trio_begin(int node, const char *command)
 {
     gr_redis_input(trio.host[node].session, gr_bytes_text(command));
     gr_redis_input(trio.host[node].session, gr_bytes_text("\r\n"));
+}
+
+// The reply is followed by a zero byte.
+static struct gr_bytes await_reply(struct gr_redis *session)
+{
+    struct gr_writer *output = gr_redis_output(session);
+    do
+        trio_pass(1);
+    while (output->size == 0);
+    gr_write_u8(output, 0);
+    struct gr_bytes reply = gr_arena_copy(&trio.arena, gr_writer_bytes(output));
+    gr_writer_consume(output, output->size);
+    gr_redis_flushed(session);
+    return gr_bytes(reply.data, reply.size - 1);
 }
 
 const char *trio_ask(int node, const char *format, ...)
@@ -437,21 +433,27 @@ const char *trio_ask(int node, const char *format, ...)
     va_start(args, format);
     vsnprintf(command, sizeof command, format, args);
     va_end(args);
-    struct gr_redis *session = trio.host[node].session;
-    struct gr_writer *output = gr_redis_output(session), text;
+    struct gr_writer text;
     trio_begin(node, command);
-    do
-        trio_pass(1);
-    while (output->size == 0);
-    gr_write_u8(output, 0);
     gr_writer_init(&text, 1 << 20);
-    (void)shorten((const char *)output->data, &text);
+    (void)shorten((const char *)await_reply(trio.host[node].session).data, &text);
     gr_write_u8(&text, 0);
     const char *reply = (const char *)gr_arena_copy(&trio.arena, gr_writer_bytes(&text)).data;
     gr_writer_deinit(&text);
-    gr_writer_consume(output, output->size);
-    gr_redis_flushed(session);
     return reply;
+}
+
+struct gr_bytes trio_ask_raw(int node, const struct gr_bytes *word, size_t count)
+{
+    struct gr_writer command;
+    struct gr_resp resp = {&command, false};
+    gr_writer_init(&command, 1 << 26);
+    gr_resp_array(&resp, count);
+    for (size_t i = 0; i < count; i++)
+        gr_resp_bulk(&resp, word[i]);
+    gr_redis_input(trio.host[node].session, gr_writer_bytes(&command));
+    gr_writer_deinit(&command);
+    return await_reply(trio.host[node].session);
 }
 
 void trio_check(bool good, const char *what)

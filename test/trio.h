@@ -13,6 +13,8 @@ enum { A, B, C, TRIO };
 
 // The reply, until the story ends, in short: "OK", "12", "nil", "[a 1 b 2]", "-WRONGTYPE".
 __attribute__((format(printf, 2, 3))) const char *trio_ask(int node, const char *format, ...);
+// For binary words. The reply is RESP2, and is valid as long.
+struct gr_bytes trio_ask_raw(int node, const struct gr_bytes *word, size_t count);
 void trio_expect(int node, const char *command, const char *reply);
 void trio_everywhere(const char *command, const char *reply);
 // It runs beside what is asked next. Ask "" for its reply.
@@ -26,6 +28,7 @@ void trio_heal(void);    // all links are up, and nothing is compared yet
 void trio_pass(int64_t ms);
 void trio_mend(void); // heals, and lets time pass until all have compared
 void trio_restart(int node);
+void trio_lose(int node, const char *key); // its disk loses that record silently
 // It restarts without the record of that key, or with all records if `key` is NULL. Its first scrub
 // is slow: a page takes TRIO_SCRUB_PAGE_MS.
 enum { TRIO_SCRUB_PAGE_MS = 100 };

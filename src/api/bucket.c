@@ -158,6 +158,8 @@ const char *gr_bucket_check_name(struct gr_bytes name)
 struct entry {
     struct gr_map_node link; // first
     struct gr_props props;
+    size_t name_size;
+    uint8_t name[];
 };
 
 uint64_t gr_bucket_id(struct gr_bytes name)
@@ -205,8 +207,14 @@ void gr_buckets_take(struct gr_buckets *buckets, uint64_t id, struct gr_bytes va
     struct gr_props props = decode(id, value);
     if (props.set == 0)
         return;
-    struct entry *entry = gr_hook_memory(NULL, sizeof *entry);
+    struct gr_reader in = gr_reader_of(value);
+    (void)gr_read_u8(&in);
+    struct gr_bytes name = gr_read_block(&in, GR_BUCKET_BYTES_MAX);
+    struct entry *entry = gr_hook_memory(NULL, sizeof *entry + name.size);
     entry->props = props;
+    entry->name_size = name.size;
+    if (name.size > 0)
+        memcpy(entry->name, name.data, name.size);
     gr_map_insert(&buckets->by_id, &entry->link, id);
 }
 
@@ -215,6 +223,17 @@ void gr_buckets_load(struct gr_buckets *buckets, const struct gr_facts *facts)
     for (const struct gr_known *known = NULL;
          (known = gr_facts_next(facts, GR_FACT_BUCKET, known)) != NULL;)
         gr_buckets_take(buckets, known->key, gr_bytes(known->value, known->size));
+}
+
+void gr_buckets_visit(const struct gr_buckets *buckets,
+    void (*visit)(void *host, struct gr_bytes name, const struct gr_props *props), void *host)
+{
+    for (uint32_t i = 0; i < buckets->by_id.bucket_count; i++) {
+        for (const struct gr_map_node *at = buckets->by_id.bucket[i]; at != NULL; at = at->next) {
+            const struct entry *entry = (const struct entry *)at;
+            visit(host, gr_bytes(entry->name, entry->name_size), &entry->props);
+        }
+    }
 }
 
 void gr_buckets_deinit(struct gr_buckets *buckets)

@@ -97,6 +97,8 @@ struct gr_buckets {
 };
 void gr_buckets_take(struct gr_buckets *buckets, uint64_t id, struct gr_bytes value);
 void gr_buckets_load(struct gr_buckets *buckets, const struct gr_facts *facts); // takes all
+void gr_buckets_visit(const struct gr_buckets *buckets,
+    void (*visit)(void *host, struct gr_bytes name, const struct gr_props *props), void *host);
 void gr_buckets_deinit(struct gr_buckets *buckets);
 // Never NULL. Valid until the next gr_buckets_take.
 const struct gr_props *gr_buckets_find(const struct gr_buckets *buckets, struct gr_bytes name);

@@ -14,7 +14,7 @@
 
 #include "gramme/gramme.h"
 
-enum kind { KIND_TEXT, KIND_COUNT, KIND_QUORUM, KIND_SPAN, KIND_FLAG, KIND_OUTPUT };
+enum kind { KIND_TEXT, KIND_COUNT, KIND_QUORUM, KIND_SPAN, KIND_FLAG, KIND_OUTPUT, KIND_LIST };
 
 struct option {
     const char *name;  // with its dashes
@@ -52,7 +52,7 @@ static const struct option table[GR_OPTION_COUNT] = {
     [GR_OPTION_BLIND] = {"--blind", "", KIND_FLAG, PLACE(blind), 0, 0, "",
         "Write without a context; keep existing siblings"},
     [GR_OPTION_MATCH] = {"--match", "", KIND_TEXT, PLACE(match), 0, 0, "PATTERN",
-        "List only keys that match a glob: `*`, `?`, `[a-z]`"},
+        "Only keys that match a glob: `*`, `?`, `[a-z]`"},
     [GR_OPTION_NODES] = {"--nodes", "", KIND_COUNT, PLACE(nodes), 1, 32, "N",
         "Number of nodes (default 3)"},
     [GR_OPTION_DIR] = {"--dir", "", KIND_TEXT, PLACE(dir), 0, 0, "DIR",
@@ -72,6 +72,35 @@ static const struct option table[GR_OPTION_COUNT] = {
         "Use TLS and trust these CAs instead of the system's"},
     [GR_OPTION_CREDENTIALS] = {"--credentials", "", KIND_TEXT, PLACE(credentials), 0, 0, "FILE",
         "Read instead of `~/.config/gramme/credentials`"},
+    [GR_OPTION_DB] = {"--db", "", KIND_TEXT, PLACE(db), 0, 0, "N", "Only this Redis database"},
+    [GR_OPTION_BUCKET] = {"--bucket", "", KIND_TEXT, PLACE(bucket), 0, 0, "NAME",
+        "Only this bucket"},
+    [GR_OPTION_INTO_DB] = {"--into-db", "", KIND_TEXT, PLACE(into_db), 0, 0, "N",
+        "Write the keys to this database instead"},
+    [GR_OPTION_REPLACE] = {"--replace", "", KIND_FLAG, PLACE(replace), 0, 0, "",
+        "Overwrite keys that exist"},
+    [GR_OPTION_DRY_RUN] = {"--dry-run", "", KIND_FLAG, PLACE(dry_run), 0, 0, "",
+        "Check the source and write nothing"},
+    [GR_OPTION_RESUME] = {"--resume", "", KIND_FLAG, PLACE(resume), 0, 0, "",
+        "Continue an interrupted run"},
+    [GR_OPTION_USERS] = {"--users", "", KIND_FLAG, PLACE(users), 0, 0, "",
+        "Include users and their rules, without passwords"},
+    [GR_OPTION_AGAINST_CLUSTER] = {"--against-cluster", "", KIND_FLAG, PLACE(against_cluster), 0, 0,
+        "", "List keys that differ from the cluster"},
+    [GR_OPTION_SKIP] = {"--skip", "", KIND_LIST, PLACE(skip), 0, 0, "KIND",
+        "Leave out this kind of data; can be repeated"},
+    [GR_OPTION_FOLLOW] = {"--follow", "", KIND_FLAG, PLACE(follow), 0, 0, "",
+        "Keep copying changes until the cut-over"},
+    [GR_OPTION_SCAN] = {"--scan", "", KIND_FLAG, PLACE(scan), 0, 0, "",
+        "Read with SCAN instead of replication"},
+    [GR_OPTION_FINISH] = {"--finish", "", KIND_FLAG, PLACE(finish), 0, 0, "",
+        "Drain and end a running `--follow`"},
+    [GR_OPTION_SOURCE_CA] = {"--source-ca", "", KIND_TEXT, PLACE(source_ca), 0, 0, "FILE",
+        "CAs to trust for a `rediss://` source"},
+    [GR_OPTION_FROM] = {"--from", "", KIND_TEXT, PLACE(from), 0, 0, "BACKUP",
+        "Read this backup instead of the cluster"},
+    [GR_OPTION_FORMAT] = {"--format", "", KIND_TEXT, PLACE(format), 0, 0, "NAME",
+        "rdb (default) or resp"},
 };
 
 // "500ms", "30s", "5m", "2h", "7d" to milliseconds; false when it is none of these.
@@ -131,6 +160,16 @@ static bool set_output(const char *text, enum gr_output *ret_output)
     return false;
 }
 
+static bool add_to_list(const char **list, const char *text)
+{
+    size_t count = 0;
+    while (list[count] != NULL)
+        count++;
+    if (count < GR_OPTION_LIST_MAX)
+        list[count] = text;
+    return count < GR_OPTION_LIST_MAX;
+}
+
 static bool set_value(const struct option *option, const char *text, struct gr_options *options,
     char *ret_why, size_t why_size)
 {
@@ -140,6 +179,12 @@ static bool set_value(const struct option *option, const char *text, struct gr_o
     case KIND_TEXT:
         memcpy(place, &text, sizeof(text));
         return true;
+    case KIND_LIST:
+        if (add_to_list((const char **)(void *)place, text))
+            return true;
+        snprintf(ret_why, why_size, "%s can be given %d times at most", option->name,
+            GR_OPTION_LIST_MAX);
+        return false;
     case KIND_OUTPUT:
         if (set_output(text, (enum gr_output *)(void *)place))
             return true;
@@ -177,7 +222,7 @@ static bool set_value(const struct option *option, const char *text, struct gr_o
 }
 
 // The option that `word` names, and its value if one is joined on with '='.
-static const struct option *find(uint32_t allowed, const char *word, const char **ret_value)
+static const struct option *find(uint64_t allowed, const char *word, const char **ret_value)
 {
     for (size_t i = 0; i < GR_OPTION_COUNT; i++) {
         const struct option *option = &table[i];
@@ -199,7 +244,7 @@ static const struct option *find(uint32_t allowed, const char *word, const char 
     return NULL;
 }
 
-static void say_unknown(uint32_t allowed, const char *word, char *ret_why, size_t why_size)
+static void say_unknown(uint64_t allowed, const char *word, char *ret_why, size_t why_size)
 {
     char names[256];
     gr_options_names(allowed, names, sizeof(names));
@@ -208,7 +253,7 @@ static void say_unknown(uint32_t allowed, const char *word, char *ret_why, size_
         names[0] != 0 ? "; valid options: " : "", names);
 }
 
-bool gr_options_parse(uint32_t allowed, int *argc, char **argv, struct gr_options *ret_options,
+bool gr_options_parse(uint64_t allowed, int *argc, char **argv, struct gr_options *ret_options,
     char *ret_why, size_t why_size)
 {
     struct gr_options options = {0};
@@ -283,7 +328,7 @@ const char *gr_options_row(enum gr_option option, char *ret_name, size_t size)
     return row->help;
 }
 
-void gr_options_print(uint32_t allowed)
+void gr_options_print(uint64_t allowed)
 {
     for (size_t i = 0; i < GR_OPTION_COUNT; i++) {
         if ((allowed >> i & 1) == 0)
@@ -294,7 +339,7 @@ void gr_options_print(uint32_t allowed)
     }
 }
 
-void gr_options_names(uint32_t allowed, char *ret, size_t size)
+void gr_options_names(uint64_t allowed, char *ret, size_t size)
 {
     size_t used = 0;
     ret[0] = 0;

@@ -11,6 +11,8 @@ enum gr_output {
     GR_OUTPUT_RAW,   // the value's bytes and nothing else
 };
 
+enum { GR_OPTION_LIST_MAX = 8 };
+
 // Texts are borrowed from argv. A number that was not given is 0.
 struct gr_options {
     const char *verb;                                   // its last word
@@ -29,6 +31,10 @@ struct gr_options {
     int64_t nodes, port_base;
     const char *dir;    // NULL = not given
     const char *engine; // NULL = not given
+    // Backup, restore, import and export. NULL = not given.
+    const char *db, *bucket, *into_db, *source_ca, *from, *format;
+    const char *skip[GR_OPTION_LIST_MAX + 1];
+    bool replace, dry_run, resume, users, against_cluster, follow, scan, finish;
 };
 
 enum gr_option {
@@ -54,10 +60,25 @@ enum gr_option {
     GR_OPTION_TLS,
     GR_OPTION_TLS_CA,
     GR_OPTION_CREDENTIALS,
+    GR_OPTION_DB,
+    GR_OPTION_BUCKET,
+    GR_OPTION_INTO_DB,
+    GR_OPTION_REPLACE,
+    GR_OPTION_DRY_RUN,
+    GR_OPTION_RESUME,
+    GR_OPTION_USERS,
+    GR_OPTION_AGAINST_CLUSTER,
+    GR_OPTION_SKIP,
+    GR_OPTION_FOLLOW,
+    GR_OPTION_SCAN,
+    GR_OPTION_FINISH,
+    GR_OPTION_SOURCE_CA,
+    GR_OPTION_FROM,
+    GR_OPTION_FORMAT,
     GR_OPTION_COUNT
 };
 
-#define GR_TAKES(option) (UINT32_C(1) << GR_OPTION_##option)
+#define GR_TAKES(option) (UINT64_C(1) << GR_OPTION_##option)
 // No option: words may begin with one dash, as rules of users do.
 #define GR_TAKES_DASHES GR_TAKES(COUNT)
 // The options of every command that connects to a node.
@@ -69,7 +90,7 @@ enum gr_option {
 // their order while *argc becomes their number. `--key value`, `--key=value` and, where there is
 // one, `-k value`; after `--` everything is a word. Only the options of the set `allowed` are
 // known. False when something is wrong; ret_why (why_size bytes) then holds one sentence.
-bool gr_options_parse(uint32_t allowed, int *argc, char **argv, struct gr_options *ret_options,
+bool gr_options_parse(uint64_t allowed, int *argc, char **argv, struct gr_options *ret_options,
     char *ret_why, size_t why_size);
 
 // For verbs whose other words are settings: takes "-o json" and its kin out of argv. False if the
@@ -77,10 +98,10 @@ bool gr_options_parse(uint32_t allowed, int *argc, char **argv, struct gr_option
 bool gr_options_take_output(int *argc, char **argv, bool *ret_json);
 
 // Prints one line per option of the set, for help.
-void gr_options_print(uint32_t allowed);
+void gr_options_print(uint64_t allowed);
 // One of them: "-o, --output FORMAT"; returns what it does.
 const char *gr_options_row(enum gr_option option, char *ret_name, size_t size);
 // "--at --output": the names of the set.
-void gr_options_names(uint32_t allowed, char *ret, size_t size);
+void gr_options_names(uint64_t allowed, char *ret, size_t size);
 
 #endif

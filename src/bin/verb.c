@@ -8,7 +8,9 @@
 
 #include "bin/verb.h"
 
-#define ASKING GR_TAKES_COMMON
+#define ASKING    GR_TAKES_COMMON
+#define SELECTING (ASKING | GR_TAKES(DB) | GR_TAKES(MATCH) | GR_TAKES(RESUME))
+#define LOADING   (SELECTING | GR_TAKES(INTO_DB) | GR_TAKES(REPLACE) | GR_TAKES(DRY_RUN))
 #define WRITING                                                                                    \
     (ASKING | GR_TAKES(W) | GR_TAKES(PW) | GR_TAKES(DW) | GR_TAKES(CONTEXT) | GR_TAKES(BLIND))
 
@@ -315,6 +317,57 @@ const struct gr_verb gr_verbs[] = {
         "time and expiry time. A replica that differs from the others is behind or could\n"
         "not be queried.",
         ASKING, 1, 1, gr_verb_key_explain},
+    {"backup verify", "Check a backup file", "FILE|-",
+        "Verifies every chunk and entry of a backup, without a cluster. Exits with status\n"
+        "1 if the file is corrupt, truncated or marked incomplete.\n"
+        "\n"
+        "With `--against-cluster`, also lists the keys that are missing from the cluster,\n"
+        "extra in it or different, and exits with status 1 if there are any.",
+        ASKING | GR_TAKES(AGAINST_CLUSTER), 1, 1, gr_verb_backup_verify},
+    {"backup", "Back up a running cluster", "FILE|-",
+        "Writes all keys with their types, TTLs, siblings and metadata, and the bucket\n"
+        "properties, to FILE or to standard output. The backup contains every write that\n"
+        "was acknowledged before it began, or the write that replaced it. It is not a\n"
+        "snapshot of one moment.\n"
+        "\n"
+        "If a flush ran meanwhile, or W members were down or damaged, the file is named\n"
+        "FILE.incomplete and the exit status is 1.\n"
+        "\n"
+        "A reply may take 30s by default. A failing command is retried for twice the\n"
+        "`--timeout`, on other members too.",
+        SELECTING | GR_TAKES(BUCKET) | GR_TAKES(USERS), 1, 1, gr_verb_backup},
+    {"restore", "Write the keys of a backup to a cluster", "FILE|-",
+        "Writes each key of the backup that the cluster does not have, as a new write.\n"
+        "The cluster can have any size, and can be in use. With `--replace`, existing\n"
+        "keys are overwritten. Keys that are not in the backup are never changed.\n"
+        "\n"
+        "A file is verified before the first write. Repeating a restore is harmless.\n"
+        "Keys that were deleted on purpose since the backup come back too.",
+        LOADING | GR_TAKES(BUCKET) | GR_TAKES(USERS), 1, 1, gr_verb_restore},
+    {"import", "Copy keys from Redis or Valkey", "[FILE|-|URL]",
+        "Loads an RDB file, or the server or Redis Cluster at a URL such as\n"
+        "`redis://USER@HOST:PORT`. `rediss://` uses TLS. The password comes from\n"
+        "`GRAMME_SOURCE_PASSWORD`. Existing keys are kept unless `--replace` is given.\n"
+        "\n"
+        "Data that Gramme cannot store stops the import, unless `--skip` names its kind:\n"
+        "stream, module, function, field-ttl, empty-key or limit. Each skipped key is\n"
+        "listed on standard error.\n"
+        "\n"
+        "With `--follow`, the import keeps copying changes. To cut over, stop the writes\n"
+        "to Redis, run `gramme import --finish` as the same user on the same host, and\n"
+        "then switch the clients.",
+        LOADING | GR_TAKES(SKIP) | GR_TAKES(FOLLOW) | GR_TAKES(SCAN) | GR_TAKES(FINISH) |
+            GR_TAKES(SOURCE_CA),
+        0, 1, gr_verb_import},
+    {"export", "Write keys in a format for Redis", "FILE|-",
+        "Writes an RDB file, or with `--format resp` commands for `redis-cli --pipe`.\n"
+        "Only the visible one of a key's siblings is written, without its metadata.\n"
+        "\n"
+        "Redis has no named buckets. Export one with `--bucket NAME --into-db N`, or\n"
+        "leave them out with `--skip bucket`.",
+        SELECTING | GR_TAKES(BUCKET) | GR_TAKES(INTO_DB) | GR_TAKES(SKIP) | GR_TAKES(FROM) |
+            GR_TAKES(FORMAT),
+        1, 1, gr_verb_export},
     {"verify", "Check the store of a stopped node for corruption", "[--data DIR] [-o json]",
         "Reads every row of the store in the data directory DIR. Reports corrupt rows and\n"
         "inconsistent partition counts, checksums, version vectors and indexes. The node\n"
@@ -360,6 +413,7 @@ const struct gr_term gr_variables[] = {
     {"GRAMME_USER", "User to log in as. `--user` overrides it."},
     {"GRAMME_PASSWORD",
         "Password to log in with. For `gramme tls init`, the new password of `admin`."},
+    {"GRAMME_SOURCE_PASSWORD", "Password of the Redis server that `gramme import` reads."},
     {"GRAMME_TLS_CA",
         "CA certificates to trust. `--tls-ca` overrides it. A node reads it as `tls_ca`."},
     {"GRAMME_CREDENTIALS",
@@ -368,8 +422,11 @@ const struct gr_term gr_variables[] = {
     {"GRAMME_KEY", "The node setting KEY, in upper case: for example, `GRAMME_DATA` sets `data`."},
     {"XDG_CONFIG_HOME",
         "Base directory of the default credentials file (default `$HOME/.config`)."},
+    {"XDG_STATE_HOME",
+        "Base directory of the checkpoints for `--resume` (default `$HOME/.local/state`)."},
     {"XDG_RUNTIME_DIR", "Base directory of the default demo directory."},
-    {"TMPDIR", "Replaces `XDG_RUNTIME_DIR` if that is unset or not writable (default `/tmp`)."},
+    {"TMPDIR",
+        "Replaces `XDG_RUNTIME_DIR` if that is unset or not writable (default `/tmp`). Also the place for temporary files of an import or export (default `/var/tmp`)."},
     {"NO_COLOR", "If set, `gramme status` prints warnings without color."},
     {"MALLOC_CONF", "Options of the jemalloc allocator. `thp:default` turns huge pages off."},
 };

@@ -30,7 +30,7 @@ struct gr_verb {
     const char *summary;      // half a line for the list of verbs
     const char *usage;        // what follows the name on the command line
     const char *story;        // the page of `gramme help VERB`, without usage and options
-    uint32_t options;         // GR_TAKES(...) of the options that it takes, joined by |
+    uint64_t options;         // GR_TAKES(...) of the options that it takes, joined by |
     int words_min, words_max; // how many arguments that are no options; -1 = it parses argv itself
     int (*run)(const struct gr_options *options, int argc, char **argv);
 };
@@ -86,6 +86,11 @@ int gr_verb_acl(const struct gr_options *options, int argc, char **argv);
 int gr_verb_bucket(const struct gr_options *options, int argc, char **argv);
 int gr_verb_top(const struct gr_options *options, int argc, char **argv);
 int gr_verb_audit(const struct gr_options *options, int argc, char **argv);
+int gr_verb_backup(const struct gr_options *options, int argc, char **argv);
+int gr_verb_backup_verify(const struct gr_options *options, int argc, char **argv);
+int gr_verb_restore(const struct gr_options *options, int argc, char **argv);
+int gr_verb_import(const struct gr_options *options, int argc, char **argv);
+int gr_verb_export(const struct gr_options *options, int argc, char **argv);
 
 // The settings of a server, from these flags, its file and the environment. Returns an exit code, having said why.
 struct gr_config;

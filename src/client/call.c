@@ -86,7 +86,7 @@ enum gramme_outcome gr_client_fail(
 // The node's own error: its first word decides what became of a write. NOREPLICAS, and INCOMPLETE
 // of Redis' own commands, leave that open; every other is said before the first replica was
 // written.
-static enum gramme_outcome fail_with(struct gramme *client, struct gr_bytes error)
+enum gramme_outcome gr_client_fail_with(struct gramme *client, struct gr_bytes error)
 {
     const char *text = (const char *)error.data;
     size_t word = 0;
@@ -139,7 +139,7 @@ static enum gramme_outcome ask(
 {
     enum gramme_outcome outcome = gr_client_exchange(client, gr_writer_bytes(request), ret_reply);
     return outcome == GRAMME_OK && (*ret_reply)->type == GR_REPLY_ERROR
-               ? fail_with(client, (*ret_reply)->text)
+               ? gr_client_fail_with(client, (*ret_reply)->text)
                : outcome;
 }
 

@@ -18,7 +18,7 @@
 
 #include "client/inside.h"
 
-enum { PIECE_BYTES = 64 << 10 };
+enum { PIECE_BYTES = GR_CLIENT_PIECE_BYTES };
 
 static int64_t now_ms(void)
 {
@@ -112,6 +112,20 @@ static ssize_t receive_plain(struct gramme *client, uint8_t to[PIECE_BYTES], int
     return tls->error[0] != 0 ? -EBADMSG : size > 0 ? size : -EAGAIN;
 }
 
+int gr_client_send(struct gramme *client, struct gr_bytes bytes)
+{
+    return send_plain(client, bytes, now_ms() + client->timeout_ms);
+}
+
+ssize_t gr_client_receive(struct gramme *client, uint8_t to[GR_CLIENT_PIECE_BYTES], int timeout_ms)
+{
+    int64_t deadline_ms = now_ms() + timeout_ms;
+    ssize_t size = -EAGAIN;
+    while (size == -EAGAIN)
+        size = receive_plain(client, to, deadline_ms);
+    return size;
+}
+
 // ---- connecting ------------------------------------------------------------------------------
 
 // A socket connected to one address, or -1 with errno.
@@ -141,7 +155,7 @@ static int connect_to(const struct addrinfo *info, int64_t deadline_ms)
 
 // A kept connection is looked at before it is used: one that the node has closed meanwhile, or that
 // has bytes nobody asked for, is made anew, so that a node's restart costs no call.
-static bool is_alive(const struct gramme *client)
+bool gr_client_is_alive(const struct gramme *client)
 {
     struct pollfd poll_fd = {.fd = client->fd, .events = POLLIN};
     return client->fd >= 0 && poll(&poll_fd, 1, 0) == 0;
@@ -170,7 +184,7 @@ static enum gramme_outcome shake_hands(struct gramme *client, int64_t deadline_m
 
 enum gramme_outcome gr_client_connect(struct gramme *client)
 {
-    if (is_alive(client))
+    if (gr_client_is_alive(client))
         return GRAMME_OK;
     gr_client_disconnect(client);
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *list = NULL;

@@ -1,8 +1,9 @@
-// What the files of libgramme share; nobody else includes it.
+// What the files of libgramme share with each other and with src/bin/backup/pipe.c.
 #ifndef GR_CLIENT_INSIDE_H
 #define GR_CLIENT_INSIDE_H
 
 #include <openssl/ssl.h>
+#include <sys/types.h>
 
 #include "base/arena.h"
 #include "base/bytes.h"
@@ -11,7 +12,8 @@
 #include "wire/tls.h"
 
 enum {
-    GR_CLIENT_BYTES_MAX = 64 << 20, // of a request, and of a reply
+    GR_CLIENT_BYTES_MAX = 64 << 20,   // of a request, and of a reply
+    GR_CLIENT_PIECE_BYTES = 64 << 10, // of one read
     GR_CLIENT_TIMEOUT_MS = 5000,
     GR_CLIENT_WORD_BYTES = 32,
     GR_CLIENT_ERROR_BYTES = 1024,
@@ -45,6 +47,9 @@ static inline struct gr_bytes gr_client_bytes(struct gramme_bytes bytes)
 __attribute__((format(printf, 4, 5))) enum gramme_outcome gr_client_fail(
     struct gramme *client, enum gramme_outcome outcome, const char *word, const char *format, ...);
 
+// The same for an error reply.
+enum gramme_outcome gr_client_fail_with(struct gramme *client, struct gr_bytes error);
+
 // ---- a call: begin, words, end (call.c) ------------------------------------------------------
 
 void gr_client_begin(struct gramme *client, size_t words);
@@ -60,6 +65,12 @@ enum gramme_outcome gr_client_end(struct gramme *client, const struct gr_reply *
 // Connects unless there is a connection that looks alive.
 enum gramme_outcome gr_client_connect(struct gramme *client);
 void gr_client_disconnect(struct gramme *client);
+// It is connected, and the other side has neither sent anything nor closed the connection.
+bool gr_client_is_alive(const struct gramme *client);
+// 0, or an errno.
+int gr_client_send(struct gramme *client, struct gr_bytes bytes);
+// The number of bytes; 0 at the end of the connection; or a negative errno.
+ssize_t gr_client_receive(struct gramme *client, uint8_t to[GR_CLIENT_PIECE_BYTES], int timeout_ms);
 // Sends a request and reads one reply that is no push.
 enum gramme_outcome gr_client_exchange(
     struct gramme *client, struct gr_bytes request, const struct gr_reply **ret_reply);

@@ -56,8 +56,10 @@ enum gr_call_kind {
     GR_CALL_SCAN,
     GR_CALL_COUNT,
     GR_CALL_FLUSH,
-    GR_CALL_HINT,    // one hint on its way to its owner
-    GR_CALL_EXECUTE, // a command at its coordinator
+    GR_CALL_DUMP,
+    GR_CALL_DUMP_PAGE, // a holder's part of a dump
+    GR_CALL_HINT,      // one hint on its way to its owner
+    GR_CALL_EXECUTE,   // a command at its coordinator
     // These only keep track of work that other calls do:
     GR_CALL_ROUTE,       // a command on its way to its coordinator
     GR_CALL_TRANSACTION, // at the node where its client is

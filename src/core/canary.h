@@ -186,6 +186,17 @@
     X(STALE_TOTALS, "stale-totals", "the totals of a paged key are used after a flush")            \
     X(ANY_LEADER, "any-leader", "any replica answers for a paged key")                             \
     X(PURGE_UNEXPIRED, "purge-unexpired", "a purge for expiry does not check the expiry time")     \
+    X(DUMP_QUORUM_ONLY, "dump-quorum-only", "a dump asks only R holders")                          \
+    X(DUMP_UNVERIFIED, "dump-unverified", "a page of a dump is not compared with the Merkle tree") \
+    X(DUMP_UNTHROTTLED, "dump-unthrottled", "a dump ignores the throttle")                         \
+    X(RESTORE_OVERWRITES, "restore-overwrites", "a restore always replaces the key")               \
+    X(RESTORE_TTL_LAST, "restore-ttl-last", "a large collection gets its TTL with the last part")  \
+    X(RESTORE_ONE_SIBLING, "restore-one-sibling",                                                  \
+        "a key that has some of its siblings is not completed")                                    \
+    X(RESTORE_NEW_TIME, "restore-new-time", "a restored value gets the current time")              \
+    X(RESTORE_ONE_PART, "restore-one-part",                                                        \
+        "a collection that has some of its parts is not completed")                                \
+    X(RESTORE_LIMITED, "restore-limited", "the limit for siblings applies to a restore")           \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
     X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \
     X(DOWN_UNCALLED, "down-uncalled", "nobody ever calls a member that is down")                   \

@@ -75,7 +75,7 @@ void gr_node_count_given(struct gr_node *node, const struct gr_message *message,
     if (message->type == GR_MSG_PAGE)
         count_page(node, message, out);
     else if (message->type == GR_MSG_OFFER || message->type == GR_MSG_OFFERED ||
-             message->type >= GR_MSG_PART)
+             message->type == GR_MSG_PART || message->type == GR_MSG_PARTED)
         count_offer(node, message, out);
 }
 

@@ -64,8 +64,10 @@ struct gr_partition {
     bool unswept;            // some row may be below one
     struct gr_clock tray;    // dots of the hints that were kept since there last was none
     enum gr_cached cached;
-    bool strippable;            // it has, or what is awaited is not known
-    struct gr_instant complete; // repair/lag.c; 0: unknown
+    bool strippable;                // it has, or what is awaited is not known
+    struct gr_instant complete;     // repair/lag.c; 0: unknown
+    uint32_t dumped_leaf;           // dump_page-2: it counts as verified
+    struct gr_instant dumped_until; // until then
 };
 
 enum gr_timer_kind {

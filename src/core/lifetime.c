@@ -97,6 +97,11 @@ struct gr_node *gr_node_new(const struct gr_node_config *config)
     return node;
 }
 
+static void free_call(struct gr_node *node, struct gr_call *call)
+{
+    (call->kind == GR_CALL_DUMP_PAGE ? gr_dump_page_cancel : gr_call_free)(node, call);
+}
+
 void gr_node_free(struct gr_node *node)
 {
     gr_assert(node->sink == NULL);
@@ -105,7 +110,7 @@ void gr_node_free(struct gr_node *node)
     gr_ownerless_deinit(node);
     for (uint32_t i = 0; i < node->calls.bucket_count; i++)
         while (node->calls.bucket[i] != NULL)
-            gr_call_free(node, GR_CONTAINER(node->calls.bucket[i], struct gr_call, by_id));
+            free_call(node, GR_CONTAINER(node->calls.bucket[i], struct gr_call, by_id));
     gr_assert(node->call_count == 0 && node->late.count == 0);
     gr_replica_deinit(node);
     gr_damage_deinit(node);

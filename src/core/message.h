@@ -67,6 +67,9 @@ enum gr_message_type {
     // Paged keys in an exchange (core/repair/offer_pages.c).
     GR_MSG_PART,   // like OFFER, for `part` of the key; that of the page table has no record
     GR_MSG_PARTED, // like OFFERED; for the table the head and hash_list, for the head no record
+    // Backups (core/request/dump.c).
+    GR_MSG_DUMP,   // one verified page with values: partition, cursor
+    GR_MSG_DUMPED, // like PAGE
     GR_MSG_TYPE_COUNT
 };
 
@@ -84,6 +87,7 @@ enum {
     GR_SPOKEN_REPORTS = 6,    // a node asks its peers for their status
     GR_SPOKEN_LAG = 6,        // replication lag is measured, and reads can be bounded
     GR_SPOKEN_PAGES = 6,      // sorted sets, lists, sections and paged keys
+    GR_SPOKEN_BACKUPS = 6,    // dumps and restores
     GR_SPOKEN_EARLY_ROWS = 6, // a longer TTL leaves its expiry row where it is (write-1)
 };
 
@@ -130,6 +134,7 @@ struct gr_write {
     struct gr_record draft;
     bool ownerless;    // the draft adds to shares of this node, which no owner knows (ownerless.c)
     bool has_metadata; // as in struct gr_sibling
+    bool restores;     // the draft may exceed the limit for siblings (restore-6)
     struct gr_bytes value;
     struct gr_context context; // what the client saw
     uint8_t w, pw, dw;         // w as in struct gr_request

@@ -71,7 +71,7 @@ static void on_answer(struct gr_node *node, uint16_t peer, const struct gr_messa
 {
     struct gr_map_node *link = gr_map_first(&node->calls, message->id);
     if (link == NULL) {
-        if (message->type != GR_MSG_RESULT)
+        if (message->type != GR_MSG_RESULT && message->type != GR_MSG_DUMPED)
             (void)gr_exchange_on_message(node, peer, message);
         return;
     }
@@ -89,6 +89,8 @@ static void on_answer(struct gr_node *node, uint16_t peer, const struct gr_messa
         gr_reset_on_report(node, (struct gr_put *)call, &message->record);
     else if (message->type == GR_MSG_PAGE && call->kind == GR_CALL_SCAN)
         gr_keys_on_page(node, call, peer, message);
+    else if (message->type == GR_MSG_DUMPED && call->kind == GR_CALL_DUMP)
+        gr_dump_on_page(node, call, peer, message);
     else if (message->type == GR_MSG_COUNTED && call->kind == GR_CALL_COUNT)
         gr_count_on_counted(node, call, peer, message);
     else if ((message->type == GR_MSG_BOOKED || message->type == GR_MSG_ACK) &&
@@ -100,6 +102,35 @@ static void on_comparison(struct gr_node *node, uint16_t peer, const struct gr_m
 {
     if (message->type != GR_MSG_COVERED || !gr_leave_on_covered(node, peer, message))
         gr_compare_on_message(node, peer, message);
+}
+
+static void on_entropy(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+{
+    switch (message->type) {
+    case GR_MSG_PROBE:
+    case GR_MSG_PROBED:
+    case GR_MSG_COVER:
+    case GR_MSG_COVERED:
+        on_comparison(node, peer, message);
+        break;
+    case GR_MSG_BEGIN:
+    case GR_MSG_BRANCH:
+    case GR_MSG_RANGE:
+    case GR_MSG_OFFER:
+    case GR_MSG_PART:
+    case GR_MSG_JOIN:
+        gr_serve_on_message(node, peer, message);
+        break;
+    case GR_MSG_BEGUN:
+    case GR_MSG_LEAVES:
+    case GR_MSG_OFFERED:
+    case GR_MSG_PARTED:
+    case GR_MSG_JOINED:
+        (void)gr_exchange_on_message(node, peer, message);
+        break;
+    default:
+        gr_unreachable("no message is of that type");
+    }
 }
 
 static void hand_on(struct gr_node *node, uint16_t peer, const struct gr_message *message)
@@ -138,6 +169,9 @@ static void hand_on(struct gr_node *node, uint16_t peer, const struct gr_message
     case GR_MSG_COUNT:
         gr_keys_on_message(node, peer, message);
         break;
+    case GR_MSG_DUMP:
+        gr_dump_page_start(node, peer, message);
+        break;
     case GR_MSG_BOOKS:
     case GR_MSG_FLOOR:
         gr_flush_on_message(node, peer, message);
@@ -146,33 +180,13 @@ static void hand_on(struct gr_node *node, uint16_t peer, const struct gr_message
     case GR_MSG_ACK:
     case GR_MSG_STATE:
     case GR_MSG_PAGE:
+    case GR_MSG_DUMPED:
     case GR_MSG_COUNTED:
     case GR_MSG_BOOKED:
         on_answer(node, peer, message);
         break;
-    case GR_MSG_PROBE:
-    case GR_MSG_PROBED:
-    case GR_MSG_COVER:
-    case GR_MSG_COVERED:
-        on_comparison(node, peer, message);
-        break;
-    case GR_MSG_BEGIN:
-    case GR_MSG_BRANCH:
-    case GR_MSG_RANGE:
-    case GR_MSG_OFFER:
-    case GR_MSG_PART:
-    case GR_MSG_JOIN:
-        gr_serve_on_message(node, peer, message);
-        break;
-    case GR_MSG_BEGUN:
-    case GR_MSG_LEAVES:
-    case GR_MSG_OFFERED:
-    case GR_MSG_PARTED:
-    case GR_MSG_JOINED:
-        (void)gr_exchange_on_message(node, peer, message);
-        break;
-    case GR_MSG_TYPE_COUNT:
-        gr_unreachable("no message is of that type");
+    default:
+        on_entropy(node, peer, message);
     }
 }
 
@@ -220,6 +234,11 @@ static void call_link_down(struct gr_node *node, struct gr_call *call, uint16_t 
     case GR_CALL_HINT:
         gr_hint_on_link_down(node, call, peer);
         break;
+    case GR_CALL_DUMP:
+        gr_dump_on_link_down(node, call, peer);
+        break;
+    case GR_CALL_DUMP_PAGE:
+        break; // it ends by itself
     case GR_CALL_UPDATE:
     case GR_CALL_INCREMENTS:
         break; // its get or its put notices
@@ -315,6 +334,12 @@ static void call_timer(struct gr_node *node, struct gr_call *call)
         break;
     case GR_CALL_FLUSH:
         gr_flush_timer(node, call);
+        break;
+    case GR_CALL_DUMP:
+        gr_dump_timer(node, call);
+        break;
+    case GR_CALL_DUMP_PAGE:
+        gr_dump_page_timer(node, call);
         break;
     case GR_CALL_HINT:
         gr_hint_failed(node, call);

@@ -317,6 +317,10 @@ int64_t gr_node_count(const struct gr_node *node, uint32_t partition);
 // Adds the partition's keys to ret[0 .. GR_DATABASE_NAMED]. Before its first scrub only their number
 // is known, and they count as keys of database 0 without a TTL.
 void gr_node_keyspace(const struct gr_node *node, uint32_t partition, struct gr_key_count *ret);
+// It changes whenever this node learns of a flush.
+uint64_t gr_node_flush_digest(const struct gr_node *node);
+// The fewest acknowledgements that any member needs for a write at the cluster's W.
+uint8_t gr_node_least_w(const struct gr_node *node);
 // Of all partitions, those of which fewer than N replicas are held by reachable members.
 uint32_t gr_node_under_replicated(const struct gr_node *node);
 // The partition's tree (gr_merkle_leaves sums), or NULL before its first scrub; and what all

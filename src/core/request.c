@@ -3,6 +3,14 @@
 // Owns: nothing. Copies live in the caller's arena.
 #include "core/message.h"
 
+static const struct gr_origin *copy_origins(
+    struct gr_arena *arena, const struct gr_restore *restore)
+{
+    struct gr_origin *origin = gr_arena_array(arena, struct gr_origin, restore->count);
+    memcpy(origin, restore->origin, restore->count * sizeof *origin);
+    return origin;
+}
+
 struct gr_request gr_request_copy(struct gr_arena *arena, const struct gr_request *request)
 {
     struct gr_request copy = *request;
@@ -10,6 +18,8 @@ struct gr_request gr_request_copy(struct gr_arena *arena, const struct gr_reques
     copy.value = gr_arena_copy(arena, request->value);
     copy.context = gr_context_copy(arena, &request->context);
     copy.scope = gr_scope_copy(arena, &request->scope);
+    if (request->verb == GR_VERB_RESTORE)
+        copy.restore.origin = copy_origins(arena, &request->restore);
     if (request->values == NULL)
         return copy;
     struct gr_bytes *values = gr_arena_array(arena, struct gr_bytes, request->scope.count);
@@ -42,7 +52,11 @@ struct gr_scope gr_request_scope(const struct gr_request *request)
 {
     enum gr_verb verb = request->verb;
     bool replaces = verb == GR_VERB_SET || verb == GR_VERB_DELETE;
-    return request->op == GR_OP_UPDATE && replaces ? GR_SCOPE_ALL : request->scope;
+    if (verb != GR_VERB_RESTORE)
+        return request->op == GR_OP_UPDATE && replaces ? GR_SCOPE_ALL : request->scope;
+    struct gr_scope scope = request->scope;
+    scope.all = scope.count == 0 || !request->restore.continues;
+    return scope;
 }
 
 size_t gr_request_bytes(const struct gr_request *request)

@@ -18,6 +18,7 @@ enum gr_op {
     GR_OP_EXPLAIN, // what each replica of a key holds; answered as soon as all have answered
     GR_OP_COMMIT,  // ends `transaction` and writes its changes; `ordered`
     GR_OP_ABORT,   // ends `transaction` and discards the changes that are not written yet
+    GR_OP_DUMP,    // one page of keys with their values, from `cursor` on (request/dump.c)
 };
 
 // The plain face: what Redis commands do to the one value that they see (the winner). SET without
@@ -45,6 +46,7 @@ enum gr_verb {
     GR_VERB_POP, // what its section selects, which with want_old are the result's items; integer =
                  // how many. `limit`, unless 0: at most so many, chosen at random if by place
     GR_VERB_PURGE, // inside the core only: one step of the deletion of a paged key (command/purge.c)
+    GR_VERB_RESTORE, // `restore`, with the fields of a SET or an INSERT; integer = enum gr_restored
     // These write nothing:
     GR_VERB_MARK, // integer = a digest that changes with every write of the key; 0: no such key
     GR_VERB_LOCK, // only takes the key's lock for the request's transaction
@@ -90,6 +92,20 @@ struct gr_transaction_tag {
     uint64_t age;        // smaller is older; a restarted transaction keeps its age
     struct gr_wall time; // of the attempt's start; all its commands use it for expiry
     bool continues;      // the attempt has had a result, so it may hold locks that others wait for
+};
+
+// One sibling of a string, or one part of a collection (command/restore.c).
+struct gr_restore {
+    const struct gr_origin *origin; // of all siblings in their order, or of the collection
+    uint16_t count, at;
+    bool continues; // it is not the first sibling or part
+    bool has_more;  // it is not the last part
+};
+
+enum gr_restored {
+    GR_RESTORE_PRESENT,
+    GR_RESTORE_WRITTEN,
+    GR_RESTORE_UNFINISHED, // the restore of another source has left the key incomplete
 };
 
 // All bytes are borrowed for the duration of the step that takes the request in.
@@ -138,6 +154,7 @@ struct gr_request {
             struct gr_span max_age;
             struct gr_instant connected; // the stamp of the client's connection
         };
+        struct gr_restore restore;
     };
     uint32_t limit; // SCAN: about how many keys a page has: it may have more, or none
 };
@@ -168,6 +185,19 @@ struct gr_replica_view {
     uint16_t member;
     enum gr_err err;         // not GR_OK: it did not answer, or could not read
     struct gr_record record; // filled, without values
+};
+
+struct gr_dumped {
+    struct gr_key key;
+    struct gr_record record; // merged and filled
+    bool is_large;           // dump-3: the record is not valid
+};
+
+struct gr_dump {
+    const struct gr_dumped *key;
+    uint32_t count;
+    uint16_t absent[GR_REPLICAS_MAX]; // dump-2: members
+    uint8_t absent_count;
 };
 
 struct gr_lock_grant;
@@ -223,6 +253,7 @@ struct gr_result {
     union {
         const struct gr_replica_view *view; // EXPLAIN, in preference-list order
         const struct gr_scope *scope;       // with `combined`: what was read
+        const struct gr_dump *dump;         // DUMP, which also has `cursor`
     };
     uint32_t view_count;
 };

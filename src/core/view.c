@@ -201,3 +201,24 @@ struct gr_horizon_view gr_node_horizon(const struct gr_node *node)
     }
     return view;
 }
+
+uint64_t gr_node_flush_digest(const struct gr_node *node)
+{
+    uint64_t digest = 0;
+    for (uint32_t p = 0; p < node->ring->partitions; p++)
+        digest += node->partition[p].floor_hash * (2 * p + 1);
+    return digest;
+}
+
+uint8_t gr_node_least_w(const struct gr_node *node)
+{
+    uint8_t least = node->ring->n;
+    for (uint32_t p = 0; p < node->ring->partitions; p++) {
+        struct gr_preference list = gr_holder_list(node, p);
+        for (uint8_t i = 0; i < list.n; i++) {
+            struct gr_need need = gr_site_need(node->ring, &list, node->config.w, list.voter[i]);
+            least = GR_MIN(least, gr_need_total(&need));
+        }
+    }
+    return least;
+}

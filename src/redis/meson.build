@@ -14,6 +14,7 @@ gr_redis_sources = files(
     'admin/user.c',
     'cluster/slots.c',
     'cluster/topology.c',
+    'data/redis_backup.c',
     'data/redis_bounded.c',
     'data/redis_bucket.c',
     'data/redis_collect.c',

@@ -152,6 +152,15 @@ GR_REDIS_TAKE(gr_explain);
 GR_REDIS_RUN(gr_where);
 GR_REDIS_RUN(gr_hints);
 GR_REDIS_RUN(gr_link);
+// redis_backup.c
+GR_REDIS_RUN(gr_dump_info);
+GR_REDIS_PREPARE(gr_dump_key);
+GR_REDIS_TAKE(gr_dump_key);
+GR_REDIS_PREPARE(gr_dump_page);
+GR_REDIS_TAKE(gr_dump_page);
+GR_REDIS_PREPARE(gr_load);
+GR_REDIS_RUN(gr_load);
+GR_REDIS_TAKE(gr_load);
 // redis_repair.c
 GR_REDIS_RUN(gr_repair);
 // redis_cluster.c

@@ -11,6 +11,7 @@
 #include "base/map.h"
 #include "base/random.h"
 #include "redis/redis.h"
+#include "redis/redis_glob.h"
 #include "redis/redis_handlers.h"
 #include "wire/resp.h"
 
@@ -171,11 +172,14 @@ struct gr_redis_command {
     struct gr_arena page;
     struct gr_redis_walk *walk;       // redis_scan.c
     struct gr_redis_members *members; // redis_sets.c: of call i
-    struct gr_redis_move *move;       // redis_move.c
-    struct gr_redis_steps *steps;     // redis_collect.c: of call i,
-    struct gr_request *rest;          // and the names that are not sent yet
-    const struct gr_request *again;   // set by `take`: the same call continues with this request
-    struct gr_redis_hash *hashes;     // redis_login.c
+    union {
+        struct gr_redis_move *move;          // redis_move.c
+        const struct gr_backup_entry *entry; // redis_backup.c
+    };
+    struct gr_redis_steps *steps;   // redis_collect.c: of call i,
+    struct gr_request *rest;        // and the names that are not sent yet
+    const struct gr_request *again; // set by `take`: the same call continues with this request
+    struct gr_redis_hash *hashes;   // redis_login.c
 };
 
 // A write of which more acknowledgements may come: what WAIT and WAITAOF ask about.
@@ -586,8 +590,6 @@ bool gr_redis_write_acked(struct gr_redis *session, uint32_t ticket, uint8_t ack
 #define gr_redis_print gr_text_print
 // White space, or a zero byte.
 bool gr_redis_has_space(struct gr_bytes text);
-// Redis' glob: * ? [a-z] [^a] and backslash.
-bool gr_redis_glob(struct gr_bytes pattern, struct gr_bytes text, bool any_case);
 // Keys arg[first], arg[first + step] ... before arg[end] become cmd->key and total, and with step 2 the words
 // between them cmd->value; each key at most once if `once`, with its last value. False: failed.
 bool gr_redis_keys(

@@ -53,7 +53,7 @@ const struct gr_redis_group gr_redis_refused[] = {
     {"a node does not pause or unblock its clients; use CLIENT KILL, or stop the client",
         " client|pause client|unpause client|unblock client|no-evict "},
     {"Redis' serialization format cannot represent siblings and contexts; use GR.GET and "
-     "GR.PUT",
+     "GR.PUT, or `gramme import` and `gramme export`",
         " dump restore restore-asking "},
     {"membership and placement are managed with `gramme cluster`",
         " cluster|addslots cluster|addslotsrange cluster|delslots cluster|delslotsrange cluster|flushslots cluster|setslot cluster|meet cluster|forget cluster|replicate cluster|failover cluster|reset cluster|bumpepoch cluster|set-config-epoch cluster|saveconfig "},
@@ -71,7 +71,7 @@ const struct gr_redis_group gr_redis_refused[] = {
         " acl|load acl|save "},
     {"send SIGTERM to the node's process, or use `gramme demo stop` in a demo cluster",
         " shutdown "},
-    {"writes are persisted continuously. See docs/backup.md",
+    {"writes are persisted continuously; use `gramme backup`. See docs/backup.md",
         " save bgsave bgrewriteaof lastsave "},
     {"there are no primaries, and replication is automatic. See docs/membership.md",
         " replicaof slaveof replconf sync psync failover "},

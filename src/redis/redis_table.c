@@ -165,6 +165,15 @@ static const struct gr_redis_spec gr_cluster_subs[] = {
         TEXT("0.1.0", "Show the rebalancing progress of this node")},
 };
 
+static const struct gr_redis_spec gr_dump_subs[] = {
+    {"gr.dump|info", 2, GR_REDIS_ADMIN | ANY_BUCKET, DO_RUN(gr_dump_info),
+        TEXT("0.3.0", "Get the cluster state that a backup records")},
+    {"gr.dump|key", -5, GR_REDIS_ADMIN | ANY_BUCKET, DO_CALL(gr_dump_key, gr_dump_key),
+        HOW("bucket name replicas [page]"), TEXT("0.3.0", "Read a large key for a backup")},
+    {"gr.dump|page", 3, GR_REDIS_ADMIN | BARRIER | ANY_BUCKET, DO_CALL(gr_dump_page, gr_dump_page),
+        HOW("cursor"), TEXT("0.3.0", "Read a page of keys and values for a backup")},
+};
+
 static const struct gr_redis_spec gr_tls_subs[] = {
     {"gr.tls|ca", 2, ADMIN, DO_RUN(gr_tls),
         TEXT("0.2.0", "Get the CA certificates that clients must trust")},
@@ -296,6 +305,7 @@ const struct gr_redis_spec gr_redis_table[] = {
     {"gr.del", -3, WRITE, ONE_KEY, 'd', DO_CALL(gr_del, gr_put),
         HOW("key context [W n] [PW n] [DW n] [TIMEOUT ms] [WITHMETA]"),
         TEXT("0.1.0", "Delete the values that a context covers")},
+    {"gr.dump", -2, 0, SUBS(gr_dump_subs), TEXT("0.3.0", "Read data for a backup")},
     {"gr.explain", -2, READ, ONE_KEY, 'r', DO_CALL(gr_explain, gr_explain),
         HOW("key [TIMEOUT ms]"), TEXT("0.1.0", "Show the state of a key on each replica")},
     {"gr.get", -2, READ, ONE_KEY, 'r', DO_CALL(gr_get, gr_get),
@@ -309,6 +319,8 @@ const struct gr_redis_spec gr_redis_table[] = {
     {"gr.link", -2, ADMIN, DO_RUN(gr_link),
         HOW("(CUT node...|HEAL)"),
         TEXT("0.1.0", "Simulate or heal a network partition in a demo cluster")},
+    {"gr.load", -3, WRITE | GR_REDIS_ADMIN | ANY_BUCKET, DO_CALL(gr_load, gr_load), DO_RUN(gr_load),
+        HOW("(NEW|REPLACE) entry..."), TEXT("0.3.0", "Write a key from a backup or an import")},
     {"gr.put", -4, WRITE, ONE_KEY, 'o', DO_CALL(gr_put, gr_put),
         HOW("key context value [W n] [PW n] [DW n] [EX seconds|PX milliseconds|"
             "EXAT unix-time-seconds|PXAT unix-time-milliseconds] [TIMEOUT ms] [WITHMETA] "

@@ -20,6 +20,7 @@ gr_wire_sources = files(
     'peer/frame_entropy.c',
     'peer/frame_flush.c',
     'peer/frame_lag.c',
+    'peer/frame_page.c',
     'peer/handshake.c',
     'peer/join.c',
     'peer/layout.c',

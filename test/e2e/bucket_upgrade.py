@@ -24,6 +24,8 @@ def try_features(cluster: Cluster) -> dict[str, str]:
     replies = {name: "OK" if response.status == 204 else response.text for name, response in responses.items()}
     with Resp(cluster.port(1)) as node:
         for name, command in (("a large set", ("SADD", "tag", *range(10_002))),
+                              ("GR.DUMP", ("GR.DUMP", "PAGE", 0)),
+                              ("GR.LOAD", ("GR.LOAD", "REPLACE", b"\0\7default\4gone\0")),
                               ("GR.BUCKET USE", ("GR.BUCKET", "USE", "carts")),
                               ("an ACL rule", ("ACL", "SETUSER", "shop", "bucket:carts")),
                               ("MAXAGE", ("GR.GET", "k", "MAXAGE", 5000)), ("AFTER", ("GR.GET", "k", "AFTER", "")),

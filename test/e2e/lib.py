@@ -46,7 +46,7 @@ def environment():
     """The environment without GRAMME_ variables, which are settings of the server, and without the
     credentials of whoever runs the tests."""
     kept = {name: value for name, value in os.environ.items() if not name.startswith("GRAMME")}
-    return {**kept, "XDG_CONFIG_HOME": config_home()}
+    return {**kept, "XDG_CONFIG_HOME": config_home(), "XDG_STATE_HOME": config_home()}
 
 
 # ---- cases ---------------------------------------------------------------------------------------

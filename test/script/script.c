@@ -134,8 +134,10 @@ static bool all_named(void)
         bool of_lag = c >= GR_CANARY_LAG_QUORUM && c <= GR_CANARY_PW_IGNORED;
         // test/unit/collections_test.c
         bool of_pages = c >= GR_CANARY_PAGE_RAISES && c <= GR_CANARY_PURGE_UNEXPIRED;
-        if (!named[c] && !of_pages && !of_lag && !of_buckets && !of_speed && !of_disks &&
-            !of_types && !of_host && !of_members && !of_time) {
+        // test/unit/backup_test.c
+        bool of_backups = c >= GR_CANARY_DUMP_QUORUM_ONLY && c <= GR_CANARY_RESTORE_LIMITED;
+        if (!named[c] && !of_backups && !of_pages && !of_lag && !of_buckets && !of_speed &&
+            !of_disks && !of_types && !of_host && !of_members && !of_time) {
             fprintf(stderr, "no script names %s\n", gr_canary_name((enum gr_canary)c));
             all = false;
         }

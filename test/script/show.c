@@ -54,6 +54,8 @@ static const char *const type_name[GR_MSG_TYPE_COUNT] = {
     [GR_MSG_POLLED] = "polled",
     [GR_MSG_PART] = "part",
     [GR_MSG_PARTED] = "parted",
+    [GR_MSG_DUMP] = "dump",
+    [GR_MSG_DUMPED] = "dumped",
 };
 
 const char *show_type_name(enum gr_message_type type)
@@ -317,6 +319,7 @@ void show_result(struct text *text, struct words *words, const struct gr_result 
     case GR_OP_UPDATE:
         show_update(text, r);
         break;
+    case GR_OP_DUMP:
     case GR_OP_SCAN:
         for (uint32_t i = 0; i < r->key_count; i++) {
             text_add(text, " ");

@@ -84,6 +84,12 @@ static inline void add_run(
     if (request->verb == GR_VERB_POP)
         request->scope = (struct gr_scope){
             .type = GR_TYPE_LIST, .section = some_section(random, arena, GR_ORDER_SCORE)};
+    if (request->verb == GR_VERB_RESTORE) {
+        struct gr_origin *origin = gr_arena_array(arena, struct gr_origin, 2);
+        for (int i = 0; i < 2; i++)
+            origin[i] = (struct gr_origin){some_u64(random), {some_u64(random), some_u64(random)}};
+        request->restore = (struct gr_restore){origin, 2, 1, some_flag(random), false};
+    }
     if (request->verb == GR_VERB_PURGE)
         request->scope.section = some_section(random, arena, GR_ORDER_ROWS);
     if (request->verb != GR_VERB_INSERT && request->verb != GR_VERB_REMOVE)

@@ -238,7 +238,8 @@ static inline struct gr_message some_message(
         m.key = some_key(random, arena);
     if (type == GR_MSG_ACK || type == GR_MSG_STATE || type == GR_MSG_PAGE ||
         type == GR_MSG_COUNTED || type == GR_MSG_BEGUN || type == GR_MSG_LEAVES ||
-        type == GR_MSG_OFFERED || type == GR_MSG_JOINED || type == GR_MSG_DRAWN)
+        type == GR_MSG_OFFERED || type == GR_MSG_JOINED || type == GR_MSG_DRAWN ||
+        type == GR_MSG_DUMPED)
         m.status = (enum gr_err)gr_random_below(random, GR_ERR_COUNT);
     add_command(random, arena, &m);
     add_draw(random, arena, &m);
@@ -256,13 +257,15 @@ static inline struct gr_message some_message(
         m.scope = some_scope(random, arena);
     if (type == GR_MSG_STATE)
         m.record = some_record(random, arena, SOME_ANY);
-    if (type == GR_MSG_SCAN || type == GR_MSG_PAGE)
+    bool asks_page = type == GR_MSG_SCAN || type == GR_MSG_DUMP;
+    bool is_page = type == GR_MSG_PAGE || type == GR_MSG_DUMPED;
+    if (asks_page || is_page)
         m.cursor = gr_random_below(random, GR_CURSOR_END + 1);
-    if (type == GR_MSG_SCAN) {
+    if (asks_page) {
         m.partition = (uint32_t)gr_random_below(random, GR_PARTITIONS_MAX);
         m.limit = (uint32_t)some_u64(random);
     }
-    if (type == GR_MSG_PAGE) {
+    if (is_page) {
         m.context = some_context(random, arena);
         add_entries(random, arena, &m);
     }

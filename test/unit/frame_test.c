@@ -15,7 +15,8 @@ static bool needs_version_6(enum gr_message_type type)
     return type == GR_MSG_COMMAND || type == GR_MSG_RESULT || type == GR_MSG_ACKED ||
            type == GR_MSG_PING || type == GR_MSG_PONG || type == GR_MSG_UNLOCK ||
            type == GR_MSG_MATCH || type == GR_MSG_MATCHED || type == GR_MSG_POLL ||
-           type == GR_MSG_POLLED || type == GR_MSG_PART || type == GR_MSG_PARTED;
+           type == GR_MSG_POLLED || type == GR_MSG_PART || type == GR_MSG_PARTED ||
+           type == GR_MSG_DUMP || type == GR_MSG_DUMPED;
 }
 
 // Every field comes back. A type that the version lacks is dropped, and does not end the link.

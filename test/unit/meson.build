@@ -84,6 +84,7 @@ unit_tests = [
     ['bucket', trio_dep],
     ['transaction', trio_dep],
     ['unverified', trio_dep],
+    ['backup', trio_dep],
     ['reserve', trio_dep],
     ['cache', trio_dep],
     ['expiry_index', trio_dep],

@@ -16,7 +16,7 @@ static void print_index(void)
     }
 }
 
-static void print_options(uint32_t options)
+static void print_options(uint64_t options)
 {
     printf("\n| Option | Description |\n|---|---|\n");
     for (int i = 0; i < GR_OPTION_COUNT; i++) {

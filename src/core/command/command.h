@@ -81,6 +81,10 @@ GR_MUST_USE enum gr_err gr_purge_decide(
 // client's.
 bool gr_purge_goes_on(struct gr_purge *purge, struct gr_request *request, struct gr_result *result);
 
+// ---- restore.c ------------------------------------------------------------------------------
+
+GR_MUST_USE enum gr_err gr_restore_decide(struct gr_node *node, struct gr_decision *decision);
+
 // ---- route.c --------------------------------------------------------------------------------
 
 enum { GR_ROUTE_ANY = -1 };

@@ -270,6 +270,8 @@ static enum gr_err update(struct gr_node *node, struct gr_decision *d)
         return increment(node, d, origin.time);
     case GR_VERB_PURGE:
         return gr_purge_decide(node, d, origin.time);
+    case GR_VERB_RESTORE:
+        return gr_restore_decide(node, d);
     case GR_VERB_INSERT:
     case GR_VERB_REMOVE:
     case GR_VERB_POP:

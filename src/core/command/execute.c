@@ -177,6 +177,7 @@ static bool write_draft(
     struct gr_asker asker = asker_of(task);
     struct gr_write write = gr_update_write(node, &command->request);
     write.draft = *draft;
+    write.restores = command->request.verb == GR_VERB_RESTORE && GR_RULE(node, RESTORE_LIMITED);
     task->state = WRITING;
     gr_timer_stop(&node->timers, &task->call.timer);
     if (op != NULL)

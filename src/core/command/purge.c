@@ -64,7 +64,8 @@ static bool send_step(
 {
     const struct gr_request *command = &purge->command;
     bool replaces =
-        (command->verb == GR_VERB_SET && !command->nx) || command->verb == GR_VERB_DELETE;
+        ((command->verb == GR_VERB_SET || command->verb == GR_VERB_RESTORE) && !command->nx) ||
+        command->verb == GR_VERB_DELETE;
     purge->step = gr_section_all(GR_ORDER_ROWS);
     purge->step.from.rank = from;
     purge->step.to.rank = to;

@@ -29,7 +29,7 @@ static struct gr_draw draw_of_draft(struct gr_put *put)
     const struct gr_sibling *text = gr_record_winner(draft);
     struct gr_record context = {.context = draft->context};
     struct gr_record known = gr_draft_known(arena, put->adopted ? &context : draft);
-    return (struct gr_draw){.remove = text == NULL,
+    return (struct gr_draw){.remove = text == NULL || put->write.restores,
         .bytes = text == NULL || !gr_dot_is_provisional(&text->dot)
                      ? 0
                      : gr_value_size(text->value, text->has_metadata), // put-6

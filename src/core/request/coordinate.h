@@ -319,6 +319,19 @@ void gr_count_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t 
 void gr_count_on_counted(
     struct gr_node *node, struct gr_call *call, uint16_t member, const struct gr_message *message);
 
+// ---- dump.c, dump_page.c --------------------------------------------------------------------
+
+void gr_dump_start(struct gr_node *node, const struct gr_request *request);
+void gr_dump_timer(struct gr_node *node, struct gr_call *call);
+void gr_dump_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
+void gr_dump_on_page(
+    struct gr_node *node, struct gr_call *call, uint16_t member, const struct gr_message *page);
+// A DUMP from that member, which may be this node. It is never answered within the call.
+void gr_dump_page_start(struct gr_node *node, uint16_t member, const struct gr_message *question);
+void gr_dump_page_timer(struct gr_node *node, struct gr_call *call);
+// Frees the call without an answer.
+void gr_dump_page_cancel(struct gr_node *node, struct gr_call *call);
+
 // ---- attendance.c ---------------------------------------------------------------------------
 
 struct gr_attendance {

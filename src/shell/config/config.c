@@ -416,7 +416,8 @@ enum gr_err gr_config_read_environment(
         snprintf(name, sizeof(name), "%s", origin + strlen(prefix));
         for (char *at = name; *at != '\0'; at++)
             *at = (char)tolower((unsigned char)*at);
-        if (is_choice("config user password credentials", name)) // of the program, not the node
+        if (is_choice("config user password source_password credentials",
+                name)) // of the program, not the node
             continue;
         if (!is_setting_of(name, equals + 1)) {
             add_strange(config, origin);

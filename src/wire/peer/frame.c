@@ -36,7 +36,6 @@ enum {
     TYPE_FLOORS = 128,         // added to a type: floors follow its fields
     TYPE_TALK = 255,           // in place of a message's
     TYPE_PUBLISH = 254,        // likewise
-    ENTRY_BYTES_MIN = 7,       // bucket, key: a length and a byte each; no siblings, no context
     JOIN_BYTES_MAX = 64 << 10, // of a frame that one more message goes into
 };
 
@@ -204,38 +203,6 @@ static void read_state(struct gr_field_in *in, struct gr_message *m)
     m->record = gr_field_read_record(in, GR_FIELD_VALUES_ANY);
 }
 
-// ---- a page of a partition -------------------------------------------------------------------
-
-static void write_page(struct gr_field_out *out, const struct gr_message *m)
-{
-    gr_field_write_context(out, &m->context);
-    gr_write_varint(out->writer, m->cursor);
-    gr_field_spend(out, m->entry_count);
-    gr_write_varint(out->writer, m->entry_count);
-    for (uint32_t i = 0; i < m->entry_count && !out->writer->bad; i++) {
-        gr_field_write_key(out, &m->entry[i].key);
-        gr_field_write_record(out, &m->entry[i].record, false);
-    }
-}
-
-static void read_page(struct gr_field_in *in, struct gr_message *m)
-{
-    m->context = gr_field_read_context(in);
-    m->cursor = gr_field_read_varint(in, GR_CURSOR_END);
-    m->entry_count = gr_field_read_count(in, ENTRY_BYTES_MIN);
-    if (m->entry_count == 0)
-        return;
-    struct gr_entry *entry = gr_arena_array(in->arena, struct gr_entry, m->entry_count);
-    for (uint32_t i = 0; i < m->entry_count && !in->reader.bad; i++) {
-        entry[i].key = gr_field_read_key(in);
-        in->parts = true;
-        entry[i].record = gr_field_read_record(in, GR_FIELD_VALUES_ANY);
-        if (gr_record_is_part(&entry[i].record) && !entry[i].record.folder->rest.paged)
-            gr_reader_fail(&in->reader);
-    }
-    m->entry = entry;
-}
-
 // ---- counting --------------------------------------------------------------------------------
 
 // Zigzag, because a count that is wrong may be below zero: 0, -1, 1, -2 ... are 0, 1, 2, 3 ...
@@ -256,7 +223,8 @@ static int64_t read_count(struct gr_field_in *in)
 
 static bool is_entropy(enum gr_message_type type)
 {
-    return (type >= GR_MSG_PROBE && type <= GR_MSG_VERIFY) || type >= GR_MSG_PART;
+    return (type >= GR_MSG_PROBE && type <= GR_MSG_VERIFY) || type == GR_MSG_PART ||
+           type == GR_MSG_PARTED;
 }
 
 static bool has_status(enum gr_message_type type)
@@ -264,7 +232,7 @@ static bool has_status(enum gr_message_type type)
     return type == GR_MSG_ACK || type == GR_MSG_STATE || type == GR_MSG_DRAWN ||
            type == GR_MSG_PAGE || type == GR_MSG_COUNTED || type == GR_MSG_BEGUN ||
            type == GR_MSG_LEAVES || type == GR_MSG_OFFERED || type == GR_MSG_JOINED ||
-           type == GR_MSG_PARTED;
+           type == GR_MSG_PARTED || type == GR_MSG_DUMPED;
 }
 
 static bool shows_state(enum gr_message_type type)
@@ -301,7 +269,7 @@ static void write_fields(struct gr_field_out *out, const struct gr_message *m)
         gr_frame_write_entropy(out, m);
         return;
     }
-    if (gr_frame_is_command(m->type)) {
+    if (gr_frame_is_command(m->type) && m->type < GR_MSG_DUMP) {
         gr_frame_write_command(out, m);
         return;
     }
@@ -334,12 +302,14 @@ static void write_fields(struct gr_field_out *out, const struct gr_message *m)
         gr_field_write_record(out, &m->record, false);
         return;
     case GR_MSG_SCAN:
+    case GR_MSG_DUMP:
         gr_write_varint(w, m->partition);
         gr_write_varint(w, m->cursor);
         gr_write_varint(w, m->limit);
         return;
     case GR_MSG_PAGE:
-        write_page(out, m);
+    case GR_MSG_DUMPED:
+        gr_frame_write_page(out, m);
         return;
     case GR_MSG_COUNT:
         gr_frame_write_partitions(out, m);
@@ -379,7 +349,7 @@ static void read_fields(struct gr_field_in *in, struct gr_message *m)
         gr_frame_read_entropy(in, m);
         return;
     }
-    if (gr_frame_is_command(m->type)) {
+    if (gr_frame_is_command(m->type) && m->type < GR_MSG_DUMP) {
         gr_frame_read_command(in, m);
         return;
     }
@@ -412,12 +382,14 @@ static void read_fields(struct gr_field_in *in, struct gr_message *m)
         m->record = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
         return;
     case GR_MSG_SCAN:
+    case GR_MSG_DUMP:
         m->partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
         m->cursor = gr_field_read_varint(in, GR_CURSOR_END);
         m->limit = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
         return;
     case GR_MSG_PAGE:
-        read_page(in, m);
+    case GR_MSG_DUMPED:
+        gr_frame_read_page(in, m);
         return;
     case GR_MSG_COUNT:
         gr_frame_read_partitions(in, m);

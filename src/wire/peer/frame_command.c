@@ -2,6 +2,7 @@
 // protocol version 6 on. The rules of frame.c apply.
 //
 // Owns nothing.
+#include "wire/backup/entry.h"
 #include "wire/peer/frame_inside.h"
 
 enum {
@@ -15,6 +16,9 @@ enum {
     HAS_VALUES = 1 << 6,
     HAS_OPTIONS = 1 << 7, // a byte follows: enum gr_option, and
     HAS_METADATA = 1 << 4,
+    // RESTORE
+    CONTINUES = 1 << 0,
+    HAS_MORE = 1 << 1,
     // LOCK
     HAS_LOCK = 1 << 1,
     HAS_OTHERS = 1 << 2,
@@ -28,11 +32,6 @@ enum {
     MORE = 1 << 4,
     TIMEOUT_MS_MAX = 3600 * 1000,
 };
-
-bool gr_frame_is_command(enum gr_message_type type)
-{
-    return type <= GR_MSG_RESULT || type == GR_MSG_ACKED || type >= GR_MSG_PING;
-}
 
 static uint8_t bit(bool set, unsigned flag)
 {
@@ -76,6 +75,36 @@ static void read_scope(struct gr_field_in *in, struct gr_request *request)
     require(in, has_scope(request));
 }
 
+static void write_restore(struct gr_writer *w, const struct gr_restore *restore)
+{
+    gr_write_u8(w, bit(restore->continues, CONTINUES) | bit(restore->has_more, HAS_MORE));
+    gr_write_varint(w, restore->count);
+    gr_write_varint(w, restore->at);
+    for (const struct gr_origin *at = restore->origin; at < restore->origin + restore->count;
+         at++) {
+        gr_write_u64(w, at->time);
+        gr_write_u64(w, at->id.run);
+        gr_write_varint(w, at->id.number);
+    }
+}
+
+static struct gr_restore read_restore(struct gr_field_in *in)
+{
+    uint8_t flags = gr_field_read_u8(in, CONTINUES | HAS_MORE);
+    struct gr_restore restore = {.continues = flags & CONTINUES, .has_more = flags & HAS_MORE};
+    restore.count = (uint16_t)gr_field_read_varint(in, GR_BACKUP_SIBLINGS_MAX);
+    restore.at = (uint16_t)gr_field_read_varint(in, GR_BACKUP_SIBLINGS_MAX);
+    require(in, restore.at < restore.count);
+    struct gr_origin *origin = gr_arena_array(in->arena, struct gr_origin, restore.count);
+    for (uint16_t i = 0; i < restore.count; i++) {
+        origin[i].time = gr_read_u64(&in->reader);
+        origin[i].id.run = gr_read_u64(&in->reader);
+        origin[i].id.number = gr_read_varint(&in->reader);
+    }
+    restore.origin = origin;
+    return restore;
+}
+
 static void write_run(struct gr_field_out *out, const struct gr_request *request)
 {
     struct gr_writer *w = out->writer;
@@ -101,6 +130,8 @@ static void write_run(struct gr_field_out *out, const struct gr_request *request
     gr_write_varint(w, (uint64_t)request->expires.ms);
     gr_write_u8(w, (uint8_t)request->condition);
     gr_write_varint(w, request->limit);
+    if (request->verb == GR_VERB_RESTORE)
+        write_restore(w, &request->restore);
 }
 
 // The scope is one that the verb can be used with.
@@ -111,6 +142,9 @@ static bool fits_verb(const struct gr_request *request)
     const struct gr_collection *kind = &gr_collections[scope->type];
     if (scope->all || scope->flags != 0)
         return false;
+    if (request->verb == GR_VERB_RESTORE && has_scope(request))
+        return scope->count > 0 && gr_type_is_collection(scope->type) &&
+               values == kind->has_values && scope->section == NULL;
     if (request->verb == GR_VERB_INSERT)
         return scope->count > 0 && values == kind->has_values &&
                (scope->section != NULL) == (scope->type == GR_TYPE_LIST);
@@ -157,10 +191,13 @@ static void read_run(struct gr_field_in *in, struct gr_request *request)
     }
     request->value = request->has_metadata ? gr_field_read_with_metadata(in)
                                            : gr_read_block(&in->reader, GR_VALUE_BYTES_MAX);
-    require(in, !request->has_metadata || request->verb == GR_VERB_SET);
+    require(in,
+        !request->has_metadata || request->verb == GR_VERB_SET || request->verb == GR_VERB_RESTORE);
     request->expires = read_wall(in);
     request->condition = (enum gr_expire_condition)gr_field_read_u8(in, GR_EXPIRE_XX_LT);
     request->limit = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
+    if (request->verb == GR_VERB_RESTORE)
+        request->restore = read_restore(in);
 }
 
 static void write_replica(struct gr_field_out *out, const struct gr_record *replica)

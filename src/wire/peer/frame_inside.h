@@ -14,7 +14,10 @@ void gr_frame_write_entropy(struct gr_field_out *out, const struct gr_message *m
 void gr_frame_read_entropy(struct gr_field_in *in, struct gr_message *m);
 
 // frame_command.c: the types that peer protocol version 6 adds.
-bool gr_frame_is_command(enum gr_message_type type);
+static inline bool gr_frame_is_command(enum gr_message_type type)
+{
+    return type <= GR_MSG_RESULT || type == GR_MSG_ACKED || type >= GR_MSG_PING;
+}
 void gr_frame_write_command(struct gr_field_out *out, const struct gr_message *m);
 void gr_frame_read_command(struct gr_field_in *in, struct gr_message *m);
 
@@ -29,5 +32,9 @@ void gr_frame_write_flush(struct gr_field_out *out, const struct gr_message *m);
 void gr_frame_read_flush(struct gr_field_in *in, struct gr_message *m);
 void gr_frame_write_floors(struct gr_field_out *out, const struct gr_floors *floors);
 struct gr_floors gr_frame_read_floors(struct gr_field_in *in);
+
+// frame_page.c
+void gr_frame_write_page(struct gr_field_out *out, const struct gr_message *m);
+void gr_frame_read_page(struct gr_field_in *in, struct gr_message *m);
 
 #endif

@@ -39,7 +39,8 @@ class Hosts:
             file.write(WRAPPER)
         self.variables: dict[str, str] = {
             **environment(), **LONG_TIMEOUTS, "GRAMME_QUEUE_WAIT_MAX": "60s",
-            "XDG_CONFIG_HOME": f"{self.dir}/config", "PATH": f"{self.dir}:{os.environ['PATH']}"}
+            "XDG_CONFIG_HOME": f"{self.dir}/config", "XDG_STATE_HOME": f"{self.dir}/state",
+            "PATH": f"{self.dir}:{os.environ['PATH']}"}
 
     def home(self, host: int) -> str:
         for name in ("etc", "backup"):

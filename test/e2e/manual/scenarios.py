@@ -10,6 +10,7 @@ import os
 import re
 import shutil
 
+from keyspace import Redis
 from lib import Resp, RespError
 from manual.hosts import GIVE_UP_S
 from manual.pages import steps_of
@@ -180,22 +181,38 @@ def recovery(reader: Reader) -> None:
     reader.follow("upgrade.md: Rolling upgrade")
 
 
-def backup(reader: Reader) -> None:
+def directory_copies(reader: Reader) -> None:
     deleted, kept = KEYS[:50], KEYS[50:]
     start(reader)
-    reader.follow("backup.md: Back up one node at a time")
-    reader.follow("backup.md: Back up the whole cluster")
+    reader.follow("directory-copies.md: Back up one node at a time")
+    reader.follow("directory-copies.md: Back up the whole cluster")
     fill(reader, "second")
     write(reader, *(("DEL", key) for key in deleted))
-    reader.follow("backup.md: Restore one node", lambda: reader.hosts.stop(2))
+    reader.follow("directory-copies.md: Restore one node", lambda: reader.hosts.stop(2))
     expect_data(reader, None, "restoring one node does not undo DEL", deleted, host=2)
     expect_data(reader, "second", "restoring one node does not undo SET", kept, host=2)
     write(reader, ("FLUSHALL",))
     write(reader, ("SET", "later", "value"))
     expect_data(reader, None, "FLUSHALL deletes the rest")
-    reader.follow("backup.md: Restore the whole cluster")
+    reader.follow("directory-copies.md: Restore the whole cluster")
     expect_data(reader, "first", "restoring the whole cluster undoes SET, DEL and FLUSHALL")
     expect_data(reader, None, "it discards later writes", ["later"])
+
+
+def backup(reader: Reader) -> None:
+    """Continues with the cluster and the keys that directory_copies has restored."""
+    reader.follow("backup.md: Making a backup")
+    reader.follow("backup.md: Restoring a backup", lambda: write(reader, ("FLUSHALL",)))
+    expect_data(reader, "first", "a restore undoes FLUSHALL")
+    reader.follow("backup.md: Restoring some keys", lambda: write(reader, ("SET", "greeting", "wrong")))
+
+
+def migration(reader: Reader) -> None:
+    with Redis(host=f"{reader.hosts.net}9", port=6379) as redis:
+        redis.ask("MSET", "session:1", "ann", "session:2", "bob")
+        for heading in ("Importing an RDB file", "Migrating a live server"):
+            reader.follow(f"redis-migration.md: {heading}", lambda: write(reader, ("FLUSHALL",)))
+    reader.follow("redis-migration.md: Exporting to Redis")
 
 
 def single_node(reader: Reader) -> None:

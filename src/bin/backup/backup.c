@@ -1,0 +1,373 @@
+// gramme backup: writes all keys of a running cluster to a file.
+//
+//   backup-1  The walk begins when no member keeps a hint that is older than the backup for a member that
+//       is up. Until then a write may be on fallback nodes only.
+//   backup-2  The backup is incomplete if that wait has timed out, if a flush ran, or if W members were
+//       absent at any time. An acknowledged write is on W members, so fewer cannot hide it.
+//   backup-3  Everything that this verdict needs is in the notes of the file, so a resumed backup has it.
+//   backup-4  An incomplete backup does not get the requested name, and so replaces no complete one.
+#include <poll.h>
+
+#include "api/text.h"
+#include "base/hash.h"
+#include "bin/backup/transfer.h"
+#include "bin/output.h"
+
+enum { HINTS_POLL_MS = 100, BUFFER_BYTES_MAX = 128 << 20 };
+
+struct backup {
+    const struct gr_options *options;
+    struct gr_filter filter;
+    struct gr_target target;
+    struct gr_outfile out;
+    struct gr_archive archive;
+    struct gr_walk walk;
+    struct gr_writer entries, notes, record; // not yet written
+    uint64_t keys;                           // in `entries`
+    struct gr_arena arena;
+    struct gr_bytes absent[GR_MEMBERS_MAX];
+    uint32_t absent_count;
+};
+
+// ---- notes -----------------------------------------------------------------------------------
+
+static void note_text(struct backup *backup, const char *name, struct gr_bytes text)
+{
+    gr_archive_note_write(&backup->notes, GR_WORDS(GR_WORD(name), text));
+}
+
+static struct gr_bytes decimal(struct backup *backup, int64_t number)
+{
+    char *digits = gr_arena_take(&backup->arena, GR_DECIMAL_BYTES);
+    return gr_bytes(digits, gr_decimal(number, digits));
+}
+
+// True: it is new.
+static bool add_absent(struct backup *backup, struct gr_bytes name)
+{
+    for (uint32_t i = 0; i < backup->absent_count; i++)
+        if (gr_bytes_equal(backup->absent[i], name))
+            return false;
+    if (backup->absent_count == GR_COUNT(backup->absent))
+        return false;
+    backup->absent[backup->absent_count++] = gr_arena_copy(&backup->arena, name);
+    return true;
+}
+
+static void on_absent(void *host, struct gr_bytes name)
+{
+    if (add_absent(host, name))
+        note_text(host, "absent", name); // backup-3
+}
+
+// A line of ACL LIST. A selector in parentheses is one word. Password hashes are left out, because they
+// are salted with a secret of the cluster.
+static void note_user(struct backup *backup, struct gr_bytes line)
+{
+    struct gr_bytes *word = gr_arena_array(&backup->arena, struct gr_bytes, line.size + 1);
+    uint32_t count = 0;
+    for (bool is_open = false; line.size > 0;) {
+        struct gr_bytes next = gr_text_cut(&line, ' ');
+        if (is_open)
+            word[count - 1].size += 1 + next.size;
+        else if (count < 2 || !gr_text_begins(next, "#"))
+            word[count++] = next;
+        struct gr_bytes last = word[count - 1];
+        is_open =
+            count > 2 && last.size > 0 && last.data[0] == '(' && last.data[last.size - 1] != ')';
+    }
+    if (count > 1)
+        gr_archive_note_write(&backup->notes, word, count);
+}
+
+static int note_cluster(struct backup *backup)
+{
+    struct gr_target *target = &backup->target;
+    const struct gr_reply *reply = NULL;
+    int code = gr_target_call(target, GR_WORDS(GR_WORD("GR.DUMP"), GR_WORD("INFO")), &reply);
+    const struct gr_reply *buckets = code == GR_EXIT_OK ? gr_reply_field(reply, "buckets") : NULL;
+    for (uint32_t i = 0; buckets != NULL && i < buckets->count; i++) {
+        const struct gr_reply *bucket = &buckets->value[i];
+        struct gr_bytes *word = gr_arena_array(&backup->arena, struct gr_bytes, bucket->count + 1);
+        word[0] = GR_WORD("properties");
+        for (uint32_t k = 0; k < bucket->count; k++)
+            word[k + 1] = bucket->value[k].text;
+        if (backup->filter.bucket.size == 0 ||
+            (bucket->count > 0 && gr_bytes_equal(word[1], backup->filter.bucket)))
+            gr_archive_note_write(&backup->notes, word, bucket->count + 1);
+    }
+    // The settings are only information, so a user who may not read them can still make a backup.
+    reply = gr_pipe_call(&target->lane[0], GR_WORDS(GR_WORD("GR.CLUSTER"), GR_WORD("SETTINGS")));
+    for (uint32_t i = 0; reply != NULL && i < reply->count; i++) {
+        const struct gr_reply *name = gr_reply_field(&reply->value[i], "name");
+        const struct gr_reply *value = gr_reply_field(&reply->value[i], "value");
+        if (name != NULL && value != NULL)
+            gr_archive_note_write(
+                &backup->notes, GR_WORDS(GR_WORD("setting"), name->text, value->text));
+    }
+    if (code != GR_EXIT_OK || !backup->options->users)
+        return code;
+    code = gr_target_call(target, GR_WORDS(GR_WORD("ACL"), GR_WORD("LIST")), &reply);
+    for (uint32_t i = 0; code == GR_EXIT_OK && i < reply->count; i++)
+        note_user(backup, reply->value[i].text);
+    return code;
+}
+
+// ---- the verdict -----------------------------------------------------------------------------
+
+// Its data is NULL if the member does not answer.
+static struct gr_bytes ask_flushes(struct backup *backup, const struct gr_status_member *member)
+{
+    struct gramme *client = gr_ask_open_at(backup->options, member->address);
+    const struct gramme_reply *info = NULL;
+    struct gr_bytes digest = {0};
+    if (gr_ask(client, &info, "GR.DUMP", "INFO", NULL) == GRAMME_OK &&
+        strcmp(gr_ask_text(info, "cluster"), backup->target.id) == 0)
+        digest = decimal(backup, gr_ask_number(info, "flushes"));
+    gramme_close(client);
+    return digest;
+}
+
+// backup-1. True: the member has hints that must be delivered first.
+static bool has_old_hints(
+    struct backup *backup, const struct gr_status_member *member, int64_t began_ms)
+{
+    struct gramme *client = gr_ask_open_at(backup->options, member->address);
+    const struct gramme_reply *hints = NULL;
+    int64_t age_s = (gr_report_now_ms() - began_ms) / 1000;
+    bool has_any = false;
+    if (gr_ask(client, &hints, "GR.HINTS", NULL) != GRAMME_OK) {
+        gr_report(
+            0, "warning: cannot ask %s for its hints: %s", member->name, gramme_error(client));
+        on_absent(backup, GR_WORD(member->name));
+        hints = NULL;
+    }
+    for (size_t i = 0; hints != NULL && i < hints->count; i++) {
+        if (gr_ask_number(&hints->item[i], "oldest-seconds") < age_s)
+            continue;
+        if (strcmp(gr_ask_text(&hints->item[i], "state"), "up") == 0)
+            has_any = true;
+        else
+            on_absent(backup, GR_WORD(gr_ask_text(&hints->item[i], "node")));
+    }
+    gramme_close(client);
+    return has_any;
+}
+
+static void survey_members(struct backup *backup)
+{
+    const struct gr_target *target = &backup->target;
+    const struct gr_status_member *end = target->member + target->member_count;
+    int64_t began_ms = gr_report_now_ms();
+    for (const struct gr_status_member *member = target->member; member < end; member++) {
+        struct gr_bytes digest = ask_flushes(backup, member);
+        if (digest.data != NULL)
+            gr_archive_note_write(
+                &backup->notes, GR_WORDS(GR_WORD("flushes"), GR_WORD(member->name), digest));
+    }
+    for (const struct gr_status_member *member = target->member; member < end; member++) {
+        while (has_old_hints(backup, member, began_ms)) {
+            if (gr_report_now_ms() - began_ms >= target->patience_ms) {
+                note_text(backup, "incomplete", GR_WORD("hinted handoff did not finish in time"));
+                return;
+            }
+            gr_progress_text("waiting for %s to deliver its hints", member->name);
+            (void)poll(NULL, 0, HINTS_POLL_MS);
+        }
+    }
+}
+
+// NULL, or the reason why a flush cannot be ruled out.
+static const char *check_flushes(struct backup *backup)
+{
+    const struct gr_target *target = &backup->target;
+    struct gr_reader in = gr_reader_of(gr_writer_bytes(&backup->archive.notes));
+    const char *why = "no member could say whether a flush ran";
+    for (struct gr_archive_note note; gr_archive_note_read(&in, &backup->arena, &note);) {
+        if (note.count != 3 || !gr_bytes_equal(note.word[0], GR_WORD("flushes")))
+            continue;
+        for (int i = 0; i < target->member_count; i++) {
+            if (!gr_bytes_equal(note.word[1], GR_WORD(target->member[i].name)))
+                continue;
+            struct gr_bytes digest = ask_flushes(backup, &target->member[i]);
+            if (digest.data != NULL && !gr_bytes_equal(digest, note.word[2]))
+                return "FLUSHALL, FLUSHDB or a bucket drop ran during the backup";
+            why = digest.data != NULL ? NULL : why;
+        }
+    }
+    return why;
+}
+
+// backup-2.
+static void judge(struct backup *backup)
+{
+    const char *flush = check_flushes(backup);
+    if (flush != NULL)
+        note_text(backup, "incomplete", GR_WORD(flush));
+    if (backup->absent_count < backup->target.w)
+        return;
+    struct gr_writer why;
+    gr_writer_init(&why, BUFFER_BYTES_MAX);
+    gr_text_print(&why,
+        "W is %d, and these members were down, unreachable or damaged:", (int)backup->target.w);
+    for (uint32_t i = 0; i < backup->absent_count; i++)
+        gr_text_print(&why, " %.*s", GR_TEXT_SHOWN(backup->absent[i]));
+    note_text(backup, "incomplete", gr_writer_bytes(&why));
+    gr_writer_deinit(&why);
+}
+
+// ---- the file --------------------------------------------------------------------------------
+
+static int write_chunk(struct backup *backup, bool is_resumable)
+{
+    gr_archive_write_chunk(&backup->archive, &backup->record,
+        &(struct gr_archive_chunk){gr_writer_bytes(&backup->entries),
+            gr_writer_bytes(&backup->notes), backup->keys, backup->walk.cursor, is_resumable});
+    gr_writer_clear(&backup->entries);
+    gr_writer_clear(&backup->notes);
+    backup->keys = 0;
+    return gr_outfile_write(&backup->out, &backup->record);
+}
+
+// A chunk should end with a page, where the backup can be resumed. Only large keys prevent that.
+static int on_entry(void *host, const struct gr_backup_entry *entry)
+{
+    struct backup *backup = host;
+    int code = backup->entries.size >= GR_ARCHIVE_CHUNK_BYTES ? write_chunk(backup, false) : 0;
+    gr_backup_entry_write(&backup->entries, entry);
+    backup->keys += !entry->continues;
+    return code;
+}
+
+static int begin(struct backup *backup)
+{
+    const struct gr_target *target = &backup->target;
+    uint64_t id = gr_hash64(GR_WORD(target->id), (uint64_t)gr_target_now(target).ms);
+    note_text(backup, "id", decimal(backup, (int64_t)(gr_filter_hash(&backup->filter, id) >> 1)));
+    note_text(backup, "cluster", GR_WORD(target->id));
+    note_text(backup, "started", decimal(backup, gr_target_now(target).ms));
+    if (backup->filter.bucket.size > 0)
+        note_text(backup, "bucket", backup->filter.bucket);
+    if (backup->filter.match != NULL)
+        note_text(backup, "match", GR_WORD(backup->filter.match));
+    int code = note_cluster(backup);
+    if (code != GR_EXIT_OK)
+        return code;
+    survey_members(backup);
+    gr_archive_write_header(&backup->archive, &backup->record, gr_writer_bytes(&backup->notes));
+    gr_writer_clear(&backup->notes);
+    code = gr_outfile_truncate(&backup->out, 0);
+    return code != GR_EXIT_OK ? code : gr_outfile_write(&backup->out, &backup->record);
+}
+
+// Reads the records below `end`. Returns the size up to the last point at which it can be resumed.
+static uint64_t read_part(struct gr_infile *in, struct gr_archive *archive, uint64_t end)
+{
+    uint64_t size = 0;
+    while (archive->size < end && gr_archive_read(archive, &in->input) < GR_ARCHIVE_END)
+        size = archive->is_resumable ? archive->size : size;
+    return size;
+}
+
+static int continue_part(struct backup *backup)
+{
+    const struct gr_archive *archive = &backup->archive;
+    const char *match = backup->filter.match;
+    if (!gr_bytes_equal(gr_backup_note(archive, "cluster"), GR_WORD(backup->target.id)) ||
+        !gr_bytes_equal(gr_backup_note(archive, "bucket"), backup->filter.bucket) ||
+        !gr_bytes_equal(gr_backup_note(archive, "match"), GR_WORD(match == NULL ? "" : match)) ||
+        (gr_backup_note(archive, "user").data != NULL) != backup->options->users)
+        return gr_report(GR_EXIT_ERROR,
+            "%s is from another cluster or was made with other options; omit --resume to replace it",
+            backup->out.part);
+    struct gr_reader in = gr_reader_of(gr_writer_bytes(&archive->notes));
+    for (struct gr_archive_note note; gr_archive_note_read(&in, &backup->arena, &note);)
+        if (note.count == 2 && gr_bytes_equal(note.word[0], GR_WORD("absent")))
+            (void)add_absent(backup, note.word[1]);
+    backup->walk.cursor = archive->cursor;
+    gr_report(0, "resuming at %d %%", (int)(100 * gr_cursor_share(archive->cursor)));
+    return gr_outfile_truncate(&backup->out, archive->size);
+}
+
+static int resume(struct backup *backup)
+{
+    struct gr_infile in;
+    struct gr_archive trial;
+    int code = gr_infile_open(&in, backup->out.part);
+    gr_archive_init(&trial);
+    uint64_t size = code == GR_EXIT_OK ? read_part(&in, &trial, UINT64_MAX) : 0;
+    gr_archive_deinit(&trial);
+    code = code != GR_EXIT_OK ? code : gr_infile_rewind(&in);
+    if (code == GR_EXIT_OK && read_part(&in, &backup->archive, size) != size)
+        code = gr_infile_refuse(&in, backup->archive.why);
+    gr_infile_close(&in);
+    if (code != GR_EXIT_OK || size > 0)
+        return code != GR_EXIT_OK ? code : continue_part(backup);
+    gr_report(0, "no interrupted backup was found; starting from the beginning");
+    return begin(backup);
+}
+
+static int finish(struct backup *backup)
+{
+    const struct gr_archive *archive = &backup->archive;
+    judge(backup);
+    gr_archive_write_trailer(&backup->archive, &backup->record, gr_writer_bytes(&backup->notes));
+    bool is_complete = gr_backup_note(archive, "incomplete").data == NULL;
+    int code = gr_outfile_write(&backup->out, &backup->record);
+    if (code == GR_EXIT_OK) // backup-4
+        code = gr_outfile_commit(&backup->out, is_complete ? "" : ".incomplete");
+    if (code != GR_EXIT_OK)
+        return code;
+    const struct gr_total totals[] = {{"keys", archive->keys}, {"bytes", archive->size}};
+    gr_report_totals(backup->options, gr_outfile_console(&backup->out),
+        is_complete ? "complete" : "incomplete", totals, GR_COUNT(totals));
+    if (!is_complete && backup->out.part[0] != 0)
+        gr_report(0, "the backup was saved as %s.incomplete", backup->out.path);
+    return gr_backup_verdict(archive);
+}
+
+static int run(struct backup *backup)
+{
+    struct gr_walk *walk = &backup->walk;
+    gr_progress_begin("backup", 0, 0);
+    int code = backup->options->resume ? resume(backup) : begin(backup);
+    if (code != GR_EXIT_OK)
+        return code;
+    gr_progress_begin("backup", gr_cursor_share(walk->cursor), backup->archive.keys);
+    while (code == GR_EXIT_OK && walk->cursor < GR_CURSOR_END) {
+        code = gr_walk_page(walk);
+        bool is_full = backup->entries.size >= GR_ARCHIVE_CHUNK_BYTES * 3 / 4;
+        if (code == GR_EXIT_OK &&
+            (is_full || !backup->archive.is_resumable || walk->cursor == GR_CURSOR_END))
+            code = write_chunk(backup, true);
+        gr_progress(gr_cursor_share(walk->cursor), backup->archive.keys + backup->keys);
+    }
+    if (code != GR_EXIT_OK && backup->out.part[0] != 0)
+        gr_report(0, "the backup is not finished; --resume continues %s", backup->out.part);
+    return code != GR_EXIT_OK ? code : finish(backup);
+}
+
+int gr_verb_backup(const struct gr_options *options, int argc, char **argv)
+{
+    (void)argc;
+    struct backup backup = {.options = options, .out.fd = -1};
+    struct gr_writer *buffers[] = {&backup.entries, &backup.notes, &backup.record};
+    backup.walk =
+        (struct gr_walk){&backup.target, &backup.filter, {on_entry, &backup}, 0, on_absent};
+    gr_archive_init(&backup.archive);
+    for (size_t i = 0; i < GR_COUNT(buffers); i++)
+        gr_writer_init(buffers[i], BUFFER_BYTES_MAX);
+    int code = gr_filter_init(&backup.filter, options);
+    code = code != GR_EXIT_OK ? code : gr_outfile_open(&backup.out, argv[0], options->resume);
+    code = code != GR_EXIT_OK ? code : gr_target_open(&backup.target, options);
+    gr_report_on_interrupt(
+        backup.out.part[0] != 0 ? "continue with --resume" : "the output is not a complete backup");
+    code = code != GR_EXIT_OK ? code : run(&backup);
+    for (size_t i = 0; i < GR_COUNT(buffers); i++)
+        gr_writer_deinit(buffers[i]);
+    gr_archive_deinit(&backup.archive);
+    gr_arena_deinit(&backup.arena);
+    gr_target_close(&backup.target);
+    gr_outfile_close(&backup.out);
+    return code;
+}

@@ -1,0 +1,62 @@
+// Selects the keys of a backup, restore, import or export, and the database that they go to.
+#include <inttypes.h>
+
+#include "base/hash.h"
+#include "bin/backup/transfer.h"
+#include "redis/redis_glob.h"
+
+struct gr_bytes gr_database_bucket(uint64_t database, char room[GR_BUCKET_NAME_BYTES])
+{
+    snprintf(room, GR_BUCKET_NAME_BYTES, "db%" PRIu64, database);
+    return gr_bytes_text(database == 0 ? GR_BUCKET_FIRST : room);
+}
+
+static int read_database(
+    const char *option, const char *text, char room[GR_BUCKET_NAME_BYTES], struct gr_bytes *ret)
+{
+    int64_t number = 0;
+    if (text == NULL)
+        return GR_EXIT_OK;
+    if (!gr_decimal_read(gr_bytes_text(text), &number) || number < 0 || number >= GR_DATABASES_MAX)
+        return gr_report(GR_EXIT_USAGE, "%s must be a number from 0 to %d, not '%s'", option,
+            GR_DATABASES_MAX - 1, text);
+    *ret = gr_database_bucket((uint64_t)number, room);
+    return GR_EXIT_OK;
+}
+
+int gr_filter_init(struct gr_filter *filter, const struct gr_options *options)
+{
+    *filter = (struct gr_filter){.match = options->match};
+    if (options->db != NULL && options->bucket != NULL)
+        return gr_report(GR_EXIT_USAGE, "--db and --bucket cannot be combined");
+    if (options->into_db != NULL && options->db == NULL && options->bucket == NULL)
+        return gr_report(
+            GR_EXIT_USAGE, "--into-db needs --db, because keys of several databases could collide");
+    if (options->bucket != NULL) {
+        filter->bucket = gr_bytes_text(options->bucket);
+        if (filter->bucket.size == 0 || strcmp(options->bucket, "db0") == 0)
+            return gr_report(GR_EXIT_USAGE,
+                "no bucket has the name '%s'; database 0 is the bucket 'default'", options->bucket);
+    }
+    int code = read_database("--db", options->db, filter->room[0], &filter->bucket);
+    return code != GR_EXIT_OK
+               ? code
+               : read_database("--into-db", options->into_db, filter->room[1], &filter->into);
+}
+
+bool gr_filter_accepts(const struct gr_filter *filter, struct gr_bytes bucket, struct gr_bytes key)
+{
+    return (filter->bucket.size == 0 || gr_bytes_equal(filter->bucket, bucket)) &&
+           (filter->match == NULL || gr_redis_glob(gr_bytes_text(filter->match), key, false));
+}
+
+struct gr_bytes gr_filter_target(const struct gr_filter *filter, struct gr_bytes bucket)
+{
+    return filter->into.size > 0 ? filter->into : bucket;
+}
+
+uint64_t gr_filter_hash(const struct gr_filter *filter, uint64_t seed)
+{
+    uint64_t hash = gr_hash64(filter->into, gr_hash64(filter->bucket, seed));
+    return filter->match == NULL ? hash : gr_hash64(gr_bytes_text(filter->match), hash);
+}

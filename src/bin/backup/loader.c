@@ -1,0 +1,155 @@
+// Writes entries to a cluster with GR.LOAD.
+//
+//   loader-1  Entries are sent in batches. Each is sent again until it is acknowledged, which is harmless
+//       (restore-1).
+//   loader-2  The parts of a large key are sent one at a time, so the last part never overtakes another.
+//   loader-3  A checkpoint is saved only when everything before it was acknowledged.
+//
+// Owns: one batch. Limits: BATCH_ENTRIES entries, or about BATCH_BYTES.
+#include "bin/backup/transfer.h"
+
+enum { BATCH_ENTRIES = 4096, BATCH_BYTES = 1 << 20, PIECES_MAX = 8 };
+
+struct gr_queued {
+    size_t at, size; // in loader->entries
+    bool replaces, continues, has_more;
+};
+
+void gr_loader_init(struct gr_loader *loader, struct gr_target *target)
+{
+    *loader = (struct gr_loader){
+        .target = target, .queued = gr_hook_memory(NULL, BATCH_ENTRIES * sizeof *loader->queued)};
+    gr_writer_init(&loader->entries, (size_t)PIECES_MAX * GR_VALUE_BYTES_MAX);
+}
+
+void gr_loader_deinit(struct gr_loader *loader)
+{
+    gr_writer_deinit(&loader->entries);
+    gr_arena_deinit(&loader->arena);
+    loader->queued = gr_hook_memory(loader->queued, 0);
+}
+
+static void refuse(struct gr_loader *loader, const struct gr_backup_entry *entry, const char *why)
+{
+    loader->totals.refused++;
+    loader->drops_parts = entry->has_more;
+    gr_report(0, "refused %s: %s", gr_report_key(entry->bucket, entry->key), why);
+}
+
+static void count(struct gr_loader *loader, const struct gr_queued *queued, struct gr_bytes outcome)
+{
+    struct gr_load_totals *totals = &loader->totals;
+    bool is_present = gr_bytes_equal(outcome, GR_WORD("present"));
+    loader->drops_parts = queued->has_more;
+    if (gr_bytes_equal(outcome, GR_WORD("restored"))) {
+        totals->written += !queued->has_more;
+        loader->drops_parts = false;
+    } else if (gr_bytes_equal(outcome, GR_WORD("deleted"))) {
+        totals->deleted++;
+    } else if (gr_bytes_equal(outcome, GR_WORD("expired"))) {
+        totals->expired++;
+    } else if (is_present && !queued->continues) {
+        totals->present++;
+    } else {
+        struct gr_backup_entry entry;
+        struct gr_reader in =
+            gr_reader_of(gr_bytes(loader->entries.data + queued->at, queued->size));
+        gr_arena_clear(&loader->arena);
+        gr_assert(gr_backup_entry_read(&in, &loader->arena, &entry));
+        refuse(loader, &entry,
+            queued->continues
+                ? "a client deleted it or changed its TTL while it was being loaded"
+                : "an interrupted run with another source left it incomplete; use --replace");
+    }
+}
+
+static void send_batch(struct gr_loader *loader)
+{
+    struct gr_pipe *lane = loader->target->lane;
+    for (uint32_t i = 0; i < GR_MIN(loader->count, (uint32_t)GR_TARGET_LANES); i++)
+        (void)gr_pipe_connect(&lane[i]);
+    for (uint32_t i = 0; i < loader->count; i++) {
+        const struct gr_queued *queued = &loader->queued[i];
+        struct gr_bytes word[2 + PIECES_MAX] = {
+            GR_WORD("GR.LOAD"), GR_WORD(queued->replaces ? "REPLACE" : "NEW")};
+        size_t count = 2;
+        for (size_t at = 0; at < queued->size; at += GR_VALUE_BYTES_MAX)
+            word[count++] = gr_bytes(loader->entries.data + queued->at + at,
+                GR_MIN(queued->size - at, (size_t)GR_VALUE_BYTES_MAX));
+        gr_pipe_add(&lane[i % GR_TARGET_LANES], word, count);
+    }
+    for (int i = 0; i < GR_TARGET_LANES; i++)
+        (void)gr_pipe_flush(&lane[i]);
+}
+
+// Leaves the entries that have failed in the batch. Returns the lane of the last of them.
+static const struct gr_pipe *take_replies(struct gr_loader *loader)
+{
+    const struct gr_pipe *failed = NULL;
+    uint32_t left = 0;
+    for (uint32_t i = 0; i < loader->count; i++) {
+        struct gr_pipe *lane = &loader->target->lane[i % GR_TARGET_LANES];
+        const struct gr_reply *reply = gr_pipe_reply(lane);
+        loader->target->has_lost_replies |= reply == NULL;
+        if (reply != NULL && reply->type != GR_REPLY_ERROR) {
+            count(loader, &loader->queued[i], reply->text);
+            loader->target->failing_since_ms = 0;
+        } else {
+            loader->queued[left++] = loader->queued[i];
+            failed = lane;
+        }
+    }
+    loader->count = left;
+    return failed;
+}
+
+int gr_loader_flush(struct gr_loader *loader)
+{
+    while (loader->count > 0) { // loader-1
+        send_batch(loader);
+        const struct gr_pipe *failed = take_replies(loader);
+        int code = failed == NULL ? GR_EXIT_OK : gr_target_recover(loader->target, failed);
+        if (code != GR_EXIT_OK)
+            return code;
+    }
+    gr_writer_clear(&loader->entries);
+    return GR_EXIT_OK;
+}
+
+int gr_loader_add(struct gr_loader *loader, const struct gr_backup_entry *entry, bool replaces)
+{
+    bool is_part = entry->continues || entry->has_more;
+    int code = is_part && !entry->continues ? gr_loader_flush(loader) : GR_EXIT_OK; // loader-2
+    if (code != GR_EXIT_OK || (entry->continues && loader->drops_parts))
+        return code;
+    const char *why = gr_target_refuses(loader->target, entry);
+    if (why != NULL) {
+        refuse(loader, entry, why);
+        return GR_EXIT_OK;
+    }
+    size_t at = loader->entries.size;
+    gr_backup_entry_write(&loader->entries, entry);
+    gr_assert(!loader->entries.bad);
+    loader->queued[loader->count++] = (struct gr_queued){
+        at, loader->entries.size - at, replaces, entry->continues, entry->has_more};
+    bool is_full = loader->count == BATCH_ENTRIES || loader->entries.size >= BATCH_BYTES;
+    return is_part || is_full ? gr_loader_flush(loader) : GR_EXIT_OK;
+}
+
+int gr_loader_save(struct gr_loader *loader, struct gr_checkpoint *checkpoint, uint64_t keys)
+{
+    int code = gr_loader_flush(loader); // loader-3
+    if (code != GR_EXIT_OK)
+        return code;
+    checkpoint->number[0] = keys;
+    memcpy(&checkpoint->number[1], &loader->totals, sizeof loader->totals);
+    gr_checkpoint_save(checkpoint);
+    return GR_EXIT_OK;
+}
+
+uint64_t gr_loader_resume(struct gr_loader *loader, const struct gr_checkpoint *checkpoint)
+{
+    _Static_assert(sizeof loader->totals < sizeof checkpoint->number, "the totals fit");
+    memcpy(&loader->totals, &checkpoint->number[1], sizeof loader->totals);
+    return checkpoint->number[0];
+}

@@ -1,0 +1,203 @@
+// gramme restore: writes the keys of a backup to a running cluster.
+//
+//   restore_file-1  A regular file is verified completely before the first write, also against the
+//       cluster's limits. A pipe is verified chunk by chunk.
+//   restore_file-2  Without --replace, a bucket gets its properties only if it has none. An existing user
+//       is never changed, because the backup has no passwords.
+#include "base/hash.h"
+#include "bin/backup/transfer.h"
+#include "bin/output.h"
+
+struct restore {
+    const struct gr_options *options;
+    struct gr_filter filter;
+    struct gr_target target;
+    struct gr_infile in;
+    struct gr_backup_reader reader;
+    struct gr_loader loader;
+    struct gr_checkpoint checkpoint;
+    struct gr_arena arena;
+    uint64_t id;            // of the backup
+    uint64_t keys, resumed; // keys that were read; that an earlier run has handled
+    uint64_t expired;       // while checking
+};
+
+static int check_entry(void *host, const struct gr_backup_entry *stored)
+{
+    struct restore *restore = host;
+    struct gr_backup_entry entry = *stored;
+    entry.bucket = gr_filter_target(&restore->filter, entry.bucket);
+    bool is_expired = gr_backup_entry_is_expired(&entry, gr_target_now(&restore->target));
+    const char *why = is_expired ? NULL : gr_target_refuses(&restore->target, &entry);
+    restore->keys += !entry.continues;
+    restore->expired += !entry.continues && is_expired;
+    if (why == NULL)
+        return GR_EXIT_OK;
+    return gr_report(GR_EXIT_ERROR,
+        "cannot restore %s: %s\n  Nothing was written. Raise the limit with `gramme cluster set`.",
+        gr_report_key(entry.bucket, entry.key), why);
+}
+
+static int load_entry(void *host, const struct gr_backup_entry *stored)
+{
+    struct restore *restore = host;
+    struct gr_backup_entry entry = *stored;
+    int code = GR_EXIT_OK;
+    if (!entry.continues && restore->keys > restore->resumed &&
+        gr_checkpoint_is_due(&restore->checkpoint))
+        code = gr_loader_save(&restore->loader, &restore->checkpoint, restore->keys);
+    restore->keys += !entry.continues;
+    if (code != GR_EXIT_OK || restore->keys <= restore->resumed)
+        return code;
+    entry.bucket = gr_filter_target(&restore->filter, entry.bucket);
+    entry.origin.id.run = restore->id; // restore-5
+    gr_progress(gr_cursor_share(restore->reader.archive.cursor), restore->keys);
+    return gr_loader_add(&restore->loader, &entry, restore->options->replace);
+}
+
+static int check(struct restore *restore)
+{
+    struct gr_backup_reader *reader = &restore->reader;
+    int code = GR_EXIT_OK;
+    gr_progress_begin("verify", 0, 0);
+    while (code == GR_EXIT_OK && !reader->has_ended) {
+        code = gr_backup_reader_next(
+            reader, &restore->filter, &(struct gr_visitor){check_entry, restore});
+        gr_progress(gr_cursor_share(reader->archive.cursor), restore->keys);
+    }
+    return code;
+}
+
+// restore_file-2. *ret: the cluster has properties for that bucket, or that user.
+static int exists(struct restore *restore, bool is_user, struct gr_bytes name, bool *ret)
+{
+    const struct gr_reply *reply = NULL;
+    int code = gr_target_call(&restore->target,
+        GR_WORDS(GR_WORD(is_user ? "ACL" : "GR.DUMP"), GR_WORD(is_user ? "USERS" : "INFO")),
+        &reply);
+    const struct gr_reply *list =
+        code != GR_EXIT_OK || is_user ? reply : gr_reply_field(reply, "buckets");
+    *ret = false;
+    for (uint32_t i = 0; list != NULL && i < list->count; i++) {
+        const struct gr_reply *item = &list->value[i];
+        *ret |= gr_bytes_equal(item->count > 0 ? item->value[0].text : item->text, name);
+    }
+    return code;
+}
+
+// The note's words are a name and its rules or properties.
+static int apply_note(struct restore *restore, const struct gr_archive_note *note, bool is_user)
+{
+    struct gr_target *target = &restore->target;
+    struct gr_bytes *word = gr_arena_array(&restore->arena, struct gr_bytes, note->count + 1);
+    struct gr_bytes name =
+        is_user ? note->word[1] : gr_filter_target(&restore->filter, note->word[1]);
+    const char *shown = gr_text_shown(&restore->arena, name);
+    const struct gr_reply *reply = NULL;
+    bool is_there = false;
+    int code = exists(restore, is_user, name, &is_there);
+    if (code != GR_EXIT_OK || (is_there && (is_user || !restore->options->replace)))
+        return code;
+    if (is_there)
+        code =
+            gr_target_call(target, GR_WORDS(GR_WORD("GR.BUCKET"), GR_WORD("RESET"), name), &reply);
+    word[0] = GR_WORD(is_user ? "ACL" : "GR.BUCKET");
+    word[1] = GR_WORD(is_user ? "SETUSER" : "SET");
+    word[2] = name;
+    memcpy(word + 3, note->word + 2, (note->count - 2) * sizeof *word);
+    if (code == GR_EXIT_OK && gr_target_call(target, word, note->count + 1, &reply) != GR_EXIT_OK) {
+        restore->loader.totals.refused++;
+        gr_report(0, "refused the %s '%s'", is_user ? "user" : "properties of bucket", shown);
+    } else if (code == GR_EXIT_OK && is_user) {
+        gr_report(0, "restored the user '%s' without passwords; add one with `gramme acl setuser`",
+            shown);
+    }
+    return code;
+}
+
+static int apply_notes(struct restore *restore, bool of_users)
+{
+    struct gr_reader in = gr_reader_of(gr_writer_bytes(&restore->reader.archive.notes));
+    struct gr_bytes only = of_users ? gr_bytes(NULL, 0) : restore->filter.bucket;
+    struct gr_archive_note note;
+    int code = GR_EXIT_OK;
+    while (code == GR_EXIT_OK && gr_archive_note_read(&in, &restore->arena, &note))
+        if (note.count > 1 &&
+            gr_bytes_equal(note.word[0], GR_WORD(of_users ? "user" : "properties")) &&
+            (only.size == 0 || gr_bytes_equal(only, note.word[1])))
+            code = apply_note(restore, &note, of_users);
+    return code;
+}
+
+static int load(struct restore *restore)
+{
+    const struct gr_options *options = restore->options;
+    struct gr_backup_reader *reader = &restore->reader;
+    restore->keys = 0;
+    restore->id = gr_hash64(gr_backup_note(&reader->archive, "id"), 0);
+    uint64_t identity = gr_hash64(GR_WORD(restore->target.id), restore->id + options->replace);
+    if (gr_checkpoint_open(&restore->checkpoint, "restore",
+            gr_filter_hash(&restore->filter, identity), options->resume)) {
+        restore->resumed = gr_loader_resume(&restore->loader, &restore->checkpoint);
+        gr_report(0, "resuming after %llu keys", (unsigned long long)restore->resumed);
+    }
+    gr_report_on_interrupt("continue with --resume");
+    gr_progress_begin("restore", 0, restore->resumed);
+    int code = apply_notes(restore, false);
+    while (code == GR_EXIT_OK && !reader->has_ended)
+        code = gr_backup_reader_next(
+            reader, &restore->filter, &(struct gr_visitor){load_entry, restore});
+    code = code != GR_EXIT_OK ? code : gr_loader_flush(&restore->loader);
+    code = code != GR_EXIT_OK || !options->users ? code : apply_notes(restore, true);
+    const struct gr_load_totals *done = &restore->loader.totals;
+    const struct gr_total totals[] = {{"restored", done->written}, {"present", done->present},
+        {"expired", done->expired}, {"refused", done->refused}};
+    gr_report_totals(
+        options, stdout, code == GR_EXIT_OK ? "done" : "stopped", totals, GR_COUNT(totals));
+    if (code != GR_EXIT_OK)
+        return gr_report(code, "the restore is not finished; --resume continues it");
+    gr_checkpoint_remove(&restore->checkpoint);
+    return done->refused > 0 ? GR_EXIT_ERROR : GR_EXIT_OK;
+}
+
+static int run(struct restore *restore)
+{
+    const struct gr_options *options = restore->options;
+    struct gr_backup_reader *reader = &restore->reader;
+    bool checks = restore->in.size > 0 || options->dry_run; // restore_file-1
+    int code = gr_backup_reader_open(reader, &restore->in);
+    if (code == GR_EXIT_OK && options->users &&
+        gr_backup_note(&reader->archive, "user").data == NULL)
+        return gr_report(GR_EXIT_ERROR, "the backup has no users; it was made without --users");
+    code = code != GR_EXIT_OK || !checks ? code : check(restore);
+    if (code == GR_EXIT_OK && options->dry_run) {
+        const struct gr_total totals[] = {
+            {"loadable", restore->keys - restore->expired}, {"expired", restore->expired}};
+        gr_report_totals(options, stdout, "dry run", totals, GR_COUNT(totals));
+        return gr_backup_verdict(&reader->archive);
+    }
+    if (code == GR_EXIT_OK && checks && (code = gr_infile_rewind(&restore->in)) == GR_EXIT_OK) {
+        gr_archive_deinit(&reader->archive);
+        code = gr_backup_reader_open(reader, &restore->in);
+    }
+    code = code != GR_EXIT_OK ? code : load(restore);
+    int verdict = reader->has_ended ? gr_backup_verdict(&reader->archive) : GR_EXIT_OK;
+    return code != GR_EXIT_OK ? code : verdict;
+}
+
+int gr_verb_restore(const struct gr_options *options, int argc, char **argv)
+{
+    (void)argc;
+    struct restore restore = {.options = options};
+    gr_loader_init(&restore.loader, &restore.target);
+    int code = gr_filter_init(&restore.filter, options);
+    code = code != GR_EXIT_OK ? code : gr_infile_open(&restore.in, argv[0]);
+    code = code != GR_EXIT_OK ? code : gr_target_open(&restore.target, options);
+    code = code != GR_EXIT_OK ? code : run(&restore);
+    gr_archive_deinit(&restore.reader.archive);
+    gr_loader_deinit(&restore.loader);
+    gr_arena_deinit(&restore.arena);
+    gr_target_close(&restore.target);
+    gr_infile_close(&restore.in);
+    return code;
+}

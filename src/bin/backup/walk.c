@@ -1,0 +1,151 @@
+// Reads all keys of a cluster with GR.DUMP.
+//
+// A page names its large keys, which are then read from as many replicas as answered for the page. If a
+// read fails, the page at that key is requested again, to learn which replicas are left.
+#include "bin/backup/transfer.h"
+#include "core/data/pages.h"
+
+// One call of gr_walk_page.
+struct step {
+    struct gr_walk *walk;
+    struct gr_arena arena, scratch;
+    struct gr_parts parts;
+    int64_t replicas;
+};
+
+static int malformed(void)
+{
+    return gr_report(GR_EXIT_ERROR, "the reply to GR.DUMP is malformed");
+}
+
+static int ask_page(struct step *step, gr_cursor cursor, const struct gr_reply **ret)
+{
+    struct gr_walk *walk = step->walk;
+    char digits[GR_DECIMAL_BYTES];
+    struct gr_bytes text = gr_bytes(digits, gr_decimal((int64_t)cursor, digits));
+    int code =
+        gr_target_call(walk->target, GR_WORDS(GR_WORD("GR.DUMP"), GR_WORD("PAGE"), text), ret);
+    if (code != GR_EXIT_OK)
+        return code;
+    const struct gr_reply *absent = gr_reply_field(*ret, "absent");
+    if (absent == NULL || gr_reply_field(*ret, "entries") == NULL ||
+        gr_reply_field(*ret, "large") == NULL)
+        return malformed();
+    for (uint32_t i = 0; i < absent->count && walk->on_absent != NULL; i++)
+        walk->on_absent(walk->to.host, absent->value[i].text);
+    step->replicas = gr_reply_number(*ret, "replicas");
+    return GR_EXIT_OK;
+}
+
+// `page` is GR_PAGES for the whole key. *ret_is_paged: that is not possible, and *ret is not set.
+static int ask_key(struct step *step, const struct gr_key *key, uint32_t page,
+    struct gr_backup_entry *ret, bool *ret_is_paged)
+{
+    struct gr_target *target = step->walk->target;
+    const struct gr_reply *reply = NULL;
+    for (int64_t failing_since_ms = 0;;) {
+        char digits[2][GR_DECIMAL_BYTES];
+        const struct gr_bytes word[] = {GR_WORD("GR.DUMP"), GR_WORD("KEY"), key->bucket, key->key,
+            gr_bytes(digits[0], gr_decimal(step->replicas, digits[0])),
+            gr_bytes(digits[1], gr_decimal(page, digits[1]))};
+        reply = gr_pipe_call(&target->lane[0], word, GR_COUNT(word) - (page == GR_PAGES));
+        if (reply != NULL)
+            break;
+        target->failing_since_ms = failing_since_ms;
+        int code = gr_target_recover(target, &target->lane[0]);
+        failing_since_ms = target->failing_since_ms;
+        if (code == GR_EXIT_OK)
+            code = ask_page(step, gr_cursor_of(key->slot, key->hash), &reply);
+        if (code != GR_EXIT_OK)
+            return code;
+    }
+    struct gr_reader in = gr_reader_of(reply->text);
+    gr_arena_clear(&step->scratch);
+    *ret_is_paged = reply->type == GR_REPLY_NULL && page == GR_PAGES;
+    return *ret_is_paged || gr_backup_entry_read(&in, &step->scratch, ret) ? GR_EXIT_OK
+                                                                           : malformed();
+}
+
+static int add_items(struct step *step, const struct gr_backup_entry *entry)
+{
+    int code = GR_EXIT_OK;
+    for (uint32_t i = 0; i < entry->count && code == GR_EXIT_OK; i++)
+        code = gr_parts_add(&step->parts, &entry->item[i]);
+    return code;
+}
+
+static int visit(struct step *step, const struct gr_backup_entry *entry, bool is_large)
+{
+    const struct gr_visitor *to = &step->walk->to;
+    if (entry->type == GR_TYPE_NONE)
+        return GR_EXIT_OK;
+    if (entry->type == GR_TYPE_STRING || (!is_large && entry->count <= GR_PART_ITEMS))
+        return to->visit(to->host, entry);
+    gr_parts_begin(&step->parts, entry);
+    int code = add_items(step, entry);
+    return code != GR_EXIT_OK ? code : gr_parts_end(&step->parts);
+}
+
+// A key that is deleted or changes its type meanwhile ends with the elements that were read.
+static int read_large(struct step *step, const struct gr_key *key)
+{
+    struct gr_backup_entry entry = {0};
+    bool is_paged = false;
+    int code = ask_key(step, key, GR_PAGES, &entry, &is_paged);
+    if (code != GR_EXIT_OK || !is_paged)
+        return code != GR_EXIT_OK ? code : visit(step, &entry, true);
+    for (uint32_t page = 0; page < GR_PAGES && code == GR_EXIT_OK; page++) {
+        code = ask_key(step, key, page, &entry, &is_paged);
+        if (code == GR_EXIT_OK && page == 0 && !gr_type_is_collection(entry.type))
+            return visit(step, &entry, true);
+        if (code == GR_EXIT_OK && page == 0)
+            gr_parts_begin(&step->parts, &entry);
+        if (code == GR_EXIT_OK && entry.type == step->parts.entry.type)
+            code = add_items(step, &entry);
+    }
+    return code != GR_EXIT_OK ? code : gr_parts_end(&step->parts);
+}
+
+static int read_page(struct step *step, const struct gr_reply *page)
+{
+    const struct gr_filter *filter = step->walk->filter;
+    const struct gr_reply *large = gr_reply_field(page, "large");
+    struct gr_key *key = gr_arena_array(&step->arena, struct gr_key, large->count);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i + 1 < large->count; i += 2) {
+        struct gr_key named = gr_key_make(large->value[i].text, large->value[i + 1].text);
+        if (gr_filter_accepts(filter, named.bucket, named.key))
+            key[count++] = gr_key_copy(&step->arena, &named);
+    }
+    struct gr_reader in = gr_reader_of(gr_reply_field(page, "entries")->text);
+    int code = GR_EXIT_OK;
+    while (code == GR_EXIT_OK && gr_reader_left(&in) > 0) {
+        struct gr_backup_entry entry;
+        gr_arena_clear(&step->scratch);
+        if (!gr_backup_entry_read(&in, &step->scratch, &entry))
+            code = malformed();
+        else if (gr_filter_accepts(filter, entry.bucket, entry.key))
+            code = visit(step, &entry, false);
+    }
+    for (uint32_t i = 0; i < count && code == GR_EXIT_OK; i++)
+        code = read_large(step, &key[i]);
+    return code;
+}
+
+int gr_walk_page(struct gr_walk *walk)
+{
+    struct step step = {.walk = walk, .parts.to = walk->to};
+    const struct gr_reply *page = NULL;
+    int code = ask_page(&step, walk->cursor, &page);
+    if (code != GR_EXIT_OK)
+        return code;
+    gr_cursor next = (gr_cursor)gr_reply_number(page, "cursor");
+    next = next == 0 ? GR_CURSOR_END : next;
+    code = next > walk->cursor && next <= GR_CURSOR_END ? read_page(&step, page) : malformed();
+    if (code == GR_EXIT_OK)
+        walk->cursor = next;
+    gr_parts_deinit(&step.parts);
+    gr_arena_deinit(&step.arena);
+    gr_arena_deinit(&step.scratch);
+    return code;
+}

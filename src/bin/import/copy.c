@@ -1,0 +1,332 @@
+// Reads keys from a live Redis with ordinary commands, and passes them to the importer.
+//
+// A batch takes two round trips: one for the types and TTLs, and one for the values. Larger collections
+// continue page by page. These reads are not atomic. A key that changes meanwhile is marked again by the
+// stream (follow-1), or is found by the final comparison.
+#include "api/text.h"
+#include "bin/import/import.h"
+
+#define PAGE "256"
+enum { PAGE_ITEMS = 256 };
+
+struct plan {
+    struct gr_rdb_key key;
+    const struct gr_keyset_item *item;
+    enum gr_obstacle obstacle;
+    bool exists, may_have_field_ttls;
+};
+
+static struct gr_bytes decimal(uint64_t number, char digits[GR_DECIMAL_BYTES])
+{
+    return gr_bytes(digits, gr_decimal((int64_t)number, digits));
+}
+
+// Each round of a batch begins with a SELECT, and has one wherever the database changes.
+static bool needs_select(const struct plan *all, uint32_t at)
+{
+    return at == 0 || all[at].key.database != all[at - 1].key.database;
+}
+
+static void add_select(struct gr_pipe *pipe, uint64_t database)
+{
+    char digits[GR_DECIMAL_BYTES];
+    gr_pipe_add(pipe, GR_WORDS(GR_WORD("SELECT"), decimal(database, digits)));
+}
+
+// NULL: a failure. A key that has changed its type is no failure, and gives an error reply.
+static const struct gr_reply *next_reply(struct gr_pipe *pipe)
+{
+    const struct gr_reply *reply = gr_pipe_reply(pipe);
+    bool is_error = reply != NULL && reply->type == GR_REPLY_ERROR;
+    return is_error && strcmp(gramme_error_word(pipe->client), "WRONGTYPE") != 0 ? NULL : reply;
+}
+
+// ---- types and TTLs --------------------------------------------------------------------------
+
+static void set_type(struct plan *plan, struct gr_bytes name)
+{
+    for (enum gr_type type = GR_TYPE_HASH; type < GR_TYPE_COUNT; type++)
+        if (gr_text_is(name, gr_collections[type].name))
+            plan->key.type = type;
+    plan->exists = !gr_text_is(name, "none");
+    if (plan->exists && plan->key.type == GR_TYPE_NONE)
+        plan->obstacle = gr_text_is(name, "stream") ? GR_OBSTACLE_STREAM : GR_OBSTACLE_MODULE;
+}
+
+static bool take_plan(const struct gr_source *source, struct gr_pipe *pipe, struct plan *plan)
+{
+    const struct gr_target *target = &source->importer->target;
+    const struct gr_reply *reply = next_reply(pipe);
+    if (reply == NULL)
+        return false;
+    set_type(plan, reply->text);
+    if ((reply = next_reply(pipe)) == NULL)
+        return false;
+    if (reply->integer >= 0)
+        plan->key.expires.ms =
+            reply->integer + (source->has_expiry_times ? 0 : gr_target_now(target).ms);
+    plan->exists &= reply->integer >= -1;
+    if ((reply = next_reply(pipe)) == NULL)
+        return false;
+    if (reply->type == GR_REPLY_INTEGER && reply->integer > target->value_max)
+        plan->obstacle = GR_OBSTACLE_LIMIT;
+    if (!source->has_field_ttls)
+        return true;
+    reply = gr_pipe_reply(pipe); // a user may lack OBJECT
+    plan->may_have_field_ttls = reply != NULL && !gr_text_is(reply->text, "listpack");
+    return reply != NULL;
+}
+
+static bool make_plans(
+    const struct gr_source *source, struct gr_pipe *pipe, struct plan *plan, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        struct gr_bytes key = plan[i].key.name;
+        if (needs_select(plan, i))
+            add_select(pipe, plan[i].key.database);
+        gr_pipe_add(pipe, GR_WORDS(GR_WORD("TYPE"), key));
+        gr_pipe_add(
+            pipe, GR_WORDS(GR_WORD(source->has_expiry_times ? "PEXPIRETIME" : "PTTL"), key));
+        gr_pipe_add(pipe, GR_WORDS(GR_WORD("STRLEN"), key));
+        if (source->has_field_ttls)
+            gr_pipe_add(pipe, GR_WORDS(GR_WORD("OBJECT"), GR_WORD("ENCODING"), key));
+    }
+    bool is_good = gr_pipe_flush(pipe);
+    for (uint32_t i = 0; i < count && is_good; i++)
+        is_good = (!needs_select(plan, i) || next_reply(pipe) != NULL) &&
+                  take_plan(source, pipe, &plan[i]);
+    return is_good;
+}
+
+// ---- values ----------------------------------------------------------------------------------
+
+static bool has_value(const struct plan *plan)
+{
+    return plan->exists && plan->obstacle == GR_OBSTACLE_NONE;
+}
+
+// `cursor` is that of a scan, and `index` the position in a list.
+static void add_read(
+    struct gr_pipe *pipe, const struct plan *plan, struct gr_bytes cursor, uint64_t index)
+{
+    char digits[2][GR_DECIMAL_BYTES];
+    enum gr_type type = plan->key.type;
+    const char *scan = type == GR_TYPE_HASH ? "HSCAN" : type == GR_TYPE_SET ? "SSCAN" : "ZSCAN";
+    if (type == GR_TYPE_STRING)
+        gr_pipe_add(pipe, GR_WORDS(GR_WORD("GET"), plan->key.name));
+    else if (type == GR_TYPE_LIST)
+        gr_pipe_add(pipe, GR_WORDS(GR_WORD("LRANGE"), plan->key.name, decimal(index, digits[0]),
+                              decimal(index + PAGE_ITEMS - 1, digits[1])));
+    else
+        gr_pipe_add(
+            pipe, GR_WORDS(GR_WORD(scan), plan->key.name, cursor, GR_WORD("COUNT"), GR_WORD(PAGE)));
+}
+
+// False: the importer has failed.
+static bool pass_items(struct gr_importer *importer, enum gr_type type, const struct gr_reply *list)
+{
+    uint32_t step = type == GR_TYPE_HASH || type == GR_TYPE_ZSET ? 2 : 1;
+    for (uint32_t i = 0; i + step <= list->count; i += step) {
+        struct gr_item item = {0};
+        *(type == GR_TYPE_LIST ? &item.value : &item.name) = list->value[i].text;
+        if (type == GR_TYPE_HASH)
+            item.value = list->value[i + 1].text;
+        if (type == GR_TYPE_ZSET && !gr_rdb_parse_score(list->value[i + 1].text, &item.rank))
+            importer->code =
+                gr_report(GR_EXIT_ERROR, "the source has sent a score that is no number");
+        if (importer->code != GR_EXIT_OK || !importer->sink.item(importer, &item))
+            return false;
+    }
+    return true;
+}
+
+// The pipe has selected the key's database. `pairs` is not valid afterwards.
+static bool find_field_ttls(struct gr_pipe *pipe, struct plan *plan, const struct gr_reply *pairs)
+{
+    char digits[GR_DECIMAL_BYTES];
+    uint32_t count = pairs->count / 2;
+    struct gr_bytes *word = gr_hook_memory(NULL, (4 + (size_t)count) * sizeof *word);
+    word[0] = GR_WORD("HPTTL");
+    word[1] = plan->key.name;
+    word[2] = GR_WORD("FIELDS");
+    word[3] = decimal(count, digits);
+    for (size_t i = 0; i < count; i++)
+        word[4 + i] = pairs->value[2 * i].text;
+    gr_pipe_add(pipe, word, 4 + (size_t)count);
+    gr_hook_memory(word, 0);
+    const struct gr_reply *ttls = gr_pipe_flush(pipe) ? next_reply(pipe) : NULL;
+    for (uint32_t i = 0; ttls != NULL && i < ttls->count; i++)
+        if (ttls->value[i].integer >= 0)
+            plan->obstacle = GR_OBSTACLE_FIELD_TTL;
+    return ttls != NULL;
+}
+
+// `reply` is its first page.
+static int read_collection(struct gr_importer *importer, struct gr_pipe *extra, struct plan *plan,
+    const struct gr_reply *reply)
+{
+    char digits[GR_DECIMAL_BYTES];
+    bool is_list = plan->key.type == GR_TYPE_LIST;
+    for (uint64_t index = PAGE_ITEMS; is_list || reply->count == 2; index += PAGE_ITEMS) {
+        const struct gr_reply *list = is_list ? reply : &reply->value[1];
+        char cursor[32] = "0";
+        if (!is_list)
+            snprintf(cursor, sizeof cursor, "%.*s", GR_TEXT_SHOWN(reply->value[0].text));
+        bool has_more = is_list ? list->count == PAGE_ITEMS : strcmp(cursor, "0") != 0;
+        bool asks_ttls =
+            plan->key.type == GR_TYPE_HASH && plan->may_have_field_ttls && list->count > 1;
+        if (!pass_items(importer, plan->key.type, list))
+            return importer->code;
+        if (index == PAGE_ITEMS && (has_more || asks_ttls) &&
+            gr_pipe_call(extra, GR_WORDS(GR_WORD("SELECT"), decimal(plan->key.database, digits))) ==
+                NULL)
+            return gr_source_failed(extra);
+        if (asks_ttls && !find_field_ttls(extra, plan, list))
+            return gr_source_failed(extra);
+        if (!has_more || plan->obstacle != GR_OBSTACLE_NONE ||
+            importer->obstacle != GR_OBSTACLE_NONE)
+            break;
+        add_read(extra, plan, GR_WORD(cursor), index);
+        if (!gr_pipe_flush(extra) || (reply = next_reply(extra)) == NULL)
+            return gr_source_failed(extra);
+        if (importer->target.on_wait != NULL)
+            importer->target.on_wait(importer->target.host);
+    }
+    return GR_EXIT_OK;
+}
+
+static int copy_key(struct gr_importer *importer, struct gr_shard *shard, struct plan *plan)
+{
+    const struct gr_reply *reply = has_value(plan) ? next_reply(&shard->reads) : NULL;
+    int code = GR_EXIT_OK;
+    importer->replaces =
+        importer->mirrors ? !(plan->item->flags & GR_COPY_IF_ABSENT) : importer->options->replace;
+    importer->has_digest = plan->item->flags & GR_COPY_IF_DIFFERENT;
+    importer->digest = plan->item->number[0];
+    if (has_value(plan) && reply == NULL)
+        return gr_source_failed(&shard->reads);
+    if (!plan->exists)
+        return gr_importer_delete(importer, plan->item->key.bucket, plan->key.name);
+    if (!importer->sink.begin(importer, &plan->key))
+        return importer->code;
+    if (reply != NULL && reply->type == GR_REPLY_BULK)
+        code = importer->sink.item(importer, &(struct gr_item){.value = reply->text})
+                   ? 0
+                   : importer->code;
+    else if (reply != NULL && reply->type == GR_REPLY_ARRAY)
+        code = read_collection(importer, &shard->extra, plan, reply);
+    return code != GR_EXIT_OK || importer->sink.end(importer, plan->obstacle) ? code
+                                                                              : importer->code;
+}
+
+int gr_copy_keys(struct gr_source *source, struct gr_shard *shard, struct gr_keyset *keys)
+{
+    struct gr_pipe *pipe = &shard->reads;
+    struct plan *plan = gr_hook_memory(NULL, (keys->order.count + 1) * sizeof *plan);
+    uint32_t count = 0;
+    for (const struct gr_keyset_item *at = NULL; (at = gr_keyset_next(keys, at)) != NULL;)
+        plan[count++] = (struct plan){
+            .key = {.database = gr_bucket_database(at->key.bucket), .name = at->key.key},
+            .item = at};
+    bool is_good = gr_pipe_connect(pipe) && make_plans(source, pipe, plan, count);
+    for (uint32_t i = 0; i < count && is_good; i++) {
+        if (needs_select(plan, i))
+            add_select(pipe, plan[i].key.database);
+        if (has_value(&plan[i]))
+            add_read(pipe, &plan[i], GR_WORD("0"), 0);
+    }
+    int code = is_good && gr_pipe_flush(pipe) ? GR_EXIT_OK : gr_source_failed(pipe);
+    for (uint32_t i = 0; i < count && code == GR_EXIT_OK; i++)
+        code = needs_select(plan, i) && next_reply(pipe) == NULL
+                   ? gr_source_failed(pipe)
+                   : copy_key(source->importer, shard, &plan[i]);
+    source->importer->has_digest = false;
+    gr_hook_memory(plan, 0);
+    gr_keyset_clear(keys);
+    return code != GR_EXIT_OK ? code : gr_loader_flush(&source->importer->loader);
+}
+
+// ---- all keys --------------------------------------------------------------------------------
+
+struct scan {
+    struct gr_source *source;
+    uint8_t flag;
+    int (*between)(struct gr_source *source);
+    uint64_t total, seen;
+};
+
+static int scan_database(struct scan *scan, struct gr_shard *shard, uint64_t database)
+{
+    const struct gr_filter *filter = &scan->source->importer->filter;
+    char room[GR_BUCKET_NAME_BYTES], digits[GR_DECIMAL_BYTES], cursor[32] = "0";
+    struct gr_bytes bucket = gr_database_bucket(database, room);
+    struct gr_keyset keys = {0};
+    int code = GR_EXIT_OK;
+    if (filter->bucket.size > 0 && !gr_bytes_equal(filter->bucket, bucket))
+        return GR_EXIT_OK;
+    if (database >= GR_DATABASES_MAX)
+        return gr_report(GR_EXIT_ERROR, "the source uses database %llu, and Gramme has at most %d",
+            (unsigned long long)database, GR_DATABASES_MAX);
+    do {
+        const struct gr_reply *page =
+            gr_pipe_call(&shard->extra, GR_WORDS(GR_WORD("SELECT"), decimal(database, digits)));
+        if (page != NULL)
+            page = gr_pipe_call(&shard->extra,
+                GR_WORDS(GR_WORD("SCAN"), GR_WORD(cursor), GR_WORD("COUNT"), GR_WORD("500")));
+        if (page == NULL || page->count != 2)
+            return gr_source_failed(&shard->extra);
+        snprintf(cursor, sizeof cursor, "%.*s", GR_TEXT_SHOWN(page->value[0].text));
+        for (uint32_t i = 0; i < page->value[1].count; i++)
+            if (gr_filter_accepts(filter, bucket, page->value[1].value[i].text))
+                gr_keyset_add(&keys, bucket, page->value[1].value[i].text)->flags = scan->flag;
+        scan->seen += page->value[1].count;
+        code = gr_copy_keys(scan->source, shard, &keys);
+        code = code != GR_EXIT_OK || scan->between == NULL ? code : scan->between(scan->source);
+        gr_progress((double)scan->seen / (double)GR_MAX(scan->total, scan->seen + 1), scan->seen);
+    } while (code == GR_EXIT_OK && strcmp(cursor, "0") != 0);
+    return code;
+}
+
+// The lines of INFO keyspace look like "db3:keys=12,expires=0". In the first pass keys are only counted.
+static int scan_shard(struct scan *scan, struct gr_shard *shard, bool counts)
+{
+    struct gr_arena arena = {0};
+    struct gr_bytes info = {0};
+    int code = gr_source_info(shard, "keyspace", &info);
+    for (info = gr_arena_copy(&arena, info); code == GR_EXIT_OK && info.size > 0;) {
+        struct gr_bytes line = gr_text_cut(&info, '\n'), name = gr_text_cut(&line, ':');
+        int64_t database = 0, keys = 0;
+        if (!gr_text_begins(name, "db") ||
+            !gr_decimal_read(gr_bytes(name.data + 2, name.size - 2), &database))
+            continue;
+        (void)gr_text_cut(&line, '=');
+        if (counts && gr_decimal_read(gr_text_cut(&line, ','), &keys))
+            scan->total += (uint64_t)keys;
+        if (!counts)
+            code = scan_database(scan, shard, (uint64_t)database);
+    }
+    gr_arena_deinit(&arena);
+    return code;
+}
+
+static int report_functions(struct gr_importer *importer, struct gr_shard *shard)
+{
+    const struct gr_reply *list =
+        gr_pipe_call(&shard->extra, GR_WORDS(GR_WORD("FUNCTION"), GR_WORD("LIST")));
+    for (uint32_t i = 0; list != NULL && i < list->count; i++) {
+        const struct gr_reply *name = gr_reply_field(&list->value[i], "library_name");
+        if (name != NULL && !importer->sink.other(importer, GR_OBSTACLE_FUNCTION, name->text))
+            return importer->code;
+    }
+    return GR_EXIT_OK;
+}
+
+int gr_copy_all(struct gr_source *source, uint8_t flag, int (*between)(struct gr_source *source))
+{
+    struct scan scan = {source, flag, between, 0, 0};
+    int code = report_functions(source->importer, source->shard);
+    for (int pass = 0; pass < 2; pass++)
+        for (uint16_t i = 0; i < source->shard_count && code == GR_EXIT_OK; i++)
+            code = scan_shard(&scan, &source->shard[i], pass == 0);
+    return code != GR_EXIT_OK ? code : gr_source_check_slots(source);
+}

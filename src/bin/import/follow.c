@@ -1,0 +1,317 @@
+// Keeps a cluster equal to a live Redis until the cut-over.
+//
+//   follow-1  A dirty key is unmarked, then read from the source, then replaced or deleted in the cluster. A
+//       change during that time marks it again. One batch is loaded at a time, so the loads of a key are
+//       ordered.
+//   follow-2  The checkpoint is the position below which no key is dirty, and whether a comparison is due.
+//       To resume too early is harmless.
+//   follow-3  A comparison reads both sides. It copies the cluster's keys that differ, and then the source's
+//       keys that are absent.
+//   follow-4  The cut-over loads everything up to the source's current offset, and ends the import.
+//       Otherwise a key that expires at the source would be deleted in the cluster.
+//   follow-5  The import replaces and deletes keys, so it begins only with empty databases.
+#include <poll.h>
+
+#include "base/hash.h"
+#include "bin/import/import.h"
+
+enum { IDLE_MS = 20, SLOT_CHECK_MS = 5000 };
+// The numbers of a checkpoint.
+enum { OFFSET, DATABASE, NEEDS_COMPARISON, NEEDS_FINAL_COMPARISON };
+
+struct follow {
+    struct gr_source *source;
+    struct gr_finish finish;
+    bool is_in_sync;
+    int64_t slots_checked_ms;
+    struct gr_keyset *batch; // of a comparison, for each shard
+};
+
+static struct gr_shard *shards_end(const struct gr_source *source)
+{
+    return source->shard + source->shard_count;
+}
+
+// ---- dirty keys ------------------------------------------------------------------------------
+
+// follow-1. One batch of each shard.
+static int copy_dirty(struct gr_source *source)
+{
+    int code = GR_EXIT_OK;
+    gr_stream_poll(source);
+    for (struct gr_shard *shard = source->shard; shard < shards_end(source) && code == GR_EXIT_OK;
+         shard++) {
+        struct gr_keyset batch = {0};
+        struct gr_keyset_item *item;
+        while (batch.order.count < GR_COPY_KEYS_MAX &&
+               (item = gr_keyset_next(&shard->dirty, NULL)) != NULL) {
+            (void)gr_keyset_add(&batch, item->key.bucket, item->key.key);
+            gr_keyset_remove(&shard->dirty, item);
+        }
+        if (batch.order.count > 0)
+            code = gr_copy_keys(source, shard, &batch);
+    }
+    return code;
+}
+
+// follow-2. No batch and no comparison is in progress.
+static void note_progress(struct gr_source *source, bool saves_now)
+{
+    source->needs_final_comparison |= source->importer->target.has_lost_replies; // follow-1
+    for (struct gr_shard *shard = source->shard; shard < shards_end(source); shard++) {
+        const struct gr_keyset_item *oldest = gr_keyset_next(&shard->dirty, NULL);
+        struct gr_checkpoint *saved = &shard->checkpoint;
+        struct gr_stream_position safe =
+            oldest == NULL ? shard->read
+                           : (struct gr_stream_position){oldest->number[0], oldest->number[1]};
+        const uint64_t number[] = {
+            safe.offset, safe.database, source->needs_comparison, source->needs_final_comparison};
+        if (!source->needs_comparison && safe.offset != shard->loaded.offset) {
+            shard->loaded = safe;
+            shard->acknowledged_ms = 0;
+        }
+        if (!saves_now &&
+            (!gr_checkpoint_is_due(saved) || memcmp(saved->number, number, sizeof number) == 0))
+            continue;
+        memcpy(saved->number, number, sizeof number);
+        memcpy(saved->text, shard->replication_id, sizeof shard->replication_id);
+        gr_checkpoint_save(saved);
+    }
+}
+
+// ---- comparisons -----------------------------------------------------------------------------
+
+// Calls `visit` for the entries of the cluster that the import is responsible for.
+static struct gr_walk walk_of(struct follow *follow, struct gr_filter *filter,
+    int (*visit)(void *host, const struct gr_backup_entry *entry))
+{
+    struct gr_importer *importer = follow->source->importer;
+    *filter =
+        (struct gr_filter){.bucket = gr_filter_target(&importer->filter, importer->filter.bucket),
+            .match = importer->filter.match};
+    return (struct gr_walk){&importer->target, filter, {visit, follow}, 0, NULL};
+}
+
+static int on_compared(void *host, const struct gr_backup_entry *entry)
+{
+    struct follow *follow = host;
+    const struct gr_source *source = follow->source;
+    struct gr_bytes only = source->importer->filter.bucket;
+    if (gr_bucket_database(entry->bucket) == GR_DATABASE_NAMED)
+        return GR_EXIT_OK;
+    struct gr_keyset *batch =
+        &follow->batch[gr_source_shard_of(source, entry->key) - source->shard];
+    struct gr_keyset_item *item =
+        gr_keyset_add(batch, only.size > 0 ? only : entry->bucket, entry->key);
+    item->flags = GR_COPY_IF_DIFFERENT;
+    item->number[0] += gr_backup_entry_digest(entry);
+    return GR_EXIT_OK;
+}
+
+// follow-3.
+static int compare(struct follow *follow)
+{
+    struct gr_source *source = follow->source;
+    struct gr_filter filter;
+    struct gr_walk walk = walk_of(follow, &filter, on_compared);
+    uint64_t first = source->importer->keys;
+    int code = GR_EXIT_OK;
+    gr_report(0, "comparing all keys with the source");
+    source->needs_comparison = true;
+    note_progress(source, true);
+    source->needs_comparison = follow->is_in_sync = false;
+    gr_progress_begin("compare", 0, 0);
+    while (code == GR_EXIT_OK && walk.cursor < GR_CURSOR_END) {
+        code = gr_walk_page(&walk);
+        for (uint16_t i = 0; i < source->shard_count && code == GR_EXIT_OK; i++)
+            if (follow->batch[i].order.count > 0)
+                code = gr_copy_keys(source, &source->shard[i], &follow->batch[i]);
+        code = code != GR_EXIT_OK ? code : copy_dirty(source);
+        gr_progress(gr_cursor_share(walk.cursor), source->importer->keys - first);
+    }
+    gr_progress_begin("scan", 0, 0);
+    return code != GR_EXIT_OK ? code : gr_copy_all(source, GR_COPY_IF_ABSENT, copy_dirty);
+}
+
+// ---- beginning -------------------------------------------------------------------------------
+
+static int on_existing(void *host, const struct gr_backup_entry *entry)
+{
+    (void)host;
+    if (gr_bucket_database(entry->bucket) == GR_DATABASE_NAMED)
+        return GR_EXIT_OK;
+    return gr_report(GR_EXIT_ERROR,
+        "--follow needs empty databases, but the cluster has the %s\n  --resume continues an earlier "
+        "import. --replace makes the databases equal to the source, and deletes their other keys.",
+        gr_report_key(entry->bucket, entry->key));
+}
+
+// follow-5.
+static int check_empty(struct follow *follow)
+{
+    struct gr_filter filter;
+    struct gr_walk walk = walk_of(follow, &filter, on_existing);
+    int code = GR_EXIT_OK;
+    while (code == GR_EXIT_OK && walk.cursor < GR_CURSOR_END)
+        code = gr_walk_page(&walk);
+    return code;
+}
+
+// `loads`: the cluster has nothing of this shard, so a snapshot is better than a comparison.
+static int start_stream(struct gr_source *source, struct gr_shard *shard, bool loads)
+{
+    struct gr_infile snapshot;
+    int code = gr_stream_start(source, shard, &snapshot);
+    snapshot.on_read = gr_stream_poll; // stream-1
+    snapshot.host = source;
+    source->importer->mirrors = false;
+    source->importer->replaces = true;
+    if (code == GR_EXIT_OK && snapshot.file != NULL && loads)
+        code = gr_importer_load_file(source->importer, &snapshot, false);
+    else if (snapshot.file != NULL)
+        source->needs_comparison = true; // stream-3
+    source->importer->mirrors = true;
+    gr_infile_close(&snapshot);
+    return code;
+}
+
+static int begin(struct follow *follow)
+{
+    struct gr_source *source = follow->source;
+    const struct gr_importer *importer = source->importer;
+    bool is_resumed = false;
+    for (struct gr_shard *shard = source->shard; shard < shards_end(source); shard++) {
+        const uint64_t *number = shard->checkpoint.number;
+        uint64_t identity =
+            gr_hash64(GR_WORD(shard->address), gr_hash64(GR_WORD(importer->target.id), 0));
+        is_resumed |= gr_checkpoint_open(&shard->checkpoint, "live-import",
+            gr_filter_hash(&importer->filter, identity), importer->options->resume);
+        shard->read = (struct gr_stream_position){number[OFFSET], number[DATABASE]};
+        memcpy(shard->replication_id, shard->checkpoint.text, sizeof shard->replication_id - 1);
+        source->needs_comparison |= number[NEEDS_COMPARISON] != 0;
+        source->needs_final_comparison |= number[NEEDS_FINAL_COMPARISON] != 0;
+    }
+    bool is_new = !is_resumed && !importer->options->replace;
+    int code = is_new ? check_empty(follow) : GR_EXIT_OK;
+    if (code == GR_EXIT_OK && !is_resumed) // without a replication id, so a resumed run compares
+        note_progress(source, true);
+    for (struct gr_shard *shard = source->shard; shard < shards_end(source) && code == GR_EXIT_OK;
+         shard++)
+        code = start_stream(source, shard, is_new);
+    return code;
+}
+
+// ---- following -------------------------------------------------------------------------------
+
+static uint64_t backlog_of(const struct gr_source *source)
+{
+    uint64_t keys = 0;
+    for (const struct gr_shard *shard = source->shard; shard < shards_end(source); shard++)
+        keys += shard->dirty.order.count;
+    return keys;
+}
+
+static int reconnect(struct gr_source *source, struct gr_shard *shard)
+{
+    gr_report(0, "the stream from %s has ended; reconnecting", shard->address);
+    return start_stream(source, shard, false);
+}
+
+static int step(struct follow *follow)
+{
+    struct gr_source *source = follow->source;
+    int code = GR_EXIT_OK;
+    for (struct gr_shard *shard = source->shard; shard < shards_end(source) && code == GR_EXIT_OK;
+         shard++)
+        if (!gr_pipe_is_connected(&shard->stream))
+            code = reconnect(source, shard);
+    if (code == GR_EXIT_OK)
+        code = source->needs_comparison ? compare(follow) : copy_dirty(source);
+    if (code == GR_EXIT_OK && gr_report_now_ms() - follow->slots_checked_ms > SLOT_CHECK_MS) {
+        follow->slots_checked_ms = gr_report_now_ms();
+        code = gr_source_check_slots(source);
+    }
+    if (code != GR_EXIT_OK)
+        return code;
+    note_progress(source, false);
+    gr_stream_poll(source);
+    uint64_t backlog = backlog_of(source);
+    if (!follow->is_in_sync && backlog < GR_COPY_KEYS_MAX && !source->needs_comparison) {
+        follow->is_in_sync = true;
+        gr_report(0, "in sync; to cut over, stop the writes and run `gramme import --finish`");
+    }
+    gr_progress_text("following: backlog of %llu keys, %llu copied", (unsigned long long)backlog,
+        (unsigned long long)source->importer->loader.totals.written);
+    if (backlog == 0 && !source->needs_comparison)
+        (void)poll(
+            &(struct pollfd){.fd = source->shard->stream.client->fd, .events = POLLIN}, 1, IDLE_MS);
+    return GR_EXIT_OK;
+}
+
+// follow-4.
+static int drain(struct follow *follow, struct gr_shard *shard)
+{
+    struct gr_bytes info = {0};
+    int code = gr_source_info(shard, "replication", &info);
+    uint64_t offset = (uint64_t)gr_info_number(info, "master_repl_offset");
+    while (
+        code == GR_EXIT_OK && (shard->loaded.offset < offset || follow->source->needs_comparison)) {
+        code = step(follow);
+        if (code == GR_EXIT_OK && shard->loaded.offset < offset &&
+            shard->loaded.offset == shard->read.offset &&
+            (code = gr_source_info(shard, "replication", &info)) ==
+                GR_EXIT_OK) // it may have restarted
+            offset = GR_MIN(offset, (uint64_t)gr_info_number(info, "master_repl_offset"));
+    }
+    return code;
+}
+
+static int cut_over(struct follow *follow, const char **ret_text)
+{
+    struct gr_source *source = follow->source;
+    int code = GR_EXIT_OK;
+    for (struct gr_shard *shard = source->shard; shard < shards_end(source); shard++)
+        code = code != GR_EXIT_OK || source->scans ? code : drain(follow, shard);
+    gr_stream_poll(source);
+    uint64_t writes = source->writes;
+    if (code == GR_EXIT_OK && source->needs_final_comparison)
+        code = compare(follow);
+    for (uint64_t left = backlog_of(source) / GR_COPY_KEYS_MAX + 1; code == GR_EXIT_OK && left > 0;
+         left--)
+        code = copy_dirty(source);
+    code = code != GR_EXIT_OK ? code : gr_source_check_slots(source);
+    (void)poll(NULL, 0, 5 * IDLE_MS); // for writes that have not been stopped
+    gr_stream_poll(source);
+    if (code != GR_EXIT_OK || source->writes == writes)
+        return code;
+    *ret_text =
+        "the source still receives writes, which the cluster lacks; stop them, and run the import "
+        "again with --follow --resume";
+    return gr_report(GR_EXIT_ERROR, "%s", *ret_text);
+}
+
+int gr_follow(struct gr_source *source)
+{
+    struct gr_target *target = &source->importer->target;
+    struct follow follow = {.source = source};
+    const char *text = "the import has failed; its output has the reason";
+    follow.batch = gr_arena_take_zero(&source->arena, source->shard_count * sizeof *follow.batch);
+    target->on_wait = gr_stream_poll;
+    target->host = source;
+    int code = gr_finish_listen(&follow.finish, target->id, source->address);
+    code = code != GR_EXIT_OK ? code : begin(&follow);
+    while (code == GR_EXIT_OK && !gr_finish_is_asked(&follow.finish))
+        code = step(&follow);
+    code = code != GR_EXIT_OK ? code : cut_over(&follow, &text);
+    if (code == GR_EXIT_OK && source->importer->loader.totals.refused > 0)
+        code = GR_EXIT_ERROR;
+    for (uint16_t i = 0; i < source->shard_count; i++) {
+        gr_keyset_clear(&follow.batch[i]);
+        gr_pipe_disconnect(&source->shard[i].stream);
+        if (code == GR_EXIT_OK)
+            gr_checkpoint_remove(&source->shard[i].checkpoint);
+    }
+    gr_finish_close(&follow.finish, code,
+        code == GR_EXIT_OK ? "the import has ended; switch the clients to Gramme" : text);
+    return code;
+}

@@ -1,0 +1,237 @@
+// Connects to a live Redis or Valkey, and to all primaries of a Redis Cluster.
+#include <ctype.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#include "api/text.h"
+#include "base/hash.h"
+#include "bin/import/import.h"
+#include "shell/os/file.h"
+
+enum { REPLY_MS = 60000, COMMAND_BYTES_MAX = 32 << 20 };
+
+bool gr_source_is_url(const char *text)
+{
+    return strncasecmp(text, "redis://", 8) == 0 || strncasecmp(text, "rediss://", 9) == 0;
+}
+
+static const char *decode(struct gr_arena *arena, const char *from, const char *end)
+{
+    char *text = gr_arena_take_zero(arena, (size_t)(end - from) + 1), *to = text;
+    while (from < end) {
+        const char digits[3] = {end - from > 2 ? from[1] : 0, end - from > 2 ? from[2] : 0};
+        bool is_escape = *from == '%' && gr_text_parse_hex(digits, (uint8_t *)to, 1);
+        if (!is_escape)
+            *to = *from;
+        to++;
+        from += is_escape ? 3 : 1;
+    }
+    return text;
+}
+
+// redis[s]://[[USER]:PASSWORD@]HOST[:PORT][/]
+int gr_source_parse(struct gr_source *source, const char *url)
+{
+    const char *rest = strstr(url, "://") + 3, *at = strrchr(rest, '@');
+    source->uses_tls = rest - url == 9;
+    source->password = getenv("GRAMME_SOURCE_PASSWORD");
+    if (at != NULL) {
+        const char *colon = memchr(rest, ':', (size_t)(at - rest));
+        if (colon != rest && (colon != NULL || source->password != NULL))
+            source->user = decode(&source->arena, rest, colon != NULL ? colon : at);
+        if (colon != NULL || source->password == NULL)
+            source->password = decode(&source->arena, colon != NULL ? colon + 1 : rest, at);
+        rest = at + 1;
+    }
+    size_t size = strcspn(rest, "/?");
+    if (rest[size] != 0 && strcmp(rest + size, "/") != 0)
+        return gr_report(GR_EXIT_USAGE,
+            "the URL must end with the host or port; select one database with --db N");
+    if (size == 0 || size > GR_CLIENT_ADDRESS_BYTES - 8)
+        return gr_report(GR_EXIT_USAGE, "the URL has no valid host name");
+    bool has_port = rest[size - 1] != ']' && memchr(rest, ':', size) != NULL;
+    snprintf(source->address, sizeof source->address, "%.*s%s", (int)size, rest,
+        has_port ? "" : ":6379");
+    return GR_EXIT_OK;
+}
+
+int gr_source_failed(const struct gr_pipe *pipe)
+{
+    const char *word = gramme_error_word(pipe->client), *error = gramme_error(pipe->client);
+    if (strcmp(word, "MOVED") == 0 || strcmp(word, "ASK") == 0)
+        return gr_report(GR_EXIT_ERROR,
+            "slots of the Redis Cluster have moved; when resharding has "
+            "ended, start the import again");
+    if (strcmp(word, "NOAUTH") == 0 || strcmp(word, "WRONGPASS") == 0)
+        return gr_report(GR_EXIT_ERROR,
+            "the source %s refuses the login: %s\n  Put the password into GRAMME_SOURCE_PASSWORD, and "
+            "a user into the URL: redis://USER@HOST.",
+            pipe->client->address, error);
+    bool is_gone = strcmp(word, "UNREACHABLE") == 0 || strcmp(word, "LOST") == 0;
+    return gr_report(is_gone ? GR_EXIT_UNREACHABLE : GR_EXIT_ERROR, "cannot read the source: %s%s",
+        error, strcmp(word, "TLS") == 0 ? "\n  --source-ca FILE names the CAs to trust." : "");
+}
+
+static void open_pipe(const struct gr_source *source, const char *address, struct gr_pipe *pipe)
+{
+    struct gramme *client = gramme_open(address, REPLY_MS);
+    if (source->uses_tls)
+        (void)gramme_use_tls(client, source->importer->options->source_ca); // the first call tells
+    if (source->password != NULL) {
+        struct gr_resp login = {&client->login, false}; // before Redis 6, AUTH takes no user
+        gr_writer_init(&client->login, GR_CLIENT_BYTES_MAX);
+        gr_resp_array(&login, 2 + (source->user != NULL));
+        gr_resp_text(&login, "AUTH");
+        if (source->user != NULL)
+            gr_resp_text(&login, source->user);
+        gr_resp_text(&login, source->password);
+    }
+    gr_pipe_init(pipe, client);
+}
+
+// Returns the number of the shard, which is added if it is new.
+static uint16_t shard_at(struct gr_source *source, const char *address)
+{
+    for (uint16_t i = 0; i < source->shard_count; i++)
+        if (strcmp(source->shard[i].address, address) == 0)
+            return i;
+    source->shard =
+        gr_hook_memory(source->shard, (source->shard_count + 1U) * sizeof *source->shard);
+    struct gr_shard *shard = &source->shard[source->shard_count];
+    *shard = (struct gr_shard){0};
+    snprintf(shard->address, sizeof shard->address, "%s", address);
+    open_pipe(source, address, &shard->reads);
+    open_pipe(source, address, &shard->extra);
+    open_pipe(source, address, &shard->lookup);
+    open_pipe(source, address, &shard->stream);
+    gr_resp_parser_init(&shard->parser, COMMAND_BYTES_MAX, COMMAND_BYTES_MAX);
+    return source->shard_count++;
+}
+
+int gr_source_info(struct gr_shard *shard, const char *section, struct gr_bytes *ret)
+{
+    const struct gr_reply *reply =
+        gr_pipe_call(&shard->extra, GR_WORDS(GR_WORD("INFO"), GR_WORD(section)));
+    if (reply == NULL)
+        return gr_source_failed(&shard->extra);
+    *ret = reply->text;
+    return GR_EXIT_OK;
+}
+
+// Reads CLUSTER SLOTS. With `adds` it also sets up the shards.
+static int read_slots(
+    struct gr_source *source, struct gr_pipe *pipe, bool adds, uint64_t *ret_digest)
+{
+    const struct gr_reply *slots =
+        gr_pipe_call(pipe, GR_WORDS(GR_WORD("CLUSTER"), GR_WORD("SLOTS")));
+    int64_t covered = 0;
+    *ret_digest = 0;
+    if (slots == NULL)
+        return gr_source_failed(pipe);
+    for (const struct gr_reply *range = slots->value; range < slots->value + slots->count;
+         range++) {
+        char address[GR_CLIENT_ADDRESS_BYTES];
+        if (range->count < 3 || range->value[2].count < 2 || range->value[0].integer < 0 ||
+            range->value[1].integer >= GR_SLOTS)
+            continue;
+        struct gr_bytes host = range->value[2].value[0].text;
+        host = host.size > 0 ? host : GR_WORD(pipe->client->host);
+        snprintf(address, sizeof address,
+            memchr(host.data, ':', host.size) ? "[%.*s]:%d" : "%.*s:%d",
+            (int)GR_MIN(host.size, (size_t)255), (const char *)host.data,
+            (uint16_t)range->value[2].value[1].integer);
+        uint16_t shard = adds ? shard_at(source, address) : 0;
+        for (int64_t slot = range->value[0].integer; slot <= range->value[1].integer;
+             slot++, covered++) {
+            *ret_digest += gr_hash64(GR_WORD(address), (uint64_t)slot);
+            if (adds)
+                source->owner[slot] = shard;
+        }
+    }
+    return covered == GR_SLOTS
+               ? GR_EXIT_OK
+               : gr_report(GR_EXIT_ERROR, "some slots of the Redis Cluster have no primary");
+}
+
+int gr_source_check_slots(struct gr_source *source)
+{
+    uint64_t digest = source->slot_digest;
+    int code = source->owner == NULL ? GR_EXIT_OK
+                                     : read_slots(source, &source->shard->extra, false, &digest);
+    for (uint16_t i = 0; source->owner != NULL && code == GR_EXIT_OK && i < source->shard_count;
+         i++) {
+        struct gr_pipe *pipe = &source->shard[i].extra;
+        const struct gr_reply *nodes =
+            gr_pipe_call(pipe, GR_WORDS(GR_WORD("CLUSTER"), GR_WORD("NODES")));
+        if (nodes == NULL)
+            return gr_source_failed(pipe);
+        digest +=
+            memmem(nodes->text.data, nodes->text.size, "->-", 3) != NULL; // a slot is migrating
+    }
+    if (code != GR_EXIT_OK || digest == source->slot_digest)
+        return code;
+    return gr_report(GR_EXIT_ERROR,
+        "slots of the Redis Cluster are moving, or a primary has changed; "
+        "when that has ended, start the import again");
+}
+
+struct gr_shard *gr_source_shard_of(const struct gr_source *source, struct gr_bytes key)
+{
+    return &source->shard[source->owner == NULL ? 0 : source->owner[gr_key_slot(key)]];
+}
+
+// An unknown command and a wrong number of arguments have different errors.
+static bool knows(struct gr_pipe *pipe, const char *command)
+{
+    return gr_pipe_call(pipe, GR_WORDS(GR_WORD(command))) == NULL &&
+           strstr(gramme_error(pipe->client), "wrong number of arguments") != NULL;
+}
+
+static int survey(struct gr_source *source, struct gr_pipe *first)
+{
+    const struct gr_reply *info = gr_pipe_call(first, GR_WORDS(GR_WORD("INFO")));
+    if (info == NULL)
+        return gr_source_failed(first);
+    struct gr_bytes policy = gr_info_field(info->text, "maxmemory_policy");
+    if (policy.data != NULL && !gr_text_is(policy, "noeviction"))
+        gr_importer_warn_of_eviction();
+    bool is_cluster = gr_info_number(info->text, "cluster_enabled") == 1;
+    source->has_expiry_times = knows(first, "PEXPIRETIME");
+    source->has_field_ttls = knows(first, "HPTTL");
+    if (!is_cluster) {
+        (void)shard_at(source, source->address);
+        return GR_EXIT_OK;
+    }
+    source->owner = gr_arena_take_zero(&source->arena, GR_SLOTS * sizeof *source->owner);
+    int code = read_slots(source, first, true, &source->slot_digest);
+    return code != GR_EXIT_OK ? code : gr_source_check_slots(source);
+}
+
+int gr_source_open(struct gr_source *source, struct gr_importer *importer, const char *url)
+{
+    struct gr_pipe first;
+    *source = (struct gr_source){.importer = importer, .scans = importer->options->scan};
+    int code = gr_source_parse(source, url);
+    if (code != GR_EXIT_OK)
+        return code;
+    open_pipe(source, source->address, &first);
+    code = survey(source, &first);
+    gr_pipe_deinit(&first);
+    return code;
+}
+
+void gr_source_close(struct gr_source *source)
+{
+    for (uint16_t i = 0; i < source->shard_count; i++) {
+        struct gr_shard *shard = &source->shard[i];
+        gr_pipe_deinit(&shard->reads);
+        gr_pipe_deinit(&shard->extra);
+        gr_pipe_deinit(&shard->lookup);
+        gr_pipe_deinit(&shard->stream);
+        gr_resp_parser_deinit(&shard->parser);
+        gr_keyset_clear(&shard->dirty);
+    }
+    gr_hook_memory(source->shard, 0);
+    gr_keyset_clear(&source->commands);
+    gr_arena_deinit(&source->arena);
+}
