@@ -168,6 +168,18 @@ def bad_requests(cases: Cases, demo: Demo) -> None:
     expect(cases, web.put(path, "v", X_Riak_Index_a_bin="x"), 501, "an index header", "secondary indexes")
 
 
+def start_without_a_member(cases: Cases, demo: Demo) -> None:
+    """Starts n2 while n3 is down. A slow machine only makes the measured wait longer."""
+    web, begin = Web(demo.http_port(2)), time.monotonic()
+    demo.tell("start", "2")
+    wait_until(lambda: web.get("/readyz").status == 200, 30, "n2 has a quorum")
+    first = web.get("/startupz")
+    wait_until(lambda: web.get("/startupz").status == 200, 30, "/startupz passes although n3 stays down")
+    waited = time.monotonic() - begin
+    cases.ok(waited >= 5 and (first.status == 200 or "connecting to its peers" in first.text),
+             "/startupz waits five seconds for a member that is down, and says why", (waited, first))
+
+
 def quorums(cases: Cases, demo: Demo) -> None:
     web, path = Web(demo.http_port(1)), f"{KEYS}/q"
     web.put(f"{path}?w=3", "v")
@@ -192,7 +204,7 @@ def quorums(cases: Cases, demo: Demo) -> None:
     expect(cases, web.get("/startupz"), 503, "/startupz without a quorum")
     expect(cases, web.get("/livez"), 200, "/livez without a quorum")
     expect(cases, web.put(f"{KEYS}/lonely?w=1", "v"), 204, "?w=1 on the last node")
-    demo.tell("start", "2")
+    start_without_a_member(cases, demo)
     demo.tell("start", "3")
     expect(cases, Web(demo.http_port(3)).get(f"{KEYS}/lonely?r=1&notfound_ok=false"), 200,
            "notfound_ok=false asks the other replicas")
