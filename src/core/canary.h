@@ -70,6 +70,8 @@
     X(FLOOR_SILENT, "floor-silent", "what a replica says comes without its floors")                \
     X(FLOOR_LEAKS, "floor-leaks", "what comes late is stored below a floor")                       \
     X(FLOOR_UNSWEPT, "floor-unswept", "what is below a floor stays on the disk")                   \
+    X(PURGE_UNPAUSED, "purge-unpaused", "the purge runs at full rate between flushes")             \
+    X(PURGE_STARVED, "purge-starved", "a series of flushes stops the purge")                       \
     X(FLOOR_PARTS, "floor-parts", "a part of a hash is believed that has elements below a floor")  \
     X(ANY_COORDINATOR, "any-coordinator", "every owner executes the commands that it receives")    \
     X(COMMAND_RESENT, "command-resent", "a command that may have run is sent to the next owner")   \

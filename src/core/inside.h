@@ -130,6 +130,8 @@ struct gr_clear {
     bool again;       // and that will not do
     gr_cursor cursor; // of the next page
     uint32_t pending; // the page, or its keyops
+    // clear-3: when the last page was requested, and when a flush last asked for the clocks.
+    struct gr_instant paged, flushed;
 };
 
 // Counters that this node increments while no owner is reachable (request/ownerless.c).

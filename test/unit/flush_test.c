@@ -108,6 +108,27 @@ static void at_once(void)
     trio_everywhere("HGETALL h0", "[a 3]");
 }
 
+// One flush every 10 ms for half a second. The purge gets one page every 100 ms.
+static void series(void)
+{
+    enum { KEYS = 5000, PAGE_KEYS = 128 };
+    for (int i = 0; i < KEYS; i++)
+        trio_ask(A, "SET %d v", i);
+    trio_pass(10000); // the throttle of an idle node is at its highest rate
+    for (int i = 0; i < 50; i++) {
+        trio_expect(A, "FLUSHALL", "OK");
+        trio_pass(10);
+    }
+    for (int n = A; n < TRIO; n++) {
+        uint64_t purged = gr_node_stats(trio_node(n)).cleared;
+        trio_check(purged <= 6 * PAGE_KEYS, "the purge pauses");
+        trio_check(purged >= 3 * PAGE_KEYS, "the purge makes progress");
+    }
+    trio_pass(500);
+    for (int n = A; n < TRIO; n++)
+        trio_check(gr_node_stats(trio_node(n)).cleared == KEYS, "it then resumes at full rate");
+}
+
 static void both_succeed(void)
 {
     trio_cut(A);
@@ -149,6 +170,7 @@ int main(void)
         {"gaps", gaps, 1, {GR_CANARY_FLOOR_BASES, GR_CANARY_FLOOR_HIGHEST}},
         {"late", late, 1, {GR_CANARY_FLOOR_LEAKS}},
         {"at once", at_once, 2, {GR_CANARY_FLOOR_PARTS}},
+        {"a series of flushes", series, 2, {GR_CANARY_PURGE_UNPAUSED, GR_CANARY_PURGE_STARVED}},
         {"both succeed", both_succeed, 1, {GR_CANARY_NONE}},
         {"both watch", both_watch, 2, {GR_CANARY_NONE}},
     };
