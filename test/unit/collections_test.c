@@ -168,6 +168,25 @@ static void reads_from_the_newer_replica(void)
     expect_stored("z", MEMBERS - 2);
 }
 
+// get_combine-1. The newer answer comes from the asking node's record cache (get_steady.c). Either
+// peer may be the one that is asked, so each misses the write once.
+static void reads_from_the_newer_cache(void)
+{
+    size_t cache_bytes = trio_config(A)->cache_bytes_max;
+    for (int behind = B; behind < TRIO; behind++) {
+        fill();
+        trio_config(A)->cache_bytes_max = cache_bytes;
+        trio_restart(A);
+        trio_mend();
+        without(behind, "ZREMRANGEBYRANK z 0 -1", "40");
+        trio_heal();
+        trio_expect(A, "EXISTS z", "0");
+        trio_expect(A, "ZCARD z", "0");
+        trio_expect(A, "TYPE z", "none");
+        expect_stored("z", 0);
+    }
+}
+
 // get_combine-3. Each of the two replicas lacks a write, and one of these moves a member.
 static void reads_from_diverged_replicas(void)
 {
@@ -297,6 +316,7 @@ int main(void)
         {"repair between layouts", repairs_other_layouts, 2, {0}},
         {"a key context is applied in steps", deletes_page_by_page, 2, {GR_CANARY_PAGES_SKIPPED}},
         {"the newer replica answers", reads_from_the_newer_replica, 2, {GR_CANARY_ANY_LEADER}},
+        {"the newer cached record answers", reads_from_the_newer_cache, 2, {0}},
         {"diverged replicas answer together", reads_from_diverged_replicas, 2, {0}},
         {"DEL and SET of a paged key", deletes_and_overwrites, 2, {0}},
         {"an increment during a DEL", keeps_a_concurrent_increment, 1, {0}},

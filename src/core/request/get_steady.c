@@ -43,6 +43,8 @@ bool gr_get_steady_start(struct gr_node *node, struct gr_get *get)
         return false;
     get->record[own] = gr_record_copy(&get->call.arena, &shown, false);
     get->state[own] = GR_GET_ANSWERED;
+    if (options->scope.flags & GR_SCOPE_CLOCK) // get_combine-1
+        gr_combine_on_clock(get, node->config.self, &node->partition[get->partition].clock);
     get->unverified = (uint8_t)(gr_unverified(node, get->partition) << own);
     get->asked_values = true;
     get->state[other] = GR_GET_ASKED;
