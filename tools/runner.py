@@ -2,10 +2,13 @@
 
 A part is one command. It fails if it reports a failed case, crashes, times out or reports no case.
 It runs in its own process group, which is killed when the part ends, so no process outlives it.
+Its CPU time includes the processes that it did not wait for, such as nodes that it killed on exit.
 A failed part is never retried. Its output and the logs of its nodes stay under build/log/failed.
 """
 from __future__ import annotations
 
+import collections
+import ctypes
 import os
 import re
 import shutil
@@ -20,6 +23,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 CLOSING = re.compile(r"^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$", re.M)
 OUTPUT_SHOWN_MAX = 200_000  # characters of a failed part; the rest stays in its log
 SLOWEST_SHOWN = 8
+PR_SET_CHILD_SUBREAPER = 36
 # With autogroups, Linux schedules whole sessions, so the session needs the nice value too.
 LOW_PRIORITY = ["sh", "-c", '{ echo 10 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 10 "$@"', "sh"]
 
@@ -66,6 +70,7 @@ class Part:
     env: dict[str, str] = field(default_factory=dict)
     cwd: str = ROOT
     low_priority: bool = False
+    category: str = "other"  # the summary adds up CPU time by category
 
 
 class Result(NamedTuple):
@@ -80,6 +85,26 @@ def kill_group(group: int) -> None:
         os.killpg(group, signal.SIGKILL)
     except ProcessLookupError:
         pass
+
+
+def adopt_orphans() -> None:
+    """Makes this process the parent of its orphaned descendants, so that it can collect their CPU time."""
+    if ctypes.CDLL(None, use_errno=True).prctl(PR_SET_CHILD_SUBREAPER, *map(ctypes.c_ulong, (1, 0, 0, 0))) != 0:
+        raise OSError(ctypes.get_errno(), "prctl(PR_SET_CHILD_SUBREAPER) failed")
+
+
+def wait_group(leader: int) -> tuple[int, float]:
+    """Waits for the leader, then kills the rest of its group. Returns its exit code and the group's CPU seconds."""
+    code, cpu_seconds = 0, 0.0
+    while True:
+        try:
+            pid, status, used = os.wait4(-leader, 0)
+        except ChildProcessError:
+            return code, cpu_seconds
+        cpu_seconds += used.ru_utime + used.ru_stime
+        if pid == leader:
+            code = os.waitstatus_to_exitcode(status)
+            kill_group(leader)
 
 
 class Runner:
@@ -106,6 +131,7 @@ class Runner:
         os.makedirs(self.log_dir, exist_ok=True)
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
             signal.signal(number, self.abort)
+        adopt_orphans()
         began, waiting = time.monotonic(), list(parts)
         with self.changed:
             while len(self.results) < len(parts):
@@ -159,11 +185,10 @@ class Runner:
 
         timer = threading.Timer(part.limit_s, stop)
         timer.start()
-        _, status, used = os.wait4(process.pid, 0)
+        code, cpu_seconds = wait_group(process.pid)
         timer.cancel()
-        kill_group(process.pid)
         self.groups.remove(process.pid)
-        code = process.returncode = os.waitstatus_to_exitcode(status)
+        process.returncode = code
         with open(log, errors="replace") as text:
             output = text.read()
         counts, problem = part.count(code, output), ""
@@ -175,7 +200,7 @@ class Runner:
             problem = "reported no case"
         if problem:
             counts, output = counts._replace(failed=counts.failed + 1), f"{output}\nnot ok - {problem}"
-        return Result(counts, time.monotonic() - began, used.ru_utime + used.ru_stime, output)
+        return Result(counts, time.monotonic() - began, cpu_seconds, output)
 
     def report(self, part: Part, result: Result, quiet: bool) -> None:
         counts = result.counts
@@ -190,8 +215,13 @@ class Runner:
             print(result.output[-OUTPUT_SHOWN_MAX:].rstrip() + "\n", flush=True)
 
     def summarize(self, seconds: float) -> int:
-        cpu_seconds = sum(result.cpu_seconds for result in self.results.values())
-        print(f"\n{seconds:.0f} s, {cpu_seconds:.0f} s CPU. The slowest parts:")
+        cpu_seconds: dict[str, float] = collections.defaultdict(float)
+        for part, result in self.results.items():
+            cpu_seconds[part.category] += result.cpu_seconds
+        print(f"\n{seconds:.0f} s, {sum(cpu_seconds.values()):.0f} s CPU. CPU time by category:")
+        for category, used in sorted(cpu_seconds.items(), key=lambda item: -item[1]):
+            print(f"      {category:<36} {used:16.1f} s CPU")
+        print("The slowest parts:")
         for part, result in sorted(self.results.items(), key=lambda item: -item[1].seconds)[:SLOWEST_SHOWN]:
             print(f"      {part.name:<36} {result.seconds:6.1f} s, {result.cpu_seconds:6.1f} s CPU")
         total = Counts(*map(sum, zip(*(result.counts for result in self.results.values()))))

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import io
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -35,6 +36,18 @@ def test(cases):
     open(lib.temporary_dir() + "/log", "w").write("a node's log")
     cases.ok(False, "on purpose")
 lib.main(test)
+"""
+# The child uses one second of CPU time and then blocks. Its parent exits without waiting for it.
+ABANDONS_CHILD = """
+import os, signal, time
+reader, writer = os.pipe()
+if os.fork() == 0:
+    while time.process_time() < 1:
+        pass
+    os.close(writer)
+    signal.pause()
+os.close(writer)
+os.read(reader, 1)
 """
 
 
@@ -69,6 +82,12 @@ def test(cases: Cases) -> None:
 
     run(shell("forgets", f"sleep 300 & echo $! >{place}/pid"))
     cases.ok(wait_gone([int((place / "pid").read_text())], 60), "a process that a part leaves behind is killed")
+
+    output = run(Part("abandons", [sys.executable, "-c", ABANDONS_CHILD], 300, count_exit_code, category="busy"),
+                 shell("idle", "true"))[2]
+    used = {name: float(seconds) for name, seconds in re.findall(r"^ +(\w+) +([\d.]+) s CPU$", output, re.M)}
+    cases.ok(used.keys() == {"busy", "other"} and used["busy"] >= 1 > used["other"],
+             "the CPU time of a category includes processes that its parts did not wait for", output)
 
     runner = run(Part("suite", [sys.executable, "-B", "-c", FAILING_SUITE], 300), shell("good", "true"))[1]
     kept = {path.name: path.read_text() for path in Path(runner.log_dir, "failed").rglob("*") if path.is_file()}
