@@ -16,7 +16,7 @@ run: build ## start a cluster of three nodes on this machine
 	@exec $(RELEASE)/src/bin/gramme demo
 
 quick: ## run the fast tests; ONLY=name selects any test, REPEAT=n repeats it, LIST=1 lists them
-	@tools/install-deps test
+	@tools/install-deps quick
 	@tools/test-all quick $(SELECT)
 
 test: ## run all tests that CI runs; takes ONLY, REPEAT and LIST
@@ -25,11 +25,12 @@ test: ## run all tests that CI runs; takes ONLY, REPEAT and LIST
 
 proof: ## run the long and timed checks and the benchmarks; takes ONLY, REPEAT and LIST
 	@tools/install-deps test
+	@tools/install-deps bench
 	@tools/install-deps proof
 	@tools/test-all proof --seeds $(SEEDS) --first $(FIRST) $(SELECT)
 
 check: build ## check the style and the dependency rules
-	@tools/install-deps test
+	@tools/install-deps quick
 	@tools/check
 
 docs: build ## update the reference pages that the program generates
@@ -39,7 +40,7 @@ docs: build ## update the reference pages that the program generates
 	@$(RELEASE)/src/bin/gramme help redis >docs/reference/redis-compatibility.md
 
 fmt: ## format every C file
-	@tools/install-deps test
+	@tools/install-deps quick
 	@clang-format -i $(C_FILES)
 # Comments that it has just broken are aligned by a second pass only.
 	@clang-format -i $(C_FILES)
@@ -68,16 +69,16 @@ fuzz: ## run every fuzzer for SECONDS
 	@tools/fuzz-all $(SECONDS)
 
 bench: build ## measure application workloads beside Valkey or Redis, and plot the result
-	@tools/install-deps test
+	@tools/install-deps bench
 	@tools/install-deps figure
 	@bench/workloads --picture $(RELEASE)/workloads.svg
 
 sessions: build ## benchmark a session store on three sites with a network partition; SMALL=1
-	@tools/install-deps test
+	@tools/install-deps bench
 	@bench/sessions $(if $(SMALL),--small)
 
 scale: build ## measure operations with up to ten million keys (one hour) and draw docs/scale.svg
-	@tools/install-deps test
+	@tools/install-deps bench
 	@tools/install-deps figure
 	@bench/scale
 	@gnuplot -e "table='$(RELEASE)/scale.txt'; picture='docs/scale.svg'" bench/scale.gnuplot

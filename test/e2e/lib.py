@@ -27,14 +27,23 @@ GRAMME = os.environ.get("GRAMME") or os.path.join(ROOT, "build/release/src/bin/g
 READY_S_MAX = 90
 LOOK_S = 0.02  # between two polls
 PORT_FIRST, PORT_BLOCK, PORT_BLOCKS = 20000, 1400, 9  # all below the ephemeral ports
-# A busy machine can stall a node for longer than the default timeouts.
-LONG_TIMEOUTS = {"GRAMME_READ_TIMEOUT": "10s", "GRAMME_WRITE_TIMEOUT": "20s", "GRAMME_FAILOVER_TIMEOUT": "3s"}
+BUSY_MACHINE = "E2E_BUSY_MACHINE" in os.environ  # set by `make quick` and `make test`, which run parts in parallel
 PROOF = "E2E_PROOF" in os.environ  # set by `make proof`
 # Partitions are repaired and transferred one by one, so suites that do much of that use fewer than the default.
 FEW_PARTITIONS = 1024 if PROOF else 128
 LOG_BYTES_MAX = 64 << 20  # of one file that a failed suite keeps
 
 temporary_dirs = []
+
+
+def on_busy_machine(settings):
+    """Returns the settings in `make quick` and `make test`, where other parts can stall a node for longer than the
+    default timeouts. Elsewhere it returns an empty value of their type, so proofs and benchmarks use the defaults."""
+    return settings if BUSY_MACHINE else type(settings)()
+
+
+LONG_TIMEOUTS = on_busy_machine(
+    {"GRAMME_READ_TIMEOUT": "10s", "GRAMME_WRITE_TIMEOUT": "20s", "GRAMME_FAILOVER_TIMEOUT": "3s"})
 
 
 @functools.cache

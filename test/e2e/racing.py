@@ -9,12 +9,12 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any, TypeVar
 
 from cluster import Cluster
-from lib import LONG_TIMEOUTS, Resp, RespError, encode
+from lib import LONG_TIMEOUTS, Resp, RespError, encode, on_busy_machine
 
 Command = tuple[Any, ...]
 Result = TypeVar("Result")
 # With these settings, a node that a busy machine stalls remains the coordinator of its keys.
-NO_FAILOVER = {**LONG_TIMEOUTS, "GRAMME_FAILOVER_TIMEOUT": "30s"}
+NO_FAILOVER = on_busy_machine({**LONG_TIMEOUTS, "GRAMME_FAILOVER_TIMEOUT": "30s"})
 
 
 class DirectCluster(Cluster):

@@ -12,7 +12,7 @@ import re
 import subprocess
 import time
 
-from lib import GRAMME, LONG_TIMEOUTS, Lines, Resp, environment, port_block, temporary_dir
+from lib import GRAMME, LONG_TIMEOUTS, Lines, Resp, environment, on_busy_machine, port_block, temporary_dir
 from machines import credentials
 
 GIVE_UP_S = 180  # only a failing run waits this long
@@ -21,7 +21,7 @@ OFFLINE = r"gramme (tls init|verify|config show|help|--version)"
 # On a busy machine, a password hash can take longer than the default timeout of the commands that contact a node.
 WRAPPER = f"""#!/bin/bash
 offline='^({OFFLINE}|gramme server)'
-if ! [[ "gramme $*" =~ $offline ]]; then set -- "$@" --timeout 60s; fi
+if ! [[ "gramme $*" =~ $offline ]]; then set -- "$@" {on_busy_machine("--timeout 60s")}; fi
 exec -a gramme '{os.path.abspath(GRAMME)}' "$@"
 """
 networks = itertools.count(os.getpid())
@@ -38,7 +38,7 @@ class Hosts:
         with open(os.open(f"{self.dir}/gramme", os.O_WRONLY | os.O_CREAT, 0o700), "w") as file:
             file.write(WRAPPER)
         self.variables: dict[str, str] = {
-            **environment(), **LONG_TIMEOUTS, "GRAMME_QUEUE_WAIT_MAX": "60s",
+            **environment(), **LONG_TIMEOUTS, **on_busy_machine({"GRAMME_QUEUE_WAIT_MAX": "60s"}),
             "XDG_CONFIG_HOME": f"{self.dir}/config", "XDG_STATE_HOME": f"{self.dir}/state",
             "PATH": f"{self.dir}:{os.environ['PATH']}"}
 
