@@ -24,7 +24,7 @@ import subprocess
 import sys
 import time
 
-from lib import (GRAMME, LONG_TIMEOUTS, LOOK_S, Lines, Resp, RespError, data_format, environment, free_port_base,
+from lib import (GRAMME, LONG_TIMEOUTS, Lines, Resp, RespError, data_format, environment, free_port_base, poll,
                  temporary_dir)
 
 RELAY = os.path.join(os.path.dirname(os.path.abspath(__file__)), "relay", "relay.py")
@@ -35,14 +35,9 @@ NOWHERE = "127.0.0.1:1"
 
 def wait_until(is_so, seconds, what):
     """Asks again and again; the value of is_so() once it is true. Raises TimeoutError."""
-    deadline = time.monotonic() + seconds
-    while True:
-        value = is_so()
-        if value:
-            return value
-        if time.monotonic() > deadline:
-            raise TimeoutError(f"after {seconds} s it is not so yet: {what}")
-        time.sleep(LOOK_S)
+    if value := poll(is_so, seconds):
+        return value
+    raise TimeoutError(f"after {seconds} s it is not so yet: {what}")
 
 
 class Relay:

@@ -61,6 +61,14 @@ def environment():
 # ---- cases ---------------------------------------------------------------------------------------
 
 
+def poll(condition, seconds):
+    """Calls condition() until it returns a true value or the time is up. Returns its last value."""
+    deadline = time.monotonic() + seconds
+    while not (value := condition()) and time.monotonic() <= deadline:
+        time.sleep(LOOK_S)
+    return value
+
+
 class Cases:
     def __init__(self):
         self.passed = self.failed = self.skipped = 0
@@ -79,6 +87,11 @@ class Cases:
 
     def equal(self, got, wanted, what):
         return self.ok(got == wanted, what, f"got    {got!r}\nwanted {wanted!r}")
+
+    def eventually(self, condition, what, seconds=90, detail=lambda: ""):
+        """One case, which passes as soon as condition() is true. detail() explains a failure."""
+        good = poll(condition, seconds)
+        return self.ok(good, what, "" if good else f"still false after {seconds} s\n{detail()}")
 
     def timed(self, good, what, detail=""):
         """An upper bound on wall-clock time. Only `make proof` asserts it, because it needs an idle machine."""
@@ -516,3 +529,14 @@ class Resp:
             for i, reply in zip(late, self.ask_all([commands[i] for i in late], window=1)):
                 replies[i] = reply
         return replies
+
+
+def info(node: Resp | int, *sections: str) -> dict[str, str]:
+    """The fields of INFO, from a connection or from the node at a port of 127.0.0.1."""
+    if isinstance(node, int):
+        with Resp(node) as connection:
+            return info(connection, *sections)
+    reply = node.ask("INFO", *sections)
+    if isinstance(reply, RespError):
+        raise reply
+    return dict(line.split(":", 1) for line in reply.decode().splitlines() if ":" in line)

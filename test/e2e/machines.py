@@ -4,7 +4,6 @@ Where namespaces are unavailable, the hosts are 127.0.0.2 and up, and `tls = req
 """
 from __future__ import annotations
 
-import atexit
 import json
 import os
 import ssl
@@ -13,8 +12,8 @@ import sys
 import time
 from typing import Any
 
-from cluster import wait_until
-from lib import GRAMME, LONG_TIMEOUTS, Lines, Resp, environment, free_port_base, run, temporary_dir
+from lib import GRAMME, Lines, Resp, environment, free_port_base, poll, run, temporary_dir
+from server import Server
 
 WAIT_S = 60
 os.environ["PATH"] += ":/usr/sbin:/sbin"
@@ -50,10 +49,6 @@ def connect(host: str, port: int, ca: str | ssl.SSLContext, *login: str, **more:
 def credentials(path: str = "") -> dict[str, str]:
     with open(path or environment()["XDG_CONFIG_HOME"] + "/gramme/credentials") as file:
         return dict(line.strip().split(" = ") for line in file if " = " in line)
-
-
-def info(connection: Resp) -> dict[str, str]:
-    return dict(line.split(":", 1) for line in connection.ask("INFO").decode().splitlines() if ":" in line)
 
 
 def audit(*options: str) -> list[dict[str, str]]:
@@ -92,23 +87,17 @@ class Machine:
         return run(*self.there, GRAMME, *verb.split(), *self.settings, *options, **more)
 
     def launch(self, *options: str, program: str = GRAMME) -> None:
-        with open(f"{self.dir}/log", "w") as log:
-            self.process = subprocess.Popen([*self.there, program, "server", *self.settings, *options],
-                                            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log,
-                                            env={**environment(), **LONG_TIMEOUTS})
-        atexit.register(self.process.kill)
+        self.process = Server([*self.there, program, "server", *self.settings, *options], f"{self.dir}/log")
 
     def wait_ready(self) -> None:
-        if Lines(self.process.stdout).next(time.monotonic() + WAIT_S) is None:
-            raise RuntimeError(f"{self.name} has ended: {self.log()}")
+        self.process.wait_ready()
 
     def start(self, *options: str) -> None:
         self.launch(*options)
         self.wait_ready()
 
     def stop(self) -> None:
-        self.process.terminate()
-        if self.process.wait(WAIT_S) != 0:
+        if self.process.stop() != 0:
             raise RuntimeError(f"{self.name} has not ended well: {self.log()}")
 
     def log(self) -> str:
@@ -117,11 +106,10 @@ class Machine:
 
     def logs(self, text: str) -> bool:
         """By now, or soon."""
-        try:
-            return bool(wait_until(lambda: text in self.log(), 20, text))
-        except TimeoutError:
+        found = bool(poll(lambda: text in self.log(), 20))
+        if not found:
             print(self.log())
-            return False
+        return found
 
 
 def write_cluster(path: str, founders: list[Machine], replicas: int = 3) -> str:

@@ -19,8 +19,8 @@ from typing import Any
 import yaml  # type: ignore
 from cluster import wait_until
 from containers.runtime import WAIT_S, Container, Image, volume
-from lib import FEW_PARTITIONS, ROOT, Cases, Resp, RespError, run, temporary_dir
-from machines import connect, info
+from lib import FEW_PARTITIONS, ROOT, Cases, Resp, RespError, info, run, temporary_dir
+from machines import connect
 
 NAMESPACE = "shop"
 KEYS = 2000

@@ -5,15 +5,14 @@ own directory, which stands for /etc/gramme, /var/lib/gramme and /backup. All ho
 """
 from __future__ import annotations
 
-import atexit
 import itertools
 import os
 import re
 import subprocess
-import time
 
-from lib import GRAMME, LONG_TIMEOUTS, Lines, Resp, environment, on_busy_machine, port_block, temporary_dir
+from lib import GRAMME, LONG_TIMEOUTS, Resp, environment, on_busy_machine, port_block, temporary_dir
 from machines import credentials
+from server import Server
 
 GIVE_UP_S = 180  # only a failing run waits this long
 # These commands do not connect to a node.
@@ -32,7 +31,7 @@ class Hosts:
         self.dir = temporary_dir()
         self.net = f"127.{10 + port_block()}.{next(networks) % 250 + 1}."
         self.credentials = f"{self.dir}/config/gramme/credentials"
-        self.servers: dict[int, subprocess.Popen[bytes]] = {}
+        self.servers: dict[int, Server] = {}
         self.starting: set[int] = set()
         self.output = ""  # of all commands and servers, without the logs
         with open(os.open(f"{self.dir}/gramme", os.O_WRONLY | os.O_CREAT, 0o700), "w") as file:
@@ -87,31 +86,22 @@ class Hosts:
         """Does not wait: the initial members of a cluster become ready together."""
         if host in self.servers:
             raise ValueError(f"n{host} is already running")
-        with open(f"{self.home(host)}/log", "a") as log:
-            self.servers[host] = subprocess.Popen(["bash", "-uc", "exec " + self.localize(command, host)],
-                                                  env=self.variables, stdin=subprocess.DEVNULL,
-                                                  stdout=subprocess.PIPE, stderr=log)
-        atexit.register(self.servers[host].kill)
+        self.servers[host] = Server(["bash", "-uc", "exec " + self.localize(command, host)], f"{self.home(host)}/log",
+                                    self.variables, keep_log=True)
         self.starting.add(host)
 
     def wait_ready(self) -> None:
         while self.starting:
-            host = self.starting.pop()
-            line = Lines(self.servers[host].stdout).next(time.monotonic() + GIVE_UP_S) or ""
-            if not line.startswith("ready: "):
-                raise RuntimeError(f"n{host} printed {line!r} instead of `ready: `\n{self.log(host)[-2000:]}")
-            self.output += self.generalize(line) + "\n"
+            self.output += self.generalize(self.servers[self.starting.pop()].wait_ready()) + "\n"
 
     def wait_exit(self, host: int) -> int:
-        return self.servers.pop(host).wait(GIVE_UP_S)
+        return self.servers.pop(host).wait_exit()
 
     def stop(self, host: int) -> int:
-        self.servers[host].terminate()
-        return self.wait_exit(host)
+        return self.servers.pop(host).stop()
 
     def kill(self, host: int) -> None:
-        self.servers[host].kill()
-        self.wait_exit(host)
+        self.servers.pop(host).crash()
 
     def log(self, host: int) -> str:
         with open(f"{self.home(host)}/log", "a+", errors="replace") as file:

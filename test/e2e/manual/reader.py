@@ -14,6 +14,7 @@ import re
 import time
 from collections.abc import Callable
 
+import lib
 from lib import Cases
 from manual.hosts import GIVE_UP_S, Hosts
 from manual.pages import Procedure, Step, steps_of
@@ -25,12 +26,7 @@ SMALLER = {"partitions = 1024": "partitions = 32"}
 
 
 def poll(is_done: Callable[[], object]) -> bool:
-    deadline = time.monotonic() + GIVE_UP_S
-    while not is_done():
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(POLL_S)
-    return True
+    return bool(lib.poll(is_done, GIVE_UP_S))
 
 
 def fixed_text(line: str) -> str:

@@ -1,7 +1,6 @@
 """A single node from its creation to SIGTERM, as a service manager sees it."""
 from __future__ import annotations
 
-import atexit
 import errno
 import json
 import os
@@ -14,9 +13,10 @@ from pathlib import Path
 from typing import Any
 
 from cluster import wait_until
-from lib import GRAMME, LONG_TIMEOUTS, ROOT, Cases, Resp, encode, environment, free_port_base, gramme, temporary_dir
+from lib import GRAMME, ROOT, Cases, Resp, encode, environment, free_port_base, gramme, temporary_dir
 from machines import credentials
 from preload import preloadable
+from server import Server
 from web import Web
 
 WAIT_S = 60
@@ -35,12 +35,8 @@ class Node:
 
     def start(self, *options: str, stderr: Any = None, **env: str) -> None:
         """Returns when the node has told the service manager that it is ready."""
-        with self.log.open("w") as log:
-            self.process = subprocess.Popen(
-                [GRAMME, "server", *self.settings, *options], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-                stderr=stderr or log,
-                env={**environment(), **LONG_TIMEOUTS, "NOTIFY_SOCKET": self.manager.getsockname(), **env})
-        atexit.register(self.process.kill)
+        self.process = Server([GRAMME, "server", *self.settings, *options], self.log,
+                              {"NOTIFY_SOCKET": self.manager.getsockname(), **env}, stderr=stderr)
         while "READY=1" not in self.notification():
             pass
 
@@ -48,8 +44,7 @@ class Node:
         return self.manager.recv(4096).decode().splitlines()
 
     def stop(self) -> int:
-        self.process.terminate()
-        return self.process.wait(WAIT_S)
+        return self.process.stop()
 
 
 def create(cases: Cases, node: Node) -> None:

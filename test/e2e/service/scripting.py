@@ -8,7 +8,7 @@ import threading
 from pathlib import Path
 from typing import Any
 
-from lib import FEW_PARTITIONS, GRAMME, ROOT, Cases, Demo, Resp, free_port_base, gramme, hints, run, temporary_dir
+from lib import FEW_PARTITIONS, GRAMME, ROOT, Cases, Demo, Resp, free_port_base, gramme, hints, info, run, temporary_dir
 from web import Web
 
 SETTINGS = {"EXCHANGE_INTERVAL": "1s", "EXCHANGE_GRACE": "1s", "LOG_LEVEL": "debug"}
@@ -40,9 +40,8 @@ def wait(cases: Cases, demo: Demo) -> None:
     demo.tell("start", "2")
     demo.tell("start", "3")
     done = settled("100s", "-o", "json")
-    with Resp(demo.port(3)) as client:
-        keys = re.findall(rb"gramme_keys:(\d+)", client.ask("INFO"))
-    cases.equal((done.stdout, hints(demo.at(1)), keys), ('{"ok": true}\n', {"n1": {}, "n2": {}, "n3": {}}, [b"500"]),
+    keys = info(demo.port(3))["gramme_keys"]
+    cases.equal((done.stdout, hints(demo.at(1)), keys), ('{"ok": true}\n', {"n1": {}, "n2": {}, "n3": {}}, "500"),
                 "once the cluster has settled, the restarted node has every write that it missed")
     ended = threading.Event()
     load = threading.Thread(target=write_until, args=[ended])
