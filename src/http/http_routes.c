@@ -6,8 +6,12 @@
 //       command, with the same entry in the ACL log and the audit log.
 //   http_routes-2  A path is split at its slashes before it is percent-decoded, so a key may contain
 //       any byte. A plus sign in a path is a plus sign.
+//   http_routes-3  A bucket is not dropped through a path that ends with a slash. Clients and proxies
+//       remove dot segments, so a request to delete the key `..` arrives with such a path.
 //
 // Owns nothing.
+#include <string.h>
+
 #include "api/json.h"
 #include "http/http_inside.h"
 #include "wire/resp.h"
@@ -327,6 +331,19 @@ static bool take_names(struct gr_http *http, const struct gr_bytes name[2])
            gr_http_check_names(http);
 }
 
+// http_routes-3. False: the request has been answered.
+static bool check_drop(struct gr_http *http)
+{
+    const struct gr_http_request *request = &http->request;
+    if (strcmp(request->route->pattern, "buckets/*") != 0 ||
+        request->path.data[request->path.size - 1] != '/')
+        return true;
+    gr_http_fail(http, 400,
+        "nothing was deleted: the path ends with a slash, as it does after a client has removed the "
+        "key '..' from it. To drop the whole bucket, omit the final slash");
+    return false;
+}
+
 bool gr_http_find_route(struct gr_http *http)
 {
     struct gr_http_request *request = &http->request;
@@ -342,7 +359,7 @@ bool gr_http_find_route(struct gr_http *http)
             continue;
         if (route->methods & request->method) {
             request->route = route;
-            return take_names(http, name);
+            return check_drop(http) && take_names(http, name);
         }
         allowed |= route->methods;
     }

@@ -117,6 +117,16 @@ def drops(cases: Cases, demo: Demo) -> None:
         cases.equal(redis.ask("FLUSHALL"), b"OK", "FLUSHALL")
     names = web.get("/buckets?buckets=true").json()["buckets"]
     cases.ok("things" in names and not {"default", "db3"} & set(names), "it clears only the Redis databases", names)
+    web.put("/buckets/late/keys/kept", "v")
+    for path in ("/buckets/late/", "/buckets/late//", "/types/default/buckets/late/", "/buckets/late/?rw=2"):
+        response = web.delete(path)
+        cases.ok(response.status == 400 and "omit the final slash" in response.text
+                 and web.get("/buckets/late/keys/kept").status == 200,
+                 f"DELETE {path} is refused with the reason, and deletes nothing", response)
+    for key in ("..", "%2E%2E", "."):
+        path = f"/buckets/late/keys/{key}"
+        cases.equal([web.put(path, "v").status, web.delete(path).status, web.get("/buckets/late/keys/kept").status],
+                    [204, 204, 200], f"the key {key} is an ordinary key if the client sends its path unchanged")
     expect(cases, web.delete("/buckets/late"), 204, "DELETE of a bucket")
     cases.equal((web.get("/buckets/late/keys/k").status, web.get("/buckets/late/props").json()["props"]["ttl"]),
                 (404, 0), "its keys and properties are gone")
