@@ -91,10 +91,7 @@ static void found(void *host, const struct gr_verify_finding *finding)
 void sim_audit_store(struct sim *sim, int n)
 {
     struct looking looking = {sim, n};
-    struct gr_verify_host host = {.get = get,
-        .found = found,
-        .host = &looking,
-        .early_rows = sim->node[n].config.spoken >= GR_SPOKEN_EARLY_ROWS};
+    struct gr_verify_host host = {.get = get, .found = found, .host = &looking, .early_rows = true};
     struct gr_verify *verify = gr_verify_new(sim->ring.partitions, &host);
     struct gr_store *store = sim->node[n].disk.store;
     struct gr_store_snapshot *snapshot = gr_store_snapshot_open(store);

@@ -26,8 +26,7 @@ void sim_staleness_ask(struct sim *sim, struct sim_op *op, struct gr_request *re
     static const int64_t max_age_ms[] = {0, 150, 400, 400, 1000, 1000, 3000, 20000};
     struct gr_random random;
     sim_stream_init(&random, sim->plan.seed, SIM_STREAM_STALENESS, request->id.number);
-    if (gr_random_below(&random, 100) >= BOUNDED_PERCENT ||
-        sim->node[op->node].config.spoken < GR_SPOKEN_LAG)
+    if (gr_random_below(&random, 100) >= BOUNDED_PERCENT)
         return;
     op->freshness = gr_random_chance(&random, 300) ? GR_FRESH_STRICT : GR_FRESH_BOUNDED;
     op->max_age_ns = max_age_ms[gr_random_below(&random, GR_COUNT(max_age_ms))] * MS;
@@ -118,8 +117,6 @@ static int find_lagging(const struct sim *sim)
 // staleness-4.
 void sim_staleness_audit(struct sim *sim)
 {
-    if (!sim->spoken)
-        return;
     for (int ms = 0; ms < AUDIT_MS && find_lagging(sim) >= 0 && !sim->oracle.failed; ms += 500)
         sim_run_until(sim, sim->now + 500 * (int64_t)MS);
     int n = find_lagging(sim);

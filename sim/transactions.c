@@ -343,7 +343,6 @@ static void go_on(struct sim *sim, struct sim_tx_op *op)
 static void begin_attempt(struct sim *sim, struct sim_tx_op *op)
 {
     op->now = sim_clocks_time(sim, op->node).ms;
-    op->early |= sim->node[op->node].config.spoken < GR_SPOKEN_COMMANDS;
     op->failed = op->ending = op->answered = false;
     for (int i = 0; i < op->count; i++)
         op->step[i].state = SIM_UNSENT;

@@ -70,7 +70,7 @@ struct sim_tx_op {
     bool parallel;  // its steps on different keys are sent together
     bool ordered;   // GR_OP_COMMIT
     bool discards;  // it ends with GR_OP_ABORT
-    bool early;     // it may commit before its end: it has a barrier, or the cluster is mixed
+    bool early;     // it may commit before its end: it has a barrier
     bool spans;     // it was open when a link of its node came up
     bool exclusive; // a plain SET away from the coordinator: nothing else uses the key meanwhile
     bool must;      // succeed

@@ -55,13 +55,11 @@ static enum gr_verb draw_verb(struct sim_typed *typed, enum gr_type type)
     return below(typed, type == GR_TYPE_HASH ? 4 : 2) == 0 ? GR_VERB_INSERT : GR_VERB_ADD;
 }
 
-// False: that name has had all its increments, or the node does not support the type yet.
-static bool draw(struct sim_typed *typed, bool has_ordered, struct sim_typed_op *ret)
+// False: that name has had all its increments.
+static bool draw(struct sim_typed *typed, struct sim_typed_op *ret)
 {
     enum sim_typed_key key = below(typed, SIM_TYPED_KEYS);
     enum gr_type type = typed->type[key == SIM_KEY_MIXED ? below(typed, 3) : key];
-    if (gr_collections[type].is_ordered && !has_ordered)
-        return false;
     bool has_names = type != GR_TYPE_STRING && type != GR_TYPE_LIST;
     uint32_t name = has_names ? below(typed, SIM_TYPED_NAMES) : 0;
     *ret = (struct sim_typed_op){
@@ -214,7 +212,7 @@ void sim_typed_act(struct sim *sim)
         return;
     if (sim->plan.seed % 8 > 4 && below(typed, 30) == 0)
         *op = (struct sim_typed_op){.flush = true, .verb = GR_VERB_DELETE};
-    else if (!draw(typed, gr_node_config(sim->node[node].node)->spoken >= GR_SPOKEN_PAGES, op))
+    else if (!draw(typed, op))
         return;
     typed->batch += !goes_on && below(typed, 10) == 0 ? 3 : 0;
     typed->batch_node = node;

@@ -251,6 +251,11 @@ void trio_lose(int node, const char *lost)
     gr_store_batch_free(batch);
 }
 
+struct gr_store *trio_store(int node)
+{
+    return trio.host[node].disk.store;
+}
+
 static void restart(int node, const char *lost)
 {
     struct host *host = &trio.host[node];
@@ -283,15 +288,6 @@ void trio_delay(int node, bool delays)
 void trio_hold_syncs(bool holds)
 {
     trio.holds_syncs = holds;
-}
-
-void trio_switch_over(void)
-{
-    for (int n = 0; n < TRIO; n++) {
-        trio.host[n].config.spoken = GR_SPOKEN_NEWEST;
-        push(n, (struct gr_event){.type = GR_EVENT_SPOKEN, .spoken = GR_SPOKEN_NEWEST});
-    }
-    settle();
 }
 
 void trio_low_space(int node, bool low)
@@ -583,7 +579,7 @@ static void open_session(struct host *host)
         gr_redis_new(&face, &(struct gr_redis_config){.id = 1, .address = "", .local = ""});
 }
 
-static void begin(uint8_t owners, uint8_t quorum, enum gr_canary canary, uint8_t spoken)
+static void begin(uint8_t owners, uint8_t quorum, enum gr_canary canary)
 {
     memset(&trio, 0, sizeof trio);
     trio.now.ns = 1;
@@ -600,7 +596,6 @@ static void begin(uint8_t owners, uint8_t quorum, enum gr_canary canary, uint8_t
         host->config.blank = true;
         host->config.r = host->config.w = quorum;
         host->config.canary = canary;
-        host->config.spoken = spoken;
         sim_disk_init(&host->disk);
         start(host);
         open_session(host);
@@ -632,14 +627,7 @@ void trio_anew_with(uint8_t owners)
 {
     struct gr_node_config config = trio.host[A].config;
     end();
-    begin(owners, config.r, config.canary, config.spoken);
-}
-
-void trio_anew_mixed(void)
-{
-    struct gr_node_config config = trio.host[A].config;
-    end();
-    begin(TRIO, config.r, config.canary, GR_SPOKEN_COMMANDS - 1);
+    begin(owners, config.r, config.canary);
 }
 
 void trio_reconnect(int node)
@@ -656,8 +644,7 @@ int trio_tell(const struct trio_story *story, size_t count)
     for (const struct trio_story *at = story; at < story + count; at++) {
         for (size_t i = 0;
              i == 0 || (i <= GR_COUNT(at->notices) && at->notices[i - 1] != GR_CANARY_NONE); i++) {
-            begin(
-                TRIO, at->quorum, i == 0 ? GR_CANARY_NONE : at->notices[i - 1], GR_SPOKEN_COMMANDS);
+            begin(TRIO, at->quorum, i == 0 ? GR_CANARY_NONE : at->notices[i - 1]);
             at->tell();
             end();
             bool good = (trio.wrong[0] == 0) == (i == 0);

@@ -38,8 +38,6 @@ void trio_delay(int node, bool delays);  // messages that are sent to it from no
 void trio_hold_syncs(bool holds);        // likewise the syncs of all disks
 void trio_low_space(int node, bool low); // its disk is below the reserve, or not any more
 void trio_anew_with(uint8_t owners);     // all begin again, and only the first so many own keys
-void trio_anew_mixed(void);              // all begin again, as if a member ran release 0.2.0
-void trio_switch_over(void);             // all members support the newest protocol now
 void trio_reconnect(int node);           // its client's session is freed, and a new one begins
 void trio_props(const char *bucket, const char *name, const char *value); // its only property
 void trio_set(enum gr_agreed_key key, uint32_t value); // on all nodes: pw, max_age or reads
@@ -50,6 +48,7 @@ void trio_horizon(void);              // it comes to stand for all actors so far
 
 const struct gr_node *trio_node(int node);
 struct gr_node_config *trio_config(int node); // for its next restart
+struct gr_store *trio_store(int node);
 uint64_t trio_reached(int node, enum gr_probe probe);
 uint64_t trio_sent(enum gr_message_type type); // by all nodes
 uint64_t trio_expiry_changes(void); // rows that all nodes have added to or removed from that index

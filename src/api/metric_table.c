@@ -272,8 +272,7 @@ static const struct gr_metric replication[] = {
         "The worst known replication lag among the partitions that this node owns. Up to about a "
         "second is normal. Absent if none is known.", WHEN(has_lag)),
     GAUGE("gramme_lag_unknown_partitions", "gramme_replication_lag_unknown_partitions", NONE, lag.unknown,
-        "Owned partitions whose lag is unknown, as after a restart or a ring change. Absent before "
-        "the switchover to peer protocol version 6.", WHEN(lag.tracked)),
+        "Owned partitions whose lag is unknown, as after a restart or a ring change.", WHEN(lag.tracked)),
     TEXT("gramme_lag_awaits", NULL, NONE, lag_awaits,
         "The member for which the worst partition is waiting. Absent while its lag is at most two "
         "seconds.", WHEN(lag_awaits)),

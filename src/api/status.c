@@ -64,15 +64,6 @@ bool gr_info_member(struct gr_bytes info, int index, struct gr_status_member *re
     return true;
 }
 
-struct gr_bytes gr_info_keys(struct gr_bytes info)
-{
-    struct gr_bytes keys = gr_info_field(info, "gramme_keys");
-    if (keys.size == 0) // release 0.2.0 counts all keys under db0, and has no line for none
-        keys = find(gr_info_field(info, "db0"), ',', '=', "keys");
-    bool is_shown = gr_info_field(info, "keyspace_hits").size > 0;
-    return keys.size == 0 && is_shown ? gr_bytes_text("0") : keys;
-}
-
 // ---- conclusions -----------------------------------------------------------------------------
 
 const char *gr_status_state(const struct gr_status_node *node)
@@ -153,7 +144,7 @@ static void write_answer(struct gr_writer *to, struct gr_bytes info)
     write_text(to, "version", gr_info_field(info, "gramme_version"));
     write_text(to, "store", gr_info_field(info, "gramme_store"));
     write_text(to, "durability", gr_info_field(info, "gramme_durability"));
-    write_number(to, "keys", gr_info_keys(info));
+    write_number(to, "keys", gr_info_field(info, "gramme_keys"));
     for (size_t i = 0; i < GR_COUNT(number); i++)
         write_number(to, number[i][0], gr_info_field(info, number[i][1]));
     if (gr_info_field(info, "gramme_tls").size > 0) {

@@ -25,8 +25,6 @@ struct gr_bytes gr_info_field(struct gr_bytes info, const char *name);
 int64_t gr_info_number(struct gr_bytes info, const char *name); // 0 if it is absent
 // The member at that position of the section Members. False: there is none.
 bool gr_info_member(struct gr_bytes info, int index, struct gr_status_member *ret);
-// The keys that the node stores, in digits. Empty if the user may not see that.
-struct gr_bytes gr_info_keys(struct gr_bytes info);
 
 // "down", "loading" or "up".
 const char *gr_status_state(const struct gr_status_node *node);

@@ -39,7 +39,7 @@ enum gr_err {
     GR_ERR_NO_FLOAT = 30,
     GR_ERR_OVERFLOW = 31,       // the sum would be too large
     GR_ERR_OLD_MEMBER = 32,     // a member's release does not know what was asked for
-    GR_ERR_LIMIT_ELEMENTS = 33, // a collection over 10,000 elements or 8 MiB, in a mixed cluster
+    GR_ERR_LIMIT_ELEMENTS = 33, // not used since peer protocol 6; the number stays reserved
     GR_ERR_READ_FIRST = 34,     // an owner does not count on what it alone has
     GR_ERR_NO_TICKET = 35,      // who was asked has neither counted that ticket, nor can he
     GR_ERR_OLD_TICKET = 36,     // nobody will ever know again

@@ -76,7 +76,7 @@ static void copy_lag(struct gr_bytes info, struct asked *ret)
 static void read_answer(const struct gr_status_node *node, struct asked *ret)
 {
     static const char waits[] = "gramme_frame_version_awaits";
-    struct gr_bytes info = node->info, keys = gr_info_keys(info);
+    struct gr_bytes info = node->info, keys = gr_info_field(info, "gramme_keys");
     *ret = (struct asked){.answered = node->error == NULL, .state = gr_status_state(node)};
     snprintf(ret->error, sizeof(ret->error), "%s", ret->answered ? "" : node->error);
     snprintf(ret->keys, sizeof(ret->keys), "%.*s", GR_TEXT_SHOWN(keys));

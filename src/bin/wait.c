@@ -78,24 +78,6 @@ static bool is_ready(struct waiting *waiting, const char *node, struct gr_bytes 
 
 // ---- settled ---------------------------------------------------------------------------------
 
-// Release 0.2.0 does not report its transfers in INFO.
-static bool count_transfers(
-    struct waiting *waiting, const char *address, struct gr_bytes info, int64_t *ret)
-{
-    *ret = gr_info_number(info, "gramme_transfers_incoming") +
-           gr_info_number(info, "gramme_transfers_outgoing");
-    if (gr_info_field(info, "gramme_transfers_incoming").data != NULL)
-        return true;
-    struct gramme *client = gr_ask_open_at(&waiting->options, address);
-    const struct gramme_reply *reply = NULL;
-    enum gramme_outcome outcome = gr_ask(client, &reply, "GR.CLUSTER", "TRANSFERS", NULL);
-    if (outcome == GRAMME_OK)
-        *ret = gr_ask_number(reply, "wanted") + gr_ask_number(reply, "leaving");
-    bool good = outcome == GRAMME_OK || failed(waiting, client, outcome);
-    gramme_close(client);
-    return good;
-}
-
 static bool has_no_backlog(struct waiting *waiting, const char *node, struct gr_bytes info)
 {
     static const struct {
@@ -125,7 +107,6 @@ static bool is_member_settled(
 {
     const char *node = member->name;
     struct gr_bytes info = {0};
-    int64_t transfers = 0;
     if (!fetch_info(waiting, member->address, &info) || !is_ready(waiting, node, info))
         return false;
     if (gr_info_number(info, "gramme_members_up") < gr_info_number(info, "gramme_members"))
@@ -134,8 +115,14 @@ static bool is_member_settled(
         return pending(waiting, "%s does not use ring %lld", node, (long long)ring);
     if (!has_value(info, "gramme_store", "ok"))
         return pending(waiting, "the store of %s does not accept writes", node);
-    if (!count_transfers(waiting, member->address, info, &transfers))
+    if (gr_info_field(info, "gramme_transfers_incoming").data == NULL) { // wait-1
+        waiting->code = gr_complain(GR_EXIT_ERROR,
+            "%s does not report its transfers; use the `gramme` command of 0.3.0 with older nodes",
+            node);
         return false;
+    }
+    int64_t transfers = gr_info_number(info, "gramme_transfers_incoming") +
+                        gr_info_number(info, "gramme_transfers_outgoing");
     if (transfers > 0)
         return pending(waiting, "%s has partitions to transfer: %lld", node, (long long)transfers);
     return has_no_backlog(waiting, node, info);

@@ -53,7 +53,6 @@
     X(END_STAYS, "end-stays", "the end of a hash outlives its last field")                         \
     X(PART_BELIEVED, "part-believed", "parts of a key that differ are taken for all of it")        \
     X(SHARE_NAMED, "share-named", "a share has the dot of a write that does more")                 \
-    X(COUNT_ALONE, "count-alone", "an owner that may have missed writes counts on what it has")    \
     X(FOLD_AT_ONCE, "fold-at-once", "old shares are emptied before the horizon stands for them")   \
     X(FOLD_KILLS, "fold-kills", "a share goes with the write that empties it")                     \
     X(FOLD_UNMET, "fold-unmet", "an emptied share goes with the next increment")                   \

@@ -73,23 +73,9 @@ enum gr_message_type {
     GR_MSG_TYPE_COUNT
 };
 
-// The newest version of frames. What is said, or kept on disk, in a way that older programs cannot
+// The oldest and newest version of frames. What is said, or kept on disk, in a way that older programs cannot
 // read begins only when gr_node_config.spoken is the version that brought it.
-enum {
-    GR_SPOKEN_NEWEST = 6,
-    GR_SPOKEN_COMMANDS = 6,   // commands run at the key's coordinator (command/route.c)
-    GR_SPOKEN_SCRIPTS = 6,    // nodes share their script caches
-    GR_SPOKEN_SECRETS = 6,    // the cluster secret can be rotated
-    GR_SPOKEN_UNVERIFIED = 6, // replicas say that they are unverified (replica/unverified.c)
-    GR_SPOKEN_BATCHES = 6,    // reads are batched (request/get_batch.c)
-    GR_SPOKEN_LAYOUTS = 6,    // collections have the row layouts of data format 4
-    GR_SPOKEN_BUCKETS = 6,    // named buckets, bucket properties and the metadata of values
-    GR_SPOKEN_REPORTS = 6,    // a node asks its peers for their status
-    GR_SPOKEN_LAG = 6,        // replication lag is measured, and reads can be bounded
-    GR_SPOKEN_PAGES = 6,      // sorted sets, lists, sections and paged keys
-    GR_SPOKEN_BACKUPS = 6,    // dumps and restores
-    GR_SPOKEN_EARLY_ROWS = 6, // a longer TTL leaves its expiry row where it is (write-1)
-};
+enum { GR_SPOKEN_OLDEST = 6, GR_SPOKEN_NEWEST = 7 };
 
 enum { GR_MATCH_KEYS_MAX = 64 };
 

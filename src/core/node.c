@@ -294,8 +294,6 @@ static void on_link(struct gr_node *node, uint16_t peer, bool up, uint64_t run)
     gr_assert(peer != node->config.self);
     node->peer[peer].up = up;
     gr_reach_on_link(node, peer, up, run);
-    if (up && (node->peer[peer].run != 0 || !node->config.blank))
-        node->peer[peer].back = node->now;
     if (up && run != node->peer[peer].run)
         gr_board_anew(node, peer);
     if (up)

@@ -369,7 +369,7 @@ uint64_t gr_actor_next(uint64_t called, uint64_t now, bool knows);
 
 // Replication lag (core/repair/lag.c), of the partitions that this node owns.
 struct gr_lag_view {
-    bool tracked;            // false: not every member supports it yet
+    bool tracked;            // false: lag_interval is 0
     struct gr_span lag;      // the worst of those that are known
     uint32_t known, unknown; // partitions
     uint32_t partition;      // the worst; an unknown one if there is one
@@ -378,7 +378,7 @@ struct gr_lag_view {
 struct gr_lag_view gr_node_lag(const struct gr_node *node, struct gr_instant now);
 // This replica has everything that any holder had at that time; 0: no such time is known.
 struct gr_instant gr_node_complete(const struct gr_node *node, uint32_t partition);
-// Names its ring in a report of what it holds; 0 while a member does not support that.
+// Names its ring in a report of what it holds; 0 if the replication lag is not measured.
 uint64_t gr_node_ring_digest(const struct gr_node *node);
 
 // What this node keeps for a member until that has it (§4.6).

@@ -24,7 +24,6 @@ struct gr_peer {
     uint64_t top;                         // highest sequence seen of that run
     uint64_t window[GR_PEER_WINDOW / 64]; // which of the last GR_PEER_WINDOW were seen
     struct gr_latency latency[GR_ASKS];
-    struct gr_instant back;  // when a link came up after writes may have passed; 0: none has
     struct gr_instant heard; // when it last answered, or a part of a message moved
     // reach.c
     struct gr_instant alive;   // `heard`, a PONG or a new link, whichever was last

@@ -66,8 +66,7 @@ static bool is_quiet(const struct gr_node *node, const struct gr_peer *peer)
 
 void gr_reach_suspect(struct gr_node *node, uint16_t member)
 {
-    if (member != node->config.self && !node->peer[member].pinging &&
-        node->config.spoken >= GR_SPOKEN_COMMANDS)
+    if (member != node->config.self && !node->peer[member].pinging)
         ping(node, member);
 }
 
@@ -109,8 +108,7 @@ void gr_reach_alive(struct gr_node *node, uint16_t member)
 struct gr_instant gr_reach_fallback_at(const struct gr_node *node, uint16_t owner,
     struct gr_instant asked, struct gr_instant hedge, struct gr_instant deadline)
 {
-    if (node->now.ns < hedge.ns || node->config.spoken < GR_SPOKEN_COMMANDS ||
-        node->peer[owner].silent || !GR_RULE(node, FALLBACK_EARLY))
+    if (node->now.ns < hedge.ns || node->peer[owner].silent || !GR_RULE(node, FALLBACK_EARLY))
         return hedge;
     // The fallback node needs time too.
     int64_t wait = GR_MIN(node->config.failover_timeout.ns, (deadline.ns - asked.ns) / 2);
@@ -145,8 +143,7 @@ void gr_reach_on_message(struct gr_node *node, uint16_t member, const struct gr_
 // reach-4.
 static bool is_untold(const struct gr_node *node, uint16_t member)
 {
-    return node->config.service == GR_SERVICE_DRAINING &&
-           node->config.spoken >= GR_SPOKEN_COMMANDS && member != node->config.self &&
+    return node->config.service == GR_SERVICE_DRAINING && member != node->config.self &&
            gr_reach_is_reachable(node, member) && !node->peer[member].told &&
            GR_RULE(node, DRAIN_UNTOLD);
 }

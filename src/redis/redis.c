@@ -158,8 +158,6 @@ static void prepare(struct gr_redis *session, struct gr_redis_command *cmd)
             "ping", -1, GR_REDIS_LOADING, .run = gr_redis_run_ok};
         cmd->spec = &allowed;
     }
-    if (known && (cmd->spec->flags & (GR_REDIS_ZSET | GR_REDIS_LIST)))
-        known = gr_redis_needs_switchover(session, cmd, "sorted sets and lists");
     if (known && (!(cmd->spec->flags & GR_REDIS_CONDITION) || gr_redis_condition(session, cmd)) &&
         cmd->spec->prepare != NULL)
         cmd->spec->prepare(session, cmd);

@@ -554,9 +554,6 @@ void gr_redis_count_unsupported(struct gr_redis *session, const struct gr_redis_
 // The result is the reason for the error reply to the current call.
 void gr_redis_call_failed(struct gr_redis *session, const struct gr_result *result);
 
-// False: the command has failed, because a member does not support that feature.
-bool gr_redis_needs_switchover(
-    const struct gr_redis *session, struct gr_redis_command *cmd, const char *feature);
 void gr_redis_use_bucket(struct gr_redis *session, struct gr_bytes name);
 // Those of the bucket, with those of the current call.
 struct gr_props gr_redis_props(const struct gr_redis *session, struct gr_bytes bucket);
@@ -569,8 +566,7 @@ bool gr_redis_default_ttl(
 // ---- redis_bounded.c -------------------------------------------------------------------------
 
 // The option MAXAGE or AFTER, once cmd->key is set. False: failed.
-bool gr_redis_read_max_age(
-    const struct gr_redis *session, struct gr_redis_command *cmd, struct gr_bytes ms);
+bool gr_redis_read_max_age(struct gr_redis_command *cmd, struct gr_bytes ms);
 bool gr_redis_read_after(
     const struct gr_redis *session, struct gr_redis_command *cmd, struct gr_bytes token);
 // The GET is about to be submitted, and max_age is set.

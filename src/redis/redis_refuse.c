@@ -128,14 +128,11 @@ bool gr_redis_condition(struct gr_redis *session, struct gr_redis_command *cmd)
 // redis_refuse-2.
 void gr_redis_follow(struct gr_redis *session, struct gr_redis_command *cmd)
 {
-    if ((session->unselected[0] == 0 && session->database != GR_DATABASE_NAMED) || cmd->failed ||
+    if (session->unselected[0] == 0 || cmd->failed ||
         !(cmd->spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE | GR_REDIS_CONDITION)))
         return;
-    if (session->unselected[0] == 0)
-        (void)gr_redis_needs_switchover(session, cmd, "named buckets");
-    else
-        gr_redis_fail(cmd,
-            "ERR command not executed: the preceding SELECT %s failed; select a valid database, "
-            "such as SELECT 0, to continue",
-            session->unselected);
+    gr_redis_fail(cmd,
+        "ERR command not executed: the preceding SELECT %s failed; select a valid database, "
+        "such as SELECT 0, to continue",
+        session->unselected);
 }

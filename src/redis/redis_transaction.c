@@ -73,24 +73,11 @@ void gr_redis_transaction_begin(
     begin_part(session);
 }
 
-// While a member does not support transactions, increments take no lock (transaction-5). A script
-// then locks its declared keys first, so that the scripts of one node still run one at a time.
-static bool locks_declared_keys(const struct gr_redis *session, const struct gr_redis_command *cmd)
-{
-    const struct gr_node *node = session->host.node(session->host.host);
-    return (cmd->spec->flags & GR_REDIS_SCRIPT) && node != NULL &&
-           gr_node_config(node)->spoken < GR_SPOKEN_COMMANDS;
-}
-
 void gr_redis_transaction_of_one(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     struct gr_redis_transaction *tx = &session->transaction;
     struct gr_list commands = {0};
     gr_redis_keep_command(&tx->arena, &commands, cmd);
-    tx->key_count = locks_declared_keys(session, cmd) ? cmd->key_count : 0;
-    tx->key = gr_arena_array(&tx->arena, struct gr_key, tx->key_count);
-    for (uint32_t i = 0; i < tx->key_count; i++)
-        tx->key[i] = gr_key_copy(&tx->arena, &cmd->key[i]);
     gr_redis_transaction_begin(session, cmd, &commands);
 }
 

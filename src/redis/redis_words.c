@@ -126,7 +126,7 @@ struct gr_bytes gr_redis_bucket_name(const struct gr_redis *session, uint32_t da
 {
     if (database == 0)
         return gr_bytes(GR_BUCKET_FIRST, sizeof GR_BUCKET_FIRST - 1);
-    if (database == GR_DATABASE_NAMED) // redis_bucket-4
+    if (database == GR_DATABASE_NAMED) // redis_bucket-1
         return gr_bytes(session->bucket, session->bucket_size);
     room[0] = 'd';
     room[1] = 'b';

@@ -95,7 +95,6 @@ class Cluster:
         self.stopped = set()
         self.broken = {}  # direction (from, to) -> how
         self.timeline = []
-        self.release_starts = []  # (node, from, to): a released binary starts and connects
         self.up_links = set()
         self.alive = set()
         self.relay = None
@@ -197,13 +196,10 @@ class Cluster:
 
     def launch(self, node):
         log = open(self.path(node, "log"), "ab")
-        timeouts = dict(self.timeouts)
-        if self.program[node] != GRAMME:  # releases do not have this setting
-            timeouts.pop("GRAMME_FAILOVER_TIMEOUT", None)
         self.process[node] = subprocess.Popen(
             [self.program[node], "server", "--name", f"n{node}", "--data", self.data[node],
              "--cluster", self.path(node, "cluster"), *self.places(node), *self.options, *self.own_options[node]],
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log, env={**timeouts, **environment()},
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log, env={**self.timeouts, **environment()},
         )
         log.close()
 
@@ -301,13 +297,9 @@ class Cluster:
         self.stopped.discard(node)
 
     def start(self, node, settle=True):
-        began = time.time()
         self.launch(node)
         self.wait_ready(node)
-        seconds = self.settle(f"n{node} is started again") if settle else 0
-        if self.program[node] != GRAMME:
-            self.release_starts.append((node, began, time.time()))
-        return seconds
+        return self.settle(f"n{node} is started again") if settle else 0
 
     def end(self, node):
         """SIGTERM, as an operator ends it; returns when the process is gone."""

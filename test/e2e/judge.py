@@ -15,12 +15,9 @@ def was_in_flight(op: dict[str, Any], faults: Sequence[dict[str, Any]]) -> bool:
         op["start"] - IN_FLIGHT_S <= fault["time"] <= op["end"] for fault in faults)
 
 
-def judge(cases: Cases,
-          history: list[dict[str, Any]], release_starts: Sequence[tuple[int, float, float]] = ()) -> None:
+def judge(cases: Cases, history: list[dict[str, Any]]) -> None:
     """No write is lost, no deleted value reappears, and clients of the nodes that keep running see no error.
 
-    Release 0.2.0 can report ready before its peers have reconnected, and then reply TRYAGAIN. That reply
-    is accepted from such a node while it starts (Cluster.release_starts), and never from the current binary.
     A command that is in flight to a node when it is killed ends INCOMPLETE. SIGTERM has no such exception.
     """
     checker = Checker(history)
@@ -32,8 +29,6 @@ def judge(cases: Cases,
     # A connection that ends, and LOADING, say that this node is being restarted: ask another.
     errors = [op for op in checker.ops if op["outcome"] != "ok" and op.get("answered", True)
               and not op.get("error", "").startswith("LOADING")]
-    errors = [op for op in errors if not (op.get("error", "").startswith("TRYAGAIN") and any(
-        op["node"] == node and began <= op["start"] <= ended for node, began, ended in release_starts))]
     kills = [state for state in checker.states if state["what"].endswith(" is killed")]
     errors = [op for op in errors if not was_in_flight(op, kills)]
     story = "\n".join(f"{op['op']} {op['key']} through n{op['node']}: {op.get('error')}" for op in errors[:10])

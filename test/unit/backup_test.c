@@ -278,16 +278,6 @@ static void limits_do_not_apply(void)
     expect_siblings("[a b c d e]");
 }
 
-static void mixed_clusters_refuse(void)
-{
-    struct gr_backup_entry entry = string_of("a");
-    trio_anew_mixed();
-    load(A, "NEW", &entry, "ERR backup, restore and import cannot be used until");
-    trio_expect(A, "GR.DUMP PAGE 0", "-ERR");
-    trio_switch_over();
-    load(A, "NEW", &entry, "restored");
-}
-
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -302,7 +292,6 @@ int main(void)
         {"siblings are completed", siblings_are_completed, 2, {GR_CANARY_RESTORE_ONE_SIBLING}},
         {"concurrent writes win", concurrent_writes_win, 1, {GR_CANARY_RESTORE_NEW_TIME}},
         {"limits do not apply", limits_do_not_apply, 2, {GR_CANARY_RESTORE_LIMITED}},
-        {"mixed clusters refuse", mixed_clusters_refuse, 2, {GR_CANARY_NONE}},
     };
     int code = trio_tell(stories, GR_COUNT(stories));
     gr_arena_deinit(&arena);

@@ -278,20 +278,6 @@ static void owners_must_acknowledge(void)
     trio_check(gr_node_stats(trio_node(C)).commits == 1, "the transaction commits");
 }
 
-static void before_the_switchover(void)
-{
-    trio_anew_mixed();
-    begin_bounded();
-    trio_expect(A, "GR.GET k MAXAGE 5000", "-ERR");
-    trio_expect(A, "GR.GET k AFTER \"\"", "-ERR");
-    trio_check(trio_sent(GR_MSG_POLL) == 0 && alone(A) == 0, "nothing is polled or bounded");
-    trio_switch_over();
-    trio_expect(A, "GET k", "old");
-    trio_pass(2 * POLL_MS);
-    trio_expect(A, "GET k", "old");
-    trio_check(alone(A) == 1, "reads are bounded afterwards");
-}
-
 int main(void)
 {
     static const struct trio_story story[] = {
@@ -312,7 +298,6 @@ int main(void)
         {"a poll is brought forward", early_poll, 2, {0}},
         {"a read after a context", after_a_context, 2, {GR_CANARY_AFTER_IGNORED}},
         {"the cluster's pw", owners_must_acknowledge, 1, {GR_CANARY_PW_IGNORED}},
-        {"before the switchover", before_the_switchover, 2, {0}},
     };
     return trio_tell(story, GR_COUNT(story));
 }

@@ -159,18 +159,6 @@ static void metadata(void)
     trio_everywhere("GET j", "one!");
 }
 
-static void mixed_cluster(void)
-{
-    trio_anew_mixed();
-    trio_expect(A, "GR.BUCKET USE carts", "-ERR");
-    trio_check(trio_ask(A, "SET k 1")[0] == '-', "the write does not go to another bucket");
-    trio_expect(A, "GR.BUCKET USE db1", "OK");
-    trio_expect(A, "GR.PUT k \"\" v HEADER Content-Type text/plain", "-ERR");
-    trio_expect(A, "EXISTS k", "0");
-    trio_switch_over();
-    trio_expect(A, "GR.BUCKET USE carts", "OK");
-}
-
 // ---- key counts ------------------------------------------------------------------------------
 
 enum { KEYS = 12 };
@@ -269,7 +257,6 @@ int main(void)
         {"default TTL", default_ttl, 2, {GR_CANARY_NONE}},
         {"last write wins", last_write_wins, 1, {GR_CANARY_NONE}},
         {"metadata", metadata, 1, {GR_CANARY_NONE}},
-        {"mixed cluster", mixed_cluster, 2, {GR_CANARY_NONE}},
         {"key counts", key_counts, 1, {GR_CANARY_KEYSPACE_STALE}},
         {"key counts with type conflicts", key_counts_with_type_conflicts, 1, {GR_CANARY_NONE}},
         {"under-replicated partitions", under_replicated, 2, {GR_CANARY_NONE}},

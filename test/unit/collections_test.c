@@ -294,16 +294,6 @@ static void transacts(void)
     expect_stored("y", MEMBERS);
 }
 
-static void waits_for_the_upgrade(void)
-{
-    trio_anew_mixed();
-    trio_expect(A, "ZADD z 1 m", "-ERR");
-    trio_expect(A, "RPUSH l a", "-ERR");
-    trio_check(trio_rows(A, GR_DISK_RECORD) == 0, "nothing is stored");
-    trio_switch_over();
-    trio_expect(A, "ZADD z 1 m", "1");
-}
-
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -324,7 +314,6 @@ int main(void)
         {"a late purge", purges_only_expired_keys, 2, {GR_CANARY_PURGE_UNEXPIRED}},
         {"a paged key is flushed", flushes, 2, {GR_CANARY_STALE_TOTALS}},
         {"transactions on a paged key", transacts, 2, {0}},
-        {"a cluster with release 0.2.0", waits_for_the_upgrade, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

@@ -65,22 +65,12 @@ static void unused_rows(void)
     trio_everywhere("GET kept", "v");
 }
 
-static void mixed_cluster(void)
-{
-    trio_anew_mixed();
-    trio_expect(A, "SET k v EX 60", "OK");
-    trio_expect(A, "EXPIRE k 600", "1");
-    trio_expect(A, "DEL k", "1");
-    expect_rows(0, "every row is exact, as 0.2.0 expects");
-}
-
 int main(void)
 {
     static const struct trio_story stories[] = {
         {"a longer TTL", longer_ttl, 2, {GR_CANARY_EXPIRY_ROW_DROPPED}},
         {"a shorter TTL", shorter_ttl, 2, {GR_CANARY_SHORTER_TTL_UNINDEXED}},
         {"rows that no key needs", unused_rows, 2, {0}},
-        {"a mixed cluster", mixed_cluster, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

@@ -143,8 +143,8 @@ static void both_succeed(void)
 
 static void both_watch(void)
 {
-    trio_anew_mixed(); // each node is its own coordinator
     trio_expect(A, "SET k 0", "OK");
+    trio_link(A, B, false); // each of the two is its own coordinator
     for (int n = A; n < TRIO; n++) {
         trio_expect(n, "WATCH k", "OK");
         trio_expect(n, "MULTI", "OK");

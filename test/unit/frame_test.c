@@ -10,16 +10,7 @@
 #include "test/unit/frame_parts.h"
 #include "wire/peer/frame.h"
 
-static bool needs_version_6(enum gr_message_type type)
-{
-    return type == GR_MSG_COMMAND || type == GR_MSG_RESULT || type == GR_MSG_ACKED ||
-           type == GR_MSG_PING || type == GR_MSG_PONG || type == GR_MSG_UNLOCK ||
-           type == GR_MSG_MATCH || type == GR_MSG_MATCHED || type == GR_MSG_POLL ||
-           type == GR_MSG_POLLED || type == GR_MSG_PART || type == GR_MSG_PARTED ||
-           type == GR_MSG_DUMP || type == GR_MSG_DUMPED;
-}
-
-// Every field comes back. A type that the version lacks is dropped, and does not end the link.
+// Every field comes back.
 static void check_round_trip(
     struct gr_writer *out, struct gr_arena *arena, uint8_t version, const struct gr_message *m)
 {
@@ -32,9 +23,8 @@ static void check_round_trip(
         gr_frame_split(gr_writer_bytes(out), GR_FRAME_BYTES_MAX, &body, &consumed), GR_OK);
     assert_int_equal(consumed, out->size);
     assert_int_equal(body.data[0], version);
-    bool known = version >= 6 || !needs_version_6(m->type);
-    assert_int_equal(gr_frame_decode(body, version, arena, &back), known ? GR_OK : GR_ERR_FORMAT);
-    assert_true(!known || same_message(m, &back));
+    assert_int_equal(gr_frame_decode(body, version, arena, &back), GR_OK);
+    assert_true(same_message(m, &back));
     for (uint8_t other = GR_FRAME_VERSION_MIN; other <= GR_FRAME_VERSION; other++)
         if (other != version)
             assert_int_equal(gr_frame_decode(body, other, arena, &back), GR_ERR_MALFORMED);
@@ -401,11 +391,11 @@ static void test_known_bytes(void **state)
     };
     struct gr_writer out;
     gr_writer_init(&out, GR_FRAME_BYTES_MAX);
-    gr_frame_encode(&out, 5, &m);
+    gr_frame_encode(&out, 6, &m);
     char text[1000];
     hex(gr_writer_bytes(&out), text);
-    static const char want[] = "540000003c8eaf99"   // length, checksum
-                               "0503"               // version, type
+    static const char want[] = "5400000041290c47"   // length, checksum
+                               "0603"               // version, type
                                "ac02"               // id
                                "0807060504030201"   // run
                                "181716151413121101" // to, sequence
@@ -423,9 +413,9 @@ static void test_known_bytes(void **state)
                                "01000200";          // context: one entry, no cloud
     assert_string_equal(text, want);
     gr_writer_clear(&out);
-    gr_frame_encode(&out, 6, &m);
+    gr_frame_encode(&out, 7, &m);
     hex(gr_writer_bytes(&out), text);
-    assert_memory_equal(text + 16, "0603", 4);
+    assert_memory_equal(text + 16, "0703", 4);
     assert_string_equal(text + 20, want + 20);
     gr_writer_deinit(&out);
 }

@@ -87,14 +87,6 @@ static void written_while_the_batch_is_out(void)
     trio_expect(A, "", "new");
 }
 
-static void mixed_cluster(void)
-{
-    trio_anew_mixed();
-    trio_expect(A, "MSET a 1 b 2", "OK");
-    trio_everywhere("MGET a b", "[1 2]");
-    trio_check(trio_sent(GR_MSG_MATCH) == 0, "nothing is sent that 0.2.0 cannot read");
-}
-
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -104,7 +96,6 @@ int main(void)
         {"a late peer", late_peer, 2, {0}},
         {"the link is lost", link_is_lost, 2, {0}},
         {"a key is written while its batch is out", written_while_the_batch_is_out, 2, {0}},
-        {"a mixed cluster", mixed_cluster, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

@@ -31,13 +31,13 @@ static void frame_bytes(void **state)
     gr_writer_deinit(&out);
 }
 
-static void older_versions_have_no_such_frame(void **state)
+static void frames_have_the_version_of_their_link(void **state)
 {
     (void)state;
     struct gr_bytes contents;
     assert_true(gr_frame_is_publish(BYTES("\6\376\1\0"), 6, &contents));
-    assert_false(gr_frame_is_publish(BYTES("\5\376\1\0"), 5, &contents));
-    assert_false(gr_frame_is_publish(BYTES("\5\376\1\0"), 6, &contents));
+    assert_true(gr_frame_is_publish(BYTES("\7\376\1\0"), 7, &contents));
+    assert_false(gr_frame_is_publish(BYTES("\7\376\1\0"), 6, &contents));
 }
 
 static void malformed(void **state)
@@ -77,7 +77,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(frame_bytes),
-        cmocka_unit_test(older_versions_have_no_such_frame),
+        cmocka_unit_test(frames_have_the_version_of_their_link),
         cmocka_unit_test(malformed),
         cmocka_unit_test(limits),
     };

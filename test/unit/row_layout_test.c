@@ -1,4 +1,6 @@
 // Tests of the row layouts of collections (core/data/row_layout.c, write-3), on three nodes.
+#include "core/data/row_layout.h"
+#include "store/store.h"
 #include "test/trio.h"
 
 enum { SMALL = 20, BETWEEN = 60, LARGE = 120 }; // members: below 2 KiB, below 4 KiB, above
@@ -38,17 +40,45 @@ static void grows_and_shrinks(void)
     trio_nothing_is_left("s");
 }
 
+static void put_record_row(void *batch, struct gr_bytes key, struct gr_bytes value)
+{
+    if (key.data[0] == GR_DISK_RECORD)
+        gr_store_batch_put(batch, key, value);
+}
+
+static void remove_row(void *batch, struct gr_bytes key)
+{
+    gr_store_batch_delete(batch, key);
+}
+
+// Rewrites the set's rows in the layout of data format 3, which a node reads but never chooses.
+static void store_by_name(int node)
+{
+    struct gr_arena arena = {0};
+    struct gr_record stored = trio_stored(node, "s");
+    struct gr_entry entry = {.key = gr_key_make(gr_bytes_text("default"), gr_bytes_text("s")),
+        .record = gr_row_layout_set(&arena, &stored, GR_ROWS_BY_NAME)};
+    trio_lose(node, "s");
+    struct gr_store_batch *batch = gr_store_batch_new();
+    gr_disk_write(&(struct gr_store_write){.copy = &entry, .copy_count = 1},
+        trio_config(node)->actor,
+        &(struct gr_disk_sink){.put = put_record_row, .remove = remove_row, .host = batch});
+    uint64_t number;
+    trio_check(gr_store_apply(trio_store(node), batch, &number) == GR_OK, "the rows are stored");
+    gr_store_batch_free(batch);
+    gr_arena_deinit(&arena);
+}
+
 // row_layout-3, write-3.
 static void upgrade(int members, enum gr_row_layout layout)
 {
-    trio_anew_mixed();
     resize(0, members);
-    expect_layout(GR_ROWS_BY_NAME, (uint32_t)members, "a mixed cluster keeps the old layout");
-    trio_switch_over();
     for (int node = A; node < TRIO; node++) {
+        store_by_name(node);
         trio_restart(node);
         trio_mend();
     }
+    expect_layout(GR_ROWS_BY_NAME, (uint32_t)members, "a restart keeps the old layout");
     struct gr_sum sum = trio_sum(A);
     trio_everywhere("SISMEMBER s m1", "1");
     expect_layout(layout, (uint32_t)members, "the first read rewrites the key");

@@ -100,14 +100,6 @@ static void large_commit_yields(void)
     trio_everywhere("MGET k0 k100 k199", "[1 1 1]");
 }
 
-static void in_a_mixed_cluster(void)
-{
-    trio_anew_mixed();
-    moves();
-    trio_expect(A, "FLUSHALL", "OK");
-    scan_sees_earlier_writes();
-}
-
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -118,7 +110,6 @@ int main(void)
         {"a scan sees earlier writes", scan_sees_earlier_writes, 2, {GR_CANARY_NONE}},
         {"moves", moves, 2, {GR_CANARY_NONE}},
         {"a large commit yields", large_commit_yields, 2, {GR_CANARY_NONE}},
-        {"in a mixed cluster", in_a_mixed_cluster, 2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

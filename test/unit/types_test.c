@@ -80,11 +80,13 @@ static void two_types(void)
 // A ticket leaves a gap before all dots: so what removes the hidden type has no context of the key.
 static void two_types_behind_a_gap(void)
 {
-    trio_anew_mixed(); // otherwise the coordinator orders the two commands
     trio_ask(A, "GR.TICKET k");
-    trio_begin(A, "SADD k a");
-    trio_expect(C, "HINCRBY k f 1", "1");
+    trio_link(A, B, false); // otherwise one coordinator orders the two commands
+    trio_begin(A, "ZINCRBY k 1 m");
+    trio_expect(B, "SADD k a", "1");
     trio_expect(A, "", "1");
+    trio_check(gr_node_stats(trio_node(C)).type_conflicts == 1, "the key has both types");
+    trio_heal();
     trio_expect(B, "SADD k b", "1");
     trio_everywhere("SMEMBERS k", "[a b]");
 }
@@ -117,12 +119,6 @@ static void one_is_behind_without_a_cache(void)
     trio_config(A)->cache_bytes_max = 0;
     trio_restart(A);
     trio_mend();
-    one_is_behind();
-}
-
-static void one_is_behind_in_a_mixed_cluster(void)
-{
-    trio_anew_mixed();
     one_is_behind();
 }
 
@@ -212,8 +208,6 @@ int main(void)
         {"one is behind", one_is_behind, 2, {GR_CANARY_COMMAND_UNREAD}},
         {"one is behind without a cache", one_is_behind_without_a_cache, 2,
             {GR_CANARY_PART_BELIEVED}},
-        {"one is behind in a mixed cluster", one_is_behind_in_a_mixed_cluster, 2,
-            {GR_CANARY_COUNT_ALONE}},
         {"a share without its write", share_without_its_write, 2, {GR_CANARY_SHARE_NAMED}},
         {"restarts", restarts, 2, {GR_CANARY_NEVER_FOLDED}},
         {"moved and deleted", moved_and_deleted, 1,

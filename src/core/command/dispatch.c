@@ -2,9 +2,7 @@
 //
 //   dispatch-1  A plain write and a read are coordinated by the node that receives them. Every other
 //       update is a command, with the exceptions that request/update.c lists.
-//   dispatch-2  While a member does not support commands, each node executes the commands that it
-//       receives (route-4).
-//   dispatch-3  A plain write that meets a paged key becomes a command, which deletes that key first.
+//   dispatch-2  A plain write that meets a paged key becomes a command, which deletes that key first.
 //
 // Owns: nothing.
 #include "core/command/command.h"
@@ -14,7 +12,6 @@ static bool is_counted_by_owner(const struct gr_node *node, const struct gr_requ
 {
     return request->verb == GR_VERB_ADD && request->scope.type != GR_TYPE_ZSET &&
            (request->add == GR_ADD_TICKET || request->once.counter != 0 ||
-               node->config.spoken < GR_SPOKEN_COMMANDS ||
                (node->config.w == GR_QUORUM_LOCAL &&
                    gr_route_coordinator(node, &request->key) != GR_ROUTE_ANY));
 }
@@ -22,14 +19,12 @@ static bool is_counted_by_owner(const struct gr_node *node, const struct gr_requ
 static void start_command(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
 {
-    struct gr_command command = {.kind = GR_COMMAND_RUN,
-        .request = *request,
-        .local = node->config.spoken < GR_SPOKEN_COMMANDS}; // dispatch-2
+    struct gr_command command = {.kind = GR_COMMAND_RUN, .request = *request};
     command.request.id = gr_node_request_id(node, request->id);
-    gr_route_start(node, asker, &command, command.local ? node->config.self : GR_ROUTE_ANY);
+    gr_route_start(node, asker, &command, GR_ROUTE_ANY);
 }
 
-// dispatch-3.
+// dispatch-2.
 static void set_as_command(struct gr_node *node, const struct gr_put *put)
 {
     const struct gr_write *write = &put->write;

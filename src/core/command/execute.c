@@ -12,8 +12,7 @@
 //       replica, is below its disk reserve, or cannot reach W nodes. It still serves the locks that it has granted.
 //   execute-4  A commit writes only while its lock is valid.
 //   execute-5  Without a replica (route-4) the order is reversed: lock, read at R, write, and unlock
-//       when the write is answered. While a member does not support commands, a single command takes
-//       the lock only if it has a condition or pops from a set.
+//       when the write is answered.
 //   execute-6  Of a paged key, and for a section, the read says whether this replica includes the others
 //       (get_combine-4). If so, it alone is used. If not, the state that was read is used, merged with
 //       this replica's state of the same names.
@@ -536,13 +535,6 @@ static bool may_coordinate(struct gr_node *node, struct task *task)
     return false;
 }
 
-// execute-5.
-static bool needs_local_lock(const struct gr_node *node, const struct gr_command *command)
-{
-    return command->kind == GR_COMMAND_LOCK || node->config.spoken >= GR_SPOKEN_COMMANDS ||
-           command->request.nx || command->request.verb == GR_VERB_POP;
-}
-
 // route-6. The sender and this node are two replicas that a quorum read would count.
 static bool is_quorum_with(const struct gr_node *node, const struct task *task)
 {
@@ -588,8 +580,8 @@ void gr_execute_start(
         refuse(node, task, GR_ERR_RESTART);
     else if (command->kind == GR_COMMAND_COMMIT)
         start_commit(node, task);
-    else if (command->local && !command->has_lock && needs_local_lock(node, command))
+    else if (command->local && !command->has_lock) // execute-5
         enqueue(node, task);
-    else if (command->local || command->has_lock || may_coordinate(node, task))
+    else if (command->has_lock || may_coordinate(node, task))
         start_reading(node, task, command->replica);
 }

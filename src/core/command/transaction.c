@@ -190,7 +190,7 @@ struct gr_command gr_transaction_command(
             .dw = key->dw},
         .transaction = tx->call.id,
         .age = tx->tag.age,
-        .local = key->locked ? key->local : tx->local,
+        .local = key->locked && key->local,
         .refusal = key->locked ? key->refusal : GR_OK};
 }
 
@@ -245,8 +245,7 @@ static void load(struct gr_node *node, struct gr_transaction *tx, struct gr_used
     tx->loading++;
     struct gr_asker asker = {
         .kind = GR_ASKER_HERE, .told = on_locked, .call = tx->call.id, .ticket = key->index};
-    int at = command.local ? node->config.self : GR_ROUTE_ANY;
-    gr_route_start(node, &asker, &command, key->locked ? key->coordinator : at);
+    gr_route_start(node, &asker, &command, key->locked ? key->coordinator : GR_ROUTE_ANY);
 }
 
 // ---- running ---------------------------------------------------------------------------------
@@ -428,7 +427,7 @@ static bool is_barrier(
         (own && !(request->inherited && GR_RULE(node, BUCKET_SPLITS))))
         return true;
     return request->verb == GR_VERB_ADD &&
-           (tx->local || request->add == GR_ADD_TICKET || request->once.counter != 0);
+           (request->add == GR_ADD_TICKET || request->once.counter != 0);
 }
 
 static bool writes_key(const struct gr_request *request)
@@ -436,9 +435,9 @@ static bool writes_key(const struct gr_request *request)
     return request->op == GR_OP_PUT || request->op == GR_OP_UPDATE;
 }
 
-static enum gr_round round_before(const struct gr_transaction *tx, const struct gr_request *request)
+static enum gr_round round_before(const struct gr_request *request)
 {
-    bool waits = writes_key(request) && !tx->local; // lock-1
+    bool waits = writes_key(request); // lock-1
     return request->op == GR_OP_COMMIT || waits ? GR_ROUND_RELEASE : GR_ROUND_KEEP;
 }
 
@@ -481,7 +480,7 @@ static void go_on(struct gr_node *node, struct gr_transaction *tx)
             return;
         } else if (!failed && !(barrier->committed && tx->dirty.count == 0)) {
             barrier->committed = true;
-            gr_commit_begin(node, tx, round_before(tx, &barrier->request));
+            gr_commit_begin(node, tx, round_before(&barrier->request));
         } else if (failed || barrier->request.op == GR_OP_COMMIT) {
             gr_assert(tx->queued == 0);
             end(node, tx, barrier);
@@ -506,7 +505,6 @@ static struct gr_transaction *begin(struct gr_node *node, const struct gr_transa
         node, GR_CALL_TRANSACTION, sizeof *tx, &(struct gr_asker){0}, node->config.write_timeout);
     tx->tag = *tag;
     tx->w = node->config.w;
-    tx->local = node->config.spoken < GR_SPOKEN_COMMANDS;
     gr_map_insert(&node->transactions, &tx->by_number, tag->number);
     return tx;
 }

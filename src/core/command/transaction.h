@@ -85,8 +85,7 @@ struct gr_transaction {
     struct gr_call call; // its id identifies the transaction to coordinators
     struct gr_map_node by_number;
     struct gr_transaction_tag tag;
-    uint8_t w;  // the cluster's
-    bool local; // dispatch-2
+    uint8_t w; // the cluster's
     bool ended;
     bool wrote;               // something was written, or may have been
     struct gr_result failure; // `err` is GR_OK until the transaction has failed as a whole

@@ -28,8 +28,7 @@ static inline bool gr_type_has_rows(unsigned type)
     return type == GR_TYPE_END || (type < GR_TYPE_COUNT && gr_type_is_collection(type));
 }
 
-// GR_OK if a key of the type may grow to that size. `paged`: all members can store paged keys.
-GR_MUST_USE enum gr_err gr_collection_fits(
-    enum gr_type type, uint64_t elements, uint64_t bytes, bool paged);
+// GR_OK if a key of the type may grow to that size.
+GR_MUST_USE enum gr_err gr_collection_fits(enum gr_type type, uint64_t elements, uint64_t bytes);
 
 #endif

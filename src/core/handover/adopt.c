@@ -116,10 +116,7 @@ void gr_adopt_spoken(struct gr_node *node, uint8_t spoken)
 {
     gr_assert(spoken >= node->config.spoken);
     gr_assert(spoken <= GR_SPOKEN_NEWEST);
-    bool raised = spoken > node->config.spoken;
     node->config.spoken = spoken;
-    if (raised)
-        report_ring(node);
     gr_probe(&node->probes, GR_PROBE_ALL_SPEAK);
 }
 

@@ -25,7 +25,7 @@ enum gr_talk_type {
     GR_TALK_HEADS,    // what is known here: mask (of buckets), fact list without values
     GR_TALK_FACTS,    // fact list; want list (without values): tell me these
     GR_TALK_TIME,     // what time it is here, behind a PONG: told
-    // From peer protocol 6. The shell handles these; they never reach gr_members_on_message.
+    // The shell handles these; they never reach gr_members_on_message.
     GR_TALK_SCRIPT_GET,   // asks for the source of a script: script.name
     GR_TALK_SCRIPT_FLUSH, // empties the script cache
     GR_TALK_SCRIPT_REPLY, // answers either: script, whose name is empty after a flush

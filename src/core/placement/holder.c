@@ -68,8 +68,7 @@ bool gr_holder_any(const struct gr_node *node, uint32_t partition)
 
 uint64_t gr_holder_ring(const struct gr_node *node)
 {
-    bool tracked = node->config.lag_interval.ns > 0 && node->config.spoken >= GR_SPOKEN_LAG;
-    return tracked ? node->ring_digest : 0;
+    return node->config.lag_interval.ns > 0 ? node->ring_digest : 0;
 }
 
 bool gr_holder_is_current(const struct gr_node *node, uint16_t member)

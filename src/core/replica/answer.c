@@ -57,7 +57,7 @@ static void show(struct gr_node *node, uint16_t peer, uint64_t call, const struc
         .status = status,
         .key = *key,
         .bare = bare,
-        .unverified = gr_unverified_flag(node, partition),
+        .unverified = gr_unverified(node, partition),
         .bounded = bounded,
         .record = *filled};
     if (status == GR_OK && (scope->flags & GR_SCOPE_CLOCK)) {
@@ -109,7 +109,7 @@ static bool on_drawn(struct gr_node *node, struct gr_keyop *op, const struct gr_
 static void on_written(
     struct gr_node *node, const struct gr_keyop *op, const struct gr_record *merged)
 {
-    if (op->kind != GR_KEYOP_DELTA || merged->count < 2 || node->config.spoken < GR_SPOKEN_COMMANDS)
+    if (op->kind != GR_KEYOP_DELTA || merged->count < 2)
         return;
     const struct gr_sibling *value = gr_record_find(merged, &op->dot);
     if (value == NULL || value->share)

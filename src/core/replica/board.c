@@ -52,23 +52,6 @@ int gr_board_lag(const struct gr_node *node, uint32_t partition, uint32_t positi
     return lag[node->board->pair[partition * node->ring->n + position].there];
 }
 
-bool gr_board_may_lack(struct gr_node *node, uint32_t partition)
-{
-    bool others = false;
-    for (uint8_t i = 0; i < node->ring->n; i++) {
-        uint16_t owner = gr_ring_owners(node->ring, partition)[i];
-        const struct gr_peer *peer = &node->peer[owner];
-        if (owner == node->config.self || !peer->up)
-            continue;
-        const struct gr_pair *pair =
-            peer->back.ns == 0 ? NULL : gr_board_pair(node, partition, owner);
-        if (pair == NULL || (pair->here == GR_REPAIR_WHOLE && pair->here_at.ns >= peer->back.ns))
-            return false;
-        others = true;
-    }
-    return others && node->config.exchange_interval.ns != 0;
-}
-
 void gr_board_anew(struct gr_node *node, uint16_t peer)
 {
     for (uint32_t p = 0; p < node->ring->partitions; p++) {

@@ -9,10 +9,9 @@
 //   count-1  An increment adds to the share of the current incarnation, and creates the share if
 //       necessary. A share is later sent without the write that created it, so its dot must
 //       identify nothing but the share (folder-3).
-//   count-2  An owner never removes data, such as an expired value, based on its own copy alone,
-//       because it may have missed a later TTL update. Nor does it reply from its own copy while it
-//       may be behind. In both cases it has the coordinator read the key at quorum R first, and
-//       uses the merge of that result and its own copy.
+//   count-2  An owner never counts on its own copy alone, because it may have missed a write or a
+//       TTL update. The coordinator reads the key at quorum R first, and the owner uses the merge of
+//       that result and its own copy. It asks for another read if that part of the key is not enough.
 //   count-3  An idempotency token is a dot that has been assigned but not yet written. The owner
 //       that assigned it executes the increment under that dot. An owner whose partition clock has
 //       the dot reports that the increment was already counted, and writes the shares again so that
@@ -48,12 +47,12 @@ static enum gr_type type_of(const struct gr_increment *count)
     return count->of_field ? GR_TYPE_HASH : GR_TYPE_STRING;
 }
 
-enum gr_err gr_count_has_room(const struct gr_node *node, const struct gr_record *seen,
-    const struct gr_value *value, enum gr_type type, uint64_t elements, int64_t bytes)
+enum gr_err gr_count_has_room(const struct gr_record *seen, const struct gr_value *value,
+    enum gr_type type, uint64_t elements, int64_t bytes)
 {
     uint64_t had = value->type == GR_TYPE_NONE || bytes <= 0 ? 0 : gr_folder_census(seen).bytes;
-    return gr_collection_fits(type, elements > 0 ? value->count + elements : 0,
-        bytes > 0 ? had + (uint64_t)bytes : 0, node->config.spoken >= GR_SPOKEN_PAGES);
+    return gr_collection_fits(
+        type, elements > 0 ? value->count + elements : 0, bytes > 0 ? had + (uint64_t)bytes : 0);
 }
 
 // The number that an increment finds: 0 if it is not there.
@@ -66,7 +65,7 @@ static enum gr_err find_number(struct gr_node *node, const struct gr_increment *
     const struct gr_sibling *shown =
         gr_value_shown(&node->scratch, gr_folder_find(seen, value->type, count->field));
     if (shown == NULL)
-        return gr_count_has_room(node, seen, value, value->type, 1, (int64_t)count->field.size);
+        return gr_count_has_room(seen, value, value->type, 1, (int64_t)count->field.size);
     if (count->add == GR_ADD_WHOLE)
         return gr_number_read_whole(shown->value, ret) ? GR_OK : GR_ERR_NO_INTEGER;
     return gr_number_read(shown->value, ret) ? GR_OK : GR_ERR_NO_FLOAT;
@@ -133,17 +132,6 @@ static void write_increment(struct gr_node *node, const struct gr_keyop *op,
         ret->written.context = gr_context_with(arena, &ret->written.context, &ret->dot);
 }
 
-// count-2.
-static bool must_read(struct gr_node *node, const struct gr_keyop *op, const struct gr_record *seen,
-    const struct gr_value *value)
-{
-    if (!gr_value_suffices(seen, value))
-        return true;
-    return !op->draw.count->read && GR_RULE(node, COUNT_ALONE) &&
-           (value->due || value->mixed || (value->type == GR_TYPE_NONE && seen->folder != NULL) ||
-               gr_unverified(node, op->partition) || gr_board_may_lack(node, op->partition));
-}
-
 enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, struct gr_drawn *ret)
 {
@@ -165,7 +153,7 @@ enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop *op,
     if (err != GR_OK)
         return err;
     struct gr_value value = gr_value_of(&node->scratch, &seen, node->wall);
-    if (must_read(node, op, &seen, &value))
+    if (!count->read || !gr_value_suffices(&seen, &value)) // count-2
         return GR_ERR_READ_FIRST;
     if (value.type == GR_TYPE_NONE && !gr_change_can_clear(&seen))
         return GR_ERR_PAGED;
@@ -177,8 +165,7 @@ enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop *op,
     } else if (err != GR_OK) {
         return err;
     } else {
-        gr_hybrid above =
-            GR_MAX(gr_record_time_max(&seen), count->read ? gr_record_time_max(filled) : 0);
+        gr_hybrid above = GR_MAX(gr_record_time_max(&seen), gr_record_time_max(filled));
         gr_hybrid time = gr_node_hybrid(node, above);
         struct gr_record first =
             gr_change_begin(&node->scratch, &seen, &value, time, node->config.canary);

@@ -328,7 +328,7 @@ GR_MUST_USE enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop
 GR_MUST_USE enum gr_err gr_count_sum(struct gr_node *node, const struct gr_increment *count,
     const struct gr_record *seen, const struct gr_value *value, gr_number *ret);
 // GR_OK if the key may grow by so many elements of that type and so many bytes.
-GR_MUST_USE enum gr_err gr_count_has_room(const struct gr_node *node, const struct gr_record *seen,
+GR_MUST_USE enum gr_err gr_count_has_room(const struct gr_record *seen,
     const struct gr_value *value, enum gr_type type, uint64_t elements, int64_t bytes);
 // This run, as one who counts in that partition.
 struct gr_pen gr_count_pen(const struct gr_node *node, uint32_t partition);
@@ -603,12 +603,6 @@ static inline bool gr_unverified(const struct gr_node *node, uint32_t partition)
     return node->partition[partition].leaf == NULL && node->config.exchange_interval.ns > 0;
 }
 
-// The flag of a STATE or a PAGE that is sent to a peer.
-static inline bool gr_unverified_flag(const struct gr_node *node, uint32_t partition)
-{
-    return gr_unverified(node, partition) && node->config.spoken >= GR_SPOKEN_UNVERIFIED;
-}
-
 // `state` is that of an unverified replica, and `other` that of another replica. Both are filled.
 bool gr_unverified_is_disputed(
     const struct gr_node *node, const struct gr_record *state, const struct gr_record *other);
@@ -738,8 +732,6 @@ struct gr_pair *gr_board_pair(struct gr_node *node, uint32_t partition, uint16_t
 // How far from it the owner at this position is to have everything: 0 when that was seen, 2 when it was
 // seen to lack something; between them it has just begun.
 int gr_board_lag(const struct gr_node *node, uint32_t partition, uint32_t position);
-// This node was apart from all other owners that are up, and has not been seen to have caught up.
-bool gr_board_may_lack(struct gr_node *node, uint32_t partition);
 // A run of that peer has begun: what it has may be less than what the one before had.
 void gr_board_anew(struct gr_node *node, uint16_t peer);
 // The hash that clocks are compared by (compare.c).

@@ -6,8 +6,7 @@
 // state is a sum over elements, so the elements that were not read are not needed.
 //
 //   write-1  A key with a TTL has a row in the expiry index at or before the minute of its first
-//       expiry. A first or shorter TTL writes that row, and a longer TTL writes none. Release 0.2.0
-//       would drop an early row, so until the upgrade switchover every expiry time has its own row.
+//       expiry. A first or shorter TTL writes that row, and a longer TTL writes none.
 //   write-2  A row that comes due before its key expires is moved to the right minute. If the key has
 //       no TTL or is gone, the row is deleted. Neither case sends a message.
 //   write-3  A write of a complete collection chooses its row layout (data/row_layout.c). A read that
@@ -22,37 +21,10 @@
 
 // ---- the expiry index ------------------------------------------------------------------------
 
-// The ends of one record that the index of minutes does not have for the other. With `exact` those that
-// the other has not to the millisecond.
-static uint32_t due_of(struct gr_arena *arena, const struct gr_record *record,
-    const struct gr_record *other, bool exact, const struct gr_wall **ret)
-{
-    if (record->folder == NULL && record->count == 1 && record->sibling[0].expires.ms == 0)
-        return 0;
-    struct gr_wall *due, *others = NULL;
-    uint32_t count = gr_record_ends(arena, record, &due), kept = 0;
-    uint32_t other_count = count == 0 ? 0 : gr_record_ends(arena, other, &others);
-    for (uint32_t i = 0; i < count; i++) {
-        bool shared = false;
-        for (uint32_t k = 0; k < other_count && !shared; k++)
-            shared = exact ? others[k].ms == due[i].ms
-                           : gr_wall_minute(others[k]) == gr_wall_minute(due[i]);
-        if (!shared)
-            due[kept++] = due[i];
-    }
-    *ret = due;
-    return kept;
-}
-
 // write-1. `end` has room for the two times that the write may point to.
 static void index_expiry(struct gr_node *node, const struct gr_record *before,
     const struct gr_record *after, struct gr_wall end[2], struct gr_store_write *write)
 {
-    if (node->config.spoken < GR_SPOKEN_EARLY_ROWS) {
-        write->due_add_count = due_of(&node->scratch, after, before, true, &write->due_add);
-        write->due_remove_count = due_of(&node->scratch, before, after, false, &write->due_remove);
-        return;
-    }
     struct gr_wall old = end[0] = gr_record_first_end(before),
                    new = end[1] = gr_record_first_end(after);
     bool sooner = new.ms != 0 && (old.ms == 0 || (gr_wall_minute(new) < gr_wall_minute(old) &&
@@ -85,11 +57,6 @@ void gr_write_reindex(struct gr_node *node, struct gr_keyop *op, const struct gr
 
 // ---- row layouts -----------------------------------------------------------------------------
 
-static bool may_convert(const struct gr_node *node)
-{
-    return node->config.spoken >= GR_SPOKEN_LAYOUTS && !node->low_space;
-}
-
 static struct gr_row_limits limits_of(const struct gr_node *node)
 {
     return (struct gr_row_limits){node->config.inline_bytes_max, node->config.page_rows};
@@ -99,22 +66,20 @@ enum gr_row_layout gr_write_layout(
     const struct gr_node *node, const struct gr_record *stored, const struct gr_record *whole)
 {
     enum gr_row_layout was = stored->folder == NULL ? GR_ROWS_INLINE : stored->folder->layout;
-    if (node->config.spoken < GR_SPOKEN_LAYOUTS)
-        return was == GR_ROWS_INLINE ? GR_ROWS_BY_NAME : was;
     enum gr_row_layout layout = gr_row_layout_choose(stored, whole, limits_of(node));
-    if (was == GR_ROWS_INLINE || may_convert(node))
+    if (was == GR_ROWS_INLINE || !node->low_space)
         return layout;
     return was == GR_ROWS_BY_NAME ? was : layout == GR_ROWS_INLINE ? GR_ROWS_BY_HASH : layout;
 }
 
 bool gr_write_wants_conversion(const struct gr_node *node, const struct gr_record *stored)
 {
-    return may_convert(node) && gr_row_layout_is_outdated(stored, limits_of(node));
+    return !node->low_space && gr_row_layout_is_outdated(stored, limits_of(node));
 }
 
 bool gr_write_repages(const struct gr_node *node, const struct gr_record *stored)
 {
-    return node->config.spoken >= GR_SPOKEN_PAGES && gr_row_layout_repages(stored, limits_of(node));
+    return gr_row_layout_repages(stored, limits_of(node));
 }
 
 struct gr_record gr_write_lay_out(struct gr_node *node, const struct gr_key *key,

@@ -132,7 +132,7 @@ void gr_dump_timer(struct gr_node *node, struct gr_call *call)
 void gr_dump_start(struct gr_node *node, const struct gr_request *request)
 {
     struct gr_asker asker = gr_asker_client(node, request);
-    gr_assert(request->cursor < GR_CURSOR_END && node->config.spoken >= GR_SPOKEN_BACKUPS);
+    gr_assert(request->cursor < GR_CURSOR_END);
     if (!gr_node_has_room(node, 0)) {
         gr_asker_refuse(node, &asker, GR_ERR_BUSY);
         return;

@@ -660,7 +660,7 @@ void gr_get_start(struct gr_node *node, const struct gr_asker *asker, const stru
     get->options.scope =
         options->explain ? GR_SCOPE_ALL : gr_scope_copy(&get->call.arena, &options->scope);
     if (options->round > 0 || options->scope.section != NULL || options->scope.all)
-        gr_combine_init(node, get);
+        gr_combine_init(get);
     get->need = gr_site_need(node->ring, &get->list, options->r, gr_asker_member(node, asker));
     gr_assert(gr_need_total(&get->need) <= get->list.n); // or nobody could be answered
     gr_assert(get->list.n <= GR_REPLICAS_MAX);

@@ -77,7 +77,7 @@ bool gr_get_steady_end(struct gr_node *node, struct gr_get *get, const struct gr
 
 // ---- get_combine.c ---------------------------------------------------------------------------
 
-void gr_combine_init(const struct gr_node *node, struct gr_get *get);
+void gr_combine_init(struct gr_get *get);
 // Before the answer of that member is taken.
 void gr_combine_on_clock(struct gr_get *get, uint16_t member, const struct gr_clock *clock);
 // The answers so far need more than the ordinary merge.

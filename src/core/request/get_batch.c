@@ -153,8 +153,7 @@ bool gr_get_batch_add(struct gr_node *node, const struct gr_request *request)
 {
     gr_assert(request->op == GR_OP_GET);
     if (request->for_context || request->r != 2 || request->pr > 0 || request->timeout.ns > 0 ||
-        node->config.read_batch_max == 0 || node->config.spoken < GR_SPOKEN_BATCHES ||
-        !gr_node_has_room(node, 0))
+        node->config.read_batch_max == 0 || !gr_node_has_room(node, 0))
         return false;
     uint32_t partition = gr_ring_partition(node->ring, request->key.slot);
     struct gr_preference list = gr_holder_readers(node, partition);

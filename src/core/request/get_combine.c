@@ -20,7 +20,7 @@
 
 enum { WITH_CLOCKS = 1, LAST_CLOCKS = 2, COLLECTS = 3, RESOLVES = 4 }; // rounds
 
-void gr_combine_init(const struct gr_node *node, struct gr_get *get)
+void gr_combine_init(struct gr_get *get)
 {
     struct gr_get_options *options = &get->options;
     struct gr_arena *arena = &get->call.arena;
@@ -30,8 +30,6 @@ void gr_combine_init(const struct gr_node *node, struct gr_get *get)
         options->selects = options->scope.section;
     if (options->round == RESOLVES)
         options->window.last.name = gr_arena_copy(arena, options->window.last.name);
-    if (node->config.spoken < GR_SPOKEN_PAGES) // release 0.2.0 knows only names, or all
-        options->scope = GR_SCOPE_ALL;
     if (options->round == 0 && gr_scope_selects(&options->scope))
         options->round = WITH_CLOCKS;
     options->scope.flags = 0;
@@ -280,9 +278,8 @@ void gr_get_select(struct gr_node *node, const struct gr_scope *scope, struct gr
     if (result->value.type != scope->type)
         return;
     struct gr_section section = *scope->section;
-    bool is_one_page = result->item_count <= SMALL || node->config.spoken < GR_SPOKEN_PAGES;
     if (section.order == GR_ORDER_PLACE && section.from.rank < section.to.rank && !is_part &&
-        is_one_page)
+        result->item_count <= SMALL)
         section = gr_section_all(GR_ORDER_PLACE);
     struct gr_selection step = gr_section_select(&node->scratch, &section, result->item,
         result->item_count, is_part ? merged->folder->rest.window : NULL, result->value.count);

@@ -89,13 +89,6 @@ void gr_get_bounded_start(struct gr_node *node, const struct gr_asker *asker,
     const struct gr_request *request, struct gr_get_options *options)
 {
     gr_assert(request->op == GR_OP_GET && request->freshness != GR_FRESH_QUORUM);
-    if (node->config.spoken < GR_SPOKEN_LAG) {
-        if (request->freshness == GR_FRESH_BOUNDED)
-            gr_get_start(node, asker, &request->key, options);
-        else
-            gr_asker_refuse(node, asker, GR_ERR_OLD_MEMBER);
-        return;
-    }
     uint32_t partition = gr_ring_partition(node->ring, request->key.slot);
     gr_stamps_begin(node);
     node->serves_bounded = true;

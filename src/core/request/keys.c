@@ -85,7 +85,7 @@ static void on_read(struct gr_node *node, const struct gr_page *read, const stru
         .id = read->peer_call,
         .status = event->status,
         .unverified = read->call != 0 ? gr_unverified(node, read->partition)
-                                      : gr_unverified_flag(node, read->partition),
+                                      : gr_unverified(node, read->partition),
         .context = event->context,
         .entry = event->entry,
         .entry_count = event->entry_count,

@@ -347,7 +347,7 @@ static bool ask(struct gr_node *node, struct gr_put *put, int position)
         .key = put->key,
         .draw = gr_compose_draw(put)};
     bool sent = gr_node_send(node, put->target, &message);
-    put->watches = sent && adds(put) && node->config.spoken >= GR_SPOKEN_COMMANDS;
+    put->watches = sent && adds(put);
     if (put->watches)
         gr_reach_watch(node, put->target, true);
     put->awaited |= (uint8_t)(sent << position);

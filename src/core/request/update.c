@@ -3,13 +3,11 @@
 // A plain SET is a single put that replaces everything known to the owner that assigns its dot.
 // Most other updates are commands, which run at the key's coordinator (command/command.h).
 //
-// Three kinds of increments are puts too, which the first owner executes when it assigns the dot
-// (replica/count.c): those with an idempotency token, single increments under `w local`, and all
-// increments while a member does not support commands.
+// Two kinds of increments are puts too, which the first owner executes when it assigns the dot
+// (replica/count.c): those with an idempotency token, and single increments under `w local`.
 //
 //   update-1  Such an increment follows a read at quorum R, so that it sees every acknowledged
-//       write. While a member does not support commands, it reads only if the owner asks for that
-//       (count-2).
+//       write.
 //   update-2  An increment stays available without a read quorum. It is added to whatever could be
 //       read.
 #include "core/request/coordinate.h"
@@ -103,7 +101,7 @@ static bool read_first(struct gr_node *node, const struct gr_put *put)
 {
     const struct gr_write *write = &put->write;
     const struct gr_increment *count = write->count;
-    if (count->read && !gr_record_is_part(&write->shares))
+    if (!gr_record_is_part(&write->shares))
         return false;
     gr_probe(&node->probes, GR_PROBE_COUNT_READ);
     struct gr_request request = {.op = GR_OP_UPDATE,
@@ -119,7 +117,7 @@ static bool read_first(struct gr_node *node, const struct gr_put *put)
         .pw = write->pw,
         .dw = write->dw,
         .timeout.ns = put->call.asker.timed ? put->timeout.ns : 0};
-    start_read(node, &put->call.asker, &request, count->read || !count->of_field);
+    start_read(node, &put->call.asker, &request, true);
     return true;
 }
 
@@ -153,7 +151,7 @@ void gr_update_start(struct gr_node *node, const struct gr_request *request,
         return;
     }
     gr_assert(request->verb == GR_VERB_ADD);
-    if (request->add == GR_ADD_TICKET || node->config.spoken < GR_SPOKEN_COMMANDS)
+    if (request->add == GR_ADD_TICKET)
         start_add(node, &asker, request, NULL);
     else
         start_read(node, &asker, request, request->scope.count == 0); // update-1

@@ -145,9 +145,6 @@ GR_REDIS_RUN(acl_setuser)
     if (!gr_user_decode(gr_writer_bytes(&value), &user))
         gr_user_init(&user, cmd->arg[2], gr_random_next(&session->random));
     apply_rules(session, cmd, &user);
-    for (uint8_t i = 0; i < user.selector_count && !cmd->failed && !cmd->waiting; i++)
-        if (user.selector[i].buckets.count > 0)
-            (void)gr_redis_needs_switchover(session, cmd, "bucket rules");
     if (!cmd->failed && !cmd->waiting) {
         gr_writer_clear(&value);
         gr_user_encode(&value, &user);

@@ -53,13 +53,11 @@ static const uint16_t *members_by_slot(const struct gr_redis_host *host, struct 
     return by_slot;
 }
 
-// topology-1. False: the command has failed.
-static bool read_map(struct gr_redis *session, struct gr_redis_command *cmd, struct map *ret)
+// topology-1.
+static struct map read_map(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     const struct gr_redis_host *host = &session->host;
     const struct gr_ring *ring = host->ring(host->host);
-    if (!gr_redis_needs_switchover(session, cmd, "the Redis Cluster port"))
-        return false;
     struct map map = {.host = host,
         .ring = ring,
         .range =
@@ -83,8 +81,7 @@ static bool read_map(struct gr_redis *session, struct gr_redis_command *cmd, str
         map.listed += map.shard[m].listed;
         map.with_slots += map.shard[m].count > 0;
     }
-    *ret = map;
-    return true;
+    return map;
 }
 
 // topology-3.
@@ -96,10 +93,8 @@ static const char *id_of(const struct gr_ring *ring, uint16_t member, char text[
 
 GR_REDIS_RUN(cluster_slots)
 {
-    struct map map;
+    struct map map = read_map(session, cmd);
     char id[ID_BYTES];
-    if (!read_map(session, cmd, &map))
-        return;
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_array(&resp, map.range_count);
     for (const struct range *range = map.range; range < map.range + map.range_count; range++) {
@@ -142,9 +137,7 @@ static void reply_shard(const struct gr_resp *resp, const struct map *map, uint1
 
 GR_REDIS_RUN(cluster_shards)
 {
-    struct map map;
-    if (!read_map(session, cmd, &map))
-        return;
+    struct map map = read_map(session, cmd);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_array(&resp, map.listed);
     for (uint16_t m = 0; m < map.ring->member_count; m++)
@@ -179,10 +172,8 @@ static void reply_text(
 
 GR_REDIS_RUN(cluster_nodes)
 {
-    struct map map;
+    struct map map = read_map(session, cmd);
     struct gr_writer text;
-    if (!read_map(session, cmd, &map))
-        return;
     gr_writer_init(&text, TEXT_BYTES_MAX);
     for (uint16_t m = 0; m < map.ring->member_count; m++)
         if (map.shard[m].listed)
@@ -192,10 +183,8 @@ GR_REDIS_RUN(cluster_nodes)
 
 GR_REDIS_RUN(cluster_info)
 {
-    struct map map;
+    struct map map = read_map(session, cmd);
     struct gr_writer text;
-    if (!read_map(session, cmd, &map))
-        return;
     gr_writer_init(&text, TEXT_BYTES_MAX);
     gr_redis_print(&text,
         "cluster_state:%s\r\ncluster_slots_assigned:%d\r\ncluster_slots_ok:%d\r\n"

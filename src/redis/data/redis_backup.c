@@ -14,11 +14,11 @@
 #include "wire/backup/entry.h"
 
 // False: failed.
-static bool is_allowed(const struct gr_redis *session, struct gr_redis_command *cmd)
+static bool is_allowed(struct gr_redis_command *cmd)
 {
     if (cmd->inner)
         gr_redis_fail(cmd, "ERR '%s' is not allowed in a transaction or a script", cmd->top->name);
-    return !cmd->failed && gr_redis_needs_switchover(session, cmd, "backup, restore and import");
+    return !cmd->failed;
 }
 
 // False: failed.
@@ -91,8 +91,9 @@ static struct gr_backup_entry entry_of(struct gr_arena *arena, const struct gr_k
 // GR.DUMP PAGE cursor
 GR_REDIS_PREPARE(gr_dump_page)
 {
+    (void)session;
     int64_t cursor;
-    if (!is_allowed(session, cmd) || !read_number(cmd, 2, GR_CURSOR_END, &cursor))
+    if (!is_allowed(cmd) || !read_number(cmd, 2, GR_CURSOR_END, &cursor))
         return;
     cmd->ask = (struct gr_request){.op = GR_OP_DUMP, .cursor = (gr_cursor)cursor};
     cmd->total = 1;
@@ -150,7 +151,7 @@ GR_REDIS_PREPARE(gr_dump_key)
     gr_redis_keep_words(cmd);
     if (cmd->arg_count > 6)
         gr_redis_fail_arity(cmd);
-    if (cmd->failed || !is_allowed(session, cmd) ||
+    if (cmd->failed || !is_allowed(cmd) ||
         !read_number(cmd, 4, session->host.ring(session->host.host)->n + 1, &replicas) ||
         (cmd->arg_count == 6 && !read_number(cmd, 5, GR_PAGES, &page)) ||
         !set_key(cmd, cmd->arg[2], cmd->arg[3]))
@@ -229,7 +230,7 @@ GR_REDIS_RUN(gr_dump_info)
 {
     const struct gr_redis_host *host = &session->host;
     const struct gr_node *node = host->node(host->host);
-    if (!is_allowed(session, cmd))
+    if (!is_allowed(cmd))
         return;
     if (node == NULL) {
         gr_redis_fail_with(cmd, &(struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_LOADING});
@@ -319,7 +320,7 @@ GR_REDIS_PREPARE(gr_load)
     bool replaces = gr_redis_is(cmd->arg[1], "replace");
     if (!replaces && !gr_redis_is(cmd->arg[1], "new"))
         gr_redis_fail_syntax(cmd);
-    if (cmd->failed || !is_allowed(session, cmd))
+    if (cmd->failed || !is_allowed(cmd))
         return;
     struct gr_backup_entry *entry = gr_arena_array(&cmd->arena, struct gr_backup_entry, 1);
     struct gr_reader in = gr_reader_of(join_pieces(cmd));

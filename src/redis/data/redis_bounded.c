@@ -23,13 +23,7 @@ GR_REDIS_RUN(readwrite)
     gr_redis_run_ok(session, cmd);
 }
 
-static bool is_supported(const struct gr_redis *session, struct gr_redis_command *cmd)
-{
-    return gr_redis_needs_switchover(session, cmd, "MAXAGE and AFTER");
-}
-
-bool gr_redis_read_max_age(
-    const struct gr_redis *session, struct gr_redis_command *cmd, struct gr_bytes ms)
+bool gr_redis_read_max_age(struct gr_redis_command *cmd, struct gr_bytes ms)
 {
     int64_t value;
     if (!gr_decimal_read(ms, &value) || value < 0 || value > GR_MAX_AGE_MS_MAX) {
@@ -38,7 +32,7 @@ bool gr_redis_read_max_age(
     }
     cmd->ask.freshness = GR_FRESH_STRICT;
     cmd->ask.max_age = gr_span_ms(value);
-    return is_supported(session, cmd);
+    return true;
 }
 
 bool gr_redis_read_after(
@@ -52,7 +46,7 @@ bool gr_redis_read_after(
     }
     if (cmd->ask.freshness == GR_FRESH_QUORUM && !gr_context_empty(&cmd->ask.context))
         cmd->ask.freshness = GR_FRESH_ANY;
-    return is_supported(session, cmd);
+    return true;
 }
 
 // redis_bounded-1.

@@ -1,34 +1,17 @@
 // Buckets on the Redis port: GR.BUCKET, and the effect of bucket properties on every command.
 //
-//   redis_bucket-1  Named buckets, properties and metadata are refused until every member supports
-//       them. Release 0.2.0 would ignore the properties, and its FLUSHALL would delete the keys.
+//   redis_bucket-1  The name of a session's bucket cannot change during a transaction.
 //   redis_bucket-2  In a bucket with a default TTL, no write leaves its key without a TTL, except
 //       PERSIST. A write that cannot carry an expiry time, such as HSET, is followed by a TTL update
 //       if the key has no TTL. The command is acknowledged after both.
 //   redis_bucket-3  A drop resets the properties and flushes the bucket. Each name that was ever
 //       dropped has a watermark in every partition, so it counts toward GR_BUCKETS_MAX. FLUSHDB
 //       is allowed only in a named bucket that already counts, because it has properties.
-//   redis_bucket-4  The name of a session's bucket cannot change during a transaction.
 //
 // Owns: nothing.
 #include "redis/redis_inside.h"
 
 // ---- which bucket ----------------------------------------------------------------------------
-
-// redis_bucket-1. A node that is loading refuses data commands anyway.
-bool gr_redis_needs_switchover(
-    const struct gr_redis *session, struct gr_redis_command *cmd, const char *feature)
-{
-    const struct gr_node *node = session->host.node(session->host.host);
-    if (node == NULL || gr_node_config(node)->spoken >= GR_SPOKEN_BUCKETS)
-        return true;
-    gr_redis_fail(cmd,
-        "ERR %s cannot be used until every member supports peer protocol version %d; "
-        "`gramme status` shows which members must be upgraded",
-        feature, GR_SPOKEN_BUCKETS);
-    cmd->err = GR_ERR_OLD_MEMBER;
-    return false;
-}
 
 void gr_redis_use_bucket(struct gr_redis *session, struct gr_bytes name)
 {
@@ -50,11 +33,9 @@ static bool read_name(struct gr_redis_command *cmd)
 
 GR_REDIS_RUN(gr_bucket_use)
 {
-    if (cmd->inner) // redis_bucket-4
+    if (cmd->inner) // redis_bucket-1
         gr_redis_fail(cmd, "ERR GR.BUCKET USE is not allowed in a MULTI/EXEC block");
-    else if (read_name(cmd) && gr_bucket_database(cmd->arg[2]) == GR_DATABASE_NAMED)
-        (void)gr_redis_needs_switchover(session, cmd, "named buckets");
-    if (cmd->failed) {
+    if (cmd->failed || !read_name(cmd)) {
         gr_redis_unselect(session, cmd);
         return;
     }
@@ -209,16 +190,14 @@ GR_REDIS_RUN(gr_bucket_set)
         gr_props_get(&props, GR_PROP_LAST_WRITE_WINS, false))
         gr_redis_fail(cmd, "ERR allow_mult and last_write_wins cannot both be true: "
                            "last-write-wins keeps no siblings");
-    if (!cmd->failed && gr_redis_needs_switchover(session, cmd, "bucket properties") &&
-        keep(session, cmd, &props))
+    if (!cmd->failed && keep(session, cmd, &props))
         gr_redis_run_ok(session, cmd);
 }
 
 GR_REDIS_RUN(gr_bucket_reset)
 {
-    if (read_name(cmd) && gr_redis_needs_switchover(session, cmd, "bucket properties") &&
-        (gr_buckets_find(&session->host.shared->buckets, cmd->arg[2])->set == 0 ||
-            keep(session, cmd, &(struct gr_props){0})))
+    if (read_name(cmd) && (gr_buckets_find(&session->host.shared->buckets, cmd->arg[2])->set == 0 ||
+                              keep(session, cmd, &(struct gr_props){0})))
         gr_redis_run_ok(session, cmd);
 }
 
@@ -227,7 +206,7 @@ GR_REDIS_RUN(gr_bucket_reset)
 GR_REDIS_PREPARE(gr_bucket_drop)
 {
     gr_redis_keep_words(cmd);
-    if (!read_name(cmd) || !gr_redis_needs_switchover(session, cmd, "GR.BUCKET DROP"))
+    if (!read_name(cmd))
         return;
     if (!session->host.guard->has_bucket_room(session->host.host, cmd->arg[2])) {
         gr_redis_fail(cmd, "ERR " GR_BUCKETS_FULL, GR_BUCKETS_MAX);

@@ -168,7 +168,7 @@ static bool read_options(const struct gr_redis *session, struct gr_redis_command
             if (!read_timeout(cmd, cmd->arg[at]))
                 return false;
         } else if ((may & OPT_BOUND) && gr_redis_is(word, "maxage")) {
-            if (!gr_redis_read_max_age(session, cmd, cmd->arg[at]))
+            if (!gr_redis_read_max_age(cmd, cmd->arg[at]))
                 return false;
         } else if ((may & OPT_BOUND) && gr_redis_is(word, "after")) {
             if (!gr_redis_read_after(session, cmd, cmd->arg[at]))
@@ -360,9 +360,7 @@ GR_REDIS_PREPARE(gr_put)
     gr_writer_init(&metadata, 2 * (size_t)GR_METADATA_BYTES_MAX);
     if (read_options(session, cmd, 4, OPT_WRITE | OPT_VALUE, &metadata) &&
         gr_redis_value_fits(cmd, cmd->arg[3]) && read_key(cmd) && read_context(session, cmd) &&
-        metadata.size > 0 &&
-        gr_redis_needs_switchover(
-            session, cmd, "metadata, or a content type other than " GR_CONTENT_TYPE_DEFAULT ",")) {
+        metadata.size > 0) {
         cmd->ask.value = gr_metadata_join(&cmd->arena, cmd->arg[3], gr_writer_bytes(&metadata));
         cmd->ask.has_metadata = true;
     }

@@ -47,11 +47,9 @@ static enum gr_err check_limits(const struct gr_redis *session, const struct gr_
             return GR_ERR_LIMIT_VALUE;
         bytes += content->scope.name[i].size + size;
     }
-    const struct gr_node *node = session->host.node(session->host.host);
     return content->scope.count == 0
                ? GR_OK
-               : gr_collection_fits(content->scope.type, content->scope.count, bytes,
-                     node == NULL || gr_node_config(node)->spoken >= GR_SPOKEN_PAGES);
+               : gr_collection_fits(content->scope.type, content->scope.count, bytes);
 }
 
 // The key gets move->content and move->expires.

@@ -59,8 +59,6 @@ static void publish(
     struct gr_redis *session, struct gr_redis_command *cmd, enum gr_publication_kind kind)
 {
     const struct gr_publication publication = {kind, cmd->arg[1], cmd->arg[2]};
-    if (!gr_redis_needs_switchover(session, cmd, "publish/subscribe"))
-        return;
     if (publication.channel.size > GR_CHANNEL_BYTES_MAX)
         gr_redis_fail(cmd, "ERR channel name exceeds the limit of %d bytes", GR_CHANNEL_BYTES_MAX);
     else if (publication.payload.size > GR_PAYLOAD_BYTES_MAX)

@@ -73,8 +73,6 @@ static void confirm(struct gr_redis *session, struct gr_redis_command *cmd,
 GR_REDIS_RUN(subscribe)
 {
     enum gr_topic_kind kind = kind_of(cmd);
-    if (!gr_redis_needs_switchover(session, cmd, "publish/subscribe"))
-        return;
     if (kind == GR_TOPIC_SHARD && cmd->inner)
         gr_redis_fail(cmd, "ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client");
     for (uint32_t i = 1; i < cmd->arg_count && !cmd->failed; i++)

@@ -4,8 +4,7 @@
 // its own, and sends the reply back.
 //
 //   reports-1  A member runs only the read-only commands of enum gr_report, as the user who asked.
-//   reports-2  Nothing is sent to a member that does not speak peer protocol 6.
-//   reports-3  A request ends when all members have answered, or after TIMEOUT_MS.
+//   reports-2  A request ends when all members have answered, or after TIMEOUT_MS.
 //
 // Owns: server->clients.reports. Limits: one request for each connection, and one reply of at most
 // GR_TALK_REPORT_BYTES_MAX from each member.
@@ -56,7 +55,7 @@ static void end(struct gr_server *server, struct request *request)
     gr_hook_memory(request, 0);
 }
 
-// reports-3. A session is called only from here, and never from within its own request.
+// reports-2. A session is called only from here, and never from within its own request.
 static void on_timer(uv_timer_t *timer)
 {
     struct gr_server *server = timer->data;
@@ -96,11 +95,8 @@ void gr_reports_ask(struct gr_server *server, uint64_t id, enum gr_report report
         *entry = (struct gr_member_report){
             .name = (const char *)gr_arena_copy(&request->arena, gr_bytes(name, strlen(name) + 1))
                         .data};
-        uint8_t version = gr_links_version(server, member);
         if (member == 0)
             entry->reply = run(server, report, user, &request->arena);
-        else if (version > 0 && version < GR_SPOKEN_REPORTS) // reports-2
-            entry->error = "the node uses an older peer protocol version; ask it with `gramme`";
         else
             entry->error =
                 gr_links_talk(server, member, &talk) ? no_answer : "the node is unreachable";

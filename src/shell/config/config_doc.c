@@ -281,9 +281,7 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
                       "in parallel.\n"
                       "- `connection`: a write starts only when the connection's earlier writes "
                       "are acknowledged. A transaction commits its keys one after the other, in "
-                      "the order of their last change.\n\n"
-                      "The setting can be changed only after the "
-                      "[switchover](../upgrade.md#the-switchover) to peer protocol version 6.",
+                      "the order of their last change.",
             .when = "Use `connection` if an application pipelines a value and then a reference to "
                     "it, and readers must not see the reference first. Pipelined writes are then "
                     "slower, because each waits for the quorum of the previous one.",
@@ -292,11 +290,9 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
     [GR_AGREED_PW] =
         {
             .type = "integer",
-            .effect =
-                "The number of a key's owners that must acknowledge every write. Fallback "
-                "nodes do not count. A request or a bucket can raise it, but not lower it. "
-                "With 0, any W nodes can accept a write. "
-                "It can be changed only after the [switchover](../upgrade.md#the-switchover).",
+            .effect = "The number of a key's owners that must acknowledge every write. Fallback "
+                      "nodes do not count. A request or a bucket can raise it, but not lower it. "
+                      "With 0, any W nodes can accept a write.",
             .when = "Use 1 if the bound of `max_age` must count from the acknowledgement of every "
                     "write. A write then fails while no owner of its key is reachable.",
             .page = "bounded-reads.md",
@@ -304,11 +300,9 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
     [GR_AGREED_MAX_AGE] =
         {
             .type = "duration",
-            .effect =
-                "The staleness that a bounded read accepts. One replica answers such a read "
-                "alone while its replication lag is within this bound. Otherwise R replicas "
-                "are read. With `off`, every read asks R replicas. "
-                "It can be changed only after the [switchover](../upgrade.md#the-switchover).",
+            .effect = "The staleness that a bounded read accepts. One replica answers such a read "
+                      "alone while its replication lag is within this bound. Otherwise R replicas "
+                      "are read. With `off`, every read asks R replicas.",
             .when =
                 "Set it if applications accept slightly stale data, for cheaper reads that stay "
                 "in their data center. A healthy cluster has a lag of about one second, so use "
@@ -318,11 +312,9 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
     [GR_AGREED_READS] =
         {
             .type = "choice",
-            .effect =
-                "The connections to which `max_age` applies.\n\n"
-                "- `quorum`: only those that have sent `READONLY`.\n"
-                "- `bounded`: all, including HTTP, except those that have sent `READWRITE`.\n\n"
-                "It can be changed only after the [switchover](../upgrade.md#the-switchover).",
+            .effect = "The connections to which `max_age` applies.\n\n"
+                      "- `quorum`: only those that have sent `READONLY`.\n"
+                      "- `bounded`: all, including HTTP, except those that have sent `READWRITE`.",
             .when =
                 "Use `bounded` if all applications accept `max_age`, and you cannot change them "
                 "to send `READONLY`.",

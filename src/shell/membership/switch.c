@@ -26,8 +26,8 @@
 //   switch-5  The cluster does not wait for a member that owns no partitions and is marked as down,
 //       unless a staged plan includes it.
 //   switch-6  This release always uses the formats of the previous switchover. It therefore raises
-//       a directory of release 0.1.0 before it writes to the store. Its HELLO excludes peer protocol
-//       version 4, which makes a 0.2.0 peer record that switchover before the first message.
+//       a directory of an older format before it writes to the store. Its HELLO excludes peer protocol
+//       version 5, which makes a 0.3.0 peer record that switchover before the first message.
 //
 // The switchover is irreversible. Before it, any node can be downgraded to the previous release.
 #include "shell/membership/switch.h"
@@ -133,14 +133,15 @@ void gr_switch_take(struct gr_server *server)
 }
 
 // switch-6.
-static enum gr_err raise_oldest(struct gr_datadir *datadir, char *ret_why, size_t why_size)
+static enum gr_err raise_older(struct gr_datadir *datadir, char *ret_why, size_t why_size)
 {
+    int format = (int)datadir->format;
     enum gr_err err = gr_datadir_raise(datadir, GR_DATADIR_FORMAT_PREVIOUS, ret_why, why_size);
     if (err == GR_OK)
         gr_log(GR_LOG_WARN,
-            "the data directory was upgraded from format %d to %d: release 0.1.0 cannot open it, "
-            "and members that run 0.1.0 are refused",
-            GR_DATADIR_FORMAT_MIN, GR_DATADIR_FORMAT_PREVIOUS);
+            "the data directory was upgraded from format %d to %d: releases before 0.3.0 cannot open "
+            "it, and members that run them are refused",
+            format, GR_DATADIR_FORMAT_PREVIOUS);
     return err;
 }
 
@@ -149,7 +150,7 @@ enum gr_err gr_switch_open(struct gr_server *server, char *ret_why, size_t why_s
     if (gr_switch_is_due(server)) // it was heard, and the process ended
         return gr_datadir_raise(&server->datadir, GR_DATADIR_FORMAT, ret_why, why_size);
     if (server->datadir.format < GR_DATADIR_FORMAT_PREVIOUS)
-        return raise_oldest(&server->datadir, ret_why, why_size);
+        return raise_older(&server->datadir, ret_why, why_size);
     if (!is_over(server) || can_speak(server))
         return GR_OK;
     snprintf(ret_why, why_size,

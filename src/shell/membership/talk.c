@@ -19,7 +19,6 @@
 
 enum { PERIOD_MS = 1000, TIMEOUT_MS = 400, HOUR_MS = 3600000, MINUTE_MS = 60000 };
 enum { ALONE_MS = 1000, TOLD_MS_MAX = 5000 };
-enum { TELLS_TIME = 5 }; // the version of frames whose programs do
 
 static struct gr_wall read_clock(void *host)
 {
@@ -70,15 +69,14 @@ bool gr_talks_ahead(const struct gr_server *server, uint16_t member, int64_t *re
     return gr_time_ahead(&server->talks.members.time, member == 0 ? 0 : machine_id(host), ret_ms);
 }
 
-// time-6: this one, and those of owners, but for programs that tell no time. Without a ring there may be any number.
+// time-6: this one, and those of owners. Without a ring there may be any number.
 static void count_machines(struct gr_server *server)
 {
     const struct gr_ring *ring = &server->roster.ring;
     uint64_t machine[GR_MEMBERS_MAX] = {server->talks.members.time.machine};
     uint16_t count = 1;
     for (uint16_t m = 1; m < ring->member_count; m++) {
-        uint8_t version = gr_links_version(server, m);
-        if (ring->member[m].out || (version > 0 && version < TELLS_TIME))
+        if (ring->member[m].out)
             continue;
         uint16_t at = 0;
         machine[count] = machine_id(ring->member[m].host);
@@ -98,12 +96,12 @@ bool gr_talks_know_time(struct gr_server *server)
     uint64_t ran_ms = uv_now(&server->loop) - server->run_started_ms;
     bool reaches = false, all_linked = true, all = true;
     for (uint16_t m = 1; m < server->links.count && !time->knows; m++) {
-        uint8_t version = gr_links_version(server, m);
+        bool linked = gr_links_version(server, m) > 0;
         int64_t ahead;
         bool told = talks->told[m] && gr_talks_ahead(server, m, &ahead);
-        reaches |= version > 0;
-        all_linked &= told || version < TELLS_TIME;
-        all &= told || (version > 0 && version < TELLS_TIME) || server->roster.ring.member[m].out;
+        reaches |= linked;
+        all_linked &= told || !linked;
+        all &= told || server->roster.ring.member[m].out;
     }
     time->knows |=
         (all_linked && time->was_told) || all || ran_ms >= (reaches ? TOLD_MS_MAX : ALONE_MS);

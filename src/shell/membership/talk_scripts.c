@@ -3,12 +3,11 @@
 // A request is sent to all linked members. It ends when the script is known, when all have replied,
 // or after TIMEOUT_MS. The sessions that wait for it are then woken and consult the local cache.
 //
-//   talk_scripts-1  Nothing is sent before every member speaks peer protocol 6.
-//   talk_scripts-2  There is one request in flight for each SHA-1, and one flush. A session that
+//   talk_scripts-1  There is one request in flight for each SHA-1, and one flush. A session that
 //       arrives later waits for the next round, because earlier replies may predate its command.
-//   talk_scripts-3  Source code is accepted only if its SHA-1 is the requested one, and only if no
+//   talk_scripts-2  Source code is accepted only if its SHA-1 is the requested one, and only if no
 //       flush has happened here since the request was sent.
-//   talk_scripts-4  A member that misses the timeout is not waited for until it is heard again, or
+//   talk_scripts-3  A member that misses the timeout is not waited for until it is heard again, or
 //       for SILENT_MS. It is still sent every flush.
 //
 // Owns: server->talks.scripts. Limits: one waiter for each session. The waiter of a closed
@@ -17,7 +16,6 @@
 
 #include "base/hash.h"
 #include "shell/inside.h"
-#include "shell/membership/switch.h"
 #include "wire/peer/frame.h"
 
 enum { TIMEOUT_MS = 500, CHECK_MS = 20, SILENT_MS = 5000 };
@@ -79,7 +77,7 @@ static bool send_round(struct gr_server *server, struct request *request)
         .id = request->id,
         .script = {.name = name_of(request)}};
     for (uint16_t member = 1; member < server->links.count; member++) {
-        bool silent = request->sent_ms < peers->silent_until_ms[member]; // talk_scripts-4
+        bool silent = request->sent_ms < peers->silent_until_ms[member]; // talk_scripts-3
         bool sent = (flush || !silent) && gr_links_talk(server, member, &talk);
         request->awaited[member] = sent && !silent;
         any |= request->awaited[member];
@@ -94,7 +92,7 @@ static void settle(struct gr_server *server, struct request *request)
         if (request->awaited[member] && gr_links_version(server, member) != 0)
             return;
     wake(server, &request->waiters);
-    request->waiters = request->later; // talk_scripts-2
+    request->waiters = request->later; // talk_scripts-1
     request->later = (struct gr_list){0};
     if (request->waiters.count == 0 || !send_round(server, request))
         request_end(server, request);
@@ -130,7 +128,7 @@ static bool ask_peers(void *host, uint64_t session, const char *sha)
 {
     struct gr_server *server = GR_CONTAINER(host, struct gr_server, clients.scripts);
     struct gr_talk_scripts *peers = &server->talks.scripts;
-    if (gr_switch_spoken(server) < GR_SPOKEN_SCRIPTS || server->stopped) // talk_scripts-1
+    if (server->stopped)
         return false;
     if (sha == NULL)
         flush_here(server);
@@ -165,7 +163,7 @@ static void take_reply(struct gr_server *server, uint16_t member, const struct g
     request->awaited[member] = false;
     if (talk->script.found && request->name_size > 0 && request->id > peers->flushed_id &&
         gr_scripts_accept(&server->clients.scripts, request->name, talk->script.source))
-        request_end(server, request); // talk_scripts-3
+        request_end(server, request); // talk_scripts-2
     else
         settle(server, request);
 }

@@ -9,8 +9,7 @@
 //       dropped a message. A loss is therefore detected even if no message follows it.
 //   broadcast-3  A link with QUEUED_BYTES_MAX of unsent messages drops further ones. A slow member
 //       delays neither publishers nor other members.
-//   broadcast-4  Nothing is sent before the first message of an incarnation. PUBLISH is refused until
-//       the switchover, so no older release receives these frames.
+//   broadcast-4  Nothing is sent before the first message of an incarnation.
 //
 // The last messages of an incarnation can be lost without a gap.
 //
@@ -53,11 +52,10 @@ static bool has_room(struct gr_conn *conn)
     return conn->published_bytes < QUEUED_BYTES_MAX;
 }
 
-// NULL if that member has no link that carries these frames.
+// NULL if that member has no link.
 static struct gr_conn *conn_to(const struct gr_server *server, uint16_t member)
 {
-    return gr_links_version(server, member) >= GR_SPOKEN_PUBLISH ? server->links.peer[member]->conn
-                                                                 : NULL;
+    return gr_links_version(server, member) > 0 ? server->links.peer[member]->conn : NULL;
 }
 
 void gr_broadcast_send(struct gr_server *server, const struct gr_publication *publication)

@@ -2,8 +2,7 @@
 //
 //   admit-1  Only the process that issued a token knows it. A token can therefore be used only
 //       once, even during a network partition.
-//   admit-2  A member with tls_cert admits only a node that presents a certificate from tls_ca. Nodes
-//       of release 0.2.0 present none, so a token suffices while such nodes can still be members.
+//   admit-2  A member with tls_cert admits only a node that presents a certificate from tls_ca.
 //   admit-3  A node that proves a secret has a cluster file already, so it receives only the cluster
 //       ID. The file could have a newer secret (secrets-1).
 //
@@ -11,7 +10,6 @@
 #include <stdio.h>
 #include <sys/random.h>
 
-#include "shell/membership/switch.h"
 #include "shell/os/file.h"
 #include "shell/os/log.h"
 #include "shell/peer/link.h"
@@ -58,7 +56,7 @@ static const char *judge(const struct gr_conn *conn, const struct gr_join_reques
             return "the token has expired; create another with `gramme token create`";
         if (place >= 0 && gr_links_version(server, (uint16_t)place) > 0)
             return "a node with that name is already running; the token remains valid for another name";
-        if (lacks_certificate && gr_switch_spoken(server) >= GR_JOIN_CERTIFICATE_VERSION)
+        if (lacks_certificate)
             return no_certificate;
         given->used = true;
         return NULL;

@@ -166,22 +166,6 @@ static const char *call(struct visit *visit, SSL_CTX *context)
     return converse(visit);
 }
 
-// newcomer-3. A member of release 0.2.0 answers a node that presents a certificate with a refusal
-// of the peer handshake. The request is then repeated without presenting it.
-static const char *call_with_certificate(struct visit *visit, SSL_CTX *context)
-{
-    const char *failed = call(visit, context);
-    if (failed != NULL || gr_join_is_answer(gr_writer_bytes(&visit->heard)))
-        return failed;
-    hang_up(visit);
-    SSL_CTX *anonymous = gr_tls_context();
-    SSL_CTX_set1_cert_store(anonymous, SSL_CTX_get_cert_store(context));
-    SSL_CTX_set_verify(anonymous, SSL_VERIFY_PEER, NULL);
-    failed = call(visit, anonymous);
-    SSL_CTX_free(anonymous);
-    return failed;
-}
-
 // newcomer-2. Returns NULL if the certificate files cannot be used.
 static SSL_CTX *context_of(const struct gr_config *config, char *why)
 {
@@ -204,9 +188,7 @@ static bool ask(struct visit *visit, char *why)
     SSL_CTX *context = context_of(visit->config, why);
     if (context == NULL)
         return false;
-    const char *failed = SSL_CTX_get0_certificate(context) != NULL
-                             ? call_with_certificate(visit, context)
-                             : call(visit, context);
+    const char *failed = call(visit, context);
     bool good = failed == NULL && gr_join_read_answer(gr_writer_bytes(&visit->heard), &visit->key,
                                       &file, &facts, reason);
     if (!good)

@@ -8,15 +8,14 @@
 //       member is known to lack it.
 //   secrets-4  A join token would hand out the new secret to whoever has gained a login with the old
 //       one. Tokens are therefore dropped when the secrets change, and refused while there are two.
-//   secrets-5  A reload is refused if the node could not restart with that file, if it would
-//       invalidate the password hashes, or if it would prevent a downgrade that is still possible.
+//   secrets-5  A reload is refused if the node could not restart with that file, or if it would
+//       invalidate the password hashes.
 //
 // Owns: server->secrets, and the secrets in server->cluster.
 #include <stdio.h>
 #include <string.h>
 
 #include "shell/inside.h"
-#include "shell/membership/switch.h"
 #include "shell/os/log.h"
 
 static void derive_token_keys(struct gr_server *server)
@@ -38,16 +37,11 @@ void gr_secrets_open(struct gr_server *server)
     derive_token_keys(server);
 }
 
-static bool may_rotate(const struct gr_server *server)
-{
-    return gr_switch_spoken(server) >= GR_SPOKEN_SECRETS;
-}
-
 // secrets-3. A member that is down counts as it was last seen.
 const struct gr_token_key *gr_secrets_token_key(const struct gr_server *server)
 {
     const struct gr_token_key *key = server->secrets.token_key;
-    if (server->cluster.secrets.count == 1 || !may_rotate(server))
+    if (server->cluster.secrets.count == 1)
         return &key[0];
     for (uint16_t m = 1; m < server->links.count; m++)
         if (server->links.peer[m]->secret == key[0].number &&
@@ -61,7 +55,7 @@ const char *gr_secrets_awaited(const struct gr_server *server)
     const struct gr_ring *ring = &server->roster.ring;
     const struct gr_secrets *secrets = &server->cluster.secrets;
     for (uint16_t m = 1; m < ring->member_count && secrets->count > 1; m++)
-        if (!ring->member[m].out && (gr_links_version(server, m) < GR_SPOKEN_SECRETS ||
+        if (!ring->member[m].out && (gr_links_version(server, m) == 0 ||
                                         server->links.peer[m]->secret != secrets->secret[1].number))
             return ring->member[m].name;
     return NULL;
@@ -92,8 +86,6 @@ static const char *objection(const struct gr_server *server, const struct gr_clu
     if (!gr_mac_equal(file->pepper, current->pepper, sizeof file->pepper))
         return "the value of `secret` or `pepper` has changed, which would invalidate all "
                "passwords; add the new secret as `secret_2`";
-    if (!has_all(&current->secrets, &file->secrets) && !may_rotate(server))
-        return "a new secret requires peer protocol version 6 on all members; finish the upgrade";
     if (gr_trust_fits(server, current) && !gr_trust_fits(server, file))
         return "the cluster CA is still derived from the removed secret; run `gramme tls rotate` "
                "first";

@@ -205,8 +205,8 @@ static enum gr_err look_into(const struct gr_datadir *datadir, const struct gr_d
     }
     if (err != GR_OK)
         return err;
-    err = look_at(look, (uint32_t)about->partitions, datadir->format >= GR_DATADIR_FORMAT,
-        ret_counts, ret_why, why_size);
+    err = look_at(look, (uint32_t)about->partitions,
+        datadir->format >= GR_DATADIR_FORMAT_EARLY_ROWS, ret_counts, ret_why, why_size);
     gr_store_close(look->store);
     if (err == GR_OK && damaged && look->findings == 0)
         on_found(look, &all); // Every row is sound, and some are missing.

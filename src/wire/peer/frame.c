@@ -526,7 +526,6 @@ bool gr_frame_is_talk(struct gr_bytes frame_body, uint8_t version, struct gr_byt
 
 void gr_frame_publish(struct gr_writer *out, uint8_t version, const struct gr_publish *publish)
 {
-    gr_assert(version >= GR_SPOKEN_PUBLISH);
     if (out->bad)
         return;
     size_t start = out->size;
@@ -538,7 +537,7 @@ void gr_frame_publish(struct gr_writer *out, uint8_t version, const struct gr_pu
 bool gr_frame_is_publish(struct gr_bytes frame_body, uint8_t version, struct gr_bytes *ret_publish)
 {
     if (frame_body.size < BODY_BYTES_MIN || frame_body.data[1] != TYPE_PUBLISH ||
-        frame_body.data[0] != version || version < GR_SPOKEN_PUBLISH)
+        frame_body.data[0] != version)
         return false;
     *ret_publish = gr_bytes(frame_body.data + BODY_BYTES_MIN, frame_body.size - BODY_BYTES_MIN);
     return true;
@@ -619,8 +618,7 @@ enum gr_err gr_frame_next(
         return GR_ERR_MALFORMED;
     bool floors = type > TYPE_FLOORS;
     type -= floors ? TYPE_FLOORS : 0;
-    if (type >= GR_MSG_TYPE_COUNT ||
-        (from->version < GR_SPOKEN_COMMANDS && gr_frame_is_command((enum gr_message_type)type)))
+    if (type >= GR_MSG_TYPE_COUNT)
         return GR_ERR_FORMAT;
     *ret = (struct gr_message){.type = (enum gr_message_type)type};
     if (first)

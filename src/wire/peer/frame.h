@@ -7,20 +7,13 @@
 //
 // A cluster is upgraded node by node, so for a while its nodes are of two versions. A link speaks
 // the highest version that both sides know (wire/peer/handshake.h), and every frame of it is of that
-// version. Version 6 says all that 5 says, and adds the following. It is used only when every
-// member speaks 6 for good (gr_node_config.spoken).
-//
-//   6 says, 5 cannot                       over a link of version 5
-//   COMMAND, RESULT, ACKED, UNLOCK         not sent: each node executes the commands it receives
-//   PING, PONG                             not sent: a peer with a link counts as reachable
-//   MATCH, MATCHED                         not sent: each read has its own READ
-//   script lookups and flushes (talk.h)    not sent: each node uses its own script cache
-//   published messages (publish.h)         not sent: PUBLISH is refused
-//   statuses from GR_ERR_KEY_LOCKED on     not sent: only RESULT carries them
+// version. Version 7 says all that 6 says. What it adds is used only when every member speaks 7
+// for good (gr_node_config.spoken).
 //
 // A new version: GR_FRAME_VERSION goes up by one and GR_FRAME_VERSION_MIN with it; what only the
-// version below the old minimum needed goes; for each field that the new one adds, and each new
-// status or type, a line in the table above says what becomes of it on the way to n - 1. What would
+// version below the old minimum needed goes, and the first byte of the frames in test/fuzz/corpus
+// goes up too; for each field that the new one adds, and each new status or type,
+// docs/internals/peer-protocol.md says what becomes of it on the way to n - 1. What would
 // mean another thing without that field, or may not be lost, waits for gr_node_config.spoken; a
 // type that may be lost like any other need not, since a receiver drops one that he does not know,
 // and what stands behind it in its frame: that type has a frame of its own.
@@ -36,7 +29,7 @@
 
 enum {
     GR_FRAME_VERSION = GR_SPOKEN_NEWEST,
-    GR_FRAME_VERSION_MIN = 5,       // the oldest
+    GR_FRAME_VERSION_MIN = GR_SPOKEN_OLDEST,
     GR_FRAME_HEAD_BYTES = 8,        // length and checksum, before the body
     GR_FRAME_BYTES_MAX = 128 << 20, // of one frame with its head
     GR_FRAME_ITEMS_MAX = 1 << 20,   // actors, dots, siblings, entries and partitions of one frame
@@ -72,7 +65,7 @@ void gr_frame_keepalive(struct gr_writer *out);
 void gr_frame_talk(struct gr_writer *out, uint8_t version, const struct gr_talk *talk);
 bool gr_frame_is_talk(struct gr_bytes frame_body, uint8_t version, struct gr_bytes *ret_talk);
 
-// Likewise for a PUBLISH frame, from version GR_SPOKEN_PUBLISH on. gr_publish_decode takes its contents.
+// Likewise for a PUBLISH frame. gr_publish_decode takes its contents.
 void gr_frame_publish(struct gr_writer *out, uint8_t version, const struct gr_publish *publish);
 bool gr_frame_is_publish(struct gr_bytes frame_body, uint8_t version, struct gr_bytes *ret_publish);
 

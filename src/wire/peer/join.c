@@ -136,11 +136,6 @@ void gr_join_refuse(struct gr_writer *out, const char *reason)
     gr_write_bytes(out, gr_bytes_text(reason));
 }
 
-bool gr_join_is_answer(struct gr_bytes input)
-{
-    return input.size > 0 && (input.data[0] == REFUSED || input.data[0] == WELCOME);
-}
-
 bool gr_join_read_answer(struct gr_bytes input, const struct gr_join_key *key,
     struct gr_bytes *ret_cluster_file, struct gr_facts *facts,
     char ret_reason[GR_JOIN_REASON_BYTES])

@@ -25,8 +25,6 @@ enum {
     GR_JOIN_ANSWER_BYTES_MAX = 64 << 20,
     GR_FINGERPRINT_BYTES = 32,
     GR_JOIN_MARK_BYTES = 2, // enough to tell a join request from a peer handshake
-    GR_JOIN_CERTIFICATE_VERSION =
-        6, // the peer protocol from which every joining node presents its certificate
 };
 
 enum { GR_JOIN_TOKEN_MS = 3600000, GR_JOIN_TOKEN_MS_MAX = 7 * 24 * GR_JOIN_TOKEN_MS };
@@ -65,7 +63,6 @@ bool gr_join_proves(const struct gr_join_request *request, const struct gr_join_
 void gr_join_welcome(struct gr_writer *out, const struct gr_join_key *key,
     struct gr_bytes cluster_file, const struct gr_facts *facts);
 void gr_join_refuse(struct gr_writer *out, const char *reason);
-bool gr_join_is_answer(struct gr_bytes input);
 // A whole answer. *ret_cluster_file is within it; `facts` takes what it brings, and is not to be used if this fails:
 // ret_reason is then one printable sentence.
 bool gr_join_read_answer(struct gr_bytes input, const struct gr_join_key *key,

@@ -6,7 +6,6 @@
 #include "base/error.h"
 
 enum {
-    GR_SPOKEN_PUBLISH = 6, // the first peer protocol version that has this frame
     GR_CHANNEL_BYTES_MAX = 4096,
     GR_PAYLOAD_BYTES_MAX = 1 << 20,
 };
