@@ -8,12 +8,16 @@
 #include <string.h>
 
 #include "bin/verb.h"
+#include "core/members/agreed_table.h"
 
 #define ASKING    GR_TAKES_COMMON
 #define SELECTING (ASKING | GR_TAKES(DB) | GR_TAKES(MATCH) | GR_TAKES(RESUME))
 #define LOADING   (SELECTING | GR_TAKES(INTO_DB) | GR_TAKES(REPLACE) | GR_TAKES(DRY_RUN))
 #define WRITING                                                                                    \
     (ASKING | GR_TAKES(W) | GR_TAKES(PW) | GR_TAKES(DW) | GR_TAKES(CONTEXT) | GR_TAKES(BLIND))
+
+#define SETTING_HELP(symbol, number, name, kind, allowed, initial, since, summary)                 \
+    "- `" name "`: " summary "\n"
 
 const struct gr_verb gr_verbs[] = {
     {"demo", "Run a demo cluster on this machine", "[ACTION]",
@@ -261,18 +265,7 @@ const struct gr_verb gr_verbs[] = {
         "The new value reaches all connected nodes without a restart. It is persistent\n"
         "and overrides the cluster file. NAME is one of:\n"
         "\n"
-        "    n               Replication factor\n"
-        "    r, w            Default read and write quorums\n"
-        "    durability      Whether a write is synced to disk before it is acknowledged\n"
-        "    sync_interval   Time between syncs when durability is not commit\n"
-        "    value_max       Maximum size of a value\n"
-        "    siblings_max    Maximum number of siblings that a write may leave\n"
-        "    conditional     Whether SET NX, WATCH and scripts are run or refused\n"
-        "    databases       Number of databases available to SELECT\n"
-        "    write_order     Whether writes are ordered per key or per connection\n"
-        "    pw              Number of owners that must acknowledge every write\n"
-        "    max_age         Staleness that a bounded read accepts, or off\n"
-        "    reads           Whether all reads are bounded, or those after READONLY\n"
+        "- `n`: Replication factor\n" GR_AGREED_TABLE(SETTING_HELP) //
         "\n"
         "Changing `n` moves data, so it is only staged. Apply it with\n"
         "`gramme cluster commit`. `gramme help configuration` lists the allowed values of\n"

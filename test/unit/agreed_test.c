@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "base/random.h"
+#include "core/message.h"
 #include "test/hooks.h"
 #include "wire/peer/agreed.h"
 
@@ -95,77 +96,113 @@ static void test_malformed(void **state)
         check_bytes(table[i].key, gr_bytes(table[i].bytes, table[i].size), table[i].err);
 }
 
+static const struct {
+    enum gr_agreed_key key;
+    const char *text;
+    int64_t value;     // -1: that cannot be
+    const char *shown; // NULL: as it was written
+} words[] = {
+    {GR_AGREED_R, "1", 1, NULL},
+    {GR_AGREED_R, "7", 7, NULL},
+    {GR_AGREED_R, "8", -1, NULL},
+    {GR_AGREED_R, "0", -1, NULL},
+    {GR_AGREED_R, "254", -1, NULL}, // which is how LOCAL is written down, not said
+    {GR_AGREED_R, "02", -1, NULL},
+    {GR_AGREED_R, "2x", -1, NULL},
+    {GR_AGREED_R, "", -1, NULL},
+    {GR_AGREED_W, "LOCAL", GR_QUORUM_LOCAL, "local"},
+    {GR_AGREED_W, "each", GR_QUORUM_EACH, NULL},
+    {GR_AGREED_W, "eac", -1, NULL},
+    {GR_AGREED_DURABILITY, "commit", GR_DURABILITY_COMMIT, NULL},
+    {GR_AGREED_DURABILITY, "Interval", GR_DURABILITY_INTERVAL, "interval"},
+    {GR_AGREED_DURABILITY, "buffered", GR_DURABILITY_BUFFERED, NULL},
+    {GR_AGREED_DURABILITY, "always", -1, NULL},
+    {GR_AGREED_DURABILITY, "1", -1, NULL},
+    {GR_AGREED_SYNC_INTERVAL, "1ms", 1, NULL},
+    {GR_AGREED_SYNC_INTERVAL, "250MS", 250, "250ms"},
+    {GR_AGREED_SYNC_INTERVAL, "1000ms", 1000, "1s"},
+    {GR_AGREED_SYNC_INTERVAL, "1s", 1000, NULL},
+    {GR_AGREED_SYNC_INTERVAL, "2s", -1, NULL},
+    {GR_AGREED_SYNC_INTERVAL, "0ms", -1, NULL},
+    {GR_AGREED_SYNC_INTERVAL, "100", -1, NULL},
+    {GR_AGREED_SYNC_INTERVAL, "4294967297ms", -1, NULL},
+    {GR_AGREED_SYNC_INTERVAL, "99999999999999999999ms", -1, NULL},
+    {GR_AGREED_VALUE_MAX, "8mb", 8 << 20, NULL},
+    {GR_AGREED_VALUE_MAX, "8192KB", 8 << 20, "8mb"},
+    {GR_AGREED_VALUE_MAX, "1025b", 1025, NULL},
+    {GR_AGREED_VALUE_MAX, "1b", 1, NULL},
+    {GR_AGREED_VALUE_MAX, "0b", -1, NULL},
+    {GR_AGREED_VALUE_MAX, "9mb", -1, NULL},
+    {GR_AGREED_VALUE_MAX, "8388609b", -1, NULL},
+    {GR_AGREED_VALUE_MAX, "4096mb", -1, NULL}, // 2^32
+    {GR_AGREED_VALUE_MAX, "8", -1, NULL},
+    {GR_AGREED_SIBLINGS_MAX, "1", 1, NULL},
+    {GR_AGREED_SIBLINGS_MAX, "100", 100, NULL},
+    {GR_AGREED_SIBLINGS_MAX, "101", -1, NULL},
+    {GR_AGREED_SIBLINGS_MAX, "0", -1, NULL},
+    {GR_AGREED_SYNC_INTERVAL, "off", -1, NULL},
+    {GR_AGREED_MAX_AGE, "off", 0, NULL},
+    {GR_AGREED_MAX_AGE, "0", 0, "off"},
+    {GR_AGREED_MAX_AGE, "1440m", 86400000, "24h"},
+    {GR_AGREED_MAX_AGE, "25h", -1, NULL},
+    {GR_AGREED_PW, "0", 0, NULL},
+    {GR_AGREED_PW, "off", -1, NULL},
+    {GR_AGREED_PW, "local", -1, NULL},
+    {GR_AGREED_WRITE_ORDER, "key", 0, NULL},
+    {GR_AGREED_WRITE_ORDER, "Connection", 1, "connection"},
+    {GR_AGREED_WRITE_ORDER, "1", -1, NULL},
+    {GR_AGREED_WRITE_ORDER, "refuse", -1, NULL},
+};
+
 // wire/agreed-2.
 static void test_words(void **state)
 {
     (void)state;
-    static const struct {
-        enum gr_agreed_key key;
-        const char *text;
-        int64_t value;     // -1: that cannot be
-        const char *shown; // NULL: as it was written
-    } table[] = {
-        {GR_AGREED_R, "1", 1, NULL},
-        {GR_AGREED_R, "7", 7, NULL},
-        {GR_AGREED_R, "8", -1, NULL},
-        {GR_AGREED_R, "0", -1, NULL},
-        {GR_AGREED_R, "254", -1, NULL}, // which is how LOCAL is written down, not said
-        {GR_AGREED_R, "02", -1, NULL},
-        {GR_AGREED_R, "2x", -1, NULL},
-        {GR_AGREED_R, "", -1, NULL},
-        {GR_AGREED_W, "LOCAL", GR_QUORUM_LOCAL, "local"},
-        {GR_AGREED_W, "each", GR_QUORUM_EACH, NULL},
-        {GR_AGREED_W, "eac", -1, NULL},
-        {GR_AGREED_DURABILITY, "commit", GR_DURABILITY_COMMIT, NULL},
-        {GR_AGREED_DURABILITY, "Interval", GR_DURABILITY_INTERVAL, "interval"},
-        {GR_AGREED_DURABILITY, "buffered", GR_DURABILITY_BUFFERED, NULL},
-        {GR_AGREED_DURABILITY, "always", -1, NULL},
-        {GR_AGREED_DURABILITY, "1", -1, NULL},
-        {GR_AGREED_SYNC_INTERVAL, "1ms", 1, NULL},
-        {GR_AGREED_SYNC_INTERVAL, "250MS", 250, "250ms"},
-        {GR_AGREED_SYNC_INTERVAL, "1000ms", 1000, "1s"},
-        {GR_AGREED_SYNC_INTERVAL, "1s", 1000, NULL},
-        {GR_AGREED_SYNC_INTERVAL, "2s", -1, NULL},
-        {GR_AGREED_SYNC_INTERVAL, "0ms", -1, NULL},
-        {GR_AGREED_SYNC_INTERVAL, "100", -1, NULL},
-        {GR_AGREED_SYNC_INTERVAL, "4294967297ms", -1, NULL},
-        {GR_AGREED_SYNC_INTERVAL, "99999999999999999999ms", -1, NULL},
-        {GR_AGREED_VALUE_MAX, "8mb", 8 << 20, NULL},
-        {GR_AGREED_VALUE_MAX, "8192KB", 8 << 20, "8mb"},
-        {GR_AGREED_VALUE_MAX, "1025b", 1025, NULL},
-        {GR_AGREED_VALUE_MAX, "1b", 1, NULL},
-        {GR_AGREED_VALUE_MAX, "0b", -1, NULL},
-        {GR_AGREED_VALUE_MAX, "9mb", -1, NULL},
-        {GR_AGREED_VALUE_MAX, "8388609b", -1, NULL},
-        {GR_AGREED_VALUE_MAX, "4096mb", -1, NULL}, // 2^32
-        {GR_AGREED_VALUE_MAX, "8", -1, NULL},
-        {GR_AGREED_SIBLINGS_MAX, "1", 1, NULL},
-        {GR_AGREED_SIBLINGS_MAX, "100", 100, NULL},
-        {GR_AGREED_SIBLINGS_MAX, "101", -1, NULL},
-        {GR_AGREED_SIBLINGS_MAX, "0", -1, NULL},
-        {GR_AGREED_WRITE_ORDER, "key", 0, NULL},
-        {GR_AGREED_WRITE_ORDER, "Connection", 1, "connection"},
-        {GR_AGREED_WRITE_ORDER, "1", -1, NULL},
-        {GR_AGREED_WRITE_ORDER, "refuse", -1, NULL},
-    };
-    for (size_t i = 0; i < GR_COUNT(table); i++) {
+    for (size_t i = 0; i < GR_COUNT(words); i++) {
         uint32_t value = 123456;
-        bool read = gr_agreed_read(table[i].key, gr_bytes_text(table[i].text), &value);
-        assert_int_equal(read, table[i].value >= 0);
-        assert_int_equal(value, read ? table[i].value : 123456);
+        bool read = gr_agreed_read(words[i].key, gr_bytes_text(words[i].text), &value);
+        assert_int_equal(read, words[i].value >= 0);
+        assert_int_equal(value, read ? words[i].value : 123456);
         if (!read)
             continue;
         char shown[GR_AGREED_TEXT];
-        gr_agreed_print(table[i].key, value, shown);
-        assert_string_equal(shown, table[i].shown != NULL ? table[i].shown : table[i].text);
-        assert_true(gr_agreed_read(table[i].key, gr_bytes_text(shown), &value));
-        assert_int_equal(value, table[i].value);
+        gr_agreed_print(words[i].key, value, shown);
+        assert_string_equal(shown, words[i].shown != NULL ? words[i].shown : words[i].text);
+        assert_true(gr_agreed_read(words[i].key, gr_bytes_text(shown), &value));
+        assert_int_equal(value, words[i].value);
     }
     for (int key = 1; key < GR_AGREED_KEYS; key++) {
         assert_true(strlen(gr_agreed_name((enum gr_agreed_key)key)) > 0);
-        assert_non_null(strstr(GR_AGREED_NAMES, gr_agreed_name((enum gr_agreed_key)key)));
-        assert_true(strlen(gr_agreed_possible((enum gr_agreed_key)key)) > 0);
+        assert_non_null(strstr(gr_agreed_names().text, gr_agreed_name((enum gr_agreed_key)key)));
+        assert_true(gr_agreed_fits(key, gr_agreed_info(key)->initial));
+        assert_in_range(gr_agreed_info(key)->since, GR_SPOKEN_OLDEST, GR_SPOKEN_NEWEST);
     }
+}
+
+// Error messages quote these texts.
+static void test_allowed_values(void **state)
+{
+    (void)state;
+    static const char *const wanted[GR_AGREED_KEYS] = {
+        [GR_AGREED_R] = "1 to N, local or each",
+        [GR_AGREED_DURABILITY] = "commit, interval or buffered",
+        [GR_AGREED_SYNC_INTERVAL] = "a duration from 1ms to 1s",
+        [GR_AGREED_VALUE_MAX] = "a size from 1b to 8mb (b, kb, mb)",
+        [GR_AGREED_SIBLINGS_MAX] = "a number from 1 to 100",
+        [GR_AGREED_CONDITIONAL] = "best-effort or refuse",
+        [GR_AGREED_PW] = "0 to N",
+        [GR_AGREED_MAX_AGE] = "off, or a duration from 1ms to 24h",
+    };
+    for (enum gr_agreed_key key = 1; key < GR_AGREED_KEYS; key++) {
+        struct gr_agreed_words allowed = gr_agreed_possible(key);
+        assert_true(allowed.text[0] != 0);
+        if (wanted[key] != NULL)
+            assert_string_equal(allowed.text, wanted[key]);
+    }
+    assert_int_equal(gr_agreed_info(GR_AGREED_DURABILITY)->most, GR_DURABILITY_COUNT - 1);
+    for (enum gr_durability mode = 0; mode < GR_DURABILITY_COUNT; mode++)
+        assert_string_equal(
+            gr_agreed_info(GR_AGREED_DURABILITY)->choices[mode], gr_durability_name(mode));
 }
 
 static int nothing_is_left(void **state)
@@ -181,6 +218,7 @@ int main(void)
         cmocka_unit_test(test_old_bytes),
         cmocka_unit_test(test_malformed),
         cmocka_unit_test(test_words),
+        cmocka_unit_test(test_allowed_values),
     };
     return cmocka_run_group_tests_name("agreed", tests, NULL, nothing_is_left);
 }

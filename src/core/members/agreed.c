@@ -3,52 +3,32 @@
 // Source: §4.5 and §6.1, which leave R, W and durability to whoever runs it. Owns: nothing.
 #include "core/members/agreed.h"
 
+#define RANGE(from, to) .least = (from), .most = (to)
+#define WORDS(...)      ((const char *const[]){__VA_ARGS__})
+#define CHOICES(...)    .choices = WORDS(__VA_ARGS__), .most = GR_COUNT(WORDS(__VA_ARGS__)) - 1
+#define ROW(symbol, number, text, of_kind, allowed, by_default, version, summary)                  \
+    [number] = {.name = (text),                                                                    \
+        .kind = GR_AGREED_##of_kind,                                                               \
+        .initial = (by_default),                                                                   \
+        .since = (version),                                                                        \
+        allowed},
+static const struct gr_agreed_info table[GR_AGREED_KEYS] = {GR_AGREED_TABLE(ROW)};
+
+const struct gr_agreed_info *gr_agreed_info(enum gr_agreed_key key)
+{
+    gr_assert(key > 0 && key < GR_AGREED_KEYS);
+    return &table[key];
+}
+
 const char *gr_agreed_name(enum gr_agreed_key key)
 {
-    static const char *const name[GR_AGREED_KEYS] = {
-        [GR_AGREED_R] = "r",
-        [GR_AGREED_W] = "w",
-        [GR_AGREED_DURABILITY] = "durability",
-        [GR_AGREED_SYNC_INTERVAL] = "sync_interval",
-        [GR_AGREED_VALUE_MAX] = "value_max",
-        [GR_AGREED_SIBLINGS_MAX] = "siblings_max",
-        [GR_AGREED_CONDITIONAL] = "conditional",
-        [GR_AGREED_DATABASES] = "databases",
-        [GR_AGREED_WRITE_ORDER] = "write_order",
-        [GR_AGREED_PW] = "pw",
-        [GR_AGREED_MAX_AGE] = "max_age",
-        [GR_AGREED_READS] = "reads",
-    };
-    gr_assert(key > 0 && key < GR_AGREED_KEYS);
-    return name[key];
+    return gr_agreed_info(key)->name;
 }
 
 bool gr_agreed_fits(enum gr_agreed_key key, uint32_t value)
 {
-    switch (key) {
-    case GR_AGREED_R:
-    case GR_AGREED_W:
-        return value <= UINT8_MAX && gr_quorum_fits((uint8_t)value, GR_REPLICAS_MAX);
-    case GR_AGREED_DURABILITY:
-        return value < GR_DURABILITY_COUNT;
-    case GR_AGREED_SYNC_INTERVAL:
-        return value > 0 && value <= GR_SYNC_INTERVAL_MS_MAX;
-    case GR_AGREED_VALUE_MAX:
-        return value > 0 && value <= GR_VALUE_BYTES_MAX;
-    case GR_AGREED_SIBLINGS_MAX:
-        return value > 0 && value <= GR_SIBLINGS_MAX;
-    case GR_AGREED_CONDITIONAL:
-    case GR_AGREED_WRITE_ORDER:
-    case GR_AGREED_READS:
-        return value <= 1;
-    case GR_AGREED_PW:
-        return value <= GR_REPLICAS_MAX;
-    case GR_AGREED_MAX_AGE:
-        return value <= GR_MAX_AGE_MS_MAX;
-    case GR_AGREED_DATABASES:
-        return value > 0 && value <= GR_DATABASES_MAX;
-    case GR_AGREED_KEYS:
-        break;
-    }
-    gr_unreachable("a setting");
+    const struct gr_agreed_info *info = gr_agreed_info(key);
+    if (info->kind == GR_AGREED_QUORUM && (value == GR_QUORUM_LOCAL || value == GR_QUORUM_EACH))
+        return true;
+    return value >= info->least && value <= info->most;
 }

@@ -434,10 +434,11 @@ GR_REDIS_RUN(gr_cluster_set)
         if (gr_redis_is(cmd->arg[2], gr_agreed_name((enum gr_agreed_key)key)))
             what.key = (enum gr_agreed_key)key;
     if (what.key == 0)
-        gr_redis_fail(cmd, "ERR unknown cluster setting; valid settings are n, " GR_AGREED_NAMES);
+        gr_redis_fail(
+            cmd, "ERR unknown cluster setting; valid settings are n, %s", gr_agreed_names().text);
     else if (!gr_agreed_read(what.key, cmd->arg[3], &what.value))
         gr_redis_fail(
-            cmd, "ERR %s must be %s", gr_agreed_name(what.key), gr_agreed_possible(what.key));
+            cmd, "ERR %s must be %s", gr_agreed_name(what.key), gr_agreed_possible(what.key).text);
     else
         ask(session, cmd, &what);
 }

@@ -209,7 +209,7 @@ static enum gr_err read_agreed(
 {
     uint32_t number = 0;
     if (!gr_agreed_read(agreed, gr_bytes_text(value), &number))
-        return fault(parser, "%s must be %s", key_names[key], gr_agreed_possible(agreed));
+        return fault(parser, "%s must be %s", key_names[key], gr_agreed_possible(agreed).text);
     parser->number[key] = number;
     return GR_OK;
 }

@@ -171,7 +171,6 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
         },
     [GR_AGREED_R] =
         {
-            .type = "quorum",
             .initial = "the value in the cluster file",
             .effect = "The read quorum: the number of replicas that must answer a read, unless "
                       "the request specifies its own. `local` requires a majority of the key's "
@@ -190,7 +189,6 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
         },
     [GR_AGREED_W] =
         {
-            .type = "quorum",
             .initial = "the value in the cluster file",
             .effect = "The write quorum: the number of replicas that must acknowledge a write, "
                       "unless the request specifies its own. Fallback nodes count toward it. "
@@ -205,7 +203,6 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
         },
     [GR_AGREED_DURABILITY] =
         {
-            .type = "choice",
             .effect = "Determines when a replica acknowledges a write.\n\n"
                       "- `commit`: after it has synced the write to disk. An acknowledged write "
                       "is on the disks of W replicas.\n"
@@ -223,7 +220,6 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
         },
     [GR_AGREED_SYNC_INTERVAL] =
         {
-            .type = "duration",
             .effect = "The longest time that a write waits for a disk sync when `durability` is "
                       "`interval` or `buffered`. It has no effect with `commit`.",
             .when = "Lower it to lose fewer writes in a crash. Raise it to sync less often.",
@@ -231,7 +227,6 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
         },
     [GR_AGREED_VALUE_MAX] =
         {
-            .type = "size",
             .effect = "The largest value that a client may write. Larger values that are already "
                       "stored remain readable.",
             .when = "Lower it to protect the cluster from applications that write unexpectedly "
@@ -240,7 +235,6 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
         },
     [GR_AGREED_SIBLINGS_MAX] =
         {
-            .type = "integer",
             .effect = "The maximum number of siblings that a client's write may leave on a key. A "
                       "write that would exceed it is rejected. Replication and repair never drop "
                       "siblings, so a key can have more. Siblings that are already stored remain.",
@@ -250,7 +244,6 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
         },
     [GR_AGREED_CONDITIONAL] =
         {
-            .type = "choice",
             .effect = "Controls conditional writes: `SET NX`, `SETNX`, `MSETNX`, `HSETNX`, "
                       "`ZADD NX`, `RENAMENX`, `COPY` without `REPLACE`, `WATCH`, Lua scripts "
                       "and a compare-and-set over HTTP.\n\n"
@@ -266,7 +259,6 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
         },
     [GR_AGREED_DATABASES] =
         {
-            .type = "integer",
             .effect = "The number of databases that `SELECT` accepts, numbered from 0. If you "
                       "lower it, the keys in the higher databases remain stored until `FLUSHALL`.",
             .when = "Raise it if applications use higher database numbers.",
@@ -274,7 +266,6 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
         },
     [GR_AGREED_WRITE_ORDER] =
         {
-            .type = "choice",
             .effect = "The order in which the writes of one connection take effect.\n\n"
                       "- `key`: commands on the same key run in order. Pipelined commands on "
                       "different keys may overtake each other, and a transaction commits its keys "
@@ -289,7 +280,6 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
         },
     [GR_AGREED_PW] =
         {
-            .type = "integer",
             .effect = "The number of a key's owners that must acknowledge every write. Fallback "
                       "nodes do not count. A request or a bucket can raise it, but not lower it. "
                       "With 0, any W nodes can accept a write.",
@@ -299,7 +289,6 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
         },
     [GR_AGREED_MAX_AGE] =
         {
-            .type = "duration",
             .effect = "The staleness that a bounded read accepts. One replica answers such a read "
                       "alone while its replication lag is within this bound. Otherwise R replicas "
                       "are read. With `off`, every read asks R replicas.",
@@ -311,7 +300,6 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
         },
     [GR_AGREED_READS] =
         {
-            .type = "choice",
             .effect = "The connections to which `max_age` applies.\n\n"
                       "- `quorum`: only those that have sent `READONLY`.\n"
                       "- `bounded`: all, including HTTP, except those that have sent `READWRITE`.",
@@ -322,36 +310,14 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
         },
 };
 
-// The value that applies when neither the cluster file nor `gramme cluster set` gives one.
-static uint32_t built_in(enum gr_agreed_key key)
-{
-    switch (key) {
-    case GR_AGREED_DURABILITY:
-        return GR_DURABILITY_COMMIT;
-    case GR_AGREED_SYNC_INTERVAL:
-        return GR_SYNC_INTERVAL_MS_DEFAULT;
-    case GR_AGREED_VALUE_MAX:
-        return GR_VALUE_BYTES_MAX;
-    case GR_AGREED_SIBLINGS_MAX:
-        return GR_SIBLINGS_MAX;
-    case GR_AGREED_CONDITIONAL:
-    case GR_AGREED_WRITE_ORDER:
-    case GR_AGREED_PW:
-    case GR_AGREED_MAX_AGE:
-    case GR_AGREED_READS:
-        return 0;
-    case GR_AGREED_DATABASES:
-        return GR_DATABASES_DEFAULT;
-    case GR_AGREED_R:
-    case GR_AGREED_W:
-    case GR_AGREED_KEYS:
-        break;
-    }
-    gr_unreachable("a setting with a built-in default");
-}
-
 static struct gr_config_doc describe_cluster(int index)
 {
+    static const char *const types[] = {[GR_AGREED_QUORUM] = "quorum",
+        [GR_AGREED_OWNERS] = "integer",
+        [GR_AGREED_CHOICE] = "choice",
+        [GR_AGREED_INTEGER] = "integer",
+        [GR_AGREED_SIZE] = "size",
+        [GR_AGREED_DURATION] = "duration"};
     struct gr_config_doc doc = doc_of(&cluster_texts[index]);
     if (index == REPLICATION_FACTOR) {
         doc.name = "n";
@@ -360,10 +326,11 @@ static struct gr_config_doc describe_cluster(int index)
     }
     enum gr_agreed_key key = (enum gr_agreed_key)index;
     doc.name = gr_agreed_name(key);
-    snprintf(doc.allowed, sizeof doc.allowed, "%s", gr_agreed_possible(key));
+    doc.type = types[gr_agreed_info(key)->kind];
+    snprintf(doc.allowed, sizeof doc.allowed, "%.190s", gr_agreed_possible(key).text);
     if (cluster_texts[index].initial == NULL) {
         char value[GR_AGREED_TEXT];
-        gr_agreed_print(key, built_in(key), value);
+        gr_agreed_print(key, gr_agreed_info(key)->initial, value);
         snprintf(doc.initial, sizeof doc.initial, "`%s`", value);
     }
     return doc;

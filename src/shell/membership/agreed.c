@@ -23,22 +23,9 @@ static uint32_t otherwise(const struct gr_cluster *cluster, enum gr_agreed_key k
         return cluster->durability;
     case GR_AGREED_SYNC_INTERVAL:
         return (uint32_t)(cluster->sync_interval.ns / 1000000);
-    case GR_AGREED_VALUE_MAX:
-        return GR_VALUE_BYTES_MAX;
-    case GR_AGREED_SIBLINGS_MAX:
-        return GR_SIBLINGS_MAX;
-    case GR_AGREED_CONDITIONAL:
-    case GR_AGREED_WRITE_ORDER:
-    case GR_AGREED_PW:
-    case GR_AGREED_MAX_AGE:
-    case GR_AGREED_READS:
-        return 0;
-    case GR_AGREED_DATABASES:
-        return GR_DATABASES_DEFAULT;
-    case GR_AGREED_KEYS:
-        break;
+    default:
+        return gr_agreed_info(key)->initial;
     }
-    gr_unreachable("a setting");
 }
 
 void gr_roster_agreed(const struct gr_server *server, enum gr_agreed_key key, struct gr_agreed *ret)

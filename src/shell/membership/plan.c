@@ -24,6 +24,7 @@
 
 #include "base/hash.h"
 #include "shell/inside.h"
+#include "shell/membership/switch.h"
 #include "shell/os/log.h"
 #include "wire/peer/agreed.h"
 #include "wire/peer/layout.h"
@@ -627,6 +628,14 @@ static const char *set(struct gr_server *server, const struct gr_stage_ask *ask,
     }
     if (ask->key == GR_AGREED_PW && ask->value > n)
         return "pw cannot exceed the replication factor";
+    uint8_t since = gr_agreed_info(ask->key)->since;
+    if (gr_switch_spoken(server) < since) {
+        snprintf(why, GR_PLAN_WHY_BYTES,
+            "%s cannot be set until all members use peer protocol version %u. Finish "
+            "the rolling upgrade; `gramme status` lists the members that it waits for",
+            gr_agreed_name(ask->key), since);
+        return why;
+    }
     memcpy(agreed.by, server->roster.card.name, sizeof agreed.by);
     struct gr_writer value;
     gr_writer_init(&value, GR_FACT_BYTES_MAX);

@@ -110,63 +110,35 @@ static bool read_number(struct gr_bytes text, const struct unit *unit, uint64_t 
     return unit->size > 0;
 }
 
-static const struct unit times[] = {{"ms", 1}, {"s", 1000}, {NULL, 0}};
-static const struct unit ages[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {NULL, 0}};
-static const struct unit sizes[] = {{"b", 1}, {"kb", 1 << 10}, {"mb", 1 << 20}, {NULL, 0}};
-static const struct unit counts[] = {{"", 1}, {NULL, 0}};
+static const struct unit *units_of(enum gr_agreed_kind kind)
+{
+    static const struct unit times[] = {
+        {"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {NULL, 0}};
+    static const struct unit sizes[] = {{"b", 1}, {"kb", 1 << 10}, {"mb", 1 << 20}, {NULL, 0}};
+    static const struct unit counts[] = {{"", 1}, {NULL, 0}};
+    return kind == GR_AGREED_DURATION ? times : kind == GR_AGREED_SIZE ? sizes : counts;
+}
+
+static bool has_unit(const struct gr_agreed_info *info)
+{
+    return info->kind == GR_AGREED_DURATION || info->kind == GR_AGREED_SIZE;
+}
 
 bool gr_agreed_read(enum gr_agreed_key key, struct gr_bytes text, uint32_t *ret_value)
 {
-    uint64_t value = UINT64_MAX;
-    switch (key) {
-    case GR_AGREED_R:
-    case GR_AGREED_W:
-        if (is(text, "local") || is(text, "each"))
-            value = is(text, "local") ? GR_QUORUM_LOCAL : GR_QUORUM_EACH;
-        else if (!read_number(text, counts, &value) || value > GR_REPLICAS_MAX)
-            return false;
-        break;
-    case GR_AGREED_DURABILITY:
-        for (uint32_t i = 0; i < GR_DURABILITY_COUNT; i++)
-            if (is(text, gr_durability_name((enum gr_durability)i)))
-                value = i;
-        break;
-    case GR_AGREED_SYNC_INTERVAL:
-        if (!read_number(text, times, &value))
-            return false;
-        break;
-    case GR_AGREED_VALUE_MAX:
-        if (!read_number(text, sizes, &value))
-            return false;
-        break;
-    case GR_AGREED_CONDITIONAL:
-        if (is(text, "best-effort") || is(text, "refuse"))
-            value = is(text, "refuse");
-        break;
-    case GR_AGREED_WRITE_ORDER:
-        if (is(text, "key") || is(text, "connection"))
-            value = is(text, "connection");
-        break;
-    case GR_AGREED_READS:
-        if (is(text, "quorum") || is(text, "bounded"))
-            value = is(text, "bounded");
-        break;
-    case GR_AGREED_MAX_AGE:
-        if (is(text, "off") || is(text, "0"))
-            value = 0;
-        else if (!read_number(text, ages, &value))
-            return false;
-        break;
-    case GR_AGREED_PW:
-    case GR_AGREED_DATABASES:
-    case GR_AGREED_SIBLINGS_MAX:
-        if (!read_number(text, counts, &value))
-            return false;
-        break;
-    case GR_AGREED_KEYS:
-        gr_unreachable("a setting");
+    const struct gr_agreed_info *info = gr_agreed_info(key);
+    uint64_t value = 0;
+    if (info->kind == GR_AGREED_CHOICE) {
+        while (value <= info->most && !is(text, info->choices[value]))
+            value++;
+    } else if (info->kind == GR_AGREED_QUORUM && (is(text, "local") || is(text, "each"))) {
+        *ret_value = is(text, "local") ? GR_QUORUM_LOCAL : GR_QUORUM_EACH;
+        return true;
+    } else if (!(has_unit(info) && (is(text, "off") || is(text, "0"))) &&
+               !read_number(text, units_of(info->kind), &value)) {
+        return false;
     }
-    if (value > UINT32_MAX || !gr_agreed_fits(key, (uint32_t)value))
+    if (value < info->least || value > info->most)
         return false;
     *ret_value = (uint32_t)value;
     return true;
@@ -184,66 +156,66 @@ static void print_number(uint32_t value, const struct unit *unit, char ret[GR_AG
 
 void gr_agreed_print(enum gr_agreed_key key, uint32_t value, char ret[GR_AGREED_TEXT])
 {
+    const struct gr_agreed_info *info = gr_agreed_info(key);
     gr_assert(gr_agreed_fits(key, value));
-    switch (key) {
-    case GR_AGREED_R:
-    case GR_AGREED_W:
-        if (gr_quorum_by_site((uint8_t)value))
-            snprintf(ret, GR_AGREED_TEXT, value == GR_QUORUM_LOCAL ? "local" : "each");
-        else
-            snprintf(ret, GR_AGREED_TEXT, "%" PRIu32, value);
-        return;
-    case GR_AGREED_DURABILITY:
-        snprintf(ret, GR_AGREED_TEXT, "%s", gr_durability_name((enum gr_durability)value));
-        return;
-    case GR_AGREED_SYNC_INTERVAL:
-        print_number(value, times, ret);
-        return;
-    case GR_AGREED_VALUE_MAX:
-        print_number(value, sizes, ret);
-        return;
-    case GR_AGREED_CONDITIONAL:
-        snprintf(ret, GR_AGREED_TEXT, "%s", value ? "refuse" : "best-effort");
-        return;
-    case GR_AGREED_WRITE_ORDER:
-        snprintf(ret, GR_AGREED_TEXT, "%s", value ? "connection" : "key");
-        return;
-    case GR_AGREED_READS:
-        snprintf(ret, GR_AGREED_TEXT, "%s", value ? "bounded" : "quorum");
-        return;
-    case GR_AGREED_MAX_AGE:
-        if (value == 0)
-            snprintf(ret, GR_AGREED_TEXT, "off");
-        else
-            print_number(value, ages, ret);
-        return;
-    case GR_AGREED_PW:
-    case GR_AGREED_DATABASES:
-    case GR_AGREED_SIBLINGS_MAX:
-        print_number(value, counts, ret);
-        return;
-    case GR_AGREED_KEYS:
-        break;
-    }
-    gr_unreachable("a setting");
+    if (info->kind == GR_AGREED_CHOICE)
+        snprintf(ret, GR_AGREED_TEXT, "%s", info->choices[value]);
+    else if (info->kind == GR_AGREED_QUORUM && gr_quorum_by_site((uint8_t)value))
+        snprintf(ret, GR_AGREED_TEXT, value == GR_QUORUM_LOCAL ? "local" : "each");
+    else if (has_unit(info) && value == 0)
+        snprintf(ret, GR_AGREED_TEXT, "off");
+    else
+        print_number(value, units_of(info->kind), ret);
 }
 
-const char *gr_agreed_possible(enum gr_agreed_key key)
+// Appends a word of a list such as "a, b or c". `last` separates the last two words.
+static void add_word(struct gr_agreed_words *list, const char *word, bool is_last, const char *last)
 {
-    static const char *const words[GR_AGREED_KEYS] = {
-        [GR_AGREED_R] = "1 to N, local or each",
-        [GR_AGREED_W] = "1 to N, local or each",
-        [GR_AGREED_DURABILITY] = "commit, interval or buffered",
-        [GR_AGREED_SYNC_INTERVAL] = "a duration from 1ms to 1s",
-        [GR_AGREED_VALUE_MAX] = "a size from 1b to 8mb (b, kb, mb)",
-        [GR_AGREED_SIBLINGS_MAX] = "a number from 1 to 100",
-        [GR_AGREED_CONDITIONAL] = "best-effort or refuse",
-        [GR_AGREED_DATABASES] = "a number from 1 to 256",
-        [GR_AGREED_WRITE_ORDER] = "key or connection",
-        [GR_AGREED_PW] = "0 to N",
-        [GR_AGREED_MAX_AGE] = "off, or a duration from 1ms to 24h",
-        [GR_AGREED_READS] = "quorum or bounded",
-    };
-    gr_assert(key > 0 && key < GR_AGREED_KEYS);
-    return words[key];
+    size_t size = strlen(list->text), room = sizeof list->text - size;
+    int added = snprintf(list->text + size, room, "%s%s",
+        size == 0 ? ""
+        : is_last ? last
+                  : ", ",
+        word);
+    gr_assert(added > 0 && (size_t)added < room);
+}
+
+struct gr_agreed_words gr_agreed_possible(enum gr_agreed_key key)
+{
+    const struct gr_agreed_info *info = gr_agreed_info(key);
+    struct gr_agreed_words words = {""};
+    char least[GR_AGREED_TEXT], most[GR_AGREED_TEXT];
+    print_number(GR_MAX(info->least, (uint32_t)has_unit(info)), units_of(info->kind), least);
+    print_number(info->most, units_of(info->kind), most);
+    const char *off = info->least == 0 ? "off, or " : "";
+    switch (info->kind) {
+    case GR_AGREED_QUORUM:
+    case GR_AGREED_OWNERS:
+        snprintf(words.text, sizeof words.text, "%s to N%s", least,
+            info->kind == GR_AGREED_QUORUM ? ", local or each" : "");
+        break;
+    case GR_AGREED_CHOICE:
+        for (uint32_t i = 0; i <= info->most; i++)
+            add_word(&words, info->choices[i], i == info->most, " or ");
+        break;
+    case GR_AGREED_INTEGER:
+        snprintf(words.text, sizeof words.text, "a number from %s to %s", least, most);
+        break;
+    case GR_AGREED_SIZE:
+        snprintf(
+            words.text, sizeof words.text, "%sa size from %s to %s (b, kb, mb)", off, least, most);
+        break;
+    case GR_AGREED_DURATION:
+        snprintf(words.text, sizeof words.text, "%sa duration from %s to %s", off, least, most);
+        break;
+    }
+    return words;
+}
+
+struct gr_agreed_words gr_agreed_names(void)
+{
+    struct gr_agreed_words words = {""};
+    for (enum gr_agreed_key key = 1; key < GR_AGREED_KEYS; key++)
+        add_word(&words, gr_agreed_name(key), key == GR_AGREED_KEYS - 1, " and ");
+    return words;
 }

@@ -8,6 +8,10 @@
 
 enum { GR_AGREED_TEXT = 16 };
 
+struct gr_agreed_words {
+    char text[256];
+};
+
 // Appends the value of the fact: what does not fit the key is asserted. `version` is not in it.
 void gr_agreed_encode(
     struct gr_writer *out, enum gr_agreed_key key, const struct gr_agreed *agreed);
@@ -21,6 +25,8 @@ bool gr_agreed_read(enum gr_agreed_key key, struct gr_bytes text, uint32_t *ret_
 // The same words, which can be read again.
 void gr_agreed_print(enum gr_agreed_key key, uint32_t value, char ret[GR_AGREED_TEXT]);
 // "commit, interval or buffered": what it may be, in words behind "is ".
-const char *gr_agreed_possible(enum gr_agreed_key key);
+struct gr_agreed_words gr_agreed_possible(enum gr_agreed_key key);
+// The names of all settings: "r, w, ... and reads".
+struct gr_agreed_words gr_agreed_names(void);
 
 #endif

@@ -1,0 +1,53 @@
+// The table of cluster-wide settings.
+//
+// A new setting needs a row here, its reference text in shell/config/config_doc.c, and its use.
+// Parsing, printing, validation, the default and the help follow from the row.
+#ifndef GR_CORE_MEMBERS_AGREED_TABLE_H
+#define GR_CORE_MEMBERS_AGREED_TABLE_H
+
+#include "core/data/bucket.h"
+#include "core/data/record.h"
+#include "core/data/ring.h"
+
+enum gr_agreed_kind {
+    GR_AGREED_QUORUM,   // a number of replicas, GR_QUORUM_LOCAL or GR_QUORUM_EACH
+    GR_AGREED_OWNERS,   // a number of owners, up to the replication factor
+    GR_AGREED_CHOICE,   // the position of a word among the row's choices
+    GR_AGREED_INTEGER,  // a whole number
+    GR_AGREED_SIZE,     // bytes; if the range includes 0, that value is written `off`
+    GR_AGREED_DURATION, // milliseconds; likewise
+};
+
+enum { GR_SYNC_INTERVAL_MS_DEFAULT = 100, GR_SYNC_INTERVAL_MS_MAX = 1000 };
+enum { GR_DATABASES_DEFAULT = 16, GR_MAX_AGE_MS_MAX = 24 * 3600 * 1000 };
+
+// X(symbol, number, name, kind, allowed values, default, first protocol version, summary)
+//
+// Numbers are stored and sent, so rows are only appended. The allowed values are RANGE(least, most) or
+// CHOICES(words). The cluster file overrides the defaults of r, w, durability and sync_interval. A
+// setting cannot be changed until all members use its protocol version.
+#define GR_AGREED_TABLE(X)                                                                         \
+    X(R, 1, "r", QUORUM, RANGE(1, GR_REPLICAS_MAX), 1, 6, "Default read quorum")                   \
+    X(W, 2, "w", QUORUM, RANGE(1, GR_REPLICAS_MAX), 1, 6, "Default write quorum")                  \
+    X(DURABILITY, 3, "durability", CHOICE, CHOICES("commit", "interval", "buffered"),              \
+        GR_DURABILITY_COMMIT, 6, "Whether a write is synced to disk before it is acknowledged")    \
+    X(SYNC_INTERVAL, 4, "sync_interval", DURATION, RANGE(1, GR_SYNC_INTERVAL_MS_MAX),              \
+        GR_SYNC_INTERVAL_MS_DEFAULT, 6, "Time between syncs when durability is not commit")        \
+    X(VALUE_MAX, 5, "value_max", SIZE, RANGE(1, GR_VALUE_BYTES_MAX), GR_VALUE_BYTES_MAX, 6,        \
+        "Maximum size of a value")                                                                 \
+    X(SIBLINGS_MAX, 6, "siblings_max", INTEGER, RANGE(1, GR_SIBLINGS_MAX), GR_SIBLINGS_MAX, 6,     \
+        "Maximum number of siblings that a write may leave")                                       \
+    X(CONDITIONAL, 7, "conditional", CHOICE, CHOICES("best-effort", "refuse"), 0, 6,               \
+        "Whether SET NX, WATCH and scripts are run or refused")                                    \
+    X(DATABASES, 8, "databases", INTEGER, RANGE(1, GR_DATABASES_MAX), GR_DATABASES_DEFAULT, 6,     \
+        "Number of databases available to SELECT")                                                 \
+    X(WRITE_ORDER, 9, "write_order", CHOICE, CHOICES("key", "connection"), 0, 6,                   \
+        "Whether writes are ordered per key or per connection")                                    \
+    X(PW, 10, "pw", OWNERS, RANGE(0, GR_REPLICAS_MAX), 0, 6,                                       \
+        "Number of owners that must acknowledge every write")                                      \
+    X(MAX_AGE, 11, "max_age", DURATION, RANGE(0, GR_MAX_AGE_MS_MAX), 0, 6,                         \
+        "Staleness that a bounded read accepts, or off")                                           \
+    X(READS, 12, "reads", CHOICE, CHOICES("quorum", "bounded"), 0, 6,                              \
+        "Whether all reads are bounded, or those after READONLY")
+
+#endif
