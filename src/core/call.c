@@ -12,11 +12,18 @@
 //       timeout that the client has set is the exception: it limits the total time.
 //
 // Owns: each call and its arena. Limits: calls_max unanswered calls, as many late calls, and
-// memory_max bytes. Calls from GR_CALL_ROUTE on do not count toward calls_max. The host's limit on
+// memory_max bytes. Calls with GR_CALL_TRACKS do not count toward calls_max. The host's limit on
 // client requests bounds them.
 #include "core/inside.h"
 
 enum { PATIENCE = 10 };
+
+static bool has_flag(enum gr_call_kind kind, enum gr_call_flag flag)
+{
+#define FLAGS(symbol, flags, ...) [GR_CALL_##symbol] = (flags),
+    static const uint8_t flags_of[] = {GR_CALL_TABLE(FLAGS)};
+    return flags_of[kind] & flag;
+}
 
 void *gr_call_new(struct gr_node *node, enum gr_call_kind kind, size_t bytes,
     const struct gr_asker *asker, struct gr_span timeout)
@@ -37,7 +44,7 @@ void *gr_call_new(struct gr_node *node, enum gr_call_kind kind, size_t bytes,
     gr_assert(gr_map_first(&node->calls, call->id) == NULL); // node-2
     gr_map_insert(&node->calls, &call->by_id, call->id);
     node->call_count++;
-    node->tracked_count += kind >= GR_CALL_ROUTE;
+    node->tracked_count += has_flag(kind, GR_CALL_TRACKS);
     return call;
 }
 
@@ -74,8 +81,7 @@ struct gr_span gr_call_waited(
 
 struct gr_instant gr_call_end(const struct gr_call *call)
 {
-    gr_assert(call->kind == GR_CALL_GET || call->kind == GR_CALL_PUT ||
-              call->kind == GR_CALL_BATCH || call->kind == GR_CALL_ROUTE); // call-1
+    gr_assert(has_flag(call->kind, GR_CALL_PATIENT)); // call-1
     int64_t times = call->asker.timed ? 1 : PATIENCE;
     return gr_instant_after(call->begun, (struct gr_span){times * call->timeout.ns});
 }
@@ -98,12 +104,10 @@ bool gr_call_goes_on(struct gr_node *node, struct gr_call *call, struct gr_insta
 void gr_call_late(struct gr_node *node, struct gr_call *call)
 {
     gr_assert(!call->late.in);
-    gr_assert(call->kind == GR_CALL_GET || call->kind == GR_CALL_PUT ||
-              call->kind == GR_CALL_TRANSACTION ||
-              call->kind == GR_CALL_INCREMENTS); // no other goes on listening
+    gr_assert(has_flag(call->kind, GR_CALL_LISTENS));
     gr_assert(node->call_count > 0);
     node->call_count--;
-    node->tracked_count -= call->kind >= GR_CALL_ROUTE;
+    node->tracked_count -= has_flag(call->kind, GR_CALL_TRACKS);
     gr_list_append(&node->late, &call->late);
     if (node->late.count > node->config.calls_max)
         gr_call_free(node, GR_CONTAINER(node->late.first, struct gr_call, late));
@@ -114,7 +118,7 @@ void gr_call_free(struct gr_node *node, struct gr_call *call)
 {
     gr_assert(call->late.in || node->call_count > 0);
     gr_assert(node->memory >= call->accounted);
-    node->tracked_count -= !call->late.in && call->kind >= GR_CALL_ROUTE;
+    node->tracked_count -= !call->late.in && has_flag(call->kind, GR_CALL_TRACKS);
     if (call->late.in)
         gr_list_remove(&node->late, &call->late);
     else

@@ -5,6 +5,7 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "base/timers.h"
+#include "core/call_table.h"
 #include "core/request.h"
 
 struct gr_node;
@@ -47,25 +48,6 @@ void gr_asker_tell(
 // A replica acknowledged after the answer.
 void gr_asker_acked(struct gr_node *node, const struct gr_asker *asker, uint8_t acks,
     uint8_t durable, bool settled);
-
-enum gr_call_kind {
-    GR_CALL_PUT,
-    GR_CALL_GET,
-    GR_CALL_BATCH, // gets that share a message
-    GR_CALL_UPDATE,
-    GR_CALL_SCAN,
-    GR_CALL_COUNT,
-    GR_CALL_FLUSH,
-    GR_CALL_DUMP,
-    GR_CALL_DUMP_PAGE, // a holder's part of a dump
-    GR_CALL_HINT,      // one hint on its way to its owner
-    GR_CALL_EXECUTE,   // a command at its coordinator
-    // These only keep track of work that other calls do:
-    GR_CALL_ROUTE,       // a command on its way to its coordinator
-    GR_CALL_TRANSACTION, // at the node where its client is
-    GR_CALL_LOCK_HOLDER, // a transaction that has locks here
-    GR_CALL_INCREMENTS,  // increments that are executed as one
-};
 
 struct gr_call {
     enum gr_call_kind kind;

@@ -114,6 +114,7 @@ bool gr_node_send(struct gr_node *node, uint16_t peer, struct gr_message *messag
     gr_assert(peer < node->ring->member_count);
     gr_assert(peer != node->config.self);
     gr_assert(message->type > 0 && message->type < GR_MSG_TYPE_COUNT);
+    gr_assert(gr_message_since(message->type) <= node->config.spoken);
     gr_assert(message->partition < node->ring->partitions);
     gr_assert(message->type != GR_MSG_DELTA || message->dot.counter > 0);
     // Passed on, was passed on, or kept for another: never two of these.

@@ -108,6 +108,7 @@ gr_core_sources = files(
     'call.c',
     'canary.c',
     'effect.c',
+    'handlers.c',
     'lifetime.c',
     'load.c',
     'node.c',

@@ -4,77 +4,11 @@
 
 #include "core/data/floor.h"
 #include "core/data/merkle.h"
+#include "core/message_table.h"
 #include "core/request.h"
 
-enum gr_message_type {
-    GR_MSG_COMMAND = 1, // execute this as the key's coordinator: command
-    GR_MSG_RESULT,      // its outcome: result
-    GR_MSG_DELTA,       // store this write: key, record (the new sibling, context), dot, owed_to,
-                        // durable (sync before you acknowledge, whatever the mode), relay list,
-                        // asked_by
-    GR_MSG_ACK,         // it was stored: status, durable. One that is not durable yet is followed
-                        // by another that is
-    GR_MSG_READ,        // what do you hold: key, bare, owed_to, scope, bounded
-    GR_MSG_STATE,       // this: status, unverified, record (filled); if `bounded`, recency; a
-                        // clock list (one) if the scope asked for it
-    GR_MSG_REPAIR,      // you were behind: key, record (filled, with values); not answered. Of a
-                        // witness the id is 0 (absence-6)
-    GR_MSG_SCAN,        // one page of a partition: partition, cursor, limit
-    GR_MSG_PAGE,    // it: status, unverified, context (the clock's fill), entry[], cursor (its end)
-    GR_MSG_COUNT,   // how many keys have these partitions: partition list
-    GR_MSG_COUNTED, // status, count, mixture
-    GR_MSG_ACKED,   // a command's write has more acknowledgements: ticket, acks, durable_acks;
-                    // `id` is its transaction, or 0
-    // Anti-entropy (§4.7): see core/repair/compare.c, core/repair/exchange.c and
-    // core/repair/serve.c. `id` is the round's or the exchange's.
-    GR_MSG_PROBE,  // are our clocks equal: hash, over the partitions that both own
-    GR_MSG_PROBED, // partition list, hash_list: none if they are, else each such partition
-    GR_MSG_COVER,  // has your clock seen all of mine: partition list, clock list; `durable`: and do
-                   // you hold it, for good (core/handover/leave.c)
-    GR_MSG_COVERED, // partition list: of these it has not
-    GR_MSG_BEGIN,   // let us exchange: partition, doubtful, lacking, passed
-    GR_MSG_BEGUN,   // status, doubtful, lacking, passed, clock list (one), sum list (branches)
-    GR_MSG_BRANCH,  // show leaves: branches
-    GR_MSG_LEAVES,  // status, sum list: the leaves of those branches, in order
-    GR_MSG_RANGE,   // one page of some leaves: cursor, cursor_end, limit; answered with PAGE
-    GR_MSG_OFFER,   // this I hold: index, verified, key, record (filled, with values)
-    GR_MSG_OFFERED, // status, index, verified, record (filled; bare are the siblings that the
-                    // offer brought)
-    GR_MSG_JOIN,    // you have all that I had seen: partition, clock list (one). Answered with
-                    // JOINED, or with PAGE: keys to be offered before it is said again
-    GR_MSG_JOINED,  // status
-    GR_MSG_VERIFY,  // key, member: that one shows what you say is gone. Look again, and
-                    // if it is, REPAIR that member; not answered. If the member is the receiver,
-                    // its state of the key is disputed (unverified-3)
-    GR_MSG_DRAW,    // draw the dot of a write that is sent from here: key, draw
-    GR_MSG_DRAWN, // it: status, key, dot, context (a plain write's past), above, record (shares that
-                  // the write replaces); of an increment record (the write) and shown (the sum)
-    // A flush (core/request/flush.c).
-    GR_MSG_BOOKS, // which dots have you: `bare`, of what you keep for others; else of what you show
-    GR_MSG_BOOKED, // these: bare, partition list, clock list
-    GR_MSG_FLOOR,  // floors. Answered with ACK, when they are durable
-    // Reachability (core/reach.c) and locks (core/command/locks.c).
-    GR_MSG_PING,   // draining; `id` is 0, or a transaction of the receiver that has locks here
-    GR_MSG_PONG,   // draining: the receiver's PING said so
-    GR_MSG_UNLOCK, // the sender's transaction `id` has ended; not answered
-    // Batched reads (core/request/get_batch.c).
-    GR_MSG_MATCH, // do these keys have these fingerprints: key_list, hash_list. If key i does not,
-                  // it counts as a READ with the id `id` + 1 + i, without values
-    GR_MSG_MATCHED, // hash: bit i is set if key i does
-    // Replication lag (core/repair/lag.c). `id` is the time of the poll.
-    GR_MSG_POLL,   // what are the clocks of my partitions: ring, hash (of mine)
-    GR_MSG_POLLED, // `bare`: the same. Else partition list, clock list, hash_list (of the floors)
-    // Paged keys in an exchange (core/repair/offer_pages.c).
-    GR_MSG_PART,   // like OFFER, for `part` of the key; that of the page table has no record
-    GR_MSG_PARTED, // like OFFERED; for the table the head and hash_list, for the head no record
-    // Backups (core/request/dump.c).
-    GR_MSG_DUMP,   // one verified page with values: partition, cursor
-    GR_MSG_DUMPED, // like PAGE
-    GR_MSG_TYPE_COUNT
-};
-
-// The oldest and newest version of frames. What is said, or kept on disk, in a way that older programs cannot
-// read begins only when gr_node_config.spoken is the version that brought it.
+// The oldest and newest version of frames. What is said, or kept on disk, in a way that older
+// programs cannot read begins only when gr_node_config.spoken is the version that brought it.
 enum { GR_SPOKEN_OLDEST = 6, GR_SPOKEN_NEWEST = 7 };
 
 enum { GR_MATCH_KEYS_MAX = 64 };
@@ -188,7 +122,7 @@ struct gr_recency {
 };
 
 // Borrowed for the duration of the step or emission that it travels in. Only the fields named at
-// its type are used.
+// its type in message_table.h are used.
 struct gr_message {
     enum gr_message_type type;
     uint64_t id;          // of the asking call; an answer echoes it

@@ -20,6 +20,7 @@
 //
 // Owns: the node owns all calls, keyops, latches and clocks. Bounds: gr_node_config.
 #include "core/command/command.h"
+#include "core/handlers.h"
 #include "core/handover/handover.h"
 
 enum { AWAY_NS = 50 * 1000000 };
@@ -67,129 +68,6 @@ static void on_request(struct gr_node *node, const struct gr_request *asked)
     gr_request_start(node, &request);
 }
 
-static void on_answer(struct gr_node *node, uint16_t peer, const struct gr_message *message)
-{
-    struct gr_map_node *link = gr_map_first(&node->calls, message->id);
-    if (link == NULL) {
-        if (message->type != GR_MSG_RESULT && message->type != GR_MSG_DUMPED)
-            (void)gr_exchange_on_message(node, peer, message);
-        return;
-    }
-    struct gr_call *call = GR_CONTAINER(link, struct gr_call, by_id);
-    gr_assert(call->id == message->id); // node-2
-    if (message->type == GR_MSG_ACK && call->kind == GR_CALL_PUT)
-        gr_sloppy_on_ack(node, (struct gr_put *)call, peer, message);
-    else if (message->type == GR_MSG_RESULT && call->kind == GR_CALL_ROUTE)
-        gr_route_on_result(node, call, peer, message->result);
-    else if (message->type == GR_MSG_ACK && call->kind == GR_CALL_HINT)
-        gr_hint_on_ack(node, call, message);
-    else if (message->type == GR_MSG_STATE && call->kind == GR_CALL_GET)
-        gr_get_on_message(node, call, peer, message);
-    else if (message->type == GR_MSG_STATE && call->kind == GR_CALL_PUT)
-        gr_reset_on_report(node, (struct gr_put *)call, &message->record);
-    else if (message->type == GR_MSG_PAGE && call->kind == GR_CALL_SCAN)
-        gr_keys_on_page(node, call, peer, message);
-    else if (message->type == GR_MSG_DUMPED && call->kind == GR_CALL_DUMP)
-        gr_dump_on_page(node, call, peer, message);
-    else if (message->type == GR_MSG_COUNTED && call->kind == GR_CALL_COUNT)
-        gr_count_on_counted(node, call, peer, message);
-    else if ((message->type == GR_MSG_BOOKED || message->type == GR_MSG_ACK) &&
-             call->kind == GR_CALL_FLUSH)
-        gr_flush_on_answer(node, call, peer, message);
-}
-
-static void on_comparison(struct gr_node *node, uint16_t peer, const struct gr_message *message)
-{
-    if (message->type != GR_MSG_COVERED || !gr_leave_on_covered(node, peer, message))
-        gr_compare_on_message(node, peer, message);
-}
-
-static void on_entropy(struct gr_node *node, uint16_t peer, const struct gr_message *message)
-{
-    switch (message->type) {
-    case GR_MSG_PROBE:
-    case GR_MSG_PROBED:
-    case GR_MSG_COVER:
-    case GR_MSG_COVERED:
-        on_comparison(node, peer, message);
-        break;
-    case GR_MSG_BEGIN:
-    case GR_MSG_BRANCH:
-    case GR_MSG_RANGE:
-    case GR_MSG_OFFER:
-    case GR_MSG_PART:
-    case GR_MSG_JOIN:
-        gr_serve_on_message(node, peer, message);
-        break;
-    case GR_MSG_BEGUN:
-    case GR_MSG_LEAVES:
-    case GR_MSG_OFFERED:
-    case GR_MSG_PARTED:
-    case GR_MSG_JOINED:
-        (void)gr_exchange_on_message(node, peer, message);
-        break;
-    default:
-        gr_unreachable("no message is of that type");
-    }
-}
-
-static void hand_on(struct gr_node *node, uint16_t peer, const struct gr_message *message)
-{
-    switch (message->type) {
-    case GR_MSG_COMMAND:
-    case GR_MSG_ACKED:
-    case GR_MSG_PING:
-    case GR_MSG_PONG:
-    case GR_MSG_UNLOCK:
-        gr_command_on_message(node, peer, message);
-        break;
-    case GR_MSG_DELTA:
-    case GR_MSG_READ:
-    case GR_MSG_REPAIR:
-    case GR_MSG_DRAW:
-        (message->owed_to != 0 ? gr_hint_on_message : gr_replica_on_message)(node, peer, message);
-        break;
-    case GR_MSG_MATCH:
-        gr_replica_on_match(node, peer, message);
-        break;
-    case GR_MSG_MATCHED:
-        gr_get_batch_on_matched(node, peer, message);
-        break;
-    case GR_MSG_POLL:
-    case GR_MSG_POLLED:
-        gr_lag_on_message(node, peer, message);
-        break;
-    case GR_MSG_DRAWN:
-        gr_put_on_drawn(node, peer, message);
-        break;
-    case GR_MSG_VERIFY:
-        gr_replica_look_again(node, &message->key, gr_ring_find(node->ring, message->member));
-        break;
-    case GR_MSG_SCAN:
-    case GR_MSG_COUNT:
-        gr_keys_on_message(node, peer, message);
-        break;
-    case GR_MSG_DUMP:
-        gr_dump_page_start(node, peer, message);
-        break;
-    case GR_MSG_BOOKS:
-    case GR_MSG_FLOOR:
-        gr_flush_on_message(node, peer, message);
-        break;
-    case GR_MSG_RESULT:
-    case GR_MSG_ACK:
-    case GR_MSG_STATE:
-    case GR_MSG_PAGE:
-    case GR_MSG_DUMPED:
-    case GR_MSG_COUNTED:
-    case GR_MSG_BOOKED:
-        on_answer(node, peer, message);
-        break;
-    default:
-        on_entropy(node, peer, message);
-    }
-}
-
 static void on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     gr_assert(peer < node->ring->member_count);
@@ -206,57 +84,19 @@ static void on_message(struct gr_node *node, uint16_t peer, const struct gr_mess
     gr_node_count_given(node, message, false);
     if (message->floors.count > 0) // floors-2
         gr_floors_raise(node, &message->floors, message->type == GR_MSG_FLOOR);
-    hand_on(node, peer, message);
+    if (gr_message_since(message->type) <= node->config.spoken)
+        gr_message_handlers[message->type](node, peer, message);
 }
 
 static void call_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer)
 {
     gr_assert(!node->peer[peer].up); // or the call would ask it again
-    switch (call->kind) {
-    case GR_CALL_PUT:
-        gr_put_on_link_down(node, call, peer);
-        break;
-    case GR_CALL_GET:
-        gr_get_on_link_down(node, call, peer);
-        break;
-    case GR_CALL_BATCH:
-        gr_get_batch_on_link_down(node, call, peer);
-        break;
-    case GR_CALL_SCAN:
-        gr_keys_on_link_down(node, call, peer);
-        break;
-    case GR_CALL_COUNT:
-        gr_count_on_link_down(node, call, peer);
-        break;
-    case GR_CALL_FLUSH:
-        gr_flush_on_link_down(node, call, peer);
-        break;
-    case GR_CALL_HINT:
-        gr_hint_on_link_down(node, call, peer);
-        break;
-    case GR_CALL_DUMP:
-        gr_dump_on_link_down(node, call, peer);
-        break;
-    case GR_CALL_DUMP_PAGE:
-        break; // it ends by itself
-    case GR_CALL_UPDATE:
-    case GR_CALL_INCREMENTS:
-        break; // its get or its put notices
-    case GR_CALL_EXECUTE:
-    case GR_CALL_ROUTE:
-    case GR_CALL_TRANSACTION:
-    case GR_CALL_LOCK_HOLDER:
-        gr_command_on_unreachable(node, call, peer);
-        break;
-    }
+    gr_call_handlers[call->kind].link_down(node, call, peer);
 }
 
 static void call_silence(struct gr_node *node, struct gr_call *call, uint16_t peer)
 {
-    if (call->kind == GR_CALL_PUT)
-        gr_put_on_silence(node, call, peer);
-    else if (call->kind >= GR_CALL_EXECUTE)
-        gr_command_on_unreachable(node, call, peer);
+    gr_call_handlers[call->kind].silence(node, call, peer);
 }
 
 // Ids are collected first: answering changes the map.
@@ -314,46 +154,7 @@ static void on_link(struct gr_node *node, uint16_t peer, bool up, uint64_t run)
 static void call_timer(struct gr_node *node, struct gr_call *call)
 {
     gr_assert(gr_call_find(node, call->kind, call->id) == call); // its timer has the right kind
-    switch (call->kind) {
-    case GR_CALL_PUT:
-        gr_put_timer(node, call);
-        break;
-    case GR_CALL_GET:
-        gr_get_timer(node, call);
-        break;
-    case GR_CALL_BATCH:
-        gr_get_batch_timer(node, call);
-        break;
-    case GR_CALL_SCAN:
-        gr_keys_timer(node, call);
-        break;
-    case GR_CALL_COUNT:
-        gr_count_timer(node, call);
-        break;
-    case GR_CALL_FLUSH:
-        gr_flush_timer(node, call);
-        break;
-    case GR_CALL_DUMP:
-        gr_dump_timer(node, call);
-        break;
-    case GR_CALL_DUMP_PAGE:
-        gr_dump_page_timer(node, call);
-        break;
-    case GR_CALL_HINT:
-        gr_hint_failed(node, call);
-        break;
-    case GR_CALL_EXECUTE:
-    case GR_CALL_ROUTE:
-    case GR_CALL_TRANSACTION:
-    case GR_CALL_LOCK_HOLDER:
-        gr_command_timer(node, call);
-        break;
-    case GR_CALL_INCREMENTS: // no more acknowledgements are expected
-        gr_call_free(node, call);
-        break;
-    case GR_CALL_UPDATE:
-        gr_unreachable("an update waits for its get and its put, which have timers");
-    }
+    gr_call_handlers[call->kind].timer(node, call);
 }
 
 // What was loaded is known only at the first step, and of use once the store takes writes.

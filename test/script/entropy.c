@@ -14,13 +14,23 @@
 
 #include "test/script/words.h"
 
-static const char *const name[] = {"probe", "probed", "cover", "covered", "begin", "begun",
-    "branch", "leaves", "range", "offer", "offered", "join", "joined", "verify"};
-
-const char *entropy_name(enum gr_message_type type)
+bool entropy_has(enum gr_message_type type)
 {
-    bool known = type >= GR_MSG_PROBE && type <= GR_MSG_VERIFY;
-    return known ? name[type - GR_MSG_PROBE] : NULL;
+    static const bool has[GR_MSG_TYPE_COUNT] = {[GR_MSG_PROBE] = true,
+        [GR_MSG_PROBED] = true,
+        [GR_MSG_COVER] = true,
+        [GR_MSG_COVERED] = true,
+        [GR_MSG_BEGIN] = true,
+        [GR_MSG_BEGUN] = true,
+        [GR_MSG_BRANCH] = true,
+        [GR_MSG_LEAVES] = true,
+        [GR_MSG_RANGE] = true,
+        [GR_MSG_OFFER] = true,
+        [GR_MSG_OFFERED] = true,
+        [GR_MSG_JOIN] = true,
+        [GR_MSG_JOINED] = true,
+        [GR_MSG_VERIFY] = true};
+    return has[type];
 }
 
 // ---- reading ---------------------------------------------------------------------------------

@@ -80,6 +80,7 @@ script_names = [
     'lock_lost',
     'lock_wait_die',
     'lock_writers',
+    'message_too_new',
     'not_an_owner',
     'other_run',
     'put_at_an_owner',

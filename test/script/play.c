@@ -418,7 +418,7 @@ static void on_peer(struct player *player, const struct line *line)
     m.hybrid = words_hybrid(words, words_option(line, "hybrid", "0"));
     player->last_waited = gr_span_ms(number_of(player, line, "waited"));
     m.deadline_ms = (uint32_t)words_number(words, words_option(line, "within", "1000"));
-    if (entropy_name(m.type) != NULL) {
+    if (entropy_has(m.type)) {
         entropy_read(words, line, gr_node_config(player->node)->self, peer, &m);
     } else if (puts_read(words, line, &m) || commands_read(words, line, peer, &m)) {
         ; // of a put or a command

@@ -27,40 +27,11 @@ static void show_outcome(struct text *text, enum gr_outcome outcome, enum gr_err
     }
 }
 
-static const char *const type_name[GR_MSG_TYPE_COUNT] = {
-    [GR_MSG_COMMAND] = "command",
-    [GR_MSG_RESULT] = "result",
-    [GR_MSG_DELTA] = "delta",
-    [GR_MSG_ACK] = "ack",
-    [GR_MSG_READ] = "read",
-    [GR_MSG_STATE] = "state",
-    [GR_MSG_REPAIR] = "repair",
-    [GR_MSG_SCAN] = "scan",
-    [GR_MSG_PAGE] = "page",
-    [GR_MSG_COUNT] = "count",
-    [GR_MSG_COUNTED] = "counted",
-    [GR_MSG_ACKED] = "acked",
-    [GR_MSG_DRAW] = "draw",
-    [GR_MSG_DRAWN] = "drawn",
-    [GR_MSG_BOOKS] = "books",
-    [GR_MSG_BOOKED] = "booked",
-    [GR_MSG_FLOOR] = "floor",
-    [GR_MSG_PING] = "ping",
-    [GR_MSG_PONG] = "pong",
-    [GR_MSG_UNLOCK] = "unlock",
-    [GR_MSG_MATCH] = "match",
-    [GR_MSG_MATCHED] = "matched",
-    [GR_MSG_POLL] = "poll",
-    [GR_MSG_POLLED] = "polled",
-    [GR_MSG_PART] = "part",
-    [GR_MSG_PARTED] = "parted",
-    [GR_MSG_DUMP] = "dump",
-    [GR_MSG_DUMPED] = "dumped",
-};
-
 const char *show_type_name(enum gr_message_type type)
 {
-    return type_name[type] != NULL ? type_name[type] : entropy_name(type);
+#define NAME(symbol, number, name, ...) [number] = (name),
+    static const char *const names[GR_MSG_TYPE_COUNT] = {GR_MESSAGE_TABLE(NAME)};
+    return names[type];
 }
 
 static void show_answer(struct text *text, struct words *words, const struct gr_message *m)
@@ -160,7 +131,7 @@ static void show_send(struct text *text, struct words *words, const struct gr_ef
 {
     const struct gr_message *m = effect->message;
     text_add(text, "send %d %s", effect->peer, show_type_name(m->type));
-    if (entropy_name(m->type) != NULL)
+    if (entropy_has(m->type))
         entropy_show(text, words, m);
     else if (!commands_show(text, words, m))
         show_message(text, words, m);

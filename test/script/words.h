@@ -95,9 +95,9 @@ void text_err(struct text *text, enum gr_err err);
 // The name of an id; a new one if it was not seen before.
 void text_name(struct text *text, struct names *names, char kind, uint64_t id);
 
-// Anti-entropy (entropy.c): the name of its messages, or NULL; the rest of a line that says one to
+// Anti-entropy (entropy.c): whether a message is of it; the rest of a line that says one to
 // node `self`; one that the node sends.
-const char *entropy_name(enum gr_message_type type);
+bool entropy_has(enum gr_message_type type);
 void entropy_read(struct words *words, const struct line *line, uint16_t self, uint16_t peer,
     struct gr_message *m);
 void entropy_show(struct text *text, struct words *words, const struct gr_message *m);

@@ -19,11 +19,9 @@
 
 // Starts a client request whose R and W are filled in.
 void gr_request_start(struct gr_node *node, const struct gr_request *request);
-// COMMAND, ACKED, PING, PONG or UNLOCK.
-void gr_command_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
-// For a call of this directory: the peer's link is down, or the peer is silent.
-void gr_command_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer);
-void gr_command_timer(struct gr_node *node, struct gr_call *call);
+void gr_command_on_command(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+// Also releases the peer's locks of a transaction that has ended here.
+void gr_command_on_ping(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 // A write of a client request or a transaction of this node has more acknowledgements.
 void gr_command_acked(
     struct gr_node *node, uint64_t transaction, uint64_t ticket, uint8_t acks, uint8_t durable);

@@ -1,4 +1,4 @@
-// Directs client requests, peer messages and timers to the code that handles them.
+// Directs client requests and the commands of peers to the code that handles them.
 //
 //   dispatch-1  A plain write and a read are coordinated by the node that receives them. Every other
 //       update is a command, with the exceptions that request/update.c lists.
@@ -138,7 +138,7 @@ static void send_result(struct gr_node *node, const struct gr_asker *asker,
     (void)gr_node_send(node, asker->peer, &message);
 }
 
-static void on_command(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+void gr_command_on_command(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     struct gr_instant deadline = gr_instant_after(node->arrived, gr_span_ms(message->deadline_ms));
     node->stats.load++;
@@ -154,41 +154,10 @@ static void on_command(struct gr_node *node, uint16_t peer, const struct gr_mess
     gr_increments_start(node, &asker, message->command);
 }
 
-void gr_command_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+void gr_command_on_ping(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    if (message->type == GR_MSG_COMMAND) {
-        on_command(node, peer, message);
-    } else if (message->type == GR_MSG_ACKED) {
-        gr_command_acked(node, message->id, message->ticket, message->acks, message->durable_acks);
-    } else if (message->type == GR_MSG_UNLOCK) {
-        gr_locks_release_all(
-            node, &(struct gr_lock_owner){.transaction = message->id, .member = peer});
-    } else {
-        gr_reach_on_message(node, peer, message);
-        struct gr_message unlock = {.type = GR_MSG_UNLOCK, .id = message->id};
-        if (message->id != 0 && !gr_transaction_is_open(node, message->id)) // locks-1
-            (void)gr_node_send(node, peer, &unlock);
-    }
-}
-
-void gr_command_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer)
-{
-    if (call->kind == GR_CALL_ROUTE)
-        gr_route_on_unreachable(node, call, peer);
-    else if (call->kind == GR_CALL_TRANSACTION)
-        gr_transaction_on_unreachable(node, call, peer);
-    else if (call->kind == GR_CALL_LOCK_HOLDER)
-        gr_locks_on_unreachable(node, call, peer);
-}
-
-void gr_command_timer(struct gr_node *node, struct gr_call *call)
-{
-    if (call->kind == GR_CALL_ROUTE)
-        gr_route_timer(node, call);
-    else if (call->kind == GR_CALL_TRANSACTION)
-        gr_transaction_timer(node, call);
-    else if (call->kind == GR_CALL_LOCK_HOLDER)
-        gr_locks_timer(node, call);
-    else
-        gr_execute_timer(node, call);
+    gr_reach_on_message(node, peer, message);
+    struct gr_message unlock = {.type = GR_MSG_UNLOCK, .id = message->id};
+    if (message->id != 0 && !gr_transaction_is_open(node, message->id)) // locks-1
+        (void)gr_node_send(node, peer, &unlock);
 }

@@ -74,7 +74,7 @@ static void read_relay(struct gr_field_in *in, struct gr_message *m)
     m->relay_list = list;
 }
 
-static void write_delta(struct gr_field_out *out, const struct gr_message *m)
+GR_FRAME_WRITE(delta)
 {
     gr_write_varint(out->writer, m->owed_to);
     gr_write_u8(out->writer, m->durable);
@@ -83,7 +83,7 @@ static void write_delta(struct gr_field_out *out, const struct gr_message *m)
     gr_field_write_record(out, &m->record, false);
 }
 
-static void read_delta(struct gr_field_in *in, struct gr_message *m)
+GR_FRAME_READ(delta)
 {
     m->owed_to = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
     m->durable = gr_field_read_u8(in, 1);
@@ -94,8 +94,9 @@ static void read_delta(struct gr_field_in *in, struct gr_message *m)
 
 // ---- a dot that is asked for -------------------------------------------------------------------
 
-static void write_draw(struct gr_field_out *out, const struct gr_draw *draw)
+GR_FRAME_WRITE(draw)
 {
+    const struct gr_draw *draw = &m->draw;
     const struct gr_increment *count = draw->count;
     unsigned flags = (draw->remove ? DRAW_REMOVE : 0) | (draw->plain ? DRAW_PLAIN : 0) |
                      (draw->exact ? DRAW_EXACT : 0) |
@@ -139,7 +140,7 @@ static const struct gr_increment *read_increment(struct gr_field_in *in, uint8_t
     return count;
 }
 
-static struct gr_draw read_draw(struct gr_field_in *in)
+GR_FRAME_READ(draw)
 {
     uint8_t flags = gr_read_u8(&in->reader);
     struct gr_draw draw = {
@@ -152,12 +153,12 @@ static struct gr_draw read_draw(struct gr_field_in *in)
     draw.seen = gr_field_read_context(in);
     if (flags & DRAW_RECORD)
         draw.shares = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
-    return draw;
+    m->draw = draw;
 }
 
 // ---- a key that is asked for -------------------------------------------------------------------
 
-static void write_read(struct gr_field_out *out, const struct gr_message *m)
+GR_FRAME_WRITE(read)
 {
     bool scope = !gr_scope_is_empty(&m->scope);
     gr_write_u8(out->writer, (uint8_t)((m->bare ? READ_BARE : 0) | (scope ? READ_SCOPE : 0) |
@@ -167,7 +168,7 @@ static void write_read(struct gr_field_out *out, const struct gr_message *m)
         gr_field_write_scope(out, &m->scope);
 }
 
-static void read_read(struct gr_field_in *in, struct gr_message *m)
+GR_FRAME_READ(read)
 {
     uint8_t flags = gr_field_read_u8(in, READ_BARE | READ_SCOPE | READ_BOUNDED);
     m->bounded = flags & READ_BOUNDED;
@@ -180,7 +181,7 @@ static void read_read(struct gr_field_in *in, struct gr_message *m)
 // It stands where a record would begin, and no record begins so.
 enum { STATE_CLOCK = (1 << 21) - 3 };
 
-static void write_state(struct gr_field_out *out, const struct gr_message *m)
+GR_FRAME_WRITE(state)
 {
     if (m->clock_count > 0) {
         gr_write_varint(out->writer, STATE_CLOCK);
@@ -189,7 +190,7 @@ static void write_state(struct gr_field_out *out, const struct gr_message *m)
     gr_field_write_record(out, &m->record, false);
 }
 
-static void read_state(struct gr_field_in *in, struct gr_message *m)
+GR_FRAME_READ(state)
 {
     struct gr_reader ahead = in->reader;
     if (gr_read_varint(&ahead) == STATE_CLOCK) {
@@ -219,32 +220,103 @@ static int64_t read_count(struct gr_field_in *in)
     return zigzag & 1 ? -(int64_t)(zigzag / 2) - 1 : (int64_t)(zigzag / 2);
 }
 
+// ---- messages with few fields ----------------------------------------------------------------
+
+GR_FRAME_WRITE(drawn)
+{
+    if (m->status != GR_OK)
+        return;
+    gr_field_write_dot(out, &m->dot);
+    gr_write_u64(out->writer, m->above);
+    gr_field_write_context(out, &m->context);
+    gr_field_write_record(out, &m->record, false);
+    gr_write_block(out->writer, m->shown);
+}
+
+GR_FRAME_READ(drawn)
+{
+    if (m->status != GR_OK)
+        return;
+    m->dot = gr_field_read_dot(in);
+    m->above = gr_read_u64(&in->reader);
+    m->context = gr_field_read_context(in);
+    m->record = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
+    m->shown = gr_read_block(&in->reader, GR_NUMBER_TEXT_BYTES);
+}
+
+GR_FRAME_WRITE(ack)
+{
+    gr_write_u8(out->writer, m->durable);
+}
+
+GR_FRAME_READ(ack)
+{
+    m->durable = gr_field_read_u8(in, 1);
+}
+
+GR_FRAME_WRITE(repair)
+{
+    gr_field_write_record(out, &m->record, false);
+}
+
+GR_FRAME_READ(repair)
+{
+    m->record = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
+}
+
+GR_FRAME_WRITE(scan)
+{
+    gr_write_varint(out->writer, m->partition);
+    gr_write_varint(out->writer, m->cursor);
+    gr_write_varint(out->writer, m->limit);
+}
+
+GR_FRAME_READ(scan)
+{
+    m->partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
+    m->cursor = gr_field_read_varint(in, GR_CURSOR_END);
+    m->limit = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
+}
+
+GR_FRAME_WRITE(counted)
+{
+    write_count(out, m->count);
+    gr_write_u8(out->writer, m->mixture);
+}
+
+GR_FRAME_READ(counted)
+{
+    m->count = read_count(in);
+    m->mixture = gr_read_u8(&in->reader);
+}
+
+GR_FRAME_WRITE(nothing)
+{
+    (void)out;
+    (void)m;
+}
+
+GR_FRAME_READ(nothing)
+{
+    (void)in;
+    (void)m;
+}
+
 // ---- all types -------------------------------------------------------------------------------
 
-static bool is_entropy(enum gr_message_type type)
-{
-    return (type >= GR_MSG_PROBE && type <= GR_MSG_VERIFY) || type == GR_MSG_PART ||
-           type == GR_MSG_PARTED;
-}
+enum prefix { PREFIX_NONE, PREFIX_STATUS, PREFIX_KEY, PREFIX_STATUS_KEY };
 
-static bool has_status(enum gr_message_type type)
-{
-    return type == GR_MSG_ACK || type == GR_MSG_STATE || type == GR_MSG_DRAWN ||
-           type == GR_MSG_PAGE || type == GR_MSG_COUNTED || type == GR_MSG_BEGUN ||
-           type == GR_MSG_LEAVES || type == GR_MSG_OFFERED || type == GR_MSG_JOINED ||
-           type == GR_MSG_PARTED || type == GR_MSG_DUMPED;
-}
+#define CODEC(symbol, number, name, since, handler, codec, prefix)                                 \
+    [number] = {gr_frame_write_##codec, gr_frame_read_##codec, PREFIX_##prefix},
+static const struct codec {
+    void (*write)(struct gr_field_out *out, const struct gr_message *m);
+    void (*read)(struct gr_field_in *in, struct gr_message *m);
+    enum prefix prefix;
+} codecs[GR_MSG_TYPE_COUNT] = {GR_MESSAGE_TABLE(CODEC)};
 
 static bool shows_state(enum gr_message_type type)
 {
     return type == GR_MSG_STATE || type == GR_MSG_PAGE;
-}
-
-static bool has_key(enum gr_message_type type)
-{
-    return type == GR_MSG_DELTA || type == GR_MSG_READ || type == GR_MSG_REPAIR ||
-           type == GR_MSG_OFFER || type == GR_MSG_VERIFY || type == GR_MSG_DRAW ||
-           type == GR_MSG_DRAWN || type == GR_MSG_PART;
 }
 
 static void write_status(struct gr_field_out *out, const struct gr_message *m)
@@ -260,67 +332,12 @@ static void write_status(struct gr_field_out *out, const struct gr_message *m)
 
 static void write_fields(struct gr_field_out *out, const struct gr_message *m)
 {
-    struct gr_writer *w = out->writer;
-    if (has_status(m->type))
+    const struct codec *codec = &codecs[m->type];
+    if (codec->prefix & PREFIX_STATUS)
         write_status(out, m);
-    if (has_key(m->type))
+    if (codec->prefix & PREFIX_KEY)
         gr_field_write_key(out, &m->key);
-    if (is_entropy(m->type)) {
-        gr_frame_write_entropy(out, m);
-        return;
-    }
-    if (gr_frame_is_command(m->type) && m->type < GR_MSG_DUMP) {
-        gr_frame_write_command(out, m);
-        return;
-    }
-    switch (m->type) {
-    case GR_MSG_DRAW:
-        write_draw(out, &m->draw);
-        return;
-    case GR_MSG_DRAWN:
-        if (m->status != GR_OK)
-            return;
-        gr_field_write_dot(out, &m->dot);
-        gr_write_u64(w, m->above);
-        gr_field_write_context(out, &m->context);
-        gr_field_write_record(out, &m->record, false);
-        gr_write_block(w, m->shown);
-        return;
-    case GR_MSG_DELTA:
-        write_delta(out, m);
-        return;
-    case GR_MSG_ACK:
-        gr_write_u8(w, m->durable);
-        return;
-    case GR_MSG_READ:
-        write_read(out, m);
-        return;
-    case GR_MSG_STATE:
-        write_state(out, m);
-        return;
-    case GR_MSG_REPAIR:
-        gr_field_write_record(out, &m->record, false);
-        return;
-    case GR_MSG_SCAN:
-    case GR_MSG_DUMP:
-        gr_write_varint(w, m->partition);
-        gr_write_varint(w, m->cursor);
-        gr_write_varint(w, m->limit);
-        return;
-    case GR_MSG_PAGE:
-    case GR_MSG_DUMPED:
-        gr_frame_write_page(out, m);
-        return;
-    case GR_MSG_COUNT:
-        gr_frame_write_partitions(out, m);
-        return;
-    case GR_MSG_COUNTED:
-        write_count(out, m->count);
-        gr_write_u8(w, m->mixture);
-        return;
-    default:
-        gr_frame_write_flush(out, m);
-    }
+    codec->write(out, m);
 }
 
 static void read_status(struct gr_field_in *in, struct gr_message *m)
@@ -341,66 +358,12 @@ static void read_status(struct gr_field_in *in, struct gr_message *m)
 
 static void read_fields(struct gr_field_in *in, struct gr_message *m)
 {
-    if (has_status(m->type))
+    const struct codec *codec = &codecs[m->type];
+    if (codec->prefix & PREFIX_STATUS)
         read_status(in, m);
-    if (has_key(m->type))
+    if (codec->prefix & PREFIX_KEY)
         m->key = gr_field_read_key(in);
-    if (is_entropy(m->type)) {
-        gr_frame_read_entropy(in, m);
-        return;
-    }
-    if (gr_frame_is_command(m->type) && m->type < GR_MSG_DUMP) {
-        gr_frame_read_command(in, m);
-        return;
-    }
-    switch (m->type) {
-    case GR_MSG_DRAW:
-        m->draw = read_draw(in);
-        return;
-    case GR_MSG_DRAWN:
-        if (m->status != GR_OK)
-            return;
-        m->dot = gr_field_read_dot(in);
-        m->above = gr_read_u64(&in->reader);
-        m->context = gr_field_read_context(in);
-        m->record = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
-        m->shown = gr_read_block(&in->reader, GR_NUMBER_TEXT_BYTES);
-        return;
-    case GR_MSG_DELTA:
-        read_delta(in, m);
-        return;
-    case GR_MSG_ACK:
-        m->durable = gr_field_read_u8(in, 1);
-        return;
-    case GR_MSG_READ:
-        read_read(in, m);
-        return;
-    case GR_MSG_STATE:
-        read_state(in, m);
-        return;
-    case GR_MSG_REPAIR:
-        m->record = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
-        return;
-    case GR_MSG_SCAN:
-    case GR_MSG_DUMP:
-        m->partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
-        m->cursor = gr_field_read_varint(in, GR_CURSOR_END);
-        m->limit = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
-        return;
-    case GR_MSG_PAGE:
-    case GR_MSG_DUMPED:
-        gr_frame_read_page(in, m);
-        return;
-    case GR_MSG_COUNT:
-        gr_frame_read_partitions(in, m);
-        return;
-    case GR_MSG_COUNTED:
-        m->count = read_count(in);
-        m->mixture = gr_read_u8(&in->reader);
-        return;
-    default:
-        gr_frame_read_flush(in, m);
-    }
+    codec->read(in, m);
 }
 
 // Head, to be filled in, version and type.
@@ -482,7 +445,7 @@ void gr_frame_close(struct gr_writer *out, struct gr_frame_open *frame)
 void gr_frame_add(
     struct gr_writer *out, struct gr_frame_open *frame, uint8_t version, const struct gr_message *m)
 {
-    gr_assert(m->type >= GR_MSG_COMMAND && m->type < GR_MSG_TYPE_COUNT);
+    gr_assert(m->type > 0 && m->type < GR_MSG_TYPE_COUNT);
     gr_assert(m->status < GR_ERR_COUNT);
     gr_assert(version >= GR_FRAME_VERSION_MIN && version <= GR_FRAME_VERSION);
     if (out->bad)
@@ -614,7 +577,7 @@ enum gr_err gr_frame_next(
     uint8_t type = gr_read_u8(reader);
     from->begun = true;
     from->left = gr_bytes(NULL, 0);
-    if (!same || reader->bad || type < GR_MSG_COMMAND || type == TYPE_TALK)
+    if (!same || reader->bad || type == 0 || type == TYPE_TALK)
         return GR_ERR_MALFORMED;
     bool floors = type > TYPE_FLOORS;
     type -= floors ? TYPE_FLOORS : 0;

@@ -37,7 +37,7 @@ enum {
 
 // All of these take the version of the link, from GR_FRAME_VERSION_MIN to GR_FRAME_VERSION.
 
-// Appends one frame. Only the fields that message.h names at the type are looked at. When the frame
+// Appends one frame. Only the fields that message_table.h names at the type are looked at. When the frame
 // does not fit into `out`, or would pass GR_FRAME_BYTES_MAX or GR_FRAME_ITEMS_MAX, `out` keeps only
 // what it held before and is bad: the caller answers the call that wanted it, clears out->bad and
 // goes on. The record's siblings in DELTA, REPAIR and OFFER must not be bare; those in PAGE are

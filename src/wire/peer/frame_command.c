@@ -1,5 +1,5 @@
-// Encoding and decoding of the messages for commands, transactions and pings. They exist from peer
-// protocol version 6 on. The rules of frame.c apply.
+// Encoding and decoding of the messages for commands, transactions and pings. The rules
+// of frame.c apply.
 //
 // Owns nothing.
 #include "wire/backup/entry.h"
@@ -217,8 +217,9 @@ static const struct gr_record *read_replica(struct gr_field_in *in)
     return replica;
 }
 
-static void write_command(struct gr_field_out *out, const struct gr_command *command)
+GR_FRAME_WRITE(command)
 {
+    const struct gr_command *command = m->command;
     struct gr_writer *w = out->writer;
     const struct gr_request *request = &command->request;
     gr_assert(!command->local && (command->replica == NULL || command->kind != GR_COMMAND_COMMIT));
@@ -264,7 +265,7 @@ static void read_lock(struct gr_field_in *in, struct gr_command *command)
     command->replica = read_replica(in);
 }
 
-static void read_command(struct gr_field_in *in, struct gr_message *m)
+GR_FRAME_READ(command)
 {
     struct gr_command *command = gr_arena_new(in->arena, struct gr_command);
     struct gr_request *request = &command->request;
@@ -301,8 +302,9 @@ static void read_command(struct gr_field_in *in, struct gr_message *m)
 
 // ---- RESULT ----------------------------------------------------------------------------------
 
-static void write_result(struct gr_field_out *out, const struct gr_result *result)
+GR_FRAME_WRITE(result)
 {
+    const struct gr_result *result = m->result;
     struct gr_writer *w = out->writer;
     const struct gr_lock_grant *grant = result->grant;
     gr_write_u8(w, (uint8_t)result->err);
@@ -348,9 +350,10 @@ static const struct gr_lock_grant *read_grant(struct gr_field_in *in)
     return grant;
 }
 
-static const struct gr_result *read_result(struct gr_field_in *in)
+GR_FRAME_READ(result)
 {
     struct gr_result *result = gr_arena_new(in->arena, struct gr_result);
+    m->result = result;
     result->err = (enum gr_err)gr_field_read_u8(in, GR_ERR_COUNT - 1);
     result->outcome = (enum gr_outcome)gr_field_read_u8(in, GR_INDETERMINATE);
     require(in, (result->err == GR_OK) == (result->outcome == GR_DONE));
@@ -361,7 +364,7 @@ static const struct gr_result *read_result(struct gr_field_in *in)
     if (flags & GRANTED) {
         require(in, result->err == GR_OK && !(flags & MORE));
         result->grant = read_grant(in);
-        return result;
+        return;
     }
     uint8_t *const counts[] = {&result->acks, &result->needed, &result->quorum, &result->reached,
         &result->primaries, &result->durable, &result->durable_needed};
@@ -380,12 +383,11 @@ static const struct gr_result *read_result(struct gr_field_in *in)
     }
     result->item = item;
     result->more = flags & MORE ? gr_field_read_section(in) : NULL;
-    return result;
 }
 
-// ---- MATCH -----------------------------------------------------------------------------------
+// ---- MATCH and MATCHED -----------------------------------------------------------------------
 
-static void write_match(struct gr_field_out *out, const struct gr_message *m)
+GR_FRAME_WRITE(match)
 {
     gr_assert(m->hash_count > 0 && m->hash_count <= GR_MATCH_KEYS_MAX);
     gr_write_u8(out->writer, (uint8_t)m->hash_count);
@@ -395,7 +397,7 @@ static void write_match(struct gr_field_out *out, const struct gr_message *m)
     }
 }
 
-static void read_match(struct gr_field_in *in, struct gr_message *m)
+GR_FRAME_READ(match)
 {
     m->hash_count = gr_field_read_u8(in, GR_MATCH_KEYS_MAX);
     require(in, m->hash_count > 0);
@@ -409,46 +411,38 @@ static void read_match(struct gr_field_in *in, struct gr_message *m)
     m->hash_list = fingerprint;
 }
 
-// ---- all types -------------------------------------------------------------------------------
-
-void gr_frame_write_command(struct gr_field_out *out, const struct gr_message *m)
+GR_FRAME_WRITE(matched)
 {
-    if (m->type == GR_MSG_COMMAND) {
-        write_command(out, m->command);
-    } else if (m->type == GR_MSG_RESULT) {
-        write_result(out, m->result);
-    } else if (m->type == GR_MSG_ACKED) {
-        gr_write_varint(out->writer, m->ticket);
-        gr_write_u8(out->writer, m->acks);
-        gr_write_u8(out->writer, m->durable_acks);
-    } else if (m->type == GR_MSG_MATCH) {
-        write_match(out, m);
-    } else if (m->type == GR_MSG_MATCHED) {
-        gr_write_u64(out->writer, m->hash);
-    } else if (m->type == GR_MSG_POLL || m->type == GR_MSG_POLLED) {
-        gr_frame_write_poll(out, m);
-    } else if (m->type != GR_MSG_UNLOCK) {
-        gr_write_u8(out->writer, m->draining);
-    }
+    gr_write_u64(out->writer, m->hash);
 }
 
-void gr_frame_read_command(struct gr_field_in *in, struct gr_message *m)
+GR_FRAME_READ(matched)
 {
-    if (m->type == GR_MSG_COMMAND) {
-        read_command(in, m);
-    } else if (m->type == GR_MSG_RESULT) {
-        m->result = read_result(in);
-    } else if (m->type == GR_MSG_ACKED) {
-        m->ticket = gr_read_varint(&in->reader);
-        m->acks = gr_field_read_u8(in, GR_REPLICAS_MAX);
-        m->durable_acks = gr_field_read_u8(in, m->acks);
-    } else if (m->type == GR_MSG_MATCH) {
-        read_match(in, m);
-    } else if (m->type == GR_MSG_MATCHED) {
-        m->hash = gr_read_u64(&in->reader);
-    } else if (m->type == GR_MSG_POLL || m->type == GR_MSG_POLLED) {
-        gr_frame_read_poll(in, m);
-    } else if (m->type != GR_MSG_UNLOCK) {
-        m->draining = gr_field_read_u8(in, 1);
-    }
+    m->hash = gr_read_u64(&in->reader);
+}
+
+// ---- ACKED, PING and PONG --------------------------------------------------------------------
+
+GR_FRAME_WRITE(acked)
+{
+    gr_write_varint(out->writer, m->ticket);
+    gr_write_u8(out->writer, m->acks);
+    gr_write_u8(out->writer, m->durable_acks);
+}
+
+GR_FRAME_READ(acked)
+{
+    m->ticket = gr_read_varint(&in->reader);
+    m->acks = gr_field_read_u8(in, GR_REPLICAS_MAX);
+    m->durable_acks = gr_field_read_u8(in, m->acks);
+}
+
+GR_FRAME_WRITE(ping)
+{
+    gr_write_u8(out->writer, m->draining);
+}
+
+GR_FRAME_READ(ping)
+{
+    m->draining = gr_field_read_u8(in, 1);
 }

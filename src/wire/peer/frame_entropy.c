@@ -7,7 +7,7 @@
 
 enum { HASH_BYTES = 8 };
 
-void gr_frame_write_partitions(struct gr_field_out *out, const struct gr_message *m)
+GR_FRAME_WRITE(partitions)
 {
     gr_field_spend(out, m->partition_count);
     gr_write_varint(out->writer, m->partition_count);
@@ -15,7 +15,7 @@ void gr_frame_write_partitions(struct gr_field_out *out, const struct gr_message
         gr_write_varint(out->writer, m->partition_list[i]);
 }
 
-void gr_frame_read_partitions(struct gr_field_in *in, struct gr_message *m)
+GR_FRAME_READ(partitions)
 {
     m->partition_count = gr_field_read_count(in, 1);
     if (m->partition_count == 0)
@@ -127,7 +127,7 @@ static bool has_table(const struct gr_message *m)
     return m->type == GR_MSG_PARTED && m->status == GR_OK && m->part == GR_PART_TABLE;
 }
 
-static void write_part(struct gr_field_out *out, const struct gr_message *m)
+GR_FRAME_WRITE(part)
 {
     gr_assert(m->hash_count == (has_table(m) ? GR_PAGES : 0));
     gr_write_varint(out->writer, m->index);
@@ -138,7 +138,7 @@ static void write_part(struct gr_field_out *out, const struct gr_message *m)
         gr_write_u64(out->writer, m->hash_list[i]);
 }
 
-static void read_part(struct gr_field_in *in, struct gr_message *m)
+GR_FRAME_READ(part)
 {
     m->index = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
     m->part = (uint16_t)gr_field_read_varint(in, GR_PART_HEAD);
@@ -154,140 +154,151 @@ static void read_part(struct gr_field_in *in, struct gr_message *m)
     m->hash_count = GR_PAGES;
 }
 
-void gr_frame_write_entropy(struct gr_field_out *out, const struct gr_message *m)
+GR_FRAME_WRITE(probe)
 {
-    struct gr_writer *w = out->writer;
-    switch (m->type) {
-    case GR_MSG_PROBE:
-        gr_write_u64(w, m->hash);
-        write_done(out, m);
-        return;
-    case GR_MSG_PROBED:
-        gr_frame_write_partitions(out, m);
-        write_hashes(out, m);
-        write_done(out, m);
-        return;
-    case GR_MSG_COVER:
-        gr_write_u8(w, m->durable);
-        gr_frame_write_partitions(out, m);
-        write_clocks(out, m);
-        write_done(out, m);
-        return;
-    case GR_MSG_COVERED:
-        gr_frame_write_partitions(out, m);
-        return;
-    case GR_MSG_BEGIN:
-        gr_write_varint(w, m->partition);
-        write_past(out, m);
-        write_done(out, m);
-        return;
-    case GR_MSG_BEGUN:
-        write_past(out, m);
-        write_clocks(out, m);
-        write_sums(out, m);
-        write_done(out, m);
-        return;
-    case GR_MSG_BRANCH:
-        gr_write_varint(w, m->branches);
-        return;
-    case GR_MSG_LEAVES:
-        write_sums(out, m);
-        return;
-    case GR_MSG_RANGE:
-        gr_write_varint(w, m->cursor);
-        gr_write_varint(w, m->cursor_end);
-        gr_write_varint(w, m->limit);
-        gr_write_u8(w, m->whole);
-        return;
-    case GR_MSG_OFFER:
-    case GR_MSG_OFFERED:
-        gr_write_varint(w, m->index);
-        gr_write_u8(w, m->verified);
-        gr_field_write_record(out, &m->record, false);
-        return;
-    case GR_MSG_PART:
-    case GR_MSG_PARTED:
-        write_part(out, m);
-        return;
-    case GR_MSG_JOIN:
-        gr_write_varint(w, m->partition);
-        write_clocks(out, m);
-        return;
-    case GR_MSG_VERIFY:
-        gr_write_varint(w, m->member);
-        return;
-    default:
-        return; // JOINED has its status alone
-    }
+    gr_write_u64(out->writer, m->hash);
+    write_done(out, m);
 }
 
-void gr_frame_read_entropy(struct gr_field_in *in, struct gr_message *m)
+GR_FRAME_READ(probe)
 {
-    switch (m->type) {
-    case GR_MSG_PROBE:
-        m->hash = gr_read_u64(&in->reader);
-        read_done(in, m);
-        return;
-    case GR_MSG_PROBED:
-        gr_frame_read_partitions(in, m);
-        read_hashes(in, m);
-        if (m->hash_count != m->partition_count)
-            gr_reader_fail(&in->reader);
-        read_done(in, m);
-        return;
-    case GR_MSG_COVER:
-        m->durable = gr_field_read_u8(in, 1);
-        gr_frame_read_partitions(in, m);
-        read_clocks(in, m);
-        if (m->clock_count != m->partition_count)
-            gr_reader_fail(&in->reader);
-        read_done(in, m);
-        return;
-    case GR_MSG_COVERED:
-        gr_frame_read_partitions(in, m);
-        return;
-    case GR_MSG_BEGIN:
-        m->partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
-        read_past(in, m);
-        read_done(in, m);
-        return;
-    case GR_MSG_BEGUN:
-        read_past(in, m);
-        read_clocks(in, m);
-        read_sums(in, m);
-        read_done(in, m);
-        return;
-    case GR_MSG_BRANCH:
-        m->branches = (uint32_t)gr_field_read_varint(in, (1u << GR_MERKLE_BRANCHES) - 1);
-        return;
-    case GR_MSG_LEAVES:
-        read_sums(in, m);
-        return;
-    case GR_MSG_RANGE:
-        m->cursor = gr_field_read_varint(in, GR_CURSOR_END);
-        m->cursor_end = gr_field_read_varint(in, GR_CURSOR_END);
-        m->limit = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
-        m->whole = gr_field_read_u8(in, 1);
-        return;
-    case GR_MSG_OFFER:
-    case GR_MSG_OFFERED:
-        m->index = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
-        m->verified = gr_field_read_u8(in, 1);
-        m->record = gr_field_read_record(
-            in, m->type == GR_MSG_OFFER ? GR_FIELD_VALUES_ALL : GR_FIELD_VALUES_ANY);
-        return;
-    case GR_MSG_PART:
-    case GR_MSG_PARTED:
-        read_part(in, m);
-        return;
-    case GR_MSG_JOIN:
-        m->partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
-        read_clocks(in, m);
-        return;
-    case GR_MSG_VERIFY:
-        m->member = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
-        return;
-    default:
-        return;
-    }
+    m->hash = gr_read_u64(&in->reader);
+    read_done(in, m);
+}
+
+GR_FRAME_WRITE(probed)
+{
+    gr_frame_write_partitions(out, m);
+    write_hashes(out, m);
+    write_done(out, m);
+}
+
+GR_FRAME_READ(probed)
+{
+    gr_frame_read_partitions(in, m);
+    read_hashes(in, m);
+    if (m->hash_count != m->partition_count)
+        gr_reader_fail(&in->reader);
+    read_done(in, m);
+}
+
+GR_FRAME_WRITE(cover)
+{
+    gr_write_u8(out->writer, m->durable);
+    gr_frame_write_partitions(out, m);
+    write_clocks(out, m);
+    write_done(out, m);
+}
+
+GR_FRAME_READ(cover)
+{
+    m->durable = gr_field_read_u8(in, 1);
+    gr_frame_read_partitions(in, m);
+    read_clocks(in, m);
+    if (m->clock_count != m->partition_count)
+        gr_reader_fail(&in->reader);
+    read_done(in, m);
+}
+
+GR_FRAME_WRITE(begin)
+{
+    gr_write_varint(out->writer, m->partition);
+    write_past(out, m);
+    write_done(out, m);
+}
+
+GR_FRAME_READ(begin)
+{
+    m->partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
+    read_past(in, m);
+    read_done(in, m);
+}
+
+GR_FRAME_WRITE(begun)
+{
+    write_past(out, m);
+    write_clocks(out, m);
+    write_sums(out, m);
+    write_done(out, m);
+}
+
+GR_FRAME_READ(begun)
+{
+    read_past(in, m);
+    read_clocks(in, m);
+    read_sums(in, m);
+    read_done(in, m);
+}
+
+GR_FRAME_WRITE(branch)
+{
+    gr_write_varint(out->writer, m->branches);
+}
+
+GR_FRAME_READ(branch)
+{
+    m->branches = (uint32_t)gr_field_read_varint(in, (1u << GR_MERKLE_BRANCHES) - 1);
+}
+
+GR_FRAME_WRITE(leaves)
+{
+    write_sums(out, m);
+}
+
+GR_FRAME_READ(leaves)
+{
+    read_sums(in, m);
+}
+
+GR_FRAME_WRITE(range)
+{
+    gr_write_varint(out->writer, m->cursor);
+    gr_write_varint(out->writer, m->cursor_end);
+    gr_write_varint(out->writer, m->limit);
+    gr_write_u8(out->writer, m->whole);
+}
+
+GR_FRAME_READ(range)
+{
+    m->cursor = gr_field_read_varint(in, GR_CURSOR_END);
+    m->cursor_end = gr_field_read_varint(in, GR_CURSOR_END);
+    m->limit = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
+    m->whole = gr_field_read_u8(in, 1);
+}
+
+GR_FRAME_WRITE(offer)
+{
+    gr_write_varint(out->writer, m->index);
+    gr_write_u8(out->writer, m->verified);
+    gr_field_write_record(out, &m->record, false);
+}
+
+GR_FRAME_READ(offer)
+{
+    m->index = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
+    m->verified = gr_field_read_u8(in, 1);
+    m->record = gr_field_read_record(
+        in, m->type == GR_MSG_OFFER ? GR_FIELD_VALUES_ALL : GR_FIELD_VALUES_ANY);
+}
+
+GR_FRAME_WRITE(join)
+{
+    gr_write_varint(out->writer, m->partition);
+    write_clocks(out, m);
+}
+
+GR_FRAME_READ(join)
+{
+    m->partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
+    read_clocks(in, m);
+}
+
+GR_FRAME_WRITE(verify)
+{
+    gr_write_varint(out->writer, m->member);
+}
+
+GR_FRAME_READ(verify)
+{
+    m->member = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
 }

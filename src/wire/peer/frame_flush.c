@@ -6,25 +6,28 @@
 
 enum { FLOOR_BYTES_MIN = 6 }; // partition, bucket, a clock with one row
 
-void gr_frame_write_flush(struct gr_field_out *out, const struct gr_message *m)
+GR_FRAME_WRITE(books)
 {
-    gr_assert(m->type >= GR_MSG_BOOKS && m->type <= GR_MSG_FLOOR);
-    if (m->type != GR_MSG_FLOOR)
-        gr_write_u8(out->writer, m->bare);
-    if (m->type != GR_MSG_BOOKED)
-        return;
+    gr_write_u8(out->writer, m->bare);
+}
+
+GR_FRAME_READ(books)
+{
+    m->bare = gr_field_read_u8(in, 1);
+}
+
+GR_FRAME_WRITE(booked)
+{
     gr_assert(m->clock_count == m->partition_count);
+    gr_write_u8(out->writer, m->bare);
     gr_frame_write_partitions(out, m);
     for (uint32_t i = 0; i < m->clock_count; i++)
         gr_field_write_clock(out, &m->clock_list[i]);
 }
 
-void gr_frame_read_flush(struct gr_field_in *in, struct gr_message *m)
+GR_FRAME_READ(booked)
 {
-    gr_assert(m->type >= GR_MSG_BOOKS && m->type <= GR_MSG_FLOOR);
-    m->bare = m->type != GR_MSG_FLOOR && gr_field_read_u8(in, 1);
-    if (m->type != GR_MSG_BOOKED)
-        return;
+    m->bare = gr_field_read_u8(in, 1);
     gr_frame_read_partitions(in, m);
     struct gr_clock *clock = gr_arena_array(in->arena, struct gr_clock, m->partition_count);
     for (uint32_t i = 0; i < m->partition_count; i++)

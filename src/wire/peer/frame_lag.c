@@ -3,13 +3,20 @@
 // Owns nothing.
 #include "wire/peer/frame_inside.h"
 
-void gr_frame_write_poll(struct gr_field_out *out, const struct gr_message *m)
+GR_FRAME_WRITE(poll)
 {
-    if (m->type == GR_MSG_POLL) {
-        gr_write_u64(out->writer, m->ring);
-        gr_write_u64(out->writer, m->hash);
-        return;
-    }
+    gr_write_u64(out->writer, m->ring);
+    gr_write_u64(out->writer, m->hash);
+}
+
+GR_FRAME_READ(poll)
+{
+    m->ring = gr_read_u64(&in->reader);
+    m->hash = gr_read_u64(&in->reader);
+}
+
+GR_FRAME_WRITE(polled)
+{
     gr_write_u8(out->writer, m->bare);
     if (m->bare)
         return;
@@ -21,13 +28,8 @@ void gr_frame_write_poll(struct gr_field_out *out, const struct gr_message *m)
     }
 }
 
-void gr_frame_read_poll(struct gr_field_in *in, struct gr_message *m)
+GR_FRAME_READ(polled)
 {
-    if (m->type == GR_MSG_POLL) {
-        m->ring = gr_read_u64(&in->reader);
-        m->hash = gr_read_u64(&in->reader);
-        return;
-    }
     m->bare = gr_field_read_u8(in, 1);
     if (m->bare)
         return;

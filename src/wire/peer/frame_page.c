@@ -7,7 +7,7 @@ enum {
     ENTRY_BYTES_MIN = 7, // bucket, key: a length and a byte each; no siblings, no context
 };
 
-void gr_frame_write_page(struct gr_field_out *out, const struct gr_message *m)
+GR_FRAME_WRITE(page)
 {
     gr_field_write_context(out, &m->context);
     gr_write_varint(out->writer, m->cursor);
@@ -19,7 +19,7 @@ void gr_frame_write_page(struct gr_field_out *out, const struct gr_message *m)
     }
 }
 
-void gr_frame_read_page(struct gr_field_in *in, struct gr_message *m)
+GR_FRAME_READ(page)
 {
     m->context = gr_field_read_context(in);
     m->cursor = gr_field_read_varint(in, GR_CURSOR_END);

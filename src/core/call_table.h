@@ -1,0 +1,60 @@
+// The table of call kinds. core/handlers.c resolves the handlers that it names.
+#ifndef GR_CORE_CALL_TABLE_H
+#define GR_CORE_CALL_TABLE_H
+
+enum gr_call_flag {
+    GR_CALL_TRACKS = 1,  // it only tracks the work of other calls, so calls_max does not limit it
+    GR_CALL_PATIENT = 2, // it continues after its deadline while its peers are active (call-1)
+    GR_CALL_LISTENS = 4, // it can stay open for further answers after its result
+};
+
+// X(symbol, flags, accepted answers, on answer, on link down, on silent peer, on timer)
+//
+// An answer of a type that the row does not accept is dropped. The order of the rows has no meaning.
+// clang-format off
+#define GR_CALL_TABLE(X)                                                                           \
+    /* A write at quorum W. */                                                                     \
+    X(PUT, GR_CALL_PATIENT | GR_CALL_LISTENS, ANSWER(ACK) | ANSWER(STATE), on_put_answer,          \
+        gr_put_on_link_down, gr_put_on_silence, gr_put_timer)                                      \
+    /* A read at quorum R. */                                                                      \
+    X(GET, GR_CALL_PATIENT | GR_CALL_LISTENS, ANSWER(STATE), gr_get_on_message,                    \
+        gr_get_on_link_down, ignore, gr_get_timer)                                                 \
+    /* Gets that share a message. */                                                               \
+    X(BATCH, GR_CALL_PATIENT, 0, NULL, gr_get_batch_on_link_down, ignore, gr_get_batch_timer)      \
+    /* An increment that waits for its get, which notices failures and has the timer. */           \
+    X(UPDATE, 0, 0, NULL, ignore, ignore, no_timer)                                                \
+    /* One page of keys. */                                                                        \
+    X(SCAN, 0, ANSWER(PAGE), gr_keys_on_page, gr_keys_on_link_down, ignore, gr_keys_timer)         \
+    /* The number of keys. */                                                                      \
+    X(COUNT, 0, ANSWER(COUNTED), gr_count_on_counted,                                              \
+        gr_count_on_link_down, ignore, gr_count_timer)                                             \
+    /* The flush of a bucket. */                                                                   \
+    X(FLUSH, 0, ANSWER(BOOKED) | ANSWER(ACK), gr_flush_on_answer,                                  \
+        gr_flush_on_link_down, ignore, gr_flush_timer)                                             \
+    /* One page of a backup. */                                                                    \
+    X(DUMP, 0, ANSWER(DUMPED), gr_dump_on_page, gr_dump_on_link_down, ignore, gr_dump_timer)       \
+    /* A holder's part of a dump. It ends by itself. */                                            \
+    X(DUMP_PAGE, 0, 0, NULL, ignore, ignore, gr_dump_page_timer)                                   \
+    /* The delivery of one hint to its owner. */                                                   \
+    X(HINT, 0, ANSWER(ACK), on_hint_answer, gr_hint_on_link_down, ignore, gr_hint_failed)          \
+    /* A command at its coordinator. */                                                            \
+    X(EXECUTE, 0, 0, NULL, ignore, ignore, gr_execute_timer)                                       \
+    /* A command on its way to its coordinator. */                                                 \
+    X(ROUTE, GR_CALL_TRACKS | GR_CALL_PATIENT, ANSWER(RESULT), on_route_answer,                    \
+        gr_route_on_unreachable, gr_route_on_unreachable, gr_route_timer)                          \
+    /* A transaction at the node that has its client. */                                           \
+    X(TRANSACTION, GR_CALL_TRACKS | GR_CALL_LISTENS, 0, NULL,                                      \
+        gr_transaction_on_unreachable, gr_transaction_on_unreachable, gr_transaction_timer)        \
+    /* A transaction that has locks here. */                                                       \
+    X(LOCK_HOLDER, GR_CALL_TRACKS, 0, NULL,                                                        \
+        gr_locks_on_unreachable, gr_locks_on_unreachable, gr_locks_timer)                          \
+    /* Increments that are executed as one. At its timer, no more acknowledgements are             \
+       expected. */                                                                                \
+    X(INCREMENTS, GR_CALL_TRACKS | GR_CALL_LISTENS, 0, NULL, ignore, ignore, gr_call_free)
+// clang-format on
+
+#define GR_CALL_KIND(symbol, ...) GR_CALL_##symbol,
+enum gr_call_kind { GR_CALL_TABLE(GR_CALL_KIND) };
+#undef GR_CALL_KIND
+
+#endif
