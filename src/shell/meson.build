@@ -43,6 +43,7 @@ gr_shell_sources = files(
     'peer/frames.c',
     'peer/identity.c',
     'peer/link.c',
+    'peer/renewal.c',
     'peer/link_state.c',
     'security/admit.c',
     'security/audit.c',

@@ -40,6 +40,7 @@ unit_tests = [
     ['disk_hint', gr_wire_dep],
     ['token', gr_wire_dep],
     ['handshake', gr_wire_dep],
+    ['renewal', gr_wire_dep],
     ['talk', gr_wire_dep],
     ['publish', gr_wire_dep],
     ['agreed', gr_wire_dep],

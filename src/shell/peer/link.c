@@ -286,6 +286,7 @@ static void on_done(struct gr_conn *conn)
     if (conn->stream.closing)
         return;
     gr_roster_introduce(server, gr_conn_version(conn), &conn->out);
+    gr_renewal_send(conn);
     gr_conn_mark_dirty(conn);
     if (place >= 0)
         attach(conn, server->links.peer[place]);
@@ -626,18 +627,6 @@ void gr_links_flush(struct gr_server *server)
     }
 }
 
-void gr_links_on_secrets(struct gr_server *server, struct gr_secrets_change change)
-{
-    for (struct gr_list_node *at = server->links.conns.first; at != NULL; at = at->after) {
-        struct gr_conn *conn = GR_CONTAINER(at, struct gr_conn, in_all);
-        conn->outdated |= change.added;
-        if (!conn->done && change.removed_count > 0)
-            gr_conn_close(conn, NULL);
-        else if (memchr(change.removed, conn->handshake.peer.secret, change.removed_count) != NULL)
-            gr_conn_close(conn, "its cluster secret has been retired");
-    }
-}
-
 void gr_links_look(struct gr_server *server)
 {
     uint64_t now = uv_now(&server->loop);
@@ -654,7 +643,7 @@ void gr_links_look(struct gr_server *server)
         }
         if (now - conn->heard_ms > SILENCE_MS) {
             gr_conn_close(conn, "timed out: no data received for 5 s");
-        } else if (conn->outdated && !renewed) {
+        } else if (conn->outdated && !renewed) { // renewal-4
             renewed = true;
             conn->peer->backoff_ms = 0;
             gr_conn_close(conn, NULL);

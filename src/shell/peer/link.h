@@ -14,9 +14,10 @@ struct gr_conn {
     bool ended;           // by the other side
     bool joins, answered; // it asks to join: admit.c
     bool may_join;        // it has presented a certificate, and its first bytes are still to come
-    bool outdated;        // its HELLO lacks a secret that this node has gained since
+    bool outdated;        // this node has gained a secret that it has not proven on this link
     bool visit;           // link-4
     struct gr_handshake handshake;
+    uint8_t renewal[GR_RENEWAL_BYTES]; // the peer's latest proof (renewal-1)
     struct gr_writer in, out;
     struct gr_frame_open frame; // in `out`
     uint64_t opened_ms, sent_ms, moved_ms;
@@ -45,5 +46,9 @@ void gr_conn_guest(struct gr_conn *conn, struct gr_bytes talk);
 size_t gr_frames_take(struct gr_conn *conn, struct gr_bytes input);
 // Handles the contents of a PUBLISH frame (broadcast.c). False: they are malformed.
 bool gr_broadcast_take(struct gr_conn *conn, struct gr_bytes bytes);
+// Sends a proof of this node's newest secret, if the link's protocol version has one (renewal.c).
+void gr_renewal_send(struct gr_conn *conn);
+// Handles the contents of a RENEWAL frame. May close the connection.
+void gr_renewal_take(struct gr_conn *conn, struct gr_bytes proof);
 
 #endif

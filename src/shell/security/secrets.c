@@ -2,8 +2,8 @@
 //
 //   secrets-1  The cluster file alone decides which secrets a node holds. A secret is never sent to a
 //       peer, because the link may rest on a secret that was stolen.
-//   secrets-2  When the secrets change, each link repeats its handshake, so that it uses the newest
-//       secret of both sides. Links that rest on a removed secret are closed at once.
+//   secrets-2  When the secrets change, each link moves to the newest secret of both sides
+//       (peer/renewal.c). Links that rest on a removed secret are closed at once.
 //   secrets-3  Contexts of both secrets are accepted. They are signed with the new secret unless a
 //       member is known to lack it.
 //   secrets-4  A join token would hand out the new secret to whoever has gained a login with the old

@@ -36,6 +36,7 @@ enum {
     TYPE_FLOORS = 128,         // added to a type: floors follow its fields
     TYPE_TALK = 255,           // in place of a message's
     TYPE_PUBLISH = 254,        // likewise
+    TYPE_RENEWAL = 253,        // likewise
     JOIN_BYTES_MAX = 64 << 10, // of a frame that one more message goes into
 };
 
@@ -497,13 +498,32 @@ void gr_frame_publish(struct gr_writer *out, uint8_t version, const struct gr_pu
     finish(out, start);
 }
 
+static bool is_of_type(struct gr_bytes body, uint8_t version, uint8_t type, struct gr_bytes *ret)
+{
+    if (body.size < BODY_BYTES_MIN || body.data[1] != type || body.data[0] != version)
+        return false;
+    *ret = gr_bytes(body.data + BODY_BYTES_MIN, body.size - BODY_BYTES_MIN);
+    return true;
+}
+
 bool gr_frame_is_publish(struct gr_bytes frame_body, uint8_t version, struct gr_bytes *ret_publish)
 {
-    if (frame_body.size < BODY_BYTES_MIN || frame_body.data[1] != TYPE_PUBLISH ||
-        frame_body.data[0] != version)
-        return false;
-    *ret_publish = gr_bytes(frame_body.data + BODY_BYTES_MIN, frame_body.size - BODY_BYTES_MIN);
-    return true;
+    return is_of_type(frame_body, version, TYPE_PUBLISH, ret_publish);
+}
+
+void gr_frame_renewal(struct gr_writer *out, uint8_t version, struct gr_bytes proof)
+{
+    if (out->bad)
+        return;
+    size_t start = out->size;
+    begin(out, version, TYPE_RENEWAL);
+    gr_write_bytes(out, proof);
+    finish(out, start);
+}
+
+bool gr_frame_is_renewal(struct gr_bytes frame_body, uint8_t version, struct gr_bytes *ret_proof)
+{
+    return is_of_type(frame_body, version, TYPE_RENEWAL, ret_proof);
 }
 
 void gr_frame_keepalive(struct gr_writer *out)

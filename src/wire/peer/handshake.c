@@ -150,16 +150,21 @@ static void send_hello(struct gr_handshake *h, struct gr_writer *out)
     gr_writer_deinit(&body);
 }
 
+static void write_hellos(const struct gr_handshake *h, struct gr_writer *out)
+{
+    for (int role = 0; role < 2; role++) {
+        gr_write_u16(out, h->hello_bytes[role]);
+        gr_write_bytes(out, gr_bytes(h->hello[role], h->hello_bytes[role]));
+    }
+}
+
 // The MAC that the side of that role owes the other.
 static void make_proof(
     const struct gr_handshake *h, bool dialler, uint64_t seen, uint8_t ret_mac[GR_MAC_BYTES])
 {
     struct gr_writer both;
     gr_writer_init(&both, 2 * (2 + GR_HANDSHAKE_BYTES_MAX) + sizeof seen);
-    for (int role = 0; role < 2; role++) {
-        gr_write_u16(&both, h->hello_bytes[role]);
-        gr_write_bytes(&both, gr_bytes(h->hello[role], h->hello_bytes[role]));
-    }
+    write_hellos(h, &both);
     gr_write_u64(&both, seen);
     gr_mac(gr_secrets_find(&h->self.secrets, h->peer.secret)->key, proof_label[dialler],
         gr_writer_bytes(&both), ret_mac);
@@ -482,6 +487,22 @@ void gr_handshake_bind(struct gr_handshake *h, struct gr_bytes binding)
         memcpy(key, bound, sizeof bound);
     }
     OPENSSL_cleanse(bound, sizeof bound);
+}
+
+void gr_handshake_renewal(const struct gr_handshake *h, const struct gr_secret *secret,
+    struct gr_bytes binding, bool own, uint8_t ret[GR_RENEWAL_BYTES])
+{
+    gr_assert(h->state == GR_HANDSHAKE_DONE);
+    struct gr_writer input;
+    gr_writer_init(&input, 2 * (2 + GR_HANDSHAKE_BYTES_MAX) + 1 + binding.size);
+    write_hellos(h, &input);
+    gr_write_u8(&input, secret->number);
+    gr_write_bytes(&input, binding);
+    ret[0] = secret->number;
+    gr_mac(secret->key,
+        own == h->dialled ? "gramme renewal 7 dialler" : "gramme renewal 7 acceptor",
+        gr_writer_bytes(&input), ret + 1);
+    gr_writer_deinit(&input);
 }
 
 void gr_handshake_refuse_plain(struct gr_handshake *h, struct gr_writer *out)

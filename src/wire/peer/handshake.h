@@ -34,6 +34,7 @@ enum {
     GR_HANDSHAKE_BYTES_MAX = 512,    // of one message: what a caller must be able to keep
     GR_HANDSHAKE_REASON_BYTES = 240, // with its end
     GR_HANDSHAKE_NONCE_BYTES = 16,
+    GR_RENEWAL_BYTES = 1 + GR_MAC_BYTES, // a secret's number, and the proof of it
     GR_HANDSHAKE_AGREED = 255, // durability: the cluster has set it, and whoever links will hear
 };
 
@@ -123,5 +124,10 @@ void gr_handshake_refuse_plain(struct gr_handshake *h, struct gr_writer *out);
 // This struct's copy of the secret is wiped when the handshake ends.
 enum gr_handshake_state gr_handshake_feed(
     struct gr_handshake *h, struct gr_bytes input, size_t *ret_consumed, struct gr_writer *out);
+
+// Once the handshake is done: the proof of `secret` that this side sends (`own`) or expects. It is valid
+// only for this connection and direction. `binding` is that of TLS, or zeros in plain text.
+void gr_handshake_renewal(const struct gr_handshake *h, const struct gr_secret *secret,
+    struct gr_bytes binding, bool own, uint8_t ret[GR_RENEWAL_BYTES]);
 
 #endif
