@@ -188,6 +188,7 @@
     X(PAGES_SKIPPED, "pages-skipped", "a write with a key context changes only the head")          \
     X(STALE_TOTALS, "stale-totals", "the totals of a paged key are used after a flush")            \
     X(ANY_LEADER, "any-leader", "any replica answers for a paged key")                             \
+    X(HEAD_REMOVES, "head-removes", "a repaired head removes the elements of an unpaged key")      \
     X(PURGE_UNEXPIRED, "purge-unexpired", "a purge for expiry does not check the expiry time")     \
     X(DUMP_QUORUM_ONLY, "dump-quorum-only", "a dump asks only R holders")                          \
     X(DUMP_UNVERIFIED, "dump-unverified", "a page of a dump is not compared with the Merkle tree") \

@@ -172,3 +172,19 @@ struct gr_record gr_pages_head(struct gr_arena *arena, const struct gr_record *r
     head.folder = gr_folder_make(arena, end, 1, NULL);
     return head;
 }
+
+struct gr_record gr_pages_head_change(
+    struct gr_arena *arena, const struct gr_record *own, const struct gr_record *other)
+{
+    struct gr_record change = *other;
+    uint32_t count = 1;
+    struct gr_element *element =
+        gr_arena_array(arena, struct gr_element, gr_record_elements(own) + 1);
+    element[0] = (struct gr_element){
+        .type = GR_TYPE_END, .record = *gr_folder_find(other, GR_TYPE_END, gr_bytes(NULL, 0))};
+    for (uint32_t i = 0; i < gr_record_elements(own); i++)
+        if (own->folder->element[i].type != GR_TYPE_END)
+            element[count++] = own->folder->element[i];
+    change.folder = gr_folder_make(arena, element, count, NULL);
+    return change;
+}

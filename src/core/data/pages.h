@@ -53,5 +53,9 @@ struct gr_record gr_pages_page(
     struct gr_arena *arena, const struct gr_record *record, uint32_t page);
 // The string siblings, the expiry time and the context of a record, without a summary of the rest.
 struct gr_record gr_pages_head(struct gr_arena *arena, const struct gr_record *record);
+// pages-3. The change that brings the head of `other` into `own`. It repeats the elements that `own`
+// has, because a change with a key context would remove any that it omits.
+struct gr_record gr_pages_head_change(
+    struct gr_arena *arena, const struct gr_record *own, const struct gr_record *other);
 
 #endif

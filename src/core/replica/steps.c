@@ -99,7 +99,10 @@ struct gr_record gr_steps_change(struct gr_node *node, const struct gr_keyop *op
         return gr_pages_change(&node->scratch, filled, incoming, op->page, node->config.canary);
     bool is_head =
         op->step == GR_STEP_ONLY_HEAD || (op->step == GR_STEP_HEAD && gr_record_is_part(filled));
-    return is_head ? gr_pages_head(&node->scratch, incoming) : *incoming;
+    if (!is_head)
+        return *incoming;
+    return gr_pages_head_change(
+        &node->scratch, GR_RULE(node, HEAD_REMOVES) ? filled : &GR_RECORD_NOTHING, incoming);
 }
 
 struct gr_record gr_steps_dropped(
