@@ -189,6 +189,8 @@
     X(STALE_TOTALS, "stale-totals", "the totals of a paged key are used after a flush")            \
     X(ANY_LEADER, "any-leader", "any replica answers for a paged key")                             \
     X(HEAD_REMOVES, "head-removes", "a repaired head removes the elements of an unpaged key")      \
+    X(OWN_STRING_UNREAD, "own-string-unread", "a coordinator ignores its own counter share")       \
+    X(PAGED_CACHED, "paged-cached", "a paged key is cached without its page table")                \
     X(PURGE_UNEXPIRED, "purge-unexpired", "a purge for expiry does not check the expiry time")     \
     X(DUMP_QUORUM_ONLY, "dump-quorum-only", "a dump asks only R holders")                          \
     X(DUMP_UNVERIFIED, "dump-unverified", "a page of a dump is not compared with the Merkle tree") \

@@ -8,7 +8,7 @@ static void use_pages(int node, uint32_t rows)
 {
     trio_config(node)->page_rows = rows;
     trio_config(node)->inline_bytes_max = 0;
-    trio_config(node)->cache_bytes_max = 0; // it would hold these small keys whole
+    trio_config(node)->cache_bytes_max = 0; // every read goes to the store
     trio_restart(node);
     trio_mend();
 }
@@ -138,6 +138,68 @@ static void passes_on_half_a_write(void)
     trio_pass(1000);
     trio_check(trio_stored(B, "z").folder->count == MEMBERS, "B has one of the two members");
     expect_stored("z", MEMBERS + 1);
+}
+
+// pages-3. While flushes delay its sweep, C reads its unpaged key whole for each part of a repair.
+static void repairs_beside_flushes(void)
+{
+    fill();
+    use_pages(C, 1000);
+    without(C, "ZADD z 50 c19", "1");
+    trio_heal();
+    trio_expect(C, "SELECT 1", "OK");
+    uint64_t parts = trio_sent(GR_MSG_PART);
+    for (int ms = 0; ms < 90000 && trio_sent(GR_MSG_PART) == parts; ms += 10) {
+        trio_expect(C, "SET k v", "OK");
+        trio_expect(C, "FLUSHDB", "OK");
+        trio_pass(10);
+    }
+    trio_expect(C, "SELECT 0", "OK");
+    expect_stored("z", MEMBERS + 1);
+}
+
+// cache-4. The coordinator is behind, so it reads by name, which omits a member of another type. A pushed
+// element has a new name, so its write takes steps.
+static void pushes_beside_the_cache(void)
+{
+    size_t cache_bytes = trio_config(A)->cache_bytes_max;
+    for (int node = A; node < TRIO; node++)
+        use_pages(node, 4);
+    trio_config(A)->cache_bytes_max = cache_bytes;
+    trio_restart(A);
+    trio_mend();
+    apart("RPUSH l a b c d e", "5", "SADD l hidden", "1");
+    without(A, "RPUSH l x", "6");
+    trio_props("default", "r", "2");
+    trio_heal();
+    trio_expect(A, "RPUSH l y", "7");
+    trio_mend();
+    trio_everywhere("LRANGE l 0 -1", "[a b c d e x y]");
+}
+
+// execute-6. Spent shares of a node that is away keep a deleted key paged, and it becomes a counter. Its
+// coordinator is behind, and both increments read before either writes.
+static void counts_beside_spent_pages(void)
+{
+    for (int node = A; node < TRIO; node++)
+        use_pages(node, 4);
+    trio_cut(C);
+    for (int i = 0; i < 6; i++)
+        trio_check(trio_ask(C, "HINCRBY k f%d 1", i)[0] == '1', "a field is incremented");
+    trio_mend();
+    trio_cut(C);
+    trio_expect(A, "DEL k", "1");
+    trio_expect(A, "INCRBY k 10", "10");
+    without(A, "INCRBY k 1", "11");
+    trio_props("default", "r", "2");
+    trio_link(A, B, true);
+    trio_delay(B, true);
+    trio_begin(A, "INCRBY k 100");
+    trio_begin(B, "INCRBY k 1000");
+    trio_check(trio_ask(A, "%s", "")[0] != '-' && trio_ask(B, "%s", "")[0] != '-', "both succeed");
+    trio_delay(B, false);
+    trio_mend();
+    trio_everywhere("GET k", "1111");
 }
 
 // steps-1. The coordinator has no pages, so its DEL is one write with a key context.
@@ -304,6 +366,9 @@ int main(void)
             {GR_CANARY_PAGE_RAISES, GR_CANARY_PAGE_LEARNS, GR_CANARY_HEAD_FIRST}},
         {"half a write is passed on", passes_on_half_a_write, 1, {GR_CANARY_STATE_LEARNS}},
         {"repair between layouts", repairs_other_layouts, 2, {0}},
+        {"repair beside flushes", repairs_beside_flushes, 2, {GR_CANARY_HEAD_REMOVES}},
+        {"pushes beside the cache", pushes_beside_the_cache, 1, {GR_CANARY_PAGED_CACHED}},
+        {"a counter in a paged key", counts_beside_spent_pages, 1, {GR_CANARY_OWN_STRING_UNREAD}},
         {"a key context is applied in steps", deletes_page_by_page, 2, {GR_CANARY_PAGES_SKIPPED}},
         {"the newer replica answers", reads_from_the_newer_replica, 2, {GR_CANARY_ANY_LEADER}},
         {"the newer cached record answers", reads_from_the_newer_cache, 2, {0}},

@@ -15,7 +15,7 @@
 //       when the write is answered.
 //   execute-6  Of a paged key, and for a section, the read says whether this replica includes the others
 //       (get_combine-4). If so, it alone is used. If not, the state that was read is used, merged with
-//       this replica's state of the same names.
+//       this replica's state of the same names and of the key's string value.
 //
 //   with a replica:  READING -> QUEUED -> (WRITING ->) REPLYING
 //   without:         QUEUED -> READING -> (WRITING ->) REPLYING
@@ -290,6 +290,21 @@ static bool commit(struct gr_node *node, struct task *task, struct gr_keyop *op)
     return writes;
 }
 
+// execute-6. This replica's key context is not joined, because it would remove the elements that were
+// read but not named.
+static struct gr_record with_own_string(
+    struct gr_arena *arena, const struct gr_record *read, const struct gr_record *own)
+{
+    struct gr_record a = *read, b = *own, result = *read;
+    a.folder = b.folder = NULL;
+    struct gr_record string = gr_record_merge(arena, &a, &b);
+    result.sibling = string.sibling;
+    result.count = string.count;
+    for (uint32_t i = 0; i < string.count; i++)
+        result.context = gr_context_with(arena, &result.context, &string.sibling[i].dot);
+    return result;
+}
+
 // execute-6.
 static struct gr_record combine(struct gr_node *node, const struct task *task,
     const struct gr_scope *scope, const struct gr_record *own, const struct gr_record *read)
@@ -299,7 +314,8 @@ static struct gr_record combine(struct gr_node *node, const struct task *task,
         return *own;
     if (task->combined == GR_COMBINED_OTHER) {
         struct gr_record named = gr_change_restate(arena, own, scope);
-        return gr_record_merge(arena, read, &named);
+        struct gr_record merged = gr_record_merge(arena, read, &named);
+        return GR_RULE(node, OWN_STRING_UNREAD) ? with_own_string(arena, &merged, own) : merged;
     }
     struct gr_scope rows = {.section = scope->section, .type = scope->type};
     rows.all = !gr_record_is_part(own) && !gr_record_is_part(read);

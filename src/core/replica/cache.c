@@ -13,6 +13,7 @@
 //       then cost no read of the store. That holds in a new store, and after a scrub that has found
 //       room for all keys in cache_keys_percent of the cache. It ends when one of the keys is evicted. A key whose record
 //       is unknown or too large has a placeholder. In other partitions, absent keys have entries.
+//   cache-4  A paged key is not cached. A write needs its page table, which an entry does not have.
 //
 // Both kinds of eviction use the second-chance (CLOCK) algorithm of Corbato, 1968. One walks the
 // list of large entries, and the other the buckets of the hash map.
@@ -277,6 +278,11 @@ static void make_room(struct gr_node *node)
 void gr_cache_remember(
     struct gr_node *node, const struct gr_key *key, const struct gr_record *stored)
 {
+    if (stored->folder != NULL && stored->folder->layout == GR_ROWS_PAGED &&
+        GR_RULE(node, PAGED_CACHED)) {
+        gr_cache_forget(node, key); // cache-4
+        return;
+    }
     size_t bytes = stored->folder == NULL      ? gr_record_value_bytes(stored)
                    : gr_record_is_part(stored) ? SIZE_MAX
                                                : gr_row_layout_bytes(stored);
