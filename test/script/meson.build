@@ -59,6 +59,7 @@ script_names = [
     'get_former_voter',
     'get_unverified',
     'get_hedges',
+    'get_leaves_out',
     'get_lagging',
     'get_merges',
     'get_reads_again',

@@ -21,6 +21,8 @@
 //       all of the key; only such a one repairs. get_combine.c handles paged keys and sections.
 //   get-5  A disputed answer counts as a failure, and its replica is asked again after RETRY_MS
 //       (unverified-2).
+//   get-6  A replica that showed a sibling, and is late or fails to bring its value, is left out once
+//       R others have answered. The get then is one that this replica never answered.
 //
 //   start -> ASKING --R answered--> (COMPLETING -> ) answered -> late: repairs -> freed
 //              | a replica is slow: ask one more     | all asked have answered, or the deadline
@@ -280,24 +282,18 @@ static bool fetch_missing(struct gr_node *node, struct gr_get *get)
     return false;
 }
 
-// True while someone who was asked for a value is not yet late with it.
-static bool fetch_in_time(const struct gr_node *node, const struct gr_get *get)
-{
-    gr_assert(get->fetching >> get->list.n == 0);
-    for (uint8_t i = 0; i < get->list.n; i++)
-        if ((get->fetching >> i & 1) &&
-            !gr_instant_reached(node->now, gr_get_hedge_at(node, get, i)))
-            return true;
-    return false;
-}
-
 // R have answered, but a value is missing: fetch it, from another one if the first is late.
 static void progress_fetch(struct gr_node *node, struct gr_get *get)
 {
     gr_assert(!get->answered);
     uint64_t id = get->call.id;
-    if (!fetch_in_time(node, get) && !fetch_missing(node, get) && !gr_get_ask_next(node, get) &&
-        get->fetching == 0 && gr_get_outstanding(get) == 0) {
+    bool stuck = !gr_get_fetch_in_time(node, get) && !fetch_missing(node, get);
+    if (stuck && gr_get_leave_out_silent(node, get)) {
+        progress(node, get);
+        return;
+    }
+    if (stuck && !gr_get_ask_next(node, get) && get->fetching == 0 &&
+        gr_get_outstanding(get) == 0) {
         answer(node, get, GR_ERR_READ_QUORUM);
         gr_call_free(node, &get->call);
         return;
@@ -382,7 +378,8 @@ static void ask_enough(struct gr_node *node, struct gr_get *get)
 {
     uint64_t id = get->call.id;
     while (!may_be_met(get)) {
-        bool owners = owners_may_answer(node, get) >= get->options.pr;
+        bool owners = owners_may_answer(node, get) >=
+                      (GR_RULE(node, NEEDLESS_REFUSAL) ? get->options.pr : get->list.n);
         if (!owners || !gr_get_ask_next(node, get)) {
             if ((owners && gr_get_outstanding(get) > 0) || get->disputed != 0)
                 break;

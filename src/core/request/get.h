@@ -142,6 +142,10 @@ struct gr_instant gr_get_hedge_at(
     const struct gr_node *node, const struct gr_get *get, uint8_t position);
 // Somebody who was asked is due for a hedge.
 bool gr_get_late(const struct gr_node *node, const struct gr_get *get);
+// True while someone who was asked for a value is not yet late with it.
+bool gr_get_fetch_in_time(const struct gr_node *node, const struct gr_get *get);
+// get-6, once all who show a missing value were asked for it. False: the others do not suffice.
+bool gr_get_leave_out_silent(struct gr_node *node, struct gr_get *get);
 // When the first of those asked is due for a hedge, or the deadline.
 void gr_get_set_timer(struct gr_node *node, struct gr_get *get);
 

@@ -379,3 +379,49 @@ void gr_get_set_timer(struct gr_node *node, struct gr_get *get)
         at = get->retry_at;
     gr_timer_set(&node->timers, &get->call.timer, at);
 }
+
+// ---- values that do not come -----------------------------------------------------------------
+
+bool gr_get_fetch_in_time(const struct gr_node *node, const struct gr_get *get)
+{
+    gr_assert(get->fetching >> get->list.n == 0);
+    for (uint8_t i = 0; i < get->list.n; i++)
+        if ((get->fetching >> i & 1) &&
+            !gr_instant_reached(node->now, gr_get_hedge_at(node, get, i)))
+            return true;
+    return false;
+}
+
+static bool shows_missing(const struct gr_get *get, uint8_t position)
+{
+    for (struct gr_siblings all = {.of = &get->merged}; gr_siblings_next(&all);)
+        if (all.at->bare && gr_record_has(&get->record[position], &all) != NULL)
+            return true;
+    return false;
+}
+
+bool gr_get_leave_out_silent(struct gr_node *node, struct gr_get *get)
+{
+    uint8_t silent = 0, owners = 0;
+    for (uint8_t i = 0; i < get->list.n; i++) {
+        bool answered = get->state[i] == GR_GET_ANSWERED;
+        owners |= (uint8_t)(answered << i);
+        silent |= (uint8_t)((answered && shows_missing(get, i)) << i);
+    }
+    // Hints do not replace an owner that may be merely slow (reach-5).
+    uint8_t others = (get->fetching & silent ? owners : gr_get_counted(get)) & ~silent;
+    if (silent == 0 || !gr_need_met(&get->need, others) ||
+        gr_need_bits(owners) - gr_need_bits(silent) < get->options.pr ||
+        !GR_RULE(node, SILENT_KEPT))
+        return false;
+    gr_probe(&node->probes, GR_PROBE_GET_LEFT_OUT);
+    for (uint8_t i = 0; i < GR_REPLICAS_MAX; i++) {
+        if (!(silent >> i & 1))
+            continue;
+        gr_assert(get->failed_fetch[i]); // it was asked for the value
+        get->state[i] = GR_GET_FAILED;
+        get->error[i] = GR_ERR_TIMEOUT;
+    }
+    get->fetching &= (uint8_t)~silent;
+    return true;
+}
