@@ -181,6 +181,7 @@
     X(COMMIT_UNSTAMPED, "commit-unstamped", "the commit of a transaction stamps nothing")          \
     X(STAMPS_BEGIN_EMPTY, "stamps-begin-empty", "the first bounded read stamps nothing")           \
     X(AFTER_IGNORED, "after-ignored", "a read ignores the context that it is to follow")           \
+    X(NEED_LOWERED, "need-lowered", "a bounded read that is widened still needs one answer")       \
     X(PW_IGNORED, "pw-ignored", "the cluster's PW does not apply to writes")                       \
     X(PAGE_RAISES, "page-raises", "a page raises the context of its whole key")                    \
     X(PAGE_LEARNS, "page-learns", "a clock learns the dots of a repaired page")                    \

@@ -92,6 +92,22 @@ static void slow_source_of_a_strict_read(void)
     expect_values(C, "GR.GET k MAXAGE 60000", "[old]]");
 }
 
+// get_bounded-2. The slow source suffices, but the other owner has shown a newer value and is slow too.
+static void slow_value_after_the_source(void)
+{
+    trio_anew_with(2);
+    begin_bounded();
+    trio_low_space(A, true);
+    trio_expect(B, "SET k new", "OK");
+    trio_link(A, B, false);
+    trio_delay(A, true);
+    trio_begin(C, "GR.GET k MAXAGE 60000");
+    trio_pass(TRIO_DELAY_MS / 2);
+    trio_delay(B, true);
+    expect_values(C, "", "[new]]");
+    trio_low_space(A, false);
+}
+
 // redis_bounded-1.
 static void who_asks_for_it(void)
 {
@@ -286,6 +302,8 @@ int main(void)
         {"a node that is no owner asks one", other_source, 2, {0}},
         {"a slow source is hedged", slow_source, 1, {0}},
         {"a strict read waits for its source", slow_source_of_a_strict_read, 1, {0}},
+        {"a widened read needs its quorum", slow_value_after_the_source, 2,
+            {GR_CANARY_NEED_LOWERED}},
         {"which reads are bounded", who_asks_for_it, 2, {0}},
         {"the bound", the_bound, 2, {GR_CANARY_AGE_IGNORED, GR_CANARY_STRICT_AT_QUORUM}},
         {"a client reads its write", own_write, 2, {GR_CANARY_WRITES_UNSTAMPED}},

@@ -22,6 +22,8 @@ enum gr_get_stage { GR_GET_SOURCE, GR_GET_QUORUM, GR_GET_ALL };
 struct gr_get_bounded {
     struct gr_get_bound bound;
     enum gr_get_stage stage;
+    struct gr_need need;        // of the quorum read,
+    uint8_t pr;                 // and its PR
     int position;               // of the source, or -1
     struct gr_instant complete; // of the source's answer; 0 or less: unknown
     uint64_t ring;              // under which the owners were the only holders; 0: they were not

@@ -55,7 +55,10 @@ static bool is_settled(const struct gr_node *node, const struct gr_get *get)
 void gr_get_bounded_init(struct gr_node *node, struct gr_get *get)
 {
     struct gr_get_bounded *bounded = gr_arena_new(&get->call.arena, struct gr_get_bounded);
-    *bounded = (struct gr_get_bounded){.bound = *get->options.bound, .stage = GR_GET_SOURCE};
+    *bounded = (struct gr_get_bounded){.bound = *get->options.bound,
+        .stage = GR_GET_SOURCE,
+        .need = get->need,
+        .pr = get->options.pr};
     bounded->bound.after = gr_context_copy(&get->call.arena, &bounded->bound.after);
     uint16_t source = bounded->bound.source;
     bounded->position = source == GR_NO_SOURCE ? -1 : gr_preference_voted(&get->list, source);
@@ -114,6 +117,10 @@ void gr_get_bounded_widen(struct gr_node *node, struct gr_get *get)
             get->state[bounded->position] == GR_GET_ASKED)) // get_bounded-3
         return;
     get->bounded->stage = GR_GET_QUORUM;
+    if (GR_RULE(node, NEED_LOWERED)) { // a source that sufficed may not have brought a value
+        get->need = bounded->need;
+        get->options.pr = bounded->pr;
+    }
     if (!keeps_bound(node, get))
         ask_all(get);
 }
