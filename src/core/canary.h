@@ -60,6 +60,7 @@
     X(NEVER_FOLDED, "never-folded", "the shares of earlier runs stay")                             \
     X(ANYONE_REMOVES, "anyone-removes", "any owner takes away a share that was seen whole")        \
     X(KEPT_SHARE, "kept-share", "nobody takes away a share that was seen whole")                   \
+    X(REFUSAL_DOUBTED, "refusal-doubted", "the refusal of a ticket's issuer is indeterminate")     \
     X(TICKET_AGAIN, "ticket-again", "who has counted a ticket counts it again")                    \
     X(TICKET_ANYWHERE, "ticket-anywhere", "any owner counts a ticket that it has not seen")        \
     X(ONE_BOOK, "one-book", "a flush goes by what its own node has")                               \

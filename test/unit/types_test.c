@@ -188,6 +188,20 @@ static void tickets(void)
     trio_expect(A, first, "-ERR");
 }
 
+// Whichever owner has issued the token, the others do not turn its refusal into INCOMPLETE.
+static void ticket_for_a_hash(void)
+{
+    char command[200];
+    trio_expect(A, "HSET k f 1", "1");
+    for (int away = A; away <= C; away++) {
+        trio_cut(away);
+        snprintf(
+            command, sizeof command, "GR.INCR k ID %s", trio_ask((away + 1) % 3, "GR.TICKET k"));
+        trio_mend();
+        trio_everywhere(command, "-WRONGTYPE");
+    }
+}
+
 static void contexts(void)
 {
     trio_expect(A, "HSET k f 1", "1");
@@ -213,6 +227,7 @@ int main(void)
         {"moved and deleted", moved_and_deleted, 1,
             {GR_CANARY_FOLD_KILLS, GR_CANARY_FOLD_UNMET, GR_CANARY_ANYONE_REMOVES}},
         {"tickets", tickets, 1, {GR_CANARY_TICKET_AGAIN, GR_CANARY_TICKET_ANYWHERE}},
+        {"a ticket for a hash", ticket_for_a_hash, 1, {GR_CANARY_REFUSAL_DOUBTED}},
         {"contexts", contexts, 2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));

@@ -461,7 +461,10 @@ static void next_counter(struct gr_node *node, struct gr_put *put, enum gr_err w
         put->awaited &= (uint8_t) ~(1u << i);
         why = err;
     }
-    if (put->doubted && why != GR_ERR_OLD_TICKET)
+    // Only the owner that issued the token gets as far as the value, and it has not counted it.
+    bool certain = why == GR_ERR_OLD_TICKET ||
+                   (gr_err_info(why)->class == GR_CLASS_CALLER && GR_RULE(node, REFUSAL_DOUBTED));
+    if (put->doubted && !certain)
         finish(node, put, GR_INDETERMINATE, GR_ERR_NO_TICKET, 0);
     else
         finish(node, put, GR_REJECTED, why, 0);
