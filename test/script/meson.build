@@ -70,6 +70,7 @@ script_names = [
     'get_witness',
     'hint_delivered',
     'hint_kept',
+    'hint_other_ring',
     'hint_waits',
     'horizon',
     'horizon_closed',

@@ -24,6 +24,8 @@
 //   hint-8  If this node owns the partition of a hint but does not hold it yet, it also stores the
 //       hint for itself and applies it locally like any write. Once the node holds the partition,
 //       no get asks it for hints.
+//   hint-9  A node stores a hint even if its own ring names other owners, because the coordinator may
+//       have no other node for its quorum. hint-7 then corrects the target.
 //
 //   per owner:  idle --link up, hint stored--> timer, admitted -> page -> deltas -> acks -> page
 //                ^                                                '-- all failed: RETRY_MS --'
@@ -594,11 +596,12 @@ void gr_hint_on_message(struct gr_node *node, uint16_t peer, const struct gr_mes
     gr_assert(message->owed_to != 0);
     uint32_t partition = gr_ring_partition(node->ring, message->key.slot);
     int owner = gr_ring_find(node->ring, message->owed_to);
-    bool owes = owner >= 0 && owner != node->config.self &&
-                gr_ring_position(node->ring, partition, (uint16_t)owner) >= 0 &&
-                !gr_holder_owns(node, partition);
-    enum gr_err err = owes ? GR_OK : GR_ERR_NOT_OWNER;
     bool reads = message->type == GR_MSG_READ;
+    bool owes = owner >= 0 && owner != node->config.self;
+    if (reads || !GR_RULE(node, HINT_RING_BOUND)) // hint-9
+        owes = owes && gr_ring_position(node->ring, partition, (uint16_t)owner) >= 0 &&
+               !gr_holder_owns(node, partition);
+    enum gr_err err = owes ? GR_OK : GR_ERR_NOT_OWNER;
     if (owes)
         err = reads ? gr_hint_show(node, peer, message) : keep(node, message, &to_peer, peer, 0);
     if (err == GR_OK)
