@@ -24,7 +24,12 @@
     X(OLD_CACHE, "old-cache", "the record cache is not changed by a write")                        \
     X(NO_DEDUPE, "no-dedupe", "a frame that comes twice is taken twice")                           \
     X(SILENT_KEPT, "silent-kept", "a get waits for a value although R others have answered")       \
+    X(NEWCOMER_UNUSED, "newcomer-unused", "a new owner never serves as a fallback node")           \
+    X(SPARE_UNAWAITED, "spare-unawaited", "a seat does not wait for a spare node's sync")          \
+    X(SPARE_WITHHELD, "spare-withheld", "a seat whose owner is silent takes no spare node")        \
+    X(LEAVER_REFUSES, "leaver-refuses", "a former owner refuses a put that no owner can take")     \
     X(HINT_RING_BOUND, "hint-ring-bound", "a fallback node with another ring refuses a hint")      \
+    X(LEAVER_UNUSED, "leaver-unused", "a voter that has left is not asked to store a hint")        \
     X(HINT_EARLY, "hint-deleted-early", "a hint goes when it is sent, not when its owner has it")  \
     X(HINT_FOLD, "fold", "a fallback folds its own dots into a range")                             \
     X(HINT_SILENT, "hint-silent", "a fallback without a hint for the key counts toward R")         \

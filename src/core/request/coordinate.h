@@ -98,6 +98,7 @@ struct gr_asked {
     struct gr_instant asked_at;
     uint8_t position;
     bool answered;
+    bool applied; // it has acknowledged, and its link has not gone down since
     bool durable; // it has the write on its disk, and nothing more to say
 };
 
@@ -106,6 +107,8 @@ enum { GR_ASKED_MAX = 32 };
 struct gr_seat {
     int asked;                       // index of the one asked last; -1: nobody
     bool doubtful;                   // someone who was asked may have stored it, and will not say
+    bool has_spare;                  // a node was moved here from another seat (sloppy_quorum-12)
+    bool voter_left;                 // its voter is asked as a fallback node (sloppy_quorum-13)
     bool late;                       // its voter was not there, refused, or is slow
     struct gr_fallbacks walk;        // over those who may stand in
     bool newcomer, newcomer_durable; // its owner, who does not hold yet, has stored it
@@ -142,6 +145,7 @@ struct gr_put {
     struct gr_dot dot;      // of this write,
     struct gr_record delta; // and what travels; borrows from the arena
     bool released;          // the arena was given back: nobody else can be asked
+    bool filling;           // seats are being filled, so none is given up yet (sloppy_quorum-10)
     bool inside;            // this node is being asked like others:
     enum gr_err refused;    // it does not take it
     struct gr_asked asked[GR_ASKED_MAX];
@@ -213,6 +217,8 @@ void gr_sloppy_start(struct gr_node *node, struct gr_put *put, uint8_t own,
     const struct gr_dot *dot, const struct gr_record *delta);
 void gr_sloppy_on_ack(
     struct gr_node *node, struct gr_put *put, uint16_t peer, const struct gr_message *message);
+// This node's own copy has voted. May free the put.
+void gr_sloppy_on_own_vote(struct gr_node *node, struct gr_put *put);
 void gr_sloppy_on_link_down(struct gr_node *node, struct gr_put *put, uint16_t peer);
 // Asks nodes to stand in for owners that are slow, and sets the timer to when to look again.
 void gr_sloppy_timer(struct gr_node *node, struct gr_put *put);

@@ -24,6 +24,8 @@
 //       It then takes its dot from another owner, and merges as a concurrent write.
 //   put-9  If neither the owners nor this node have disk space for a value, the put is rejected
 //       without asking fallback nodes. The client then learns the cause, and a certain outcome.
+//   put-10  A former owner that takes no more writes (holder-6) can still be a voter in its own list.
+//       It then assigns the dot like any other node that is no owner.
 //
 //   start -> WAITING -- dot --> SENT -- W votes: OK; W impossible, or deadline: INDETERMINATE
 //              |                 |      (then late: until all votes, the deadline, or eviction)
@@ -264,7 +266,7 @@ static void on_own_stored(
     gr_assert(put->state == GR_PUT_SENT);
     enum gr_voter by = gr_site_voter(node, &put->list, put->own, node->config.self);
     (void)gr_quorum_vote(&put->quorum, put->own, GR_VOTE_YES, by, durable);
-    gr_put_count_votes(node, put);
+    gr_sloppy_on_own_vote(node, put);
 }
 
 // put-8.
@@ -360,7 +362,9 @@ static enum gr_err sign(struct gr_node *node, struct gr_put *put, enum gr_err wh
     if (why == GR_ERR_NO_SPACE && node->low_space && !put->write.remove &&
         gr_record_empty(&put->write.draft))
         return why; // put-9
-    if (!put->write.ownerless && gr_put_may_draw(node, &put->list))
+    // put-10.
+    bool has_left = !gr_holder_takes(node, put->partition) && GR_RULE(node, LEAVER_REFUSES);
+    if (!put->write.ownerless && gr_put_may_draw(node, &put->list) && !has_left)
         return GR_ERR_UNREACHABLE; // an owner knows why it could not draw it
     if (!gr_put_attendance(node, put->partition, &put->list, &put->write, &put->need).enough)
         return GR_ERR_QUORUM;

@@ -30,6 +30,15 @@
 //       seat is given up, one that does not keep a hint for its owner yet does, and votes there. The seat
 //       waits while somebody may still come to be spare. Except in a per-site quorum, a fallback node
 //       is also spare if another fallback node of its seat has synced the write.
+//   sloppy_quorum-10  A new owner that does not hold the partition yet is spare too, once it and the
+//       voter of its seat have synced the write. Its copy then votes for the other seat, without a
+//       hint. Otherwise two nodes would have one vote, and a write could fail with W nodes reachable.
+//   sloppy_quorum-11  A node that has acknowledged before its sync may still come to be spare, because
+//       a durable acknowledgement follows (durability-1).
+//   sloppy_quorum-12  A seat that nobody is left for takes one spare node although it still waits for an
+//       answer, which may never come.
+//   sloppy_quorum-13  A former owner that is a voter in this node's list may take no more writes
+//       (holder-6). It is then asked again, to store a hint for the owner, and votes as a fallback node.
 //
 //   seat: owner asked --ack--> voted
 //           | passed on by another (sloppy_quorum-7), hedge delay over: asked from here
@@ -126,7 +135,8 @@ static bool send_delta(struct gr_node *node, struct gr_put *put, uint16_t member
     gr_assert(put->dot.counter > 0);
     gr_assert(position < put->list.n);
     uint16_t owner = put->list.member[position];
-    bool of_list = member == owner || member == put->list.voter[position];
+    bool of_list =
+        member == owner || (member == put->list.voter[position] && !put->seat[position].voter_left);
     bool commit = node->config.durability == GR_DURABILITY_COMMIT; // durability-4
     bool buffered = node->config.durability == GR_DURABILITY_BUFFERED;
     struct gr_message message = {
@@ -311,42 +321,71 @@ static void keep_too(struct gr_node *node, struct gr_put *put, uint8_t position)
     put->seat[position].keeper = keeper->member;
 }
 
-// sloppy_quorum-9.
-static bool is_duplicate(const struct gr_put *put, const struct gr_asked *asked)
+// sloppy_quorum-11.
+static bool may_be_durable(const struct gr_node *node, const struct gr_asked *asked)
 {
-    for (const struct gr_asked *other = put->asked; other < put->asked + put->asked_count; other++)
-        if (other != asked && other->position == asked->position && other->durable &&
-            !is_newcomer(put, other))
-            return !put->need.by_site;
+    return asked->durable || !asked->answered || (asked->applied && GR_RULE(node, SPARE_UNAWAITED));
+}
+
+// sloppy_quorum-9. Another node has synced the write for that one's seat; `or_may`: or may still do so.
+static bool is_backed(
+    const struct gr_node *node, const struct gr_put *put, const struct gr_asked *asked, bool or_may)
+{
+    uint8_t seat = asked->position;
+    if (seat == put->own) // sloppy_quorum-4
+        return or_may || put->quorum.is_durable[seat];
+    for (const struct gr_asked *other = put->asked; other < put->asked + put->asked_count;
+         other++) {
+        bool counts = other->member == put->list.voter[seat] ||
+                      (!put->need.by_site && !is_newcomer(put, other));
+        if (other != asked && other->position == seat && counts &&
+            (or_may ? may_be_durable(node, other) : other->durable))
+            return true;
+    }
     return false;
+}
+
+// False: the spare node cannot be asked.
+static bool move_spare(
+    struct gr_node *node, struct gr_put *put, struct gr_asked *spare, uint8_t position)
+{
+    gr_assert(spare->durable && put->quorum.is_durable[spare->position]); // sloppy_quorum-1
+    bool has_copy = is_newcomer(put, spare);
+    if (!has_copy && !send_delta(node, put, spare->member, position, NULL, 0))
+        return false;
+    gr_probe(&node->probes, GR_PROBE_PUT_SPARE);
+    const struct gr_asked *voter = find_asked(put, put->list.voter[spare->position]);
+    put->seat[spare->position].asked = voter == NULL ? -1 : (int)(voter - put->asked);
+    put->seat[position].asked = (int)(spare - put->asked);
+    put->seat[position].has_spare = true;
+    *spare = (struct gr_asked){.member = spare->member,
+        .via = spare->member,
+        .position = position,
+        .asked_at = node->now,
+        .answered = has_copy,
+        .durable = has_copy};
+    if (has_copy) // sloppy_quorum-10
+        (void)gr_quorum_vote(&put->quorum, position, GR_VOTE_YES,
+            gr_site_voter(node, &put->list, position, spare->member), true);
+    return true;
 }
 
 // sloppy_quorum-9. False: nobody is spare, or may come to be.
 static bool ask_spare(struct gr_node *node, struct gr_put *put, uint8_t position)
 {
-    gr_assert(!is_voted(put, position) && !is_waiting(put, position));
+    gr_assert(!is_voted(put, position) && put->seat[position].closed);
     bool hope = false;
     for (int i = 0; i < put->asked_count && !put->answered; i++) {
         struct gr_asked *asked = &put->asked[i];
-        uint8_t seat = asked->position;
-        const struct gr_asked *voter = find_asked(put, put->list.voter[seat]);
-        if (seat == position || voter == NULL || voter == asked || is_newcomer(put, asked) ||
+        if (asked->position == position || asked->member == put->list.voter[asked->position] ||
+            (is_newcomer(put, asked) && !GR_RULE(node, NEWCOMER_UNUSED)) ||
             asked->member == put->seat[position].keeper) // whose hint would be the same
             continue;
         // Both have said all that they will: what comes from now on is for the other seat.
-        bool spare = asked->durable && (voter->durable || is_duplicate(put, asked));
-        hope |=
-            !spare && (asked->durable || !asked->answered) && (voter->durable || !voter->answered);
-        if (!spare || !send_delta(node, put, asked->member, position, NULL, 0))
-            continue;
-        gr_probe(&node->probes, GR_PROBE_PUT_SPARE);
-        put->seat[seat].asked = (int)(voter - put->asked);
-        put->seat[position].asked = i;
-        *asked = (struct gr_asked){.member = asked->member,
-            .via = asked->member,
-            .position = position,
-            .asked_at = node->now};
-        return true;
+        bool spare = asked->durable && is_backed(node, put, asked, false);
+        hope |= !spare && may_be_durable(node, asked) && is_backed(node, put, asked, true);
+        if (spare && move_spare(node, put, asked, position))
+            return true;
     }
     return hope;
 }
@@ -374,7 +413,13 @@ static void stand_in(struct gr_node *node, struct gr_put *put, uint8_t position)
             return;
         }
     }
-    if (is_voted(put, position) || is_waiting(put, position) || ask_spare(node, put, position))
+    if (put->filling || is_voted(put, position))
+        return;
+    // sloppy_quorum-12.
+    bool waits = is_waiting(put, position);
+    if (waits && (seat->has_spare || !GR_RULE(node, SPARE_WITHHELD)))
+        return;
+    if ((seat->closed && ask_spare(node, put, position)) || waits)
         return;
     (void)gr_quorum_vote(
         &put->quorum, position, seat->doubtful ? GR_VOTE_MUTE : GR_VOTE_NO, GR_VOTER_AWAY, false);
@@ -427,12 +472,27 @@ static void set_timer(struct gr_node *node, struct gr_put *put)
     gr_timer_set(&node->timers, &put->call.timer, at);
 }
 
+// sloppy_quorum-13. False: the seat has no such voter, or it is a fallback node already.
+static bool demote_voter(struct gr_node *node, struct gr_put *put, uint8_t position)
+{
+    struct gr_seat *seat = &put->seat[position];
+    if (put->list.voter[position] == put->list.member[position] || seat->voter_left ||
+        put->released || !GR_RULE(node, LEAVER_UNUSED))
+        return false;
+    seat->voter_left = true;
+    put->list.held &= (uint8_t) ~(1U << position); // sloppy_quorum-2
+    return true;
+}
+
 // Asks the seat's owner and, if that is another, who votes in its place.
 static void fill_seat(struct gr_node *node, struct gr_put *put, uint8_t position)
 {
     uint16_t owner = put->list.member[position], voter = put->list.voter[position];
     if (owner != voter && (owner != node->config.self || !has_own(put)))
         (void)ask(node, put, owner, position);
+    if (voter == node->config.self && position != put->own &&
+        !gr_holder_takes(node, put->partition))
+        (void)demote_voter(node, put, position);
     if (position != put->own && find_asked(put, voter) == NULL && !ask_voters(node, put, position))
         stand_in(node, put, position);
 }
@@ -454,6 +514,7 @@ void gr_sloppy_start(struct gr_node *node, struct gr_put *put, uint8_t own,
             put->list.voter[i] = put->list.member[i];
     for (uint8_t i = 0; i < put->list.n; i++)
         put->seat[i] = (struct gr_seat){.asked = -1, .keeper = GR_MEMBERS_MAX};
+    put->filling = true;
     // Those of this site first: if this node stands in for one, it is for one of them.
     for (uint8_t i = 0; i < put->list.n; i++)
         if (gr_ring_same_site(node->ring, put->list.voter[i], node->config.self))
@@ -461,6 +522,8 @@ void gr_sloppy_start(struct gr_node *node, struct gr_put *put, uint8_t own,
     for (uint8_t i = 0; i < put->list.n; i++)
         if (!gr_ring_same_site(node->ring, put->list.voter[i], node->config.self))
             fill_seat(node, put, i);
+    put->filling = false;
+    look_for_spares(node, put);
     gr_call_account(node, &put->call);
     set_timer(node, put);
 }
@@ -477,7 +540,14 @@ static void on_answer(
     bool first = !asked->answered; // of what was passed on to it and of what was sent to it
     if (first && peer != node->config.self)
         gr_peer_answered(node, peer, GR_ASK_WRITE, asked->asked_at);
+    if (first && status == GR_ERR_NOT_OWNER && peer == put->list.voter[position] &&
+        !is_voted(put, position) && demote_voter(node, put, position) &&
+        send_delta(node, put, peer, position, NULL, 0)) {
+        asked->asked_at = node->now;
+        return;
+    }
     asked->answered = true;
+    asked->applied |= status == GR_OK;
     asked->durable |= status == GR_OK && durable;
     put->disk_full |= status == GR_ERR_NO_SPACE;
     if (is_newcomer(put, asked)) {
@@ -495,6 +565,13 @@ static void on_answer(
     gr_put_count_votes(node, put);
 }
 
+void gr_sloppy_on_own_vote(struct gr_node *node, struct gr_put *put)
+{
+    gr_assert(has_own(put) && is_voted(put, put->own));
+    look_for_spares(node, put); // sloppy_quorum-10
+    gr_put_count_votes(node, put);
+}
+
 void gr_sloppy_on_ack(
     struct gr_node *node, struct gr_put *put, uint16_t peer, const struct gr_message *message)
 {
@@ -505,6 +582,8 @@ void gr_sloppy_on_link_down(struct gr_node *node, struct gr_put *put, uint16_t p
 {
     gr_assert(put->state == GR_PUT_SENT);
     struct gr_asked *asked = find_asked(put, peer);
+    if (asked != NULL)
+        asked->applied = false; // sloppy_quorum-11
     if (asked != NULL && !asked->answered) {
         // What was sent may have arrived, and its acknowledgement may not come.
         asked->answered = true;
