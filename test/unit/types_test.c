@@ -202,6 +202,24 @@ static void ticket_for_a_hash(void)
     }
 }
 
+// count-2. B and C have a hash in rows. A, which counts, also has a set, so the part that B has read does
+// not tell the type.
+static void counts_after_a_second_read(void)
+{
+    trio_cut(A);
+    trio_expect(A, "SADD k m", "1");
+    for (int node = B; node < TRIO; node++) {
+        trio_config(node)->w = GR_QUORUM_LOCAL;
+        trio_config(node)->exchange_interval.ns = 0;
+        trio_restart(node);
+    }
+    trio_cut(A);
+    trio_expect(B, "HSET k f 1 g 2", "2");
+    trio_heal();
+    trio_expect(B, "HINCRBY k f 5", "6");
+    trio_check(trio_reached(B, GR_PROBE_COUNT_READ) == 1, "the key is read once more");
+}
+
 static void contexts(void)
 {
     trio_expect(A, "HSET k f 1", "1");
@@ -228,6 +246,7 @@ int main(void)
             {GR_CANARY_FOLD_KILLS, GR_CANARY_FOLD_UNMET, GR_CANARY_ANYONE_REMOVES}},
         {"tickets", tickets, 1, {GR_CANARY_TICKET_AGAIN, GR_CANARY_TICKET_ANYWHERE}},
         {"a ticket for a hash", ticket_for_a_hash, 1, {GR_CANARY_REFUSAL_DOUBTED}},
+        {"an increment under w local reads again", counts_after_a_second_read, 1, {GR_CANARY_NONE}},
         {"contexts", contexts, 2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));
