@@ -20,6 +20,8 @@ void sim_audit_key(struct sim *sim, int n, int key)
     struct sim_node *host = &sim->node[n];
     const struct gr_key *at = &sim->clients.key[key];
     uint32_t partition = gr_ring_partition(&sim->ring, at->slot);
+    if (gr_node_damaged(host->node, partition))
+        sim->oracle.damaged_at[key] = sim_order(sim);
     // What is being dropped claims nothing.
     if (!gr_node_has(host->node, partition) || (gr_node_clock(host->node, partition)->count == 0 &&
                                                    !gr_node_damaged(host->node, partition)))

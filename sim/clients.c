@@ -154,9 +154,8 @@ void sim_clients_act(struct sim_clients *clients, int c)
     sim_progress_begin(clients->sim, op);
     if (kind == SIM_GET)
         sim_staleness_ask(clients->sim, op, &request);
-    sim_tell(clients->sim, "client %d asks node %d: %s %s as %d (R=%d W=%d)%s", c, node,
-        kind_name[kind], clients->name[key], number, request.r, request.w,
-        op->must ? ", must succeed" : "");
+    sim_tell(clients->sim, "client %d asks node %d: %s %s as %d (R=%d W=%d)", c, node,
+        kind_name[kind], clients->name[key], number, request.r, request.w);
     if (!sim_submit(clients->sim, node, &request))
         client->waits_for = -1;
 }
@@ -185,9 +184,9 @@ void sim_clients_result(struct sim_clients *clients, const struct gr_result *res
     sim_tell(clients->sim, "client %d is answered: %d %s (%s), %u of %u, %u siblings", c, number,
         outcomes[result->outcome], gr_err_info(result->err)->name, result->acks, result->needed,
         result->record.count);
+    sim_progress_end(clients->sim, &clients->oracle->op[number], "request", number, result);
     sim_staleness_result(clients->sim, &clients->oracle->op[number], result);
     sim_oracle_result(clients->oracle, number, result);
-    sim_progress_end(clients->sim, number, result);
     if (client->waits_for != number) {
         clients->stray++;
         return;

@@ -3,6 +3,8 @@
 //   gramme-sim --first N --seeds N      runs seeds on all cores, each twice, and reports;
 //                                       --once leaves out the second run
 //   gramme-sim --file F                 the seeds that a file lists
+//   gramme-sim --known-failures         the seeds that are known to fail (known.c); --known F
+//                                       names another list, in any batch
 //   gramme-sim --seed N                 one seed; --verbose prints what happens
 //   gramme-sim --seed N --minimise      shrinks one that fails
 //   gramme-sim --canary NAME            leaves one rule out until it is noticed; with --seed, in
@@ -34,9 +36,10 @@ struct command {
     struct sim_options run;
     uint64_t first, count;
     int jobs;
-    bool tap, once, one, minimise, canaries, rare_probes, overload, crowd;
+    bool tap, once, one, minimise, canaries, rare_probes, overload, crowd, known_failures;
     int members, minutes; // of the crowd
-    const char *canary, *file;
+    const char *canary, *file, *known_file;
+    const struct sim_known *known;
 };
 
 static int usage(const char *wrong)
@@ -47,6 +50,7 @@ static int usage(const char *wrong)
         "       gramme-sim --file FILE [EDIT] [--jobs N] [--once] [--tap]\n"
         "       gramme-sim --seed N [--canary NAME] [EDIT] [--verbose | --minimise]\n"
         "       gramme-sim --canary NAME | --canaries [--file FILE] [--jobs N] [--tap]\n"
+        "       gramme-sim --known-failures [--known FILE] [--jobs N] [--tap]\n"
         "       gramme-sim --rare-probes\n"
         "       gramme-sim --overload [--seed N] [--tap]\n"
         "       gramme-sim --crowd [--seed N] [--members N] [--minutes N] [--tap]\n"
@@ -92,6 +96,7 @@ static bool flag(struct command *command, const char *name)
         {"--minimise", &command->minimise},
         {"--canaries", &command->canaries},
         {"--rare-probes", &command->rare_probes},
+        {"--known-failures", &command->known_failures},
         {"--overload", &command->overload},
         {"--crowd", &command->crowd},
         {"--transactions", &command->run.edit.transactions},
@@ -112,6 +117,8 @@ static bool option(struct command *command, const char *name, const char *word)
         command->canary = word;
     else if (strcmp(name, "--file") == 0)
         command->file = word;
+    else if (strcmp(name, "--known") == 0)
+        command->known_file = word;
     else if (strcmp(name, "--first") == 0)
         return number(word, 0, UINT64_MAX, &command->first);
     else if (strcmp(name, "--seeds") == 0)
@@ -170,7 +177,35 @@ static int play_file(const struct command *command)
         .jobs = command->jobs,
         .tap = command->tap,
         .once = command->once,
-        .edit = command->run.edit};
+        .edit = command->run.edit,
+        .known = command->known};
+    return sim_play_batch(&batch);
+}
+
+// False: the list cannot be read. An edit gives a seed another run, to which the list does not apply.
+static bool read_known(struct command *command)
+{
+    static struct sim_known known;
+    char edit[8];
+    sim_edit_print(&command->run.edit, edit, sizeof edit);
+    command->known = edit[0] == 0 ? &known : NULL;
+    return sim_known_read(command->known_file, &known);
+}
+
+static int play_known(const struct command *command)
+{
+    if (command->known == NULL)
+        return usage("--known-failures with an edit");
+    if (command->known->count == 0) {
+        puts(command->tap ? "1..0 # SKIP no seed is known to fail" : "0 passed, 0 failed");
+        return 0;
+    }
+    struct sim_batch batch = {.count = command->known->count,
+        .seed = command->known->seed,
+        .jobs = command->jobs,
+        .tap = command->tap,
+        .once = true,
+        .known = command->known};
     return sim_play_batch(&batch);
 }
 
@@ -195,6 +230,7 @@ int main(int argc, char **argv)
 {
     struct command command = {.first = 1,
         .count = 200,
+        .known_file = SIM_KNOWN_FILE,
         .jobs = sim_pool_cores(),
         .members = CROWD_NODES_MAX,
         .minutes = 10};
@@ -219,6 +255,10 @@ int main(int argc, char **argv)
             command.run.canary = (enum gr_canary)c;
     if (command.canary != NULL && command.run.canary == GR_CANARY_NONE)
         return usage(command.canary);
+    if (!read_known(&command))
+        return 2;
+    if (command.known_failures)
+        return play_known(&command);
     if (command.file != NULL)
         return play_file(&command);
     if (command.one && (command.run.verbose || command.minimise || command.canary != NULL))
@@ -229,6 +269,7 @@ int main(int argc, char **argv)
         .tap = command.tap,
         .once = command.once,
         .probes = !command.one && !command.tap && command.count >= CHECKED_SEEDS_MIN,
-        .edit = command.run.edit};
+        .edit = command.run.edit,
+        .known = command.known};
     return sim_play_batch(&batch);
 }

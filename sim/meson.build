@@ -4,10 +4,12 @@ sim_sources = files(
     'audit.c',
     'clients.c',
     'clocks.c',
+    'copies.c',
     'crowd.c',
     'disk.c',
     'disk_load.c',
     'faults.c',
+    'known.c',
     'loaded.c',
     'main.c',
     'network.c',
@@ -32,7 +34,9 @@ sim_sources = files(
     'transactions.c',
     'transactions_oracle.c',
     'typed.c',
+    'typed_losses.c',
     'typed_oracle.c',
+    'verdicts.c',
     'world.c',
 )
 
@@ -64,6 +68,7 @@ if sim_sources.length() > 0
     sim_exe = executable(
         'gramme-sim',
         sim_sources,
+        c_args: '-DSIM_KNOWN_FILE="@0@"'.format(meson.current_source_dir() / 'known_failures.txt'),
         include_directories: [inc, inc_top],
         dependencies: [gr_base_dep, gr_core_canaries_dep, gr_wire_dep, gr_store_dep, sim_plan_dep],
         build_by_default: false,
@@ -101,6 +106,7 @@ if sim_sources.length() > 0
         # The seeds that noticed them last come first; `make proof` looks from the first one on.
         test('sim canaries', sim_exe, args: ['--canaries', '--file', files('canaries.txt'), '--tap'], suite: 'sim', protocol: 'tap', timeout: 600)
         test('sim rare probes', sim_exe, args: '--rare-probes', suite: 'sim', protocol: 'tap', timeout: 600)
+        test('sim known failures', sim_exe, args: ['--known-failures', '--tap'], suite: 'sim', protocol: 'tap', timeout: 300)
         test('sim minimise', files('minimise_test'), args: sim_exe, suite: 'sim', protocol: 'tap', timeout: 300)
     endif
 endif

@@ -10,6 +10,8 @@
 //   network-2  A frame has no effect in a run that it was not said to, however late it comes.
 //   network-3  Whatever harms a link leaves its time in link_bad: promise 1 asks for it
 //       (progress.c).
+//   network-4  A STATE that overtakes the MATCHED of its batch finds no get, and is as good as lost
+//       (get_batch-2). A real link keeps the order, so this counts as harm to the link.
 #include <string.h>
 
 #include "base/hash.h"
@@ -17,6 +19,28 @@
 #include "wire/peer/frame.h"
 
 enum { STALL_US = 40000, SLOW_US_MAX = 400000, LATE_US_MIN = 800000, LATE_US_MAX = 5000000 };
+
+#define NAME(symbol, number, name, ...) [number] = (name),
+static const char *const message_names[GR_MSG_TYPE_COUNT] = {GR_MESSAGE_TABLE(NAME)};
+#undef NAME
+
+// Client requests cause these messages. A crash at each of them would leave no node running.
+static bool is_frequent(enum gr_message_type type)
+{
+    static const bool frequent[GR_MSG_TYPE_COUNT] = {[GR_MSG_COMMAND] = true,
+        [GR_MSG_RESULT] = true,
+        [GR_MSG_DELTA] = true,
+        [GR_MSG_ACK] = true,
+        [GR_MSG_READ] = true,
+        [GR_MSG_STATE] = true,
+        [GR_MSG_REPAIR] = true,
+        [GR_MSG_SCAN] = true,
+        [GR_MSG_PAGE] = true,
+        [GR_MSG_COUNT] = true,
+        [GR_MSG_COUNTED] = true,
+        [GR_MSG_ACKED] = true};
+    return frequent[type];
+}
 
 static uint64_t place_of(int from, int to)
 {
@@ -69,6 +93,15 @@ static bool names(const struct gr_message *m)
     return m->type == GR_MSG_DRAWN || (m->type == GR_MSG_DELTA && m->record.count == 0);
 }
 
+// network-4.
+static void note_order(struct sim *sim, int from, int to, const struct gr_message *m, int64_t at)
+{
+    if (m->type == GR_MSG_MATCHED)
+        sim->matched_at[from][to] = GR_MAX(sim->matched_at[from][to], at);
+    if (m->type == GR_MSG_STATE && at < sim->matched_at[from][to])
+        sim->link_bad[from][to] = sim->now;
+}
+
 void sim_network_send(struct sim *sim, int from, const struct gr_effect *effect)
 {
     int to = effect->peer;
@@ -78,6 +111,9 @@ void sim_network_send(struct sim *sim, int from, const struct gr_effect *effect)
     gr_frame_encode(&writer, version, effect->message);
     gr_assert(!writer.bad); // nothing here is too large
     sim->report->messages++;
+    sim_progress_sent(sim, from, to, effect->message);
+    if (effect->message->type == GR_MSG_FLOOR)
+        sim_typed_spreads_floors(sim, from);
     sim_note(sim, gr_hash64(gr_writer_bytes(&writer), (uint64_t)to));
     uint64_t n = ++sim->sent[from][to];
     int copies = strikes(sim, SIM_DUPLICATE, from, to, n) ? 2 : 1;
@@ -87,8 +123,8 @@ void sim_network_send(struct sim *sim, int from, const struct gr_effect *effect)
     if (sim->cut[from][to] || strikes(sim, SIM_LOSS, from, to, n) || dead)
         copies = 0;
     sim->lost_any |= copies == 0 && names(effect->message);
-    sim_tell(sim, "node %d sends node %d message type %d of call %llu, status %s%s", from, to,
-        (int)effect->message->type, (unsigned long long)effect->message->id,
+    sim_tell(sim, "node %d sends node %d %s of call %llu, status %s%s", from, to,
+        message_names[effect->message->type], (unsigned long long)effect->message->id,
         gr_err_info(effect->message->status)->name,
         copies == 0   ? ": lost"
         : copies == 2 ? ": twice"
@@ -98,6 +134,7 @@ void sim_network_send(struct sim *sim, int from, const struct gr_effect *effect)
         struct sim_event *event =
             sim_push(sim, DELIVER, to, delay_of(sim, from, to, n + (uint64_t)i * (1ull << 32)));
         event->peer = from;
+        note_order(sim, from, to, effect->message, event->at);
         uint8_t *copy = gr_hook_memory(NULL, writer.size);
         memcpy(copy, writer.data, writer.size);
         event->frame = gr_bytes(copy, writer.size);
@@ -118,7 +155,7 @@ void sim_network_deliver(struct sim *sim, struct sim_event *event)
     struct sim_node *host = &sim->node[event->node];
     bool strikes = (int)message.type == sim->plan.crash_at && sim_plan_has(&sim->plan, SIM_CRASH) &&
                    !sim->quiet && !(sim->core >> event->node & 1);
-    if (strikes && gr_random_chance(&host->random, message.type >= GR_MSG_PROBE ? 200 : 30)) {
+    if (strikes && gr_random_chance(&host->random, is_frequent(message.type) ? 30 : 200)) {
         sim_crash(sim, event->node);
         return;
     }

@@ -11,7 +11,7 @@
 //   oracle-2  No shown write was seen by a covered or shown one. (promises 3 and 4: no zombies, no
 //       false siblings)
 //   oracle-3  A get with R + W > N, counting owners, covers every write acknowledged before it
-//       began. (promise 2) Not of writes from before a disk lost what was durable: its vote is
+//       began. (promise 2) Not of a write that a disk lost after it was durable there: its vote is
 //       empty. Not of writes that were acknowledged while its partition changed hands, until that
 //       is settled; nor of one that only nodes held that nobody takes for holders, when a disk lost it
 //       or an owner stopped being a holder.
@@ -185,7 +185,7 @@ struct claim {
 };
 
 // A damaged replica forgets what its clock had seen, and keeps what stands beside a record: that a
-// write was replaced, and not by which. So in such a run it is enough that some write replaced it.
+// write was replaced, and not by which. So of such a write it is enough that some write replaced it.
 static bool was_replaced(const struct sim_history *history, int number)
 {
     for (int i = 0; i < history->count; i++)
@@ -250,12 +250,14 @@ static void check_claim(
         uint64_t back = shown.word[word] & past.word[word];
         for (; missing != 0; missing &= missing - 1) {
             int number = word * 64 + __builtin_ctzll(missing);
-            if (!oracle->damage || !was_replaced(history, number))
+            if (!sim_oracle_saw_repair(oracle, &oracle->op[history->write[number]->op]) ||
+                !was_replaced(history, number))
                 check_missing(oracle, claim, key, history->write[number]);
         }
         for (; back != 0; back &= back - 1) {
             int number = word * 64 + __builtin_ctzll(back);
-            bool excused = oracle->damage || may_be_wrong(oracle, claim, key) ||
+            bool excused = sim_oracle_saw_repair(oracle, &oracle->op[history->write[number]->op]) ||
+                           may_be_wrong(oracle, claim, key) ||
                            is_blind(oracle, history, &covered, &shown);
             if (!excused || (claim->final && !oracle->op[history->write[number]->op].forgotten))
                 sim_oracle_fail(oracle,
@@ -423,7 +425,8 @@ static void ended(struct sim_oracle *oracle, int node, int key, const struct gr_
         int value = history->write[i]->op;
         bool ends = set_has(&covered, i) && !set_has(&replaced, i) && !set_has(&may, i) &&
                     !set_has(&history->removes, i);
-        if (ends && !oracle->damage && !may_be_due(oracle, value))
+        if (ends && !sim_oracle_saw_repair(oracle, &oracle->op[value]) &&
+            !may_be_due(oracle, value))
             sim_oracle_fail(oracle, "node %d deletes write %d as due, and it is not", node, value);
     }
     sim_tell(oracle->sim, "node %d deletes what is due of key %d, as %d", node, key, number);
@@ -512,7 +515,8 @@ static bool reflects(const struct sim_oracle *oracle, const struct sim_op *get,
     bool missing = gr_record_find(record, &op->dot) == NULL && !set_has(&history->removes, write) &&
                    !was_replaced(history, write);
     return sim_was_suspect(oracle->sim, get->key, get->issued) ||
-           (!missing && (!stale || oracle->damage || is_blind(oracle, history, &all, &all)));
+           (!missing && (!stale || sim_oracle_saw_repair(oracle, op) ||
+                            is_blind(oracle, history, &all, &all)));
 }
 
 // oracle-3: whatever was acknowledged before the get began.
@@ -521,15 +525,15 @@ static void check_acknowledged(
 {
     const struct sim_op *get = &oracle->op[number];
     bool calm = sim_was_calm(oracle->sim, get);
-    if (sim_replicas(oracle->sim) == 1 && sim_was_ruined(oracle->sim))
-        return; // what the only copy lost may still be on its way from one who has it besides
+    // What the only replica lost may still be on its way from a node that has it besides.
+    bool only = sim_replicas(oracle->sim) == 1;
     for (int i = 0; i < oracle->count; i++) {
         const struct sim_op *op = &oracle->op[i];
         bool acknowledged =
             op->key == get->key && op->dot.counter != 0 && op->replied && op->outcome == GR_DONE &&
             op->ended < get->issued &&
             kept_of(oracle, op) + get->primaries > sim_n_most(oracle->sim, op->first_ring) &&
-            op->issued >= oracle->lossy &&
+            !op->false_vote && !(only && op->lost_copy) &&
             (calm || sim_is_met(oracle->sim, op->partition, op->issued, op->ended));
         if (acknowledged && !op->excused && !op->unmet &&
             !(batched ? reflects(oracle, get, record, op) : covers(&record->context, op)))
@@ -634,10 +638,15 @@ void sim_oracle_final(struct sim_oracle *oracle, int key, const struct gr_record
     for (int i = 0; i < oracle->count; i++) {
         const struct sim_op *op = &oracle->op[i];
         bool acknowledged = op->key == key && op->dot.counter != 0 && op->replied &&
-                            op->outcome == GR_DONE && op->kind != SIM_GET && !op->excused;
+                            op->outcome == GR_DONE && op->kind != SIM_GET;
         bool may_be_lost =
             sim_durability(oracle->sim) != GR_DURABILITY_COMMIT && op->keeps == 0 && op->safe == 0;
-        if (acknowledged && !may_be_lost && !covers(&merged->context, op))
+        if (acknowledged)
+            sim_count(oracle->sim, SIM_STRING_WRITES,
+                op->excused   ? SIM_EXCUSED_DISK
+                : may_be_lost ? SIM_EXCUSED_CRASH
+                              : SIM_CHECKED);
+        if (acknowledged && !op->excused && !may_be_lost && !covers(&merged->context, op))
             sim_oracle_fail(
                 oracle, "write %d (W=%d) of key %d was acknowledged and is lost", i, op->w, key);
     }

@@ -32,13 +32,13 @@ void sim_oracle_crashed(struct sim_oracle *oracle, int node, uint64_t number)
 
 void sim_oracle_loses(struct sim_oracle *oracle, int node, int key, bool votes)
 {
-    if (votes)
-        oracle->lossy = sim_order(oracle->sim) + 1;
     for (int i = 0; i < oracle->count; i++) {
         struct sim_op *op = &oracle->op[i];
         if (key >= 0 && op->key != key)
             continue;
         bool lost = op->dot.counter != 0 && sim_holds(oracle->sim, node, op, &op->dot);
+        op->lost_copy |= op->held >> node & 1;
+        op->false_vote |= votes && (op->held >> node & 1);
         sim_staleness_lost(oracle->sim, op, node);
         op->holds &= ~(1u << node);
         op->safe &= ~(1u << node);
@@ -91,6 +91,7 @@ void sim_oracle_whole(struct sim_oracle *oracle, int node, uint32_t partition)
         struct sim_op *op = &oracle->op[i];
         if (op->partition != partition)
             continue;
+        oracle->damaged_at[op->key] = sim_order(oracle->sim);
         for (int m = 0; m < sim_node_count(oracle->sim); m++)
             if ((op->lost_with[node] >> m & 1) && sim_gives(oracle->sim, node, m, partition) &&
                 sim_holds(oracle->sim, m, op, &op->dot) &&

@@ -86,9 +86,10 @@ static void draw_cluster(struct sim_plan *plan, const struct sim_edit *edit)
     if (gr_random_chance(&random, 400))
         plan->skew_ms_max = gr_random_chance(&random, 800) ? 100 : 900;
     plan->minutes = gr_random_chance(&random, 200);
+    static const int exchanges[] = {GR_MSG_OFFER, GR_MSG_OFFERED, GR_MSG_JOIN, GR_MSG_JOINED};
     if (gr_random_chance(&random, 300))
         plan->crash_at = gr_random_chance(&random, 600)
-                             ? GR_MSG_OFFER + (int)gr_random_below(&random, 4) // .. JOINED
+                             ? exchanges[gr_random_below(&random, GR_COUNT(exchanges))]
                              : 1 + (int)gr_random_below(&random, GR_MSG_TYPE_COUNT - 1);
     plan->hasty = !plan->minutes && gr_random_chance(&random, 200);
     uint64_t dice = gr_random_below(&random, 100);

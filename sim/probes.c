@@ -12,9 +12,9 @@ static const struct rare_probe {
     enum sim_fault with; // every run of the search has this class of fault
     uint64_t seed;
 } rare[] = {
-    {GR_PROBE_MESSAGE_LATE, SIM_PAUSE, 187},
+    {GR_PROBE_MESSAGE_LATE, SIM_PAUSE, 803},
     {GR_PROBE_EXCHANGE_DISPUTED, SIM_LOST_RECORD, 191},
-    {GR_PROBE_HEARSAY, SIM_LOST_RECORD, 10},
+    {GR_PROBE_HEARSAY, SIM_LOST_RECORD, 19},
 };
 
 // Returns how often the first run that reaches the probe does so. Returns 0 if no run reaches it,

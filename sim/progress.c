@@ -1,46 +1,44 @@
-// Promise 1: what had to succeed did.
+// Promise 1: a request that has a reachable quorum succeeds, in every phase of a run.
 //
-// Two checks, both conservative. *Always writable*: a put whose coordinator owns the key, and could
-// reach W owners all the time of the call, must succeed; any trouble on the way, however small,
-// exempts it. *A healed core serves*: in the liveness phase, some time after a core of the nodes
-// is well again, whatever is asked of the core and can be served by it must succeed, while the rest
-// stays broken and goes on failing.
+// A node is reachable if it, and its link to the node that received the request, had no trouble from
+// the beginning of the request to its answer. A node that refused work for lack of queue space is
+// overloaded, which is trouble too. The other nodes may fail in any way meanwhile.
 //
-//   progress-1  Where the run made queues small, BUSY is an answer, of a replica too: neither check
-//       holds.
-//   progress-2  The counters say how often the premise held; a run of many seeds in which it never
-//       did tests nothing.
+//   progress-1  A read needs R reachable voters. A write needs W reachable members, owners or not. A
+//       command needs both, unless it only adds (decide-4). A quorum by site needs those sites' owners.
+//       An idempotent increment needs the incarnation that issued its token.
+//   progress-2  A strict read may be STALE unless every owner is reachable and known to be the only
+//       holders (get_bounded-3).
+//   progress-3  A command may be indeterminate if it was sent to a coordinator that was not reachable
+//       or had no quorum itself (route-2). It may be refused only as BUSY, or as an increment
+//       whose owner's store has failed (route-4).
+//   progress-4  A request is excused while its reachable nodes disagree about the ring or about the
+//       holders of its partition, unless it needs only voters that its own node has listed.
+//   progress-5  A write may be BUSY if the owner that was asked for its dot was overloaded. No fallback
+//       node replaces a busy owner.
+//   progress-6  A request counts as excused if any failure would have been accepted, whatever its
+//       outcome was.
+//   progress-7  A command may find its key locked while an earlier command on that key has met a fault
+//       and is overdue. Without an owner, that command keeps the lock until its write ends (execute-5).
 #include "sim/world.h"
 
-enum {
-    // Any W nodes of the core will do (§4.6), also when one of them was asked to stand in for an
-    // owner that was only slow, and is then needed for another. False as long as a substitute's
-    // vote stays with the seat that it was asked for.
-    SUBSTITUTES_MOVE = false,
-    // A get that heard of a sibling from an owner outside, which then falls silent before it has
-    // sent the value, answers without that owner if R others have answered. False as long as it
-    // waits for the value until its deadline.
-    GET_LEAVES_OUT_THE_SILENT = false,
-};
-
-// A replica that has lost something casts no vote until it was told everything again.
+// A replica that has lost something casts no vote until it was told everything again. Nor does
+// a former owner that has stopped receiving writes (holder-6).
 static bool votes(const struct sim *sim, int n, const struct sim_op *op)
 {
     const struct sim_node *host = &sim->node[n];
-    return !host->suspect[op->key] &&
-           (host->node == NULL || (!gr_node_damaged(host->node, op->partition) &&
-                                      gr_node_held(host->node, op->partition)));
+    return host->node != NULL && (op->key < 0 || !host->suspect[op->key]) &&
+           !gr_node_damaged(host->node, op->partition) && gr_node_shows(host->node, op->partition);
 }
 
-static bool owns(const struct sim *sim, const struct sim_op *op, int node)
+static bool is_command(const struct sim_op *op)
 {
-    return gr_ring_position(&sim->ring, op->partition, (uint16_t)node) >= 0;
+    return op->kind == SIM_SET_OLD || op->kind == SIM_EXPIRE || op->kind == SIM_DEL;
 }
 
 static bool reads(const struct sim_op *op)
 {
-    return op->kind == SIM_GET || op->kind == SIM_SET_OLD || op->kind == SIM_EXPIRE ||
-           op->kind == SIM_DEL;
+    return op->kind == SIM_GET || (is_command(op) && !op->only_adds);
 }
 
 // Acknowledgements needed: of so many nodes, some of them after a sync.
@@ -49,40 +47,19 @@ static int needed(const struct sim_op *op)
     return GR_MAX(op->by_site != 0 ? 0 : op->w, op->dw);
 }
 
-static bool core_can(const struct sim *sim, const struct sim_op *op)
-{
-    const uint16_t *owner = gr_ring_owners(&sim->ring, op->partition);
-    int inside = 0, voters = 0;
-    for (int i = 0; i < sim->ring.n; i++) {
-        bool in = sim->core >> owner[i] & 1;
-        inside += in;
-        voters += in && votes(sim, owner[i], op);
-    }
-    bool writes = op->kind != SIM_GET;
-    // By site: owners of the core, without any help; and of a write the first of them is this node.
-    if (op->by_site != 0 &&
-        (!sim_site_met(sim, op, sim->core) || (writes && !owns(sim, op, op->node))))
-        return false;
-    if (reads(op) && (voters < op->r || (!GET_LEAVES_OUT_THE_SILENT && voters < sim->ring.n)))
-        return false;
-    if (!writes)
-        return true;
-    int others = 0;
-    for (int n = 0; n < sim->node_count; n++)
-        others += (sim->core >> n & 1) && !sim->ring.member[n].out;
-    others -= inside;
-    if (!SUBSTITUTES_MOVE) // each slow owner may have used up one, and a coordinator its own
-        others = GR_MAX(others - inside - !owns(sim, op, op->node), 0);
-    return inside + GR_MIN(others, sim->ring.n - inside) >= needed(op);
-}
-
 void sim_progress_begin(struct sim *sim, struct sim_op *op)
 {
-    op->must = sim->live && !sim->quiet && sim->now >= sim->must_after && !sim->plan.small_queues &&
-               (sim->core >> op->node & 1) && core_can(sim, op);
     op->settled = sim_settled(sim, op->partition);
     op->moves = sim->moves;
-    op->must &= op->settled;
+    op->informed = sim_informed(sim, op->partition);
+    op->latest_ring = sim->latest;
+    op->holders = sim_holders(sim, op->partition);
+    for (int n = 0; n < sim->node_count; n++)
+        op->voters |= (unsigned)votes(sim, n, op) << n;
+    struct gr_preference list = gr_node_voters(sim->node[op->node].node, op->partition);
+    for (int i = 0; i < list.n; i++)
+        op->listed |= (list.held >> i & 1u) << list.voter[i];
+    op->reported = sim_has_all_reports(sim, op->node);
 }
 
 // Who owns and holds what it is about did not change while it was under way.
@@ -91,47 +68,241 @@ bool sim_was_calm(const struct sim *sim, const struct sim_op *op)
     return op->settled && op->moves == sim->moves;
 }
 
+// A request for a dot does not name its client's request, so it counts for all that it may belong to.
+static void note_draw(struct sim *sim, int from, int to, const struct gr_key *key)
+{
+    for (int c = 0; c < sim->clients.count; c++) {
+        int number = sim->clients.client[c].waits_for;
+        struct sim_op *op = number < 0 ? NULL : &sim->oracle.op[number];
+        if (op != NULL && op->node == from && gr_key_equal(key, &sim->clients.key[op->key]))
+            op->drawers |= 1u << to;
+    }
+    for (struct sim_typed_op *op = sim->typed.op; op < sim->typed.op + sim->typed.count; op++)
+        if (op->in_flight > 0 && op->request.node == from &&
+            gr_key_equal(key, &sim->typed.key[op->key]))
+            op->request.drawers |= 1u << to;
+}
+
+// A former owner may stop voting for a moment when it adopts a ring (holder-6).
+static void note_voter(struct sim *sim, int node)
+{
+    for (int c = 0; c < sim->clients.count; c++) {
+        int number = sim->clients.client[c].waits_for;
+        if (number >= 0 && !votes(sim, node, &sim->oracle.op[number]))
+            sim->oracle.op[number].voters &= ~(1u << node);
+    }
+    for (struct sim_typed_op *op = sim->typed.op; op < sim->typed.op + sim->typed.count; op++)
+        if (op->in_flight > 0 && !votes(sim, node, &op->request))
+            op->request.voters &= ~(1u << node);
+}
+
+void sim_progress_sent(struct sim *sim, int from, int to, const struct gr_message *message)
+{
+    if (message->status == GR_ERR_NOT_OWNER)
+        note_voter(sim, from);
+    if (message->type == GR_MSG_DRAW)
+        note_draw(sim, from, to, &message->key);
+    if (message->type != GR_MSG_COMMAND)
+        return;
+    struct gr_request_id id = message->command->request.id;
+    if (id.run == TYPED_TICKET)
+        sim->typed.op[id.number].request.coordinator = 1u << to;
+    if (id.run == 0x51)
+        sim->oracle.op[id.number - 1].coordinator = 1u << to;
+}
+
+void sim_progress_step(struct sim *sim, int node)
+{
+    struct sim_node *host = &sim->node[node];
+    const uint64_t *reached = gr_node_probes(host->node)->reached;
+    uint64_t refusals = reached[GR_PROBE_LATCH_FULL] + reached[GR_PROBE_REQUEST_LATE];
+    if (refusals > host->refusals)
+        host->overloaded_at = sim->now;
+    if (reached[GR_PROBE_HINT_FULL] > host->hints_refused)
+        host->hints_full_at = sim->now;
+    host->refusals = refusals;
+    host->hints_refused = reached[GR_PROBE_HINT_FULL];
+}
+
 static bool well_since(const struct sim *sim, int node, int64_t since)
 {
     const struct sim_node *host = &sim->node[node];
-    return host->node != NULL && host->bad_at < since && !host->full && !host->low_space &&
-           !host->sync_failed;
+    return host->node != NULL && host->bad_at < since && host->overloaded_at < since &&
+           !host->full && !host->low_space && !host->sync_failed;
 }
 
-// W owners and the way to them were without any trouble from the beginning of the call to now.
-static bool reachable(const struct sim *sim, const struct sim_op *op)
+// The nodes that were reachable from `node` throughout the request, a bit each.
+static unsigned reachable(const struct sim *sim, const struct sim_op *op, int node)
+{
+    int64_t since = op->issued_ns;
+    unsigned nodes = 0;
+    for (int n = 0; n < sim->node_count && well_since(sim, node, since); n++)
+        if (well_since(sim, n, since) && sim_network_good(sim, node, n, since))
+            nodes |= 1u << n;
+    return nodes;
+}
+
+static unsigned owners_of(const struct sim *sim, const struct sim_op *op)
 {
     const uint16_t *owner = gr_ring_owners(&sim->ring, op->partition);
-    int64_t since = op->issued_ns;
-    int good = 0;
-    unsigned well = 0;
-    if (!owns(sim, op, op->node) || !well_since(sim, op->node, since))
-        return false;
-    for (int i = 0; i < sim->ring.n; i++) {
-        bool is_good = well_since(sim, owner[i], since) &&
-                       sim_network_good(sim, op->node, owner[i], since) && votes(sim, owner[i], op);
-        good += is_good;
-        well |= (unsigned)is_good << owner[i];
-    }
-    return good >= needed(op) && (op->by_site == 0 || sim_site_met(sim, op, well));
+    unsigned owners = 0;
+    for (int i = 0; i < sim->ring.n; i++)
+        owners |= 1u << owner[i];
+    return owners;
 }
 
-void sim_progress_end(struct sim *sim, int number, const struct gr_result *result)
+// progress-4.
+static bool agree(const struct sim *sim, const struct sim_op *op, unsigned nodes)
 {
-    const struct sim_op *op = &sim->oracle.op[number];
-    bool calm = sim_was_calm(sim, op), must = op->must && calm;
-    bool writable = calm && !reads(op) && !sim->plan.small_queues && reachable(sim, op);
-    sim->report->writable += writable;
-    sim->report->served += must;
-    if (result->outcome == GR_DONE)
+    unsigned involved = 1u << op->node | op->holders | owners_of(sim, op);
+    return op->latest_ring == sim->latest && op->holders == sim_holders(sim, op->partition) &&
+           (nodes & involved & ~(op->informed & sim_informed(sim, op->partition))) == 0;
+}
+
+// Of those nodes. While they disagree, any holder may be a voter.
+static unsigned voters_among(const struct sim *sim, const struct sim_op *op, unsigned nodes)
+{
+    struct gr_preference list = gr_node_voters(sim->node[op->node].node, op->partition);
+    bool any = !agree(sim, op, nodes);
+    unsigned voters = 0;
+    for (int n = 0; n < sim->node_count; n++)
+        if (((nodes & op->voters) >> n & 1) && votes(sim, n, op) &&
+            (any || gr_preference_position(&list, (uint16_t)n) >= 0))
+            voters |= 1u << n;
+    return voters;
+}
+
+// Any voter can issue a token.
+static bool is_issuer(const struct sim *sim, const struct sim_op *op, int n)
+{
+    return op->dot.counter == 0 || gr_actor_compare(sim->node[n].config.actor, op->dot.actor) == 0;
+}
+
+// An owner that was silent is skipped until it answers the next ping (reach-1).
+static bool has_issuer(const struct sim *sim, const struct sim_op *op, unsigned voters)
+{
+    int64_t since = op->issued_ns - 2 * sim->node[op->node].config.failover_timeout.ns;
+    for (int n = 0; n < sim->node_count; n++)
+        if ((voters >> n & 1) && well_since(sim, n, since) &&
+            sim_network_good(sim, op->node, n, since) && is_issuer(sim, op, n))
+            return true;
+    return false;
+}
+
+// progress-1.
+static bool has_quorum(const struct sim *sim, const struct sim_op *op, unsigned nodes)
+{
+    unsigned voters = voters_among(sim, op, nodes), writers = voters;
+    if ((op->by_site != 0 && !sim_site_met(sim, op, voters)) ||
+        (reads(op) && __builtin_popcount(voters) < op->r) ||
+        (op->has_token && !has_issuer(sim, op, voters)))
+        return false;
+    for (int n = 0; n < sim->node_count; n++)
+        if (!sim->ring.member[n].out && sim->node[n].hints_full_at < op->issued_ns)
+            writers |= nodes & 1u << n;
+    return op->kind == SIM_GET || __builtin_popcount(writers) >= needed(op);
+}
+
+static bool had_failing_coordinator(const struct sim *sim, const struct sim_op *op, unsigned nodes)
+{
+    // The first owner that is asked executes an idempotent increment (put-7).
+    unsigned asked = op->has_token ? op->drawers : op->coordinator;
+    for (int n = 0; n < sim->node_count; n++)
+        if ((asked >> n & 1) && (!(nodes >> n & 1) || !has_quorum(sim, op, reachable(sim, op, n))))
+            return true;
+    return false;
+}
+
+// progress-4. The node's own list has a quorum, and no other node's list takes part.
+static bool has_listed_quorum(const struct sim *sim, const struct sim_op *op, unsigned nodes)
+{
+    int listed = __builtin_popcount(voters_among(sim, op, nodes) & op->listed);
+    return !is_command(op) && op->by_site == 0 && op->freshness != GR_FRESH_STRICT &&
+           listed >= (op->kind == SIM_GET ? op->r : needed(op));
+}
+
+static bool is_overdue_before(
+    const struct sim *sim, const struct sim_op *other, const struct sim_op *op)
+{
+    return other != op && is_command(other) && other->key == op->key &&
+           other->partition == op->partition && other->issued_ns <= op->issued_ns &&
+           sim->now - other->issued_ns >= sim->node[op->node].config.write_timeout.ns &&
+           reachable(sim, other, other->node) != (1u << sim->node_count) - 1;
+}
+
+// progress-7.
+static bool is_behind_failing_command(const struct sim *sim, const struct sim_op *op)
+{
+    bool behind = false;
+    for (int c = 0; c < sim->clients.count; c++) {
+        int number = sim->clients.client[c].waits_for;
+        behind |= number >= 0 && is_overdue_before(sim, &sim->oracle.op[number], op);
+    }
+    for (const struct sim_typed_op *other = sim->typed.op; other < sim->typed.op + sim->typed.count;
+         other++)
+        behind |=
+            other->in_flight > 0 && other->over == 0 && is_overdue_before(sim, &other->request, op);
+    return behind && is_command(op);
+}
+
+static enum sim_verdict find_excuse(const struct sim *sim, const struct sim_op *op, unsigned nodes)
+{
+    if (!agree(sim, op, nodes) && !has_listed_quorum(sim, op, nodes))
+        return SIM_EXCUSED_REBALANCING;
+    unsigned owners = owners_of(sim, op);
+    if (op->by_site != 0 && op->holders != owners) // the voters may be at other sites (site-1)
+        return SIM_EXCUSED_REBALANCING;
+    if (op->freshness == GR_FRESH_STRICT &&
+        (op->holders != owners || voters_among(sim, op, nodes) != owners || !op->reported))
+        return SIM_EXCUSED_STRICT;
+    if (had_failing_coordinator(sim, op, nodes))
+        return SIM_EXCUSED_COORDINATOR;
+    for (int n = 0; n < sim->node_count && op->kind != SIM_GET; n++)
+        if ((op->drawers >> n & 1) && sim->node[n].overloaded_at >= op->issued_ns)
+            return SIM_EXCUSED_OVERLOAD;
+    return is_behind_failing_command(sim, op) ? SIM_EXCUSED_LOCKED : SIM_CHECKED;
+}
+
+static bool is_permitted(
+    const struct sim_op *op, enum sim_verdict excuse, const struct gr_result *result)
+{
+    enum gr_err err = result->err;
+    bool store_failed = op->increments && gr_err_info(err)->class == GR_CLASS_OURS; // route-4
+    if (err == GR_OK || (err == GR_ERR_WRONG_TYPE && op->mixed_types))
+        return true;
+    switch (excuse) {
+    case SIM_EXCUSED_REBALANCING:
+        return true;
+    case SIM_EXCUSED_STRICT:
+        return err == GR_ERR_STALE;
+    case SIM_EXCUSED_OVERLOAD:
+        return err == GR_ERR_BUSY;
+    case SIM_EXCUSED_LOCKED:
+        return err == GR_ERR_KEY_LOCKED;
+    case SIM_EXCUSED_COORDINATOR:
+        return result->outcome == GR_INDETERMINATE || store_failed || err == GR_ERR_BUSY;
+    default:
+        return false;
+    }
+}
+
+void sim_progress_end(struct sim *sim, const struct sim_op *op, const char *name, int number,
+    const struct gr_result *result)
+{
+    sim_progress_step(sim, op->node); // it may have refused work in this very step
+    unsigned nodes = reachable(sim, op, op->node);
+    if (nodes == 0 || !has_quorum(sim, op, nodes))
         return;
-    if (writable)
-        sim_oracle_fail(&sim->oracle,
-            "put %d of key %d by node %d: %s, although W=%d owners were reachable all the time",
-            number, op->key, op->node, gr_err_info(result->err)->name, needed(op));
-    if (must)
-        sim_oracle_fail(&sim->oracle,
-            "request %d of key %d (R=%d, W=%d): "
-            "%s, although node %d and the healed core %x could serve it",
-            number, op->key, op->r, op->w, gr_err_info(result->err)->name, op->node, sim->core);
+    enum sim_verdict excuse = find_excuse(sim, op, nodes);
+    sim_count(sim, op->kind == SIM_GET ? SIM_READS : SIM_WRITES, excuse);
+    if (is_permitted(op, excuse, result))
+        return;
+    struct gr_preference list = gr_node_voters(sim->node[op->node].node, op->partition);
+    for (int i = 0; i < list.n; i++)
+        sim_tell(sim, "position %d: owner %u, voter %u%s", i, list.member[i], list.voter[i],
+            list.held >> i & 1 ? "" : ", which is no holder");
+    sim_oracle_fail(&sim->oracle,
+        "%s %d (R=%d, W=%d%s): %s, although node %d could reach nodes %x throughout", name, number,
+        op->r, op->w, op->by_site != 0 ? ", by site" : "", gr_err_info(result->err)->name, op->node,
+        nodes);
 }

@@ -175,6 +175,7 @@ void sim_audit_silent_loss(struct sim *sim)
         (void)sim_disk_lose(&host->disk, &sim->clients.key[key], 0);
         sim_disk_forge(&host->disk, &sim->ring, partition);
         sim->ruined = true;
+        host->ruined_rows |= UINT64_C(1) << partition;
         sim->lost_node = n;
         sim->lost_partition = partition;
         sim->lost_found = false;

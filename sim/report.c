@@ -15,8 +15,7 @@ void sim_total_add(struct sim_total *total, const struct sim_report *r, int runs
     total->ok += r->ok;
     total->rejected += r->rejected;
     total->indeterminate += r->indeterminate;
-    total->writable += r->writable;
-    total->served += r->served;
+    sim_verdicts_add(&total->verdicts, &r->verdicts);
     total->serialized += r->serialized;
     total->alone += r->alone;
     total->virtual_ms += (uint64_t)(r->virtual_ms * runs);
@@ -42,12 +41,15 @@ static void must_be_reached(struct sim_total *total, uint64_t times, const char 
 void sim_total_check(struct sim_total *total)
 {
     for (int p = 0; p < GR_PROBE_COUNT; p++)
-        must_be_reached(total, total->probes.reached[p], gr_probe_text((enum gr_probe)p));
+        if (p != GR_PROBE_COUNT_READ) // needs the setting `w local` (test/unit/types_test.c)
+            must_be_reached(total, total->probes.reached[p], gr_probe_text((enum gr_probe)p));
     for (int f = 0; f < SIM_FAULT_COUNT; f++)
         if (sim_fault_per_mille((enum sim_fault)f) > 0)
             must_be_reached(total, total->fault[f], sim_fault_text((enum sim_fault)f));
-    must_be_reached(total, total->writable, "a put whose W owners were reachable all the time");
-    must_be_reached(total, total->served, "a request that a healed core had to serve");
+    for (enum sim_subject subject = 0; subject < SIM_SUBJECT_COUNT; subject++) {
+        total->checks++;
+        total->checks_failed += !sim_verdicts_suffice(&total->verdicts, subject);
+    }
     must_be_reached(total, total->serialized, "a history that had to be serializable");
     must_be_reached(total, total->alone, "an answer of one replica that had a bound");
 }
@@ -78,8 +80,7 @@ void sim_total_print(const struct sim_total *total, int64_t cpu_us)
         (unsigned long long)total->gets, (unsigned long long)total->puts,
         (unsigned long long)total->ok, (unsigned long long)total->rejected,
         (unsigned long long)total->indeterminate);
-    printf("# always writable: %llu puts had to succeed; a healed core: %llu requests had to\n",
-        (unsigned long long)total->writable, (unsigned long long)total->served);
+    sim_verdicts_print(&total->verdicts);
     printf("# %llu histories had to be serializable\n", (unsigned long long)total->serialized);
     printf("# %llu answers of one replica kept their bound\n", (unsigned long long)total->alone);
     printf("# %llu events, %llu messages, %llu writes\n", (unsigned long long)total->events,

@@ -316,6 +316,30 @@ unsigned sim_holders(const struct sim *sim, uint32_t partition)
     return holders;
 }
 
+unsigned sim_informed(const struct sim *sim, uint32_t partition)
+{
+    unsigned holders = sim_holders(sim, partition), informed = 0;
+    for (int m = 0; m < sim->node_count; m++) {
+        const struct sim_node *host = &sim->node[m];
+        unsigned heard = holders & 1u << m;
+        for (int n = 0; n < sim->node_count; n++)
+            if (n != m && (host->heard[n].held[partition / 64] >> (partition % 64) & 1))
+                heard |= 1u << n;
+        if (host->node != NULL && host->ring == sim->latest && heard == holders)
+            informed |= 1u << m;
+    }
+    return informed;
+}
+
+bool sim_has_all_reports(const struct sim *sim, int node)
+{
+    const struct sim_node *host = &sim->node[node];
+    bool all = true;
+    for (int n = 0; n < sim->node_count; n++)
+        all &= n == node || host->heard[n].ring == gr_node_ring_digest(host->node);
+    return all;
+}
+
 int sim_first_ring(const struct sim *sim)
 {
     int first = sim->latest;

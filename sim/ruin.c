@@ -15,16 +15,19 @@ bool sim_replaced(struct sim *sim, int n, const struct sim_op *op)
         &sim->node[n].disk, op->partition, &sim->clients.key[op->key], &op->dot);
 }
 
-bool sim_was_ruined(const struct sim *sim)
-{
-    return sim->ruined;
-}
-
 // The ruin is discovered by a node that starts on it.
 static void restart_over(struct sim *sim, int n, int64_t down_ms)
 {
     sim->node[n].down_ms = down_ms;
     sim_crash(sim, n);
+}
+
+static void replace_disk(struct sim *sim, int n, const struct sim_image *image)
+{
+    struct sim_loss loss;
+    sim_loss_begin(sim, SIM_EXCUSED_DISK, &loss);
+    sim_disk_replace(&sim->node[n].disk, image);
+    sim_loss_end(sim, &loss);
 }
 
 // False: the disk has no such record.
@@ -42,6 +45,7 @@ static bool ruin_key(struct sim *sim, const struct sim_action *action, int n, in
         restart_over(sim, n, action->lasts_ms);
     sim_oracle_loses(&sim->oracle, n, key, action->fault == SIM_LOST_RECORD);
     host->suspect[key] = true;
+    host->ruined_rows |= UINT64_C(1) << sim_key_partition(sim, key);
     sim_typed_ruin(sim, n, at, action);
     host->bad_at = GR_MAX(host->bad_at, sim->now);
     sim_tell(sim, "node %d: the record of key %d is %s", n, key,
@@ -75,7 +79,7 @@ bool sim_ruin_begin(struct sim *sim, const struct sim_action *action, struct sim
         sim_rings_unsettle(sim);
         restart_over(sim, n, action->lasts_ms);
         sim_oracle_loses(&sim->oracle, n, -1, false); // an empty disk casts no vote
-        sim_disk_replace(&host->disk, NULL);
+        replace_disk(sim, n, NULL);
         host->config.spoken = GR_FRAME_VERSION_MIN; // that was written there too
         host->config.called = 0;
         host->store += 1000;
@@ -90,10 +94,13 @@ bool sim_ruin_begin(struct sim *sim, const struct sim_action *action, struct sim
         restart_over(sim, n, action->lasts_ms);
         for (int key = 0; key < sim->clients.keys; key++)
             sim_oracle_loses(&sim->oracle, n, key, false);
-        sim->oracle.damage = true;
+        struct sim_loss loss;
+        sim_loss_begin(sim, SIM_EXCUSED_DISK, &loss);
         sim_disk_salvage(&host->disk, sim->ring.partitions, &host->random,
             shares[action->draw[1] % GR_COUNT(shares)],
             sim->options->canary == GR_CANARY_CLOCK_SALVAGED);
+        sim_loss_end(sim, &loss);
+        host->ruined_rows = UINT64_MAX;
         host->store += 1000;
         for (int key = 0; key < SIM_KEYS_MAX; key++)
             host->suspect[key] = false;
@@ -139,7 +146,7 @@ void sim_ruin_end(struct sim *sim, const struct sim_action *action, struct sim_g
     if (may) {
         restart_over(sim, n, action->lasts_ms);
         sim_oracle_loses(&sim->oracle, n, -1, true);
-        sim_disk_replace(&host->disk, &going->image);
+        replace_disk(sim, n, &going->image);
         host->config.called = going->called;
         host->behind = is_old(action);
         memcpy(host->suspect, going->image.suspect, sizeof host->suspect);
@@ -148,4 +155,26 @@ void sim_ruin_end(struct sim *sim, const struct sim_action *action, struct sim_g
             (long long)sim_ruin_lasts(action));
     }
     sim_image_deinit(&going->image);
+}
+
+void sim_ruin_found(struct sim *sim, int n, const struct gr_store_write *write)
+{
+    struct sim_node *host = &sim->node[n];
+    if (!(host->ruined_rows >> write->partition & 1) && write->row_count > 0)
+        sim_oracle_fail(&sim->oracle, "node %d finds a loss, and nothing was lost", n);
+    host->bad_at = GR_MAX(host->bad_at, sim->now);
+    sim->lost_any = true; // the clock begins anew, and its first dots are a gap
+    sim->lost_found |= n == sim->lost_node && write->partition == sim->lost_partition;
+    if (write->row_count > 0)
+        sim_typed_detected(sim, n, write->partition);
+    for (int key = 0; key < sim->clients.keys && write->row_count > 0; key++) {
+        if (sim_key_partition(sim, key) != write->partition)
+            continue;
+        sim_oracle_loses(&sim->oracle, n, key, false);
+        if (host->suspect[key]) {
+            host->found[key] = sim_order(sim);
+            host->finding[key] = write->number;
+        }
+        host->suspect[key] = false;
+    }
 }

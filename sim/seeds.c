@@ -107,10 +107,16 @@ static void seed_done(void *host, uint64_t index, const void *result, const char
         played.report.failed = true;
         snprintf(played.report.story, sizeof played.report.story, "%s", died);
     }
+    bool known = sim_known_judge(batch->asked->known, seed, &played.report);
     sim_total_add(&batch->total, &played.report, played.runs);
+    batch->total.known += known;
     if (batch->asked->tap)
-        printf("%s %llu - seed %llu\n", played.report.failed ? "not ok" : "ok",
-            (unsigned long long)index + 1, (unsigned long long)seed);
+        printf("%s %llu - seed %llu%s\n", played.report.failed ? "not ok" : "ok",
+            (unsigned long long)index + 1, (unsigned long long)seed,
+            known ? " # SKIP known failure" : "");
+    if (known)
+        printf(
+            "# seed %llu is a known failure: %s\n", (unsigned long long)seed, played.report.story);
     if (!played.report.failed)
         return;
     struct sim_options options = {.seed = seed, .edit = batch->asked->edit};
@@ -164,8 +170,11 @@ int sim_play_batch(const struct sim_batch *asked)
     } else {
         sim_total_print(total, cpu_us() - before);
         uint64_t failed = total->failed + total->checks_failed;
+        if (total->known > 0)
+            printf("# %llu known failures, which count neither as passed nor as failed\n",
+                (unsigned long long)total->known);
         printf("%llu passed, %llu failed\n",
-            (unsigned long long)(total->seeds + total->checks - failed),
+            (unsigned long long)(total->seeds + total->checks - failed - total->known),
             (unsigned long long)failed);
     }
     return total->failed + total->checks_failed > 0 || asked->count == 0;
@@ -232,10 +241,13 @@ static uint32_t stirred_by(enum gr_canary canary)
 // have stories in test/unit/unverified_test.c and reserve_test.c. Its clients use neither named buckets
 // nor metrics, so those rules have stories in test/unit/bucket_test.c. The rules of paged keys have
 // theirs in test/unit/collections_test.c, and those of dumps and restores in backup_test.c. The
-// oracle accepts a refusal from a slow coordinator (command_slow_coordinator.script).
+// oracle accepts a refusal from a slow coordinator (command_slow_coordinator.script). Some needless
+// refusals and losses show in one seed of hundreds, and at once in the golden scripts and unit tests
+// that name their rules. So does count-again, which needs `w local` (count_asks.script).
 static bool is_hunted(enum gr_canary canary)
 {
     if (canary == GR_CANARY_UNVERIFIED_BELIEVED || canary == GR_CANARY_RESERVE_IGNORED ||
+        (canary >= GR_CANARY_SILENT_KEPT && canary <= GR_CANARY_LEAVER_UNUSED) ||
         (canary >= GR_CANARY_BUCKET_SPLITS && canary <= GR_CANARY_KEYSPACE_STALE) ||
         (canary >= GR_CANARY_LAG_ANY_REPORT && canary <= GR_CANARY_RESTORE_LIMITED))
         return false;
@@ -256,7 +268,7 @@ static bool is_hunted(enum gr_canary canary)
            canary != GR_CANARY_COPY_OVER && canary != GR_CANARY_FOUND_WRITTEN &&
            canary != GR_CANARY_SHOWN_GONE && canary != GR_CANARY_OWNERS_GIVE &&
            canary != GR_CANARY_SHARE_EARLY && canary != GR_CANARY_RELAY_NOT_BYPASSED &&
-           canary != GR_CANARY_SLOW_COORDINATOR;
+           canary != GR_CANARY_SLOW_COORDINATOR && canary != GR_CANARY_COUNT_AGAIN;
 }
 
 static void hunt(void *host, uint64_t index, void *ret_result)

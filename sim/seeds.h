@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "sim/known.h"
 #include "sim/sim.h"
 
 // One run in this process; an assertion that fails is a failure of that run, told like any other.
@@ -18,6 +19,7 @@ struct sim_batch {
     bool once;   // no second run, and so no check that runs are deterministic
     bool probes; // a probe, class or check that was never reached is a failure
     struct sim_edit edit;
+    const struct sim_known *known; // NULL: every failure counts
 };
 
 // These seeds, each twice (equal digests). Prints failures in the order of the seeds, the report,
@@ -32,13 +34,14 @@ int sim_play_minimised(const struct sim_options *options);
 // ---- report.c ----------------------------------------------------------------------------------
 
 struct sim_total {
-    uint64_t seeds, failed;
+    uint64_t seeds, failed, known;  // the last are not among the failed ones
     uint64_t checks, checks_failed; // of what must have been reached
     uint64_t runs, events, writes, messages, gets, puts, ok, rejected, indeterminate;
-    uint64_t writable, served, serialized, alone, virtual_ms;
+    uint64_t serialized, alone, virtual_ms;
     uint64_t fault[SIM_FAULT_COUNT], fault_runs[SIM_FAULT_COUNT];
     uint64_t nodes[SIM_NODES_MAX + 1]; // runs with so many
     struct gr_probes probes;
+    struct sim_verdicts verdicts;
 };
 
 void sim_total_add(struct sim_total *total, const struct sim_report *report, int runs);

@@ -7,6 +7,9 @@
 // Quorum reads are not ordered among themselves, so each one is added to the history on its own. A
 // read is left out if it overlaps a transaction on several keys or one that commits early, because
 // it may see a part of that transaction.
+//
+// A plain SET that has waited for failover_timeout merges as a concurrent write (put-8). Later replies
+// about its key are excused. The other keys, and the earlier replies, are still checked.
 #include <string.h>
 
 #include "base/hash.h"
@@ -22,6 +25,7 @@ struct state {
 };
 
 struct search {
+    const struct sim_transactions *all;
     const struct sim_tx_op *lane[SIM_CLIENTS_MAX + 1][SIM_TX_OPS_MAX + SIM_TX_KEYS + 1];
     uint64_t seen[SEEN_MAX]; // digests of states; 0: free
     int seen_count;
@@ -117,25 +121,35 @@ static bool update(const struct sim_tx_step *step, struct sim_tx_value *value)
     }
 }
 
-static bool replay(const struct sim_tx_op *op, struct state *state)
+static bool is_excused(
+    const struct sim_transactions *all, const struct sim_tx_op *op, const struct sim_tx_step *step)
+{
+    return all->unordered[step->key] != 0 && op->ended > all->unordered[step->key];
+}
+
+static bool replay(
+    const struct sim_transactions *all, const struct sim_tx_op *op, struct state *state)
 {
     for (const struct sim_tx_step *step = op->step; step < op->step + op->count; step++) {
         struct sim_tx_value old = at_time(&state->key[step->key], op->now), value = old;
+        bool excused = is_excused(all, op, step);
         if (step->state != SIM_ANSWERED || step->op == GR_OP_COUNT)
             continue;
         if (step->op == GR_OP_GET) {
-            if (!shows(step, &value))
+            if (!shows(step, &value) && !excused)
                 return false;
             continue;
         }
         bool wrong = needs_type(step) && value.type != GR_TYPE_NONE && value.type != step->type;
-        if (wrong != (step->err == GR_ERR_WRONG_TYPE) || (!wrong && !update(step, &value)))
+        bool same = wrong == (step->err == GR_ERR_WRONG_TYPE) && (wrong || update(step, &value));
+        if (!same && !excused)
             return false;
         if (!equal(&old, &value)) // an expired value stays for transactions that began earlier
             state->key[step->key] = value;
         if (step->verb != GR_VERB_MARK)
             continue;
-        if (op->block && step->integer == op->mark && !equal(&state->watched[op->client], &value))
+        if (op->block && !excused && step->integer == op->mark &&
+            !equal(&state->watched[op->client], &value))
             return false;
         state->watched[op->client] = op->block ? (struct sim_tx_value){0} : value;
     }
@@ -176,7 +190,7 @@ static bool find_order(struct search *search, const struct state *state, int dep
             continue;
         struct state after = *state;
         after.next[lane]++;
-        if (replay(op, &after) && find_order(search, &after, depth + 1))
+        if (replay(search->all, op, &after) && find_order(search, &after, depth + 1))
             return true;
     }
     return false;
@@ -193,6 +207,7 @@ static bool is_serializable(
 {
     int count[SIM_CLIENTS_MAX] = {0};
     memset(search, 0, sizeof *search);
+    search->all = all;
     for (const struct sim_tx_op *op = all->op; op < all->op + all->count; op++)
         if (!is_quorum_read(op) && (op->outcome == GR_DONE || !op->block))
             search->lane[op->client][count[op->client]++] = op;
@@ -214,6 +229,11 @@ void sim_serial_check(struct sim *sim)
     const struct sim_transactions *all = &sim->transactions;
     struct search *search = gr_hook_memory(NULL, sizeof *search);
     sim->report->serialized++;
+    for (const struct sim_tx_op *op = all->op; op < all->op + all->count; op++)
+        for (const struct sim_tx_step *step = op->step; step < op->step + op->count; step++)
+            if (step->state == SIM_ANSWERED && !is_quorum_read(op))
+                sim_count(sim, SIM_REPLIES,
+                    is_excused(all, op, step) ? SIM_EXCUSED_OVERWRITE : SIM_CHECKED);
     if (!is_serializable(all, search, NULL))
         sim_oracle_fail(&sim->oracle, "no serial order explains the replies up to operation %d",
             (int)(search->stuck - all->op));

@@ -11,6 +11,7 @@
 //   scenario  a second run of each seed, with commands and transactions (transactions.h)
 //   staleness replication lag and bounded reads
 //   progress  promise 1: what had to succeed
+//   verdicts  how many operations were checked, and how many excused
 //   audit     what must be true once everything is healed and quiet
 //   seeds     many seeds on all cores; report, minimise and main are around it
 #ifndef GR_SIM_SIM_H
@@ -18,6 +19,7 @@
 
 #include "core/node.h"
 #include "sim/plan.h"
+#include "sim/verdicts.h"
 #include "store/store.h"
 
 enum {
@@ -67,7 +69,7 @@ struct sim_history {
 struct sim_op {
     bool plain; // a get that needs no context
     enum sim_op_kind kind;
-    int key;
+    int key;            // -1: of a typed client, whose requests only progress.c sees
     uint32_t partition; // of the key: dots are counted per partition
     bool removes;       // a delete
     bool replied;
@@ -81,13 +83,26 @@ struct sim_op {
     int64_t issued_ns;       // when
     bool settled;            // nobody was taking over its partition when it began
     uint64_t moves;          // of sim->moves then
-    bool must;               // succeed: asked of a healed core that can serve it
-    bool unmet;              // a disk lost it that nobody known to hold it gives it back to
-    bool excused;            // no disk holds it for certain any more
-    bool forgotten;          // that it was replaced: no disk holds this any more
-    struct gr_dot dot;       // drawn for it, or counter 0
-    struct gr_context sent;  // of a put or a delete: its client's context
-    bool blind;              // replaces what a node knew whose record had silently vanished
+    int latest_ring;         // when it began; likewise
+    unsigned holders, informed; // of its partition, and the nodes that knew both, a bit each
+    bool reported;              // sim_has_all_reports of its node
+    bool only_adds;             // a command that needs no read quorum (decide-4)
+    bool has_token;             // an idempotent increment, or the request for its token
+    bool overlaps;              // with another request for the same increment
+    bool increments;            // a counter, a field or a score
+    bool mixed_types;           // its key is written as several types
+    unsigned voters;            // when it began, a bit each
+    unsigned listed;            // as voters by its node then, likewise
+    unsigned coordinator;       // the last node that it was sent to as a command, likewise
+    unsigned drawers;           // the owners that were asked for its dot
+    bool lost_copy;             // a disk that had it was lost, rolled back or corrupt,
+    bool false_vote;            // and its node may have answered gets without it
+    bool unmet;                 // a disk lost it that nobody known to hold it gives it back to
+    bool excused;               // no disk holds it for certain any more
+    bool forgotten;             // that it was replaced: no disk holds this any more
+    struct gr_dot dot;          // drawn for it, or its token, or counter 0
+    struct gr_context sent;     // of a put or a delete: its client's context
+    bool blind;                 // replaces what a node knew whose record had silently vanished
     // Of the nodes, as bits: which ever held the write or what replaced it, or kept a hint of it;
     // which do, unless they handed it over; whose disk has it, or had it and handed it over; whose
     // disk ever had it; and which held it when the client was told that it is done, and did not
@@ -119,9 +134,8 @@ struct sim_oracle {
     struct sim_history history[SIM_KEYS_MAX];
     struct gr_actor actor[SIM_ACTORS_MAX]; // that drew a dot
     int actor_count;
-    struct gr_arena arena; // of what writes had seen
-    bool damage;           // some replica has found that it lost something
-    uint64_t lossy;        // order of the last loss of something that was durable, or 0
+    struct gr_arena arena;             // of what writes had seen
+    uint64_t damaged_at[SIM_KEYS_MAX]; // order of when a replica was last known to be under repair
     bool failed;
     char story[512]; // the first broken promise
 };
@@ -178,6 +192,12 @@ void sim_oracle_stops_holding(struct sim_oracle *oracle, int node, uint32_t part
 void sim_oracle_whole(struct sim_oracle *oracle, int node, uint32_t partition);
 // The end: all replicas' states of a key merged. Nothing acknowledged may be missing.
 void sim_oracle_final(struct sim_oracle *oracle, int key, const struct gr_record *merged);
+// A replica was being repaired after corruption at some time since the operation began. It relearns
+// writes without what they replaced (absence-1).
+static inline bool sim_oracle_saw_repair(const struct sim_oracle *oracle, const struct sim_op *op)
+{
+    return op->issued <= oracle->damaged_at[op->key];
+}
 // Owners and holders of a get's partition were known to all and did not change while it lasted.
 bool sim_was_calm(const struct sim *sim, const struct sim_op *op);
 // A write that ended, or was issued, in that order is met by every quorum of a get that ends now,
@@ -204,8 +224,6 @@ struct sim_report {
     char story[512];
     uint64_t digest; // of everything that happened
     uint64_t events, writes, messages, gets, puts, ok, rejected, indeterminate;
-    uint64_t writable;   // puts whose W owners were reachable all the time: all succeeded
-    uint64_t served;     // requests that a healed core had to serve: it did
     uint64_t alone;      // answers of one replica that were checked against their bound
     uint64_t serialized; // histories of transactions that were checked for a serial order
     uint64_t fault[SIM_FAULT_COUNT];  // injected
@@ -215,6 +233,7 @@ struct sim_report {
     int64_t until_ms, live_ms;
     int64_t virtual_ms;
     struct gr_probes probes;
+    struct sim_verdicts verdicts;
 };
 
 // Runs one seed to its end.
@@ -229,8 +248,7 @@ bool sim_node_up(const struct sim *sim, int node);
 // That node knows what time it is; before, it answers no client.
 bool sim_clocks_know(struct sim *sim, int node);
 uint32_t sim_key_partition(const struct sim *sim, int key);
-int sim_replicas(const struct sim *sim);    // N of the latest ring
-bool sim_was_ruined(const struct sim *sim); // some disk is not, or was not, what was written there
+int sim_replicas(const struct sim *sim); // N of the latest ring
 // The oldest ring that any node knows; the least and the largest N of that and all later ones.
 int sim_first_ring(const struct sim *sim);
 int sim_n_least(const struct sim *sim, int first);
@@ -239,6 +257,8 @@ struct gr_wall sim_wall(const struct sim *sim);
 int64_t sim_skew_ms_max(const struct sim *sim);
 struct gr_instant sim_now(const struct sim *sim);
 uint64_t sim_order(const struct sim *sim);
+// Counts one operation as checked or excused.
+void sim_count(struct sim *sim, enum sim_subject subject, enum sim_verdict verdict);
 // A number mixed into the run's digest.
 void sim_note(struct sim *sim, uint64_t number);
 enum gr_durability sim_durability(const struct sim *sim);
@@ -278,10 +298,14 @@ void sim_staleness_audit(struct sim *sim);
 
 // ---- progress: promise 1 ---------------------------------------------------------------------
 
-// A request begins. Notes whether a healed core has to serve it.
+// A request begins.
 void sim_progress_begin(struct sim *sim, struct sim_op *op);
-// It was answered: what had to succeed did.
-void sim_progress_end(struct sim *sim, int number, const struct gr_result *result);
+// A node sends the message to another; a node has taken a step.
+void sim_progress_sent(struct sim *sim, int from, int to, const struct gr_message *message);
+void sim_progress_step(struct sim *sim, int node);
+// It was answered: what had to succeed did. `name` and `number` identify it in the story.
+void sim_progress_end(struct sim *sim, const struct sim_op *op, const char *name, int number,
+    const struct gr_result *result);
 
 // ---- clients ---------------------------------------------------------------------------------
 

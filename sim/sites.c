@@ -80,14 +80,13 @@ void sim_sites_read(
 {
     const struct sim_op *get = &oracle->op[number];
     struct sim_need need = sim_site_need(oracle->sim, get);
-    if ((!strict && result->primaries < result->acks) || !sim_was_calm(oracle->sim, get) ||
-        (need.count == 1 && __builtin_popcount(need.group[0].owners) == 1 && oracle->damage))
+    if ((!strict && result->primaries < result->acks) || !sim_was_calm(oracle->sim, get))
         return;
     for (int i = 0; i < oracle->count; i++) {
         const struct sim_op *op = &oracle->op[i];
         bool acknowledged = op->key == get->key && op->dot.counter != 0 && op->replied &&
-                            op->outcome == GR_DONE && op->ended < get->issued &&
-                            op->issued >= oracle->lossy && !op->excused && !op->unmet &&
+                            op->outcome == GR_DONE && op->ended < get->issued && !op->false_vote &&
+                            !op->excused && !op->unmet &&
                             sim_was_calm(oracle->sim, op); // who kept a hint then is no owner now
         for (int g = 0; g < need.count && acknowledged; g++)
             if (is_heard(&need.group[g], op) &&

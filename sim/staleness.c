@@ -33,7 +33,6 @@ void sim_staleness_ask(struct sim *sim, struct sim_op *op, struct gr_request *re
     if (gr_random_chance(&random, 200))
         op->connected_ns = sim->now - sim_within(&random, 0, 200000);
     op->plain = false;
-    op->must &= op->freshness != GR_FRESH_STRICT;
     request->freshness = (uint8_t)op->freshness;
     request->max_age.ns = op->max_age_ns;
     request->connected.ns = op->connected_ns;
@@ -143,6 +142,21 @@ static const char *find_duty(
                                                              : NULL;
 }
 
+// A context is filled from the clock only up to its first gap. Beyond that, only the record knows the
+// write, so a replica that has silently lost the record cannot cover it.
+static bool is_lost_beyond_gap(const struct sim *sim, const struct sim_op *write)
+{
+    for (int n = 0; n < sim->node_count; n++) {
+        const struct sim_node *host = &sim->node[n];
+        if (host->node != NULL && host->suspect[write->key] &&
+            sim_has_seen(sim, n, write->partition, &write->dot) &&
+            gr_clock_base(gr_node_clock(host->node, write->partition), write->dot.actor) <
+                write->dot.counter)
+            return true;
+    }
+    return false;
+}
+
 static void check_answer(struct sim *sim, const struct sim_op *get, const struct gr_result *result)
 {
     const struct sim_history *history = &sim->oracle.history[get->key];
@@ -150,7 +164,8 @@ static void check_answer(struct sim *sim, const struct sim_op *get, const struct
     for (int i = 0; i < history->count; i++) {
         const struct sim_op *write = &sim->oracle.op[history->write[i]->op];
         const char *duty = find_duty(sim, get, write, result->alone);
-        if (duty != NULL && !gr_context_covers(&result->record.context, &write->dot))
+        if (duty != NULL && !gr_context_covers(&result->record.context, &write->dot) &&
+            !(result->alone && is_lost_beyond_gap(sim, write)))
             sim_oracle_fail(&sim->oracle, "bounded get %d (%u replicas) lacks write %d, which %s",
                 (int)(get - sim->oracle.op), result->acks, history->write[i]->op, duty);
     }

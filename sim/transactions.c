@@ -480,8 +480,10 @@ static void end_attempt(struct sim *sim, struct sim_tx_op *op)
     op->ended = sim_order(sim);
     for (int key = 0; key < SIM_TX_KEYS; key++)
         all->used_ns[key] = op->keys >> key & 1 ? sim->now : all->used_ns[key];
-    all->unordered |= sim_tx_is_plain_set(op) &&
-                      sim->now - op->began_ns >= sim->node[op->node].config.failover_timeout.ns;
+    uint64_t *unordered = &all->unordered[op->step[0].key];
+    if (sim_tx_is_plain_set(op) && (*unordered == 0 || op->began < *unordered) &&
+        sim->now - op->began_ns >= sim->node[op->node].config.failover_timeout.ns)
+        *unordered = op->began;
     if (!op->block && op->step[0].verb == GR_VERB_MARK && op->err == GR_OK)
         all->client[op->client].watch = op;
     int64_t pause = sim_within(&all->random, 1, all->pace_us);

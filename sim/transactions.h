@@ -55,7 +55,8 @@ struct sim_tx_step {
     int64_t integer;
     struct gr_dot follows;     // the key's latest write by a command when this step was decided
     struct sim_tx_value shown; // GET: the key; POP: the member; else the old string, if asked for
-    int writes; // dots that were assigned under this step's request id, in any attempt
+    int writes;              // dots that were assigned under this step's request id, in any attempt
+    enum sim_verdict excuse; // of an increment of a ledger, if a fault has destroyed it
 };
 
 // A single request, or a transaction with all its attempts.
@@ -112,7 +113,9 @@ struct sim_transactions {
     int64_t used_ns[SIM_TX_KEYS];       // when an operation on the key last ended
     struct gr_dot written[SIM_TX_KEYS]; // the latest write by a command or transaction
     struct sim_tx_write latest[SIM_NODES_MAX];
-    bool unordered; // a plain SET waited for failover_timeout, so it may be a concurrent write
+    // When the first plain SET of each key began that waited for failover_timeout, in the order of
+    // events, or 0. That SET may be a concurrent write.
+    uint64_t unordered[SIM_TX_KEYS];
     // scenario.c
     int draining;         // a node, or -1
     int64_t change_ns;    // when the drain began, or the split last changed
@@ -126,6 +129,8 @@ static inline bool sim_tx_is_plain_set(const struct sim_tx_op *op)
     return !op->block && step->op == GR_OP_UPDATE && step->verb == GR_VERB_SET && !step->nx &&
            !step->want_old;
 }
+
+struct sim_loss;
 
 // transactions.c
 void sim_transactions_init(struct sim *sim);
@@ -155,6 +160,9 @@ void sim_transactions_check_step(struct sim *sim, const struct sim_tx_op *op,
     const struct sim_tx_step *step, const struct gr_result *result);
 // An attempt has ended with op->outcome.
 void sim_transactions_check_end(struct sim *sim, const struct sim_tx_op *op);
+// A fault is about to strike a disk; it has struck (copies.c).
+void sim_transactions_loss_begin(struct sim *sim, struct sim_loss *loss);
+void sim_transactions_loss_end(struct sim *sim, struct sim_loss *loss);
 void sim_transactions_audit(struct sim *sim);
 
 // serial.c

@@ -8,7 +8,8 @@
 //       any other at most once.
 //   transactions_oracle-4  The source of a move gets its dot after the destination.
 //   transactions_oracle-5  A command or transaction that writes the register has seen the previous
-//       such write of the same coordinator. A commit under a lost lock would not have.
+//       such write of the same coordinator, if that is an owner with a replica. A commit under a lost
+//       lock would not have.
 //   transactions_oracle-6  The limiter's counter never exists without a TTL.
 //   transactions_oracle-7  Every operation ends. Without failures it succeeds, and so it does while
 //       nodes drain and restart, and on a side without owners. Without failures W owners
@@ -18,18 +19,12 @@
 //   transactions_oracle-9  Without failures, an operation succeeds only after W owners have the
 //       writes that its coordinators executed before it.
 //
-// Rules 3, 5 and 6 are relaxed or not checked if a disk may have lost acknowledged writes.
+// Rule 3 excuses an increment whose last copy a fault has destroyed (copies-1).
 #include "sim/world.h"
 
 static int number_of(const struct sim *sim, const struct sim_tx_op *op)
 {
     return (int)(op - sim->transactions.op);
-}
-
-static bool is_lossy(const struct sim *sim)
-{
-    bool crashes = sim->scenario == SIM_SCENARIO_FAULTS || sim->scenario == SIM_SCENARIO_ROLLING;
-    return (crashes && sim_durability(sim) != GR_DURABILITY_COMMIT) || sim_was_ruined(sim);
 }
 
 static int writes_of(const struct sim_tx_op *op, unsigned keys)
@@ -47,9 +42,9 @@ static void check_register(
     const struct sim_node *host = &sim->node[node];
     struct sim_tx_write *latest = &sim->transactions.latest[node];
     uint32_t partition = gr_ring_partition(&sim->ring, write->key.slot);
-    if (sim_tx_is_plain_set(op) || is_lossy(sim) || sim->plan.old != 0 || !sim->spoken ||
-        sim_plan_has(&sim->plan, SIM_MEMBERS) || sim->transactions.draining == node ||
+    if (sim_tx_is_plain_set(op) || sim->transactions.draining == node ||
         gr_ring_position(&sim->ring, partition, (uint16_t)node) < 0 ||
+        !gr_node_shows(host->node, partition) ||
         gr_actor_compare(write->dot.actor, host->config.actor) != 0)
         return;
     if (gr_actor_compare(latest->dot.actor, write->dot.actor) == 0 &&
@@ -104,16 +99,14 @@ void sim_transactions_check_step(struct sim *sim, const struct sim_tx_op *op,
             gr_err_info(result->err)->name);
     if (result->err != GR_OK)
         return;
-    if (result->written && (step == NULL || !op->block) && result->acks < w &&
-        !sim_plan_has(&sim->plan, SIM_MEMBERS) && !sim_plan_has(&sim->plan, SIM_REMOVAL))
+    if (result->written && (step == NULL || !op->block) && result->acks < w)
         sim_oracle_fail(
             &sim->oracle, "operation %d succeeds with %d of W=%d", number, result->acks, w);
     if (result->written && !op->block && sim->scenario == SIM_SCENARIO_HEALTHY &&
         result->primaries < w)
         sim_oracle_fail(
             &sim->oracle, "operation %d counts a fallback node, and no owner has failed", number);
-    if (step == NULL || step->key != SIM_TX_LIMITER || is_lossy(sim) ||
-        sim_plan_has(&sim->plan, SIM_VERSIONS))
+    if (step == NULL || step->key != SIM_TX_LIMITER)
         return;
     bool immortal = step->op == GR_OP_GET
                         ? step->shown.type != GR_TYPE_NONE && step->shown.expires == 0
@@ -152,12 +145,52 @@ void sim_transactions_check_end(struct sim *sim, const struct sim_tx_op *op)
         if (sim->scenario == SIM_SCENARIO_HEALTHY && step->state == SIM_ANSWERED &&
             step->follows.counter != 0)
             check_earlier_write(sim, op, step);
-        // In a mixed cluster an owner executes the increment, and reports no dot.
-        bool reported = step->verb != GR_VERB_ADD || !op->early;
-        if (step->state == SIM_ANSWERED && step->written && reported &&
-            writes_of(op, 1u << step->key) == 0)
+        if (step->state == SIM_ANSWERED && step->written && writes_of(op, 1u << step->key) == 0)
             sim_oracle_fail(&sim->oracle, "operation %d succeeds without having written key %d",
                 number_of(sim, op), step->key);
+    }
+}
+
+// ---- the ledgers -----------------------------------------------------------------------------
+
+static bool has_entry(const struct gr_record *ledger, const struct sim_tx_step *step)
+{
+    const uint8_t name = (uint8_t)('a' + step->name);
+    const struct gr_record *row = gr_folder_find(ledger, step->type, gr_bytes(&name, 1));
+    return gr_score_increments(row) / GR_NUMBER_ONE / step->number % 4 != 0;
+}
+
+static struct sim_copies read_ledger(struct sim *sim, int key, struct gr_arena *arena)
+{
+    return sim_copies_read(sim, &sim->transactions.key[key], 0, arena);
+}
+
+void sim_transactions_loss_begin(struct sim *sim, struct sim_loss *loss)
+{
+    for (int key = SIM_TX_LEDGER; key < SIM_TX_KEYS; key++)
+        loss->before[key - SIM_TX_LEDGER] = read_ledger(sim, key, &loss->arena);
+}
+
+// copies-1.
+static void compare_entry(struct sim_tx_step *step, const struct sim_copies *before,
+    const struct sim_copies *after, enum sim_verdict excuse)
+{
+    if (has_entry(&after->replicas, step))
+        step->excuse = SIM_CHECKED;
+    else if (has_entry(&before->replicas, step) ||
+             (has_entry(&before->all, step) && !has_entry(&after->all, step)))
+        step->excuse = excuse;
+}
+
+void sim_transactions_loss_end(struct sim *sim, struct sim_loss *loss)
+{
+    struct sim_transactions *all = &sim->transactions;
+    for (int key = SIM_TX_LEDGER; key < SIM_TX_KEYS; key++) {
+        struct sim_copies after = read_ledger(sim, key, &loss->arena);
+        for (struct sim_tx_op *op = all->op; op < all->op + all->count; op++)
+            for (struct sim_tx_step *step = op->step; step < op->step + op->count; step++)
+                if ((int)step->key == key && !op->final)
+                    compare_entry(step, &loss->before[key - SIM_TX_LEDGER], &after, loss->excuse);
     }
 }
 
@@ -172,7 +205,9 @@ static void audit_entry(struct sim *sim, const struct sim_tx_op *op, const struc
     bool refused = op->outcome == GR_REJECTED ||
                    (op->outcome == GR_DONE && (!answered || step->outcome == GR_REJECTED));
     bool done = op->outcome == GR_DONE && answered && step->outcome == GR_DONE;
-    if (times > !refused || (times == 0 && done && !is_lossy(sim)))
+    if (done)
+        sim_count(sim, SIM_LEDGER_WRITES, step->excuse);
+    if (times > !refused || (times == 0 && done && step->excuse == SIM_CHECKED))
         sim_oracle_fail(&sim->oracle, "the increment of operation %d is %s, and counts %d times",
             number_of(sim, op),
             done      ? "done"
@@ -219,6 +254,6 @@ void sim_transactions_audit(struct sim *sim)
                 audit_entry(sim, op, &op->step[i]);
     if (sim->scenario == SIM_SCENARIO_OWNERLESS)
         audit_shares(sim);
-    if (sim->scenario == SIM_SCENARIO_HEALTHY && !all->unordered && !sim->oracle.failed)
+    if (sim->scenario == SIM_SCENARIO_HEALTHY && !sim->oracle.failed)
         sim_serial_check(sim);
 }

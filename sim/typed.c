@@ -118,6 +118,31 @@ static const struct gr_bytes *draw_values(
     return gr_collections[type].has_values ? value : NULL;
 }
 
+// Tells progress.c what the next request of the command needs.
+static void describe(struct sim *sim, int node, struct sim_typed_op *op)
+{
+    const struct gr_node_config *config = &sim->node[node].config;
+    bool plain = op->verb == GR_VERB_SET && !op->nx;
+    op->request = (struct sim_op){.kind = op->reads ? SIM_GET
+                                          : plain   ? SIM_SET
+                                                    : SIM_DEL,
+        .only_adds = op->verb == GR_VERB_ADD || op->verb == GR_VERB_INSERT,
+        .increments = op->verb == GR_VERB_ADD,
+        .mixed_types = op->key == SIM_KEY_MIXED,
+        .has_token = op->ticketed,
+        .dot = op->once,
+        .key = -1,
+        .partition = gr_ring_partition(&sim->ring, sim->typed.key[op->key].slot),
+        .r = config->r,
+        .w = config->w,
+        .node = node,
+        .first_ring = sim_first_ring(sim),
+        .issued = sim_order(sim),
+        .issued_ns = sim->now,
+        .overlaps = op->in_flight++ > 0};
+    sim_progress_begin(sim, &op->request);
+}
+
 static void send(struct sim *sim, int node, int number)
 {
     static const char *const verbs[] = {[GR_VERB_SET] = "set",
@@ -164,6 +189,10 @@ static void send(struct sim *sim, int node, int number)
     if (op->verb == GR_VERB_EXPIRE)
         request.expires.ms =
             op->key == SIM_KEY_MIXED ? sim_wall(sim).ms + below(typed, 2000) + 1 : INT64_C(1) << 45;
+    op->expires_ms = request.expires.ms;
+    if (op->began == 0)
+        sim_typed_begins(sim, number);
+    describe(sim, node, op);
     op->sent += !asks;
     sim_tell(sim, "typed %d: node %d is asked %sto %s %s, type %d, names %x, digit %d", number,
         node, asks ? "for a ticket " : "", op->flush ? "flush" : verbs[op->verb],
@@ -254,15 +283,22 @@ void sim_typed_result(struct sim *sim, const struct gr_result *result)
     struct sim_typed_op *op = &sim->typed.op[number];
     sim_tell(sim, "typed %d is answered: %s, %lld", number, gr_err_info(result->err)->name,
         (long long)result->integer);
+    // An answer does not say which request it is for, so overlapping retries cannot be judged.
+    op->in_flight--;
+    if (!op->flush && !op->request.overlaps)
+        sim_progress_end(sim, &op->request, "typed", number, result);
     if (op->sent == 0) {
         op->once = result->err == GR_OK ? result->once : op->once;
         return;
     }
     bool inserts = op->verb == GR_VERB_INSERT; // is done when it is said to be (edit-1)
     op->done |= result->outcome == GR_DONE && (result->written || inserts || op->flush);
-    op->heard = result->unheard == 0 && !sim_plan_has(&sim->plan, SIM_MEMBERS);
+    op->heard = result->unheard == 0 && op->request.first_ring == sim->latest;
     op->rejected += result->outcome == GR_REJECTED || (result->outcome == GR_DONE && !op->done);
-    op->ended = sim->typed.count;
+    op->ended = op->over = sim->typed.count;
+    op->answered = sim_order(sim);
+    if (op->done)
+        sim_typed_succeeds(sim, number);
     if (op->reads && result->err == GR_OK)
         sim_typed_check_section(sim, number, result);
     if (op->verb != GR_VERB_POP || result->item_count != 1)
@@ -273,17 +309,10 @@ void sim_typed_result(struct sim *sim, const struct gr_result *result)
         op->names = (uint8_t)(1u << (result->item[0].name.data[0] - 'a'));
 }
 
-void sim_typed_ruin(
-    struct sim *sim, int node, const struct gr_key *beside, const struct sim_action *action)
+void sim_typed_crashed(struct sim *sim, int node)
 {
     struct sim_typed *typed = &sim->typed;
-    struct sim_disk *disk = &sim->node[node].disk;
-    for (int k = 0; k < SIM_TYPED_KEYS; k++) {
-        const struct gr_key *key = &typed->key[k];
-        if (gr_ring_partition(&sim->ring, key->slot) != gr_ring_partition(&sim->ring, beside->slot))
-            continue;
-        sim_tell(sim, "node %d: a row of %s is ruined", node, (const char *)key->key.data);
-        (void)(action->fault == SIM_BIT_ROT ? sim_disk_rot(disk, key, action->draw[2])
-                                            : sim_disk_lose(disk, key, action->draw[2]));
-    }
+    for (struct sim_typed_op *op = typed->op; op < typed->op + typed->count; op++)
+        if (op->over == 0 && op->request.node == node)
+            op->over = typed->count;
 }

@@ -15,6 +15,12 @@ enum {
         36, // increments of one name: the n-th adds 3^n, so a sum says which are in it
 };
 
+// Some of the writes: of each command, the names under which it is included, a bit each.
+struct sim_typed_set {
+    uint8_t names[SIM_TYPED_OPS_MAX];
+    bool unsound; // decoded from a sum that no increments make
+};
+
 // One command. Its number is that of its request, and stands in the origin of what it inserts.
 struct sim_typed_op {
     enum sim_typed_key key;
@@ -23,22 +29,41 @@ struct sim_typed_op {
     bool flush; // instead: of the bucket of all these keys
     bool heard; // by all members, of one ring
     bool nx;
-    bool reads;         // instead: a section of the key is read
-    int popped;         // POP of a list: the command whose element it has returned, plus 1
-    uint8_t names;      // a bit each
-    int digit;          // ADD
-    struct gr_dot once; // ADD: its ticket
-    bool ticketed;      // ADD: it asks for one first, and is sent again
-    int sent, rejected; // how often, not counting that
-    bool done;          // it was written, and acknowledged
-    int ended;          // how many commands there were when it was answered; 0: it was not
-    // Of each command the names under which this one has read it.
-    uint8_t saw[SIM_TYPED_OPS_MAX];
-    int winner;         // the SET whose value its last read showed, if it showed one
-    bool paged;         // its last read was of a paged key, whose hidden types stay (value-4)
-    bool read;          // it has,
-    enum gr_type shown; // and this is what the key was
+    bool reads;               // instead: a section of the key is read
+    int popped;               // POP of a list: the command whose element it has returned, plus 1
+    uint8_t names;            // a bit each
+    int digit;                // ADD
+    struct gr_dot once;       // ADD: its ticket
+    bool ticketed;            // ADD: it asks for one first, and is sent again
+    int sent, rejected;       // how often, not counting that
+    bool done;                // it was written, and acknowledged
+    int ended;                // how many commands there were when it was answered; 0: it was not
+    int over;                 // likewise, or when its node crashed
+    uint64_t began, answered; // in the order of all events
+    int64_t expires_ms;       // EXPIRE
+    bool armed;               // a flush or a plain SET may have begun to remove writes
+    bool counted;             // ADD with a ticket: an owner has executed it
+    struct sim_op request;    // its latest request, for progress.c
+    int in_flight;            // requests that are not answered
+    struct sim_typed_set saw; // the writes that it has read
+    struct gr_record state;   // its last read
+    int winner;               // the SET whose value its last read showed, if it showed one
+    bool paged;               // its last read was of a paged key, whose hidden types stay (value-4)
+    bool read;                // it has,
+    enum gr_type shown;       // and this is what the key was
+    uint64_t present_at[SIM_TYPED_NAMES]; // when the disks were last found to have it
+    uint8_t verified; // names that had to be on the disks just before a blind removal, and were
+    // typed_losses.c
+    uint8_t lost, misread;                  // names
+    struct sim_typed_set undone;            // the writes whose removal by this command was lost
+    enum sim_verdict excuse, undone_excuse; // of `lost` and `undone`
 };
+
+// The command writes something that can be found in the key.
+static inline bool sim_typed_adds(const struct sim_typed_op *op)
+{
+    return op->verb == GR_VERB_ADD || op->verb == GR_VERB_INSERT || op->verb == GR_VERB_SET;
+}
 
 struct sim_typed {
     bool on;
@@ -53,24 +78,66 @@ struct sim_typed {
     bool reset;     // the run ends with a SET of the counter
     bool late;      // what was kept for the time when all has healed may be used
     uint32_t pace, removes; // of a thousand turns, and commands
+    // The number of commands when the mixed key was last removed as expired, and when an increment
+    // with a ticket last removed its collections.
+    int expired, retyped;
+    // typed_losses.c. Nodes, a bit each, where a row of the key was ever ruined, and where a lost row is
+    // not detected yet. The times are in the order of all events.
+    unsigned ruined[SIM_TYPED_KEYS], undetected[SIM_TYPED_KEYS];
+    uint64_t detected_at[SIM_TYPED_KEYS], unreadable_at[SIM_TYPED_KEYS];
+    bool has_excuses[SIM_TYPED_KEYS];
 };
 
 struct sim_action;
+struct sim_loss;
 
+// typed.c
 void sim_typed_init(struct sim *sim);
 void sim_typed_act(struct sim *sim);
 // All has healed, and horizons rise: some more, which meet the shares of runs that are over.
 void sim_typed_go_on(struct sim *sim);
 void sim_typed_result(struct sim *sim, const struct gr_result *result);
+// The commands that this node has received will not be answered.
+void sim_typed_crashed(struct sim *sim, int node);
+
+// typed_oracle.c
+// The writes that a record of the key has.
+struct sim_typed_set sim_typed_decode(
+    const struct sim_typed *typed, enum sim_typed_key key, const struct gr_record *record);
+// The newest command is about to be sent; a command is acknowledged.
+void sim_typed_begins(struct sim *sim, int number);
+void sim_typed_succeeds(struct sim *sim, int number);
+// An update has read; of any client, or of a node itself.
+void sim_typed_saw(struct sim *sim, const struct gr_request *request, const struct gr_result *read);
+// A node is about to remove a key as expired, or to write to its disk. The key can be any.
+void sim_typed_expires(struct sim *sim, const struct gr_key *key);
+void sim_typed_writing(struct sim *sim, const struct gr_store_write *write);
+// With --verbose, prints which writes a node's disk has of that key, if it is a typed key.
+void sim_typed_trace(struct sim *sim, int node, const struct gr_key *key);
+// The node is about to send or store flush watermarks.
+void sim_typed_spreads_floors(struct sim *sim, int node);
+// That command has read a section.
+void sim_typed_check_section(struct sim *sim, int number, const struct gr_result *result);
+// Checks typed_oracle-3 on the disks. `before_removal`: the writes may be removed unread next.
+void sim_typed_check(struct sim *sim, enum sim_typed_key key, bool before_removal);
+// Checks the keys that have excused writes, which may have reached a replica again.
+void sim_typed_review(struct sim *sim);
+// All has healed.
+void sim_typed_audit(struct sim *sim);
+
+// typed_losses.c
+// The writes that all disks together have. Ends the excuses of those that a replica has again.
+struct sim_typed_set sim_typed_on_disks(struct sim *sim, enum sim_typed_key key);
+void sim_typed_loss_begin(struct sim *sim, struct sim_loss *loss);
+void sim_typed_loss_end(struct sim *sim, struct sim_loss *loss);
+// Excuses that command if only corrupt replicas have acknowledged it.
+void sim_typed_acknowledged(struct sim *sim, int number);
 // A row of that key goes or rots at a node: so does one of each typed key in its partition.
 void sim_typed_ruin(
     struct sim *sim, int node, const struct gr_key *beside, const struct sim_action *action);
-
-// An update has read; of any client.
-void sim_typed_saw(struct sim *sim, uint64_t ticket, const struct gr_result *read);
-// That command has read a section.
-void sim_typed_check_section(struct sim *sim, int number, const struct gr_result *result);
-// All has healed.
-void sim_typed_audit(struct sim *sim);
+// The node has found that the partition is corrupt.
+void sim_typed_detected(struct sim *sim, int node, uint32_t partition);
+// `by` has just read its key.
+void sim_typed_note_misread(struct sim *sim, const struct sim_typed_op *by);
 
 #endif

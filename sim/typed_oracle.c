@@ -8,6 +8,8 @@
 //   typed_oracle-2  No increment is counted twice or a negative number of times. No rejected write is
 //       present.
 //   typed_oracle-3  An acknowledged write is present, unless a command that replaces it may have seen it.
+//       This is also checked on the disks just before anything that removes writes without reading them:
+//       a flush, a plain SET, the removal of an expired key, or an increment with a token.
 //   typed_oracle-4  A write that an acknowledged command read and replaced is absent.
 //   typed_oracle-5  No spent share (one that a reset has fully observed) remains for an incarnation that
 //       is still running. A share that it opened without an owner waits for the horizon (ownerless-2).
@@ -17,8 +19,9 @@
 //       with their shares (floor-2).
 //   typed_oracle-7  A section has no element twice, and none that only a rejected command has written.
 //
-// Rules 3 and 4 are not checked if a disk lost acknowledged writes. Rule 3 is not checked for the key of
-// mixed types.
+// typed_losses.c excuses the single writes and removals that a fault has destroyed.
+#include <stdio.h>
+
 #include "core/data/pages.h"
 #include "sim/world.h"
 
@@ -47,40 +50,105 @@ static bool decode_row(const struct sim_typed *typed, enum sim_typed_key key, en
     return sum == 0;
 }
 
-static bool decode(const struct sim_typed *typed, enum sim_typed_key key,
-    const struct gr_record *record, uint8_t ret[SIM_TYPED_OPS_MAX])
+struct sim_typed_set sim_typed_decode(
+    const struct sim_typed *typed, enum sim_typed_key key, const struct gr_record *record)
 {
-    bool sound = decode_row(typed, key, GR_TYPE_STRING, 0, record, ret);
+    struct sim_typed_set set = {0};
+    set.unsound = !decode_row(typed, key, GR_TYPE_STRING, 0, record, set.names);
     for (uint32_t i = 0; i < gr_record_elements(record); i++) {
         const struct gr_element *at = &record->folder->element[i];
         if (at->type == GR_TYPE_END)
             continue;
         int name = at->type == GR_TYPE_LIST ? 0 : at->name.data[0] - 'a';
-        sound &= decode_row(typed, key, at->type, name, &at->record, ret);
+        set.unsound |= !decode_row(typed, key, at->type, name, &at->record, set.names);
     }
-    return sound;
+    return set;
 }
 
-static bool is_lossy(struct sim *sim)
+void sim_typed_trace(struct sim *sim, int node, const struct gr_key *key)
 {
-    return sim_durability(sim) != GR_DURABILITY_COMMIT || sim_was_ruined(sim);
+    const struct sim_typed *typed = &sim->typed;
+    for (enum sim_typed_key k = 0; k < SIM_TYPED_KEYS && typed->on && sim->options->verbose; k++) {
+        struct gr_arena arena = {0};
+        struct gr_record stored = GR_RECORD_NOTHING;
+        if (gr_key_equal(key, &typed->key[k]) &&
+            sim_disk_read(&sim->node[node].disk, key, &arena, &stored) != GR_ERR_CORRUPT) {
+            struct sim_typed_set there = sim_typed_decode(typed, k, &stored);
+            char list[SIM_TYPED_OPS_MAX * 4 + 1] = "";
+            for (int i = 0, at = 0; i < typed->count; i++)
+                at += there.names[i] == 0 ? 0
+                                          : snprintf(list + at, sizeof list - (size_t)at, " %d", i);
+            sim_tell(sim, "node %d stores typed key %d:%s", node, k, list);
+        }
+        gr_arena_deinit(&arena);
+    }
 }
 
-void sim_typed_saw(struct sim *sim, uint64_t ticket, const struct gr_result *read)
+// ---- what commands read ----------------------------------------------------------------------
+
+// Some node's clock may have passed a TTL that the key was given.
+static bool may_have_expired(const struct sim *sim, enum sim_typed_key key)
 {
-    if (ticket < TYPED_TICKET)
+    int64_t now = sim_wall(sim).ms + sim_skew_ms_max(sim);
+    for (const struct sim_typed_op *op = sim->typed.op; op < sim->typed.op + sim->typed.count; op++)
+        if (op->key == key && op->verb == GR_VERB_EXPIRE && op->rejected == 0 &&
+            op->expires_ms <= now)
+            return true;
+    return false;
+}
+
+void sim_typed_expires(struct sim *sim, const struct gr_key *key)
+{
+    struct sim_typed *typed = &sim->typed;
+    if (!typed->on || !gr_key_equal(key, &typed->key[SIM_KEY_MIXED]) ||
+        !may_have_expired(sim, SIM_KEY_MIXED))
         return;
-    int number = (int)(ticket - TYPED_TICKET);
-    struct sim_typed_op *op = &sim->typed.op[number];
-    if (op->verb == GR_VERB_ADD || op->reads)
+    sim_typed_check(sim, SIM_KEY_MIXED, true);
+    typed->expired = typed->count;
+}
+
+void sim_typed_saw(struct sim *sim, const struct gr_request *request, const struct gr_result *read)
+{
+    struct sim_typed *typed = &sim->typed;
+    if (request->verb == GR_VERB_PURGE && read->value.due)
+        sim_typed_expires(sim, &request->key);
+    if (request->ticket < TYPED_TICKET)
+        return;
+    int number = (int)(request->ticket - TYPED_TICKET);
+    struct sim_typed_op *op = &typed->op[number];
+    struct sim_typed_set saw = sim_typed_decode(typed, op->key, read->merged);
+    if (saw.unsound)
+        sim_oracle_fail(&sim->oracle, "typed %d reads a sum that no increments make", number);
+    for (int i = 0; i < typed->count; i++)
+        op->saw.names[i] |= saw.names[i];
+    sim_typed_note_misread(sim, op);
+    if (op->verb == GR_VERB_ADD && op->key != SIM_KEY_MIXED)
         return; // it replaces nothing
     op->read = true;
+    op->state = gr_record_copy(&sim->oracle.arena, read->merged, false);
     op->shown = read->value.type;
     op->paged = gr_record_is_paged(read->merged);
     const struct gr_sibling *winner = gr_record_winner(read->merged);
     op->winner = winner == NULL ? -1 : (int)(winner->origin.id.number & ~GR_ORIGIN_CONDITIONAL);
-    if (!decode(&sim->typed, op->key, read->merged, op->saw) && !is_lossy(sim))
-        sim_oracle_fail(&sim->oracle, "typed %d reads a sum that no increments make", number);
+}
+
+// An increment with a token reports no read. Its first write removes hidden and expired data.
+void sim_typed_writing(struct sim *sim, const struct gr_store_write *write)
+{
+    struct sim_typed *typed = &sim->typed;
+    if (!typed->on || write->record == NULL ||
+        !gr_key_equal(&write->key, &typed->key[SIM_KEY_MIXED]))
+        return;
+    struct gr_record string = {.sibling = write->record->sibling, .count = write->record->count};
+    struct sim_typed_set there = sim_typed_decode(typed, SIM_KEY_MIXED, &string);
+    for (int i = 0; i < typed->count; i++) {
+        if (!typed->op[i].ticketed || typed->op[i].counted || there.names[i] == 0)
+            continue;
+        typed->op[i].counted = true;
+        sim_typed_check(sim, SIM_KEY_MIXED, true);
+        typed->retyped = typed->count;
+        typed->expired = may_have_expired(sim, SIM_KEY_MIXED) ? typed->count : typed->expired;
+    }
 }
 
 void sim_typed_check_section(struct sim *sim, int number, const struct gr_result *result)
@@ -103,6 +171,8 @@ void sim_typed_check_section(struct sim *sim, int number, const struct gr_result
             sim_oracle_fail(&sim->oracle, "typed %d reads a wrong element at %u", number, i);
     }
 }
+
+// ---- what must be there, and what must not -----------------------------------------------------
 
 // `by` takes away what it has seen of that write under that name, whatever the key's type is.
 static bool replaces_shown(
@@ -136,61 +206,181 @@ static bool was_added_to(const struct sim_typed *typed, int flush, const struct 
     return false;
 }
 
-// What is wrong with that write being there, or not; NULL: nothing.
-static const char *judge(struct sim *sim, int number, int name, bool there)
+// What the other commands mean for one write under one name.
+struct fate {
+    bool read;               // a command that replaces it has read it
+    enum sim_verdict unread; // why it may be gone without that; SIM_CHECKED: it may not
+    bool must_go;
+    enum sim_verdict undone; // why it may be back although it was removed; likewise
+};
+
+static void note_removal(struct fate *fate, const struct sim_typed_op *by, int number, int name)
 {
-    const struct sim_typed *typed = &sim->typed;
+    if (by->undone.names[number] >> name & 1)
+        fate->undone = by->undone_excuse;
+    else
+        fate->must_go = true;
+}
+
+// typed_oracle-6.
+static void note_flush(
+    struct fate *fate, const struct sim_typed *typed, int flush, int number, int name)
+{
+    const struct sim_typed_op *by = &typed->op[flush], *write = &typed->op[number];
+    bool heard = by->done && by->heard, adds = write->verb == GR_VERB_ADD;
+    bool outlived = by->done && write->present_at[name] >= by->answered;
+    if (by->armed && !outlived && (by->over == 0 || number < by->over || (adds && !heard)))
+        fate->unread = SIM_EXCUSED_FLUSH;
+    if (heard && write->done && write->ended <= flush &&
+        !(adds && was_added_to(typed, flush, write)))
+        note_removal(fate, by, number, name);
+}
+
+static struct fate find_fate(const struct sim_typed *typed, int number, int name)
+{
     const struct sim_typed_op *write = &typed->op[number];
-    bool may_go = !write->done || write->key == SIM_KEY_MIXED, must_go = false;
+    struct fate fate = {0};
+    if (write->key == SIM_KEY_MIXED &&
+        (number < typed->expired || (number < typed->retyped && write->type != GR_TYPE_STRING)))
+        fate.unread = SIM_EXCUSED_OVERWRITE;
     for (int i = 0; i < typed->count; i++) {
         const struct sim_typed_op *by = &typed->op[i];
-        if (by->flush && by->rejected == 0) { // typed_oracle-6
-            bool heard = by->done && by->heard, adds = write->verb == GR_VERB_ADD;
-            may_go |= by->ended == 0 || number < by->ended || (adds && !heard);
-            must_go |= heard && write->done && write->ended <= i &&
-                       !(adds && was_added_to(typed, i, write));
-        }
-        // decide-1. A TTL update keeps the value that it has read, but not the siblings that this hides.
-        may_go |= (by->verb == GR_VERB_EXPIRE || by->verb == GR_VERB_PERSIST) &&
-                  by->key == write->key && write->verb == GR_VERB_SET &&
-                  (by->saw[number] >> name & 1) && by->winner != number && by->rejected == 0;
-        if (by->flush || !replaces(by, write, number, name))
+        if (by->flush && by->rejected == 0)
+            note_flush(&fate, typed, i, number, name);
+        if (by->flush || by->key != write->key || by->rejected > 0)
             continue;
-        bool saw = by->saw[number] >> name & 1;
-        // A SET reads nothing: it has seen at most what began before it ended.
-        bool blind = by->verb == GR_VERB_SET && !by->nx && (by->ended == 0 || number < by->ended);
-        may_go |= (saw || blind) && by->rejected == 0;
-        must_go |= saw && by->done && (!by->paged || replaces_shown(by, write, number, name));
+        bool saw = by->saw.names[number] >> name & 1;
+        // decide-1. A TTL update keeps the value that it has read, but not the siblings that this hides.
+        fate.read |= (by->verb == GR_VERB_EXPIRE || by->verb == GR_VERB_PERSIST) &&
+                     write->verb == GR_VERB_SET && saw && by->winner != number;
+        if (!replaces(by, write, number, name))
+            continue;
+        fate.read |= saw;
+        // A plain SET reads nothing: it has seen at most what began before it ended.
+        if (by->verb == GR_VERB_SET && !by->nx && by->armed && (by->over == 0 || number < by->over))
+            fate.unread = SIM_EXCUSED_OVERWRITE;
+        if (saw && by->done && (!by->paged || replaces_shown(by, write, number, name)))
+            note_removal(&fate, by, number, name);
     }
+    return fate;
+}
+
+// How an acknowledged write counts for typed_oracle-3. SIM_CHECKED: it must be present.
+static enum sim_verdict find_duty(
+    const struct sim_typed_op *write, int name, const struct fate *fate)
+{
+    if (fate->read || (fate->unread != SIM_CHECKED && (write->verified >> name & 1)))
+        return SIM_CHECKED_UNTIL_REPLACED;
+    if (write->lost >> name & 1)
+        return write->excuse;
+    return write->misread >> name & 1 ? SIM_EXCUSED_UNDETECTED : fate->unread;
+}
+
+static void fail(struct sim *sim, int number, int name, const char *wrong)
+{
+    sim_oracle_fail(&sim->oracle, "typed %d, under name %d of key %d, %s", number, name,
+        sim->typed.op[number].key, wrong);
+}
+
+void sim_typed_check(struct sim *sim, enum sim_typed_key key, bool before_removal)
+{
+    struct sim_typed *typed = &sim->typed;
+    struct sim_typed_set there = sim_typed_on_disks(sim, key);
+    for (int i = 0; i < typed->count; i++) {
+        struct sim_typed_op *op = &typed->op[i];
+        for (int name = 0; name < SIM_TYPED_NAMES && op->key == key && sim_typed_adds(op); name++) {
+            bool present = there.names[i] >> name & 1;
+            op->present_at[name] = present ? sim_order(sim) : op->present_at[name];
+            if (!op->done || !(op->names >> name & 1) || (present && !before_removal))
+                continue;
+            struct fate fate = find_fate(typed, i, name);
+            if (find_duty(op, name, &fate) != SIM_CHECKED)
+                continue;
+            if (!present)
+                fail(sim, i, name, "is lost");
+            op->verified |= (uint8_t)(1U << name);
+        }
+    }
+}
+
+void sim_typed_begins(struct sim *sim, int number)
+{
+    struct sim_typed *typed = &sim->typed;
+    struct sim_typed_op *op = &typed->op[number];
+    op->began = sim_order(sim);
+    if (op->verb == GR_VERB_SET && !op->nx)
+        sim_typed_check(sim, op->key, true);
+    op->armed = !op->flush;
+    for (int i = 0; i < number && op->flush; i++) { // a flush cannot see what no replica has
+        op->undone.names[i] = typed->op[i].lost;
+        op->undone_excuse = typed->op[i].lost != 0 ? typed->op[i].excuse : op->undone_excuse;
+    }
+}
+
+void sim_typed_spreads_floors(struct sim *sim, int node)
+{
+    struct sim_typed *typed = &sim->typed;
+    for (struct sim_typed_op *op = typed->op; op < typed->op + typed->count; op++) {
+        if (!op->flush || op->armed || op->over != 0 || op->request.node != node)
+            continue;
+        for (enum sim_typed_key key = 0; key < SIM_TYPED_KEYS; key++)
+            sim_typed_check(sim, key, true);
+        op->armed = true;
+    }
+}
+
+void sim_typed_succeeds(struct sim *sim, int number)
+{
+    struct sim_typed *typed = &sim->typed;
+    const struct sim_typed_op *op = &typed->op[number];
+    sim_typed_acknowledged(sim, number);
+    // A write that is present after a flush is not below its watermark, and so needs no excuse.
+    bool doubted = sim_typed_adds(op) &&
+                   find_fate(typed, number, __builtin_ctz(op->names)).unread == SIM_EXCUSED_FLUSH;
+    for (enum sim_typed_key key = 0; key < SIM_TYPED_KEYS; key++)
+        if (op->flush || (doubted && op->key == key))
+            sim_typed_check(sim, key, false);
+}
+
+void sim_typed_review(struct sim *sim)
+{
+    for (enum sim_typed_key key = 0; key < SIM_TYPED_KEYS && !sim->quiet; key++)
+        if (sim->typed.has_excuses[key])
+            sim_typed_check(sim, key, false);
+}
+
+// ---- the end of a run ------------------------------------------------------------------------
+
+static void audit_write(struct sim *sim, int number, int name, bool there)
+{
+    const struct sim_typed_op *write = &sim->typed.op[number];
+    struct fate fate = find_fate(&sim->typed, number, name);
     if (there && write->rejected == write->sent)
-        return "is there, and was rejected";
-    if (is_lossy(sim))
-        return NULL;
-    if (there)
-        return must_go ? "is there, and was replaced" : NULL;
-    return may_go ? NULL : "is lost";
+        fail(sim, number, name, "is there, and was rejected");
+    if (there && fate.must_go)
+        fail(sim, number, name, "is there, and was replaced");
+    if (fate.must_go || fate.undone != SIM_CHECKED)
+        sim_count(sim, SIM_REMOVALS, fate.must_go ? SIM_CHECKED : fate.undone);
+    if (!write->done)
+        return;
+    enum sim_verdict duty = find_duty(write, name, &fate);
+    if (!there && duty == SIM_CHECKED)
+        fail(sim, number, name, "is lost");
+    sim_count(
+        sim, write->type == GR_TYPE_STRING ? SIM_COUNTER_WRITES : SIM_COLLECTION_WRITES, duty);
 }
 
 static void audit_writes(struct sim *sim, enum sim_typed_key key, const struct gr_record *stored)
 {
     const struct sim_typed *typed = &sim->typed;
-    uint8_t there[SIM_TYPED_OPS_MAX] = {0};
-    if (!decode(typed, key, stored, there)) {
-        if (!is_lossy(sim))
-            sim_oracle_fail(&sim->oracle, "typed key %d has a sum that no increments make", key);
-        return;
-    }
+    struct sim_typed_set there = sim_typed_decode(typed, key, stored);
+    if (there.unsound)
+        sim_oracle_fail(&sim->oracle, "typed key %d has a sum that no increments make", key);
     for (int i = 0; i < typed->count; i++) {
         const struct sim_typed_op *op = &typed->op[i];
-        bool writes =
-            op->verb == GR_VERB_ADD || op->verb == GR_VERB_INSERT || op->verb == GR_VERB_SET;
-        for (int name = 0; name < SIM_TYPED_NAMES && op->key == key && writes; name++) {
-            const char *wrong =
-                op->names >> name & 1 ? judge(sim, i, name, there[i] >> name & 1) : NULL;
-            if (wrong != NULL && !sim->oracle.failed)
-                sim_oracle_fail(
-                    &sim->oracle, "typed %d, under name %d of key %d, %s", i, name, key, wrong);
-        }
+        for (int name = 0; name < SIM_TYPED_NAMES && op->key == key && sim_typed_adds(op); name++)
+            if (op->names >> name & 1)
+                audit_write(sim, i, name, there.names[i] >> name & 1);
     }
 }
 
@@ -221,7 +411,7 @@ void sim_typed_audit(struct sim *sim)
                 gr_record_lacks(&stored, &first))
                 sim_oracle_fail(
                     &sim->oracle, "nodes %d and %d differ in typed key %d", owner[0], owner[i], k);
-            else if (has_spent(&stored, gr_node_config(host->node)->actor) && !is_lossy(sim))
+            else if (has_spent(&stored, gr_node_config(host->node)->actor))
                 sim_oracle_fail(
                     &sim->oracle, "node %d keeps a spent share of typed key %d", owner[i], k);
         }

@@ -121,6 +121,11 @@ uint64_t sim_written(const struct sim *sim, int node)
     return sim->node[node].disk.applied;
 }
 
+void sim_count(struct sim *sim, enum sim_subject subject, enum sim_verdict verdict)
+{
+    sim->report->verdicts.count[subject][verdict]++;
+}
+
 void sim_note(struct sim *sim, uint64_t number)
 {
     uint64_t pair[2] = {sim->report->digest, number};
@@ -148,38 +153,24 @@ static void start_sync(struct sim *sim, int n, bool due)
     event->ticket = host->disk.applied;
 }
 
-// A node has found that a partition of its store is not what it wrote, and forgets what its clock
-// had seen.
-static void forget(struct sim *sim, int n, const struct gr_store_write *write)
-{
-    struct sim_node *host = &sim->node[n];
-    if (!sim->ruined && write->row_count > 0)
-        sim_oracle_fail(&sim->oracle, "node %d finds a loss, and nothing was lost", n);
-    sim->oracle.damage = true;
-    sim->lost_any = true; // the clock begins anew, and its first dots are a gap
-    sim->lost_found |= n == sim->lost_node && write->partition == sim->lost_partition;
-    for (int key = 0; key < sim->clients.keys && write->row_count > 0; key++) {
-        if (sim_key_partition(sim, key) != write->partition)
-            continue;
-        sim_oracle_loses(&sim->oracle, n, key, false);
-        if (host->suspect[key]) {
-            host->found[key] = sim_order(sim);
-            host->finding[key] = write->number;
-        }
-        host->suspect[key] = false;
-    }
-}
-
 static void on_write(struct sim *sim, int n, const struct gr_store_write *write)
 {
     struct sim_node *host = &sim->node[n];
     sim->report->writes++;
     if (write->owed != NULL)
-        forget(sim, n, write);
+        sim_ruin_found(sim, n, write);
     if (host->full || host->sync_failed)
         sim_oracle_fail(
             &sim->oracle, "node %d writes, and was told that its store takes nothing", n);
+    struct sim_loss loss = {0};
+    if (write->owed != NULL && write->row_count > 0) // damage-1
+        sim_loss_begin(sim, SIM_EXCUSED_DISK, &loss);
+    sim_typed_writing(sim, write);
+    if (write->floors.count > 0)
+        sim_typed_spreads_floors(sim, n);
     sim_disk_write(&host->disk, write, host->config.actor);
+    sim_loss_end(sim, &loss);
+    sim_typed_trace(sim, n, &write->key);
     if (write->owed_changed && write->owed == NULL)
         sim_oracle_whole(&sim->oracle, n, write->partition);
     for (uint32_t i = 0; i < write->hint_count && !write->hint_remove; i++)
@@ -296,12 +287,14 @@ static void emit(void *host, const struct gr_effect *effect)
             sim_transactions_named(sim, n, effect->named);
         else
             sim_oracle_named(&sim->oracle, n, effect->named);
+        if (effect->named->id.run == 0)
+            sim_typed_expires(sim, &effect->named->key);
         break;
     case GR_EFFECT_SAW:
         if (effect->ticket >= TRANSACTION_TICKET)
             sim_transactions_saw(sim, effect->command, effect->result);
         else
-            sim_typed_saw(sim, effect->ticket, effect->result);
+            sim_typed_saw(sim, &effect->command->request, effect->result);
         break;
     case GR_EFFECT_LOG:
         sim_tell(sim, "node %d, of partition %u: %s", n, effect->partition, effect->text);
@@ -319,7 +312,9 @@ void sim_step(struct sim *sim, int n, struct gr_event *event)
     struct emission emission = {sim, n};
     struct gr_sink sink = {emit, &emission};
     gr_node_step(host->node, event, &sink);
-    struct gr_node_stats stats = gr_node_stats(host->node);
+    struct gr_node_stats stats = {0}; // without memory there are no calls, and the rest is costly
+    if (gr_node_memory(host->node) > 0)
+        stats = gr_node_stats(host->node);
     if (stats.memory > host->config.memory_max || stats.calls > host->config.calls_max)
         sim_oracle_fail(&sim->oracle, "node %d: %u calls, %zu bytes: over its bounds", n,
             stats.calls, stats.memory);
@@ -328,6 +323,7 @@ void sim_step(struct sim *sim, int n, struct gr_event *event)
         return;
     }
     sim_staleness_check(sim, n);
+    sim_progress_step(sim, n);
     struct gr_instant deadline = gr_node_deadline(host->node);
     if (deadline.ns < host->tick_at) {
         host->tick_at = deadline.ns;
@@ -408,7 +404,12 @@ void sim_crash(struct sim *sim, int n)
     for (int key = 0; key < SIM_KEYS_MAX; key++)
         host->suspect[key] |= host->finding[key] > host->disk.synced + kept;
     memset(host->finding, 0, sizeof host->finding);
+    struct sim_loss loss = {0};
+    if (kept < unsynced)
+        sim_loss_begin(sim, SIM_EXCUSED_CRASH, &loss);
     sim_disk_crash(&host->disk, host->disk.synced + kept);
+    sim_loss_end(sim, &loss);
+    sim_typed_crashed(sim, n);
     for (int c = 0; c < SIM_CLIENTS_MAX; c++) {
         if (host->ticket[c] != 0)
             sim_clients_abandon(&sim->clients, host->ticket[c] - 1);
@@ -626,6 +627,7 @@ static bool world_event(struct sim *sim, struct sim_event *event)
     case RELINK:
         sim_network_relink(sim);
         sim_horizon_call(sim);
+        sim_typed_review(sim);
         sim_push(sim, RELINK, -1, RELINK_MS * MS);
         break;
     case START:

@@ -192,6 +192,9 @@ struct sim_node {
     uint64_t found[SIM_KEYS_MAX];         // order of when that was last found out, or 0
     int64_t complete_ns[SIM_KEYS_MAX];    // of each key's partition, when that was last checked
     int64_t bad_at;                       // when something was last wrong with it
+    uint64_t ruined_rows;                 // partitions that have lost a row here, a bit each
+    uint64_t refusals, hints_refused;     // for lack of queue space or time, in this run,
+    int64_t overloaded_at, hints_full_at; // and when the last of each was
 };
 
 // An action that goes on: what is needed to end it.
@@ -226,9 +229,10 @@ struct sim {
     int node_count;
     struct sim_node node[SIM_NODES_MAX];
     struct sim_going going[SIM_ACTIONS_MAX];
-    bool cut[SIM_NODES_MAX][SIM_NODES_MAX];         // [from][to]
-    uint64_t sent[SIM_NODES_MAX][SIM_NODES_MAX];    // messages, to draw their fate by
-    int64_t link_bad[SIM_NODES_MAX][SIM_NODES_MAX]; // when something last went wrong there
+    bool cut[SIM_NODES_MAX][SIM_NODES_MAX];           // [from][to]
+    uint64_t sent[SIM_NODES_MAX][SIM_NODES_MAX];      // messages, to draw their fate by
+    int64_t link_bad[SIM_NODES_MAX][SIM_NODES_MAX];   // when something last went wrong there
+    int64_t matched_at[SIM_NODES_MAX][SIM_NODES_MAX]; // when the last MATCHED arrives
     // Links that deliver in order, each with a constant extra delay.
     bool in_order;
     uint32_t stalls; // per mille of the messages that delay their link by STALL_US
@@ -262,6 +266,25 @@ struct sim {
 #define AUDIT_TICKET       ((uint64_t)SIM_CLIENTS_MAX << 32)
 #define TYPED_TICKET       (AUDIT_TICKET << 1)
 #define TRANSACTION_TICKET (AUDIT_TICKET << 2)
+
+// copies.c
+// What all disks together have of a key, less what a flush watermark covers.
+struct sim_copies {
+    struct gr_record replicas, all; // the latter includes hints
+    bool unreadable;                // some replica is, and has been left out
+};
+// The result is in `arena`. `ruined` has a bit for each node where a row of the key was ruined.
+struct sim_copies sim_copies_read(
+    struct sim *sim, const struct gr_key *key, unsigned ruined, struct gr_arena *arena);
+// A fault that may destroy data. It takes place between sim_loss_begin and sim_loss_end.
+struct sim_loss {
+    enum sim_verdict excuse; // of what it destroys
+    bool watched;
+    struct gr_arena arena;
+    struct sim_copies before[SIM_TYPED_KEYS]; // or of the ledgers
+};
+void sim_loss_begin(struct sim *sim, enum sim_verdict excuse, struct sim_loss *ret);
+void sim_loss_end(struct sim *sim, struct sim_loss *loss);
 
 // horizon.c
 void sim_horizon_start(struct sim *sim, int n, uint64_t bits); // as which actor
@@ -318,6 +341,10 @@ bool sim_rings_change(struct sim *sim, const struct sim_action *action);
 bool sim_rings_remove(struct sim *sim, int node, const struct sim_action *action);
 // Everybody knows who owns that partition, all of them hold it, and nobody else does.
 bool sim_settled(const struct sim *sim, uint32_t partition);
+// The running nodes that know the latest ring and the holders of that partition, a bit each.
+unsigned sim_informed(const struct sim *sim, uint32_t partition);
+// The node has a report from every other one that was made under its own ring (holder-7).
+bool sim_has_all_reports(const struct sim *sim, int node);
 void sim_audit_rings(struct sim *sim);
 
 // faults.c
@@ -345,6 +372,9 @@ struct gr_wall sim_clocks_time(struct sim *sim, int node);
 bool sim_ruin_begin(struct sim *sim, const struct sim_action *action, struct sim_going *going);
 int64_t sim_ruin_lasts(const struct sim_action *action); // until then, in ms
 void sim_ruin_end(struct sim *sim, const struct sim_action *action, struct sim_going *going);
+// A node has found that a partition of its store is not what it wrote, and forgets what its clock
+// had seen.
+void sim_ruin_found(struct sim *sim, int n, const struct gr_store_write *write);
 
 // replicas.c
 void sim_audit_replicas(struct sim *sim);

@@ -331,6 +331,8 @@ bool gr_node_damaged(const struct gr_node *node, uint32_t partition);
 // It holds all that the partition's owners are to hold; it has some of it, or is dropping it.
 bool gr_node_held(const struct gr_node *node, uint32_t partition);
 bool gr_node_has(const struct gr_node *node, uint32_t partition);
+// It holds the partition, and has not stopped serving it as a former owner (holder-6).
+bool gr_node_shows(const struct gr_node *node, uint32_t partition);
 // As far as it knows, of each partition R and W are held, where this node's clients ask for them;
 // somebody holds anything at all. In a cluster that has just been made nobody does: there all must
 // have said so first.

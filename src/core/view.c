@@ -91,6 +91,11 @@ struct gr_sum gr_node_sum(const struct gr_node *node, uint32_t partition)
     return node->partition[partition].sum;
 }
 
+bool gr_node_shows(const struct gr_node *node, uint32_t partition)
+{
+    return gr_holder_shows(node, partition);
+}
+
 bool gr_node_held(const struct gr_node *node, uint32_t partition)
 {
     gr_assert(partition < node->ring->partitions);
