@@ -107,6 +107,7 @@ if sim_sources.length() > 0
         test('sim canaries', sim_exe, args: ['--canaries', '--file', files('canaries.txt'), '--tap'], suite: 'sim', protocol: 'tap', timeout: 600)
         test('sim rare probes', sim_exe, args: '--rare-probes', suite: 'sim', protocol: 'tap', timeout: 600)
         test('sim known failures', sim_exe, args: ['--known-failures', '--tap'], suite: 'sim', protocol: 'tap', timeout: 300)
+        test('sim oracles', files('oracles_test'), args: sim_exe, suite: 'sim', protocol: 'tap', timeout: 300)
         test('sim minimise', files('minimise_test'), args: sim_exe, suite: 'sim', protocol: 'tap', timeout: 300)
     endif
 endif

@@ -23,6 +23,8 @@
     X(REJECT_LATE, "reject-late", "a write that was sent is called rejected")                      \
     X(OLD_CACHE, "old-cache", "the record cache is not changed by a write")                        \
     X(NO_DEDUPE, "no-dedupe", "a frame that comes twice is taken twice")                           \
+    X(ELEMENT_LOST, "element-lost", "a command that adds several elements omits the last")         \
+    X(NEEDLESS_REFUSAL, "needless-refusal", "a get is refused unless all owners are reachable")    \
     X(SILENT_KEPT, "silent-kept", "a get waits for a value although R others have answered")       \
     X(NEWCOMER_UNUSED, "newcomer-unused", "a new owner never serves as a fallback node")           \
     X(SPARE_UNAWAITED, "spare-unawaited", "a seat does not wait for a spare node's sync")          \

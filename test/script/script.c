@@ -136,8 +136,10 @@ static bool all_named(void)
         bool of_pages = c >= GR_CANARY_PAGE_RAISES && c <= GR_CANARY_PURGE_UNEXPIRED;
         // test/unit/backup_test.c
         bool of_backups = c >= GR_CANARY_DUMP_QUORUM_ONLY && c <= GR_CANARY_RESTORE_LIMITED;
-        if (!named[c] && !of_backups && !of_pages && !of_lag && !of_buckets && !of_speed &&
-            !of_disks && !of_types && !of_host && !of_members && !of_time) {
+        // sim/oracles_test
+        bool planted = c == GR_CANARY_ELEMENT_LOST || c == GR_CANARY_NEEDLESS_REFUSAL;
+        if (!named[c] && !planted && !of_backups && !of_pages && !of_lag && !of_buckets &&
+            !of_speed && !of_disks && !of_types && !of_host && !of_members && !of_time) {
             fprintf(stderr, "no script names %s\n", gr_canary_name((enum gr_canary)c));
             all = false;
         }

@@ -98,8 +98,10 @@ static void replace(struct gr_node *node, struct gr_decision *d, const struct gr
             : gr_change_begin(arena, d->seen, &d->read.value, origin->time, canary);
     struct gr_record removes = gr_change_remove(arena, d->seen, names, canary);
     struct gr_sibling like = {.origin = *origin, .expires = request->expires};
+    struct gr_scope added = *names;
+    added.count -= added.count > 1 && !GR_RULE(node, ELEMENT_LOST);
     struct gr_record inserts =
-        adds ? gr_change_insert(arena, names, values, &like) : GR_RECORD_NOTHING;
+        adds ? gr_change_insert(arena, &added, values, &like) : GR_RECORD_NOTHING;
     removes = gr_record_merge(arena, &first, &removes);
     d->delta = gr_change_sign(arena, &removes, &inserts, &d->dot);
 }
