@@ -48,6 +48,10 @@ if get_option('fuzz')
     add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
 endif
 
+# Under the sanitizers, optimizing takes three times as long as compiling. It pays only for the code that the
+# simulator runs, so the other libraries take these options.
+cold_options = get_option('b_sanitize') == 'none' or get_option('fuzz') ? [] : ['optimization=0']
+
 # Private headers are "room/file.h"; sim, test and bench are rooms at the top of the tree.
 inc = include_directories('src')
 inc_top = include_directories('.')

@@ -9,11 +9,13 @@ test_hooks_lib = static_library(
 test_hooks_dep = declare_dependency(
     include_directories: [inc, inc_top, include_directories('.')],
     link_with: test_hooks_lib,
+    # There are well over a hundred test programs, and lld links one in a quarter of the time.
+    link_args: cc.get_supported_link_arguments('-fuse-ld=lld'),
     dependencies: gr_base_dep,
 )
 
-# Optimizing a test program fully takes longer than running it.
-test_options = get_option('optimization') == '3' ? ['optimization=1'] : ['optimization=0']
+# Optimizing a test program fully takes longer than running it. build/quick has its debug information.
+test_options = get_option('optimization') == '3' ? ['optimization=1', 'debug=false'] : ['optimization=0']
 
 # cmocka prints one TAP line per case, which tools/test-all counts.
 test_env = environment()

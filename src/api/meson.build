@@ -15,6 +15,7 @@ gr_api_lib = static_library(
     gr_api_sources,
     include_directories: inc,
     dependencies: gr_api_deps,
+    override_options: cold_options,
 )
 gr_api_dep = declare_dependency(
     include_directories: inc,

@@ -73,8 +73,7 @@ if gramme_sources.length() > 0
             gr_client_dep,
         ],
         c_args: '-DGRAMME_VERSION="@0@"'.format(meson.project_version()),
-        # No test depends on the speed of this code under the sanitizers, and optimizing it takes long.
-        override_options: get_option('b_sanitize') == 'none' ? [] : ['optimization=0'],
+        override_options: cold_options,
         install: true,
     )
     # The program prints its man pages and completion scripts, from the tables that it runs by.

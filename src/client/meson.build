@@ -17,6 +17,7 @@ if gr_client_sources.length() > 0
         gr_client_sources,
         include_directories: [inc, inc_public],
         dependencies: gr_client_deps,
+        override_options: cold_options,
         gnu_symbol_visibility: 'hidden',
     )
     gr_client_dep = declare_dependency(

@@ -27,6 +27,7 @@ if not llhttp_dep.found()
             'llhttp',
             [llhttp_sources / 'api.c', llhttp_sources / 'http.c', llhttp_sources / 'llhttp.c'],
             c_args: llhttp_flags + ['-w'],
+            override_options: cold_options,
         ),
     )
 endif
@@ -44,6 +45,7 @@ gr_http_lib = static_library(
     [gr_http_sources, gr_http_console],
     include_directories: inc,
     dependencies: gr_http_deps,
+    override_options: cold_options,
 )
 gr_http_dep = declare_dependency(
     include_directories: inc,

@@ -59,6 +59,7 @@ gr_redis_lib = static_library(
     gr_redis_sources,
     include_directories: inc,
     dependencies: gr_redis_deps,
+    override_options: cold_options,
 )
 gr_redis_dep = declare_dependency(
     include_directories: inc,

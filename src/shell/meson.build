@@ -94,6 +94,7 @@ if gr_shell_sources.length() > 0
         gr_shell_sources,
         include_directories: inc,
         dependencies: gr_shell_deps,
+        override_options: cold_options,
         c_args: '-DGRAMME_VERSION="@0@"'.format(meson.project_version()),
     )
     gr_shell_dep = declare_dependency(
