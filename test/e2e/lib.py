@@ -25,7 +25,7 @@ import traceback
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 GRAMME = os.environ.get("GRAMME") or os.path.join(ROOT, "build/release/src/bin/gramme")
 READY_S_MAX = 90
-LOOK_S = 0.02  # between two polls
+LOOK_S, LOOK_S_MAX = 0.02, 0.4  # between two polls
 PORT_FIRST, PORT_BLOCK, PORT_BLOCKS = 20000, 1400, 9  # all below the ephemeral ports
 BUSY_MACHINE = "E2E_BUSY_MACHINE" in os.environ  # set by `make quick` and `make test`, which run parts in parallel
 PROOF = "E2E_PROOF" in os.environ  # set by `make proof`
@@ -62,11 +62,15 @@ def environment():
 
 
 def poll(condition, seconds):
-    """Calls condition() until it returns a true value or the time is up. Returns its last value."""
+    """Calls condition() until it returns a true value or the time is up. Returns its last value.
+
+    On a busy machine, a slow condition gets a longer pause: one that starts a program would otherwise take a core."""
     deadline = time.monotonic() + seconds
-    while not (value := condition()) and time.monotonic() <= deadline:
-        time.sleep(LOOK_S)
-    return value
+    while True:
+        began = time.monotonic()
+        if (value := condition()) or time.monotonic() > deadline:
+            return value
+        time.sleep(max(LOOK_S, min(3 * (time.monotonic() - began), LOOK_S_MAX) if BUSY_MACHINE else 0))
 
 
 class Cases:
@@ -261,14 +265,17 @@ def hints(at):
 def drained(at, away=None, seconds=60):
     """Asks until every node answers and none keeps hints; returns what is kept when time is up.
     The node `away` need not answer, and what is owed to it may be kept."""
-    deadline = time.monotonic() + seconds
-    while True:
+    kept = {}
+
+    def is_drained():
+        nonlocal kept
         kept = {node: None if owed is None else {to: count for to, count in owed.items() if to != away}
                 for node, owed in hints(at).items() if node != away}
         kept = {node: owed for node, owed in kept.items() if owed != {}}
-        if not kept or time.monotonic() >= deadline:
-            return kept
-        time.sleep(LOOK_S)
+        return not kept
+
+    poll(is_drained, seconds)
+    return kept
 
 
 def redis_cli(port, *words, **more):

@@ -19,7 +19,7 @@ from lib import Cases
 from manual.hosts import GIVE_UP_S, Hosts
 from manual.pages import Procedure, Step, steps_of
 
-POLL_S = 0.05
+POLL_S = 0.3  # each attempt starts a program, which makes a TLS connection and logs in
 QUORUM_MISSED = 5  # the exit status while a link between two nodes is still being established
 # The time that rebalancing and repair take grows with the number of partitions.
 SMALLER = {"partitions = 1024": "partitions = 32"}

@@ -1,10 +1,10 @@
 <?php
-// One step (see run) of a tagged cache: laravel.php PORT STEP. Database 2.
+// One step (see run) of a tagged cache: laravel.php PORT STEP HALF. Database 2.
 //
 // Debian has Laravel 8, so this sends the commands of Laravel 10 and later through phpredis. A tag is a sorted set
 // of keys, whose scores are their expiry times.
-const HALF = 10000;
-[, $port, $step] = $argv;
+[, $port, $step, $half] = $argv;
+define('HALF', (int)$half);
 $redis = new Redis();
 must($redis->connect('127.0.0.1', (int)$port, 60, null, 0, 300) && $redis->select(2), 'connect');
 

@@ -1,13 +1,13 @@
 <?php
-// One step (see run) of Symfony's tag adapter and Lock component: symfony.php PORT STEP. Database 1.
+// One step (see run) of Symfony's tag adapter and Lock component: symfony.php PORT STEP HALF. Database 1.
 require_once 'Symfony/Component/Cache/autoload.php';
 require_once 'Symfony/Component/Lock/autoload.php';
 
 use Symfony\Component\Cache\Adapter\{RedisAdapter, RedisTagAwareAdapter};
 use Symfony\Component\Lock\{Key, LockFactory, Store\RedisStore};
 
-const HALF = 10000;
-[, $port, $step] = $argv;
+[, $port, $step, $half] = $argv;
+define('HALF', (int)$half);
 set_error_handler(fn($level, $text) => throw new ErrorException($text), E_WARNING | E_NOTICE | E_USER_WARNING);
 $redis = RedisAdapter::createConnection("redis://127.0.0.1:$port/1", ['read_timeout' => 300]);
 $cache = new RedisTagAwareAdapter($redis, 'shop', 3600);
