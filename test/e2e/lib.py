@@ -30,7 +30,7 @@ PORT_FIRST, PORT_BLOCK, PORT_BLOCKS = 20000, 1400, 9  # all below the ephemeral 
 BUSY_MACHINE = "E2E_BUSY_MACHINE" in os.environ  # set by `make quick` and `make test`, which run parts in parallel
 PROOF = "E2E_PROOF" in os.environ  # set by `make proof`
 # Partitions are repaired and transferred one by one, so suites that do much of that use fewer than the default.
-FEW_PARTITIONS = 1024 if PROOF else 128
+FEW_PARTITIONS = 1024 if PROOF else 64
 LOG_BYTES_MAX = 64 << 20  # of one file that a failed suite keeps
 
 temporary_dirs = []
