@@ -298,9 +298,11 @@ static void peer_asks(struct world *world)
         .id = world->counter,
         .key = world->key[below(world, KEYS)],
         .dot = dot,
-        .owed_to = 1 + below(world, MEMBERS),
         .record = {.sibling = &sibling, .count = below(world, 2)}};
     m.record.context = gr_context_make(&world->arena, NULL, 0, &dot, 1);
+    // This ring never changes, so hints name owners. Golden scripts cover the others (hint-9).
+    uint32_t partition = gr_ring_partition(&world->ring, m.key.slot);
+    m.owed_to = id_of(world, gr_ring_owners(&world->ring, partition)[below(world, world->ring.n)]);
     world->asked[m.id] = dot;
     say(world, peer, &m);
 }

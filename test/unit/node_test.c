@@ -335,6 +335,15 @@ static struct gr_command some_command(struct world *world, struct gr_key key)
     return command;
 }
 
+// An owner, or a member that does not exist. Golden scripts cover other members (hint-9).
+static uint64_t hint_target(struct world *world, const struct gr_key *key)
+{
+    const struct gr_ring *ring = &world->ring;
+    uint32_t position = below(world, ring->n + 1U);
+    const uint16_t *owner = gr_ring_owners(ring, gr_ring_partition(ring, key->slot));
+    return position == ring->n ? MEMBERS + 1 : ring->member[owner[position]].id;
+}
+
 static void peer_asks(struct world *world)
 {
     static const enum gr_message_type type[] = {GR_MSG_COMMAND, GR_MSG_DRAW, GR_MSG_DELTA,
@@ -357,7 +366,7 @@ static void peer_asks(struct world *world)
     bool stands_in = (m.type == GR_MSG_DELTA || m.type == GR_MSG_READ) && chance(world, 300);
     *counter += m.type == GR_MSG_DELTA && !stands_in;
     if (stands_in) {
-        m.owed_to = 1 + below(world, MEMBERS + 1);
+        m.owed_to = hint_target(world, &m.key);
         m.dot = (struct gr_dot){{102, 1}, ++world->hint_counter};
     }
     uint64_t passed[] = {1 + below(world, MEMBERS + 1), 1 + below(world, MEMBERS)};
