@@ -70,6 +70,10 @@ enum gr_err gr_rocks_failed(struct gr_rocks *rocks, char *status, enum gr_err in
 // The first row that the journal tells of a key that is not below that one.
 uint32_t gr_rocks_find_told(const struct gr_rocks *rocks, struct gr_bytes key);
 
+// rocksdb_sync.c: syncs the part of the log that has been flushed. Returns NULL, or an error text
+// in the form of the C API, which the caller frees.
+char *gr_rocks_sync_log(rocksdb_t *db);
+
 // rocksdb_scan.c, as in struct gr_store_engine.
 rocksdb_readoptions_t *gr_rocks_reading_in(struct gr_store_snapshot *snapshot);
 struct gr_store_snapshot *gr_rocks_snapshot_open(struct gr_store *store);

@@ -24,8 +24,8 @@
 //   rocksdb-7  The log's buffer is written to its file under `log_lock`, and whoever fails there
 //       sets `broken` before it lets go. Debian's library has its assertions on: a thread that
 //       appends to a log in which another has just failed ends the process
-//       (facebook/rocksdb#12448), and a node whose disk is full is to be read from. The sync stands
-//       apart, and flushes once more what was applied since: there the race is small, not gone. A
+//       (facebook/rocksdb#12448), and a node whose disk is full is to be read from. The sync runs
+//       without the lock and never writes the buffer. A failed sync triggers no assertion. A
 //       write that finds the log failed by a sync is STALLED until that has said why.
 //   rocksdb-8  An apply that does not wait touches no file, but for the one in two hundred that
 //       begins a new log: what does not fit into the log's buffer any more is refused until that is
@@ -372,14 +372,19 @@ static bool lock_log(struct gr_rocks *rocks, bool patient)
     return pthread_mutex_clocklock(&rocks->log_lock, CLOCK_MONOTONIC, &until) == 0;
 }
 
-static enum gr_err flush_log(struct gr_rocks *rocks, bool and_sync)
+// Classifies the result of a flush or a sync of the log. Any failure breaks the store.
+static enum gr_err log_result(struct gr_rocks *rocks, char *status)
 {
-    char *status = NULL;
-    rocksdb_flush_wal(rocks->db, and_sync, &status);
-    if (!and_sync)
-        rocks->log_buffered = 0;
     return status == NULL ? GR_OK
                           : gr_rocks_breaks(rocks, gr_rocks_failed(rocks, status, GR_ERR_IO));
+}
+
+static enum gr_err flush_log(struct gr_rocks *rocks)
+{
+    char *status = NULL;
+    rocksdb_flush_wal(rocks->db, false, &status);
+    rocks->log_buffered = 0;
+    return log_result(rocks, status);
 }
 
 // What has failed the log: the sync under way is about to say it.
@@ -402,7 +407,7 @@ static enum gr_err write_batch(struct gr_rocks *rocks, rocksdb_writebatch_t *bat
         return GR_ERR_STALLED;
     enum gr_err err = (enum gr_err)atomic_load(&rocks->broken);
     if (err == GR_OK && rocks->log_buffered + bytes > LOG_BUFFER_BYTES)
-        err = patient ? flush_log(rocks, false) : GR_ERR_STALLED;
+        err = patient ? flush_log(rocks) : GR_ERR_STALLED;
     if (err == GR_OK) {
         rocksdb_write(
             rocks->db, delays ? rocks->write_patiently : rocks->write_now, batch, &status);
@@ -469,12 +474,11 @@ static enum gr_err rocks_sync(struct gr_store *store, uint64_t *ret_number)
     pthread_mutex_lock(&rocks->log_lock);
     enum gr_err err = (enum gr_err)atomic_load(&rocks->broken);
     if (err == GR_OK && wanted)
-        err = flush_log(rocks, false);
+        err = flush_log(rocks);
     pthread_mutex_unlock(&rocks->log_lock);
-    // The C API has no sync without a flush; the buffer is as good as empty now.
     atomic_store(&rocks->syncs, true);
     if (err == GR_OK && wanted)
-        err = flush_log(rocks, true);
+        err = log_result(rocks, gr_rocks_sync_log(rocks->db));
     atomic_store(&rocks->syncs, false);
     if (err == GR_OK)
         rocks->synced = number;

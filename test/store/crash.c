@@ -25,14 +25,6 @@
 #include "test/hooks.h"
 #include "test/store/support.h"
 
-#if defined(__SANITIZE_ADDRESS__)
-#define SANITIZED 1
-#elif defined(__has_feature)
-#define SANITIZED __has_feature(address_sanitizer)
-#else
-#define SANITIZED 0
-#endif
-
 enum { KEYS_OF_BATCH = 4, VALUE_BYTES_MAX = 700, SMALL_BUFFER = 1 };
 
 static uint64_t seed = 1978;
@@ -323,10 +315,8 @@ static void test_refused_apply(void **state)
     refused("--refused-apply");
 }
 
-#if !SANITIZED
-// What one thread is refused the other meets too, at any point of its own call. The race that is
-// left (rocksdb-7) is microseconds in a release; a sanitizer makes it long enough to be
-// met.
+// rocksdb-7: a log failure on one thread must not abort another thread that is in the middle of a
+// write.
 static void test_refused_either(void **state)
 {
     (void)state;
@@ -337,7 +327,6 @@ static void test_refused_either(void **state)
         test_dir_make();
     }
 }
-#endif
 
 // A power cut leaves any beginning of the log, a bad disk any byte of it: what is recovered is a
 // prefix, and what is written after that stays.
@@ -567,9 +556,7 @@ int main(int count, char **arguments)
         CASE(test_kill),
         CASE(test_refused_sync),
         CASE(test_refused_apply),
-#if !SANITIZED
         CASE(test_refused_either),
-#endif
         CASE(test_cut_log),
         CASE(test_damaged_table),
         CASE(test_compaction_meets_damage),
