@@ -563,7 +563,7 @@ static void test_other_versions(void **state)
     } table[] = {
         {"Gr\x01\x02\x00\x05\x05",
             "a node must be upgraded, and a rolling upgrade from 0.1.0 goes through 0.2.0: it uses "
-            "handshake version 5; b supports 6 to 7"},
+            "handshake version 5; b supports 6 to 7; the next step after 0.2.0 is 0.3.0"},
         {"Gr\x01\x02\x00\x09\x08", "b must be upgraded: it supports handshake versions 6 to 7, "
                                    "the other node 8 to 9"},
     };

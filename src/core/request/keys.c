@@ -84,8 +84,7 @@ static void on_read(struct gr_node *node, const struct gr_page *read, const stru
         .type = GR_MSG_PAGE,
         .id = read->peer_call,
         .status = event->status,
-        .unverified = read->call != 0 ? gr_unverified(node, read->partition)
-                                      : gr_unverified(node, read->partition),
+        .unverified = gr_unverified(node, read->partition),
         .context = event->context,
         .entry = event->entry,
         .entry_count = event->entry_count,

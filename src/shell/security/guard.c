@@ -270,9 +270,7 @@ static bool change_authority(
     const char *awaited = gr_secrets_awaited(server);
     if (rotates && awaited != NULL) {
         snprintf(why, GR_GUARD_WHY_BYTES,
-            "ERR %s is unreachable, or has not loaded the new cluster secret, or does not use peer "
-            "protocol version 6",
-            awaited);
+            "ERR %s is unreachable, or has not loaded the new cluster secret", awaited);
         return false;
     }
     if (rotates)

@@ -342,7 +342,7 @@ static bool check_handshake(
         // Release 0.1.0 logs only the first 126 bytes of this reason, so the remedy comes first.
         refuse_with(h, GR_REFUSAL_VERSION, out,
             "a node must be upgraded, and a rolling upgrade from 0.1.0 goes through 0.2.0: it uses "
-            "handshake version %u; %s supports %u to %u",
+            "handshake version %u; %s supports %u to %u; the next step after 0.2.0 is 0.3.0",
             version, h->self.name, GR_HANDSHAKE_VERSION_MIN, GR_HANDSHAKE_VERSION);
         return false;
     }
