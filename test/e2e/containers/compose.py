@@ -55,7 +55,11 @@ def three_nodes(cases: Cases, image: Image) -> None:
         cases.equal(client.ask("SET", "cart", "milk"), b"OK", "Compose: a client of a published port writes over TLS")
     cases.equal([container.stop() for container in containers], [0] * 3, "Compose: all nodes stop cleanly")
     containers = up(120)
-    cases.equal(containers[2].exec("gramme", "get", "cart", "--r", "3").stdout, "milk\n",
+    # A ready node serves the cluster's R. R=3 also needs every owner to have finished its first transfers.
+    settled = containers[2].exec("gramme", "wait", "settled", "--timeout", f"{WAIT_S}s")
+    cases.ok(settled.returncode == 0, "Compose: the new containers settle", settled.stderr)
+    read = containers[2].exec("gramme", "get", "cart", "--r", "3")
+    cases.equal((read.stdout, read.stderr), ("milk\n", ""),
                 "Compose: new containers on the same volumes have the data")
     for container in containers:
         container.stop()
