@@ -29,6 +29,7 @@ from lib import (GRAMME, LONG_TIMEOUTS, Lines, Resp, RespError, data_format, env
 
 RELAY = os.path.join(os.path.dirname(os.path.abspath(__file__)), "relay", "relay.py")
 READY_S_MAX = 60
+NOTICE_S_MAX = 5
 PORT_PEER, PORT_LANES = 11, 21
 NOWHERE = "127.0.0.1:1"
 
@@ -289,12 +290,13 @@ class Cluster:
     # ---- faults of processes -----------------------------------------------------------------------
 
     def kill(self, node):
-        """SIGKILL; returns when the process is gone."""
+        """SIGKILL; returns when the process is gone and the other nodes have noticed it."""
         self.lose(f"n{node} is killed", nodes=[node])
         self.process[node].kill()
         self.process[node].wait()
         self.process[node].stdout.close()
         self.stopped.discard(node)
+        poll(lambda: not any(node in self.peers_up(other) for other in self.alive), NOTICE_S_MAX)
 
     def start(self, node, settle=True):
         self.launch(node)

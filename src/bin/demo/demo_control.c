@@ -310,7 +310,9 @@ static bool answer(struct gr_demo *demo, const struct gr_demo_caller *caller, bo
 {
     const struct gr_demo_node *node = caller->node >= 0 ? &demo->node[caller->node] : NULL;
     bool late = gr_demo_now_ms() >= caller->deadline_ms;
-    if (caller->wait == GR_DEMO_WAIT_DEAD && node->pid == 0) {
+    // A peer that has not noticed the exit would send it the next command, with an unknown outcome.
+    if (caller->wait == GR_DEMO_WAIT_DEAD && node->pid == 0 &&
+        (late || gr_demo_node_is_noticed(demo, caller->node))) {
         tell(caller, "n%d has stopped\nok\n", caller->node + 1);
     } else if (caller->wait == GR_DEMO_WAIT_DEAD && late) {
         tell(caller, "error: n%d did not stop within %d s; force it with `gramme demo kill %d`\n",
@@ -359,7 +361,8 @@ int64_t gr_demo_control_deadline(const struct gr_demo *demo, bool *ret_links)
         const struct gr_demo_caller *caller = &demo->caller[i];
         if (caller->fd < 0)
             continue;
-        if (caller->wait == GR_DEMO_WAIT_LINKS)
+        if (caller->wait == GR_DEMO_WAIT_LINKS ||
+            (caller->wait == GR_DEMO_WAIT_DEAD && demo->node[caller->node].pid == 0))
             *ret_links = true;
         if (deadline_ms < 0 || caller->deadline_ms < deadline_ms)
             deadline_ms = caller->deadline_ms;

@@ -330,6 +330,15 @@ bool gr_demo_node_settled(const struct gr_demo *demo)
     return true;
 }
 
+bool gr_demo_node_is_noticed(const struct gr_demo *demo, int ended)
+{
+    for (int i = 0; i < demo->count; i++) {
+        if (demo->node[i].pid != 0 && demo->node[i].up && find_wrong(demo, i) == ended)
+            return false;
+    }
+    return true;
+}
+
 void gr_demo_node_unsettled(const struct gr_demo *demo, char *ret_why, size_t why_size)
 {
     snprintf(ret_why, why_size, "the nodes have not connected to each other");
