@@ -19,7 +19,7 @@ from typing import Any
 import yaml  # type: ignore
 from cluster import wait_until
 from containers.runtime import WAIT_S, Container, Image, volume
-from lib import FEW_PARTITIONS, ROOT, Cases, Resp, RespError, info, run, temporary_dir
+from lib import FEW_PARTITIONS, ROOT, Cases, Resp, RespError, info, poll, run, temporary_dir
 from machines import connect
 
 NAMESPACE = "shop"
@@ -301,9 +301,10 @@ def play(cases: Cases, image: Image) -> None:
         pods.delete(ordinal)
     cases.equal(pods.gramme("wait", "settled"), "settled\n", "decommissioned pods do not keep the cluster unsettled")
     expect_keys(cases, pods, keys, "scaled from five to three")
-    cases.ok(any("cannot resolve its host name" in pod.log.read_text() for pod in pods.pods.values()),
-             "a deleted pod's missing DNS name is logged as such")
     lines = [line for line in pods.pods[1].log.read_text().splitlines() if not line.startswith("ready: ")]
     cases.equal({json.loads(line)["node"] for line in lines}, {"gramme-1"}, "the log of a pod is JSON")
-    for ordinal in (2, 1, 0):
+    pods.delete(2)
+    cases.ok(poll(lambda: any("cannot resolve its host name" in pod.log.read_text() for pod in pods.pods.values()),
+                  WAIT_S), "a deleted pod's missing DNS name is logged as such")
+    for ordinal in (1, 0):
         pods.delete(ordinal)
