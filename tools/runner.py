@@ -80,6 +80,12 @@ class Result(NamedTuple):
     output: str = ""
 
 
+def abridge(case: str) -> str:
+    """The first and the last lines of a failed case. A traceback ends with its cause."""
+    lines = case.splitlines()
+    return case if len(lines) <= 13 else "\n".join([*lines[:8], "    ...", *lines[-4:]])
+
+
 def kill_group(group: int) -> None:
     try:
         os.killpg(group, signal.SIGKILL)
@@ -209,8 +215,8 @@ class Runner:
         print(f"{mark:<5} {part.name:<36} {detail}", flush=True)
         if counts.failed and not quiet:
             # Each "not ok" line, with the indented lines that explain it.
-            cases = re.findall(r"^not ok\b.*(?:\n[ \t]+\S.*){0,12}", result.output, re.M)
-            self.failures += [f"{part.name}: {case}" for case in cases or ["failed"]]
+            cases = re.findall(r"^not ok\b.*(?:\n[ \t]+\S.*)*", result.output, re.M)
+            self.failures += [f"{part.name}: {abridge(case)}" for case in cases or ["failed"]]
         if mark != "ok" and not quiet:
             print(result.output[-OUTPUT_SHOWN_MAX:].rstrip() + "\n", flush=True)
 
