@@ -74,6 +74,8 @@ static const struct gr_err_info table[GR_ERR_COUNT] = {
         "a large collection under this key must be deleted first"},
     [GR_ERR_PARTIAL_DELETE] = {GR_CLASS_UNKNOWN, "PARTIAL_DELETE", "INCOMPLETE", 503,
         "the large collection under this key was deleted only in part, so repeat the command"},
+    [GR_ERR_DIVERGED] = {GR_CLASS_RETRY, "DIVERGED", "TRYAGAIN", 503,
+        "the replicas of this large collection differ and are being repaired; nothing was done"},
     [GR_ERR_READ_FIRST] = {GR_CLASS_RETRY, "READ_FIRST", "TRYAGAIN", 503,
         "the key's owner may have missed writes; nothing was done"},
     [GR_ERR_NO_TICKET] = {GR_CLASS_UNKNOWN, "NO_TICKET", "INCOMPLETE", 503,

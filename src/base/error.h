@@ -52,6 +52,7 @@ enum gr_err {
     GR_ERR_LIMIT_LIST = 43,     // a list over 10,000 elements or 8 MiB
     GR_ERR_LIMIT_PAGED = 44,    // a collection over 1,000,000 elements or 256 MiB
     GR_ERR_PARTIAL_DELETE = 45, // some elements of a large key were deleted
+    GR_ERR_DIVERGED = 46,       // the replicas of a paged key differ too much, or keep changing
     GR_ERR_COUNT
 };
 

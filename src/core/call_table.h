@@ -19,6 +19,8 @@ enum gr_call_flag {
     /* A read at quorum R. */                                                                      \
     X(GET, GR_CALL_PATIENT | GR_CALL_LISTENS, ANSWER(STATE), gr_get_on_message,                    \
         gr_get_on_link_down, ignore, gr_get_timer)                                                 \
+    /* The gets that count a paged key whose replicas have diverged. They have the timers. */      \
+    X(RECOUNT, GR_CALL_TRACKS, 0, NULL, ignore, ignore, no_timer)                                  \
     /* Gets that share a message. */                                                               \
     X(BATCH, GR_CALL_PATIENT, 0, NULL, gr_get_batch_on_link_down, ignore, gr_get_batch_timer)      \
     /* An increment that waits for its get, which notices failures and has the timer. */           \

@@ -199,6 +199,10 @@
     X(PAGES_SKIPPED, "pages-skipped", "a write with a key context changes only the head")          \
     X(STALE_TOTALS, "stale-totals", "the totals of a paged key are used after a flush")            \
     X(ANY_LEADER, "any-leader", "any replica answers for a paged key")                             \
+    X(LARGER_TOTAL, "larger-total", "of diverged replicas, the larger total stands for all")       \
+    X(CLOCKS_FORGOTTEN, "clocks-forgotten", "a read forgets the clocks of its earlier round")      \
+    X(HINTS_INCLUDED, "hints-included", "any replica of a paged key includes the hints")           \
+    X(BEHIND_UNLOCKED, "behind-unlocked", "a coordinator that is behind reads without the lock")   \
     X(HEAD_REMOVES, "head-removes", "a repaired head removes the elements of an unpaged key")      \
     X(OWN_STRING_UNREAD, "own-string-unread", "a coordinator ignores its own counter share")       \
     X(PAGED_CACHED, "paged-cached", "a paged key is cached without its page table")                \

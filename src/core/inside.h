@@ -177,6 +177,7 @@ struct gr_node {
     struct gr_list unsent;                    // commands that wait for a ping (command/route.c)
     struct gr_list open_batches;    // reads that wait for the next tick (request/get_batch.c)
     struct gr_list open_increments; // likewise (command/increments.c)
+    uint32_t long_recounts;         // request/get_recount.c
     uint32_t executing;             // commands that this node coordinates, and commits
     struct gr_timer reach_timer;
     struct gr_ownerless ownerless;
@@ -223,6 +224,12 @@ struct gr_node {
     struct gr_repair *repair;
     struct gr_handover *handover;
 };
+
+// The cluster has switched over to the formats that GR_SPOKEN_LARGE_KEYS names.
+static inline bool gr_node_has_large_keys(const struct gr_node *node)
+{
+    return node->config.spoken >= GR_SPOKEN_LARGE_KEYS;
+}
 
 // ---- effect.c -------------------------------------------------------------------------------
 

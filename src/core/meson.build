@@ -93,6 +93,7 @@ gr_core_sources = files(
     'request/get_batch.c',
     'request/get_bounded.c',
     'request/get_combine.c',
+    'request/get_recount.c',
     'request/get_source.c',
     'request/get_steady.c',
     'request/get_targets.c',

@@ -28,8 +28,8 @@
     X(ACK, 4, "ack", 6, on_answer, ack, STATUS)                                                    \
     /* Asks for the state of a key: key, bare, owed_to, scope, bounded. */                         \
     X(READ, 5, "read", 6, on_replica_request, read, KEY)                                           \
-    /* status, unverified, record (filled); recency if `bounded`; one clock if the scope asked     \
-       for it. */                                                                                  \
+    /* status, unverified, record (filled); recency if `bounded`; one clock, or the checksums of   \
+       the pages in hash_list, if the scope asked for that. */                                     \
     X(STATE, 6, "state", 6, on_answer, state, STATUS)                                              \
     /* Read repair, not answered: key, record (filled, with values). The id of a witness is 0      \
        (absence-6). */                                                                             \

@@ -252,7 +252,6 @@ struct gr_result {
 
     union {
         const struct gr_replica_view *view; // EXPLAIN, in preference-list order
-        const struct gr_scope *scope;       // with `combined`: what was read
         const struct gr_dump *dump;         // DUMP, which also has `cursor`
     };
     uint32_t view_count;

@@ -30,7 +30,7 @@ enum {
     CENSUS_WINDOW = 2,
     CENSUS_MORE = 4,
     SCOPE_MORE = 128, // in place of a scope's type: a scope that release 0.2.0 cannot read
-    SCOPE_FLAGS = GR_SCOPE_CLOCK | GR_SCOPE_SUMMARY | GR_SCOPE_UNSKIPPED,
+    SCOPE_FLAGS = GR_SCOPE_CLOCK | GR_SCOPE_SUMMARY | GR_SCOPE_UNSKIPPED | GR_SCOPE_PAGES,
     SCOPE_ALL = 8,
     SCOPE_SECTION = 16,
     // No touch is of these times. They say that one follows:
@@ -631,7 +631,9 @@ struct gr_scope gr_field_read_scope(struct gr_field_in *in)
     if (type <= GR_TYPE_END)
         return (struct gr_scope){.all = type == GR_TYPE_NONE};
     if (type == SCOPE_MORE) {
-        flags = gr_field_read_u8(in, SCOPE_FLAGS | SCOPE_ALL | SCOPE_SECTION);
+        flags = gr_read_u8(&in->reader);
+        if (flags & ~(SCOPE_FLAGS | SCOPE_ALL | SCOPE_SECTION))
+            gr_reader_fail(&in->reader);
         type = gr_read_u8(&in->reader);
     }
     struct gr_scope scope = {.type = type, .all = flags & SCOPE_ALL, .flags = flags & SCOPE_FLAGS};

@@ -46,6 +46,8 @@ struct gr_decision {
 
 // It needs the exact number of elements.
 bool gr_decide_counts(const struct gr_request *request);
+// Its reply or its effect depends on that number. A section needs only the order of the elements.
+bool gr_decide_needs_total(const struct gr_request *request);
 // decide-4. It proceeds without a read quorum.
 bool gr_decide_only_adds(const struct gr_request *request);
 void gr_decide(struct gr_node *node, struct gr_decision *decision);

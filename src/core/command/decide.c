@@ -31,6 +31,12 @@ bool gr_decide_counts(const struct gr_request *request)
     return request->op == GR_OP_GET ? request->scope.count == 0 : request->verb == GR_VERB_MARK;
 }
 
+bool gr_decide_needs_total(const struct gr_request *request)
+{
+    return !gr_scope_selects(&request->scope) || gr_section_needs_total(request->scope.section) ||
+           (request->op == GR_OP_UPDATE && request->verb == GR_VERB_INSERT);
+}
+
 bool gr_decide_only_adds(const struct gr_request *request)
 {
     enum gr_verb verb = request->verb;

@@ -77,6 +77,7 @@ static void start_get(
         .explain = request->op == GR_OP_EXPLAIN,
         .scope = request->scope,
         .counted = request->scope.count == 0,
+        .totals = gr_decide_needs_total(request),
         .timeout = asker->timed ? request->timeout : node->config.read_timeout,
     };
     if (request->freshness != GR_FRESH_QUORUM)

@@ -14,10 +14,11 @@
 //   execute-5  Without a replica (route-4) the order is reversed: lock, read at R, write, and unlock
 //       when the write is answered.
 //   execute-6  Of a paged key, and for a section, the read says whether this replica includes the others
-//       (get_combine-4). If so, it alone is used. If not, the state that was read is used, merged with
-//       this replica's state of the same names and of the key's string value.
+//       (get_combine-4). If so, it alone is used. If not, the command takes the lock and reads again.
+//       That state is merged with this replica's state of the same names and of the key's string value.
 //
 //   with a replica:  READING -> QUEUED -> (WRITING ->) REPLYING
+//   if it is behind: READING -> QUEUED -> READING -> QUEUED -> (WRITING ->) REPLYING
 //   without:         QUEUED -> READING -> (WRITING ->) REPLYING
 //
 // Owns: a copy of the command and of the quorum read, in the call's arena. Limits: calls_max,
@@ -30,9 +31,10 @@ struct task {
     struct gr_lock_owner owner;
     enum { READING, QUEUED, WRITING, REPLYING } state;
     bool blocked;            // QUEUED: behind a lock
+    bool reads_whole;        // its last read was for all of the key
+    bool is_behind;          // execute-6: it reads under the lock
     struct gr_record read;   // at quorum R
-    uint8_t combined;        // enum gr_combined, and unless that is MERGED,
-    struct gr_scope scope;   // what was read
+    uint8_t combined;        // enum gr_combined
     struct gr_result result; // the reply, if the write succeeds
     struct gr_pending pending;
 };
@@ -60,9 +62,11 @@ static void finish(struct gr_node *node, struct task *task, struct gr_result *re
     bool unlocks = command->kind == GR_COMMAND_LOCK ? result->err != GR_OK && !command->has_lock
                                                     : !command->keeps_lock;
     gr_pending_remove(node, &task->pending);
+    if (result->err == GR_ERR_DIVERGED && !gr_node_has_large_keys(node))
+        result->err = GR_ERR_READ_FIRST; // release 0.3.0 does not know that number
     gr_asker_tell(node, &task->call.asker, result, true);
     bool resent = command->kind == GR_COMMAND_COMMIT && result->err == GR_ERR_BUSY; // route-3
-    if (command->local && unlocks && !resent)
+    if ((command->local || task->is_behind) && unlocks && !resent)
         gr_locks_release(node, key_of(task), &task->owner);
     node->executing--;
     gr_call_free(node, &task->call);
@@ -258,7 +262,8 @@ static enum gr_err check_replica(const struct gr_node *node, const struct gr_key
 // True if the task needs a lock that it should already have, and that lock is lost.
 static bool has_lost_lock(struct gr_node *node, const struct task *task)
 {
-    bool needs = task->command.has_lock || task->command.kind == GR_COMMAND_COMMIT;
+    bool needs = task->command.has_lock || task->command.kind == GR_COMMAND_COMMIT ||
+                 (task->is_behind && GR_RULE(node, BEHIND_UNLOCKED));
     return needs && gr_locks_find(node, key_of(task), &task->owner) == NULL &&
            GR_RULE(node, LOST_LOCK_USED);
 }
@@ -270,7 +275,7 @@ static bool take_lock(struct gr_node *node, struct task *task, struct gr_keyop *
         refuse(node, task, GR_ERR_UNREACHABLE);
         return false;
     }
-    if (!task->command.has_lock)
+    if (!task->command.has_lock && !task->is_behind)
         gr_locks_release(node, key_of(task), &task->owner); // of a request that was given up
     if (op->latch->lock == NULL)
         gr_locks_grant(node, op->latch, &task->owner, !task->command.local);
@@ -290,21 +295,6 @@ static bool commit(struct gr_node *node, struct task *task, struct gr_keyop *op)
     return writes;
 }
 
-// execute-6. This replica's key context is not joined, because it would remove the elements that were
-// read but not named.
-static struct gr_record with_own_string(
-    struct gr_arena *arena, const struct gr_record *read, const struct gr_record *own)
-{
-    struct gr_record a = *read, b = *own, result = *read;
-    a.folder = b.folder = NULL;
-    struct gr_record string = gr_record_merge(arena, &a, &b);
-    result.sibling = string.sibling;
-    result.count = string.count;
-    for (uint32_t i = 0; i < string.count; i++)
-        result.context = gr_context_with(arena, &result.context, &string.sibling[i].dot);
-    return result;
-}
-
 // execute-6.
 static struct gr_record combine(struct gr_node *node, const struct task *task,
     const struct gr_scope *scope, const struct gr_record *own, const struct gr_record *read)
@@ -312,15 +302,32 @@ static struct gr_record combine(struct gr_node *node, const struct task *task,
     struct gr_arena *arena = &node->scratch;
     if (task->combined == GR_COMBINED_OWN)
         return *own;
-    if (task->combined == GR_COMBINED_OTHER) {
-        struct gr_record named = gr_change_restate(arena, own, scope);
-        struct gr_record merged = gr_record_merge(arena, read, &named);
-        return GR_RULE(node, OWN_STRING_UNREAD) ? with_own_string(arena, &merged, own) : merged;
-    }
+    if (task->combined == GR_COMBINED_OTHER)
+        return gr_change_overlay(arena, read, own, scope, node->config.canary);
     struct gr_scope rows = {.section = scope->section, .type = scope->type};
     rows.all = !gr_record_is_part(own) && !gr_record_is_part(read);
     struct gr_record a = gr_folder_part(arena, own, &rows), b = gr_folder_part(arena, read, &rows);
     return gr_record_merge(arena, &a, &b);
+}
+
+// A single command keeps a lock of its own only until it has decided.
+static bool run_and_unlock(struct gr_node *node, struct task *task, struct gr_keyop *op,
+    const struct gr_record *seen, const struct gr_pen *pen)
+{
+    struct gr_lock_owner owner = task->owner;
+    bool unlocks = task->is_behind;
+    bool writes = run(node, task, op, seen, pen);
+    if (unlocks)
+        gr_locks_release(node, &op->key, &owner);
+    return writes;
+}
+
+// A single command has no transaction to restart, so it is sent again.
+static enum gr_err check_task(struct gr_node *node, const struct task *task)
+{
+    if (!has_lost_lock(node, task))
+        return check_replica(node, key_of(task));
+    return task->command.kind == GR_COMMAND_RUN ? GR_ERR_BUSY : GR_ERR_RESTART;
 }
 
 static enum gr_turn on_turn(
@@ -330,7 +337,7 @@ static enum gr_turn on_turn(
     if (task == NULL)
         return GR_TURN_DONE;
     gr_assert(task->state == QUEUED);
-    enum gr_err err = has_lost_lock(node, task) ? GR_ERR_RESTART : check_replica(node, &op->key);
+    enum gr_err err = check_task(node, task);
     if (err != GR_OK) {
         refuse(node, task, err);
         return GR_TURN_DONE;
@@ -354,20 +361,22 @@ static enum gr_turn on_turn(
     else if (!complete || !parts_will_do(node, task, read, own, &seen))
         start_read(node, task, gr_record_is_paged(&seen) ? LARGE : WHOLE);
     else if (task->command.kind == GR_COMMAND_RUN)
-        return run(node, task, op, &seen, &pen) ? GR_TURN_WRITES : GR_TURN_DONE;
+        return run_and_unlock(node, task, op, &seen, &pen) ? GR_TURN_WRITES : GR_TURN_DONE;
     else if (take_lock(node, task, op))
         send_grant(node, task, &seen, &pen);
     return GR_TURN_DONE;
 }
 
-// execute-5.
-static enum gr_turn on_local_turn(
+// execute-5, execute-6.
+static enum gr_turn on_lock_turn(
     struct gr_node *node, struct gr_keyop *op, const struct gr_record *filled)
 {
     (void)filled;
     struct task *task = find(node, op->call);
-    if (task != NULL && take_lock(node, task, op))
-        start_read(node, task, AS_NAMED);
+    if (task == NULL || (GR_RULE(node, BEHIND_UNLOCKED) && !take_lock(node, task, op)))
+        return GR_TURN_DONE;
+    task->is_behind = !task->command.local;
+    start_read(node, task, task->is_behind ? LARGE : AS_NAMED);
     return GR_TURN_DONE;
 }
 
@@ -409,10 +418,11 @@ static void on_read(
     } else if (task->command.local) {
         gr_ownerless_note_read(node, key_of(task), read->merged);
         on_local_read(node, task, read->merged);
+    } else if (read->combined == GR_COMBINED_BEHIND && task->command.has_lock) {
+        task->is_behind = true;
+        start_read(node, task, LARGE);
     } else {
         task->combined = read->combined;
-        if (read->combined != GR_COMBINED_MERGED)
-            task->scope = gr_scope_copy(&task->call.arena, read->scope);
         enqueue_with(node, task, read->merged);
     }
 }
@@ -428,12 +438,15 @@ static void start_read(struct gr_node *node, struct task *task, enum extent exte
         .scope = gr_command_scope(command),
         .coordinates = !command->local,
         .is_large = extent == LARGE,
+        .is_behind = task->is_behind,
         .counted = is_counted(command),
+        .totals = command->kind == GR_COMMAND_LOCK || gr_decide_needs_total(request),
         .anyhow = command->kind == GR_COMMAND_LOCK ? command->anyhow : gr_decide_only_adds(request),
         .background = extent != AS_NAMED,
         .timeout = asker.timed ? request->timeout : node->config.read_timeout};
     options.scope.all |= extent == WHOLE;
     task->state = READING;
+    task->reads_whole = extent == WHOLE;
     gr_timer_stop(&node->timers, &task->call.timer); // the get has its own
     if (command->local && options.anyhow && gr_ownerless_skips_read(node, key_of(task)))
         on_local_read(node, task, &GR_RECORD_NOTHING);
@@ -464,27 +477,50 @@ static void on_ended(struct gr_node *node, const struct gr_keyop *op, enum gr_er
 
 static const struct gr_keyop_to to_task = {
     .turn = on_turn, .blocked = on_blocked, .is_wanted = is_wanted, .stored = on_ended};
-static const struct gr_keyop_to to_local_task = {
-    .turn = on_local_turn, .blocked = on_blocked, .is_wanted = is_wanted, .stored = on_ended};
+static const struct gr_keyop_to to_lock = {
+    .turn = on_lock_turn, .blocked = on_blocked, .is_wanted = is_wanted, .stored = on_ended};
+
+// What the coordinator reads of its own replica, in node->scratch.
+static struct gr_scope own_scope(struct gr_node *node, const struct task *task)
+{
+    struct gr_arena *arena = &node->scratch;
+    if (task->command.kind == GR_COMMAND_COMMIT)
+        return gr_scope_of(arena, &task->command.draft); // folder-4
+    struct gr_scope scope = gr_command_scope(&task->command);
+    scope.flags = 0;
+    if (task->combined != GR_COMBINED_OTHER) {
+        scope.all |= task->combined == GR_COMBINED_MERGED && !gr_record_is_part(&task->read);
+        scope.all |= task->reads_whole;
+        return scope;
+    }
+    // execute-6. Its own section could have other elements.
+    struct gr_scope asked = {.name = scope.name, .count = scope.count, .type = scope.type};
+    uint32_t count = gr_record_elements(&task->read);
+    if (scope.count == 0 && scope.section == NULL && count > 0)
+        asked.type = (uint8_t)task->read.folder->element[count - 1].type;
+    struct gr_scope read = gr_scope_names(
+        arena, &task->read, gr_type_is_collection(asked.type) ? asked.type : GR_TYPE_NONE);
+    return gr_scope_join(arena, &asked, &read);
+}
 
 static void enqueue(struct gr_node *node, struct task *task)
 {
     const struct gr_command *command = &task->command;
     uint64_t id = task->call.id;
+    bool only_locks = command->local || task->combined == GR_COMBINED_BEHIND;
     struct gr_keyop *op =
-        gr_keyop_new(node, command->local ? GR_KEYOP_LOCK : GR_KEYOP_PUT, key_of(task), 0);
+        gr_keyop_new(node, only_locks ? GR_KEYOP_LOCK : GR_KEYOP_PUT, key_of(task), 0);
     if (op == NULL) {
         refuse(node, task, GR_ERR_BUSY);
         return;
     }
-    struct gr_scope scope =
-        task->combined == GR_COMBINED_MERGED ? gr_command_scope(command) : task->scope;
-    scope.all |= task->combined == GR_COMBINED_MERGED && !gr_record_is_part(&task->read);
-    scope.flags = 0;
-    if (command->kind == GR_COMMAND_COMMIT)
-        scope = gr_scope_of(&node->scratch, &command->draft); // folder-4
+    if (task->combined == GR_COMBINED_BEHIND)
+        gr_probe(&node->probes, GR_PROBE_COORDINATOR_BEHIND);
+    if (only_locks && command->kind == GR_COMMAND_RUN) // it never waits while it has the lock
+        task->owner = (struct gr_lock_owner){id, UINT64_MAX, node->config.self};
+    struct gr_scope scope = own_scope(node, task);
     op->scope = gr_scope_copy(&op->arena, &scope);
-    op->to = command->local ? &to_local_task : &to_task;
+    op->to = only_locks ? &to_lock : &to_task;
     op->call = id;
     op->owner = task->owner;
     op->has_locks = command->has_others;
@@ -590,8 +626,6 @@ void gr_execute_start(
     task->owner = (struct gr_lock_owner){.transaction = command->transaction,
         .age = command->age,
         .member = gr_asker_member(node, asker)};
-    if (command->local && command->kind == GR_COMMAND_RUN) // it never waits while it has the lock
-        task->owner = (struct gr_lock_owner){task->call.id, UINT64_MAX, node->config.self};
     if (has_lost_lock(node, task))
         refuse(node, task, GR_ERR_RESTART);
     else if (command->kind == GR_COMMAND_COMMIT)

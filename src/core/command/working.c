@@ -82,43 +82,12 @@ static struct gr_record part_of(
     return part;
 }
 
-// The names of both scopes; all elements if their types differ.
-static struct gr_scope join_scopes(
-    struct gr_arena *scratch, const struct gr_scope *a, const struct gr_scope *b)
-{
-    if (a->all || b->all || (a->count > 0 && b->count > 0 && a->type != b->type))
-        return GR_SCOPE_ALL;
-    struct gr_bytes *name = gr_arena_array(scratch, struct gr_bytes, a->count + b->count);
-    struct gr_scope both = {.name = name, .type = a->count > 0 ? a->type : b->type};
-    for (uint32_t i = 0, k = 0; i < a->count || k < b->count;) {
-        int order = k == b->count ? -1 : 1;
-        if (i < a->count && k < b->count)
-            order = gr_bytes_compare(a->name[i], b->name[k]);
-        name[both.count++] = order <= 0 ? a->name[i] : b->name[k];
-        i += order <= 0;
-        k += order >= 0;
-    }
-    return both;
-}
-
 static bool tells(struct gr_arena *scratch, const struct gr_record *record, struct gr_wall now)
 {
     if (!gr_record_is_part(record))
         return true;
     struct gr_value value = gr_value_of(scratch, record, now);
     return gr_value_tells(record, &value);
-}
-
-// The names of that type in the record.
-static struct gr_scope names_of(
-    struct gr_arena *scratch, const struct gr_record *record, uint8_t type)
-{
-    struct gr_bytes *name = gr_arena_array(scratch, struct gr_bytes, gr_record_elements(record));
-    struct gr_scope names = {.name = name, .type = type};
-    for (uint32_t i = 0; i < gr_record_elements(record) && type != GR_TYPE_NONE; i++)
-        if (record->folder->element[i].type == type)
-            name[names.count++] = record->folder->element[i].name;
-    return names;
 }
 
 // working-5. What must be loaded for a request that the part in the copy cannot be extended for.
@@ -128,8 +97,8 @@ static struct gr_scope with_changed(struct gr_working *copy, struct gr_arena *sc
     struct gr_scope named = {.name = needed->name, .count = needed->count, .type = needed->type};
     if (!gr_type_is_collection(named.type))
         named.type = (uint8_t)gr_value_of(scratch, &copy->state.record, now).type;
-    struct gr_scope changed = names_of(scratch, &copy->draft.record, named.type);
-    struct gr_scope scope = join_scopes(scratch, &named, &changed);
+    struct gr_scope changed = gr_scope_names(scratch, &copy->draft.record, named.type);
+    struct gr_scope scope = gr_scope_join(scratch, &named, &changed);
     scope.type = named.type;
     scope.section = needed->section;
     scope.all = changed.count > NAMES_MAX || copy->census.rows <= SMALL_ROWS;
@@ -163,7 +132,7 @@ static bool has_scope(struct gr_working *copy, struct gr_arena *scratch,
         copy->extends = ret_scope->count > 0;
         return !copy->extends;
     }
-    *ret_scope = join_scopes(scratch, &copy->scope, &needed); // working-2
+    *ret_scope = gr_scope_join(scratch, &copy->scope, &needed); // working-2
     if (!ret_scope->all && ret_scope->count == copy->scope.count && !uncounted)
         return true;
     copy->asked += ret_scope->all ? 0 : ret_scope->count - copy->scope.count;
@@ -309,8 +278,8 @@ void gr_working_load(struct gr_working *copy, struct gr_arena *scratch,
     if (gr_record_is_part(read)) {
         known = (struct gr_scope){.name = scope->name, .count = scope->count, .type = scope->type};
         struct gr_scope selected =
-            names_of(scratch, read, scope->section == NULL ? GR_TYPE_NONE : scope->type);
-        known = join_scopes(scratch, &known, &selected);
+            gr_scope_names(scratch, read, scope->section == NULL ? GR_TYPE_NONE : scope->type);
+        known = gr_scope_join(scratch, &known, &selected);
     }
     if (gr_record_is_paged(read)) { // working-4
         struct gr_record named = gr_change_restate(scratch, &state, &known);

@@ -159,6 +159,21 @@ struct gr_record gr_change_restate(
     return (struct gr_record){.folder = gr_folder_make(arena, element, names->count + 1, NULL)};
 }
 
+struct gr_record gr_change_overlay(struct gr_arena *arena, const struct gr_record *base,
+    const struct gr_record *other, const struct gr_scope *names, enum gr_canary canary)
+{
+    struct gr_record named = gr_change_restate(arena, other, names);
+    struct gr_record result = gr_record_merge(arena, base, &named);
+    if (!GR_RULE_OF(canary, OWN_STRING_UNREAD))
+        return result;
+    struct gr_record string = gr_record_merge_under(arena, base, NULL, other, NULL);
+    result.sibling = string.sibling;
+    result.count = string.count;
+    for (uint32_t i = 0; i < string.count; i++)
+        result.context = gr_context_with(arena, &result.context, &string.sibling[i].dot);
+    return result;
+}
+
 struct gr_record gr_change_insert(struct gr_arena *arena, const struct gr_scope *names,
     const struct gr_bytes *value, const struct gr_sibling *like)
 {

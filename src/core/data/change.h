@@ -30,6 +30,10 @@ struct gr_record gr_change_remove(struct gr_arena *arena, const struct gr_record
 // The state of the expiry time and of the elements that `names` has, as a change.
 struct gr_record gr_change_restate(
     struct gr_arena *arena, const struct gr_record *seen, const struct gr_scope *names);
+// `base` merged with the string, the expiry time and the named elements of `other`. Both have those
+// names. The totals and the key context stay those of `base`, which may be a part with further elements.
+struct gr_record gr_change_overlay(struct gr_arena *arena, const struct gr_record *base,
+    const struct gr_record *other, const struct gr_scope *names, enum gr_canary canary);
 // An element for each name, with one sibling: `like`, and the value of that name if `value` is not NULL.
 // They have yet to be signed.
 struct gr_record gr_change_insert(struct gr_arena *arena, const struct gr_scope *names,

@@ -625,6 +625,28 @@ struct gr_clock gr_clock_copy(const struct gr_clock *clock)
     return copy;
 }
 
+struct gr_clock gr_clock_in_arena(
+    struct gr_arena *arena, const struct gr_clock *a, const struct gr_clock *b)
+{
+    struct gr_clock both = {0};
+    if (b != NULL) {
+        both = gr_clock_copy(a);
+        gr_clock_join(&both, b);
+        a = &both;
+    }
+    struct gr_clock kept = {
+        gr_arena_array(arena, struct gr_clock_row, a->count), a->count, a->count};
+    for (uint32_t i = 0; i < a->count; i++) {
+        struct gr_clock_row *row = &kept.row[i];
+        *row = a->row[i];
+        row->interval = gr_arena_array(arena, struct gr_interval, row->interval_count);
+        for (uint32_t k = 0; k < row->interval_count; k++)
+            row->interval[k] = a->row[i].interval[k];
+    }
+    gr_clock_deinit(&both);
+    return kept;
+}
+
 uint64_t gr_clock_hash(const struct gr_clock *clock)
 {
     uint64_t hash = clock->count;

@@ -145,6 +145,9 @@ bool gr_clock_includes(const struct gr_clock *a, const struct gr_clock *b);
 uint64_t gr_clock_lacks(const struct gr_clock *a, const struct gr_clock *b);
 // A copy that owns its rows.
 struct gr_clock gr_clock_copy(const struct gr_clock *clock);
+// The join of both, in `arena`: it must not be changed or freed. `b` may be NULL.
+struct gr_clock gr_clock_in_arena(
+    struct gr_arena *arena, const struct gr_clock *a, const struct gr_clock *b);
 // Equal clocks have equal hashes, on every node.
 uint64_t gr_clock_hash(const struct gr_clock *clock);
 

@@ -257,6 +257,34 @@ struct gr_scope gr_scope_of(struct gr_arena *arena, const struct gr_record *writ
     return scope;
 }
 
+struct gr_scope gr_scope_names(struct gr_arena *arena, const struct gr_record *record, uint8_t type)
+{
+    struct gr_bytes *name = gr_arena_array(arena, struct gr_bytes, gr_record_elements(record));
+    struct gr_scope names = {.name = name, .type = type};
+    for (uint32_t i = 0; i < gr_record_elements(record) && type != GR_TYPE_NONE; i++)
+        if (record->folder->element[i].type == type)
+            name[names.count++] = record->folder->element[i].name;
+    return names;
+}
+
+struct gr_scope gr_scope_join(
+    struct gr_arena *arena, const struct gr_scope *a, const struct gr_scope *b)
+{
+    if (a->all || b->all || (a->count > 0 && b->count > 0 && a->type != b->type))
+        return GR_SCOPE_ALL;
+    struct gr_bytes *name = gr_arena_array(arena, struct gr_bytes, a->count + b->count);
+    struct gr_scope both = {.name = name, .type = a->count > 0 ? a->type : b->type};
+    for (uint32_t i = 0, k = 0; i < a->count || k < b->count;) {
+        int order = k == b->count ? -1 : 1;
+        if (i < a->count && k < b->count)
+            order = gr_bytes_compare(a->name[i], b->name[k]);
+        name[both.count++] = order <= 0 ? a->name[i] : b->name[k];
+        i += order <= 0;
+        k += order >= 0;
+    }
+    return both;
+}
+
 static bool has_place(const struct gr_section *section, const struct gr_element *element)
 {
     uint64_t place = gr_place_of(element->name);
@@ -318,7 +346,8 @@ struct gr_record gr_folder_splice(struct gr_arena *arena, const struct gr_record
 
 // ---- the lattice -----------------------------------------------------------------------------
 
-// Of two parts nobody knows what their rests come to together: the larger stands for both.
+// The totals of two parts cannot be merged. The result has the larger ones, which say only that the
+// key may exist. A count needs more (get_combine-3).
 const struct gr_folder *gr_folder_merge(
     struct gr_arena *arena, const struct gr_record *a, const struct gr_record *b)
 {
@@ -332,8 +361,10 @@ const struct gr_folder *gr_folder_merge(
             gr_record_merge_under(arena, both.a != NULL ? &both.a->record : &nothing, &a->context,
                 both.b != NULL ? &both.b->record : &nothing, &b->context);
     }
-    bool of_b =
-        a->folder == NULL || (b->folder != NULL && b->folder->rest.rows > a->folder->rest.rows);
+    bool of_b = !gr_record_is_part(a) ||
+                (gr_record_is_part(b) &&
+                    gr_census_live(&b->folder->rest) > gr_census_live(&a->folder->rest));
+    of_b &= b->folder != NULL;
     struct gr_folder *merged =
         make(arena, element, count, &(of_b ? b : a)->folder->rest, GR_ROWS_BY_NAME);
     if (gr_record_is_paged(of_b ? a : b))

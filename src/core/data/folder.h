@@ -8,6 +8,7 @@ enum gr_scope_flag {
     GR_SCOPE_CLOCK = 1,     // the replica also sends its partition clock
     GR_SCOPE_SUMMARY = 2,   // the section is not read from an index
     GR_SCOPE_UNSKIPPED = 4, // every row of the section is returned, and none is only counted
+    GR_SCOPE_PAGES = 128,   // the replica also sends the checksums of its pages
     // These are never sent.
     GR_SCOPE_BOUNDS = 8,   // a write follows, which may remove the first or last ordered element
     GR_SCOPE_UNPAGED = 16, // `all` applies to a paged key too
@@ -24,7 +25,7 @@ struct gr_scope {
     uint32_t count;
     uint8_t type; // enum gr_type
     bool all;
-    uint8_t flags; // enum gr_scope_flag
+    uint16_t flags; // enum gr_scope_flag
 };
 
 #define GR_SCOPE_ALL ((struct gr_scope){.all = true})
@@ -54,6 +55,12 @@ const struct gr_folder *gr_folder_make(struct gr_arena *arena, struct gr_element
 // The record of that element, which is empty if there is none; with GR_TYPE_STRING that of the key.
 const struct gr_record *gr_folder_find(
     const struct gr_record *record, enum gr_type type, struct gr_bytes name);
+// The names of the record's elements of that type.
+struct gr_scope gr_scope_names(
+    struct gr_arena *arena, const struct gr_record *record, uint8_t type);
+// The names of both scopes; all elements if their types differ.
+struct gr_scope gr_scope_join(
+    struct gr_arena *arena, const struct gr_scope *a, const struct gr_scope *b);
 // What a reader with that scope is shown of a whole record. A scope that selects shows all of it.
 struct gr_record gr_folder_part(
     struct gr_arena *arena, const struct gr_record *whole, const struct gr_scope *scope);

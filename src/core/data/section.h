@@ -48,6 +48,11 @@ struct gr_section gr_section_all(enum gr_order order);
 // Selects the first or last elements by score; none if `count` is 0.
 struct gr_section gr_section_first(uint64_t count, bool reverse);
 const struct gr_section *gr_section_copy(struct gr_arena *arena, const struct gr_section *section);
+// What it selects depends on the number of elements.
+static inline bool gr_section_needs_total(const struct gr_section *section)
+{
+    return section->start < 0 || section->stop < 0;
+}
 int gr_position_compare(const struct gr_position *a, const struct gr_position *b);
 // The first position after that one. Its name is in `arena`.
 struct gr_position gr_position_next(struct gr_arena *arena, struct gr_position position);

@@ -49,7 +49,7 @@ static int relay(struct gr_node *node, uint16_t peer, const struct gr_message *m
 
 static void show(struct gr_node *node, uint16_t peer, uint64_t call, const struct gr_key *key,
     bool bare, bool bounded, const struct gr_scope *scope, enum gr_err status,
-    const struct gr_record *filled)
+    const struct gr_record *filled, const struct gr_pages *pages)
 {
     uint32_t partition = gr_ring_partition(node->ring, key->slot);
     struct gr_message state = {.type = GR_MSG_STATE,
@@ -64,6 +64,10 @@ static void show(struct gr_node *node, uint16_t peer, uint64_t call, const struc
         state.clock_list = &node->partition[partition].clock;
         state.clock_count = 1;
     }
+    if (status == GR_OK && pages != NULL) {
+        state.hash_list = pages->digest;
+        state.hash_count = GR_PAGES;
+    }
     if (bounded) {
         state.recency = gr_replica_recency(node, partition);
         node->serves_bounded = true;
@@ -77,7 +81,7 @@ static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_er
     gr_assert(op->kind == GR_KEYOP_READ);
     if (!gr_instant_reached(node->now, op->deadline)) // else the asker has given up
         show(node, op->peer, op->peer_call, &op->key, op->bare, op->bounded, &op->scope, status,
-            filled);
+            filled, op->pages);
 }
 
 // The peer sends the write itself.
@@ -116,7 +120,8 @@ static void on_written(
         return;
     struct gr_record missed = gr_counter_before(&node->scratch, merged, value->origin.time);
     if (missed.count > 0)
-        show(node, op->peer, op->peer_call, &op->key, false, false, &GR_SCOPE_ALL, GR_OK, &missed);
+        show(node, op->peer, op->peer_call, &op->key, false, false, &GR_SCOPE_ALL, GR_OK, &missed,
+            NULL);
 }
 
 static void on_stored(
@@ -179,6 +184,7 @@ static void take_over(struct gr_keyop *op, const struct gr_message *message)
     if (message->type == GR_MSG_READ) {
         op->scope = gr_scope_copy(&op->arena, &message->scope);
         op->bounded = message->bounded;
+        op->wants_pages = message->scope.flags & GR_SCOPE_PAGES;
     } else if (message->type == GR_MSG_DRAW) {
         op->draw = message->draw;
         op->draw.seen = gr_context_copy(&op->arena, &message->draw.seen);
@@ -226,10 +232,11 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
         return;
     }
     struct gr_record shown;
-    if (reads && gr_replica_glance(node, &message->key, &message->scope, message->bare, &shown)) {
+    if (reads && !(message->scope.flags & GR_SCOPE_PAGES) &&
+        gr_replica_glance(node, &message->key, &message->scope, message->bare, &shown)) {
         gr_node_foreground(node, node->arrived);
         show(node, peer, message->id, &message->key, message->bare, message->bounded,
-            &message->scope, GR_OK, &shown);
+            &message->scope, GR_OK, &shown, NULL);
         return;
     }
     enum gr_keyop_kind kind = reads                           ? GR_KEYOP_READ

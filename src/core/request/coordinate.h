@@ -36,7 +36,12 @@ struct gr_get_options {
     // get_combine.c
     bool coordinates; // for a command that will read this node's replica under the key's latch
     bool is_large;    // that replica is known to be paged
-    uint8_t round;
+    bool is_behind;   // it has missed writes, and the command has the key's lock (get_combine-4)
+    bool totals;      // the result depends on the number of elements of a paged key
+    bool bare;        // no replica is asked for values
+    uint8_t round;    // enum gr_get_round
+    uint8_t awaits;   // positions whose owners must answer, a bit each
+    const struct gr_clock *required;  // an answer with this clock includes all others; or NULL
     const struct gr_section *selects; // the client's section, if a later round reads something else
     struct gr_window window;          // of the last round
 };
@@ -46,11 +51,13 @@ enum gr_combined {
     GR_COMBINED_MERGED, // their ordinary merge
     GR_COMBINED_OWN,    // this node's replica includes them all
     GR_COMBINED_OTHER,  // a state that must not be merged with a part that has other names
+    GR_COMBINED_BEHIND, // no state: the coordinator must lock the key and read again
     // The get begins again:
     GR_COMBINED_WHOLE,
     GR_COMBINED_AGAIN,
     GR_COMBINED_COLLECT,
     GR_COMBINED_RESOLVE,
+    GR_COMBINED_RECOUNT,
 };
 
 void gr_get_start(struct gr_node *node, const struct gr_asker *asker, const struct gr_key *key,
@@ -276,8 +283,8 @@ void gr_hint_deinit(struct gr_node *node);
 
 // `shown` is told what this node keeps of a key for `owner`, as the state of this node. False if it
 // cannot be asked.
-typedef void (*gr_hint_shown)(
-    struct gr_node *node, uint64_t call, enum gr_err err, const struct gr_record *record);
+typedef void (*gr_hint_shown)(struct gr_node *node, uint64_t call, enum gr_err err,
+    const struct gr_record *record, const struct gr_clock *dots);
 bool gr_hint_read(struct gr_node *node, uint64_t owner, const struct gr_key *key, bool bare,
     gr_hint_shown shown, uint64_t call);
 // A peer's READ, likewise. GR_OK: it is answered later, or nobody waits for it any more.

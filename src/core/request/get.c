@@ -79,7 +79,7 @@ static void merge_all(struct gr_node *node, struct gr_get *get, bool anyhow)
             get->combined = (uint8_t)gr_combine(node, get, anyhow, &merged);
         if (get->combined == GR_COMBINED_OWN) // its values are not needed
             merged = gr_record_complete(&merged) ? merged : GR_RECORD_NOTHING;
-        if (get->combined >= GR_COMBINED_WHOLE)
+        if (get->combined >= GR_COMBINED_BEHIND)
             merged = GR_RECORD_NOTHING;
     }
     gr_floors_cut(node, get->partition, &get->key, &merged);
@@ -133,6 +133,10 @@ static bool show(struct gr_node *node, struct gr_get *get, struct gr_result *res
         gr_assert(!get->options.scope.all);
         verdict = GR_COMBINED_WHOLE;
     }
+    if (verdict == GR_COMBINED_RECOUNT) {
+        gr_recount_start(node, get);
+        return false;
+    }
     if (verdict >= GR_COMBINED_WHOLE) {
         if (verdict == GR_COMBINED_WHOLE)
             gr_probe(&node->probes, GR_PROBE_GET_WHOLE);
@@ -145,7 +149,6 @@ static bool show(struct gr_node *node, struct gr_get *get, struct gr_result *res
     struct gr_scope asked = get->options.scope;
     asked.section = get->options.selects;
     result->combined = (uint8_t)verdict;
-    result->scope = &get->options.scope;
     result->key = &get->key;
     if (get->call.asker.kind == GR_ASKER_CLIENT)
         gr_get_select(node, &asked, result);
@@ -312,8 +315,15 @@ static void progress_explain(struct gr_node *node, struct gr_get *get)
     gr_call_free(node, &get->call);
 }
 
+static bool awaits(const struct gr_get *get, enum gr_get_state state)
+{
+    return get->options.awaits != 0 && (get->options.awaits & gr_get_positions(get, state)) != 0;
+}
+
 static bool is_met(const struct gr_get *get)
 {
+    if (awaits(get, GR_GET_UNASKED) || awaits(get, GR_GET_ASKED) || awaits(get, GR_GET_FAILED))
+        return false;
     return gr_need_met(&get->need, gr_get_counted(get)) && primaries(get) >= get->options.pr;
 }
 
@@ -332,6 +342,8 @@ static uint8_t owners_may_answer(const struct gr_node *node, const struct gr_get
 static bool may_be_met(const struct gr_get *get)
 {
     uint8_t owners = primaries(get) + gr_get_count(get, GR_GET_ASKED);
+    if (awaits(get, GR_GET_UNASKED) || awaits(get, GR_GET_FAILED))
+        return false;
     return gr_need_met(&get->need, gr_get_may_count(get)) && owners >= get->options.pr;
 }
 
@@ -380,6 +392,7 @@ static void ask_enough(struct gr_node *node, struct gr_get *get)
     while (!may_be_met(get)) {
         bool owners = owners_may_answer(node, get) >=
                       (GR_RULE(node, NEEDLESS_REFUSAL) ? get->options.pr : get->list.n);
+        owners &= !awaits(get, GR_GET_FAILED);
         if (!owners || !gr_get_ask_next(node, get)) {
             if ((owners && gr_get_outstanding(get) > 0) || get->disputed != 0)
                 break;
@@ -538,6 +551,8 @@ void gr_get_on_message(
         gr_get_bounded_on_state(get, position, &message->recency);
     if (message->clock_count == 1)
         gr_combine_on_clock(get, peer, message->clock_list);
+    if (message->hash_count == GR_PAGES)
+        gr_combine_on_pages(get, peer, message->hash_list);
     gr_get_on_state(node, call, peer, message->status, message->unverified, &message->record);
 }
 
@@ -656,8 +671,9 @@ void gr_get_start(struct gr_node *node, const struct gr_asker *asker, const stru
     get->options = *options;
     get->options.scope =
         options->explain ? GR_SCOPE_ALL : gr_scope_copy(&get->call.arena, &options->scope);
-    if (options->round > 0 || options->scope.section != NULL || options->scope.all)
-        gr_combine_init(get);
+    if (options->round > 0 || options->scope.section != NULL || options->scope.all ||
+        options->is_behind)
+        gr_combine_init(node, get);
     get->need = gr_site_need(node->ring, &get->list, options->r, gr_asker_member(node, asker));
     gr_assert(gr_need_total(&get->need) <= get->list.n); // or nobody could be answered
     gr_assert(get->list.n <= GR_REPLICAS_MAX);

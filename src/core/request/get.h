@@ -30,6 +30,25 @@ struct gr_get_bounded {
     uint8_t same_ring;          // positions that have answered under it, a bit each
 };
 
+// The rounds of a get of a paged key or a section (get_combine.c).
+enum gr_get_round {
+    GR_GET_FIRST,
+    GR_GET_WITH_CLOCKS,
+    GR_GET_LAST_CLOCKS,
+    GR_GET_COLLECTS,
+    GR_GET_RESOLVES,
+    GR_GET_RECOUNTS, // one of the gets of get_recount.c
+};
+
+// What the answers have beside their records, by position.
+struct gr_get_extras {
+    struct gr_clock clock[GR_REPLICAS_MAX];
+    const uint64_t *digest[GR_REPLICAS_MAX]; // of the pages, or NULL
+    struct gr_clock hinted;                  // the dots of all hints,
+    uint8_t hinted_count;                    // from so many fallback nodes
+    uint8_t clocks;                          // positions that have a clock, a bit each
+};
+
 struct gr_get {
     struct gr_call call;
     struct gr_key key;
@@ -53,9 +72,8 @@ struct gr_get {
     struct gr_instant asked_at[GR_REPLICAS_MAX];
     struct gr_record record[GR_REPLICAS_MAX];
     struct gr_record merged;
-    uint8_t combined;       // enum gr_combined
-    uint8_t clocks;         // positions that have sent their clock, a bit each
-    struct gr_clock *clock; // by position, or NULL
+    uint8_t combined;             // enum gr_combined
+    struct gr_get_extras *extras; // or NULL
     // Those who stand in. A member is asked for one position at a time: its answer does not say
     // for which.
     struct gr_get_substitute *substitute; // GR_GET_SUBSTITUTES_MAX, once there is one
@@ -79,9 +97,12 @@ bool gr_get_steady_end(struct gr_node *node, struct gr_get *get, const struct gr
 
 // ---- get_combine.c ---------------------------------------------------------------------------
 
-void gr_combine_init(struct gr_get *get);
+void gr_combine_init(const struct gr_node *node, struct gr_get *get);
 // Before the answer of that member is taken.
 void gr_combine_on_clock(struct gr_get *get, uint16_t member, const struct gr_clock *clock);
+void gr_combine_on_pages(struct gr_get *get, uint16_t member, const uint64_t *digest);
+// The merge of the answers and the hints within the scope, in node->scratch. Its totals are not exact.
+struct gr_record gr_combine_parts(struct gr_node *node, const struct gr_get *get);
 // The answers so far need more than the ordinary merge.
 bool gr_combine_applies(const struct gr_get *get);
 // `anyhow`: there will be no quorum. *ret is in node->scratch, and borrows from the answers.
@@ -90,6 +111,13 @@ enum gr_combined gr_combine(
 // The options with which the get begins again, in node->scratch.
 struct gr_get_options gr_combine_next(
     struct gr_node *node, const struct gr_get *get, enum gr_combined verdict);
+
+// ---- get_recount.c ---------------------------------------------------------------------------
+
+// Takes over the requester of a get whose answers have diverged.
+void gr_recount_start(struct gr_node *node, const struct gr_get *get);
+// gr_combine for the gets that it starts.
+struct gr_record gr_recount_combine(struct gr_node *node, const struct gr_get *get);
 
 // ---- get_bounded.c ---------------------------------------------------------------------------
 
@@ -118,6 +146,8 @@ bool gr_get_source_has(const struct gr_node *node, const struct gr_get *get);
 
 // Positions in that state.
 uint8_t gr_get_count(const struct gr_get *get, uint8_t state);
+// The same positions, a bit each.
+uint8_t gr_get_positions(const struct gr_get *get, uint8_t state);
 // Positions that were answered for, by their voters or by those who stand in.
 uint8_t gr_get_answers(const struct gr_get *get);
 // Those that count toward R now, a bit each; and once everyone who was asked has answered.

@@ -5,57 +5,79 @@
 // at all. So one replica's answer is used if it is known to include the others.
 //
 //   get_combine-1  An answer includes another if both have the same elements, or if its partition clock
-//       includes the other's clock. The replicas are asked for their clocks, and asked once more if
-//       no clock includes all others. Writes in flight cause that for a moment.
+//       includes the other's clock. It includes hints if its clock has their dots. The replicas are
+//       asked for their clocks, and asked once more if no clock includes all others. Writes in flight
+//       cause that. An answer of the second round need only include the clocks of the first.
 //   get_combine-2  Otherwise a key that is not paged is read whole, which also repairs it.
-//   get_combine-3  Otherwise the parts are merged by name, with the larger totals. A section needs two
-//       rounds. The first collects the names that any replica has in it, up to the nearest position
-//       at which a replica stopped. The second reads those names.
+//   get_combine-3  Otherwise a paged key is counted (get_recount.c). A section that does not depend on
+//       the count takes two rounds instead, if all answers show a key of one type. The first collects
+//       the names that any replica has in it, up to the nearest position at which a replica stopped.
+//       The second reads those names. Hints contribute elements and contexts, never totals.
 //   get_combine-4  A coordinator only needs to know whether its own replica includes the others. If it
-//       does not, the coordinator gets a part whose names it can read itself.
+//       does not, the coordinator locks the key and reads again. That read awaits its own replica, so
+//       the result has every command that ran there.
 //
-// Owns: the clocks of the answers, in the get's arena.
+// Owns: the clocks and page checksums of the answers, in the get's arena.
 #include "core/data/pages.h"
 #include "core/request/get.h"
 
-enum { WITH_CLOCKS = 1, LAST_CLOCKS = 2, COLLECTS = 3, RESOLVES = 4 }; // rounds
-
-void gr_combine_init(struct gr_get *get)
+void gr_combine_init(const struct gr_node *node, struct gr_get *get)
 {
     struct gr_get_options *options = &get->options;
     struct gr_arena *arena = &get->call.arena;
+    int own = gr_preference_voted(&get->list, node->config.self);
+    if (options->is_behind && own >= 0) // get_combine-4
+        options->awaits |= (uint8_t)(1U << own);
+    if (options->round == GR_GET_RECOUNTS)
+        return;
     if (options->selects != NULL)
         options->selects = gr_section_copy(arena, options->selects);
     else if (gr_scope_selects(&options->scope))
         options->selects = options->scope.section;
-    if (options->round == RESOLVES)
+    if (options->required != NULL) {
+        struct gr_clock *required = gr_arena_new(arena, struct gr_clock);
+        *required = gr_clock_in_arena(arena, options->required, NULL);
+        options->required = required;
+    }
+    if (options->round == GR_GET_RESOLVES)
         options->window.last.name = gr_arena_copy(arena, options->window.last.name);
-    if (options->round == 0 && gr_scope_selects(&options->scope))
-        options->round = WITH_CLOCKS;
+    if (options->round == GR_GET_FIRST && (gr_scope_selects(&options->scope) || options->is_behind))
+        options->round = GR_GET_WITH_CLOCKS;
+    bool reads_own = options->coordinates && !options->is_behind;
     options->scope.flags = 0;
-    if (options->round == WITH_CLOCKS || options->round == LAST_CLOCKS)
-        options->scope.flags = GR_SCOPE_CLOCK | (options->coordinates ? GR_SCOPE_SUMMARY : 0);
-    if (options->round == COLLECTS)
+    if (options->round == GR_GET_WITH_CLOCKS || options->round == GR_GET_LAST_CLOCKS)
+        options->scope.flags = GR_SCOPE_CLOCK | (reads_own ? GR_SCOPE_SUMMARY : 0);
+    if (options->round == GR_GET_COLLECTS)
         options->scope.flags = GR_SCOPE_UNSKIPPED;
+}
+
+static struct gr_get_extras *extras_of(struct gr_get *get)
+{
+    if (get->extras == NULL)
+        get->extras = gr_arena_new(&get->call.arena, struct gr_get_extras);
+    return get->extras;
 }
 
 void gr_combine_on_clock(struct gr_get *get, uint16_t member, const struct gr_clock *clock)
 {
     int position = gr_preference_voted(&get->list, member);
+    struct gr_get_extras *extras = extras_of(get);
+    if (position >= 0) {
+        extras->clock[position] = gr_clock_in_arena(&get->call.arena, clock, NULL);
+        extras->clocks |= (uint8_t)(1U << position);
+    } else if (gr_get_substitute(get, member) != NULL) {
+        extras->hinted = gr_clock_in_arena(&get->call.arena, clock, &extras->hinted);
+        extras->hinted_count++;
+    }
+}
+
+void gr_combine_on_pages(struct gr_get *get, uint16_t member, const uint64_t *digest)
+{
+    int position = gr_preference_voted(&get->list, member);
     if (position < 0)
         return;
-    struct gr_arena *arena = &get->call.arena;
-    if (get->clock == NULL)
-        get->clock = gr_arena_take_zero(arena, GR_REPLICAS_MAX * sizeof *get->clock);
-    struct gr_clock_row *row = gr_arena_array(arena, struct gr_clock_row, clock->count);
-    for (uint32_t i = 0; i < clock->count; i++) {
-        row[i] = clock->row[i];
-        row[i].interval = gr_arena_array(arena, struct gr_interval, row[i].interval_count);
-        for (uint32_t k = 0; k < row[i].interval_count; k++)
-            row[i].interval[k] = clock->row[i].interval[k];
-    }
-    get->clock[position] = (struct gr_clock){.row = row, .count = clock->count};
-    get->clocks |= (uint8_t)(1U << position);
+    uint64_t *kept = gr_arena_array(&get->call.arena, uint64_t, GR_PAGES);
+    extras_of(get)->digest[position] = memcpy(kept, digest, GR_PAGES * sizeof *kept);
 }
 
 static bool has_answered(const struct gr_get *get, int position)
@@ -73,7 +95,7 @@ static bool any_answer(const struct gr_get *get, bool (*is)(const struct gr_reco
 
 bool gr_combine_applies(const struct gr_get *get)
 {
-    if (get->options.round >= COLLECTS || get->options.is_large)
+    if (get->options.round >= GR_GET_COLLECTS || get->options.is_large)
         return true;
     return any_answer(get, get->options.selects != NULL ? gr_record_is_part : gr_record_is_paged);
 }
@@ -88,17 +110,60 @@ static bool is_same(const struct gr_record *a, const struct gr_record *b)
     return same;
 }
 
+// NULL: it has sent none.
+static const struct gr_clock *clock_of(const struct gr_get *get, int position)
+{
+    return get->extras != NULL && (get->extras->clocks >> position & 1)
+               ? &get->extras->clock[position]
+               : NULL;
+}
+
+// The dots of all hints. NULL: a fallback node has not sent its dots.
+static const struct gr_clock *hinted_dots(const struct gr_get *get)
+{
+    static const struct gr_clock none;
+    int spoke = 0;
+    for (int i = 0; i < get->substitute_count; i++)
+        spoke += get->substitute[i].spoke;
+    if (spoke == 0)
+        return &none;
+    return get->extras != NULL && get->extras->hinted_count == spoke ? &get->extras->hinted : NULL;
+}
+
+static bool includes_clock(const struct gr_clock *clock, const struct gr_clock *other)
+{
+    return clock != NULL && other != NULL && gr_clock_includes(clock, other);
+}
+
 // `record` and `clock` may be NULL.
 static bool includes_all(const struct gr_node *node, const struct gr_get *get,
     const struct gr_record *record, const struct gr_clock *clock)
 {
-    bool includes = get->stood_in == 0;
+    if (includes_clock(clock, get->options.required))
+        return true;
+    bool includes = get->stood_in == 0 || includes_clock(clock, hinted_dots(get)) ||
+                    !GR_RULE(node, HINTS_INCLUDED);
     for (int i = 0; i < get->list.n && includes && GR_RULE(node, ANY_LEADER); i++)
-        includes =
-            !has_answered(get, i) || record == &get->record[i] ||
-            (record != NULL && is_same(record, &get->record[i])) ||
-            (clock != NULL && (get->clocks >> i & 1) && gr_clock_includes(clock, &get->clock[i]));
+        includes = !has_answered(get, i) || record == &get->record[i] ||
+                   (record != NULL && is_same(record, &get->record[i])) ||
+                   includes_clock(clock, clock_of(get, i));
     return includes;
+}
+
+// The join of this round's clocks, in node->scratch. NULL: one is missing.
+static const struct gr_clock *join_clocks(struct gr_node *node, const struct gr_get *get)
+{
+    const struct gr_clock *all = hinted_dots(get);
+    for (int i = 0; i < get->list.n && all != NULL; i++) {
+        if (!has_answered(get, i))
+            continue;
+        if (clock_of(get, i) == NULL)
+            return NULL;
+        struct gr_clock *both = gr_arena_new(&node->scratch, struct gr_clock);
+        *both = gr_clock_in_arena(&node->scratch, clock_of(get, i), all);
+        all = both;
+    }
+    return all;
 }
 
 // Of two answers that include each other, one may have missed a flush, which has no dot.
@@ -113,9 +178,7 @@ static int find_leader(const struct gr_node *node, const struct gr_get *get)
 {
     int leader = -1;
     for (int i = 0; i < get->list.n; i++)
-        if (has_answered(get, i) &&
-            includes_all(
-                node, get, &get->record[i], get->clocks >> i & 1 ? &get->clock[i] : NULL) &&
+        if (has_answered(get, i) && includes_all(node, get, &get->record[i], clock_of(get, i)) &&
             (leader < 0 || is_better(&get->record[i], &get->record[leader])))
             leader = i;
     return leader;
@@ -131,7 +194,7 @@ static bool own_includes_all(const struct gr_node *node, const struct gr_get *ge
 
 // ---- merging by name (get_combine-3) ---------------------------------------------------------
 
-static struct gr_record merge_parts(struct gr_node *node, const struct gr_get *get)
+struct gr_record gr_combine_parts(struct gr_node *node, const struct gr_get *get)
 {
     struct gr_scope scope = get->options.scope;
     scope.all = false;
@@ -143,14 +206,16 @@ static struct gr_record merge_parts(struct gr_node *node, const struct gr_get *g
             continue;
         const struct gr_record *answer = i % 2 == 0 ? &get->record[at] : &get->hints[at];
         struct gr_record part = gr_folder_part(&node->scratch, answer, &scope);
+        if (i % 2 == 1 && gr_record_is_part(&part)) // get_combine-3
+            part = gr_folder_with_rest(&node->scratch, &part, &(struct gr_census){0});
         merged = gr_record_merge(&node->scratch, &merged, &part);
     }
     if (!gr_record_is_part(&merged))
         return merged;
     struct gr_census rest = merged.folder->rest;
     // Nothing more will be known (value-4).
-    rest.paged |= get->options.round == RESOLVES || get->options.is_large;
-    rest.window = get->options.round == RESOLVES ? &get->options.window : NULL;
+    rest.paged |= get->options.round == GR_GET_RESOLVES || get->options.is_large;
+    rest.window = get->options.round == GR_GET_RESOLVES ? &get->options.window : NULL;
     return gr_folder_with_rest(&node->scratch, &merged, &rest);
 }
 
@@ -180,6 +245,24 @@ static void collect(struct gr_node *node, const struct gr_get *get, struct gr_ge
         (struct gr_scope){.type = scope->type, .name = name, .count = gr_names_sort(name, count)};
 }
 
+// value-3. Each answer shows that the key exists with that type, and no hint can change that.
+static bool all_tell(struct gr_node *node, const struct gr_get *get, const struct gr_record *merged)
+{
+    struct gr_value value = gr_value_of(&node->scratch, merged, node->wall);
+    for (int i = 0; i < get->list.n; i++) {
+        const struct gr_record *answer = &get->record[i];
+        if (has_answered(get, i) && !(gr_record_is_part(answer) && gr_value_tells(answer, &value)))
+            return false;
+        for (int k = 0; k < get->list.n && has_answered(get, i); k++)
+            if ((get->stood_in >> k & 1) &&
+                (!gr_context_includes(&answer->context, &get->hints[k].context) ||
+                    gr_folder_census(&get->hints[k]).rows >=
+                        answer->folder->rest.count[value.type]))
+                return false;
+    }
+    return true;
+}
+
 // get-4. Named elements of a paged key rarely need more than the ordinary merge.
 static bool parts_agree(
     struct gr_node *node, const struct gr_get *get, const struct gr_record *merged)
@@ -187,53 +270,54 @@ static bool parts_agree(
     const struct gr_get_options *options = &get->options;
     if (options->scope.section != NULL)
         return !gr_scope_selects(&options->scope);
-    struct gr_value value = gr_value_of(&node->scratch, merged, node->wall);
-    bool agree = !options->counted && !options->is_large && !options->scope.all;
-    for (int i = 0; i < get->list.n && agree; i++)
-        agree = !has_answered(get, i) ||
-                (gr_record_is_part(&get->record[i]) && gr_value_tells(&get->record[i], &value));
-    return agree;
+    return !options->counted && !options->is_large && !options->scope.all &&
+           all_tell(node, get, merged);
 }
 
 // ---- the decision ----------------------------------------------------------------------------
 
-// No answer is known to include the others.
-static enum gr_combined choose_round(struct gr_node *node, const struct gr_get *get,
-    const struct gr_record *leader, struct gr_record *merged)
+// No answer is known to include the others, or the coordinator's is not the one.
+static enum gr_combined choose_round(
+    struct gr_node *node, const struct gr_get *get, const struct gr_record *merged)
 {
     const struct gr_get_options *options = &get->options;
-    if (options->round < LAST_CLOCKS && get->stood_in == 0 && leader == NULL)
+    if (options->round < GR_GET_LAST_CLOCKS)
         return GR_COMBINED_AGAIN;
-    if (!any_answer(get, gr_record_is_paged) && !options->scope.all)
+    if (!any_answer(get, gr_record_is_paged) && !options->scope.all && !options->is_large)
         return GR_COMBINED_WHOLE; // get_combine-2
-    if (gr_scope_selects(&options->scope))
-        return GR_COMBINED_COLLECT;
-    if (leader != NULL)
-        *merged = *leader;
+    if (options->coordinates && !options->is_behind)
+        return GR_COMBINED_BEHIND;
     gr_probe(&node->probes, GR_PROBE_PARTS_DIVERGED);
-    return GR_COMBINED_OTHER;
+    bool counts = GR_RULE(node, LARGER_TOTAL) && (options->totals || !all_tell(node, get, merged));
+    if (gr_scope_selects(&options->scope) && !counts)
+        return GR_COMBINED_COLLECT;
+    return GR_RULE(node, LARGER_TOTAL) ? GR_COMBINED_RECOUNT : GR_COMBINED_OTHER;
 }
 
 enum gr_combined gr_combine(
     struct gr_node *node, const struct gr_get *get, bool anyhow, struct gr_record *ret)
 {
     const struct gr_get_options *options = &get->options;
-    *ret = merge_parts(node, get);
+    if (options->round == GR_GET_RECOUNTS) {
+        *ret = gr_recount_combine(node, get);
+        return GR_COMBINED_OTHER;
+    }
+    *ret = gr_combine_parts(node, get);
     if (options->sent.id != 0) // the peer was not asked for the scope
         return GR_COMBINED_WHOLE;
-    if (options->round == RESOLVES)
-        return GR_COMBINED_OTHER;
     if (anyhow)
         return options->coordinates ? GR_COMBINED_OWN : GR_COMBINED_OTHER;
-    if (options->round == COLLECTS)
+    if (options->round == GR_GET_RESOLVES)
+        return GR_COMBINED_OTHER;
+    if (options->round == GR_GET_COLLECTS)
         return GR_COMBINED_RESOLVE;
     if (parts_agree(node, get, ret))
         return GR_COMBINED_MERGED;
     if (options->coordinates && own_includes_all(node, get))
         return GR_COMBINED_OWN;
     int leader = find_leader(node, get);
-    if (leader < 0 || options->coordinates)
-        return choose_round(node, get, leader < 0 ? NULL : &get->record[leader], ret);
+    if (leader < 0 || (options->coordinates && !options->is_behind))
+        return choose_round(node, get, ret);
     *ret = get->record[leader];
     return GR_COMBINED_OTHER;
 }
@@ -244,14 +328,16 @@ struct gr_get_options gr_combine_next(
     struct gr_get_options next = get->options;
     next.background = true;
     next.sent.id = 0;
+    next.required = NULL;
     if (verdict == GR_COMBINED_WHOLE) {
         next.scope.all = true;
-        next.round = 0;
+        next.round = GR_GET_FIRST;
         next.is_large = false;
     } else if (verdict == GR_COMBINED_AGAIN) {
         next.round++;
+        next.required = GR_RULE(node, CLOCKS_FORGOTTEN) ? join_clocks(node, get) : NULL;
     } else {
-        next.round = verdict == GR_COMBINED_COLLECT ? COLLECTS : RESOLVES;
+        next.round = verdict == GR_COMBINED_COLLECT ? GR_GET_COLLECTS : GR_GET_RESOLVES;
     }
     if (verdict == GR_COMBINED_RESOLVE) {
         gr_probe(&node->probes, GR_PROBE_SECTION_RESOLVED);

@@ -21,6 +21,14 @@ uint8_t gr_get_count(const struct gr_get *get, uint8_t state)
     return count;
 }
 
+uint8_t gr_get_positions(const struct gr_get *get, uint8_t state)
+{
+    unsigned positions = 0;
+    for (uint8_t i = 0; i < get->list.n; i++)
+        positions |= (unsigned)(get->state[i] == state) << i;
+    return (uint8_t)positions;
+}
+
 // Its owner has answered, or a node that stands in for it.
 static bool is_answered(const struct gr_get *get, uint8_t position)
 {
@@ -67,8 +75,8 @@ uint8_t gr_get_outstanding(const struct gr_get *get)
 // ---- asking --------------------------------------------------------------------------------
 
 // What this node holds, or keeps for others.
-static void on_own(
-    struct gr_node *node, uint64_t id, enum gr_err status, const struct gr_record *filled)
+static void on_own(struct gr_node *node, uint64_t id, enum gr_err status,
+    const struct gr_record *filled, const struct gr_clock *clock)
 {
     struct gr_call *call = gr_call_find(node, GR_CALL_GET, id);
     struct gr_get *get = (struct gr_get *)call;
@@ -80,7 +88,7 @@ static void on_own(
         gr_get_bounded_on_state(get, position, &recency);
     }
     if (status == GR_OK && (get->options.scope.flags & GR_SCOPE_CLOCK))
-        gr_combine_on_clock(get, node->config.self, &node->partition[get->partition].clock);
+        gr_combine_on_clock(get, node->config.self, clock);
     gr_get_on_state(
         node, call, node->config.self, status, gr_unverified(node, get->partition), filled);
 }
@@ -88,7 +96,10 @@ static void on_own(
 static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_err status,
     const struct gr_record *filled)
 {
-    on_own(node, op->call, status, filled);
+    struct gr_get *get = op->pages == NULL ? NULL : gr_call_find(node, GR_CALL_GET, op->call);
+    if (get != NULL && status == GR_OK)
+        gr_combine_on_pages(get, node->config.self, op->pages->digest);
+    on_own(node, op->call, status, filled, &node->partition[op->partition].clock);
 }
 
 static bool is_wanted(struct gr_node *node, const struct gr_keyop *op)
@@ -124,6 +135,7 @@ bool gr_get_ask(struct gr_node *node, struct gr_get *get, uint8_t position, bool
     op->to = &to_get;
     op->call = get->call.id;
     op->bare = bare;
+    op->wants_pages = get->options.scope.flags & GR_SCOPE_PAGES;
     op->scope = gr_scope_copy(&op->arena, &get->options.scope);
     return gr_replica_submit(node, op) == GR_OK;
 }
@@ -176,6 +188,8 @@ static int next_position(struct gr_node *node, const struct gr_get *get)
     bool best_helps = false;
     for (int i = 0; i < get->list.n; i++) {
         bool self = owner[i] == node->config.self;
+        if (get->state[i] == GR_GET_UNASKED && (get->options.awaits >> i & 1))
+            return i;
         if (get->state[i] != GR_GET_UNASKED || !(wants >> i & 1) ||
             (!self && !node->peer[owner[i]].up))
             continue;
@@ -272,6 +286,7 @@ static bool ask_one_for(struct gr_node *node, struct gr_get *get, uint64_t owner
         .deadline_ms = gr_node_remaining_ms(node, gr_call_end(&get->call)),
         .key = get->key,
         .owed_to = owner,
+        .scope.flags = get->options.scope.flags & GR_SCOPE_CLOCK,
     };
     return gr_node_send(node, member, &read);
 }
@@ -318,7 +333,7 @@ bool gr_get_ask_substitute(struct gr_node *node, struct gr_get *get)
 bool gr_get_ask_first(struct gr_node *node, struct gr_get *get, uint8_t position)
 {
     uint64_t id = get->call.id;
-    bool bare = get->asked_values || get->options.explain;
+    bool bare = get->asked_values || get->options.explain || get->options.bare;
     gr_assert(get->state[position] == GR_GET_UNASKED);
     get->state[position] = GR_GET_ASKED;
     get->asked_values = true;

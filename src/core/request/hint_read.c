@@ -2,7 +2,7 @@
 //
 // While an owner is unreachable, its newest writes are on its fallback nodes, so a get may ask
 // them. The fallback node reads one page of the store and merges the hints in it into one state
-// (hint-4).
+// (hint-4). On request it adds the dots of those hints, as a clock (get_combine-1).
 //
 // Owns: node->hint_reads. Limits: calls_max concurrent reads; READ_PAGE hints per key.
 #include "core/request/coordinate.h"
@@ -12,7 +12,7 @@ enum { READ_PAGE = 1024 };
 // A read of what is kept of a key for an owner: for a get here, or for a peer's.
 struct hint_read {
     struct gr_map_node by_ticket;
-    bool bare;
+    bool bare, wants_dots;
     gr_hint_shown shown; // of a get here, with `call`; NULL:
     uint64_t call;
     uint16_t peer;      // the node that asks,
@@ -55,6 +55,7 @@ enum gr_err gr_hint_show(struct gr_node *node, uint16_t peer, const struct gr_me
     gr_assert(message->type == GR_MSG_READ);
     struct hint_read read = {
         .bare = message->bare,
+        .wants_dots = message->scope.flags & GR_SCOPE_CLOCK,
         .peer = peer,
         .peer_call = message->id,
         .deadline = gr_instant_after(node->arrived, gr_span_ms(message->deadline_ms)),
@@ -98,10 +99,16 @@ static void on_read(struct gr_node *node, struct hint_read *read, const struct g
     state.status = merge_hints(node, read, event, &state.record);
     gr_assert(state.status == GR_OK || gr_record_empty(&state.record)); // hint-4
     gr_node_foreground(node, read->since);
+    struct gr_clock dots = {0};
+    for (uint32_t i = 0; i < event->hint_count && state.status == GR_OK; i++)
+        (void)gr_clock_add(&dots, &event->hint[i].dot);
+    state.clock_list = &dots;
+    state.clock_count = read->wants_dots && state.status == GR_OK;
     if (read->shown != NULL)
-        read->shown(node, read->call, state.status, &state.record);
+        read->shown(node, read->call, state.status, &state.record, &dots);
     else if (!gr_instant_reached(node->now, read->deadline))
         (void)gr_node_send(node, read->peer, &state);
+    gr_clock_deinit(&dots);
     gr_hook_memory(read, 0);
 }
 

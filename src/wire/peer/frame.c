@@ -15,6 +15,7 @@
 #include "wire/peer/frame.h"
 
 #include "base/hash.h"
+#include "core/data/pages.h"
 #include "wire/peer/frame_inside.h"
 #include "wire/peer/talk.h"
 
@@ -180,13 +181,17 @@ GR_FRAME_READ(read)
 }
 
 // It stands where a record would begin, and no record begins so.
-enum { STATE_CLOCK = (1 << 21) - 3 };
+enum { STATE_CLOCK = (1 << 21) - 3, STATE_PAGES = STATE_CLOCK - 1 };
 
 GR_FRAME_WRITE(state)
 {
     if (m->clock_count > 0) {
         gr_write_varint(out->writer, STATE_CLOCK);
         gr_field_write_clock(out, m->clock_list);
+    } else if (m->hash_count == GR_PAGES) {
+        gr_write_varint(out->writer, STATE_PAGES);
+        for (uint32_t page = 0; page < GR_PAGES; page++)
+            gr_write_u64(out->writer, m->hash_list[page]);
     }
     gr_field_write_record(out, &m->record, false);
 }
@@ -194,7 +199,15 @@ GR_FRAME_WRITE(state)
 GR_FRAME_READ(state)
 {
     struct gr_reader ahead = in->reader;
-    if (gr_read_varint(&ahead) == STATE_CLOCK) {
+    uint64_t mark = gr_read_varint(&ahead);
+    if (mark == STATE_PAGES) {
+        uint64_t *digest = gr_arena_array(in->arena, uint64_t, GR_PAGES);
+        in->reader = ahead;
+        for (uint32_t page = 0; page < GR_PAGES; page++)
+            digest[page] = gr_read_u64(&in->reader);
+        m->hash_list = digest;
+        m->hash_count = GR_PAGES;
+    } else if (mark == STATE_CLOCK) {
         struct gr_clock *clock = gr_arena_array(in->arena, struct gr_clock, 1);
         in->reader = ahead;
         *clock = gr_field_read_clock(in);
