@@ -212,7 +212,7 @@ static struct gr_bytes any_row(
     if (at == 0 || stored.folder->layout == GR_ROWS_INLINE)
         return gr_disk_record_key(arena, key);
     const struct gr_element *element = &stored.folder->element[at - 1];
-    return gr_disk_element_key(arena, key, stored.folder->layout, element->type, element->name);
+    return gr_disk_element_key(arena, key, stored.folder, element->type, element->name);
 }
 
 bool sim_disk_lose(struct sim_disk *disk, const struct gr_key *key, uint64_t draw)
@@ -516,7 +516,7 @@ void sim_disk_scan(struct sim_disk *disk, uint32_t partitions, const struct gr_e
     struct gr_arena *arena, struct gr_event *ret)
 {
     struct source from = {.store = disk->store};
-    struct gr_disk_source source = {.get = source_get, .host = &from};
+    struct gr_disk_source source = {source_get, source_seek, source_next, &from};
     struct page page = {.effect = effect,
         .arena = arena,
         .gather = {.source = &source, .rows_max = 1, .found = on_record, .host = &page}};
@@ -553,6 +553,12 @@ void sim_disk_scan(struct sim_disk *disk, uint32_t partitions, const struct gr_e
         ret->cursor = page.end;
         ret->hint = page.hint;
         ret->hint_count = page.hint_count;
+        break;
+    case GR_SCAN_GARBAGE:
+        ret->garbage = gr_arena_new(arena, struct gr_garbage);
+        must(gr_disk_garbage(
+            &source, *effect->after, effect->limit, arena, (struct gr_garbage *)ret->garbage));
+        end_scan(&from);
         break;
     }
     gr_clock_deinit(&page.clock);

@@ -85,6 +85,23 @@ static bool load_holds(void *arg, struct gr_bytes key, struct gr_bytes value)
     return true;
 }
 
+static bool load_pending(void *host, struct gr_bytes key, struct gr_bytes value)
+{
+    struct load *load = host;
+    struct gr_hint write;
+    enum gr_err err = gr_disk_read_pending(key, value, load->arena, &write);
+    gr_assert(err == GR_OK);
+    gr_node_load_pending(load->node, &write);
+    return true;
+}
+
+static bool load_garbage(void *host, struct gr_bytes key, struct gr_bytes value)
+{
+    (void)key, (void)value;
+    gr_node_load_garbage(((struct load *)host)->node);
+    return false;
+}
+
 void sim_disk_load(struct sim_disk *disk, struct gr_node *node)
 {
     struct gr_arena arena = {0};
@@ -97,5 +114,7 @@ void sim_disk_load(struct sim_disk *disk, struct gr_node *node)
     sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_OWED), &arena, load_owed, &load);
     sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_FLOOR), &arena, load_floor, &load);
     sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_HINT), &arena, load_hint, &load);
+    sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_PENDING), &arena, load_pending, &load);
+    sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_GARBAGE), &arena, load_garbage, &load);
     gr_arena_deinit(&arena);
 }

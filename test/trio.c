@@ -243,8 +243,8 @@ void trio_lose(int node, const char *lost)
     for (uint32_t i = 0; i < gr_record_elements(&stored); i++) {
         const struct gr_element *at = &stored.folder->element[i];
         if (stored.folder->layout != GR_ROWS_INLINE)
-            gr_store_batch_delete(batch,
-                gr_disk_element_key(&trio.arena, &key, stored.folder->layout, at->type, at->name));
+            gr_store_batch_delete(
+                batch, gr_disk_element_key(&trio.arena, &key, stored.folder, at->type, at->name));
     }
     uint64_t number;
     trio_check(gr_store_apply(host->disk.store, batch, &number) == GR_OK, "its rows are removed");

@@ -105,6 +105,9 @@
     X(REQUEST_LATE, "a request had waited too long and was refused at once")                       \
     X(MESSAGE_LATE, "a peer's question came after its deadline and was dropped")                   \
     X(PAGE_STEP, "an operation on a paged key went on to its next step")                           \
+    X(GENERATION_SWITCHED, "a paged key dropped its rows with one write")                          \
+    X(GARBAGE_DELETED, "rows of an old generation were deleted")                                   \
+    X(WRITE_PENDING, "a write was stored as pending, and applied in steps")                        \
     X(PAGES_OFFERED, "an exchange compared the pages of a key")                                    \
     X(PAGES_DISCARDED, "rows of a large unreadable key were removed")                              \
     X(PARTS_DIVERGED, "the replicas of a paged key had each missed a write")                       \

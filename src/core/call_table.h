@@ -40,7 +40,7 @@ enum gr_call_flag {
     /* The delivery of one hint to its owner. */                                                   \
     X(HINT, 0, ANSWER(ACK), on_hint_answer, gr_hint_on_link_down, ignore, gr_hint_failed)          \
     /* A command at its coordinator. */                                                            \
-    X(EXECUTE, 0, 0, NULL, ignore, ignore, gr_execute_timer)                                       \
+    X(EXECUTE, GR_CALL_PATIENT, 0, NULL, ignore, ignore, gr_execute_timer)                         \
     /* A command on its way to its coordinator. */                                                 \
     X(ROUTE, GR_CALL_TRACKS | GR_CALL_PATIENT, ANSWER(RESULT), on_route_answer,                    \
         gr_route_on_unreachable, gr_route_on_unreachable, gr_route_timer)                          \

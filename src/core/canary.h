@@ -203,6 +203,16 @@
     X(CLOCKS_FORGOTTEN, "clocks-forgotten", "a read forgets the clocks of its earlier round")      \
     X(HINTS_INCLUDED, "hints-included", "any replica of a paged key includes the hints")           \
     X(BEHIND_UNLOCKED, "behind-unlocked", "a coordinator that is behind reads without the lock")   \
+    X(BOUND_VALUES, "bound-values", "a bound omits the contexts of elements")                      \
+    X(BOUND_REPAIR, "bound-repair", "repair does not raise the bound")                             \
+    X(BOUND_HOLDERS, "bound-holders", "a bound omits the holders of shares")                       \
+    X(BOUND_UNKNOWN, "bound-unknown", "a key of release 0.3.0 gets a bound without being read")    \
+    X(ALWAYS_SWITCH, "always-switch", "a replica drops its rows for any clear")                    \
+    X(NAMED_UNMERGED, "named-unmerged", "a clear drops the old rows of the elements it names")     \
+    X(GENERATION_REUSED, "generation-reused", "a new key begins at generation 0")                  \
+    X(GARBAGE_KEPT, "garbage-kept", "the rows of an old generation are never deleted")             \
+    X(PENDING_VOLATILE, "pending-volatile", "a crash forgets a pending write")                     \
+    X(PENDING_VISIBLE, "pending-visible", "readers see the steps of a pending write")              \
     X(HEAD_REMOVES, "head-removes", "a repaired head removes the elements of an unpaged key")      \
     X(OWN_STRING_UNREAD, "own-string-unread", "a coordinator ignores its own counter share")       \
     X(PAGED_CACHED, "paged-cached", "a paged key is cached without its page table")                \

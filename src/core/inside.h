@@ -85,6 +85,8 @@ enum gr_timer_kind {
     GR_TIMER_CLEAR,
     GR_TIMER_REACH,
     GR_TIMER_LAG,
+    GR_TIMER_GARBAGE,
+    GR_TIMER_PENDING,
     GR_TIMER_HORIZON,
 };
 
@@ -132,6 +134,14 @@ struct gr_clear {
     uint32_t pending; // the page, or its keyops
     // clear-3: when the last page was requested, and when a flush last asked for the clocks.
     struct gr_instant paged, flushed;
+};
+
+// The deletion of old generations (repair/garbage.c).
+struct gr_collector {
+    struct gr_timer timer;
+    struct gr_arena arena; // of `after`
+    struct gr_bytes after; // the last row that was deleted
+    bool reads, again;     // a scan is in flight, and may miss the latest generation
 };
 
 // Counters that this node increments while no owner is reachable (request/ownerless.c).
@@ -183,6 +193,11 @@ struct gr_node {
     struct gr_ownerless ownerless;
     struct gr_horizon horizon;
     struct gr_clear clear;
+    struct gr_collector collector;
+    uint64_t generations;  // that this run has begun (row_layout-5)
+    uint32_t hidden;       // keys whose readers wait for a write (replica/pending_write.c)
+    struct gr_list paused; // pending writes that wait for the store
+    struct gr_timer pending_timer;
     bool floored, trayed;   // some partition has a floor; a tray
     uint8_t mixture;        // of all that was written or scrubbed in this run
     struct gr_list lookups; // absence.c

@@ -81,6 +81,8 @@ struct gr_node *gr_node_new(const struct gr_node_config *config)
     gr_throttle_init(&node->throttle, &config->background);
     node->sweep_timer.kind = GR_TIMER_SWEEP;
     node->reach_timer.kind = GR_TIMER_REACH;
+    node->collector.timer.kind = GR_TIMER_GARBAGE;
+    node->pending_timer.kind = GR_TIMER_PENDING;
     gr_sweep_init(node);
     gr_horizon_init(node);
     gr_board_init(node);
@@ -136,6 +138,7 @@ void gr_node_free(struct gr_node *node)
     gr_timers_deinit(&node->timers);
     gr_arena_deinit(&node->scratch);
     gr_arena_deinit(&node->sweep_arena);
+    gr_arena_deinit(&node->collector.arena);
     gr_holder_deinit(node);
     gr_assert(node->memory == 0);
     gr_assert(node->keyop_count == 0);

@@ -63,3 +63,15 @@ void gr_node_load_hint(struct gr_node *node, const struct gr_hint *hint)
     debt->misaddressed = debt->whole = true; // who owns what may have changed meanwhile
     node->hint_bytes += bytes;
 }
+
+void gr_node_load_pending(struct gr_node *node, const struct gr_hint *write)
+{
+    gr_assert(!node->begun);
+    gr_pending_write_load(node, write);
+}
+
+void gr_node_load_garbage(struct gr_node *node)
+{
+    gr_assert(!node->begun);
+    gr_garbage_soon(node);
+}

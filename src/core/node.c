@@ -219,6 +219,12 @@ static void on_timer(struct gr_node *node, struct gr_timer *timer)
     case GR_TIMER_LAG:
         gr_lag_timer(node);
         break;
+    case GR_TIMER_GARBAGE:
+        gr_garbage_timer(node);
+        break;
+    case GR_TIMER_PENDING:
+        gr_pending_write_timer(node);
+        break;
     case GR_TIMER_HORIZON:
         gr_horizon_look(node);
         break;
@@ -240,6 +246,8 @@ static void go_to(struct gr_node *node)
         gr_compare_soon(node);
     if (called >> GR_TIMER_TRANSFER & 1)
         gr_transfer_soon(node);
+    if (called >> GR_TIMER_GARBAGE & 1)
+        gr_garbage_soon(node);
 }
 
 static void on_store(struct gr_node *node, enum gr_err status)

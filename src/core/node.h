@@ -95,6 +95,13 @@ struct gr_hint {
     struct gr_record record; // the delta: its context says what the writer saw, never a fill
 };
 
+// One page of the rows of old generations (repair/garbage.c). The keys are opaque to the core.
+struct gr_garbage {
+    const struct gr_bytes *row;
+    uint32_t count; // 0: there are no more
+    uint64_t bytes; // of keys and values
+};
+
 // What a member says of the actors that are over (core/replica/horizon.c).
 struct gr_word {
     uint64_t life; // of its store: another one with each run, and after damage
@@ -162,7 +169,10 @@ struct gr_event {
     const struct gr_entry *entry; // SCAN_DONE
     uint32_t entry_count;
     gr_cursor cursor; // SCAN_DONE of GR_SCAN_RECORDS, GR_SCAN_HINTS: where the next page begins
-    const struct gr_hint *hint; // SCAN_DONE of GR_SCAN_HINTS
+    union {
+        const struct gr_hint *hint;       // SCAN_DONE of GR_SCAN_HINTS
+        const struct gr_garbage *garbage; // SCAN_DONE of GR_SCAN_GARBAGE
+    };
     uint32_t hint_count;
     struct gr_repair_ask repair; // REPAIR
     uint64_t
@@ -205,6 +215,7 @@ struct gr_store_write {
     const struct gr_record *record; // as stored; NULL: the key's row is removed
     const struct gr_record *before; // as it was read: elements that are the same are not written
     bool anew;       // rows of the key may be there that could not be read: all go first
+    bool switches;   // the generation of `before` becomes garbage, and its rows are not compared
     bool index_only; // only the expiry index changes; the key's record stays
     struct gr_bytes discard_until; // with index_only: the key's element rows before this one go
     const struct gr_entry *copy;   // instead: these records, where there were none
@@ -223,6 +234,9 @@ struct gr_store_write {
     const struct gr_hint *hint;   // hints that are kept, or with hint_remove, are no longer
     uint32_t hint_count;
     bool hint_remove;
+    bool
+        hint_pending; // the one hint is a pending write (replica/pending_write.c), without an owner
+    const struct gr_garbage *garbage; // these rows are deleted; or NULL
     int leftover; // +1: enter the key in the index of left-over contexts, -1: remove, 0: neither
     bool sync;    // somebody waits for the disk: do not wait for the interval
 };
@@ -245,6 +259,7 @@ enum gr_scan_kind {
     GR_SCAN_HINTS, // hints owed to member `owner`, with values: of `key`, or if that is empty from
                    // `cursor` on; at most `limit`, and no further one once there are
                    // GR_HINT_PAGE_BYTES
+    GR_SCAN_GARBAGE, // about `limit` rows of one old generation, after the row `after` if it has that
 };
 enum { GR_HINT_PAGE_BYTES = 4 << 20 };
 
@@ -275,7 +290,10 @@ struct gr_effect {
     const struct gr_word *word;       // WORD
     const struct gr_named *named;     // NAMED
     const struct gr_command *command; // SAW
-    const char *text;                 // LOG
+    union {
+        const char *text;             // LOG
+        const struct gr_bytes *after; // SCAN of GR_SCAN_GARBAGE
+    };
 };
 
 // Where effects go. `emit` must not call back into the node.
@@ -300,6 +318,10 @@ void gr_node_load_floor(struct gr_node *node, const struct gr_floor *floor);
 void gr_node_load_leftover(struct gr_node *node, uint32_t partition);
 void gr_node_load_holds(struct gr_node *node, const struct gr_holds *holds);
 void gr_node_load_hint(struct gr_node *node, const struct gr_hint *hint);
+// A write that was not finished (replica/pending_write.c). Only key, dot and record are used.
+void gr_node_load_pending(struct gr_node *node, const struct gr_hint *write);
+// The store has rows of an old generation.
+void gr_node_load_garbage(struct gr_node *node);
 
 void gr_node_step(struct gr_node *node, const struct gr_event *event, struct gr_sink *sink);
 // The key of an event that follows soon: what is remembered of it is fetched from memory meanwhile, in

@@ -12,7 +12,7 @@
 // borrowed from the input.
 #include "wire/field.h"
 
-#include "core/data/counter.h"
+#include "core/data/bound.h"
 
 #include <string.h>
 
@@ -29,6 +29,7 @@ enum {
     CENSUS_PAGED = 1,
     CENSUS_WINDOW = 2,
     CENSUS_MORE = 4,
+    CENSUS_BOUND = 8, // since peer protocol 7 and data format 5
     SCOPE_MORE = 128, // in place of a scope's type: a scope that release 0.2.0 cannot read
     SCOPE_FLAGS = GR_SCOPE_CLOCK | GR_SCOPE_SUMMARY | GR_SCOPE_UNSKIPPED | GR_SCOPE_PAGES,
     SCOPE_ALL = 8,
@@ -232,12 +233,27 @@ static bool has_more(const struct gr_census *census)
                gr_census_live(census) > census->count[GR_TYPE_HASH] + census->count[GR_TYPE_SET]);
 }
 
-static void write_more(struct gr_writer *out, const struct gr_census *census)
+static void write_bound(struct gr_field_out *out, const struct gr_bound *bound)
 {
+    write_dots(out, bound->dots.vv, bound->dots.vv_count);
+    gr_write_u8(out->writer, bound->is_partial);
+    gr_write_u8(out->writer, bound->holders);
+    if (bound->holders != GR_HOLDERS_ONE)
+        return;
+    gr_write_varint(out->writer, bound->member);
+    write_actor(out, bound->latest);
+    gr_write_varint(out->writer, bound->earlier);
+}
+
+static void write_more(struct gr_field_out *fields, const struct gr_census *census)
+{
+    struct gr_writer *out = fields->writer;
     const struct gr_window *window = census->window;
+    const struct gr_bound *bound = census->paged ? census->bound : NULL;
     gr_write_u8(
         out, (uint8_t)((census->paged ? CENSUS_PAGED : 0) | (window != NULL ? CENSUS_WINDOW : 0) |
-                       (window != NULL && window->more ? CENSUS_MORE : 0)));
+                       (window != NULL && window->more ? CENSUS_MORE : 0) |
+                       (bound != NULL ? CENSUS_BOUND : 0)));
     for (int type = GR_TYPE_ZSET; type < GR_TYPE_COUNT; type++)
         gr_write_varint(out, census->count[type]);
     gr_write_u64(out, census->not_low);
@@ -246,6 +262,8 @@ static void write_more(struct gr_writer *out, const struct gr_census *census)
         gr_write_varint(out, window->passed);
     if (window != NULL && window->more)
         write_position(out, &window->last);
+    if (bound != NULL)
+        write_bound(fields, bound);
 }
 
 void gr_field_write_record(struct gr_field_out *out, const struct gr_record *record, bool bare)
@@ -259,7 +277,7 @@ void gr_field_write_record(struct gr_field_out *out, const struct gr_record *rec
         return;
     write_census(out->writer, &folder->rest);
     if (more)
-        write_more(out->writer, &folder->rest);
+        write_more(out, &folder->rest);
     gr_field_spend(out, folder->count);
     gr_write_varint(out->writer, folder->count);
     for (uint32_t i = 0; i < folder->count && !out->writer->bad; i++) {
@@ -547,9 +565,26 @@ static struct gr_position read_position(struct gr_field_in *in)
     return position;
 }
 
+static const struct gr_bound *read_bound(struct gr_field_in *in)
+{
+    struct gr_bound *bound = gr_arena_new(in->arena, struct gr_bound);
+    uint32_t count;
+    const struct gr_dot *dot = read_dots(in, read_dot, &count);
+    if (!in->reader.bad)
+        bound->dots = gr_context_make(in->arena, dot, count, NULL, 0);
+    bound->is_partial = gr_field_read_u8(in, 1);
+    bound->holders = gr_field_read_u8(in, GR_HOLDERS_MANY);
+    if (bound->holders != GR_HOLDERS_ONE)
+        return bound;
+    bound->member = gr_read_varint(&in->reader);
+    bound->latest = read_actor(in);
+    bound->earlier = gr_read_varint(&in->reader);
+    return bound;
+}
+
 static void read_more(struct gr_field_in *in, struct gr_census *census)
 {
-    uint8_t flags = gr_field_read_u8(in, CENSUS_PAGED | CENSUS_WINDOW | CENSUS_MORE);
+    uint8_t flags = gr_field_read_u8(in, 2 * CENSUS_BOUND - 1);
     census->paged = flags & CENSUS_PAGED;
     for (int type = GR_TYPE_ZSET; type < GR_TYPE_COUNT; type++)
         census->count[type] = (uint32_t)gr_field_read_varint(in, INT32_MAX);
@@ -562,7 +597,8 @@ static void read_more(struct gr_field_in *in, struct gr_census *census)
         window->last = window->more ? read_position(in) : window->last;
         census->window = window;
     }
-    if (!has_more(census))
+    census->bound = flags & CENSUS_BOUND ? read_bound(in) : NULL;
+    if (!has_more(census) || (census->bound != NULL && !census->paged))
         gr_reader_fail(&in->reader);
 }
 

@@ -9,6 +9,7 @@ gr_wire_sources = files(
     'backup/rdb_write.c',
     'disk/disk.c',
     'disk/disk_folder.c',
+    'disk/disk_garbage.c',
     'disk/disk_gather.c',
     'disk/disk_read.c',
     'disk/disk_section.c',

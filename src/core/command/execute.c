@@ -485,7 +485,7 @@ static struct gr_scope own_scope(struct gr_node *node, const struct task *task)
 {
     struct gr_arena *arena = &node->scratch;
     if (task->command.kind == GR_COMMAND_COMMIT)
-        return gr_scope_of(arena, &task->command.draft); // folder-4
+        return gr_steps_scope(node, arena, &task->command.draft); // folder-4
     struct gr_scope scope = gr_command_scope(&task->command);
     scope.flags = 0;
     if (task->combined != GR_COMBINED_OTHER) {
@@ -535,7 +535,11 @@ void gr_execute_timer(struct gr_node *node, struct gr_call *call)
 {
     struct task *task = (struct task *)call;
     gr_assert(task->state == QUEUED || task->state == REPLYING);
-    if (task->state == REPLYING) // an earlier write is stuck, so a node has failed
+    bool is_hidden = task->state == QUEUED && gr_key_is_hidden(node, key_of(task));
+    if (is_hidden && gr_instant_reached(node->now, call->deadline) &&
+        gr_call_goes_on(node, call, node->stored)) // a wide write of the key is being applied
+        gr_timer_set(&node->timers, &call->timer, call->deadline);
+    else if (task->state == REPLYING) // an earlier write is stuck, so a node has failed
         finish(node, task, &task->result);
     else
         refuse(node, task, task->blocked ? GR_ERR_KEY_LOCKED : GR_ERR_TIMEOUT);

@@ -79,6 +79,25 @@ struct gr_record gr_floor_cut(struct gr_arena *arena, const struct gr_floors *fl
     return cut;
 }
 
+bool gr_floor_covers(
+    const struct gr_floors *floors, struct gr_bytes bucket, const struct gr_context *ranges)
+{
+    gr_assert(ranges->cloud_count == 0);
+    for (uint32_t i = 0; i < floors->count; i++) {
+        const struct gr_clock *below = &floors->floor[i].below;
+        bool covers = applies(&floors->floor[i], bucket);
+        for (uint32_t k = 0; k < ranges->vv_count && covers; k++) {
+            struct gr_actor actor = ranges->vv[k].actor;
+            covers =
+                ranges->vv[k].counter <= (gr_actor_is_horizon(actor) ? gr_clock_horizon(below)
+                                                                     : gr_clock_base(below, actor));
+        }
+        if (covers)
+            return true;
+    }
+    return false;
+}
+
 bool gr_floor_is_in_base(const struct gr_floors *floors, const struct gr_clock *clock)
 {
     for (uint32_t i = 0; i < floors->count; i++) {

@@ -24,6 +24,9 @@ bool gr_floor_hits(
 // The record without those, in `arena`. Its contexts stay as they are.
 struct gr_record gr_floor_cut(struct gr_arena *arena, const struct gr_floors *floors,
     struct gr_bytes bucket, const struct gr_record *record);
+// One of the floors that apply to the bucket has all dots of these ranges.
+bool gr_floor_covers(
+    const struct gr_floors *floors, struct gr_bytes bucket, const struct gr_context *ranges);
 // What is filled with that clock says all that the floors do.
 bool gr_floor_is_in_base(const struct gr_floors *floors, const struct gr_clock *clock);
 // The same on every node that has these floors: the sum of their hashes.

@@ -27,7 +27,7 @@
 
 #include "base/hash.h"
 #include "base/sort.h"
-#include "core/data/counter.h"
+#include "core/data/bound.h"
 #include "core/data/pages.h"
 
 static const struct gr_record nothing;
@@ -60,6 +60,7 @@ static struct gr_folder *make(struct gr_arena *arena, struct gr_element *element
     folder->rest = part ? *rest : (struct gr_census){0};
     folder->layout = layout;
     folder->pages = NULL;
+    folder->generation = 0;
     return folder;
 }
 
@@ -241,10 +242,11 @@ struct gr_scope gr_scope_copy(struct gr_arena *arena, const struct gr_scope *sco
 
 struct gr_scope gr_scope_of(struct gr_arena *arena, const struct gr_record *write)
 {
-    if (write->folder == NULL || write->count > 0 || !gr_context_empty(&write->context))
+    if (write->folder == NULL)
         return GR_SCOPE_ALL;
     struct gr_bytes *name = gr_arena_array(arena, struct gr_bytes, write->folder->count);
-    struct gr_scope scope = {.name = name};
+    struct gr_scope scope = {
+        .name = name, .all = write->count > 0 || !gr_context_empty(&write->context)};
     for (uint32_t i = 0; i < write->folder->count; i++) {
         const struct gr_element *element = &write->folder->element[i];
         if (element->type == GR_TYPE_END)
@@ -367,8 +369,10 @@ const struct gr_folder *gr_folder_merge(
     of_b &= b->folder != NULL;
     struct gr_folder *merged =
         make(arena, element, count, &(of_b ? b : a)->folder->rest, GR_ROWS_BY_NAME);
-    if (gr_record_is_paged(of_b ? a : b))
-        merged->rest.paged = true;
+    if (gr_record_is_part(a) && gr_record_is_part(b)) {
+        merged->rest.paged = a->folder->rest.paged || b->folder->rest.paged;
+        merged->rest.bound = gr_bound_join(arena, a->folder->rest.bound, b->folder->rest.bound);
+    }
     return merged;
 }
 
@@ -409,8 +413,10 @@ const struct gr_folder *gr_folder_strip(
     return gr_folder_make(arena, element, filled->folder->count, &filled->folder->rest);
 }
 
-static inline void keep_window(struct gr_arena *arena, struct gr_folder *folder)
+static inline void keep_rest(struct gr_arena *arena, struct gr_folder *folder)
 {
+    if (folder != NULL && folder->rest.bound != NULL)
+        folder->rest.bound = gr_bound_copy(arena, folder->rest.bound);
     if (folder == NULL || folder->rest.window == NULL)
         return;
     struct gr_window *window = gr_arena_array(arena, struct gr_window, 1);
@@ -428,12 +434,14 @@ const struct gr_folder *gr_folder_copy(
         element[i].record = gr_record_copy(arena, &element[i].record, bare);
     }
     struct gr_folder *copy = make(arena, element, folder->count, &folder->rest, folder->layout);
+    if (folder->generation != 0)
+        copy->generation = folder->generation;
     if (folder->pages != NULL) {
         struct gr_pages *pages = gr_arena_array(arena, struct gr_pages, 1);
         *pages = *folder->pages;
         copy->pages = pages;
     }
-    keep_window(arena, copy);
+    keep_rest(arena, copy);
     return copy;
 }
 
@@ -443,7 +451,7 @@ const struct gr_folder *gr_folder_borrow(struct gr_arena *arena, const struct gr
     for (uint32_t i = 0; i < folder->count; i++)
         element[i].record = gr_record_borrow(arena, &element[i].record);
     struct gr_folder *copy = make(arena, element, folder->count, &folder->rest, GR_ROWS_BY_NAME);
-    keep_window(arena, copy);
+    keep_rest(arena, copy);
     return copy;
 }
 

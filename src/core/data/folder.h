@@ -87,6 +87,12 @@ uint32_t gr_census_live(const struct gr_census *census);
 // The record with another summary of what it leaves out.
 struct gr_record gr_folder_with_rest(
     struct gr_arena *arena, const struct gr_record *record, const struct gr_census *rest);
+// A part as if it left out nothing.
+static inline struct gr_record gr_folder_without_rest(
+    struct gr_arena *arena, const struct gr_record *record)
+{
+    return gr_folder_with_rest(arena, record, &(struct gr_census){0});
+}
 // The key, or one of its elements, is stored with a context.
 bool gr_folder_has_context(const struct gr_record *stored);
 

@@ -1,6 +1,7 @@
 // The compact form in which the record cache keeps a record in memory.
 //
-//   record   row, element count (2); if there are elements: row layout (1), elements
+//   record   row, element count (2); if there are elements: row layout (1), [generation],
+//            elements
 //   element  type (1), name size (2), name, row
 //   row      counts of siblings, context ranges and context dots (1 each), siblings, dots
 //   sibling  flags (1), [dot, origin], [touch], [expiry time], value size (2), [value]
@@ -71,7 +72,7 @@ size_t gr_packed_room(const struct gr_record *record, bool bare)
             return 0;
         room += ELEMENT_HEAD_BYTES + element->name.size + row;
     }
-    return room + 2 + 1;
+    return room + 2 + 1 + sizeof(uint64_t);
 }
 
 static inline uint8_t *put(uint8_t *to, const void *from, size_t size)
@@ -126,6 +127,8 @@ size_t gr_packed_write(uint8_t *to, const struct gr_record *record, bool bare)
     uint8_t *at = put_size(write_row(to, record, bare, &previous), count);
     if (count > 0)
         *at++ = (uint8_t)record->folder->layout;
+    if (count > 0 && record->folder->layout != GR_ROWS_INLINE)
+        at = put(at, &record->folder->generation, sizeof(uint64_t));
     for (uint32_t i = 0; i < count; i++) {
         const struct gr_element *element = &record->folder->element[i];
         *at++ = (uint8_t)element->type;
@@ -231,6 +234,8 @@ struct gr_record gr_packed_read(struct gr_arena *arena, struct gr_bytes from, bo
     struct gr_element *element = gr_arena_array(arena, struct gr_element, count);
     struct gr_folder *folder = gr_arena_array(arena, struct gr_folder, 1);
     *folder = (struct gr_folder){.element = element, .count = count, .layout = *unpacker.at++};
+    if (folder->layout != GR_ROWS_INLINE)
+        take(&unpacker, &folder->generation, sizeof(uint64_t));
     for (uint32_t i = 0; i < count; i++) {
         element[i].type = *unpacker.at++;
         element[i].name = take_bytes(&unpacker, take_size(&unpacker));

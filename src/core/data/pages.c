@@ -149,6 +149,21 @@ struct gr_record gr_pages_change(struct gr_arena *arena, const struct gr_record 
     return change;
 }
 
+struct gr_record gr_pages_sweep(
+    struct gr_arena *arena, const struct gr_record *own, const struct gr_record *write)
+{
+    struct gr_element *element = gr_arena_array(arena, struct gr_element, gr_record_elements(own));
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < gr_record_elements(own); i++) {
+        const struct gr_element *mine = &own->folder->element[i];
+        if (mine->type != GR_TYPE_END &&
+            gr_record_empty(gr_folder_find(write, mine->type, mine->name)))
+            element[count++] = (struct gr_element){
+                mine->type, mine->name, removal(arena, &mine->record, &write->context)};
+    }
+    return (struct gr_record){.folder = gr_folder_make(arena, element, count, NULL)};
+}
+
 struct gr_record gr_pages_page(
     struct gr_arena *arena, const struct gr_record *record, uint32_t page)
 {

@@ -48,6 +48,10 @@ struct gr_record gr_pages_make(struct gr_arena *arena, const struct gr_key *key,
 // Neither needs more than that page.
 struct gr_record gr_pages_change(struct gr_arena *arena, const struct gr_record *own,
     const struct gr_record *other, uint32_t page, enum gr_canary canary);
+// The change that removes from `own` what the key context of `write` covers, except in the elements
+// that the write names.
+struct gr_record gr_pages_sweep(
+    struct gr_arena *arena, const struct gr_record *own, const struct gr_record *write);
 // The elements of that page and the context of a filled record, without a summary of the rest.
 struct gr_record gr_pages_page(
     struct gr_arena *arena, const struct gr_record *record, uint32_t page);

@@ -105,6 +105,7 @@ struct gr_census {
     uint64_t digest;                // equal where their siblings are
     uint64_t not_low, high;         // no rank of an ordered element is outside ~not_low .. high
     const struct gr_window *window; // of the rest of a section, or NULL; never stored
+    const struct gr_bound *bound;   // of a paged key; NULL: it is not known
 };
 
 // How a replica stores the elements of a key (row_layout.c).
@@ -122,6 +123,7 @@ struct gr_folder {
     struct gr_census rest;
     enum gr_row_layout layout;    // only of a stored record,
     const struct gr_pages *pages; // and only if that is GR_ROWS_PAGED
+    uint64_t generation;          // of its element rows (row_layout-5); only of a stored record
 };
 
 #define GR_RECORD_NOTHING ((struct gr_record){0})

@@ -9,6 +9,8 @@
 //   row_layout-3  New element rows are ordered by hash. Rows that are ordered by name stay readable.
 //   row_layout-4  A collection with more than `page_rows` rows or twice GR_BATCH_BYTES is paged
 //       (pages.c). It stays paged until it has half of both.
+//   row_layout-5  Element rows belong to a generation, which is local to the replica and never reused.
+//       Rows of release 0.3.0 are generation 0. A paged key drops all its rows by changing it.
 //
 // Owns: nothing.
 #include "core/data/row_layout.h"
@@ -96,6 +98,7 @@ struct gr_record gr_row_layout_set(
     *folder = *record->folder;
     folder->layout = layout;
     folder->pages = NULL;
+    folder->generation = 0;
     copy.folder = folder;
     return copy;
 }

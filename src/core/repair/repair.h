@@ -309,6 +309,12 @@ void gr_tidy(struct gr_node *node);
 
 void gr_clear_timer(struct gr_node *node);
 
+// ---- garbage.c ------------------------------------------------------------------------------
+
+// The store has an old generation.
+void gr_garbage_soon(struct gr_node *node);
+void gr_garbage_timer(struct gr_node *node);
+
 // The peer of the exchange was asked, or has answered. Its next message must arrive in time.
 static inline void gr_exchange_expect(struct gr_node *node)
 {

@@ -229,7 +229,7 @@ enum gr_err gr_dots_name(struct gr_node *node, const struct gr_keyop *op,
                                           NULL))) { // what it had not seen is none of its business
         struct gr_record read = *filled;
         if (gr_record_is_part(filled)) // change-5
-            read = gr_folder_with_rest(&node->scratch, filled, &(struct gr_census){0});
+            read = gr_folder_without_rest(&node->scratch, filled);
         struct gr_record remains = gr_change_remains(&node->scratch, &read);
         ret->shares = gr_change_covered(&node->scratch, &remains, &ret->seen);
     }

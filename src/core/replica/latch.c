@@ -15,10 +15,15 @@ enum { ONE_SIBLING_BYTES = 384 }; // what a record with one takes beside its val
 struct gr_keyop *gr_keyop_new(
     struct gr_node *node, enum gr_keyop_kind kind, const struct gr_key *key, size_t bytes)
 {
+    bool has_room = node->keyop_count < 2 * node->config.calls_max &&
+                    node->memory + bytes <= node->config.memory_max;
+    return has_room ? gr_keyop_force(node, kind, key, bytes) : NULL;
+}
+
+struct gr_keyop *gr_keyop_force(
+    struct gr_node *node, enum gr_keyop_kind kind, const struct gr_key *key, size_t bytes)
+{
     gr_assert((unsigned)kind <= GR_KEYOP_HINT);
-    if (node->keyop_count >= 2 * node->config.calls_max ||
-        node->memory + bytes > node->config.memory_max)
-        return NULL;
     struct gr_keyop *op = gr_hook_memory(NULL, sizeof *op);
     *op = (struct gr_keyop){
         .kind = kind, .scope.all = true, .since = node->arrived, .deadline = GR_NEVER};

@@ -31,7 +31,6 @@ struct gr_page *gr_page_ask(
     *page = *want;
     struct gr_effect scan = *what;
     scan.type = GR_EFFECT_SCAN;
-    scan.scan = GR_SCAN_RECORDS;
     scan.ticket = gr_node_id(node);
     gr_map_insert(&node->pages, &page->by_ticket, scan.ticket);
     gr_node_emit(node, &scan);

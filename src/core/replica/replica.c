@@ -57,6 +57,10 @@ static void emit_read(struct gr_node *node, struct gr_keyop *op)
 {
     gr_assert(op->ticket == 0 && !op->link.in);
     gr_assert(op->latch->holder == op || op->latch->readers > 0); // it keeps the latch
+    if (op->latch->is_hidden && is_reader(op)) {                  // pending_write-1
+        gr_list_append(&op->latch->waiting, &op->link);
+        return;
+    }
     op->ticket = gr_node_id(node);
     op->version = op->latch->version;
     gr_map_insert(&node->keyops, &op->by_ticket, op->ticket);
@@ -70,6 +74,11 @@ static void emit_read(struct gr_node *node, struct gr_keyop *op)
                            .key = op->key,
                            .bare = op->bare,
                            .scope = &scope});
+}
+
+void gr_replica_read(struct gr_node *node, struct gr_keyop *op)
+{
+    emit_read(node, op);
 }
 
 // ---- reading -------------------------------------------------------------------------------
@@ -110,7 +119,8 @@ bool gr_replica_glance(struct gr_node *node, const struct gr_key *key, const str
 {
     uint32_t partition = gr_ring_partition(node->ring, key->slot);
     struct gr_record stored;
-    if (!gr_cache_find(node, key, bare ? GR_CACHE_BARE : GR_CACHE_WHOLE, &stored))
+    if (gr_key_is_hidden(node, key) ||
+        !gr_cache_find(node, key, bare ? GR_CACHE_BARE : GR_CACHE_WHOLE, &stored))
         return false;
     stored = read_part(node, partition, &stored, scope, bare);
     return fill(node, partition, key, gr_holder_shows(node, partition), true, &stored, ret) ==
@@ -122,7 +132,8 @@ uint64_t gr_replica_fingerprint(struct gr_node *node, const struct gr_key *key,
 {
     uint32_t partition = gr_ring_partition(node->ring, key->slot);
     const struct gr_partition *p = &node->partition[partition];
-    bool shown = gr_holder_shows(node, partition) && p->damage == NULL && !p->unswept;
+    bool shown = gr_holder_shows(node, partition) && p->damage == NULL && !p->unswept &&
+                 !gr_key_is_hidden(node, key);
     return shown ? gr_cache_fingerprint(node, key, values, ret) : 0;
 }
 
@@ -251,6 +262,8 @@ static bool admits(const struct gr_node *node, const struct gr_keyop *op)
     bool dropping = node->partition[op->partition].dropping;
     if (op->kind == GR_KEYOP_DROP)
         return dropping;
+    if (op->is_pending) // pending_write-3
+        return gr_holder_has(node, op->partition);
     bool write = op->kind == GR_KEYOP_PUT || op->kind == GR_KEYOP_DELTA ||
                  op->kind == GR_KEYOP_REPAIR || op->kind == GR_KEYOP_TIDY;
     return write && !op->unreadable ? gr_holder_takes(node, op->partition) : !dropping;
@@ -272,8 +285,32 @@ static bool rewrites(
     if (op->kind == GR_KEYOP_CONVERT)
         return stored->folder != NULL && !gr_record_is_part(stored) &&
                gr_write_layout(node, stored, stored) != stored->folder->layout;
-    return (op->kind == GR_KEYOP_RESTRIP && !gr_folder_has_context(stored)) ||
+    return op->switches || op->bounds ||
+           (op->kind == GR_KEYOP_RESTRIP && !gr_folder_has_context(stored)) ||
            (op->kind == GR_KEYOP_CLEAR && op->step == GR_STEP_HEAD);
+}
+
+// Checks what an operation brings, and cuts the flushed siblings from it.
+static enum gr_err admit(struct gr_node *node, struct gr_keyop *op, const struct gr_record *filled,
+    struct gr_record *incoming)
+{
+    if (GR_RULE(node, FLOOR_LEAKS))
+        gr_floors_cut(node, op->partition, &op->key, incoming);
+    if (op->hides) // it was admitted before its first step
+        return GR_OK;
+    bool refuses = node->low_space && needs_space(node, op, incoming, filled);
+    return refuses ? GR_ERR_NO_SPACE : gr_absence_admit(node, op, filled, incoming);
+}
+
+// True: the write takes steps, or needs other elements than those in `filled`.
+static bool takes_steps(struct gr_node *node, struct gr_keyop *op, const struct gr_record *read,
+    const struct gr_record *filled, const struct gr_record *write)
+{
+    bool is_write = op->kind == GR_KEYOP_PUT || op->kind == GR_KEYOP_DELTA ||
+                    op->kind == GR_KEYOP_EXPIRE || op->kind == GR_KEYOP_TIDY;
+    return is_write && op->step <= GR_STEP_KEPT &&
+           (write->folder != NULL || filled->folder != NULL) &&
+           gr_steps_plan(node, op, read, filled, write);
 }
 
 // The write itself: merge into what is stored, and let the clock learn in the same step (replica-2).
@@ -283,18 +320,18 @@ static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
     const struct gr_record *brought, enum gr_err *ret_err)
 {
     struct gr_partition *p = &node->partition[op->partition];
-    if (gr_record_is_part(stored) && gr_steps_are_needed(node, op, brought)) {
-        gr_steps_defer(node, op, read, brought);
-        return NEXT_STEP;
-    }
     struct gr_record incoming =
-        op->step == GR_STEP_NONE ? *brought : gr_steps_change(node, op, filled, brought);
-    if (GR_RULE(node, FLOOR_LEAKS))
-        gr_floors_cut(node, op->partition, &op->key, &incoming);
-    bool refuses = node->low_space && needs_space(node, op, &incoming, filled);
-    *ret_err = refuses ? GR_ERR_NO_SPACE : gr_absence_admit(node, op, filled, &incoming);
+        op->step <= GR_STEP_KEPT ? *brought : gr_steps_change(node, op, filled, brought);
+    *ret_err = admit(node, op, filled, &incoming);
     if (*ret_err != GR_OK)
         return APPLIED;
+    if (takes_steps(node, op, read, filled, brought))
+        return NEXT_STEP;
+    struct gr_record kept;
+    if (read->folder != NULL && (op->switches |= gr_steps_drops_rows(node, op, read))) { // steps-5
+        kept = gr_folder_without_rest(&node->scratch, filled);
+        filled = &kept;
+    }
     struct gr_record merged = op->kind == GR_KEYOP_DROP
                                   ? gr_steps_dropped(node, op, filled)
                                   : gr_record_merge(&node->scratch, filled, &incoming);
@@ -312,7 +349,8 @@ static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
         return APPLIED;
     const struct gr_record *learns = op->step == GR_STEP_HEAD ? brought : &incoming; // steps-1
     bool learned = gr_write_learn(node, op, learns);
-    struct gr_record after = gr_record_strip(&node->scratch, &merged, &p->clock);
+    struct gr_record after = op->hides ? gr_pending_write_strip(node, op, stored, &merged)
+                                       : gr_record_strip(&node->scratch, &merged, &p->clock);
     bool changed = !gr_record_equal(&after, stored);
     gr_leftover_await(p, &after);
     if (learned || changed || op->unreadable || rewrites(node, op, stored))
@@ -323,11 +361,11 @@ static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
         gr_probe(&node->probes, GR_PROBE_PUT_SIBLING);
     if (op->kind == GR_KEYOP_RESTRIP && changed)
         gr_probe(&node->probes, GR_PROBE_RECORD_RESTRIPPED);
-    if (op->step == GR_STEP_PAGES) {
+    if (op->step == GR_STEP_PAGES || op->step == GR_STEP_SLICES) {
         gr_steps_next(node, op, read);
         return NEXT_STEP;
     }
-    bool told = op->kind == GR_KEYOP_PUT && op->step != GR_STEP_NONE; // gr_steps_defer
+    bool told = op->kind == GR_KEYOP_PUT && op->step != GR_STEP_NONE; // gr_steps_plan
     if (op->to != NULL && op->to->written != NULL && !told)
         op->to->written(
             node, op, op->kind == GR_KEYOP_OFFER || op->kind == GR_KEYOP_DELTA ? &merged : brought);
@@ -430,12 +468,13 @@ enum gr_err gr_replica_submit(struct gr_node *node, struct gr_keyop *op)
 {
     gr_assert(op->latch == NULL && op->kind < GR_KEYOP_COVERED);
     if (op->incoming.folder != NULL && (op->kind == GR_KEYOP_DELTA || op->kind == GR_KEYOP_TIDY))
-        op->scope = gr_scope_of(&op->arena, &op->incoming);
+        op->scope = gr_steps_scope(node, &op->arena, &op->incoming);
     node->memory += op->arena.bytes;
     bool reads = is_reader(op);
     struct gr_record stored;
     enum gr_cache_values values = op->bare ? GR_CACHE_BARE : GR_CACHE_WHOLE;
-    if (reads && gr_cache_find(node, &op->key, values, &stored)) {
+    if (reads && !gr_key_is_hidden(node, &op->key) &&
+        gr_cache_find(node, &op->key, values, &stored)) {
         end_reader(node, op, GR_OK, &stored);
         return GR_OK;
     }
@@ -513,6 +552,8 @@ static void writer_done(
         emit_read(node, op);
         return;
     }
+    if (op->hides && !gr_pending_write_end(node, op, err))
+        return;
     if (status != GR_OK || (op->unreadable && latch->version == op->version))
         gr_cache_forget(node, &latch->key);
     else if (latch->version == op->version)
@@ -551,13 +592,13 @@ static void on_converted(
     op->latch->converts = false;
 }
 
-// write-3. `op` has read a collection whose row layout is outdated.
-static void convert_soon(struct gr_node *node, const struct gr_keyop *op)
+// write-3. `op` has read a collection whose row layout is outdated, or that lacks a bound.
+static void convert_soon(struct gr_node *node, const struct gr_keyop *op, enum gr_keyop_kind kind)
 {
     static const struct gr_keyop_to to_latch = {.stored = on_converted};
     if (op->repages || op->latch->converts || !gr_node_background(node, 1))
         return;
-    struct gr_keyop *convert = gr_keyop_new(node, GR_KEYOP_CONVERT, &op->key, 0);
+    struct gr_keyop *convert = gr_keyop_new(node, kind, &op->key, 0);
     if (convert == NULL)
         return;
     convert->to = &to_latch;
@@ -641,13 +682,17 @@ void gr_replica_on_read(struct gr_node *node, const struct gr_event *event)
     // What is there says nothing. A page cannot be answered or merged without the rest of its key.
     if (replaced && op->kind != GR_KEYOP_READ && !op->wants_pages &&
         (is_reader(op) ? op->scope.all : op->step <= GR_STEP_HEAD)) {
-        op->step = op->step == GR_STEP_NONE ? GR_STEP_NONE : GR_STEP_HEAD;
+        if (op->step > GR_STEP_KEPT) // a write is merged whole
+            op->step = op->hides ? GR_STEP_KEPT : GR_STEP_HEAD;
+        op->switches = false;
         status = GR_OK;
         stored = GR_RECORD_NOTHING;
         op->unreadable = true;
     }
     if (status == GR_OK && gr_write_wants_conversion(node, &stored))
-        convert_soon(node, op);
+        convert_soon(node, op, GR_KEYOP_CONVERT);
+    else if (status == GR_OK && gr_write_wants_bound(node, &stored) && op->kind != GR_KEYOP_RESTRIP)
+        convert_soon(node, op, GR_KEYOP_RESTRIP);
     if (is_reader(op))
         reader_done(node, op, status, &stored);
     else
@@ -672,7 +717,8 @@ void gr_replica_deinit(struct gr_node *node)
     struct gr_list_node *link;
     while ((link = gr_list_take(&node->unapplied)) != NULL)
         gr_keyop_free(node, GR_CONTAINER(link, struct gr_keyop, link));
-    while ((link = gr_list_take(&node->unsynced)) != NULL)
+    while ((link = gr_list_take(&node->unsynced)) != NULL ||
+           (link = gr_list_take(&node->paused)) != NULL)
         gr_keyop_free(node, GR_CONTAINER(link, struct gr_keyop, link));
     for (uint32_t i = 0; i < node->keyops.bucket_count; i++) {
         while (node->keyops.bucket[i] != NULL) {
@@ -686,7 +732,8 @@ void gr_replica_deinit(struct gr_node *node)
         while (node->latches.bucket[i] != NULL) {
             struct gr_latch *latch = GR_CONTAINER(node->latches.bucket[i], struct gr_latch, link);
             while ((link = gr_list_take(&latch->queue)) != NULL ||
-                   (link = gr_list_take(&latch->blocked)) != NULL)
+                   (link = gr_list_take(&latch->blocked)) != NULL ||
+                   (link = gr_list_take(&latch->waiting)) != NULL)
                 gr_keyop_free(node, GR_CONTAINER(link, struct gr_keyop, link));
             gr_latch_free(node, latch);
         }

@@ -2,6 +2,7 @@
 #ifndef GR_CORE_REPLICA_REPLICA_H
 #define GR_CORE_REPLICA_REPLICA_H
 
+#include "core/data/bound.h"
 #include "core/data/change.h"
 #include "core/data/pages.h"
 #include "core/placement/holder.h"
@@ -16,6 +17,8 @@ struct gr_latch {
     struct gr_list queue;    // writers that wait
     uint32_t readers;        // reads under way
     bool converts;           // a GR_KEYOP_CONVERT has been submitted
+    bool is_hidden;          // the holder applies a write in steps (pending_write-1),
+    struct gr_list waiting;  // and these readers wait for its end
     uint64_t version;        // counts writes, to tell a read that its key has changed
     struct gr_lock *lock;    // NULL: the key is not locked
     struct gr_list blocked;  // writers that wait for the lock
@@ -131,7 +134,9 @@ struct gr_drawn {
 // How much of its key a writer works on (steps.c).
 enum gr_step {
     GR_STEP_NONE,      // what its scope says
+    GR_STEP_KEPT,      // likewise, after it has found out what its write needs
     GR_STEP_PAGES,     // `page`, and then further pages,
+    GR_STEP_SLICES,    // the next elements that its write names, from `index` on,
     GR_STEP_HEAD,      // and last the head, or all of a key that is not paged any more
     GR_STEP_ONE_PAGE,  // OFFER, OFFERED: only `page`
     GR_STEP_ONLY_HEAD, // OFFER, OFFERED
@@ -205,6 +210,10 @@ struct gr_keyop {
     bool repages;     // it reads the whole key, to add or remove the page table
     bool waited;      // for the purge of flushed elements (steps-3)
     bool discards;    // steps-4
+    bool switches;    // steps-5: its next batch drops the elements that it has not read
+    bool bounds;      // RESTRIP: it also completes the bound (bound-3)
+    bool hides;       // it has hidden its key,
+    bool is_pending;  // and its write has a pending row
     bool wants_pages; // a reader: `pages` is set while it is told the state
     union {
         const struct gr_pages *pages;
@@ -215,6 +224,9 @@ struct gr_keyop {
 // A new keyop with a copy of the key, or NULL if there is no room for `bytes` more (BUSY).
 struct gr_keyop *gr_keyop_new(
     struct gr_node *node, enum gr_keyop_kind kind, const struct gr_key *key, size_t bytes);
+// The same whatever the limits are.
+struct gr_keyop *gr_keyop_force(
+    struct gr_node *node, enum gr_keyop_kind kind, const struct gr_key *key, size_t bytes);
 // Takes the keyop over. GR_ERR_BUSY: the key's queue is full, the keyop is freed, nobody is told.
 GR_MUST_USE enum gr_err gr_replica_submit(struct gr_node *node, struct gr_keyop *op);
 // The same at once, without a keyop, in node->scratch: what a reader is shown of a key that is
@@ -224,6 +236,8 @@ bool gr_replica_glance(struct gr_node *node, const struct gr_key *key, const str
 // gr_cache_fingerprint, if a reader would be shown exactly the cached siblings; else 0.
 uint64_t gr_replica_fingerprint(struct gr_node *node, const struct gr_key *key,
     enum gr_cache_values values, struct gr_record *ret);
+// Reads the key for an operation that has waited.
+void gr_replica_read(struct gr_node *node, struct gr_keyop *op);
 // Runs the writers that can run, and frees the latch if nothing needs it.
 void gr_replica_run(struct gr_node *node, struct gr_latch *latch);
 void gr_replica_on_read(struct gr_node *node, const struct gr_event *event);
@@ -251,13 +265,17 @@ bool gr_steps_is_stale(const struct gr_node *node, uint32_t partition, const str
     const struct gr_record *stored);
 // For housekeeping that has read its key. True: it needs steps, and must read again for the first.
 bool gr_steps_begin(struct gr_node *node, struct gr_keyop *op, const struct gr_record *read);
-// folder-4. The write changes elements outside the part that `op` has read.
-bool gr_steps_are_needed(
-    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *write);
-// steps-1. The operation keeps such a write, and must read again for its first step.
-void gr_steps_defer(struct gr_node *node, struct gr_keyop *op, const struct gr_record *read,
-    const struct gr_record *write);
-// A page is done. The operation must read again for its next step.
+// What a write reads first, in `arena`. It borrows names from the write.
+struct gr_scope gr_steps_scope(
+    const struct gr_node *node, struct gr_arena *arena, const struct gr_record *write);
+// steps-5. The key's elements go without being read, whatever the operation brings.
+bool gr_steps_drops_rows(
+    const struct gr_node *node, const struct gr_keyop *op, const struct gr_record *read);
+// For a write whose operation has read `read`, and works on its part `filled`. False: it is merged now,
+// and op->switches is set. True: the operation keeps the write, and must read again.
+bool gr_steps_plan(struct gr_node *node, struct gr_keyop *op, const struct gr_record *read,
+    const struct gr_record *filled, const struct gr_record *write);
+// A page or a slice is done. The operation must read again for its next step.
 void gr_steps_next(struct gr_node *node, struct gr_keyop *op, const struct gr_record *read);
 // steps-2.
 bool gr_steps_yields(const struct gr_keyop *op);
@@ -275,8 +293,26 @@ void gr_keyop_limit_to(struct gr_keyop *op, uint32_t part);
 // pages-4, steps-1.
 static inline bool gr_step_learns(const struct gr_node *node, const struct gr_keyop *op)
 {
-    return op->step == GR_STEP_NONE || op->step == GR_STEP_HEAD ||
+    return op->step <= GR_STEP_KEPT || op->step == GR_STEP_HEAD ||
            (op->step == GR_STEP_ONE_PAGE && !GR_RULE(node, PAGE_LEARNS));
+}
+
+// ---- pending_write.c ------------------------------------------------------------------------
+
+// The operation begins to apply op->incoming in steps.
+void gr_pending_write_begin(struct gr_node *node, struct gr_keyop *op);
+// Its steps have ended with `err`. False: it continues later.
+bool gr_pending_write_end(struct gr_node *node, struct gr_keyop *op, enum gr_err err);
+// `after` as it is stored by one of its steps.
+struct gr_record gr_pending_write_strip(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_record *stored, const struct gr_record *after);
+void gr_pending_write_load(struct gr_node *node, const struct gr_hint *write);
+void gr_pending_write_timer(struct gr_node *node);
+
+static inline bool gr_key_is_hidden(struct gr_node *node, const struct gr_key *key)
+{
+    const struct gr_latch *latch = node->hidden == 0 ? NULL : gr_latch_find(node, key);
+    return latch != NULL && latch->is_hidden;
 }
 
 // ---- write.c --------------------------------------------------------------------------------
@@ -296,6 +332,8 @@ enum gr_row_layout gr_write_layout(
     const struct gr_node *node, const struct gr_record *stored, const struct gr_record *whole);
 // write-3.
 bool gr_write_wants_conversion(const struct gr_node *node, const struct gr_record *stored);
+// bound-3.
+bool gr_write_wants_bound(const struct gr_node *node, const struct gr_record *stored);
 // write-4.
 bool gr_write_repages(const struct gr_node *node, const struct gr_record *stored);
 // write-3. `whole` as it is stored in place of `stored`, in node->scratch.

@@ -1,23 +1,31 @@
-// Divides a replica's operation on a paged key into steps of one page each (data/pages.c; §4.5).
+// Divides a replica's operation on a large key into steps of one batch each (data/pages.c; §4.5).
 //
-// Most operations name their elements and need no steps. The others would touch every element: a
-// write with a key context, and the removal of leftover contexts, flushed elements or a partition.
+// Most operations name few elements and need no steps. The others are wide writes, and what would touch
+// every element: a write with a key context, and the removal of leftover contexts, flushed elements or
+// a partition.
 //
-//   steps-1  A write with a key context is applied to one page after the other, and to the head last.
-//       The clock learns its dots in that last step, so the write is repeated or repaired after a
-//       crash. It keeps the latch throughout.
+//   steps-1  A write that needs steps applies its key context to one page after the other, then its
+//       elements in slices, and the head last. The clock learns its dots in that last step. It keeps
+//       the latch throughout, and pending_write.c makes it atomic.
 //   steps-2  Housekeeping visits only the pages that need it, and lets other writers pass between two
 //       steps.
 //   steps-3  The totals of a paged key may count elements that a flush has deleted. No client is
 //       answered from them until those elements are purged (floors-3).
 //   steps-4  The rows of a large unreadable key are removed in several batches, before the write that
 //       replaces the key (damage-4).
+//   steps-5  No page is visited if the write's key context or a flush watermark covers the key's bound,
+//       or if the partition is being removed. One batch then switches to a new generation, which has
+//       only the elements that were read. Those must include each element of which the write has a
+//       sibling that this replica has seen, because the old row may be newer.
 //
-//   NONE --the key is paged--> PAGES: read a page, write it, ... --> HEAD: the operation ends as usual
+//   NONE -> (KEPT) -> merged at once
+//              '----> PAGES ... -> SLICES ... -> HEAD: the operation ends as usual
 //
-// Owns: nothing. The position is in the key operation.
+// Owns: nothing. The position is in the key operation. Limits: a slice has a quarter of batch_elements.
 #include "core/data/row_layout.h"
 #include "core/replica/replica.h"
+
+enum { SLICE_BYTES = GR_BATCH_BYTES / 4 };
 
 bool gr_steps_is_stale(const struct gr_node *node, uint32_t partition, const struct gr_key *key,
     const struct gr_record *stored)
@@ -28,35 +36,85 @@ bool gr_steps_is_stale(const struct gr_node *node, uint32_t partition, const str
            GR_RULE(node, STALE_TOTALS);
 }
 
-// steps-2. `written`: the pages in which the write has elements, a bit each.
-static bool needs_step(const struct gr_keyop *op, const struct gr_pages *pages, uint32_t page,
-    const uint64_t written[GR_PAGES / 64])
+bool gr_steps_drops_rows(
+    const struct gr_node *node, const struct gr_keyop *op, const struct gr_record *read)
 {
-    if (op->kind == GR_KEYOP_RESTRIP)
-        return pages->contexts[page] > 0;
-    return pages->digest[page] != 0 || (written[page / 64] >> page % 64 & 1);
+    if (!gr_record_is_paged(read) || !gr_node_has_large_keys(node))
+        return false;
+    const struct gr_bound *bound = read->folder->rest.bound;
+    return op->kind == GR_KEYOP_DROP ||
+           (gr_bound_is_known(bound) && gr_steps_is_stale(node, op->partition, &op->key, read) &&
+               gr_floor_covers(
+                   &node->partition[op->partition].floors, op->key.bucket, &bound->dots));
 }
 
-// Makes the first page from `page` on that needs a step the operation's scope, or else the head.
-static void go_to(struct gr_keyop *op, const struct gr_record *read, uint32_t page)
+// ---- the next step ---------------------------------------------------------------------------
+
+// steps-2. The first write of a bound must precede every page that is skipped.
+static bool needs_step(const struct gr_keyop *op, const struct gr_pages *pages, uint32_t page)
+{
+    if (op->kind == GR_KEYOP_RESTRIP && !op->bounds)
+        return pages->contexts[page] > 0;
+    return pages->digest[page] != 0 || (op->bounds && page == 0);
+}
+
+// The next names of the write become the operation's scope. False: there are none.
+static bool next_slice(const struct gr_node *node, struct gr_keyop *op)
+{
+    const struct gr_record *write = &op->incoming;
+    uint32_t total = gr_record_elements(write), most = node->config.batch_elements / 4 + 1;
+    op->index += op->index < total && write->folder->element[op->index].type == GR_TYPE_END;
+    if (op->index == total)
+        return false;
+    const struct gr_element *element = &write->folder->element[op->index];
+    most = GR_MIN(most, total - op->index);
+    struct gr_bytes *name = gr_arena_array(&op->arena, struct gr_bytes, most);
+    struct gr_scope scope = {.name = name, .type = (uint8_t)element->type};
+    for (size_t bytes = 0; scope.count < most && bytes < SLICE_BYTES && element->type == scope.type;
+         element++) {
+        name[scope.count++] = element->name;
+        bytes += element->name.size + gr_record_value_bytes(&element->record);
+    }
+    op->index += scope.count;
+    op->scope = scope;
+    return true;
+}
+
+// Makes the first page from `page` on that needs a step the operation's scope. For a write, GR_PAGES
+// stands for all of a key that is not paged. False: there is none.
+static bool next_page(struct gr_keyop *op, const struct gr_record *read, uint32_t page)
 {
     const struct gr_pages *pages = read->folder == NULL ? NULL : read->folder->pages;
-    uint64_t written[GR_PAGES / 64] = {0};
-    for (uint32_t i = 0; pages != NULL && i < gr_record_elements(&op->incoming); i++) {
-        uint32_t at = gr_page_of(op->incoming.folder->element[i].name);
-        written[at / 64] |= (uint64_t)1 << at % 64;
+    if (page > GR_PAGES && !gr_record_is_paged(read))
+        return false;
+    if (pages == NULL) {
+        op->page = GR_PAGES;
+        op->scope = GR_SCOPE_ALL;
+        return op->hides && read->folder != NULL;
     }
-    while (pages != NULL && page < GR_PAGES && !needs_step(op, pages, page, written))
+    for (page = page > GR_PAGES ? 0 : page; page < GR_PAGES && !needs_step(op, pages, page);)
         page++;
-    op->step = pages != NULL && page < GR_PAGES ? GR_STEP_PAGES : GR_STEP_HEAD;
     op->page = (uint16_t)page;
-    op->scope = op->step == GR_STEP_PAGES ? gr_page_scope(&op->arena, page) : GR_SCOPE_ALL;
+    if (page < GR_PAGES)
+        op->scope = gr_page_scope(&op->arena, page);
+    return page < GR_PAGES;
 }
 
 void gr_steps_next(struct gr_node *node, struct gr_keyop *op, const struct gr_record *read)
 {
     size_t before = op->arena.bytes;
-    go_to(op, read, op->step == GR_STEP_PAGES ? op->page + 1U : 0);
+    bool sweeps =
+        op->step != GR_STEP_SLICES &&
+        (!op->hides || (!gr_context_empty(&op->incoming.context) && GR_RULE(node, PAGES_SKIPPED)));
+    if (sweeps && next_page(op, read, op->step == GR_STEP_PAGES ? op->page + 1U : 0)) {
+        op->step = GR_STEP_PAGES;
+    } else if (op->hides && next_slice(node, op)) {
+        op->step = GR_STEP_SLICES;
+    } else {
+        op->step = GR_STEP_HEAD;
+        op->scope = (struct gr_scope){.all = !op->hides};
+    }
+    op->switches = false;
     node->memory += op->arena.bytes - before;
     gr_probe(&node->probes, GR_PROBE_PAGE_STEP);
 }
@@ -66,25 +124,128 @@ bool gr_steps_begin(struct gr_node *node, struct gr_keyop *op, const struct gr_r
     bool purges =
         op->kind == GR_KEYOP_CLEAR && gr_steps_is_stale(node, op->partition, &op->key, read);
     if (op->step != GR_STEP_NONE || !gr_record_is_paged(read) ||
-        !(purges || op->kind == GR_KEYOP_RESTRIP || op->kind == GR_KEYOP_DROP))
+        !(purges || op->kind == GR_KEYOP_RESTRIP || op->kind == GR_KEYOP_DROP) ||
+        gr_steps_drops_rows(node, op, read))
         return false;
     op->bare = false;
+    op->bounds = op->kind == GR_KEYOP_RESTRIP && gr_write_wants_bound(node, read);
     op->floors = gr_floor_key_hash(&node->partition[op->partition].floors, op->key.bucket);
-    gr_steps_next(node, op, read);
+    gr_steps_next(
+        node, op, GR_RULE(node, BOUND_UNKNOWN) || !op->bounds ? read : &GR_RECORD_NOTHING);
     return true;
 }
 
-void gr_steps_defer(struct gr_node *node, struct gr_keyop *op, const struct gr_record *read,
-    const struct gr_record *write)
+// ---- writes ----------------------------------------------------------------------------------
+
+// Release 0.3.0 applies any write without a key context in one batch.
+static bool is_wide(const struct gr_node *node, const struct gr_record *write)
 {
-    gr_assert(op->step == GR_STEP_NONE);
+    uint32_t count = gr_record_elements(write);
+    return count > 2 && gr_node_has_large_keys(node) &&
+           (count > node->config.batch_elements + 1 ||
+               gr_record_value_bytes(write) > (size_t)2 * GR_BATCH_BYTES);
+}
+
+struct gr_scope gr_steps_scope(
+    const struct gr_node *node, struct gr_arena *arena, const struct gr_record *write)
+{
+    return is_wide(node, write) ? (struct gr_scope){0} : gr_scope_of(arena, write);
+}
+
+// folder-4. The elements that a command adds to a list have new names.
+static bool has_names(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_record *filled, const struct gr_record *write)
+{
+    struct gr_scope read = op->scope;
+    read.all = false;
+    if (!gr_scope_selects(&read)) {
+        struct gr_record named = gr_folder_part(&node->scratch, write, &read);
+        return !gr_record_is_part(&named);
+    }
+    for (uint32_t i = 0; i < gr_record_elements(write); i++) {
+        const struct gr_element *at = &write->folder->element[i];
+        if (at->type != GR_TYPE_END && at->type != GR_TYPE_LIST &&
+            gr_record_empty(gr_folder_find(filled, at->type, at->name)))
+            return false;
+    }
+    return true;
+}
+
+// steps-5. The elements whose old rows matter become the operation's scope. False: they are too many.
+static bool keep_seen(
+    const struct gr_node *node, struct gr_keyop *op, const struct gr_record *filled)
+{
+    uint32_t most = GR_MIN(gr_record_elements(&op->incoming), node->config.batch_elements);
+    struct gr_bytes *name = gr_arena_array(&op->arena, struct gr_bytes, most);
+    struct gr_scope scope = {.name = name};
+    const struct gr_element *last = NULL;
+    for (struct gr_siblings all = {.of = &op->incoming};
+         GR_RULE(node, NAMED_UNMERGED) && gr_siblings_next(&all);) {
+        if (all.in == NULL || all.in == last || all.in->type == GR_TYPE_END ||
+            !(gr_context_covers(&filled->context, &all.at->dot) ||
+                gr_bound_may_have(filled->folder->rest.bound, &all.at->dot)))
+            continue;
+        if (scope.count == most || (scope.count > 0 && scope.type != all.in->type))
+            return false;
+        last = all.in;
+        scope.type = (uint8_t)last->type;
+        name[scope.count++] = last->name;
+    }
+    op->scope = scope;
+    return true;
+}
+
+// steps-1.
+static void begin_steps(struct gr_node *node, struct gr_keyop *op, const struct gr_record *read,
+    const struct gr_record *filled, bool switches)
+{
     size_t before = op->arena.bytes;
-    op->incoming = gr_record_copy(&op->arena, write, false);
+    gr_pending_write_begin(node, op);
+    op->index = 0;
+    switches = switches && keep_seen(node, op, filled);
+    if (switches && op->scope.count == 0) // scans then never miss the key
+        (void)next_slice(node, op);
     node->memory += op->arena.bytes - before;
-    bool is_put = op->kind == GR_KEYOP_PUT && op->to->written != NULL;
-    if (is_put) // the others need not wait for this replica
+    op->step = switches ? GR_STEP_SLICES : GR_STEP_KEPT;
+    op->switches = switches;
+    if (!switches)
+        gr_steps_next(node, op, read);
+}
+
+static void keep(struct gr_node *node, struct gr_keyop *op, const struct gr_record *write)
+{
+    size_t before = op->arena.bytes;
+    if (op->kind != GR_KEYOP_DELTA)
+        op->incoming = gr_record_copy(&op->arena, write, false);
+    op->scope = gr_steps_scope(node, &op->arena, &op->incoming);
+    op->step = GR_STEP_KEPT;
+    node->memory += op->arena.bytes - before;
+    if (op->kind == GR_KEYOP_PUT && op->to->written != NULL) // the others need not wait
         op->to->written(node, op, write);
-    gr_steps_next(node, op, GR_RULE(node, PAGES_SKIPPED) ? read : &GR_RECORD_NOTHING);
+}
+
+bool gr_steps_plan(struct gr_node *node, struct gr_keyop *op, const struct gr_record *read,
+    const struct gr_record *filled, const struct gr_record *write)
+{
+    gr_assert(op->step <= GR_STEP_KEPT);
+    bool wide = is_wide(node, write), paged = gr_record_is_paged(read);
+    if (op->unreadable || (!wide && !gr_record_is_part(filled)))
+        return false;
+    bool clears = !gr_context_empty(&write->context);
+    bool switches = clears && paged && gr_node_has_large_keys(node) &&
+                    (gr_bound_is_within(read->folder->rest.bound, &write->context) ||
+                        !GR_RULE(node, ALWAYS_SWITCH));
+    bool is_one_batch = !wide && (switches || !clears);
+    op->switches = switches;
+    if (is_one_batch && has_names(node, op, filled, write))
+        return false;
+    op->switches = false;
+    bool was_kept = op->step == GR_STEP_KEPT;
+    if (!was_kept)
+        keep(node, op, write);
+    if (was_kept || (paged ? !is_one_batch : wide))
+        begin_steps(node, op, read, filled, switches);
+    return true;
 }
 
 bool gr_steps_yields(const struct gr_keyop *op)
@@ -95,10 +256,13 @@ bool gr_steps_yields(const struct gr_keyop *op)
 struct gr_record gr_steps_change(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, const struct gr_record *incoming)
 {
-    if (op->step == GR_STEP_PAGES || op->step == GR_STEP_ONE_PAGE)
+    if (op->step == GR_STEP_PAGES)
+        return gr_pages_sweep(&node->scratch, filled, incoming);
+    if (op->step == GR_STEP_SLICES)
+        return gr_change_restate(&node->scratch, incoming, &op->scope);
+    if (op->step == GR_STEP_ONE_PAGE)
         return gr_pages_change(&node->scratch, filled, incoming, op->page, node->config.canary);
-    bool is_head =
-        op->step == GR_STEP_ONLY_HEAD || (op->step == GR_STEP_HEAD && gr_record_is_part(filled));
+    bool is_head = op->step == GR_STEP_ONLY_HEAD || (op->step == GR_STEP_HEAD && op->hides);
     if (!is_head)
         return *incoming;
     return gr_pages_head_change(
@@ -120,17 +284,6 @@ void gr_keyop_limit_to(struct gr_keyop *op, uint32_t part)
     op->step = part == GR_PART_HEAD ? GR_STEP_ONLY_HEAD : GR_STEP_ONE_PAGE;
     op->page = (uint16_t)part;
     op->scope = part == GR_PART_HEAD ? (struct gr_scope){0} : gr_page_scope(&op->arena, part);
-}
-
-bool gr_steps_are_needed(
-    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *write)
-{
-    if (op->step != GR_STEP_NONE)
-        return false;
-    struct gr_scope read = op->scope;
-    read.all = false;
-    struct gr_record named = gr_folder_part(&node->scratch, write, &read); // folder-4
-    return !gr_context_empty(&write->context) || gr_record_is_part(&named);
 }
 
 void gr_steps_discard(struct gr_node *node, struct gr_keyop *op, struct gr_bytes until)

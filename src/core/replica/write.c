@@ -16,6 +16,7 @@
 //       It moves no row, so neither the throttle nor the disk reserve delays it.
 //
 // Owns: nothing. The data that a WRITE points to is in node->scratch.
+#include "base/hash.h"
 #include "core/data/row_layout.h"
 #include "core/replica/replica.h"
 
@@ -77,9 +78,45 @@ bool gr_write_wants_conversion(const struct gr_node *node, const struct gr_recor
     return !node->low_space && gr_row_layout_is_outdated(stored, limits_of(node));
 }
 
+bool gr_write_wants_bound(const struct gr_node *node, const struct gr_record *stored)
+{
+    return gr_record_is_paged(stored) && gr_node_has_large_keys(node) &&
+           !gr_bound_is_known(stored->folder->rest.bound);
+}
+
 bool gr_write_repages(const struct gr_node *node, const struct gr_record *stored)
 {
     return gr_row_layout_repages(stored, limits_of(node));
+}
+
+// row_layout-5. The record with that layout, and the generation that its rows have after `stored`.
+static struct gr_record with_rows(struct gr_node *node, const struct gr_record *stored,
+    const struct gr_record *record, enum gr_row_layout layout)
+{
+    struct gr_folder *folder = gr_arena_array(&node->scratch, struct gr_folder, 1);
+    *folder = *record->folder;
+    folder->layout = layout;
+    folder->pages = layout == GR_ROWS_PAGED ? folder->pages : NULL;
+    folder->generation = 0;
+    enum gr_row_layout was = stored->folder == NULL ? GR_ROWS_INLINE : stored->folder->layout;
+    if (was == GR_ROWS_BY_HASH || was == GR_ROWS_PAGED) {
+        folder->generation = stored->folder->generation;
+    } else if (layout != GR_ROWS_BY_NAME && gr_node_has_large_keys(node) &&
+               GR_RULE(node, GENERATION_REUSED)) {
+        uint64_t number = ++node->generations;
+        folder->generation = gr_hash64(gr_bytes(&number, sizeof number), node->config.run) | 1;
+    }
+    struct gr_record laid_out = *record;
+    laid_out.folder = folder;
+    return laid_out;
+}
+
+// bound-1. The folder of `record` is the caller's own.
+static void raise_bound(struct gr_node *node, const struct gr_partition *p,
+    const struct gr_bound *bound, struct gr_record *record)
+{
+    ((struct gr_folder *)record->folder)->rest.bound = gr_bound_raise(
+        &node->scratch, bound, record, gr_clock_horizon(&p->clock), node->config.canary);
 }
 
 struct gr_record gr_write_lay_out(struct gr_node *node, const struct gr_key *key,
@@ -88,10 +125,16 @@ struct gr_record gr_write_lay_out(struct gr_node *node, const struct gr_key *key
     enum gr_row_layout layout = gr_write_layout(node, stored, whole);
     if (stored->folder != NULL && stored->folder->layout != layout)
         gr_probe(&node->probes, GR_PROBE_LAYOUT_CHANGED);
-    if (layout != GR_ROWS_PAGED)
+    if (layout == GR_ROWS_INLINE)
         return gr_row_layout_set(&node->scratch, whole, layout);
+    if (layout != GR_ROWS_PAGED)
+        return with_rows(node, stored, whole, layout);
     const struct gr_partition *p = &node->partition[gr_ring_partition(node->ring, key->slot)];
-    return gr_pages_make(&node->scratch, key, whole, gr_floor_key_hash(&p->floors, key->bucket));
+    struct gr_record paged =
+        gr_pages_make(&node->scratch, key, whole, gr_floor_key_hash(&p->floors, key->bucket));
+    paged = with_rows(node, stored, &paged, layout);
+    raise_bound(node, p, gr_node_has_large_keys(node) ? &(struct gr_bound){0} : NULL, &paged);
+    return paged;
 }
 
 // pages-1.
@@ -104,9 +147,14 @@ static struct gr_record update_pages(struct gr_node *node, const struct gr_keyop
     gr_pages_add(pages, &op->key, after);
     if (op->kind == GR_KEYOP_CLEAR && op->step == GR_STEP_HEAD)
         pages->floors = op->floors; // steps-3
-    struct gr_record record = gr_folder_with_rest(&node->scratch, after, &after->folder->rest);
-    ((struct gr_folder *)record.folder)->layout = GR_ROWS_PAGED;
+    struct gr_record record = with_rows(node, stored, after, GR_ROWS_PAGED);
     ((struct gr_folder *)record.folder)->pages = pages;
+    const struct gr_bound *old = stored->folder->rest.bound;
+    struct gr_bound bound = old != NULL ? *old : (struct gr_bound){.is_partial = true}; // bound-3
+    bound.is_partial &= !(op->bounds && op->step == GR_STEP_HEAD);
+    if (op->step != GR_STEP_ONE_PAGE || GR_RULE(node, BOUND_REPAIR))
+        raise_bound(node, &node->partition[op->partition],
+            old != NULL || op->bounds ? &bound : NULL, &record);
     return record;
 }
 
@@ -117,9 +165,10 @@ static struct gr_record lay_out(struct gr_node *node, const struct gr_keyop *op,
     if (after->folder == NULL)
         return *after;
     if (gr_record_is_paged(stored))
-        return update_pages(node, op, stored, after);
+        return op->switches ? gr_write_lay_out(node, &op->key, &GR_RECORD_NOTHING, after)
+                            : update_pages(node, op, stored, after);
     if (gr_record_is_part(stored))
-        return gr_row_layout_set(&node->scratch, after, stored->folder->layout);
+        return with_rows(node, stored, after, stored->folder->layout);
     struct gr_record whole = *after;
     if (gr_record_is_part(before)) // replica-10
         whole = gr_folder_splice(&node->scratch, stored, before, after);
@@ -214,12 +263,26 @@ static bool is_contested(const struct gr_record *before, const struct gr_record 
     return false;
 }
 
+// The Merkle hash of the record, with the elements that a switch drops (steps-5).
+static struct gr_sum hash_before(
+    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *before)
+{
+    struct gr_sum hash = gr_tally_hash(node, &op->key, before);
+    if (!op->switches || !gr_record_is_part(before))
+        return hash;
+    struct gr_pages rest = *before->folder->pages;
+    gr_pages_take(&rest, &op->key, before);
+    return gr_sum_add(hash, rest.sum);
+}
+
 void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_record *stored,
     const struct gr_record *before, const struct gr_record *after, const struct gr_record *incoming)
 {
     gr_assert(op->latch->holder == op || !GR_RULE(node, NO_LATCH)); // replica-1
     gr_assert(gr_record_complete(after));                           // absence-2
     struct gr_partition *p = &node->partition[op->partition];
+    gr_assert(!op->switches || !gr_record_is_part(stored) || gr_record_is_paged(stored)); // steps-5
+    before = op->switches ? stored : before;
     bool gone = after->count == 0 && after->folder == NULL &&
                 (gr_context_empty(&after->context) || !GR_RULE(node, BARE_DELETE));
     gr_assert(gone || op->kind != GR_KEYOP_DROP || op->step == GR_STEP_PAGES);
@@ -229,7 +292,7 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
     gr_assert(op->kind != GR_KEYOP_PUT || op->dot.counter > 0);
     ++node->writes;
     struct gr_key_count counted = gr_keyspace_change(&node->scratch, op->key.bucket, before, after);
-    gr_tally_written(node, op, after, gr_tally_hash(node, &op->key, before),
+    gr_tally_written(node, op, after, hash_before(node, op, before),
         gone ? (struct gr_sum){0} : gr_tally_hash(node, &op->key, after), &counted);
     struct gr_record record = lay_out(node, op, stored, before, after);
     struct gr_store_write write = {
@@ -239,6 +302,7 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
         .record = gone ? NULL : &record,
         .before = stored,
         .anew = op->unreadable,
+        .switches = op->switches && gr_record_is_part(stored),
         .counter = gr_holder_counter(node, p),
         .count = p->count,
         .sum = p->sum,
@@ -253,6 +317,10 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
         gr_probe(&node->probes, GR_PROBE_RECORD_GONE);
     if (after->count == 0 && left_after)
         gr_probe(&node->probes, GR_PROBE_RECORD_MARKER);
+    if (write.switches) {
+        gr_probe(&node->probes, GR_PROBE_GENERATION_SWITCHED);
+        gr_node_call_for(node, GR_TIMER_GARBAGE);
+    }
     node->stats.replica_writes++;
     if (after->folder != NULL && gr_value_is_mixed(after) && !gr_value_is_mixed(before))
         node->stats.type_conflicts++;

@@ -53,12 +53,12 @@ struct gr_draw gr_compose_draw(struct gr_put *put)
         .shares = write->shares};
 }
 
-struct gr_scope gr_compose_scope(
-    struct gr_arena *arena, const struct gr_put *put, const struct gr_draw *draw)
+struct gr_scope gr_compose_scope(const struct gr_node *node, struct gr_arena *arena,
+    const struct gr_put *put, const struct gr_draw *draw)
 {
     if (gr_record_empty(&put->write.draft))
         return gr_dots_scope(arena, draw);
-    struct gr_scope scope = gr_scope_of(arena, &put->write.draft); // folder-4
+    struct gr_scope scope = gr_steps_scope(node, arena, &put->write.draft); // folder-4
     return gr_scope_copy(arena, &scope);
 }
 

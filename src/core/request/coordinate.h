@@ -187,8 +187,8 @@ struct gr_write gr_compose_copy(struct gr_arena *arena, const struct gr_write *w
 struct gr_draw gr_compose_draw(struct gr_put *put);
 // What this node reads of the key to draw the dot of an increment or a draft, and to write it; in
 // `arena`.
-struct gr_scope gr_compose_scope(
-    struct gr_arena *arena, const struct gr_put *put, const struct gr_draw *draw);
+struct gr_scope gr_compose_scope(const struct gr_node *node, struct gr_arena *arena,
+    const struct gr_put *put, const struct gr_draw *draw);
 // What is sent to every owner, in node->scratch. Assigns the dots of new shares.
 struct gr_record gr_compose(struct gr_node *node, struct gr_put *put, const struct gr_drawn *drawn);
 

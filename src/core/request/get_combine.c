@@ -200,19 +200,23 @@ struct gr_record gr_combine_parts(struct gr_node *node, const struct gr_get *get
     scope.all = false;
     scope.section = gr_scope_selects(&scope) ? NULL : scope.section;
     struct gr_record merged = GR_RECORD_NOTHING;
+    bool omits_hints = false;
     for (int i = 0; i < 2 * get->list.n; i++) {
         int at = i / 2;
         if (i % 2 == 0 ? !has_answered(get, at) : !(get->stood_in >> at & 1))
             continue;
         const struct gr_record *answer = i % 2 == 0 ? &get->record[at] : &get->hints[at];
         struct gr_record part = gr_folder_part(&node->scratch, answer, &scope);
-        if (i % 2 == 1 && gr_record_is_part(&part)) // get_combine-3
-            part = gr_folder_with_rest(&node->scratch, &part, &(struct gr_census){0});
+        if (i % 2 == 1 && gr_record_is_part(&part)) { // get_combine-3
+            part = gr_folder_without_rest(&node->scratch, &part);
+            omits_hints = true;
+        }
         merged = gr_record_merge(&node->scratch, &merged, &part);
     }
     if (!gr_record_is_part(&merged))
         return merged;
     struct gr_census rest = merged.folder->rest;
+    rest.bound = omits_hints ? NULL : rest.bound;
     // Nothing more will be known (value-4).
     rest.paged |= get->options.round == GR_GET_RESOLVES || get->options.is_large;
     rest.window = get->options.round == GR_GET_RESOLVES ? &get->options.window : NULL;

@@ -138,6 +138,7 @@ static void correct(struct gr_census *rest, const struct lack *lack)
         rest->count[type] += lack->is.count[type] - lack->was.count[type];
     rest->rows = GR_MAX(rest->rows + lack->is.rows - lack->was.rows, gr_census_live(rest));
     rest->digest += lack->is.digest - lack->was.digest;
+    rest->bound = NULL;
 }
 
 static struct gr_record merge_last(

@@ -314,7 +314,7 @@ static enum gr_err draw_here(struct gr_node *node, struct gr_put *put)
         return GR_ERR_BUSY;
     take_over(put, op);
     if (adds(put) || !gr_record_empty(&put->write.draft))
-        op->scope = gr_compose_scope(&op->arena, put, &op->draw);
+        op->scope = gr_compose_scope(node, &op->arena, put, &op->draw);
     return gr_replica_submit(node, op); // may already have answered and freed the put
 }
 

@@ -66,6 +66,7 @@ struct filling {
     struct gr_store_snapshot *snapshot;
     struct gr_scan_page *page;
     struct gr_arena *arena;
+    struct gr_store_scan *scan; // of run_garbage
     uint32_t capacity;
     bool unreadable;
 };
@@ -166,7 +167,8 @@ static struct gr_disk_range range_of(
     case GR_SCAN_LEFTOVER:
         return gr_disk_range_leftover(arena, page->partition, after);
     case GR_SCAN_HINTS:
-        break; // gr_scan_hints
+    case GR_SCAN_GARBAGE:
+        break; // they have their own functions
     }
     gr_unreachable("kind of scan");
 }
@@ -211,11 +213,39 @@ static enum gr_err run_hints(struct gr_store *store, struct gr_store_snapshot *s
     return err == GR_ERR_FORMAT ? GR_ERR_CORRUPT : err;
 }
 
+static enum gr_err seek_rows(void *host, const struct gr_disk_range *range, bool reverse)
+{
+    struct filling *filling = host;
+    gr_assert(!reverse);
+    if (filling->scan != NULL)
+        gr_store_scan_close(filling->scan);
+    filling->scan = gr_store_scan_open(filling->store, filling->snapshot, range->from, range->to);
+    return GR_OK;
+}
+
+static enum gr_err next_row(void *host, struct gr_bytes *ret_key, struct gr_bytes *ret_value)
+{
+    struct filling *filling = host;
+    return scan_next(filling->page, filling->scan, ret_key, ret_value);
+}
+
+static enum gr_err run_garbage(struct gr_store *store, struct gr_store_snapshot *snapshot,
+    struct gr_arena *arena, struct gr_scan_page *page)
+{
+    struct filling filling = {.store = store, .snapshot = snapshot, .page = page};
+    struct gr_disk_source source = {get_row, seek_rows, next_row, &filling};
+    enum gr_err err = gr_disk_garbage(&source, page->after, page->limit, arena, &page->garbage);
+    gr_store_scan_close(filling.scan);
+    return err;
+}
+
 enum gr_err gr_scan_run(struct gr_store *store, struct gr_store_snapshot *snapshot,
     uint32_t partitions, struct gr_arena *arena, struct gr_scan_page *page)
 {
     if (page->kind == GR_SCAN_HINTS)
         return run_hints(store, snapshot, arena, page);
+    if (page->kind == GR_SCAN_GARBAGE)
+        return run_garbage(store, snapshot, arena, page);
     enum gr_err err = GR_OK;
     page->end = (gr_cursor)(page->partition + 1) * (GR_SLOTS / partitions) << 38;
     if (page->cursor_end != 0)
@@ -333,6 +363,16 @@ static enum gr_err feed_hint(
     return GR_OK;
 }
 
+static enum gr_err feed_pending(
+    struct gr_node *node, struct gr_bytes key, struct gr_bytes value, struct gr_arena *arena)
+{
+    struct gr_hint write;
+    enum gr_err err = gr_disk_read_pending(key, value, arena, &write);
+    if (err == GR_OK)
+        gr_node_load_pending(node, &write);
+    return err;
+}
+
 static enum gr_err feed_kind(struct gr_store *store, struct gr_store_snapshot *snapshot,
     uint32_t partitions, enum gr_disk_kind kind, struct gr_node *node)
 {
@@ -356,6 +396,10 @@ static enum gr_err feed_kind(struct gr_store *store, struct gr_store_snapshot *s
             err = feed_owed(node, partitions, key, value, &arena);
         else if (kind == GR_DISK_HINT)
             err = feed_hint(node, key, value, &arena);
+        else if (kind == GR_DISK_PENDING)
+            err = feed_pending(node, key, value, &arena);
+        else if (kind == GR_DISK_GARBAGE)
+            gr_node_load_garbage(node);
         else
             err = feed_leftover(node, partitions, key, &last);
         gr_assert(err != GR_ERR_NOT_FOUND);
@@ -375,7 +419,8 @@ enum gr_err gr_scan_load(struct gr_store *store, uint32_t partitions, struct gr_
     } kinds[] = {{GR_DISK_CLOCK, "clock"}, {GR_DISK_PARTITION, "partition"},
         {GR_DISK_HOLDS, "holder"}, {GR_DISK_LEFTOVER, "leftover context"},
         {GR_DISK_OWED, "pending repair"}, {GR_DISK_FLOOR, "flush watermark"},
-        {GR_DISK_HINT, "hinted handoff"}};
+        {GR_DISK_HINT, "hinted handoff"}, {GR_DISK_PENDING, "pending write"},
+        {GR_DISK_GARBAGE, "garbage"}};
     struct gr_store_snapshot *snapshot = gr_store_snapshot_open(store);
     enum gr_err err = GR_OK;
     for (size_t i = 0; err == GR_OK && i < GR_COUNT(kinds); i++) {

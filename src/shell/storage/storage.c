@@ -437,6 +437,8 @@ void gr_storage_scan(struct gr_storage *storage, const struct gr_effect *effect)
         .due = effect->due,
         .owner = effect->owner,
     };
+    if (effect->scan == GR_SCAN_GARBAGE)
+        job->page.after = gr_arena_copy(&job->arena, *effect->after);
     if (effect->key.key.size > 0)
         job->page.key = gr_key_copy(&job->arena, &effect->key);
     gr_list_append(&storage->waiting, &job->link);
@@ -501,6 +503,8 @@ static void deliver(struct gr_storage *storage, struct job *job, struct gr_event
         ret_event->number = job->page.number;
         ret_event->hint = job->page.hint;
         ret_event->hint_count = job->page.hint_count;
+        if (job->page.kind == GR_SCAN_GARBAGE)
+            ret_event->garbage = &job->page.garbage;
         return;
     }
     ret_event->type = GR_EVENT_READ_DONE;

@@ -10,6 +10,8 @@
 //      f partition bucket                   -> format, sum, swept, clock
 //      w                                    -> format, sum, what is held, what is being dropped
 //      i owner slot hash len bucket key dot -> format, sum, since, delta
+//      p slot hash len bucket key           -> format, sum, dot, delta
+//      g ...                                -> (disk_garbage.c)
 //      m name                               -> the shell's
 //
 // Numbers in keys are big-endian, so that memcmp sorts them; numbers in values are varints.
@@ -302,6 +304,21 @@ static void write_hint(struct gr_arena *arena, struct gr_writer *value, const st
     value_end(value, row_key, sink);
 }
 
+static void write_pending(struct gr_arena *arena, struct gr_writer *value,
+    const struct gr_hint *write, bool remove, const struct gr_disk_sink *sink)
+{
+    struct gr_writer row = key_begin(arena, GR_DISK_PENDING, tail_bytes(&write->key));
+    write_tail(&row, &write->key);
+    if (remove) {
+        sink->remove(sink->host, key_end(&row));
+        return;
+    }
+    value_begin(value);
+    write_dot(value, &write->dot);
+    write_fields(value, &write->record);
+    value_end(value, key_end(&row), sink);
+}
+
 static void write_pages(struct gr_writer *value, const struct gr_pages *pages)
 {
     struct gr_pages little = *pages;
@@ -319,6 +336,11 @@ void gr_disk_put_record(struct gr_writer *value, struct gr_bytes row_key,
     write_fields(value, record);
     if (gr_record_is_paged(record))
         write_pages(value, record->folder->pages);
+    if (record->folder != NULL && record->folder->generation != 0) {
+        gr_assert(value->data[0] != GR_DISK_FORMAT && record->folder->layout != GR_ROWS_INLINE);
+        value->data[0] += GR_DISK_FORMAT_GENERATION;
+        gr_write_u64(value, record->folder->generation);
+    }
     value_end(value, row_key, sink);
 }
 
@@ -338,7 +360,8 @@ static void write_record(struct gr_arena *arena, struct gr_writer *value,
     if (own.folder != NULL && own.folder->layout != GR_ROWS_INLINE) {
         summary = (struct gr_folder){.rest = gr_folder_census(&own),
             .layout = own.folder->layout,
-            .pages = own.folder->pages};
+            .pages = own.folder->pages,
+            .generation = own.folder->generation};
         summary.rest.paged = summary.layout == GR_ROWS_PAGED;
         summary.rest.window = NULL;
         own.folder = &summary;
@@ -481,7 +504,10 @@ void gr_disk_write(
     if (w->owed_changed)
         write_owed(arena, value, w, sink);
     for (uint32_t i = 0; i < w->hint_count; i++)
-        write_hint(arena, value, &w->hint[i], w->hint_remove, sink);
+        (w->hint_pending ? write_pending : write_hint)(
+            arena, value, &w->hint[i], w->hint_remove, sink);
+    for (uint32_t i = 0; w->garbage != NULL && i < w->garbage->count; i++)
+        sink->remove(sink->host, w->garbage->row[i]);
     for (uint32_t i = 0; i < w->row_count; i++)
         write_clock(arena, value, w->partition, w->row[i], sink);
     if (w->holds != NULL)

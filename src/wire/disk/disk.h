@@ -16,8 +16,9 @@ enum {
     GR_DISK_FORMAT = 1,        // first byte of a value,
     GR_DISK_FORMAT_LAYOUT = 2, // but for the key's row of a collection that is not GR_ROWS_BY_NAME,
     GR_DISK_FORMAT_PAGED = 3,  // and for one that ends with a page table
-    GR_DISK_KEY_BYTES_MAX =
-        1 + 8 + 2 + 8 + 1 + GR_BUCKET_BYTES_MAX + GR_KEY_BYTES_MAX + 24, // and an element's name
+    GR_DISK_FORMAT_GENERATION = 2, // is added to these two if the generation follows
+    GR_DISK_KEY_BYTES_MAX = 1 + 8 + 2 + 8 + 1 + GR_BUCKET_BYTES_MAX + GR_KEY_BYTES_MAX + 24 +
+                            9, // and an element's name
 };
 
 // The first byte of a row's key.
@@ -30,6 +31,8 @@ enum gr_disk_kind {
     GR_DISK_OWED = 'd',      // partition -> the clock that it owes since it was damaged
     GR_DISK_FLOOR = 'f',     // partition, bucket -> is it swept, the clock that is below it
     GR_DISK_HINT = 'i',      // owner, slot, hash, bucket, key, dot, stood in -> since, the delta
+    GR_DISK_PENDING = 'p',   // slot, hash, bucket, key -> dot, the delta
+    GR_DISK_GARBAGE = 'g',   // the marker of an old generation -> nothing
     GR_DISK_HOLDS = 'w',     // (one row) -> of each partition: is it held, is it being dropped
     GR_DISK_META = 'm',      // a name -> whatever the shell keeps there
 };
@@ -143,6 +146,10 @@ GR_MUST_USE enum gr_err gr_disk_read_leftover(
 GR_MUST_USE enum gr_err gr_disk_read_hint(
     struct gr_bytes row_key, struct gr_bytes value, struct gr_arena *arena, struct gr_hint *ret);
 
+// Likewise. *ret has no owner.
+GR_MUST_USE enum gr_err gr_disk_read_pending(
+    struct gr_bytes row_key, struct gr_bytes value, struct gr_arena *arena, struct gr_hint *ret);
+
 GR_MUST_USE enum gr_err gr_disk_read_holds(
     struct gr_bytes row_key, struct gr_bytes value, struct gr_arena *arena, struct gr_holds *ret);
 // The bucket is borrowed from row_key; the clock's rows are in `arena`.
@@ -154,13 +161,13 @@ GR_MUST_USE enum gr_err gr_disk_read_owed(struct gr_bytes row_key, struct gr_byt
 
 // ---- collections (disk_folder.c, disk_gather.c, disk_section.c) ----------------------------------
 
-// `layout` is one with element rows.
+// `stored` has the layout and the generation of a collection with element rows.
 struct gr_bytes gr_disk_element_key(struct gr_arena *arena, const struct gr_key *key,
-    enum gr_row_layout layout, enum gr_type type, struct gr_bytes name);
+    const struct gr_folder *stored, enum gr_type type, struct gr_bytes name);
 
 // The element's row in the index of ranks. Empty: it has none.
-struct gr_bytes gr_disk_index_key(
-    struct gr_arena *arena, const struct gr_key *key, const struct gr_element *element);
+struct gr_bytes gr_disk_index_key(struct gr_arena *arena, const struct gr_key *key,
+    uint64_t generation, const struct gr_element *element);
 
 // The rows of one moment of a store. Each gives GR_OK, GR_ERR_NOT_FOUND, or why it cannot.
 struct gr_disk_source {
@@ -183,6 +190,12 @@ GR_MUST_USE enum gr_err gr_disk_read(const struct gr_disk_source *source, const 
 // Otherwise, or if they cannot be read, nothing.
 struct gr_bytes gr_disk_remains(const struct gr_disk_source *source, const struct gr_key *key,
     uint32_t rows, struct gr_arena *arena);
+
+// Answers a GR_SCAN_GARBAGE, in `arena`. Errors: those of the source.
+GR_MUST_USE enum gr_err gr_disk_garbage(const struct gr_disk_source *source, struct gr_bytes after,
+    uint32_t limit, struct gr_arena *arena, struct gr_garbage *ret);
+// It is a valid row of the kind GR_DISK_GARBAGE.
+bool gr_disk_is_garbage_index(struct gr_arena *arena, struct gr_bytes row_key);
 
 // Makes whole keys of the rows of records, as a walk meets them. Zeroed but for the fields up to `host`.
 struct gr_disk_gather {

@@ -6,6 +6,9 @@
 //      r slot hash 0 len bucket len key 128+type place name  -> format, sum, record    by hash
 //      r slot hash len bucket key                            -> format, sum, record, census, [pages]
 //
+// Unless the rows are of generation 0 (row_layout-5), the byte 224 and the generation come before the
+// type, and the key's row ends with the generation. disk_garbage.c has the rows of old generations.
+//
 // `place` is a 52-bit hash of the name in 8 bytes. It is the same on all nodes. disk_section.c has the
 // index rows of ordered collections.
 //
@@ -32,11 +35,12 @@ enum { PLACE_BYTES = 1 + 2 + 8 }; // kind, slot, hash
 
 // ---- keys ------------------------------------------------------------------------------------
 
-struct gr_bytes gr_disk_row_key(struct gr_arena *arena, const struct gr_key *key,
-    enum gr_disk_rows rows, enum gr_type type, struct gr_position at)
+// What the keys of all rows of that generation begin with, followed by room for `more` bytes.
+static uint8_t *begin_key(struct gr_arena *arena, const struct gr_key *key, uint64_t generation,
+    size_t more, struct gr_bytes *ret)
 {
-    size_t size = PLACE_BYTES + 2 + key->bucket.size + 2 + key->key.size + 1 +
-                  (rows != GR_DISK_BY_NAME ? 8 : 0) + at.name.size;
+    size_t size = PLACE_BYTES + 2 + key->bucket.size + 2 + key->key.size +
+                  (generation != 0 ? 1 + 8 : 0) + more;
     uint8_t *row = gr_arena_take(arena, size), *end = row;
     *end++ = GR_DISK_RECORD;
     end = mempcpy(end, &(uint16_t){htobe16(key->slot)}, 2);
@@ -45,13 +49,46 @@ struct gr_bytes gr_disk_row_key(struct gr_arena *arena, const struct gr_key *key
     end = mempcpy(end, key->bucket.data, key->bucket.size);
     end = mempcpy(end, &(uint16_t){htobe16((uint16_t)key->key.size)}, 2);
     end = mempcpy(end, key->key.data, key->key.size);
+    if (generation != 0) {
+        *end++ = GR_DISK_GENERATION;
+        end = mempcpy(end, &(uint64_t){htobe64(generation)}, 8);
+    }
+    gr_assert(end + more == row + size && key->bucket.size <= GR_BUCKET_BYTES_MAX);
+    *ret = gr_bytes(row, size);
+    return end;
+}
+
+static struct gr_bytes tagged_key(
+    struct gr_arena *arena, const struct gr_key *key, uint64_t generation, uint8_t tag)
+{
+    struct gr_bytes row;
+    *begin_key(arena, key, generation, 1, &row) = tag;
+    return row;
+}
+
+struct gr_bytes gr_disk_row_key(struct gr_arena *arena, const struct gr_key *key,
+    uint64_t generation, enum gr_disk_rows rows, enum gr_type type, struct gr_position at)
+{
+    struct gr_bytes row;
+    uint8_t *end = begin_key(
+        arena, key, generation, 1 + (rows != GR_DISK_BY_NAME ? 8 : 0) + at.name.size, &row);
     *end++ = (uint8_t)(rows + type);
     if (rows != GR_DISK_BY_NAME)
         end = mempcpy(end, &(uint64_t){htobe64(at.rank)}, 8);
     if (at.name.size > 0)
-        end = mempcpy(end, at.name.data, at.name.size);
-    gr_assert(end == row + size && key->bucket.size <= GR_BUCKET_BYTES_MAX);
-    return gr_bytes(row, size);
+        memcpy(end, at.name.data, at.name.size);
+    return row;
+}
+
+struct gr_disk_range gr_disk_range_generation(
+    struct gr_arena *arena, const struct gr_key *key, uint64_t generation)
+{
+    struct gr_disk_range range = {.to = tagged_key(arena, key, generation, GR_DISK_GENERATION)};
+    if (generation == 0)
+        range.from = tagged_key(arena, key, 0, GR_DISK_FIRST_MARKER);
+    else
+        (void)begin_key(arena, key, generation, 0, &range.from);
+    return range;
 }
 
 static enum gr_disk_rows rows_of(enum gr_row_layout layout)
@@ -61,39 +98,31 @@ static enum gr_disk_rows rows_of(enum gr_row_layout layout)
 }
 
 static struct gr_bytes element_key(struct gr_arena *arena, const struct gr_key *key,
-    enum gr_disk_rows rows, enum gr_type type, struct gr_bytes name)
+    uint64_t generation, enum gr_disk_rows rows, enum gr_type type, struct gr_bytes name)
 {
     struct gr_position at = {rows == GR_DISK_BY_HASH ? gr_place_of(name) : 0, name};
-    return gr_disk_row_key(arena, key, rows, type, at);
+    return gr_disk_row_key(arena, key, generation, rows, type, at);
 }
 
 struct gr_bytes gr_disk_element_key(struct gr_arena *arena, const struct gr_key *key,
-    enum gr_row_layout layout, enum gr_type type, struct gr_bytes name)
+    const struct gr_folder *stored, enum gr_type type, struct gr_bytes name)
 {
-    return element_key(arena, key, rows_of(layout), type, name);
+    return element_key(arena, key, stored->generation, rows_of(stored->layout), type, name);
 }
 
-struct gr_bytes gr_disk_index_key(
-    struct gr_arena *arena, const struct gr_key *key, const struct gr_element *element)
+struct gr_bytes gr_disk_index_key(struct gr_arena *arena, const struct gr_key *key,
+    uint64_t generation, const struct gr_element *element)
 {
     struct gr_position at = {.name = element->name};
     if (!gr_collections[element->type].is_ordered || !gr_score_find(&element->record, &at.rank))
         return gr_bytes(NULL, 0);
-    return gr_disk_row_key(arena, key, GR_DISK_BY_RANK, element->type, at);
-}
-
-// No element has either of these types.
-static struct gr_disk_range range_of(struct gr_arena *arena, const struct gr_key *key,
-    enum gr_disk_rows first, enum gr_disk_rows last)
-{
-    const struct gr_position start = {0};
-    return (struct gr_disk_range){gr_disk_row_key(arena, key, first, GR_TYPE_NONE, start),
-        gr_disk_row_key(arena, key, last, GR_TYPE_COUNT, start)};
+    return gr_disk_row_key(arena, key, generation, GR_DISK_BY_RANK, element->type, at);
 }
 
 struct gr_disk_range gr_disk_range_elements(struct gr_arena *arena, const struct gr_key *key)
 {
-    return range_of(arena, key, GR_DISK_BY_NAME, GR_DISK_BY_RANK);
+    return (struct gr_disk_range){
+        tagged_key(arena, key, 0, 0), tagged_key(arena, key, 0, GR_DISK_GENERATION + 1)};
 }
 
 gr_cursor gr_disk_cursor(struct gr_bytes row_key)
@@ -114,6 +143,12 @@ bool gr_disk_parse_row(struct gr_disk_row *row)
     struct gr_bytes bucket = gr_read_bytes(&reader, gr_read_u16_big(&reader));
     struct gr_bytes key = gr_read_bytes(&reader, gr_read_u16_big(&reader));
     uint8_t tag = gr_read_u8(&reader);
+    bool has_generation = tag == GR_DISK_GENERATION;
+    row->generation = has_generation ? gr_read_u64_big(&reader) : 0;
+    row->is_marker =
+        gr_reader_left(&reader) == 0 && (has_generation || tag == GR_DISK_FIRST_MARKER);
+    if (has_generation || row->is_marker) // a marker is parsed like the shortest row
+        tag = row->is_marker ? GR_DISK_BY_NAME + GR_TYPE_END : gr_read_u8(&reader);
     row->rows = tag >= GR_DISK_BY_RANK   ? GR_DISK_BY_RANK
                 : tag >= GR_DISK_BY_HASH ? GR_DISK_BY_HASH
                                          : GR_DISK_BY_NAME;
@@ -122,7 +157,7 @@ bool gr_disk_parse_row(struct gr_disk_row *row)
     row->at.name = gr_read_bytes(&reader, gr_reader_left(&reader));
     if (reader.bad || kind != GR_DISK_RECORD || bucket.size == 0 ||
         bucket.size > GR_BUCKET_BYTES_MAX || key.size == 0 || key.size > GR_KEY_BYTES_MAX ||
-        !gr_type_has_rows(type) ||
+        !gr_type_has_rows(type) || (has_generation && row->generation == 0) ||
         row->at.name.size > (type == GR_TYPE_END ? 0 : GR_ELEMENT_NAME_BYTES_MAX))
         return false;
     row->type = type;
@@ -142,12 +177,12 @@ static const struct gr_record *with_rows(const struct gr_record *record)
     return has ? record : &nothing;
 }
 
-static void write_index(struct gr_arena *arena, const struct gr_key *key,
+static void write_index(struct gr_arena *arena, const struct gr_key *key, uint64_t generation,
     const struct gr_element *was, const struct gr_element *is, const struct gr_disk_sink *sink)
 {
     const struct gr_bytes none = gr_bytes("", 0);
-    struct gr_bytes old = was == NULL ? none : gr_disk_index_key(arena, key, was);
-    struct gr_bytes new = is == NULL ? none : gr_disk_index_key(arena, key, is);
+    struct gr_bytes old = was == NULL ? none : gr_disk_index_key(arena, key, generation, was);
+    struct gr_bytes new = is == NULL ? none : gr_disk_index_key(arena, key, generation, is);
     if (gr_bytes_equal(old, new))
         return;
     if (old.size > 0)
@@ -156,13 +191,13 @@ static void write_index(struct gr_arena *arena, const struct gr_key *key,
         sink->put(sink->host, new, none);
 }
 
-// disk_folder-2. Both records have the same order of rows, or one has no element rows.
+// disk_folder-2. Both records have the same order and generation of rows, or one has no element rows.
 static void write_changes(struct gr_writer *value, const struct gr_key *key,
     const struct gr_record *before, const struct gr_record *after, const struct gr_disk_sink *sink)
 {
     if (before->folder == NULL && after->folder == NULL)
         return;
-    enum gr_disk_rows rows = rows_of((before->folder != NULL ? before : after)->folder->layout);
+    const struct gr_folder *stored = (before->folder != NULL ? before : after)->folder;
     struct gr_arena arena = {0};
     for (struct gr_pairs both = {.of_a = before, .of_b = after}; gr_pairs_next(&both);) {
         const struct gr_element *was = both.a, *is = both.b, *any = is != NULL ? is : was;
@@ -170,12 +205,12 @@ static void write_changes(struct gr_writer *value, const struct gr_key *key,
         if (was != NULL && is != NULL && gr_record_equal(&was->record, &is->record))
             continue;
         gr_arena_clear(&arena);
-        struct gr_bytes row_key = element_key(&arena, key, rows, any->type, any->name);
+        struct gr_bytes row_key = gr_disk_element_key(&arena, key, stored, any->type, any->name);
         if (is == NULL)
             sink->remove(sink->host, row_key);
         else
             gr_disk_put_record(value, row_key, &is->record, sink);
-        write_index(&arena, key, was, is, sink);
+        write_index(&arena, key, stored->generation, was, is, sink);
     }
     gr_arena_deinit(&arena);
 }
@@ -183,8 +218,12 @@ static void write_changes(struct gr_writer *value, const struct gr_key *key,
 void gr_disk_write_elements(
     struct gr_writer *value, const struct gr_store_write *w, const struct gr_disk_sink *sink)
 {
-    const struct gr_record *before = with_rows(w->anew ? NULL : w->before),
+    const struct gr_record *before = with_rows(w->anew || w->switches ? NULL : w->before),
                            *after = with_rows(w->record);
+    if (w->switches) {
+        gr_assert(gr_record_is_paged(w->before) && !gr_record_is_part(after));
+        gr_disk_write_garbage(&w->key, w->before->folder->generation, sink);
+    }
     if (w->anew || w->discard_until.size > 0) {
         gr_assert(!gr_record_is_part(after));
         struct gr_arena arena = {0};
@@ -192,8 +231,9 @@ void gr_disk_write_elements(
         sink->clear(sink->host, all.from, w->anew ? all.to : w->discard_until);
         gr_arena_deinit(&arena);
     }
-    if (before->folder != NULL && (after->folder == NULL || rows_of(after->folder->layout) !=
-                                                                rows_of(before->folder->layout))) {
+    if (before->folder != NULL &&
+        (after->folder == NULL || after->folder->generation != before->folder->generation ||
+            rows_of(after->folder->layout) != rows_of(before->folder->layout))) {
         gr_assert(!gr_record_is_part(before));
         write_changes(value, &w->key, before, &nothing, sink);
         before = &nothing;
@@ -233,7 +273,9 @@ void gr_disk_heap_add(
 enum gr_err gr_disk_heap_get(struct gr_disk_heap *heap, const struct gr_disk_source *source,
     struct gr_arena *arena, enum gr_type type, struct gr_bytes name)
 {
-    struct gr_bytes row_key = element_key(arena, &heap->key, heap->rows, type, name), value;
+    struct gr_bytes row_key =
+                        element_key(arena, &heap->key, heap->generation, heap->rows, type, name),
+                    value;
     enum gr_err err = source->get(source->host, row_key, arena, &value);
     if (err == GR_OK)
         heap_add(heap, arena, heap->rows, (struct gr_element){.type = type, .name = name}, row_key,
@@ -263,7 +305,7 @@ static bool matches_pages(
 enum gr_err gr_disk_heap_close(
     struct gr_disk_heap *heap, struct gr_arena *arena, bool all, struct gr_record *record)
 {
-    if (heap->bad || !gr_record_is_part(record) ||
+    if (heap->bad || !gr_record_is_part(record) || heap->generation != record->folder->generation ||
         (heap->count > 0 && heap->rows != rows_of(record->folder->layout)))
         return GR_ERR_CORRUPT;
     struct gr_folder *folder = gr_arena_array(arena, struct gr_folder, 1);
@@ -298,7 +340,9 @@ void gr_disk_make_bare(struct gr_arena *arena, const struct gr_record *record)
 static enum gr_err read_all(
     const struct gr_disk_source *source, struct gr_arena *arena, struct gr_disk_heap *heap)
 {
-    struct gr_disk_range range = range_of(arena, &heap->key, heap->rows, heap->rows);
+    struct gr_disk_range range = {
+        tagged_key(arena, &heap->key, heap->generation, (uint8_t)heap->rows),
+        tagged_key(arena, &heap->key, heap->generation, (uint8_t)(heap->rows + GR_TYPE_COUNT))};
     struct gr_disk_row row;
     enum gr_err err = source->seek(source->host, &range, false);
     while (err == GR_OK && (err = source->next(source->host, &row.row_key, &row.value)) == GR_OK) {
@@ -351,7 +395,9 @@ enum gr_err gr_disk_read(const struct gr_disk_source *source, const struct gr_ke
     if (err == GR_OK)
         err = gr_disk_take_record(row_key, value, bare, arena, &record);
     if (err == GR_OK && gr_record_is_part(&record)) {
-        struct gr_disk_heap heap = {.key = *key, .rows = rows_of(record.folder->layout)};
+        struct gr_disk_heap heap = {.key = *key,
+            .rows = rows_of(record.folder->layout),
+            .generation = record.folder->generation};
         bool all = gr_record_is_paged(&record)
                        ? scope->flags & GR_SCOPE_UNPAGED
                        : scope->all || (scope->section != NULL && heap.rows == GR_DISK_BY_NAME);

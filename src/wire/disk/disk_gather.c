@@ -3,6 +3,7 @@
 //   disk_gather-1  The index rows of a key must be exactly those of its elements (disk_section-1).
 //   disk_gather-2  A node's scans skip the element rows of a paged key. They also skip the rows of a
 //       large key whose own row is missing or unreadable.
+//   disk_gather-3  The rows after a marker are garbage, as far as they have its generation.
 //
 // Owns: the arena of a gather, which holds the keys with one hash value. Limits: those of a key.
 #include "wire/disk/disk_inside.h"
@@ -11,8 +12,9 @@
 static void leave_place(struct gr_disk_gather *gather)
 {
     for (; gather->heaps != NULL; gather->heaps = gather->heaps->next)
-        gather->found(
-            gather->host, &(struct gr_entry){.key = gather->heaps->key, .unreadable = true});
+        if (gather->heaps->has_rows)
+            gather->found(
+                gather->host, &(struct gr_entry){.key = gather->heaps->key, .unreadable = true});
     gr_arena_clear(&gather->arena);
 }
 
@@ -37,6 +39,16 @@ static enum gr_err consider_skipping(struct gr_disk_gather *gather, struct gr_di
 static enum gr_err add_row(
     struct gr_disk_gather *gather, struct gr_disk_heap *heap, const struct gr_disk_row *row)
 {
+    if (row->is_marker) {
+        heap->has_marker = true;
+        heap->garbage = row->generation;
+        gather->resume = gr_disk_range_generation(&gather->arena, &heap->key, row->generation).to;
+    }
+    if (heap->has_marker && row->generation == heap->garbage) // disk_gather-3
+        return GR_OK;
+    heap->bad |= heap->has_rows && heap->generation != row->generation;
+    heap->has_rows = true;
+    heap->generation = row->generation;
     if (row->rows == GR_DISK_BY_RANK) {
         heap->index_sum += gr_hash64(row->row_key, 0);
         return GR_OK;
@@ -52,7 +64,8 @@ static bool matches_index(const struct gr_disk_heap *heap)
     struct gr_arena arena = {0};
     uint64_t sum = 0;
     for (uint32_t i = 0; i < heap->count; i++) {
-        struct gr_bytes row_key = gr_disk_index_key(&arena, &heap->key, &heap->element[i]);
+        struct gr_bytes row_key =
+            gr_disk_index_key(&arena, &heap->key, heap->generation, &heap->element[i]);
         sum += row_key.size > 0 ? gr_hash64(row_key, 0) : 0;
         gr_arena_clear(&arena);
     }
@@ -100,7 +113,7 @@ enum gr_err gr_disk_gather_row(
     if (!own)
         return add_row(gather, *heap, &row);
     struct gr_entry entry = {.key = row.key};
-    if (assemble(gather, *heap, &row, &entry) != GR_OK)
+    if (assemble(gather, *heap != NULL && (*heap)->has_rows ? *heap : NULL, &row, &entry) != GR_OK)
         entry = (struct gr_entry){.key = row.key, .unreadable = true};
     if (*heap != NULL)
         *heap = (*heap)->next;

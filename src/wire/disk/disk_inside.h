@@ -46,12 +46,16 @@ void gr_disk_write_elements(
 
 // Added to the type in a row's key.
 enum gr_disk_rows { GR_DISK_BY_NAME = 0, GR_DISK_BY_HASH = 128, GR_DISK_BY_RANK = 192 };
+// In place of the type: the marker of generation 0, and the byte before any other generation.
+enum { GR_DISK_FIRST_MARKER = GR_DISK_BY_HASH - 1, GR_DISK_GENERATION = 224 };
 
 // An element row or an index row.
 struct gr_disk_row {
     struct gr_bytes row_key, value;
     // Parsed from row_key, and borrowed from it.
     struct gr_key key;
+    uint64_t generation;
+    bool is_marker; // the generation is garbage; the fields below are not set
     enum gr_disk_rows rows;
     enum gr_type type;
     struct gr_position at; // the rank is the place, unless it is an index row
@@ -64,13 +68,19 @@ struct gr_disk_heap {
     struct gr_element *element;
     uint32_t count, capacity;
     enum gr_disk_rows rows; // of the elements
-    uint64_t index_sum;     // of the hashes of the index rows that were met
+    uint64_t generation;    // likewise
+    uint64_t garbage;       // the generation of the last marker, if `has_marker`
+    bool has_marker, has_rows;
+    uint64_t index_sum; // of the hashes of the index rows that were met
     bool bad;
     bool skipped; // only its expiry time was read
 };
 
 struct gr_bytes gr_disk_row_key(struct gr_arena *arena, const struct gr_key *key,
-    enum gr_disk_rows rows, enum gr_type type, struct gr_position at);
+    uint64_t generation, enum gr_disk_rows rows, enum gr_type type, struct gr_position at);
+// The rows of a paged key in that generation. `from` is the key of its marker.
+struct gr_disk_range gr_disk_range_generation(
+    struct gr_arena *arena, const struct gr_key *key, uint64_t generation);
 // All element rows and index rows of the key.
 struct gr_disk_range gr_disk_range_elements(struct gr_arena *arena, const struct gr_key *key);
 // False: row->row_key is not that of an element row or an index row.
@@ -87,6 +97,12 @@ GR_MUST_USE enum gr_err gr_disk_heap_close(
     struct gr_disk_heap *heap, struct gr_arena *arena, bool all, struct gr_record *record);
 // Leaves out the values of a record that gr_disk_heap_close has made, except those that hold a rank.
 void gr_disk_make_bare(struct gr_arena *arena, const struct gr_record *record);
+
+// ---- disk_garbage.c ------------------------------------------------------------------------------
+
+// Makes that generation of the key garbage.
+void gr_disk_write_garbage(
+    const struct gr_key *key, uint64_t generation, const struct gr_disk_sink *sink);
 
 // ---- disk_section.c ------------------------------------------------------------------------------
 

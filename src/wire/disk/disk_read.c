@@ -20,8 +20,9 @@ static struct gr_bytes content_of(struct gr_bytes row_key, struct gr_bytes value
     uint32_t sum = gr_read_u32(&reader);
     struct gr_bytes content = gr_read_bytes(&reader, gr_reader_left(&reader));
     bool is_record = row_key.size > 0 && row_key.data[0] == GR_DISK_RECORD;
-    bool known = format == GR_DISK_FORMAT ||
-                 ((format == GR_DISK_FORMAT_LAYOUT || format == GR_DISK_FORMAT_PAGED) && is_record);
+    bool known =
+        format == GR_DISK_FORMAT || (is_record && format >= GR_DISK_FORMAT_LAYOUT &&
+                                        format <= GR_DISK_FORMAT_PAGED + GR_DISK_FORMAT_GENERATION);
     if (!known || sum != gr_disk_sum(row_key, format, content))
         return nothing;
     return content;
@@ -99,13 +100,16 @@ enum gr_err gr_disk_take_record(struct gr_bytes row_key, struct gr_bytes value, 
     struct gr_field_in in;
     gr_field_in_init(&in, content, arena, UINT32_MAX);
     in.parts = true;
-    bool has_layout = value.data[0] != GR_DISK_FORMAT,
-         paged = value.data[0] == GR_DISK_FORMAT_PAGED;
+    bool has_generation = value.data[0] > GR_DISK_FORMAT_PAGED;
+    int format = value.data[0] - (has_generation ? GR_DISK_FORMAT_GENERATION : 0);
+    bool has_layout = format != GR_DISK_FORMAT, paged = format == GR_DISK_FORMAT_PAGED;
     struct gr_record record =
         gr_field_read_record(&in, bare && !has_layout ? GR_FIELD_VALUES_SKIP : GR_FIELD_VALUES_ALL);
     bool is_inline = gr_record_elements(&record) > 0;
     struct gr_bytes table = gr_read_bytes(&in.reader, paged ? sizeof(struct gr_pages) : 0);
+    uint64_t generation = has_generation ? gr_read_u64(&in.reader) : 0;
     if (!gr_reader_done(&in.reader) || gr_record_empty(&record) ||
+        (has_generation && (generation == 0 || is_inline)) ||
         paged != gr_record_is_paged(&record) ||
         (record.folder != NULL && record.folder->rest.window != NULL) ||
         (has_layout ? record.folder == NULL : is_inline) ||
@@ -114,6 +118,8 @@ enum gr_err gr_disk_take_record(struct gr_bytes row_key, struct gr_bytes value, 
     *ret = has_layout
                ? gr_row_layout_set(arena, &record, is_inline ? GR_ROWS_INLINE : GR_ROWS_BY_HASH)
                : record;
+    if (has_generation)
+        ((struct gr_folder *)ret->folder)->generation = generation;
     if (paged) {
         struct gr_pages *pages = gr_arena_array(arena, struct gr_pages, 1);
         gr_assert(table.data != NULL); // the reader is not bad
@@ -252,6 +258,28 @@ enum gr_err gr_disk_read_hint(
     if (!gr_reader_done(&in.reader) || !gr_record_is_write(&hint.record, &hint.dot))
         return GR_ERR_CORRUPT;
     *ret = hint;
+    return GR_OK;
+}
+
+enum gr_err gr_disk_read_pending(
+    struct gr_bytes row_key, struct gr_bytes value, struct gr_arena *arena, struct gr_hint *ret)
+{
+    struct gr_reader key = open_key(row_key, GR_DISK_PENDING);
+    struct gr_hint write = {.key = read_tail(&key)};
+    struct gr_bytes content = content_of(row_key, value);
+    if (!gr_reader_done(&key) || content.size == 0)
+        return GR_ERR_CORRUPT;
+    struct gr_field_in in;
+    gr_field_in_init(&in, content, arena, UINT32_MAX);
+    write.dot.actor.store = gr_read_u64_big(&in.reader);
+    write.dot.actor.run = gr_read_u64_big(&in.reader);
+    write.dot.counter = gr_read_u64_big(&in.reader);
+    write.record = gr_field_read_record(&in, GR_FIELD_VALUES_ALL);
+    if (!gr_reader_done(&in.reader) || write.dot.counter == 0 ||
+        write.dot.counter > GR_COUNTER_MAX || gr_actor_is_horizon(write.dot.actor) ||
+        !gr_record_is_write(&write.record, &write.dot))
+        return GR_ERR_CORRUPT;
+    *ret = write;
     return GR_OK;
 }
 

@@ -33,8 +33,9 @@ static enum gr_err seek(const struct reading *in, enum gr_disk_rows rows, enum g
     struct gr_position from, struct gr_position to, bool reverse)
 {
     const struct gr_key *key = &in->heap->key;
-    struct gr_disk_range range = {gr_disk_row_key(in->arena, key, rows, type, from),
-        gr_disk_row_key(in->arena, key, rows, type, to)};
+    struct gr_disk_range range = {
+        gr_disk_row_key(in->arena, key, in->heap->generation, rows, type, from),
+        gr_disk_row_key(in->arena, key, in->heap->generation, rows, type, to)};
     return in->source->seek(in->source->host, &range, reverse);
 }
 
@@ -258,7 +259,9 @@ enum gr_err gr_disk_check_index(const struct gr_disk_source *source, struct gr_a
 {
     enum gr_err err = GR_OK;
     for (uint32_t i = 0; i < gr_record_elements(part) && err == GR_OK; i++) {
-        struct gr_bytes row_key = gr_disk_index_key(arena, key, &part->folder->element[i]), value;
+        struct gr_bytes row_key = gr_disk_index_key(
+                            arena, key, part->folder->generation, &part->folder->element[i]),
+                        value;
         if (row_key.size > 0)
             err = source->get(source->host, row_key, arena, &value);
     }

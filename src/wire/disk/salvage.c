@@ -16,6 +16,7 @@
 //       pass agrees with it. Its last dot is nobody's (store 0, counter 0).
 //   salvage-5  Every record is in the index of left-over context until a clock's base covers it.
 //       Hints are kept as they are; floors as unswept, for rows may have come back.
+//   salvage-6  Old generations are left behind. A pending write is kept, so that it is finished.
 //
 // Owns: count and sum per partition. Bounds: as for one write.
 #include "wire/disk/salvage.h"
@@ -150,11 +151,11 @@ bool gr_salvage_row(struct gr_salvage *salvage, struct gr_bytes row_key, struct 
         owe(salvage, row_key, value, sink);
     } else if (kind == GR_DISK_FLOOR) {
         good = keep_floor(salvage, row_key, value, sink);
-    } else if (kind == GR_DISK_HINT) {
+    } else if (kind == GR_DISK_HINT || kind == GR_DISK_PENDING) {
         good = gr_disk_is_sound(row_key, value);
         if (good)
             sink->put(sink->host, row_key, value);
-        salvage->hints += good;
+        salvage->hints += good && kind == GR_DISK_HINT;
     }
     salvage->unsound += !good;
     return salvage->unsound == unsound;

@@ -311,6 +311,17 @@ static void owed_row(struct gr_verify *verify, struct gr_bytes row_key, struct g
         verify->partition[number].clock_unsure = true;
 }
 
+// Its elements may be stored already, although the clock lacks its dot.
+static void pending_row(struct gr_verify *verify, struct gr_bytes row_key, struct gr_bytes value)
+{
+    struct gr_hint write;
+    if (gr_disk_read_pending(row_key, value, &verify->arena, &write) != GR_OK)
+        bad_row(verify, GR_VERIFY_HINT, row_key);
+    else
+        (void)gr_clock_add(
+            &verify->partition[partition_of(verify, write.key.slot)].clock, &write.dot);
+}
+
 // ---- the whole -------------------------------------------------------------------------------
 
 void gr_verify_row(struct gr_verify *verify, struct gr_bytes row_key, struct gr_bytes value)
@@ -335,6 +346,13 @@ void gr_verify_row(struct gr_verify *verify, struct gr_bytes row_key, struct gr_
         verify->summary.hints++;
         if (!gr_disk_is_sound(row_key, value))
             bad_row(verify, GR_VERIFY_HINT, row_key);
+        return;
+    case GR_DISK_PENDING:
+        pending_row(verify, row_key, value);
+        return;
+    case GR_DISK_GARBAGE:
+        if (!gr_disk_is_garbage_index(&verify->arena, row_key))
+            bad_row(verify, GR_VERIFY_STRANGE, row_key);
         return;
     case GR_DISK_META:
         verify->summary.meta++; // The shell's: it knows what it keeps there.

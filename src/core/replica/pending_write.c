@@ -1,0 +1,140 @@
+// Makes a write that takes several batches (steps.c) atomic for readers and across a crash (§4.5).
+//
+//   pending_write-1  From the first batch to the last the key is hidden. All its readers wait, also
+//       those of repair. Other writers wait for the latch.
+//   pending_write-2  The write is stored in a pending row before its first batch, and the row is deleted
+//       after the last. A node that starts with such a row hides the key and repeats all steps.
+//   pending_write-3  A pending write is not given up. If the store fails, it is tried again. Only the
+//       removal of its partition ends it.
+//   pending_write-4  An element is stored without the write's own dot in its context, as if the clock
+//       had that dot already. Otherwise every row would be written a second time to strip it.
+//
+// Before the switchover to data format 5 there is no pending row, and a failure leaves a part of the
+// write, which repair completes.
+//
+// Owns: node->paused.
+#include "core/replica/replica.h"
+
+enum { RETRY_MS = 100 };
+
+static void hide(struct gr_node *node, struct gr_keyop *op)
+{
+    gr_assert(!op->hides);
+    op->hides = true;
+    if (op->latch->holder != op || !GR_RULE(node, PENDING_VISIBLE))
+        return;
+    op->latch->is_hidden = true;
+    node->hidden++;
+}
+
+static void show(struct gr_node *node, struct gr_keyop *op)
+{
+    struct gr_latch *latch = op->latch;
+    op->hides = false;
+    if (latch->holder != op || !latch->is_hidden)
+        return;
+    latch->is_hidden = false;
+    node->hidden--;
+    for (struct gr_list_node *link; (link = gr_list_take(&latch->waiting)) != NULL;)
+        gr_replica_read(node, GR_CONTAINER(link, struct gr_keyop, link));
+}
+
+static void emit(struct gr_node *node, struct gr_keyop *op, bool remove)
+{
+    gr_assert(node->store == GR_OK);
+    struct gr_hint pending = {.key = op->key, .dot = op->dot, .record = op->incoming};
+    struct gr_store_write write = {.number = ++node->writes,
+        .partition = op->partition,
+        .hint = &pending,
+        .hint_count = 1,
+        .hint_pending = true,
+        .hint_remove = remove,
+        .sync = remove && gr_keyop_wants_sync(node, op)};
+    op->write_number = write.number;
+    op->is_pending = !remove;
+    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
+}
+
+void gr_pending_write_begin(struct gr_node *node, struct gr_keyop *op)
+{
+    if (op->hides) // it was loaded
+        return;
+    hide(node, op);
+    if (!gr_node_has_large_keys(node) || op->dot.counter == 0 || !GR_RULE(node, PENDING_VOLATILE))
+        return;
+    gr_probe(&node->probes, GR_PROBE_WRITE_PENDING);
+    emit(node, op, false); // pending_write-2
+}
+
+static void pause_for(struct gr_node *node, struct gr_keyop *op, int64_t ms)
+{
+    gr_list_append(&node->paused, &op->link);
+    gr_timer_set(&node->timers, &node->pending_timer, gr_instant_after(node->now, gr_span_ms(ms)));
+}
+
+bool gr_pending_write_end(struct gr_node *node, struct gr_keyop *op, enum gr_err err)
+{
+    bool is_over = node->store == GR_OK && (err == GR_OK || !gr_holder_has(node, op->partition));
+    if (op->is_pending && !is_over) { // pending_write-3
+        pause_for(node, op, RETRY_MS);
+        return false;
+    }
+    if (op->is_pending)
+        emit(node, op, true);
+    show(node, op);
+    return true;
+}
+
+// pending_write-4. A stored context might cover the dot, and would be needed if the step is repeated.
+// Scans do not wait for the write, but they show no element of a paged key.
+struct gr_record gr_pending_write_strip(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_record *stored, const struct gr_record *after)
+{
+    const struct gr_clock *clock = &node->partition[op->partition].clock;
+    bool strips = op->is_pending && op->step == GR_STEP_SLICES && gr_record_is_paged(stored) &&
+                  gr_record_is_paged(after);
+    for (uint32_t i = 0; i < gr_record_elements(stored) && strips; i++)
+        strips = !gr_context_covers(&stored->folder->element[i].record.context, &op->dot) ||
+                 gr_record_find(&stored->folder->element[i].record, &op->dot) != NULL;
+    struct gr_record stripped = gr_record_strip(&node->scratch, after, clock);
+    if (!strips)
+        return stripped;
+    struct gr_clock later = gr_clock_copy(clock);
+    (void)gr_clock_add(&later, &op->dot);
+    stripped.folder = gr_folder_strip(&node->scratch, after, &later);
+    gr_clock_deinit(&later);
+    return stripped;
+}
+
+static void on_stored(
+    struct gr_node *node, const struct gr_keyop *op, enum gr_err err, bool durable)
+{
+    (void)node, (void)op, (void)err, (void)durable;
+}
+
+void gr_pending_write_load(struct gr_node *node, const struct gr_hint *write)
+{
+    static const struct gr_keyop_to to_nobody = {.stored = on_stored};
+    struct gr_keyop *op = gr_keyop_force(node, GR_KEYOP_DELTA, &write->key, 0);
+    op->to = &to_nobody;
+    op->dot = write->dot;
+    op->incoming = gr_record_copy(&op->arena, &write->record, false);
+    op->scope = gr_steps_scope(node, &op->arena, &op->incoming);
+    op->step = GR_STEP_KEPT;
+    op->is_pending = true;
+    op->latch = gr_latch_of(node, &op->key);
+    gr_assert(op->latch->holder == NULL); // a key has one pending row
+    op->latch->holder = op;
+    node->memory += op->arena.bytes;
+    hide(node, op);
+    pause_for(node, op, 0);
+}
+
+void gr_pending_write_timer(struct gr_node *node)
+{
+    for (struct gr_list_node *link; (link = gr_list_take(&node->paused)) != NULL;) {
+        struct gr_keyop *op = GR_CONTAINER(link, struct gr_keyop, link);
+        op->since = node->now;
+        gr_replica_read(node, op);
+    }
+}
