@@ -63,10 +63,16 @@ static const struct gr_err_info table[GR_ERR_COUNT] = {
         "a member runs an older release that does not support this operation; upgrade it "
         "first"},
     [GR_ERR_LIMIT_PAGED] = {GR_CLASS_CALLER, "LIMIT_PAGED", "ERR", 413,
-        "a hash, set or sorted set is limited to 1,000,000 elements and 256 MiB; split it across "
+        "a hash, set or sorted set is limited to 1,200,000 elements and 256 MiB; split it across "
         "several keys"},
+    [GR_ERR_LIMIT_SHORT_LIST] = {GR_CLASS_CALLER, "LIMIT_SHORT_LIST", "ERR", 413,
+        "a list is limited to 10,000 elements and 8 MiB; trim it, or use a sorted set; the limit "
+        "rises when all nodes run release 0.4.0"},
     [GR_ERR_LIMIT_LIST] = {GR_CLASS_CALLER, "LIMIT_LIST", "ERR", 413,
-        "a list is limited to 10,000 elements and 8 MiB; trim it, or use a sorted set"},
+        "a list is limited to 120,000 elements and 32 MiB; trim it, or use a sorted set"},
+    [GR_ERR_LIMIT_READ] = {GR_CLASS_CALLER, "LIMIT_READ", "ERR", 413,
+        "the values of these fields exceed 64 MiB, or the free part of memory_max; request fewer "
+        "at a time"},
     [GR_ERR_LIMIT_ELEMENTS] = {GR_CLASS_CALLER, "LIMIT_ELEMENTS", "ERR", 413,
         "a hash or set is limited to 10,000 elements and 8 MiB until every member supports "
         "peer protocol version 6; upgrade them, or split the key"},

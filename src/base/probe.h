@@ -108,6 +108,10 @@
     X(GENERATION_SWITCHED, "a paged key dropped its rows with one write")                          \
     X(GARBAGE_DELETED, "rows of an old generation were deleted")                                   \
     X(WRITE_PENDING, "a write was stored as pending, and applied in steps")                        \
+    X(CLEAR_SCANNED, "the pages of a key were scanned before it was cleared")                      \
+    X(CLEAR_IN_STEPS, "a key had too many exceptions for one write")                               \
+    X(COMMAND_SOLO, "a single command ran as a transaction")                                       \
+    X(WRITE_FULL, "a transaction committed a key that had reached the write size")                 \
     X(PAGES_OFFERED, "an exchange compared the pages of a key")                                    \
     X(PAGES_DISCARDED, "rows of a large unreadable key were removed")                              \
     X(PARTS_DIVERGED, "the replicas of a paged key had each missed a write")                       \

@@ -213,6 +213,19 @@
     X(GARBAGE_KEPT, "garbage-kept", "the rows of an old generation are never deleted")             \
     X(PENDING_VOLATILE, "pending-volatile", "a crash forgets a pending write")                     \
     X(PENDING_VISIBLE, "pending-visible", "readers see the steps of a pending write")              \
+    X(CLEAR_UNPROVEN, "clear-unproven", "a clear ignores elements beyond its context")             \
+    X(FOREIGN_SHARES, "foreign-shares", "a clear removes another holder's share by its context")   \
+    X(OUTSTANDING_DOT, "outstanding-dot", "a clear covers an own dot whose write has not arrived") \
+    X(CHANGE_UNNOTICED, "change-unnoticed", "a transaction clears what it has not read")           \
+    X(EXPIRY_UNWATCHED, "expiry-unwatched", "a scan goes on although the key is alive again")      \
+    X(CLEAR_UNLOCKS, "clear-unlocks", "a transaction releases its locks for a clear")              \
+    X(SIZE_UNLOCKS, "size-unlocks", "a transaction releases its locks at its write size")          \
+    X(WRITE_SPLIT, "write-split", "a write is committed in batches although it fits")              \
+    X(POP_SPLIT, "pop-split", "each step of a single pop is a write of its own")                   \
+    X(STEP_LIMITED, "step-limited", "a size limit applies to each step of a transaction")          \
+    X(RESULT_UNLIMITED, "result-unlimited", "no size limit applies to a transaction")              \
+    X(MARKER_LOST, "marker-lost", "a TTL update removes the marker of a restore")                  \
+    X(VALUES_UNCOUNTED, "values-uncounted", "a read loads values without reserving memory")        \
     X(HEAD_REMOVES, "head-removes", "a repaired head removes the elements of an unpaged key")      \
     X(OWN_STRING_UNREAD, "own-string-unread", "a coordinator ignores its own counter share")       \
     X(PAGED_CACHED, "paged-cached", "a paged key is cached without its page table")                \

@@ -40,6 +40,9 @@ struct gr_draw {
     struct gr_record shares;          // that travel with that context (counter-4)
 };
 
+// Takes over the client of a put that an owner has refused, because its key is paged.
+typedef void (*gr_as_command)(struct gr_node *node, const struct gr_put *put);
+
 // A put, whoever draws its dot.
 struct gr_write {
     struct gr_request_id id; // of this request
@@ -59,8 +62,7 @@ struct gr_write {
     struct gr_bytes value;
     struct gr_context context; // what the client saw
     uint8_t w, pw, dw;         // w as in struct gr_request
-    // Of a plain write: starts it again as a command, because the key is paged.
-    void (*as_command)(struct gr_node *node, const struct gr_put *put);
+    gr_as_command as_command;  // of a plain write or an increment, or NULL
 };
 
 enum gr_command_kind {
@@ -78,6 +80,7 @@ struct gr_command {
     bool has_others;           // LOCK: the transaction has other locks (lock-2)
     bool anyhow;               // LOCK: any state will do if R replicas cannot be read
     bool counted;              // LOCK: the number of elements must be exact
+    bool bare;                 // LOCK: the elements of a paged key need no values
     bool keeps_lock;           // COMMIT
     struct gr_record draft;    // COMMIT (data/draft.h)
     // RUN, LOCK: the sender's replica, filled and without values (route-6), or NULL. It is not copied.

@@ -45,7 +45,7 @@ enum gr_verb {
     GR_VERB_REMOVE, // its names; integer = how many were there
     GR_VERB_POP, // what its section selects, which with want_old are the result's items; integer =
                  // how many. `limit`, unless 0: at most so many, chosen at random if by place
-    GR_VERB_PURGE, // inside the core only: one step of the deletion of a paged key (command/purge.c)
+    GR_VERB_PURGE,   // inside the core only: clears an expired paged key (command/purge.c)
     GR_VERB_RESTORE, // `restore`, with the fields of a SET or an INSERT; integer = enum gr_restored
     // These write nothing:
     GR_VERB_MARK, // integer = a digest that changes with every write of the key; 0: no such key
@@ -125,6 +125,7 @@ struct gr_request {
     bool paced;        // the transaction's commit yields to other clients (commit-7)
     bool for_context;  // GET: the result needs a context, so no working copy or batch can answer
     bool last;         // UPDATE: the source of a move; the transaction writes this key last
+    bool essential;    // UPDATE: it continues a command, so its refusal fails the transaction
     uint8_t freshness; // GET outside a transaction: enum gr_freshness
 
     struct gr_scope scope; // GET, UPDATE: which elements; SCAN: only keys of its type

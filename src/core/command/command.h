@@ -37,7 +37,9 @@ struct gr_decision {
     struct gr_pen pen;
     struct gr_dot dot, share; // provisional: of the change, and of a share that it opens
     bool conditional;         // the change follows from an earlier read of the key
+    bool defers_limit;        // the size limit of a collection is left to the caller
     // Outputs.
+    enum gr_err excess;      // the limit that was deferred, if the change exceeds it
     struct gr_result read;   // the client's view of `seen`
     struct gr_result result; // the reply, if the change is written
     struct gr_record delta;  // empty: nothing changes
@@ -50,6 +52,10 @@ bool gr_decide_counts(const struct gr_request *request);
 bool gr_decide_needs_total(const struct gr_request *request);
 // decide-4. It proceeds without a read quorum.
 bool gr_decide_only_adds(const struct gr_request *request);
+// decide-6. It names many fields of a hash, and needs none of their values.
+bool gr_decide_skips_values(const struct gr_node *node, const struct gr_request *request);
+// For edit.c: the error of a command whose check of the collection's size has that result.
+GR_MUST_USE enum gr_err gr_decide_limit(struct gr_decision *decision, enum gr_err err);
 void gr_decide(struct gr_node *node, struct gr_decision *decision);
 // For decide.c: INSERT, REMOVE and POP; and EXPIRE and PERSIST of a collection.
 GR_MUST_USE enum gr_err gr_edit(
@@ -74,16 +80,28 @@ struct gr_purge {
     bool existed, wrote;
 };
 
-// A PURGE without a section only asks for the steps, if the key has expired.
+// A PURGE without a section clears the key if it has expired, or asks for the steps.
 GR_MUST_USE enum gr_err gr_purge_decide(
     struct gr_node *node, struct gr_decision *decision, gr_hybrid time);
 // *request has had that result. True: *request is what must be sent next. False: *result is the
 // client's.
 bool gr_purge_goes_on(struct gr_purge *purge, struct gr_request *request, struct gr_result *result);
 
+// ---- solo.c ---------------------------------------------------------------------------------
+
+// Copies a single command that its coordinator has refused with GR_ERR_PAGED, and runs it.
+void gr_solo_start(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request);
+// update-3. Clears the key if it has expired, and then starts the increment.
+void gr_solo_clear_first(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request);
+void gr_solo_timer(struct gr_node *node, struct gr_call *call);
+
 // ---- restore.c ------------------------------------------------------------------------------
 
 GR_MUST_USE enum gr_err gr_restore_decide(struct gr_node *node, struct gr_decision *decision);
+// restore-5. The marker of an unfinished restore, or NULL.
+const struct gr_sibling *gr_restore_marker(const struct gr_record *seen);
 
 // ---- route.c --------------------------------------------------------------------------------
 
@@ -140,8 +158,9 @@ void gr_locks_deinit(struct gr_node *node);
 
 // ---- transaction.c, commit.c ----------------------------------------------------------------
 
-// A client request that names a transaction.
-void gr_transaction_request(struct gr_node *node, const struct gr_request *request);
+// A request that names a transaction: of a client, or of solo.c.
+void gr_transaction_request(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request);
 // The request belongs to a transaction that has had earlier requests.
 bool gr_transaction_has_begun(struct gr_node *node, const struct gr_request *request);
 // The transaction with this id has not ended.

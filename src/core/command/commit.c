@@ -89,6 +89,7 @@ static void send_key(struct gr_node *node, struct gr_transaction *tx, struct gr_
     command.request.ticket = key->write = key->in_dirty.in ? gr_commit_add_write(node, tx) : 0;
     key->write_bytes = gr_command_bytes(&command);
     key->locked = command.keeps_lock;
+    key->has_digest &= key->write == 0; // transaction-8
     tx->in_flight++;
     tx->bytes_in_flight += key->write_bytes;
     struct gr_asker asker = {

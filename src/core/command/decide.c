@@ -17,12 +17,14 @@
 //   decide-5  Two coordinators of one key can both find a condition true. Neither write replaces the
 //       other (decide-1). Such writes are marked (GR_ORIGIN_CONDITIONAL), and a replica counts a
 //       conflict when one of them becomes a sibling of another value.
+//   decide-6  A write to a paged hash needs no stored value, unless it increments that value.
 //
 // Owns: nothing.
 #include <string.h>
 
 #include "base/hash.h"
 #include "core/command/command.h"
+#include "core/data/pages.h"
 
 bool gr_decide_counts(const struct gr_request *request)
 {
@@ -42,7 +44,24 @@ bool gr_decide_only_adds(const struct gr_request *request)
     enum gr_verb verb = request->verb;
     return request->op == GR_OP_UPDATE &&
            (verb == GR_VERB_ADD || verb == GR_VERB_LOCK || gr_update_is_plain(request) ||
-               (verb == GR_VERB_INSERT && !request->nx));
+               (verb == GR_VERB_INSERT && !request->nx) ||
+               (verb == GR_VERB_PURGE && request->scope.section == NULL));
+}
+
+bool gr_decide_skips_values(const struct gr_node *node, const struct gr_request *request)
+{
+    enum gr_verb verb = request->verb;
+    return request->scope.type == GR_TYPE_HASH && request->scope.count > 1 &&
+           request->op == GR_OP_UPDATE && gr_node_has_large_keys(node) &&
+           (verb == GR_VERB_INSERT || verb == GR_VERB_REMOVE || verb == GR_VERB_RESTORE);
+}
+
+enum gr_err gr_decide_limit(struct gr_decision *d, enum gr_err err)
+{
+    if (!d->defers_limit || !gr_collection_is_limit(err))
+        return err;
+    d->excess = err;
+    return GR_OK;
 }
 
 // ---- strings, and commands for keys of any type ----------------------------------------------
@@ -215,9 +234,10 @@ static enum gr_err increment(struct gr_node *node, struct gr_decision *d, gr_hyb
     enum gr_type type = count.of_field ? d->request->scope.type : GR_TYPE_STRING;
     gr_number sum = 0;
     bool allowed = true;
-    enum gr_err err = type == GR_TYPE_ZSET
-                          ? gr_edit_score_increment(node, d, &allowed)
-                          : gr_count_sum(node, &count, d->seen, &d->read.value, &sum);
+    enum gr_err err =
+        type == GR_TYPE_ZSET
+            ? gr_edit_score_increment(node, d, &allowed)
+            : gr_decide_limit(d, gr_count_sum(node, &count, d->seen, &d->read.value, &sum));
     if (err != GR_OK || !allowed)
         return err;
     if (d->read.value.due && !gr_change_can_clear(d->seen))
@@ -289,7 +309,7 @@ static enum gr_err update(struct gr_node *node, struct gr_decision *d)
 
 void gr_decide(struct gr_node *node, struct gr_decision *d)
 {
-    gr_assert(gr_record_complete(d->seen) && gr_dot_is_provisional(&d->dot));
+    gr_assert(gr_record_has_needed_values(d->seen) && gr_dot_is_provisional(&d->dot));
     d->read = (struct gr_result){.now = d->now};
     gr_get_show(node, d->seen, &d->read);
     gr_assert(gr_value_suffices(d->seen, &d->read.value)); // value-3

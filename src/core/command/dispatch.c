@@ -2,7 +2,7 @@
 //
 //   dispatch-1  A plain write and a read are coordinated by the node that receives them. Every other
 //       update is a command, with the exceptions that request/update.c lists.
-//   dispatch-2  A plain write that meets a paged key becomes a command, which deletes that key first.
+//   dispatch-2  A plain write that meets a paged key becomes a command, which clears that key.
 //
 // Owns: nothing.
 #include "core/command/command.h"
@@ -24,31 +24,21 @@ static void start_command(
     gr_route_start(node, asker, &command, GR_ROUTE_ANY);
 }
 
-// dispatch-2.
-static void set_as_command(struct gr_node *node, const struct gr_put *put)
+// dispatch-2, update-3.
+static void as_command(struct gr_node *node, const struct gr_put *put)
 {
-    const struct gr_write *write = &put->write;
-    struct gr_request request = {.ticket = put->call.asker.ticket,
-        .op = GR_OP_UPDATE,
-        .verb = GR_VERB_SET,
-        .id = write->id,
-        .key = put->key,
-        .value = write->value,
-        .has_metadata = write->has_metadata,
-        .expires = write->expires,
-        .r = node->config.r,
-        .w = write->w,
-        .pw = write->pw,
-        .dw = write->dw,
-        .timeout.ns = put->call.asker.timed ? put->timeout.ns : 0};
-    start_command(node, &put->call.asker, &request);
+    struct gr_request request = gr_update_request(node, put);
+    if (request.verb == GR_VERB_SET)
+        start_command(node, &put->call.asker, &request);
+    else
+        gr_solo_clear_first(node, &put->call.asker, &request);
 }
 
 static void start_update(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request)
 {
     if (gr_update_is_plain(request) || is_counted_by_owner(node, request))
-        gr_update_start(node, request, set_as_command);
+        gr_update_start(node, asker, request, as_command);
     else
         start_command(node, asker, request);
 }
@@ -94,7 +84,7 @@ void gr_request_start(struct gr_node *node, const struct gr_request *request)
     if (!asker.timed)
         node->counted = node->now; // node-5
     if (request->transaction.number != 0) {
-        gr_transaction_request(node, request);
+        gr_transaction_request(node, &asker, request);
         return;
     }
     switch (request->op) {

@@ -8,7 +8,7 @@
 //   edit-2  A command that removes the last element removes the key, including its expiry time.
 //   edit-3  Limits are checked against the data that was read, and reject only commands that make
 //       the key grow. Concurrent writes can exceed a limit together, because a merge discards
-//       nothing.
+//       nothing. A transaction checks its result instead (transaction_limits-3).
 //
 // Owns: nothing.
 #include "core/command/command.h"
@@ -31,7 +31,8 @@ static struct found find(
         name[found.names.count++] = scope->name[i];
         found.bytes += scope->name[i].size;
         for (uint32_t k = 0; k < row->count; k++)
-            found.bytes += row->sibling[k].share ? 0 : row->sibling[k].value.size;
+            found.bytes +=
+                row->sibling[k].share ? 0 : row->sibling[k].value.size + row->sibling[k].omitted;
     }
     return found;
 }
@@ -52,8 +53,8 @@ static enum gr_err check_limits(const struct gr_node *node, const struct gr_deci
         bytes += (int64_t)(insert->scope.name[i].size + size);
     }
     uint64_t added = insert->scope.count - found->names.count;
-    return gr_count_has_room(
-        d->seen, &d->read.value, insert->scope.type, added > 0 ? added + request->limit : 0, bytes);
+    return gr_count_has_room(node, d->seen, &d->read.value, insert->scope.type,
+        added > 0 ? added + request->limit : 0, bytes);
 }
 
 // The elements of the section that a POP removes. By place each is as likely as the others (Knuth's
@@ -90,7 +91,11 @@ static void replace(struct gr_node *node, struct gr_decision *d, const struct gr
     struct gr_arena *arena = &node->scratch;
     const struct gr_request *request = d->request;
     enum gr_canary canary = node->config.canary;
-    bool adds = request->verb == GR_VERB_INSERT || request->verb == GR_VERB_EXPIRE;
+    const struct gr_sibling *marker = names->type == GR_TYPE_END && GR_RULE(node, MARKER_LOST)
+                                          ? gr_restore_marker(d->seen)
+                                          : NULL;
+    bool adds =
+        request->verb == GR_VERB_INSERT || request->verb == GR_VERB_EXPIRE || marker != NULL;
     bool last = !adds && names->type != GR_TYPE_END && names->count == d->read.value.count;
     struct gr_record first =
         last && gr_change_can_clear(d->seen) && GR_RULE(node, END_STAYS) // edit-2
@@ -98,6 +103,9 @@ static void replace(struct gr_node *node, struct gr_decision *d, const struct gr
             : gr_change_begin(arena, d->seen, &d->read.value, origin->time, canary);
     struct gr_record removes = gr_change_remove(arena, d->seen, names, canary);
     struct gr_sibling like = {.origin = *origin, .expires = request->expires};
+    if (marker != NULL) // restore-5
+        like = (struct gr_sibling){
+            .origin = {origin->time, marker->origin.id}, .expires = d->result.expires};
     struct gr_scope added = *names;
     added.count -= added.count > 1 && !GR_RULE(node, ELEMENT_LOST);
     struct gr_record inserts =
@@ -123,7 +131,7 @@ static enum gr_err insert(
     if (request->scope.count == 0 || (request->nx && found.names.count > 0) ||
         (known && !GR_RULE(node, REMOVE_WINS))) // edit-1
         return GR_OK;
-    enum gr_err err = check_limits(node, d, request, &found);
+    enum gr_err err = gr_decide_limit(d, check_limits(node, d, request, &found));
     if (err == GR_OK && d->read.value.due && !gr_change_can_clear(d->seen))
         return GR_ERR_PAGED;
     if (err == GR_OK)

@@ -59,9 +59,10 @@ enum gr_err gr_edit_score_increment(struct gr_node *node, struct gr_decision *d,
     gr_number sum = gr_score_increments(member);
     if (!gr_number_fits(sum, false) || !gr_number_fits(sum + request->amount, false))
         return GR_ERR_OVERFLOW;
-    enum gr_err err =
-        exists ? GR_OK
-               : gr_count_has_room(d->seen, value, GR_TYPE_ZSET, 1, request->scope.name[0].size);
+    enum gr_err err = exists
+                          ? GR_OK
+                          : gr_decide_limit(d, gr_count_has_room(node, d->seen, value, GR_TYPE_ZSET,
+                                                   1, request->scope.name[0].size));
     *ret_allowed = err == GR_OK;
     d->result.old_value = gr_rank_join(&node->scratch, rank, gr_bytes(NULL, 0));
     return err;
@@ -78,6 +79,10 @@ struct gr_request gr_edit_pushes(struct gr_node *node, struct gr_decision *d)
     struct gr_bytes *value = gr_arena_array(&node->scratch, struct gr_bytes, request->scope.count);
     struct gr_bytes *name = gr_arena_array(&node->scratch, struct gr_bytes, request->scope.count);
     uint64_t rank = read->item_count > 0 ? read->item[0].rank : GR_RANK_ZERO;
+    if (read->item_count == 0 && read->value.count > 0) { // working-6
+        struct gr_census all = gr_folder_census(d->seen);
+        rank = request->scope.section->reverse ? all.high : ~all.not_low;
+    }
     for (uint32_t i = 0; i < request->scope.count; i++) {
         rank = request->scope.section->reverse ? rank + 1 : rank - 1;
         value[i] = gr_rank_join(&node->scratch, rank, request->values[i]);

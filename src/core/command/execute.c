@@ -16,6 +16,8 @@
 //   execute-6  Of a paged key, and for a section, the read says whether this replica includes the others
 //       (get_combine-4). If so, it alone is used. If not, the command takes the lock and reads again.
 //       That state is merged with this replica's state of the same names and of the key's string value.
+//   execute-7  A command that must scan a paged key, or pop in several steps, is refused with GR_ERR_PAGED.
+//       The receiving node then runs it as a transaction (solo.c).
 //
 //   with a replica:  READING -> QUEUED -> (WRITING ->) REPLYING
 //   if it is behind: READING -> QUEUED -> READING -> QUEUED -> (WRITING ->) REPLYING
@@ -24,6 +26,7 @@
 // Owns: a copy of the command and of the quorum read, in the call's arena. Limits: calls_max,
 // memory_max.
 #include "core/command/command.h"
+#include "core/data/pages.h"
 
 struct task {
     struct gr_call call;
@@ -32,6 +35,7 @@ struct task {
     enum { READING, QUEUED, WRITING, REPLYING } state;
     bool blocked;            // QUEUED: behind a lock
     bool reads_whole;        // its last read was for all of the key
+    bool needs_values;       // a read without values was not enough
     bool is_behind;          // execute-6: it reads under the lock
     struct gr_record read;   // at quorum R
     uint8_t combined;        // enum gr_combined
@@ -92,7 +96,7 @@ static void set_timer(struct gr_node *node, struct task *task)
 static void reply(struct gr_node *node, struct task *task)
 {
     task->state = REPLYING;
-    if (task->command.request.verb == GR_VERB_PURGE)
+    if (task->command.request.verb == GR_VERB_PURGE && !gr_node_has_large_keys(node))
         gr_pending_remove(node, &task->pending);
     if (task->pending.link.before != NULL)
         set_timer(node, task);
@@ -204,6 +208,12 @@ static bool run(struct gr_node *node, struct task *task, struct gr_keyop *op,
         .dot = gr_draft_dot(1),
         .share = gr_draft_share_dot(pen->actor, 1)};
     gr_decide(node, &decision);
+    bool has_steps = request->verb == GR_VERB_POP && decision.result.more != NULL &&
+                     gr_node_has_large_keys(node) && GR_RULE(node, POP_SPLIT);
+    if (has_steps || decision.result.err == GR_ERR_PAGED) { // execute-7
+        refuse(node, task, GR_ERR_PAGED);
+        return false;
+    }
     if (op == NULL && gr_route_refuses(node, task->command.refusal, &decision)) {
         refuse(node, task, task->command.refusal);
         return false;
@@ -240,8 +250,9 @@ static bool parts_will_do(struct gr_node *node, const struct task *task,
     struct gr_value value = gr_value_of(&node->scratch, seen, node->wall);
     if (task->combined != GR_COMBINED_MERGED)
         return gr_value_suffices(seen, &value);
-    if (gr_record_is_paged(seen) && task->command.request.verb == GR_VERB_PURGE)
-        return true;
+    const struct gr_scope *scope = &task->command.request.scope;
+    if (gr_record_is_paged(seen) && scope->section != NULL && !gr_scope_selects(scope))
+        return true; // a page
     return gr_record_is_part(read) && gr_record_is_part(own) && gr_value_tells(read, &value) &&
            gr_value_tells(own, &value) &&
            (!is_counted(&task->command) || read->folder->rest.digest == own->folder->rest.digest);
@@ -310,6 +321,37 @@ static struct gr_record combine(struct gr_node *node, const struct task *task,
     return gr_record_merge(arena, &a, &b);
 }
 
+// change-5. The totals of a merge are those of this replica, which has every command that ran here.
+static struct gr_record prove(struct gr_node *node, const struct task *task,
+    const struct gr_keyop *op, const struct gr_record *own, struct gr_record seen)
+{
+    if (task->combined == GR_COMBINED_MERGED && gr_record_is_part(own) &&
+        op->scope.section == NULL) {
+        struct gr_census rest = own->folder->rest;
+        rest.paged = true;
+        rest.bound = seen.folder->rest.bound;
+        seen = gr_folder_with_rest(&node->scratch, &seen, &rest);
+    }
+    if (task->combined != GR_COMBINED_OTHER && gr_node_has_large_keys(node))
+        seen.context = gr_dots_with_own(node, op, &seen.context);
+    struct gr_pen pen = gr_count_pen(node, op->partition);
+    return gr_change_prove(&node->scratch, &seen, &pen, node->config.canary);
+}
+
+static bool skips_values(const struct gr_node *node, const struct task *task)
+{
+    const struct gr_command *command = &task->command;
+    return command->kind == GR_COMMAND_LOCK ? command->bare
+                                            : gr_decide_skips_values(node, &command->request);
+}
+
+// decide-6.
+static bool has_values(
+    const struct gr_node *node, const struct task *task, const struct gr_record *seen)
+{
+    return skips_values(node, task) ? gr_record_has_needed_values(seen) : gr_record_complete(seen);
+}
+
 // A single command keeps a lock of its own only until it has decided.
 static bool run_and_unlock(struct gr_node *node, struct task *task, struct gr_keyop *op,
     const struct gr_record *seen, const struct gr_pen *pen)
@@ -350,9 +392,12 @@ static enum gr_turn on_turn(
                                 ? gr_record_merge(&node->scratch, own, read) // execute-1
                                 : combine(node, task, &op->scope, own, read);
     gr_floors_cut(node, op->partition, &op->key, &seen);
-    bool complete = gr_record_complete(&seen);
-    if (!complete && !gr_record_complete(filled))
+    if (gr_record_is_paged(&seen))
+        seen = prove(node, task, op, own, seen);
+    bool complete = has_values(node, task, &seen);
+    if (!complete && !has_values(node, task, filled))
         return GR_TURN_NEEDS_VALUES;
+    task->needs_values |= !complete;
     struct gr_pen pen = gr_count_pen(node, op->partition);
     if (!gr_horizon_signs(node, &seen.context))
         refuse(node, task, GR_ERR_LOADING);
@@ -384,13 +429,16 @@ static void on_local_read(struct gr_node *node, struct task *task, const struct 
 {
     struct gr_record own;
     struct gr_pen pen = gr_ownerless_pen(node, key_of(task), &own);
-    if (!gr_record_empty(&own) && gr_record_is_part(read) && !gr_record_is_paged(read)) {
+    task->needs_values |= !has_values(node, task, read);
+    if (!has_values(node, task, read) ||
+        (!gr_record_empty(&own) && gr_record_is_part(read) && !gr_record_is_paged(read))) {
         start_read(node, task, WHOLE);
         return;
     }
     own = gr_record_copy(&node->scratch, &own, false); // the write replaces the entry
     struct gr_record seen = gr_record_merge(&node->scratch, read, &own);
     gr_floors_cut(node, gr_ring_partition(node->ring, key_of(task)->slot), key_of(task), &seen);
+    seen = gr_change_prove(&node->scratch, &seen, NULL, node->config.canary);
     if (task->command.kind == GR_COMMAND_RUN)
         (void)run(node, task, NULL, &seen, &pen);
     else
@@ -439,6 +487,7 @@ static void start_read(struct gr_node *node, struct task *task, enum extent exte
         .coordinates = !command->local,
         .is_large = extent == LARGE,
         .is_behind = task->is_behind,
+        .bare = skips_values(node, task) && !task->needs_values,
         .counted = is_counted(command),
         .totals = command->kind == GR_COMMAND_LOCK || gr_decide_needs_total(request),
         .anyhow = command->kind == GR_COMMAND_LOCK ? command->anyhow : gr_decide_only_adds(request),

@@ -1,8 +1,9 @@
-// Deletes a paged collection in steps, for a command that replaces or removes the whole key (§4.5).
+// Deletes a paged collection in steps, until the cluster has switched to peer protocol 7 (§4.5).
 //
-// The coordinator refuses such a command with GR_ERR_PAGED. The receiving node then sends PURGE
-// commands, and afterwards the command again (route.c). Each PURGE is an ordinary write that removes
-// the elements of one range of places.
+// The coordinator refuses a command that clears such a key with GR_ERR_PAGED. The receiving node then sends
+// PURGE commands, and afterwards the command again (route.c). Each PURGE is an ordinary write that removes
+// the elements of one range of places. After the switchover a clear is one write (change-5), and only the
+// PURGE without a section remains.
 //
 //   purge-1  The steps end when the key is not paged any more or has no values left. The command itself
 //       removes the rest, so it still takes effect at one moment. Readers see the key shrink before.
@@ -38,14 +39,20 @@ enum gr_err gr_purge_decide(struct gr_node *node, struct gr_decision *d, gr_hybr
     struct gr_arena *arena = &node->scratch;
     const struct gr_scope step = {.section = d->request->scope.section};
     bool is_large = gr_record_is_paged(d->seen) && !gr_change_can_clear(d->seen);
-    if (step.section == NULL)
-        return is_large && d->read.value.due ? GR_ERR_PAGED : GR_OK;
-    if (d->request->nx && !d->read.value.due && GR_RULE(node, PURGE_UNEXPIRED)) // purge-2
+    bool is_due = d->read.value.due || !GR_RULE(node, PURGE_UNEXPIRED); // purge-2
+    if (step.section == NULL) {
+        if (is_due && !is_large && gr_node_has_large_keys(node) && d->seen->folder != NULL)
+            d->delta =
+                gr_change_sign(arena, (struct gr_record[]){gr_change_clear(arena, d->seen, time)},
+                    &GR_RECORD_NOTHING, &d->dot);
+        return is_large && is_due ? GR_ERR_PAGED : GR_OK;
+    }
+    if (d->request->nx && !is_due)
         return GR_OK;
     struct gr_record part = gr_folder_part(arena, d->seen, &step);
     uint32_t count = gr_record_elements(&part);
     uint32_t keeps_end = count > 0 && part.folder->element[0].type == GR_TYPE_END;
-    if (count > keeps_end) { // change-5: the write names the elements
+    if (count > keeps_end) { // change-6: the write names the elements
         struct gr_folder elements = {.element = part.folder->element + keeps_end,
             .count = count - keeps_end,
             .rest = {.rows = 1, .paged = true}};

@@ -9,7 +9,8 @@
 //       (put-3). A client's concurrent write therefore stays the visible one.
 //   restore-5  A large collection is written in parts. Until the last one, its expiry element is a marker
 //       with the id of the source. A later part is written only under that marker, and replaces no
-//       element. A repeated restore therefore completes the key, and never changes another.
+//       element. A repeated restore therefore completes the key, and never changes another. A TTL update
+//       keeps the marker.
 //   restore-6  The limits for elements and siblings do not apply, because merges may have exceeded them.
 //
 // Owns: nothing.
@@ -129,6 +130,13 @@ static void write_elements(struct gr_node *node, struct gr_decision *d, bool rep
     struct gr_record inserts = {.folder = gr_folder_make(arena, element, count, NULL)};
     removes = gr_record_merge(arena, &removes, &old);
     d->delta = gr_change_sign(arena, &removes, &inserts, &d->dot);
+}
+
+const struct gr_sibling *gr_restore_marker(const struct gr_record *seen)
+{
+    const struct gr_sibling *end =
+        gr_record_winner(gr_folder_find(seen, GR_TYPE_END, gr_bytes(NULL, 0)));
+    return end != NULL && end->origin.id.number == LOADING ? end : NULL;
 }
 
 // restore-5.

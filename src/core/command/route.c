@@ -115,6 +115,12 @@ static bool purges(struct gr_node *node, struct route *route, struct gr_result *
 static void finish(struct gr_node *node, struct route *route, const struct gr_result *result)
 {
     struct gr_result answer = *result;
+    if (answer.err == GR_ERR_PAGED && route->purge == NULL && gr_node_has_large_keys(node)) {
+        set_state(node, route, IDLE);
+        gr_solo_start(node, &route->call.asker, &route->command.request);
+        gr_call_free(node, &route->call);
+        return;
+    }
     if ((route->purge != NULL || answer.err == GR_ERR_PAGED) &&
         route->command.kind == GR_COMMAND_RUN && purges(node, route, &answer))
         return;

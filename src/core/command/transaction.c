@@ -11,7 +11,7 @@
 //       That request may therefore wait for any other transaction (lock-2).
 //   transaction-4  A transaction that has written nothing restarts if it loses a conflict or a lock:
 //       all its steps fail with GR_ERR_RESTART, and the host evaluates it again. One that has written
-//       commits, releases its locks and continues. It does the same at BYTES_MAX of state.
+//       commits, releases its locks and continues.
 //   transaction-5  A request that cannot run on a working copy is a barrier: a scan, a count, a
 //       flush, a read or write with a context or with its own quorums, or an increment that an owner
 //       executes. The changes so far are committed first. The locks are kept, unless the request
@@ -19,16 +19,19 @@
 //       read and committed with them.
 //   transaction-6  A step that is refused changes nothing, and the transaction continues. A step that
 //       needs a read quorum is refused without one, unless the transaction has changed the key.
-//   transaction-7  A step that must delete a paged key becomes a barrier, and runs alone (purge.c). The
-//       changes of a key are committed when they have GR_BATCH_ELEMENTS elements, so that no write
-//       grows without bound.
+//   transaction-7  A step that clears a paged key keeps the lock. If the key must be scanned for that
+//       (exceptions.c), the step waits for the scan. Before the switchover to peer protocol 7 it becomes a
+//       barrier instead, and runs alone (purge.c).
+//   transaction-8  Repair and replicated writes ignore locks. A transaction therefore clears a key that it
+//       has read only if every later load shows the same elements. Otherwise it restarts, or the step is
+//       refused.
 //
-// Owns: its keys, their working copies and the waiting steps. Limits: BYTES_MAX, memory_max.
+// Owns: its keys, their working copies and the waiting steps. Limits: transaction_limits.c, memory_max.
 #include "core/command/transaction.h"
 
 #include <string.h>
 
-enum { BYTES_MAX = 64 << 20 };
+enum { SCANS_MAX = 4 }; // for one step
 
 struct step {
     struct gr_list_node link;
@@ -46,10 +49,11 @@ static struct step *first_step(const struct gr_list *steps)
     return steps->first == NULL ? NULL : GR_CONTAINER(steps->first, struct step, link);
 }
 
-static void add_step(struct gr_node *node, struct gr_list *steps, const struct gr_request *request)
+static void add_step(struct gr_node *node, struct gr_list *steps, const struct gr_asker *asker,
+    const struct gr_request *request)
 {
     struct step *step = gr_hook_memory(NULL, sizeof *step);
-    *step = (struct step){.asker = gr_asker_client(node, request)};
+    *step = (struct step){.asker = *asker};
     step->request = gr_request_copy(&step->arena, request);
     node->memory += step->arena.bytes;
     gr_list_append(steps, &step->link);
@@ -76,17 +80,16 @@ static size_t key_bytes(const struct gr_key *key)
     return sizeof(struct gr_used_key) + key->key.size + key->bucket.size;
 }
 
-static void account(
-    struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key, size_t bytes)
+void gr_transaction_account(
+    struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key)
 {
-    tx->bytes += bytes - key->accounted;
+    size_t bytes =
+        key_bytes(&key->key) + key->copy.arena.bytes + gr_exceptions_bytes(key->exceptions);
+    size_t weight = gr_transaction_weigh(&key->copy);
     node->memory += bytes - key->accounted;
+    tx->weight += weight - key->weight;
     key->accounted = bytes;
-}
-
-static void account_copy(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key)
-{
-    account(node, tx, key, key_bytes(&key->key) + key->copy.arena.bytes);
+    key->weight = weight;
 }
 
 void gr_transaction_drop_copy(
@@ -96,7 +99,8 @@ void gr_transaction_drop_copy(
         gr_list_remove(&tx->dirty, &key->in_dirty);
     gr_working_drop(&key->copy);
     key->counts = false;
-    account_copy(node, tx, key);
+    key->excess = (struct gr_excess){0};
+    gr_transaction_account(node, tx, key);
 }
 
 static struct gr_used_key *find_key(const struct gr_transaction *tx, const struct gr_key *key)
@@ -129,19 +133,20 @@ static struct gr_used_key *add_key(
     }
     tx->key[tx->key_count++] = used;
     gr_map_insert(&tx->keys, &used->by_key, key->hash);
-    account_copy(node, tx, used);
+    gr_transaction_account(node, tx, used);
     return used;
 }
 
-// Frees the keys that no step waits for. Their locks are gone, and nothing is in flight.
+// Frees the keys that no step waits for, and that transaction-8 does not need. Their locks are gone, and nothing is in flight.
 static void forget_keys(struct gr_node *node, struct gr_transaction *tx)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < tx->key_count; i++) {
         struct gr_used_key *key = tx->key[i];
+        gr_exceptions_free(key);
         gr_transaction_drop_copy(node, tx, key);
         key->locked = false;
-        if (key->steps.count > 0) {
+        if (key->steps.count > 0 || (key->was_read && key->has_digest && !tx->ended)) {
             key->index = kept;
             tx->key[kept++] = key;
             continue;
@@ -149,7 +154,7 @@ static void forget_keys(struct gr_node *node, struct gr_transaction *tx)
         if (key->in_ready.in)
             gr_list_remove(&tx->ready, &key->in_ready);
         gr_map_remove(&tx->keys, &key->by_key);
-        account(node, tx, key, 0);
+        node->memory -= key->accounted;
         gr_hook_memory(key, 0);
     }
     tx->key_count = kept;
@@ -176,6 +181,28 @@ static void give_way(struct gr_node *node, struct gr_transaction *tx)
         tx->failure = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_RESTART};
 }
 
+// Ends the transaction with that refusal, unless it has failed already.
+static void fail(struct gr_transaction *tx, const struct gr_result *refusal)
+{
+    if (tx->failure.err != GR_OK)
+        return;
+    tx->failure = *refusal; // only its numbers are used
+    if (tx->wrote)
+        tx->failure = (struct gr_result){.outcome = GR_INDETERMINATE, .err = GR_ERR_PARTIAL_COMMIT};
+}
+
+// transaction-6. The result of a step.
+static void tell(struct gr_node *node, struct gr_transaction *tx, const struct gr_request *request,
+    const struct gr_asker *asker, struct gr_result result)
+{
+    if (result.err != GR_OK && request->essential) {
+        fail(tx, &result);
+        result = tx->failure;
+        result.aborted = true;
+    }
+    gr_asker_tell(node, asker, &result, true);
+}
+
 // ---- locking ---------------------------------------------------------------------------------
 
 struct gr_command gr_transaction_command(
@@ -192,6 +219,32 @@ struct gr_command gr_transaction_command(
         .age = tx->tag.age,
         .local = key->locked && key->local,
         .refusal = key->locked ? key->refusal : GR_OK};
+}
+
+// transaction-8. The state replaces what the copy has.
+static void note_digest(
+    struct gr_node *node, struct gr_used_key *key, const struct gr_record *state)
+{
+    if (!gr_node_has_large_keys(node) || !(gr_record_is_part(state) || key->has_digest))
+        return;
+    uint64_t digest = gr_folder_census(state).digest;
+    key->has_changed |= key->was_read && key->has_digest && digest != key->digest &&
+                        GR_RULE(node, CHANGE_UNNOTICED);
+    key->digest = digest;
+    key->has_digest = true;
+}
+
+static void take_state(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
+    struct step *step, const struct gr_record *state)
+{
+    if (key->exceptions != NULL) {
+        gr_exceptions_on_pages(node, tx, key, &step->request, state);
+        return;
+    }
+    if (!key->copy.extends || !gr_record_is_part(state))
+        note_digest(node, key, state);
+    gr_working_load(
+        &key->copy, &node->scratch, state, &step->scope, gr_decide_counts(&step->request));
 }
 
 static void on_locked(struct gr_node *node, const struct gr_asker *asker,
@@ -214,15 +267,17 @@ static void on_locked(struct gr_node *node, const struct gr_asker *asker,
         key->refusal = grant->refusal;
         if (!key->in_dirty.in) // the draft may have shares of the earlier pen
             key->pen = grant->pen;
-        gr_working_load(&key->copy, &node->scratch, &grant->state, &step->scope,
-            gr_decide_counts(&step->request));
-        account_copy(node, tx, key);
+        take_state(node, tx, key, step, &grant->state);
     } else if (result->err == GR_ERR_RESTART) {
         give_way(node, tx);
     } else { // transaction-6
-        answer_step(node, &key->steps, step, result);
+        gr_exceptions_free(key);
+        key->scans = 0;
+        tell(node, tx, &step->request, &step->asker, *result);
+        free_step(node, &key->steps, step);
         tx->queued--;
     }
+    gr_transaction_account(node, tx, key);
     make_ready(tx, key);
     gr_transaction_wake(node, tx);
 }
@@ -240,7 +295,8 @@ static void load(struct gr_node *node, struct gr_transaction *tx, struct gr_used
     command.has_lock = key->locked;
     command.has_others = tx->locked > 0;
     command.anyhow = key->anyhow;
-    command.counted = gr_decide_counts(&step->request);
+    command.counted = gr_decide_counts(&step->request) && key->exceptions == NULL;
+    command.bare = key->copy.skips_values && key->exceptions == NULL;
     key->loading = true;
     tx->loading++;
     struct gr_asker asker = {
@@ -263,54 +319,117 @@ static bool may_change(struct gr_node *node, const struct gr_used_key *key,
                &(struct gr_write){.w = key->w, .pw = key->pw, .dw = key->dw}, ret_refusal);
 }
 
-static void change(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
-    const struct gr_decision *decision)
+void gr_transaction_change(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
+    const struct gr_request *request, const struct gr_record *delta, bool opens)
 {
-    key->id = decision->request->id;
-    key->last = decision->request->last;
-    key->counts |= decision->request->verb == GR_VERB_ADD;
-    gr_working_apply(&key->copy, &node->scratch, &decision->delta, decision->opens);
-    account_copy(node, tx, key);
+    key->id = request->id;
+    key->last = request->last;
+    key->counts |= request->verb == GR_VERB_ADD;
+    gr_working_apply(&key->copy, &node->scratch, delta, opens);
     if (key->in_dirty.in)
         gr_list_remove(&tx->dirty, &key->in_dirty);
     gr_list_append(&tx->dirty, &key->in_dirty);
-    if (!GR_RULE(node, COMMIT_EACH) ||
-        gr_record_elements(&key->copy.draft.record) > GR_BATCH_ELEMENTS + 1) // transaction-7
+    if (!GR_RULE(node, COMMIT_EACH))
         tx->wanted = GR_MAX(tx->wanted, GR_ROUND_KEEP);
 }
 
-// Answers the request from the working copy. False: *ret_scope must be loaded first.
-static bool run(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
+enum progress {
+    ANSWERED,
+    LOADS, // a scope must be loaded first
+    WAITS, // it runs again: after a round or a failure of the transaction, or with a scan
+};
+
+// transaction-7, transaction-8. The decision clears the key, or has found that it cannot yet.
+// ANSWERED: decision->result is final.
+static enum progress check_clear(struct gr_node *node, struct gr_transaction *tx,
+    struct gr_used_key *key, struct gr_decision *decision)
+{
+    bool scans = decision->result.err == GR_ERR_PAGED;
+    if (key->has_changed && !tx->wrote) {
+        give_way(node, tx);
+        return WAITS;
+    }
+    if (key->has_changed || (scans && key->scans == SCANS_MAX)) {
+        decision->result = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_DIVERGED};
+        return ANSWERED;
+    }
+    if (!scans)
+        return ANSWERED;
+    key->scans++;
+    gr_exceptions_free(key);
+    gr_exceptions_begin(node, tx, key);
+    return WAITS;
+}
+
+static bool clears(const struct gr_decision *decision)
+{
+    return decision->result.err == GR_ERR_PAGED ||
+           (decision->seen->folder != NULL && !gr_context_empty(&decision->delta.context));
+}
+
+static void finish_step(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
+    struct gr_decision *decision, const struct gr_asker *asker)
+{
+    const struct gr_request *request = decision->request;
+    bool changes =
+        decision->result.written && may_change(node, key, decision, asker, &decision->result);
+    key->was_read |= request->op == GR_OP_GET || request->verb == GR_VERB_MARK;
+    if (asker->kind == GR_ASKER_HERE)
+        gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_SAW,
+                               .ticket = request->ticket,
+                               .result = &decision->read,
+                               .command = &(struct gr_command){.request = *request}});
+    key->scans = 0;
+    tell(node, tx, request, asker, decision->result); // it borrows from the unchanged copy
+    if (changes) {
+        gr_transaction_note_excess(key, decision);
+        gr_transaction_change(node, tx, key, request, &decision->delta, decision->opens);
+    }
+    key->copy.is_outdated |= key->exceptions != NULL && gr_record_is_part(&key->copy.state.record);
+    gr_exceptions_free(key);
+    gr_transaction_account(node, tx, key);
+    gr_transaction_limit_memory(node, tx);
+}
+
+// Answers the request from the working copy, if it can.
+static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
     const struct gr_request *request, const struct gr_asker *asker, struct gr_scope *ret_scope)
 {
     if (key->anyhow && !key->in_dirty.in && !gr_decide_only_adds(request)) // transaction-6
         gr_transaction_drop_copy(node, tx, key);
     struct gr_wall now = GR_RULE(node, MANY_TIMES) ? tx->tag.time : node->wall; // transaction-2
     struct gr_record seen;
-    if (!gr_working_view(&key->copy, &node->scratch, request, now, &seen, ret_scope))
-        return false;
+    if (key->exceptions != NULL
+            ? !gr_exceptions_are_found(node, key, ret_scope)
+            : !gr_working_view(node, &key->copy, request, now, &seen, ret_scope))
+        return LOADS;
     gr_assert(key->locked);
     struct gr_decision decision = {.request = request,
-        .seen = &seen,
+        .seen = key->exceptions != NULL ? &key->copy.state.record : &seen,
         .now = now,
         .pen = key->pen,
         .dot = gr_draft_dot(key->copy.changes + 1),
         .share = gr_draft_share_dot(key->pen.actor, key->copy.shares + 1),
-        .conditional = key->was_read};
+        .conditional = key->was_read,
+        .defers_limit = GR_RULE(node, STEP_LIMITED)};
     gr_decide(node, &decision);
-    if (decision.result.err == GR_ERR_PAGED) { // transaction-7
-        add_step(node, &tx->barriers, request);
-        return true;
+    bool has_scans = asker->kind == GR_ASKER_HERE ||
+                     (gr_node_has_large_keys(node) && GR_RULE(node, CLEAR_UNLOCKS));
+    if (decision.result.err == GR_ERR_PAGED && !has_scans) { // transaction-7
+        add_step(node, &tx->barriers, asker, request);
+        return ANSWERED;
     }
-    bool changes =
-        decision.result.written && may_change(node, key, &decision, asker, &decision.result);
-    key->was_read |= request->op == GR_OP_GET || request->verb == GR_VERB_MARK;
-    gr_asker_tell(node, asker, &decision.result, true); // it borrows from the unchanged copy
-    if (changes)
-        change(node, tx, key, &decision);
-    if (tx->bytes > BYTES_MAX)
-        tx->wanted = GR_ROUND_RELEASE; // transaction-4
-    return true;
+    if (clears(&decision) && check_clear(node, tx, key, &decision) == WAITS)
+        return WAITS;
+    if (key->in_dirty.in && decision.result.written && key->exceptions == NULL &&
+        !gr_transaction_fits_draft(node, &key->copy, &decision.delta)) { // transaction_limits-1
+        gr_probe(&node->probes, GR_PROBE_WRITE_FULL);
+        tx->wanted =
+            GR_MAX(tx->wanted, GR_RULE(node, SIZE_UNLOCKS) ? GR_ROUND_KEEP : GR_ROUND_RELEASE);
+        return WAITS;
+    }
+    finish_step(node, tx, key, &decision, asker);
+    return ANSWERED;
 }
 
 static bool is_paused(const struct gr_transaction *tx)
@@ -327,12 +446,15 @@ static void run_ready(struct gr_node *node, struct gr_transaction *tx)
         struct gr_scope scope;
         if (key->loading || step == NULL)
             continue;
-        if (!run(node, tx, key, &step->request, &step->asker, &scope)) {
+        enum progress progress = run(node, tx, key, &step->request, &step->asker, &scope);
+        if (progress == LOADS) {
             load(node, tx, key, step, &scope);
             continue;
         }
-        free_step(node, &key->steps, step);
-        tx->queued--;
+        if (progress == ANSWERED) {
+            free_step(node, &key->steps, step);
+            tx->queued--;
+        }
         make_ready(tx, key);
     }
 }
@@ -362,12 +484,12 @@ static void free_state(struct gr_node *node, struct gr_transaction *tx)
             free_step(node, &tx->key[i]->steps, first_step(&tx->key[i]->steps));
     while (tx->barriers.count > 0)
         free_step(node, &tx->barriers, first_step(&tx->barriers));
+    tx->ended = true;
     forget_keys(node, tx);
-    gr_assert(tx->bytes == 0);
+    gr_assert(tx->weight == 0);
     tx->key = gr_hook_memory(tx->key, 0);
     gr_map_deinit(&tx->keys);
     gr_map_remove(&node->transactions, &tx->by_number);
-    tx->ended = true;
 }
 
 static void end(struct gr_node *node, struct gr_transaction *tx, const struct step *step)
@@ -441,15 +563,31 @@ static enum gr_round round_before(const struct gr_request *request)
     return request->op == GR_OP_COMMIT || waits ? GR_ROUND_RELEASE : GR_ROUND_KEEP;
 }
 
+static void forget_state(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key)
+{
+    key->has_digest = false; // transaction-8
+    gr_transaction_drop_copy(node, tx, key);
+}
+
+// transaction_limits-3.
+static void begin_round(struct gr_node *node, struct gr_transaction *tx, enum gr_round round)
+{
+    enum gr_err err = gr_transaction_check_sizes(node, tx);
+    if (err == GR_OK)
+        gr_commit_begin(node, tx, round);
+    else
+        fail(tx, &(struct gr_result){.outcome = GR_REJECTED, .err = err});
+}
+
 // Starts the request outside the transaction. Its reply goes straight to the client.
 static void start_alone(struct gr_node *node, struct gr_transaction *tx, struct step *step)
 {
     struct gr_request *request = &step->request;
     struct gr_used_key *used = writes_key(request) ? find_key(tx, &request->key) : NULL;
     if (used != NULL)
-        gr_transaction_drop_copy(node, tx, used);
+        forget_state(node, tx, used);
     for (uint32_t i = 0; request->op == GR_OP_FLUSH && i < tx->key_count; i++)
-        gr_transaction_drop_copy(node, tx, tx->key[i]);
+        forget_state(node, tx, tx->key[i]);
     tx->wrote |= writes_key(request) || request->op == GR_OP_FLUSH;
     request->transaction.number = 0;
     gr_request_start(node, request);
@@ -474,13 +612,13 @@ static void go_on(struct gr_node *node, struct gr_transaction *tx)
         if (tx->loading > 0)
             return;
         if (tx->wanted != GR_ROUND_NONE && !failed) {
-            gr_commit_begin(node, tx, tx->wanted);
+            begin_round(node, tx, tx->wanted);
             tx->wanted = GR_ROUND_NONE;
         } else if (barrier == NULL) {
             return;
         } else if (!failed && !(barrier->committed && tx->dirty.count == 0)) {
             barrier->committed = true;
-            gr_commit_begin(node, tx, round_before(&barrier->request));
+            begin_round(node, tx, round_before(&barrier->request));
         } else if (failed || barrier->request.op == GR_OP_COMMIT) {
             gr_assert(tx->queued == 0);
             end(node, tx, barrier);
@@ -516,26 +654,27 @@ static void add_key_step(struct gr_node *node, struct gr_transaction *tx,
     struct gr_used_key *key = find_key(tx, name);
     struct gr_scope scope;
     if (key != NULL && key->steps.count == 0 && !is_paused(tx) &&
-        run(node, tx, key, request, asker, &scope))
+        run(node, tx, key, request, asker, &scope) == ANSWERED)
         return;
     if (name->key.size == 0 || name->bucket.size == 0) {
         gr_asker_refuse(node, asker, name->key.size == 0 ? GR_ERR_LIMIT_KEY : GR_ERR_LIMIT_BUCKET);
         return;
     }
     if (node->memory + gr_request_bytes(request) + key_bytes(name) > node->config.memory_max) {
-        gr_asker_refuse(node, asker, GR_ERR_BUSY);
+        struct gr_result busy = {.outcome = GR_REJECTED, .err = GR_ERR_BUSY, .now = node->wall};
+        tell(node, tx, request, asker, busy);
         return;
     }
     key = key != NULL ? key : add_key(node, tx, request);
-    add_step(node, &key->steps, request);
+    add_step(node, &key->steps, asker, request);
     tx->queued++;
     make_ready(tx, key);
 }
 
-void gr_transaction_request(struct gr_node *node, const struct gr_request *asked)
+void gr_transaction_request(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *asked)
 {
     struct gr_request request = *asked;
-    struct gr_asker asker = gr_asker_client(node, &request);
     struct gr_transaction *tx = find(node, request.transaction.number);
     tx = tx != NULL ? tx : begin(node, &request.transaction);
     tx->ordered |= request.ordered;
@@ -543,10 +682,10 @@ void gr_transaction_request(struct gr_node *node, const struct gr_request *asked
     request.id = gr_node_request_id(node, request.id);
     if (request.op == GR_OP_ABORT && tx->failure.err == GR_OK)
         tx->failure = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_REFUSED};
-    if (is_barrier(node, tx, &request))
-        add_step(node, &tx->barriers, &request);
+    if (asker->kind == GR_ASKER_HERE ? request.op != GR_OP_UPDATE : is_barrier(node, tx, &request))
+        add_step(node, &tx->barriers, asker, &request);
     else
-        add_key_step(node, tx, &request, &asker);
+        add_key_step(node, tx, &request, asker);
     go_on(node, tx);
 }
 

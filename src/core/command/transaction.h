@@ -19,22 +19,30 @@ struct gr_working {
     struct gr_table draft;   // the transaction's changes
     struct gr_census census; // of the state
     struct gr_scope scope;   // the elements that were read, if the state is a part
+    size_t state_bytes;      // at least those of the names and values in the state,
+    size_t draft_bytes;      // and in the draft
     size_t compact_at;       // bytes of the arena
     uint64_t changes;        // provisional dots used so far,
     uint32_t shares;         // and those of shares
     uint32_t asked;          // names that were loaded one by one
     bool loaded;
-    bool counted;     // the census of a part is exact
-    bool has_section; // the state was just loaded for the section of the next command
-    bool extends;     // the scope that is being loaded adds to the state (working-4)
+    bool is_outdated;  // the state must be loaded again, with the names that the draft has changed
+    bool has_bare;     // some fields were loaded without their values,
+    bool skips_values; // and the next load may do so (decide-6)
+    bool counted;      // the census of a part is exact
+    bool has_section;  // the state was just loaded for the section of the next command
+    bool extends;      // the scope that is being loaded adds to the state (working-4)
 };
 
 // Replaces what was read, and keeps the changes.
 void gr_working_load(struct gr_working *copy, struct gr_arena *scratch,
     const struct gr_record *read, const struct gr_scope *scope, bool counted);
-// The state that a command with this scope needs, in `scratch`. It is valid until the copy changes.
+// Adds the elements of `named` to a part. They are those of `read`, with its key context.
+void gr_working_extend(struct gr_working *copy, struct gr_arena *scratch,
+    const struct gr_record *read, const struct gr_record *named);
+// The state that a command with this scope needs, in node->scratch. It is valid until the copy changes.
 // False: *ret_scope must be loaded first.
-bool gr_working_view(struct gr_working *copy, struct gr_arena *scratch,
+bool gr_working_view(struct gr_node *node, struct gr_working *copy,
     const struct gr_request *request, struct gr_wall now, struct gr_record *ret,
     struct gr_scope *ret_scope);
 // Applies a change that was made with the next provisional dots.
@@ -44,6 +52,13 @@ void gr_working_drop(struct gr_working *copy);
 
 // ---- transaction.c --------------------------------------------------------------------------
 
+// transaction_limits-3. A step has exceeded the size limit of a collection.
+struct gr_excess {
+    uint8_t type;          // enum gr_type; GR_TYPE_NONE: no step has
+    uint32_t count, ahead; // elements before that step; names that its command has yet to send
+    uint64_t bytes;        // before that step
+};
+
 // A key that a transaction has used.
 struct gr_used_key {
     struct gr_map_node by_key;
@@ -52,7 +67,14 @@ struct gr_used_key {
     uint32_t index;       // in the transaction's array
     struct gr_list steps; // client requests that wait for it
     struct gr_working copy;
-    size_t accounted;         // bytes of the copy that the transaction counts
+    struct gr_exceptions *exceptions; // the scan for its first step, or NULL
+    struct gr_excess excess;
+    uint64_t digest; // transaction-8: of the elements that it has read
+    bool has_digest;
+    bool has_changed;         // another writer has changed them since
+    uint8_t scans;            // that its first step has begun
+    size_t accounted;         // bytes that node->memory counts for it
+    size_t weight;            // its part of the transaction's
     uint8_t r, pr, w, pw, dw; // of its first step
     bool locked, loading;
     // From the grant.
@@ -89,7 +111,7 @@ struct gr_transaction {
     bool ended;
     bool wrote;               // something was written, or may have been
     struct gr_result failure; // `err` is GR_OK until the transaction has failed as a whole
-    size_t bytes;             // of keys and copies
+    size_t weight;            // of the copies (transaction_limits-2)
     struct gr_map keys;
     struct gr_used_key **key;
     uint32_t key_count, key_capacity;
@@ -118,9 +140,47 @@ void gr_transaction_wake(struct gr_node *node, struct gr_transaction *tx);
 // Drops the key's working copy.
 void gr_transaction_drop_copy(
     struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key);
+// Counts the key's memory after its copy or its scan has changed.
+void gr_transaction_account(
+    struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key);
+// Adds a change of that request to the key's draft.
+void gr_transaction_change(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
+    const struct gr_request *request, const struct gr_record *delta, bool opens);
 // A request to the key's coordinator, and the requester for its result.
 struct gr_command gr_transaction_command(
     const struct gr_transaction *tx, const struct gr_used_key *key, enum gr_command_kind kind);
+
+// ---- transaction_limits.c -------------------------------------------------------------------
+
+// transaction_limits-1. That many elements and bytes may be one write.
+bool gr_transaction_fits_write(const struct gr_node *node, size_t elements, size_t bytes);
+// transaction_limits-1. False: the key's changes must be committed before this one is added.
+bool gr_transaction_fits_draft(
+    const struct gr_node *node, struct gr_working *copy, const struct gr_record *delta);
+// transaction_limits-2. What the copy counts for.
+size_t gr_transaction_weigh(const struct gr_working *copy);
+// transaction_limits-2. After a step.
+void gr_transaction_limit_memory(struct gr_node *node, struct gr_transaction *tx);
+// transaction_limits-3. Before the decision's change is applied.
+void gr_transaction_note_excess(struct gr_used_key *key, const struct gr_decision *decision);
+// transaction_limits-3. The error of a changed key that exceeds its size limit, or GR_OK.
+GR_MUST_USE enum gr_err gr_transaction_check_sizes(
+    struct gr_node *node, const struct gr_transaction *tx);
+
+// ---- exceptions.c ---------------------------------------------------------------------------
+
+// The key's first step must clear the paged key in its copy.
+void gr_exceptions_begin(
+    struct gr_node *node, const struct gr_transaction *tx, struct gr_used_key *key);
+// False: *ret_scope must be loaded. True: the scan is over, and the step can run.
+bool gr_exceptions_are_found(
+    struct gr_node *node, struct gr_used_key *key, struct gr_scope *ret_scope);
+// That scope has been loaded for `request`.
+void gr_exceptions_on_pages(struct gr_node *node, struct gr_transaction *tx,
+    struct gr_used_key *key, struct gr_request *request, const struct gr_record *read);
+size_t gr_exceptions_bytes(const struct gr_exceptions *scan);
+// Does nothing if the key has no scan.
+void gr_exceptions_free(struct gr_used_key *key);
 
 // ---- commit.c -------------------------------------------------------------------------------
 

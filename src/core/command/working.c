@@ -10,12 +10,15 @@
 //   working-4  A paged key is never loaded whole. Further names are added to the copy, and a name that
 //       has no row gets an element with only a context.
 //   working-5  A section of a part is loaded for each command, together with the names that the draft has
-//       changed (section-1).
+//       changed (section-1). If those are many, the state keeps them instead, and the section is loaded
+//       from its beginning.
+//   working-6  A push needs no element once the totals are exact. They include the first and the last rank.
 //
 // Owns: the copy's arena, which is rebuilt when it has doubled.
 #include <string.h>
 
 #include "core/command/transaction.h"
+#include "core/data/pages.h"
 
 enum { NAMES_MAX = 32, SMALL_ROWS = 128, COMPACT_BYTES_MIN = 64 << 10, RECORDS_BYTES = 640 };
 
@@ -40,15 +43,18 @@ static void rebuild(struct gr_working *copy, const struct gr_record *state,
     gr_arena_deinit(&copy->arena);
     copy->arena = arena;
     copy->census = gr_folder_census(&copy->state.record);
+    copy->draft_bytes = gr_record_value_bytes(&copy->draft.record);
+    copy->state_bytes = gr_record_value_bytes(&copy->state.record);
     copy->compact_at = 2 * arena.bytes + COMPACT_BYTES_MIN;
 }
 
 // ---- views -----------------------------------------------------------------------------------
 
-// The position of the element, or that at which it would be inserted.
-static uint32_t position_of(const struct gr_record *record, const struct gr_element *wanted)
+// The position of the element among the first `end`, or that at which it would be inserted.
+static uint32_t position_of(
+    const struct gr_record *record, uint32_t end, const struct gr_element *wanted)
 {
-    uint32_t low = 0, high = gr_record_elements(record);
+    uint32_t low = 0, high = end;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
         if (gr_element_compare(&record->folder->element[middle], wanted) < 0)
@@ -66,6 +72,8 @@ static struct gr_record part_of(
     struct gr_record part = copy->state.record;
     struct gr_element *element = gr_arena_array(scratch, struct gr_element, scope->count + 1);
     struct gr_census rest = copy->census;
+    rest.bound = NULL; // change-5: a clear must name the other elements of the state
+    rest.window = NULL;
     uint32_t count = 0;
     for (uint32_t i = 0; i <= scope->count; i++) {
         struct gr_element *at = &element[count];
@@ -111,20 +119,51 @@ static struct gr_scope missing(
 {
     struct gr_bytes *name = gr_arena_array(scratch, struct gr_bytes, needed->count);
     struct gr_scope scope = {.name = name, .type = needed->type};
-    for (uint32_t i = 0; i < needed->count; i++)
-        if (gr_record_empty(gr_folder_find(&copy->state.record, needed->type, needed->name[i])))
+    for (uint32_t i = 0; i < needed->count; i++) {
+        const struct gr_record *row =
+            gr_folder_find(&copy->state.record, needed->type, needed->name[i]);
+        if (gr_record_empty(row) || !(copy->skips_values || gr_record_complete(row)))
             name[scope.count++] = needed->name[i];
+    }
     return scope;
 }
 
-// The state is a part. False: *ret_scope must be loaded.
-static bool has_scope(struct gr_working *copy, struct gr_arena *scratch,
-    const struct gr_request *request, struct gr_wall now, struct gr_scope *ret_scope)
+// working-5. The draft's names of a paged key are too many, or too large, to be read with each section.
+static bool is_heavy(const struct gr_node *node, const struct gr_working *copy)
 {
+    return copy->census.paged && gr_node_has_large_keys(node) &&
+           (copy->has_bare ||
+               gr_record_elements(&copy->draft.record) > node->config.batch_elements / 2);
+}
+
+// working-5. What a heavy copy loads for a section or a count.
+static struct gr_scope heavy_scope(struct gr_working *copy, struct gr_arena *scratch,
+    const struct gr_scope *needed, struct gr_wall now)
+{
+    if (!copy->counted) {
+        copy->skips_values = true;
+        return with_changed(copy, scratch, &(struct gr_scope){.type = needed->type}, now);
+    }
+    struct gr_section section = *needed->section;
+    if (!section.inverts) {
+        section.start = 0;
+        section.stop = INT64_MAX;
+    }
+    copy->extends = true;
+    return (struct gr_scope){.type = needed->type, .section = gr_section_copy(scratch, &section)};
+}
+
+// The state is a part. False: *ret_scope must be loaded.
+static bool has_scope(struct gr_node *node, struct gr_working *copy, bool counts,
+    struct gr_wall now, struct gr_scope *ret_scope)
+{
+    struct gr_arena *scratch = &node->scratch;
     struct gr_scope needed = *ret_scope;
-    bool uncounted = gr_decide_counts(request) && !copy->counted;
+    bool uncounted = counts && !copy->counted;
     if (gr_scope_selects(&needed) || (uncounted && copy->census.paged)) {
-        *ret_scope = with_changed(copy, scratch, &needed, now);
+        if (!copy->has_section)
+            *ret_scope = is_heavy(node, copy) ? heavy_scope(copy, scratch, &needed, now)
+                                              : with_changed(copy, scratch, &needed, now);
         return copy->has_section;
     }
     if (copy->census.paged) {
@@ -143,16 +182,33 @@ static bool has_scope(struct gr_working *copy, struct gr_arena *scratch,
     return false;
 }
 
-bool gr_working_view(struct gr_working *copy, struct gr_arena *scratch,
+bool gr_working_view(struct gr_node *node, struct gr_working *copy,
     const struct gr_request *request, struct gr_wall now, struct gr_record *ret,
     struct gr_scope *ret_scope)
 {
+    struct gr_arena *scratch = &node->scratch;
     struct gr_scope needed = *ret_scope = gr_request_scope(request);
     copy->extends = false;
-    if (!copy->loaded)
+    copy->skips_values = gr_decide_skips_values(node, request);
+    if (copy->is_outdated) {
+        *ret_scope = with_changed(copy, scratch, &needed, now);
+        ret_scope->all = true;
+    }
+    if (!copy->loaded || copy->is_outdated)
         return false;
     *ret = copy->state.record;
-    bool has = !gr_record_is_part(ret) || has_scope(copy, scratch, request, now, ret_scope);
+    bool pushes = request->op == GR_OP_UPDATE && request->verb == GR_VERB_INSERT &&
+                  needed.type == GR_TYPE_LIST;
+    if (pushes && (copy->counted || !gr_record_is_part(ret)) && ret->folder != NULL) { // working-6
+        struct gr_record part = part_of(copy, scratch, &(struct gr_scope){0});
+        if (gr_record_is_part(&part) && tells(scratch, &part, now)) {
+            copy->has_section = false;
+            *ret = part;
+            return true;
+        }
+    }
+    bool has =
+        !gr_record_is_part(ret) || has_scope(node, copy, gr_decide_counts(request), now, ret_scope);
     copy->has_section = false;
     if (!has)
         return false;
@@ -172,44 +228,75 @@ bool gr_working_view(struct gr_working *copy, struct gr_arena *scratch,
 
 // ---- changes ---------------------------------------------------------------------------------
 
-static struct gr_element *insert(
-    struct gr_arena *arena, struct gr_table *table, uint32_t at, const struct gr_element *like)
+// Adds an empty element for each name that the table lacks, and moves every other element once.
+// Returns how many it has added.
+static uint32_t add_rows(
+    struct gr_arena *arena, struct gr_table *table, const struct gr_folder *names)
 {
+    uint32_t added = 0;
+    for (uint32_t i = 0; i < names->count; i++)
+        added += gr_record_empty(
+            gr_folder_find(&table->record, names->element[i].type, names->element[i].name));
+    if (added == 0)
+        return 0;
     struct gr_folder *folder = (struct gr_folder *)table->record.folder;
     if (folder == NULL)
         table->record.folder = folder = gr_arena_new(arena, struct gr_folder);
     struct gr_element *element = (struct gr_element *)folder->element;
-    if (folder->count == table->capacity) {
-        table->capacity = 2 * table->capacity + 2;
+    if (folder->count + added > table->capacity) {
+        table->capacity = GR_MAX(2 * table->capacity + 2, folder->count + added);
         element = gr_arena_array(arena, struct gr_element, table->capacity);
-        gr_assert(folder->element != NULL || folder->count == 0);
         if (folder->count > 0)
             memcpy(element, folder->element, folder->count * sizeof *element);
         folder->element = element;
     }
-    memmove(&element[at + 1], &element[at], (folder->count++ - at) * sizeof *element);
-    element[at] = (struct gr_element){.type = like->type, .name = like->name};
-    return &element[at];
+    gr_assert(element != NULL);
+    for (uint32_t i = names->count, end = folder->count, left = added; left > 0;) {
+        const struct gr_element *name = &names->element[--i];
+        uint32_t at = position_of(&table->record, end, name);
+        if (at < end && gr_element_compare(&element[at], name) == 0)
+            continue;
+        memmove(&element[at + left], &element[at], (end - at) * sizeof *element);
+        element[at + --left] = (struct gr_element){.type = name->type, .name = name->name};
+        end = at;
+    }
+    folder->count += added;
+    return added;
 }
 
-// folder-4. `census` may be NULL.
-static void merge_element(struct gr_arena *arena, struct gr_table *table,
-    const struct gr_element *change, struct gr_census *census)
+// folder-4. `census` may be NULL. Returns how many of the elements are new.
+static uint32_t merge_elements(struct gr_arena *arena, struct gr_table *table,
+    const struct gr_folder *change, struct gr_census *census)
 {
-    uint32_t at = position_of(&table->record, change);
-    struct gr_element *row = NULL;
-    if (at < gr_record_elements(&table->record) &&
-        gr_element_compare(&table->record.folder->element[at], change) == 0)
-        row = (struct gr_element *)&table->record.folder->element[at];
-    bool taken = row == NULL || census == NULL || gr_census_take(census, row);
-    gr_assert(taken);
-    if (row == NULL)
-        row = insert(arena, table, at, change);
-    row->record =
-        gr_record_merge_under(arena, &row->record, &table->record.context, &change->record, NULL);
-    gr_assert(!gr_record_empty(&row->record));
-    if (census != NULL)
-        gr_census_add(census, row);
+    uint32_t added = add_rows(arena, table, change);
+    const struct gr_folder *folder = table->record.folder;
+    for (uint32_t i = 0; i < change->count; i++) {
+        uint32_t at = position_of(&table->record, folder->count, &change->element[i]);
+        struct gr_element *row = (struct gr_element *)&folder->element[at];
+        bool is_new = gr_record_empty(&row->record);
+        bool taken = is_new || census == NULL || gr_census_take(census, row);
+        gr_assert(taken);
+        row->record = is_new && census == NULL && gr_context_empty(&table->record.context)
+                          ? change->element[i].record
+                          : gr_record_merge_under(arena, &row->record, &table->record.context,
+                                &change->element[i].record, NULL);
+        gr_assert(!gr_record_empty(&row->record));
+        if (census != NULL)
+            gr_census_add(census, row);
+    }
+    return added;
+}
+
+// working-3.
+static void apply_in_place(struct gr_working *copy, const struct gr_record *delta)
+{
+    size_t before = copy->arena.bytes, bytes = gr_record_value_bytes(delta);
+    struct gr_record kept = gr_record_copy(&copy->arena, delta, false);
+    (void)merge_elements(&copy->arena, &copy->state, kept.folder, &copy->census);
+    if (merge_elements(&copy->arena, &copy->draft, kept.folder, NULL) == kept.folder->count)
+        copy->compact_at += copy->arena.bytes - before; // little of that is garbage
+    copy->draft_bytes += bytes;
+    copy->state_bytes += bytes;
 }
 
 void gr_working_apply(
@@ -219,17 +306,17 @@ void gr_working_apply(
     struct gr_dot dot = gr_draft_dot(++copy->changes);
     copy->shares += opens;
     bool in_place = delta->count == 0 && gr_context_empty(&delta->context);
-    if (in_place) { // working-3
-        struct gr_record kept = gr_record_copy(&copy->arena, delta, false);
-        for (uint32_t i = 0; i < kept.folder->count; i++) {
-            merge_element(&copy->arena, &copy->state, &kept.folder->element[i], &copy->census);
-            merge_element(&copy->arena, &copy->draft, &kept.folder->element[i], NULL);
-        }
-    }
+    if (in_place)
+        apply_in_place(copy, delta);
+    copy->is_outdated |= copy->census.is_removed;
     struct gr_record state = copy->state.record, draft = copy->draft.record;
     if (!in_place) {
-        gr_assert(!gr_record_is_part(&state) || gr_record_is_paged(&state)); // change-5
+        gr_assert(!gr_record_is_part(&state) || gr_record_is_paged(&state));
+        bool clears = gr_record_is_part(&state) && gr_change_is_covered(&state) &&
+                      gr_context_includes(&delta->context, &state.context);
         state = gr_record_merge(scratch, &state, delta);
+        if (clears) // change-5
+            state = gr_folder_without_rest(scratch, &state);
         draft = gr_record_merge(scratch, &draft, delta);
     }
     state.context = gr_context_with(in_place ? &copy->arena : scratch, &state.context, &dot);
@@ -241,29 +328,90 @@ void gr_working_apply(
 
 // ---- loading ---------------------------------------------------------------------------------
 
-// working-4. The totals count an element already, unless it was written since they were read.
+// The totals count an element already, unless it was written since they were read. A part stays one, so
+// that its elements may lack their values.
+static void take_from_rest(struct gr_working *copy, const struct gr_element *stored)
+{
+    struct gr_folder *folder = (struct gr_folder *)copy->state.record.folder;
+    struct gr_census rest = folder->rest;
+    rest.rows += rest.rows == 1;
+    if (gr_census_take(&rest, stored)) {
+        copy->census.rows += folder->rest.rows == 1;
+        folder->rest = rest;
+        bool taken = gr_census_take(&copy->census, stored);
+        gr_assert(taken);
+    }
+}
+
+void gr_working_extend(struct gr_working *copy, struct gr_arena *scratch,
+    const struct gr_record *read, const struct gr_record *named)
+{
+    struct gr_element *element =
+        gr_arena_array(scratch, struct gr_element, gr_record_elements(named));
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < gr_record_elements(named); i++) {
+        struct gr_element stored = element[count] = named->folder->element[i];
+        const struct gr_record *known =
+            gr_folder_find(&copy->state.record, stored.type, stored.name);
+        if (stored.type == GR_TYPE_END || (!gr_record_empty(known) && gr_record_complete(known)))
+            continue;
+        count++;
+        stored.record = *gr_folder_find(read, stored.type, stored.name);
+        if (gr_record_empty(known) && !gr_record_empty(&stored.record))
+            take_from_rest(copy, &stored);
+    }
+    struct gr_record fresh = {.folder = gr_folder_make(scratch, element, count, NULL)};
+    fresh = gr_record_copy(&copy->arena, &fresh, false);
+    copy->state_bytes += gr_record_value_bytes(&fresh);
+    copy->has_bare |= !gr_record_complete(&fresh);
+    if (fresh.folder == NULL)
+        return;
+    struct gr_context context = copy->state.record.context;
+    copy->state.record.context = GR_CONTEXT_NOTHING; // it was read without these elements
+    (void)merge_elements(&copy->arena, &copy->state, fresh.folder, &copy->census);
+    copy->state.record.context = context;
+}
+
+// working-5. The elements that were only read go back into the totals.
+static void keep_changed(struct gr_working *copy)
+{
+    struct gr_folder *folder = (struct gr_folder *)copy->state.record.folder;
+    struct gr_element *element = (struct gr_element *)folder->element;
+    uint32_t kept = 0;
+    struct gr_pairs both = {.of_a = &copy->state.record, .of_b = &copy->draft.record};
+    while (gr_pairs_next(&both)) {
+        if (both.a != NULL && (both.b != NULL || both.a->type == GR_TYPE_END)) {
+            element[kept++] = *both.a;
+        } else if (both.a != NULL) {
+            gr_census_add(&folder->rest, both.a);
+            copy->state_bytes -= GR_MIN(
+                copy->state_bytes, both.a->name.size + gr_record_value_bytes(&both.a->record));
+        }
+    }
+    folder->count = kept;
+}
+
+// working-4, working-5.
 static void extend(struct gr_working *copy, struct gr_arena *scratch, const struct gr_record *read,
     const struct gr_scope *scope)
 {
-    struct gr_record named = gr_change_restate(scratch, read, scope);
-    named = gr_record_copy(&copy->arena, &named, false);
-    for (uint32_t i = 0; i < gr_record_elements(&named); i++) {
-        const struct gr_element *element = &named.folder->element[i];
-        if (element->type == GR_TYPE_END)
-            continue;
-        struct gr_element stored = *element;
-        stored.record = *gr_folder_find(read, element->type, element->name);
-        struct gr_folder *folder = (struct gr_folder *)copy->state.record.folder;
-        struct gr_census rest = folder->rest;
-        if (!gr_record_empty(&stored.record) && gr_census_take(&rest, &stored)) {
-            folder->rest = rest.rows > 0 ? rest : (struct gr_census){0};
-            bool taken = gr_census_take(&copy->census, &stored) || copy->census.rows == 0;
-            gr_assert(taken);
-        }
-        uint32_t at = position_of(&copy->state.record, element);
-        insert(&copy->arena, &copy->state, at, element)->record = element->record;
-        gr_census_add(&copy->census, element);
-    }
+    struct gr_scope names =
+        scope->section == NULL ? *scope : gr_scope_names(scratch, read, scope->type);
+    struct gr_record named = gr_change_restate(scratch, read, &names);
+    if (scope->section != NULL)
+        keep_changed(copy);
+    gr_working_extend(copy, scratch, read, &named);
+    if (scope->section == NULL)
+        return;
+    struct gr_record state = copy->state.record, draft = copy->draft.record;
+    struct gr_folder *folder = (struct gr_folder *)state.folder;
+    folder->rest.window = NULL;
+    if (copy->arena.bytes >= copy->compact_at)
+        rebuild(copy, &state, &draft, &copy->scope);
+    struct gr_folder window = {.rest = read->folder->rest};
+    folder = (struct gr_folder *)copy->state.record.folder;
+    folder->rest.window = gr_folder_copy(&copy->arena, &window, true)->rest.window;
+    copy->has_section = true;
 }
 
 void gr_working_load(struct gr_working *copy, struct gr_arena *scratch,
@@ -294,6 +442,8 @@ void gr_working_load(struct gr_working *copy, struct gr_arena *scratch,
     rebuild(copy, &state, &draft, &known);
     copy->asked = copy->loaded ? copy->asked : scope->count;
     copy->loaded = true;
+    copy->is_outdated = false;
+    copy->has_bare = !gr_record_complete(read);
     copy->counted = counted;
     copy->has_section = scope->section != NULL;
 }

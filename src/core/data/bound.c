@@ -134,6 +134,8 @@ bool gr_bound_is_held(const struct gr_bound *bound, const struct gr_pen *pen)
 {
     if (!gr_bound_is_known(bound) || bound->holders != GR_HOLDERS_ONE)
         return gr_bound_is_known(bound) && bound->holders == GR_HOLDERS_NONE;
+    if (pen == NULL)
+        return false;
     uint64_t over = pen->over == 0 ? 0 : pen->over + 1; // counter-6
     return bound->member == pen->member && bound->earlier <= over &&
            (gr_actor_compare(bound->latest, pen->actor) == 0 ||

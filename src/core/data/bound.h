@@ -37,7 +37,12 @@ static inline bool gr_bound_may_have(const struct gr_bound *bound, const struct 
 {
     return !gr_bound_is_known(bound) || gr_context_covers(&bound->dots, dot);
 }
-// bound-2. That actor holds all shares.
+// No element is left for a clear to consider.
+static inline bool gr_bound_is_empty(const struct gr_bound *bound)
+{
+    return gr_bound_is_known(bound) && gr_context_empty(&bound->dots);
+}
+// bound-2. That actor holds all shares. `pen` is NULL for a node that holds none.
 bool gr_bound_is_held(const struct gr_bound *bound, const struct gr_pen *pen);
 
 #endif

@@ -16,13 +16,16 @@
 //       write that removes a hidden string therefore carries all elements that must survive.
 //   change-4  If a write has a key-level context, that context includes the write's own dot. A
 //       replica can then tell the removal from data loss (absence-1).
-//   change-5  A paged key is cleared only when the part that was read has all its values. The write
-//       names them and has no key context, which would remove counter shares that were not read
+//   change-5  A paged key is cleared by its key context, if that covers every element that was not read
+//       (bound-1, bound-2). The coordinator states this by replacing the bound with an empty one.
+//   change-6  Otherwise it is cleared only when no element with a value is left unread. That write names
+//       the elements and has no key context, which would remove counter shares that were not read
 //       (counter-4). Only a write that removes a string of that key has one (change-1, change-3).
 //
 // Owns: nothing. Results live in the caller's arena.
 #include "core/data/change.h"
 
+#include "core/data/bound.h"
 #include "core/data/draft.h"
 #include "core/data/pages.h"
 
@@ -83,16 +86,43 @@ struct gr_record gr_change_covered(
     return shares;
 }
 
+struct gr_record gr_change_prove(struct gr_arena *arena, const struct gr_record *seen,
+    const struct gr_pen *pen, enum gr_canary canary)
+{
+    if (!gr_record_is_paged(seen))
+        return *seen;
+    const struct gr_bound *bound = seen->folder->rest.bound;
+    bool is_within =
+        gr_bound_is_within(bound, &seen->context) || !GR_RULE_OF(canary, CLEAR_UNPROVEN);
+    bool is_held = gr_bound_is_held(bound, pen) || !GR_RULE_OF(canary, FOREIGN_SHARES);
+    return gr_change_with_proof(arena, seen, gr_bound_is_known(bound) && is_within && is_held);
+}
+
+struct gr_record gr_change_with_proof(
+    struct gr_arena *arena, const struct gr_record *seen, bool is_covered)
+{
+    static const struct gr_bound empty;
+    struct gr_census rest = seen->folder->rest;
+    rest.bound = is_covered ? &empty : NULL;
+    return gr_folder_with_rest(arena, seen, &rest);
+}
+
+bool gr_change_is_covered(const struct gr_record *seen)
+{
+    return !gr_record_is_part(seen) || gr_bound_is_empty(seen->folder->rest.bound);
+}
+
 bool gr_change_can_clear(const struct gr_record *seen)
 {
-    return !gr_record_is_part(seen) || gr_census_live(&seen->folder->rest) == 0;
+    return gr_change_is_covered(seen) || seen->folder->rest.is_removed ||
+           gr_census_live(&seen->folder->rest) == 0;
 }
 
 struct gr_record gr_change_narrow(struct gr_arena *arena, const struct gr_record *seen)
 {
-    if (!gr_record_is_part(seen))
+    if (gr_change_is_covered(seen))
         return *seen;
-    gr_assert(seen->folder->rest.paged && gr_change_can_clear(seen)); // change-5
+    gr_assert(seen->folder->rest.paged && gr_change_can_clear(seen)); // change-6
     if (gr_counter_written(seen) != 0)
         return *seen;
     struct gr_record narrow = gr_record_borrow(arena, seen);
@@ -112,14 +142,30 @@ struct gr_record gr_change_clear(
     return gr_counter_reset(arena, &remains, time);
 }
 
+// change-3. The context has only the dots of the string, which no element shares.
+static struct gr_record without_string(
+    struct gr_arena *arena, const struct gr_record *seen, gr_hybrid time)
+{
+    if (gr_counter_written(seen) == 0)
+        return GR_RECORD_NOTHING;
+    struct gr_record shares = gr_counter_shares(arena, seen);
+    struct gr_record change = gr_counter_reset(arena, &shares, time);
+    change.context = GR_CONTEXT_NOTHING;
+    for (uint32_t i = 0; i < seen->count; i++)
+        change.context = gr_context_with(arena, &change.context, &seen->sibling[i].dot);
+    return change;
+}
+
 struct gr_record gr_change_begin(struct gr_arena *arena, const struct gr_record *seen,
     const struct gr_value *value, gr_hybrid time, enum gr_canary canary)
 {
     struct gr_siblings any = {.of = seen};
     if (value->type == GR_TYPE_NONE && gr_siblings_next(&any) && GR_RULE_OF(canary, LEFT_BEHIND))
-        return gr_change_clear(arena, seen, time);                                     // change-2
-    if (!value->mixed || gr_record_is_paged(seen) || !GR_RULE_OF(canary, HIDDEN_STAY)) // value-4
+        return gr_change_clear(arena, seen, time); // change-2
+    if (!value->mixed || !GR_RULE_OF(canary, HIDDEN_STAY))
         return GR_RECORD_NOTHING;
+    if (gr_record_is_paged(seen)) // value-4
+        return without_string(arena, seen, time);
     gr_assert(!gr_record_is_part(seen)); // change-3
     struct gr_record change =
         value->type == GR_TYPE_STRING ? *seen : gr_change_clear(arena, seen, time);

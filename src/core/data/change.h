@@ -14,9 +14,18 @@ struct gr_record gr_change_remains(struct gr_arena *arena, const struct gr_recor
 // Of such remains the siblings that a context covers, and nothing else.
 struct gr_record gr_change_covered(
     struct gr_arena *arena, const struct gr_record *remains, const struct gr_context *context);
-// change-5. False: the key is paged, and has values that were not read.
+// change-5. A paged `seen` with an empty bound if that holder can clear it by its context, and otherwise
+// without a bound. `pen` is NULL for a node that holds no shares.
+struct gr_record gr_change_prove(struct gr_arena *arena, const struct gr_record *seen,
+    const struct gr_pen *pen, enum gr_canary canary);
+// The same for a caller that has examined the elements itself.
+struct gr_record gr_change_with_proof(
+    struct gr_arena *arena, const struct gr_record *seen, bool is_covered);
+// change-5. Its key context removes every element that it leaves out.
+bool gr_change_is_covered(const struct gr_record *seen);
+// change-5, change-6. False: the key is paged, and its pages must be scanned first.
 bool gr_change_can_clear(const struct gr_record *seen);
-// change-5. `seen` with the contexts that a write may use to replace all of it.
+// change-6. `seen` with the contexts that a write may use to replace all of it.
 struct gr_record gr_change_narrow(struct gr_arena *arena, const struct gr_record *seen);
 // Removes all that was seen.
 struct gr_record gr_change_clear(

@@ -13,6 +13,7 @@ enum gr_scope_flag {
     GR_SCOPE_BOUNDS = 8,   // a write follows, which may remove the first or last ordered element
     GR_SCOPE_UNPAGED = 16, // `all` applies to a paged key too
     GR_SCOPE_REMAINS = 32, // rows that no readable key owns are looked for (gr_disk_remains)
+    GR_SCOPE_CAPPED = 256, // named fields of a paged hash beyond GR_BATCH_BYTES come without values
     GR_SCOPE_INDEX = 64,   // a page is also checked against the index of ranks
 };
 

@@ -23,6 +23,15 @@
 
 enum { PAGE_SHIFT = GR_PLACE_BITS - GR_PAGE_BITS };
 
+bool gr_record_has_needed_values(const struct gr_record *record)
+{
+    for (struct gr_siblings all = {.of = record}; gr_siblings_next(&all);)
+        if (all.at->bare &&
+            !(gr_record_is_paged(record) && all.in != NULL && all.in->type == GR_TYPE_HASH))
+            return false;
+    return true;
+}
+
 uint32_t gr_page_of(struct gr_bytes name)
 {
     return (uint32_t)(gr_place_of(name) >> PAGE_SHIFT);

@@ -23,6 +23,9 @@ static inline bool gr_record_is_paged(const struct gr_record *record)
     return record->folder != NULL && record->folder->rest.paged;
 }
 
+// It has all its values, except perhaps the field values of a paged hash, which a write does not need.
+bool gr_record_has_needed_values(const struct gr_record *record);
+
 // What the elements that a scan has left out add to the record's Merkle hash.
 static inline struct gr_sum gr_pages_sum(const struct gr_record *entry)
 {

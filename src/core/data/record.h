@@ -101,6 +101,7 @@ struct gr_census {
     uint32_t contexts;              // those with a context of their own,
     uint32_t count[GR_TYPE_COUNT];  // and those of each collection type that have a value
     bool paged;                     // they belong to a key that is never read whole (pages.c)
+    bool is_removed;                // a transaction has removed them by name; never stored or sent
     uint64_t bytes;                 // of names and values
     uint64_t digest;                // equal where their siblings are
     uint64_t not_low, high;         // no rank of an ordered element is outside ~not_low .. high
@@ -137,10 +138,12 @@ enum {
     GR_SIBLINGS_MAX = 100,            // refused to client puts; merges never truncate
     GR_SIBLINGS_BYTES_MAX = 32 << 20, // of all values of a key, likewise
     GR_CONTEXT_BYTES_MAX = 64 << 10,
-    GR_ELEMENTS_MAX = 1000000,           // of a key; likewise
+    GR_ELEMENTS_MAX = 1200000,           // of a key; likewise
     GR_COLLECTION_BYTES_MAX = 256 << 20, // of their names and values; likewise
     GR_BATCH_ELEMENTS = 10000,           // that one read or write handles,
     GR_BATCH_BYTES = GR_VALUE_BYTES_MAX, // and their bytes
+    GR_WRITE_ELEMENTS = 120000, // that a command or transaction changes in one write of a key,
+    GR_WRITE_BYTES = 32 << 20,  // and their bytes
     GR_ELEMENT_NAME_BYTES_MAX = 64 << 10,
 };
 

@@ -12,7 +12,7 @@
 //       if three conditions hold: an element that it omits has a value, all data is of one type,
 //       and the key has not expired. Otherwise the whole key must be read.
 //   value-4  A paged key is never read whole. Its type is the collection type with the most elements.
-//       Data of other types stays hidden until the key is deleted or has become small.
+//       Elements of other types stay hidden until the key is deleted or has become small.
 //
 // Owns: nothing. Results live in the caller's arena.
 #include "core/data/value.h"

@@ -14,8 +14,8 @@
 //       longer than the one before, because one delete is enough.
 //   expire-3  No hint is stored for the delete, and no acknowledgement is awaited. A replica that
 //       misses it has its own expiry index row, and its partition clock shows the missing dot.
-//   expire-4  A paged key is first purged by its coordinator (command/purge.c). A later sweep deletes
-//       what is left.
+//   expire-4  A paged key is cleared by a command, because only its coordinator can remove its shares
+//       unread (bound-2). A later sweep deletes what is left.
 //
 //   index row (sweep.c) -expired here-> ask all owners -all expired-> delete, and tell the owners
 //     '-otherwise: move the row (write-2)              '-otherwise: the row stays for a later sweep

@@ -142,6 +142,21 @@ static struct gr_record all_named(struct gr_node *node, const struct gr_keyop *o
     return seen;
 }
 
+struct gr_context gr_dots_with_own(
+    struct gr_node *node, const struct gr_keyop *op, const struct gr_context *context)
+{
+    const struct gr_partition *p = &node->partition[op->partition];
+    bool has_all = !p->unsure;
+    for (struct gr_map_node *at = gr_map_first(&node->given, op->key.hash);
+         at != NULL && GR_RULE(node, OUTSTANDING_DOT); at = gr_map_again(at))
+        has_all &= has_come(node, GR_CONTAINER(at, struct gr_given, by_key));
+    struct gr_dot last = {node->config.actor, p->counter};
+    if (!has_all || p->counter <= gr_clock_base(&p->clock, last.actor))
+        return *context;
+    struct gr_context own = gr_context_make(&node->scratch, &last, 1, NULL, 0);
+    return gr_context_join(&node->scratch, context, &own);
+}
+
 // ---- naming ------------------------------------------------------------------------------------
 
 // What stays beside the new value, and the largest time of what does not.
@@ -228,7 +243,7 @@ enum gr_err gr_dots_name(struct gr_node *node, const struct gr_keyop *op,
         (is.shares || (draw->exact && filled->folder !=
                                           NULL))) { // what it had not seen is none of its business
         struct gr_record read = *filled;
-        if (gr_record_is_part(filled)) // change-5
+        if (gr_record_is_part(filled)) // change-6
             read = gr_folder_without_rest(&node->scratch, filled);
         struct gr_record remains = gr_change_remains(&node->scratch, &read);
         ret->shares = gr_change_covered(&node->scratch, &remains, &ret->seen);

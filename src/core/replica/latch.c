@@ -39,7 +39,7 @@ void gr_keyop_free(struct gr_node *node, struct gr_keyop *op)
     gr_assert(op->ticket == 0 && !op->link.in && node->keyop_count > 0);
     gr_assert(node->memory >= op->arena.bytes);
     node->keyop_count--;
-    node->memory -= op->arena.bytes;
+    node->memory -= op->arena.bytes + op->reserved;
     gr_arena_deinit(&op->arena);
     gr_hook_memory(op, 0);
 }

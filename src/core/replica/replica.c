@@ -66,6 +66,8 @@ static void emit_read(struct gr_node *node, struct gr_keyop *op)
     gr_map_insert(&node->keyops, &op->by_ticket, op->ticket);
     node->stats.replica_reads++;
     struct gr_scope scope = op->repages ? GR_SCOPE_ALL : op->scope;
+    if (gr_large_read_is_capped(node, op))
+        scope.flags |= GR_SCOPE_CAPPED;
     if (!is_reader(op))
         scope.flags |= GR_SCOPE_BOUNDS | (op->repages ? GR_SCOPE_UNPAGED : 0) |
                        (op->unreadable ? GR_SCOPE_REMAINS : 0);
@@ -339,7 +341,7 @@ static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
         gr_watch_on_head(node, op);
     if (op->kind == GR_KEYOP_OFFERED && gr_absence_is_known(node, op, stored, &merged))
         return APPLIED;
-    if (lacks_values(&merged, &GR_CONTEXT_NOTHING)) {
+    if (!gr_record_complete(&merged)) {
         gr_assert(op->kind != GR_KEYOP_PUT || op->step != GR_STEP_NONE);
         return NEEDS_VALUES;
     }
@@ -537,8 +539,12 @@ static void writer_done(
                     : !GR_RULE(node, NO_LATCH));
     enum gr_err err = status;
     enum applied done = err == GR_OK ? apply(node, op, stored, &err) : APPLIED;
+    if (done == NEEDS_VALUES && gr_large_read_reserve(node, op, stored)) {
+        emit_read(node, op);
+        return;
+    }
     if (done == NEEDS_VALUES)
-        gr_unreachable("a record that was read with its values has them");
+        err = op->kind == GR_KEYOP_PUT && op->dot.counter == 0 ? GR_ERR_LIMIT_READ : GR_ERR_BUSY;
     if (done == WAITS)
         return;
     op->repages = false;
@@ -639,6 +645,10 @@ static bool reads_again(
     } else if (!gr_record_is_paged(stored) && node->partition[op->partition].unswept &&
                GR_RULE(node, FLOOR_PARTS)) {
         op->scope.all = true; // floors-3
+    } else if (is_reader(op) && !op->bare && !gr_record_complete(stored)) {
+        *status = gr_large_read_reserve(node, op, stored) ? GR_OK : GR_ERR_LIMIT_READ;
+        if (*status != GR_OK)
+            return false;
     } else {
         return false;
     }

@@ -209,6 +209,7 @@ struct gr_keyop {
     uint16_t page;
     bool repages;     // it reads the whole key, to add or remove the page table
     bool waited;      // for the purge of flushed elements (steps-3)
+    size_t reserved;  // large_read-2
     bool discards;    // steps-4
     bool switches;    // steps-5: its next batch drops the elements that it has not read
     bool bounds;      // RESTRIP: it also completes the bound (bound-3)
@@ -297,6 +298,14 @@ static inline bool gr_step_learns(const struct gr_node *node, const struct gr_ke
            (op->step == GR_STEP_ONE_PAGE && !GR_RULE(node, PAGE_LEARNS));
 }
 
+// ---- large_read.c ---------------------------------------------------------------------------
+
+// large_read-1. Its next read may leave values out.
+bool gr_large_read_is_capped(const struct gr_node *node, const struct gr_keyop *op);
+// large_read-2. That read has left values out. False: there is no room for them.
+bool gr_large_read_reserve(
+    struct gr_node *node, struct gr_keyop *op, const struct gr_record *stored);
+
 // ---- pending_write.c ------------------------------------------------------------------------
 
 // The operation begins to apply op->incoming in steps.
@@ -366,7 +375,7 @@ GR_MUST_USE enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop
 GR_MUST_USE enum gr_err gr_count_sum(struct gr_node *node, const struct gr_increment *count,
     const struct gr_record *seen, const struct gr_value *value, gr_number *ret);
 // GR_OK if the key may grow by so many elements of that type and so many bytes.
-GR_MUST_USE enum gr_err gr_count_has_room(const struct gr_record *seen,
+GR_MUST_USE enum gr_err gr_count_has_room(const struct gr_node *node, const struct gr_record *seen,
     const struct gr_value *value, enum gr_type type, uint64_t elements, int64_t bytes);
 // This run, as one who counts in that partition.
 struct gr_pen gr_count_pen(const struct gr_node *node, uint32_t partition);
@@ -434,6 +443,10 @@ void gr_dots_give(struct gr_node *node, const struct gr_keyop *op, const struct 
 struct gr_given *gr_dots_given(
     struct gr_node *node, const struct gr_key *key, const struct gr_dot *dot);
 // A write of that key and dot was taken here.
+// dots-3. For a state that includes this replica's: its context with the range of this incarnation's
+// dots, unless the write of one of them to this key has yet to arrive.
+struct gr_context gr_dots_with_own(
+    struct gr_node *node, const struct gr_keyop *op, const struct gr_context *context);
 void gr_dots_came(struct gr_node *node, const struct gr_key *key, const struct gr_dot *dot);
 // Writes that were given their dots so long ago and have not come: each is a gap in the clocks of its
 // partition.

@@ -237,7 +237,8 @@ bool gr_steps_plan(struct gr_node *node, struct gr_keyop *op, const struct gr_re
                         !GR_RULE(node, ALWAYS_SWITCH));
     bool is_one_batch = !wide && (switches || !clears);
     op->switches = switches;
-    if (is_one_batch && has_names(node, op, filled, write))
+    if (is_one_batch && has_names(node, op, filled, write) &&
+        (op->step == GR_STEP_KEPT || gr_record_complete(filled))) // a put that reads again is kept
         return false;
     op->switches = false;
     bool was_kept = op->step == GR_STEP_KEPT;

@@ -38,7 +38,7 @@ struct gr_get_options {
     bool is_large;    // that replica is known to be paged
     bool is_behind;   // it has missed writes, and the command has the key's lock (get_combine-4)
     bool totals;      // the result depends on the number of elements of a paged key
-    bool bare;        // no replica is asked for values
+    bool bare;        // no replica is asked for values, and the result may lack them
     uint8_t round;    // enum gr_get_round
     uint8_t awaits;   // positions whose owners must answer, a bit each
     const struct gr_clock *required;  // an answer with this clock includes all others; or NULL
@@ -303,8 +303,10 @@ struct gr_increment gr_update_increment(const struct gr_request *request);
 // A SET without options that depend on the current value.
 bool gr_update_is_plain(const struct gr_request *request);
 // A plain SET, or an increment that the first owner executes when it assigns the dot.
-void gr_update_start(struct gr_node *node, const struct gr_request *request,
-    void (*as_command)(struct gr_node *node, const struct gr_put *put));
+void gr_update_start(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_request *request, gr_as_command as_command);
+// The request of a plain SET or an increment. It borrows from the put.
+struct gr_request gr_update_request(const struct gr_node *node, const struct gr_put *put);
 
 // ---- flush.c --------------------------------------------------------------------------------
 

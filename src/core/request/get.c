@@ -155,17 +155,22 @@ static bool show(struct gr_node *node, struct gr_get *get, struct gr_result *res
     return true;
 }
 
+static bool has_values(const struct gr_get *get)
+{
+    return get->options.bare || gr_record_complete(&get->merged);
+}
+
 static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
 {
     gr_assert(!get->starting); // gr_get_start goes on with it
     gr_assert(!get->answered);
     bool merged = err == GR_OK && !get->options.explain;
-    gr_assert(!merged || gr_record_complete(&get->merged)); // get-2
+    gr_assert(!merged || has_values(get)); // get-2
     gr_assert(!merged || gr_need_met(&get->need, gr_get_counted(get)) || !GR_RULE(node, ONE_READ));
     get->answered = true;
     if (err == GR_ERR_READ_QUORUM && get->options.anyhow) {
         merge_all(node, get, true);
-        get->merged = gr_record_complete(&get->merged) ? get->merged : GR_RECORD_NOTHING;
+        get->merged = has_values(get) ? get->merged : GR_RECORD_NOTHING;
         err = GR_OK;
     }
     if (err != GR_OK)
@@ -437,7 +442,7 @@ static void conclude(struct gr_node *node, struct gr_get *get)
         gr_call_free(node, &get->call);
         return;
     }
-    if (!gr_record_complete(&get->merged)) {
+    if (!has_values(get)) {
         progress_fetch(node, get);
         return;
     }
@@ -519,6 +524,11 @@ void gr_get_on_state(struct gr_node *node, struct gr_call *call, uint16_t member
     gr_assert(!fetched || get->state[position] == GR_GET_ANSWERED);
     if (member != node->config.self)
         gr_peer_answered(node, member, GR_ASK_READ, get->asked_at[position]);
+    if (status == GR_ERR_LIMIT_READ && !get->answered && !get->starting) { // large_read-2
+        answer(node, get, status);
+        gr_call_free(node, call);
+        return;
+    }
     get->fetching &= (uint8_t) ~(1u << position);
     bool steady = get->steady && status == GR_OK;
     get->steady = false;

@@ -39,7 +39,7 @@ bool gr_get_steady_start(struct gr_node *node, struct gr_get *get)
         other = gr_preference_voted(&get->list, options->sent.member);
     struct gr_record shown;
     if (options->explain || options->bound != NULL || options->r != 2 || options->pr > 0 ||
-        options->awaits != 0 || options->bare || other < 0 ||
+        options->awaits != 0 || options->round == GR_GET_RECOUNTS || other < 0 ||
         !gr_replica_glance(node, &get->key, &options->scope, false, &shown))
         return false;
     get->record[own] = gr_record_copy(&get->call.arena, &shown, false);

@@ -10,16 +10,19 @@
 //       write.
 //   update-2  An increment stays available without a read quorum. It is added to whatever could be
 //       read.
+//   update-3  An owner refuses an increment of an expired paged key. That key is cleared by a command, and
+//       the increment is sent once more.
 #include "core/request/coordinate.h"
 
 // An increment that waits for its read.
 struct gr_update {
     struct gr_call call;
     struct gr_request request;
+    gr_as_command as_command;
 };
 
 static void start_add(struct gr_node *node, const struct gr_asker *asker,
-    const struct gr_request *request, const struct gr_record *read);
+    const struct gr_request *request, const struct gr_record *read, gr_as_command as_command);
 
 static struct gr_span timeout_or(struct gr_span asked, struct gr_span standard)
 {
@@ -64,15 +67,15 @@ static void on_read(
     gr_assert(update != NULL);
     struct gr_result failed = *read;
     if (read->err == GR_OK)
-        start_add(node, &update->call.asker, &update->request, read->merged);
+        start_add(node, &update->call.asker, &update->request, read->merged, update->as_command);
     else
         gr_asker_tell(node, &update->call.asker, &failed, true);
     gr_call_free(node, &update->call);
 }
 
 // `all`: of the key, whatever the request names.
-static void start_read(
-    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request, bool all)
+static void start_read(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_request *request, bool all, gr_as_command as_command)
 {
     gr_assert(asker->kind == GR_ASKER_CLIENT);
     if (!gr_node_has_room(node, gr_request_bytes(request))) {
@@ -82,6 +85,7 @@ static void start_read(
     struct gr_update *update =
         gr_call_new(node, GR_CALL_UPDATE, sizeof *update, asker, (struct gr_span){INT64_MAX / 4});
     update->request = gr_request_copy(&update->call.arena, request);
+    update->as_command = as_command;
     gr_call_account(node, &update->call);
     struct gr_get_options options = {
         .r = request->r,
@@ -96,49 +100,62 @@ static void start_read(
     gr_get_start(node, &inner, &update->request.key, &options);
 }
 
-// update-1. Of a hash the field, and if that was not enough, all.
-static bool read_first(struct gr_node *node, const struct gr_put *put)
+struct gr_request gr_update_request(const struct gr_node *node, const struct gr_put *put)
 {
     const struct gr_write *write = &put->write;
     const struct gr_increment *count = write->count;
-    if (!gr_record_is_part(&write->shares))
-        return false;
-    gr_probe(&node->probes, GR_PROBE_COUNT_READ);
-    struct gr_request request = {.op = GR_OP_UPDATE,
-        .verb = GR_VERB_ADD,
+    struct gr_request request = {.ticket = put->call.asker.ticket,
+        .op = GR_OP_UPDATE,
+        .verb = count == NULL ? GR_VERB_SET : GR_VERB_ADD,
         .id = write->id,
         .key = put->key,
-        .scope = {.type = GR_TYPE_HASH, .name = &count->field, .count = count->of_field},
-        .add = count->add,
-        .amount = count->amount,
-        .once = count->once,
+        .value = write->value,
+        .has_metadata = write->has_metadata,
+        .expires = write->expires,
         .r = node->config.r,
         .w = write->w,
         .pw = write->pw,
         .dw = write->dw,
         .timeout.ns = put->call.asker.timed ? put->timeout.ns : 0};
-    start_read(node, &put->call.asker, &request, true);
+    if (count == NULL)
+        return request;
+    request.scope =
+        (struct gr_scope){.type = GR_TYPE_HASH, .name = &count->field, .count = count->of_field};
+    request.add = count->add;
+    request.amount = count->amount;
+    request.once = count->once;
+    return request;
+}
+
+// update-1. Of a hash the field, and if that was not enough, all.
+static bool read_first(struct gr_node *node, const struct gr_put *put)
+{
+    if (!gr_record_is_part(&put->write.shares))
+        return false;
+    gr_probe(&node->probes, GR_PROBE_COUNT_READ);
+    struct gr_request request = gr_update_request(node, put);
+    start_read(node, &put->call.asker, &request, true, put->write.as_command);
     return true;
 }
 
 // `read`: what R replicas show, or NULL.
 static void start_add(struct gr_node *node, const struct gr_asker *asker,
-    const struct gr_request *request, const struct gr_record *read)
+    const struct gr_request *request, const struct gr_record *read, gr_as_command as_command)
 {
     struct gr_increment count = gr_update_increment(request);
     count.read = read != NULL;
     count.read_first = read_first;
     struct gr_write write = gr_update_write(node, request);
     write.count = &count;
+    write.as_command = as_command; // update-3
     write.shares = read == NULL ? GR_RECORD_NOTHING : *read;
     put(node, asker, request, &write);
 }
 
-void gr_update_start(struct gr_node *node, const struct gr_request *request,
-    void (*as_command)(struct gr_node *node, const struct gr_put *put))
+void gr_update_start(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_request *request, gr_as_command as_command)
 {
     gr_assert(request->op == GR_OP_UPDATE);
-    struct gr_asker asker = gr_asker_client(node, request);
     if (gr_update_is_plain(request)) {
         struct gr_write write = gr_update_write(node, request);
         write.origin.time = gr_node_hybrid(node, 0);
@@ -147,12 +164,12 @@ void gr_update_start(struct gr_node *node, const struct gr_request *request,
         write.as_command = as_command;
         write.value = request->value;
         write.has_metadata = request->has_metadata;
-        put(node, &asker, request, &write);
+        put(node, asker, request, &write);
         return;
     }
     gr_assert(request->verb == GR_VERB_ADD);
     if (request->add == GR_ADD_TICKET)
-        start_add(node, &asker, request, NULL);
+        start_add(node, asker, request, NULL, NULL);
     else
-        start_read(node, &asker, request, request->scope.count == 0); // update-1
+        start_read(node, asker, request, request->scope.count == 0, as_command); // update-1
 }

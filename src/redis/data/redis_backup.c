@@ -279,7 +279,7 @@ static void ask_elements(struct gr_redis_command *cmd, const struct gr_backup_en
                            ? gr_rank_join(arena, item[i].rank, item[i].value)
                            : item[i].value;
         if (value[count++].size > GR_VALUE_BYTES_MAX)
-            gr_redis_fail(cmd, "ERR %s", gr_err_info(GR_ERR_LIMIT_LIST)->text);
+            gr_redis_fail(cmd, "ERR an element of a list is limited to 8 MiB");
     }
     if (count == 0 || count > GR_BATCH_ELEMENTS)
         gr_redis_fail(cmd, "ERR an entry must have from 1 to %d elements", GR_BATCH_ELEMENTS);

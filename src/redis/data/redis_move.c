@@ -49,7 +49,7 @@ static enum gr_err check_limits(const struct gr_redis *session, const struct gr_
     }
     return content->scope.count == 0
                ? GR_OK
-               : gr_collection_fits(content->scope.type, content->scope.count, bytes);
+               : gr_collection_fits(content->scope.type, content->scope.count, bytes, true);
 }
 
 // The key gets move->content and move->expires.

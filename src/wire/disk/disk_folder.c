@@ -244,14 +244,9 @@ void gr_disk_write_elements(
 // ---- reading ---------------------------------------------------------------------------------
 
 // `value` is in the arena; the name is copied there.
-static void heap_add(struct gr_disk_heap *heap, struct gr_arena *arena, enum gr_disk_rows rows,
-    struct gr_element element, struct gr_bytes row_key, struct gr_bytes value)
+static void heap_append(
+    struct gr_disk_heap *heap, struct gr_arena *arena, struct gr_element element)
 {
-    heap->bad |= gr_disk_take_record(row_key, value, false, arena, &element.record) != GR_OK ||
-                 element.record.folder != NULL || (heap->count > 0 && heap->rows != rows);
-    heap->rows = rows;
-    if (heap->bad)
-        return;
     if (heap->count == heap->capacity) {
         heap->capacity = GR_MAX(2 * heap->capacity, 4);
         struct gr_element *more = gr_arena_array(arena, struct gr_element, heap->capacity);
@@ -261,6 +256,16 @@ static void heap_add(struct gr_disk_heap *heap, struct gr_arena *arena, enum gr_
     }
     element.name = gr_arena_copy(arena, element.name);
     heap->element[heap->count++] = element;
+}
+
+static void heap_add(struct gr_disk_heap *heap, struct gr_arena *arena, enum gr_disk_rows rows,
+    struct gr_element element, struct gr_bytes row_key, struct gr_bytes value)
+{
+    heap->bad |= gr_disk_take_record(row_key, value, false, arena, &element.record) != GR_OK ||
+                 element.record.folder != NULL || (heap->count > 0 && heap->rows != rows);
+    heap->rows = rows;
+    if (!heap->bad)
+        heap_append(heap, arena, element);
 }
 
 void gr_disk_heap_add(
@@ -310,7 +315,8 @@ enum gr_err gr_disk_heap_close(
         return GR_ERR_CORRUPT;
     struct gr_folder *folder = gr_arena_array(arena, struct gr_folder, 1);
     *folder = *record->folder;
-    bool sorted = true, fits = true;
+    bool sorted = true, fits = folder->rest.bytes >= heap->omitted;
+    folder->rest.bytes -= heap->omitted;
     for (uint32_t i = 1; i < heap->count && sorted; i++)
         sorted = by_name(&heap->element[i - 1], &heap->element[i]) < 0;
     if (!sorted)
@@ -367,13 +373,49 @@ static enum gr_err check_page(const struct gr_disk_source *source, const struct 
     return scope->flags & GR_SCOPE_INDEX ? gr_disk_check_index(source, arena, key, record) : GR_OK;
 }
 
+// GR_SCOPE_CAPPED. The row passes through `spare`.
+static enum gr_err get_bare(struct gr_disk_heap *heap, const struct gr_disk_source *source,
+    struct gr_arena *arena, struct gr_arena *spare, struct gr_bytes name)
+{
+    struct gr_disk_heap one = {
+        .key = heap->key, .rows = heap->rows, .generation = heap->generation};
+    gr_arena_clear(spare);
+    enum gr_err err = gr_disk_heap_get(&one, source, spare, GR_TYPE_HASH, name);
+    heap->bad |= one.bad;
+    if (err != GR_OK || one.count == 0)
+        return err;
+    struct gr_element element = one.element[0];
+    element.record = gr_record_copy(arena, &element.record, true);
+    heap->omitted +=
+        gr_record_value_bytes(&one.element[0].record) - gr_record_value_bytes(&element.record);
+    heap_append(heap, arena, element);
+    return GR_OK;
+}
+
+static enum gr_err read_names(const struct gr_disk_source *source, const struct gr_scope *scope,
+    bool is_capped, struct gr_arena *arena, struct gr_disk_heap *heap)
+{
+    struct gr_arena spare = {0};
+    size_t bytes = 0;
+    enum gr_err err = gr_disk_heap_get(heap, source, arena, GR_TYPE_END, gr_bytes(NULL, 0));
+    for (uint32_t i = 0; i < scope->count && err == GR_OK; i++) {
+        uint32_t count = heap->count;
+        err = bytes > GR_BATCH_BYTES
+                  ? get_bare(heap, source, arena, &spare, scope->name[i])
+                  : gr_disk_heap_get(heap, source, arena, scope->type, scope->name[i]);
+        if (is_capped && heap->count > count)
+            bytes += gr_record_value_bytes(&heap->element[count].record);
+    }
+    gr_arena_deinit(&spare);
+    return err;
+}
+
 static enum gr_err read_part(const struct gr_disk_source *source, const struct gr_scope *scope,
     struct gr_arena *arena, struct gr_disk_heap *heap, struct gr_record *record)
 {
     const struct gr_window *window = NULL;
-    enum gr_err err = gr_disk_heap_get(heap, source, arena, GR_TYPE_END, gr_bytes(NULL, 0));
-    for (uint32_t i = 0; i < scope->count && err == GR_OK; i++)
-        err = gr_disk_heap_get(heap, source, arena, scope->type, scope->name[i]);
+    bool is_capped = (scope->flags & GR_SCOPE_CAPPED) && gr_record_is_paged(record);
+    enum gr_err err = read_names(source, scope, is_capped, arena, heap);
     if (err == GR_OK && scope->section != NULL && !(scope->flags & GR_SCOPE_SUMMARY))
         err = gr_disk_read_section(source, scope, &record->folder->rest, arena, heap, &window);
     if (err == GR_OK)

@@ -71,6 +71,7 @@ struct gr_disk_heap {
     uint64_t generation;    // likewise
     uint64_t garbage;       // the generation of the last marker, if `has_marker`
     bool has_marker, has_rows;
+    uint64_t omitted;   // bytes of the values that were left out
     uint64_t index_sum; // of the hashes of the index rows that were met
     bool bad;
     bool skipped; // only its expiry time was read

@@ -2,6 +2,7 @@
 // of frame.c apply.
 //
 // Owns nothing.
+#include "core/data/pages.h"
 #include "wire/backup/entry.h"
 #include "wire/peer/frame_inside.h"
 
@@ -24,6 +25,7 @@ enum {
     HAS_OTHERS = 1 << 2,
     ANYHOW = 1 << 3,
     COUNTED = 1 << 4,
+    BARE = 1 << 5, // since peer protocol 7
     // RESULT
     EXISTED = 1 << 0,
     WRITTEN = 1 << 1,
@@ -233,7 +235,7 @@ GR_FRAME_WRITE(command)
         gr_write_u64(w, command->age);
         gr_write_u8(w, bit(has_scope(request), HAS_SCOPE) | bit(command->has_lock, HAS_LOCK) |
                            bit(command->has_others, HAS_OTHERS) | bit(command->anyhow, ANYHOW) |
-                           bit(command->counted, COUNTED));
+                           bit(command->counted, COUNTED) | bit(command->bare, BARE));
         if (has_scope(request))
             gr_field_write_scope(out, &request->scope);
         write_replica(out, command->replica);
@@ -255,7 +257,8 @@ GR_FRAME_WRITE(command)
 static void read_lock(struct gr_field_in *in, struct gr_command *command)
 {
     command->age = gr_read_u64(&in->reader);
-    uint8_t flags = gr_field_read_u8(in, 2 * COUNTED - 1);
+    uint8_t flags = gr_field_read_u8(in, 2 * BARE - 1);
+    command->bare = flags & BARE;
     command->has_lock = flags & HAS_LOCK;
     command->has_others = flags & HAS_OTHERS;
     command->anyhow = flags & ANYHOW;
@@ -346,7 +349,8 @@ static const struct gr_lock_grant *read_grant(struct gr_field_in *in)
     grant->pen.member = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
     grant->pen.over = gr_field_read_varint(in, UINT32_MAX);
     in->parts = true;
-    grant->state = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
+    grant->state = gr_field_read_record(in, GR_FIELD_VALUES_ANY);
+    require(in, gr_record_has_needed_values(&grant->state));
     return grant;
 }
 

@@ -1,0 +1,97 @@
+// The sizes that a transaction must stay within: of one write, of its memory, and of a collection (§4.5).
+//
+//   transaction_limits-1  The changes of a key are one write up to write_elements elements and
+//       GR_WRITE_BYTES. Before a step would exceed that, all changes so far are committed, and the locks
+//       are kept. Until the switchover to peer protocol 7 a write has at most one batch.
+//   transaction_limits-2  At WEIGHT_MAX of working copies the changes are committed likewise, and the other
+//       copies are dropped. Locks are released only if the locked keys alone take half of memory_max.
+//   transaction_limits-3  A step may exceed the size limit of a collection. The limit applies to what is
+//       about to be committed. If that exceeds it, and is larger than before, the transaction fails.
+//
+// Owns: nothing.
+#include "core/command/transaction.h"
+
+enum { WEIGHT_MAX = 64 << 20, COPY_BYTES = 640, ELEMENT_BYTES = 96 };
+
+bool gr_transaction_fits_write(const struct gr_node *node, size_t elements, size_t bytes)
+{
+    bool is_wide = gr_node_has_large_keys(node) && GR_RULE(node, WRITE_SPLIT);
+    uint32_t most = is_wide ? node->config.write_elements : node->config.batch_elements;
+    return elements <= most + 1 && bytes <= GR_WRITE_BYTES; // with the expiry time
+}
+
+bool gr_transaction_fits_draft(
+    const struct gr_node *node, struct gr_working *copy, const struct gr_record *delta)
+{
+    const struct gr_record *draft = &copy->draft.record;
+    size_t elements = gr_record_elements(draft), bytes = gr_record_value_bytes(delta);
+    if (gr_record_empty(draft) || !gr_context_empty(&delta->context) ||
+        gr_transaction_fits_write(
+            node, elements + gr_record_elements(delta), copy->draft_bytes + bytes))
+        return true;
+    if (copy->draft_bytes + bytes > GR_WRITE_BYTES)
+        copy->draft_bytes = gr_record_value_bytes(draft);
+    bytes += copy->draft_bytes;
+    for (uint32_t i = 0; i < gr_record_elements(delta); i++) {
+        const struct gr_element *element = &delta->folder->element[i];
+        const struct gr_record *replaced = gr_folder_find(draft, element->type, element->name);
+        elements += gr_record_empty(replaced);
+        bytes -=
+            gr_record_empty(replaced) ? 0 : element->name.size + gr_record_value_bytes(replaced);
+    }
+    return gr_transaction_fits_write(node, elements, bytes);
+}
+
+size_t gr_transaction_weigh(const struct gr_working *copy)
+{
+    size_t elements = gr_record_elements(&copy->state.record);
+    return copy->loaded ? COPY_BYTES + copy->state_bytes + ELEMENT_BYTES * elements : 0;
+}
+
+void gr_transaction_limit_memory(struct gr_node *node, struct gr_transaction *tx)
+{
+    if (tx->key_count * sizeof(struct gr_used_key) > node->config.memory_max / 2)
+        tx->wanted = GR_ROUND_RELEASE;
+    if (tx->weight <= WEIGHT_MAX)
+        return;
+    for (uint32_t i = 0; i < tx->key_count; i++) {
+        struct gr_used_key *key = tx->key[i];
+        if (!key->copy.loaded || key->in_dirty.in || key->steps.count > 0)
+            continue;
+        if (!key->has_digest) // transaction-8
+            key->digest = key->copy.census.digest;
+        key->has_digest = true;
+        gr_transaction_drop_copy(node, tx, key);
+    }
+    if (tx->weight > WEIGHT_MAX / 4 * 3 && tx->dirty.count > 0)
+        tx->wanted =
+            GR_MAX(tx->wanted, GR_RULE(node, SIZE_UNLOCKS) ? GR_ROUND_KEEP : GR_ROUND_RELEASE);
+}
+
+void gr_transaction_note_excess(struct gr_used_key *key, const struct gr_decision *decision)
+{
+    const struct gr_request *request = decision->request;
+    const struct gr_value *before = &decision->read.value;
+    key->excess.ahead = request->verb == GR_VERB_INSERT ? request->limit : 0;
+    if (decision->excess == GR_OK || key->excess.type == request->scope.type)
+        return;
+    key->excess.type = request->scope.type;
+    key->excess.count = before->count;
+    key->excess.bytes = before->count == 0 ? 0 : key->copy.census.bytes;
+}
+
+enum gr_err gr_transaction_check_sizes(struct gr_node *node, const struct gr_transaction *tx)
+{
+    enum gr_err err = GR_OK;
+    for (struct gr_list_node *at = tx->dirty.first; at != NULL && err == GR_OK; at = at->after) {
+        const struct gr_used_key *key = GR_CONTAINER(at, struct gr_used_key, in_dirty);
+        const struct gr_excess *excess = &key->excess;
+        const struct gr_census *result = &key->copy.census;
+        if (excess->type == GR_TYPE_NONE || result->count[excess->type] == 0)
+            continue;
+        uint64_t count = (uint64_t)result->count[excess->type] + excess->ahead;
+        err = gr_collection_fits(excess->type, count > excess->count ? count : 0,
+            result->bytes > excess->bytes ? result->bytes : 0, gr_node_has_large_keys(node));
+    }
+    return GR_RULE(node, RESULT_UNLIMITED) ? err : GR_OK;
+}
