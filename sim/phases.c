@@ -29,6 +29,18 @@ static uint32_t draw_page_rows(const struct sim *sim, uint64_t turn)
                                                     : gr_node_config_default().page_rows;
 }
 
+// Where keys are paged, batches and writes are tiny too. A serial order needs all names in one write.
+static void draw_write_sizes(const struct sim *sim, struct gr_node_config *config)
+{
+    if (config->page_rows == gr_node_config_default().page_rows)
+        return;
+    config->batch_elements = 1 + sim->plan.seed / 32 % 3;
+    if (sim->scenario == SIM_SCENARIO_HEALTHY)
+        config->write_elements = SIM_TX_NAMES;
+    else if (sim->plan.seed / 96 % 2 == 0)
+        config->write_elements = config->batch_elements;
+}
+
 static void build_nodes(struct sim *sim)
 {
     struct gr_random random;
@@ -52,6 +64,7 @@ static void build_nodes(struct sim *sim)
         host->config.cache_value_max = cached_values[turn % GR_COUNT(cached_values)];
         host->config.inline_bytes_max = inline_bytes[turn % GR_COUNT(inline_bytes)];
         host->config.page_rows = draw_page_rows(sim, turn);
+        draw_write_sizes(sim, &host->config);
         host->config.read_batch_max = turn % 2 == 0 ? 2 : GR_MATCH_KEYS_MAX;
         host->config.durability = sim->plan.durability;
         host->config.background.target = gr_span_ms(400); // the network's delays are no load

@@ -295,7 +295,8 @@ void sim_progress_end(struct sim *sim, const struct sim_op *op, const char *name
         return;
     enum sim_verdict excuse = find_excuse(sim, op, nodes);
     sim_count(sim, op->kind == SIM_GET ? SIM_READS : SIM_WRITES, excuse);
-    if (is_permitted(op, excuse, result))
+    if (is_permitted(op, excuse, result) ||
+        (is_behind_failing_command(sim, op) && is_permitted(op, SIM_EXCUSED_LOCKED, result)))
         return;
     struct gr_preference list = gr_node_voters(sim->node[op->node].node, op->partition);
     for (int i = 0; i < list.n; i++)

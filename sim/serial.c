@@ -76,6 +76,22 @@ static void take(struct sim_tx_value *value, int name)
         *value = (struct sim_tx_value){0};
 }
 
+// ZREMRANGEBYRANK 0 -2 removes all members but the best one.
+static bool trim(const struct sim_tx_step *step, struct sim_tx_value *value)
+{
+    int64_t removed = value->names;
+    int best = -1;
+    for (int name = 0; name < SIM_TX_NAMES; name++)
+        if ((value->names >> name & 1) && (best < 0 || value->number[name] >= value->number[best]))
+            best = name;
+    for (int name = 0; name < SIM_TX_NAMES; name++)
+        if (name == best)
+            removed &= ~(1 << name);
+        else if (value->names >> name & 1)
+            take(value, name);
+    return step->shown.names == removed && step->integer == __builtin_popcountll((uint64_t)removed);
+}
+
 // Changes the value. False: a single server would have replied differently.
 static bool update(const struct sim_tx_step *step, struct sim_tx_value *value)
 {
@@ -107,6 +123,8 @@ static bool update(const struct sim_tx_step *step, struct sim_tx_value *value)
         take(value, step->name);
         return step->integer == has;
     case GR_VERB_POP:
+        if (step->trims)
+            return trim(step, value);
         for (int name = 0; name < SIM_TX_NAMES && step->type == GR_TYPE_ZSET; name++)
             if ((old.names >> name & 1) && step->shown.names != 0 &&
                 old.number[name] < old.number[__builtin_ctzll((uint64_t)step->shown.names)])

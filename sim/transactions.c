@@ -92,16 +92,18 @@ static void add_command(struct sim_transactions *all, struct sim_tx_op *op, enum
             GR_VERB_REMOVE, GR_VERB_DELETE, GR_VERB_EXPIRE, GR_VERB_PERSIST}};
     enum gr_type type = key == SIM_TX_HASH ? GR_TYPE_HASH : GR_TYPE_STRING;
     if (key == SIM_TX_MIXED)
-        type = all->paged ? GR_TYPE_SET : GR_TYPE_HASH + below(all, 3);
+        type = GR_TYPE_HASH + below(all, 3);
+    if (key == SIM_TX_MIXED && type == GR_TYPE_HASH && all->paged) // a section has one type
+        type = GR_TYPE_SET;
     if (type == GR_TYPE_SET && all->sorted)
         type = GR_TYPE_ZSET;
-    bool is_paged = all->paged && type != GR_TYPE_STRING; // its deletion would not be atomic
-    enum gr_verb verb = verbs[type][below(all, is_paged ? 5 : 8)];
+    enum gr_verb verb = verbs[type][below(all, 8)];
     struct sim_tx_step *step =
         add(op, key, key == SIM_TX_REGISTER && verb == GR_VERB_ADD ? GR_VERB_SET : verb);
     step->type = type;
     step->name = type == GR_TYPE_STRING ? 0 : (int)below(all, SIM_TX_NAMES);
     step->number = 1 + below(all, 1000000);
+    step->trims = step->verb == GR_VERB_POP && type == GR_TYPE_ZSET && step->number % 2 == 0;
     bool sets = step->verb == GR_VERB_SET;
     step->nx = (sets || step->verb == GR_VERB_INSERT) && below(all, 3) == 0;
     step->want_old = sets && !step->nx && (!op->block || below(all, 2) == 0);
@@ -214,7 +216,7 @@ static void draw(struct sim *sim, struct sim_tx_op *op)
     } else if (kind == READ_KEY) {
         add_read(op, draw_key(all));
     } else if (kind == PLAIN_SET) {
-        draw_plain_set(sim, op, all->paged ? SIM_TX_REGISTER : draw_key(all));
+        draw_plain_set(sim, op, draw_key(all));
     } else if (kind == BLOCK || kind == BARRIER) {
         draw_block(sim, op, kind == BARRIER);
     } else if (kind == MOVE) {
@@ -277,11 +279,15 @@ static void send_step(struct sim *sim, struct sim_tx_op *op, int index)
         .last = step->last,
         .add = step->verb == GR_VERB_ADD ? GR_ADD_WHOLE : GR_ADD_NOTHING,
         .amount = step->number * GR_NUMBER_ONE,
-        .limit = step->verb == GR_VERB_POP};
+        .limit = step->verb == GR_VERB_POP && !step->trims};
     struct gr_section section = gr_section_all(GR_ORDER_PLACE);
     bool pops = step->op == GR_OP_UPDATE && step->verb == GR_VERB_POP;
     if (pops && step->type == GR_TYPE_ZSET)
         section = gr_section_first(1, false);
+    if (pops && step->trims) { // the core continues a single command by itself
+        section.stop = -2;
+        section.limit = !op->block && sim->spoken ? 1 : section.limit;
+    }
     if (pops)
         request.scope.section = &section;
     bool is_collection =

@@ -45,6 +45,7 @@ struct sim_tx_step {
     int name;
     int64_t number, ttl_ms;
     bool nx, want_old, last, whole;
+    bool trims; // a POP of a sorted set that leaves only the best member
     // How the step depends on the reply to the first step.
     enum { SIM_ALWAYS, SIM_IF_NEW, SIM_IF_STRING, SIM_IF_UNCHANGED } condition;
     enum { SIM_UNSENT, SIM_SENT, SIM_ANSWERED, SIM_SKIPPED } state;
@@ -107,7 +108,7 @@ struct sim_transactions {
     uint32_t kinds, hot, pace_us; // bits of the kinds of operations in use; share of the hot key
     enum sim_tx_key hot_key;
     bool sorted; // the set is a sorted set
-    bool paged;  // the collections are, so no client deletes one
+    bool paged;  // the collections are, so they are read as sections
     uint64_t attempts;
     int digits[1 + SIM_TX_NAMES];
     int64_t used_ns[SIM_TX_KEYS];       // when an operation on the key last ended

@@ -48,7 +48,6 @@ struct sim_typed_op {
     struct sim_typed_set saw; // the writes that it has read
     struct gr_record state;   // its last read
     int winner;               // the SET whose value its last read showed, if it showed one
-    bool paged;               // its last read was of a paged key, whose hidden types stay (value-4)
     bool read;                // it has,
     enum gr_type shown;       // and this is what the key was
     uint64_t present_at[SIM_TYPED_NAMES]; // when the disks were last found to have it

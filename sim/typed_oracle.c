@@ -22,7 +22,7 @@
 // typed_losses.c excuses the single writes and removals that a fault has destroyed.
 #include <stdio.h>
 
-#include "core/data/pages.h"
+#include "core/data/change.h"
 #include "sim/world.h"
 
 // Of each command the names under which a record has it. False: typed_oracle-2.
@@ -107,16 +107,63 @@ void sim_typed_expires(struct sim *sim, const struct gr_key *key)
     typed->expired = typed->count;
 }
 
+// The siblings of the element that the context covers.
+static struct gr_record covered_part(
+    struct gr_arena *arena, const struct gr_record *row, const struct gr_context *context)
+{
+    struct gr_sibling *sibling = gr_arena_array(arena, struct gr_sibling, row->count);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < row->count; i++)
+        if (gr_context_covers(context, &row->sibling[i].dot))
+            sibling[count++] = row->sibling[i];
+    return (struct gr_record){.sibling = count > 0 ? sibling : NULL, .count = count};
+}
+
+// change-5. A clear of a paged key has seen what its context covers, although it has not read it.
+static struct gr_record with_unread(
+    struct sim *sim, const struct gr_key *key, const struct gr_record *read)
+{
+    struct gr_arena *arena = &sim->oracle.arena;
+    struct gr_record unread = GR_RECORD_NOTHING;
+    for (int n = 0; n < sim->node_count; n++) {
+        struct gr_record stored = GR_RECORD_NOTHING;
+        if (sim_disk_read(&sim->node[n].disk, key, arena, &stored) != GR_OK)
+            continue;
+        struct gr_element *element =
+            gr_arena_array(arena, struct gr_element, gr_record_elements(&stored));
+        for (uint32_t i = 0; i < gr_record_elements(&stored); i++) {
+            element[i] = stored.folder->element[i];
+            bool was_read =
+                !gr_record_empty(gr_folder_find(read, element[i].type, element[i].name));
+            element[i].record = was_read ? GR_RECORD_NOTHING
+                                         : covered_part(arena, &element[i].record, &read->context);
+        }
+        struct gr_record more = {
+            .folder = gr_folder_make(arena, element, gr_record_elements(&stored), NULL)};
+        unread = gr_record_merge(arena, &unread, &more);
+    }
+    struct gr_record all = gr_folder_without_rest(arena, read);
+    all.context = GR_CONTEXT_NOTHING;
+    all = gr_record_merge(arena, &all, &unread);
+    all.context = read->context;
+    return all;
+}
+
 void sim_typed_saw(struct sim *sim, const struct gr_request *request, const struct gr_result *read)
 {
     struct sim_typed *typed = &sim->typed;
     if (request->verb == GR_VERB_PURGE && read->value.due)
         sim_typed_expires(sim, &request->key);
-    if (request->ticket < TYPED_TICKET)
+    if (request->ticket < TYPED_TICKET ||
+        (request->verb == GR_VERB_PURGE && request->scope.section == NULL))
         return;
     int number = (int)(request->ticket - TYPED_TICKET);
     struct sim_typed_op *op = &typed->op[number];
-    struct sim_typed_set saw = sim_typed_decode(typed, op->key, read->merged);
+    bool clears = op->verb == GR_VERB_SET || op->verb == GR_VERB_DELETE || read->value.due;
+    struct gr_record state = *read->merged;
+    if (clears && gr_record_is_part(&state) && gr_change_is_covered(&state))
+        state = with_unread(sim, &request->key, read->merged);
+    struct sim_typed_set saw = sim_typed_decode(typed, op->key, &state);
     if (saw.unsound)
         sim_oracle_fail(&sim->oracle, "typed %d reads a sum that no increments make", number);
     for (int i = 0; i < typed->count; i++)
@@ -125,9 +172,8 @@ void sim_typed_saw(struct sim *sim, const struct gr_request *request, const stru
     if (op->verb == GR_VERB_ADD && op->key != SIM_KEY_MIXED)
         return; // it replaces nothing
     op->read = true;
-    op->state = gr_record_copy(&sim->oracle.arena, read->merged, false);
+    op->state = gr_record_copy(&sim->oracle.arena, &state, false);
     op->shown = read->value.type;
-    op->paged = gr_record_is_paged(read->merged);
     const struct gr_sibling *winner = gr_record_winner(read->merged);
     op->winner = winner == NULL ? -1 : (int)(winner->origin.id.number & ~GR_ORIGIN_CONDITIONAL);
 }
@@ -136,10 +182,11 @@ void sim_typed_saw(struct sim *sim, const struct gr_request *request, const stru
 void sim_typed_writing(struct sim *sim, const struct gr_store_write *write)
 {
     struct sim_typed *typed = &sim->typed;
-    if (!typed->on || write->record == NULL ||
-        !gr_key_equal(&write->key, &typed->key[SIM_KEY_MIXED]))
+    const struct gr_record *record = write->hint_pending ? &write->hint->record : write->record;
+    const struct gr_key *key = write->hint_pending ? &write->hint->key : &write->key;
+    if (!typed->on || record == NULL || !gr_key_equal(key, &typed->key[SIM_KEY_MIXED]))
         return;
-    struct gr_record string = {.sibling = write->record->sibling, .count = write->record->count};
+    struct gr_record string = {.sibling = record->sibling, .count = record->count};
     struct sim_typed_set there = sim_typed_decode(typed, SIM_KEY_MIXED, &string);
     for (int i = 0; i < typed->count; i++) {
         if (!typed->op[i].ticketed || typed->op[i].counted || there.names[i] == 0)
@@ -259,7 +306,7 @@ static struct fate find_fate(const struct sim_typed *typed, int number, int name
         // A plain SET reads nothing: it has seen at most what began before it ended.
         if (by->verb == GR_VERB_SET && !by->nx && by->armed && (by->over == 0 || number < by->over))
             fate.unread = SIM_EXCUSED_OVERWRITE;
-        if (saw && by->done && (!by->paged || replaces_shown(by, write, number, name)))
+        if (saw && by->done)
             note_removal(&fate, by, number, name);
     }
     return fate;

@@ -4,7 +4,7 @@
 
 #include "base/base.h"
 
-enum { GR_SORT_ITEM_BYTES_MAX = 64 };
+enum { GR_SORT_ITEM_BYTES_MAX = 72 };
 
 // Like qsort. It is not stable.
 void gr_sort(void *items, size_t count, size_t size, int (*compare)(const void *a, const void *b));

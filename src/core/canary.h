@@ -226,6 +226,7 @@
     X(RESULT_UNLIMITED, "result-unlimited", "no size limit applies to a transaction")              \
     X(MARKER_LOST, "marker-lost", "a TTL update removes the marker of a restore")                  \
     X(VALUES_UNCOUNTED, "values-uncounted", "a read loads values without reserving memory")        \
+    X(UNLEARNED_KEPT, "unlearned-kept", "a flush spares the elements whose dots no clock has")     \
     X(HEAD_REMOVES, "head-removes", "a repaired head removes the elements of an unpaged key")      \
     X(OWN_STRING_UNREAD, "own-string-unread", "a coordinator ignores its own counter share")       \
     X(PAGED_CACHED, "paged-cached", "a paged key is cached without its page table")                \

@@ -59,10 +59,11 @@ struct gr_partition {
     // reach before one of them can go (sweep.c).
     struct gr_dot *awaited;
     uint32_t awaited_count, awaited_capacity;
-    struct gr_floors floors; // owned; whether this node has the partition or not
-    uint64_t floor_hash;     // gr_floor_hash of them
-    bool unswept;            // some row may be below one
-    struct gr_clock tray;    // dots of the hints that were kept since there last was none
+    struct gr_floors floors;   // owned; whether this node has the partition or not
+    uint64_t floor_hash;       // gr_floor_hash of them
+    bool unswept;              // some row may be below one
+    struct gr_clock unlearned; // floors-4
+    struct gr_clock tray;      // dots of the hints that were kept since there last was none
     enum gr_cached cached;
     bool strippable;                // it has, or what is awaited is not known
     struct gr_instant complete;     // repair/lag.c; 0: unknown

@@ -363,6 +363,8 @@ bool gr_node_shows(const struct gr_node *node, uint32_t partition);
 bool gr_node_has_voters(const struct gr_node *node);
 // Every owner is linked and, as far as it knows, holds all that it owns.
 bool gr_node_has_all_voters(const struct gr_node *node);
+// How many elements of a key one write may change now.
+uint32_t gr_node_write_elements(const struct gr_node *node);
 bool gr_node_is_founded(const struct gr_node *node);
 // What changes hands here (§4.9): partitions that it owns and does not hold yet, those that it owns
 // and did not own before the last ring, and those that it has and does not own any more.

@@ -157,6 +157,12 @@ static bool is_enough(const struct gr_node *node, const struct gr_preference *li
     return gr_need_met(&need, list->held);
 }
 
+uint32_t gr_node_write_elements(const struct gr_node *node)
+{
+    bool is_wide = gr_node_has_large_keys(node) && GR_RULE(node, WRITE_SPLIT);
+    return is_wide ? node->config.write_elements : node->config.batch_elements;
+}
+
 bool gr_node_has_voters(const struct gr_node *node)
 {
     for (uint32_t p = 0; p < node->ring->partitions; p++) {

@@ -138,7 +138,7 @@ static void prepare(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     cmd->error = gr_bytes(NULL, 0);
     cmd->err = GR_OK;
-    cmd->failed = cmd->barrier = cmd->writes = cmd->takes = false;
+    cmd->failed = cmd->barrier = cmd->writes = cmd->takes = cmd->has_batches = false;
     cmd->ask = (struct gr_request){0};
     cmd->key = NULL;
     cmd->value = NULL;
@@ -167,7 +167,8 @@ static void prepare(struct gr_redis *session, struct gr_redis_command *cmd)
         cmd->total = cmd->key_count = 0;
         return;
     }
-    cmd->barrier = (cmd->spec->flags & GR_REDIS_BARRIER) || cmd->key_count > LARGE_KEYS;
+    cmd->barrier =
+        (cmd->spec->flags & GR_REDIS_BARRIER) || cmd->key_count > LARGE_KEYS || cmd->has_batches;
     cmd->writes = cmd->spec->flags & GR_REDIS_WRITE;
     cmd->takes = cmd->takes || (cmd->spec->flags & GR_REDIS_TAKES);
 }
@@ -211,7 +212,7 @@ static bool in_conflict(const struct gr_redis *session, const struct gr_redis_co
 
 static bool begins_transaction(const struct gr_redis_command *cmd)
 {
-    return !cmd->inner && (cmd->spec->flags & GR_REDIS_ATOMIC);
+    return !cmd->inner && ((cmd->spec->flags & GR_REDIS_ATOMIC) || cmd->has_batches);
 }
 
 static bool may_start(struct gr_redis *session, struct gr_redis_command *cmd)

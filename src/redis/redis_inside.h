@@ -140,10 +140,11 @@ struct gr_redis_command {
     bool ends;    // the connection ends with this reply
     bool refused; // `error` is the reply
     bool barrier, writes, takes;
-    bool inner;     // of a transaction
-    bool called;    // by a script, which is given the reply
-    bool denied;    // it has failed for its condition
-    bool essential; // if it fails, its transaction fails
+    bool inner;       // of a transaction
+    bool called;      // by a script, which is given the reply
+    bool denied;      // it has failed for its condition
+    bool has_batches; // it writes its key with several requests, so it needs a transaction
+    bool essential;   // if it fails, its transaction fails
     uint32_t database;
     const struct gr_redis *session;
     bool wrote, unsure; // something was written, or may have been; the latter
@@ -173,8 +174,8 @@ struct gr_redis_command {
     struct gr_redis_walk *walk;       // redis_scan.c
     struct gr_redis_members *members; // redis_sets.c: of call i
     union {
-        struct gr_redis_move *move;          // redis_move.c
-        const struct gr_backup_entry *entry; // redis_backup.c
+        struct gr_redis_move *move; // redis_move.c
+        struct gr_redis_load *load; // redis_backup.c
     };
     struct gr_redis_steps *steps;   // redis_collect.c: of call i,
     struct gr_request *rest;        // and the names that are not sent yet

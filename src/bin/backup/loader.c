@@ -2,7 +2,8 @@
 //
 //   loader-1  Entries are sent in batches. Each is sent again until it is acknowledged, which is harmless
 //       (restore-1).
-//   loader-2  The parts of a large key are sent one at a time, so the last part never overtakes another.
+//   loader-2  The parts of a large key are sent together as far as they fit one write (redis_backup-3). Those
+//       commands are sent one at a time, so the last part never overtakes another.
 //   loader-3  A checkpoint is saved only when everything before it was acknowledged.
 //   loader-4  An entry that expires on its way replaces nothing, so a mirror deletes the old value.
 //
@@ -14,6 +15,7 @@ enum { BATCH_ENTRIES = 4096, BATCH_BYTES = 1 << 20, PIECES_MAX = 8 };
 struct gr_queued {
     size_t at, size; // in loader->entries
     bool replaces, continues, has_more;
+    uint32_t elements;
 };
 
 void gr_loader_init(struct gr_loader *loader, struct gr_target *target)
@@ -141,10 +143,23 @@ int gr_loader_flush(struct gr_loader *loader)
     return GR_EXIT_OK;
 }
 
+// loader-2. The entry is the next part of the last command, and both fit one write.
+static bool fits_last(const struct gr_loader *loader, const struct gr_backup_entry *entry)
+{
+    const struct gr_queued *last = loader->count == 1 ? loader->queued : NULL;
+    if (!entry->continues || last == NULL || !last->has_more)
+        return false;
+    size_t bytes = last->size;
+    for (uint32_t i = 0; i < entry->count; i++)
+        bytes += entry->item[i].name.size + entry->item[i].value.size;
+    return last->elements + entry->count <= loader->target->load_elements &&
+           bytes <= GR_WRITE_BYTES;
+}
+
 int gr_loader_add(struct gr_loader *loader, const struct gr_backup_entry *entry, bool replaces)
 {
-    bool is_part = entry->continues || entry->has_more;
-    int code = is_part && !entry->continues ? gr_loader_flush(loader) : GR_EXIT_OK; // loader-2
+    bool is_part = entry->continues || entry->has_more, joins = fits_last(loader, entry);
+    int code = is_part && !joins ? gr_loader_flush(loader) : GR_EXIT_OK; // loader-2
     if (code != GR_EXIT_OK || (entry->continues && loader->drops_parts))
         return code;
     const char *why = gr_target_refuses(loader->target, entry);
@@ -155,10 +170,15 @@ int gr_loader_add(struct gr_loader *loader, const struct gr_backup_entry *entry,
     size_t at = loader->entries.size;
     gr_backup_entry_write(&loader->entries, entry);
     gr_assert(!loader->entries.bad);
-    loader->queued[loader->count++] = (struct gr_queued){
-        at, loader->entries.size - at, replaces, entry->continues, entry->has_more};
+    if (!joins)
+        loader->queued[loader->count++] =
+            (struct gr_queued){.at = at, .replaces = replaces, .continues = entry->continues};
+    struct gr_queued *queued = &loader->queued[loader->count - 1];
+    queued->size = loader->entries.size - queued->at;
+    queued->has_more = entry->has_more;
+    queued->elements += entry->count;
     bool is_full = loader->count == BATCH_ENTRIES || loader->entries.size >= BATCH_BYTES;
-    return is_part || is_full ? gr_loader_flush(loader) : GR_EXIT_OK;
+    return !entry->has_more && (is_part || is_full) ? gr_loader_flush(loader) : GR_EXIT_OK;
 }
 
 int gr_loader_save(struct gr_loader *loader, struct gr_checkpoint *checkpoint, uint64_t keys)

@@ -66,6 +66,7 @@ struct gr_target {
     int member_count, next_member;
     char id[33];
     int64_t w, databases, value_max;
+    int64_t load_elements;       // of one GR.LOAD with several parts; 0: it takes only one
     int64_t clock_ms;            // the cluster's time minus gr_report_now_ms
     int64_t patience_ms;         // for which a failing command is repeated
     int64_t failing_since_ms;    // 0: the latest command has succeeded

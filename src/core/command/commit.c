@@ -66,6 +66,7 @@ static void on_committed(struct gr_node *node, const struct gr_asker *asker,
         tx->lost |= result->err != GR_OK;
     } else {
         tx->wrote |= result->outcome != GR_REJECTED;
+        tx->primaries = GR_MIN(tx->primaries, result->primaries);
         gr_commit_acked(node, tx->call.id, key->write, result->acks, result->durable);
         if (result->err != GR_OK && tx->error.err == GR_OK)
             tx->error = (struct gr_result){.outcome = result->outcome,

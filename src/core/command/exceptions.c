@@ -10,6 +10,8 @@
 //       (transaction-8).
 //   exceptions-4  If the exceptions do not fit one write, a second pass removes all elements by name, with one
 //       commit for each read. The step itself then removes the TTL (change-6).
+//   exceptions-5  From the first such commit on, the step behaves as if it had found the key, even if it loses the
+//       lock and begins again. Its failure is then INDETERMINATE.
 //
 //   COLLECTS -> done
 //      '-too many-> (VERIFIES ->) REMOVES -> done
@@ -18,8 +20,6 @@
 #include "base/sort.h"
 #include "core/command/transaction.h"
 #include "core/data/pages.h"
-
-enum { READ_BYTES = GR_BATCH_BYTES / 2 };
 
 struct gr_exceptions {
     struct gr_arena arena;
@@ -54,25 +54,20 @@ void gr_exceptions_begin(
     gr_assert(key->exceptions == NULL && gr_record_is_paged(state));
     gr_probe(&node->probes, GR_PROBE_CLEAR_SCANNED);
     struct gr_exceptions *scan = key->exceptions = gr_hook_memory(NULL, sizeof *scan);
-    *scan = (struct gr_exceptions){.reads = 1,
+    *scan = (struct gr_exceptions){
+        .reads = GR_PAGES / gr_pages_per_read(&key->copy.census, node->config.batch_elements),
         .is_due = gr_value_of(&node->scratch, state, tx->tag.time).due,
         .verifies = key->was_read && key->has_digest && GR_RULE(node, CHANGE_UNNOTICED)};
     struct gr_record head = gr_folder_part(&node->scratch, state, &(struct gr_scope){0});
     scan->head = gr_record_copy(&scan->arena, &head, false);
     scan->context =
         gr_draft_known(&scan->arena, &(struct gr_record){.context = scan->head.context}).context;
-    const struct gr_census *all = &key->copy.census;
-    while (scan->reads < GR_PAGES && (all->rows / scan->reads > node->config.batch_elements / 2 ||
-                                         all->bytes / scan->reads > READ_BYTES))
-        scan->reads *= 2;
 }
 
 static struct gr_scope next_scope(struct gr_arena *arena, const struct gr_exceptions *scan)
 {
-    struct gr_section section = gr_section_all(GR_ORDER_ROWS);
-    section.from.rank = GR_PLACES / scan->reads * scan->next;
-    section.to.rank = section.from.rank + GR_PLACES / scan->reads;
-    return (struct gr_scope){.section = gr_section_copy(arena, &section)};
+    uint32_t width = GR_PAGES / scan->reads;
+    return gr_pages_scope(arena, scan->next * width, (scan->next + 1) * width);
 }
 
 static int by_name(const void *a, const void *b)
@@ -168,15 +163,23 @@ static void remove_all(struct gr_node *node, struct gr_transaction *tx, struct g
     struct gr_record removal = gr_change_clear(arena, &part, 0);
     struct gr_result saw = {
         .merged = &part, .now = tx->tag.time, .value.due = key->exceptions->is_due};
-    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_SAW,
-                           .ticket = request->ticket,
-                           .result = &saw,
-                           .command = &(struct gr_command){.request = *request}});
+    struct gr_command command = {.request = *request};
+    if (saw.value.due) // this removal stands, whatever becomes of the step
+        command.request = (struct gr_request){.verb = GR_VERB_PURGE, .key = request->key};
+    gr_node_emit(node,
+        &(struct gr_effect){
+            .type = GR_EFFECT_SAW, .ticket = request->ticket, .result = &saw, .command = &command});
     gr_transaction_drop_copy(node, tx, key);
     gr_working_load(&key->copy, arena, &GR_RECORD_NOTHING, &GR_SCOPE_ALL, false);
     gr_transaction_change(node, tx, key, request, &removal, false);
-    request->essential |= !key->exceptions->is_due;
     tx->wanted = GR_MAX(tx->wanted, GR_ROUND_KEEP);
+    if (key->exceptions->is_due || key->has_removed)
+        return;
+    key->has_removed = request->essential = true; // exceptions-5
+    request->xx = false;
+    if (request->keep_ttl)
+        request->expires = gr_value_of(arena, &key->exceptions->head, tx->tag.time).expires;
+    request->keep_ttl = false;
 }
 
 // The elements of the pages that were asked for, with the key context. The read may have all of the key.

@@ -103,6 +103,7 @@ static void on_end(struct gr_node *node, struct solo *solo, const struct gr_resu
     }
     if (result.err == GR_OK) {
         result.acks = end->acks;
+        result.primaries = end->primaries;
         result.durable = end->durable;
     }
     if (result.err == GR_ERR_PARTIAL_COMMIT)

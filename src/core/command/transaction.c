@@ -379,7 +379,12 @@ static void finish_step(struct gr_node *node, struct gr_transaction *tx, struct 
                                .ticket = request->ticket,
                                .result = &decision->read,
                                .command = &(struct gr_command){.request = *request}});
+    if (key->has_removed && decision->result.err == GR_OK) { // exceptions-5
+        decision->result.existed = decision->result.written = true;
+        decision->result.integer |= request->verb == GR_VERB_DELETE;
+    }
     key->scans = 0;
+    key->has_removed = false;
     tell(node, tx, request, asker, decision->result); // it borrows from the unchanged copy
     if (changes) {
         gr_transaction_note_excess(key, decision);
@@ -503,6 +508,7 @@ static void end(struct gr_node *node, struct gr_transaction *tx, const struct st
         struct gr_acks least = gr_commit_acks(tx);
         result.written = true;
         result.acks = least.acks;
+        result.primaries = tx->primaries;
         result.durable = least.durable;
     }
     node->stats.commits += commits && !result.aborted;
@@ -643,6 +649,7 @@ static struct gr_transaction *begin(struct gr_node *node, const struct gr_transa
         node, GR_CALL_TRANSACTION, sizeof *tx, &(struct gr_asker){0}, node->config.write_timeout);
     tx->tag = *tag;
     tx->w = node->config.w;
+    tx->primaries = GR_REPLICAS_MAX;
     gr_map_insert(&node->transactions, &tx->by_number, tag->number);
     return tx;
 }

@@ -72,6 +72,7 @@ struct gr_used_key {
     uint64_t digest; // transaction-8: of the elements that it has read
     bool has_digest;
     bool has_changed;         // another writer has changed them since
+    bool has_removed;         // exceptions-5
     uint8_t scans;            // that its first step has begun
     size_t accounted;         // bytes that node->memory counts for it
     size_t weight;            // its part of the transaction's
@@ -125,6 +126,7 @@ struct gr_transaction {
     bool ordered, paced;
     bool sends_last;        // commit-6: the other keys are written
     bool lost;              // a lock of an unchanged key was lost
+    uint8_t primaries;      // the fewest owners that have acknowledged one of its writes
     struct gr_result error; // of the round's first failed write
     uint32_t next_clean, in_flight;
     size_t bytes_in_flight;

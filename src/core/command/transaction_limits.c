@@ -15,9 +15,8 @@ enum { WEIGHT_MAX = 64 << 20, COPY_BYTES = 640, ELEMENT_BYTES = 96 };
 
 bool gr_transaction_fits_write(const struct gr_node *node, size_t elements, size_t bytes)
 {
-    bool is_wide = gr_node_has_large_keys(node) && GR_RULE(node, WRITE_SPLIT);
-    uint32_t most = is_wide ? node->config.write_elements : node->config.batch_elements;
-    return elements <= most + 1 && bytes <= GR_WRITE_BYTES; // with the expiry time
+    return elements <= gr_node_write_elements(node) + 1 &&
+           bytes <= GR_WRITE_BYTES; // with the expiry time
 }
 
 bool gr_transaction_fits_draft(

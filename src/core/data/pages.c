@@ -37,12 +37,21 @@ uint32_t gr_page_of(struct gr_bytes name)
     return (uint32_t)(gr_place_of(name) >> PAGE_SHIFT);
 }
 
-struct gr_scope gr_page_scope(struct gr_arena *arena, uint32_t page)
+uint32_t gr_pages_per_read(const struct gr_census *all, uint32_t batch_elements)
 {
-    gr_assert(page < GR_PAGES);
+    uint32_t reads = 1;
+    while (reads < GR_PAGES &&
+           (all->rows / reads > batch_elements / 2 || all->bytes / reads > GR_BATCH_BYTES / 2))
+        reads *= 2;
+    return GR_PAGES / reads;
+}
+
+struct gr_scope gr_pages_scope(struct gr_arena *arena, uint32_t first, uint32_t end)
+{
+    gr_assert(first < end && end <= GR_PAGES);
     struct gr_section section = gr_section_all(GR_ORDER_ROWS);
-    section.from.rank = (uint64_t)page << PAGE_SHIFT;
-    section.to.rank = (uint64_t)(page + 1) << PAGE_SHIFT;
+    section.from.rank = (uint64_t)first << PAGE_SHIFT;
+    section.to.rank = (uint64_t)end << PAGE_SHIFT;
     return (struct gr_scope){.section = gr_section_copy(arena, &section)};
 }
 

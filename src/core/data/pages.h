@@ -33,8 +33,14 @@ static inline struct gr_sum gr_pages_sum(const struct gr_record *entry)
 }
 
 uint32_t gr_page_of(struct gr_bytes name);
-// The scope of one page. Its section is in `arena`.
-struct gr_scope gr_page_scope(struct gr_arena *arena, uint32_t page);
+// How many pages of such a key make about half a batch: a power of two.
+uint32_t gr_pages_per_read(const struct gr_census *all, uint32_t batch_elements);
+// The scope of the pages from `first` to before `end`, or of one page. Its section is in `arena`.
+struct gr_scope gr_pages_scope(struct gr_arena *arena, uint32_t first, uint32_t end);
+static inline struct gr_scope gr_page_scope(struct gr_arena *arena, uint32_t page)
+{
+    return gr_pages_scope(arena, page, page + 1);
+}
 
 // Adds the elements that a stored record has to the table, or takes them out.
 void gr_pages_add(struct gr_pages *pages, const struct gr_key *key, const struct gr_record *stored);

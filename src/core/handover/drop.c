@@ -47,6 +47,7 @@ void gr_drop_begin(struct gr_node *node, uint32_t partition)
     gr_source_forget(p);
     p->tried_at = (struct gr_instant){0};
     p->awaited_count = 0;
+    gr_clock_deinit(&p->unlearned);
     p->strippable = p->hashed = false;
     const struct gr_clock_row *const *gone;
     uint32_t count = gr_clock_blank(&node->scratch, &p->clock, &gone);

@@ -66,6 +66,8 @@ static void next_leftover(struct gr_node *node)
         if (!p->strippable)
             continue;
         p->strippable = false;
+        if (gr_clock_includes(&p->clock, &p->unlearned)) // floors-4
+            gr_clock_deinit(&p->unlearned);
         p->awaited_count = 0; // whatever stays says again what it waits for
         node->sweep_left--;
         node->sweep_phase = GR_SWEEP_LEFTOVER;

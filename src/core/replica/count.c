@@ -138,7 +138,7 @@ static struct gr_record combine(
 {
     const struct gr_record *read = &op->draw.shares;
     bool is_paged = gr_record_is_paged(own) || gr_record_is_paged(read);
-    if (!is_paged || gr_record_empty(read))
+    if (!is_paged || gr_record_empty(read) || !gr_node_has_large_keys(node))
         return gr_record_merge(&node->scratch, own, read);
     const struct gr_record *base = gr_record_is_paged(own) == gr_record_is_paged(read) ||
                                            !gr_context_includes(&own->context, &read->context)

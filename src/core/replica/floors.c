@@ -9,6 +9,8 @@
 //   floors-3  Until a partition has been purged (`swept`, repair/clear.c), an element summary may
 //       count elements that are below a watermark. Keys are read whole during that time, unless they
 //       are paged (steps-3).
+//   floors-4  A clock does not learn the dot of an element from repair (pages-5). After corruption on all
+//       replicas no clock has that dot. Such dots are therefore kept for flushes, like those of hints.
 //
 // Owns: the watermarks of each partition, and its `tray` (the dots of the hints stored for it).
 // Limits: per partition, one clock for each bucket that was ever flushed.
@@ -105,6 +107,14 @@ void gr_floors_tray(struct gr_node *node, const struct gr_hint *hint)
     node->trayed = true;
 }
 
+void gr_floors_note_unlearned(struct gr_partition *p, const struct gr_record *stored)
+{
+    for (struct gr_siblings all = {.of = stored}; gr_siblings_next(&all);)
+        if (all.in != NULL && !gr_context_empty(&all.in->record.context) &&
+            !gr_clock_has(&p->clock, &all.at->dot))
+            (void)gr_clock_add(&p->unlearned, &all.at->dot);
+}
+
 void gr_floors_tray_empty(struct gr_node *node)
 {
     for (uint32_t p = 0; p < node->ring->partitions && node->trayed; p++)
@@ -118,6 +128,7 @@ void gr_floors_deinit(struct gr_node *node)
     gr_floors_tray_empty(node);
     for (uint32_t p = 0; p < node->ring->partitions; p++) {
         struct gr_floors *floors = &node->partition[p].floors;
+        gr_clock_deinit(&node->partition[p].unlearned);
         for (uint32_t i = 0; i < floors->count; i++) {
             gr_clock_deinit(&floors->floor[i].below);
             gr_hook_memory((void *)floors->floor[i].bucket.data, 0);

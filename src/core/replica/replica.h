@@ -463,6 +463,8 @@ void gr_floors_raise(struct gr_node *node, const struct gr_floors *floors, bool 
 void gr_floors_swept(struct gr_node *node, uint32_t partition);
 // A hint is kept; none is any more.
 void gr_floors_tray(struct gr_node *node, const struct gr_hint *hint);
+// floors-4.
+void gr_floors_note_unlearned(struct gr_partition *p, const struct gr_record *stored);
 void gr_floors_tray_empty(struct gr_node *node);
 void gr_floors_deinit(struct gr_node *node);
 

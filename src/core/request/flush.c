@@ -93,6 +93,8 @@ static struct gr_message books(struct gr_node *node, uint64_t id, bool trays)
         clock[count] = trays && shows && gr_holder_owns(node, at) ? (struct gr_clock){0} : p->clock;
         if (trays && p->tray.count > 0 && GR_RULE(node, NO_TRAYS))
             join(&node->scratch, &clock[count], &p->tray);
+        if (trays && p->unlearned.count > 0 && GR_RULE(node, UNLEARNED_KEPT)) // floors-4
+            join(&node->scratch, &clock[count], &p->unlearned);
         if (clock[count].count > 0 &&
             (!GR_RULE(node, FLOOR_BASES) || !GR_RULE(node, FLOOR_HIGHEST)))
             clock[count] = without_gaps(node, &clock[count]);

@@ -11,15 +11,15 @@
 //   get_recount-3  The base is the replica that lacks the fewest elements. If each lacks more than one
 //       read can name, the result is GR_ERR_DIVERGED until repair has caught up.
 //
-//   TABLES -> PAGES, one read for each page that differs -> LAST -> answered
-//      ^---------'-- an owner has failed, or the base has changed --'
+//   TABLES -> PAGES, reads of the pages that differ -> LAST -> answered
+//      ^-- an owner has failed, or the base has changed --'
 //
-// Owns: the names, in the call's arena. Limits: batch_elements names per replica; ATTEMPTS_MAX attempts;
-// LONG_MAX_COUNT recounts of more than FEW_PAGES pages at a time, which leaves time for repair.
+// Owns: the names, in the call's arena. Limits: GR_BATCH_ELEMENTS names per replica; ATTEMPTS_MAX attempts;
+// LONG_MAX_COUNT recounts of more than FEW_READS reads at a time, which leaves time for repair.
 #include "core/data/pages.h"
 #include "core/request/get.h"
 
-enum { ATTEMPTS_MAX = 3, FEW_PAGES = 16, LONG_MAX_COUNT = 16 };
+enum { ATTEMPTS_MAX = 3, FEW_READS = 16, LONG_MAX_COUNT = 16 };
 
 // What one replica lacks.
 struct lack {
@@ -37,7 +37,7 @@ struct attempt {
     uint8_t base, type;
     bool is_void; // it must be repeated
     bool differs[GR_PAGES];
-    uint32_t page;
+    uint32_t page, width; // the next one; how many one read may cover
     struct lack lack[GR_REPLICAS_MAX];
 };
 
@@ -63,13 +63,16 @@ static void compare_tables(struct attempt *now, const struct gr_get *get)
     now->is_void = now->owners == 0;
     const uint64_t *first = NULL;
     bool all = false;
+    now->width = GR_PAGES;
     for (int i = 0; i < get->list.n; i++) {
+        struct gr_census census = gr_folder_census(&get->record[i]);
+        now->width = GR_MIN(now->width, gr_pages_per_read(&census, GR_BATCH_ELEMENTS));
         for (uint32_t k = 0; k < gr_record_elements(&get->hints[i]); k++)
             now->differs[gr_page_of(get->hints[i].folder->element[k].name)] = true;
         if (!(now->owners >> i & 1))
             continue;
         const uint64_t *digest = get->extras == NULL ? NULL : get->extras->digest[i];
-        now->lack[i].digest = gr_folder_census(&get->record[i]).digest;
+        now->lack[i].digest = census.digest;
         first = first == NULL ? digest : first;
         all |= digest == NULL;
         for (int k = 0; k < get->list.n; k++) // a hint may remove elements without naming them
@@ -91,11 +94,10 @@ static bool has_same_siblings(const struct gr_element *a, const struct gr_elemen
 }
 
 // False: there are too many.
-static bool add_name(
-    const struct gr_node *node, struct gr_arena *arena, struct lack *lack, struct gr_bytes name)
+static bool add_name(struct gr_arena *arena, struct lack *lack, struct gr_bytes name)
 {
     lack->bytes += name.size;
-    if (lack->count >= node->config.batch_elements || lack->bytes > GR_BATCH_BYTES)
+    if (lack->count >= GR_BATCH_ELEMENTS || lack->bytes > GR_BATCH_BYTES)
         return false;
     if (lack->count == lack->capacity) {
         lack->capacity = 2 * lack->capacity + 8;
@@ -120,7 +122,7 @@ static void compare_page(struct gr_node *node, struct recount *recount, const st
         if (any->type == GR_TYPE_END || has_same_siblings(both.a, both.b))
             continue;
         now->type = now->type == GR_TYPE_NONE ? (uint8_t)any->type : now->type;
-        if (any->type == now->type && !add_name(node, &recount->call.arena, lack, any->name)) {
+        if (any->type == now->type && !add_name(&recount->call.arena, lack, any->name)) {
             now->bases &= (uint8_t) ~(1U << position); // get_recount-3
             return;
         }
@@ -270,7 +272,7 @@ static bool admit(struct gr_node *node, struct recount *recount)
     uint32_t pages = 0;
     for (uint32_t page = 0; page < GR_PAGES; page++)
         pages += recount->now.differs[page];
-    if (pages <= FEW_PAGES || recount->is_long)
+    if (pages <= FEW_READS * recount->now.width || recount->is_long)
         return true;
     recount->is_long = node->long_recounts < LONG_MAX_COUNT;
     node->long_recounts += recount->is_long;
@@ -299,7 +301,6 @@ static void on_read(struct gr_node *node, const struct gr_asker *asker,
         finish(node, recount, &answer);
         return;
     }
-    now->page += now->stage == PAGES;
     now->stage = PAGES;
     while (now->page < GR_PAGES && !now->differs[now->page])
         now->page++;
@@ -308,8 +309,11 @@ static void on_read(struct gr_node *node, const struct gr_asker *asker,
         return;
     }
     gr_probe(&node->probes, GR_PROBE_PAGE_RECOUNTED);
-    struct gr_scope page = gr_page_scope(&node->scratch, now->page);
-    start_read(node, recount, &page);
+    uint32_t first = now->page;
+    for (uint32_t page = first; page < GR_MIN(first + now->width, (uint32_t)GR_PAGES); page++)
+        now->page = now->differs[page] ? page + 1 : now->page;
+    struct gr_scope pages = gr_pages_scope(&node->scratch, first, now->page);
+    start_read(node, recount, &pages);
 }
 
 void gr_recount_start(struct gr_node *node, const struct gr_get *get)

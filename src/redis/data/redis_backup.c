@@ -3,6 +3,8 @@
 //   redis_backup-1  An entry has what clients see: a counter is its sum, and of a key with several types
 //       only the visible one is left.
 //   redis_backup-2  An entry that has expired is not loaded, and replaces nothing.
+//   redis_backup-3  One GR.LOAD may have consecutive parts of a key. They are loaded in a transaction, so a key
+//       that fits one write appears at once.
 //
 // Owns: nothing. Limits: a reply has one page, or one part of a large key.
 #include <inttypes.h>
@@ -16,7 +18,8 @@
 // False: failed.
 static bool is_allowed(struct gr_redis_command *cmd)
 {
-    if (cmd->inner)
+    const struct gr_redis *session = cmd->session;
+    if (cmd->inner && (session->transaction.block || cmd->called))
         gr_redis_fail(cmd, "ERR '%s' is not allowed in a transaction or a script", cmd->top->name);
     return !cmd->failed;
 }
@@ -242,7 +245,7 @@ GR_REDIS_RUN(gr_dump_info)
     for (size_t i = 0; i < sizeof token->cluster; i++)
         gr_text_print(&id, "%02x", token->cluster[i]);
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    gr_resp_map(&resp, 7);
+    gr_resp_map(&resp, 8);
     gr_resp_text(&resp, "cluster");
     gr_resp_bulk(&resp, gr_writer_bytes(&id));
     gr_resp_entry_integer(&resp, "time", host->wall(host->host).ms);
@@ -250,6 +253,7 @@ GR_REDIS_RUN(gr_dump_info)
     gr_resp_entry_integer(&resp, "databases", host->agreed(host->host, GR_AGREED_DATABASES));
     gr_resp_entry_integer(&resp, "value_max", host->agreed(host->host, GR_AGREED_VALUE_MAX));
     gr_resp_entry_integer(&resp, "flushes", (int64_t)(gr_node_flush_digest(node) >> 1));
+    gr_resp_entry_integer(&resp, "load_elements", gr_node_write_elements(node));
     gr_resp_text(&resp, "buckets");
     gr_resp_array(&resp, host->shared->buckets.by_id.count);
     gr_buckets_visit(&host->shared->buckets, reply_bucket, &resp);
@@ -292,9 +296,10 @@ static void ask_elements(struct gr_redis_command *cmd, const struct gr_backup_en
         .has_more = entry->has_more};
 }
 
-static void ask_sibling(struct gr_redis_command *cmd, uint16_t at)
+static void ask_sibling(
+    struct gr_redis_command *cmd, const struct gr_backup_entry *entry, uint16_t at)
 {
-    const struct gr_sibling *sibling = &cmd->entry->sibling[at];
+    const struct gr_sibling *sibling = &entry->sibling[at];
     cmd->ask.value = sibling->value;
     cmd->ask.has_metadata = sibling->has_metadata;
     cmd->ask.expires = sibling->expires;
@@ -315,6 +320,35 @@ static struct gr_bytes join_pieces(struct gr_redis_command *cmd)
     return gr_bytes(bytes, size);
 }
 
+// redis_backup-3.
+struct gr_redis_load {
+    struct gr_backup_entry entry;
+    struct gr_redis_load *next;
+};
+
+static bool is_next_part(const struct gr_backup_entry *before, const struct gr_backup_entry *part)
+{
+    return before->has_more && part->continues && part->type == before->type &&
+           gr_bytes_equal(part->bucket, before->bucket) && gr_bytes_equal(part->key, before->key) &&
+           part->count > 0 && part->count <= GR_BATCH_ELEMENTS;
+}
+
+// NULL: they are malformed.
+static struct gr_redis_load *read_entries(struct gr_redis_command *cmd)
+{
+    struct gr_reader in = gr_reader_of(join_pieces(cmd));
+    struct gr_redis_load *first = NULL, *last = NULL;
+    do {
+        struct gr_redis_load *load = gr_arena_new(&cmd->arena, struct gr_redis_load);
+        if (!gr_backup_entry_read(&in, &cmd->arena, &load->entry) ||
+            (last != NULL && !is_next_part(&last->entry, &load->entry)))
+            return NULL;
+        *(last == NULL ? &first : &last->next) = load;
+        last = load;
+    } while (!gr_reader_done(&in));
+    return first;
+}
+
 GR_REDIS_PREPARE(gr_load)
 {
     bool replaces = gr_redis_is(cmd->arg[1], "replace");
@@ -322,17 +356,17 @@ GR_REDIS_PREPARE(gr_load)
         gr_redis_fail_syntax(cmd);
     if (cmd->failed || !is_allowed(cmd))
         return;
-    struct gr_backup_entry *entry = gr_arena_array(&cmd->arena, struct gr_backup_entry, 1);
-    struct gr_reader in = gr_reader_of(join_pieces(cmd));
-    if (!gr_backup_entry_read(&in, &cmd->arena, entry) || !gr_reader_done(&in) ||
-        (entry->type == GR_TYPE_NONE && !replaces)) {
+    struct gr_redis_load *load = read_entries(cmd);
+    const struct gr_backup_entry *entry = load == NULL ? NULL : &load->entry;
+    if (entry == NULL || (entry->type == GR_TYPE_NONE && !replaces)) {
         gr_redis_fail(cmd, "ERR the entry is malformed");
         return;
     }
     if (gr_backup_entry_is_expired(entry, session->host.wall(session->host.host)) ||
         !set_key(cmd, entry->bucket, entry->key))
         return; // redis_backup-2
-    cmd->entry = entry;
+    cmd->load = load;
+    cmd->has_batches = load->next != NULL;
     cmd->sum = GR_RESTORE_PRESENT;
     cmd->ask = (struct gr_request){.op = GR_OP_UPDATE, .verb = GR_VERB_RESTORE, .nx = !replaces};
     if (entry->type == GR_TYPE_NONE) {
@@ -344,7 +378,7 @@ GR_REDIS_PREPARE(gr_load)
         for (uint32_t i = 0; i < entry->count; i++)
             origin[i] = entry->sibling[i].origin;
         cmd->ask.restore = (struct gr_restore){.origin = origin, .count = (uint16_t)entry->count};
-        ask_sibling(cmd, 0);
+        ask_sibling(cmd, entry, 0);
     }
 }
 
@@ -362,14 +396,22 @@ GR_REDIS_TAKE(gr_load)
     (void)index;
     uint16_t next = cmd->ask.restore.at + 1;
     cmd->sum = GR_MAX(cmd->sum, result->integer);
-    if (cmd->entry->type == GR_TYPE_STRING && next < cmd->entry->count) { // restore-3
-        ask_sibling(cmd, next);
+    const struct gr_backup_entry *entry = &cmd->load->entry;
+    bool has_sibling = entry->type == GR_TYPE_STRING && next < entry->count; // restore-3
+    bool has_part = cmd->load->next != NULL && result->integer == GR_RESTORE_WRITTEN;
+    if (has_sibling)
+        ask_sibling(cmd, entry, next);
+    if (has_part) { // redis_backup-3
+        cmd->load = cmd->load->next;
+        cmd->ask.essential = true;
+        ask_elements(cmd, &cmd->load->entry);
+    }
+    if (has_sibling || has_part) {
         cmd->ask.key = cmd->key[0];
         cmd->again = &cmd->ask;
         return;
     }
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    gr_resp_simple(&resp, cmd->entry->type == GR_TYPE_NONE
-                              ? "deleted"
-                              : outcome[GR_MIN(cmd->sum, GR_RESTORE_UNFINISHED)]);
+    gr_resp_simple(&resp,
+        entry->type == GR_TYPE_NONE ? "deleted" : outcome[GR_MIN(cmd->sum, GR_RESTORE_UNFINISHED)]);
 }

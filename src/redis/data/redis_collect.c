@@ -2,8 +2,9 @@
 //
 //   redis_collect-1  A read or a pop is repeated while its result says that there is more. The steps are
 //       not a snapshot. If the key changes its type in between, the command ends with what it has.
-//   redis_collect-2  A write of more than GR_BATCH_ELEMENTS names is sent in batches, one after the
-//       other. The first is refused if the key could exceed its limit with all of them.
+//   redis_collect-2  A write of more than GR_BATCH_ELEMENTS names is a transaction, which gets them in batches.
+//       Each batch says how many names follow, so that a size limit applies before the first commit.
+//   redis_collect-3  If a later batch or a later step of a pop is refused, its transaction fails.
 //
 // Owns: the collected items, in the command's page arena. Limits: twice the output limit of a
 // connection for their names and values.
@@ -80,6 +81,7 @@ static void ask_more(struct gr_redis_command *cmd, uint32_t index,
     next->key = step->op == GR_OP_GET ? gr_key_copy(&cmd->page, step->key) : cmd->key[index];
     next->scope = (struct gr_scope){.section = gr_section_copy(&cmd->page, step->more),
         .type = steps->is_whole ? (uint8_t)steps->all.value.type : cmd->ask.scope.type};
+    next->essential = next->op == GR_OP_UPDATE; // redis_collect-3
     if (next->limit > 0)
         next->limit -= (uint32_t)steps->all.integer;
     cmd->again = next;
@@ -128,17 +130,18 @@ GR_REDIS_TAKE(total)
 // ---- writing ---------------------------------------------------------------------------------
 
 // redis_collect-2. A name that is not after the previous one begins a new batch too.
-struct gr_request gr_redis_next_batch(struct gr_request *rest, bool by_bytes)
+struct gr_request gr_redis_next_batch(struct gr_request *rest)
 {
     struct gr_request batch = *rest;
     const struct gr_bytes *name = rest->scope.name;
     uint32_t count = 0;
     for (size_t bytes = 0; count < GR_MIN(rest->scope.count, (uint32_t)GR_BATCH_ELEMENTS) &&
-                           (!by_bytes || bytes <= GR_BATCH_BYTES) &&
+                           bytes <= GR_BATCH_BYTES &&
                            (count == 0 || gr_bytes_compare(name[count - 1], name[count]) < 0);
          count++)
         bytes += name[count].size + (rest->values == NULL ? 0 : rest->values[count].size);
     batch.scope.count = count;
+    rest->essential = true; // redis_collect-3
     rest->scope.count -= count;
     rest->scope.name += count;
     if (rest->values != NULL)
@@ -155,16 +158,17 @@ void gr_redis_split(struct gr_redis_command *cmd)
     gr_assert(cmd->kept);
     cmd->rest = gr_arena_array(&cmd->arena, struct gr_request, 1);
     *cmd->rest = cmd->ask;
-    cmd->ask = gr_redis_next_batch(cmd->rest, true);
+    cmd->ask = gr_redis_next_batch(cmd->rest);
+    cmd->has_batches = cmd->rest->scope.count > 0;
 }
 
-// HSET, HMSET, HDEL, SADD, SREM, ZADD, ZREM
+// HSET, HMSET, HDEL, SADD, SREM, ZADD, ZREM, and the pushes, whose result is a length
 GR_REDIS_TAKE(batch)
 {
     (void)index;
-    cmd->sum += result->integer;
+    cmd->sum = result->integer + (cmd->ask.scope.type == GR_TYPE_LIST ? 0 : cmd->sum);
     if (cmd->rest != NULL && cmd->rest->scope.count > 0) {
-        cmd->ask = gr_redis_next_batch(cmd->rest, true);
+        cmd->ask = gr_redis_next_batch(cmd->rest);
         cmd->ask.key = cmd->key[0];
         cmd->again = &cmd->ask;
         return;

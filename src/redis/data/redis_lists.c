@@ -1,4 +1,4 @@
-// Redis commands on short lists.
+// Redis commands on lists.
 //
 // A list is an ordered collection whose elements have hidden names (core/command/edit_ordered.c).
 // Every command but LLEN works on a section of it.
@@ -20,7 +20,7 @@ bool gr_redis_push(struct gr_arena *arena, const struct gr_bytes *value, uint32_
         return false;
     struct gr_bytes *name = gr_arena_array(arena, struct gr_bytes, count);
     uint8_t *digit = gr_arena_array(arena, uint8_t, 2 * (size_t)count);
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < count; i++) { // a name need only be unique within its batch
         digit[2 * i] = (uint8_t)(i >> 8);
         digit[2 * i + 1] = (uint8_t)i;
         name[i] = gr_bytes(&digit[2 * i], 2);
@@ -40,6 +40,8 @@ bool gr_redis_push(struct gr_arena *arena, const struct gr_bytes *value, uint32_
 GR_REDIS_PREPARE(push)
 {
     (void)session;
+    if (cmd->arg_count > GR_REDIS_CALLS_MAX)
+        gr_redis_keep_words(cmd);
     if (!gr_redis_push(&cmd->arena, cmd->arg + 2, cmd->arg_count - 2, is_right(cmd), &cmd->ask)) {
         gr_redis_fail_with(
             cmd, &(struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_LIMIT_LIST});
@@ -49,7 +51,8 @@ GR_REDIS_PREPARE(push)
     for (uint32_t i = 2; i < cmd->arg_count; i++)
         if (!gr_redis_value_fits(cmd, cmd->arg[i]))
             return;
-    (void)gr_redis_key(cmd);
+    if (gr_redis_key(cmd))
+        gr_redis_split(cmd);
 }
 
 // LPOP, RPOP

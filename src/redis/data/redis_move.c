@@ -8,7 +8,8 @@
 //   redis_move-1  Limits are checked before the first write, so a destination is not deleted for a
 //       value that cannot be stored.
 //   redis_move-2  The source of a move is changed last and committed last (commit-6), so a failure
-//       loses no data.
+//       loses no data. If any write after the first is refused, the transaction fails.
+//   redis_move-3  The TTL follows the first batch of elements, so it is in the destination's first write.
 //
 // Owns: the value that was read and the list of writes, in the command's arena.
 #include <string.h>
@@ -16,7 +17,7 @@
 #include "core/data/score.h"
 #include "redis/data/redis_collect.h"
 
-enum { SOURCE, DESTINATION, WRITES_MAX = 4 };
+enum { SOURCE, DESTINATION, WRITES_MAX = 5 };
 
 struct gr_redis_move {
     struct gr_request content; // that writes what the source holds
@@ -34,6 +35,7 @@ static void add_write(struct gr_redis_move *move, const struct gr_key *key, stru
     gr_assert(move->count < WRITES_MAX);
     write.op = GR_OP_UPDATE;
     write.key = *key;
+    write.essential = move->count > 0; // redis_move-2
     move->write[move->count++] = write;
 }
 
@@ -63,10 +65,12 @@ static void replace(
     bool string = move->content.verb == GR_VERB_SET;
     if (!string)
         add_write(move, key, (struct gr_request){.verb = GR_VERB_DELETE});
+    if (!string && move->expires.ms != 0) { // redis_move-3
+        add_write(move, key, gr_redis_next_batch(&move->content));
+        add_write(move, key, (struct gr_request){.verb = GR_VERB_EXPIRE, .expires = move->expires});
+    }
     if (string || move->content.scope.count > 0)
         add_write(move, key, move->content);
-    if (!string && move->expires.ms != 0)
-        add_write(move, key, (struct gr_request){.verb = GR_VERB_EXPIRE, .expires = move->expires});
 }
 
 // For `close`. True: all are done, and the reply is written.
@@ -80,7 +84,9 @@ static bool write_next(struct gr_redis *session, struct gr_redis_command *cmd)
                                                       : gr_redis_close_sum(session, cmd);
     struct gr_request *write = &move->write[move->next];
     bool is_insert = write->verb == GR_VERB_INSERT;
-    cmd->ask = is_insert ? gr_redis_next_batch(write, true) : *write;
+    uint32_t later = write->limit;
+    cmd->ask = is_insert ? gr_redis_next_batch(write) : *write;
+    cmd->ask.limit += is_insert ? later : 0;
     move->next += !is_insert || write->scope.count == 0;
     move->begun = true;
     cmd->key = NULL;
