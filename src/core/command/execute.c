@@ -248,7 +248,8 @@ static bool parts_will_do(struct gr_node *node, const struct task *task,
     if (!gr_record_is_part(seen))
         return true;
     struct gr_value value = gr_value_of(&node->scratch, seen, node->wall);
-    if (task->combined != GR_COMBINED_MERGED)
+    if (task->combined != GR_COMBINED_MERGED ||
+        (!gr_record_is_part(read) && !gr_record_is_part(own)))
         return gr_value_suffices(seen, &value);
     const struct gr_scope *scope = &task->command.request.scope;
     if (gr_record_is_paged(seen) && scope->section != NULL && !gr_scope_selects(scope))
@@ -338,6 +339,14 @@ static struct gr_record prove(struct gr_node *node, const struct task *task,
     return gr_change_prove(&node->scratch, &seen, &pen, node->config.canary);
 }
 
+// decide-6. The command has named every field of a paged hash. Only a part may lack values.
+static struct gr_record as_paged(struct gr_arena *arena, const struct gr_record *whole)
+{
+    struct gr_record part =
+        gr_folder_with_rest(arena, whole, &(struct gr_census){.rows = 1, .paged = true});
+    return gr_change_with_proof(arena, &part, true);
+}
+
 static bool skips_values(const struct gr_node *node, const struct task *task)
 {
     const struct gr_command *command = &task->command;
@@ -394,6 +403,9 @@ static enum gr_turn on_turn(
     gr_floors_cut(node, op->partition, &op->key, &seen);
     if (gr_record_is_paged(&seen))
         seen = prove(node, task, op, own, seen);
+    else if (skips_values(node, task) && !gr_record_is_part(&seen) &&
+             gr_large_read_lacks_values(own))
+        seen = as_paged(&node->scratch, &seen);
     bool complete = has_values(node, task, &seen);
     if (!complete && !has_values(node, task, filled))
         return GR_TURN_NEEDS_VALUES;

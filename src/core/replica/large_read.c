@@ -20,7 +20,7 @@ bool gr_large_read_is_capped(const struct gr_node *node, const struct gr_keyop *
 bool gr_large_read_reserve(
     struct gr_node *node, struct gr_keyop *op, const struct gr_record *stored)
 {
-    gr_assert(op->reserved == 0 && gr_record_is_paged(stored));
+    gr_assert(op->reserved == 0 && gr_large_read_lacks_values(stored));
     size_t bytes = 0;
     for (struct gr_siblings all = {.of = stored}; gr_siblings_next(&all);)
         bytes += all.at->value.size + all.at->omitted;

@@ -647,10 +647,6 @@ static bool reads_again(
     } else if (!gr_record_is_paged(stored) && node->partition[op->partition].unswept &&
                GR_RULE(node, FLOOR_PARTS)) {
         op->scope.all = true; // floors-3
-    } else if (is_reader(op) && !op->bare && !gr_record_complete(stored)) {
-        *status = gr_large_read_reserve(node, op, stored) ? GR_OK : GR_ERR_LIMIT_READ;
-        if (*status != GR_OK)
-            return false;
     } else {
         return false;
     }
@@ -681,6 +677,13 @@ void gr_replica_on_read(struct gr_node *node, const struct gr_event *event)
     if (status == GR_OK && gr_record_is_part(&stored) && !op->unreadable &&
         reads_again(node, op, &stored, &status))
         return;
+    if (status == GR_OK && is_reader(op) && !op->bare && gr_large_read_lacks_values(&stored)) {
+        if (gr_large_read_reserve(node, op, &stored)) {
+            emit_read(node, op);
+            return;
+        }
+        status = GR_ERR_LIMIT_READ;
+    }
     if (status == GR_ERR_CORRUPT && !op->unreadable)
         gr_replica_unreadable(node, &op->key);
     bool replaced = status == GR_ERR_CORRUPT ||

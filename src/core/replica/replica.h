@@ -302,6 +302,12 @@ static inline bool gr_step_learns(const struct gr_node *node, const struct gr_ke
 
 // large_read-1. Its next read may leave values out.
 bool gr_large_read_is_capped(const struct gr_node *node, const struct gr_keyop *op);
+// large_read-1. Of a read that asked for values.
+static inline bool gr_large_read_lacks_values(const struct gr_record *record)
+{
+    return record->folder != NULL &&
+           !gr_record_complete(&(struct gr_record){.folder = record->folder});
+}
 // large_read-2. That read has left values out. False: there is no room for them.
 bool gr_large_read_reserve(
     struct gr_node *node, struct gr_keyop *op, const struct gr_record *stored);

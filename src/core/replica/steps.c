@@ -229,7 +229,8 @@ bool gr_steps_plan(struct gr_node *node, struct gr_keyop *op, const struct gr_re
 {
     gr_assert(op->step <= GR_STEP_KEPT);
     bool wide = is_wide(node, write), paged = gr_record_is_paged(read);
-    if (op->unreadable || (!wide && !gr_record_is_part(filled)))
+    bool may_read_again = op->step == GR_STEP_NONE && gr_large_read_lacks_values(filled);
+    if (op->unreadable || (!wide && !gr_record_is_part(filled) && !may_read_again))
         return false;
     bool clears = !gr_context_empty(&write->context);
     bool switches = clears && paged && gr_node_has_large_keys(node) &&
@@ -237,8 +238,7 @@ bool gr_steps_plan(struct gr_node *node, struct gr_keyop *op, const struct gr_re
                         !GR_RULE(node, ALWAYS_SWITCH));
     bool is_one_batch = !wide && (switches || !clears);
     op->switches = switches;
-    if (is_one_batch && has_names(node, op, filled, write) &&
-        (op->step == GR_STEP_KEPT || gr_record_complete(filled))) // a put that reads again is kept
+    if (is_one_batch && !may_read_again && has_names(node, op, filled, write))
         return false;
     op->switches = false;
     bool was_kept = op->step == GR_STEP_KEPT;
