@@ -35,6 +35,7 @@ static void draw_write_sizes(const struct sim *sim, struct gr_node_config *confi
     if (config->page_rows == gr_node_config_default().page_rows)
         return;
     config->batch_elements = 1 + sim->plan.seed / 32 % 3;
+    config->rank_block_rows = 1;
     if (sim->scenario == SIM_SCENARIO_HEALTHY)
         config->write_elements = SIM_TX_NAMES;
     else if (sim->plan.seed / 96 % 2 == 0)

@@ -94,7 +94,7 @@ static struct gr_section draw_section(struct sim_typed *typed, const struct sim_
     }
     struct gr_section section = gr_section_first(1, below(typed, 2) == 0);
     if (op->reads) {
-        section.start = below(typed, 3);
+        section.start = below(typed, op->type == GR_TYPE_LIST ? 8 : 4);
         section.stop = section.start + below(typed, 4);
         section.limit = 1 + below(typed, 4);
     }

@@ -112,6 +112,7 @@
     X(CLEAR_IN_STEPS, "a key had too many exceptions for one write")                               \
     X(COMMAND_SOLO, "a single command ran as a transaction")                                       \
     X(WRITE_FULL, "a transaction committed a key that had reached the write size")                 \
+    X(RANKS_JUMPED, "a read passed counted blocks of a rank index")                                \
     X(PAGES_OFFERED, "an exchange compared the pages of a key")                                    \
     X(PAGES_DISCARDED, "rows of a large unreadable key were removed")                              \
     X(PARTS_DIVERGED, "the replicas of a paged key had each missed a write")                       \

@@ -227,6 +227,8 @@
     X(MARKER_LOST, "marker-lost", "a TTL update removes the marker of a restore")                  \
     X(VALUES_UNCOUNTED, "values-uncounted", "a read loads values without reserving memory")        \
     X(UNLEARNED_KEPT, "unlearned-kept", "a flush spares the elements whose dots no clock has")     \
+    X(RANKS_UNADJUSTED, "ranks-unadjusted", "a write does not adjust the counted blocks")          \
+    X(RANKS_UNUSED, "ranks-unused", "every rank walks the index from its beginning")               \
     X(HEAD_REMOVES, "head-removes", "a repaired head removes the elements of an unpaged key")      \
     X(OWN_STRING_UNREAD, "own-string-unread", "a coordinator ignores its own counter share")       \
     X(PAGED_CACHED, "paged-cached", "a paged key is cached without its page table")                \

@@ -137,6 +137,13 @@ struct gr_clear {
     struct gr_instant paged, flushed;
 };
 
+// The counted blocks of rank indexes (replica/ranks.c).
+struct gr_ranks {
+    struct gr_map by_key;
+    struct gr_list by_use;
+    size_t bytes;
+};
+
 // The deletion of old generations (repair/garbage.c).
 struct gr_collector {
     struct gr_timer timer;
@@ -195,6 +202,7 @@ struct gr_node {
     struct gr_horizon horizon;
     struct gr_clear clear;
     struct gr_collector collector;
+    struct gr_ranks ranks;
     uint64_t generations;  // that this run has begun (row_layout-5)
     uint32_t hidden;       // keys whose readers wait for a write (replica/pending_write.c)
     struct gr_list paused; // pending writes that wait for the store

@@ -25,6 +25,7 @@ struct gr_node_config gr_node_config_default(void)
         .page_rows = GR_BATCH_ELEMENTS + 1, // with the expiry time
         .batch_elements = GR_BATCH_ELEMENTS,
         .write_elements = GR_WRITE_ELEMENTS,
+        .rank_block_rows = 256,
         .read_batch_max = GR_MATCH_KEYS_MAX,
         .exchange_interval = gr_span_ms(10000),
         .exchange_grace = gr_span_ms(10000),

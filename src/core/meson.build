@@ -85,6 +85,7 @@ gr_core_sources = files(
     'replica/lock.c',
     'replica/pending_write.c',
     'replica/range.c',
+    'replica/ranks.c',
     'replica/replica.c',
     'replica/spent.c',
     'replica/steps.c',

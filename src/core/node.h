@@ -67,6 +67,7 @@ struct gr_node_config {
     uint32_t page_rows;          // a collection with more rows is paged; likewise
     uint32_t batch_elements;     // of a key, that one batch writes or one read names
     uint32_t write_elements;     // of a key, that a transaction changes in one write
+    uint32_t rank_block_rows;    // of a counted block (replica/ranks.c)
     uint32_t read_batch_max;     // reads that share a message, up to GR_MATCH_KEYS_MAX; 0: none do
     uint64_t hint_bytes_max;     // of hints kept for others; over it this node does not stand in
     struct gr_span queue_wait_max; // a request that waited longer before its step: BUSY (node-5)

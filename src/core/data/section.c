@@ -52,6 +52,13 @@ const struct gr_section *gr_section_copy(struct gr_arena *arena, const struct gr
     *copy = *section;
     copy->from.name = gr_arena_copy(arena, section->from.name);
     copy->to.name = gr_arena_copy(arena, section->to.name);
+    if (section->jump == NULL)
+        return copy;
+    struct gr_jump *jump = gr_arena_array(arena, struct gr_jump, 1);
+    *jump = *section->jump;
+    jump->from.name = gr_arena_copy(arena, jump->from.name);
+    jump->to.name = gr_arena_copy(arena, jump->to.name);
+    copy->jump = jump;
     return copy;
 }
 

@@ -17,11 +17,18 @@ enum gr_order {
     GR_ORDER_ROWS,  // all elements of all types whose place is in the range; nothing is selected
 };
 
+// A replica has counted `rows` rows of its rank index with from <= position < to, when it had `total`.
+struct gr_jump {
+    struct gr_position from, to;
+    uint32_t rows, total;
+};
+
 // The elements with from <= position < to, numbered from 0 in their order, or against it if `reverse`.
 // Those from `start` to `stop` are selected. A negative number counts from the end, which is valid
 // only if the range includes all elements.
 struct gr_section {
     struct gr_position from, to;
+    const struct gr_jump *jump; // of a replica's own read, or NULL; never sent
     int64_t start, stop;
     uint32_t limit; // of one step; not 0
     uint8_t order;  // enum gr_order

@@ -66,6 +66,8 @@ static void emit_read(struct gr_node *node, struct gr_keyop *op)
     gr_map_insert(&node->keyops, &op->by_ticket, op->ticket);
     node->stats.replica_reads++;
     struct gr_scope scope = op->repages ? GR_SCOPE_ALL : op->scope;
+    if (scope.section != NULL)
+        scope.section = gr_ranks_plan(node, &op->key, &scope);
     if (gr_large_read_is_capped(node, op))
         scope.flags |= GR_SCOPE_CAPPED;
     if (!is_reader(op))
@@ -708,6 +710,8 @@ void gr_replica_on_read(struct gr_node *node, const struct gr_event *event)
         convert_soon(node, op, GR_KEYOP_CONVERT);
     else if (status == GR_OK && gr_write_wants_bound(node, &stored) && op->kind != GR_KEYOP_RESTRIP)
         convert_soon(node, op, GR_KEYOP_RESTRIP);
+    if (status == GR_OK && gr_record_is_part(&stored) && op->latch->version == op->version)
+        gr_ranks_on_read(node, op, &stored);
     if (is_reader(op))
         reader_done(node, op, status, &stored);
     else
@@ -754,6 +758,7 @@ void gr_replica_deinit(struct gr_node *node)
         }
     }
     gr_cache_clear(node);
+    gr_ranks_deinit(node);
     gr_spent_deinit(node);
     gr_floors_deinit(node);
     gr_assert(node->keyops.count == 0 && node->latches.count == 0);

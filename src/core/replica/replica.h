@@ -298,6 +298,20 @@ static inline bool gr_step_learns(const struct gr_node *node, const struct gr_ke
            (op->step == GR_STEP_ONE_PAGE && !GR_RULE(node, PAGE_LEARNS));
 }
 
+// ---- ranks.c --------------------------------------------------------------------------------
+
+// The scope's section for a read that is emitted now: with a jump in node->scratch, if one helps.
+const struct gr_section *gr_ranks_plan(
+    struct gr_node *node, const struct gr_key *key, const struct gr_scope *scope);
+// ranks-2. The operation has read that part, and the key has not been written since.
+void gr_ranks_on_read(
+    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *stored);
+// ranks-1. A write changes those elements.
+void gr_ranks_written(struct gr_node *node, const struct gr_key *key,
+    const struct gr_record *before, const struct gr_record *after);
+void gr_ranks_forget(struct gr_node *node, const struct gr_key *key);
+void gr_ranks_deinit(struct gr_node *node);
+
 // ---- large_read.c ---------------------------------------------------------------------------
 
 // large_read-1. Its next read may leave values out.

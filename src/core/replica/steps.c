@@ -294,6 +294,7 @@ void gr_steps_discard(struct gr_node *node, struct gr_keyop *op, struct gr_bytes
     op->unreadable = op->discards = true;
     op->latch->version++;
     gr_cache_forget(node, &op->key);
+    gr_ranks_forget(node, &op->key);
     struct gr_store_write write = {.number = ++node->writes,
         .partition = op->partition,
         .key = op->key,

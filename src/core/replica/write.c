@@ -321,6 +321,10 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
         gr_probe(&node->probes, GR_PROBE_GENERATION_SWITCHED);
         gr_node_call_for(node, GR_TIMER_GARBAGE);
     }
+    if (op->switches || op->unreadable || (after->folder == NULL && before->folder != NULL))
+        gr_ranks_forget(node, &op->key);
+    else if (after->folder != NULL)
+        gr_ranks_written(node, &op->key, before, after);
     node->stats.replica_writes++;
     if (after->folder != NULL && gr_value_is_mixed(after) && !gr_value_is_mixed(before))
         node->stats.type_conflicts++;

@@ -9,6 +9,8 @@
 //   disk_section-2  The key's row has bounds for its ranks, and an index scan stays within them. A writer
 //       that may remove the first or last element looks for the next one. A sliding window therefore
 //       never scans the tombstones that it leaves behind.
+//   disk_section-3  Rows that are only counted are not read if the replica has counted them before
+//       (core/replica/ranks.c).
 //
 // Owns: nothing. Limits: a read passes PASSED_MAX rows, and returns about GR_BATCH_BYTES.
 #include <stdlib.h>
@@ -27,6 +29,7 @@ struct reading {
     struct gr_section_rows left;
     uint64_t bytes, visited;
     struct gr_window window;
+    const struct gr_jump *jump; // still ahead, or NULL
 };
 
 static enum gr_err seek(const struct reading *in, enum gr_disk_rows rows, enum gr_type type,
@@ -136,6 +139,29 @@ static enum gr_err take_indexed(struct reading *in, const struct gr_disk_row *in
     return GR_OK;
 }
 
+// disk_section-3. True: the row is the first one of the jump, and all rows of the jump are passed.
+static bool jumps(struct reading *in, const struct gr_position *row)
+{
+    const struct gr_jump *jump = in->jump;
+    if (jump == NULL || (in->scope->section->reverse ? gr_position_compare(row, &jump->to) >= 0
+                                                     : gr_position_compare(row, &jump->from) < 0))
+        return false;
+    in->jump = NULL;
+    uint32_t rows = jump->rows;
+    for (uint32_t i = 0; i < in->heap->count; i++) { // section-1
+        const struct gr_element *named = &in->heap->element[i];
+        struct gr_position at = {.name = named->name};
+        rows -= named->type == in->scope->type && gr_score_find(&named->record, &at.rank) &&
+                gr_position_compare(&at, &jump->from) >= 0 &&
+                gr_position_compare(&at, &jump->to) < 0;
+    }
+    if (rows >= in->left.skip || in->visited >= PASSED_MAX) // the window must end at a row
+        return false;
+    in->left.skip -= rows;
+    in->window.passed += rows;
+    return true;
+}
+
 static enum gr_err read_index(struct reading *in, struct gr_position from, struct gr_position to)
 {
     const struct gr_section *section = in->scope->section;
@@ -144,6 +170,14 @@ static enum gr_err read_index(struct reading *in, struct gr_position from, struc
     gr_writer_init(&last, GR_ELEMENT_NAME_BYTES_MAX);
     enum gr_err err = seek(in, GR_DISK_BY_RANK, in->scope->type, from, to, section->reverse);
     while (err == GR_OK && (err = next(in, &row)) == GR_OK) {
+        if (jumps(in, &row.at)) {
+            from = section->reverse ? from : section->jump->to;
+            to = section->reverse ? section->jump->from : to;
+            err = gr_position_compare(&from, &to) < 0
+                      ? seek(in, GR_DISK_BY_RANK, in->scope->type, from, to, section->reverse)
+                      : GR_ERR_NOT_FOUND;
+            continue;
+        }
         in->window.more =
             in->visited > 0 && is_full(in) && (in->left.skip == 0 || in->visited >= PASSED_MAX);
         if (in->window.more)
@@ -186,6 +220,10 @@ static enum gr_err read_by_rank(struct reading *in, const struct gr_census *all)
         in->window.passed = all->count[in->scope->type];
         return GR_OK;
     }
+    const struct gr_jump *jump = section->jump;
+    if (jump != NULL && jump->total == all->count[in->scope->type] &&
+        gr_position_compare(&from, &jump->from) <= 0 && gr_position_compare(&jump->to, &to) <= 0)
+        in->jump = jump;
     from = gr_position_compare(&from, &low) < 0 ? low : from;
     to = gr_position_compare(&to, &end) > 0 ? end : to;
     return gr_position_compare(&from, &to) < 0 ? read_index(in, from, to) : GR_OK;
