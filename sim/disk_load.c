@@ -88,7 +88,7 @@ static bool load_holds(void *arg, struct gr_bytes key, struct gr_bytes value)
 static bool load_pending(void *host, struct gr_bytes key, struct gr_bytes value)
 {
     struct load *load = host;
-    struct gr_hint write;
+    struct gr_pending_row write;
     enum gr_err err = gr_disk_read_pending(key, value, load->arena, &write);
     gr_assert(err == GR_OK);
     gr_node_load_pending(load->node, &write);

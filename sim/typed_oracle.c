@@ -182,8 +182,9 @@ void sim_typed_saw(struct sim *sim, const struct gr_request *request, const stru
 void sim_typed_writing(struct sim *sim, const struct gr_store_write *write)
 {
     struct sim_typed *typed = &sim->typed;
-    const struct gr_record *record = write->hint_pending ? &write->hint->record : write->record;
-    const struct gr_key *key = write->hint_pending ? &write->hint->key : &write->key;
+    const struct gr_record *record =
+        write->pending != NULL ? &write->pending->slice : write->record;
+    const struct gr_key *key = write->pending != NULL ? &write->pending->key : &write->key;
     if (!typed->on || record == NULL || !gr_key_equal(key, &typed->key[SIM_KEY_MIXED]))
         return;
     struct gr_record string = {.sibling = record->sibling, .count = record->count};

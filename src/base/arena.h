@@ -22,6 +22,19 @@ struct gr_arena {
     size_t bytes;                 // of all blocks: what this arena takes from the node's budget
 };
 
+// An arena that other arenas keep alive. It is freed with its last reference.
+struct gr_shared {
+    struct gr_arena arena;
+    uint32_t references;
+    bool is_counted; // the first arena that referred to it has its bytes
+};
+
+// Takes over the memory of `from`, which is left empty. The caller has the first reference.
+struct gr_shared *gr_shared_new(struct gr_arena *from);
+void gr_shared_release(struct gr_shared *shared);
+// The arena has a reference until it is cleared.
+void gr_arena_refer(struct gr_arena *arena, struct gr_shared *shared);
+
 // A zeroed struct gr_arena is an empty arena.
 void gr_arena_deinit(struct gr_arena *arena);
 // Forgets everything taken; keeps one block for the next use when it is at most 64 KiB.

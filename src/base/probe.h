@@ -113,6 +113,7 @@
     X(COMMAND_SOLO, "a single command ran as a transaction")                                       \
     X(WRITE_FULL, "a transaction committed a key that had reached the write size")                 \
     X(RANKS_JUMPED, "a read passed counted blocks of a rank index")                                \
+    X(WRITE_IN_PIECES, "a wide write was sent in pieces")                                          \
     X(PAGES_OFFERED, "an exchange compared the pages of a key")                                    \
     X(PAGES_DISCARDED, "rows of a large unreadable key were removed")                              \
     X(PARTS_DIVERGED, "the replicas of a paged key had each missed a write")                       \

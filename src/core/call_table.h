@@ -47,6 +47,8 @@ enum gr_call_flag {
     /* A transaction at the node that has its client. */                                           \
     X(TRANSACTION, GR_CALL_TRACKS | GR_CALL_LISTENS, 0, NULL,                                      \
         gr_transaction_on_unreachable, gr_transaction_on_unreachable, gr_transaction_timer)        \
+    /* A message with a wide write that is being sent or received. */                              \
+    X(PIECES, GR_CALL_TRACKS, 0, NULL, gr_pieces_on_link_down, ignore, gr_pieces_timer)            \
     /* A single command that runs as a transaction. */                                             \
     X(SOLO, GR_CALL_TRACKS, 0, NULL, ignore, ignore, gr_solo_timer)                                \
     /* A transaction that has locks here. */                                                       \

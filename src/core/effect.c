@@ -122,6 +122,9 @@ bool gr_node_send(struct gr_node *node, uint16_t peer, struct gr_message *messag
     struct gr_peer *to = &node->peer[peer];
     if (!to->up)
         return false;
+    if ((message->type == GR_MSG_DELTA || message->type == GR_MSG_COMMAND) &&
+        gr_pieces_send(node, peer, message))
+        return true;
     if (node->floored && GR_RULE(node, FLOOR_SILENT))
         message->floors = floors_of(node, message);
     gr_node_count_given(node, message, true);

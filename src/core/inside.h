@@ -22,6 +22,7 @@
 #include "base/random.h"
 #include "base/timers.h"
 #include "core/call.h"
+#include "core/data/wide_write.h"
 #include "core/node.h"
 #include "core/pace.h"
 #include "core/peer.h"
@@ -203,9 +204,10 @@ struct gr_node {
     struct gr_clear clear;
     struct gr_collector collector;
     struct gr_ranks ranks;
-    uint64_t generations;  // that this run has begun (row_layout-5)
-    uint32_t hidden;       // keys whose readers wait for a write (replica/pending_write.c)
-    struct gr_list paused; // pending writes that wait for the store
+    struct gr_list receiving; // messages that are arriving in pieces
+    uint64_t generations;     // that this run has begun (row_layout-5)
+    uint32_t hidden;          // keys whose readers wait for a write (replica/pending_write.c)
+    struct gr_list paused;    // pending writes that wait for the store
     struct gr_timer pending_timer;
     bool floored, trayed;   // some partition has a floor; a tray
     uint8_t mixture;        // of all that was written or scrubbed in this run
@@ -254,6 +256,23 @@ static inline bool gr_node_has_large_keys(const struct gr_node *node)
 {
     return node->config.spoken >= GR_SPOKEN_LARGE_KEYS;
 }
+
+// Release 0.3.0 sends and applies any write in one piece.
+static inline bool gr_node_is_wide(const struct gr_node *node, const struct gr_record *write)
+{
+    return write->folder != NULL && gr_node_has_large_keys(node) &&
+           (write->folder->shared != NULL || gr_wide_write_is(write, node->config.batch_elements));
+}
+
+// ---- pieces.c -------------------------------------------------------------------------------
+
+// True: the message has a wide write, and is sent in pieces from now on.
+bool gr_pieces_send(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+// The message is a piece. `handle` gets the whole message with its last piece.
+void gr_pieces_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *piece,
+    void (*handle)(struct gr_node *node, uint16_t peer, const struct gr_message *message));
+void gr_pieces_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
+void gr_pieces_timer(struct gr_node *node, struct gr_call *call);
 
 // ---- effect.c -------------------------------------------------------------------------------
 

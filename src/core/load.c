@@ -64,10 +64,10 @@ void gr_node_load_hint(struct gr_node *node, const struct gr_hint *hint)
     node->hint_bytes += bytes;
 }
 
-void gr_node_load_pending(struct gr_node *node, const struct gr_hint *write)
+void gr_node_load_pending(struct gr_node *node, const struct gr_pending_row *row)
 {
     gr_assert(!node->begun);
-    gr_pending_write_load(node, write);
+    gr_pending_write_load(node, row);
 }
 
 void gr_node_load_garbage(struct gr_node *node)

@@ -158,6 +158,8 @@ struct gr_message {
     };
     struct gr_record record;
     struct gr_dot dot;
+    // DELTA, COMMAND: the write has `piece_total` elements, and these begin at `piece_first` (pieces.c).
+    uint32_t piece_first, piece_total;
     uint64_t owed_to; // 0: the receiver is asked as an owner; else as one that stands in for the
                       // member of that id, and keeps a hint for it (§4.6)
     uint64_t member;  // an id

@@ -84,7 +84,9 @@ static void on_message(struct gr_node *node, uint16_t peer, const struct gr_mess
     gr_node_count_given(node, message, false);
     if (message->floors.count > 0) // floors-2
         gr_floors_raise(node, &message->floors, message->type == GR_MSG_FLOOR);
-    if (gr_message_since(message->type) <= node->config.spoken)
+    if (message->piece_total > 0)
+        gr_pieces_on_message(node, peer, message, gr_message_handlers[message->type]);
+    else if (gr_message_since(message->type) <= node->config.spoken)
         gr_message_handlers[message->type](node, peer, message);
 }
 

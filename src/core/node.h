@@ -97,6 +97,15 @@ struct gr_hint {
     struct gr_record record; // the delta: its context says what the writer saw, never a fill
 };
 
+// One slice of a pending write (replica/pending_write.c).
+struct gr_pending_row {
+    struct gr_key key;
+    struct gr_dot dot;
+    struct gr_record slice;
+    uint16_t index;
+    bool is_last;
+};
+
 // One page of the rows of old generations (repair/garbage.c). The keys are opaque to the core.
 struct gr_garbage {
     const struct gr_bytes *row;
@@ -236,9 +245,9 @@ struct gr_store_write {
     const struct gr_hint *hint;   // hints that are kept, or with hint_remove, are no longer
     uint32_t hint_count;
     bool hint_remove;
-    bool
-        hint_pending; // the one hint is a pending write (replica/pending_write.c), without an owner
-    const struct gr_garbage *garbage; // these rows are deleted; or NULL
+    bool pending_remove;                  // that row and those before it are deleted
+    const struct gr_pending_row *pending; // or NULL
+    const struct gr_garbage *garbage;     // these rows are deleted; or NULL
     int leftover; // +1: enter the key in the index of left-over contexts, -1: remove, 0: neither
     bool sync;    // somebody waits for the disk: do not wait for the interval
 };
@@ -320,8 +329,8 @@ void gr_node_load_floor(struct gr_node *node, const struct gr_floor *floor);
 void gr_node_load_leftover(struct gr_node *node, uint32_t partition);
 void gr_node_load_holds(struct gr_node *node, const struct gr_holds *holds);
 void gr_node_load_hint(struct gr_node *node, const struct gr_hint *hint);
-// A write that was not finished (replica/pending_write.c). Only key, dot and record are used.
-void gr_node_load_pending(struct gr_node *node, const struct gr_hint *write);
+// A write that was not finished (replica/pending_write.c). Its rows come in order.
+void gr_node_load_pending(struct gr_node *node, const struct gr_pending_row *row);
 // The store has rows of an old generation.
 void gr_node_load_garbage(struct gr_node *node);
 

@@ -1,6 +1,7 @@
 // Copies of requests that must wait, either in the host's queue or for a preliminary read.
 //
 // Owns: nothing. Copies live in the caller's arena.
+#include "core/data/wide_write.h"
 #include "core/message.h"
 
 static const struct gr_origin *copy_origins(
@@ -45,7 +46,7 @@ struct gr_command gr_command_copy(struct gr_arena *arena, const struct gr_comman
 
 size_t gr_command_bytes(const struct gr_command *command)
 {
-    return gr_request_bytes(&command->request) + gr_record_value_bytes(&command->draft);
+    return gr_request_bytes(&command->request) + gr_record_copy_bytes(&command->draft);
 }
 
 struct gr_scope gr_request_scope(const struct gr_request *request)

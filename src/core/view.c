@@ -159,8 +159,12 @@ static bool is_enough(const struct gr_node *node, const struct gr_preference *li
 
 uint32_t gr_node_write_elements(const struct gr_node *node)
 {
+    enum { ELEMENT_MEMORY = 2048 }; // of memory_max, so that a write takes a fraction of it
     bool is_wide = gr_node_has_large_keys(node) && GR_RULE(node, WRITE_SPLIT);
-    return is_wide ? node->config.write_elements : node->config.batch_elements;
+    size_t fit =
+        GR_MAX(node->config.memory_max / ELEMENT_MEMORY, (size_t)node->config.batch_elements);
+    return is_wide ? (uint32_t)GR_MIN(node->config.write_elements, fit)
+                   : node->config.batch_elements;
 }
 
 bool gr_node_has_voters(const struct gr_node *node)

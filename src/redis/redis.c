@@ -184,7 +184,7 @@ static void keep_words(struct gr_redis *session, struct gr_redis_command *cmd)
 }
 
 struct gr_redis_command *gr_redis_command_of(
-    struct gr_redis *session, const struct gr_bytes *word, uint32_t count)
+    struct gr_redis *session, const struct gr_bytes *word, uint32_t count, bool borrows)
 {
     struct gr_redis_command *cmd = gr_redis_command_new(session);
     cmd->inner = true;
@@ -192,7 +192,10 @@ struct gr_redis_command *gr_redis_command_of(
     cmd->arg = gr_arena_array(&cmd->arena, struct gr_bytes, count);
     for (uint32_t i = 0; i < count; i++)
         cmd->arg[i] = word[i];
-    keep_words(session, cmd);
+    cmd->kept = borrows;
+    gr_redis_keep_words(cmd);
+    if (count > 0)
+        prepare(session, cmd);
     return cmd;
 }
 

@@ -73,13 +73,14 @@ GR_REDIS_RUN(discard)
         gr_redis_run_unwatch(session, cmd);
 }
 
-void gr_redis_keep_command(
-    struct gr_arena *arena, struct gr_list *commands, const struct gr_redis_command *cmd)
+void gr_redis_keep_command(struct gr_arena *arena, struct gr_list *commands,
+    const struct gr_redis_command *cmd, bool borrows)
 {
     struct gr_redis_queued *queued =
         gr_arena_take_zero(arena, sizeof *queued + cmd->arg_count * sizeof *queued->word);
     for (; queued->count < cmd->arg_count; queued->count++)
-        queued->word[queued->count] = gr_arena_copy(arena, cmd->arg[queued->count]);
+        queued->word[queued->count] =
+            borrows ? cmd->arg[queued->count] : gr_arena_copy(arena, cmd->arg[queued->count]);
     gr_list_append(commands, &queued->link);
 }
 
@@ -88,7 +89,7 @@ static void queue(struct gr_redis *session, struct gr_redis_command *cmd)
     struct gr_redis_batch *batch = &session->batch;
     if (!has_room(session, cmd))
         return;
-    gr_redis_keep_command(&batch->arena, &batch->commands, cmd);
+    gr_redis_keep_command(&batch->arena, &batch->commands, cmd, false);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_simple(&resp, "QUEUED");
 }

@@ -362,9 +362,9 @@ void gr_redis_pump(struct gr_redis *session);
 // Something came behind the newest command that was read.
 bool gr_redis_has_more(const struct gr_redis *session);
 
-// A command of a batch or a script, prepared. The words are copied.
+// A command of a batch or a script, prepared. The words are copied, unless it `borrows` them.
 struct gr_redis_command *gr_redis_command_of(
-    struct gr_redis *session, const struct gr_bytes *word, uint32_t count);
+    struct gr_redis *session, const struct gr_bytes *word, uint32_t count, bool borrows);
 
 // Of a command without calls: runs it, and finishes it unless it waits.
 void gr_redis_run(struct gr_redis *session, struct gr_redis_command *cmd);
@@ -477,9 +477,9 @@ void gr_redis_transaction_end(struct gr_redis *session);
 void gr_redis_batch_queue(struct gr_redis_command *cmd);
 // Any command is answered with an error.
 void gr_redis_batch_failed(struct gr_redis *session, const struct gr_redis_command *cmd);
-// Appends a copy of the command's words (gr_redis_queued).
-void gr_redis_keep_command(
-    struct gr_arena *arena, struct gr_list *commands, const struct gr_redis_command *cmd);
+// Appends the command's words (gr_redis_queued): a copy, unless it `borrows` them.
+void gr_redis_keep_command(struct gr_arena *arena, struct gr_list *commands,
+    const struct gr_redis_command *cmd, bool borrows);
 // While a script runs, and no command is under way: its next. NULL: it has ended, or it rests.
 struct gr_redis_command *gr_redis_script_next(struct gr_redis *session);
 // What the script has called is done.

@@ -92,7 +92,7 @@ struct gr_redis_command *gr_redis_prefetch(
         return NULL;
     uint32_t count = GR_MIN(GR_MIN(at, list->count - at), (uint32_t)BATCH_MAX);
     list->fetched = at + count; // redis_prefetch-2
-    struct gr_redis_command *batch = gr_redis_command_of(session, NULL, 0);
+    struct gr_redis_command *batch = gr_redis_command_of(session, NULL, 0, false);
     struct gr_scope scope = gr_request_scope(&call->ask);
     batch->spec = &spec;
     batch->database = call->database;

@@ -103,7 +103,7 @@ static const char *forbidden(const struct gr_redis *session, const struct gr_red
 static struct gr_redis_command *call(struct gr_redis *session, const struct gr_script_news *news)
 {
     gr_assert(news->count > 0);
-    struct gr_redis_command *cmd = gr_redis_command_of(session, news->word, news->count);
+    struct gr_redis_command *cmd = gr_redis_command_of(session, news->word, news->count, false);
     const char *why = forbidden(session, cmd);
     cmd->called = cmd->mute = true;
     if (why != NULL)
@@ -127,7 +127,7 @@ static struct gr_redis_command *call_or_prefetch(
 static struct gr_redis_command *failure(struct gr_redis *session, struct gr_bytes text)
 {
     static const struct gr_redis_group again = {.names = " tryagain busy loading noreplicas "};
-    struct gr_redis_command *cmd = gr_redis_command_of(session, NULL, 0);
+    struct gr_redis_command *cmd = gr_redis_command_of(session, NULL, 0, false);
     const uint8_t *space = memchr(text.data, ' ', text.size);
     struct gr_bytes word = gr_bytes(text.data, space == NULL ? 0 : (size_t)(space - text.data));
     cmd->failed = true;

@@ -77,7 +77,11 @@ void gr_redis_transaction_of_one(struct gr_redis *session, struct gr_redis_comma
 {
     struct gr_redis_transaction *tx = &session->transaction;
     struct gr_list commands = {0};
-    gr_redis_keep_command(&tx->arena, &commands, cmd);
+    if (cmd->has_batches && cmd->kept) { // its words may be many megabytes
+        tx->arena = cmd->arena;
+        cmd->arena = (struct gr_arena){0};
+    }
+    gr_redis_keep_command(&tx->arena, &commands, cmd, cmd->has_batches && cmd->kept);
     gr_redis_transaction_begin(session, cmd, &commands);
 }
 
@@ -133,7 +137,7 @@ static struct gr_redis_command *own_command(struct gr_redis *session, struct gr_
     static const struct gr_redis_spec spec = {"exec", 1, GR_REDIS_LOADING, .take = take_mark};
     static const struct gr_redis_spec end = {
         "exec", 1, GR_REDIS_LOADING, .take = gr_redis_take_nothing};
-    struct gr_redis_command *cmd = gr_redis_command_of(session, NULL, 0);
+    struct gr_redis_command *cmd = gr_redis_command_of(session, NULL, 0, false);
     cmd->spec = request.op == GR_OP_UPDATE ? &spec : &end;
     cmd->mute = cmd->barrier = cmd->writes = cmd->essential = true;
     cmd->ask = request;
@@ -258,7 +262,7 @@ static struct gr_redis_command *next_queued(struct gr_redis *session)
     if (tx->next == NULL || tx->splits || tx->changed || tx->failure.err != GR_OK)
         return NULL;
     const struct gr_redis_queued *queued = (const struct gr_redis_queued *)tx->next;
-    struct gr_redis_command *cmd = gr_redis_command_of(session, queued->word, queued->count);
+    struct gr_redis_command *cmd = gr_redis_command_of(session, queued->word, queued->count, true);
     tx->splits = runs_alone(cmd);
     if (tx->splits && (tx->started > 0 || tx->open)) {
         gr_redis_command_free(session, cmd);

@@ -89,14 +89,21 @@ static void send_key(struct gr_node *node, struct gr_transaction *tx, struct gr_
     command.request.id = key->id;
     command.request.ticket = key->write = key->in_dirty.in ? gr_commit_add_write(node, tx) : 0;
     key->write_bytes = gr_command_bytes(&command);
+    struct gr_shared *shared = gr_node_is_wide(node, &command.draft)
+                                   ? gr_wide_write_share(&key->copy.arena, &command.draft)
+                                   : NULL;
     key->locked = command.keeps_lock;
     key->has_digest &= key->write == 0; // transaction-8
     tx->in_flight++;
     tx->bytes_in_flight += key->write_bytes;
     struct gr_asker asker = {
         .kind = GR_ASKER_HERE, .told = on_committed, .call = tx->call.id, .ticket = key->index};
+    if (shared != NULL) // the route counts its memory now
+        gr_transaction_account(node, tx, key);
     gr_route_start(node, &asker, &command, key->coordinator);
     gr_transaction_drop_copy(node, tx, key);
+    if (shared != NULL)
+        gr_shared_release(shared);
 }
 
 // NULL: there is none for now.

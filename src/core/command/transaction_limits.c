@@ -2,7 +2,8 @@
 //
 //   transaction_limits-1  The changes of a key are one write up to write_elements elements and
 //       GR_WRITE_BYTES. Before a step would exceed that, all changes so far are committed, and the locks
-//       are kept. Until the switchover to peer protocol 7 a write has at most one batch.
+//       are kept. Until the switchover to peer protocol 7 a write has at most one batch. Both
+//       sizes shrink with a memory_max below its default.
 //   transaction_limits-2  At WEIGHT_MAX of working copies the changes are committed likewise, and the other
 //       copies are dropped. Locks are released only if the locked keys alone take half of memory_max.
 //   transaction_limits-3  A step may exceed the size limit of a collection. The limit applies to what is
@@ -13,10 +14,16 @@
 
 enum { WEIGHT_MAX = 64 << 20, COPY_BYTES = 640, ELEMENT_BYTES = 96 };
 
+static size_t write_bytes(const struct gr_node *node)
+{
+    return GR_MIN(
+        (size_t)GR_WRITE_BYTES, GR_MAX(node->config.memory_max / 8, (size_t)GR_BATCH_BYTES));
+}
+
 bool gr_transaction_fits_write(const struct gr_node *node, size_t elements, size_t bytes)
 {
     return elements <= gr_node_write_elements(node) + 1 &&
-           bytes <= GR_WRITE_BYTES; // with the expiry time
+           bytes <= write_bytes(node); // with the expiry time
 }
 
 bool gr_transaction_fits_draft(
@@ -28,7 +35,7 @@ bool gr_transaction_fits_draft(
         gr_transaction_fits_write(
             node, elements + gr_record_elements(delta), copy->draft_bytes + bytes))
         return true;
-    if (copy->draft_bytes + bytes > GR_WRITE_BYTES)
+    if (copy->draft_bytes + bytes > write_bytes(node))
         copy->draft_bytes = gr_record_value_bytes(draft);
     bytes += copy->draft_bytes;
     for (uint32_t i = 0; i < gr_record_elements(delta); i++) {
@@ -51,7 +58,8 @@ void gr_transaction_limit_memory(struct gr_node *node, struct gr_transaction *tx
 {
     if (tx->key_count * sizeof(struct gr_used_key) > node->config.memory_max / 2)
         tx->wanted = GR_ROUND_RELEASE;
-    if (tx->weight <= WEIGHT_MAX)
+    size_t most = GR_MIN((size_t)WEIGHT_MAX, node->config.memory_max / 4);
+    if (tx->weight <= most)
         return;
     for (uint32_t i = 0; i < tx->key_count; i++) {
         struct gr_used_key *key = tx->key[i];
@@ -62,7 +70,7 @@ void gr_transaction_limit_memory(struct gr_node *node, struct gr_transaction *tx
         key->has_digest = true;
         gr_transaction_drop_copy(node, tx, key);
     }
-    if (tx->weight > WEIGHT_MAX / 4 * 3 && tx->dirty.count > 0)
+    if (tx->weight > most / 4 * 3 && tx->dirty.count > 0)
         tx->wanted =
             GR_MAX(tx->wanted, GR_RULE(node, SIZE_UNLOCKS) ? GR_ROUND_KEEP : GR_ROUND_RELEASE);
 }

@@ -141,6 +141,29 @@ static struct gr_record seal_row(
         .context = seal_context(arena, &row->context, names)};
 }
 
+// wide_write-1. The shared elements themselves get their dots. Most have the context of the one before.
+static void seal_in_place(const struct gr_folder *folder, const struct names *names)
+{
+    struct gr_arena spare = {0};
+    struct gr_context before = GR_CONTEXT_NOTHING, sealed_before = GR_CONTEXT_NOTHING;
+    for (uint32_t i = 0; i < folder->count; i++) {
+        struct gr_record *row = (struct gr_record *)&folder->element[i].record;
+        struct gr_record sealed = seal_row(
+            &spare, &(struct gr_record){.sibling = row->sibling, .count = row->count}, names);
+        gr_assert(sealed.count == row->count);
+        for (uint32_t k = 0; k < row->count; k++)
+            ((struct gr_sibling *)row->sibling)[k] = sealed.sibling[k];
+        if (!gr_context_equal(&row->context, &before)) {
+            before = row->context;
+            sealed_before = seal_context(&spare, &before, names);
+            sealed_before = gr_context_copy(&folder->shared->arena, &sealed_before);
+        }
+        row->context = sealed_before;
+        gr_arena_clear(&spare);
+    }
+    gr_arena_deinit(&spare);
+}
+
 static struct gr_record seal(
     struct gr_arena *arena, const struct gr_record *draft, const struct names *names)
 {
@@ -149,6 +172,11 @@ static struct gr_record seal(
     uint32_t count = gr_record_elements(draft);
     if (count == 0)
         return sealed;
+    if (draft->folder->shared != NULL && names->dot != NULL) {
+        seal_in_place(draft->folder, names);
+        sealed.folder = draft->folder;
+        return sealed;
+    }
     struct gr_element *element = gr_arena_array(arena, struct gr_element, count);
     for (uint32_t i = 0; i < count; i++) {
         element[i] = draft->folder->element[i];

@@ -14,7 +14,7 @@ uint32_t gr_draft_shares(const struct gr_record *draft);
 // A draft from a peer can be sealed, and the result is a valid write. `actor` holds its new shares.
 bool gr_draft_is_sound(const struct gr_record *draft, struct gr_actor actor);
 // The write: `dot` replaces the provisional dots of all changes, and share[n - 1] that of the n-th
-// share. It borrows names and values from the draft.
+// share. It borrows names and values from the draft. A shared draft is changed, so it is sealed only once.
 struct gr_record gr_draft_seal(struct gr_arena *arena, const struct gr_record *draft,
     const struct gr_dot *dot, const struct gr_dot *share, uint32_t share_count);
 // The draft without anything that has a provisional dot.

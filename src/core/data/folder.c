@@ -61,6 +61,7 @@ static struct gr_folder *make(struct gr_arena *arena, struct gr_element *element
     folder->layout = layout;
     folder->pages = NULL;
     folder->generation = 0;
+    folder->shared = NULL;
     return folder;
 }
 
@@ -428,6 +429,10 @@ static inline void keep_rest(struct gr_arena *arena, struct gr_folder *folder)
 const struct gr_folder *gr_folder_copy(
     struct gr_arena *arena, const struct gr_folder *folder, bool bare)
 {
+    if (folder->shared != NULL && !bare) { // wide_write-1
+        gr_arena_refer(arena, folder->shared);
+        return memcpy(gr_arena_array(arena, struct gr_folder, 1), folder, sizeof *folder);
+    }
     struct gr_element *element = elements_of(arena, folder);
     for (uint32_t i = 0; i < folder->count; i++) {
         element[i].name = gr_arena_copy(arena, element[i].name);

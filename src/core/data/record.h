@@ -124,7 +124,8 @@ struct gr_folder {
     struct gr_census rest;
     enum gr_row_layout layout;    // only of a stored record,
     const struct gr_pages *pages; // and only if that is GR_ROWS_PAGED
-    uint64_t generation;          // of its element rows (row_layout-5); only of a stored record
+    struct gr_shared *shared; // of a wide write: the owner of its elements (wide_write-1); or NULL
+    uint64_t generation;      // of its element rows (row_layout-5); only of a stored record
 };
 
 #define GR_RECORD_NOTHING ((struct gr_record){0})

@@ -99,6 +99,7 @@ struct gr_record gr_row_layout_set(
     folder->layout = layout;
     folder->pages = NULL;
     folder->generation = 0;
+    folder->shared = NULL;
     copy.folder = folder;
     return copy;
 }

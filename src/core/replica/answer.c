@@ -147,7 +147,7 @@ enum gr_err gr_replica_take(struct gr_node *node, const struct gr_message *delta
         !gr_holder_takes(node, gr_ring_partition(node->ring, delta->key.slot)))
         return node->store != GR_OK ? node->store : GR_ERR_NOT_OWNER;
     struct gr_keyop *op =
-        gr_keyop_new(node, GR_KEYOP_DELTA, &delta->key, gr_record_value_bytes(&delta->record));
+        gr_keyop_new(node, GR_KEYOP_DELTA, &delta->key, gr_record_copy_bytes(&delta->record));
     if (op == NULL)
         return GR_ERR_BUSY;
     op->to = to;
@@ -243,7 +243,7 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
                               : draws                         ? GR_KEYOP_PUT
                               : message->type == GR_MSG_DELTA ? GR_KEYOP_DELTA
                                                               : GR_KEYOP_REPAIR;
-    size_t bytes = gr_record_value_bytes(&message->record);
+    size_t bytes = gr_record_copy_bytes(&message->record);
     struct gr_keyop *op = gr_keyop_new(node, kind, &message->key, bytes);
     if (op == NULL) {
         refuse(node, peer, message, GR_ERR_BUSY);

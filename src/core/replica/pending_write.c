@@ -2,8 +2,9 @@
 //
 //   pending_write-1  From the first batch to the last the key is hidden. All its readers wait, also
 //       those of repair. Other writers wait for the latch.
-//   pending_write-2  The write is stored in a pending row before its first batch, and the row is deleted
-//       after the last. A node that starts with such a row hides the key and repeats all steps.
+//   pending_write-2  The write is stored in pending rows before its first batch, and the rows are deleted after
+//       the last. A node that starts with all its rows hides the key and repeats all steps. If rows are
+//       missing, no step has begun, and the write is discarded.
 //   pending_write-3  A pending write is not given up. If the store fails, it is tried again. Only the
 //       removal of its partition ends it.
 //   pending_write-4  An element is stored without the write's own dot in its context, as if the clock
@@ -39,37 +40,57 @@ static void show(struct gr_node *node, struct gr_keyop *op)
         gr_replica_read(node, GR_CONTAINER(link, struct gr_keyop, link));
 }
 
-static void emit(struct gr_node *node, struct gr_keyop *op, bool remove)
+static void remove_rows(struct gr_node *node, struct gr_keyop *op)
 {
-    gr_assert(node->store == GR_OK);
-    struct gr_hint pending = {.key = op->key, .dot = op->dot, .record = op->incoming};
+    struct gr_pending_row last = {.key = op->key, .index = op->pending_rows - 1};
     struct gr_store_write write = {.number = ++node->writes,
         .partition = op->partition,
-        .hint = &pending,
-        .hint_count = 1,
-        .hint_pending = true,
-        .hint_remove = remove,
-        .sync = remove && gr_keyop_wants_sync(node, op)};
+        .pending = &last,
+        .pending_remove = true,
+        .sync = gr_keyop_wants_sync(node, op)};
     op->write_number = write.number;
-    op->is_pending = !remove;
+    op->is_pending = false;
     gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
 }
 
-void gr_pending_write_begin(struct gr_node *node, struct gr_keyop *op)
+// pending_write-2.
+bool gr_pending_write_store(struct gr_node *node, struct gr_keyop *op)
 {
-    if (op->hides) // it was loaded
-        return;
-    hide(node, op);
-    if (!gr_node_has_large_keys(node) || op->dot.counter == 0 || !GR_RULE(node, PENDING_VOLATILE))
-        return;
+    uint32_t total = gr_record_elements(&op->incoming);
+    bool has_rows = op->hides ? op->is_pending && op->pending_next < total
+                              : gr_node_has_large_keys(node) && op->dot.counter != 0 &&
+                                    GR_RULE(node, PENDING_VOLATILE);
+    if (!op->hides)
+        hide(node, op);
+    if (!has_rows)
+        return true;
+    gr_assert(node->store == GR_OK);
     gr_probe(&node->probes, GR_PROBE_WRITE_PENDING);
-    emit(node, op, false); // pending_write-2
+    struct gr_pending_row row = {.key = op->key,
+        .dot = op->dot,
+        .slice = gr_wide_write_slice(
+            &node->scratch, &op->incoming, op->pending_next, node->config.batch_elements),
+        .index = op->pending_rows++};
+    op->pending_next += gr_record_elements(&row.slice);
+    op->is_pending = true;
+    row.is_last = op->pending_next == total;
+    struct gr_store_write write = {
+        .number = ++node->writes, .partition = op->partition, .pending = &row};
+    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
+    return row.is_last;
 }
 
 static void pause_for(struct gr_node *node, struct gr_keyop *op, int64_t ms)
 {
     gr_list_append(&node->paused, &op->link);
-    gr_timer_set(&node->timers, &node->pending_timer, gr_instant_after(node->now, gr_span_ms(ms)));
+    if (node->pending_timer.place == 0)
+        gr_timer_set(
+            &node->timers, &node->pending_timer, gr_instant_after(node->now, gr_span_ms(ms)));
+}
+
+void gr_pending_write_pause(struct gr_node *node, struct gr_keyop *op)
+{
+    pause_for(node, op, GR_WIDE_WRITE_PAUSE_MS);
 }
 
 bool gr_pending_write_end(struct gr_node *node, struct gr_keyop *op, enum gr_err err)
@@ -80,7 +101,7 @@ bool gr_pending_write_end(struct gr_node *node, struct gr_keyop *op, enum gr_err
         return false;
     }
     if (op->is_pending)
-        emit(node, op, true);
+        remove_rows(node, op);
     show(node, op);
     return true;
 }
@@ -112,29 +133,61 @@ static void on_stored(
     (void)node, (void)op, (void)err, (void)durable;
 }
 
-void gr_pending_write_load(struct gr_node *node, const struct gr_hint *write)
+static struct gr_keyop *begin_loading(struct gr_node *node, const struct gr_pending_row *row)
 {
     static const struct gr_keyop_to to_nobody = {.stored = on_stored};
-    struct gr_keyop *op = gr_keyop_force(node, GR_KEYOP_DELTA, &write->key, 0);
+    struct gr_keyop *op = gr_keyop_force(node, GR_KEYOP_DELTA, &row->key, 0);
     op->to = &to_nobody;
-    op->dot = write->dot;
-    op->incoming = gr_record_copy(&op->arena, &write->record, false);
-    op->scope = gr_steps_scope(node, &op->arena, &op->incoming);
+    op->dot = row->dot;
     op->step = GR_STEP_KEPT;
-    op->is_pending = true;
+    op->is_pending = op->is_torn = true;
     op->latch = gr_latch_of(node, &op->key);
-    gr_assert(op->latch->holder == NULL); // a key has one pending row
     op->latch->holder = op;
     node->memory += op->arena.bytes;
     hide(node, op);
     pause_for(node, op, 0);
+    return op;
+}
+
+void gr_pending_write_load(struct gr_node *node, const struct gr_pending_row *row)
+{
+    const struct gr_latch *latch = gr_latch_find(node, &row->key);
+    struct gr_keyop *op = latch != NULL ? latch->holder : begin_loading(node, row);
+    size_t before = op->arena.bytes;
+    struct gr_wide_write whole = {op->incoming, op->index};
+    bool follows =
+        row->index == op->pending_rows && op->pending_next == gr_record_elements(&op->incoming) &&
+        gr_dot_equal(&row->dot, &op->dot) && gr_wide_write_add(&op->arena, &whole, &row->slice, 0);
+    op->incoming = whole.record;
+    op->index = whole.capacity;
+    op->pending_rows = row->index + 1;
+    op->pending_next = follows ? gr_record_elements(&op->incoming) : UINT32_MAX;
+    op->is_torn = !(follows && row->is_last);
+    if (!op->is_torn)
+        op->scope = gr_steps_scope(node, &op->arena, &op->incoming);
+    node->memory += op->arena.bytes - before;
+}
+
+// pending_write-2.
+static void discard(struct gr_node *node, struct gr_keyop *op)
+{
+    struct gr_latch *latch = op->latch;
+    if (node->store == GR_OK)
+        remove_rows(node, op);
+    show(node, op);
+    gr_keyop_free(node, op);
+    latch->holder = NULL;
+    gr_replica_run(node, latch);
 }
 
 void gr_pending_write_timer(struct gr_node *node)
 {
-    for (struct gr_list_node *link; (link = gr_list_take(&node->paused)) != NULL;) {
-        struct gr_keyop *op = GR_CONTAINER(link, struct gr_keyop, link);
+    for (uint32_t left = node->paused.count; left > 0; left--) {
+        struct gr_keyop *op = GR_CONTAINER(gr_list_take(&node->paused), struct gr_keyop, link);
         op->since = node->now;
-        gr_replica_read(node, op);
+        if (op->is_torn)
+            discard(node, op);
+        else
+            gr_replica_read(node, op);
     }
 }

@@ -558,6 +558,11 @@ static void writer_done(
         gr_replica_run(node, latch);
         return;
     }
+    if (done == NEXT_STEP && op->hides && op->step != GR_STEP_PAGES &&
+        gr_node_is_wide(node, &op->incoming)) {
+        gr_pending_write_pause(node, op);
+        return;
+    }
     if (done == NEXT_STEP) {
         emit_read(node, op);
         return;

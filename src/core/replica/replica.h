@@ -207,15 +207,18 @@ struct gr_keyop {
     uint64_t write_number;     // of the WRITE that must be durable before it is acknowledged
     uint8_t step;              // enum gr_step
     uint16_t page;
-    bool repages;     // it reads the whole key, to add or remove the page table
-    bool waited;      // for the purge of flushed elements (steps-3)
-    size_t reserved;  // large_read-2
-    bool discards;    // steps-4
-    bool switches;    // steps-5: its next batch drops the elements that it has not read
-    bool bounds;      // RESTRIP: it also completes the bound (bound-3)
-    bool hides;       // it has hidden its key,
-    bool is_pending;  // and its write has a pending row
-    bool wants_pages; // a reader: `pages` is set while it is told the state
+    bool repages;          // it reads the whole key, to add or remove the page table
+    bool waited;           // for the purge of flushed elements (steps-3)
+    size_t reserved;       // large_read-2
+    bool discards;         // steps-4
+    bool switches;         // steps-5: its next batch drops the elements that it has not read
+    bool bounds;           // RESTRIP: it also completes the bound (bound-3)
+    bool hides;            // it has hidden its key,
+    bool is_torn;          // it was loaded, and rows are missing
+    uint16_t pending_rows; // that it has stored,
+    uint32_t pending_next; // and the first element that they lack
+    bool is_pending;       // and its write has a pending row
+    bool wants_pages;      // a reader: `pages` is set while it is told the state
     union {
         const struct gr_pages *pages;
         uint64_t floors; // CLEAR: gr_floor_key_hash when its steps began
@@ -328,14 +331,16 @@ bool gr_large_read_reserve(
 
 // ---- pending_write.c ------------------------------------------------------------------------
 
-// The operation begins to apply op->incoming in steps.
-void gr_pending_write_begin(struct gr_node *node, struct gr_keyop *op);
+// The operation is about to apply op->incoming in steps. False: it has stored a slice, and there are more.
+bool gr_pending_write_store(struct gr_node *node, struct gr_keyop *op);
+// wide_write-2. Its next step follows after a pause.
+void gr_pending_write_pause(struct gr_node *node, struct gr_keyop *op);
 // Its steps have ended with `err`. False: it continues later.
 bool gr_pending_write_end(struct gr_node *node, struct gr_keyop *op, enum gr_err err);
 // `after` as it is stored by one of its steps.
 struct gr_record gr_pending_write_strip(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *stored, const struct gr_record *after);
-void gr_pending_write_load(struct gr_node *node, const struct gr_hint *write);
+void gr_pending_write_load(struct gr_node *node, const struct gr_pending_row *row);
 void gr_pending_write_timer(struct gr_node *node);
 
 static inline bool gr_key_is_hidden(struct gr_node *node, const struct gr_key *key)

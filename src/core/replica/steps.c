@@ -21,11 +21,9 @@
 //   NONE -> (KEPT) -> merged at once
 //              '----> PAGES ... -> SLICES ... -> HEAD: the operation ends as usual
 //
-// Owns: nothing. The position is in the key operation. Limits: a slice has a quarter of batch_elements.
+// Owns: nothing. The position is in the key operation.
 #include "core/data/row_layout.h"
 #include "core/replica/replica.h"
-
-enum { SLICE_BYTES = GR_BATCH_BYTES / 4 };
 
 bool gr_steps_is_stale(const struct gr_node *node, uint32_t partition, const struct gr_key *key,
     const struct gr_record *stored)
@@ -59,22 +57,17 @@ static bool needs_step(const struct gr_keyop *op, const struct gr_pages *pages, 
 }
 
 // The next names of the write become the operation's scope. False: there are none.
-static bool next_slice(const struct gr_node *node, struct gr_keyop *op)
+static bool next_slice(struct gr_node *node, struct gr_keyop *op)
 {
     const struct gr_record *write = &op->incoming;
-    uint32_t total = gr_record_elements(write), most = node->config.batch_elements / 4 + 1;
+    uint32_t total = gr_record_elements(write);
     op->index += op->index < total && write->folder->element[op->index].type == GR_TYPE_END;
     if (op->index == total)
         return false;
-    const struct gr_element *element = &write->folder->element[op->index];
-    most = GR_MIN(most, total - op->index);
-    struct gr_bytes *name = gr_arena_array(&op->arena, struct gr_bytes, most);
-    struct gr_scope scope = {.name = name, .type = (uint8_t)element->type};
-    for (size_t bytes = 0; scope.count < most && bytes < SLICE_BYTES && element->type == scope.type;
-         element++) {
-        name[scope.count++] = element->name;
-        bytes += element->name.size + gr_record_value_bytes(&element->record);
-    }
+    struct gr_record slice =
+        gr_wide_write_slice(&node->scratch, write, op->index, node->config.batch_elements);
+    struct gr_scope scope =
+        gr_scope_names(&op->arena, &slice, (uint8_t)slice.folder->element[0].type);
     op->index += scope.count;
     op->scope = scope;
     return true;
@@ -137,19 +130,10 @@ bool gr_steps_begin(struct gr_node *node, struct gr_keyop *op, const struct gr_r
 
 // ---- writes ----------------------------------------------------------------------------------
 
-// Release 0.3.0 applies any write without a key context in one batch.
-static bool is_wide(const struct gr_node *node, const struct gr_record *write)
-{
-    uint32_t count = gr_record_elements(write);
-    return count > 2 && gr_node_has_large_keys(node) &&
-           (count > node->config.batch_elements + 1 ||
-               gr_record_value_bytes(write) > (size_t)2 * GR_BATCH_BYTES);
-}
-
 struct gr_scope gr_steps_scope(
     const struct gr_node *node, struct gr_arena *arena, const struct gr_record *write)
 {
-    return is_wide(node, write) ? (struct gr_scope){0} : gr_scope_of(arena, write);
+    return gr_node_is_wide(node, write) ? (struct gr_scope){0} : gr_scope_of(arena, write);
 }
 
 // folder-4. The elements that a command adds to a list have new names.
@@ -200,7 +184,8 @@ static void begin_steps(struct gr_node *node, struct gr_keyop *op, const struct 
     const struct gr_record *filled, bool switches)
 {
     size_t before = op->arena.bytes;
-    gr_pending_write_begin(node, op);
+    if (!gr_pending_write_store(node, op)) // it reads again first
+        return;
     op->index = 0;
     switches = switches && keep_seen(node, op, filled);
     if (switches && op->scope.count == 0) // scans then never miss the key
@@ -228,7 +213,7 @@ bool gr_steps_plan(struct gr_node *node, struct gr_keyop *op, const struct gr_re
     const struct gr_record *filled, const struct gr_record *write)
 {
     gr_assert(op->step <= GR_STEP_KEPT);
-    bool wide = is_wide(node, write), paged = gr_record_is_paged(read);
+    bool wide = gr_node_is_wide(node, write), paged = gr_record_is_paged(read);
     bool may_read_again = op->step == GR_STEP_NONE && gr_large_read_lacks_values(filled);
     if (op->unreadable || (!wide && !gr_record_is_part(filled) && !may_read_again))
         return false;

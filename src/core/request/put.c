@@ -640,7 +640,7 @@ static struct gr_put *begin(struct gr_node *node, const struct gr_asker *asker,
     struct gr_preference list = gr_holder_list(node, partition);
     struct gr_need need = gr_site_need(node->ring, &list, write->w, gr_asker_member(node, asker));
     struct gr_attendance there = gr_put_attendance(node, partition, &list, write, &need);
-    size_t bytes = write->value.size + gr_record_value_bytes(&write->draft);
+    size_t bytes = write->value.size + gr_record_copy_bytes(&write->draft);
     enum gr_err err = check_limits(node, key, write);
     if (err == GR_OK && gr_put_needed(write, &need) > list.n)
         err = GR_ERR_INVALID;

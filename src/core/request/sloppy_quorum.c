@@ -507,7 +507,8 @@ void gr_sloppy_start(struct gr_node *node, struct gr_put *put, uint8_t own,
     put->state = GR_PUT_SENT;
     put->own = own;
     put->dot = *dot;
-    put->delta = gr_record_borrow(&put->call.arena, delta);
+    put->delta = gr_wide_write_is_shared(delta) ? gr_record_copy(&put->call.arena, delta, false)
+                                                : gr_record_borrow(&put->call.arena, delta);
     put->context = put->delta.context;
     if (!GR_RULE(node, WRITE_NEW_ONLY))
         for (uint8_t i = 0; i < put->list.n; i++)

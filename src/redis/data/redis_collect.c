@@ -134,9 +134,10 @@ struct gr_request gr_redis_next_batch(struct gr_request *rest)
 {
     struct gr_request batch = *rest;
     const struct gr_bytes *name = rest->scope.name;
-    uint32_t count = 0;
-    for (size_t bytes = 0; count < GR_MIN(rest->scope.count, (uint32_t)GR_BATCH_ELEMENTS) &&
-                           bytes <= GR_BATCH_BYTES &&
+    // Once a command needs several batches, small ones keep each turn of the event loop short.
+    uint32_t count = 0, parts = rest->essential || rest->scope.count > GR_BATCH_ELEMENTS ? 4 : 1;
+    for (size_t bytes = 0; count < GR_MIN(rest->scope.count, GR_BATCH_ELEMENTS / parts) &&
+                           bytes <= GR_BATCH_BYTES / parts &&
                            (count == 0 || gr_bytes_compare(name[count - 1], name[count]) < 0);
          count++)
         bytes += name[count].size + (rest->values == NULL ? 0 : rest->values[count].size);
@@ -148,6 +149,14 @@ struct gr_request gr_redis_next_batch(struct gr_request *rest)
         rest->values += count;
     batch.limit = batch.verb == GR_VERB_INSERT ? rest->scope.count : 0;
     return batch;
+}
+
+bool gr_redis_defers(struct gr_redis_command *cmd)
+{
+    if (cmd->inner || cmd->arg_count <= 2 * GR_BATCH_ELEMENTS + 2)
+        return false;
+    cmd->has_batches = gr_redis_key(cmd);
+    return true;
 }
 
 void gr_redis_split(struct gr_redis_command *cmd)

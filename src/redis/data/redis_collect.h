@@ -12,6 +12,8 @@ const struct gr_result *gr_redis_collect(struct gr_redis *session, struct gr_red
     uint32_t index, const struct gr_result *result);
 // Takes the names for one write off the front of *rest, which is an INSERT or a REMOVE.
 struct gr_request gr_redis_next_batch(struct gr_request *rest);
+// From `prepare`. True: the command has so many arguments that only its transaction looks at them.
+bool gr_redis_defers(struct gr_redis_command *cmd);
 // From `prepare`: cmd->ask becomes its first batch, and gr_redis_take_batch sends the others.
 void gr_redis_split(struct gr_redis_command *cmd);
 // A copy of the items of a whole collection, in the order in which clients see them.

@@ -93,7 +93,8 @@ GR_REDIS_PREPARE(insert)
     cmd->flag = cmd->spec->name[1] == 'm'; // HMSET replies OK
     if (is_hash(cmd) && cmd->arg_count % 2 != 0)
         gr_redis_fail_arity(cmd);
-    else if (gr_redis_names(cmd, cmd->arg_count, 1 + is_hash(cmd)) && gr_redis_key(cmd))
+    else if (!gr_redis_defers(cmd) && gr_redis_names(cmd, cmd->arg_count, 1 + is_hash(cmd)) &&
+             gr_redis_key(cmd))
         gr_redis_split(cmd);
 }
 
@@ -103,7 +104,7 @@ GR_REDIS_PREPARE(remove)
     (void)session;
     cmd->ask.op = GR_OP_UPDATE;
     cmd->ask.verb = GR_VERB_REMOVE;
-    if (gr_redis_names(cmd, cmd->arg_count, 1) && gr_redis_key(cmd))
+    if (!gr_redis_defers(cmd) && gr_redis_names(cmd, cmd->arg_count, 1) && gr_redis_key(cmd))
         gr_redis_split(cmd);
 }
 

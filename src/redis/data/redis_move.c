@@ -167,7 +167,9 @@ static struct gr_request string_of(
         .expires = text->expires};
 }
 
-static struct gr_request content_of(struct gr_arena *arena, const struct gr_result *read)
+// `is_kept`: the items last as long as the command.
+static struct gr_request content_of(
+    struct gr_arena *arena, const struct gr_result *read, bool is_kept)
 {
     const struct gr_sibling *text = gr_redis_visible(read);
     if (text != NULL)
@@ -178,8 +180,9 @@ static struct gr_request content_of(struct gr_arena *arena, const struct gr_resu
     const struct gr_item *item =
         type == GR_TYPE_LIST ? gr_redis_sorted_items(arena, read) : read->item;
     for (uint32_t i = 0; i < read->item_count; i++) {
-        name[i] = gr_arena_copy(arena, item[i].name);
+        name[i] = is_kept ? item[i].name : gr_arena_copy(arena, item[i].name);
         value[i] = type == GR_TYPE_ZSET ? gr_rank_join(arena, item[i].rank, item[i].value)
+                   : is_kept            ? item[i].value
                                         : gr_arena_copy(arena, item[i].value);
     }
     struct gr_request insert = {.verb = GR_VERB_INSERT,
@@ -197,7 +200,7 @@ GR_REDIS_TAKE(copy)
         return;
     cmd->move->type[index] = result->value.type;
     if (index == SOURCE && result->value.type != GR_TYPE_NONE) {
-        cmd->move->content = content_of(&cmd->arena, result);
+        cmd->move->content = content_of(&cmd->arena, result, cmd->steps != NULL);
         cmd->move->expires = result->value.expires;
     }
 }

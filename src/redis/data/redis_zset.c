@@ -105,6 +105,8 @@ static uint32_t arrange(const struct gr_request *ask, struct pair *pair, uint32_
 static void ask_insert(struct gr_redis_command *cmd, uint32_t first)
 {
     uint32_t count = (cmd->arg_count - first) / 2;
+    if (gr_redis_defers(cmd))
+        return;
     if (cmd->ask.options & GR_COUNT_CHANGED)
         gr_redis_keep_words(cmd);
     struct pair *pair = gr_arena_array(&cmd->arena, struct pair, count);

@@ -66,7 +66,7 @@ void gr_reclaim_count(struct gr_reclaim *reclaim, const struct gr_store_write *w
         if (cursor != GR_CURSOR_END)
             change(&reclaim->range[(cursor >> 38) / SLOTS_PER_RANGE], write->garbage->bytes, 0);
     }
-    for (uint32_t i = 0; i < write->hint_count && !write->hint_pending; i++) {
+    for (uint32_t i = 0; i < write->hint_count; i++) {
         uint64_t bytes = ROW_BYTES + bytes_of(&write->hint[i].key, &write->hint[i].record);
         change(&reclaim->range[GR_RECLAIM_HINTS], write->hint_remove ? bytes : 0,
             write->hint_remove ? 0 : bytes);

@@ -366,7 +366,7 @@ static enum gr_err feed_hint(
 static enum gr_err feed_pending(
     struct gr_node *node, struct gr_bytes key, struct gr_bytes value, struct gr_arena *arena)
 {
-    struct gr_hint write;
+    struct gr_pending_row write;
     enum gr_err err = gr_disk_read_pending(key, value, arena, &write);
     if (err == GR_OK)
         gr_node_load_pending(node, &write);

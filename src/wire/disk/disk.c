@@ -10,7 +10,7 @@
 //      f partition bucket                   -> format, sum, swept, clock
 //      w                                    -> format, sum, what is held, what is being dropped
 //      i owner slot hash len bucket key dot -> format, sum, since, delta
-//      p slot hash len bucket key           -> format, sum, dot, delta
+//      p index slot hash len bucket key     -> format, sum, dot, last, slice of a delta
 //      g ...                                -> (disk_garbage.c)
 //      m name                               -> the shell's
 //
@@ -304,19 +304,26 @@ static void write_hint(struct gr_arena *arena, struct gr_writer *value, const st
     value_end(value, row_key, sink);
 }
 
-static void write_pending(struct gr_arena *arena, struct gr_writer *value,
-    const struct gr_hint *write, bool remove, const struct gr_disk_sink *sink)
+static struct gr_bytes pending_key(struct gr_arena *arena, const struct gr_key *key, uint16_t index)
 {
-    struct gr_writer row = key_begin(arena, GR_DISK_PENDING, tail_bytes(&write->key));
-    write_tail(&row, &write->key);
-    if (remove) {
-        sink->remove(sink->host, key_end(&row));
+    struct gr_writer row = key_begin(arena, GR_DISK_PENDING, 2 + tail_bytes(key));
+    gr_write_u16_big(&row, index);
+    write_tail(&row, key);
+    return key_end(&row);
+}
+
+static void write_pending(struct gr_arena *arena, struct gr_writer *value,
+    const struct gr_pending_row *row, bool remove, const struct gr_disk_sink *sink)
+{
+    for (uint32_t i = 0; i <= row->index && remove; i++)
+        sink->remove(sink->host, pending_key(arena, &row->key, (uint16_t)i));
+    if (remove)
         return;
-    }
     value_begin(value);
-    write_dot(value, &write->dot);
-    write_fields(value, &write->record);
-    value_end(value, key_end(&row), sink);
+    write_dot(value, &row->dot);
+    gr_write_u8(value, row->is_last);
+    write_fields(value, &row->slice);
+    value_end(value, pending_key(arena, &row->key, row->index), sink);
 }
 
 static void write_pages(struct gr_writer *value, const struct gr_pages *pages)
@@ -504,8 +511,9 @@ void gr_disk_write(
     if (w->owed_changed)
         write_owed(arena, value, w, sink);
     for (uint32_t i = 0; i < w->hint_count; i++)
-        (w->hint_pending ? write_pending : write_hint)(
-            arena, value, &w->hint[i], w->hint_remove, sink);
+        write_hint(arena, value, &w->hint[i], w->hint_remove, sink);
+    if (w->pending != NULL)
+        write_pending(arena, value, w->pending, w->pending_remove, sink);
     for (uint32_t i = 0; w->garbage != NULL && i < w->garbage->count; i++)
         sink->remove(sink->host, w->garbage->row[i]);
     for (uint32_t i = 0; i < w->row_count; i++)

@@ -31,7 +31,7 @@ enum gr_disk_kind {
     GR_DISK_OWED = 'd',      // partition -> the clock that it owes since it was damaged
     GR_DISK_FLOOR = 'f',     // partition, bucket -> is it swept, the clock that is below it
     GR_DISK_HINT = 'i',      // owner, slot, hash, bucket, key, dot, stood in -> since, the delta
-    GR_DISK_PENDING = 'p',   // slot, hash, bucket, key -> dot, the delta
+    GR_DISK_PENDING = 'p',   // index, slot, hash, bucket, key -> dot, a slice of the delta
     GR_DISK_GARBAGE = 'g',   // the marker of an old generation -> nothing
     GR_DISK_HOLDS = 'w',     // (one row) -> of each partition: is it held, is it being dropped
     GR_DISK_META = 'm',      // a name -> whatever the shell keeps there
@@ -146,9 +146,8 @@ GR_MUST_USE enum gr_err gr_disk_read_leftover(
 GR_MUST_USE enum gr_err gr_disk_read_hint(
     struct gr_bytes row_key, struct gr_bytes value, struct gr_arena *arena, struct gr_hint *ret);
 
-// Likewise. *ret has no owner.
-GR_MUST_USE enum gr_err gr_disk_read_pending(
-    struct gr_bytes row_key, struct gr_bytes value, struct gr_arena *arena, struct gr_hint *ret);
+GR_MUST_USE enum gr_err gr_disk_read_pending(struct gr_bytes row_key, struct gr_bytes value,
+    struct gr_arena *arena, struct gr_pending_row *ret);
 
 GR_MUST_USE enum gr_err gr_disk_read_holds(
     struct gr_bytes row_key, struct gr_bytes value, struct gr_arena *arena, struct gr_holds *ret);

@@ -261,25 +261,26 @@ enum gr_err gr_disk_read_hint(
     return GR_OK;
 }
 
-enum gr_err gr_disk_read_pending(
-    struct gr_bytes row_key, struct gr_bytes value, struct gr_arena *arena, struct gr_hint *ret)
+enum gr_err gr_disk_read_pending(struct gr_bytes row_key, struct gr_bytes value,
+    struct gr_arena *arena, struct gr_pending_row *ret)
 {
     struct gr_reader key = open_key(row_key, GR_DISK_PENDING);
-    struct gr_hint write = {.key = read_tail(&key)};
+    struct gr_pending_row row = {.index = gr_read_u16_big(&key)};
+    row.key = read_tail(&key);
     struct gr_bytes content = content_of(row_key, value);
-    if (!gr_reader_done(&key) || content.size == 0)
+    if (!gr_reader_done(&key) || content.size == 0 || row.index == UINT16_MAX)
         return GR_ERR_CORRUPT;
     struct gr_field_in in;
     gr_field_in_init(&in, content, arena, UINT32_MAX);
-    write.dot.actor.store = gr_read_u64_big(&in.reader);
-    write.dot.actor.run = gr_read_u64_big(&in.reader);
-    write.dot.counter = gr_read_u64_big(&in.reader);
-    write.record = gr_field_read_record(&in, GR_FIELD_VALUES_ALL);
-    if (!gr_reader_done(&in.reader) || write.dot.counter == 0 ||
-        write.dot.counter > GR_COUNTER_MAX || gr_actor_is_horizon(write.dot.actor) ||
-        !gr_record_is_write(&write.record, &write.dot))
+    row.dot.actor.store = gr_read_u64_big(&in.reader);
+    row.dot.actor.run = gr_read_u64_big(&in.reader);
+    row.dot.counter = gr_read_u64_big(&in.reader);
+    row.is_last = gr_field_read_u8(&in, 1);
+    row.slice = gr_field_read_record(&in, GR_FIELD_VALUES_ALL);
+    if (!gr_reader_done(&in.reader) || row.dot.counter == 0 || row.dot.counter > GR_COUNTER_MAX ||
+        gr_actor_is_horizon(row.dot.actor) || !gr_record_is_write(&row.slice, &row.dot))
         return GR_ERR_CORRUPT;
-    *ret = write;
+    *ret = row;
     return GR_OK;
 }
 

@@ -314,7 +314,7 @@ static void owed_row(struct gr_verify *verify, struct gr_bytes row_key, struct g
 // Its elements may be stored already, although the clock lacks its dot.
 static void pending_row(struct gr_verify *verify, struct gr_bytes row_key, struct gr_bytes value)
 {
-    struct gr_hint write;
+    struct gr_pending_row write;
     if (gr_disk_read_pending(row_key, value, &verify->arena, &write) != GR_OK)
         bad_row(verify, GR_VERIFY_HINT, row_key);
     else

@@ -76,13 +76,43 @@ static void read_relay(struct gr_field_in *in, struct gr_message *m)
     m->relay_list = list;
 }
 
+// Since peer protocol 7. It stands where a record would begin, and no record begins so.
+enum { PIECE = (1 << 21) - 5 };
+
+void gr_frame_write_piece(
+    struct gr_field_out *out, const struct gr_message *m, const struct gr_record *write)
+{
+    if (m->piece_total > 0) {
+        gr_write_varint(out->writer, PIECE);
+        gr_write_varint(out->writer, m->piece_first);
+        gr_write_varint(out->writer, m->piece_total);
+    }
+    gr_field_write_record(out, write, false);
+}
+
+struct gr_record gr_frame_read_piece(struct gr_field_in *in, struct gr_message *m)
+{
+    struct gr_reader ahead = in->reader;
+    bool is_piece = gr_read_varint(&ahead) == PIECE;
+    if (is_piece) {
+        in->reader = ahead;
+        m->piece_first = (uint32_t)gr_field_read_varint(in, GR_FRAME_ITEMS_MAX);
+        m->piece_total = (uint32_t)gr_field_read_varint(in, GR_FRAME_ITEMS_MAX);
+    }
+    struct gr_record write = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
+    uint32_t count = gr_record_elements(&write);
+    if (is_piece && (count == 0 || m->piece_first + count > m->piece_total))
+        gr_reader_fail(&in->reader);
+    return write;
+}
+
 GR_FRAME_WRITE(delta)
 {
     gr_write_varint(out->writer, m->owed_to);
     gr_write_u8(out->writer, m->durable);
     write_relay(out, m);
     gr_field_write_dot(out, &m->dot);
-    gr_field_write_record(out, &m->record, false);
+    gr_frame_write_piece(out, m, &m->record);
 }
 
 GR_FRAME_READ(delta)
@@ -91,7 +121,7 @@ GR_FRAME_READ(delta)
     m->durable = gr_field_read_u8(in, 1);
     read_relay(in, m);
     m->dot = gr_field_read_dot(in);
-    m->record = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
+    m->record = gr_frame_read_piece(in, m);
 }
 
 // ---- a dot that is asked for -------------------------------------------------------------------

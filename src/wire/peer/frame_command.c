@@ -246,7 +246,7 @@ GR_FRAME_WRITE(command)
     gr_write_varint(w, request->id.number);
     if (command->kind == GR_COMMAND_COMMIT) {
         gr_write_u8(w, command->keeps_lock);
-        gr_field_write_record(out, &command->draft, false);
+        gr_frame_write_piece(out, m, &command->draft);
         return;
     }
     write_span(w, request->timeout);
@@ -295,7 +295,7 @@ GR_FRAME_READ(command)
     request->id.number = gr_read_varint(&in->reader);
     if (command->kind == GR_COMMAND_COMMIT) {
         command->keeps_lock = gr_field_read_u8(in, 1);
-        command->draft = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
+        command->draft = gr_frame_read_piece(in, m);
         return;
     }
     request->timeout = read_span(in);

@@ -23,4 +23,9 @@ struct gr_recency gr_frame_read_recency(struct gr_field_in *in);
 void gr_frame_write_floors(struct gr_field_out *out, const struct gr_floors *floors);
 struct gr_floors gr_frame_read_floors(struct gr_field_in *in);
 
+// The write of a DELTA or a commit, or the piece of it that the message has.
+void gr_frame_write_piece(
+    struct gr_field_out *out, const struct gr_message *m, const struct gr_record *write);
+struct gr_record gr_frame_read_piece(struct gr_field_in *in, struct gr_message *m);
+
 #endif

@@ -1,0 +1,184 @@
+// Sends a message with a wide write in pieces, and puts it together again (wide_write-2).
+//
+// Such a message is a DELTA or a commit. Each piece is that message with one slice of the write. Other messages
+// pass between the pieces, so a wide write delays neither pings nor other keys.
+//
+//   pieces-1  The receiver acts on the message only when all pieces have arrived in order. Otherwise the
+//       message is lost as a whole.
+//   pieces-2  A receiver without room for the write keeps no piece, and refuses the message with GR_ERR_BUSY.
+//
+// Owns: the message, in the call's arena. Limits: memory_max.
+#include "core/inside.h"
+
+struct pieces {
+    struct gr_call call;
+    struct gr_list_node link; // in node->receiving, unless it is being sent
+    uint16_t peer;
+    uint32_t next; // element
+    struct gr_message message;
+    struct gr_wide_write write;
+    bool is_refused;
+};
+
+static const struct gr_record *write_of(const struct gr_message *message)
+{
+    return message->type == GR_MSG_DELTA ? &message->record : &message->command->draft;
+}
+
+// `command` is where the result keeps its command, if it has one.
+static struct gr_message with_write(
+    const struct gr_message *message, struct gr_record write, struct gr_command *command)
+{
+    struct gr_message changed = *message;
+    if (message->type == GR_MSG_DELTA) {
+        changed.record = write;
+        return changed;
+    }
+    *command = *message->command;
+    command->draft = write;
+    changed.command = command;
+    return changed;
+}
+
+static struct pieces *begin(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+{
+    struct pieces *pieces = gr_call_new(node, GR_CALL_PIECES, sizeof *pieces, &(struct gr_asker){0},
+        gr_span_ms(message->deadline_ms));
+    pieces->peer = peer;
+    pieces->message = (struct gr_message){.id = message->id};
+    return pieces;
+}
+
+static void end(struct gr_node *node, struct pieces *pieces)
+{
+    if (pieces->link.in)
+        gr_list_remove(&node->receiving, &pieces->link);
+    gr_call_free(node, &pieces->call);
+}
+
+void gr_pieces_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer)
+{
+    if (((struct pieces *)call)->peer == peer)
+        end(node, (struct pieces *)call);
+}
+
+// ---- sending ---------------------------------------------------------------------------------
+
+static void send_next(struct gr_node *node, struct pieces *pieces)
+{
+    const struct gr_record *write = &pieces->write.record;
+    struct gr_record slice =
+        gr_wide_write_slice(&node->scratch, write, pieces->next, node->config.batch_elements);
+    struct gr_command command;
+    struct gr_message piece = with_write(&pieces->message, slice, &command);
+    piece.piece_first = pieces->next;
+    piece.piece_total = write->folder->count;
+    pieces->next += slice.folder->count;
+    if (gr_node_send(node, pieces->peer, &piece) && pieces->next < write->folder->count)
+        gr_timer_set(&node->timers, &pieces->call.timer,
+            gr_instant_after(node->now, gr_span_ms(GR_WIDE_WRITE_PAUSE_MS)));
+    else
+        end(node, pieces);
+}
+
+bool gr_pieces_send(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+{
+    if (message->piece_total > 0 || !gr_node_is_wide(node, write_of(message)))
+        return false;
+    gr_probe(&node->probes, GR_PROBE_WRITE_IN_PIECES);
+    struct pieces *pieces = begin(node, peer, message);
+    struct gr_arena *arena = &pieces->call.arena;
+    pieces->write.record = gr_record_copy(arena, write_of(message), false);
+    struct gr_command *command = gr_arena_array(arena, struct gr_command, 1);
+    pieces->message = with_write(message, GR_RECORD_NOTHING, command);
+    if (message->type == GR_MSG_COMMAND)
+        *command = gr_command_copy(arena, command);
+    pieces->message.key = gr_key_copy(arena, &message->key);
+    pieces->message.relay_list = (const uint64_t *)gr_arena_copy(
+        arena, gr_bytes(message->relay_list, message->relay_count * sizeof *message->relay_list))
+                                     .data;
+    gr_call_account(node, &pieces->call);
+    send_next(node, pieces);
+    return true;
+}
+
+void gr_pieces_timer(struct gr_node *node, struct gr_call *call)
+{
+    struct pieces *pieces = (struct pieces *)call;
+    if (pieces->link.in) // pieces-1
+        end(node, pieces);
+    else
+        send_next(node, pieces);
+}
+
+// ---- receiving -------------------------------------------------------------------------------
+
+static struct pieces *find(
+    const struct gr_node *node, uint16_t peer, const struct gr_message *piece)
+{
+    for (struct gr_list_node *at = node->receiving.first; at != NULL; at = at->after) {
+        struct pieces *pieces = GR_CONTAINER(at, struct pieces, link);
+        if (pieces->peer == peer && pieces->message.id == piece->id &&
+            pieces->message.owed_to == piece->owed_to && pieces->next == piece->piece_first)
+            return pieces;
+    }
+    return NULL;
+}
+
+// pieces-2.
+static void refuse(struct gr_node *node, uint16_t peer, const struct gr_message *piece)
+{
+    struct gr_message answer = {.type = GR_MSG_ACK, .id = piece->id, .status = GR_ERR_BUSY};
+    if (piece->type == GR_MSG_COMMAND)
+        answer = (struct gr_message){.type = GR_MSG_RESULT, .id = piece->id};
+    const struct gr_result busy = {.outcome = GR_REJECTED, .err = GR_ERR_BUSY};
+    answer.result = &busy;
+    if (piece->asked_by == 0) // otherwise the coordinator is another node, which times out
+        (void)gr_node_send(node, peer, &answer);
+}
+
+// False: pieces-1.
+static bool keep(struct gr_node *node, struct pieces *pieces, const struct gr_message *piece)
+{
+    const struct gr_record *slice = write_of(piece);
+    struct gr_arena *arena = &pieces->call.arena;
+    pieces->next += gr_record_elements(slice);
+    if (!pieces->is_refused && !gr_wide_write_add(arena, &pieces->write, slice, piece->piece_total))
+        return false;
+    pieces->is_refused |=
+        node->memory - pieces->call.accounted + arena->bytes > node->config.memory_max;
+    if (pieces->is_refused)
+        gr_arena_deinit(arena);
+    gr_call_account(node, &pieces->call);
+    return true;
+}
+
+void gr_pieces_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *piece,
+    void (*handle)(struct gr_node *node, uint16_t peer, const struct gr_message *message))
+{
+    struct pieces *pieces =
+        piece->piece_first == 0 ? begin(node, peer, piece) : find(node, peer, piece);
+    if (pieces == NULL)
+        return;
+    if (!pieces->link.in)
+        gr_list_append(&node->receiving, &pieces->link);
+    pieces->message.owed_to = piece->owed_to;
+    gr_timer_set(&node->timers, &pieces->call.timer,
+        gr_instant_after(node->now, node->config.write_timeout));
+    bool is_sound = keep(node, pieces, piece);
+    if (is_sound && pieces->next < piece->piece_total)
+        return;
+    if (!is_sound || pieces->is_refused) {
+        end(node, pieces);
+        if (is_sound)
+            refuse(node, peer, piece);
+        return;
+    }
+    struct gr_command command;
+    struct gr_message whole = with_write(piece, pieces->write.record, &command);
+    struct gr_shared *shared = gr_wide_write_share(&pieces->call.arena, write_of(&whole));
+    whole.piece_total = whole.piece_first = 0;
+    end(node, pieces);
+    handle(node, peer, &whole);
+    gr_shared_release(shared);
+}
