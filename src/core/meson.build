@@ -15,6 +15,7 @@ gr_core_sources = files(
     'command/route.c',
     'command/solo.c',
     'command/transaction.c',
+    'command/transaction_keys.c',
     'command/transaction_limits.c',
     'command/working.c',
     'data/bound.c',

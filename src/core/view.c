@@ -157,16 +157,6 @@ static bool is_enough(const struct gr_node *node, const struct gr_preference *li
     return gr_need_met(&need, list->held);
 }
 
-uint32_t gr_node_write_elements(const struct gr_node *node)
-{
-    enum { ELEMENT_MEMORY = 2048 }; // of memory_max, so that a write takes a fraction of it
-    bool is_wide = gr_node_has_large_keys(node) && GR_RULE(node, WRITE_SPLIT);
-    size_t fit =
-        GR_MAX(node->config.memory_max / ELEMENT_MEMORY, (size_t)node->config.batch_elements);
-    return is_wide ? (uint32_t)GR_MIN(node->config.write_elements, fit)
-                   : node->config.batch_elements;
-}
-
 bool gr_node_has_voters(const struct gr_node *node)
 {
     for (uint32_t p = 0; p < node->ring->partitions; p++) {

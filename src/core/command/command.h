@@ -107,11 +107,15 @@ const struct gr_sibling *gr_restore_marker(const struct gr_record *seen);
 
 enum { GR_ROUTE_ANY = -1 };
 
+typedef void gr_request_starter(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request);
+
 // The key's coordinator as this node sees it; GR_ROUTE_ANY if no owner is reachable.
 int gr_route_coordinator(const struct gr_node *node, const struct gr_key *key);
 // Copies the command and has it executed: by member `at`, or by the key's coordinator.
-void gr_route_start(
-    struct gr_node *node, const struct gr_asker *asker, const struct gr_command *command, int at);
+// `if_paged`, which may be NULL, takes over a request that must clear a paged key.
+void gr_route_start(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_command *command, int at, gr_request_starter *if_paged);
 void gr_route_on_result(
     struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_result *result);
 void gr_route_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer);

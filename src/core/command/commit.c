@@ -100,7 +100,7 @@ static void send_key(struct gr_node *node, struct gr_transaction *tx, struct gr_
         .kind = GR_ASKER_HERE, .told = on_committed, .call = tx->call.id, .ticket = key->index};
     if (shared != NULL) // the route counts its memory now
         gr_transaction_account(node, tx, key);
-    gr_route_start(node, &asker, &command, key->coordinator);
+    gr_route_start(node, &asker, &command, key->coordinator, NULL);
     gr_transaction_drop_copy(node, tx, key);
     if (shared != NULL)
         gr_shared_release(shared);

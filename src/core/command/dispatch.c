@@ -21,7 +21,7 @@ static void start_command(
 {
     struct gr_command command = {.kind = GR_COMMAND_RUN, .request = *request};
     command.request.id = gr_node_request_id(node, request->id);
-    gr_route_start(node, asker, &command, GR_ROUTE_ANY);
+    gr_route_start(node, asker, &command, GR_ROUTE_ANY, gr_solo_start);
 }
 
 // dispatch-2, update-3.

@@ -36,6 +36,7 @@ struct route {
     struct gr_instant chosen; // when `target` was
     uint16_t tried[GR_REPLICAS_MAX];
     uint8_t tried_count;
+    gr_request_starter *if_paged;
     struct gr_purge *purge; // NULL unless the key has turned out to be paged (purge.c)
 };
 
@@ -115,9 +116,10 @@ static bool purges(struct gr_node *node, struct route *route, struct gr_result *
 static void finish(struct gr_node *node, struct route *route, const struct gr_result *result)
 {
     struct gr_result answer = *result;
-    if (answer.err == GR_ERR_PAGED && route->purge == NULL && gr_node_has_large_keys(node)) {
+    if (answer.err == GR_ERR_PAGED && route->if_paged != NULL && route->purge == NULL &&
+        gr_node_has_large_keys(node)) {
         set_state(node, route, IDLE);
-        gr_solo_start(node, &route->call.asker, &route->command.request);
+        route->if_paged(node, &route->call.asker, &route->command.request);
         gr_call_free(node, &route->call);
         return;
     }
@@ -226,8 +228,8 @@ void gr_route_resume(struct gr_node *node)
         send_to_target(node, GR_CONTAINER(node->unsent.first, struct route, link));
 }
 
-void gr_route_start(
-    struct gr_node *node, const struct gr_asker *asker, const struct gr_command *command, int at)
+void gr_route_start(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_command *command, int at, gr_request_starter *if_paged)
 {
     const struct gr_key *key = &command->request.key;
     enum gr_err err = GR_OK;
@@ -246,6 +248,7 @@ void gr_route_start(
     struct gr_span timeout = {2 * node->config.write_timeout.ns + node->config.failover_timeout.ns};
     struct route *route = gr_call_new(node, GR_CALL_ROUTE, sizeof *route, asker,
         asker->timed ? command->request.timeout : timeout);
+    route->if_paged = if_paged;
     route->command = gr_command_copy(&route->call.arena, command);
     gr_call_account(node, &route->call);
     if (at == GR_ROUTE_ANY) {

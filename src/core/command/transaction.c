@@ -26,10 +26,8 @@
 //       has read only if every later load shows the same elements. Otherwise it restarts, or the step is
 //       refused.
 //
-// Owns: its keys, their working copies and the waiting steps. Limits: transaction_limits.c, memory_max.
+// Owns: the waiting steps. Limits: transaction_limits.c, memory_max.
 #include "core/command/transaction.h"
-
-#include <string.h>
 
 enum { SCANS_MAX = 4 }; // for one step
 
@@ -42,7 +40,7 @@ struct step {
     bool committed;        // a barrier whose round has begun
 };
 
-// ---- steps and keys --------------------------------------------------------------------------
+// ---- steps -----------------------------------------------------------------------------------
 
 static struct step *first_step(const struct gr_list *steps)
 {
@@ -75,101 +73,10 @@ static void answer_step(
     free_step(node, steps, step);
 }
 
-static size_t key_bytes(const struct gr_key *key)
-{
-    return sizeof(struct gr_used_key) + key->key.size + key->bucket.size;
-}
-
-void gr_transaction_account(
-    struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key)
-{
-    size_t bytes =
-        key_bytes(&key->key) + key->copy.arena.bytes + gr_exceptions_bytes(key->exceptions);
-    size_t weight = gr_transaction_weigh(&key->copy);
-    node->memory += bytes - key->accounted;
-    tx->weight += weight - key->weight;
-    key->accounted = bytes;
-    key->weight = weight;
-}
-
-void gr_transaction_drop_copy(
-    struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key)
-{
-    if (key->in_dirty.in)
-        gr_list_remove(&tx->dirty, &key->in_dirty);
-    gr_working_drop(&key->copy);
-    key->counts = false;
-    key->excess = (struct gr_excess){0};
-    gr_transaction_account(node, tx, key);
-}
-
-static struct gr_used_key *find_key(const struct gr_transaction *tx, const struct gr_key *key)
-{
-    struct gr_map_node *link = gr_map_first(&tx->keys, key->hash);
-    while (link != NULL && !gr_key_equal(&((struct gr_used_key *)link)->key, key))
-        link = gr_map_again(link);
-    return (struct gr_used_key *)link;
-}
-
-static struct gr_used_key *add_key(
-    struct gr_node *node, struct gr_transaction *tx, const struct gr_request *first)
-{
-    const struct gr_key *key = &first->key;
-    struct gr_used_key *used = gr_hook_memory(NULL, key_bytes(key));
-    *used = (struct gr_used_key){.key = *key,
-        .index = tx->key_count,
-        .r = first->r,
-        .pr = first->pr,
-        .w = first->w,
-        .pw = first->pw,
-        .dw = first->dw};
-    memcpy(used->bytes, key->key.data, key->key.size);
-    memcpy(used->bytes + key->key.size, key->bucket.data, key->bucket.size);
-    used->key.key.data = used->bytes;
-    used->key.bucket.data = used->bytes + key->key.size;
-    if (tx->key_count == tx->key_capacity) {
-        tx->key_capacity = 2 * tx->key_capacity + 4;
-        tx->key = gr_hook_memory(tx->key, tx->key_capacity * sizeof(struct gr_used_key *));
-    }
-    tx->key[tx->key_count++] = used;
-    gr_map_insert(&tx->keys, &used->by_key, key->hash);
-    gr_transaction_account(node, tx, used);
-    return used;
-}
-
-// Frees the keys that no step waits for, and that transaction-8 does not need. Their locks are gone, and nothing is in flight.
-static void forget_keys(struct gr_node *node, struct gr_transaction *tx)
-{
-    uint32_t kept = 0;
-    for (uint32_t i = 0; i < tx->key_count; i++) {
-        struct gr_used_key *key = tx->key[i];
-        gr_exceptions_free(key);
-        gr_transaction_drop_copy(node, tx, key);
-        key->locked = false;
-        if (key->steps.count > 0 || (key->was_read && key->has_digest && !tx->ended)) {
-            key->index = kept;
-            tx->key[kept++] = key;
-            continue;
-        }
-        if (key->in_ready.in)
-            gr_list_remove(&tx->ready, &key->in_ready);
-        gr_map_remove(&tx->keys, &key->by_key);
-        node->memory -= key->accounted;
-        gr_hook_memory(key, 0);
-    }
-    tx->key_count = kept;
-    tx->locked = 0;
-}
-
 static void make_ready(struct gr_transaction *tx, struct gr_used_key *key)
 {
     if (!key->in_ready.in && key->steps.count > 0)
         gr_list_append(&tx->ready, &key->in_ready);
-}
-
-void gr_transaction_wake(struct gr_node *node, struct gr_transaction *tx)
-{
-    gr_timer_set(&node->timers, &tx->call.timer, node->now);
 }
 
 // transaction-4.
@@ -204,22 +111,6 @@ static void tell(struct gr_node *node, struct gr_transaction *tx, const struct g
 }
 
 // ---- locking ---------------------------------------------------------------------------------
-
-struct gr_command gr_transaction_command(
-    const struct gr_transaction *tx, const struct gr_used_key *key, enum gr_command_kind kind)
-{
-    return (struct gr_command){.kind = kind,
-        .request = {.key = key->key,
-            .r = key->r,
-            .pr = key->pr,
-            .w = key->w,
-            .pw = key->pw,
-            .dw = key->dw},
-        .transaction = tx->call.id,
-        .age = tx->tag.age,
-        .local = key->locked && key->local,
-        .refusal = key->locked ? key->refusal : GR_OK};
-}
 
 // transaction-8. The state replaces what the copy has.
 static void note_digest(
@@ -301,7 +192,7 @@ static void load(struct gr_node *node, struct gr_transaction *tx, struct gr_used
     tx->loading++;
     struct gr_asker asker = {
         .kind = GR_ASKER_HERE, .told = on_locked, .call = tx->call.id, .ticket = key->index};
-    gr_route_start(node, &asker, &command, key->locked ? key->coordinator : GR_ROUTE_ANY);
+    gr_route_start(node, &asker, &command, key->locked ? key->coordinator : GR_ROUTE_ANY, NULL);
 }
 
 // ---- running ---------------------------------------------------------------------------------
@@ -317,20 +208,6 @@ static bool may_change(struct gr_node *node, const struct gr_used_key *key,
     return key->in_dirty.in ||
            gr_put_is_possible(node, asker, &key->key,
                &(struct gr_write){.w = key->w, .pw = key->pw, .dw = key->dw}, ret_refusal);
-}
-
-void gr_transaction_change(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
-    const struct gr_request *request, const struct gr_record *delta, bool opens)
-{
-    key->id = request->id;
-    key->last = request->last;
-    key->counts |= request->verb == GR_VERB_ADD;
-    gr_working_apply(&key->copy, &node->scratch, delta, opens);
-    if (key->in_dirty.in)
-        gr_list_remove(&tx->dirty, &key->in_dirty);
-    gr_list_append(&tx->dirty, &key->in_dirty);
-    if (!GR_RULE(node, COMMIT_EACH))
-        tx->wanted = GR_MAX(tx->wanted, GR_ROUND_KEEP);
 }
 
 enum progress {
@@ -490,7 +367,7 @@ static void free_state(struct gr_node *node, struct gr_transaction *tx)
     while (tx->barriers.count > 0)
         free_step(node, &tx->barriers, first_step(&tx->barriers));
     tx->ended = true;
-    forget_keys(node, tx);
+    gr_transaction_forget_keys(node, tx);
     gr_assert(tx->weight == 0);
     tx->key = gr_hook_memory(tx->key, 0);
     gr_map_deinit(&tx->keys);
@@ -589,7 +466,8 @@ static void begin_round(struct gr_node *node, struct gr_transaction *tx, enum gr
 static void start_alone(struct gr_node *node, struct gr_transaction *tx, struct step *step)
 {
     struct gr_request *request = &step->request;
-    struct gr_used_key *used = writes_key(request) ? find_key(tx, &request->key) : NULL;
+    struct gr_used_key *used =
+        writes_key(request) ? gr_transaction_find_key(tx, &request->key) : NULL;
     if (used != NULL)
         forget_state(node, tx, used);
     for (uint32_t i = 0; request->op == GR_OP_FLUSH && i < tx->key_count; i++)
@@ -609,7 +487,7 @@ static void go_on(struct gr_node *node, struct gr_transaction *tx)
             return;
         bool failed = tx->failure.err != GR_OK;
         if (round == GR_ROUND_RELEASE && !failed)
-            forget_keys(node, tx);
+            gr_transaction_forget_keys(node, tx);
         run_ready(node, tx);
         if (tx->failure.err != GR_OK)
             fail_steps(node, tx);
@@ -658,7 +536,7 @@ static void add_key_step(struct gr_node *node, struct gr_transaction *tx,
     const struct gr_request *request, const struct gr_asker *asker)
 {
     const struct gr_key *name = &request->key;
-    struct gr_used_key *key = find_key(tx, name);
+    struct gr_used_key *key = gr_transaction_find_key(tx, name);
     struct gr_scope scope;
     if (key != NULL && key->steps.count == 0 && !is_paused(tx) &&
         run(node, tx, key, request, asker, &scope) == ANSWERED)
@@ -667,12 +545,13 @@ static void add_key_step(struct gr_node *node, struct gr_transaction *tx,
         gr_asker_refuse(node, asker, name->key.size == 0 ? GR_ERR_LIMIT_KEY : GR_ERR_LIMIT_BUCKET);
         return;
     }
-    if (node->memory + gr_request_bytes(request) + key_bytes(name) > node->config.memory_max) {
+    if (node->memory + gr_request_bytes(request) + gr_used_key_bytes(name) >
+        node->config.memory_max) {
         struct gr_result busy = {.outcome = GR_REJECTED, .err = GR_ERR_BUSY, .now = node->wall};
         tell(node, tx, request, asker, busy);
         return;
     }
-    key = key != NULL ? key : add_key(node, tx, request);
+    key = key != NULL ? key : gr_transaction_add_key(node, tx, request);
     add_step(node, &key->steps, asker, request);
     tx->queued++;
     make_ready(tx, key);

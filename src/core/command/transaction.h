@@ -137,6 +137,20 @@ struct gr_transaction {
     uint32_t acked[GR_REPLICAS_MAX + 1], synced[GR_REPLICAS_MAX + 1]; // writes by their count
 };
 
+static inline size_t gr_used_key_bytes(const struct gr_key *key)
+{
+    return sizeof(struct gr_used_key) + key->key.size + key->bucket.size;
+}
+
+// NULL if the transaction has not used the key.
+struct gr_used_key *gr_transaction_find_key(
+    const struct gr_transaction *tx, const struct gr_key *key);
+// Adds the key of that request, with the request's quorums.
+struct gr_used_key *gr_transaction_add_key(
+    struct gr_node *node, struct gr_transaction *tx, const struct gr_request *first);
+// Frees the keys that no step waits for, and that transaction-8 does not need. Their locks must be
+// gone, with nothing in flight.
+void gr_transaction_forget_keys(struct gr_node *node, struct gr_transaction *tx);
 // Makes the transaction continue before this step ends.
 void gr_transaction_wake(struct gr_node *node, struct gr_transaction *tx);
 // Drops the key's working copy.

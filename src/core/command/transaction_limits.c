@@ -14,6 +14,16 @@
 
 enum { WEIGHT_MAX = 64 << 20, COPY_BYTES = 640, ELEMENT_BYTES = 96 };
 
+uint32_t gr_node_write_elements(const struct gr_node *node)
+{
+    enum { ELEMENT_MEMORY = 2048 }; // of memory_max, so that a write takes a fraction of it
+    bool is_wide = gr_node_has_large_keys(node) && GR_RULE(node, WRITE_SPLIT);
+    size_t fit =
+        GR_MAX(node->config.memory_max / ELEMENT_MEMORY, (size_t)node->config.batch_elements);
+    return is_wide ? (uint32_t)GR_MIN(node->config.write_elements, fit)
+                   : node->config.batch_elements;
+}
+
 static size_t write_bytes(const struct gr_node *node)
 {
     return GR_MIN(

@@ -159,8 +159,8 @@ static void purge(struct gr_node *node, const struct gr_key *key)
                                      .key = *key,
                                      .r = node->config.r,
                                      .w = node->config.w}};
-    gr_route_start(
-        node, &(struct gr_asker){.kind = GR_ASKER_HERE, .told = on_purged}, &command, GR_ROUTE_ANY);
+    gr_route_start(node, &(struct gr_asker){.kind = GR_ASKER_HERE, .told = on_purged}, &command,
+        GR_ROUTE_ANY, gr_solo_start);
 }
 
 static void on_result(struct gr_node *node, const struct gr_asker *asker,
