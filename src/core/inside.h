@@ -196,7 +196,7 @@ struct gr_node {
     struct gr_list unsent;                    // commands that wait for a ping (command/route.c)
     struct gr_list open_batches;    // reads that wait for the next tick (request/get_batch.c)
     struct gr_list open_increments; // likewise (command/increments.c)
-    uint32_t long_recounts;         // request/get_recount.c
+    uint32_t long_recounts;         // request/paged/get_recount.c
     uint32_t executing;             // commands that this node coordinates, and commits
     struct gr_timer reach_timer;
     struct gr_ownerless ownerless;

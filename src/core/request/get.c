@@ -106,21 +106,6 @@ static bool parts_will_do(
     return will;
 }
 
-void gr_get_show(struct gr_node *node, const struct gr_record *merged, struct gr_result *result)
-{
-    bool counts;
-    result->merged = merged;
-    result->value = gr_value_of(&node->scratch, merged, result->now);
-    result->record = gr_counter_view(&node->scratch, merged, &counts);
-    if (merged->folder == NULL)
-        return;
-    if (result->value.type != GR_TYPE_STRING)
-        result->record = (struct gr_record){.context = merged->context};
-    struct gr_item *item;
-    result->item_count = gr_value_items(&node->scratch, merged, result->value.type, &item);
-    result->item = item;
-}
-
 // What the key is to clients. False: all of it is being read, by another get, which answers.
 static bool show(struct gr_node *node, struct gr_get *get, struct gr_result *result)
 {
@@ -134,7 +119,7 @@ static bool show(struct gr_node *node, struct gr_get *get, struct gr_result *res
         verdict = GR_COMBINED_WHOLE;
     }
     if (verdict == GR_COMBINED_RECOUNT) {
-        gr_recount_start(node, get);
+        gr_recount_start(node, get, gr_get_start);
         return false;
     }
     if (verdict >= GR_COMBINED_WHOLE) {
@@ -204,44 +189,6 @@ static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
     gr_asker_tell(node, &get->call.asker, &result, true);
 }
 
-// Who has a sibling of the merge that this replica lacks, or a later end of one. -1: it lacks nothing,
-// or only a hint has it, which is on its way.
-static int who_gives(const struct gr_get *get, uint8_t position)
-{
-    gr_assert(position < get->list.n);
-    for (struct gr_siblings all = {.of = &get->merged}; gr_siblings_next(&all);) {
-        if (!gr_sibling_lacks(gr_record_has(&get->record[position], &all), all.at))
-            continue;
-        for (uint8_t i = 0; i < get->list.n; i++)
-            if (get->state[i] == GR_GET_ANSWERED &&
-                !gr_sibling_lacks(gr_record_has(&get->record[i], &all), all.at))
-                return i;
-    }
-    return -1;
-}
-
-// get-3.
-static void repair(struct gr_node *node, struct gr_get *get, uint8_t position)
-{
-    gr_assert(get->state[position] == GR_GET_ANSWERED);
-    const uint16_t *owner = get->list.voter;
-    uint16_t member = owner[position];
-    gr_assert(member < node->ring->member_count); // adopt-1
-    int gives = who_gives(get, position);
-    if (gives < 0)
-        return;
-    gr_assert(gives != position);
-    gr_probe(&node->probes, GR_PROBE_GET_REPAIRED);
-    struct gr_message message = {.type = GR_MSG_VERIFY,
-        .id = get->call.id,
-        .key = get->key,
-        .member = node->ring->member[member].id};
-    if (owner[gives] == node->config.self)
-        gr_replica_look_again(node, &get->key, member);
-    else
-        (void)gr_node_send(node, owner[gives], &message);
-}
-
 // Everyone asked has answered, or time is up, and all is merged: give to those who were behind what
 // they lack (get-3).
 static void end(struct gr_node *node, struct gr_get *get)
@@ -250,7 +197,7 @@ static void end(struct gr_node *node, struct gr_get *get)
     bool whole = !gr_record_is_part(&get->merged) && get->combined == GR_COMBINED_MERGED;
     for (uint8_t i = 0; i < get->list.n && !get->options.explain && whole; i++)
         if (get->state[i] == GR_GET_ANSWERED)
-            repair(node, get, i);
+            gr_get_repair(node, get, i);
     gr_call_free(node, &get->call);
 }
 

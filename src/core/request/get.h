@@ -114,8 +114,10 @@ struct gr_get_options gr_combine_next(
 
 // ---- get_recount.c ---------------------------------------------------------------------------
 
-// Takes over the requester of a get whose answers have diverged.
-void gr_recount_start(struct gr_node *node, const struct gr_get *get);
+typedef void gr_get_starter(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_key *key, const struct gr_get_options *options);
+// Takes over the requester of a get whose answers have diverged. It starts its reads with `read`.
+void gr_recount_start(struct gr_node *node, const struct gr_get *get, gr_get_starter *read);
 // gr_combine for the gets that it starts.
 struct gr_record gr_recount_combine(struct gr_node *node, const struct gr_get *get);
 
@@ -147,7 +149,14 @@ bool gr_get_source_has(const struct gr_node *node, const struct gr_get *get);
 // Positions in that state.
 uint8_t gr_get_count(const struct gr_get *get, uint8_t state);
 // The same positions, a bit each.
-uint8_t gr_get_positions(const struct gr_get *get, uint8_t state);
+static inline uint8_t gr_get_positions(const struct gr_get *get, uint8_t state)
+{
+    unsigned positions = 0;
+    for (uint8_t i = 0; i < get->list.n; i++)
+        positions |= (unsigned)(get->state[i] == state) << i;
+    return (uint8_t)positions;
+}
+
 // Positions that were answered for, by their voters or by those who stand in.
 uint8_t gr_get_answers(const struct gr_get *get);
 // Those that count toward R now, a bit each; and once everyone who was asked has answered.
@@ -165,7 +174,14 @@ bool gr_get_ask_next(struct gr_node *node, struct gr_get *get);
 // Asks one who may stand in for an owner that does not answer; false if there is none.
 bool gr_get_ask_substitute(struct gr_node *node, struct gr_get *get);
 // That one, if it was asked and has not answered, or NULL.
-struct gr_get_substitute *gr_get_substitute(struct gr_get *get, uint16_t member);
+static inline struct gr_get_substitute *gr_get_substitute(struct gr_get *get, uint16_t member)
+{
+    for (int i = 0; i < get->substitute_count; i++)
+        if (get->substitute[i].open && get->substitute[i].member == member)
+            return &get->substitute[i];
+    return NULL;
+}
+
 // Of two other owners, at these positions, the first is to be asked before the second.
 bool gr_get_prefers(
     const struct gr_node *node, uint32_t partition, const struct gr_preference *list, int a, int b);
@@ -180,5 +196,8 @@ bool gr_get_fetch_in_time(const struct gr_node *node, const struct gr_get *get);
 bool gr_get_leave_out_silent(struct gr_node *node, struct gr_get *get);
 // When the first of those asked is due for a hedge, or the deadline.
 void gr_get_set_timer(struct gr_node *node, struct gr_get *get);
+
+// get-3. Has the replica at that position repaired, if its answer lacks a sibling of the merge.
+void gr_get_repair(struct gr_node *node, struct gr_get *get, uint8_t position);
 
 #endif

@@ -21,14 +21,6 @@ uint8_t gr_get_count(const struct gr_get *get, uint8_t state)
     return count;
 }
 
-uint8_t gr_get_positions(const struct gr_get *get, uint8_t state)
-{
-    unsigned positions = 0;
-    for (uint8_t i = 0; i < get->list.n; i++)
-        positions |= (unsigned)(get->state[i] == state) << i;
-    return (uint8_t)positions;
-}
-
 // Its owner has answered, or a node that stands in for it.
 static bool is_answered(const struct gr_get *get, uint8_t position)
 {
@@ -256,14 +248,6 @@ static bool wants_substitute(struct gr_node *node, const struct gr_get *get, uin
             !is_late(node, get, &get->substitute[s]))
             return false;
     return true;
-}
-
-struct gr_get_substitute *gr_get_substitute(struct gr_get *get, uint16_t member)
-{
-    for (int i = 0; i < get->substitute_count; i++)
-        if (get->substitute[i].open && get->substitute[i].member == member)
-            return &get->substitute[i];
-    return NULL;
 }
 
 static bool has_spoken(const struct gr_get *get, uint16_t member)

@@ -352,6 +352,21 @@ struct gr_get_options gr_combine_next(
 
 // ---- the client's view -----------------------------------------------------------------------
 
+void gr_get_show(struct gr_node *node, const struct gr_record *merged, struct gr_result *result)
+{
+    bool counts;
+    result->merged = merged;
+    result->value = gr_value_of(&node->scratch, merged, result->now);
+    result->record = gr_counter_view(&node->scratch, merged, &counts);
+    if (merged->folder == NULL)
+        return;
+    if (result->value.type != GR_TYPE_STRING)
+        result->record = (struct gr_record){.context = merged->context};
+    struct gr_item *item;
+    result->item_count = gr_value_items(&node->scratch, merged, result->value.type, &item);
+    result->item = item;
+}
+
 void gr_get_select(struct gr_node *node, const struct gr_scope *scope, struct gr_result *result)
 {
     enum { SMALL = 128 }; // a key of this size is one page of a scan, as in Redis

@@ -46,6 +46,7 @@ struct recount {
     struct gr_key key;
     struct gr_get_options options; // of the requester
     struct gr_get_bound bound;
+    gr_get_starter *read;
     struct attempt now;
     uint8_t attempts;
     bool is_long;
@@ -214,7 +215,7 @@ static void start_read(struct gr_node *node, struct recount *recount, const stru
         .peer = recount->call.asker.peer,
         .remote = recount->call.asker.remote,
         .timed = recount->call.asker.timed};
-    gr_get_start(node, &asker, &recount->key, &options);
+    recount->read(node, &asker, &recount->key, &options);
 }
 
 static void begin_attempt(struct gr_node *node, struct recount *recount)
@@ -316,12 +317,13 @@ static void on_read(struct gr_node *node, const struct gr_asker *asker,
     start_read(node, recount, &pages);
 }
 
-void gr_recount_start(struct gr_node *node, const struct gr_get *get)
+void gr_recount_start(struct gr_node *node, const struct gr_get *get, gr_get_starter *read)
 {
     struct recount *recount =
         gr_call_new(node, GR_CALL_RECOUNT, sizeof *recount, &get->call.asker, get->options.timeout);
     struct gr_arena *arena = &recount->call.arena;
     recount->key = gr_key_copy(arena, &get->key);
+    recount->read = read;
     recount->options = get->options;
     recount->options.scope = gr_scope_copy(arena, &get->options.scope);
     if (get->options.bound != NULL) {
