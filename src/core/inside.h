@@ -138,7 +138,7 @@ struct gr_clear {
     struct gr_instant paged, flushed;
 };
 
-// The counted blocks of rank indexes (replica/ranks.c).
+// The counted blocks of rank indexes (replica/paged/ranks.c).
 struct gr_ranks {
     struct gr_map by_key;
     struct gr_list by_use;
@@ -206,7 +206,7 @@ struct gr_node {
     struct gr_ranks ranks;
     struct gr_list receiving; // messages that are arriving in pieces
     uint64_t generations;     // that this run has begun (row_layout-5)
-    uint32_t hidden;          // keys whose readers wait for a write (replica/pending_write.c)
+    uint32_t hidden;          // keys whose readers wait for a write (replica/paged/pending_write.c)
     struct gr_list paused;    // pending writes that wait for the store
     struct gr_timer pending_timer;
     bool floored, trayed;   // some partition has a floor; a tray

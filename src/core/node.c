@@ -225,7 +225,7 @@ static void on_timer(struct gr_node *node, struct gr_timer *timer)
         gr_garbage_timer(node);
         break;
     case GR_TIMER_PENDING:
-        gr_pending_write_timer(node);
+        gr_replica_resume_writes(node);
         break;
     case GR_TIMER_HORIZON:
         gr_horizon_look(node);

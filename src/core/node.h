@@ -67,7 +67,7 @@ struct gr_node_config {
     uint32_t page_rows;          // a collection with more rows is paged; likewise
     uint32_t batch_elements;     // of a key, that one batch writes or one read names
     uint32_t write_elements;     // of a key, that a transaction changes in one write
-    uint32_t rank_block_rows;    // of a counted block (replica/ranks.c)
+    uint32_t rank_block_rows;    // of a counted block (replica/paged/ranks.c)
     uint32_t read_batch_max;     // reads that share a message, up to GR_MATCH_KEYS_MAX; 0: none do
     uint64_t hint_bytes_max;     // of hints kept for others; over it this node does not stand in
     struct gr_span queue_wait_max; // a request that waited longer before its step: BUSY (node-5)
@@ -97,7 +97,7 @@ struct gr_hint {
     struct gr_record record; // the delta: its context says what the writer saw, never a fill
 };
 
-// One slice of a pending write (replica/pending_write.c).
+// One slice of a pending write (replica/paged/pending_write.c).
 struct gr_pending_row {
     struct gr_key key;
     struct gr_dot dot;
@@ -329,7 +329,7 @@ void gr_node_load_floor(struct gr_node *node, const struct gr_floor *floor);
 void gr_node_load_leftover(struct gr_node *node, uint32_t partition);
 void gr_node_load_holds(struct gr_node *node, const struct gr_holds *holds);
 void gr_node_load_hint(struct gr_node *node, const struct gr_hint *hint);
-// A write that was not finished (replica/pending_write.c). Its rows come in order.
+// A write that was not finished (replica/paged/pending_write.c). Its rows come in order.
 void gr_node_load_pending(struct gr_node *node, const struct gr_pending_row *row);
 // The store has rows of an old generation.
 void gr_node_load_garbage(struct gr_node *node);

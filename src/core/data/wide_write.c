@@ -2,7 +2,7 @@
 //
 //   wide_write-1  A node has the elements of a wide write once. Copies of the record share them.
 //   wide_write-2  Whatever reads every value does so one slice at a time: sending (pieces.c), storing the
-//       pending write (replica/pending_write.c), and merging (replica/steps.c). Each slice has the key's own
+//       pending write (replica/paged/pending_write.c), and merging (replica/paged/steps.c). Each slice has the key's own
 //       siblings and context. A pause after each leaves the processor and the disk to other keys.
 //
 // Owns: nothing. Limits: a slice has an eighth of a batch.

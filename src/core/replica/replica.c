@@ -46,118 +46,7 @@
 
 static void on_verified(struct gr_node *node, uint64_t ticket, bool sound);
 
-// ---- keyops --------------------------------------------------------------------------------
-
-static bool is_reader(const struct gr_keyop *op)
-{
-    return op->kind == GR_KEYOP_READ || op->kind == GR_KEYOP_SHOW;
-}
-
-static void emit_read(struct gr_node *node, struct gr_keyop *op)
-{
-    gr_assert(op->ticket == 0 && !op->link.in);
-    gr_assert(op->latch->holder == op || op->latch->readers > 0); // it keeps the latch
-    if (op->latch->is_hidden && is_reader(op)) {                  // pending_write-1
-        gr_list_append(&op->latch->waiting, &op->link);
-        return;
-    }
-    op->ticket = gr_node_id(node);
-    op->version = op->latch->version;
-    gr_map_insert(&node->keyops, &op->by_ticket, op->ticket);
-    node->stats.replica_reads++;
-    struct gr_scope scope = op->repages ? GR_SCOPE_ALL : op->scope;
-    if (scope.section != NULL)
-        scope.section = gr_ranks_plan(node, &op->key, &scope);
-    if (gr_large_read_is_capped(node, op))
-        scope.flags |= GR_SCOPE_CAPPED;
-    if (!is_reader(op))
-        scope.flags |= GR_SCOPE_BOUNDS | (op->repages ? GR_SCOPE_UNPAGED : 0) |
-                       (op->unreadable ? GR_SCOPE_REMAINS : 0);
-    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_READ,
-                           .ticket = op->ticket,
-                           .key = op->key,
-                           .bare = op->bare,
-                           .scope = &scope});
-}
-
-void gr_replica_read(struct gr_node *node, struct gr_keyop *op)
-{
-    emit_read(node, op);
-}
-
 // ---- reading -------------------------------------------------------------------------------
-
-// replica-10, floors-3.
-static struct gr_record part_of(struct gr_node *node, uint32_t partition,
-    const struct gr_record *stored, const struct gr_scope *scope)
-{
-    bool all = stored->folder == NULL || gr_record_is_part(stored) ||
-               (node->partition[partition].unswept && GR_RULE(node, FLOOR_PARTS));
-    return all ? *stored : gr_folder_part(&node->scratch, stored, scope);
-}
-
-// The filled state of a record as it is stored now. `kept`: the partition may be shown (replica-7).
-static enum gr_err fill(struct gr_node *node, uint32_t partition, const struct gr_key *key,
-    bool kept, bool reads, const struct gr_record *stored, struct gr_record *ret)
-{
-    const struct gr_partition *p = &node->partition[partition];
-    if (!kept && GR_RULE(node, SHOWN_GONE))
-        return GR_ERR_NOT_OWNER;
-    if (reads && p->damage != NULL && GR_RULE(node, DAMAGE_VOTES))
-        return GR_ERR_CORRUPT; // unknown, never absent (damage-2)
-    *ret = GR_RULE(node, NO_FILL) ? gr_record_fill(&node->scratch, stored, &p->clock) : *stored;
-    gr_floors_cut(node, partition, key, ret);
-    return GR_OK;
-}
-
-// Both the cache and an inline row return elements with their values.
-static struct gr_record read_part(struct gr_node *node, uint32_t partition,
-    const struct gr_record *stored, const struct gr_scope *scope, bool bare)
-{
-    struct gr_record part = part_of(node, partition, stored, scope);
-    return bare && part.folder != NULL ? gr_record_copy(&node->scratch, &part, true) : part;
-}
-
-bool gr_replica_glance(struct gr_node *node, const struct gr_key *key, const struct gr_scope *scope,
-    bool bare, struct gr_record *ret)
-{
-    uint32_t partition = gr_ring_partition(node->ring, key->slot);
-    struct gr_record stored;
-    if (gr_key_is_hidden(node, key) ||
-        !gr_cache_find(node, key, bare ? GR_CACHE_BARE : GR_CACHE_WHOLE, &stored))
-        return false;
-    stored = read_part(node, partition, &stored, scope, bare);
-    return fill(node, partition, key, gr_holder_shows(node, partition), true, &stored, ret) ==
-           GR_OK;
-}
-
-uint64_t gr_replica_fingerprint(struct gr_node *node, const struct gr_key *key,
-    enum gr_cache_values values, struct gr_record *ret)
-{
-    uint32_t partition = gr_ring_partition(node->ring, key->slot);
-    const struct gr_partition *p = &node->partition[partition];
-    bool shown = gr_holder_shows(node, partition) && p->damage == NULL && !p->unswept &&
-                 !gr_key_is_hidden(node, key);
-    return shown ? gr_cache_fingerprint(node, key, values, ret) : 0;
-}
-
-static void tell_state(
-    struct gr_node *node, struct gr_keyop *op, enum gr_err status, const struct gr_record *stored)
-{
-    gr_assert(is_reader(op));
-    struct gr_record filled = GR_RECORD_NOTHING;
-    bool reads = op->kind == GR_KEYOP_READ;
-    bool kept = reads && !op->repairs ? gr_holder_shows(node, op->partition)
-                                      : gr_holder_has(node, op->partition);
-    if (status == GR_OK) {
-        struct gr_record part = read_part(node, op->partition, stored, &op->scope, op->bare);
-        status = fill(node, op->partition, &op->key, kept, reads, &part, &filled);
-        if (op->wants_pages && (!gr_record_is_part(stored) || gr_record_is_paged(stored)))
-            op->pages = gr_pages_of(&node->scratch, &op->key, stored);
-    }
-    gr_assert(op->to->shown != NULL);
-    op->to->shown(node, op, status, &filled);
-}
 
 static void end_reader(
     struct gr_node *node, struct gr_keyop *op, enum gr_err status, const struct gr_record *stored)
@@ -165,7 +54,7 @@ static void end_reader(
     struct gr_latch *latch = op->latch;
     if (op->kind == GR_KEYOP_READ && !op->repairs)
         gr_node_foreground(node, op->since);
-    tell_state(node, op, status, stored);
+    gr_replica_show(node, op, status, stored);
     bool holds = latch != NULL && latch->holder == op; // replica-8
     gr_keyop_free(node, op);
     if (latch == NULL) // it was answered at once
@@ -397,7 +286,7 @@ static enum applied apply(
             return *ret_err != GR_OK ? APPLIED : NEXT_STEP;
     }
     struct gr_partition *p = &node->partition[op->partition];
-    struct gr_record stored = part_of(node, op->partition, read, &op->scope);
+    struct gr_record stored = gr_replica_part(node, op->partition, read, &op->scope);
     struct gr_record filled = gr_record_fill(&node->scratch, &stored, &p->clock);
     gr_floors_cut(node, op->partition, &op->key, &filled);
     if (op->step != GR_STEP_NONE)
@@ -441,7 +330,7 @@ static bool run_writer(struct gr_node *node, struct gr_keyop *op)
     }
     enum gr_err err = GR_OK;
     struct gr_record stored;
-    bool known = !is_reader(op) && gr_cache_find(node, &op->key, GR_CACHE_ANY, &stored);
+    bool known = !gr_keyop_is_reader(op) && gr_cache_find(node, &op->key, GR_CACHE_ANY, &stored);
     enum applied done = known ? apply(node, op, &stored, &err) : NEEDS_VALUES;
     if (done == WAITS)
         return false;
@@ -454,7 +343,7 @@ static bool run_writer(struct gr_node *node, struct gr_keyop *op)
             gr_keyop_end(node, op, err);
         return true;
     }
-    emit_read(node, op);
+    gr_replica_read(node, op);
     return false;
 }
 
@@ -476,7 +365,7 @@ enum gr_err gr_replica_submit(struct gr_node *node, struct gr_keyop *op)
     if (op->incoming.folder != NULL && (op->kind == GR_KEYOP_DELTA || op->kind == GR_KEYOP_TIDY))
         op->scope = gr_steps_scope(node, &op->arena, &op->incoming);
     node->memory += op->arena.bytes;
-    bool reads = is_reader(op);
+    bool reads = gr_keyop_is_reader(op);
     struct gr_record stored;
     enum gr_cache_values values = op->bare ? GR_CACHE_BARE : GR_CACHE_WHOLE;
     if (reads && !gr_key_is_hidden(node, &op->key) &&
@@ -487,12 +376,12 @@ enum gr_err gr_replica_submit(struct gr_node *node, struct gr_keyop *op)
     struct gr_latch *latch = op->latch = gr_latch_of(node, &op->key);
     if (reads) {
         latch->readers++;
-        emit_read(node, op);
+        gr_replica_read(node, op);
         return GR_OK;
     }
     if (!GR_RULE(node, NO_LATCH) && latch->holder != NULL && op->kind != GR_KEYOP_LOCK) {
         latch->readers++; // keeps the latch alive: this writer has no turn to wait for
-        emit_read(node, op);
+        gr_replica_read(node, op);
         return GR_OK;
     }
     if (latch->queue.count >= node->config.latch_queue_max) {
@@ -517,7 +406,7 @@ static void reader_done(
     if (status == GR_OK && changed && gr_keyop_is_wanted(node, op)) {
         gr_probe(&node->probes, GR_PROBE_GET_READ_AGAIN);
         if (stored->folder == NULL || latch->holder == op) {
-            emit_read(node, op);
+            gr_replica_read(node, op);
             return;
         }
         gr_list_append(&latch->queue, &op->link); // replica-8
@@ -544,7 +433,7 @@ static void writer_done(
     enum gr_err err = status;
     enum applied done = err == GR_OK ? apply(node, op, stored, &err) : APPLIED;
     if (done == NEEDS_VALUES && gr_large_read_reserve(node, op, stored)) {
-        emit_read(node, op);
+        gr_replica_read(node, op);
         return;
     }
     if (done == NEEDS_VALUES)
@@ -564,7 +453,7 @@ static void writer_done(
         return;
     }
     if (done == NEXT_STEP) {
-        emit_read(node, op);
+        gr_replica_read(node, op);
         return;
     }
     if (op->hides && !gr_pending_write_end(node, op, err))
@@ -583,6 +472,21 @@ static void writer_done(
     else
         latch->readers--;
     gr_replica_run(node, latch);
+}
+
+void gr_replica_resume_writes(struct gr_node *node)
+{
+    for (uint32_t left = node->paused.count; left > 0; left--) {
+        struct gr_keyop *op = GR_CONTAINER(gr_list_take(&node->paused), struct gr_keyop, link);
+        struct gr_latch *latch = op->latch;
+        op->since = node->now;
+        if (!op->is_torn) {
+            gr_replica_read(node, op);
+            continue;
+        }
+        gr_pending_write_discard(node, op);
+        gr_replica_run(node, latch);
+    }
 }
 
 void gr_replica_unreadable(struct gr_node *node, const struct gr_key *key)
@@ -646,7 +550,7 @@ static bool reads_again(
 {
     bool shows = (op->kind == GR_KEYOP_READ && !op->repairs) ||
                  (op->kind == GR_KEYOP_PUT && op->step == GR_STEP_NONE && GR_RULE(node, NO_LATCH));
-    if (!is_reader(op) && gr_write_repages(node, stored)) {
+    if (!gr_keyop_is_reader(op) && gr_write_repages(node, stored)) {
         op->repages = true;
     } else if (shows && gr_steps_is_stale(node, op->partition, &op->key, stored)) {
         *status = waits_for_purge(node, op) ? GR_OK : GR_ERR_BUSY;
@@ -657,7 +561,7 @@ static bool reads_again(
     } else {
         return false;
     }
-    emit_read(node, op);
+    gr_replica_read(node, op);
     return true;
 }
 
@@ -678,15 +582,16 @@ void gr_replica_on_read(struct gr_node *node, const struct gr_event *event)
         gr_probe(&node->probes, GR_PROBE_READ_DAMAGED);
     if (status == GR_ERR_CORRUPT && !op->again) {
         op->again = true; // an error that passes is no damage
-        emit_read(node, op);
+        gr_replica_read(node, op);
         return;
     }
     if (status == GR_OK && gr_record_is_part(&stored) && !op->unreadable &&
         reads_again(node, op, &stored, &status))
         return;
-    if (status == GR_OK && is_reader(op) && !op->bare && gr_large_read_lacks_values(&stored)) {
+    if (status == GR_OK && gr_keyop_is_reader(op) && !op->bare &&
+        gr_large_read_lacks_values(&stored)) {
         if (gr_large_read_reserve(node, op, &stored)) {
-            emit_read(node, op);
+            gr_replica_read(node, op);
             return;
         }
         status = GR_ERR_LIMIT_READ;
@@ -696,14 +601,14 @@ void gr_replica_on_read(struct gr_node *node, const struct gr_event *event)
     bool replaced = status == GR_ERR_CORRUPT ||
                     (status == GR_OK && op->unreadable &&
                         (op->discards || gr_record_is_part(&stored) || event->remains.size > 0));
-    if (replaced && !is_reader(op) && event->remains.size > 0 && node->store == GR_OK) {
+    if (replaced && !gr_keyop_is_reader(op) && event->remains.size > 0 && node->store == GR_OK) {
         gr_steps_discard(node, op, event->remains);
-        emit_read(node, op);
+        gr_replica_read(node, op);
         return;
     }
     // What is there says nothing. A page cannot be answered or merged without the rest of its key.
     if (replaced && op->kind != GR_KEYOP_READ && !op->wants_pages &&
-        (is_reader(op) ? op->scope.all : op->step <= GR_STEP_HEAD)) {
+        (gr_keyop_is_reader(op) ? op->scope.all : op->step <= GR_STEP_HEAD)) {
         if (op->step > GR_STEP_KEPT) // a write is merged whole
             op->step = op->hides ? GR_STEP_KEPT : GR_STEP_HEAD;
         op->switches = false;
@@ -716,8 +621,8 @@ void gr_replica_on_read(struct gr_node *node, const struct gr_event *event)
     else if (status == GR_OK && gr_write_wants_bound(node, &stored) && op->kind != GR_KEYOP_RESTRIP)
         convert_soon(node, op, GR_KEYOP_RESTRIP);
     if (status == GR_OK && gr_record_is_part(&stored) && op->latch->version == op->version)
-        gr_ranks_on_read(node, op, &stored);
-    if (is_reader(op))
+        gr_ranks_on_read(node, op, &stored, gr_replica_submit);
+    if (gr_keyop_is_reader(op))
         reader_done(node, op, status, &stored);
     else
         writer_done(node, op, status, &stored);

@@ -240,8 +240,23 @@ bool gr_replica_glance(struct gr_node *node, const struct gr_key *key, const str
 // gr_cache_fingerprint, if a reader would be shown exactly the cached siblings; else 0.
 uint64_t gr_replica_fingerprint(struct gr_node *node, const struct gr_key *key,
     enum gr_cache_values values, struct gr_record *ret);
-// Reads the key for an operation that has waited.
+static inline bool gr_keyop_is_reader(const struct gr_keyop *op)
+{
+    return op->kind == GR_KEYOP_READ || op->kind == GR_KEYOP_SHOW;
+}
+
+// Reads the key from the store. A reader of a hidden key waits (pending_write-1).
 void gr_replica_read(struct gr_node *node, struct gr_keyop *op);
+// The part of a stored record that the scope names.
+struct gr_record gr_replica_part(struct gr_node *node, uint32_t partition,
+    const struct gr_record *stored, const struct gr_scope *scope);
+// Completes a stored record with the partition clock.
+GR_MUST_USE enum gr_err gr_replica_fill(struct gr_node *node, uint32_t partition,
+    const struct gr_key *key, bool kept, bool reads, const struct gr_record *stored,
+    struct gr_record *ret);
+// Answers a reader.
+void gr_replica_show(
+    struct gr_node *node, struct gr_keyop *op, enum gr_err status, const struct gr_record *stored);
 // Runs the writers that can run, and frees the latch if nothing needs it.
 void gr_replica_run(struct gr_node *node, struct gr_latch *latch);
 void gr_replica_on_read(struct gr_node *node, const struct gr_event *event);
@@ -306,9 +321,11 @@ static inline bool gr_step_learns(const struct gr_node *node, const struct gr_ke
 // The scope's section for a read that is emitted now: with a jump in node->scratch, if one helps.
 const struct gr_section *gr_ranks_plan(
     struct gr_node *node, const struct gr_key *key, const struct gr_scope *scope);
-// ranks-2. The operation has read that part, and the key has not been written since.
-void gr_ranks_on_read(
-    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *stored);
+typedef enum gr_err gr_keyop_submitter(struct gr_node *node, struct gr_keyop *op);
+// ranks-2. The operation has read that part, and the key has not been written since. The reads that
+// divide its blocks go to `submit`.
+void gr_ranks_on_read(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_record *stored, gr_keyop_submitter *submit);
 // ranks-1. A write changes those elements.
 void gr_ranks_written(struct gr_node *node, const struct gr_key *key,
     const struct gr_record *before, const struct gr_record *after);
@@ -341,7 +358,10 @@ bool gr_pending_write_end(struct gr_node *node, struct gr_keyop *op, enum gr_err
 struct gr_record gr_pending_write_strip(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *stored, const struct gr_record *after);
 void gr_pending_write_load(struct gr_node *node, const struct gr_pending_row *row);
-void gr_pending_write_timer(struct gr_node *node);
+// Frees a write whose rows are incomplete, and releases its latch.
+void gr_pending_write_discard(struct gr_node *node, struct gr_keyop *op);
+// Continues the pending writes whose pause has ended.
+void gr_replica_resume_writes(struct gr_node *node);
 
 static inline bool gr_key_is_hidden(struct gr_node *node, const struct gr_key *key)
 {

@@ -29,6 +29,7 @@ struct ranks {
     struct gr_key key;
     uint8_t type;
     bool splits; // a read for ranks-3 is in progress
+    gr_keyop_submitter *submit;
     uint32_t total, count, capacity;
     struct block *block;
     size_t bytes;
@@ -256,7 +257,7 @@ static void split_next(struct gr_node *node, struct ranks *ranks, uint32_t at)
         (struct gr_scope){.type = ranks->type, .section = gr_section_copy(&op->arena, &section)};
     op->to = &to_ranks;
     op->bare = op->repairs = ranks->splits = true;
-    enum gr_err err = gr_replica_submit(node, op);
+    enum gr_err err = ranks->submit(node, op);
     gr_assert(err == GR_OK); // a reader is never queued
 }
 
@@ -273,8 +274,8 @@ static struct ranks *begin(struct gr_node *node, const struct gr_keyop *op, uint
     return ranks;
 }
 
-void gr_ranks_on_read(
-    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *stored)
+void gr_ranks_on_read(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_record *stored, gr_keyop_submitter *submit)
 {
     const struct gr_window *window = stored->folder->rest.window;
     if (window == NULL || window->passed <= 2 * node->config.rank_block_rows ||
@@ -288,6 +289,8 @@ void gr_ranks_on_read(
     }
     if (ranks == NULL && (window->passed < total || window->last.name.size > 0)) // it has walked
         ranks = begin(node, op, total);
-    if (ranks != NULL && !ranks->splits)
-        split_next(node, ranks, 0);
+    if (ranks == NULL || ranks->splits)
+        return;
+    ranks->submit = submit;
+    split_next(node, ranks, 0);
 }

@@ -169,7 +169,7 @@ void gr_pending_write_load(struct gr_node *node, const struct gr_pending_row *ro
 }
 
 // pending_write-2.
-static void discard(struct gr_node *node, struct gr_keyop *op)
+void gr_pending_write_discard(struct gr_node *node, struct gr_keyop *op)
 {
     struct gr_latch *latch = op->latch;
     if (node->store == GR_OK)
@@ -177,17 +177,4 @@ static void discard(struct gr_node *node, struct gr_keyop *op)
     show(node, op);
     gr_keyop_free(node, op);
     latch->holder = NULL;
-    gr_replica_run(node, latch);
-}
-
-void gr_pending_write_timer(struct gr_node *node)
-{
-    for (uint32_t left = node->paused.count; left > 0; left--) {
-        struct gr_keyop *op = GR_CONTAINER(gr_list_take(&node->paused), struct gr_keyop, link);
-        op->since = node->now;
-        if (op->is_torn)
-            discard(node, op);
-        else
-            gr_replica_read(node, op);
-    }
 }
