@@ -22,7 +22,7 @@
 #include "base/random.h"
 #include "base/timers.h"
 #include "core/call.h"
-#include "core/data/wide_write.h"
+#include "core/data/paged/wide_write.h"
 #include "core/node.h"
 #include "core/pace.h"
 #include "core/peer.h"

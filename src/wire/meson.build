@@ -29,6 +29,7 @@ gr_wire_sources = files(
     'peer/talk.c',
     'base64.c',
     'field.c',
+    'field_read.c',
     'mac.c',
     'resp.c',
     'resp_reply.c',

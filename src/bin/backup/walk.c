@@ -3,7 +3,7 @@
 // A page names its large keys, which are then read from as many replicas as answered for the page. If a
 // read fails, the page at that key is requested again, to learn which replicas are left.
 #include "bin/backup/transfer.h"
-#include "core/data/pages.h"
+#include "core/data/paged/pages.h"
 
 // One call of gr_walk_page.
 struct step {

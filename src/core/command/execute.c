@@ -26,7 +26,7 @@
 // Owns: a copy of the command and of the quorum read, in the call's arena. Limits: calls_max,
 // memory_max.
 #include "core/command/command.h"
-#include "core/data/pages.h"
+#include "core/data/paged/pages.h"
 
 struct task {
     struct gr_call call;

@@ -15,7 +15,7 @@
 // Owns: nothing. Limits: a step removes about STEP_ELEMENTS elements or STEP_BYTES; PASSES_MAX passes
 // over the key.
 #include "core/command/command.h"
-#include "core/data/pages.h"
+#include "core/data/paged/pages.h"
 
 enum { STEP_ELEMENTS = 1000, STEP_BYTES = 4 << 20, PASSES_MAX = 4 };
 

@@ -30,6 +30,12 @@ static inline uint64_t gr_actor_number(struct gr_actor actor)
     return actor.run >> 32;
 }
 
+// clock-4: one of those that the horizon stands for.
+static inline bool gr_actor_is_below(struct gr_actor actor, uint64_t horizon)
+{
+    return horizon > 0 && gr_actor_number(actor) <= horizon && !gr_actor_is_horizon(actor);
+}
+
 // Names one write: the counter-th of that actor in one partition. Counters start at 1.
 struct gr_dot {
     struct gr_actor actor;

@@ -1,4 +1,4 @@
-// Offers a paged key: only the pages that differ, and then the head (data/pages.c; §4.7).
+// Offers a paged key: only the pages that differ, and then the head (data/paged/pages.c; §4.7).
 //
 // The key needs this if either replica has it paged. The other replica computes a page table from
 // its whole record.

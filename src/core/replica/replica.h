@@ -2,9 +2,9 @@
 #ifndef GR_CORE_REPLICA_REPLICA_H
 #define GR_CORE_REPLICA_REPLICA_H
 
-#include "core/data/bound.h"
 #include "core/data/change.h"
-#include "core/data/pages.h"
+#include "core/data/paged/bound.h"
+#include "core/data/paged/pages.h"
 #include "core/placement/holder.h"
 
 // ---- latch.c --------------------------------------------------------------------------------

@@ -18,7 +18,7 @@
 //       the result has every command that ran there.
 //
 // Owns: the clocks and page checksums of the answers, in the get's arena.
-#include "core/data/pages.h"
+#include "core/data/paged/pages.h"
 #include "core/request/get.h"
 
 void gr_combine_init(const struct gr_node *node, struct gr_get *get)

@@ -6,7 +6,7 @@
 //       siblings and context. A pause after each leaves the processor and the disk to other keys.
 //
 // Owns: nothing. Limits: a slice has an eighth of a batch.
-#include "core/data/wide_write.h"
+#include "core/data/paged/wide_write.h"
 
 enum { SLICES = 8 }; // of a batch
 
