@@ -107,8 +107,8 @@ static void test_tombstones(void **state)
     gr_reclaim_skipped(&reclaim, &many, 5000);
     gr_reclaim_skipped(&reclaim, &few, 1001);
     assert_true(gr_reclaim_take_key(&reclaim, &arena, &taken));
-    struct gr_bytes row =
-        gr_disk_element_key(&arena, &many, GR_ROWS_BY_HASH, GR_TYPE_SET, gr_bytes_text("m"));
+    struct gr_bytes row = gr_disk_element_key(&arena, &many,
+        &(struct gr_folder){.layout = GR_ROWS_BY_HASH}, GR_TYPE_SET, gr_bytes_text("m"));
     assert_true(gr_bytes_compare(taken.from, row) <= 0 && gr_bytes_compare(row, taken.to) < 0);
     assert_false(gr_reclaim_take_key(&reclaim, &arena, &taken));
     gr_arena_deinit(&arena);

@@ -219,9 +219,10 @@ static void a_lost_row_is_found_with_its_page(void **state)
         store(&paged);
         const struct gr_element *lost = &paged.folder->element[below(paged.folder->count)];
         struct gr_store_batch *batch = gr_store_batch_new();
-        gr_store_batch_delete(batch, seed % 2 == 0 ? gr_disk_index_key(&arena, &key, lost)
-                                                   : gr_disk_element_key(&arena, &key,
-                                                         GR_ROWS_PAGED, lost->type, lost->name));
+        gr_store_batch_delete(
+            batch, seed % 2 == 0
+                       ? gr_disk_index_key(&arena, &key, paged.folder->generation, lost)
+                       : gr_disk_element_key(&arena, &key, paged.folder, lost->type, lost->name));
         uint64_t number;
         assert_int_equal(gr_store_apply(disk.store, batch, &number), GR_OK);
         gr_store_batch_free(batch);
