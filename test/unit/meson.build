@@ -96,6 +96,7 @@ unit_tests = [
     ['increments', trio_dep],
     ['row_layout', trio_dep],
     ['collections', trio_dep],
+    ['large_keys', trio_dep],
     ['scan', gr_shell_dep],
     ['storage_damage', gr_shell_dep],
 ]

@@ -1,0 +1,528 @@
+// Tests that a paged key keeps the guarantees of a small one, on three nodes with tiny pages and batches.
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/random.h"
+#include "test/trio.h"
+
+enum { MEMBERS = 40, BATCH = 4, REPAIR_MS_MAX = 90000 };
+
+static void restart_all(void)
+{
+    for (int node = A; node < TRIO; node++)
+        trio_restart(node);
+    trio_mend();
+}
+
+static void use_tiny_sizes(uint32_t write_elements)
+{
+    for (int node = A; node < TRIO; node++) {
+        struct gr_node_config *config = trio_config(node);
+        config->page_rows = config->batch_elements = BATCH;
+        config->write_elements = write_elements;
+        config->rank_block_rows = 2;
+        config->inline_bytes_max = config->cache_bytes_max = 0;
+    }
+    restart_all();
+}
+
+static void use_protocol(uint8_t version)
+{
+    for (int node = A; node < TRIO; node++)
+        trio_config(node)->spoken = version;
+    restart_all();
+}
+
+// The sorted set z gets the members m0, m1, ... with the scores 0, 1, ...
+static void add_members(void)
+{
+    for (int i = 0; i < MEMBERS; i++)
+        trio_check(trio_ask(A, "ZADD z %d m%d", i, i)[0] == '1', "a member is added");
+}
+
+static void fill(void)
+{
+    use_tiny_sizes(GR_WRITE_ELEMENTS);
+    add_members();
+}
+
+static uint32_t stored_count(int node, const char *key)
+{
+    struct gr_record stored = trio_stored(node, key);
+    struct gr_census census = gr_folder_census(&stored);
+    return gr_census_live(&census);
+}
+
+// Only that node gets the write, which it coordinates itself.
+static void alone(int node, const char *command, const char *reply)
+{
+    trio_cut(node);
+    trio_expect(node, command, reply);
+}
+
+// Repair brings the member "late" from one node to another, and is cut off before the clocks are joined.
+static void repair_one_member(int from, int to)
+{
+    trio_cut(A + B + C - from - to);
+    alone(from, "ZADD z 50 late", "1");
+    trio_delay(to, true);
+    trio_link(from, to, true);
+    for (int ms = 0; ms < REPAIR_MS_MAX && stored_count(to, "z") == MEMBERS; ms += 10)
+        trio_pass(10);
+    trio_link(from, to, false);
+    trio_delay(to, false);
+    trio_pass(2 * TRIO_DELAY_MS);
+    trio_check(stored_count(to, "z") == MEMBERS + 1, "the member has arrived");
+}
+
+// Every member gets a share of C, which no other coordinator holds.
+static void increment_at_c(int members)
+{
+    trio_cut(C);
+    for (int i = 0; i < members; i++)
+        trio_check(atoi(trio_ask(C, "ZINCRBY z 1 m%d", i)) == i + 1, "a score is incremented");
+    trio_mend();
+}
+
+static void queue(int node, const char *command)
+{
+    trio_expect(node, command, "QUEUED");
+}
+
+// ---- counts ----------------------------------------------------------------------------------
+
+// get_combine-3. B lacks the trim, and A lacks another write of the partition.
+static void trims_twice(void)
+{
+    fill();
+    trio_cut(B);
+    trio_expect(A, "ZREMRANGEBYRANK z 0 -11", "30");
+    trio_heal();
+    trio_cut(A);
+    trio_expect(B, "SET {z}other 1", "OK");
+    trio_cut(C);
+    trio_link(A, B, true);
+    trio_expect(B, "ZCARD z", "10");
+    trio_expect(B, "ZREMRANGEBYRANK z 0 -11", "0");
+    trio_check(trio_reached(B, GR_PROBE_PAGE_RECOUNTED) > 0, "the pages are counted");
+}
+
+// get_combine-1. Only a hint at C has the new member.
+static void counts_hints(void)
+{
+    trio_anew_with(2);
+    fill();
+    trio_cut(A);
+    trio_expect(B, "ZADD z 50 late", "1");
+    trio_cut(B);
+    trio_link(A, C, true);
+    trio_expect(A, "ZCARD z", "41");
+}
+
+// get_combine-4.
+static void pushes_at_a_coordinator_that_is_behind(void)
+{
+    use_tiny_sizes(GR_WRITE_ELEMENTS);
+    trio_expect(A, "RPUSH l a b c d e f", "6");
+    trio_cut(A);
+    trio_expect(B, "RPUSH l g", "7");
+    trio_heal();
+    trio_link(A, C, false);
+    trio_delay(B, true);
+    trio_begin(A, "RPUSH l x");
+    trio_begin(B, "RPUSH l y");
+    int first = atoi(trio_ask(A, "%s", ""));
+    trio_check(first + atoi(trio_ask(B, "%s", "")) == 8 + 9, "the lengths differ");
+}
+
+// ---- clears ----------------------------------------------------------------------------------
+
+// steps-5, row_layout-5, garbage-1.
+static void replaces_with_one_batch(void)
+{
+    fill();
+    uint64_t deltas = trio_sent(GR_MSG_DELTA);
+    trio_expect(B, "MULTI", "OK");
+    queue(B, "DEL z");
+    queue(B, "ZADD z 1 a 2 b 3 c 4 d 5 e");
+    trio_expect(B, "EXEC", "[1 5]");
+    trio_check(trio_sent(GR_MSG_DELTA) == deltas + 2, "it is one write");
+    trio_check(
+        trio_reached(C, GR_PROBE_GENERATION_SWITCHED) == 1, "a replica drops its rows at once");
+    trio_pass(10000);
+    for (int node = A; node < TRIO; node++) {
+        trio_check(trio_rows(node, GR_DISK_RECORD) == 1 + 2 * 5, "only the new rows are left");
+        trio_check(trio_rows(node, GR_DISK_GARBAGE) == 0, "the old generation is gone");
+    }
+}
+
+// bound-1. The DEL has not seen a member that C has from repair.
+static void spares_a_repaired_member(void)
+{
+    fill();
+    repair_one_member(B, C);
+    trio_link(A, C, true);
+    trio_expect(A, "DEL z", "1");
+    trio_pass(10);
+    trio_check(stored_count(C, "z") == 1, "that member stays");
+}
+
+// bound-1. C knows that a member was removed, although it never had that member.
+static void keeps_an_unseen_removal(void)
+{
+    fill();
+    trio_cut(A);
+    alone(B, "ZADD z 50 late", "1");
+    trio_link(B, C, true);
+    trio_expect(B, "ZREM z late", "1");
+    trio_cut(B);
+    trio_link(A, C, true);
+    trio_expect(A, "DEL z", "1");
+    trio_pass(10);
+    struct gr_record stored = trio_stored(C, "z");
+    trio_check(gr_record_elements(&stored) == 1, "the row of that removal stays");
+}
+
+// exceptions-1. The key context of A does not cover a member that it has from repair.
+static void deletes_a_repaired_member(void)
+{
+    fill();
+    repair_one_member(B, A);
+    trio_expect(A, "DEL z", "1");
+    trio_expect(A, "ZCARD z", "0");
+}
+
+// floors-4.
+static void flushes_a_repaired_member(void)
+{
+    fill();
+    repair_one_member(B, A);
+    trio_expect(A, "FLUSHDB", "OK");
+    trio_expect(A, "ZCARD z", "0");
+}
+
+// bound-2, steps-5.
+static void delete_beside_an_increment(void)
+{
+    trio_cut(C);
+    trio_expect(A, "DEL z", "1");
+    trio_expect(C, "ZINCRBY z 2 m0", "3");
+    trio_mend();
+    trio_everywhere("ZRANGE z 0 -1 WITHSCORES", "[m0 2]");
+}
+
+static void keeps_a_foreign_increment(void)
+{
+    fill();
+    increment_at_c(1);
+    delete_beside_an_increment();
+}
+
+// steps-5. The DEL reaches C after the increment, and names its member.
+static void merges_a_named_member(void)
+{
+    fill();
+    increment_at_c(1);
+    alone(C, "ZINCRBY z 2 m0", "3");
+    trio_link(A, C, true);
+    trio_expect(A, "DEL z", "1");
+    trio_mend();
+    trio_check(trio_reached(C, GR_PROBE_GENERATION_SWITCHED) == 1, "C has dropped its other rows");
+    trio_everywhere("ZRANGE z 0 -1 WITHSCORES", "[m0 2]");
+}
+
+// bound-3. The key is written before the switchover, and so has no bound at first.
+static void learns_the_bound_of_an_old_key(void)
+{
+    use_protocol(GR_SPOKEN_OLDEST);
+    fill();
+    increment_at_c(1);
+    use_protocol(GR_SPOKEN_NEWEST);
+    trio_everywhere("ZCARD z", "40");
+    trio_mend();
+    trio_horizon();
+    increment_at_c(0);
+    delete_beside_an_increment();
+    trio_check(
+        trio_reached(B, GR_PROBE_GENERATION_SWITCHED) == 1, "a replica drops its rows at once");
+}
+
+// exceptions-4, exceptions-5.
+static void removes_many_exceptions_in_steps(void)
+{
+    use_tiny_sizes(BATCH);
+    add_members();
+    increment_at_c(MEMBERS);
+    trio_expect(A, "EXPIRE z 1000", "1");
+    trio_expect(B, "SET z text XX KEEPTTL", "OK");
+    trio_check(trio_reached(B, GR_PROBE_CLEAR_IN_STEPS) == 1, "it takes several writes");
+    trio_everywhere("GET z", "text");
+    trio_check(atoi(trio_ask(C, "TTL z")) > 900, "the TTL stays");
+}
+
+// ---- transactions ----------------------------------------------------------------------------
+
+// The member "late" is added while B's block, which has read and deleted z, is in progress.
+static void add_during_exec(void)
+{
+    trio_delay(B, true);
+    trio_begin(B, "EXEC");
+    trio_pass(5 * TRIO_DELAY_MS / 2);
+    trio_begin(C, "ZADD z 50 late");
+    const char *taken = trio_ask(B, "%s", "");
+    trio_check(strstr(taken, "m39") != NULL && strchr(taken, '-') == NULL, "the block succeeds");
+    bool was_taken = strstr(taken, "late") != NULL;
+    trio_delay(B, false);
+    if (trio_ask(C, "%s", "")[0] != '1') // it has waited too long for the lock
+        trio_expect(C, "ZADD z 50 late", "1");
+    trio_everywhere("ZRANGE z 0 -1", was_taken ? "[]" : "[late]");
+}
+
+// transaction-7.
+static void keeps_its_lock_for_a_scan(void)
+{
+    fill();
+    increment_at_c(1);
+    trio_expect(B, "MULTI", "OK");
+    queue(B, "ZRANGE z 0 -1");
+    queue(B, "DEL z");
+    add_during_exec();
+}
+
+// transaction_limits-1.
+static void keeps_its_locks_beyond_one_write(void)
+{
+    use_tiny_sizes(BATCH);
+    add_members();
+    trio_expect(B, "MULTI", "OK");
+    queue(B, "ZRANGE z 0 -1");
+    queue(B, "SADD copy a b c d");
+    queue(B, "SADD copy e f g h");
+    queue(B, "DEL z");
+    add_during_exec();
+    trio_check(trio_reached(B, GR_PROBE_WRITE_FULL) > 0, "the copy takes two writes");
+}
+
+// transaction-8. Repair brings a member after the block has read the key, and before its last load.
+static void notices_a_repair(void)
+{
+    fill();
+    alone(C, "ZADD z 50 late", "1");
+    trio_expect(B, "MULTI", "OK");
+    queue(B, "ZRANGE z 0 -1");
+    for (int i = 0; i < 8; i++)
+        queue(B, "ZCOUNT z 0 1");
+    queue(B, "DEL z");
+    trio_delay(C, true);
+    trio_link(A, C, true);
+    uint64_t parts = trio_sent(GR_MSG_PART);
+    for (int ms = 0; ms < REPAIR_MS_MAX && trio_sent(GR_MSG_PART) == parts; ms++)
+        trio_pass(1);
+    trio_check(stored_count(A, "z") == MEMBERS, "the repair has only begun");
+    trio_delay(B, true);
+    bool was_taken = strstr(trio_ask(B, "EXEC"), "late") != NULL;
+    trio_delay(B, false);
+    trio_delay(C, false);
+    trio_mend();
+    trio_everywhere("ZRANGE z 0 -1", was_taken ? "[]" : "[late]");
+}
+
+// exceptions-2. While B scans the expired key at A, repair brings the member with which C has revived it.
+static void spares_a_revived_key(void)
+{
+    fill();
+    increment_at_c(1);
+    trio_expect(A, "PEXPIRE z 10", "1");
+    trio_pass(20);
+    alone(C, "ZADD z 50 late", "1");
+    trio_delay(C, true);
+    trio_link(A, C, true);
+    uint64_t parts = trio_sent(GR_MSG_PART);
+    for (int ms = 0; ms < REPAIR_MS_MAX && trio_sent(GR_MSG_PART) == parts; ms++)
+        trio_pass(1);
+    trio_delay(C, false);
+    trio_delay(B, true);
+    trio_expect(B, "MULTI", "OK");
+    queue(B, "ZADD z 60 next");
+    trio_expect(B, "EXEC", "[1]");
+    trio_delay(B, false);
+    trio_mend();
+    trio_everywhere("ZRANGE z 0 -1", "[late next]");
+}
+
+// transaction_limits-3. The limit is that of release 0.3.0, which needs fewer elements.
+static void limits_the_result(void)
+{
+    use_protocol(GR_SPOKEN_OLDEST);
+    static struct gr_bytes word[2 + GR_BATCH_ELEMENTS];
+    for (size_t i = 0; i < GR_COUNT(word); i++)
+        word[i] = gr_bytes_text(i == 0 ? "RPUSH" : "l");
+    trio_check(gr_bytes_equal(trio_ask_raw(A, word, GR_COUNT(word)), gr_bytes_text(":10000\r\n")),
+        "the list is full");
+    trio_expect(B, "MULTI", "OK");
+    queue(B, "LPUSH l new");
+    queue(B, "LTRIM l 0 9999");
+    trio_expect(B, "EXEC", "[10001 OK]");
+    trio_expect(B, "SET source item", "OK");
+    trio_expect(B, "MULTI", "OK");
+    queue(B, "DEL source");
+    queue(B, "LPUSH l item");
+    trio_expect(B, "EXEC", "-ERR");
+    trio_expect(C, "GET source", "item");
+    trio_expect(C, "LINDEX l 0", "new");
+}
+
+// ---- wide writes -----------------------------------------------------------------------------
+
+static void begin_wide_write(void)
+{
+    fill();
+    trio_expect(B, "MULTI", "OK");
+    for (int i = 0; i < MEMBERS; i += 2)
+        trio_check(trio_ask(B, "ZADD z 50 n%d 50 n%d", i, i + 1)[0] == 'Q', "it is queued");
+    trio_begin(B, "EXEC");
+}
+
+// transaction_limits-1, pending_write-1.
+static void shows_a_wide_write_at_once(void)
+{
+    begin_wide_write();
+    int count = MEMBERS;
+    for (int ms = 0; ms < 5000 && count == MEMBERS; ms++) {
+        trio_pass(1);
+        count = atoi(trio_ask(C, "ZCARD z"));
+    }
+    trio_check(count == 2 * MEMBERS, "no reader sees a part of it");
+    trio_check(trio_reached(A, GR_PROBE_WRITE_IN_PIECES) == 2, "it is sent in pieces");
+}
+
+// pending_write-2.
+static void finishes_a_wide_write_after_a_restart(void)
+{
+    begin_wide_write();
+    for (int ms = 0; ms < 5000 && stored_count(C, "z") == MEMBERS; ms++)
+        trio_pass(1);
+    trio_check(stored_count(C, "z") < 2 * MEMBERS, "C has a part of it");
+    trio_cut(C);
+    trio_restart(C);
+    trio_cut(C);
+    trio_expect(C, "ZCARD z", "80");
+    trio_check(trio_rows(C, GR_DISK_PENDING) == 0, "the pending rows are gone");
+}
+
+// pending_write-2.
+static void discards_a_torn_write(void)
+{
+    begin_wide_write();
+    for (int ms = 0; ms < 5000 && trio_rows(C, GR_DISK_PENDING) < 2; ms++)
+        trio_pass(1);
+    trio_cut(C);
+    trio_restart(C);
+    trio_cut(C);
+    trio_expect(C, "ZCARD z", "40");
+    trio_check(trio_rows(C, GR_DISK_PENDING) == 0, "the pending rows are gone");
+    trio_mend();
+    trio_expect(C, "ZCARD z", "80");
+}
+
+// large_read-1, large_read-2, decide-6.
+static void counts_values_before_it_loads_them(void)
+{
+    enum { FIELDS = 12, VALUE_BYTES = 1 << 20 };
+    static const char value[VALUE_BYTES];
+    for (int node = A; node < TRIO; node++)
+        trio_config(node)->memory_max = 2 * FIELDS * VALUE_BYTES;
+    use_tiny_sizes(GR_WRITE_ELEMENTS);
+    for (char name = 'a'; name < 'a' + FIELDS; name++) {
+        struct gr_bytes word[] = {gr_bytes_text("HSET"), gr_bytes_text("h"), gr_bytes(&name, 1),
+            gr_bytes(value, sizeof value)};
+        trio_check(trio_ask_raw(A, word, GR_COUNT(word)).data[0] == ':', "a field is set");
+    }
+    trio_check(strncmp(trio_ask(B, "HMGET h a b c d e f g h i j k"), "-ERR", 4) == 0,
+        "the read is refused");
+    trio_expect(B, "HDEL h a b c d e f g h i j k", "11");
+    trio_expect(B, "HSTRLEN h l", "1048576");
+}
+
+// ---- ranks -----------------------------------------------------------------------------------
+
+static int rank_in_model(const int *score, int member)
+{
+    int rank = 0;
+    for (int other = 0; other < MEMBERS; other++)
+        rank += score[other] >= 0 && score[other] < score[member];
+    return rank;
+}
+
+// ranks-1, ranks-3. Random writes, and every kind of query against a model.
+static void ranks_match_a_model(void)
+{
+    fill();
+    struct gr_random random;
+    gr_random_init(&random, 1);
+    int score[MEMBERS], count = MEMBERS;
+    for (int i = 0; i < MEMBERS; i++)
+        score[i] = i;
+    for (int round = 1; round <= 400; round++) {
+        int member = (int)gr_random_below(&random, MEMBERS), node = round % TRIO;
+        bool removes = round > 100 && gr_random_below(&random, 4) == 0;
+        count += (score[member] < 0) - removes;
+        score[member] = removes ? -1 : (int)gr_random_below(&random, 100) * 1000 + MEMBERS + round;
+        (void)(removes ? trio_ask(node, "ZREM z m%d", member)
+                       : trio_ask(node, "ZADD z %d m%d", score[member], member));
+        member = (int)gr_random_below(&random, MEMBERS);
+        if (score[member] < 0)
+            continue;
+        int rank = rank_in_model(score, member);
+        char name[16];
+        (void)snprintf(name, sizeof name, "[m%d]", member);
+        trio_check(atoi(trio_ask(node, "ZRANK z m%d", member)) == rank, "ZRANK");
+        trio_check(atoi(trio_ask(node, "ZREVRANK z m%d", member)) == count - 1 - rank, "ZREVRANK");
+        trio_check(
+            atoi(trio_ask(node, "ZCOUNT z %d +inf", score[member])) == count - rank, "ZCOUNT");
+        trio_check(strcmp(trio_ask(node, "ZRANGE z %d %d", rank, rank), name) == 0, "an index");
+        trio_check(strcmp(trio_ask(node, "ZRANGE z %d %d", rank - count, rank - count), name) == 0,
+            "a negative index");
+        trio_check(
+            strcmp(trio_ask(node, "ZRANGE z 0 +inf BYSCORE LIMIT %d 1", rank), name) == 0, "LIMIT");
+    }
+    trio_check(trio_reached(A, GR_PROBE_RANKS_JUMPED) > 100, "the reads use the blocks");
+}
+
+int main(void)
+{
+    static const struct trio_story stories[] = {
+        {"a trim by rank is repeated", trims_twice, 2, {GR_CANARY_LARGER_TOTAL}},
+        {"a hint is counted", counts_hints, 2, {GR_CANARY_HINTS_INCLUDED}},
+        {"a coordinator is behind", pushes_at_a_coordinator_that_is_behind, 2,
+            {GR_CANARY_BEHIND_UNLOCKED}},
+        {"a key is replaced", replaces_with_one_batch, 2,
+            {GR_CANARY_GENERATION_REUSED, GR_CANARY_GARBAGE_KEPT}},
+        {"an unseen member", spares_a_repaired_member, 1,
+            {GR_CANARY_BOUND_REPAIR, GR_CANARY_ALWAYS_SWITCH}},
+        {"an unseen removal", keeps_an_unseen_removal, 1, {GR_CANARY_BOUND_VALUES}},
+        {"a repaired member is deleted", deletes_a_repaired_member, 1, {GR_CANARY_CLEAR_UNPROVEN}},
+        {"a repaired member is flushed", flushes_a_repaired_member, 1, {GR_CANARY_UNLEARNED_KEPT}},
+        {"a foreign share", keeps_a_foreign_increment, 1,
+            {GR_CANARY_BOUND_HOLDERS, GR_CANARY_FOREIGN_SHARES}},
+        {"a named member", merges_a_named_member, 1, {GR_CANARY_NAMED_UNMERGED}},
+        {"a key of release 0.3.0", learns_the_bound_of_an_old_key, 1, {GR_CANARY_BOUND_UNKNOWN}},
+        {"too many exceptions", removes_many_exceptions_in_steps, 1, {0}},
+        {"a scan keeps the lock", keeps_its_lock_for_a_scan, 1, {GR_CANARY_CLEAR_UNLOCKS}},
+        {"several writes keep the locks", keeps_its_locks_beyond_one_write, 1,
+            {GR_CANARY_SIZE_UNLOCKS}},
+        {"a repair during a block", notices_a_repair, 1, {GR_CANARY_CHANGE_UNNOTICED}},
+        {"a revived key", spares_a_revived_key, 1, {GR_CANARY_EXPIRY_UNWATCHED}},
+        {"a size limit", limits_the_result, 2,
+            {GR_CANARY_STEP_LIMITED, GR_CANARY_RESULT_UNLIMITED}},
+        {"a wide write", shows_a_wide_write_at_once, 1,
+            {GR_CANARY_PENDING_VISIBLE, GR_CANARY_WRITE_SPLIT}},
+        {"a restart during a wide write", finishes_a_wide_write_after_a_restart, 1,
+            {GR_CANARY_PENDING_VOLATILE}},
+        {"a restart before its last row", discards_a_torn_write, 1, {0}},
+        {"large fields", counts_values_before_it_loads_them, 2, {GR_CANARY_VALUES_UNCOUNTED}},
+        {"ranks", ranks_match_a_model, 2, {GR_CANARY_RANKS_UNADJUSTED, GR_CANARY_RANKS_UNUSED}},
+    };
+    return trio_tell(stories, GR_COUNT(stories));
+}
