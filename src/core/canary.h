@@ -200,7 +200,6 @@
     X(STALE_TOTALS, "stale-totals", "the totals of a paged key are used after a flush")            \
     X(ANY_LEADER, "any-leader", "any replica answers for a paged key")                             \
     X(LARGER_TOTAL, "larger-total", "of diverged replicas, the larger total stands for all")       \
-    X(CLOCKS_FORGOTTEN, "clocks-forgotten", "a read forgets the clocks of its earlier round")      \
     X(HINTS_INCLUDED, "hints-included", "any replica of a paged key includes the hints")           \
     X(BEHIND_UNLOCKED, "behind-unlocked", "a coordinator that is behind reads without the lock")   \
     X(BOUND_VALUES, "bound-values", "a bound omits the contexts of elements")                      \

@@ -226,6 +226,8 @@ static void parts_are_completed(void)
     other.origin.id.run++;
     load(A, "NEW", &first, "restored");
     trio_expect(B, "HSET k a new c new", "1");
+    trio_expect(B, "EXPIRE k 100", "1");
+    trio_expect(B, "PERSIST k", "1");
     load(A, "NEW", &other, "unfinished");
     load(B, "NEW", &first, "restored");
     load(B, "NEW", &second, "restored");
@@ -288,7 +290,7 @@ int main(void)
         {"lost rows are noticed", lost_rows_are_noticed, 2, {GR_CANARY_DUMP_UNVERIFIED}},
         {"present keys stay", present_keys_stay, 2, {GR_CANARY_RESTORE_OVERWRITES}},
         {"the TTL comes first", ttl_comes_first, 2, {GR_CANARY_RESTORE_TTL_LAST}},
-        {"parts are completed", parts_are_completed, 2, {GR_CANARY_RESTORE_ONE_PART}},
+        {"parts are completed", parts_are_completed, 2, {GR_CANARY_RESTORE_ONE_PART, GR_CANARY_MARKER_LOST}},
         {"siblings are completed", siblings_are_completed, 2, {GR_CANARY_RESTORE_ONE_SIBLING}},
         {"concurrent writes win", concurrent_writes_win, 1, {GR_CANARY_RESTORE_NEW_TIME}},
         {"limits do not apply", limits_do_not_apply, 2, {GR_CANARY_RESTORE_LIMITED}},

@@ -13,6 +13,13 @@ static void use_pages(int node, uint32_t rows)
     trio_mend();
 }
 
+// Paged keys behave as in release 0.3.0.
+static void stay_before_the_switchover(void)
+{
+    for (int node = A; node < TRIO; node++)
+        trio_config(node)->spoken = GR_SPOKEN_OLDEST;
+}
+
 // The sorted set z has the members m0, m1, ... with the scores 0, 1, ...
 static void fill(void)
 {
@@ -205,6 +212,7 @@ static void counts_beside_spent_pages(void)
 // steps-1. The coordinator has no pages, so its DEL is one write with a key context.
 static void deletes_page_by_page(void)
 {
+    stay_before_the_switchover();
     fill();
     use_pages(A, 1000);
     use_pages(B, 1000);
@@ -313,6 +321,7 @@ static void expires(void)
 // purge-2. Both commands find the key expired. The second is slower, and spares the member of the first.
 static void purges_only_expired_keys(void)
 {
+    stay_before_the_switchover();
     fill();
     trio_expect(A, "PEXPIRE z 10", "1");
     trio_pass(20);

@@ -261,6 +261,29 @@ static void removes_many_exceptions_in_steps(void)
     trio_check(atoi(trio_ask(C, "TTL z")) > 900, "the TTL stays");
 }
 
+// dots-3. A has assigned a dot to a write that C has yet to send, so the DEL has not seen that write.
+static void spares_an_outstanding_write(void)
+{
+    trio_anew_with(2);
+    fill();
+    trio_delay(C, true);
+    trio_begin(C, "GR.PUT z - text");
+    trio_pass(TRIO_DELAY_MS / 2);
+    trio_expect(A, "DEL z", "1");
+    trio_check(trio_ask(C, "%s", "")[0] != '-', "the write succeeds");
+    trio_delay(C, false);
+    trio_everywhere("GET z", "text");
+}
+
+// execute-7.
+static void pops_with_one_write(void)
+{
+    fill();
+    uint64_t deltas = trio_sent(GR_MSG_DELTA);
+    trio_expect(B, "ZREMRANGEBYRANK z 0 9", "10");
+    trio_check(trio_sent(GR_MSG_DELTA) == deltas + 2, "it is one write");
+}
+
 // ---- transactions ----------------------------------------------------------------------------
 
 // The member "late" is added while B's block, which has read and deleted z, is in progress.
@@ -439,7 +462,10 @@ static void counts_values_before_it_loads_them(void)
             gr_bytes(value, sizeof value)};
         trio_check(trio_ask_raw(A, word, GR_COUNT(word)).data[0] == ':', "a field is set");
     }
-    trio_check(strncmp(trio_ask(B, "HMGET h a b c d e f g h i j k"), "-ERR", 4) == 0,
+    struct gr_bytes read[1 + FIELDS] = {gr_bytes_text("HMGET"), gr_bytes_text("h")};
+    for (int i = 2; i <= FIELDS; i++)
+        read[i] = gr_bytes(&"abcdefghijk"[i - 2], 1);
+    trio_check(memcmp(trio_ask_raw(B, read, GR_COUNT(read)).data, "-ERR", 4) == 0,
         "the read is refused");
     trio_expect(B, "HDEL h a b c d e f g h i j k", "11");
     trio_expect(B, "HSTRLEN h l", "1048576");
@@ -509,6 +535,8 @@ int main(void)
         {"a named member", merges_a_named_member, 1, {GR_CANARY_NAMED_UNMERGED}},
         {"a key of release 0.3.0", learns_the_bound_of_an_old_key, 1, {GR_CANARY_BOUND_UNKNOWN}},
         {"too many exceptions", removes_many_exceptions_in_steps, 1, {0}},
+        {"an outstanding dot", spares_an_outstanding_write, 2, {GR_CANARY_OUTSTANDING_DOT}},
+        {"a pop in several steps", pops_with_one_write, 2, {GR_CANARY_POP_SPLIT}},
         {"a scan keeps the lock", keeps_its_lock_for_a_scan, 1, {GR_CANARY_CLEAR_UNLOCKS}},
         {"several writes keep the locks", keeps_its_locks_beyond_one_write, 1,
             {GR_CANARY_SIZE_UNLOCKS}},

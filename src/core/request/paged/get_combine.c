@@ -339,7 +339,7 @@ struct gr_get_options gr_combine_next(
         next.is_large = false;
     } else if (verdict == GR_COMBINED_AGAIN) {
         next.round++;
-        next.required = GR_RULE(node, CLOCKS_FORGOTTEN) ? join_clocks(node, get) : NULL;
+        next.required = join_clocks(node, get);
     } else {
         next.round = verdict == GR_COMBINED_COLLECT ? GR_GET_COLLECTS : GR_GET_RESOLVES;
     }
