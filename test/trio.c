@@ -160,7 +160,8 @@ static void settle(void)
         struct gr_sink sink = {emit, &trio.host[next->node]};
         next->event.now = trio.now;
         next->event.wall = wall(NULL);
-        gr_node_step(trio.host[next->node].node, &next->event, &sink);
+        if (next->event.type != GR_EVENT_MESSAGE || trio.up[next->node][next->event.peer])
+            gr_node_step(trio.host[next->node].node, &next->event, &sink);
         gr_arena_deinit(&next->arena);
         gr_hook_memory(next, 0);
     }

@@ -165,7 +165,22 @@ static void repairs_beside_flushes(void)
     expect_stored("z", MEMBERS + 1);
 }
 
-// cache-4. The coordinator is behind, so it reads by name, which omits a member of another type. A pushed
+// cache-4. The write that makes the key paged has all of its elements.
+static void grows_beside_the_cache(void)
+{
+    trio_config(A)->page_rows = 4;
+    trio_config(A)->inline_bytes_max = 0;
+    trio_restart(A);
+    trio_mend();
+    trio_expect(A, "SADD s a b c d e", "5");
+    trio_expect(A, "SADD s f", "1");
+    trio_expect(A, "SREM s a", "1");
+    trio_check(trio_stored(A, "s").folder->layout == GR_ROWS_PAGED, "the key is paged");
+    trio_check(trio_reached(A, GR_PROBE_PUT_CACHED) <= 1, "only the first write uses the cache");
+    expect_stored("s", 5);
+}
+
+// The coordinator is behind, so it reads by name, which omits a member of another type. A pushed
 // element has a new name, so its write takes steps.
 static void pushes_beside_the_cache(void)
 {
@@ -376,8 +391,9 @@ int main(void)
         {"half a write is passed on", passes_on_half_a_write, 1, {GR_CANARY_STATE_LEARNS}},
         {"repair between layouts", repairs_other_layouts, 2, {0}},
         {"repair beside flushes", repairs_beside_flushes, 2, {GR_CANARY_HEAD_REMOVES}},
-        {"pushes beside the cache", pushes_beside_the_cache, 1, {GR_CANARY_PAGED_CACHED}},
-        {"a counter in a paged key", counts_beside_spent_pages, 1, {GR_CANARY_OWN_STRING_UNREAD}},
+        {"pushes beside the cache", pushes_beside_the_cache, 1, {0}},
+        {"a cached key becomes paged", grows_beside_the_cache, 1, {GR_CANARY_PAGED_CACHED}},
+        {"a counter in a paged key", counts_beside_spent_pages, 1, {0}},
         {"a key context is applied in steps", deletes_page_by_page, 2, {GR_CANARY_PAGES_SKIPPED}},
         {"the newer replica answers", reads_from_the_newer_replica, 2, {GR_CANARY_ANY_LEADER}},
         {"the newer cached record answers", reads_from_the_newer_cache, 2, {0}},

@@ -274,10 +274,26 @@ static void what_is_packed_is_read(void **state)
     assert_true(packed > SEEDS * STEPS / 2);
 }
 
+// Of a paged key, one replica's answer is the base. The string of another replica must not be lost.
+static void an_overlay_merges_the_string(void **state)
+{
+    (void)state;
+    struct gr_sibling text = {.dot = {{1, 1}, 1}, .value = gr_bytes_text("text")};
+    struct gr_record other = {
+        .sibling = &text, .count = 1, .context = gr_context_make(&arena, NULL, 0, &text.dot, 1)};
+    for (int mutated = 0; mutated < 2; mutated++) {
+        struct gr_record both = gr_change_overlay(&arena, &GR_RECORD_NOTHING, &other,
+            &(struct gr_scope){0}, mutated ? GR_CANARY_OWN_STRING_UNREAD : GR_CANARY_NONE);
+        assert_int_equal(both.count, !mutated);
+        assert_int_equal(gr_context_covers(&both.context, &text.dot), !mutated);
+    }
+    gr_arena_deinit(&arena);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(merge_is_a_join),
-        cmocka_unit_test(what_is_sent_is_read),
+        cmocka_unit_test(what_is_sent_is_read), cmocka_unit_test(an_overlay_merges_the_string),
         cmocka_unit_test(a_part_is_written_as_the_whole_would_be),
         cmocka_unit_test(layouts_replace_each_other), cmocka_unit_test(a_spliced_part_is_the_whole),
         cmocka_unit_test(fingerprints_tell_siblings_apart),

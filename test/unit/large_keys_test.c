@@ -113,9 +113,9 @@ static void counts_hints(void)
 {
     trio_anew_with(2);
     fill();
-    trio_cut(A);
-    trio_expect(B, "ZADD z 50 late", "1");
+    alone(C, "ZADD z 50 late", "1");
     trio_cut(B);
+    trio_props("default", "r", "2");
     trio_link(A, C, true);
     trio_expect(A, "ZCARD z", "41");
 }
@@ -142,12 +142,11 @@ static void pushes_at_a_coordinator_that_is_behind(void)
 static void replaces_with_one_batch(void)
 {
     fill();
-    uint64_t deltas = trio_sent(GR_MSG_DELTA);
     trio_expect(B, "MULTI", "OK");
     queue(B, "DEL z");
     queue(B, "ZADD z 1 a 2 b 3 c 4 d 5 e");
     trio_expect(B, "EXEC", "[1 5]");
-    trio_check(trio_sent(GR_MSG_DELTA) == deltas + 2, "it is one write");
+    trio_check(trio_reached(A, GR_PROBE_WRITE_IN_PIECES) == 2, "it is one write");
     trio_check(
         trio_reached(C, GR_PROBE_GENERATION_SWITCHED) == 1, "a replica drops its rows at once");
     trio_pass(10000);
@@ -219,17 +218,22 @@ static void keeps_a_foreign_increment(void)
     delete_beside_an_increment();
 }
 
-// steps-5. The DEL reaches C after the increment, and names its member.
+// steps-5. A wide write with a DEL reaches C after the increment, and names its member.
 static void merges_a_named_member(void)
 {
     fill();
     increment_at_c(1);
     alone(C, "ZINCRBY z 2 m0", "3");
     trio_link(A, C, true);
-    trio_expect(A, "DEL z", "1");
-    trio_mend();
+    trio_expect(A, "MULTI", "OK");
+    queue(A, "DEL z");
+    queue(A, "ZADD z 5 a 6 b 7 c 8 d 9 e");
+    trio_expect(A, "EXEC", "[1 5]");
+    trio_pass(100);
     trio_check(trio_reached(C, GR_PROBE_GENERATION_SWITCHED) == 1, "C has dropped its other rows");
-    trio_everywhere("ZRANGE z 0 -1 WITHSCORES", "[m0 2]");
+    trio_expect(C, "ZSCORE z m0", "2");
+    trio_mend();
+    trio_everywhere("ZRANGE z 0 -1", "[m0 a b c d e]");
 }
 
 // bound-3. The key is written before the switchover, and so has no bound at first.
@@ -257,6 +261,7 @@ static void removes_many_exceptions_in_steps(void)
     trio_expect(A, "EXPIRE z 1000", "1");
     trio_expect(B, "SET z text XX KEEPTTL", "OK");
     trio_check(trio_reached(B, GR_PROBE_CLEAR_IN_STEPS) == 1, "it takes several writes");
+    trio_pass(100);
     trio_everywhere("GET z", "text");
     trio_check(atoi(trio_ask(C, "TTL z")) > 900, "the TTL stays");
 }
@@ -265,23 +270,34 @@ static void removes_many_exceptions_in_steps(void)
 static void spares_an_outstanding_write(void)
 {
     trio_anew_with(2);
-    fill();
+    use_tiny_sizes(GR_WRITE_ELEMENTS);
     trio_delay(C, true);
-    trio_begin(C, "GR.PUT z - text");
-    trio_pass(TRIO_DELAY_MS / 2);
+    trio_begin(C, "GR.PUT z \"\" text");
+    trio_pass(1);
+    trio_cut(C);
+    add_members();
+    trio_check(gr_node_stats(trio_node(A)).given == 1, "the dot is outstanding");
     trio_expect(A, "DEL z", "1");
-    trio_check(trio_ask(C, "%s", "")[0] != '-', "the write succeeds");
-    trio_delay(C, false);
-    trio_everywhere("GET z", "text");
+    trio_check(trio_stored(A, "z").context.vv_count == 0, "the DEL covers no range of dots");
+    trio_expect(A, "ZCARD z", "0");
+}
+
+static void push_one_batch(void)
+{
+    static struct gr_bytes word[2 + GR_BATCH_ELEMENTS];
+    for (size_t i = 0; i < GR_COUNT(word); i++)
+        word[i] = gr_bytes_text(i == 0 ? "RPUSH" : "l");
+    trio_check(trio_ask_raw(A, word, GR_COUNT(word)).data[0] == ':', "the elements are pushed");
 }
 
 // execute-7.
 static void pops_with_one_write(void)
 {
-    fill();
-    uint64_t deltas = trio_sent(GR_MSG_DELTA);
-    trio_expect(B, "ZREMRANGEBYRANK z 0 9", "10");
-    trio_check(trio_sent(GR_MSG_DELTA) == deltas + 2, "it is one write");
+    push_one_batch();
+    push_one_batch();
+    trio_expect(B, "LTRIM l 0 9", "OK");
+    trio_expect(B, "LLEN l", "10");
+    trio_check(trio_reached(A, GR_PROBE_WRITE_IN_PIECES) == 2, "it is one write");
 }
 
 // ---- transactions ----------------------------------------------------------------------------
@@ -291,15 +307,15 @@ static void add_during_exec(void)
 {
     trio_delay(B, true);
     trio_begin(B, "EXEC");
-    trio_pass(5 * TRIO_DELAY_MS / 2);
+    for (int ms = 0; ms < 1000 && gr_node_stats(trio_node(A)).locks == 0; ms++)
+        trio_pass(1);
     trio_begin(C, "ZADD z 50 late");
-    const char *taken = trio_ask(B, "%s", "");
-    trio_check(strstr(taken, "m39") != NULL && strchr(taken, '-') == NULL, "the block succeeds");
-    bool was_taken = strstr(taken, "late") != NULL;
+    const char *reply = trio_ask(B, "%s", "");
+    trio_check(strncmp(reply, "[40 ", 4) == 0 && strchr(reply, '-') == NULL, "the block succeeds");
     trio_delay(B, false);
     if (trio_ask(C, "%s", "")[0] != '1') // it has waited too long for the lock
         trio_expect(C, "ZADD z 50 late", "1");
-    trio_everywhere("ZRANGE z 0 -1", was_taken ? "[]" : "[late]");
+    trio_everywhere("ZRANGE z 0 -1", "[late]");
 }
 
 // transaction-7.
@@ -308,7 +324,7 @@ static void keeps_its_lock_for_a_scan(void)
     fill();
     increment_at_c(1);
     trio_expect(B, "MULTI", "OK");
-    queue(B, "ZRANGE z 0 -1");
+    queue(B, "ZCARD z");
     queue(B, "DEL z");
     add_during_exec();
 }
@@ -319,7 +335,7 @@ static void keeps_its_locks_beyond_one_write(void)
     use_tiny_sizes(BATCH);
     add_members();
     trio_expect(B, "MULTI", "OK");
-    queue(B, "ZRANGE z 0 -1");
+    queue(B, "ZCARD z");
     queue(B, "SADD copy a b c d");
     queue(B, "SADD copy e f g h");
     queue(B, "DEL z");
@@ -327,28 +343,39 @@ static void keeps_its_locks_beyond_one_write(void)
     trio_check(trio_reached(B, GR_PROBE_WRITE_FULL) > 0, "the copy takes two writes");
 }
 
-// transaction-8. Repair brings a member after the block has read the key, and before its last load.
-static void notices_a_repair(void)
+// C adds a member alone. Returns shortly before repair brings it to A, with a block begun at B.
+static void begin_block_before_repair(void)
 {
-    fill();
     alone(C, "ZADD z 50 late", "1");
-    trio_expect(B, "MULTI", "OK");
-    queue(B, "ZRANGE z 0 -1");
-    for (int i = 0; i < 8; i++)
-        queue(B, "ZCOUNT z 0 1");
-    queue(B, "DEL z");
     trio_delay(C, true);
     trio_link(A, C, true);
     uint64_t parts = trio_sent(GR_MSG_PART);
     for (int ms = 0; ms < REPAIR_MS_MAX && trio_sent(GR_MSG_PART) == parts; ms++)
         trio_pass(1);
-    trio_check(stored_count(A, "z") == MEMBERS, "the repair has only begun");
+    trio_expect(B, "SADD other member", "1"); // B then needs no ping before its lock request
+    trio_expect(B, "MULTI", "OK");
     trio_delay(B, true);
-    bool was_taken = strstr(trio_ask(B, "EXEC"), "late") != NULL;
+}
+
+static void end_delays(void)
+{
     trio_delay(B, false);
     trio_delay(C, false);
     trio_mend();
-    trio_everywhere("ZRANGE z 0 -1", was_taken ? "[]" : "[late]");
+}
+
+// transaction-8. Repair brings a member after the block has read the key, and before its scan ends.
+static void notices_a_repair(void)
+{
+    fill();
+    increment_at_c(1);
+    begin_block_before_repair();
+    queue(B, "ZCARD z");
+    queue(B, "DEL z");
+    trio_expect(B, "EXEC", "[41 1]");
+    trio_check(gr_node_stats(trio_node(B)).restarts == 1, "the block has begun again");
+    end_delays();
+    trio_everywhere("ZCARD z", "0");
 }
 
 // exceptions-2. While B scans the expired key at A, repair brings the member with which C has revived it.
@@ -357,20 +384,13 @@ static void spares_a_revived_key(void)
     fill();
     increment_at_c(1);
     trio_expect(A, "PEXPIRE z 10", "1");
+    trio_cut(C);
     trio_pass(20);
-    alone(C, "ZADD z 50 late", "1");
-    trio_delay(C, true);
-    trio_link(A, C, true);
-    uint64_t parts = trio_sent(GR_MSG_PART);
-    for (int ms = 0; ms < REPAIR_MS_MAX && trio_sent(GR_MSG_PART) == parts; ms++)
-        trio_pass(1);
-    trio_delay(C, false);
-    trio_delay(B, true);
-    trio_expect(B, "MULTI", "OK");
+    begin_block_before_repair();
     queue(B, "ZADD z 60 next");
+    trio_delay(C, false);
     trio_expect(B, "EXEC", "[1]");
-    trio_delay(B, false);
-    trio_mend();
+    end_delays();
     trio_everywhere("ZRANGE z 0 -1", "[late next]");
 }
 
@@ -378,11 +398,7 @@ static void spares_a_revived_key(void)
 static void limits_the_result(void)
 {
     use_protocol(GR_SPOKEN_OLDEST);
-    static struct gr_bytes word[2 + GR_BATCH_ELEMENTS];
-    for (size_t i = 0; i < GR_COUNT(word); i++)
-        word[i] = gr_bytes_text(i == 0 ? "RPUSH" : "l");
-    trio_check(gr_bytes_equal(trio_ask_raw(A, word, GR_COUNT(word)), gr_bytes_text(":10000\r\n")),
-        "the list is full");
+    push_one_batch();
     trio_expect(B, "MULTI", "OK");
     queue(B, "LPUSH l new");
     queue(B, "LTRIM l 0 9999");
@@ -465,8 +481,8 @@ static void counts_values_before_it_loads_them(void)
     struct gr_bytes read[1 + FIELDS] = {gr_bytes_text("HMGET"), gr_bytes_text("h")};
     for (int i = 2; i <= FIELDS; i++)
         read[i] = gr_bytes(&"abcdefghijk"[i - 2], 1);
-    trio_check(memcmp(trio_ask_raw(B, read, GR_COUNT(read)).data, "-ERR", 4) == 0,
-        "the read is refused");
+    trio_check(
+        memcmp(trio_ask_raw(B, read, GR_COUNT(read)).data, "-ERR", 4) == 0, "the read is refused");
     trio_expect(B, "HDEL h a b c d e f g h i j k", "11");
     trio_expect(B, "HSTRLEN h l", "1048576");
 }
@@ -520,7 +536,7 @@ int main(void)
 {
     static const struct trio_story stories[] = {
         {"a trim by rank is repeated", trims_twice, 2, {GR_CANARY_LARGER_TOTAL}},
-        {"a hint is counted", counts_hints, 2, {GR_CANARY_HINTS_INCLUDED}},
+        {"a hint is counted", counts_hints, 1, {GR_CANARY_HINTS_INCLUDED}},
         {"a coordinator is behind", pushes_at_a_coordinator_that_is_behind, 2,
             {GR_CANARY_BEHIND_UNLOCKED}},
         {"a key is replaced", replaces_with_one_batch, 2,
