@@ -185,10 +185,12 @@ static bool on_item(void *host, const struct gr_item *given)
 static int discard_parts(struct gr_importer *importer)
 {
     struct gr_backup_entry none = {.bucket = importer->head.bucket, .key = importer->head.key};
-    return importer->parts.entry.continues && !importer->loader.drops_parts &&
-                   !importer->loader.mirrors
+    if (!importer->parts.entry.continues)
+        return GR_EXIT_OK;
+    int code = gr_loader_flush(&importer->loader); // its reply says whether the parts were taken
+    return code == GR_EXIT_OK && !importer->loader.drops_parts && !importer->loader.mirrors
                ? gr_loader_add(&importer->loader, &none, true)
-               : GR_EXIT_OK;
+               : code;
 }
 
 static bool on_end(void *host, enum gr_obstacle found)
