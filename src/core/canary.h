@@ -224,12 +224,13 @@
     X(STEP_LIMITED, "step-limited", "a size limit applies to each step of a transaction")          \
     X(RESULT_UNLIMITED, "result-unlimited", "no size limit applies to a transaction")              \
     X(MARKER_LOST, "marker-lost", "a TTL update removes the marker of a restore")                  \
+    X(REMOVAL_UNREPEATED, "removal-unrepeated", "a removal that finds nothing never writes")       \
     X(VALUES_UNCOUNTED, "values-uncounted", "a read loads values without reserving memory")        \
     X(UNLEARNED_KEPT, "unlearned-kept", "a flush spares the elements whose dots no clock has")     \
     X(RANKS_UNADJUSTED, "ranks-unadjusted", "a write does not adjust the counted blocks")          \
     X(RANKS_UNUSED, "ranks-unused", "every rank walks the index from its beginning")               \
     X(HEAD_REMOVES, "head-removes", "a repaired head removes the elements of an unpaged key")      \
-    X(OWN_STRING_UNREAD, "own-string-unread", "a coordinator ignores its own counter share")       \
+    X(OWN_STRING_UNREAD, "own-string-unread", "only one replica's string of a paged key is read")  \
     X(PAGED_CACHED, "paged-cached", "a paged key is cached without its page table")                \
     X(PURGE_UNEXPIRED, "purge-unexpired", "a purge for expiry does not check the expiry time")     \
     X(DUMP_QUORUM_ONLY, "dump-quorum-only", "a dump asks only R holders")                          \

@@ -226,12 +226,13 @@ struct gr_result {
     const struct gr_item *item;     // GET: elements by name: those of the scope, or more; or those
     uint32_t item_count;            // that its section selects, and then `integer` are before them
     const struct gr_section
-        *more;          // GET, POP: not NULL: the request must be repeated with this section;
-                        // a GET then has its `key`
-    struct gr_wall now; // the time at which expiry was looked at
-    bool alone;         // GET: one replica has answered, within the request's `freshness`
-    bool aborted;       // the request's transaction has failed as a whole, with this outcome
-    uint8_t combined;   // inside the core only: enum gr_combined,
+        *more;            // GET, POP: not NULL: the request must be repeated with this section;
+                          // a GET then has its `key`
+    struct gr_wall now;   // the time at which expiry was looked at
+    bool alone;           // GET: one replica has answered, within the request's `freshness`
+    bool aborted;         // the request's transaction has failed as a whole, with this outcome
+    uint8_t combined;     // inside the core only: enum gr_combined,
+    bool replicas_differ; // whether the answers of a get were not all the same,
     const struct gr_lock_grant *grant; // and the result of a lock request
 
     // UPDATE

@@ -100,6 +100,44 @@ static void large_commit_yields(void)
     trio_everywhere("MGET k0 k100 k199", "[1 1 1]");
 }
 
+// decide-7. The first removal reaches only A. Its repetition finds nothing, but must reach W replicas.
+static void repeat_removal(const char *add, const char *removal, const char *read, const char *none)
+{
+    for (int client = A; client <= B; client++) { // B sends its state with the command (route-6)
+        trio_heal();
+        trio_check(trio_ask(A, "%s", add)[0] != '-', "the key is written");
+        trio_mend();
+        trio_delay(B, true);
+        trio_delay(C, true);
+        uint64_t deltas = trio_sent(GR_MSG_DELTA);
+        trio_begin(A, removal);
+        for (int ms = 0; ms < 1000 && trio_sent(GR_MSG_DELTA) == deltas; ms++)
+            trio_pass(1);
+        trio_cut(A);
+        trio_check(trio_ask(A, "%s", "")[0] == '-', "the removal is not acknowledged");
+        trio_delay(B, false);
+        trio_delay(C, false);
+        trio_pass(TRIO_DELAY_MS);
+        trio_link(A, B, true);
+        trio_expect(client, removal, "0");
+        trio_cut(A);
+        trio_expect(C, read, none);
+    }
+}
+
+static void repeated_removals(void)
+{
+    repeat_removal("SET s v", "DEL s", "GET s", "nil");
+    repeat_removal("INCR n", "DEL n", "GET n", "nil");
+    repeat_removal("SADD e a b", "DEL e", "SMEMBERS e", "[]");
+    repeat_removal("HSET h a 1 b 2", "HDEL h a", "HKEYS h", "[b]");
+    trio_mend();
+    uint64_t deltas = trio_sent(GR_MSG_DELTA);
+    trio_expect(B, "DEL s", "0");
+    trio_expect(B, "HDEL h a", "0");
+    trio_check(trio_sent(GR_MSG_DELTA) == deltas, "nothing is written if the replicas agree");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -109,6 +147,7 @@ int main(void)
         {"disconnect", disconnect, 2, {GR_CANARY_NONE}},
         {"a scan sees earlier writes", scan_sees_earlier_writes, 2, {GR_CANARY_NONE}},
         {"moves", moves, 2, {GR_CANARY_NONE}},
+        {"a removal is repeated", repeated_removals, 2, {GR_CANARY_REMOVAL_UNREPEATED}},
         {"a large commit yields", large_commit_yields, 2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));

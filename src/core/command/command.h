@@ -38,6 +38,7 @@ struct gr_decision {
     struct gr_dot dot, share; // provisional: of the change, and of a share that it opens
     bool conditional;         // the change follows from an earlier read of the key
     bool defers_limit;        // the size limit of a collection is left to the caller
+    bool replicas_differ;     // only for a removal (decide-7)
     // Outputs.
     enum gr_err excess;      // the limit that was deferred, if the change exceeds it
     struct gr_result read;   // the client's view of `seen`
@@ -54,6 +55,8 @@ bool gr_decide_needs_total(const struct gr_request *request);
 bool gr_decide_only_adds(const struct gr_request *request);
 // decide-6. It names many fields of a hash, and needs none of their values.
 bool gr_decide_skips_values(const struct gr_node *node, const struct gr_request *request);
+// decide-7. It deletes the key, or elements that it names.
+bool gr_decide_removes(const struct gr_request *request);
 // For edit.c: the error of a command whose check of the collection's size has that result.
 GR_MUST_USE enum gr_err gr_decide_limit(struct gr_decision *decision, enum gr_err err);
 void gr_decide(struct gr_node *node, struct gr_decision *decision);

@@ -18,6 +18,8 @@
 //       other (decide-1). Such writes are marked (GR_ORIGIN_CONDITIONAL), and a replica counts a
 //       conflict when one of them becomes a sibling of another value.
 //   decide-6  A write to a paged hash needs no stored value, unless it increments that value.
+//   decide-7  A removal that finds nothing still writes if the replicas that it has read differ. An
+//       earlier attempt may have reached only one of them, and the reply promises W.
 //
 // Owns: nothing.
 #include <string.h>
@@ -54,6 +56,13 @@ bool gr_decide_skips_values(const struct gr_node *node, const struct gr_request 
     return request->scope.type == GR_TYPE_HASH && request->scope.count > 1 &&
            request->op == GR_OP_UPDATE && gr_node_has_large_keys(node) &&
            (verb == GR_VERB_INSERT || verb == GR_VERB_REMOVE || verb == GR_VERB_RESTORE);
+}
+
+bool gr_decide_removes(const struct gr_request *request)
+{
+    enum gr_verb verb = request->verb;
+    return request->op == GR_OP_UPDATE &&
+           (verb == GR_VERB_DELETE || verb == GR_VERB_GETDEL || verb == GR_VERB_REMOVE);
 }
 
 enum gr_err gr_decide_limit(struct gr_decision *d, enum gr_err err)
@@ -307,6 +316,22 @@ static enum gr_err update(struct gr_node *node, struct gr_decision *d)
     }
 }
 
+// decide-7.
+static void repeat_removal(struct gr_node *node, struct gr_decision *d)
+{
+    struct gr_arena *arena = &node->scratch;
+    gr_hybrid time = gr_node_hybrid(node, gr_record_time_max(d->seen));
+    struct gr_record removal;
+    if (d->request->verb == GR_VERB_REMOVE)
+        removal = gr_change_remove(arena, d->seen, &d->request->scope, node->config.canary);
+    else if (!d->result.existed && gr_change_can_clear(d->seen))
+        removal = gr_change_clear(arena, d->seen, time);
+    else
+        return;
+    removal = gr_change_sign(arena, &removal, &GR_RECORD_NOTHING, &d->dot);
+    d->delta = gr_record_merge(arena, &d->delta, &removal);
+}
+
 void gr_decide(struct gr_node *node, struct gr_decision *d)
 {
     gr_assert(gr_record_has_needed_values(d->seen) && gr_dot_is_provisional(&d->dot));
@@ -325,6 +350,8 @@ void gr_decide(struct gr_node *node, struct gr_decision *d)
         .expires = d->read.value.expires,
         .now = d->now};
     d->result.err = update(node, d);
+    if (d->replicas_differ && d->result.err == GR_OK && GR_RULE(node, REMOVAL_UNREPEATED))
+        repeat_removal(node, d);
     d->result.outcome = d->result.err == GR_OK ? GR_DONE : GR_REJECTED;
     d->result.written = !gr_record_empty(&d->delta);
     gr_assert(d->result.err == GR_OK || !d->result.written);

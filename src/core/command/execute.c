@@ -37,6 +37,8 @@ struct task {
     bool reads_whole;        // its last read was for all of the key
     bool needs_values;       // a read without values was not enough
     bool is_behind;          // execute-6: it reads under the lock
+    bool was_carried;        // `read` is the state of the sender's replica (route-6)
+    bool replicas_differ;    // decide-7
     struct gr_record read;   // at quorum R
     uint8_t combined;        // enum gr_combined
     struct gr_result result; // the reply, if the write succeeds
@@ -205,6 +207,7 @@ static bool run(struct gr_node *node, struct task *task, struct gr_keyop *op,
         .seen = seen,
         .now = node->wall,
         .pen = *pen,
+        .replicas_differ = task->replicas_differ,
         .dot = gr_draft_dot(1),
         .share = gr_draft_share_dot(pen->actor, 1)};
     gr_decide(node, &decision);
@@ -397,6 +400,8 @@ static enum gr_turn on_turn(
         return commit(node, task, op) ? GR_TURN_WRITES : GR_TURN_DONE;
     const struct gr_record *read = GR_RULE(node, COMMAND_UNREAD) ? &task->read : filled;
     const struct gr_record *own = GR_RULE(node, OWN_REPLICA_IGNORED) ? filled : read;
+    if (task->was_carried && gr_decide_removes(&task->command.request))
+        task->replicas_differ |= gr_folder_differs(own, read);
     struct gr_record seen = task->combined == GR_COMBINED_MERGED && op->scope.section == NULL
                                 ? gr_record_merge(&node->scratch, own, read) // execute-1
                                 : combine(node, task, &op->scope, own, read);
@@ -473,6 +478,7 @@ static void on_read(
     struct task *task = find(node, asker->call);
     gr_assert(task != NULL && task->state == READING);
     struct gr_result failed = *read;
+    task->replicas_differ |= read->replicas_differ;
     if (read->err != GR_OK) {
         finish(node, task, &failed);
     } else if (task->command.local) {
@@ -497,6 +503,7 @@ static void start_read(struct gr_node *node, struct task *task, enum extent exte
         .pr = request->pr,
         .scope = gr_command_scope(command),
         .coordinates = !command->local,
+        .compares = command->kind == GR_COMMAND_RUN && gr_decide_removes(request),
         .is_large = extent == LARGE,
         .is_behind = task->is_behind,
         .bare = skips_values(node, task) && !task->needs_values,
@@ -669,6 +676,7 @@ static void start_reading(struct gr_node *node, struct task *task, const struct 
 {
     if (sent != NULL && is_quorum_with(node, task)) {
         gr_probe(&node->probes, GR_PROBE_COMMAND_CARRIED);
+        task->was_carried = task->command.kind == GR_COMMAND_RUN;
         enqueue_with(node, task, sent);
     } else {
         start_read(node, task, AS_NAMED);

@@ -467,3 +467,9 @@ bool gr_folder_equal(const struct gr_record *a, const struct gr_record *b)
             return false;
     return gr_record_is_part(a) == gr_record_is_part(b);
 }
+
+bool gr_folder_differs(const struct gr_record *a, const struct gr_record *b)
+{
+    return gr_record_lacks(a, b) || gr_record_lacks(b, a) ||
+           gr_folder_census(a).digest != gr_folder_census(b).digest;
+}

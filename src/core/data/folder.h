@@ -80,6 +80,8 @@ bool gr_pairs_next(struct gr_pairs *both);
 
 // Of all its elements, those too that a part leaves out. Bare values have no bytes.
 struct gr_census gr_folder_census(const struct gr_record *record);
+// Two states of a key differ in a value, or in the elements that they leave out.
+bool gr_folder_differs(const struct gr_record *a, const struct gr_record *b);
 void gr_census_add(struct gr_census *census, const struct gr_element *element);
 // Takes one out. False: it cannot have been counted there.
 GR_MUST_USE bool gr_census_take(struct gr_census *census, const struct gr_element *element);

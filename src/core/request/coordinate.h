@@ -25,9 +25,10 @@ struct gr_get_bound {
 
 struct gr_get_options {
     uint8_t r, pr;
-    bool explain; // ask all, answer with what each holds
-    bool counted; // how many elements there are must be exact (get-4)
-    bool anyhow;  // where R cannot be had, what has come will do, and be it nothing
+    bool explain;  // ask all, answer with what each holds
+    bool counted;  // how many elements there are must be exact (get-4)
+    bool anyhow;   // where R cannot be had, what has come will do, and be it nothing
+    bool compares; // the result says whether the replicas differ
     struct gr_scope scope;
     bool background; // no client waits for it: it is not counted
     struct gr_span timeout;

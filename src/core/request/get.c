@@ -145,6 +145,19 @@ static bool has_values(const struct gr_get *get)
     return get->options.bare || gr_record_complete(&get->merged);
 }
 
+static bool answers_differ(const struct gr_get *get)
+{
+    const struct gr_record *first = NULL;
+    for (uint8_t i = 0; i < get->list.n; i++) {
+        if (get->state[i] != GR_GET_ANSWERED)
+            continue;
+        if (first != NULL && gr_folder_differs(first, &get->record[i]))
+            return true;
+        first = &get->record[i];
+    }
+    return false;
+}
+
 static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
 {
     gr_assert(!get->starting); // gr_get_start goes on with it
@@ -175,6 +188,7 @@ static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
         .timeout = gr_call_waited(
             node, &get->call, (struct gr_span){get->call.deadline.ns - get->call.begun.ns}),
         .now = node->wall,
+        .replicas_differ = get->options.compares && answers_differ(get),
     };
     if (get->options.explain)
         explain(node, get, &result);
