@@ -178,6 +178,7 @@
     X(STRICT_AT_QUORUM, "strict-at-quorum", "a strict read settles for R replicas")                \
     X(LAG_ANY_REPORT, "lag-any-report", "holders' reports of other rings are good enough")         \
     X(LAG_ANY_RING, "lag-any-ring", "a poll is answered under another ring")                       \
+    X(SOURCE_EARLY, "source-early", "an exchange from before a ring change counts as a transfer")  \
     X(SOURCE_ANY_RING, "source-any-ring", "an owner holds before any holder knows its ring")       \
     X(READS_UNSTAMPED, "reads-unstamped", "a read that its source lacks stamps no key")            \
     X(STRICT_ANY_RING, "strict-any-ring", "a strict read trusts owners under another ring")        \

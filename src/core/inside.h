@@ -51,6 +51,7 @@ struct gr_partition {
     bool dropping;               // its records are going (drop.c)
     uint16_t *given;             // who gave all that they hold, while it was not held (source.c)
     uint16_t given_count;
+    uint32_t ownership;         // changes whenever finished transfers stop counting (source-3)
     bool given_passed;          // by one whom writes may have gone past: other owners give too
     struct gr_instant tried_at; // an exchange for that began
     bool doubtful;              // so it was here once, or where its records came from: absence-1

@@ -138,6 +138,7 @@ script_names = [
     'transfer_many',
     'transfer_nobody',
     'transfer_owners',
+    'transfer_regained',
     'transfer_slept',
     'transfer_votes',
     'update_at_an_owner',

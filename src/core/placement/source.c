@@ -10,8 +10,8 @@
 //       exchange, that it is not missing data itself (damage-3). The exception is an owner that
 //       does not hold the partition either: whatever it has is enough. Otherwise two such owners
 //       would wait for each other.
-//   source-3  A finished transfer counts only while this node stays an owner, because it misses the
-//       writes of any other time.
+//   source-3  A transfer counts only if this node has been an owner ever since its exchange began,
+//       because it misses the writes of any other time.
 //
 // Owns: p->given (the sources that are done), while the partition is not held.
 #include "core/placement/holder.h"
@@ -39,6 +39,7 @@ void gr_source_forget(struct gr_partition *p)
     p->given = NULL;
     p->given_count = 0;
     p->given_passed = false;
+    p->ownership++;
 }
 
 // Others than those who hold it are to give what they have.

@@ -129,6 +129,7 @@ void gr_exchange_start(
     x->state = GR_EXCHANGE_BEGIN;
     x->failed = x->busy = false;
     x->damages = node->partition[partition].damages;
+    x->past.ownership = node->partition[partition].ownership;
     x->id = gr_node_id(node);
     x->peer = peer;
     x->partition = partition;
@@ -196,7 +197,8 @@ static void joined(
 {
     gr_damage_gave(node, partition, peer, past->lacking);
     gr_board_joined(node, partition, peer);
-    gr_source_gave(node, partition, peer, past->lacking, past->passed);
+    if (past->ownership == node->partition[partition].ownership || !GR_RULE(node, SOURCE_EARLY))
+        gr_source_gave(node, partition, peer, past->lacking, past->passed); // source-3
     gr_horizon_met(node, partition, peer, past->view, past->done);
 }
 
@@ -338,7 +340,7 @@ static void on_begun(struct gr_node *node, const struct gr_message *message)
     if (x->kept.count > 0 && x->kept_of == x->partition)
         gr_clock_join(&x->theirs, &x->kept);
     (void)gr_horizon_shut(node, message->view, message->done);
-    x->past = gr_past_of(message);
+    x->past = gr_past_of(message, x->past.ownership);
     x->copies = gr_source_is_wanted(node, x->partition) && !message->lacking &&
                 gr_holder_says(node, x->peer, x->partition);
     node->partition[x->partition].doubtful |= message->doubtful;

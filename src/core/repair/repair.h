@@ -114,13 +114,15 @@ struct gr_exchange_item {
 typedef void (*gr_exchange_ended)(struct gr_node *node, enum gr_err err);
 // What the peer said of itself when the exchange began: BEGIN, BEGUN.
 struct gr_past {
+    uint32_t ownership; // of the partition here, at that time (source-3)
     bool lacking, passed;
     uint64_t view, done;
 };
 
-static inline struct gr_past gr_past_of(const struct gr_message *message)
+static inline struct gr_past gr_past_of(const struct gr_message *message, uint32_t ownership)
 {
-    return (struct gr_past){message->lacking, message->passed, message->view, message->done};
+    return (struct gr_past){
+        ownership, message->lacking, message->passed, message->view, message->done};
 }
 
 struct gr_exchange {

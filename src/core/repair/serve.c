@@ -129,7 +129,7 @@ static void begin(struct gr_node *node, uint16_t peer, const struct gr_message *
         return;
     }
     *served = (struct gr_served){.open = true,
-        .past = gr_past_of(message),
+        .past = gr_past_of(message, node->partition[message->partition].ownership),
         .id = message->id,
         .partition = message->partition,
         .damages = node->partition[message->partition].damages};
