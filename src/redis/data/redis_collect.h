@@ -50,13 +50,21 @@ const struct gr_item *gr_redis_find_item(
 
 // ---- redis_lists.c ---------------------------------------------------------------------------
 
-// The request that pushes these values, which it borrows. False: a list cannot have so many.
-bool gr_redis_push(struct gr_arena *arena, const struct gr_bytes *value, uint32_t count, bool right,
-    struct gr_request *ret);
+// The request that pushes these values, which it borrows.
+struct gr_request gr_redis_push(
+    struct gr_arena *arena, const struct gr_bytes *value, uint32_t count, bool right);
 
 // ---- redis_zset.c ----------------------------------------------------------------------------
 
 // Like strtod for all of the text. False: it is no number, or NaN. *ret_rounded: it was out of range.
 bool gr_redis_read_double(struct gr_bytes text, double *ret, bool *ret_rounded);
+
+// The command is part of a block or script. The size limit of a collection then applies to the result of
+// that transaction, so the command must not fail by itself.
+static inline bool gr_redis_limits_result(
+    const struct gr_redis *session, const struct gr_redis_command *cmd)
+{
+    return cmd->inner && (session->transaction.block || session->transaction.paced);
+}
 
 #endif

@@ -13,11 +13,9 @@ static bool is_right(const struct gr_redis_command *cmd)
     return cmd->spec->name[0] == 'r';
 }
 
-bool gr_redis_push(struct gr_arena *arena, const struct gr_bytes *value, uint32_t count, bool right,
-    struct gr_request *ret)
+struct gr_request gr_redis_push(
+    struct gr_arena *arena, const struct gr_bytes *value, uint32_t count, bool right)
 {
-    if (count > gr_collections[GR_TYPE_LIST].elements_max)
-        return false;
     struct gr_bytes *name = gr_arena_array(arena, struct gr_bytes, count);
     uint8_t *digit = gr_arena_array(arena, uint8_t, 2 * (size_t)count);
     for (size_t i = 0; i < count; i++) { // a name need only be unique within its batch
@@ -26,27 +24,27 @@ bool gr_redis_push(struct gr_arena *arena, const struct gr_bytes *value, uint32_
         name[i] = gr_bytes(&digit[2 * i], 2);
     }
     struct gr_section edge = gr_section_first(1, right);
-    *ret = (struct gr_request){.op = GR_OP_UPDATE,
+    return (struct gr_request){.op = GR_OP_UPDATE,
         .verb = GR_VERB_INSERT,
         .scope = {.type = GR_TYPE_LIST,
             .name = name,
             .count = count,
             .section = gr_section_copy(arena, &edge)},
         .values = value};
-    return true;
 }
 
 // LPUSH, RPUSH, LPUSHX, RPUSHX
 GR_REDIS_PREPARE(push)
 {
-    (void)session;
     if (cmd->arg_count > GR_REDIS_CALLS_MAX)
         gr_redis_keep_words(cmd);
-    if (!gr_redis_push(&cmd->arena, cmd->arg + 2, cmd->arg_count - 2, is_right(cmd), &cmd->ask)) {
+    if (cmd->arg_count - 2 > gr_collections[GR_TYPE_LIST].elements_max &&
+        !gr_redis_limits_result(session, cmd)) {
         gr_redis_fail_with(
             cmd, &(struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_LIMIT_LIST});
         return;
     }
+    cmd->ask = gr_redis_push(&cmd->arena, cmd->arg + 2, cmd->arg_count - 2, is_right(cmd));
     cmd->ask.xx = cmd->spec->name[5] == 'x';
     for (uint32_t i = 2; i < cmd->arg_count; i++)
         if (!gr_redis_value_fits(cmd, cmd->arg[i]))

@@ -40,8 +40,9 @@ static void add_write(struct gr_redis_move *move, const struct gr_key *key, stru
 }
 
 // redis_move-1.
-static enum gr_err check_limits(const struct gr_redis *session, const struct gr_request *content)
+static enum gr_err check_limits(const struct gr_redis *session, const struct gr_redis_command *cmd)
 {
+    const struct gr_request *content = &cmd->move->content;
     size_t value_max = session->host.agreed(session->host.host, GR_AGREED_VALUE_MAX), bytes = 0;
     for (uint32_t i = 0; i < content->scope.count; i++) {
         size_t size = content->values == NULL ? 0 : content->values[i].size;
@@ -49,7 +50,7 @@ static enum gr_err check_limits(const struct gr_redis *session, const struct gr_
             return GR_ERR_LIMIT_VALUE;
         bytes += content->scope.name[i].size + size;
     }
-    return content->scope.count == 0
+    return content->scope.count == 0 || gr_redis_limits_result(session, cmd)
                ? GR_OK
                : gr_collection_fits(content->scope.type, content->scope.count, bytes, true);
 }
@@ -59,7 +60,7 @@ static void replace(
     struct gr_redis *session, struct gr_redis_command *cmd, const struct gr_key *key)
 {
     struct gr_redis_move *move = cmd->move;
-    enum gr_err err = check_limits(session, &move->content);
+    enum gr_err err = check_limits(session, cmd);
     if (err != GR_OK)
         gr_redis_fail_with(cmd, &(struct gr_result){.outcome = GR_REJECTED, .err = err});
     bool string = move->content.verb == GR_VERB_SET;
@@ -188,9 +189,7 @@ static struct gr_request content_of(
     struct gr_request insert = {.verb = GR_VERB_INSERT,
         .scope = {.type = (uint8_t)type, .name = name, .count = read->item_count},
         .values = gr_collections[type].has_values ? value : NULL};
-    if (type == GR_TYPE_LIST) // one that is too long is refused with the other limits
-        (void)gr_redis_push(arena, value, read->item_count, true, &insert);
-    return insert;
+    return type == GR_TYPE_LIST ? gr_redis_push(arena, value, read->item_count, true) : insert;
 }
 
 GR_REDIS_TAKE(copy)

@@ -36,7 +36,9 @@ def full_list(cases: Cases, cluster: Any) -> None:
         attempts: dict[str, list[tuple[Any, ...]]] = {
             "a command": [("RPUSH", "queue", "more")],
             "a script": [("EVAL", MOVE, 2, "delayed", "queue")],
-            "a block": [("MULTI",), ("DEL", "delayed"), ("RPUSH", "queue", "more"), ("EXEC",)]}
+            "a block": [("MULTI",), ("DEL", "delayed"), ("RPUSH", "queue", "more"), ("EXEC",)],
+            "a block with one long push": [("MULTI",), ("DEL", "delayed"),
+                                           addition("list", "other", range(LIST_MAX + 1)), ("EXEC",)]}
         for what, commands in attempts.items():
             reply = client.ask_all(commands)[-1]
             cases.ok(isinstance(reply, Exception) and LIST_ERROR in str(reply),
