@@ -8,6 +8,7 @@ gr_core_sources = files(
     'command/edit_ordered.c',
     'command/exceptions.c',
     'command/execute.c',
+    'command/execute_state.c',
     'command/increments.c',
     'command/locks.c',
     'command/purge.c',

@@ -103,7 +103,8 @@ static void large_commit_yields(void)
 // decide-7. The first removal reaches only A. Its repetition finds nothing, but must reach W replicas.
 static void repeat_removal(const char *add, const char *removal, const char *read, const char *none)
 {
-    for (int client = A; client <= B; client++) { // B sends its state with the command (route-6)
+    for (int turn = 0; turn < 4; turn++) {
+        int client = turn % 2 == 0 ? A : B; // B sends its state with the command (route-6)
         trio_heal();
         trio_check(trio_ask(A, "%s", add)[0] != '-', "the key is written");
         trio_mend();
@@ -119,7 +120,10 @@ static void repeat_removal(const char *add, const char *removal, const char *rea
         trio_delay(C, false);
         trio_pass(TRIO_DELAY_MS);
         trio_link(A, B, true);
-        trio_expect(client, removal, "0");
+        bool in_block = turn >= 2;
+        if (in_block)
+            queue(client, removal);
+        trio_expect(client, in_block ? "EXEC" : removal, in_block ? "[0]" : "0");
         trio_cut(A);
         trio_expect(C, read, none);
     }

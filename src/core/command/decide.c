@@ -322,9 +322,11 @@ static void repeat_removal(struct gr_node *node, struct gr_decision *d)
     struct gr_arena *arena = &node->scratch;
     gr_hybrid time = gr_node_hybrid(node, gr_record_time_max(d->seen));
     struct gr_record removal;
+    if (d->read.value.due) // an earlier attempt would have left nothing to expire
+        return;
     if (d->request->verb == GR_VERB_REMOVE)
         removal = gr_change_remove(arena, d->seen, &d->request->scope, node->config.canary);
-    else if (!d->result.existed && gr_change_can_clear(d->seen))
+    else if (!d->result.existed && gr_counter_written(d->seen) == 0 && gr_change_can_clear(d->seen))
         removal = gr_change_clear(arena, d->seen, time);
     else
         return;

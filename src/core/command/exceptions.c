@@ -117,7 +117,8 @@ static bool is_exception(
 {
     const struct gr_context *context = &key->exceptions->context;
     bool is_late = !gr_context_includes(context, &row->context), is_foreign = false;
-    for (const struct gr_sibling *at = row->sibling; at < row->sibling + row->count; at++) {
+    for (uint32_t i = 0; i < row->count; i++) {
+        const struct gr_sibling *at = &row->sibling[i];
         is_late |= !gr_context_covers(context, &at->dot);
         is_foreign |= at->share && (key->local || !gr_pen_holds(&key->pen, at));
     }

@@ -25,44 +25,27 @@
 //
 // Owns: a copy of the command and of the quorum read, in the call's arena. Limits: calls_max,
 // memory_max.
-#include "core/command/command.h"
+#include "core/command/execute.h"
 #include "core/data/paged/pages.h"
-
-struct task {
-    struct gr_call call;
-    struct gr_command command;
-    struct gr_lock_owner owner;
-    enum { READING, QUEUED, WRITING, REPLYING } state;
-    bool blocked;            // QUEUED: behind a lock
-    bool reads_whole;        // its last read was for all of the key
-    bool needs_values;       // a read without values was not enough
-    bool is_behind;          // execute-6: it reads under the lock
-    bool was_carried;        // `read` is the state of the sender's replica (route-6)
-    bool replicas_differ;    // decide-7
-    struct gr_record read;   // at quorum R
-    uint8_t combined;        // enum gr_combined
-    struct gr_result result; // the reply, if the write succeeds
-    struct gr_pending pending;
-};
 
 enum extent { AS_NAMED, WHOLE, LARGE };
 
-static void start_read(struct gr_node *node, struct task *task, enum extent extent);
-static void enqueue(struct gr_node *node, struct task *task);
+static void start_read(struct gr_node *node, struct gr_task *task, enum extent extent);
+static void enqueue(struct gr_node *node, struct gr_task *task);
 
-static struct task *find(struct gr_node *node, uint64_t id)
+static struct gr_task *find(struct gr_node *node, uint64_t id)
 {
     return gr_call_find(node, GR_CALL_EXECUTE, id);
 }
 
-static const struct gr_key *key_of(const struct task *task)
+static const struct gr_key *key_of(const struct gr_task *task)
 {
     return &task->command.request.key;
 }
 
 // ---- replying --------------------------------------------------------------------------------
 
-static void finish(struct gr_node *node, struct task *task, struct gr_result *result)
+static void finish(struct gr_node *node, struct gr_task *task, struct gr_result *result)
 {
     const struct gr_command *command = &task->command;
     bool unlocks = command->kind == GR_COMMAND_LOCK ? result->err != GR_OK && !command->has_lock
@@ -78,24 +61,24 @@ static void finish(struct gr_node *node, struct task *task, struct gr_result *re
     gr_call_free(node, &task->call);
 }
 
-static void refuse(struct gr_node *node, struct task *task, enum gr_err err)
+static void refuse(struct gr_node *node, struct gr_task *task, enum gr_err err)
 {
     finish(node, task, &(struct gr_result){.outcome = GR_REJECTED, .err = err, .now = node->wall});
 }
 
 static void on_reply_due(struct gr_node *node, struct gr_pending *pending)
 {
-    struct task *task = GR_CONTAINER(pending, struct task, pending);
+    struct gr_task *task = GR_CONTAINER(pending, struct gr_task, pending);
     finish(node, task, &task->result);
 }
 
-static void set_timer(struct gr_node *node, struct task *task)
+static void set_timer(struct gr_node *node, struct gr_task *task)
 {
     gr_timer_set(&node->timers, &task->call.timer, gr_instant_after(node->now, task->call.timeout));
 }
 
 // Sends task->result when lock-4 allows it. No client sees the result of a purge step.
-static void reply(struct gr_node *node, struct task *task)
+static void reply(struct gr_node *node, struct gr_task *task)
 {
     task->state = REPLYING;
     if (task->command.request.verb == GR_VERB_PURGE && !gr_node_has_large_keys(node))
@@ -105,7 +88,7 @@ static void reply(struct gr_node *node, struct task *task)
     gr_pending_reply(node, &task->pending, on_reply_due);
 }
 
-static void keep_result(struct gr_node *node, struct task *task, const struct gr_result *result)
+static void keep_result(struct gr_node *node, struct gr_task *task, const struct gr_result *result)
 {
     struct gr_arena *arena = &task->call.arena;
     task->result = *result;
@@ -126,7 +109,7 @@ static void on_written(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_result *put, bool settled)
 {
     (void)settled;
-    struct task *task = find(node, asker->call);
+    struct gr_task *task = find(node, asker->call);
     gr_assert(task != NULL && task->state == WRITING);
     struct gr_result *result = &task->result;
     result->outcome = put->outcome;
@@ -160,7 +143,7 @@ void gr_execute_acked(
         gr_command_acked(node, asker->transaction, asker->ticket, acks, durable);
 }
 
-static struct gr_asker asker_of(const struct task *task)
+static struct gr_asker asker_of(const struct gr_task *task)
 {
     return (struct gr_asker){.kind = GR_ASKER_HERE,
         .told = on_written,
@@ -176,7 +159,7 @@ static struct gr_asker asker_of(const struct task *task)
 
 // `op` has the key's latch; NULL: there is no replica. True: `op` writes the draft.
 static bool write_draft(
-    struct gr_node *node, struct task *task, struct gr_keyop *op, const struct gr_record *draft)
+    struct gr_node *node, struct gr_task *task, struct gr_keyop *op, const struct gr_record *draft)
 {
     if (gr_record_empty(draft)) {
         reply(node, task);
@@ -199,7 +182,7 @@ static bool write_draft(
 
 // ---- with the key's state --------------------------------------------------------------------
 
-static bool run(struct gr_node *node, struct task *task, struct gr_keyop *op,
+static bool run(struct gr_node *node, struct gr_task *task, struct gr_keyop *op,
     const struct gr_record *seen, const struct gr_pen *pen)
 {
     const struct gr_request *request = &task->command.request;
@@ -231,35 +214,19 @@ static bool run(struct gr_node *node, struct task *task, struct gr_keyop *op,
     return write_draft(node, task, op, &decision.delta);
 }
 
-static void send_grant(
-    struct gr_node *node, struct task *task, const struct gr_record *seen, const struct gr_pen *pen)
+static void send_grant(struct gr_node *node, struct gr_task *task, const struct gr_record *seen,
+    const struct gr_pen *pen)
 {
     struct gr_lock_grant grant = {.state = *seen, .pen = *pen};
-    finish(node, task, &(struct gr_result){.grant = &grant, .now = node->wall});
+    bool differ = task->replicas_differ && gr_node_has_large_keys(node); // 0.3.0 lacks the flag
+    finish(node, task,
+        &(struct gr_result){.grant = &grant, .replicas_differ = differ, .now = node->wall});
 }
 
-static bool is_counted(const struct gr_command *command)
+// decide-7. Any step of a transaction may be a removal.
+static bool may_remove(const struct gr_command *command)
 {
-    return command->kind == GR_COMMAND_LOCK ? command->counted
-                                            : gr_decide_counts(&command->request);
-}
-
-// get-4, for the quorum read and this node's replica.
-static bool parts_will_do(struct gr_node *node, const struct task *task,
-    const struct gr_record *read, const struct gr_record *own, const struct gr_record *seen)
-{
-    if (!gr_record_is_part(seen))
-        return true;
-    struct gr_value value = gr_value_of(&node->scratch, seen, node->wall);
-    if (task->combined != GR_COMBINED_MERGED ||
-        (!gr_record_is_part(read) && !gr_record_is_part(own)))
-        return gr_value_suffices(seen, &value);
-    const struct gr_scope *scope = &task->command.request.scope;
-    if (gr_record_is_paged(seen) && scope->section != NULL && !gr_scope_selects(scope))
-        return true; // a page
-    return gr_record_is_part(read) && gr_record_is_part(own) && gr_value_tells(read, &value) &&
-           gr_value_tells(own, &value) &&
-           (!is_counted(&task->command) || read->folder->rest.digest == own->folder->rest.digest);
+    return command->kind == GR_COMMAND_LOCK || gr_decide_removes(&command->request);
 }
 
 // execute-3.
@@ -275,7 +242,7 @@ static enum gr_err check_replica(const struct gr_node *node, const struct gr_key
 }
 
 // True if the task needs a lock that it should already have, and that lock is lost.
-static bool has_lost_lock(struct gr_node *node, const struct task *task)
+static bool has_lost_lock(struct gr_node *node, const struct gr_task *task)
 {
     bool needs = task->command.has_lock || task->command.kind == GR_COMMAND_COMMIT ||
                  (task->is_behind && GR_RULE(node, BEHIND_UNLOCKED));
@@ -284,7 +251,7 @@ static bool has_lost_lock(struct gr_node *node, const struct task *task)
 }
 
 // False: the task has been refused.
-static bool take_lock(struct gr_node *node, struct task *task, struct gr_keyop *op)
+static bool take_lock(struct gr_node *node, struct gr_task *task, struct gr_keyop *op)
 {
     if (!gr_reach_is_reachable(node, task->owner.member)) {
         refuse(node, task, GR_ERR_UNREACHABLE);
@@ -298,7 +265,7 @@ static bool take_lock(struct gr_node *node, struct task *task, struct gr_keyop *
 }
 
 // execute-4.
-static bool commit(struct gr_node *node, struct task *task, struct gr_keyop *op)
+static bool commit(struct gr_node *node, struct gr_task *task, struct gr_keyop *op)
 {
     const struct gr_command *command = &task->command;
     struct gr_lock_owner owner = task->owner;
@@ -310,62 +277,8 @@ static bool commit(struct gr_node *node, struct task *task, struct gr_keyop *op)
     return writes;
 }
 
-// execute-6.
-static struct gr_record combine(struct gr_node *node, const struct task *task,
-    const struct gr_scope *scope, const struct gr_record *own, const struct gr_record *read)
-{
-    struct gr_arena *arena = &node->scratch;
-    if (task->combined == GR_COMBINED_OWN)
-        return *own;
-    if (task->combined == GR_COMBINED_OTHER)
-        return gr_change_overlay(arena, read, own, scope, node->config.canary);
-    struct gr_scope rows = {.section = scope->section, .type = scope->type};
-    rows.all = !gr_record_is_part(own) && !gr_record_is_part(read);
-    struct gr_record a = gr_folder_part(arena, own, &rows), b = gr_folder_part(arena, read, &rows);
-    return gr_record_merge(arena, &a, &b);
-}
-
-// change-5. The totals of a merge are those of this replica, which has every command that ran here.
-static struct gr_record prove(struct gr_node *node, const struct task *task,
-    const struct gr_keyop *op, const struct gr_record *own, struct gr_record seen)
-{
-    if (task->combined == GR_COMBINED_MERGED && gr_record_is_part(own) &&
-        op->scope.section == NULL) {
-        struct gr_census rest = own->folder->rest;
-        rest.paged = true;
-        rest.bound = seen.folder->rest.bound;
-        seen = gr_folder_with_rest(&node->scratch, &seen, &rest);
-    }
-    if (task->combined != GR_COMBINED_OTHER && gr_node_has_large_keys(node))
-        seen.context = gr_dots_with_own(node, op, &seen.context);
-    struct gr_pen pen = gr_count_pen(node, op->partition);
-    return gr_change_prove(&node->scratch, &seen, &pen, node->config.canary);
-}
-
-// decide-6. The command has named every field of a paged hash. Only a part may lack values.
-static struct gr_record as_paged(struct gr_arena *arena, const struct gr_record *whole)
-{
-    struct gr_record part =
-        gr_folder_with_rest(arena, whole, &(struct gr_census){.rows = 1, .paged = true});
-    return gr_change_with_proof(arena, &part, true);
-}
-
-static bool skips_values(const struct gr_node *node, const struct task *task)
-{
-    const struct gr_command *command = &task->command;
-    return command->kind == GR_COMMAND_LOCK ? command->bare
-                                            : gr_decide_skips_values(node, &command->request);
-}
-
-// decide-6.
-static bool has_values(
-    const struct gr_node *node, const struct task *task, const struct gr_record *seen)
-{
-    return skips_values(node, task) ? gr_record_has_needed_values(seen) : gr_record_complete(seen);
-}
-
 // A single command keeps a lock of its own only until it has decided.
-static bool run_and_unlock(struct gr_node *node, struct task *task, struct gr_keyop *op,
+static bool run_and_unlock(struct gr_node *node, struct gr_task *task, struct gr_keyop *op,
     const struct gr_record *seen, const struct gr_pen *pen)
 {
     struct gr_lock_owner owner = task->owner;
@@ -377,7 +290,7 @@ static bool run_and_unlock(struct gr_node *node, struct task *task, struct gr_ke
 }
 
 // A single command has no transaction to restart, so it is sent again.
-static enum gr_err check_task(struct gr_node *node, const struct task *task)
+static enum gr_err check_task(struct gr_node *node, const struct gr_task *task)
 {
     if (!has_lost_lock(node, task))
         return check_replica(node, key_of(task));
@@ -387,7 +300,7 @@ static enum gr_err check_task(struct gr_node *node, const struct task *task)
 static enum gr_turn on_turn(
     struct gr_node *node, struct gr_keyop *op, const struct gr_record *filled)
 {
-    struct task *task = find(node, op->call);
+    struct gr_task *task = find(node, op->call);
     if (task == NULL)
         return GR_TURN_DONE;
     gr_assert(task->state == QUEUED);
@@ -400,19 +313,11 @@ static enum gr_turn on_turn(
         return commit(node, task, op) ? GR_TURN_WRITES : GR_TURN_DONE;
     const struct gr_record *read = GR_RULE(node, COMMAND_UNREAD) ? &task->read : filled;
     const struct gr_record *own = GR_RULE(node, OWN_REPLICA_IGNORED) ? filled : read;
-    if (task->was_carried && gr_decide_removes(&task->command.request))
+    if (task->was_carried && may_remove(&task->command))
         task->replicas_differ |= gr_folder_differs(own, read);
-    struct gr_record seen = task->combined == GR_COMBINED_MERGED && op->scope.section == NULL
-                                ? gr_record_merge(&node->scratch, own, read) // execute-1
-                                : combine(node, task, &op->scope, own, read);
-    gr_floors_cut(node, op->partition, &op->key, &seen);
-    if (gr_record_is_paged(&seen))
-        seen = prove(node, task, op, own, seen);
-    else if (skips_values(node, task) && !gr_record_is_part(&seen) &&
-             gr_large_read_lacks_values(own))
-        seen = as_paged(&node->scratch, &seen);
-    bool complete = has_values(node, task, &seen);
-    if (!complete && !has_values(node, task, filled))
+    struct gr_record seen = gr_task_state(node, task, op, own, read);
+    bool complete = gr_task_has_values(node, task, &seen);
+    if (!complete && !gr_task_has_values(node, task, filled))
         return GR_TURN_NEEDS_VALUES;
     task->needs_values |= !complete;
     struct gr_pen pen = gr_count_pen(node, op->partition);
@@ -420,7 +325,7 @@ static enum gr_turn on_turn(
         refuse(node, task, GR_ERR_LOADING);
     else if (gr_unverified_refuses(node, op, own, read))
         refuse(node, task, GR_ERR_BUSY); // unverified-2
-    else if (!complete || !parts_will_do(node, task, read, own, &seen))
+    else if (!complete || !gr_task_parts_suffice(node, task, read, own, &seen))
         start_read(node, task, gr_record_is_paged(&seen) ? LARGE : WHOLE);
     else if (task->command.kind == GR_COMMAND_RUN)
         return run_and_unlock(node, task, op, &seen, &pen) ? GR_TURN_WRITES : GR_TURN_DONE;
@@ -434,7 +339,7 @@ static enum gr_turn on_lock_turn(
     struct gr_node *node, struct gr_keyop *op, const struct gr_record *filled)
 {
     (void)filled;
-    struct task *task = find(node, op->call);
+    struct gr_task *task = find(node, op->call);
     if (task == NULL || (GR_RULE(node, BEHIND_UNLOCKED) && !take_lock(node, task, op)))
         return GR_TURN_DONE;
     task->is_behind = !task->command.local;
@@ -442,12 +347,12 @@ static enum gr_turn on_lock_turn(
     return GR_TURN_DONE;
 }
 
-static void on_local_read(struct gr_node *node, struct task *task, const struct gr_record *read)
+static void on_local_read(struct gr_node *node, struct gr_task *task, const struct gr_record *read)
 {
     struct gr_record own;
     struct gr_pen pen = gr_ownerless_pen(node, key_of(task), &own);
-    task->needs_values |= !has_values(node, task, read);
-    if (!has_values(node, task, read) ||
+    task->needs_values |= !gr_task_has_values(node, task, read);
+    if (!gr_task_has_values(node, task, read) ||
         (!gr_record_empty(&own) && gr_record_is_part(read) && !gr_record_is_paged(read))) {
         start_read(node, task, WHOLE);
         return;
@@ -464,7 +369,7 @@ static void on_local_read(struct gr_node *node, struct task *task, const struct 
 
 // ---- reading and queueing --------------------------------------------------------------------
 
-static void enqueue_with(struct gr_node *node, struct task *task, const struct gr_record *read)
+static void enqueue_with(struct gr_node *node, struct gr_task *task, const struct gr_record *read)
 {
     task->read = gr_record_copy(&task->call.arena, read, false);
     gr_call_account(node, &task->call);
@@ -475,7 +380,7 @@ static void on_read(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_result *read, bool settled)
 {
     (void)settled;
-    struct task *task = find(node, asker->call);
+    struct gr_task *task = find(node, asker->call);
     gr_assert(task != NULL && task->state == READING);
     struct gr_result failed = *read;
     task->replicas_differ |= read->replicas_differ;
@@ -493,7 +398,7 @@ static void on_read(
     }
 }
 
-static void start_read(struct gr_node *node, struct task *task, enum extent extent)
+static void start_read(struct gr_node *node, struct gr_task *task, enum extent extent)
 {
     const struct gr_command *command = &task->command;
     const struct gr_request *request = &command->request;
@@ -503,11 +408,11 @@ static void start_read(struct gr_node *node, struct task *task, enum extent exte
         .pr = request->pr,
         .scope = gr_command_scope(command),
         .coordinates = !command->local,
-        .compares = command->kind == GR_COMMAND_RUN && gr_decide_removes(request),
+        .compares = may_remove(command),
         .is_large = extent == LARGE,
         .is_behind = task->is_behind,
-        .bare = skips_values(node, task) && !task->needs_values,
-        .counted = is_counted(command),
+        .bare = gr_task_skips_values(node, task) && !task->needs_values,
+        .counted = gr_task_is_counted(task),
         .totals = command->kind == GR_COMMAND_LOCK || gr_decide_needs_total(request),
         .anyhow = command->kind == GR_COMMAND_LOCK ? command->anyhow : gr_decide_only_adds(request),
         .background = extent != AS_NAMED,
@@ -529,7 +434,7 @@ static bool is_wanted(struct gr_node *node, const struct gr_keyop *op)
 
 static void on_blocked(struct gr_node *node, const struct gr_keyop *op)
 {
-    struct task *task = find(node, op->call);
+    struct gr_task *task = find(node, op->call);
     if (task != NULL)
         task->blocked = true;
 }
@@ -538,7 +443,7 @@ static void on_blocked(struct gr_node *node, const struct gr_keyop *op)
 static void on_ended(struct gr_node *node, const struct gr_keyop *op, enum gr_err err, bool durable)
 {
     (void)durable;
-    struct task *task = err == GR_OK ? NULL : find(node, op->call);
+    struct gr_task *task = err == GR_OK ? NULL : find(node, op->call);
     if (task != NULL)
         refuse(node, task, err);
 }
@@ -548,30 +453,7 @@ static const struct gr_keyop_to to_task = {
 static const struct gr_keyop_to to_lock = {
     .turn = on_lock_turn, .blocked = on_blocked, .is_wanted = is_wanted, .stored = on_ended};
 
-// What the coordinator reads of its own replica, in node->scratch.
-static struct gr_scope own_scope(struct gr_node *node, const struct task *task)
-{
-    struct gr_arena *arena = &node->scratch;
-    if (task->command.kind == GR_COMMAND_COMMIT)
-        return gr_steps_scope(node, arena, &task->command.draft); // folder-4
-    struct gr_scope scope = gr_command_scope(&task->command);
-    scope.flags = 0;
-    if (task->combined != GR_COMBINED_OTHER) {
-        scope.all |= task->combined == GR_COMBINED_MERGED && !gr_record_is_part(&task->read);
-        scope.all |= task->reads_whole;
-        return scope;
-    }
-    // execute-6. Its own section could have other elements.
-    struct gr_scope asked = {.name = scope.name, .count = scope.count, .type = scope.type};
-    uint32_t count = gr_record_elements(&task->read);
-    if (scope.count == 0 && scope.section == NULL && count > 0)
-        asked.type = (uint8_t)task->read.folder->element[count - 1].type;
-    struct gr_scope read = gr_scope_names(
-        arena, &task->read, gr_type_is_collection(asked.type) ? asked.type : GR_TYPE_NONE);
-    return gr_scope_join(arena, &asked, &read);
-}
-
-static void enqueue(struct gr_node *node, struct task *task)
+static void enqueue(struct gr_node *node, struct gr_task *task)
 {
     const struct gr_command *command = &task->command;
     uint64_t id = task->call.id;
@@ -586,7 +468,7 @@ static void enqueue(struct gr_node *node, struct task *task)
         gr_probe(&node->probes, GR_PROBE_COORDINATOR_BEHIND);
     if (only_locks && command->kind == GR_COMMAND_RUN) // it never waits while it has the lock
         task->owner = (struct gr_lock_owner){id, UINT64_MAX, node->config.self};
-    struct gr_scope scope = own_scope(node, task);
+    struct gr_scope scope = gr_task_own_scope(node, task);
     op->scope = gr_scope_copy(&op->arena, &scope);
     op->to = only_locks ? &to_lock : &to_task;
     op->call = id;
@@ -601,7 +483,7 @@ static void enqueue(struct gr_node *node, struct task *task)
 
 void gr_execute_timer(struct gr_node *node, struct gr_call *call)
 {
-    struct task *task = (struct task *)call;
+    struct gr_task *task = (struct gr_task *)call;
     gr_assert(task->state == QUEUED || task->state == REPLYING);
     bool is_hidden = task->state == QUEUED && gr_key_is_hidden(node, key_of(task));
     if (is_hidden && gr_instant_reached(node->now, call->deadline) &&
@@ -615,7 +497,7 @@ void gr_execute_timer(struct gr_node *node, struct gr_call *call)
 
 // ---- starting --------------------------------------------------------------------------------
 
-static void start_commit(struct gr_node *node, struct task *task)
+static void start_commit(struct gr_node *node, struct gr_task *task)
 {
     const struct gr_command *command = &task->command;
     if (command->local) {
@@ -639,7 +521,7 @@ static bool quorums_fit(const struct gr_request *request, uint8_t n)
 }
 
 // execute-3.
-static bool may_coordinate(struct gr_node *node, struct task *task)
+static bool may_coordinate(struct gr_node *node, struct gr_task *task)
 {
     const struct gr_request *request = &task->command.request;
     bool serves = node->config.service == GR_SERVICE_READY && node->wall.ms > 0;
@@ -660,7 +542,7 @@ static bool may_coordinate(struct gr_node *node, struct task *task)
 }
 
 // route-6. The sender and this node are two replicas that a quorum read would count.
-static bool is_quorum_with(const struct gr_node *node, const struct task *task)
+static bool is_quorum_with(const struct gr_node *node, const struct gr_task *task)
 {
     const struct gr_request *request = &task->command.request;
     struct gr_preference list =
@@ -672,11 +554,11 @@ static bool is_quorum_with(const struct gr_node *node, const struct task *task)
 }
 
 // `sent` is the state of the sender's replica, or NULL.
-static void start_reading(struct gr_node *node, struct task *task, const struct gr_record *sent)
+static void start_reading(struct gr_node *node, struct gr_task *task, const struct gr_record *sent)
 {
     if (sent != NULL && is_quorum_with(node, task)) {
         gr_probe(&node->probes, GR_PROBE_COMMAND_CARRIED);
-        task->was_carried = task->command.kind == GR_COMMAND_RUN;
+        task->was_carried = true;
         enqueue_with(node, task, sent);
     } else {
         start_read(node, task, AS_NAMED);
@@ -691,7 +573,7 @@ void gr_execute_start(
         gr_asker_refuse(node, asker, GR_ERR_BUSY);
         return;
     }
-    struct task *task = gr_call_new(node, GR_CALL_EXECUTE, sizeof *task, asker,
+    struct gr_task *task = gr_call_new(node, GR_CALL_EXECUTE, sizeof *task, asker,
         request->timeout.ns > 0 ? request->timeout : node->config.write_timeout);
     task->command = gr_command_copy(&task->call.arena, command);
     gr_call_account(node, &task->call);

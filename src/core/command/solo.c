@@ -68,9 +68,11 @@ static void keep_result(struct solo *solo, const struct gr_result *step)
             item[i] = solo->item[i];
         solo->item = item;
     }
-    for (const struct gr_item *at = step->item; at < step->item + step->item_count; at++)
+    for (uint32_t i = 0; i < step->item_count; i++) {
+        const struct gr_item *at = &step->item[i];
         solo->item[all->item_count++] = (struct gr_item){
             gr_arena_copy(arena, at->name), gr_arena_copy(arena, at->value), at->rank};
+    }
     all->item = solo->item;
     all->more = NULL;
     all->integer += step->integer;

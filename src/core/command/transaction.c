@@ -156,6 +156,7 @@ static void on_locked(struct gr_node *node, const struct gr_asker *asker,
         key->coordinator = grant->coordinator;
         key->local = grant->local;
         key->refusal = grant->refusal;
+        key->replicas_differ |= result->replicas_differ;
         if (!key->in_dirty.in) // the draft may have shares of the earlier pen
             key->pen = grant->pen;
         take_state(node, tx, key, step, &grant->state);
@@ -293,6 +294,7 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
         .dot = gr_draft_dot(key->copy.changes + 1),
         .share = gr_draft_share_dot(key->pen.actor, key->copy.shares + 1),
         .conditional = key->was_read,
+        .replicas_differ = key->replicas_differ && gr_decide_removes(request),
         .defers_limit = GR_RULE(node, STEP_LIMITED)};
     gr_decide(node, &decision);
     bool has_scans = asker->kind == GR_ASKER_HERE ||

@@ -83,6 +83,7 @@ struct gr_used_key {
     bool local;
     enum gr_err refusal;
     struct gr_pen pen;
+    bool replicas_differ;    // decide-7
     bool anyhow;             // it was loaded for a command that needs no read quorum
     bool was_read;           // a command has replied from this copy (decide-5)
     bool counts;             // the draft has increments

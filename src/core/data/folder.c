@@ -471,5 +471,6 @@ bool gr_folder_equal(const struct gr_record *a, const struct gr_record *b)
 bool gr_folder_differs(const struct gr_record *a, const struct gr_record *b)
 {
     return gr_record_lacks(a, b) || gr_record_lacks(b, a) ||
-           gr_folder_census(a).digest != gr_folder_census(b).digest;
+           ((gr_record_is_part(a) || gr_record_is_part(b)) &&
+               gr_folder_census(a).digest != gr_folder_census(b).digest);
 }

@@ -32,6 +32,7 @@ enum {
     GRANTED = 1 << 2,
     DISK_FULL = 1 << 3,
     MORE = 1 << 4,
+    DIFFER = 1 << 5,
     TIMEOUT_MS_MAX = 3600 * 1000,
 };
 
@@ -314,7 +315,8 @@ GR_FRAME_WRITE(result)
     gr_write_u8(w, (uint8_t)result->outcome);
     gr_write_u8(w, bit(result->existed, EXISTED) | bit(result->written, WRITTEN) |
                        bit(result->disk_full, DISK_FULL) | bit(grant != NULL, GRANTED) |
-                       bit(result->more != NULL, MORE));
+                       bit(result->more != NULL, MORE) |
+                       bit(grant != NULL && result->replicas_differ, DIFFER));
     if (grant != NULL) {
         gr_write_u64(w, grant->pen.actor.store);
         gr_write_u64(w, grant->pen.actor.run);
@@ -361,7 +363,9 @@ GR_FRAME_READ(result)
     result->err = (enum gr_err)gr_field_read_u8(in, GR_ERR_COUNT - 1);
     result->outcome = (enum gr_outcome)gr_field_read_u8(in, GR_INDETERMINATE);
     require(in, (result->err == GR_OK) == (result->outcome == GR_DONE));
-    uint8_t flags = gr_field_read_u8(in, 2 * MORE - 1);
+    uint8_t flags = gr_field_read_u8(in, 2 * DIFFER - 1);
+    require(in, (flags & GRANTED) || !(flags & DIFFER));
+    result->replicas_differ = flags & DIFFER;
     result->existed = flags & EXISTED;
     result->written = flags & WRITTEN;
     result->disk_full = flags & DISK_FULL;

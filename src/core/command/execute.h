@@ -1,0 +1,40 @@
+// A command at its coordinator. Shared by execute.c and execute_state.c.
+#ifndef GR_CORE_COMMAND_EXECUTE_H
+#define GR_CORE_COMMAND_EXECUTE_H
+
+#include "core/command/command.h"
+
+struct gr_task {
+    struct gr_call call;
+    struct gr_command command;
+    struct gr_lock_owner owner;
+    enum { READING, QUEUED, WRITING, REPLYING } state;
+    bool blocked;            // QUEUED: behind a lock
+    bool reads_whole;        // its last read was for all of the key
+    bool needs_values;       // a read without values was not enough
+    bool is_behind;          // execute-6: it reads under the lock
+    bool was_carried;        // `read` is the state of the sender's replica (route-6)
+    bool replicas_differ;    // decide-7
+    struct gr_record read;   // at quorum R
+    uint8_t combined;        // enum gr_combined
+    struct gr_result result; // the reply, if the write succeeds
+    struct gr_pending pending;
+};
+
+// It needs the exact number of elements.
+bool gr_task_is_counted(const struct gr_task *task);
+// decide-6. It needs no stored values of a paged hash.
+bool gr_task_skips_values(const struct gr_node *node, const struct gr_task *task);
+// `seen` has the values that the task needs.
+bool gr_task_has_values(
+    const struct gr_node *node, const struct gr_task *task, const struct gr_record *seen);
+// What the coordinator reads of its own replica.
+struct gr_scope gr_task_own_scope(struct gr_node *node, const struct gr_task *task);
+// The state to decide on. `op` has the key's latch, and has read `own`.
+struct gr_record gr_task_state(struct gr_node *node, const struct gr_task *task,
+    const struct gr_keyop *op, const struct gr_record *own, const struct gr_record *read);
+// get-4, for the quorum read and this node's replica.
+bool gr_task_parts_suffice(struct gr_node *node, const struct gr_task *task,
+    const struct gr_record *read, const struct gr_record *own, const struct gr_record *seen);
+
+#endif

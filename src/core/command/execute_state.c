@@ -1,0 +1,122 @@
+// Builds the state that a coordinator decides on, from its quorum read and its own replica (§4.5).
+//
+// execute-1 and execute-6 are the rules.
+//
+// Owns: nothing. Results live in node->scratch.
+#include "core/command/execute.h"
+#include "core/data/paged/pages.h"
+
+bool gr_task_is_counted(const struct gr_task *task)
+{
+    const struct gr_command *command = &task->command;
+    return command->kind == GR_COMMAND_LOCK ? command->counted
+                                            : gr_decide_counts(&command->request);
+}
+
+bool gr_task_parts_suffice(struct gr_node *node, const struct gr_task *task,
+    const struct gr_record *read, const struct gr_record *own, const struct gr_record *seen)
+{
+    if (!gr_record_is_part(seen))
+        return true;
+    struct gr_value value = gr_value_of(&node->scratch, seen, node->wall);
+    if (task->combined != GR_COMBINED_MERGED ||
+        (!gr_record_is_part(read) && !gr_record_is_part(own)))
+        return gr_value_suffices(seen, &value);
+    const struct gr_scope *scope = &task->command.request.scope;
+    if (gr_record_is_paged(seen) && scope->section != NULL && !gr_scope_selects(scope))
+        return true; // a page
+    return gr_record_is_part(read) && gr_record_is_part(own) && gr_value_tells(read, &value) &&
+           gr_value_tells(own, &value) &&
+           (!gr_task_is_counted(task) || read->folder->rest.digest == own->folder->rest.digest);
+}
+
+// execute-6.
+static struct gr_record combine(struct gr_node *node, const struct gr_task *task,
+    const struct gr_scope *scope, const struct gr_record *own, const struct gr_record *read)
+{
+    struct gr_arena *arena = &node->scratch;
+    if (task->combined == GR_COMBINED_OWN)
+        return *own;
+    if (task->combined == GR_COMBINED_OTHER)
+        return gr_change_overlay(arena, read, own, scope, node->config.canary);
+    struct gr_scope rows = {.section = scope->section, .type = scope->type};
+    rows.all = !gr_record_is_part(own) && !gr_record_is_part(read);
+    struct gr_record a = gr_folder_part(arena, own, &rows), b = gr_folder_part(arena, read, &rows);
+    return gr_record_merge(arena, &a, &b);
+}
+
+// change-5. The totals of a merge are those of this replica, which has every command that ran here.
+static struct gr_record prove(struct gr_node *node, const struct gr_task *task,
+    const struct gr_keyop *op, const struct gr_record *own, struct gr_record seen)
+{
+    if (task->combined == GR_COMBINED_MERGED && gr_record_is_part(own) &&
+        op->scope.section == NULL) {
+        struct gr_census rest = own->folder->rest;
+        rest.paged = true;
+        rest.bound = seen.folder->rest.bound;
+        seen = gr_folder_with_rest(&node->scratch, &seen, &rest);
+    }
+    if (task->combined != GR_COMBINED_OTHER && gr_node_has_large_keys(node))
+        seen.context = gr_dots_with_own(node, op, &seen.context);
+    struct gr_pen pen = gr_count_pen(node, op->partition);
+    return gr_change_prove(&node->scratch, &seen, &pen, node->config.canary);
+}
+
+// decide-6. The command has named every field of a paged hash. Only a part may lack values.
+static struct gr_record as_paged(struct gr_arena *arena, const struct gr_record *whole)
+{
+    struct gr_record part =
+        gr_folder_with_rest(arena, whole, &(struct gr_census){.rows = 1, .paged = true});
+    return gr_change_with_proof(arena, &part, true);
+}
+
+bool gr_task_skips_values(const struct gr_node *node, const struct gr_task *task)
+{
+    const struct gr_command *command = &task->command;
+    return command->kind == GR_COMMAND_LOCK ? command->bare
+                                            : gr_decide_skips_values(node, &command->request);
+}
+
+bool gr_task_has_values(
+    const struct gr_node *node, const struct gr_task *task, const struct gr_record *seen)
+{
+    return gr_task_skips_values(node, task) ? gr_record_has_needed_values(seen)
+                                            : gr_record_complete(seen);
+}
+
+struct gr_scope gr_task_own_scope(struct gr_node *node, const struct gr_task *task)
+{
+    struct gr_arena *arena = &node->scratch;
+    if (task->command.kind == GR_COMMAND_COMMIT)
+        return gr_steps_scope(node, arena, &task->command.draft); // folder-4
+    struct gr_scope scope = gr_command_scope(&task->command);
+    scope.flags = 0;
+    if (task->combined != GR_COMBINED_OTHER) {
+        scope.all |= task->combined == GR_COMBINED_MERGED && !gr_record_is_part(&task->read);
+        scope.all |= task->reads_whole;
+        return scope;
+    }
+    // execute-6. Its own section could have other elements.
+    struct gr_scope asked = {.name = scope.name, .count = scope.count, .type = scope.type};
+    uint32_t count = gr_record_elements(&task->read);
+    if (scope.count == 0 && scope.section == NULL && count > 0)
+        asked.type = (uint8_t)task->read.folder->element[count - 1].type;
+    struct gr_scope read = gr_scope_names(
+        arena, &task->read, gr_type_is_collection(asked.type) ? asked.type : GR_TYPE_NONE);
+    return gr_scope_join(arena, &asked, &read);
+}
+
+struct gr_record gr_task_state(struct gr_node *node, const struct gr_task *task,
+    const struct gr_keyop *op, const struct gr_record *own, const struct gr_record *read)
+{
+    struct gr_record seen = task->combined == GR_COMBINED_MERGED && op->scope.section == NULL
+                                ? gr_record_merge(&node->scratch, own, read) // execute-1
+                                : combine(node, task, &op->scope, own, read);
+    gr_floors_cut(node, op->partition, &op->key, &seen);
+    if (gr_record_is_paged(&seen))
+        seen = prove(node, task, op, own, seen);
+    else if (gr_task_skips_values(node, task) && !gr_record_is_part(&seen) &&
+             gr_large_read_lacks_values(own))
+        seen = as_paged(&node->scratch, &seen);
+    return seen;
+}
