@@ -10,7 +10,7 @@ enum {
 };
 
 // A block without capacity is a reference, and has the address of a struct gr_shared.
-static void free_from(struct gr_arena_block *block)
+__attribute__((noinline)) static void free_from(struct gr_arena_block *block)
 {
     while (block != NULL) {
         struct gr_arena_block *older = block->older;
@@ -23,7 +23,8 @@ static void free_from(struct gr_arena_block *block)
 
 void gr_arena_deinit(struct gr_arena *arena)
 {
-    free_from(arena->block);
+    if (arena->block != NULL)
+        free_from(arena->block);
     *arena = (struct gr_arena){0};
 }
 
@@ -35,7 +36,8 @@ void gr_arena_clear(struct gr_arena *arena)
         gr_arena_deinit(arena);
         return;
     }
-    free_from(arena->block->older);
+    if (arena->block->older != NULL)
+        free_from(arena->block->older);
     arena->block->older = NULL;
     arena->used = 0;
     arena->bytes = arena->block->capacity;

@@ -80,7 +80,8 @@ void gr_writer_init(struct gr_writer *writer, size_t size_max)
 
 void gr_writer_deinit(struct gr_writer *writer)
 {
-    gr_hook_memory(writer->data, 0);
+    if (writer->data != NULL)
+        gr_hook_memory(writer->data, 0);
     *writer = (struct gr_writer){.size_max = writer->size_max};
 }
 

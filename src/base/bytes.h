@@ -135,8 +135,12 @@ uint8_t *gr_writer_grow(struct gr_writer *writer, size_t size); // gr_writer_res
 static inline uint8_t *gr_writer_reserve(struct gr_writer *writer, size_t size)
 {
     // Less, not at most: of nothing no room is given.
-    return size < writer->capacity - writer->size && !writer->bad ? writer->data + writer->size
-                                                                  : gr_writer_grow(writer, size);
+    if (size >= writer->capacity - writer->size || writer->bad)
+        return gr_writer_grow(writer, size);
+    uint8_t *to = writer->data + writer->size;
+    if (to == NULL) // lets the compiler drop the caller's test
+        __builtin_unreachable();
+    return to;
 }
 
 static inline void gr_write_u8(struct gr_writer *writer, uint8_t value)
@@ -144,8 +148,8 @@ static inline void gr_write_u8(struct gr_writer *writer, uint8_t value)
     uint8_t *to = gr_writer_reserve(writer, 1);
     if (to == NULL)
         return;
+    writer->size++; // first, because the byte could alias it
     *to = value;
-    writer->size++;
 }
 
 static inline void gr_write_u32(struct gr_writer *writer, uint32_t value)

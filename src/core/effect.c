@@ -122,8 +122,10 @@ bool gr_node_send(struct gr_node *node, uint16_t peer, struct gr_message *messag
     struct gr_peer *to = &node->peer[peer];
     if (!to->up)
         return false;
-    if ((message->type == GR_MSG_DELTA || message->type == GR_MSG_COMMAND) &&
-        gr_pieces_send(node, peer, message))
+    bool has_elements = message->type == GR_MSG_COMMAND
+                            ? message->command->draft.folder != NULL
+                            : message->type == GR_MSG_DELTA && message->record.folder != NULL;
+    if (has_elements && gr_pieces_send(node, peer, message))
         return true;
     if (node->floored && GR_RULE(node, FLOOR_SILENT))
         message->floors = floors_of(node, message);

@@ -105,7 +105,7 @@ void gr_field_write_dot(struct gr_field_out *out, const struct gr_dot *dot)
     write_dot(out, dot);
 }
 
-static void write_dots(struct gr_field_out *out, const struct gr_dot *dot, uint32_t count)
+static inline void write_dots(struct gr_field_out *out, const struct gr_dot *dot, uint32_t count)
 {
     gr_field_spend(out, count);
     gr_write_varint(out->writer, count);
@@ -115,6 +115,10 @@ static void write_dots(struct gr_field_out *out, const struct gr_dot *dot, uint3
 
 void gr_field_write_context(struct gr_field_out *out, const struct gr_context *context)
 {
+    if (gr_context_empty(context)) { // as most are
+        gr_write_u16(out->writer, 0);
+        return;
+    }
     write_dots(out, context->vv, context->vv_count);
     write_dots(out, context->cloud, context->cloud_count);
 }

@@ -93,7 +93,7 @@ struct gr_dot gr_field_read_dot(struct gr_field_in *in)
     return spend(in, 1) ? read_dot_of_write(in) : (struct gr_dot){0};
 }
 
-static const struct gr_dot *read_dots(
+static inline const struct gr_dot *read_dots(
     struct gr_field_in *in, struct gr_dot (*read)(struct gr_field_in *in), uint32_t *ret_count)
 {
     uint32_t count = gr_field_read_count(in, DOT_BYTES_MIN);
@@ -109,7 +109,7 @@ struct gr_context gr_field_read_context(struct gr_field_in *in)
     uint32_t vv_count, cloud_count;
     const struct gr_dot *vv = read_dots(in, read_dot, &vv_count);
     const struct gr_dot *cloud = read_dots(in, read_dot_of_write, &cloud_count);
-    if (in->reader.bad)
+    if (in->reader.bad || vv_count + cloud_count == 0)
         return GR_CONTEXT_NOTHING;
     return gr_context_make(in->arena, vv, vv_count, cloud, cloud_count);
 }

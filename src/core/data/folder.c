@@ -48,8 +48,11 @@ static struct gr_folder *make(struct gr_arena *arena, struct gr_element *element
     for (uint32_t i = 0; i < count; i++) {
         gr_assert(element[i].record.folder == NULL); // folder-1
         gr_assert(kept == 0 || gr_element_compare(&element[kept - 1], &element[i]) < 0);
-        if (!gr_record_empty(&element[i].record))
-            element[kept++] = element[i];
+        if (gr_record_empty(&element[i].record))
+            continue;
+        if (kept != i)
+            element[kept] = element[i];
+        kept++;
     }
     bool part = rest != NULL && rest->rows > 0;
     if (kept == 0 && !part)

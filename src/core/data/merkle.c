@@ -103,6 +103,8 @@ struct gr_sum gr_merkle_hash(
     struct gr_sum sum = hash_row(arena, key, NULL, stored);
     if (stored->folder == NULL)
         return sum;
+    if (stored->folder->count == 1) // the usual write
+        return gr_sum_add(sum, gr_merkle_element(arena, key, stored->folder->element));
     struct gr_arena own = {0}; // or a long key would be there once for each element
     for (uint32_t i = 0; i < stored->folder->count; i++) { // merkle-3
         const struct gr_element *element = &stored->folder->element[i];

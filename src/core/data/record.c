@@ -123,12 +123,20 @@ bool gr_record_lacks(const struct gr_record *record, const struct gr_record *oth
     return false;
 }
 
-bool gr_record_complete(const struct gr_record *record)
+static bool has_values(const struct gr_record *row)
 {
-    for (struct gr_siblings all = {.of = record}; gr_siblings_next(&all);)
-        if (all.at->bare)
+    for (uint32_t i = 0; i < row->count; i++)
+        if (row->sibling[i].bare)
             return false;
     return true;
+}
+
+bool gr_record_complete(const struct gr_record *record)
+{
+    bool complete = has_values(record);
+    for (uint32_t i = 0, count = gr_record_elements(record); i < count && complete; i++)
+        complete = has_values(&record->folder->element[i].record);
+    return complete;
 }
 
 size_t gr_record_value_bytes(const struct gr_record *record)

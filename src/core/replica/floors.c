@@ -109,10 +109,12 @@ void gr_floors_tray(struct gr_node *node, const struct gr_hint *hint)
 
 void gr_floors_note_unlearned(struct gr_partition *p, const struct gr_record *stored)
 {
-    for (struct gr_siblings all = {.of = stored}; gr_siblings_next(&all);)
-        if (all.in != NULL && !gr_context_empty(&all.in->record.context) &&
-            !gr_clock_has(&p->clock, &all.at->dot))
-            (void)gr_clock_add(&p->unlearned, &all.at->dot);
+    for (uint32_t i = 0, count = gr_record_elements(stored); i < count; i++) {
+        const struct gr_record *row = &stored->folder->element[i].record;
+        for (uint32_t k = 0; !gr_context_empty(&row->context) && k < row->count; k++)
+            if (!gr_clock_has(&p->clock, &row->sibling[k].dot))
+                (void)gr_clock_add(&p->unlearned, &row->sibling[k].dot);
+    }
 }
 
 void gr_floors_tray_empty(struct gr_node *node)
