@@ -5,8 +5,8 @@
 //
 //   lock-1  Commands wait for a lock in arrival order. For an exclusive lock, so do this node's own
 //       puts, increments that it executes for a peer, and share cleanup, because the transaction
-//       has a copy of this node's share. Expiry skips a locked key. Replicated writes, repair, reads
-//       and a peer's request for a plain dot never wait.
+//       has a copy of this node's share. Expiry skips a locked key. Replicated writes, repair, reads,
+//       requests for an idempotency token and a peer's request for a plain dot never wait.
 //   lock-2  Wait-die prevents deadlock. A transaction that has locks waits only if it is older than
 //       the owner of the lock and than every transaction that waits for it. Otherwise it is told to
 //       restart.
@@ -42,7 +42,9 @@ static bool must_wait(const struct gr_node *node, const struct gr_keyop *op)
     if (op->to != NULL && op->to->turn != NULL)
         return !gr_lock_is_owned(lock, &op->owner) &&
                (op->owner.transaction != 0 || GR_RULE(node, LOCK_IGNORED));
-    bool writes_here = op->kind == GR_KEYOP_PUT && (op->call != 0 || op->draw.count != NULL);
+    const struct gr_increment *count = op->draw.count;
+    bool writes_here =
+        op->kind == GR_KEYOP_PUT && (count != NULL ? count->add != GR_ADD_TICKET : op->call != 0);
     return lock->exclusive && GR_RULE(node, WRITE_UNLOCKED) &&
            (writes_here || op->kind == GR_KEYOP_TIDY || op->kind == GR_KEYOP_EXPIRE);
 }
