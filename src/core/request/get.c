@@ -479,6 +479,7 @@ void gr_get_on_state(struct gr_node *node, struct gr_call *call, uint16_t member
         on_substitute(node, get, member, status, record);
         return;
     }
+    uint64_t id = call->id;
     bool fetched = get->fetching >> position & 1;
     if (get->state[position] != GR_GET_ASKED && !fetched)
         return;
@@ -509,6 +510,11 @@ void gr_get_on_state(struct gr_node *node, struct gr_call *call, uint16_t member
         get->error[position] = status;
         // If it was the one asked for the data, whoever is asked next brings them.
         get->asked_values = false;
+        // It may have been the hedge for a replica that is still late.
+        if (!get->answered && !get->options.explain && may_be_met(get) && gr_get_late(node, get))
+            (void)gr_get_ask_next(node, get);
+        if (gr_call_find(node, GR_CALL_GET, id) == NULL)
+            return;
     }
     progress(node, get);
 }
