@@ -3,8 +3,8 @@
 // Such a message is a DELTA or a commit. Each piece is that message with one slice of the write. Other messages
 // pass between the pieces, so a wide write delays neither pings nor other keys.
 //
-//   pieces-1  The receiver acts on the message only when all pieces have arrived in order. Otherwise the
-//       message is lost as a whole.
+//   pieces-1  The receiver acts on the message only when all pieces have arrived in order. Otherwise it
+//       refuses the message with GR_ERR_BUSY when the last piece arrives.
 //   pieces-2  A receiver without room for the write keeps no piece, and refuses the message with GR_ERR_BUSY.
 //
 // Owns: the message, in the call's arena. Limits: memory_max.
@@ -158,8 +158,11 @@ void gr_pieces_on_message(struct gr_node *node, uint16_t peer, const struct gr_m
 {
     struct pieces *pieces =
         piece->piece_first == 0 ? begin(node, peer, piece) : find(node, peer, piece);
-    if (pieces == NULL)
+    if (pieces == NULL) { // pieces-1
+        if (piece->piece_first + gr_record_elements(write_of(piece)) == piece->piece_total)
+            refuse(node, peer, piece);
         return;
+    }
     if (!pieces->link.in)
         gr_list_append(&node->receiving, &pieces->link);
     pieces->message.owed_to = piece->owed_to;
