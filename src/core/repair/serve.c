@@ -374,6 +374,10 @@ static void tell_outcome(struct gr_node *node, const struct gr_keyop *op, enum g
     const struct gr_record *merged)
 {
     gr_assert(op->kind == GR_KEYOP_OFFER);
+    // The peer does not know of corruption that was found meanwhile, and would trust this state (absence-1).
+    const struct gr_served *served = node->repair->served[op->peer];
+    if (status == GR_OK && served->open && served->id == op->peer_call)
+        status = trouble(node, served);
     if (op->step != GR_STEP_NONE) {
         answer_part(node, op, status, merged);
         return;
