@@ -12,6 +12,7 @@
 //       (progress.c).
 //   network-4  A STATE that overtakes the MATCHED of its batch finds no get, and is as good as lost
 //       (get_batch-2). A real link keeps the order, so this counts as harm to the link.
+//   network-5  The pieces of wide writes keep their order, as on a real link (pieces-1).
 #include <string.h>
 
 #include "base/hash.h"
@@ -131,8 +132,12 @@ void sim_network_send(struct sim *sim, int from, const struct gr_effect *effect)
                       : "");
     for (int i = 0; i < copies; i++) {
         // The second copy has a fate of its own.
-        struct sim_event *event =
-            sim_push(sim, DELIVER, to, delay_of(sim, from, to, n + (uint64_t)i * (1ull << 32)));
+        int64_t delay = delay_of(sim, from, to, n + (uint64_t)i * (1ull << 32));
+        if (effect->message->piece_total > 0) { // network-5
+            delay = GR_MAX(delay, sim->piece_at[from][to] + 1 - sim->now);
+            sim->piece_at[from][to] = i == 0 ? sim->now + delay : sim->piece_at[from][to];
+        }
+        struct sim_event *event = sim_push(sim, DELIVER, to, delay);
         event->peer = from;
         note_order(sim, from, to, effect->message, event->at);
         uint8_t *copy = gr_hook_memory(NULL, writer.size);

@@ -233,6 +233,7 @@ struct sim {
     uint64_t sent[SIM_NODES_MAX][SIM_NODES_MAX];      // messages, to draw their fate by
     int64_t link_bad[SIM_NODES_MAX][SIM_NODES_MAX];   // when something last went wrong there
     int64_t matched_at[SIM_NODES_MAX][SIM_NODES_MAX]; // when the last MATCHED arrives
+    int64_t piece_at[SIM_NODES_MAX][SIM_NODES_MAX];   // likewise the last piece
     // Links that deliver in order, each with a constant extra delay.
     bool in_order;
     uint32_t stalls; // per mille of the messages that delay their link by STALL_US
