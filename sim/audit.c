@@ -244,8 +244,8 @@ void sim_audit(struct sim *sim)
     for (int n = 0; n < sim->node_count && !sim->oracle.failed; n++) {
         sim_run_until(sim, sim->now + 3000 * (int64_t)MS); // late calls end
         struct gr_node_stats stats = gr_node_stats(sim->node[n].node);
-        // Housekeeping may be reading a key, or waiting for a sync that follows another one.
-        int most_ms = 100 + 2 * (int)sim->plan.sync_us_max / 1000;
+        // Expiry may be clearing a paged key, which takes several round trips and two syncs.
+        int most_ms = 500 + 2 * (int)sim->plan.sync_us_max / 1000;
         for (int ms = 0; ms < most_ms && !is_idle(&stats); ms++) {
             sim_run_until(sim, sim->now + MS);
             stats = gr_node_stats(sim->node[n].node);
