@@ -29,27 +29,28 @@ struct sim_typed_op {
     bool flush; // instead: of the bucket of all these keys
     bool heard; // by all members, of one ring
     bool nx;
-    bool reads;               // instead: a section of the key is read
-    int popped;               // POP of a list: the command whose element it has returned, plus 1
-    uint8_t names;            // a bit each
-    int digit;                // ADD
-    struct gr_dot once;       // ADD: its ticket
-    bool ticketed;            // ADD: it asks for one first, and is sent again
-    int sent, rejected;       // how often, not counting that
-    bool done;                // it was written, and acknowledged
-    int ended;                // how many commands there were when it was answered; 0: it was not
-    int over;                 // likewise, or when its node crashed
-    uint64_t began, answered; // in the order of all events
-    int64_t expires_ms;       // EXPIRE
-    bool armed;               // a flush or a plain SET may have begun to remove writes
-    bool counted;             // ADD with a ticket: an owner has executed it
-    struct sim_op request;    // its latest request, for progress.c
-    int in_flight;            // requests that are not answered
-    struct sim_typed_set saw; // the writes that it has read
-    struct gr_record state;   // its last read
-    int winner;               // the SET whose value its last read showed, if it showed one
-    bool read;                // it has,
-    enum gr_type shown;       // and this is what the key was
+    bool reads;                // instead: a section of the key is read
+    int popped;                // POP of a list: the command whose element it has returned, plus 1
+    uint8_t names;             // a bit each
+    int digit;                 // ADD
+    struct gr_dot once;        // ADD: its ticket
+    bool ticketed;             // ADD: it asks for one first, and is sent again
+    int sent, rejected;        // how often, not counting that
+    bool done;                 // it was written, and acknowledged
+    int ended;                 // how many commands there were when it was answered; 0: it was not
+    int over;                  // likewise, or when its node crashed
+    uint64_t began, answered;  // in the order of all events
+    int64_t expires_ms;        // EXPIRE
+    bool armed;                // a flush or a plain SET may have begun to remove writes
+    bool counted;              // ADD with a ticket: an owner has executed it
+    struct sim_op request;     // its latest request, for progress.c
+    int in_flight;             // requests that are not answered
+    struct sim_typed_set saw;  // the writes that it has read
+    struct gr_record state;    // its last read
+    struct sim_typed_set last; // the writes in its last read
+    int winner;                // the SET whose value its last read showed, if it showed one
+    bool read;                 // it has,
+    enum gr_type shown;        // and this is what the key was
     uint64_t present_at[SIM_TYPED_NAMES]; // when the disks were last found to have it
     uint8_t verified; // names that had to be on the disks just before a blind removal, and were
     // typed_losses.c

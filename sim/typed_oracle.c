@@ -172,6 +172,7 @@ void sim_typed_saw(struct sim *sim, const struct gr_request *request, const stru
     if (op->verb == GR_VERB_ADD && op->key != SIM_KEY_MIXED)
         return; // it replaces nothing
     op->read = true;
+    op->last = saw;
     op->state = gr_record_copy(&sim->oracle.arena, &state, false);
     op->shown = read->value.type;
     const struct gr_sibling *winner = gr_record_winner(read->merged);
@@ -307,7 +308,10 @@ static struct fate find_fate(const struct sim_typed *typed, int number, int name
         // A plain SET reads nothing: it has seen at most what began before it ended.
         if (by->verb == GR_VERB_SET && !by->nx && by->armed && (by->over == 0 || number < by->over))
             fate.unread = SIM_EXCUSED_OVERWRITE;
-        if (saw && by->done)
+        // Which data is hidden depends on the read, and the command decides on its last one.
+        bool removes =
+            replaces_shown(by, write, number, name) ? saw : by->last.names[number] >> name & 1;
+        if (removes && by->done)
             note_removal(&fate, by, number, name);
     }
     return fate;
