@@ -85,6 +85,13 @@ void sim_oracle_stops_holding(struct sim_oracle *oracle, int node, uint32_t part
     }
 }
 
+void sim_oracle_ring_adopted(struct sim_oracle *oracle, int node)
+{
+    for (struct sim_op *op = oracle->op; op < oracle->op + oracle->count; op++)
+        if (op->lost_with[node] != 0 && !sim_keeps(oracle->sim, node, op->partition))
+            op->lost_with[node] = 0;
+}
+
 void sim_oracle_whole(struct sim_oracle *oracle, int node, uint32_t partition)
 {
     for (int i = 0; i < oracle->count; i++) {

@@ -131,6 +131,7 @@ static void tell_ring(struct sim *sim, int to, int index)
         return;
     sim_tell(sim, "node %d adopts ring %d", to, index);
     sim_step(sim, to, &(struct gr_event){.type = GR_EVENT_RING, .ring = &sim->rings[index].ring});
+    sim_oracle_ring_adopted(&sim->oracle, to);
 }
 
 void sim_rings_news(struct sim *sim, struct sim_event *event)

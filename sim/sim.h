@@ -188,6 +188,8 @@ void sim_oracle_damaged_state(
 void sim_oracle_loses(struct sim_oracle *oracle, int node, int key, bool votes);
 // An owner has cleared its flag because it may have missed writes (holder-5). It keeps its data.
 void sim_oracle_stops_holding(struct sim_oracle *oracle, int node, uint32_t partition);
+// A node need not recover what it had lost of the partitions that it neither owns nor holds any more.
+void sim_oracle_ring_adopted(struct sim_oracle *oracle, int node);
 // A node that lost something of a partition says that it is whole again.
 void sim_oracle_whole(struct sim_oracle *oracle, int node, uint32_t partition);
 // The end: all replicas' states of a key merged. Nothing acknowledged may be missing.
