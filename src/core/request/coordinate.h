@@ -135,6 +135,7 @@ struct gr_put {
     bool answered;
     uint8_t acks_told, durable_told; // in the answer and after it
     struct gr_span timeout;
+    struct gr_span work;       // that a replica may need for a wide write (wide_write-3)
     struct gr_instant sent_at; // WAITING: when the last of those who may draw its dot was asked
     uint16_t target;           // who that is
     uint8_t tried, awaited;    // positions that were asked for it, and that may still answer

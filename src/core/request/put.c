@@ -653,6 +653,10 @@ static struct gr_put *begin(struct gr_node *node, const struct gr_asker *asker,
         return NULL;
     }
     node->stats.puts++;
+    struct gr_span work = {0};
+    if (gr_node_is_wide(node, &write->draft))
+        work = gr_wide_write_time(&write->draft, node->config.write_timeout);
+    timeout.ns += asker->timed ? 0 : work.ns;
     struct gr_put *put = gr_call_new(node, GR_CALL_PUT, sizeof *put, asker, timeout);
     gr_arena_reserve(&put->call.arena, bytes + key->key.size + key->bucket.size + 512);
     put->key = gr_key_copy(&put->call.arena, key);
@@ -661,6 +665,7 @@ static struct gr_put *begin(struct gr_node *node, const struct gr_asker *asker,
     put->partition = partition;
     put->list = list;
     put->timeout = timeout;
+    put->work = work;
     put->need = need;
     if (!GR_RULE(node, EARLY_OK) && need.group[0].least > 1)
         need.group[0].least--;

@@ -449,6 +449,8 @@ static struct gr_instant due_at(
 {
     gr_assert(seat->asked >= 0 && seat->asked < put->asked_count);
     const struct gr_asked *asked = &put->asked[seat->asked];
+    if (put->work.ns > 0) // wide_write-3
+        return gr_instant_after(asked->asked_at, (struct gr_span){put->work.ns / 2});
     struct gr_instant hedge = gr_hedge_at(
         node, asked->member, GR_ASK_WRITE, asked->asked_at, put->call.deadline, !put->answered);
     if (put->answered || put->need.by_site || seat->late || asked->via != asked->member)

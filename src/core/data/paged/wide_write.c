@@ -4,6 +4,8 @@
 //   wide_write-2  Whatever reads every value does so one slice at a time: sending (pieces.c), storing the
 //       pending write (replica/paged/pending_write.c), and merging (replica/paged/steps.c). Each slice has the key's own
 //       siblings and context. A pause after each leaves the processor and the disk to other keys.
+//   wide_write-3  A replica sends nothing while it applies a wide write, which can take seconds. The timeout
+//       of such a write therefore grows with its size, and so does the wait before a fallback node is asked.
 //
 // Owns: nothing. Limits: a slice has an eighth of a batch.
 #include "core/data/paged/wide_write.h"
@@ -15,6 +17,14 @@ bool gr_wide_write_is(const struct gr_record *write, uint32_t batch_elements)
     uint32_t count = gr_record_elements(write);
     return count > 2 && (count > batch_elements + 1 || // with the expiry time
                             gr_record_value_bytes(write) > (size_t)2 * GR_BATCH_BYTES);
+}
+
+struct gr_span gr_wide_write_time(const struct gr_record *write, struct gr_span write_timeout)
+{
+    enum { ELEMENTS = 20000, BYTES = 4 << 20 }; // for each write_timeout
+    size_t more =
+        GR_MAX(gr_record_elements(write) / ELEMENTS, gr_record_value_bytes(write) / BYTES);
+    return (struct gr_span){write_timeout.ns * (int64_t)more};
 }
 
 struct gr_shared *gr_wide_write_share(struct gr_arena *arena, const struct gr_record *write)

@@ -7,6 +7,8 @@
 enum { GR_WIDE_WRITE_PAUSE_MS = 4 }; // wide_write-2
 
 bool gr_wide_write_is(const struct gr_record *write, uint32_t batch_elements);
+// wide_write-3. How much longer than for a small write a replica may take.
+struct gr_span gr_wide_write_time(const struct gr_record *write, struct gr_span write_timeout);
 
 static inline bool gr_wide_write_is_shared(const struct gr_record *write)
 {
