@@ -25,6 +25,10 @@
 //       the requests that have begun may be waiting for its locks.
 //   turn-6  Reads of a connection that has other reads in flight wait in their own queue, which
 //       alternates with that of turn-3. Thousands of large reads then do not delay a single command.
+//   turn-7  A few small requests may begin until three quarters of memory_max are in use. The largest
+//       single write takes more than half, and must not stop the requests for other keys.
+//   turn-8  After a large request, those that wait go before the transactions of turn-5. The batches of
+//       a large write would otherwise run back to back.
 //
 // Bounds: ROUNDS_MAX rounds and about TURN_NS in one turn, so that a client with a long pipeline or
 // large values does not keep the others from their sockets; client_memory for what waits.
@@ -37,6 +41,8 @@ enum {
     ROUNDS_MAX = 16,
     TURN_NS = 10 * 1000000,
     EVENTS_MIN = 8,
+    FEW_REQUESTS = 128,
+    SMALL_BYTES = 16 << 10, // of a request
     LOOP_TIME_NS = 1000000, // the grain of uv_now
 };
 
@@ -162,14 +168,16 @@ static size_t bytes_of(const struct deferred *deferred)
     return sizeof(*deferred) + deferred->arena.bytes;
 }
 
-// turn-3. One at least is under way, whatever peers have taken.
+// turn-3, turn-7. One at least is under way, whatever peers have taken.
 static bool may_begin(const struct gr_server *server, const struct gr_request *request)
 {
     const struct gr_node_config *config = gr_node_config(server->node);
     uint32_t begun = server->turn.begun;
+    size_t bytes = gr_request_bytes(request);
+    size_t quarters = begun < FEW_REQUESTS && bytes <= SMALL_BYTES ? 3 : 2;
     return begun == 0 || request->transaction.continues ||
            (begun < config->calls_max / 2 &&
-               gr_node_memory(server->node) + gr_request_bytes(request) <= config->memory_max / 2);
+               gr_node_memory(server->node) + bytes <= config->memory_max / 4 * quarters);
 }
 
 static struct gr_list *list_of(
@@ -180,13 +188,19 @@ static struct gr_list *list_of(
     return bulk ? &turn->bulk : &turn->deferred;
 }
 
+static struct deferred *first_not_urgent(const struct gr_turn_state *turn)
+{
+    struct gr_list_node *link = turn->deferred.first;
+    if (turn->bulk.count > 0 && (link == NULL || turn->bulk_is_next))
+        link = turn->bulk.first;
+    return link == NULL ? NULL : GR_CONTAINER(link, struct deferred, link);
+}
+
 static struct deferred *first_deferred(const struct gr_server *server)
 {
     const struct gr_turn_state *turn = &server->turn;
-    struct gr_list_node *link = turn->urgent.count > 0 ? turn->urgent.first : turn->deferred.first;
-    if (turn->bulk.count > 0 && turn->urgent.count == 0 && (link == NULL || turn->bulk_is_next))
-        link = turn->bulk.first;
-    return link == NULL ? NULL : GR_CONTAINER(link, struct deferred, link);
+    return turn->urgent.count > 0 ? GR_CONTAINER(turn->urgent.first, struct deferred, link)
+                                  : first_not_urgent(turn);
 }
 
 // One waits, and may begin.
@@ -229,8 +243,11 @@ static bool step_deferred(struct gr_server *server)
 {
     struct gr_turn_state *turn = &server->turn;
     uint32_t count = turn->urgent.count + turn->deferred.count + turn->bulk.count, i = 0;
-    for (; i < count && (i < EVENTS_MIN || !is_late(server, turn->now)) && is_ready(server); i++) {
-        struct deferred *deferred = first_deferred(server);
+    for (bool yields = false; i < count && (i < EVENTS_MIN || !is_late(server, turn->now)); i++) {
+        struct deferred *deferred = yields ? first_not_urgent(turn) : first_deferred(server);
+        if (deferred == NULL || !may_begin(server, &deferred->request))
+            break;
+        yields |= deferred->arena.bytes > SMALL_BYTES; // turn-8
         gr_list_remove(deferred->queue, &deferred->link);
         turn->bulk_is_next = deferred->queue != &turn->bulk;
         turn->deferred_bytes -= bytes_of(deferred);

@@ -385,7 +385,9 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
         {
             .initial = "or proportionally less with under 1 GiB of memory",
             .effect = "The memory for requests in flight. Client requests can use half of it; the "
-                      "rest is reserved for requests from other nodes. Further client requests "
+                      "rest is reserved for requests from other nodes. Up to 128 small client "
+                      "requests can use another quarter, so that one large write does not stop "
+                      "them. Further client requests "
                       "wait in a queue, for at most `queue_wait_max`. This does not limit the "
                       "stored data or the total memory of the process.",
             .when = "Raise it, together with `client_memory`, if many large requests run "
