@@ -270,8 +270,9 @@ static uint32_t merge_elements(struct gr_arena *arena, struct gr_table *table,
 {
     uint32_t added = add_rows(arena, table, change);
     const struct gr_folder *folder = table->record.folder;
-    for (uint32_t i = 0; i < change->count; i++) {
-        uint32_t at = position_of(&table->record, folder->count, &change->element[i]);
+    for (uint32_t i = 0, at = 0; i < change->count; i++, at++) {
+        if (i == 0 || gr_element_compare(&folder->element[at], &change->element[i]) != 0)
+            at = position_of(&table->record, folder->count, &change->element[i]);
         struct gr_element *row = (struct gr_element *)&folder->element[at];
         bool is_new = gr_record_empty(&row->record);
         bool taken = is_new || census == NULL || gr_census_take(census, row);
