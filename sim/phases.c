@@ -29,7 +29,7 @@ static uint32_t draw_page_rows(const struct sim *sim, uint64_t turn)
                                                     : gr_node_config_default().page_rows;
 }
 
-// Where keys are paged, batches and writes are tiny too. A serial order needs all names in one write.
+// Where keys are paged, batches and writes are tiny too.
 static void draw_write_sizes(const struct sim *sim, struct gr_node_config *config)
 {
     if (config->page_rows == gr_node_config_default().page_rows)
@@ -37,7 +37,7 @@ static void draw_write_sizes(const struct sim *sim, struct gr_node_config *confi
     config->batch_elements = 1 + sim->plan.seed / 32 % 3;
     config->rank_block_rows = 1;
     if (sim->scenario == SIM_SCENARIO_HEALTHY)
-        config->write_elements = SIM_TX_NAMES;
+        config->write_elements = sim->plan.seed / 96 % 4 == 3 ? 1 : SIM_TX_NAMES;
     else if (sim->plan.seed / 96 % 2 == 0)
         config->write_elements = config->batch_elements;
 }

@@ -41,6 +41,9 @@ void sim_transactions_init(struct sim *sim)
     for (int k = 0; k < SIM_TX_KEYS; k++)
         all->key[k] = gr_key_make(gr_bytes_text("blocks"), gr_bytes_text(key[k]));
     all->kinds = below(all, 1u << KINDS) | 1u << below(all, KINDS);
+    all->exceeds_write = sim->node[0].config.write_elements < SIM_TX_NAMES;
+    if (all->exceeds_write) // a plain read may see the steps of a transaction that exceeds the write size
+        all->kinds = (all->kinds & ~(1u << READ_KEY)) | 1u << BLOCK;
     all->paged = sim->node[0].config.page_rows <= SIM_TX_NAMES;
     all->sorted = all->paged || sim->plan.seed / 32 % 2 == 1;
     all->hot = below(all, 900);
@@ -135,7 +138,7 @@ static void draw_block(struct sim *sim, struct sim_tx_op *op, bool barrier)
     op->block = true;
     op->early = barrier;
     op->parallel = !barrier && below(all, 2) == 0;
-    op->discards = !barrier && below(all, 16) == 0;
+    op->discards = !barrier && below(all, 16) == 0 && !all->exceeds_write;
     for (uint32_t i = 0, count = 2 + below(all, 4); i < count; i++) {
         add_command(all, op, one_key ? key : draw_key(all));
         if (i == 0 && barrier)
@@ -509,6 +512,8 @@ void sim_transactions_saw(
     struct sim *sim, const struct gr_command *command, const struct gr_result *read)
 {
     struct sim_tx_op *next = NULL;
+    if (command->request.ticket < TRANSACTION_TICKET) // the removal of expired elements
+        return;
     for (uint32_t i = command->combined_count + 1; i-- > 0;) {
         uint64_t ticket = i == 0 ? command->request.ticket : command->combined[i - 1];
         struct sim_tx_op *op =

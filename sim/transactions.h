@@ -107,8 +107,9 @@ struct sim_transactions {
     struct sim_tx_client client[SIM_CLIENTS_MAX];
     uint32_t kinds, hot, pace_us; // bits of the kinds of operations in use; share of the hot key
     enum sim_tx_key hot_key;
-    bool sorted; // the set is a sorted set
-    bool paged;  // the collections are, so they are read as sections
+    bool sorted;        // the set is a sorted set
+    bool paged;         // the collections are, so they are read as sections
+    bool exceeds_write; // one write cannot have all names of a key
     uint64_t attempts;
     int digits[1 + SIM_TX_NAMES];
     int64_t used_ns[SIM_TX_KEYS];       // when an operation on the key last ended

@@ -2,6 +2,7 @@
 //
 //   transactions_oracle-1  No write is applied twice. A request has at most one dot. A transaction
 //       that does not commit early has at most one for each key, in all its attempts together.
+//       In a few runs, the changes of a collection can exceed the write size and take several dots.
 //   transactions_oracle-2  Outcomes are truthful. A rejected operation never has a dot. A
 //       successful one has a dot for each key that it changed, and W acknowledgements.
 //   transactions_oracle-3  The ledgers hold each acknowledged increment once, no rejected one, and
@@ -63,7 +64,9 @@ static void check_write(struct sim *sim, int node, struct sim_tx_op *op, struct 
     step->writes++;
     if (!sim_tx_is_plain_set(op))
         sim->transactions.written[step->key] = write->dot;
-    if (step->writes > 1 || (!op->early && writes_of(op, 1u << step->key) > 1))
+    bool in_steps =
+        sim->transactions.exceeds_write && (step->key == SIM_TX_HASH || step->key == SIM_TX_MIXED);
+    if (!in_steps && (step->writes > 1 || (!op->early && writes_of(op, 1u << step->key) > 1)))
         sim_oracle_fail(&sim->oracle, "operation %d writes key %d twice", number, step->key);
     if (op->answered && op->outcome == GR_REJECTED)
         sim_oracle_fail(&sim->oracle, "operation %d writes after it was rejected", number);
