@@ -265,6 +265,14 @@ static inline bool gr_node_is_wide(const struct gr_node *node, const struct gr_r
            (write->folder->shared != NULL || gr_wide_write_is(write, node->config.batch_elements));
 }
 
+// wide_write-3. 0 for a write that is not wide.
+static inline struct gr_span gr_node_write_work(
+    const struct gr_node *node, const struct gr_record *write)
+{
+    return gr_node_is_wide(node, write) ? gr_wide_write_time(write, node->config.write_timeout)
+                                        : (struct gr_span){0};
+}
+
 // ---- pieces.c -------------------------------------------------------------------------------
 
 // True: the message has a wide write, and is sent in pieces from now on.

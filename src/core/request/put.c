@@ -228,13 +228,12 @@ static bool on_own_drawn(struct gr_node *node, struct gr_keyop *op, const struct
         finish(node, put, GR_DONE, GR_OK, 0);
         return false;
     }
+    op->dot = drawn->dot;
     if (adds(put)) {
         put->shown = gr_arena_copy(&put->call.arena, drawn->shown);
-        op->dot = drawn->dot;
         *ret = gr_record_copy(&put->call.arena, &drawn->written, false);
         return true;
     }
-    op->dot = drawn->dot;
     *ret = gr_compose(node, put, drawn);
     return true;
 }
@@ -653,9 +652,7 @@ static struct gr_put *begin(struct gr_node *node, const struct gr_asker *asker,
         return NULL;
     }
     node->stats.puts++;
-    struct gr_span work = {0};
-    if (gr_node_is_wide(node, &write->draft))
-        work = gr_wide_write_time(&write->draft, node->config.write_timeout);
+    struct gr_span work = gr_node_write_work(node, &write->draft);
     timeout.ns += asker->timed ? 0 : work.ns;
     struct gr_put *put = gr_call_new(node, GR_CALL_PUT, sizeof *put, asker, timeout);
     gr_arena_reserve(&put->call.arena, bytes + key->key.size + key->bucket.size + 512);
