@@ -410,7 +410,8 @@ bool gr_get_leave_out_silent(struct gr_node *node, struct gr_get *get)
     // Hints do not replace an owner that may be merely slow (reach-5).
     uint8_t others = (get->fetching & silent ? owners : gr_get_counted(get)) & ~silent;
     // A strict read needs its source or all owners (get_bounded-3).
-    bool is_strict = get->bounded != NULL && get->bounded->bound.freshness == GR_FRESH_STRICT;
+    bool is_strict = get->bounded != NULL && get->bounded->bound.freshness == GR_FRESH_STRICT &&
+                     GR_RULE(node, NEED_LOWERED);
     if (silent == 0 || is_strict || !gr_need_met(&get->need, others) ||
         gr_need_bits(owners) - gr_need_bits(silent) < get->options.pr ||
         !GR_RULE(node, SILENT_KEPT))
