@@ -244,12 +244,13 @@ static uint32_t stirred_by(enum gr_canary canary)
 // oracle accepts a refusal from a slow coordinator (command_slow_coordinator.script). Some needless
 // refusals and losses show in one seed of hundreds, and at once in the golden scripts and unit tests
 // that name their rules. So does count-again, which needs `w local` (count_asks.script).
+// The scheduling of background work needs a load (test/unit/throttle_test.c, recovery_test.c).
 static bool is_hunted(enum gr_canary canary)
 {
     if (canary == GR_CANARY_UNVERIFIED_BELIEVED || canary == GR_CANARY_RESERVE_IGNORED ||
         (canary >= GR_CANARY_SILENT_KEPT && canary <= GR_CANARY_LEAVER_UNUSED) ||
         (canary >= GR_CANARY_BUCKET_SPLITS && canary <= GR_CANARY_KEYSPACE_STALE) ||
-        (canary >= GR_CANARY_LAG_ANY_REPORT && canary <= GR_CANARY_RESTORE_LIMITED))
+        (canary >= GR_CANARY_LAG_ANY_REPORT && canary <= GR_CANARY_BANDWIDTH_FREE))
         return false;
     if (canary >= GR_CANARY_THIN_WRITE && canary <= GR_CANARY_FLOOR_PARTS)
         return canary == GR_CANARY_REMOVE_WINS || canary == GR_CANARY_HIDDEN_STAY ||

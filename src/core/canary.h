@@ -245,6 +245,11 @@
     X(RESTORE_ONE_PART, "restore-one-part",                                                        \
         "a collection that has some of its parts is not completed")                                \
     X(RESTORE_LIMITED, "restore-limited", "the limit for siblings applies to a restore")           \
+    X(NO_CREDIT, "no-credit", "writes earn no allowance for the work that they cause")             \
+    X(EQUAL_WEIGHTS, "equal-weights", "all classes of background work have the same priority")     \
+    X(STRICT_PRIORITY, "strict-priority", "the most urgent class takes the whole allowance")       \
+    X(NO_BASELINE, "no-baseline", "latency with another cause keeps the throttle at its minimum")  \
+    X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
     X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \
     X(DOWN_UNCALLED, "down-uncalled", "nobody ever calls a member that is down")                   \

@@ -93,12 +93,6 @@ enum gr_timer_kind {
     GR_TIMER_HORIZON,
 };
 
-// What is left of the slice that was admitted last.
-struct gr_slice {
-    uint32_t keys;
-    size_t bytes; // that were given since
-};
-
 // What this node knows of the actors that are over (replica/horizon.c).
 struct gr_horizon {
     uint32_t locks;  // that were granted under an earlier actor (locks-3)
@@ -232,7 +226,6 @@ struct gr_node {
     uint32_t called; // chapters, by the kind of their timer, a bit each
     bool begun;      // what was loaded has been looked at
     struct gr_throttle throttle;
-    struct gr_slice slice;
     struct gr_timer sweep_timer;
     enum gr_sweep_phase sweep_phase;
     bool sweep_full;                  // the page was full: there may be more
@@ -308,15 +301,12 @@ void gr_node_foreground(struct gr_node *node, struct gr_instant since);
 
 // ---- throttle.c -----------------------------------------------------------------------------
 
-// Asked before each slice of background work (gr_throttle_slices says how many it is). False: not
-// now; ask again at gr_node_background_at.
-GR_MUST_USE bool gr_node_background(struct gr_node *node, uint32_t slices);
-struct gr_instant gr_node_background_at(const struct gr_node *node, uint32_t slices);
-// The same for one key of the slice that is being used up: where there is none, a slice is asked
-// for.
-GR_MUST_USE bool gr_slice_key(struct gr_node *node);
-// So many keys, or bytes of them, were more than was asked for: they are owed.
-void gr_slice_keys(struct gr_node *node, uint32_t keys);
-void gr_slice_bytes(struct gr_node *node, size_t bytes);
+// Asked before each piece of background work. If the answer is false, `retry` is set to the time to ask
+// again, unless it is NULL or is set earlier already.
+GR_MUST_USE bool gr_work_admits(struct gr_node *node, enum gr_work work, struct gr_timer *retry);
+// The same, and a piece that is admitted is charged as one record.
+GR_MUST_USE bool gr_work_begin(struct gr_node *node, enum gr_work work, struct gr_timer *retry);
+// See gr_throttle_pay.
+void gr_work_pay(struct gr_node *node, enum gr_work work, uint64_t cost, uint64_t traffic);
 
 #endif

@@ -80,7 +80,7 @@ struct gr_node *gr_node_new(const struct gr_node_config *config)
     gr_adopt_members(node, ring->member_count);
     gr_holder_init(node);
     gr_site_on_ring(node);
-    gr_throttle_init(&node->throttle, &config->background);
+    gr_throttle_init(&node->throttle, &config->background, config->canary);
     node->sweep_timer.kind = GR_TIMER_SWEEP;
     node->reach_timer.kind = GR_TIMER_REACH;
     node->collector.timer.kind = GR_TIMER_GARBAGE;

@@ -1,38 +1,28 @@
-// How much background work may run beside the foreground (§6.5).
+// Admission control for background work (§6.5).
 //
-// Now and then the controller looks at the foreground's latencies since it last looked. Was the p99
-// above the target, background work gets half the rate from now on; if not, a little more every
-// second; and without any foreground as much as it can use. It always gets a little, or repairs
-// would never end.
+// Four times per second the controller compares the p99 of recent requests with its target. The
+// paper uses the p99 of the last minute, which reacts late and recovers even later.
 //
-//   throttle-1  The rate is between slice_rate_min and slice_rate_max. It begins at slice_rate_min:
-//       what the foreground bears is not known yet. A look lasts whole seconds, until it has had
-//       LOOK_SAMPLES samples but at most GR_THROTTLE_SECONDS. One whose p99 is above the target
-//       halves the rate, and there it stays until the next; after any other it grows by an eighth
-//       each second. (The p99 of always the last minute, as in the paper, notices late and forgets
-//       later: some seconds at full rate, then a minute at the lowest.)
-//   throttle-2  No more begins at once than BURSTS a second would be a second's worth of (at least
-//       one slice): what was not used is not saved up, for a burst is what the foreground would
-//       feel.
-//   throttle-3  Without a sample for IDLE_S seconds the rate is slice_rate_max. IDLE_S is longer
-//       than a request may take, so that silence is not a foreground that hangs.
-//   throttle-4  Foreground work that is refused for want of room counts as the slowest there is,
-//       and sets the rate to slice_rate_min at once: background work is the first to stop. So does
-//       a look of LOOK_SAMPLES whose p99 is above FAR times the configured target: what begins at
-//       full rate after a quiet hour would else be at it for seconds, and what waits meanwhile for
-//       longer.
-//   throttle-5  A foreground that is fast need not become slow before anything gives way: the
-//       target is one and a half times the p99 of such looks with hardly any background work (no
-//       second of them above slice_rate_min / CALM_SHARES), but within target / TARGET_SHARES and
-//       target: what is stopped there stays below twice. It follows them by an eighth at a time,
-//       for one bad second says little. As long as there was none it is the least of these. What is
-//       above it at slice_rate_min for a whole minute is slow by itself, and is followed too.
+//   throttle-1  The rate stays between slice_rate_min and slice_rate_max. A look ends after
+//       GR_THROTTLE_LOOK_MS if it has LOOK_SAMPLES samples, and otherwise after LOOK_MS_MAX. A p99
+//       above the target sets the rate to half of what was used. Any other p99 raises the rate, by
+//       more if it is further below the target. Unused allowance never lowers the rate.
+//   throttle-2  A class saves up at most a 128th of a second's rate, and at most BURST_SLICES_MAX
+//       slices. That bounds the work of one turn. A larger piece leaves a debt.
+//   throttle-3  Without a sample for IDLE_MS the rate is slice_rate_max. A request times out sooner,
+//       so this silence is not a foreground that hangs.
+//   throttle-4  Foreground work that is refused for want of room sets the rate to slice_rate_min at
+//       once: background work is the first to stop.
+//   throttle-5  A p99 that stays above the target at slice_rate_min has another cause, such as
+//       wide-area quorums. It becomes a baseline, which is added to the target. The baseline follows
+//       the p99 down, and ends when the p99 meets the configured target or a request is refused.
 //   throttle-6  Integers only, and nothing but the arguments: the same calls give the same answers.
+//   throttle-7  The classes that have spent allowance share the rate by their weights, so none
+//       starves. They share the bandwidth limit in the same way.
+//   throttle-8  Writes earn credit for the work that they cause. A class with credit is admitted at
+//       any rate, so that work keeps pace with the clients. The bandwidth limit still applies.
 //
-// Source: §6.5 ("the 99th percentile database read latency over the last 60 seconds ... a preset
-// threshold, say 50ms"). The paper hands out time slices; a slice here is a bounded piece of work.
-//
-// Bounds: one row of counters; a sample costs O(1), a second O(buckets).
+// Limits: a sample costs O(1), and a look O(buckets).
 #include "core/throttle.h"
 
 #include "core/inside.h"
@@ -40,35 +30,47 @@
 #include <string.h>
 
 enum {
-    LOOK_SAMPLES = 200, // the p99 is the third slowest
-    STEP_SHARES = 8,    // an eighth at a time: the rate (throttle-1), and what is calm (throttle-5)
-    BURSTS = 128,       // see throttle-2
-    IDLE_S = 5,
-    CALM_SHARES = 8,
-    TARGET_SHARES = 32,
-    FAR = 2,
-    SUB_BITS = 3, // eight buckets for each doubling
+    LOOK_SAMPLES = 100,
+    LOOK_MS_MAX = 3 * GR_THROTTLE_LOOK_MS,
+    GROWTH_MAX = 4,
+    FIRST_RATE = 8192,
+    BURSTS = 128,
+    BURST_SLICES_MAX = 32,
+    IDLE_MS = 2500,
+    BASELINE_LOOKS = 4,
+    EARNED_S_MAX = 100, // at once, so that the product cannot overflow
+    SUB_BITS = 3,       // eight buckets for each doubling
     LATENCY_US_MAX = (1 << 26) - 1,
 };
 
-#define SECOND_NS INT64_C(1000000000)
+#define MILLION INT64_C(1000000)
+#define SLICE   (GR_SLICE_BYTES * MILLION)
 
 struct gr_throttle_config gr_throttle_config_default(void)
 {
     return (struct gr_throttle_config){
-        .target = gr_span_ms(50), .slice_rate_min = 128, .slice_rate_max = 8192};
+        .target = gr_span_ms(50), .slice_rate_min = 128, .slice_rate_max = GR_THROTTLE_RATE_MAX};
 }
 
-void gr_throttle_init(struct gr_throttle *throttle, const struct gr_throttle_config *config)
+static void set_rate(struct gr_throttle *throttle, uint64_t rate)
+{
+    const struct gr_throttle_config *config = &throttle->config;
+    throttle->slice_rate =
+        (uint32_t)GR_MIN(GR_MAX(rate, config->slice_rate_min), config->slice_rate_max);
+}
+
+void gr_throttle_init(
+    struct gr_throttle *throttle, const struct gr_throttle_config *config, enum gr_canary canary)
 {
     gr_assert(config->target.ns > 0 && config->slice_rate_min >= 1);
     gr_assert(config->slice_rate_min <= config->slice_rate_max);
     gr_assert(config->slice_rate_max <= GR_THROTTLE_RATE_MAX);
     memset(throttle, 0, sizeof *throttle);
     throttle->config = *config;
-    throttle->slice_rate = config->slice_rate_min;
-    throttle->allowance = SECOND_NS; // one slice: the rest is earned
-    throttle->sampled = -1;
+    throttle->canary = canary;
+    set_rate(throttle, FIRST_RATE);
+    for (int work = 0; work < GR_WORK_CLASSES; work++)
+        throttle->allowance[work] = throttle->traffic[work] = SLICE;
 }
 
 // ---- latencies -------------------------------------------------------------------------------
@@ -113,119 +115,130 @@ struct gr_span gr_throttle_p99(const struct gr_throttle *throttle)
     return throttle->p99;
 }
 
+// ---- allowances ------------------------------------------------------------------------------
+
+static int64_t weight_of(const struct gr_throttle *throttle, int work)
+{
+#define WEIGHT(symbol, name, weight) (weight),
+    static const uint8_t weight[] = {GR_WORK_TABLE(WEIGHT)};
+    return GR_RULE_OF(throttle->canary, EQUAL_WEIGHTS) ? weight[work] : 1;
+}
+
+// throttle-2. `rate` is in units per second.
+static int64_t burst_of(int64_t rate)
+{
+    return GR_MIN(GR_MAX(rate * MILLION / BURSTS, SLICE), BURST_SLICES_MAX * SLICE);
+}
+
+// The weights of the classes that have less than `full`.
+static int64_t weights_below(const struct gr_throttle *throttle, const int64_t *has, int64_t full)
+{
+    int64_t weights = 0;
+    for (int work = 0; work < GR_WORK_CLASSES; work++)
+        weights += has[work] < full ? weight_of(throttle, work) : 0;
+    return weights;
+}
+
+// throttle-7. What a full class cannot take goes to the others in the next pass.
+static void distribute(const struct gr_throttle *throttle, int64_t *has, int64_t rate, int64_t us)
+{
+    int64_t full = burst_of(rate), left = rate * us, weights;
+    for (int work = 0; work < GR_WORK_CLASSES; work++)
+        has[work] = GR_MIN(has[work], full);
+    while ((weights = weights_below(throttle, has, full)) > 0 && left >= weights) {
+        int64_t part = left / weights;
+        for (int work = 0; work < GR_WORK_CLASSES; work++) {
+            if (has[work] == full)
+                continue;
+            bool shares = GR_RULE_OF(throttle->canary, STRICT_PRIORITY);
+            int64_t taken =
+                GR_MIN(shares ? part * weight_of(throttle, work) : left, full - has[work]);
+            has[work] += taken;
+            left -= taken;
+        }
+    }
+    gr_assert(left >= 0);
+}
+
+static int64_t cost_rate(const struct gr_throttle *throttle)
+{
+    return (int64_t)throttle->slice_rate * GR_SLICE_BYTES;
+}
+
+static bool is_capped(const struct gr_throttle *throttle)
+{
+    return throttle->config.bandwidth > 0 && GR_RULE_OF(throttle->canary, BANDWIDTH_FREE);
+}
+
+static void earn(struct gr_throttle *throttle, struct gr_instant now)
+{
+    int64_t us = GR_MIN(now.ns / 1000 - throttle->paid_us, EARNED_S_MAX * MILLION);
+    gr_assert(us >= 0);
+    if (us == 0)
+        return;
+    throttle->paid_us = now.ns / 1000;
+    distribute(throttle, throttle->allowance, cost_rate(throttle), us);
+    if (is_capped(throttle))
+        distribute(throttle, throttle->traffic, throttle->config.bandwidth, us);
+}
+
 // ---- looks -----------------------------------------------------------------------------------
 
 struct gr_span gr_throttle_target(const struct gr_throttle *throttle)
 {
-    int64_t most = throttle->config.target.ns;
-    int64_t ns = GR_MAX(throttle->calm.ns + throttle->calm.ns / 2, most / TARGET_SHARES);
-    return (struct gr_span){GR_MIN(ns, most)};
-}
-
-static void set_rate(struct gr_throttle *throttle, uint32_t rate)
-{
-    const struct gr_throttle_config *config = &throttle->config;
-    throttle->slice_rate = GR_MIN(GR_MAX(rate, config->slice_rate_min), config->slice_rate_max);
+    return (struct gr_span){throttle->config.target.ns + throttle->baseline.ns};
 }
 
 // throttle-5.
-static void learn_calm(struct gr_throttle *throttle)
+static void follow_baseline(struct gr_throttle *throttle)
 {
-    gr_assert(throttle->p99.ns > 0); // 0 says that it is not known
-    int64_t calm = throttle->calm.ns;
-    if (calm == 0)
-        throttle->calm = throttle->p99;
+    int64_t p99 = throttle->p99.ns;
+    throttle->baseline.ns =
+        p99 <= throttle->config.target.ns ? 0 : GR_MIN(throttle->baseline.ns, p99);
+    bool is_slow = p99 > gr_throttle_target(throttle).ns &&
+                   throttle->slice_rate == throttle->config.slice_rate_min;
+    throttle->slow_looks = is_slow ? throttle->slow_looks + 1 : 0;
+    if (throttle->slow_looks >= BASELINE_LOOKS && GR_RULE_OF(throttle->canary, NO_BASELINE))
+        throttle->baseline.ns = p99;
+}
+
+// throttle-1.
+static void judge(struct gr_throttle *throttle, int64_t lasted_ms)
+{
+    throttle->p99 = look_p99(&throttle->look);
+    follow_baseline(throttle);
+    uint64_t rate = throttle->slice_rate, target = (uint64_t)throttle->config.target.ns;
+    uint64_t excess = (uint64_t)GR_MAX(throttle->p99.ns - throttle->baseline.ns, 1);
+    uint64_t used = throttle->look.cost * 1000 / GR_SLICE_BYTES / (uint64_t)lasted_ms;
+    if (excess > target)
+        set_rate(throttle, GR_MIN(rate, used) / 2);
     else
-        throttle->calm.ns += (throttle->p99.ns > calm ? calm : -calm) / STEP_SHARES;
-    gr_assert(throttle->calm.ns > 0);
+        set_rate(throttle, GR_MIN(rate * target / excess + rate / 8 + 1, rate * GROWTH_MAX));
 }
 
-// A look is over: is the foreground slower than it should be?
-static void judge(struct gr_throttle *throttle)
+__attribute__((noinline)) static void end_look(struct gr_throttle *throttle, struct gr_instant now)
 {
     struct gr_look *look = &throttle->look;
-    bool is_full = look->samples >= LOOK_SAMPLES;
-    gr_assert(is_full || look->seconds >= GR_THROTTLE_SECONDS); // throttle-1
-    throttle->p99 = look_p99(look);
-    if (is_full && (!look->busy || throttle->floor_seconds >= GR_THROTTLE_SECONDS))
-        learn_calm(throttle);
-    throttle->slow = throttle->p99.ns > gr_throttle_target(throttle).ns;
-    if (is_full && throttle->p99.ns > FAR * throttle->config.target.ns) // throttle-4
-        set_rate(throttle, 0);
-    else if (throttle->slow)
-        set_rate(throttle, throttle->slice_rate / 2);
-    *look = (struct gr_look){0};
-}
-
-// A second is over: the rate of the next.
-static void decide(struct gr_throttle *throttle)
-{
-    gr_assert(throttle->sampled >= 0 && throttle->sampled <= throttle->second);
-    struct gr_look *look = &throttle->look;
-    uint32_t min = throttle->config.slice_rate_min;
-    uint64_t spent = throttle->spent;
-    throttle->spent = 0;
-    look->seconds++;
-    look->busy |= spent > min / CALM_SHARES;
-    throttle->floor_seconds = throttle->slice_rate == min ? throttle->floor_seconds + 1 : 0;
-    if (throttle->second - throttle->sampled >= IDLE_S) { // throttle-3
-        *look = (struct gr_look){0};
-        throttle->slow = false;
-        throttle->p99.ns = 0;
+    if (look->ends.ns == 0) // the first call
+        throttle->sampled = look->began = now;
+    earn(throttle, now);
+    look->ends = gr_instant_after(now, gr_span_ms(GR_THROTTLE_LOOK_MS));
+    int64_t lasted_ms = (now.ns - look->began.ns) / MILLION;
+    if (now.ns - throttle->sampled.ns >= IDLE_MS * MILLION) { // throttle-3
+        throttle->p99.ns = throttle->baseline.ns = 0;
         throttle->slice_rate = throttle->config.slice_rate_max;
+    } else if (look->samples >= LOOK_SAMPLES || (look->samples > 0 && lasted_ms >= LOOK_MS_MAX)) {
+        judge(throttle, lasted_ms);
+    } else if (look->samples > 0) {
         return;
     }
-    if (look->samples >= LOOK_SAMPLES ||
-        (look->samples > 0 && look->seconds >= GR_THROTTLE_SECONDS))
-        judge(throttle);
-    gr_assert(look->seconds < GR_THROTTLE_SECONDS); // throttle-1
-    uint32_t step = GR_MAX(throttle->slice_rate / STEP_SHARES, 1);
-    if (spent * 2 < throttle->slice_rate)
-        set_rate(throttle, throttle->slice_rate - step);
-    else if (!throttle->slow)
-        set_rate(throttle, throttle->slice_rate + step);
+    *look = (struct gr_look){.began = now, .ends = look->ends};
 }
 
-// The slices that may begin at once.
-static uint32_t burst(const struct gr_throttle *throttle)
-{
-    return GR_MAX(throttle->slice_rate / BURSTS, 1);
-}
-
-// Adds what was earned up to `at` at the present rate (throttle-2).
-static void earn(struct gr_throttle *throttle, struct gr_instant at)
-{
-    gr_assert(at.ns >= throttle->paid_at.ns);
-    int64_t ns = GR_MIN(at.ns - throttle->paid_at.ns, 2 * SECOND_NS);
-    int64_t most = burst(throttle) * SECOND_NS;
-    throttle->allowance = GR_MIN(throttle->allowance + ns * throttle->slice_rate, most);
-    throttle->paid_at = at;
-}
-
-// Brings rate and allowance up to `now`.
 static void advance(struct gr_throttle *throttle, struct gr_instant now)
 {
-    gr_assert(now.ns >= throttle->paid_at.ns);
-    int64_t second = now.ns / SECOND_NS;
-    if (throttle->sampled < 0) { // the first call
-        throttle->sampled = throttle->second = second;
-        throttle->paid_at = now;
-    }
-    // After a long silence only the last seconds count: all that is left of it is throttle-3.
-    if (second - throttle->second > GR_THROTTLE_SECONDS) {
-        throttle->second = second - GR_THROTTLE_SECONDS;
-        throttle->paid_at.ns = GR_MAX(throttle->paid_at.ns, throttle->second * SECOND_NS);
-    }
-    while (throttle->second < second) {
-        struct gr_instant end = {(throttle->second + 1) * SECOND_NS};
-        earn(throttle, end);
-        decide(throttle);
-        throttle->second++;
-    }
-    earn(throttle, now);
-    gr_assert(throttle->second == second);
-    gr_assert(throttle->slice_rate >= throttle->config.slice_rate_min); // throttle-1
-    gr_assert(throttle->slice_rate <= throttle->config.slice_rate_max);
+    if (gr_instant_reached(now, throttle->look.ends))
+        end_look(throttle, now);
 }
 
 void gr_throttle_sample(struct gr_throttle *throttle, struct gr_instant now, struct gr_span latency)
@@ -236,51 +249,66 @@ void gr_throttle_sample(struct gr_throttle *throttle, struct gr_instant now, str
     gr_assert(bucket < GR_THROTTLE_BUCKETS);
     throttle->look.count[bucket]++;
     throttle->look.samples++;
-    throttle->sampled = throttle->second;
+    throttle->sampled = now;
 }
 
 void gr_throttle_refused(struct gr_throttle *throttle, struct gr_instant now)
 {
     gr_throttle_sample(throttle, now, (struct gr_span){INT64_MAX});
     throttle->slice_rate = throttle->config.slice_rate_min;
+    throttle->baseline.ns = 0;
+    throttle->slow_looks = 0;
 }
 
-// ---- slices ----------------------------------------------------------------------------------
+// ---- admission -------------------------------------------------------------------------------
 
-// More than a burst may begin with a burst, and is paid for afterwards (throttle-2).
-static int64_t needed(const struct gr_throttle *throttle, uint32_t slices)
+bool gr_throttle_admits(struct gr_throttle *throttle, struct gr_instant now, enum gr_work work)
 {
-    gr_assert(slices >= 1);
-    return GR_MIN(slices, burst(throttle)) * SECOND_NS;
-}
-
-bool gr_throttle_admit(struct gr_throttle *throttle, struct gr_instant now, uint32_t slices)
-{
+    if (!GR_RULE_OF(throttle->canary, NO_CREDIT))
+        throttle->credit[work] = 0;
     advance(throttle, now);
-    gr_assert(throttle->allowance <= burst(throttle) * SECOND_NS); // throttle-2
-    if (throttle->allowance < needed(throttle, slices))
-        return false;
-    gr_throttle_owe(throttle, slices);
-    return true;
+    earn(throttle, now);
+    gr_assert(throttle->allowance[work] <= BURST_SLICES_MAX * SLICE); // throttle-2
+    return (throttle->allowance[work] > 0 || throttle->credit[work] > 0) &&
+           (!is_capped(throttle) || throttle->traffic[work] > 0);
 }
 
-void gr_throttle_owe(struct gr_throttle *throttle, uint32_t slices)
+void gr_throttle_pay(struct gr_throttle *throttle, struct gr_instant now, enum gr_work work,
+    uint64_t cost, uint64_t traffic)
 {
-    throttle->allowance -= (int64_t)slices * SECOND_NS;
-    throttle->slices += slices;
-    throttle->spent += slices;
-    gr_assert(throttle->spent <= throttle->slices);
+    gr_assert(cost <= UINT32_MAX && traffic <= UINT32_MAX);
+    earn(throttle, now);
+    uint64_t credited = GR_MIN(cost, throttle->credit[work]); // throttle-8
+    throttle->credit[work] -= credited;
+    throttle->allowance[work] -= (int64_t)(cost - credited) * MILLION;
+    throttle->look.cost += cost - credited;
+    throttle->cost[work] += cost;
+    throttle->bytes += traffic;
+    if (is_capped(throttle))
+        throttle->traffic[work] -= (int64_t)traffic * MILLION;
+}
+
+// The time until a class that has nothing has a whole slice.
+static int64_t wait_us(
+    const struct gr_throttle *throttle, const int64_t *has, int64_t rate, enum gr_work work)
+{
+    if (has[work] > 0)
+        return 0;
+    int64_t alone_us = GR_MIN((SLICE - has[work] + rate - 1) / rate, MILLION);
+    return alone_us * weights_below(throttle, has, burst_of(rate)) / weight_of(throttle, (int)work);
 }
 
 struct gr_instant gr_throttle_next(
-    const struct gr_throttle *throttle, struct gr_instant now, uint32_t slices)
+    const struct gr_throttle *throttle, struct gr_instant now, enum gr_work work)
 {
-    int64_t missing = needed(throttle, slices) - throttle->allowance, rate = throttle->slice_rate;
-    if (missing <= 0)
-        return now;
-    gr_assert(rate > 0); // throttle-1
-    int64_t at = throttle->paid_at.ns + (missing + rate - 1) / rate;
-    return (struct gr_instant){GR_MAX(at, now.ns)};
+    enum { CREDIT_US = 10000 }; // credit can arrive at any time
+    int64_t us = wait_us(throttle, throttle->allowance, cost_rate(throttle), work);
+    if (work == GR_WORK_HINTS || work == GR_WORK_EXPIRY || work == GR_WORK_STRIP)
+        us = GR_MIN(us, CREDIT_US);
+    if (is_capped(throttle))
+        us = GR_MAX(us, wait_us(throttle, throttle->traffic, throttle->config.bandwidth, work));
+    us = GR_MIN(GR_MAX(us, 1), GR_THROTTLE_LOOK_MS * INT64_C(1000));
+    return (struct gr_instant){now.ns + us * 1000};
 }
 
 uint32_t gr_throttle_slices(uint64_t records, uint64_t bytes)
@@ -290,64 +318,33 @@ uint32_t gr_throttle_slices(uint64_t records, uint64_t bytes)
     return (uint32_t)GR_MIN(GR_MAX(GR_MAX(by_records, by_bytes), 1), UINT32_MAX);
 }
 
-// ---- slices: background work asks before it begins, and is paid for key by key ------------------
-//
-// Exchanges, scrubs, sweeps and hints share one allowance. Who reads a page asks for slices; who
-// gives, takes or mends single keys takes them from a slice that was admitted; the next is asked
-// for when the last is used up. A slice does not end with an exchange or a page, or few keys in
-// each of many places would cost as much as many.
-//
-//   throttle-7  Keys that a peer offers are this node's background work too: they wait for their
-//       slice here (repair/serve.c), whatever the peer's throttle says of the peer.
+// ---- the node's throttle ---------------------------------------------------------------------
 
-bool gr_node_background(struct gr_node *node, uint32_t slices)
+bool gr_work_admits(struct gr_node *node, enum gr_work work, struct gr_timer *retry)
 {
-    if (!GR_RULE(node, BACKGROUND_FREE))
+    enum { JITTER_NS = 1000 };
+    if (gr_throttle_admits(&node->throttle, node->now, work) || !GR_RULE(node, BACKGROUND_FREE))
         return true;
-    bool admitted = gr_throttle_admit(&node->throttle, node->now, slices);
-    if (!admitted)
-        gr_probe(&node->probes, GR_PROBE_BACKGROUND_WAITED);
-    return admitted;
+    gr_probe(&node->probes, GR_PROBE_BACKGROUND_WAITED);
+    if (retry == NULL)
+        return false;
+    // Jobs of one class wake in a random order. Otherwise the first would take everything.
+    struct gr_instant at = gr_throttle_next(&node->throttle, node->now, work);
+    at.ns -= (int64_t)gr_random_below(&node->random, JITTER_NS);
+    if (retry->place == 0 || at.ns < retry->at.ns)
+        gr_timer_set(&node->timers, retry, at);
+    return false;
 }
 
-struct gr_instant gr_node_background_at(const struct gr_node *node, uint32_t slices)
+bool gr_work_begin(struct gr_node *node, enum gr_work work, struct gr_timer *retry)
 {
-    return gr_throttle_next(&node->throttle, node->now, slices);
+    bool is_admitted = gr_work_admits(node, work, retry);
+    if (is_admitted)
+        gr_work_pay(node, work, GR_RECORD_COST, 0);
+    return is_admitted;
 }
 
-bool gr_slice_key(struct gr_node *node)
+void gr_work_pay(struct gr_node *node, enum gr_work work, uint64_t cost, uint64_t traffic)
 {
-    struct gr_slice *slice = &node->slice;
-    if (slice->keys == 0) {
-        if (!gr_node_background(node, 1))
-            return false;
-        *slice = (struct gr_slice){.keys = GR_SLICE_RECORDS};
-    }
-    gr_assert(slice->keys <= GR_SLICE_RECORDS);
-    slice->keys--;
-    return true;
-}
-
-void gr_slice_keys(struct gr_node *node, uint32_t keys)
-{
-    struct gr_slice *slice = &node->slice;
-    if (keys <= slice->keys) {
-        slice->keys -= keys;
-        return;
-    }
-    uint32_t more = keys - slice->keys;
-    uint32_t slices = gr_throttle_slices(more, 0);
-    gr_throttle_owe(&node->throttle, slices);
-    gr_assert(slices * GR_SLICE_RECORDS >= more);
-    *slice = (struct gr_slice){.keys = slices * GR_SLICE_RECORDS - more};
-}
-
-void gr_slice_bytes(struct gr_node *node, size_t bytes)
-{
-    struct gr_slice *slice = &node->slice;
-    slice->bytes += bytes;
-    if (slice->bytes < GR_SLICE_BYTES)
-        return;
-    gr_throttle_owe(&node->throttle, gr_throttle_slices(1, slice->bytes) - 1); // one was admitted
-    *slice = (struct gr_slice){.keys = 0};
+    gr_throttle_pay(&node->throttle, node->now, work, cost, traffic);
 }

@@ -1,77 +1,107 @@
-// How much background work may run beside the foreground (§6.5, admission control).
+// Admission control for background work (§6.5).
 //
-// Hints, exchanges, scrubs and sweeps are cut into slices. The controller watches how long the
-// foreground's work takes and says how many slices a second may begin: few at first, fewer while
-// its p99 is above a target, more while it is below, all of them when there is no foreground.
+// The throttle watches the latency of requests, derives a rate for all background work from it, and
+// divides that rate among the classes of work. A job asks before it starts a piece of work, and pays
+// for the piece when it knows its size.
 #ifndef GR_CORE_THROTTLE_H
 #define GR_CORE_THROTTLE_H
 
 #include "base/base.h"
+#include "core/canary.h"
 
 enum {
-    GR_THROTTLE_SECONDS = 60,     // that a look at the foreground may last
-    GR_THROTTLE_BUCKETS = 192,    // of latency: eight for each doubling, 1 us to 67 s
-    GR_SLICE_RECORDS = 8,         // one slice of background work: so many records or
-    GR_SLICE_BYTES = 8 << 10,     // so many bytes, whichever is reached first
-    GR_THROTTLE_RATE_MAX = 65536, // largest slice_rate_max
+    GR_THROTTLE_LOOK_MS = 250, // between two adjustments of the rate
+    GR_THROTTLE_BUCKETS = 192, // of latency: eight for each doubling, 1 us to 67 s
+    GR_SLICE_RECORDS = 8,      // one slice of background work: so many records or
+    GR_SLICE_BYTES = 8 << 10,  // so many bytes, whichever is reached first
+    GR_RECORD_COST = GR_SLICE_BYTES / GR_SLICE_RECORDS, // of reading, merging and writing a record
+    GR_SCAN_COST = GR_RECORD_COST / 16,                 // of reading one sequentially
+    GR_THROTTLE_RATE_MAX = 1 << 20,                     // largest slice_rate_max: 8 GiB per second
 };
+
+// X(symbol, name, weight). The weights follow the risk of leaving the work undone.
+#define GR_WORK_TABLE(X)                                                                           \
+    X(CRITICAL, "critical", 64)       /* exchanges of partitions that have one copy left */        \
+    X(REPAIR, "repair", 16)           /* other exchanges for missing writes, and read repair */    \
+    X(HINTS, "hints", 16)             /* hint delivery */                                          \
+    X(FIRST_SCRUB, "first_scrub", 16) /* which repair waits for */                                 \
+    X(REBALANCE, "rebalance", 8)      /* exchanges of partitions that have all their copies */     \
+    X(BACKUP, "backup", 4)                                                                         \
+    X(EXPIRY, "expiry", 4)                                                                         \
+    X(STRIP, "strip", 8)     /* leftover contexts, which the next exchange waits for */            \
+    X(RECLAIM, "reclaim", 4) /* rows of flushes, deleted collections and former partitions */      \
+    X(SCRUB, "scrub", 1)     /* periodic scrubs and exchanges */
+
+#define GR_WORK_CLASS(symbol, ...) GR_WORK_##symbol,
+enum gr_work { GR_WORK_TABLE(GR_WORK_CLASS) GR_WORK_CLASSES };
+#undef GR_WORK_CLASS
 
 struct gr_throttle_config {
     struct gr_span target;   // of the foreground's p99, at most; more than 0
     uint32_t slice_rate_min; // slices per second, whatever the foreground suffers; at least 1
     uint32_t slice_rate_max; // slices per second when nothing speaks against it
+    uint32_t bandwidth;      // bytes per second to and from peers; 0: no limit
 };
 
-// 50 ms (the paper's preset), 128 and 8192 slices per second.
+// 50 ms (the paper's preset), at least 128 slices per second, and no other limit.
 struct gr_throttle_config gr_throttle_config_default(void);
 
 // What the foreground took since the last judgement.
 struct gr_look {
     uint32_t count[GR_THROTTLE_BUCKETS];
     uint32_t samples; // of all buckets
-    uint32_t seconds;
-    bool busy; // a second of it had more than hardly any background work
+    uint64_t cost;    // of the background work meanwhile, apart from what credit paid for
+    struct gr_instant began, ends;
 };
 
 // About 1 KB; owns no other memory.
 struct gr_throttle {
     struct gr_throttle_config config;
-    uint32_t slice_rate;       // slices per second, now
-    uint32_t floor_seconds;    // in a row at slice_rate_min
-    int64_t allowance;         // slices that may begin now, in billionths; below 0: a debt
-    struct gr_instant paid_at; // up to when `allowance` is reckoned
-    int64_t second;            // the one that is being filled, in seconds of the monotonic clock
-    int64_t sampled;           // the second of the last sample, or of the first call; -1: none
+    enum gr_canary canary;
+    uint32_t slice_rate; // slices per second, now
+    // What each class may spend, in millionths of a cost unit or of a byte. Below 0 it is a debt.
+    int64_t allowance[GR_WORK_CLASSES], traffic[GR_WORK_CLASSES];
+    int64_t paid_us;                  // up to when both have been earned
+    uint64_t credit[GR_WORK_CLASSES]; // throttle-8, in cost units
+    struct gr_instant sampled;        // the last sample, or the first call
     struct gr_look look;
-    bool slow;           // the last look was above the target
-    struct gr_span p99;  // of the last look, or 0
-    struct gr_span calm; // what it is with hardly any background work, or 0
-    uint64_t spent;      // slices in this second
-    uint64_t slices;     // admitted since init
+    struct gr_span p99;             // of the last look, or 0
+    struct gr_span baseline;        // throttle-5, or 0
+    uint32_t slow_looks;            // in a row at slice_rate_min
+    uint64_t cost[GR_WORK_CLASSES]; // paid since init
+    uint64_t bytes;                 // of traffic since init
 };
 
-void gr_throttle_init(struct gr_throttle *throttle, const struct gr_throttle_config *config);
+void gr_throttle_init(
+    struct gr_throttle *throttle, const struct gr_throttle_config *config, enum gr_canary canary);
 // A piece of foreground work took this long. `now` never goes back, here and below.
 void gr_throttle_sample(
     struct gr_throttle *throttle, struct gr_instant now, struct gr_span latency);
 // Foreground work was refused for want of room: background work is at its floor at once.
 void gr_throttle_refused(struct gr_throttle *throttle, struct gr_instant now);
-// True: `slices` of background work may begin, and are counted. A 128th of a second's worth may
-// begin at once, at least one slice; a larger piece is admitted as if it were that much, and the
-// rest is then owed.
-bool gr_throttle_admit(struct gr_throttle *throttle, struct gr_instant now, uint32_t slices);
-// A piece that was admitted as fewer slices turned out to be so many more.
-void gr_throttle_owe(struct gr_throttle *throttle, uint32_t slices);
-// When `slices` may begin, if nothing changes: `now` or later. Ask again then.
+// True if the class may start a piece of work. Asking costs nothing.
+bool gr_throttle_admits(struct gr_throttle *throttle, struct gr_instant now, enum gr_work work);
+// Charges the class for work, and for bytes that it has sent to or received from peers. The unit of
+// `cost` is the work for one byte of a value.
+void gr_throttle_pay(struct gr_throttle *throttle, struct gr_instant now, enum gr_work work,
+    uint64_t cost, uint64_t traffic);
+// When a class that was not admitted should ask again: after `now`, and within GR_THROTTLE_LOOK_MS.
 struct gr_instant gr_throttle_next(
-    const struct gr_throttle *throttle, struct gr_instant now, uint32_t slices);
-// The foreground's p99 in the last look (a second or more, throttle-1): the upper end of its
-// bucket, at most 13 % above it; 0 when there was none, or no sample for some seconds.
+    const struct gr_throttle *throttle, struct gr_instant now, enum gr_work work);
+// The foreground's p99 in the last look: the upper end of its bucket, at most 13 % above it; 0 when
+// there was none, or no sample for some seconds.
 struct gr_span gr_throttle_p99(const struct gr_throttle *throttle);
-// What the p99 is held against: one and a half times what it is without background work, within a
-// 32nd of the configured target and that; the 32nd as long as that is not known.
+// The p99 above which the rate falls: the configured target, plus the baseline of throttle-5.
 struct gr_span gr_throttle_target(const struct gr_throttle *throttle);
 // How many slices this much work is; at least 1.
 uint32_t gr_throttle_slices(uint64_t records, uint64_t bytes);
+
+// throttle-8. A client's write has earned the class this much.
+static inline void gr_throttle_credit(
+    struct gr_throttle *throttle, enum gr_work work, uint64_t cost)
+{
+    enum { CREDIT_MAX = 2048 * GR_RECORD_COST };
+    throttle->credit[work] = GR_MIN(throttle->credit[work] + cost, CREDIT_MAX);
+}
 
 #endif

@@ -135,7 +135,11 @@ struct gr_node_stats gr_node_stats(const struct gr_node *node)
     stats.latches = node->latches.count + node->cache.map.count;
     stats.cache_bytes = node->cache.bytes;
     stats.given = gr_dots_missing(node, (struct gr_span){0});
-    stats.background_slices = node->throttle.slices;
+    for (int work = 0; work < GR_WORK_CLASSES; work++) {
+        stats.work_slices[work] = node->throttle.cost[work] / GR_SLICE_BYTES;
+        stats.background_slices += stats.work_slices[work];
+    }
+    stats.background_bytes = node->throttle.bytes;
     stats.background_rate = node->throttle.slice_rate;
     stats.foreground_p99 = gr_throttle_p99(&node->throttle);
     stats.background_target = gr_throttle_target(&node->throttle);

@@ -136,10 +136,13 @@ static bool all_named(void)
         bool of_pages = c >= GR_CANARY_PAGE_RAISES && c <= GR_CANARY_PURGE_UNEXPIRED;
         // test/unit/backup_test.c
         bool of_backups = c >= GR_CANARY_DUMP_QUORUM_ONLY && c <= GR_CANARY_RESTORE_LIMITED;
+        // test/unit/throttle_test.c and recovery_test.c
+        bool of_recovery = c >= GR_CANARY_NO_CREDIT && c <= GR_CANARY_BANDWIDTH_FREE;
         // sim/oracles_test
         bool planted = c == GR_CANARY_ELEMENT_LOST || c == GR_CANARY_NEEDLESS_REFUSAL;
-        if (!named[c] && !planted && !of_backups && !of_pages && !of_lag && !of_buckets &&
-            !of_speed && !of_disks && !of_types && !of_host && !of_members && !of_time) {
+        if (!named[c] && !planted && !of_recovery && !of_backups && !of_pages && !of_lag &&
+            !of_buckets && !of_speed && !of_disks && !of_types && !of_host && !of_members &&
+            !of_time) {
             fprintf(stderr, "no script names %s\n", gr_canary_name((enum gr_canary)c));
             all = false;
         }

@@ -26,7 +26,7 @@ unit_tests = [
     ['quorum', gr_core_dep],
     ['merkle', gr_core_dep],
     ['peer', gr_core_dep],
-    ['throttle', gr_core_dep],
+    ['throttle', gr_core_canaries_dep],
     ['pace', gr_core_dep],
     ['repair', gr_core_dep],
     ['node', gr_core_dep],

@@ -1,7 +1,4 @@
-// throttle.h: fewer slices while the foreground suffers, more when it does not, never none (§6.5).
-//
-// Time is invented: a run is a list of seconds in which requests of a given latency end, and a
-// background that takes every slice that it is given.
+// The rules of the throttle (§6.5), in simulated time.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -13,109 +10,86 @@
 #include "core/throttle.h"
 #include "test/hooks.h"
 
-enum { MS = 1000000, PER_SECOND = 256, BURSTS = 128, SAMPLES_MAX = 400 };
-
-#define SECOND INT64_C(1000000000)
+enum { MS = 1000000, MIN = 128, ALL_CLASSES = (1 << GR_WORK_CLASSES) - 1 };
+enum { REPAIR = 1 << GR_WORK_REPAIR, MACHINE_SLICES = 20 }; // that a class can do per millisecond
 
 static struct gr_throttle throttle;
+static struct gr_instant now;
+static uint64_t done[GR_WORK_CLASSES]; // slices in the last run
 
-// The default, and a start that is no round number of seconds.
-static struct gr_instant begin(void)
+struct load {
+    int64_t latency_ms; // of one request per millisecond; 0: there are none
+    bool is_refused;
+    unsigned classes;  // that take all they may, as bits
+    uint64_t credit;   // for expiry, per millisecond
+    int64_t ms_per_10; // added to the latency for ten slices in the last millisecond
+};
+
+static void begin(enum gr_canary canary)
 {
     struct gr_throttle_config config = gr_throttle_config_default();
-    gr_throttle_init(&throttle, &config);
-    return (struct gr_instant){1234567890123};
+    gr_throttle_init(&throttle, &config, canary);
+    now.ns = 1234567890123;
 }
 
-// A second in which PER_SECOND requests take `ms` each and the background takes all it may, asking
-// each time. Returns how many slices began.
-static uint32_t pass_second(struct gr_instant *now, int64_t ms)
+// Returns the slices of all classes.
+static uint64_t run(int ms, struct load load)
 {
-    uint32_t slices = 0;
-    for (int i = 0; i < PER_SECOND; i++) {
-        now->ns += SECOND / PER_SECOND;
-        if (ms > 0)
-            gr_throttle_sample(&throttle, *now, gr_span_ms(ms));
-        while (gr_throttle_admit(&throttle, *now, 1))
-            slices++;
+    uint64_t all = 0, last = 0;
+    memset(done, 0, sizeof done);
+    for (int i = 0; i < ms; i++) {
+        now.ns += MS;
+        if (load.latency_ms > 0)
+            gr_throttle_sample(
+                &throttle, now, gr_span_ms(load.latency_ms + (int64_t)last * load.ms_per_10 / 10));
+        if (load.is_refused)
+            gr_throttle_refused(&throttle, now);
+        gr_throttle_credit(&throttle, GR_WORK_EXPIRY, load.credit);
+        last = 0;
+        for (int work = 0; work < GR_WORK_CLASSES; work++)
+            for (int k = 0; (load.classes >> work & 1) && k < MACHINE_SLICES &&
+                            gr_throttle_admits(&throttle, now, work);
+                 k++, last++, done[work]++)
+                gr_throttle_pay(&throttle, now, work, GR_SLICE_BYTES, GR_SLICE_BYTES);
+        all += last;
     }
-    return slices;
+    return all;
 }
 
-// Seconds of requests of `ms` each, and no background work.
-static void pass_calm(struct gr_instant *now, int64_t ms, int seconds)
-{
-    for (int i = 0; i < seconds * PER_SECOND; i++) {
-        now->ns += SECOND / PER_SECOND;
-        gr_throttle_sample(&throttle, *now, gr_span_ms(ms));
-    }
-}
-
-// Seconds until the background may begin as much as there is, by an eighth at most in each.
-static int climb(struct gr_instant *now, int64_t ms)
-{
-    int seconds = 0;
-    for (; throttle.slice_rate < throttle.config.slice_rate_max; seconds++) {
-        uint32_t rate = throttle.slice_rate;
-        (void)pass_second(now, ms);
-        assert_true(throttle.slice_rate <= rate + rate / 8 + 1);
-        assert_true(seconds < 60);
-    }
-    return seconds;
-}
-
-// throttle-1, throttle-3 and throttle-4: it begins at the floor; from there it rises step by step;
-// while requests are slow it falls to the floor and stays there; what is far too slow brings it
-// there at once; without a foreground it is at full speed soon.
-static void test_yields_and_recovers(void **state)
+// throttle-1, throttle-3, throttle-4.
+static void test_reacts_within_a_second(void **state)
 {
     (void)state;
-    struct gr_instant now = begin();
-    const struct gr_throttle_config *config = &throttle.config;
-    assert_true(pass_second(&now, 0) <= config->slice_rate_min + 1);
-    pass_calm(&now, 5, 3);
-    assert_true(climb(&now, 5) > 30);
-    uint32_t before = UINT32_MAX - 1;
-    for (int s = 0; s < 12; s++) {
-        uint32_t slices = pass_second(&now, 80);
-        assert_true(slices <= before + 1);
-        before = slices;
-    }
-    for (int s = 0; s < 200; s++) // the floor is kept however long it lasts
-        assert_in_range(
-            pass_second(&now, 80), config->slice_rate_min - 1, config->slice_rate_min + 1);
+    const struct load fast = {5, .classes = REPAIR}, slow = {80, .classes = REPAIR};
+    begin(GR_CANARY_NONE);
+    run(1000, fast);
+    assert_int_equal(run(100, fast), 100 * MACHINE_SLICES);
+    run(1000, slow);
+    assert_true(run(100, slow) <= 100 * MACHINE_SLICES / 8);
     assert_in_range(gr_throttle_p99(&throttle).ns, 80 * MS, 91 * MS);
-    assert_true(climb(&now, 5) > 30);
-    (void)pass_second(&now, 300);
-    (void)pass_second(&now, 300);
-    assert_int_equal(throttle.slice_rate, config->slice_rate_min);
-    for (int s = 0; s < 6; s++)
-        (void)pass_second(&now, 0);
-    assert_int_equal(throttle.slice_rate, config->slice_rate_max);
+    run(1000, fast);
+    gr_throttle_refused(&throttle, now);
+    assert_int_equal(throttle.slice_rate, MIN);
+    run(1000, fast);
+    assert_int_equal(run(100, fast), 100 * MACHINE_SLICES);
+    run(1000, slow);
+    run(3000, (struct load){.classes = REPAIR});
+    assert_int_equal(throttle.slice_rate, GR_THROTTLE_RATE_MAX);
     assert_int_equal(gr_throttle_p99(&throttle).ns, 0);
 }
 
-// throttle-1: what the background does not use it does not keep, for the foreground has not borne
-// it: not what it climbed to, and not what a silence gave it.
-static void test_unused(void **state)
+// throttle-1.
+static void test_target_is_the_configured_one(void **state)
 {
     (void)state;
-    struct gr_instant now = begin();
-    const struct gr_throttle_config *config = &throttle.config;
-    pass_calm(&now, 5, 3);
-    (void)climb(&now, 5);
-    pass_calm(&now, 5, 60);
-    assert_int_equal(throttle.slice_rate, config->slice_rate_min);
-    for (int s = 0; s < 6; s++)
-        (void)pass_second(&now, 0);
-    assert_int_equal(throttle.slice_rate, config->slice_rate_max);
-    for (int s = 0; s < 20; s++) // 1,000 a second is all that there is to do
-        for (int i = 0; i < 1000; i++) {
-            now.ns += SECOND / 1000;
-            gr_throttle_sample(&throttle, now, gr_span_ms(5));
-            (void)gr_throttle_admit(&throttle, now, 1);
-        }
-    assert_in_range(throttle.slice_rate, 1700, 2300);
+    begin(GR_CANARY_NONE);
+    run(60000, (struct load){.latency_ms = 1});
+    assert_int_equal(gr_throttle_target(&throttle).ns, 50 * MS);
+    assert_int_equal(run(5000, (struct load){40, .classes = REPAIR}), 5000 * MACHINE_SLICES);
+    // Here the target is reached at five slices per millisecond.
+    const struct load coupled = {1, .classes = REPAIR, .ms_per_10 = 100};
+    run(2000, coupled);
+    assert_in_range(run(10000, coupled), 25000, 55000);
 }
 
 // The p99, not the mean and not the worst: one slow request in a hundred is borne, two are not.
@@ -123,181 +97,150 @@ static void test_percentile(void **state)
 {
     (void)state;
     for (int slow = 0; slow <= 2; slow++) {
-        struct gr_instant now = begin();
-        for (int i = 0; i < 4000; i++) {
-            now.ns += SECOND / 100;
+        begin(GR_CANARY_NONE);
+        for (int i = 0; i <= 1000; i++) {
+            now.ns += MS / 2;
             gr_throttle_sample(&throttle, now, gr_span_ms(i % 100 >= 100 - slow ? 1000 : 1));
         }
-        assert_int_equal(throttle.slow, slow == 2);
+        assert_int_equal(throttle.slice_rate == MIN, slow == 2);
         assert_int_equal(gr_throttle_p99(&throttle).ns >= 1000 * (int64_t)MS, slow == 2);
     }
-    (void)begin();
-    assert_int_equal(gr_throttle_p99(&throttle).ns, 0);
 }
 
-// throttle-1: where there are few requests a look lasts a minute, and no single one of them stops
-// anything.
+// throttle-1: a few slow requests are enough, and they count only for their own look.
 static void test_sparse(void **state)
 {
     (void)state;
-    struct gr_instant now = {1000 * SECOND};
-    struct gr_throttle_config config = gr_throttle_config_default();
-    gr_throttle_init(&throttle, &config);
-    for (int s = 0; s < 50; s++) {
-        (void)pass_second(&now, 0);
-        gr_throttle_sample(&throttle, now, gr_span_ms(s == 5 ? 1000 : 5));
+    begin(GR_CANARY_NONE);
+    for (int s = 0; s < 6; s++) {
+        gr_throttle_sample(&throttle, now, gr_span_ms(s == 3 ? 1000 : 5));
+        run(1000, (struct load){.classes = REPAIR});
+        assert_int_equal(throttle.slice_rate < 1000 * MACHINE_SLICES, s == 3);
     }
-    assert_int_equal(throttle.slice_rate, config.slice_rate_max);
-    for (int s = 0; s < 12; s++) {
-        (void)pass_second(&now, 0);
-        gr_throttle_sample(&throttle, now, gr_span_ms(5));
-    }
-    assert_in_range(throttle.slice_rate, config.slice_rate_max / 2, config.slice_rate_max / 2 + 1);
-    assert_true(throttle.slow && gr_throttle_p99(&throttle).ns >= 1000 * (int64_t)MS);
 }
 
-// throttle-2: after any silence a burst is at most a 128th of a second's worth; a larger piece
-// waits for as much and is then owed.
-static void test_burst(void **state)
+// throttle-2.
+static void test_burst_and_debt(void **state)
 {
     (void)state;
-    struct gr_instant now = begin();
-    (void)gr_throttle_admit(&throttle, now, 1); // the first call begins the time
-    static const int64_t silence[] = {10, 59, 60, 61, 64, 65, 66, 67, 1000, 100000};
-    for (size_t i = 0; i < GR_COUNT(silence); i++) {
-        now.ns += silence[i] * SECOND;
-        uint32_t burst = 0;
-        while (gr_throttle_admit(&throttle, now, 1))
-            burst++;
-        assert_int_equal(burst, throttle.config.slice_rate_max / BURSTS);
+    begin(GR_CANARY_NONE);
+    for (int64_t silence_s = 1; silence_s <= 1000000; silence_s *= 10) {
+        now.ns += silence_s * 1000 * MS;
+        int burst = 0;
+        for (; gr_throttle_admits(&throttle, now, GR_WORK_REPAIR); burst++)
+            gr_throttle_pay(&throttle, now, GR_WORK_REPAIR, GR_SLICE_BYTES, 0);
+        assert_int_equal(burst, 32);
     }
-    uint32_t large = 3 * throttle.config.slice_rate_max;
-    assert_false(gr_throttle_admit(&throttle, now, large));
-    struct gr_instant whole = gr_throttle_next(&throttle, now, large);
-    assert_true(whole.ns > now.ns && whole.ns <= now.ns + SECOND / BURSTS);
-    now = whole;
-    assert_true(gr_throttle_admit(&throttle, now, large));
-    assert_false(gr_throttle_admit(&throttle, now, 1));
-    now.ns += 2 * SECOND + SECOND * (BURSTS - 1) / BURSTS;
-    assert_false(gr_throttle_admit(&throttle, now, 1));
-    struct gr_instant next = gr_throttle_next(&throttle, now, 1);
-    assert_true(next.ns > now.ns && next.ns <= now.ns + SECOND / 100);
-    assert_true(gr_throttle_admit(&throttle, next, 1));
+    const struct load refused = {.is_refused = true, .classes = REPAIR};
+    run(100, refused);
+    gr_throttle_pay(&throttle, now, GR_WORK_REPAIR, 3 * MIN * GR_SLICE_BYTES, 0);
+    assert_int_equal(run(2990, refused), 0);
+    assert_in_range(run(1010, refused), MIN - 1, MIN + 1);
 }
 
-// The plainest throttle: every sample of a look in a list, sorted when it ends.
-struct plain {
-    struct gr_throttle_config config;
-    int64_t us[SAMPLES_MAX];
-    int count;
-    uint32_t rate;
-    bool slow;
-};
-
-static int compare(const void *a, const void *b)
+// throttle-5.
+static bool survives_slow_quorums(void)
 {
-    int64_t left = *(const int64_t *)a, right = *(const int64_t *)b;
-    return left < right ? -1 : left > right;
+    const struct load wide_area = {160, .classes = REPAIR};
+    run(5000, wide_area);
+    bool is_fast = run(1000, wide_area) == 1000 * MACHINE_SLICES;
+    run(1000, (struct load){260, .classes = REPAIR});
+    assert_true(throttle.slice_rate <= 1000 * MACHINE_SLICES / 8);
+    run(600, (struct load){.latency_ms = 5});
+    assert_int_equal(gr_throttle_target(&throttle).ns, 50 * MS);
+    return is_fast;
 }
 
-// The look is over, with this target. What is too near to it to tell in buckets of an eighth is
-// taken from the other.
-static void plain_judge(struct plain *plain, int64_t target_us)
+// throttle-7.
+static bool shares_by_risk(void)
 {
-    qsort(plain->us, (size_t)plain->count, sizeof *plain->us, compare);
-    int64_t p99 = plain->us[plain->count - 1 - plain->count / 100];
-    plain->count = 0;
-    bool near = p99 * 8 > target_us * 7 && p99 * 8 < target_us * 9 + 8;
-    plain->slow = near ? throttle.slow : p99 > target_us;
-    int64_t far = 2 * plain->config.target.ns / 1000;
-    if (p99 > far)
-        plain->rate = plain->config.slice_rate_min;
-    else if (p99 * 9 > far * 8 && throttle.slice_rate == plain->config.slice_rate_min)
-        plain->rate = throttle.slice_rate; // too near to tell
-    else if (plain->slow)
-        plain->rate /= 2;
+    const struct load overload = {.is_refused = true, .classes = ALL_CLASSES};
+    run(1000, overload);
+    assert_in_range(run(20000, overload), 20 * MIN - GR_WORK_CLASSES, 20 * MIN + GR_WORK_CLASSES);
+    bool good = true;
+    for (int work = 0; work < GR_WORK_CLASSES; work++)
+        good &= done[work] >= 15;
+    static const enum gr_work order[] = {
+        GR_WORK_CRITICAL, GR_WORK_REPAIR, GR_WORK_REBALANCE, GR_WORK_BACKUP, GR_WORK_SCRUB};
+    for (size_t i = 1; i < GR_COUNT(order); i++)
+        good &= 2 * done[order[i - 1]] > 3 * done[order[i]];
+    const struct load alone = {.is_refused = true, .classes = 1 << GR_WORK_SCRUB};
+    run(1000, alone);
+    return good && run(1000, alone) >= MIN - 1;
 }
 
-static void plain_second(struct plain *plain, uint32_t slices, int64_t target_us)
+// throttle-8.
+static bool keeps_pace(void)
 {
-    if (plain->count >= 200)
-        plain_judge(plain, target_us);
-    uint32_t step = GR_MAX(plain->rate / 8, 1);
-    plain->rate = GR_MAX(plain->rate, plain->config.slice_rate_min);
-    if (slices * 2 < plain->rate)
-        plain->rate -= step;
-    else if (!plain->slow)
-        plain->rate += step;
-    plain->rate = GR_MAX(plain->rate, plain->config.slice_rate_min);
-    plain->rate = GR_MIN(plain->rate, plain->config.slice_rate_max);
+    const struct load writes = {
+        .is_refused = true, .classes = 1 << GR_WORK_EXPIRY, .credit = 2 * GR_SLICE_BYTES};
+    uint64_t slices = run(1000, writes);
+    assert_true(slices <= 2000 + MIN + 32);
+    return slices >= 2000;
 }
 
-// throttle-1, throttle-2, throttle-4, throttle-6 over random foregrounds: the rate moves as the
-// plain one says, stays in its bounds, no second has more than it may, `next` is when the next
-// slice is admitted, and twice is the same.
-static void random_run(uint64_t seed, uint64_t *ret_slices, uint64_t *ret_turns)
+static bool keeps_to_bandwidth(void)
 {
-    static struct plain plain;
+    const struct load all = {.classes = ALL_CLASSES, .credit = GR_SLICE_BYTES};
+    throttle.config.bandwidth = 500 * GR_SLICE_BYTES;
+    run(1000, all);
+    uint64_t slices = run(4000, all);
+    bool good = slices >= 1990 && slices <= 2010 && done[GR_WORK_SCRUB] > 0;
+    throttle.config.bandwidth = 0;
+    return good && run(100, all) > 2000;
+}
+
+static void test_rules_and_their_mutations(void **state)
+{
+    (void)state;
+    static const struct {
+        bool (*holds)(void);
+        enum gr_canary canary;
+    } rules[] = {{survives_slow_quorums, GR_CANARY_NO_BASELINE},
+        {shares_by_risk, GR_CANARY_EQUAL_WEIGHTS}, {shares_by_risk, GR_CANARY_STRICT_PRIORITY},
+        {keeps_pace, GR_CANARY_NO_CREDIT}, {keeps_to_bandwidth, GR_CANARY_BANDWIDTH_FREE}};
+    for (size_t i = 0; i < GR_COUNT(rules); i++) {
+        begin(GR_CANARY_NONE);
+        if (!rules[i].holds())
+            fail_msg("the rule of %s does not hold", gr_canary_name(rules[i].canary));
+        begin(rules[i].canary);
+        if (rules[i].holds())
+            fail_msg("%s is not noticed", gr_canary_name(rules[i].canary));
+    }
+}
+
+// Under random loads, the work stays between the configured rates. Returns a digest.
+static uint64_t random_run(uint64_t seed)
+{
     struct gr_random random;
     gr_random_init(&random, seed);
     struct gr_throttle_config config = {
         .target = gr_span_ms(1 + (int64_t)gr_random_below(&random, 80)),
-        .slice_rate_min = 1 + (uint32_t)gr_random_below(&random, 20),
-    };
-    config.slice_rate_max = config.slice_rate_min + (uint32_t)gr_random_below(&random, 300);
-    gr_throttle_init(&throttle, &config);
-    plain = (struct plain){.config = config, .rate = config.slice_rate_min};
-    struct gr_instant now = {100 * SECOND};
-    int64_t center_us = 1000;
-    bool demand = true;
-    for (int s = 0; s < 200; s++) {
-        if (gr_random_chance(&random, 100))
-            center_us = 1 + (int64_t)gr_random_below(&random, 200000);
-        if (gr_random_chance(&random, 100))
-            demand = !demand;
-        uint32_t rate = throttle.slice_rate, slices = 0;
-        int64_t second = now.ns / SECOND;
-        for (int i = 0, samples = 80 + (int)gr_random_below(&random, 60); i < samples; i++) {
-            now.ns += 1 + (int64_t)gr_random_below(&random, SECOND / 100);
-            if (now.ns / SECOND != second)
-                now.ns = (second + 1) * SECOND - 1;
-            int64_t us = center_us / 2 + (int64_t)gr_random_below(&random, (uint64_t)center_us);
-            gr_throttle_sample(&throttle, now, (struct gr_span){us * 1000});
-            plain.us[plain.count++] = us;
-            assert_int_equal(throttle.slice_rate, rate);
-            struct gr_instant next = gr_throttle_next(&throttle, now, 1);
-            bool due = gr_instant_reached(now, next);
-            if (!demand)
-                continue;
-            bool admitted = gr_throttle_admit(&throttle, now, 1);
-            assert_int_equal(admitted, due);
-            slices += admitted;
-            while (gr_random_chance(&random, 500) && gr_throttle_admit(&throttle, now, 1))
-                slices++;
-        }
-        assert_in_range(rate, config.slice_rate_min, config.slice_rate_max);
-        assert_true(slices <= rate + GR_MAX(rate / BURSTS, 1) + 1);
-        *ret_slices += slices;
-        now.ns = (second + 1) * SECOND;
-        gr_throttle_sample(&throttle, now, (struct gr_span){0}); // the next second has begun
-        // What the target is, is another test's.
-        plain_second(&plain, slices, gr_throttle_target(&throttle).ns / 1000);
-        plain.us[plain.count++] = 0;
-        assert_int_equal(throttle.slice_rate, plain.rate);
-        *ret_turns = *ret_turns * 31 + throttle.slice_rate;
+        .slice_rate_min = 50 + (uint32_t)gr_random_below(&random, 200)};
+    config.slice_rate_max = config.slice_rate_min + (uint32_t)gr_random_below(&random, 3000);
+    begin(GR_CANARY_NONE);
+    gr_throttle_init(&throttle, &config, GR_CANARY_NONE);
+    uint64_t digest = 0, all = 0;
+    for (uint64_t seconds = 1; seconds <= 20; seconds++) {
+        struct load load = {(int64_t)gr_random_below(&random, 100), gr_random_chance(&random, 100),
+            REPAIR | (unsigned)gr_random_below(&random, ALL_CLASSES), .credit = 0};
+        uint64_t slices = run(1000, load);
+        all += slices;
+        assert_true(slices + 2 * GR_WORK_CLASSES >= config.slice_rate_min);
+        assert_true(all <= seconds * config.slice_rate_max + 33 * GR_WORK_CLASSES);
+        assert_in_range(throttle.slice_rate, config.slice_rate_min, config.slice_rate_max);
+        assert_in_range(gr_throttle_next(&throttle, now, GR_WORK_REPAIR).ns - now.ns, 1,
+            GR_THROTTLE_LOOK_MS * MS);
+        digest = digest * 31 + slices;
     }
+    return digest;
 }
 
 static void test_random(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 40; seed++) {
-        uint64_t slices[2] = {0}, turns[2] = {0};
-        for (int i = 0; i < 2; i++)
-            random_run(seed, &slices[i], &turns[i]);
-        assert_true(slices[0] > 0);
-        assert_true(slices[0] == slices[1] && turns[0] == turns[1]); // throttle-6
-    }
+    for (uint64_t seed = 1; seed <= 20; seed++)
+        assert_int_equal(random_run(seed), random_run(seed)); // throttle-6
 }
 
 static void test_slices(void **state)
@@ -310,66 +253,15 @@ static void test_slices(void **state)
     assert_int_equal(gr_throttle_slices(UINT64_MAX, UINT64_MAX), UINT32_MAX);
 }
 
-// throttle-5: what was fast by itself may become half as slow again, not as slow as the target.
-static void test_calm(void **state)
-{
-    (void)state;
-    struct gr_instant now = begin();
-    const struct gr_throttle_config *config = &throttle.config;
-    // Nothing is known yet: little is allowed.
-    assert_int_equal(gr_throttle_target(&throttle).ns, config->target.ns / 32);
-    pass_calm(&now, 8, 15);
-    assert_in_range(gr_throttle_target(&throttle).ns, 10 * MS, 16 * MS);
-    pass_calm(&now, 8, 1);
-    struct gr_span target = gr_throttle_target(&throttle);
-    (void)climb(&now, target.ns / MS - 2);
-    for (int s = 0; s < 10; s++)
-        (void)pass_second(&now, 25);
-    assert_int_equal(throttle.slice_rate, config->slice_rate_min);
-    // While the background is at work nothing is learned of a foreground without it.
-    assert_int_equal(gr_throttle_target(&throttle).ns, target.ns);
-    // One bad second teaches little, many teach: at most the configured target, at least a share.
-    pass_calm(&now, 200, 1);
-    assert_true(gr_throttle_target(&throttle).ns <= target.ns + target.ns / 8 + 1);
-    pass_calm(&now, 200, 30);
-    assert_int_equal(gr_throttle_target(&throttle).ns, config->target.ns);
-    pass_calm(&now, 1, 75);
-    assert_int_equal(gr_throttle_target(&throttle).ns, config->target.ns / 32);
-}
-
-// throttle-5: what is slow for a minute although there is as little background work as can be is
-// slow by itself, and the background goes on.
-static void test_slow_by_itself(void **state)
-{
-    (void)state;
-    struct gr_instant now = begin();
-    const struct gr_throttle_config *config = &throttle.config;
-    int seconds = 0;
-    for (; throttle.slice_rate == config->slice_rate_min; seconds++) {
-        (void)pass_second(&now, 20);
-        assert_true(seconds < GR_THROTTLE_SECONDS + 5);
-    }
-    assert_true(seconds >= GR_THROTTLE_SECONDS);
-    assert_in_range(gr_throttle_target(&throttle).ns, 30 * MS, 35 * MS);
-    (void)climb(&now, 20);
-    for (int s = 0; s < 40; s++) // a day later it is slower: what was learned is given up as well
-        (void)pass_second(&now, 45);
-    assert_int_equal(throttle.slice_rate, config->slice_rate_min);
-    for (int s = 0; s < GR_THROTTLE_SECONDS; s++)
-        (void)pass_second(&now, 45);
-    assert_true(throttle.slice_rate > config->slice_rate_min);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_yields_and_recovers),
-        cmocka_unit_test(test_unused),
+        cmocka_unit_test(test_reacts_within_a_second),
+        cmocka_unit_test(test_target_is_the_configured_one),
         cmocka_unit_test(test_sparse),
         cmocka_unit_test(test_percentile),
-        cmocka_unit_test(test_calm),
-        cmocka_unit_test(test_slow_by_itself),
-        cmocka_unit_test(test_burst),
+        cmocka_unit_test(test_burst_and_debt),
+        cmocka_unit_test(test_rules_and_their_mutations),
         cmocka_unit_test(test_random),
         cmocka_unit_test(test_slices),
     };

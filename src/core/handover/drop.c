@@ -84,10 +84,8 @@ static void ask(struct gr_node *node)
     struct gr_drop *drop = drop_of(node);
     gr_assert(drop->range.link.in);
     gr_assert(drop->pending == 0);
-    if (gr_node_background(node, 1))
+    if (gr_work_begin(node, GR_WORK_RECLAIM, &drop->timer))
         gr_range_ask(node, &drop->range, GR_RANGE_PAGE_KEYS);
-    else
-        gr_timer_set(&node->timers, &drop->timer, gr_node_background_at(node, 1));
 }
 
 static void key_done(struct gr_node *node, enum gr_err err);
@@ -108,10 +106,8 @@ static void go_on(struct gr_node *node)
     gr_assert(drop->pending > 0); // the page itself
     gr_assert(drop->next <= drop->count);
     while (drop->next < drop->count) {
-        if (!gr_slice_key(node)) {
-            gr_timer_set(&node->timers, &drop->timer, gr_node_background_at(node, 1));
+        if (!gr_work_begin(node, GR_WORK_RECLAIM, &drop->timer))
             return;
-        }
         struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_DROP, &drop->key[drop->next++], 0);
         drop->failed |= op == NULL;
         if (op == NULL)

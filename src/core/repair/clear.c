@@ -8,7 +8,7 @@
 //   clear-2  One page and its keys are processed at a time, when the throttle admits the page.
 //   clear-3  No page starts within PAUSE_MS of a flush, unless the previous page started
 //       PAUSE_MS_MAX ago. A flush waits for every member, so a purge on any member delays it. Test
-//       suites flush many times per second, and the throttle takes seconds to react.
+//       suites flush many times per second, and the throttle does not measure flushes.
 //
 //   idle -watermark rises-> page -> its keys -> page ... -end-> purged -> next partition, or idle
 //
@@ -61,8 +61,7 @@ static void on_page(struct gr_node *node, const struct gr_page *page, const stru
         if (op == NULL || gr_replica_submit(node, op) != GR_OK)
             one_done(node, GR_ERR_BUSY);
     }
-    gr_throttle_owe(
-        &node->throttle, gr_throttle_slices(event->entry_count, 0) - 1); // one was admitted
+    gr_work_pay(node, GR_WORK_RECLAIM, (uint64_t)event->entry_count * GR_RECORD_COST, 0);
     one_done(node, event->status);
 }
 
@@ -103,10 +102,8 @@ void gr_clear_timer(struct gr_node *node)
         gr_timer_set(&node->timers, &clear->timer, pause_end(node));
         return;
     }
-    if (!gr_node_background(node, 1)) {
-        gr_timer_set(&node->timers, &clear->timer, gr_node_background_at(node, 1));
+    if (!gr_work_begin(node, GR_WORK_RECLAIM, &clear->timer))
         return;
-    }
     clear->pending = 1;
     clear->paged = node->now;
     (void)gr_page_ask(node, &(struct gr_page){.on_read = on_page, .partition = clear->partition},

@@ -216,10 +216,8 @@ static bool begin_asked(struct gr_node *node)
     if (i == round->wants_count)
         return false;
     round->state = GR_COMPARE_WORK;
-    if (!gr_node_background(node, 1)) {
-        gr_timer_set(&node->timers, &round->timer, gr_node_background_at(node, 1));
+    if (!gr_work_begin(node, GR_WORK_REPAIR, &round->timer))
         return true;
-    }
     gr_timer_stop(&node->timers, &round->timer);
     round->asked_for = round->asked_last = true;
     gr_exchange_start(node, peer, partition, on_exchange);

@@ -44,7 +44,7 @@
 // run of its own costs both sides a question, an answer and a read. At most half a branch of them.
 enum { GAP_KEYS = 32, GAP_BRANCHES = 2 };
 // What finding the keys of a run costs, in keys that are given; and how many copies cost as much as one.
-enum { RUN_KEYS = 8, COPIES_OF_ONE = 4, COPY_PAGE_KEYS = 512 };
+enum { RUN_KEYS = 2, COPIES_OF_ONE = 4, COPY_PAGE_KEYS = 512 };
 
 static void on_page(
     struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err);
@@ -302,7 +302,7 @@ void gr_exchange_next_run(struct gr_node *node)
     gr_assert(x->run_end > x->run_from && x->run_end <= leaves);
     x->state = GR_EXCHANGE_RANGE;
     x->asked = false;
-    gr_slice_keys(node, RUN_KEYS);
+    gr_work_pay(node, GR_WORK_REPAIR, RUN_KEYS * GR_RECORD_COST, 0);
     gr_cursor first = gr_merkle_first(node->ring, x->partition, from);
     x->here.end = x->there.end = first;
     gr_range_open(node, &x->range, on_page, x->partition, first,
@@ -481,9 +481,8 @@ static void compare_pages(struct gr_node *node)
     }
     if (!more_there || x->asked)
         return;
-    if (x->copies && !gr_slice_key(node)) {
+    if (x->copies && !gr_work_begin(node, GR_WORK_REPAIR, &x->timer)) {
         x->paused = true;
-        gr_timer_set(&node->timers, &x->timer, gr_node_background_at(node, 1));
         return;
     }
     x->asked = true;
@@ -543,7 +542,7 @@ static void on_their_page(struct gr_node *node, const struct gr_message *message
     }
     x->asked = false;
     if (x->copies)
-        gr_slice_keys(node, message->entry_count / COPIES_OF_ONE);
+        gr_work_pay(node, GR_WORK_REPAIR, message->entry_count / COPIES_OF_ONE * GR_RECORD_COST, 0);
     keep_page(&x->there, message->entry, message->entry_count, message->cursor);
     // An entry without a record names a key that was written there since its clock was copied.
     struct gr_entry *entry = (struct gr_entry *)x->there.entry;

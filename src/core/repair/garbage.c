@@ -9,8 +9,7 @@
 // Owns: node->collector. Limits: a page has an eighth of batch_elements rows.
 #include "core/repair/repair.h"
 
-// A row is deleted without being decoded or merged, so a page costs few slices.
-enum { RETRY_MS = 1000, PAGE_SLICES = 8 };
+enum { RETRY_MS = 1000 };
 
 static void wake(struct gr_node *node, int64_t ms)
 {
@@ -38,6 +37,8 @@ static void on_page(struct gr_node *node, const struct gr_page *page, const stru
     const struct gr_garbage *garbage = event->garbage;
     if (garbage->count > 0) {
         gr_probe(&node->probes, GR_PROBE_GARBAGE_DELETED);
+        // A row is deleted without being decoded or merged.
+        gr_work_pay(node, GR_WORK_RECLAIM, (uint64_t)garbage->count * GR_SCAN_COST, 0);
         gr_arena_clear(&job->arena);
         job->after = gr_arena_copy(&job->arena, garbage->row[garbage->count - 1]);
         struct gr_store_write write = {.number = ++node->writes, .garbage = garbage};
@@ -55,10 +56,8 @@ void gr_garbage_timer(struct gr_node *node)
         wake(node, RETRY_MS);
         return;
     }
-    if (!gr_node_background(node, PAGE_SLICES)) {
-        gr_timer_set(&node->timers, &job->timer, gr_node_background_at(node, PAGE_SLICES));
+    if (!gr_work_begin(node, GR_WORK_RECLAIM, &job->timer))
         return;
-    }
     job->reads = true;
     job->again = false;
     (void)gr_page_ask(node, &(struct gr_page){.on_read = on_page},

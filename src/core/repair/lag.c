@@ -337,7 +337,7 @@ static bool next_exchange(struct gr_node *node, uint16_t *ret_peer, uint32_t *re
             look_at_pending(node, pair);
         if (!is_overdue(node, pair))
             continue;
-        if (gr_instant_reached(node->now, gr_node_background_at(node, 1)))
+        if (gr_work_admits(node, GR_WORK_REPAIR, NULL))
             pair->fetched = node->now;
         else
             lag->next += lag->pair_count - 1; // the throttle delays it, and this is asked again

@@ -173,9 +173,8 @@ void gr_offer_more(struct gr_node *node)
     x->busy = true;
     while (gr_exchange_wants(node, id) && x->item_next < x->item_count &&
            x->item_active < OFFERS_MAX) {
-        if (!gr_slice_key(node)) {
+        if (!gr_work_begin(node, GR_WORK_REPAIR, &x->timer)) {
             x->paused = true;
-            gr_timer_set(&node->timers, &x->timer, gr_node_background_at(node, 1));
             break;
         }
         show_item(node, x->item_next++);
@@ -206,7 +205,7 @@ static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_er
         return;
     }
     x->item[index].state = GR_ITEM_SENT;
-    gr_slice_bytes(node, gr_record_value_bytes(filled));
+    gr_work_pay(node, GR_WORK_REPAIR, gr_record_value_bytes(filled), 0);
     struct gr_message offer = {
         .type = GR_MSG_OFFER,
         .key = x->item[index].key,

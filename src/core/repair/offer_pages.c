@@ -55,7 +55,7 @@ static void send_part(struct gr_node *node, uint32_t index, const struct gr_reco
         .index = index,
         .part = item->part};
     item->is_sent = true;
-    gr_slice_bytes(node, gr_record_value_bytes(record));
+    gr_work_pay(node, GR_WORK_REPAIR, gr_record_value_bytes(record), 0);
     gr_exchange_expect(node);
     if (item->verifies ? !gr_absence_say(node, x->peer, &message)
                        : !gr_node_send(node, x->peer, &message))

@@ -13,8 +13,8 @@
 //       page took. While a scrub is urgent (unverified-3) there is no pause and no throttling.
 //   scrub-3  A mismatch is corruption (damage.c). A page that could not be read for lack of time or
 //       memory proves nothing, and is read again later.
-//   scrub-4  The scrub yields while an exchange waits for the throttle. A page costs many slices and
-//       is paid for afterwards, so the scrub would otherwise take nearly all of them.
+//   scrub-4  A first scrub, and one that an operator has requested, have the priority of repair,
+//       because exchanges wait for them. A periodic scrub has the lowest priority.
 //   scrub-5  A scan reads only the row of a paged key. The pages are then read one by one, which checks
 //       them (pages-1). The scrub does not wait for that.
 //
@@ -23,7 +23,7 @@
 // Source: §4.7. Owns: one range. Limits: one page of GR_RANGE_PAGE_KEYS keys.
 #include "core/repair/repair.h"
 
-enum { REST_MS_MAX = 1000, YIELD_MS = 10 };
+enum { REST_MS_MAX = 1000 };
 
 static void on_page(
     struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err);
@@ -87,21 +87,20 @@ static void rest(struct gr_node *node)
     wake(node, span);
 }
 
+// scrub-4.
+static enum gr_work work_of(const struct gr_node *node)
+{
+    const struct gr_scrub *scrub = &node->repair->scrub;
+    bool is_awaited = node->partition[scrub->partition].leaf == NULL || scrub->asked_for;
+    return is_awaited ? GR_WORK_FIRST_SCRUB : GR_WORK_SCRUB;
+}
+
 static void ask(struct gr_node *node)
 {
     struct gr_scrub *scrub = &node->repair->scrub;
     gr_assert(scrub->range.link.in && scrub->range.page == NULL); // scrub-2
-    const struct gr_exchange *x = &node->repair->exchange;
-    bool repairs_wait =
-        node->repair->offers.first != NULL || (x->state != GR_EXCHANGE_IDLE && x->paused);
-    if (!node->scrub_urgent && repairs_wait) { // scrub-4
-        wake(node, gr_span_ms(YIELD_MS));
+    if (!node->scrub_urgent && !gr_work_begin(node, work_of(node), &scrub->timer))
         return;
-    }
-    if (!node->scrub_urgent && !gr_node_background(node, 1)) {
-        gr_timer_set(&node->timers, &scrub->timer, gr_node_background_at(node, 1));
-        return;
-    }
     scrub->asked = node->now;
     gr_range_ask(node, &scrub->range, GR_RANGE_PAGE_KEYS);
 }
@@ -204,8 +203,8 @@ static void compare(struct gr_node *node, struct gr_partition *p, struct gr_rang
 static void on_page(
     struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err)
 {
-    if (!node->scrub_urgent) // one slice was admitted
-        gr_throttle_owe(&node->throttle, gr_throttle_slices(event->entry_count, 0) - 1);
+    if (!node->scrub_urgent)
+        gr_work_pay(node, work_of(node), (uint64_t)event->entry_count * GR_SCAN_COST, 0);
     struct gr_scrub *scrub = &node->repair->scrub;
     gr_assert(range == &scrub->range);
     gr_assert(range->partition == scrub->partition);

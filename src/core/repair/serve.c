@@ -304,10 +304,8 @@ static void take_offers(struct gr_node *node)
 {
     struct gr_repair *repair = node->repair;
     while (repair->offers.first != NULL) {
-        if (!gr_slice_key(node)) {
-            gr_timer_set(&node->timers, &repair->offers_timer, gr_node_background_at(node, 1));
+        if (!gr_work_begin(node, GR_WORK_REPAIR, &repair->offers_timer))
             return;
-        }
         struct gr_keyop *op = GR_CONTAINER(repair->offers.first, struct gr_keyop, link);
         gr_assert(op->kind == GR_KEYOP_OFFER && op->peer < node->member_capacity);
         gr_list_remove(&repair->offers, &op->link);
@@ -318,7 +316,7 @@ static void take_offers(struct gr_node *node)
         if (err == GR_OK) {
             gr_assert(node->memory >= op->arena.bytes);
             node->memory -= op->arena.bytes; // until it is submitted
-            gr_slice_bytes(node, gr_record_value_bytes(&op->incoming));
+            gr_work_pay(node, GR_WORK_REPAIR, gr_record_value_bytes(&op->incoming), 0);
             err = gr_replica_submit(node, op);
         } else {
             gr_keyop_free(node, op);

@@ -36,10 +36,9 @@ static void scan(struct gr_node *node)
 {
     gr_assert(node->sweep_ticket == 0 && node->sweep_pending == 0); // sweep-1
     gr_assert(node->sweep_phase != GR_SWEEP_IDLE);
-    if (!gr_node_background(node, 1)) {
-        gr_timer_set(&node->timers, &node->sweep_timer, gr_node_background_at(node, 1));
+    if (!gr_work_begin(node, node->sweep_phase == GR_SWEEP_DUE ? GR_WORK_EXPIRY : GR_WORK_STRIP,
+            &node->sweep_timer))
         return;
-    }
     struct gr_effect effect = {
         .type = GR_EFFECT_SCAN, .limit = PAGE, .wall = gr_expire_until(node)};
     if (node->sweep_full) {
@@ -153,10 +152,9 @@ static void go_on(struct gr_node *node)
             node->sweep_next++;
             continue;
         }
-        if (!gr_slice_key(node)) {
-            gr_timer_set(&node->timers, &node->sweep_timer, gr_node_background_at(node, 1));
+        if (!gr_work_begin(node, node->sweep_phase == GR_SWEEP_DUE ? GR_WORK_EXPIRY : GR_WORK_STRIP,
+                &node->sweep_timer))
             return;
-        }
         node->sweep_next++;
         node->sweep_pending++;
         if (due) {

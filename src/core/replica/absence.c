@@ -244,7 +244,7 @@ static void on_page(
 {
     struct lookup *lookup = GR_CONTAINER(range, struct lookup, range);
     gr_assert(lookup->link.in);
-    gr_slice_keys(node, event->entry_count + 1);
+    gr_work_pay(node, GR_WORK_REPAIR, GR_RECORD_COST + event->entry_count * GR_SCAN_COST, 0);
     if (err == GR_OK && range->frontier < range->end) {
         gr_range_ask(node, range, GR_RANGE_PAGE_KEYS);
         return;

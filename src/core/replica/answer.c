@@ -311,7 +311,7 @@ void gr_replica_look_again(struct gr_node *node, const struct gr_key *key, int m
         gr_unverified_hurry(node, p);
     if (member < 0 || !gr_holder_has(node, p) || member == node->config.self ||
         node->store != GR_OK || !gr_holder_ready(node, p) || node->partition[p].damage != NULL ||
-        !gr_node_background(node, 1))
+        !gr_work_begin(node, GR_WORK_REPAIR, NULL))
         return;
     gr_assert(member < node->ring->member_count);
     struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_READ, key, 0);

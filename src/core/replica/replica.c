@@ -515,7 +515,7 @@ static void on_converted(
 static void convert_soon(struct gr_node *node, const struct gr_keyop *op, enum gr_keyop_kind kind)
 {
     static const struct gr_keyop_to to_latch = {.stored = on_converted};
-    if (op->repages || op->latch->converts || !gr_node_background(node, 1))
+    if (op->repages || op->latch->converts || !gr_work_begin(node, GR_WORK_RECLAIM, NULL))
         return;
     struct gr_keyop *convert = gr_keyop_new(node, kind, &op->key, 0);
     if (convert == NULL)

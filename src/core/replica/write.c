@@ -275,6 +275,22 @@ static struct gr_sum hash_before(
     return gr_sum_add(hash, rest.sum);
 }
 
+// throttle-8. One of the N replicas deletes an expired key, and it may work at twice the clients' pace
+// to make up for the time between two sweeps.
+static void earn_credit(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_store_write *write, bool has_ttl)
+{
+    if (write->record == NULL || (op->kind != GR_KEYOP_PUT && op->kind != GR_KEYOP_DELTA))
+        return;
+    if (has_ttl)
+        gr_throttle_credit(&node->throttle, GR_WORK_EXPIRY, 2 * GR_RECORD_COST / node->ring->n);
+    if (write->leftover > 0)
+        gr_throttle_credit(&node->throttle, GR_WORK_STRIP, UINT64_C(2) * GR_RECORD_COST);
+    if (node->hint_bytes > 0)
+        gr_throttle_credit(
+            &node->throttle, GR_WORK_HINTS, GR_RECORD_COST + gr_record_value_bytes(write->record));
+}
+
 void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_record *stored,
     const struct gr_record *before, const struct gr_record *after, const struct gr_record *incoming)
 {
@@ -313,6 +329,7 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
         write.row_count = changed_rows(node, op, incoming, &write.row);
     struct gr_wall end[2];
     index_expiry(node, before, after, end, &write);
+    earn_credit(node, op, &write, end[1].ms != 0);
     if (gone && before->count > 0)
         gr_probe(&node->probes, GR_PROBE_RECORD_GONE);
     if (after->count == 0 && left_after)

@@ -101,9 +101,8 @@ void gr_dump_page_timer(struct gr_node *node, struct gr_call *call)
         gr_unverified_hurry(node, reading->partition); // dump_page-4
         gr_timer_set(
             &node->timers, &call->timer, gr_instant_after(node->now, gr_span_ms(SCRUB_POLL_MS)));
-    } else if (GR_RULE(node, DUMP_UNTHROTTLED) && !gr_node_background(node, 1)) { // dump_page-3
-        gr_timer_set(&node->timers, &call->timer, gr_node_background_at(node, 1));
-    } else {
+    } else if (!GR_RULE(node, DUMP_UNTHROTTLED) ||
+               gr_work_begin(node, GR_WORK_BACKUP, &call->timer)) { // dump_page-3
         if (reading->state == WAITING)
             open_range(node, reading, true);
         gr_range_ask(node, &reading->range, PAGE_KEYS);
@@ -140,8 +139,9 @@ static void pay(struct gr_node *node, const struct gr_event *event)
     size_t bytes = 0;
     for (uint32_t i = 0; i < event->entry_count; i++)
         bytes += gr_record_value_bytes(&event->entry[i].record);
-    uint64_t slices = GR_MAX(event->entry_count / SLICE_KEYS, bytes / SLICE_BYTES);
-    gr_throttle_owe(&node->throttle, (uint32_t)slices);
+    uint64_t cost = GR_MAX(
+        event->entry_count * (GR_SLICE_BYTES / SLICE_KEYS), bytes / (SLICE_BYTES / GR_SLICE_BYTES));
+    gr_work_pay(node, GR_WORK_BACKUP, cost, bytes);
 }
 
 static void on_page(

@@ -266,15 +266,6 @@ static void scan_page(struct gr_node *node, struct gr_owed *owed)
                        });
 }
 
-// What the next page will take, if its hints are like the others (§6.5).
-static uint32_t page_slices(const struct gr_owed *owed)
-{
-    gr_assert(owed->count > 0);
-    uint64_t records = GR_MIN(owed->count, PAGE);
-    uint64_t bytes = owed->bytes / owed->count * records;
-    return gr_throttle_slices(records, GR_MIN(bytes, GR_HINT_PAGE_BYTES));
-}
-
 void gr_hint_timer(struct gr_node *node, struct gr_timer *timer)
 {
     struct gr_owed *owed = GR_CONTAINER(timer, struct gr_owed, timer);
@@ -283,9 +274,7 @@ void gr_hint_timer(struct gr_node *node, struct gr_timer *timer)
         return;
     if (node->store != GR_OK)
         deliver_soon(node, owed, RETRY_MS);
-    else if (!gr_node_background(node, page_slices(owed)))
-        gr_timer_set(&node->timers, timer, gr_node_background_at(node, page_slices(owed)));
-    else
+    else if (gr_work_admits(node, GR_WORK_HINTS, timer))
         scan_page(node, owed);
 }
 
@@ -488,6 +477,9 @@ static void deal_with(struct gr_node *node, struct gr_owed *owed, const struct g
     gr_assert(owed->sent > 0);
     uint32_t partition = gr_ring_partition(node->ring, hint->key.slot);
     bool owns = is_owed(node, owed, partition);
+    size_t bytes = gr_hint_bytes(hint);
+    gr_work_pay(
+        node, GR_WORK_HINTS, GR_MAX(bytes, GR_RECORD_COST), owns && is_up(node, owed) ? bytes : 0);
     owed->whole = owed->whole && node->store == GR_OK;
     if (!owns && node->store == GR_OK && GR_RULE(node, HINT_ASTRAY)) {
         reroute(node, owed, hint);

@@ -31,7 +31,7 @@
 
 enum { NOTES_MAX = 32, NOTE_BYTES = 400, NAMES_BYTES = 200 };
 // What taking over a partition costs, however little is in it: questions, answers and a sync.
-enum { PARTITION_MS = 5 };
+enum { PARTITION_MS = 5, SLICES_PER_S = 8192 };
 
 static const struct gr_facts *facts_of(const struct gr_server *server)
 {
@@ -250,7 +250,7 @@ static void estimate_time(const struct gr_server *server, struct gr_cluster_view
     uint64_t most = most_taken(view->now, view->next), moves = GR_MAX(view->placement.moves, 1u);
     uint64_t slices =
         most + gr_throttle_slices(view->keys * most / moves, view->bytes * most / moves);
-    view->seconds = 1 + GR_MAX(slices / pace->slice_rate_max, most * PARTITION_MS / 1000);
+    view->seconds = 1 + GR_MAX(slices / SLICES_PER_S, most * PARTITION_MS / 1000);
     view->seconds_busy = view->seconds + slices / pace->slice_rate_min;
 }
 
