@@ -67,6 +67,7 @@ static void build_nodes(struct sim *sim)
         host->config.page_rows = draw_page_rows(sim, turn);
         draw_write_sizes(sim, &host->config);
         host->config.read_batch_max = turn % 2 == 0 ? 2 : GR_MATCH_KEYS_MAX;
+        host->config.index_page_rows = turn % 3 == 0 ? 4 : 128;
         host->config.durability = sim->plan.durability;
         host->config.background.target = gr_span_ms(400); // the network's delays are no load
         if (sim->plan.slow && i % 2 == 0)

@@ -39,6 +39,8 @@ enum gr_call_flag {
     X(DUMP_PAGE, 0, 0, NULL, ignore, ignore, gr_dump_page_timer)                                   \
     /* The delivery of one hint to its owner. */                                                   \
     X(HINT, 0, ANSWER(ACK), on_hint_answer, gr_hint_on_link_down, ignore, gr_hint_failed)          \
+    /* The deletion of some expired keys. Its answers have ids of their own. */                    \
+    X(EXPIRE, GR_CALL_TRACKS, 0, NULL, gr_expire_on_link_down, ignore, gr_expire_timer)            \
     /* A command at its coordinator. */                                                            \
     X(EXECUTE, GR_CALL_PATIENT, 0, NULL, ignore, ignore, gr_execute_timer)                         \
     /* A command on its way to its coordinator. */                                                 \

@@ -249,6 +249,8 @@
     X(EQUAL_WEIGHTS, "equal-weights", "all classes of background work have the same priority")     \
     X(STRICT_PRIORITY, "strict-priority", "the most urgent class takes the whole allowance")       \
     X(NO_BASELINE, "no-baseline", "latency with another cause keeps the throttle at its minimum")  \
+    X(EXPIRY_UNBATCHED, "expiry-unbatched",                                                        \
+        "the owners are asked about each expired key separately")                                  \
     X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
     X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \

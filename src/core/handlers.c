@@ -66,7 +66,9 @@ static void on_answer(struct gr_node *node, uint16_t peer, const struct gr_messa
 {
     struct gr_map_node *link = gr_map_first(&node->calls, message->id);
     if (link == NULL) {
-        if (message->type != GR_MSG_RESULT && message->type != GR_MSG_DUMPED)
+        if (message->type == GR_MSG_STATE)
+            (void)gr_expire_on_answer(node, peer, message);
+        else if (message->type == GR_MSG_PAGE)
             on_exchange_answer(node, peer, message);
         return;
     }
@@ -99,6 +101,12 @@ static void on_covered(struct gr_node *node, uint16_t peer, const struct gr_mess
 {
     if (!gr_leave_on_covered(node, peer, message))
         gr_compare_on_message(node, peer, message);
+}
+
+static void on_matched(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+{
+    if (!gr_expire_on_answer(node, peer, message))
+        gr_get_batch_on_matched(node, peer, message);
 }
 
 static void on_verify(struct gr_node *node, uint16_t peer, const struct gr_message *message)

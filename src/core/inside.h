@@ -76,6 +76,7 @@ struct gr_partition {
 enum gr_timer_kind {
     GR_TIMER_CALL,
     GR_TIMER_SWEEP,
+    GR_TIMER_EXPIRY,
     GR_TIMER_HINTS,
     GR_TIMER_SCRUB,
     GR_TIMER_COMPARE,
@@ -110,7 +111,25 @@ struct gr_horizon {
     struct gr_timer timer;
 };
 
-enum gr_sweep_phase { GR_SWEEP_IDLE, GR_SWEEP_DUE, GR_SWEEP_LEFTOVER };
+// A page of an index, without records.
+struct gr_index_page {
+    struct gr_arena arena;
+    struct gr_entry *entry;
+    uint32_t count;
+};
+
+// The stripping of leftover contexts (repair/sweep.c).
+struct gr_sweep {
+    struct gr_timer timer;
+    struct gr_index_page page;
+    uint32_t next;      // entry of the page
+    uint32_t pending;   // key operations in flight, or the read of the page
+    uint32_t partition; // that was chosen last
+    uint32_t left;      // partitions that this sweep has yet to visit
+    bool is_open;       // `partition` is being swept,
+    bool has_more;      // and has another page
+    bool is_wanted;     // the next sweep follows without a pause
+};
 
 // The record cache (replica/cache.c).
 struct gr_cache {
@@ -226,20 +245,10 @@ struct gr_node {
     uint32_t called; // chapters, by the kind of their timer, a bit each
     bool begun;      // what was loaded has been looked at
     struct gr_throttle throttle;
-    struct gr_timer sweep_timer;
-    enum gr_sweep_phase sweep_phase;
-    bool sweep_full;                  // the page was full: there may be more
-    struct gr_arena sweep_arena;      // of the page's entries,
-    struct gr_entry *sweep_entry;     // without records
-    uint32_t sweep_count, sweep_next; // how many there are, and which is next
-    struct gr_instant sweep_due_at;   // when the index of minutes is read again
-    uint64_t sweep_ticket;            // of the SCAN under way, or 0
-    uint32_t sweep_pending;           // keyops that the sweep waits for
-    uint32_t sweep_partition;         // whose left-over contexts are next, and
-    uint32_t sweep_left;              // how many partitions this round has still to look at
-    struct gr_pace pace;              // of what exchanges give and take
-    struct gr_stamps *stamps;         // NULL until a client asks for a bounded read
-    bool serves_bounded;              // a client or a peer has
+    struct gr_sweep sweep;
+    struct gr_pace pace;      // of what exchanges give and take
+    struct gr_stamps *stamps; // NULL until a client asks for a bounded read
+    bool serves_bounded;      // a client or a peer has
     struct gr_board *board;
     struct gr_repair *repair;
     struct gr_handover *handover;

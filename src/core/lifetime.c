@@ -27,6 +27,7 @@ struct gr_node_config gr_node_config_default(void)
         .write_elements = GR_WRITE_ELEMENTS,
         .rank_block_rows = 256,
         .read_batch_max = GR_MATCH_KEYS_MAX,
+        .index_page_rows = 2048,
         .exchange_interval = gr_span_ms(10000),
         .exchange_grace = gr_span_ms(10000),
         .lag_interval = gr_span_ms(1000),
@@ -81,7 +82,7 @@ struct gr_node *gr_node_new(const struct gr_node_config *config)
     gr_holder_init(node);
     gr_site_on_ring(node);
     gr_throttle_init(&node->throttle, &config->background, config->canary);
-    node->sweep_timer.kind = GR_TIMER_SWEEP;
+    node->sweep.timer.kind = GR_TIMER_SWEEP;
     node->reach_timer.kind = GR_TIMER_REACH;
     node->collector.timer.kind = GR_TIMER_GARBAGE;
     node->pending_timer.kind = GR_TIMER_PENDING;
@@ -139,7 +140,7 @@ void gr_node_free(struct gr_node *node)
     gr_map_deinit(&node->calls);
     gr_timers_deinit(&node->timers);
     gr_arena_deinit(&node->scratch);
-    gr_arena_deinit(&node->sweep_arena);
+    gr_arena_deinit(&node->sweep.page.arena);
     gr_arena_deinit(&node->collector.arena);
     gr_holder_deinit(node);
     gr_assert(node->memory == 0);

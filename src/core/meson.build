@@ -63,6 +63,7 @@ gr_core_sources = files(
     'repair/copy.c',
     'repair/exchange.c',
     'repair/expire.c',
+    'repair/expire_scan.c',
     'repair/garbage.c',
     'repair/job.c',
     'repair/lag.c',

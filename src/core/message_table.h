@@ -100,7 +100,7 @@
        counts as a READ without values, with the id `id` + 1 + i. */                               \
     X(MATCH, 35, "match", 6, gr_replica_on_match, match, NONE)                                     \
     /* hash: bit i is set if key i has its fingerprint. */                                         \
-    X(MATCHED, 36, "matched", 6, gr_get_batch_on_matched, matched, NONE)                           \
+    X(MATCHED, 36, "matched", 6, on_matched, matched, NONE)                                        \
     /* Asks for the clocks of the sender's partitions: ring, hash (of its own). `id` is the        \
        time of the poll. */                                                                        \
     X(POLL, 37, "poll", 6, gr_lag_on_message, poll, NONE)                                          \

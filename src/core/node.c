@@ -184,6 +184,9 @@ static void on_timer(struct gr_node *node, struct gr_timer *timer)
     case GR_TIMER_SWEEP:
         gr_sweep_timer(node);
         break;
+    case GR_TIMER_EXPIRY:
+        gr_expire_scan_timer(node);
+        break;
     case GR_TIMER_HINTS:
         gr_hint_timer(node, timer);
         break;
@@ -314,8 +317,7 @@ static void take(struct gr_node *node, const struct gr_event *event)
         break;
     case GR_EVENT_SCAN_DONE:
         gr_assert(event->number <= node->writes);
-        if (!gr_sweep_on_done(node, event) && !gr_page_on_done(node, event) &&
-            !gr_hint_on_done(node, event))
+        if (!gr_page_on_done(node, event) && !gr_hint_on_done(node, event))
             gr_unreachable("a scan's ticket is known until it is answered");
         break;
     case GR_EVENT_APPLIED:

@@ -69,6 +69,7 @@ struct gr_node_config {
     uint32_t write_elements;     // of a key, that a transaction changes in one write
     uint32_t rank_block_rows;    // of a counted block (replica/paged/ranks.c)
     uint32_t read_batch_max;     // reads that share a message, up to GR_MATCH_KEYS_MAX; 0: none do
+    uint32_t index_page_rows;    // that background work reads from an index at once; at least 4
     uint64_t hint_bytes_max;     // of hints kept for others; over it this node does not stand in
     struct gr_span queue_wait_max; // a request that waited longer before its step: BUSY (node-5)
     struct gr_throttle_config background;
@@ -452,8 +453,10 @@ struct gr_node_stats {
     uint64_t keys_offered, keys_taken; // by this node as the one that began, and as the other
     uint64_t passes;                   // partitions read whole
     uint64_t hints_kept, hints_delivered, hints_refused;
-    uint64_t late;                         // requests refused because they had waited too long
-    uint64_t background_slices;            // of background work that were begun
+    uint64_t expired;           // keys whose deletion this node has issued
+    struct gr_span expiry_lag;  // how long the oldest row of the expiry index has been due
+    uint64_t late;              // requests refused because they had waited too long
+    uint64_t background_slices; // of background work that were begun
     uint64_t work_slices[GR_WORK_CLASSES]; // the same, by class
     uint64_t background_bytes;             // that count against the bandwidth limit
     uint32_t background_rate;              // slices per second that may begin now

@@ -38,7 +38,7 @@
 //          scan, count, ack c1 ok [durable]|ERROR, state c1 RECORD|ERROR,
 //          draw #7 foo [plain delete bytes= context=]
 //          drawn c1 foo 1:2|ERROR [context= above=]
-//          page c1 ..., counted c1 5
+//          page c1 ..., counted c1 5, matched c1 bits=5, state c1 RECORD nth=2 (key of a match)
 //                                        a peer says; `hybrid=`, `within=`, `to=`: of the frame;
 //                                        `waited=`: in the host
 //          probe .. joined               of anti-entropy: see entropy.c
@@ -81,8 +81,8 @@ struct player {
     int64_t skew_ms;
     bool show_sweep, show_pings;
     bool pinged[GR_MEMBERS_MAX]; // and not answered yet
-    uint64_t sweep_ticket;       // of a scan of housekeeping that is answered at once with nothing
-    bool sweep_asked;
+    uint64_t sweep_ticket[4];    // of scans of housekeeping that are answered at once with nothing
+    size_t sweeps_asked;
     uint64_t sequence[GR_MEMBERS_MAX];
     struct gr_message last;
     uint16_t last_peer;
@@ -97,8 +97,8 @@ static void emit(void *host, const struct gr_effect *effect)
     bool sweeps = effect->type == GR_EFFECT_SCAN && effect->scan != GR_SCAN_RECORDS &&
                   effect->scan != GR_SCAN_HINTS;
     if (sweeps && !player->show_sweep) {
-        player->sweep_asked = true;
-        player->sweep_ticket = effect->ticket;
+        gr_assert(player->sweeps_asked < GR_COUNT(player->sweep_ticket));
+        player->sweep_ticket[player->sweeps_asked++] = effect->ticket;
         return;
     }
     const struct gr_message *m = effect->type == GR_EFFECT_SEND ? effect->message : NULL;
@@ -115,9 +115,9 @@ static void step(struct player *player, struct gr_event event)
     event.now = player->now;
     event.wall.ms = SCRIPT_WALL_MS + player->now.ns / 1000000 + player->skew_ms;
     gr_node_step(player->node, &event, &sink);
-    while (player->sweep_asked) {
-        player->sweep_asked = false;
-        struct gr_event page = {.type = GR_EVENT_SCAN_DONE, .ticket = player->sweep_ticket};
+    while (player->sweeps_asked > 0) {
+        struct gr_event page = {
+            .type = GR_EVENT_SCAN_DONE, .ticket = player->sweep_ticket[--player->sweeps_asked]};
         page.now = event.now;
         page.wall = event.wall;
         gr_node_step(player->node, &page, &sink);
@@ -201,6 +201,7 @@ static void on_ring(struct player *player, const struct line *line, enum gr_cana
     config.cache_value_max = (size_t)number_or(player, line, "remembers", "0");
     config.cache_keys_percent = 0; // so that the script decides what a read finds
     config.read_batch_max = 0;     // test/unit/get_batch_test.c has batches
+    config.index_page_rows = 128;
     config.exchange_interval = gr_span_ms(number_or(player, line, "exchange", "0"));
     config.exchange_grace = gr_span_ms(number_or(player, line, "grace", "1000"));
     config.scrub_interval = gr_span_ms(number_or(player, line, "scrub", "86400000"));
@@ -411,7 +412,8 @@ static void on_peer(struct player *player, const struct line *line)
         words->wrong = "a peer does not say this";
         return;
     }
-    m.id = words_name(words, &words->calls, word(line, 3));
+    m.id =
+        words_name(words, &words->calls, word(line, 3)) + (uint64_t)number_of(player, line, "nth");
     m.run = 1000u + peer;
     m.to = (uint64_t)words_number(words, words_option(line, "to", SCRIPT_RUN));
     m.sequence = ++player->sequence[peer];
@@ -420,6 +422,8 @@ static void on_peer(struct player *player, const struct line *line)
     m.deadline_ms = (uint32_t)words_number(words, words_option(line, "within", "1000"));
     if (entropy_has(m.type)) {
         entropy_read(words, line, gr_node_config(player->node)->self, peer, &m);
+    } else if (m.type == GR_MSG_MATCHED) {
+        m.hash = (uint64_t)number_of(player, line, "bits");
     } else if (puts_read(words, line, &m) || commands_read(words, line, peer, &m)) {
         ; // of a put or a command
     } else if (m.type == GR_MSG_ACK || m.type == GR_MSG_STATE || m.type == GR_MSG_PAGE ||

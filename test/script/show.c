@@ -90,6 +90,13 @@ static void show_message(struct text *text, struct words *words, const struct gr
             text_add(text, " p%d", m->partition_list[i]);
         return;
     }
+    if (m->type == GR_MSG_MATCH) {
+        for (uint32_t i = 0; i < m->hash_count; i++) {
+            text_add(text, " ");
+            text_bytes(text, m->key_list[i].key);
+        }
+        return;
+    }
     if (m->type == GR_MSG_SCAN) {
         text_add(text, " p%u from=", m->partition);
         text_cursor(text, words, m->cursor);

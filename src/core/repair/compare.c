@@ -574,6 +574,7 @@ void gr_repair_init(struct gr_node *node)
         .exchange = {.timer.kind = GR_TIMER_EXCHANGE}, .offers_timer.kind = GR_TIMER_OFFERS};
     gr_serve_members(node, 0, node->member_capacity);
     gr_scrub_init(node);
+    gr_expire_scan_init(node);
     begin(node);
 }
 
@@ -582,6 +583,8 @@ void gr_repair_deinit(struct gr_node *node)
     gr_timer_stop(&node->timers, &node->repair->compare.timer);
     forget(&node->repair->compare);
     gr_scrub_deinit(node);
+    gr_timer_stop(&node->timers, &node->repair->expiry.timer);
+    gr_arena_deinit(&node->repair->expiry.page.arena);
     gr_exchange_deinit(node);
     gr_serve_deinit(node);
     gr_assert(node->keyop_count == 0); // nobody else has any

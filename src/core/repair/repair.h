@@ -245,19 +245,40 @@ void gr_job_ended(struct gr_node *node, uint16_t peer, uint32_t partition, enum 
 
 void gr_sweep_init(struct gr_node *node);
 void gr_sweep_timer(struct gr_node *node);
-// False if the ticket is not of this file.
-bool gr_sweep_on_done(struct gr_node *node, const struct gr_event *event);
-// One of the keys of its page is done with.
-void gr_sweep_on_keyop(struct gr_node *node);
+// Replaces the page with a copy of the keys and times of these entries.
+void gr_index_page_keep(struct gr_index_page *page, const struct gr_entry *entry, uint32_t count);
+
+// ---- expire_scan.c --------------------------------------------------------------------------
+
+struct gr_expire_scan {
+    struct gr_timer timer;
+    struct gr_index_page page;
+    uint32_t next;         // entry of the page
+    uint32_t in_flight;    // rows in the batches of expire.c
+    struct gr_wall until;  // where this pass ends
+    struct gr_wall oldest; // no earlier row was there when this pass began; 0: unknown
+    bool is_open, is_reading, has_more;
+};
+
+void gr_expire_scan_init(struct gr_node *node);
+void gr_expire_scan_timer(struct gr_node *node);
+// How long the oldest row of the index has been due.
+struct gr_span gr_expire_scan_lag(const struct gr_node *node);
 
 // ---- expire.c -------------------------------------------------------------------------------
 
-// What was due then may go now.
-struct gr_wall gr_expire_until(const struct gr_node *node);
-// It is this node that ends the key now.
-bool gr_expire_is_ours(const struct gr_node *node, const struct gr_entry *entry);
-// Ends a key of the sweep's page, if all owners agree; gr_sweep_on_keyop is told when that is done.
-void gr_expire_start(struct gr_node *node, uint32_t index);
+// Deletes the keys of these index rows if all owners agree. The rows belong to one partition, and are
+// copied. The timer of the scan fires when the batch has ended.
+void gr_expire_start(struct gr_node *node, const struct gr_entry *row, uint32_t count);
+// Takes a MATCHED or a STATE. Returns false if its id belongs to no batch.
+bool gr_expire_on_answer(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+void gr_expire_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
+void gr_expire_timer(struct gr_node *node, struct gr_call *call);
+
+static inline struct gr_wall gr_wall_ago(const struct gr_node *node, struct gr_span span)
+{
+    return (struct gr_wall){node->wall.ms - span.ns / 1000000};
+}
 
 // ---- lag.c ----------------------------------------------------------------------------------
 
@@ -294,6 +315,7 @@ struct gr_repair {
     struct gr_compare compare;
     struct gr_exchange exchange;
     struct gr_lag lag;
+    struct gr_expire_scan expiry;
     struct gr_served **served; // by member, each owned
     struct gr_list offers;     // keyops of keys that were offered and wait for a slice
     struct gr_timer offers_timer;

@@ -9,12 +9,6 @@
 // Owns: p->awaited. Limits: one entry per actor.
 #include "core/replica/replica.h"
 
-// The partition whose left-over contexts are being looked at.
-uint32_t gr_leftover_present(const struct gr_node *node)
-{
-    return (node->sweep_partition - 1) % node->ring->partitions;
-}
-
 static void await(struct gr_partition *p, const struct gr_context *left)
 {
     if (gr_context_empty(left))
@@ -45,14 +39,15 @@ void gr_leftover_await(struct gr_partition *p, const struct gr_record *stored)
 void gr_leftover_soon(struct gr_node *node, struct gr_partition *p)
 {
     p->strippable = true;
-    if (node->sweep_phase == GR_SWEEP_IDLE)
-        gr_timer_set(&node->timers, &node->sweep_timer, node->now);
+    node->sweep.is_wanted = true;
+    if (!node->sweep.is_open)
+        gr_timer_set(&node->timers, &node->sweep.timer, node->now);
 }
 
 bool gr_leftover_strips(const struct gr_node *node, uint32_t partition)
 {
     gr_assert(partition < node->ring->partitions);
-    bool now = node->sweep_phase == GR_SWEEP_LEFTOVER && gr_leftover_present(node) == partition;
+    bool now = node->sweep.is_open && node->sweep.partition == partition;
     return (now || node->partition[partition].strippable) && !node->low_space; // sweep-4
 }
 

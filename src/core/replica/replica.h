@@ -183,7 +183,7 @@ struct gr_keyop {
     struct gr_scope scope; // what it reads of the key: all, unless who makes it says less
     bool bare;             // READ: values are not wanted
     bool bounded;          // READ: the peer wants to know how recent the state is
-    bool repairs;          // READ: for `peer`, which is behind (absence.c)
+    bool repairs;          // READ: for read repair or expiry, not for a client
     bool durable;          // PUT, DELTA, HINT: acknowledged once it is durable, whatever the mode
     bool told;             // it was acknowledged when it was applied; its arena is empty
     struct gr_draw draw;   // PUT; what it points to is borrowed as long as it is wanted
@@ -552,8 +552,6 @@ void gr_horizon_init(struct gr_node *node);
 
 // ---- leftover.c -----------------------------------------------------------------------------
 
-// The partition whose left-over contexts are being looked at.
-uint32_t gr_leftover_present(const struct gr_node *node);
 // What was written to the partition may keep a context.
 void gr_leftover_await(struct gr_partition *partition, const struct gr_record *stored);
 // Left-over contexts of the partition may go, all at once.

@@ -1,0 +1,156 @@
+// Finds expired keys in the expiry index, and passes them to expire.c in batches (§4.4).
+//
+// The index is ordered by minute and then by slot, so neighboring rows belong to one partition.
+//
+//   expire_scan-1  A pass starts `expire_rest` after the previous one has ended. It ends at the time
+//       that was expired when it started. A row that stays is visited again by the next pass.
+//   expire_scan-2  The next page is read while the keys of the previous one are in flight.
+//   expire_scan-3  At most a quarter of a page is in flight. While writes have earned credit
+//       (throttle-8), four pages are. Expiry then competes with pipelining clients on equal terms.
+//   expire_scan-4  The first owner that is up takes a row (expire-2). The others skip it.
+//
+// Owns: one page of keys. Limits: index_page_rows keys in a page.
+#include "core/repair/repair.h"
+
+enum { MINUTE_MS = 60 * 1000 };
+
+static struct gr_expire_scan *scan_of(const struct gr_node *node)
+{
+    return &node->repair->expiry;
+}
+
+// expire-1. Any member of the ring may own an expired key.
+static struct gr_wall pass_end(const struct gr_node *node)
+{
+    if (node->unsure)
+        return (struct gr_wall){0};
+    for (uint16_t m = 0; m < node->ring->member_count && GR_RULE(node, REAP_ALONE); m++)
+        if (!node->ring->member[m].out && !node->ring->member[m].gone && !gr_node_peer_up(node, m))
+            return gr_wall_ago(node, node->config.expire_patience);
+    return gr_wall_ago(node, node->config.expire_rest);
+}
+
+static uint32_t partition_of(const struct gr_node *node, const struct gr_entry *entry)
+{
+    return gr_ring_partition(node->ring, entry->key.slot);
+}
+
+// expire_scan-4. A node that does not vote comes last. It still removes its own early rows (write-2).
+static bool is_own_turn(const struct gr_node *node, const struct gr_entry *entry)
+{
+    struct gr_preference list = gr_holder_list(node, partition_of(node, entry));
+    int64_t rank = 0;
+    uint8_t i = 0;
+    for (; i < list.n && list.voter[i] != node->config.self; i++)
+        rank += gr_node_peer_up(node, list.voter[i]);
+    rank = i == list.n ? list.n : rank;
+    return rank == 0 ||
+           entry->due.ms + rank * MINUTE_MS <= gr_wall_ago(node, node->config.expire_rest).ms;
+}
+
+static void on_page(struct gr_node *node, const struct gr_page *page, const struct gr_event *event)
+{
+    (void)page;
+    struct gr_expire_scan *scan = scan_of(node);
+    gr_assert(scan->is_reading && scan->next == scan->page.count);
+    uint32_t count = event->status == GR_OK ? event->entry_count : 0;
+    if (scan->page.count == 0 && event->status == GR_OK) // the first page
+        scan->oldest.ms =
+            count > 0 ? event->entry[0].due.ms : GR_MAX(scan->oldest.ms, scan->until.ms);
+    scan->is_reading = false;
+    scan->has_more = count >= node->config.index_page_rows;
+    scan->next = 0;
+    gr_index_page_keep(&scan->page, event->entry, count);
+    gr_work_pay(node, GR_WORK_EXPIRY, (uint64_t)count * GR_SCAN_COST, 0);
+    gr_timer_set(&node->timers, &scan->timer, node->now);
+}
+
+static void read_page(struct gr_node *node)
+{
+    struct gr_expire_scan *scan = scan_of(node);
+    struct gr_effect effect = {
+        .scan = GR_SCAN_DUE, .limit = node->config.index_page_rows, .wall = scan->until};
+    if (scan->page.count > 0) {
+        effect.key = scan->page.entry[scan->page.count - 1].key;
+        effect.due = scan->page.entry[scan->page.count - 1].due;
+    }
+    scan->is_reading = true;
+    (void)gr_page_ask(node, &(struct gr_page){.on_read = on_page}, &effect);
+}
+
+// expire_scan-3.
+static bool has_room(const struct gr_node *node)
+{
+    uint32_t rows = node->config.index_page_rows, in_flight = scan_of(node)->in_flight;
+    uint32_t window = node->throttle.credit[GR_WORK_EXPIRY] > 0 ? 4 * rows : rows / 4;
+    return in_flight == 0 || (in_flight < GR_MIN(window, node->config.calls_max / 4) &&
+                                 node->memory < node->config.memory_max / 2);
+}
+
+// The rows from the next one on that have its minute and its partition.
+static uint32_t batch_size(const struct gr_node *node)
+{
+    const struct gr_expire_scan *scan = scan_of(node);
+    const struct gr_entry *first = &scan->page.entry[scan->next];
+    uint32_t count = 1, most = GR_MIN(scan->page.count - scan->next, GR_MATCH_KEYS_MAX);
+    while (count < most && first[count].due.ms == first->due.ms &&
+           partition_of(node, &first[count]) == partition_of(node, first) &&
+           GR_RULE(node, EXPIRY_UNBATCHED))
+        count++;
+    return count;
+}
+
+// False: the rest of the page waits for the throttle, or for batches to end.
+static bool start_batches(struct gr_node *node)
+{
+    struct gr_expire_scan *scan = scan_of(node);
+    for (uint32_t count; scan->next < scan->page.count; scan->next += count) {
+        const struct gr_entry *first = &scan->page.entry[scan->next];
+        count = batch_size(node);
+        if (node->store != GR_OK || !is_own_turn(node, first))
+            continue;
+        if (!has_room(node) || !gr_work_admits(node, GR_WORK_EXPIRY, &scan->timer))
+            return false;
+        gr_work_pay(node, GR_WORK_EXPIRY, (uint64_t)count * GR_RECORD_COST, 0);
+        gr_expire_start(node, first, count);
+    }
+    return true;
+}
+
+void gr_expire_scan_timer(struct gr_node *node)
+{
+    struct gr_expire_scan *scan = scan_of(node);
+    if (scan->is_reading)
+        return;
+    if (!scan->is_open) { // expire_scan-1
+        scan->is_open = scan->has_more = true;
+        scan->next = scan->page.count = 0;
+        scan->until = pass_end(node);
+        if (scan->oldest.ms == 0 && !node->unsure)
+            scan->oldest = node->wall;
+    }
+    if (!start_batches(node))
+        return;
+    if (scan->has_more && node->store == GR_OK) {
+        if (gr_work_begin(node, GR_WORK_EXPIRY, &scan->timer))
+            read_page(node); // expire_scan-2
+    } else if (scan->in_flight == 0) {
+        scan->is_open = false;
+        gr_timer_set(
+            &node->timers, &scan->timer, gr_instant_after(node->now, node->config.expire_rest));
+    }
+}
+
+struct gr_span gr_expire_scan_lag(const struct gr_node *node)
+{
+    int64_t oldest_ms = scan_of(node)->oldest.ms;
+    int64_t lag_ms = gr_wall_ago(node, node->config.expire_rest).ms - oldest_ms;
+    return gr_span_ms(oldest_ms == 0 ? 0 : GR_MAX(lag_ms, 0));
+}
+
+void gr_expire_scan_init(struct gr_node *node)
+{
+    struct gr_timer *timer = &scan_of(node)->timer;
+    timer->kind = GR_TIMER_EXPIRY;
+    gr_timer_set(&node->timers, timer, node->sweep.timer.at); // which differs among the nodes
+}
