@@ -33,11 +33,11 @@
 //
 // hint_read.c serves stored hints to gets.
 //
-// Owns: node->owed, and one call for each hint in flight. Limits: PAGE hints in flight per owner;
+// Owns: node->owed, and one call for each hint in flight. Limits: one page in flight per owner;
 // hint_bytes_max bytes of stored hints.
 #include "core/request/coordinate.h"
 
-enum { PAGE = 32, RETRY_MS = 1000, SPREAD_MS = 200, ROW_BYTES = 64 };
+enum { PAGE_HINTS_MIN = 32, RETRY_MS = 1000, SPREAD_MS = 200, ROW_BYTES = 64 };
 
 // One hint on its way to its owner.
 struct delivery {
@@ -249,6 +249,17 @@ enum gr_err gr_hint_keep(struct gr_node *node, const struct gr_message *delta,
 
 // ---- delivering ----------------------------------------------------------------------------
 
+// A page has about GR_PAGE_BYTES, so that requests on the link do not wait long behind it. Its calls
+// leave most of calls_max to clients.
+static uint32_t page_hints(const struct gr_node *node, const struct gr_owed *owed)
+{
+    gr_assert(owed->count > 0);
+    uint32_t free_calls = node->config.calls_max - GR_MIN(node->call_count, node->config.calls_max);
+    uint32_t most = GR_MIN(node->config.index_page_rows / 4, free_calls / 32);
+    uint64_t fitting = GR_PAGE_BYTES / GR_MAX(owed->bytes / owed->count, ROW_BYTES) + 1;
+    return (uint32_t)GR_MIN(fitting, GR_MAX(most, PAGE_HINTS_MIN));
+}
+
 static void scan_page(struct gr_node *node, struct gr_owed *owed)
 {
     gr_assert(owed->ticket == 0 && owed->sent == 0); // hint-5
@@ -262,7 +273,7 @@ static void scan_page(struct gr_node *node, struct gr_owed *owed)
                            .ticket = owed->ticket,
                            .owner = owed->owner,
                            .cursor = owed->cursor,
-                           .limit = PAGE,
+                           .limit = page_hints(node, owed),
                        });
 }
 
