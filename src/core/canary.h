@@ -251,6 +251,11 @@
     X(NO_BASELINE, "no-baseline", "latency with another cause keeps the throttle at its minimum")  \
     X(EXPIRY_UNBATCHED, "expiry-unbatched",                                                        \
         "the owners are asked about each expired key separately")                                  \
+    X(RISK_IGNORED, "risk-ignored", "a partition with one copy has no priority")                   \
+    X(EXCHANGES_UNBOUNDED, "exchanges-unbounded", "exchanges have no memory budget")               \
+    X(NO_WINDOW, "no-window", "any amount of bulk data may be in flight on a link")                \
+    X(ONE_EXCHANGE, "one-exchange", "a peer is in one exchange at a time")                         \
+    X(UNHURRIED, "unhurried", "a peer that returns waits for the next regular comparison")         \
     X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
     X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \

@@ -55,12 +55,6 @@ const struct gr_call_handlers gr_call_handlers[] = {GR_CALL_TABLE(CALL)};
 
 // ---- messages --------------------------------------------------------------------------------
 
-static void on_exchange_answer(
-    struct gr_node *node, uint16_t peer, const struct gr_message *message)
-{
-    (void)gr_exchange_on_message(node, peer, message);
-}
-
 // An exchange is not a call, but it also receives pages.
 static void on_answer(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
@@ -69,7 +63,7 @@ static void on_answer(struct gr_node *node, uint16_t peer, const struct gr_messa
         if (message->type == GR_MSG_STATE)
             (void)gr_expire_on_answer(node, peer, message);
         else if (message->type == GR_MSG_PAGE)
-            on_exchange_answer(node, peer, message);
+            gr_exchange_on_message(node, peer, message);
         return;
     }
     struct gr_call *call = GR_CONTAINER(link, struct gr_call, by_id);

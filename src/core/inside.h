@@ -81,7 +81,9 @@ enum gr_timer_kind {
     GR_TIMER_SCRUB,
     GR_TIMER_COMPARE,
     GR_TIMER_EXCHANGE,
-    GR_TIMER_OFFERS,
+    GR_TIMER_SCHEDULE,
+    GR_TIMER_RESUME,
+    GR_TIMER_SERVE,
     GR_TIMER_JOB,
     GR_TIMER_TRANSFER,
     GR_TIMER_LEAVE,
@@ -202,7 +204,7 @@ struct gr_node {
     struct gr_partition *partition;
     struct gr_peer *peer;       // by member
     struct gr_holding *holding; // likewise: what each has said that it holds; the own one is unused
-    uint16_t member_capacity;   // of these two, and of repair->served
+    uint16_t member_capacity;   // of these two, and of repair->partner
     uint64_t bare_in;           // the last ring in which, in this run, nothing was held; 0: none
     uint64_t holds_number;      // of the last WRITE that changed what is held here, not told yet; 0
     struct gr_map calls, latches, keyops, pages, hint_reads;

@@ -91,7 +91,7 @@ struct gr_node *gr_node_new(const struct gr_node_config *config)
     gr_board_init(node);
     gr_repair_init(node);
     gr_handover_init(node);
-    gr_compare_wants(node, gr_job_next);
+    gr_schedule_add_source(node, gr_job_next);
     gr_lag_init(node);
     begin_trees(node);
     for (uint32_t p = 0; config->blank && config->cache_keys_percent > 0 && p < ring->partitions;

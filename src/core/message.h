@@ -11,6 +11,7 @@
 // programs cannot read begins only when gr_node_config.spoken is the version that brought it.
 enum { GR_SPOKEN_OLDEST = 6, GR_SPOKEN_NEWEST = 7 };
 enum { GR_SPOKEN_LARGE_KEYS = 7 }; // page tables in reads, bounds, generations and wide writes
+enum { GR_SPOKEN_PARALLEL_EXCHANGES = 7 }; // several with one peer, and END
 
 enum { GR_MATCH_KEYS_MAX = 64 };
 

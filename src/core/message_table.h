@@ -58,22 +58,22 @@
     /* Begins an exchange: partition, doubtful, lacking, passed. */                                \
     X(BEGIN, 17, "begin", 6, gr_serve_on_message, begin, NONE)                                     \
     /* status, doubtful, lacking, passed, one clock, sum list (the branches). */                   \
-    X(BEGUN, 18, "begun", 6, on_exchange_answer, begun, STATUS)                                    \
+    X(BEGUN, 18, "begun", 6, gr_exchange_on_message, begun, STATUS)                                \
     /* Asks for the leaves of some branches: branches. */                                          \
     X(BRANCH, 19, "branch", 6, gr_serve_on_message, branch, NONE)                                  \
     /* status, sum list: the leaves of those branches, in order. */                                \
-    X(LEAVES, 20, "leaves", 6, on_exchange_answer, leaves, STATUS)                                 \
+    X(LEAVES, 20, "leaves", 6, gr_exchange_on_message, leaves, STATUS)                             \
     /* Asks for one page of some leaves: cursor, cursor_end, limit. Answered with PAGE. */         \
     X(RANGE, 21, "range", 6, gr_serve_on_message, range, NONE)                                     \
     /* The sender's state of a key: index, verified, key, record (filled, with values). */         \
     X(OFFER, 22, "offer", 6, gr_serve_on_message, offer, KEY)                                      \
     /* status, index, verified, record (filled). The siblings that the offer brought are bare. */  \
-    X(OFFERED, 23, "offered", 6, on_exchange_answer, offer, STATUS)                                \
+    X(OFFERED, 23, "offered", 6, gr_exchange_on_message, offer, STATUS)                            \
     /* The receiver has all that the sender had seen: partition, one clock. Answered with          \
        JOINED, or with a PAGE of keys that must be offered before JOIN is repeated. */             \
     X(JOIN, 24, "join", 6, gr_serve_on_message, join, NONE)                                        \
     /* status. */                                                                                  \
-    X(JOINED, 25, "joined", 6, on_exchange_answer, nothing, STATUS)                                \
+    X(JOINED, 25, "joined", 6, gr_exchange_on_message, nothing, STATUS)                            \
     /* key, member; not answered. That member has a value that the receiver lacks. The receiver    \
        verifies its store, and sends REPAIR to the member if the value was deleted. If the         \
        member is the receiver, its state of the key is disputed (unverified-3). */                 \
@@ -111,11 +111,13 @@
     X(PART, 39, "part", 6, gr_serve_on_message, part, KEY)                                         \
     /* Like OFFERED. For the page table it has the head and hash_list, and for the head no         \
        record. */                                                                                  \
-    X(PARTED, 40, "parted", 6, on_exchange_answer, part, STATUS)                                   \
+    X(PARTED, 40, "parted", 6, gr_exchange_on_message, part, STATUS)                               \
     /* Asks for one verified page with values, for a backup: partition, cursor. */                 \
     X(DUMP, 41, "dump", 6, gr_dump_page_start, scan, NONE)                                         \
     /* Like PAGE. */                                                                               \
-    X(DUMPED, 42, "dumped", 6, on_answer, page, STATUS)
+    X(DUMPED, 42, "dumped", 6, on_answer, page, STATUS)                                            \
+    /* The sender's exchange has ended without a JOINED. Not answered. */                          \
+    X(END, 43, "end", 7, gr_serve_on_message, nothing, NONE)
 // clang-format on
 
 #define GR_MESSAGE_TYPE(symbol, number, ...) GR_MSG_##symbol = (number),

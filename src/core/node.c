@@ -140,15 +140,13 @@ static void on_link(struct gr_node *node, uint16_t peer, bool up, uint64_t run)
         gr_board_anew(node, peer);
     if (up)
         gr_peer_link(&node->peer[peer], run);
-    gr_exchange_on_link(node, peer, up);
-    gr_serve_on_link_down(node, peer);
+    gr_repair_on_link(node, peer, up);
     if (up) {
         gr_hint_on_link(node, peer);
         gr_ownerless_on_return(node, peer);
         gr_transfer_soon(node);
         return;
     }
-    gr_compare_on_link_down(node, peer);
     gr_leave_on_link_down(node, peer);
     tell_calls(node, peer, call_link_down); // they need not wait for their timers
 }
@@ -195,12 +193,18 @@ static void on_timer(struct gr_node *node, struct gr_timer *timer)
         gr_scrub_timer(node);
         break;
     case GR_TIMER_COMPARE:
-        gr_compare_timer(node);
+        gr_compare_timer(node, GR_CONTAINER(timer, struct gr_compare, timer));
         break;
     case GR_TIMER_EXCHANGE:
-        gr_exchange_timer(node);
+        gr_exchange_timer(node, GR_CONTAINER(timer, struct gr_exchange, timer));
         break;
-    case GR_TIMER_OFFERS:
+    case GR_TIMER_SCHEDULE:
+        gr_schedule_timer(node);
+        break;
+    case GR_TIMER_RESUME:
+        gr_schedule_resume(node);
+        break;
+    case GR_TIMER_SERVE:
         gr_serve_timer(node);
         break;
     case GR_TIMER_JOB:
@@ -297,6 +301,7 @@ static void on_holds(struct gr_node *node, const struct gr_event *event)
     gr_transfer_soon(node);
     gr_damage_on_holds(node);
     gr_lag_on_holds(node);
+    gr_compare_hurry(node, event->peer);
 }
 
 static void take(struct gr_node *node, const struct gr_event *event)

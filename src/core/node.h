@@ -450,6 +450,8 @@ struct gr_node_stats {
     // found behind in the last round with any peer.
     uint32_t partitions, unread, damaged, behind;
     uint64_t exchanges, exchanges_failed;
+    uint32_t exchanges_open;           // that this node has started
+    size_t exchange_bytes;             // of memory that they take
     uint64_t keys_offered, keys_taken; // by this node as the one that began, and as the other
     uint64_t passes;                   // partitions read whole
     uint64_t hints_kept, hints_delivered, hints_refused;

@@ -30,7 +30,7 @@ enum {
     X(EXPIRY, "expiry", 4)                                                                         \
     X(STRIP, "strip", 8)     /* leftover contexts, which the next exchange waits for */            \
     X(RECLAIM, "reclaim", 4) /* rows of flushes, deleted collections and former partitions */      \
-    X(SCRUB, "scrub", 1)     /* periodic scrubs and exchanges */
+    X(SCRUB, "scrub", 1)     /* periodic scrubs */
 
 #define GR_WORK_CLASS(symbol, ...) GR_WORK_##symbol,
 enum gr_work { GR_WORK_TABLE(GR_WORK_CLASS) GR_WORK_CLASSES };

@@ -140,6 +140,7 @@ struct gr_node_stats gr_node_stats(const struct gr_node *node)
         stats.background_slices += stats.work_slices[work];
     }
     stats.expiry_lag = gr_expire_scan_lag(node);
+    stats.exchanges_open = node->repair->exchanges.count;
     stats.background_bytes = node->throttle.bytes;
     stats.background_rate = node->throttle.slice_rate;
     stats.foreground_p99 = gr_throttle_p99(&node->throttle);

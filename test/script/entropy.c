@@ -4,7 +4,7 @@
 //   from 1 begin #7 p=0, begun c1 ok|ERROR p=0 clock=1:1-3 [with foo RECORD ..], branch #7,
 //          leaves c1 ok p=0 [with foo RECORD ..], range #7,
 //          offer #7 INDEX foo RECORD [verified], offered c1 INDEX RECORD|ERROR [verified],
-//          join #7 p=0 clock=.., joined c1 ok|ERROR
+//          join #7 p=0 clock=.., joined c1 ok|ERROR, end #7
 //
 // A clock is written actor:first-last, with commas between rows. Sums are never written: `with`
 // names the records that they are the sums of. A probe never equals; a range is of a whole
@@ -29,6 +29,7 @@ bool entropy_has(enum gr_message_type type)
         [GR_MSG_OFFERED] = true,
         [GR_MSG_JOIN] = true,
         [GR_MSG_JOINED] = true,
+        [GR_MSG_END] = true,
         [GR_MSG_VERIFY] = true};
     return has[type];
 }

@@ -44,6 +44,7 @@
 //          probe .. joined               of anti-entropy: see entropy.c
 //          command .. unlock             of commands and transactions: see commands.c
 //   ring ... spoken=6                    what every member reads for good; else the newest
+//   ring ... probes=12                   probes to members 1 and 2 are shown; others are lost
 //   ring ... newcomer                    nothing is held but what is loaded
 //   load holds p0 [p1] [parting=p0] [dropping=p2]
 //                                        before the first event
@@ -83,6 +84,7 @@ struct player {
     bool pinged[GR_MEMBERS_MAX]; // and not answered yet
     uint64_t sweep_ticket[4];    // of scans of housekeeping that are answered at once with nothing
     size_t sweeps_asked;
+    uint64_t show_probes; // to these members, as bits
     uint64_t sequence[GR_MEMBERS_MAX];
     struct gr_message last;
     uint16_t last_peer;
@@ -106,6 +108,8 @@ static void emit(void *host, const struct gr_effect *effect)
         player->pinged[effect->peer] = true;
         return;
     }
+    if (m != NULL && m->type == GR_MSG_PROBE && !(player->show_probes >> effect->peer & 1))
+        return;
     show_effect(&player->words, &player->effects, effect);
 }
 
@@ -216,6 +220,8 @@ static void on_ring(struct player *player, const struct line *line, enum gr_cana
     config.spoken = config.spoken != 0 ? config.spoken : GR_SPOKEN_NEWEST;
     config.failover_timeout = gr_span_ms(number_or(player, line, "failover", "250"));
     player->show_pings = words_flag(line, "pings");
+    for (const char *at = words_option(line, "probes", ""); isdigit((unsigned char)*at); at++)
+        player->show_probes |= UINT64_C(1) << (*at - '0');
     player->show_sweep = words_flag(line, "sweep");
     if (player->words.wrong == NULL)
         player->node = gr_node_new(&config);

@@ -30,7 +30,7 @@ void gr_adopt_members(struct gr_node *node, uint16_t count)
     }
     node->member_capacity = count;
     if (node->repair != NULL)
-        gr_serve_members(node, had, count);
+        gr_repair_members(node, had, count);
 }
 
 // holder-7, lag-4.
@@ -126,8 +126,8 @@ void gr_handover_init(struct gr_node *node)
     *handover = (struct gr_handover){.transfer = {.timer.kind = GR_TIMER_TRANSFER},
         .leave = {.timer.kind = GR_TIMER_LEAVE},
         .drop = {.timer.kind = GR_TIMER_DROP}};
-    gr_compare_wants(node, gr_leave_next);
-    gr_compare_wants(node, gr_transfer_next);
+    gr_schedule_add_source(node, gr_leave_next);
+    gr_schedule_add_source(node, gr_transfer_next);
 }
 
 void gr_handover_deinit(struct gr_node *node)

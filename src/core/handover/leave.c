@@ -106,7 +106,6 @@ static int choose(struct gr_node *node, bool *ret_some)
 {
     gr_assert(leave_of(node)->at < node->ring->partitions);
     uint32_t partitions = node->ring->partitions;
-    const struct gr_exchange *x = &node->repair->exchange;
     int next = -1;
     *ret_some = false;
     for (uint32_t i = 1; i <= partitions; i++) {
@@ -115,7 +114,7 @@ static int choose(struct gr_node *node, bool *ret_some)
         if (!is_former(node, at))
             continue;
         *ret_some = true;
-        bool gives = x->state != GR_EXCHANGE_IDLE && x->partition == at; // leave-5
+        bool gives = gr_exchange_of(node, at) != NULL; // leave-5
         if (next < 0 && all_hold(node, at) && p->leaf != NULL && p->damage == NULL && !gives &&
             all_hear(node, at))
             next = (int)at;
@@ -133,6 +132,8 @@ void gr_leave_timer(struct gr_node *node)
     if (!some)
         return;
     look_in(node, LOOK_MS);
+    if (leave->wishes)
+        gr_schedule_at(node, node->now);
     if (next < 0 || node->store != GR_OK || leave->wishes)
         return;
     if (!GR_RULE(node, DROP_UNCOVERED))
@@ -170,7 +171,7 @@ bool gr_leave_on_covered(struct gr_node *node, uint16_t peer, const struct gr_me
         leave->wish = peer;
         forget(leave);
         look_in(node, LOOK_MS);
-        gr_compare_wake(node);
+        gr_schedule_at(node, node->now);
         return true;
     }
     leave->said |= (uint8_t)(1u << position);
@@ -201,12 +202,13 @@ void gr_leave_on_ring(struct gr_node *node)
 bool gr_leave_next(struct gr_node *node, uint16_t *ret_peer, uint32_t *ret_partition)
 {
     struct gr_leave *leave = leave_of(node);
-    if (!leave->wishes || node->store != GR_OK)
+    if (!leave->wishes || node->store != GR_OK ||
+        !gr_flow_may_start(node, leave->wish, leave->partition))
         return false;
     leave->wishes = false;
     gr_assert(!leave->asking); // leave-5
     gr_assert(leave->wish != node->config.self);
-    if (!node->peer[leave->wish].up || !gr_holder_ready(node, leave->partition))
+    if (!gr_holder_ready(node, leave->partition))
         return false;
     *ret_peer = leave->wish;
     *ret_partition = leave->partition;

@@ -30,14 +30,15 @@
 //   transfer-6  The flag is set only after a holder has reported under this node's ring (holder-7).
 //       That holder no longer answers polls under an earlier ring, so an owner that does not know of
 //       the new holder stops measuring its lag (lag-3).
+//   transfer-7  Partitions that have one copy left are transferred first.
 //
 //   owner, not held -> exchange with its source -clocks joined-> (transfer-3) -> held -> announced
 //                        ^-- failed: retry after AGAIN_MS --'
 //
-// Source: §4.9. Owns: p->given. Limits: one exchange at a time, each admitted by the throttle.
+// Source: §4.9. Owns: p->given. Limits: those of repair/flow.c.
 #include "core/handover/handover.h"
 
-enum { LOOK_MS = 200, AGAIN_MS = 1000 };
+enum { LOOK_MS = 200, AGAIN_MS = 200 };
 
 void gr_transfer_soon(struct gr_node *node)
 {
@@ -100,7 +101,8 @@ static void hold(struct gr_node *node, uint32_t partition)
 }
 
 // The next exchange that can begin now.
-static bool find_next(const struct gr_node *node, uint16_t *ret_peer, uint32_t *ret_partition)
+static bool find_next(
+    struct gr_node *node, bool only_critical, uint16_t *ret_peer, uint32_t *ret_partition)
 {
     const struct gr_transfer *transfer = &node->handover->transfer;
     uint32_t partitions = node->ring->partitions;
@@ -112,10 +114,12 @@ static bool find_next(const struct gr_node *node, uint16_t *ret_peer, uint32_t *
         gr_assert(p->tried_at.ns <= node->now.ns);
         struct gr_instant again = gr_instant_after(p->tried_at, gr_span_ms(AGAIN_MS));
         if (!gr_source_is_wanted(node, at) || !gr_holder_ready(node, at) ||
+            gr_exchange_of(node, at) != NULL ||
+            (only_critical && gr_flow_work(node, at) != GR_WORK_CRITICAL) ||
             (p->tried_at.ns != 0 && !gr_instant_reached(node->now, again)))
             continue;
         int source = gr_source_next(node, at, -1);
-        while (source >= 0 && !node->peer[source].up)
+        while (source >= 0 && !gr_flow_may_start(node, (uint16_t)source, at))
             source = gr_source_next(node, at, source);
         if (source < 0)
             continue;
@@ -129,7 +133,10 @@ static bool find_next(const struct gr_node *node, uint16_t *ret_peer, uint32_t *
 
 bool gr_transfer_next(struct gr_node *node, uint16_t *ret_peer, uint32_t *ret_partition)
 {
-    if (!find_next(node, ret_peer, ret_partition))
+    const struct gr_transfer *transfer = &node->handover->transfer;
+    bool is_critical =
+        transfer->has_critical && find_next(node, true, ret_peer, ret_partition); // transfer-7
+    if (!is_critical && !(transfer->waits && find_next(node, false, ret_peer, ret_partition)))
         return false;
     node->handover->transfer.at = *ret_partition;
     node->partition[*ret_partition].tried_at = node->now;
@@ -139,17 +146,18 @@ bool gr_transfer_next(struct gr_node *node, uint16_t *ret_peer, uint32_t *ret_pa
 void gr_transfer_timer(struct gr_node *node)
 {
     struct gr_transfer *transfer = &node->handover->transfer;
-    bool waits = false;
+    transfer->waits = transfer->has_critical = false;
     for (uint32_t p = 0; p < node->ring->partitions; p++) {
         if (gr_source_is_wanted(node, p) && may_hold(node, p))
             hold(node, p);
-        waits |= gr_source_is_wanted(node, p);
+        if (!gr_source_is_wanted(node, p))
+            continue;
+        transfer->waits = true;
+        transfer->has_critical =
+            transfer->has_critical || gr_flow_work(node, p) == GR_WORK_CRITICAL;
     }
-    if (!waits)
+    if (!transfer->waits)
         return;
     gr_timer_set(&node->timers, &transfer->timer, gr_instant_after(node->now, gr_span_ms(LOOK_MS)));
-    uint16_t peer;
-    uint32_t partition;
-    if (find_next(node, &peer, &partition))
-        gr_compare_wake(node);
+    gr_schedule_at(node, node->now);
 }

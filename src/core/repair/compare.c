@@ -1,4 +1,4 @@
-// Comparing, round by round: which peer is looked at next, and which partitions need more than a
+// Comparing, round by round: which partitions need more than a
 // look (§4.7).
 //
 // Most of the time replicas are equal, and the cheapest proof of it is one number: a hash over the
@@ -10,27 +10,25 @@
 //   compare-1  A probe that finds equal clocks costs a few dozen bytes each way, and nothing else.
 //   compare-2  A partition that was not passed over in this run, or is damaged, covers nothing
 //       (scrub-1, damage-1).
-//   compare-3  One round at a time, one exchange at a time in it; any number of peers' are
-//       answered.
-//   compare-4  What is wanted before its turn (transfers, what an operator asks for) and what is
-//       found behind take turns: neither may wait for the other to end.
+//   compare-3  Each peer has its own round, so none waits for another peer's grace period.
+//   compare-4  Known work does not wait. After a new link, a new ring or a report of held partitions,
+//       the pause before the round and its grace period are PAUSE_MS_MIN. The same holds after a round
+//       that has left partitions open. The pause doubles with each round that makes no progress, up
+//       to exchange_interval.
 //   compare-5  While a horizon waits for it (horizon-5) a round is begun at once, and has HURRY_MS
 //       at most: a member that restarts every ten seconds begins another view each time.
 //
 //   rest -timer-> PROBE -PROBED-> grace -timer-> COVER -COVERED-> ... -> work: exchanges -> rest
 //     ^------- equal ------'                        '-- all covered --> rest
-//     '-timer, scrub due-> work: one exchange whatever the clocks say -> rest
 //
-// Source: §4.7. Owns: clock copies of PARTITIONS_MAX partitions. Bounds: those,
+// Source: §4.7. Owns: clock copies of PARTITIONS_MAX partitions per peer. Bounds: those,
 // COPIES_BYTES_MAX bytes of them, COVER_MAX in one message.
 #include "core/repair/repair.h"
 
 #include "base/hash.h"
 
-enum { PARTITIONS_MAX = 1024, COPIES_BYTES_MAX = 8 << 20, COVER_MAX = 64, HURRY_MS = 1000 };
-
-static void next(struct gr_node *node);
-static void on_exchange(struct gr_node *node, enum gr_err err);
+enum { PARTITIONS_MAX = 1024, COPIES_BYTES_MAX = 8 << 20, COVER_MAX = 256, HURRY_MS = 1000 };
+enum { PAUSE_MS_MIN = 100 };
 
 // ---- hashes --------------------------------------------------------------------------------
 
@@ -66,34 +64,14 @@ static void forget(struct gr_compare *round)
     round->count = round->at = round->kept = round->asked = 0;
 }
 
-// Peers that share a partition with this node are looked at in turn, each once an interval.
-static uint32_t peers_up(const struct gr_node *node)
+static struct gr_compare *round_of(const struct gr_node *node, uint16_t peer)
 {
-    uint32_t up = 0;
-    for (uint16_t m = 0; m < node->ring->member_count; m++)
-        up += m != node->config.self && node->peer[m].up;
-    return up;
+    return &node->repair->partner[peer]->round;
 }
 
-static void rest(struct gr_node *node)
+static void wait(struct gr_node *node, struct gr_compare *round, enum gr_compare_state state,
+    struct gr_span span)
 {
-    gr_assert(node->repair->exchange.state == GR_EXCHANGE_IDLE); // compare-3
-    struct gr_compare *round = &node->repair->compare;
-    forget(round);
-    round->state = GR_COMPARE_REST;
-    round->scrub = false;
-    struct gr_instant at = round->probe_at;
-    if (round->scrub_at.ns < at.ns && node->store == GR_OK)
-        at = round->scrub_at;
-    at.ns = GR_MAX(at.ns, node->now.ns);
-    gr_timer_set(&node->timers, &round->timer, at);
-}
-
-static void wait(struct gr_node *node, enum gr_compare_state state, struct gr_span span)
-{
-    gr_assert(node->repair->exchange.state == GR_EXCHANGE_IDLE); // compare-3
-    gr_assert(state != GR_COMPARE_REST);
-    struct gr_compare *round = &node->repair->compare;
     round->state = state;
     gr_timer_set(&node->timers, &round->timer, gr_instant_after(node->now, span));
 }
@@ -107,84 +85,85 @@ static int64_t hurry(const struct gr_node *node, struct gr_span span)
     return hurries ? GR_MIN(span.ns, gr_span_ms(HURRY_MS).ns) : span.ns;
 }
 
-static void plan_probe(struct gr_node *node)
+// compare-4, compare-5.
+static struct gr_span shortened(
+    const struct gr_node *node, const struct gr_compare *round, struct gr_span span)
 {
-    gr_assert(node->config.exchange_interval.ns > 0);
-    int64_t ns = hurry(node, node->config.exchange_interval) / GR_MAX((int64_t)peers_up(node), 1);
+    int64_t ns = hurry(node, span);
+    bool is_hurried = round->pause.ns > 0 && GR_RULE(node, UNHURRIED);
+    return (struct gr_span){is_hurried ? GR_MIN(ns, round->pause.ns) : ns};
+}
+
+static void set_behind(struct gr_node *node, struct gr_compare *round, uint32_t behind)
+{
+    gr_assert(node->stats.behind >= round->behind);
+    node->stats.behind += behind - round->behind;
+    round->behind = behind;
+}
+
+// compare-4.
+static void rest(struct gr_node *node, struct gr_compare *round)
+{
+    gr_assert(node->config.exchange_interval.ns > 0 && node->peer[round->peer].up);
+    forget(round);
+    if (round->repeats ||
+        (round->open > 0 && (round->was_open == 0 || round->open < round->was_open)))
+        round->pause = gr_span_ms(PAUSE_MS_MIN);
+    else if (round->open == 0 || (round->pause.ns *= 2) >= node->config.exchange_interval.ns)
+        round->pause.ns = 0;
+    // Progress is measured against the best round, so a number that only fluctuates is none.
+    bool restarts = round->repeats || round->was_open == 0;
+    round->was_open = restarts ? round->open : GR_MIN(round->was_open, round->open);
+    int64_t ns = shortened(node, round, node->config.exchange_interval).ns;
     // Nodes that start together do not ask together.
     ns = ns / 2 + (int64_t)gr_random_below(&node->random, (uint64_t)ns + 1);
-    node->repair->compare.probe_at = gr_instant_after(node->now, (struct gr_span){ns});
+    if (round->pause.ns == 0) // the interval includes the grace period
+        ns = GR_MAX(ns - (node->now.ns - round->began.ns), 0);
+    wait(node, round, GR_COMPARE_REST, (struct gr_span){ns});
 }
 
-static void probe(struct gr_node *node)
+static void probe(struct gr_node *node, struct gr_compare *round)
 {
-    struct gr_compare *round = &node->repair->compare;
     gr_assert(round->state == GR_COMPARE_REST);
     gr_assert(round->count == 0);
-    plan_probe(node);
-    for (uint16_t i = 0; i < node->ring->member_count; i++) {
-        round->probed = (uint16_t)((round->probed + 1) % node->ring->member_count);
-        round->peer = round->probed; // whomever the slow round looks at in between
-        if (round->peer == node->config.self || !node->peer[round->peer].up)
-            continue;
-        uint64_t *hash;
-        uint16_t *partition;
-        uint32_t count = shared_hashes(node, round->peer, &hash, &partition);
-        if (count == 0)
-            continue;
-        struct gr_message message = {
-            .type = GR_MSG_PROBE,
-            .id = round->id = gr_node_id(node),
-            .hash = gr_hash64(gr_bytes(hash, count * sizeof *hash), 0),
-            .view = node->horizon.view,
-            .done = node->horizon.done,
-        };
-        (void)gr_node_send(node, round->peer, &message);
-        wait(node, GR_COMPARE_PROBE, node->config.write_timeout);
+    uint64_t *hash;
+    uint16_t *partition;
+    round->began = node->now;
+    round->repeats = false;
+    round->open = shared_hashes(node, round->peer, &hash, &partition);
+    if (round->open == 0) {
+        set_behind(node, round, 0);
+        rest(node, round);
         return;
     }
-    rest(node);
-}
-
-// The slow round: the next partition held here with the next of its owners.
-static void scrub(struct gr_node *node)
-{
-    struct gr_compare *round = &node->repair->compare;
-    gr_assert(round->state == GR_COMPARE_REST);
-    gr_assert(round->count == 0);
-    uint32_t all = node->ring->partitions * node->ring->n;
-    int64_t pairs = GR_MAX((int64_t)node->stats.partitions * (node->ring->n - 1), 1);
-    round->scrub_at = gr_instant_after(
-        node->now, (struct gr_span){GR_MAX(node->config.scrub_interval.ns / pairs, 1000000)});
-    for (uint32_t i = 0; i < all; i++) {
-        uint32_t at = round->scrubbed++ % all;
-        uint32_t partition = at / node->ring->n;
-        uint16_t peer = gr_ring_owners(node->ring, partition)[at % node->ring->n];
-        if (peer == node->config.self || !node->peer[peer].up || !gr_holder_ready(node, partition))
-            continue;
-        round->peer = peer;
-        round->scrub = true;
-        round->state = GR_COMPARE_WORK;
-        gr_exchange_start(node, peer, partition, on_exchange);
-        return;
-    }
-    rest(node);
+    struct gr_message message = {
+        .type = GR_MSG_PROBE,
+        .id = round->id = gr_node_id(node),
+        .hash = gr_hash64(gr_bytes(hash, round->open * sizeof *hash), 0),
+        .view = node->horizon.view,
+        .done = node->horizon.done,
+    };
+    (void)gr_node_send(node, round->peer, &message);
+    wait(node, round, GR_COMPARE_PROBE, node->config.write_timeout);
 }
 
 // Asks about the next partitions, or goes on to those that are behind.
-static void cover(struct gr_node *node)
+static void cover(struct gr_node *node, struct gr_compare *round)
 {
-    struct gr_compare *round = &node->repair->compare;
     gr_assert(round->state == GR_COMPARE_GRACE || round->state == GR_COMPARE_COVER);
     gr_assert(round->kept <= round->at && round->at <= round->count);
     round->asked = GR_MIN(round->count - round->at, (uint32_t)COVER_MAX);
     if (round->asked == 0) {
-        if (round->kept == 0 && round->count > 0)
+        set_behind(node, round, round->kept);
+        if (round->kept == 0) {
             gr_probe(&node->probes, GR_PROBE_COVER_ALL);
-        node->stats.behind = round->kept;
+            rest(node, round);
+            return;
+        }
         round->state = GR_COMPARE_WORK;
         round->at = 0;
-        next(node);
+        gr_timer_stop(&node->timers, &round->timer);
+        gr_schedule_at(node, node->now);
         return;
     }
     struct gr_message message = {
@@ -198,149 +177,102 @@ static void cover(struct gr_node *node)
         .done = round->done,
     };
     (void)gr_node_send(node, round->peer, &message);
-    wait(node, GR_COMPARE_COVER, node->config.write_timeout);
+    wait(node, round, GR_COMPARE_COVER, node->config.write_timeout);
 }
 
-// WORK: an exchange that an operator asked for, or a wait until there may be one. False: none can
-// begin now.
-static bool begin_asked(struct gr_node *node)
+// WORK: takes a partition that is behind and whose exchange may start.
+static bool take_behind(struct gr_node *node, struct gr_compare *round, uint32_t *ret_partition)
 {
-    struct gr_compare *round = &node->repair->compare;
-    gr_assert(round->state == GR_COMPARE_REST || round->state == GR_COMPARE_WORK);
-    gr_assert(node->repair->exchange.state == GR_EXCHANGE_IDLE); // compare-3
-    uint16_t peer;
-    uint32_t partition;
-    uint32_t i = 0;
-    while (i < round->wants_count && !round->wants[i](node, &peer, &partition))
-        i++;
-    if (i == round->wants_count)
-        return false;
-    round->state = GR_COMPARE_WORK;
-    if (!gr_work_begin(node, GR_WORK_REPAIR, &round->timer))
+    gr_assert(round->at < round->kept && round->kept <= round->count);
+    for (uint32_t i = round->at; i < round->kept; i++) {
+        if (!gr_flow_may_start(node, round->peer, round->partition[i]))
+            continue;
+        *ret_partition = round->partition[i];
+        round->partition[i] = round->partition[round->at++];
+        if (round->at == round->kept)
+            rest(node, round);
         return true;
-    gr_timer_stop(&node->timers, &round->timer);
-    round->asked_for = round->asked_last = true;
-    gr_exchange_start(node, peer, partition, on_exchange);
-    return true;
-}
-
-// WORK: the next partition that is behind.
-static void next(struct gr_node *node)
-{
-    struct gr_compare *round = &node->repair->compare;
-    gr_assert(round->state == GR_COMPARE_WORK);
-    gr_assert(round->at <= round->kept && round->kept <= round->count);
-    bool behind = round->at < round->kept && node->peer[round->peer].up;
-    if ((!behind || !round->asked_last) && begin_asked(node))
-        return;
-    round->asked_last = false;
-    if (round->at == round->kept || !node->peer[round->peer].up) {
-        rest(node);
-        return;
     }
-    gr_timer_stop(&node->timers, &round->timer);
-    gr_exchange_start(node, round->peer, round->partition[round->at++], on_exchange);
+    return false;
 }
 
-static void on_exchange(struct gr_node *node, enum gr_err err)
+bool gr_compare_next(struct gr_node *node, uint16_t *ret_peer, uint32_t *ret_partition)
 {
-    struct gr_compare *round = &node->repair->compare;
-    const struct gr_exchange *x = &node->repair->exchange;
-    gr_job_ended(node, x->peer, x->partition, err);
-    gr_assert(round->state == GR_COMPARE_WORK);
-    gr_assert(!round->scrub || !round->asked_for);
-    if (err == GR_OK && !round->scrub && !round->asked_for && node->stats.behind > 0)
-        node->stats.behind--;
-    round->asked_for = false;
-    // The timer goes on, not this call: an exchange that is refused ends within the call that
-    // began it.
-    if (round->scrub)
-        rest(node);
-    else
-        wait(node, GR_COMPARE_WORK, (struct gr_span){0});
-}
-
-void gr_compare_timer(struct gr_node *node)
-{
-    struct gr_compare *round = &node->repair->compare;
-    gr_assert(node->repair->exchange.state == GR_EXCHANGE_IDLE); // compare-3
-    switch (round->state) {
-    case GR_COMPARE_REST:
-        if (round->asked_last && gr_instant_reached(node->now, round->probe_at)) {
-            round->asked_last = false;
-            probe(node);
-            break;
+    uint16_t members = node->ring->member_count;
+    for (uint16_t i = 1; i <= members; i++) {
+        struct gr_compare *round =
+            round_of(node, (uint16_t)((node->repair->compared + i) % members));
+        if (round->state == GR_COMPARE_WORK && gr_flow_has_slot(node, round->peer) &&
+            take_behind(node, round, ret_partition)) {
+            *ret_peer = node->repair->compared = round->peer;
+            return true;
         }
-        if (begin_asked(node))
-            break;
-        if (gr_instant_reached(node->now, round->scrub_at) && node->store == GR_OK)
-            scrub(node);
-        else if (gr_instant_reached(node->now, round->probe_at))
-            probe(node);
-        else
-            rest(node);
-        break;
-    case GR_COMPARE_GRACE:
-        cover(node);
-        break;
-    case GR_COMPARE_WORK:
-        next(node);
-        break;
-    case GR_COMPARE_PROBE:
-    case GR_COMPARE_COVER:
-        rest(node); // no answer: the next round asks again
-        break;
     }
+    return false;
 }
 
-void gr_compare_wants(struct gr_node *node, gr_exchange_wanted wanted)
+void gr_compare_on_exchange(struct gr_node *node, const struct gr_exchange *x, enum gr_err err)
 {
-    struct gr_compare *round = &node->repair->compare;
-    gr_assert(round->wants_count < GR_COUNT(round->wants));
-    round->wants[round->wants_count++] = wanted;
+    struct gr_compare *round = round_of(node, x->peer);
+    const struct gr_pair *pair = gr_board_pair(node, x->partition, x->peer);
+    if (err == GR_OK && round->behind > 0 && pair != NULL && pair->there == GR_REPAIR_BEHIND)
+        set_behind(node, round, round->behind - 1);
+}
+
+void gr_compare_timer(struct gr_node *node, struct gr_compare *round)
+{
+    gr_assert(round->state != GR_COMPARE_WORK);
+    if (round->state == GR_COMPARE_REST)
+        probe(node, round);
+    else if (round->state == GR_COMPARE_GRACE)
+        cover(node, round);
+    else
+        rest(node, round); // no answer: the next round asks again
+}
+
+void gr_compare_hurry(struct gr_node *node, uint16_t peer)
+{
+    struct gr_compare *round = round_of(node, peer);
+    if (node->config.exchange_interval.ns == 0 || !node->peer[peer].up)
+        return;
+    round->pause = gr_span_ms(PAUSE_MS_MIN);
+    round->repeats = true;
+    round->was_open = 0;
+    struct gr_span span = shortened(node, round, node->config.exchange_interval);
+    bool is_idle = round->state == GR_COMPARE_REST || round->state == GR_COMPARE_GRACE;
+    if (is_idle && (round->timer.place == 0 || node->now.ns + span.ns < round->timer.at.ns))
+        wait(node, round, round->state, span);
 }
 
 void gr_compare_soon(struct gr_node *node)
 {
-    struct gr_compare *round = &node->repair->compare;
-    if (node->config.exchange_interval.ns == 0)
-        return;
-    round->probe_at = node->now;
-    if (round->state == GR_COMPARE_REST)
-        gr_timer_set(&node->timers, &round->timer, node->now);
-}
-
-void gr_compare_wake(struct gr_node *node)
-{
-    struct gr_compare *round = &node->repair->compare;
-    if (round->state == GR_COMPARE_REST)
-        gr_timer_set(&node->timers, &round->timer, node->now);
-}
-
-void gr_compare_asked(struct gr_node *node)
-{
-    struct gr_compare *round = &node->repair->compare;
-    // What waits for an answer or for the grace makes room: the next round finds it again.
-    if (round->state != GR_COMPARE_REST && round->state != GR_COMPARE_WORK) {
-        round->probe_at = node->now;
-        rest(node);
+    for (uint16_t m = 0; m < node->ring->member_count; m++) {
+        gr_compare_hurry(node, m);
+        struct gr_compare *round = round_of(node, m);
+        if (round->state == GR_COMPARE_REST && round->timer.place != 0)
+            gr_timer_set(&node->timers, &round->timer, node->now);
     }
-    gr_compare_wake(node);
 }
 
-void gr_compare_on_link_down(struct gr_node *node, uint16_t peer)
+void gr_compare_stop(struct gr_node *node, uint16_t peer)
 {
-    const struct gr_compare *round = &node->repair->compare;
-    // In WORK the exchange ends by itself.
-    if (round->peer == peer && round->state != GR_COMPARE_REST && round->state != GR_COMPARE_WORK)
-        rest(node);
+    struct gr_compare *round = round_of(node, peer);
+    forget(round);
+    set_behind(node, round, 0);
+    round->state = GR_COMPARE_REST;
+    gr_timer_stop(&node->timers, &round->timer);
+}
+
+void gr_compare_on_link(struct gr_node *node, uint16_t peer)
+{
+    gr_compare_stop(node, peer);
+    gr_compare_hurry(node, peer);
 }
 
 void gr_compare_on_ring(struct gr_node *node)
 {
-    struct gr_compare *round = &node->repair->compare;
-    if (round->state != GR_COMPARE_REST && round->state != GR_COMPARE_WORK)
-        rest(node);
+    for (uint16_t m = 0; m < node->ring->member_count; m++)
+        gr_compare_on_link(node, m);
 }
 
 static size_t bytes_of(const struct gr_clock *clock)
@@ -360,8 +292,8 @@ static void equal(
 
 // Of the partitions shared here, those that the peer named with another hash move to the front.
 // What it did not name it does not share: it goes by another ring, or by what others told it.
-static uint32_t take_hashes(struct gr_node *node, const struct gr_message *message, uint64_t *hash,
-    uint16_t *partition, uint32_t count)
+static uint32_t take_hashes(struct gr_node *node, struct gr_compare *round,
+    const struct gr_message *message, uint64_t *hash, uint16_t *partition, uint32_t count)
 {
     uint32_t kept = 0, at = 0;
     for (uint32_t i = 0; i < count; i++) {
@@ -372,33 +304,37 @@ static uint32_t take_hashes(struct gr_node *node, const struct gr_message *messa
             continue;
         uint64_t theirs = message->hash_list[at];
         if (theirs == hash[i]) {
-            equal(node, partition[i], node->repair->compare.peer, message);
+            equal(node, partition[i], round->peer, message);
+            round->open--;
             continue;
         }
-        gr_board_differs(node, partition[i], node->repair->compare.peer, theirs);
+        gr_board_differs(node, partition[i], round->peer, theirs);
         partition[kept++] = partition[i];
     }
     return kept;
 }
 
 // The peer's hashes: copies the clocks of the partitions that differ, as they are now.
-static void on_probed(struct gr_node *node, const struct gr_message *message)
+static void on_probed(
+    struct gr_node *node, struct gr_compare *round, const struct gr_message *message)
 {
-    struct gr_compare *round = &node->repair->compare;
     gr_assert(round->state == GR_COMPARE_PROBE);
     uint64_t *hash;
     uint16_t *partition;
     uint32_t count = shared_hashes(node, round->peer, &hash, &partition);
+    round->open = count;
+    gr_flow_on_answer(node, round->peer, round->began);
     if (message->hash_count == 0)
         gr_probe(&node->probes, GR_PROBE_PROBE_EQUAL);
     for (uint32_t i = 0; i < count && message->hash_count == 0; i++)
         equal(node, partition[i], round->peer, message);
     if (message->hash_count == 0) {
-        node->stats.behind = 0;
-        rest(node);
+        round->open = 0;
+        set_behind(node, round, 0);
+        rest(node, round);
         return;
     }
-    count = take_hashes(node, message, hash, partition, count);
+    count = take_hashes(node, round, message, hash, partition, count);
     uint32_t max = GR_MIN(count, (uint32_t)PARTITIONS_MAX);
     gr_assert(round->count == 0 && round->clock == NULL);
     round->view = node->horizon.view; // of the moment of the copies
@@ -416,16 +352,18 @@ static void on_probed(struct gr_node *node, const struct gr_message *message)
         round->clock[round->count] = gr_clock_copy(&node->partition[partition[at]].clock);
         bytes += bytes_of(&round->clock[round->count++]);
     }
+    if (count == 0)
+        set_behind(node, round, 0);
     if (round->count == 0)
-        rest(node);
+        rest(node, round);
     else
-        wait(node, GR_COMPARE_GRACE, (struct gr_span){hurry(node, node->config.exchange_grace)});
+        wait(node, round, GR_COMPARE_GRACE, shortened(node, round, node->config.exchange_grace));
 }
 
 // Of the partitions asked about, those that the peer names are behind: they move to the front.
-static void on_covered(struct gr_node *node, const struct gr_message *message)
+static void on_covered(
+    struct gr_node *node, struct gr_compare *round, const struct gr_message *message)
 {
-    struct gr_compare *round = &node->repair->compare;
     gr_assert(round->state == GR_COMPARE_COVER);
     gr_assert(round->at + round->asked <= round->count);
     for (uint32_t i = 0; i < round->asked; i++, round->at++) {
@@ -434,10 +372,15 @@ static void on_covered(struct gr_node *node, const struct gr_message *message)
             behind = message->partition_list[k] == round->partition[round->at];
         gr_board_there(node, round->partition[round->at], round->peer, !behind);
         // What is owed is asked of everyone who has not given it, whoever is behind.
-        if (behind || gr_damage_wants(node, round->partition[round->at], round->peer))
-            round->partition[round->kept++] = round->partition[round->at];
+        uint16_t partition = round->partition[round->at];
+        bool is_owed = gr_damage_wants(node, partition, round->peer);
+        // A new owner fetches the partition itself, and copying is cheaper than offering.
+        bool fetches = round->pause.ns > 0 && !gr_holder_says(node, round->peer, partition);
+        round->open -= !behind && !is_owed;
+        if (is_owed || (behind && !fetches))
+            round->partition[round->kept++] = partition;
     }
-    cover(node);
+    cover(node, round);
 }
 
 // ---- the side that is asked ------------------------------------------------------------------
@@ -538,56 +481,14 @@ static void answer_cover(struct gr_node *node, uint16_t peer, const struct gr_me
 
 void gr_compare_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    const struct gr_compare *round = &node->repair->compare;
-    bool mine = peer == round->peer && message->id == round->id;
+    struct gr_compare *round = round_of(node, peer);
+    bool mine = message->id == round->id;
     if (message->type == GR_MSG_PROBE)
         answer_probe(node, peer, message);
     else if (message->type == GR_MSG_COVER)
         answer_cover(node, peer, message);
     else if (message->type == GR_MSG_PROBED && mine && round->state == GR_COMPARE_PROBE)
-        on_probed(node, message);
+        on_probed(node, round, message);
     else if (message->type == GR_MSG_COVERED && mine && round->state == GR_COMPARE_COVER)
-        on_covered(node, message);
-}
-
-// ---- beginning and end ---------------------------------------------------------------------
-
-static void begin(struct gr_node *node)
-{
-    struct gr_compare *round = &node->repair->compare;
-    round->timer.kind = GR_TIMER_COMPARE;
-    if (node->config.exchange_interval.ns == 0)
-        return;
-    // `now` is not known yet: the first step fires the timer, which sets itself.
-    plan_probe(node);
-    round->scrub_at = gr_instant_after(node->now, node->config.scrub_interval);
-    round->scrubbed =
-        (uint32_t)gr_random_below(&node->random, node->ring->partitions * node->ring->n);
-    rest(node);
-}
-
-void gr_repair_init(struct gr_node *node)
-{
-    gr_assert(node->repair == NULL);
-    struct gr_repair *repair = node->repair = gr_hook_memory(NULL, sizeof *repair);
-    *repair = (struct gr_repair){
-        .exchange = {.timer.kind = GR_TIMER_EXCHANGE}, .offers_timer.kind = GR_TIMER_OFFERS};
-    gr_serve_members(node, 0, node->member_capacity);
-    gr_scrub_init(node);
-    gr_expire_scan_init(node);
-    begin(node);
-}
-
-void gr_repair_deinit(struct gr_node *node)
-{
-    gr_timer_stop(&node->timers, &node->repair->compare.timer);
-    forget(&node->repair->compare);
-    gr_scrub_deinit(node);
-    gr_timer_stop(&node->timers, &node->repair->expiry.timer);
-    gr_arena_deinit(&node->repair->expiry.page.arena);
-    gr_exchange_deinit(node);
-    gr_serve_deinit(node);
-    gr_assert(node->keyop_count == 0); // nobody else has any
-    gr_hook_memory(node->repair, 0);
-    node->repair = NULL;
+        on_covered(node, round, message);
 }

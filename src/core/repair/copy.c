@@ -13,7 +13,7 @@
 //   page -gr_copy_keep-> buffered -gr_copy_bring, with the clock join-> written
 //                           '--- overtaken by a local write: offered (offer.c)
 //
-// Source: §4.9, §6.2. Owns: the copies of this node's anti-entropy exchange. Limits: COPY_BYTES_MAX
+// Source: §4.9, §6.2. Owns: the copies of an anti-entropy exchange. Limits: COPY_BYTES_MAX
 // bytes of copies. Records that do not fit are offered.
 #include "core/repair/repair.h"
 
@@ -22,9 +22,9 @@
 enum { COPY_BYTES_MAX = 8 << 20 };
 
 // copy-1, but for writes that the exchange has noted.
-static bool is_free(struct gr_node *node, const struct gr_entry *there)
+static bool is_free(struct gr_node *node, struct gr_exchange *x, const struct gr_entry *there)
 {
-    const struct gr_partition *p = &node->partition[node->repair->exchange.partition];
+    const struct gr_partition *p = &node->partition[x->partition];
     bool free = node->store == GR_OK && !node->low_space && !p->held && !p->dropping &&
                 gr_record_complete(&there->record) && gr_latch_find(node, &there->key) == NULL &&
                 !gr_floor_hits(&p->floors, there->key.bucket, &there->record);
@@ -33,16 +33,15 @@ static bool is_free(struct gr_node *node, const struct gr_entry *there)
     return free || !GR_RULE(node, COPY_OVER);
 }
 
-bool gr_copy_may(struct gr_node *node, const struct gr_entry *there)
+bool gr_copy_may(struct gr_node *node, struct gr_exchange *x, const struct gr_entry *there)
 {
-    const struct gr_exchange *x = &node->repair->exchange;
     if (!x->copies || gr_record_is_part(&there->record) || x->watch.overflow ||
         x->copy_arena.bytes >= COPY_BYTES_MAX)
         return false;
     for (uint32_t i = x->noted; i < x->watch.count && GR_RULE(node, COPY_OVER); i++)
         if (x->watch.note[i].key.hash == there->key.hash)
             return false;
-    return is_free(node, there);
+    return is_free(node, x, there);
 }
 
 void gr_copy_keep(struct gr_exchange *x, const struct gr_entry *there)
@@ -59,9 +58,8 @@ void gr_copy_keep(struct gr_exchange *x, const struct gr_entry *there)
         .record = gr_record_copy(&x->copy_arena, &there->record, false)};
 }
 
-uint32_t gr_copy_overtaken(struct gr_node *node)
+uint32_t gr_copy_overtaken(struct gr_node *node, struct gr_exchange *x)
 {
-    struct gr_exchange *x = &node->repair->exchange;
     if (x->copy_count == 0 || !GR_RULE(node, COPY_OVER))
         return 0;
     struct gr_map written = {0};
@@ -71,7 +69,7 @@ uint32_t gr_copy_overtaken(struct gr_node *node)
     uint32_t kept = 0, count = x->copy_count;
     for (uint32_t i = 0; i < count; i++) {
         struct gr_entry copy = x->copy[i];
-        if (gr_map_first(&written, copy.key.hash) != NULL || !is_free(node, &copy))
+        if (gr_map_first(&written, copy.key.hash) != NULL || !is_free(node, x, &copy))
             continue;
         x->copy[i] = x->copy[kept];
         x->copy[kept++] = copy;
@@ -81,9 +79,8 @@ uint32_t gr_copy_overtaken(struct gr_node *node)
     return count - kept;
 }
 
-void gr_copy_bring(struct gr_node *node, struct gr_store_write *write)
+void gr_copy_bring(struct gr_node *node, struct gr_exchange *x, struct gr_store_write *write)
 {
-    const struct gr_exchange *x = &node->repair->exchange;
     struct gr_partition *p = &node->partition[write->partition];
     const struct gr_sum none = {0};
     gr_assert(write->number == node->writes); // it is about to be emitted

@@ -43,29 +43,11 @@
 // Equal leaves between two that differ are read along with them if they hold about so many keys: a
 // run of its own costs both sides a question, an answer and a read. At most half a branch of them.
 enum { GAP_KEYS = 32, GAP_BRANCHES = 2 };
-// What finding the keys of a run costs, in keys that are given; and how many copies cost as much as one.
-enum { RUN_KEYS = 2, COPIES_OF_ONE = 4, COPY_PAGE_KEYS = 512 };
+enum { COPY_PAGE_KEYS = 512, BARE_PAGE_BYTES = 16 << 10 };
 
 static void on_page(
     struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err);
-static void compare_pages(struct gr_node *node);
-
-static struct gr_exchange *exchange_of(struct gr_node *node)
-{
-    return &node->repair->exchange;
-}
-
-bool gr_exchange_is_with(const struct gr_node *node, uint16_t peer, uint32_t partition)
-{
-    const struct gr_exchange *x = &node->repair->exchange;
-    return x->state != GR_EXCHANGE_IDLE && x->peer == peer && x->partition == partition;
-}
-
-bool gr_exchange_wants(const struct gr_node *node, uint64_t id)
-{
-    const struct gr_exchange *x = &node->repair->exchange;
-    return x->state != GR_EXCHANGE_IDLE && x->id == id;
-}
+static void compare_pages(struct gr_node *node, struct gr_exchange *x);
 
 // ---- beginning and end -----------------------------------------------------------------------
 
@@ -76,66 +58,87 @@ static void forget_pages(struct gr_exchange *x)
     x->here = x->there = (struct gr_exchange_page){.here = false};
 }
 
-// GR_OK: clocks were joined. Else why not.
-static void end(struct gr_node *node, enum gr_err err)
+static void close_exchange(struct gr_node *node, struct gr_exchange *x)
 {
-    struct gr_exchange *x = exchange_of(node);
-    bool joined = err == GR_OK;
-    gr_assert(x->state != GR_EXCHANGE_IDLE);
-    gr_assert(!joined || (!x->failed && x->item_active == 0)); // exchange-1
-    gr_assert(!joined || x->state == GR_EXCHANGE_JOIN);
+    struct gr_repair *repair = node->repair;
     gr_range_close(node, &x->range);
     gr_watch_close(node, &x->watch, x->partition);
     gr_timer_stop(&node->timers, &x->timer);
     forget_pages(x);
     gr_offer_forget(x);
     gr_copy_forget(x);
-    if (!joined && !GR_RULE(node, TWO_SOURCES) && x->theirs.count > 0) {
-        gr_clock_join(&x->kept, &x->theirs);
-        x->kept_of = x->partition;
-    }
     gr_clock_deinit(&x->theirs);
+    gr_flow_release_all(node, x);
+    gr_flow_of(node, x->peer)->exchanges--;
+    repair->partition[x->partition].own = NULL;
+    gr_map_remove(&repair->exchange_by_id, &x->by_id);
+    gr_list_remove(&repair->exchanges, &x->link);
+    gr_list_append(&repair->spare, &x->link);
     x->state = GR_EXCHANGE_IDLE;
+    x->paused = false;
+}
+
+// GR_OK: clocks were joined. Else why not.
+static void end(struct gr_node *node, struct gr_exchange *x, enum gr_err err)
+{
+    bool joined = err == GR_OK;
+    gr_assert(x->state != GR_EXCHANGE_IDLE);
+    gr_assert(!joined || (!x->failed && x->item_active == 0)); // exchange-1
+    gr_assert(!joined || x->state == GR_EXCHANGE_JOIN);
+    if (!joined && !GR_RULE(node, TWO_SOURCES) && x->theirs.count > 0) {
+        gr_clock_join(&node->repair->kept, &x->theirs);
+        node->repair->kept_of = x->partition;
+    }
+    if (x->is_served && gr_node_has_parallel_exchanges(node))
+        (void)gr_node_send(node, x->peer, &(struct gr_message){.type = GR_MSG_END, .id = x->id});
+    close_exchange(node, x);
     node->stats.exchanges++;
     node->stats.exchanges_failed += !joined;
     gr_probe(&node->probes, joined ? GR_PROBE_EXCHANGE_JOINED : GR_PROBE_EXCHANGE_ABANDONED);
-    x->ended(node, err);
+    x->ended(node, x, err);
 }
 
 // exchange-2. False: the exchange has ended.
-bool gr_exchange_tell(struct gr_node *node, struct gr_message *message)
+bool gr_exchange_tell(struct gr_node *node, struct gr_exchange *x, struct gr_message *message)
 {
-    struct gr_exchange *x = exchange_of(node);
     gr_assert(x->state != GR_EXCHANGE_IDLE);
     message->id = x->id;
     message->partition = x->partition;
     if (gr_node_send(node, x->peer, message)) {
-        gr_exchange_expect(node);
+        gr_exchange_expect(node, x);
         return true;
     }
-    end(node, GR_ERR_UNREACHABLE);
+    end(node, x, GR_ERR_UNREACHABLE);
     return false;
 }
 
 void gr_exchange_start(
     struct gr_node *node, uint16_t peer, uint32_t partition, gr_exchange_ended ended)
 {
-    struct gr_exchange *x = exchange_of(node);
-    gr_assert(x->state == GR_EXCHANGE_IDLE);
+    struct gr_repair *repair = node->repair;
     gr_assert(peer != node->config.self && partition < node->ring->partitions);
     gr_assert(peer < node->ring->member_count);
-    gr_assert(!x->watch.link.in && !x->range.link.in);
-    gr_assert(x->theirs.count == 0 && x->item_count == 0);
-    x->state = GR_EXCHANGE_BEGIN;
-    x->failed = x->busy = false;
-    x->damages = node->partition[partition].damages;
-    x->past.ownership = node->partition[partition].ownership;
-    x->id = gr_node_id(node);
-    x->peer = peer;
-    x->partition = partition;
-    x->ended = ended;
+    gr_assert(gr_exchange_of(node, partition) == NULL && gr_flow_has_slot(node, peer)); // flow-3
+    struct gr_list_node *spare = gr_list_take(&repair->spare);
+    struct gr_exchange *x = spare != NULL ? GR_CONTAINER(spare, struct gr_exchange, link)
+                                          : gr_hook_memory(NULL, sizeof *x);
+    *x = (struct gr_exchange){.state = GR_EXCHANGE_BEGIN,
+        .timer.kind = GR_TIMER_EXCHANGE,
+        .work = gr_flow_work(node, partition),
+        .asked_at = node->now,
+        .damages = node->partition[partition].damages,
+        .past.ownership = node->partition[partition].ownership,
+        .id = gr_node_id(node),
+        .peer = peer,
+        .partition = partition,
+        .ended = ended};
+    gr_list_append(&repair->exchanges, &x->link);
+    gr_map_insert(&repair->exchange_by_id, &x->by_id, x->id);
+    repair->partition[partition].own = x;
+    gr_flow_of(node, peer)->exchanges++;
+    gr_work_pay(node, x->work, GR_RECORD_COST, 0);
     if (!gr_holder_ready(node, partition) || node->store != GR_OK) {
-        end(node, node->store != GR_OK ? node->store : GR_ERR_LOADING);
+        end(node, x, node->store != GR_OK ? node->store : GR_ERR_LOADING);
         return;
     }
     struct gr_message begin = {.type = GR_MSG_BEGIN,
@@ -144,34 +147,35 @@ void gr_exchange_start(
         .passed = node->partition[partition].passed,
         .view = node->horizon.view,
         .done = node->horizon.done};
-    (void)gr_exchange_tell(node, &begin);
+    x->is_served = true;
+    (void)gr_exchange_tell(node, x, &begin);
 }
 
 // The store is as it was when the exchange began: its clock did not begin anew (damage.c).
-static bool goes_on(struct gr_node *node)
+static bool goes_on(struct gr_node *node, struct gr_exchange *x)
 {
-    const struct gr_exchange *x = exchange_of(node);
     gr_assert(x->state != GR_EXCHANGE_IDLE);
     return gr_holder_ready(node, x->partition) &&
            node->partition[x->partition].damages == x->damages;
 }
 
 // Why the exchange cannot go on although nothing was refused.
-static enum gr_err trouble(struct gr_node *node, enum gr_err status)
+static enum gr_err trouble(struct gr_node *node, struct gr_exchange *x, enum gr_err status)
 {
     if (status != GR_OK)
         return status;
-    return node->store != GR_OK ? node->store : !goes_on(node) ? GR_ERR_CORRUPT : GR_ERR_MALFORMED;
+    return node->store != GR_OK ? node->store
+           : !goes_on(node, x)  ? GR_ERR_CORRUPT
+                                : GR_ERR_MALFORMED;
 }
 
-// With it come the copies that it stands for, if this side began (exchange-7).
+// With it come the copies of `x`, unless that is NULL (exchange-7).
 static void learn(
-    struct gr_node *node, uint32_t partition, const struct gr_clock *seen, bool with_copies)
+    struct gr_node *node, uint32_t partition, const struct gr_clock *seen, struct gr_exchange *x)
 {
     gr_assert(partition < node->ring->partitions);
-    const struct gr_exchange *x = exchange_of(node);
     struct gr_partition *p = &node->partition[partition];
-    uint32_t copies = with_copies ? x->copy_count : 0;
+    uint32_t copies = x != NULL ? x->copy_count : 0;
     if (copies == 0 && gr_clock_includes(&p->clock, seen))
         return;
     const struct gr_clock_row **row;
@@ -188,7 +192,7 @@ static void learn(
     }
     struct gr_store_write write = gr_holder_row(node, partition, row, count);
     if (copies > 0)
-        gr_copy_bring(node, &write);
+        gr_copy_bring(node, x, &write);
     gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
 }
 
@@ -206,23 +210,21 @@ void gr_exchange_learn(struct gr_node *node, uint32_t partition, uint16_t peer,
     const struct gr_clock *seen, const struct gr_past *past)
 {
     gr_assert(node->store == GR_OK); // it will hold what is learned
-    learn(node, partition, seen, false);
+    learn(node, partition, seen, NULL);
     joined(node, partition, peer, past);
 }
 
-static void take_all(struct gr_node *node)
+static void take_all(struct gr_node *node, struct gr_exchange *x)
 {
-    const struct gr_exchange *x = exchange_of(node);
     gr_assert(x->state == GR_EXCHANGE_JOIN);
     gr_assert(node->store == GR_OK);
-    learn(node, x->partition, &x->theirs, true);
+    learn(node, x->partition, &x->theirs, x);
     joined(node, x->partition, x->peer, &x->past);
 }
 
 // exchange-6. True: there are keys to offer first.
-static bool offers_late(struct gr_node *node)
+static bool offers_late(struct gr_node *node, struct gr_exchange *x)
 {
-    struct gr_exchange *x = exchange_of(node);
     gr_assert(x->state == GR_EXCHANGE_JOIN);
     const struct gr_key *key;
     while ((key = gr_watch_late(node, &x->watch, &x->theirs)) != NULL)
@@ -230,57 +232,55 @@ static bool offers_late(struct gr_node *node)
     if (x->item_count == 0)
         return false;
     x->state = GR_EXCHANGE_OFFER;
-    gr_offer_more(node);
+    gr_offer_more(node, x);
     return true;
 }
 
-static void join(struct gr_node *node)
+static void join(struct gr_node *node, struct gr_exchange *x)
 {
-    struct gr_exchange *x = exchange_of(node);
     gr_assert(x->item_count == 0); // offer-3
     gr_assert(x->watch.link.in);   // exchange-1
     x->state = GR_EXCHANGE_JOIN;
     x->failed |= x->watch.overflow;
-    if (x->failed || !goes_on(node) || node->store != GR_OK) {
-        end(node, trouble(node, x->failed ? GR_ERR_BUSY : GR_OK));
+    if (x->failed || !goes_on(node, x) || node->store != GR_OK) {
+        end(node, x, trouble(node, x, x->failed ? GR_ERR_BUSY : GR_OK));
         return;
     }
-    uint32_t overtaken = gr_copy_overtaken(node); // exchange-7
+    uint32_t overtaken = gr_copy_overtaken(node, x); // exchange-7
     for (uint32_t i = 0; i < overtaken; i++)
         gr_offer_add(x, &x->copy[x->copy_count + i].key, NULL, false);
     if (overtaken > 0) {
         x->state = GR_EXCHANGE_OFFER;
-        gr_offer_more(node);
+        gr_offer_more(node, x);
         return;
     }
-    if (offers_late(node))
+    if (offers_late(node, x))
         return;
     const struct gr_clock *now = &node->partition[x->partition].clock;
     bool late = !GR_RULE(node, LATE_COPY);
     if (gr_clock_equal(&x->watch.clock, &x->theirs) && !late) {
-        take_all(node);
-        end(node, GR_OK); // there is nothing to say
+        take_all(node, x);
+        end(node, x, GR_OK); // there is nothing to say
         return;
     }
     struct gr_message message = {
         .type = GR_MSG_JOIN, .clock_list = late ? now : &x->watch.clock, .clock_count = 1};
-    (void)gr_exchange_tell(node, &message);
+    (void)gr_exchange_tell(node, x, &message);
 }
 
 // ---- which leaves ----------------------------------------------------------------------------
 
 // How many equal leaves may be part of a run.
-static uint32_t gap_of(struct gr_node *node)
+static uint32_t gap_of(struct gr_node *node, struct gr_exchange *x)
 {
     uint32_t leaves = gr_merkle_leaves(node->ring);
-    int64_t keys = GR_MAX(node->partition[exchange_of(node)->partition].count, 1);
-    uint32_t most = leaves / GR_MERKLE_BRANCHES / GAP_BRANCHES;
+    int64_t keys = GR_MAX(node->partition[x->partition].count, 1);
+    uint32_t most = x->copies ? leaves : leaves / GR_MERKLE_BRANCHES / GAP_BRANCHES;
     return (uint32_t)GR_MIN((int64_t)GAP_KEYS * leaves / keys, (int64_t)most);
 }
 
-void gr_exchange_next_run(struct gr_node *node)
+void gr_exchange_next_run(struct gr_node *node, struct gr_exchange *x)
 {
-    struct gr_exchange *x = exchange_of(node);
     gr_assert(x->item_active == 0);
     gr_assert(x->watch.link.in); // exchange-1
     uint32_t leaves = gr_merkle_leaves(node->ring);
@@ -291,101 +291,100 @@ void gr_exchange_next_run(struct gr_node *node)
     while (from < leaves && !x->differs[from])
         from++;
     if (from == leaves) {
-        join(node);
+        join(node, x);
         return;
     }
     x->run_from = x->run_end = from;
-    for (uint32_t leaf = from, gap = gap_of(node); leaf < leaves && leaf <= x->run_end + gap;
+    for (uint32_t leaf = from, gap = gap_of(node, x); leaf < leaves && leaf <= x->run_end + gap;
          leaf++)
         if (x->differs[leaf])
             x->run_end = leaf + 1;
     gr_assert(x->run_end > x->run_from && x->run_end <= leaves);
     x->state = GR_EXCHANGE_RANGE;
     x->asked = false;
-    gr_work_pay(node, GR_WORK_REPAIR, RUN_KEYS * GR_RECORD_COST, 0);
     gr_cursor first = gr_merkle_first(node->ring, x->partition, from);
     x->here.end = x->there.end = first;
     gr_range_open(node, &x->range, on_page, x->partition, first,
         gr_merkle_first(node->ring, x->partition, x->run_end), false);
-    compare_pages(node);
+    compare_pages(node, x);
 }
 
 // exchange-1. The tree as it was when the clock was copied.
-static const struct gr_sum *tree_of(struct gr_node *node)
+static const struct gr_sum *tree_of(struct gr_node *node, struct gr_exchange *x)
 {
-    struct gr_exchange *x = exchange_of(node);
     gr_assert(x->watch.link.in); // exchange-1
     bool late = !GR_RULE(node, LATE_COMPARE);
     return late ? node->partition[x->partition].leaf : x->watch.leaf;
 }
 
-static void on_begun(struct gr_node *node, const struct gr_message *message)
+static void on_begun(struct gr_node *node, struct gr_exchange *x, const struct gr_message *message)
 {
-    struct gr_exchange *x = exchange_of(node);
     gr_assert(x->state == GR_EXCHANGE_BEGIN);
+    gr_flow_on_answer(node, x->peer, x->asked_at);
     if (message->status != GR_OK) {
+        x->is_served = false;
         gr_probe(&node->probes, GR_PROBE_EXCHANGE_REFUSED);
         if (message->status == GR_ERR_NOT_OWNER) // it has nothing of it
             gr_source_gave(node, x->partition, x->peer, false, false);
-        end(node, message->status);
+        end(node, x, message->status);
         return;
     }
-    if (message->clock_count != 1 || message->sum_count != GR_MERKLE_BRANCHES || !goes_on(node)) {
-        end(node, trouble(node, GR_OK));
+    if (message->clock_count != 1 || message->sum_count != GR_MERKLE_BRANCHES ||
+        !goes_on(node, x)) {
+        end(node, x, trouble(node, x, GR_OK));
         return;
     }
     gr_watch_open(node, &x->watch, x->partition, x->id); // exchange-1
     gr_assert(x->theirs.count == 0);
     x->theirs = gr_clock_copy(&message->clock_list[0]);
-    if (x->kept.count > 0 && x->kept_of == x->partition)
-        gr_clock_join(&x->theirs, &x->kept);
+    if (node->repair->kept.count > 0 && node->repair->kept_of == x->partition)
+        gr_clock_join(&x->theirs, &node->repair->kept);
     (void)gr_horizon_shut(node, message->view, message->done);
     x->past = gr_past_of(message, x->past.ownership);
     x->copies = gr_source_is_wanted(node, x->partition) && !message->lacking &&
                 gr_holder_says(node, x->peer, x->partition);
     node->partition[x->partition].doubtful |= message->doubtful;
     if (!GR_RULE(node, EARLY_JOIN))
-        learn(node, x->partition, &x->theirs, false);
+        learn(node, x->partition, &x->theirs, NULL);
     uint32_t width = gr_merkle_leaves(node->ring) / GR_MERKLE_BRANCHES;
     memset(x->differs, 0, sizeof x->differs);
     x->branches = 0;
     x->run_end = 0;
     for (uint32_t i = 0; i < GR_MERKLE_BRANCHES; i++)
         if (!gr_sum_equal(
-                message->sum_list[i], gr_merkle_sum(tree_of(node), i * width, (i + 1) * width)))
+                message->sum_list[i], gr_merkle_sum(tree_of(node, x), i * width, (i + 1) * width)))
             x->branches |= 1u << i;
     if (x->branches == 0) {
         gr_probe(&node->probes, GR_PROBE_EXCHANGE_EQUAL);
         x->run_end = gr_merkle_leaves(node->ring);
-        join(node);
+        join(node, x);
         return;
     }
     if (gr_serve_gives(node, x->peer, x->partition)) { // V4
-        end(node, GR_ERR_BUSY);
+        end(node, x, GR_ERR_BUSY);
         return;
     }
     x->state = GR_EXCHANGE_LEAVES;
     struct gr_message branch = {.type = GR_MSG_BRANCH, .branches = x->branches};
-    (void)gr_exchange_tell(node, &branch);
+    (void)gr_exchange_tell(node, x, &branch);
 }
 
-static void on_leaves(struct gr_node *node, const struct gr_message *message)
+static void on_leaves(struct gr_node *node, struct gr_exchange *x, const struct gr_message *message)
 {
-    struct gr_exchange *x = exchange_of(node);
     gr_assert(x->state == GR_EXCHANGE_LEAVES && x->branches != 0);
     uint32_t width = gr_merkle_leaves(node->ring) / GR_MERKLE_BRANCHES, at = 0;
     uint32_t want = 0;
     for (uint32_t i = 0; i < GR_MERKLE_BRANCHES; i++)
         want += (x->branches >> i & 1) * width;
-    if (message->status != GR_OK || message->sum_count != want || !goes_on(node)) {
-        end(node, trouble(node, message->status));
+    if (message->status != GR_OK || message->sum_count != want || !goes_on(node, x)) {
+        end(node, x, trouble(node, x, message->status));
         return;
     }
     for (uint32_t leaf = 0; leaf < gr_merkle_leaves(node->ring); leaf++)
         if (x->branches >> (leaf / width) & 1)
-            x->differs[leaf] = !gr_sum_equal(message->sum_list[at++], tree_of(node)[leaf]);
+            x->differs[leaf] = !gr_sum_equal(message->sum_list[at++], tree_of(node, x)[leaf]);
     gr_assert(at == want);
-    gr_exchange_next_run(node);
+    gr_exchange_next_run(node, x);
 }
 
 // ---- which keys ------------------------------------------------------------------------------
@@ -401,9 +400,8 @@ static const struct gr_entry *entry_below(const struct gr_exchange_page *page, g
 }
 
 // What both sides have shown: keys that differ become items.
-static void merge_pages(struct gr_node *node)
+static void merge_pages(struct gr_node *node, struct gr_exchange *x)
 {
-    struct gr_exchange *x = exchange_of(node);
     gr_assert(x->here.here && x->there.here);
     gr_cursor end = GR_MIN(x->here.end, x->there.end);
     const struct gr_record nothing = GR_RECORD_NOTHING;
@@ -413,7 +411,7 @@ static void merge_pages(struct gr_node *node)
         if (here == NULL && there == NULL)
             break;
         int order = here == NULL ? 1 : there == NULL ? -1 : gr_key_compare(&here->key, &there->key);
-        if (order > 0 && gr_copy_may(node, there))
+        if (order > 0 && gr_copy_may(node, x, there))
             gr_copy_keep(x, there);
         else if (order != 0 || gr_record_is_part(&here->record) ||
                  !gr_record_equal(&here->record, &there->record))
@@ -428,9 +426,8 @@ static void merge_pages(struct gr_node *node)
 }
 
 // exchange-1: keys of the run that were written here since the clock was copied.
-static void add_written(struct gr_node *node)
+static void add_written(struct gr_node *node, struct gr_exchange *x)
 {
-    struct gr_exchange *x = exchange_of(node);
     gr_assert(x->range.link.in);
     x->failed |= x->watch.overflow;
     for (uint32_t i = 0; i < x->watch.count; i++) {
@@ -445,33 +442,32 @@ static void add_written(struct gr_node *node)
 }
 
 // exchange-4: the whole run was read.
-static void end_run(struct gr_node *node)
+static void end_run(struct gr_node *node, struct gr_exchange *x)
 {
-    struct gr_exchange *x = exchange_of(node);
     gr_assert(x->range.frontier == x->range.end); // exchange-4
     struct gr_sum sum = gr_merkle_sum(node->partition[x->partition].leaf, x->run_from, x->run_end);
     if (!gr_damage_agrees(node, x->range.sum, sum)) {
         gr_damage_unsummed(node, x->partition, GR_DAMAGE_EXCHANGE_CHECKSUM);
-        end(node, GR_ERR_CORRUPT);
+        end(node, x, GR_ERR_CORRUPT);
         return;
     }
-    add_written(node);
+    add_written(node, x);
     gr_range_close(node, &x->range);
     x->state = GR_EXCHANGE_OFFER;
-    gr_offer_more(node);
+    gr_offer_more(node, x);
 }
 
 // Both pages are here, or one was used up: goes on.
-static void compare_pages(struct gr_node *node)
+static void compare_pages(struct gr_node *node, struct gr_exchange *x)
 {
-    struct gr_exchange *x = exchange_of(node);
     gr_assert(x->state == GR_EXCHANGE_RANGE);
     gr_cursor end = x->range.end;
     gr_assert(x->here.end <= end && x->there.end <= end);
     if (x->here.here && x->there.here)
-        merge_pages(node);
+        merge_pages(node, x);
+    gr_flow_account(node, x);
     if (x->here.end == end && x->there.end == end && !x->here.here && !x->there.here) {
-        end_run(node);
+        end_run(node, x);
         return;
     }
     bool more_there = !x->there.here && x->there.end < end;
@@ -481,10 +477,9 @@ static void compare_pages(struct gr_node *node)
     }
     if (!more_there || x->asked)
         return;
-    if (x->copies && !gr_work_begin(node, GR_WORK_REPAIR, &x->timer)) {
-        x->paused = true;
+    if (!gr_flow_reserve(node, x, x->copies ? GR_PAGE_BYTES : BARE_PAGE_BYTES))
         return;
-    }
+    x->asked_at = node->now;
     x->asked = true;
     struct gr_message range = {
         .type = GR_MSG_RANGE,
@@ -493,7 +488,7 @@ static void compare_pages(struct gr_node *node)
         .limit = x->copies ? COPY_PAGE_KEYS : GR_RANGE_PAGE_KEYS,
         .whole = x->copies,
     };
-    (void)gr_exchange_tell(node, &range);
+    (void)gr_exchange_tell(node, x, &range);
 }
 
 static void keep_page(
@@ -518,31 +513,32 @@ static void keep_page(
 static void on_page(
     struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err)
 {
-    struct gr_exchange *x = exchange_of(node);
-    gr_assert(range == &x->range && x->state == GR_EXCHANGE_RANGE);
+    struct gr_exchange *x = GR_CONTAINER(range, struct gr_exchange, range);
+    gr_assert(x->state == GR_EXCHANGE_RANGE);
+    gr_work_pay(node, x->work, (uint64_t)event->entry_count * GR_SCAN_COST, 0);
     if (err == GR_ERR_CORRUPT)
         gr_damage_partition(node, x->partition, GR_DAMAGE_PARTITION_UNREADABLE);
-    if (err != GR_OK || !goes_on(node)) {
-        end(node, trouble(node, err));
+    if (err != GR_OK || !goes_on(node, x)) {
+        end(node, x, trouble(node, x, err));
         return;
     }
-    gr_exchange_expect(node);
+    gr_exchange_expect(node, x);
     keep_page(&x->here, event->entry, event->entry_count, x->range.frontier);
-    compare_pages(node);
+    compare_pages(node, x);
 }
 
-static void on_their_page(struct gr_node *node, const struct gr_message *message)
+static void on_their_page(
+    struct gr_node *node, struct gr_exchange *x, const struct gr_message *message)
 {
-    struct gr_exchange *x = exchange_of(node);
     gr_assert(x->state == GR_EXCHANGE_RANGE && x->range.link.in);
     if (message->status != GR_OK || message->cursor <= x->there.end ||
-        message->cursor > x->range.end || x->there.here || !goes_on(node)) {
-        end(node, trouble(node, message->status));
+        message->cursor > x->range.end || !x->asked || !goes_on(node, x)) {
+        end(node, x, trouble(node, x, message->status));
         return;
     }
     x->asked = false;
-    if (x->copies)
-        gr_work_pay(node, GR_WORK_REPAIR, message->entry_count / COPIES_OF_ONE * GR_RECORD_COST, 0);
+    gr_flow_release(node, x, x->in_flight, x->asked_at);
+    (void)gr_flow_pay(node, x->work, message);
     keep_page(&x->there, message->entry, message->entry_count, message->cursor);
     // An entry without a record names a key that was written there since its clock was copied.
     struct gr_entry *entry = (struct gr_entry *)x->there.entry;
@@ -554,114 +550,117 @@ static void on_their_page(struct gr_node *node, const struct gr_message *message
             gr_offer_add(x, &entry[i].key, NULL, false);
     }
     x->there.count = kept;
-    compare_pages(node);
+    compare_pages(node, x);
 }
 
 // ---- joining ---------------------------------------------------------------------------------
 
 // exchange-6: what came late there.
-static void on_late(struct gr_node *node, const struct gr_message *message)
+static void on_late(struct gr_node *node, struct gr_exchange *x, const struct gr_message *message)
 {
-    struct gr_exchange *x = exchange_of(node);
     gr_assert(x->state == GR_EXCHANGE_JOIN && x->item_count == 0);
     for (uint32_t i = 0; i < message->entry_count; i++)
         gr_offer_add(x, &message->entry[i].key, NULL, false);
-    if (message->status != GR_OK || x->item_count == 0 || !goes_on(node)) {
-        end(node, trouble(node, message->status));
+    if (message->status != GR_OK || x->item_count == 0 || !goes_on(node, x)) {
+        end(node, x, trouble(node, x, message->status));
         return;
     }
     x->state = GR_EXCHANGE_OFFER;
-    gr_offer_more(node);
+    gr_offer_more(node, x);
 }
 
-static void on_joined(struct gr_node *node, const struct gr_message *message)
+static void on_joined(struct gr_node *node, struct gr_exchange *x, const struct gr_message *message)
 {
-    struct gr_exchange *x = exchange_of(node);
-    if (message->status != GR_OK || !goes_on(node) || node->store != GR_OK) {
-        end(node, trouble(node, message->status));
+    if (message->status != GR_OK || !goes_on(node, x) || node->store != GR_OK) {
+        end(node, x, trouble(node, x, message->status));
         return;
     }
+    x->is_served = false;
     // exchange-6: the peer has joined; here it is for the next exchange.
     gr_assert(!x->failed && x->item_active == 0);
     bool late = x->watch.overflow || gr_watch_late(node, &x->watch, &x->theirs) != NULL ||
-                gr_copy_overtaken(node) > 0;
+                gr_copy_overtaken(node, x) > 0;
     if (!late)
-        take_all(node);
-    end(node, late ? GR_ERR_BUSY : GR_OK);
+        take_all(node, x);
+    end(node, x, late ? GR_ERR_BUSY : GR_OK);
 }
 
 // ---- events ----------------------------------------------------------------------------------
 
-bool gr_exchange_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+void gr_exchange_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    struct gr_exchange *x = exchange_of(node);
-    if (x->state == GR_EXCHANGE_IDLE || peer != x->peer || message->id != x->id)
-        return false;
+    struct gr_exchange *x = gr_exchange_find(node, message->id);
+    if (x == NULL || peer != x->peer)
+        return;
     gr_assert(x->state == GR_EXCHANGE_BEGIN || x->watch.link.in); // exchange-1
-    if (!x->paused)
-        gr_exchange_expect(node);
+    gr_exchange_expect(node, x);
     if (message->type == GR_MSG_BEGUN && x->state == GR_EXCHANGE_BEGIN)
-        on_begun(node, message);
+        on_begun(node, x, message);
     else if (message->type == GR_MSG_LEAVES && x->state == GR_EXCHANGE_LEAVES)
-        on_leaves(node, message);
+        on_leaves(node, x, message);
     else if (message->type == GR_MSG_PAGE && x->state == GR_EXCHANGE_RANGE)
-        on_their_page(node, message);
+        on_their_page(node, x, message);
     else if (message->type == GR_MSG_OFFERED && x->state == GR_EXCHANGE_OFFER)
-        gr_offer_on_offered(node, message);
+        gr_offer_on_offered(node, x, message);
     else if (message->type == GR_MSG_PARTED)
-        gr_offer_pages_on_parted(node, message);
+        gr_offer_pages_on_parted(node, x, message);
     else if (message->type == GR_MSG_PAGE && x->state == GR_EXCHANGE_JOIN)
-        on_late(node, message);
+        on_late(node, x, message);
     else if (message->type == GR_MSG_JOINED && x->state == GR_EXCHANGE_JOIN)
-        on_joined(node, message);
-    return true;
+        on_joined(node, x, message);
 }
 
-void gr_exchange_timer(struct gr_node *node)
+void gr_exchange_timer(struct gr_node *node, struct gr_exchange *x)
 {
-    struct gr_exchange *x = exchange_of(node);
-    gr_assert(!x->paused || x->state == GR_EXCHANGE_OFFER || x->copies);
     gr_assert(x->state == GR_EXCHANGE_BEGIN || x->watch.link.in);
-    if (!x->paused) {
-        end(node, GR_ERR_TIMEOUT);
-        return;
-    }
-    gr_exchange_expect(node);
-    if (x->state == GR_EXCHANGE_RANGE)
-        compare_pages(node);
+    if (x->paused && x->requests == 0) // the peer owes no answer
+        gr_exchange_expect(node, x);
     else
-        gr_offer_more(node);
+        end(node, x, GR_ERR_TIMEOUT);
+}
+
+void gr_exchange_resume(struct gr_node *node, struct gr_exchange *x)
+{
+    gr_assert(x->paused && (x->state == GR_EXCHANGE_RANGE || x->state == GR_EXCHANGE_OFFER));
+    if (x->state == GR_EXCHANGE_RANGE)
+        compare_pages(node, x);
+    else
+        gr_offer_more(node, x);
 }
 
 // The canary: what was not answered is said again over the new link, whoever is there now.
-static void say_again(struct gr_node *node)
+static void say_again(struct gr_node *node, struct gr_exchange *x)
 {
     gr_assert(!GR_RULE(node, JOIN_ACROSS_RESTART)); // exchange-2
-    if (exchange_of(node)->state == GR_EXCHANGE_JOIN)
-        join(node);
-    gr_offer_again(node);
+    if (x->state == GR_EXCHANGE_JOIN)
+        join(node, x);
+    gr_offer_again(node, x);
 }
 
 void gr_exchange_on_link(struct gr_node *node, uint16_t peer, bool up)
 {
-    struct gr_exchange *x = exchange_of(node);
-    if (x->state == GR_EXCHANGE_IDLE || peer != x->peer)
-        return;
-    if (GR_RULE(node, JOIN_ACROSS_RESTART))
-        end(node, GR_ERR_UNREACHABLE); // exchange-2, and a new link may be to another run
-    else if (up)
-        say_again(node);
+    for (struct gr_list_node *link = node->repair->exchanges.first, *after; link != NULL;
+         link = after) {
+        struct gr_exchange *x = GR_CONTAINER(link, struct gr_exchange, link);
+        after = link->after;
+        if (peer != x->peer)
+            continue;
+        x->is_served = false;
+        if (GR_RULE(node, JOIN_ACROSS_RESTART))
+            end(node, x, GR_ERR_UNREACHABLE); // exchange-2, and a new link may be to another run
+        else if (up)
+            say_again(node, x);
+    }
 }
 
 void gr_exchange_deinit(struct gr_node *node)
 {
-    struct gr_exchange *x = exchange_of(node);
-    gr_timer_stop(&node->timers, &x->timer);
-    gr_range_close(node, &x->range);
-    gr_watch_close(node, &x->watch, x->partition);
-    forget_pages(x);
-    gr_offer_forget(x);
-    gr_copy_forget(x);
-    gr_clock_deinit(&x->theirs);
-    gr_clock_deinit(&x->kept);
+    struct gr_repair *repair = node->repair;
+    repair->awaits_room = false;
+    while (repair->exchanges.first != NULL)
+        close_exchange(node, GR_CONTAINER(repair->exchanges.first, struct gr_exchange, link));
+    for (struct gr_list_node *link; (link = gr_list_take(&repair->spare)) != NULL;)
+        gr_hook_memory(GR_CONTAINER(link, struct gr_exchange, link), 0);
+    gr_map_deinit(&repair->exchange_by_id);
+    gr_clock_deinit(&repair->kept);
 }

@@ -3,8 +3,8 @@
 // A request sets marks in the repair status table (replica/board.c): "compare this partition now"
 // or "read this partition again". Anti-entropy and the scrub process marked entries first.
 //
-//   job-1  A job uses the same exchanges and scrubs as automatic repair. They run one at a time,
-//       and the throttle admits each.
+//   job-1  A job uses the same exchanges and scrubs as automatic repair. The throttle admits
+//       each of them.
 //   job-2  A requested exchange always terminates. It succeeds (the clocks are joined), or fails
 //       after TRIES attempts. It fails at once if the peer has no link or the store rejects writes.
 //   job-3  Only a scrub that started after the request satisfies the request.
@@ -71,12 +71,11 @@ static void wish_for_rounds(struct gr_node *node, uint32_t partition)
     }
 }
 
-// The next free hand looks at what waits, and a round that only waits makes room.
 static void call_for_rounds(struct gr_node *node)
 {
     struct gr_timer *timer = &board_of(node)->timer;
     gr_timer_set(&node->timers, timer, gr_instant_after(node->now, gr_span_ms(LOOK_MS)));
-    gr_compare_asked(node);
+    gr_schedule_at(node, node->now);
 }
 
 void gr_job_on_ask(struct gr_node *node, const struct gr_repair_ask *ask)
@@ -149,7 +148,7 @@ static void fail(struct gr_node *node, struct gr_pair *pair, enum gr_err err)
 
 void gr_job_ended(struct gr_node *node, uint16_t peer, uint32_t partition, enum gr_err err)
 {
-    gr_assert(!gr_exchange_is_with(node, peer, partition));
+    gr_assert(gr_exchange_of(node, partition) == NULL);
     struct gr_pair *pair = gr_board_pair(node, partition, peer);
     if (pair == NULL)
         return;
@@ -184,7 +183,7 @@ bool gr_job_next(struct gr_node *node, uint16_t *ret_peer, uint32_t *ret_partiti
         }
         struct gr_instant again = gr_instant_after(pair->tried_at, gr_span_ms(AGAIN_MS));
         bool rests = pair->tries < TRIES && !gr_instant_reached(node->now, again);
-        if (rests || !gr_holder_ready(node, partition))
+        if (rests || !gr_holder_ready(node, partition) || !gr_flow_may_start(node, peer, partition))
             continue;
         *ret_peer = peer;
         *ret_partition = partition;
@@ -195,14 +194,6 @@ bool gr_job_next(struct gr_node *node, uint16_t *ret_peer, uint32_t *ret_partiti
 
 void gr_job_timer(struct gr_node *node)
 {
-    struct gr_board *board = board_of(node);
-    uint16_t peer;
-    uint32_t partition, at = board->at;
-    if (gr_job_next(node, &peer, &partition)) {
-        board->at = at;
+    if (board_of(node)->waiting > 0)
         call_for_rounds(node);
-    } else if (board->waiting > 0) {
-        gr_timer_set(
-            &node->timers, &board->timer, gr_instant_after(node->now, gr_span_ms(LOOK_MS)));
-    }
 }

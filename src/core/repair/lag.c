@@ -330,6 +330,7 @@ static bool is_overdue(const struct gr_node *node, const struct gr_lag_pair *pai
 static bool next_exchange(struct gr_node *node, uint16_t *ret_peer, uint32_t *ret_partition)
 {
     struct gr_lag *lag = lag_of(node);
+    bool waits = false;
     for (uint32_t i = 0; i < lag->pair_count && lag->overdue && node->store == GR_OK; i++) {
         lag->next = (lag->next + 1) % lag->pair_count;
         struct gr_lag_pair *pair = &lag->pair[lag->next];
@@ -337,16 +338,17 @@ static bool next_exchange(struct gr_node *node, uint16_t *ret_peer, uint32_t *re
             look_at_pending(node, pair);
         if (!is_overdue(node, pair))
             continue;
-        if (gr_work_admits(node, GR_WORK_REPAIR, NULL))
-            pair->fetched = node->now;
-        else
-            lag->next += lag->pair_count - 1; // the throttle delays it, and this is asked again
+        if (!gr_flow_may_start(node, pair->peer, pair->partition)) {
+            waits = true;
+            continue;
+        }
+        pair->fetched = node->now;
         gr_probe(&node->probes, GR_PROBE_LAG_FETCHED);
         *ret_peer = pair->peer;
         *ret_partition = pair->partition;
         return true;
     }
-    lag->overdue = false;
+    lag->overdue = waits;
     return false;
 }
 
@@ -363,7 +365,7 @@ void gr_lag_timer(struct gr_node *node)
         lag->overdue |= is_overdue(node, pair);
     }
     if (lag->overdue && node->config.exchange_interval.ns > 0)
-        gr_compare_wake(node);
+        gr_schedule_at(node, node->now);
     if (gr_instant_reached(node->now, lag->poll_at) &&
         (gr_holder_unreported(node) < 0 || !GR_RULE(node, LAG_ANY_REPORT))) { // lag-3
         lag->poll_at = gr_instant_after(node->now, interval);
@@ -407,7 +409,7 @@ void gr_lag_restart(struct gr_node *node)
 void gr_lag_init(struct gr_node *node)
 {
     gr_lag_restart(node);
-    gr_compare_wants(node, next_exchange);
+    gr_schedule_add_source(node, next_exchange);
 }
 
 void gr_lag_deinit(struct gr_node *node)

@@ -21,18 +21,13 @@
 //            ^                        '-- refused, the first time --'
 //            '------------------------------------'
 //
-// Source: §4.7; exchange.c. Owns: the items of node's exchange. Bounds: ITEMS_BYTES_MAX of keys
+// Source: §4.7; exchange.c. Owns: the items of an exchange. Bounds: ITEMS_BYTES_MAX of keys
 // (what does not fit waits for the next exchange), OFFERS_MAX keys under way.
 #include "core/repair/repair.h"
 
 #include <string.h>
 
-enum { ITEMS_BYTES_MAX = 8 << 20, OFFERS_MAX = 32 };
-
-static struct gr_exchange *exchange_of(struct gr_node *node)
-{
-    return &node->repair->exchange;
-}
+enum { ITEMS_BYTES_MAX = 8 << 20, OFFERS_MAX = 256, ITEM_BYTES_MIN = 512 };
 
 struct unknown {
     struct gr_map_node link;
@@ -88,23 +83,26 @@ void gr_offer_forget(struct gr_exchange *x)
     x->item_count = x->item_capacity = x->item_next = x->item_active = 0;
 }
 
-static void item_done(struct gr_node *node, uint32_t index, bool ok)
+static void item_done(struct gr_node *node, struct gr_exchange *x, uint32_t index, bool ok)
 {
-    struct gr_exchange *x = exchange_of(node);
     gr_assert(index < x->item_count);
     gr_assert(x->item[index].state != GR_ITEM_NEW && x->item[index].state != GR_ITEM_DONE);
     x->item[index].state = GR_ITEM_DONE;
     x->failed |= !ok;
     gr_assert(x->item_active > 0);
     x->item_active--;
-    gr_offer_more(node);
+    // The estimate rises at once and falls slowly, because large values tend to come together.
+    const struct gr_exchange_item *item = &x->item[index];
+    uint32_t *estimate = &gr_flow_of(node, x->peer)->item_bytes;
+    *estimate = GR_MAX(GR_MAX(item->bytes, *estimate - *estimate / 8), ITEM_BYTES_MIN);
+    gr_flow_release(node, x, item->reserved, item->began);
+    gr_offer_more(node, x);
 }
 
 // The item of an answer, if it is in that state.
-static bool is_item(
-    const struct gr_exchange *x, uint64_t id, uint32_t index, enum gr_item_state state)
+static bool is_item(const struct gr_exchange *x, uint32_t index, enum gr_item_state state)
 {
-    return x->state == GR_EXCHANGE_OFFER && x->id == id && index < x->item_count &&
+    return x != NULL && x->state == GR_EXCHANGE_OFFER && index < x->item_count &&
            x->item[index].state == state;
 }
 
@@ -115,15 +113,14 @@ static void on_merged(
 
 static bool is_wanted(struct gr_node *node, const struct gr_keyop *op)
 {
-    return gr_exchange_wants(node, op->call);
+    return gr_exchange_find(node, op->call) != NULL;
 }
 
 static const struct gr_keyop_to to_offer = {.shown = on_shown, .is_wanted = is_wanted};
 static const struct gr_keyop_to to_outcome = {.stored = on_merged};
 
-static void show_item(struct gr_node *node, uint32_t index)
+static void show_item(struct gr_node *node, struct gr_exchange *x, uint32_t index)
 {
-    struct gr_exchange *x = exchange_of(node);
     gr_assert(index < x->item_count);
     gr_assert(index < x->item_next && x->item[index].state != GR_ITEM_DONE);
     struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_SHOW, &x->item[index].key, 0);
@@ -131,7 +128,7 @@ static void show_item(struct gr_node *node, uint32_t index)
     x->item_active++;
     gr_assert(x->item_active <= OFFERS_MAX);
     if (op == NULL) {
-        item_done(node, index, false);
+        item_done(node, x, index, false);
         return;
     }
     op->to = &to_offer;
@@ -142,116 +139,117 @@ static void show_item(struct gr_node *node, uint32_t index)
 }
 
 // absence-6: what was refused is offered once more, with nothing taken for known.
-static void item_refused(struct gr_node *node, uint32_t index, enum gr_err err)
+static void item_refused(
+    struct gr_node *node, struct gr_exchange *x, uint32_t index, enum gr_err err)
 {
-    struct gr_exchange *x = exchange_of(node);
     struct gr_exchange_item *item = &x->item[index];
     gr_assert(item->state == GR_ITEM_TAKEN);
     if (err == GR_ERR_PAGED) {
-        gr_offer_pages_begin(node, index, item_done);
+        gr_offer_pages_begin(node, x, index, item_done);
         return;
     }
     if (err != GR_ERR_BUSY || item->again) {
-        item_done(node, index, false);
+        item_done(node, x, index, false);
         return;
     }
     item->again = true;
     item->there = NULL;
     gr_assert(x->item_active > 0);
     x->item_active--;
-    show_item(node, index);
+    show_item(node, x, index);
 }
 
-// Keeps OFFERS_MAX keys under way until all are done.
-void gr_offer_more(struct gr_node *node)
+// Keeps as many keys in flight as flow control allows, until all are done.
+void gr_offer_more(struct gr_node *node, struct gr_exchange *x)
 {
-    struct gr_exchange *x = exchange_of(node);
     if (x->busy)
         return;
     gr_assert(x->item_next <= x->item_count);
-    uint64_t id = x->id;
     x->busy = true;
-    while (gr_exchange_wants(node, id) && x->item_next < x->item_count &&
+    x->paused = false;
+    while (x->state != GR_EXCHANGE_IDLE && x->item_next < x->item_count &&
            x->item_active < OFFERS_MAX) {
-        if (!gr_work_begin(node, GR_WORK_REPAIR, &x->timer)) {
-            x->paused = true;
+        struct gr_exchange_item *item = &x->item[x->item_next];
+        item->reserved = gr_flow_of(node, x->peer)->item_bytes;
+        item->began = node->now;
+        if (!gr_flow_reserve(node, x, item->reserved))
             break;
-        }
-        show_item(node, x->item_next++);
+        show_item(node, x, x->item_next++);
     }
     x->busy = false;
-    if (!gr_exchange_wants(node, id))
+    if (x->state == GR_EXCHANGE_IDLE)
         return;
     if (x->item_active == 0 && x->item_next == x->item_count)
-        gr_exchange_next_run(node);
+        gr_exchange_next_run(node, x);
 }
 
 // The filled state of a key was read here.
 static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_err err,
     const struct gr_record *filled)
 {
-    struct gr_exchange *x = exchange_of(node);
     uint32_t index = op->index;
-    if (!is_item(x, op->call, index, GR_ITEM_SHOWN))
+    struct gr_exchange *x = gr_exchange_find(node, op->call);
+    if (!is_item(x, index, GR_ITEM_SHOWN))
         return;
     if (err != GR_OK) {
-        item_done(node, index, false);
+        item_done(node, x, index, false);
         return;
     }
     gr_assert(op->kind == GR_KEYOP_SHOW && !op->bare);
     node->stats.keys_offered++;
     if (gr_record_is_part(filled)) {
-        gr_offer_pages_begin(node, index, item_done);
+        gr_offer_pages_begin(node, x, index, item_done);
         return;
     }
     x->item[index].state = GR_ITEM_SENT;
-    gr_work_pay(node, GR_WORK_REPAIR, gr_record_value_bytes(filled), 0);
     struct gr_message offer = {
         .type = GR_MSG_OFFER,
         .key = x->item[index].key,
         .record = *filled,
         .index = index,
     };
+    x->item[index].bytes += (uint32_t)gr_flow_pay(node, x->work, &offer);
     const struct gr_record *there = x->item[index].there;
     bool vanished = x->item[index].had_values && !gr_value_exists(filled);
     if (there != NULL && !vanished && !gr_absence_takes(there, filled)) {
-        (void)gr_exchange_tell(node, &offer);
+        (void)gr_exchange_tell(node, x, &offer);
         return;
     }
     offer.id = x->id;
     offer.partition = x->partition;
     if (gr_absence_say(node, x->peer, &offer))
-        gr_exchange_expect(node);
+        gr_exchange_expect(node, x);
     else
-        item_done(node, index, false);
+        item_done(node, x, index, false);
 }
 
 // offer-4.
-static bool may_be_lost(
-    struct gr_node *node, const struct gr_record *there, const struct gr_message *outcome)
+static bool may_be_lost(struct gr_node *node, struct gr_exchange *x, const struct gr_record *there,
+    const struct gr_message *outcome)
 {
     if (there == NULL || outcome->verified || !GR_RULE(node, UNWITNESSED))
         return false;
     for (struct gr_siblings all = {.of = &outcome->record}; gr_siblings_next(&all);)
         if (!all.at->bare && !all.at->share)
             return false;
-    const struct gr_clock *clock = &node->partition[exchange_of(node)->partition].clock;
+    const struct gr_clock *clock = &node->partition[x->partition].clock;
     for (struct gr_siblings all = {.of = there}; gr_siblings_next(&all);)
         if (gr_record_has(&outcome->record, &all) == NULL && !gr_clock_has(clock, &all.at->dot))
             return true;
     return false;
 }
 
-void gr_offer_on_offered(struct gr_node *node, const struct gr_message *message)
+void gr_offer_on_offered(
+    struct gr_node *node, struct gr_exchange *x, const struct gr_message *message)
 {
-    struct gr_exchange *x = exchange_of(node);
     uint32_t index = message->index;
-    if (!is_item(x, message->id, index, GR_ITEM_SENT))
+    if (!is_item(x, index, GR_ITEM_SENT))
         return;
     gr_assert(index < x->item_next && x->item_active > 0);
     x->item[index].state = GR_ITEM_TAKEN;
+    x->item[index].bytes += (uint32_t)gr_flow_pay(node, x->work, message);
     if (message->status != GR_OK) {
-        item_refused(node, index, message->status);
+        item_refused(node, x, index, message->status);
         return;
     }
     bool sound = !gr_record_is_part(&message->record);
@@ -259,10 +257,10 @@ void gr_offer_on_offered(struct gr_node *node, const struct gr_message *message)
         sound &= gr_record_saw(&message->record, &all);
     size_t bytes = gr_record_value_bytes(&message->record);
     struct gr_keyop *op = NULL;
-    if (sound && !may_be_lost(node, x->item[index].there, message))
+    if (sound && !may_be_lost(node, x, x->item[index].there, message))
         op = gr_keyop_new(node, GR_KEYOP_OFFERED, &x->item[index].key, bytes);
     if (op == NULL) {
-        item_done(node, index, false);
+        item_done(node, x, index, false);
         return;
     }
     op->peer = x->peer;
@@ -272,7 +270,7 @@ void gr_offer_on_offered(struct gr_node *node, const struct gr_message *message)
     op->unverified = !message->verified;
     op->incoming = gr_record_copy(&op->arena, &message->record, false);
     if (gr_replica_submit(node, op) != GR_OK)
-        item_done(node, index, false);
+        item_done(node, x, index, false);
 }
 
 // The peer's outcome was merged here, or could not be.
@@ -281,22 +279,22 @@ static void on_merged(
 {
     gr_assert(op->kind == GR_KEYOP_OFFERED);
     (void)durable;
-    if (!is_item(exchange_of(node), op->call, op->index, GR_ITEM_TAKEN))
+    struct gr_exchange *x = gr_exchange_find(node, op->call);
+    if (!is_item(x, op->index, GR_ITEM_TAKEN))
         return;
     if (err == GR_OK)
-        item_done(node, op->index, true);
+        item_done(node, x, op->index, true);
     else
-        item_refused(node, op->index, err);
+        item_refused(node, x, op->index, err);
 }
 
-void gr_offer_again(struct gr_node *node)
+void gr_offer_again(struct gr_node *node, struct gr_exchange *x)
 {
-    struct gr_exchange *x = exchange_of(node);
     for (uint32_t i = 0; x->state == GR_EXCHANGE_OFFER && i < x->item_count; i++) {
         if (x->item[i].state != GR_ITEM_SENT)
             continue;
         gr_assert(x->item_active > 0);
         x->item_active--;
-        show_item(node, i);
+        show_item(node, x, i);
     }
 }

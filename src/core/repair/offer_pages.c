@@ -28,25 +28,19 @@ struct gr_offer_pages {
     bool is_sent, verifies;
 };
 
-static void next_part(struct gr_node *node, uint32_t index, uint32_t from);
-
-static struct gr_exchange *exchange_of(struct gr_node *node)
-{
-    return &node->repair->exchange;
-}
+static void next_part(struct gr_node *node, struct gr_exchange *x, uint32_t index, uint32_t from);
 
 // NULL: the exchange has ended, or the item has.
-static struct gr_offer_pages *find(struct gr_node *node, uint64_t id, uint32_t index)
+static struct gr_offer_pages *find(const struct gr_exchange *x, uint32_t index)
 {
-    const struct gr_exchange *x = exchange_of(node);
-    bool open = x->state == GR_EXCHANGE_OFFER && x->id == id && index < x->item_count &&
+    bool open = x != NULL && x->state == GR_EXCHANGE_OFFER && index < x->item_count &&
                 x->item[index].state == GR_ITEM_PAGES;
     return open ? x->item[index].pages : NULL;
 }
 
-static void send_part(struct gr_node *node, uint32_t index, const struct gr_record *record)
+static void send_part(
+    struct gr_node *node, struct gr_exchange *x, uint32_t index, const struct gr_record *record)
 {
-    struct gr_exchange *x = exchange_of(node);
     struct gr_offer_pages *item = x->item[index].pages;
     struct gr_message message = {.type = GR_MSG_PART,
         .id = x->id,
@@ -55,48 +49,48 @@ static void send_part(struct gr_node *node, uint32_t index, const struct gr_reco
         .index = index,
         .part = item->part};
     item->is_sent = true;
-    gr_work_pay(node, GR_WORK_REPAIR, gr_record_value_bytes(record), 0);
-    gr_exchange_expect(node);
+    (void)gr_flow_pay(node, x->work, &message);
+    gr_exchange_expect(node, x);
     if (item->verifies ? !gr_absence_say(node, x->peer, &message)
                        : !gr_node_send(node, x->peer, &message))
-        item->ended(node, index, false);
+        item->ended(node, x, index, false);
 }
 
 static void on_read(struct gr_node *node, const struct gr_keyop *op, enum gr_err err,
     const struct gr_record *filled)
 {
-    struct gr_offer_pages *item = find(node, op->call, op->index);
+    struct gr_exchange *x = gr_exchange_find(node, op->call);
+    struct gr_offer_pages *item = find(x, op->index);
     if (item == NULL)
         return;
     if (err != GR_OK) {
-        item->ended(node, op->index, false);
+        item->ended(node, x, op->index, false);
         return;
     }
     struct gr_record sent = GR_RECORD_NOTHING;
     if (item->part == GR_PART_TABLE) { // offer_pages-1
         struct gr_record head = gr_pages_head(&node->scratch, filled);
-        item->own = gr_record_copy(&exchange_of(node)->arena, &head, false);
+        item->own = gr_record_copy(&x->arena, &head, false);
         for (uint32_t page = 0; page < GR_PAGES; page++)
             item->digest[page] = op->pages->digest[page];
     } else {
         sent = gr_pages_page(&node->scratch, filled, item->part);
     }
-    send_part(node, op->index, &sent);
+    send_part(node, x, op->index, &sent);
 }
 
 static bool is_wanted(struct gr_node *node, const struct gr_keyop *op)
 {
-    return find(node, op->call, op->index) != NULL;
+    return find(gr_exchange_find(node, op->call), op->index) != NULL;
 }
 
-static void read_part(struct gr_node *node, uint32_t index)
+static void read_part(struct gr_node *node, struct gr_exchange *x, uint32_t index)
 {
     static const struct gr_keyop_to to_part = {.shown = on_read, .is_wanted = is_wanted};
-    struct gr_exchange *x = exchange_of(node);
     struct gr_offer_pages *item = x->item[index].pages;
     struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_SHOW, &x->item[index].key, 0);
     if (op == NULL) {
-        item->ended(node, index, false);
+        item->ended(node, x, index, false);
         return;
     }
     op->to = &to_part;
@@ -109,52 +103,52 @@ static void read_part(struct gr_node *node, uint32_t index)
         gr_unreachable("a reader does not wait in the queue");
 }
 
-static void next_part(struct gr_node *node, uint32_t index, uint32_t from)
+static void next_part(struct gr_node *node, struct gr_exchange *x, uint32_t index, uint32_t from)
 {
-    struct gr_offer_pages *item = exchange_of(node)->item[index].pages;
+    struct gr_offer_pages *item = x->item[index].pages;
     while (from < GR_PAGES && item->digest[from] == 0)
         from++;
     item->part = from < GR_PAGES ? from : GR_PART_HEAD;
     // offer_pages-2, offer_pages-3.
     item->verifies = item->differing <= FEW_PAGES || item->part == GR_PART_HEAD;
     if (item->part == GR_PART_HEAD)
-        send_part(node, index, &item->own);
+        send_part(node, x, index, &item->own);
     else
-        read_part(node, index);
+        read_part(node, x, index);
 }
 
 // offer_pages-2.
-static void on_refused(struct gr_node *node, uint32_t index, enum gr_err err)
+static void on_refused(struct gr_node *node, struct gr_exchange *x, uint32_t index, enum gr_err err)
 {
-    struct gr_offer_pages *item = exchange_of(node)->item[index].pages;
+    struct gr_offer_pages *item = x->item[index].pages;
     if (err != GR_ERR_BUSY || item->verifies || item->part >= GR_PAGES) {
-        item->ended(node, index, false);
+        item->ended(node, x, index, false);
         return;
     }
     item->verifies = true;
-    read_part(node, index);
+    read_part(node, x, index);
 }
 
 static void on_merged(
     struct gr_node *node, const struct gr_keyop *op, enum gr_err err, bool durable)
 {
     (void)durable;
-    struct gr_offer_pages *item = find(node, op->call, op->index);
+    struct gr_exchange *x = gr_exchange_find(node, op->call);
+    struct gr_offer_pages *item = find(x, op->index);
     if (item == NULL)
         return;
     if (err != GR_OK)
-        on_refused(node, op->index, err);
+        on_refused(node, x, op->index, err);
     else if (item->part == GR_PART_HEAD)
-        item->ended(node, op->index, true);
+        item->ended(node, x, op->index, true);
     else
-        next_part(node, op->index, item->part + 1);
+        next_part(node, x, op->index, item->part + 1);
 }
 
-static void merge(
-    struct gr_node *node, uint32_t index, const struct gr_record *record, bool is_verified)
+static void merge(struct gr_node *node, struct gr_exchange *x, uint32_t index,
+    const struct gr_record *record, bool is_verified)
 {
     static const struct gr_keyop_to to_outcome = {.stored = on_merged};
-    struct gr_exchange *x = exchange_of(node);
     struct gr_offer_pages *item = x->item[index].pages;
     struct gr_keyop *op =
         gr_keyop_new(node, GR_KEYOP_OFFERED, &x->item[index].key, gr_record_value_bytes(record));
@@ -168,41 +162,43 @@ static void merge(
         gr_keyop_limit_to(op, item->part);
     }
     if (op == NULL || gr_replica_submit(node, op) != GR_OK)
-        item->ended(node, index, false);
+        item->ended(node, x, index, false);
 }
 
-void gr_offer_pages_on_parted(struct gr_node *node, const struct gr_message *message)
+void gr_offer_pages_on_parted(
+    struct gr_node *node, struct gr_exchange *x, const struct gr_message *message)
 {
     uint32_t index = message->index;
-    struct gr_offer_pages *item = find(node, message->id, index);
+    struct gr_offer_pages *item = find(x, index);
     if (item == NULL || !item->is_sent || (message->status == GR_OK && message->part != item->part))
         return;
     item->is_sent = false;
+    (void)gr_flow_pay(node, x->work, message);
     bool sound = item->part != GR_PART_TABLE || message->hash_count == GR_PAGES;
     for (struct gr_siblings all = {.of = &message->record}; gr_siblings_next(&all);)
         sound &= gr_record_saw(&message->record, &all);
     if (message->status != GR_OK || !sound) {
-        on_refused(node, index, message->status);
+        on_refused(node, x, index, message->status);
     } else if (item->part == GR_PART_TABLE) {
-        item->theirs = gr_record_copy(&exchange_of(node)->arena, &message->record, false);
+        item->theirs = gr_record_copy(&x->arena, &message->record, false);
         for (uint32_t page = 0; page < GR_PAGES; page++) {
             item->digest[page] ^= message->hash_list[page];
             item->differing += item->digest[page] != 0;
         }
-        next_part(node, index, GR_RULE(node, HEAD_FIRST) ? 0 : GR_PAGES);
+        next_part(node, x, index, GR_RULE(node, HEAD_FIRST) ? 0 : GR_PAGES);
     } else {
-        merge(node, index, item->part == GR_PART_HEAD ? &item->theirs : &message->record,
+        merge(node, x, index, item->part == GR_PART_HEAD ? &item->theirs : &message->record,
             message->verified);
     }
 }
 
-void gr_offer_pages_begin(struct gr_node *node, uint32_t index, gr_offer_ended ended)
+void gr_offer_pages_begin(
+    struct gr_node *node, struct gr_exchange *x, uint32_t index, gr_offer_ended ended)
 {
-    struct gr_exchange *x = exchange_of(node);
     gr_probe(&node->probes, GR_PROBE_PAGES_OFFERED);
     x->item[index].state = GR_ITEM_PAGES;
     x->item[index].pages = gr_arena_new(&x->arena, struct gr_offer_pages);
     x->item[index].pages->ended = ended;
     x->item[index].pages->part = GR_PART_TABLE;
-    read_part(node, index);
+    read_part(node, x, index);
 }

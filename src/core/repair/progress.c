@@ -84,9 +84,10 @@ static void look_at_exchanges(
         [GR_EXCHANGE_OFFER] = "gives",
         [GR_EXCHANGE_JOIN] = "joins",
     };
-    const struct gr_exchange *x = &node->repair->exchange;
-    gr_assert(x->item_active <= x->item_next);
-    if (x->state != GR_EXCHANGE_IDLE)
+    for (struct gr_list_node *link = node->repair->exchanges.first;
+         link != NULL && ret->exchange_count < GR_REPAIR_EXCHANGES_MAX; link = link->after) {
+        const struct gr_exchange *x = GR_CONTAINER(link, struct gr_exchange, link);
+        gr_assert(x->item_active <= x->item_next);
         ret->exchange[ret->exchange_count++] = (struct gr_repair_exchange){
             .peer = x->peer,
             .partition = x->partition,
@@ -95,15 +96,18 @@ static void look_at_exchanges(
             .keys = x->item_count,
             .done = x->item_next - x->item_active,
         };
-    for (uint16_t m = 0; m < node->ring->member_count; m++) {
-        const struct gr_served *served = node->repair->served[m];
-        // Nobody says that an exchange of his has ended when there was nothing to join.
-        bool silent = since(now, served->heard).ns > node->config.write_timeout.ns;
-        if (!served->open || silent || ret->exchange_count == GR_REPAIR_EXCHANGES_MAX)
-            continue;
-        ret->exchange[ret->exchange_count++] = (struct gr_repair_exchange){
-            .peer = m, .partition = served->partition, .step = "serves"};
     }
+    for (uint16_t m = 0; m < node->ring->member_count; m++)
+        for (struct gr_list_node *link = node->repair->partner[m]->served.first; link != NULL;
+             link = link->after) {
+            const struct gr_served *served = GR_CONTAINER(link, struct gr_served, of_peer);
+            // Protocol 6 does not announce the end of an exchange that had nothing to join.
+            bool silent = since(now, served->heard).ns > node->config.write_timeout.ns;
+            if (silent || ret->exchange_count == GR_REPAIR_EXCHANGES_MAX)
+                continue;
+            ret->exchange[ret->exchange_count++] = (struct gr_repair_exchange){
+                .peer = m, .partition = served->partition, .step = "serves"};
+        }
 }
 
 void gr_repair_look(const struct gr_node *node, struct gr_instant now, struct gr_repair_view *ret)

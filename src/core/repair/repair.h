@@ -33,42 +33,40 @@ enum gr_compare_state {
     GR_COMPARE_WORK
 };
 
-// An exchange that is wanted before its turn and can begin now; false if there is none. Each
-// chapter that may want some says so once.
-typedef bool (*gr_exchange_wanted)(
-    struct gr_node *node, uint16_t *ret_peer, uint32_t *ret_partition);
-enum { GR_WANTS_MAX = 4 };
+// The round with one peer.
 struct gr_compare {
-    gr_exchange_wanted wants[GR_WANTS_MAX]; // asked in this order
-    uint32_t wants_count;
     enum gr_compare_state state;
     struct gr_timer timer;
     uint64_t id;
-    uint16_t peer, probed; // of this round; of the last one that began with a probe
-    bool scrub;            // WORK: one exchange whatever the clocks say
-    bool asked_for;        // WORK: the exchange under way is one that was wanted before its turn,
-    bool asked_last;       // or the last one was
+    uint16_t peer;
+    struct gr_instant began;
     // Partitions that differ, with the clocks as they were when that was found; in COVER those
     // that have been asked about go, and those that are behind stay.
     uint16_t *partition;
     struct gr_clock *clock;
     uint32_t count, at, kept, asked;
-    uint64_t view, done; // when they were copied: up to where all were done (horizon.c)
-    uint32_t scrubbed;   // partition and position that the slow round is at
-    struct gr_instant probe_at, scrub_at;
+    uint64_t view, done;  // when they were copied: up to where all were done (horizon.c)
+    uint32_t behind;      // found by the last round, and not repaired since
+    uint32_t open;        // partitions that this round has not found in sync,
+    uint32_t was_open;    // and the previous one
+    struct gr_span pause; // compare-4; 0: the rounds are regular
+    bool repeats;         // something has changed since this round began
 };
 
-void gr_compare_wants(struct gr_node *node, gr_exchange_wanted wanted);
-void gr_compare_timer(struct gr_node *node);
-// The next round begins now, if none is under way.
+struct gr_exchange;
+void gr_compare_timer(struct gr_node *node, struct gr_compare *round);
+// compare-4. The replicas of that peer, or of all peers, probably differ from this node's.
+void gr_compare_hurry(struct gr_node *node, uint16_t peer);
 void gr_compare_soon(struct gr_node *node);
-// Exchanges are wanted before their turn: they begin when no round is under way; or at once, for an
-// operator, and a round under way makes room.
-void gr_compare_wake(struct gr_node *node);
-void gr_compare_asked(struct gr_node *node);
-void gr_compare_on_link_down(struct gr_node *node, uint16_t peer);
+// The link to the peer has come up or gone down.
+void gr_compare_on_link(struct gr_node *node, uint16_t peer);
+// Ends the round with the peer, and starts no other.
+void gr_compare_stop(struct gr_node *node, uint16_t peer);
 // Who shares what has changed: what was being compared is compared anew.
 void gr_compare_on_ring(struct gr_node *node);
+// A gr_exchange_source: partitions in which a peer is behind.
+bool gr_compare_next(struct gr_node *node, uint16_t *ret_peer, uint32_t *ret_partition);
+void gr_compare_on_exchange(struct gr_node *node, const struct gr_exchange *x, enum gr_err err);
 // PROBE, COVER: answered. PROBED, COVERED: taken if they are of the round under way.
 void gr_compare_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 
@@ -108,10 +106,13 @@ struct gr_exchange_item {
     enum gr_item_state state;
     bool again;                   // it was refused once, as unverified maybe (absence-6)
     struct gr_offer_pages *pages; // GR_ITEM_PAGES
+    uint32_t reserved, bytes;     // of the peer's window; sent and received
+    struct gr_instant began;
 };
 
 // GR_OK: clocks were joined. Else why not.
-typedef void (*gr_exchange_ended)(struct gr_node *node, enum gr_err err);
+typedef void (*gr_exchange_ended)(
+    struct gr_node *node, const struct gr_exchange *x, enum gr_err err);
 // What the peer said of itself when the exchange began: BEGIN, BEGUN.
 struct gr_past {
     uint32_t ownership; // of the partition here, at that time (source-3)
@@ -128,18 +129,23 @@ static inline struct gr_past gr_past_of(const struct gr_message *message, uint32
 struct gr_exchange {
     enum gr_exchange_state state;
     struct gr_timer timer;
-    bool paused;      // the timer ends a pause, not a wait
-    bool busy;        // offer_more is at work: it will see what ends meanwhile
-    uint32_t damages; // of the partition here, when it began
-    bool failed;      // some key was not done, or not all were compared: nothing is joined
+    struct gr_list_node link; // in repair->exchanges, or in repair->spare
+    struct gr_map_node by_id;
+    enum gr_work work;
+    struct gr_instant asked_at;  // when BEGIN or the latest RANGE was sent
+    size_t in_flight, accounted; // bytes of the peer's window, and of the memory budget
+    uint32_t requests;           // pages and keys in flight
+    bool is_served;              // the peer may keep state for it
+    bool paused;                 // it waits for flow control
+    bool busy;                   // offer_more is at work: it will see what ends meanwhile
+    uint32_t damages;            // of the partition here, when it began
+    bool failed; // some key was not done, or not all were compared: nothing is joined
     struct gr_past past;
     uint64_t id;
     uint16_t peer;
     uint32_t partition;
     gr_exchange_ended ended;
     struct gr_clock theirs;
-    struct gr_clock kept; // canary two-sources: of exchanges of a partition that were abandoned
-    uint32_t kept_of;
     struct gr_watch watch; // since it began: its clock is what the peer may join
     bool differs[GR_MERKLE_LEAVES_MAX];
     uint32_t branches;     // whose leaves were asked for
@@ -158,31 +164,30 @@ struct gr_exchange {
     uint32_t item_count, item_capacity, item_next, item_active;
 };
 
-// Begins one; `ended` is told its end, later or at once. There is at most one.
+// Begins one; `ended` is told its end, later or at once. gr_flow_may_start must have allowed it.
 void gr_exchange_start(
     struct gr_node *node, uint16_t peer, uint32_t partition, gr_exchange_ended ended);
-// The peer and partition of the exchange under way; false if there is none.
-bool gr_exchange_is_with(const struct gr_node *node, uint16_t peer, uint32_t partition);
-bool gr_exchange_wants(const struct gr_node *node, uint64_t id);
-void gr_exchange_timer(struct gr_node *node);
+void gr_exchange_timer(struct gr_node *node, struct gr_exchange *x);
+// Continues a paused exchange, as far as flow control allows.
+void gr_exchange_resume(struct gr_node *node, struct gr_exchange *x);
 void gr_exchange_on_link(struct gr_node *node, uint16_t peer, bool up);
-// BEGUN, LEAVES, TAKEN, JOINED, PAGE. False: not of the exchange under way.
-bool gr_exchange_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+// BEGUN, LEAVES, OFFERED, PARTED, JOINED, PAGE. Dropped unless they belong to an open exchange.
+void gr_exchange_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 // exchange-1: this side has all that the peer had seen.
 void gr_exchange_learn(struct gr_node *node, uint32_t partition, uint16_t peer,
     const struct gr_clock *seen, const struct gr_past *past);
-// To the peer of the exchange under way. False: it has ended.
-bool gr_exchange_tell(struct gr_node *node, struct gr_message *message);
+// To the peer of the exchange. False: it has ended.
+bool gr_exchange_tell(struct gr_node *node, struct gr_exchange *x, struct gr_message *message);
 // copy.c: a record that the peer's page has may be written as it is there.
-bool gr_copy_may(struct gr_node *node, const struct gr_entry *there);
+bool gr_copy_may(struct gr_node *node, struct gr_exchange *x, const struct gr_entry *there);
 void gr_copy_keep(struct gr_exchange *x, const struct gr_entry *there);
 // How many copies are none any more, for their keys were written here since: they stand behind the others.
-uint32_t gr_copy_overtaken(struct gr_node *node);
+uint32_t gr_copy_overtaken(struct gr_node *node, struct gr_exchange *x);
 // The write that joins the clock brings them.
-void gr_copy_bring(struct gr_node *node, struct gr_store_write *write);
+void gr_copy_bring(struct gr_node *node, struct gr_exchange *x, struct gr_store_write *write);
 void gr_copy_forget(struct gr_exchange *x);
 // All keys of a run of leaves are done: the next run of leaves that differ, or the end.
-void gr_exchange_next_run(struct gr_node *node);
+void gr_exchange_next_run(struct gr_node *node, struct gr_exchange *x);
 void gr_exchange_deinit(struct gr_node *node);
 
 // ---- offer.c --------------------------------------------------------------------------------
@@ -192,22 +197,31 @@ void gr_offer_add(struct gr_exchange *x, const struct gr_key *key, const struct 
     bool had_values);
 void gr_offer_forget(struct gr_exchange *exchange); // all of them
 // Goes on until all are done, as the throttle admits it; then to the next run of leaves.
-void gr_offer_more(struct gr_node *node);
-void gr_offer_on_offered(struct gr_node *node, const struct gr_message *message);
-void gr_offer_again(struct gr_node *node); // what was not answered (a canary does)
+void gr_offer_more(struct gr_node *node, struct gr_exchange *x);
+void gr_offer_on_offered(
+    struct gr_node *node, struct gr_exchange *x, const struct gr_message *message);
+void gr_offer_again(
+    struct gr_node *node, struct gr_exchange *x); // what was not answered (a canary does)
 
 // ---- offer_pages.c --------------------------------------------------------------------------
 
-typedef void (*gr_offer_ended)(struct gr_node *node, uint32_t index, bool ok);
+typedef void (*gr_offer_ended)(
+    struct gr_node *node, struct gr_exchange *x, uint32_t index, bool ok);
 // Continues an item whose key is paged on either replica.
-void gr_offer_pages_begin(struct gr_node *node, uint32_t index, gr_offer_ended ended);
-void gr_offer_pages_on_parted(struct gr_node *node, const struct gr_message *message);
+void gr_offer_pages_begin(
+    struct gr_node *node, struct gr_exchange *x, uint32_t index, gr_offer_ended ended);
+void gr_offer_pages_on_parted(
+    struct gr_node *node, struct gr_exchange *x, const struct gr_message *message);
 
 // ---- serve.c --------------------------------------------------------------------------------
 
 // What a peer's exchange needs of this node.
 struct gr_served {
-    bool open;
+    struct gr_list_node of_peer, of_partition, waiting;
+    struct gr_list offers; // key operations that wait for the throttle
+    uint32_t page_limit;   // of a page that does; 0: none
+    enum gr_work work;
+    uint16_t peer;
     bool differs; // leaves were asked for
     struct gr_past past;
     struct gr_instant heard; // a message of it
@@ -223,10 +237,60 @@ void gr_serve_on_message(struct gr_node *node, uint16_t peer, const struct gr_me
 void gr_serve_timer(struct gr_node *node);
 // Another than that peer gives this node what it lacks of the partition, in an exchange it began.
 bool gr_serve_gives(const struct gr_node *node, uint16_t peer, uint32_t partition);
-void gr_serve_on_link_down(struct gr_node *node, uint16_t peer);
-// Room for members from..to-1.
-void gr_serve_members(struct gr_node *node, uint16_t from, uint16_t to);
-void gr_serve_deinit(struct gr_node *node);
+// Forgets all exchanges that the peer has started.
+void gr_serve_close_all(struct gr_node *node, uint16_t peer);
+
+// ---- flow.c ---------------------------------------------------------------------------------
+
+enum { GR_EXCHANGES_MAX = 192, GR_PEER_EXCHANGES_MAX = 64 };
+
+// The exchanges that this node has started with one peer.
+struct gr_flow {
+    uint32_t exchanges;
+    uint32_t item_bytes;       // that the next key is expected to take
+    size_t window, in_flight;  // in bytes
+    struct gr_instant filled;  // when the window last refused a request
+    struct gr_span round_trip; // the shortest on this link; 0: unknown
+};
+
+// The open exchange with this id, or NULL.
+struct gr_exchange *gr_exchange_find(const struct gr_node *node, uint64_t id);
+// The class of an exchange of the partition.
+enum gr_work gr_flow_work(const struct gr_node *node, uint32_t partition);
+// Charges the class for the records of a message that is sent or received, and returns their bytes.
+size_t gr_flow_pay(struct gr_node *node, enum gr_work work, const struct gr_message *message);
+void gr_flow_on_link(struct gr_flow *flow);
+// The peer has answered a question that needs no disk access.
+void gr_flow_on_answer(struct gr_node *node, uint16_t peer, struct gr_instant asked);
+// Updates the exchange's part of the memory budget.
+void gr_flow_account(struct gr_node *node, struct gr_exchange *x);
+// Reserves room for a page or a key. If there is none, the exchange is paused and resumes later.
+GR_MUST_USE bool gr_flow_reserve(struct gr_node *node, struct gr_exchange *x, size_t bytes);
+// Returns the room of a request that has been answered, or of all requests.
+void gr_flow_release(
+    struct gr_node *node, struct gr_exchange *x, size_t bytes, struct gr_instant asked);
+void gr_flow_release_all(struct gr_node *node, struct gr_exchange *x);
+// True if the peer is up and may be in one more exchange.
+bool gr_flow_has_slot(const struct gr_node *node, uint16_t peer);
+// True if this exchange may start now. Otherwise the sources are asked again when that may have changed.
+bool gr_flow_may_start(struct gr_node *node, uint16_t peer, uint32_t partition);
+
+// ---- schedule.c -----------------------------------------------------------------------------
+
+// Returns an exchange that gr_flow_may_start allows, which then starts. False if there is none.
+typedef bool (*gr_exchange_source)(
+    struct gr_node *node, uint16_t *ret_peer, uint32_t *ret_partition);
+
+struct gr_schedule {
+    struct gr_timer timer;
+    gr_exchange_source source[5];
+    uint32_t source_count, turn;
+    uint32_t pair;                 // schedule-3: the next partition and position,
+    struct gr_instant periodic_at; // and its time
+};
+
+void gr_schedule_timer(struct gr_node *node);
+void gr_schedule_resume(struct gr_node *node);
 
 // ---- job.c ----------------------------------------------------------------------------------
 
@@ -310,17 +374,73 @@ void gr_lag_deinit(struct gr_node *node);
 
 // ---- all of it ------------------------------------------------------------------------------
 
-struct gr_repair {
-    struct gr_scrub scrub;
-    struct gr_compare compare;
-    struct gr_exchange exchange;
-    struct gr_lag lag;
-    struct gr_expire_scan expiry;
-    struct gr_served **served; // by member, each owned
-    struct gr_list offers;     // keyops of keys that were offered and wait for a slice
-    struct gr_timer offers_timer;
+// The repair work with one peer.
+struct gr_partner {
+    struct gr_compare round;
+    struct gr_flow flow;
+    struct gr_list served; // the least recently active first
 };
 
+// The open exchanges of one partition.
+struct gr_exchanged {
+    struct gr_exchange *own; // or NULL
+    struct gr_list served;
+};
+
+struct gr_repair {
+    struct gr_scrub scrub;
+    struct gr_schedule schedule;
+    struct gr_lag lag;
+    struct gr_expire_scan expiry;
+    struct gr_partner **partner; // by member, each owned
+    struct gr_exchanged *partition;
+    uint16_t compared; // the peer whose round has started an exchange last
+    // An exchange that has ended stays allocated, because its callers still look at it.
+    struct gr_list exchanges, spare;
+    struct gr_map exchange_by_id;
+    uint32_t requests; // of all exchanges
+    bool awaits_room;  // some exchange is paused until a request is answered
+    struct gr_timer resume_timer;
+    struct gr_list waiting; // served exchanges that wait for the throttle
+    struct gr_timer serve_timer;
+    struct gr_clock kept; // canary two-sources: of exchanges of a partition that were abandoned
+    uint32_t kept_of;
+};
+
+static inline struct gr_flow *gr_flow_of(const struct gr_node *node, uint16_t peer)
+{
+    return &node->repair->partner[peer]->flow;
+}
+
+// The exchange of the partition that this node has started, or NULL.
+static inline struct gr_exchange *gr_exchange_of(const struct gr_node *node, uint32_t partition)
+{
+    return node->repair->partition[partition].own;
+}
+
+static inline bool gr_node_has_parallel_exchanges(const struct gr_node *node)
+{
+    return node->config.spoken >= GR_SPOKEN_PARALLEL_EXCHANGES;
+}
+
+static inline void gr_schedule_add_source(struct gr_node *node, gr_exchange_source source)
+{
+    struct gr_schedule *schedule = &node->repair->schedule;
+    gr_assert(schedule->source_count < GR_COUNT(schedule->source));
+    schedule->source[schedule->source_count++] = source;
+}
+
+// The sources are asked for exchanges at that time, or earlier.
+static inline void gr_schedule_at(struct gr_node *node, struct gr_instant at)
+{
+    struct gr_timer *timer = &node->repair->schedule.timer;
+    if (timer->place == 0 || at.ns < timer->at.ns)
+        gr_timer_set(&node->timers, timer, at);
+}
+
+// Room for members from..to-1.
+void gr_repair_members(struct gr_node *node, uint16_t from, uint16_t to);
+void gr_repair_on_link(struct gr_node *node, uint16_t peer, bool up);
 void gr_repair_init(struct gr_node *node);
 void gr_repair_deinit(struct gr_node *node);
 
@@ -340,13 +460,14 @@ void gr_garbage_soon(struct gr_node *node);
 void gr_garbage_timer(struct gr_node *node);
 
 // The peer of the exchange was asked, or has answered. Its next message must arrive in time.
-static inline void gr_exchange_expect(struct gr_node *node)
+static inline void gr_exchange_expect(struct gr_node *node, struct gr_exchange *x)
 {
-    enum { ANSWER_TIMEOUTS = 5 };
-    struct gr_exchange *x = &node->repair->exchange;
+    enum { ANSWER_TIMEOUTS = 5, QUEUED_BYTES = 64 << 20 };
     gr_assert(x->state != GR_EXCHANGE_IDLE);
     struct gr_span span = {node->config.write_timeout.ns * ANSWER_TIMEOUTS};
-    x->paused = false;
+    uint32_t bandwidth = node->throttle.config.bandwidth;
+    if (bandwidth > 0) // the request may wait behind those of other nodes
+        span.ns += gr_span_ms(1000).ns * (QUEUED_BYTES / bandwidth);
     gr_timer_set(&node->timers, &x->timer, gr_instant_after(node->now, span));
 }
 

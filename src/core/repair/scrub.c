@@ -198,6 +198,8 @@ static void compare(struct gr_node *node, struct gr_partition *p, struct gr_rang
     gr_holder_count(node);
     gr_damage_summed(node, range->partition);
     gr_board_judge(node, range->partition);
+    if (gr_source_is_wanted(node, range->partition))
+        gr_schedule_at(node, node->now);
 }
 
 static void on_page(

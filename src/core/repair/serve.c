@@ -1,22 +1,22 @@
 // Serving: what a peer's exchange needs of this node (§4.7).
 //
 // The peer asks, this node shows its clock, its sums, its pages, merges what it is offered, and in
-// the end joins the clock that the peer showed. It remembers one exchange per peer: which
+// the end joins the clock that the peer showed. For each exchange it remembers the
 // partition, and how far its own range has come, because it sums the leaves that it shows once more
 // (exchange-4).
 //
-//   serve-1  Whatever does not belong to the exchange that is open for that peer is refused: a peer
+//   serve-1  Whatever does not belong to an exchange that is open for that peer is refused: a peer
 //       that goes on after this node restarted finds nothing open (exchange-2).
-//   serve-2  What is offered is taken as the throttle of this node admits it (throttle-7), in the
-//       order in which it came.
+//   serve-2  Pages are read and offers are taken as the throttle of this node admits them, whatever
+//       the peer's throttle says. The offers of an exchange keep their order.
 //   serve-3  The last page of a range is given only if all of it adds up to the leaves of the tree.
 //   serve-4  Where a peer gives, no other begins: what it gives the others need not give as well.
 //       What this node is to hold is given by its source (transfer-1), and by nobody else before.
 //   serve-5  Nor does one begin before the sweep has stripped what the last one gave: until then
 //       every key differs from the peer's. What is damaged waits for neither.
 //
-// Source: §4.7; exchange.c. Owns: a range per peer, and the keys that wait for serve-2. Bounds: one
-// exchange per peer, keys as many as keyops may be.
+// Source: §4.7; exchange.c. Owns: a range per exchange, and the keys that wait for serve-2. Limits:
+// the exchanges per peer of flow-3. One more replaces the one that has been silent longest.
 #include "core/repair/repair.h"
 
 enum { LIMIT_MAX = 10000, LATE_MAX = 64 };
@@ -24,34 +24,61 @@ enum { LIMIT_MAX = 10000, LATE_MAX = 64 };
 static void on_page(
     struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err);
 
-// What a peer offered in an exchange that is over.
-static void forget_offers(struct gr_node *node, const struct gr_served *served)
+// The most recently active exchanges are at the end of the list.
+static struct gr_served *find(const struct gr_node *node, uint16_t peer, uint64_t id)
 {
-    struct gr_list *offers = &node->repair->offers;
-    for (struct gr_list_node *link = offers->first, *after; link != NULL; link = after) {
-        struct gr_keyop *op = GR_CONTAINER(link, struct gr_keyop, link);
-        gr_assert(op->kind == GR_KEYOP_OFFER && op->peer < node->member_capacity);
-        after = link->after;
-        if (served != node->repair->served[op->peer])
-            continue;
-        gr_list_remove(offers, link);
-        gr_keyop_free(node, op);
-    }
+    for (struct gr_list_node *link = node->repair->partner[peer]->served.last; link != NULL;
+         link = link->before)
+        if (GR_CONTAINER(link, struct gr_served, of_peer)->id == id)
+            return GR_CONTAINER(link, struct gr_served, of_peer);
+    return NULL;
+}
+
+static struct gr_served *open_served(
+    struct gr_node *node, uint16_t peer, uint64_t id, uint32_t partition)
+{
+    struct gr_served *served = gr_hook_memory(NULL, sizeof *served);
+    *served = (struct gr_served){.work = gr_flow_work(node, partition),
+        .peer = peer,
+        .heard = node->now,
+        .id = id,
+        .partition = partition,
+        .damages = node->partition[partition].damages};
+    gr_list_append(&node->repair->partner[peer]->served, &served->of_peer);
+    gr_list_append(&node->repair->partition[partition].served, &served->of_partition);
+    return served;
 }
 
 static void close_served(struct gr_node *node, struct gr_served *served)
 {
+    struct gr_repair *repair = node->repair;
     gr_range_close(node, &served->range);
     gr_watch_close(node, &served->watch, served->partition);
-    forget_offers(node, served);
-    gr_assert(!served->range.link.in && !served->watch.link.in);
-    served->open = false;
+    for (struct gr_list_node *link; (link = gr_list_take(&served->offers)) != NULL;)
+        gr_keyop_free(node, GR_CONTAINER(link, struct gr_keyop, link));
+    if (served->waiting.in)
+        gr_list_remove(&repair->waiting, &served->waiting);
+    gr_list_remove(&repair->partner[served->peer]->served, &served->of_peer);
+    gr_list_remove(&repair->partition[served->partition].served, &served->of_partition);
+    gr_hook_memory(served, 0);
+}
+
+// flow-3. Closes the exchanges that the peer must have ended before it could begin another.
+static void close_ended(struct gr_node *node, uint16_t peer, uint32_t partition)
+{
+    struct gr_list *list = &node->repair->partner[peer]->served;
+    uint32_t most = gr_node_has_parallel_exchanges(node) ? GR_PEER_EXCHANGES_MAX : 1;
+    for (struct gr_list_node *link = list->first, *after; link != NULL; link = after) {
+        struct gr_served *served = GR_CONTAINER(link, struct gr_served, of_peer);
+        after = link->after;
+        if (list->count >= most || served->partition == partition)
+            close_served(node, served);
+    }
 }
 
 // The store is as it was when the exchange began: its clock did not begin anew (damage.c).
 static bool goes_on(const struct gr_node *node, const struct gr_served *served)
 {
-    gr_assert(served->open);
     return gr_holder_ready(node, served->partition) &&
            node->partition[served->partition].damages == served->damages;
 }
@@ -79,11 +106,11 @@ bool gr_serve_gives(const struct gr_node *node, uint16_t peer, uint32_t partitio
     gr_assert(partition < node->ring->partitions);
     if (node->partition[partition].damage != NULL)
         return false;
-    for (uint16_t m = 0; m < node->ring->member_count; m++) {
-        const struct gr_served *served = node->repair->served[m];
+    for (struct gr_list_node *link = node->repair->partition[partition].served.first; link != NULL;
+         link = link->after) {
+        const struct gr_served *served = GR_CONTAINER(link, struct gr_served, of_partition);
         bool silent = node->now.ns - served->heard.ns > node->config.write_timeout.ns;
-        if (m != peer && served->open && served->differs && !silent &&
-            served->partition == partition)
+        if (served->peer != peer && served->differs && !silent)
             return true;
     }
     return false;
@@ -92,10 +119,10 @@ bool gr_serve_gives(const struct gr_node *node, uint16_t peer, uint32_t partitio
 // serve-4, serve-5.
 static bool is_occupied(const struct gr_node *node, uint16_t peer, uint32_t partition)
 {
-    const struct gr_exchange *x = &node->repair->exchange;
+    const struct gr_exchange *x = gr_exchange_of(node, partition);
     if (node->partition[partition].damage != NULL)
         return false;
-    bool own = x->state > GR_EXCHANGE_BEGIN && x->partition == partition && x->peer != peer;
+    bool own = x != NULL && x->state > GR_EXCHANGE_BEGIN && x->peer != peer;
     return own || gr_leftover_strips(node, partition) || gr_serve_gives(node, peer, partition) ||
            gr_source_is_anothers(node, partition, peer);
 }
@@ -111,8 +138,8 @@ static enum gr_err refusal(const struct gr_node *node, uint16_t peer, uint32_t p
     if (!gr_holder_ready(node, partition))
         return GR_ERR_LOADING;
     const struct gr_member *member = node->ring->member;
-    if (gr_exchange_is_with(node, peer, partition) &&
-        member[node->config.self].id < member[peer].id)
+    const struct gr_exchange *own = gr_exchange_of(node, partition);
+    if (own != NULL && own->peer == peer && member[node->config.self].id < member[peer].id)
         return GR_ERR_BUSY; // both began the same: one is enough
     if (is_occupied(node, peer, partition))
         return GR_ERR_BUSY;
@@ -121,18 +148,16 @@ static enum gr_err refusal(const struct gr_node *node, uint16_t peer, uint32_t p
 
 static void begin(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    struct gr_served *served = node->repair->served[peer];
+    close_ended(node, peer, message->partition);
     enum gr_err err = refusal(node, peer, message->partition);
-    close_served(node, served);
+    if (err == GR_ERR_BUSY && node->partition[message->partition].strippable && !node->low_space)
+        gr_leftover_soon(node, &node->partition[message->partition]); // serve-5
     if (err != GR_OK) {
         answer(node, peer, message, GR_MSG_BEGUN, err);
         return;
     }
-    *served = (struct gr_served){.open = true,
-        .past = gr_past_of(message, node->partition[message->partition].ownership),
-        .id = message->id,
-        .partition = message->partition,
-        .damages = node->partition[message->partition].damages};
+    struct gr_served *served = open_served(node, peer, message->id, message->partition);
+    served->past = gr_past_of(message, node->partition[message->partition].ownership);
     gr_watch_open(node, &served->watch, message->partition, message->id);
     struct gr_partition *p = &node->partition[message->partition];
     p->doubtful |= message->doubtful;
@@ -158,9 +183,10 @@ static void begin(struct gr_node *node, uint16_t peer, const struct gr_message *
     (void)gr_node_send(node, peer, &begun);
 }
 
-static void show_leaves(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+static void show_leaves(
+    struct gr_node *node, struct gr_served *served, const struct gr_message *message)
 {
-    struct gr_served *served = node->repair->served[peer];
+    uint16_t peer = served->peer;
     gr_assert(served->watch.link.in);
     if (is_occupied(node, peer, served->partition)) { // both had begun, the other was quicker
         answer(node, peer, message, GR_MSG_LEAVES, GR_ERR_BUSY);
@@ -198,23 +224,34 @@ static int leaf_at(const struct gr_node *node, uint32_t partition, gr_cursor cur
     return cursor == gr_merkle_first(node->ring, partition, leaf) ? (int)leaf : -1;
 }
 
+// serve-2.
+static void enqueue(struct gr_node *node, struct gr_served *served)
+{
+    if (served->waiting.in)
+        return;
+    gr_list_append(&node->repair->waiting, &served->waiting);
+    gr_timer_set(&node->timers, &node->repair->serve_timer, node->now);
+}
+
 static void ask(struct gr_node *node, struct gr_served *served, const struct gr_message *message)
 {
     gr_assert(served->range.frontier == message->cursor);
     served->page_from = message->cursor;
     served->range.whole = message->whole;
-    gr_range_ask(node, &served->range, message->limit);
+    served->page_limit = message->limit;
+    enqueue(node, served);
 }
 
 // The next page of the range that is being walked, or the first of a new one.
-static void range(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+static void range(struct gr_node *node, struct gr_served *served, const struct gr_message *message)
 {
-    struct gr_served *served = node->repair->served[peer];
-    gr_assert(served->open && served->id == message->id); // serve-1
+    uint16_t peer = served->peer;
+    gr_assert(served->id == message->id); // serve-1
     struct gr_range *at = &served->range;
     bool goes_on = at->link.in && at->frontier == message->cursor &&
                    at->end == message->cursor_end && at->frontier > at->first;
-    bool valid = at->page == NULL && message->limit > 0 && message->limit <= LIMIT_MAX;
+    bool valid = at->page == NULL && served->page_limit == 0 && message->limit > 0 &&
+                 message->limit <= LIMIT_MAX;
     if (valid && !goes_on) {
         int from = leaf_at(node, served->partition, message->cursor);
         int to = leaf_at(node, served->partition, message->cursor_end);
@@ -223,7 +260,6 @@ static void range(struct gr_node *node, uint16_t peer, const struct gr_message *
         if (valid)
             gr_range_open(
                 node, at, on_page, served->partition, message->cursor, message->cursor_end, false);
-        at->peer = peer;
     }
     if (valid)
         ask(node, served, message);
@@ -257,12 +293,10 @@ static uint32_t with_written(struct gr_node *node, const struct gr_served *serve
 static void on_page(
     struct gr_node *node, struct gr_range *at, const struct gr_event *event, enum gr_err err)
 {
-    uint16_t peer = at->peer;
-    struct gr_served *served = node->repair->served[peer];
+    struct gr_served *served = GR_CONTAINER(at, struct gr_served, range);
+    uint16_t peer = served->peer;
     uint32_t partition = served->partition;
     gr_assert(at->partition == partition);
-    gr_assert(at == &served->range);
-    gr_assert(served->open);
     if (err == GR_ERR_CORRUPT)
         gr_damage_partition(node, partition, GR_DAMAGE_PARTITION_UNREADABLE);
     bool whole = err == GR_OK && at->frontier == at->end;
@@ -289,6 +323,7 @@ static void on_page(
         page.entry_count = with_written(node, served, served->page_from, event, &page.entry);
     if (whole || err != GR_OK)
         gr_range_close(node, at);
+    (void)gr_flow_pay(node, served->work, &page);
     (void)gr_node_send(node, peer, &page);
 }
 
@@ -299,36 +334,44 @@ static enum gr_err trouble(const struct gr_node *node, const struct gr_served *s
     return node->store != GR_OK ? node->store : goes ? GR_OK : GR_ERR_CORRUPT;
 }
 
-// serve-2.
-static void take_offers(struct gr_node *node)
+static void take_offer(struct gr_node *node, struct gr_served *served)
 {
-    struct gr_repair *repair = node->repair;
-    while (repair->offers.first != NULL) {
-        if (!gr_work_begin(node, GR_WORK_REPAIR, &repair->offers_timer))
-            return;
-        struct gr_keyop *op = GR_CONTAINER(repair->offers.first, struct gr_keyop, link);
-        gr_assert(op->kind == GR_KEYOP_OFFER && op->peer < node->member_capacity);
-        gr_list_remove(&repair->offers, &op->link);
-        const struct gr_message asked = {.id = op->peer_call, .index = op->index};
-        uint16_t peer = op->peer;
-        enum gr_message_type type = op->step == GR_STEP_NONE ? GR_MSG_OFFERED : GR_MSG_PARTED;
-        enum gr_err err = trouble(node, repair->served[peer]);
-        if (err == GR_OK) {
-            gr_assert(node->memory >= op->arena.bytes);
-            node->memory -= op->arena.bytes; // until it is submitted
-            gr_work_pay(node, GR_WORK_REPAIR, gr_record_value_bytes(&op->incoming), 0);
-            err = gr_replica_submit(node, op);
-        } else {
-            gr_keyop_free(node, op);
-        }
-        if (err != GR_OK)
-            answer(node, peer, &asked, type, err);
+    struct gr_keyop *op = GR_CONTAINER(gr_list_take(&served->offers), struct gr_keyop, link);
+    gr_assert(op->kind == GR_KEYOP_OFFER && op->peer == served->peer);
+    const struct gr_message asked = {
+        .id = op->peer_call, .index = op->index, .key = op->key, .record = op->incoming};
+    enum gr_message_type type = op->step == GR_STEP_NONE ? GR_MSG_OFFERED : GR_MSG_PARTED;
+    (void)gr_flow_pay(node, served->work, &asked);
+    enum gr_err err = trouble(node, served);
+    if (err == GR_OK) {
+        gr_assert(node->memory >= op->arena.bytes);
+        node->memory -= op->arena.bytes; // until it is submitted
+        err = gr_replica_submit(node, op);
+    } else {
+        gr_keyop_free(node, op);
     }
+    if (err != GR_OK)
+        answer(node, served->peer, &asked, type, err);
 }
 
+// serve-2. The exchanges take turns, so that none of them times out behind another.
 void gr_serve_timer(struct gr_node *node)
 {
-    take_offers(node);
+    struct gr_repair *repair = node->repair;
+    for (struct gr_list_node *link = repair->waiting.first, *after; link != NULL; link = after) {
+        struct gr_served *served = GR_CONTAINER(link, struct gr_served, waiting);
+        after = link->after;
+        if (!gr_work_begin(node, served->work, &repair->serve_timer))
+            continue;
+        if (served->page_limit > 0)
+            gr_range_ask(node, &served->range, served->page_limit);
+        else
+            take_offer(node, served);
+        served->page_limit = 0;
+        gr_list_remove(&repair->waiting, link);
+        if (served->offers.count > 0)
+            enqueue(node, served);
+    }
 }
 
 // The merged page, or only how it differs from the offered one. Each element of a change has a context.
@@ -339,6 +382,15 @@ static struct gr_record outcome_of(
     struct gr_record change =
         gr_pages_change(&node->scratch, &op->incoming, state, op->page, node->config.canary);
     return 2 * gr_record_elements(&change) <= gr_record_elements(&page) ? change : page;
+}
+
+static void send_outcome(
+    struct gr_node *node, const struct gr_keyop *op, struct gr_message *outcome)
+{
+    const struct gr_served *served = find(node, op->peer, op->peer_call);
+    if (served != NULL)
+        (void)gr_flow_pay(node, served->work, outcome);
+    (void)gr_node_send(node, op->peer, outcome);
 }
 
 // Answers a PART (offer_pages.c). `state` is what the keyop has read, or the outcome of its merge.
@@ -364,7 +416,7 @@ static void answer_part(struct gr_node *node, const struct gr_keyop *op, enum gr
             return;
         reply.status = GR_ERR_BUSY;
     }
-    (void)gr_node_send(node, op->peer, &reply);
+    send_outcome(node, op, &reply);
 }
 
 // The outcome of an OFFER, bare where the offer had the value; or why there is none.
@@ -373,8 +425,8 @@ static void tell_outcome(struct gr_node *node, const struct gr_keyop *op, enum g
 {
     gr_assert(op->kind == GR_KEYOP_OFFER);
     // The peer does not know of corruption that was found meanwhile, and would trust this state (absence-1).
-    const struct gr_served *served = node->repair->served[op->peer];
-    if (status == GR_OK && served->open && served->id == op->peer_call)
+    const struct gr_served *served = find(node, op->peer, op->peer_call);
+    if (status == GR_OK && served != NULL)
         status = trouble(node, served);
     if (op->step != GR_STEP_NONE) {
         answer_part(node, op, status, merged);
@@ -390,7 +442,7 @@ static void tell_outcome(struct gr_node *node, const struct gr_keyop *op, enum g
     };
     if (status == GR_OK)
         taken.record = gr_record_spare(&node->scratch, merged, &op->incoming);
-    (void)gr_node_send(node, op->peer, &taken);
+    send_outcome(node, op, &taken);
 }
 
 static void on_merged(
@@ -410,10 +462,10 @@ static void on_stored(
 static const struct gr_keyop_to to_peer = {
     .shown = answer_part, .written = on_merged, .stored = on_stored};
 
-static void take(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+static void take(struct gr_node *node, struct gr_served *served, const struct gr_message *message)
 {
-    const struct gr_served *served = node->repair->served[peer];
-    gr_assert(served->open && served->id == message->id); // serve-1
+    uint16_t peer = served->peer;
+    gr_assert(served->id == message->id); // serve-1
     if (gr_ring_partition(node->ring, message->key.slot) != served->partition ||
         !gr_record_is_sound(&message->record)) {
         answer(node, peer, message, answer_of(message->type), GR_ERR_INVALID);
@@ -442,16 +494,16 @@ static void take(struct gr_node *node, uint16_t peer, const struct gr_message *m
     op->incoming = gr_record_copy(&op->arena, &message->record, false);
     node->stats.keys_taken += op->step != GR_STEP_ONE_PAGE;
     node->memory += op->arena.bytes;
-    gr_list_append(&node->repair->offers, &op->link);
-    if (node->repair->offers.count == 1)
-        take_offers(node);
+    gr_list_append(&served->offers, &op->link);
+    enqueue(node, served);
 }
 
 // exchange-6: names keys that the peer must offer before it asks again. False: there are
 // none.
-static bool names_late(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+static bool names_late(
+    struct gr_node *node, struct gr_served *served, const struct gr_message *message)
 {
-    struct gr_served *served = node->repair->served[peer];
+    uint16_t peer = served->peer;
     gr_assert(message->clock_count == 1);
     gr_assert(served->watch.link.in || !GR_RULE(node, JOIN_ACROSS_RESTART)); // exchange-1
     struct gr_entry *entry = gr_arena_array(&node->scratch, struct gr_entry, LATE_MAX);
@@ -465,14 +517,14 @@ static bool names_late(struct gr_node *node, uint16_t peer, const struct gr_mess
     return page.entry_count > 0;
 }
 
-static void join(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+static void join(struct gr_node *node, struct gr_served *served, const struct gr_message *message)
 {
     gr_assert(message->type == GR_MSG_JOIN);
-    struct gr_served *served = node->repair->served[peer];
-    gr_assert(served->open && served->id == message->id); // serve-1
+    uint16_t peer = served->peer;
+    gr_assert(served->id == message->id); // serve-1
     bool valid = message->clock_count == 1 && message->partition == served->partition;
     enum gr_err err = !valid ? GR_ERR_INVALID : served->watch.overflow ? GR_ERR_BUSY : GR_OK;
-    if (err == GR_OK && names_late(node, peer, message))
+    if (err == GR_OK && names_late(node, served, message))
         return;
     if (err == GR_OK) {
         gr_exchange_learn(node, served->partition, peer, &message->clock_list[0], &served->past);
@@ -482,70 +534,52 @@ static void join(struct gr_node *node, uint16_t peer, const struct gr_message *m
 }
 
 // The canary: an exchange that this run knows nothing of goes on where it is.
-static bool take_up(
-    struct gr_node *node, struct gr_served *served, const struct gr_message *message)
+static struct gr_served *take_up(
+    struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     gr_assert(!GR_RULE(node, JOIN_ACROSS_RESTART)); // serve-1
     uint32_t partition = message->type == GR_MSG_OFFER
                              ? gr_ring_partition(node->ring, message->key.slot)
                              : message->partition;
     if (message->type != GR_MSG_OFFER && message->type != GR_MSG_JOIN)
-        return false;
-    close_served(node, served);
-    *served = (struct gr_served){.open = true, .id = message->id, .partition = partition};
-    return true;
+        return NULL;
+    return open_served(node, peer, message->id, partition);
 }
 
 void gr_serve_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     gr_assert(peer < node->member_capacity && peer != node->config.self);
-    struct gr_served *served = node->repair->served[peer];
-    if (message->type == GR_MSG_BEGIN)
-        begin(node, peer, message);
-    served->heard = node->now;
-    if (message->type == GR_MSG_BEGIN)
+    struct gr_served *served = find(node, peer, message->id);
+    if (message->type == GR_MSG_BEGIN || message->type == GR_MSG_END) {
+        if (served != NULL)
+            close_served(node, served);
+        if (message->type == GR_MSG_BEGIN)
+            begin(node, peer, message);
         return;
-    bool known = served->open && served->id == message->id;
-    if (!known && !GR_RULE(node, JOIN_ACROSS_RESTART))
-        known = take_up(node, served, message);
-    enum gr_err err = known ? trouble(node, served) : GR_ERR_TIMEOUT;
+    }
+    if (served == NULL && !GR_RULE(node, JOIN_ACROSS_RESTART))
+        served = take_up(node, peer, message);
+    enum gr_err err = served != NULL ? trouble(node, served) : GR_ERR_TIMEOUT;
     if (err != GR_OK) { // serve-1
         answer(node, peer, message, answer_of(message->type), err);
         return;
     }
+    served->heard = node->now;
+    gr_list_remove(&node->repair->partner[peer]->served, &served->of_peer);
+    gr_list_append(&node->repair->partner[peer]->served, &served->of_peer);
     if (message->type == GR_MSG_BRANCH)
-        show_leaves(node, peer, message);
+        show_leaves(node, served, message);
     else if (message->type == GR_MSG_RANGE)
-        range(node, peer, message);
+        range(node, served, message);
     else if (message->type == GR_MSG_OFFER || message->type == GR_MSG_PART)
-        take(node, peer, message);
+        take(node, served, message);
     else
-        join(node, peer, message);
+        join(node, served, message);
 }
 
-void gr_serve_on_link_down(struct gr_node *node, uint16_t peer)
+void gr_serve_close_all(struct gr_node *node, uint16_t peer)
 {
-    close_served(node, node->repair->served[peer]);
-}
-
-void gr_serve_members(struct gr_node *node, uint16_t from, uint16_t to)
-{
-    gr_assert(from < to);
-    struct gr_repair *repair = node->repair;
-    repair->served = gr_hook_memory(repair->served, to * sizeof *repair->served);
-    for (uint16_t m = from; m < to; m++) {
-        repair->served[m] = gr_hook_memory(NULL, sizeof **repair->served);
-        *repair->served[m] = (struct gr_served){.open = false};
-    }
-}
-
-void gr_serve_deinit(struct gr_node *node)
-{
-    gr_timer_stop(&node->timers, &node->repair->offers_timer);
-    for (uint16_t m = 0; m < node->member_capacity; m++) {
-        close_served(node, node->repair->served[m]);
-        gr_hook_memory(node->repair->served[m], 0);
-    }
-    gr_assert(node->repair->offers.count == 0);
-    gr_hook_memory(node->repair->served, 0);
+    const struct gr_list *list = &node->repair->partner[peer]->served;
+    while (list->first != NULL)
+        close_served(node, GR_CONTAINER(list->first, struct gr_served, of_peer));
 }

@@ -135,7 +135,7 @@ bool gr_absence_is_known(struct gr_node *node, const struct gr_keyop *op,
 
 // ---- looking again -----------------------------------------------------------------------------
 
-enum { LOOKUPS_MAX = 256 };
+enum { LOOKUPS_MAX = 8192 };
 
 struct lookup {
     struct gr_list_node link;

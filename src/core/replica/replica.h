@@ -174,7 +174,7 @@ struct gr_keyop {
     const struct gr_keyop_to *to; // NULL: nobody waits for it
     struct gr_map_node by_ticket;
     uint64_t ticket;          // of its READ effect, 0 = none under way
-    struct gr_list_node link; // in latch->queue, in node->unsynced, or (OFFER) in repair->offers
+    struct gr_list_node link; // in latch->queue, in node->unsynced, or (OFFER) in served->offers
     struct gr_arena arena;
     struct gr_key key;
     uint32_t partition;
@@ -598,7 +598,6 @@ struct gr_range {
     struct gr_list_node link; // in the partition's list while it is open
     struct gr_page *page;     // under way, or NULL
     gr_range_on_page on_page;
-    uint16_t peer; // SERVED: for whom
     uint32_t partition, limit;
     bool whole; // its pages have values
     gr_cursor first, frontier, end;
