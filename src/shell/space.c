@@ -107,7 +107,9 @@ static void reclaim(struct gr_server *server)
     space->key_began_ms = of_key ? now : 0;
     if (of_key)
         space->key_due_ms = now + KEY_PAUSE_MS; // space-5
-    if (of_key || gr_reclaim_take(&space->reclaim, space->usage.bytes, space->low, &arena, &range))
+    bool is_due = space->low || gr_reclaim_is_steady(&space->reclaim, space->usage.bytes, now);
+    if (of_key || (is_due && gr_reclaim_take(
+                                 &space->reclaim, space->usage.bytes, space->low, &arena, &range)))
         gr_store_reclaim(store, range.from, range.to);
     gr_arena_deinit(&arena);
 }

@@ -81,6 +81,36 @@ static void test_order(void **state)
     expect(&reclaim, false, 0, 0);
 }
 
+// reclaim-3. A table file spans three of these ranges.
+static void test_near_ranges(void **state)
+{
+    (void)state;
+    struct gr_reclaim reclaim = {0};
+    count(&reclaim, 6, 4 * MIB, 0);
+    count(&reclaim, 10, 9 * MIB, 0);
+    count(&reclaim, 14, 4 * MIB, 0);
+    count(&reclaim, 19, 4 * MIB, 0);
+    expect(&reclaim, false, 6, 15);
+    expect(&reclaim, false, 19, 20);
+}
+
+// reclaim-6.
+static void test_mass_deletion(void **state)
+{
+    (void)state;
+    struct gr_reclaim reclaim = {0};
+    uint64_t ms = 0;
+    do
+        count(&reclaim, 1, 4 * MIB, 0);
+    while (!gr_reclaim_is_steady(&reclaim, STORE_BYTES, ms += 1000) && ms < 100000);
+    assert_in_range(ms, 30000, 60000);
+    expect(&reclaim, false, 1, 2);
+    assert_true(gr_reclaim_is_steady(&reclaim, STORE_BYTES, ms));
+    count(&reclaim, 1, 4 * MIB, 0);
+    assert_false(gr_reclaim_is_steady(&reclaim, STORE_BYTES, ms));
+    assert_true(gr_reclaim_is_steady(&reclaim, STORE_BYTES, ms + 3000));
+}
+
 // reclaim-4.
 static void test_restart(void **state)
 {
@@ -118,6 +148,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_fifth),
+        cmocka_unit_test(test_near_ranges),
+        cmocka_unit_test(test_mass_deletion),
         cmocka_unit_test(test_overwrites),
         cmocka_unit_test(test_order),
         cmocka_unit_test(test_restart),

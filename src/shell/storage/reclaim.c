@@ -6,11 +6,14 @@
 //   reclaim-1  A range is compacted when it has shrunk by a fifth of the average range. Later writes
 //       offset earlier deletes, because they make the engine compact by itself.
 //   reclaim-2  Below the disk reserve, every range with obsolete data is compacted.
-//   reclaim-3  The range with the most to gain goes first. Adjacent ranges that also qualify go with
-//       it, because they share table files.
+//   reclaim-3  The range with the most to gain goes first. Ranges that also qualify go with it if
+//       they are adjacent or less than a table file away, because they share table files.
 //   reclaim-4  The counts do not survive a restart. Every range then has obsolete data.
 //   reclaim-5  The rows of a collection are compacted when a read of it has skipped more than
 //       TOMBSTONES_MAX tombstones. The collection with the most goes first.
+//   reclaim-6  Above the reserve, no range is compacted while the gain grows by a sixteenth within
+//       STEADY_MS. A compaction also rewrites level 0 and the level below it. One for each dropped
+//       partition would keep the disk busy, and delay every sync.
 //
 // Owns: nothing.
 #include "shell/storage/reclaim.h"
@@ -21,6 +24,8 @@ enum {
     SLOTS_PER_RANGE = GR_SLOTS / GR_RECLAIM_RECORD_RANGES,
     ROW_BYTES = 64, // that a row takes besides its key and values
     SHARES = 5,
+    TABLE_BYTES = 32 << 20,
+    STEADY_MS = 3000,
     TOMBSTONES_MAX = 1000,
     SHRUNK_BYTES_MIN = 64 << 10,
 };
@@ -100,6 +105,19 @@ static uint64_t gain_of(const struct gr_reclaim_range *range, uint64_t store_byt
     return range->shrunk >= least ? range->shrunk : 0;
 }
 
+bool gr_reclaim_is_steady(struct gr_reclaim *reclaim, uint64_t store_bytes, uint64_t now_ms)
+{
+    uint64_t gain = 0;
+    for (size_t i = 0; i < GR_RECLAIM_RANGES; i++)
+        gain += gain_of(&reclaim->range[i], store_bytes, false) / GR_RECLAIM_RANGES;
+    bool grows = gain > reclaim->gain + reclaim->gain / 16;
+    if (grows)
+        reclaim->steady_ms = now_ms + STEADY_MS;
+    if (grows || gain < reclaim->gain)
+        reclaim->gain = gain;
+    return now_ms >= reclaim->steady_ms;
+}
+
 bool gr_reclaim_take(struct gr_reclaim *reclaim, uint64_t store_bytes, bool low_space,
     struct gr_arena *arena, struct gr_disk_range *ret)
 {
@@ -114,10 +132,11 @@ bool gr_reclaim_take(struct gr_reclaim *reclaim, uint64_t store_bytes, bool low_
     uint32_t end = first + 1;
     if (first < GR_RECLAIM_RECORD_RANGES) { // reclaim-3
         uint64_t least = gain[first] / 4;
-        while (first > 0 && gain[first - 1] > least)
-            first--;
-        while (end < GR_RECLAIM_RECORD_RANGES && gain[end] > least)
-            end++;
+        uint64_t gap = low_space ? 0 : TABLE_BYTES / (store_bytes / GR_RECLAIM_RECORD_RANGES + 1);
+        for (uint32_t i = first; i > 0 && first - i <= gap; i--)
+            first = gain[i - 1] > least ? i - 1 : first;
+        for (uint32_t i = end; i < GR_RECLAIM_RECORD_RANGES && i - end <= gap; i++)
+            end = gain[i] > least ? i + 1 : end;
         *ret = gr_disk_range_cursors(arena, (gr_cursor)first * SLOTS_PER_RANGE << 38,
             (gr_cursor)end * SLOTS_PER_RANGE << 38);
     } else {
