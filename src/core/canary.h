@@ -256,6 +256,11 @@
     X(NO_WINDOW, "no-window", "any amount of bulk data may be in flight on a link")                \
     X(ONE_EXCHANGE, "one-exchange", "a peer is in one exchange at a time")                         \
     X(UNHURRIED, "unhurried", "a peer that returns waits for the next regular comparison")         \
+    X(SCRUB_IN_ORDER, "scrub-in-order",                                                            \
+        "a partition that is behind waits for its turn to be scrubbed")                            \
+    X(LOOKUP_EACH, "lookup-each", "a leaf is verified separately for each of its keys")            \
+    X(LOOKUP_EARLY, "lookup-early", "a key is verified by a scan that began before it was read")   \
+    X(RUNS_UNBOUNDED, "runs-unbounded", "all keys of a run must fit into memory")                  \
     X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
     X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \

@@ -42,6 +42,7 @@ struct gr_partition {
     struct gr_sum *leaf;    // its tree; NULL until it was passed over once in this run
     struct gr_keyspace keyspace; // valid while it has a tree
     bool urgent;                 // its first scrub is (unverified-3)
+    bool is_behind;              // a peer has shown a newer clock before that scrub (scrub-4)
     struct gr_damage *damage;    // what is stored was not what was written: damage.c. NULL: it is
     uint32_t damages;            // how often its clock began anew in this run
     bool held;                   // all that its owners are to hold is here (holder.c)

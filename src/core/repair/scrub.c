@@ -9,18 +9,19 @@
 //   scrub-1  Before its first scrub, a partition takes no part in anti-entropy exchanges, is not a
 //       source for other replicas, and does not count as covering a peer's clock. Only a newly
 //       created store needs no first scrub, because it is empty.
-//   scrub-2  One page is read at a time. The pause between pages is at least as long as the last
-//       page took. While a scrub is urgent (unverified-3) there is no pause and no throttling.
+//   scrub-2  One page is read at a time. A periodic scrub pauses between pages for as long as the
+//       last page took. Others do not pause. An urgent one (unverified-3) is not throttled either.
 //   scrub-3  A mismatch is corruption (damage.c). A page that could not be read for lack of time or
 //       memory proves nothing, and is read again later.
 //   scrub-4  A first scrub, and one that an operator has requested, have the priority of repair,
-//       because exchanges wait for them. A periodic scrub has the lowest priority.
+//       because exchanges wait for them. A periodic scrub has the lowest priority. Partitions that
+//       are known to be behind get their first scrub before the others.
 //   scrub-5  A scan reads only the row of a paged key. The pages are then read one by one, which checks
 //       them (pages-1). The scrub does not wait for that.
 //
 //   idle -timer-> range open -page-> pause -timer-> page ... -end-> compared, next partition
 //
-// Source: §4.7. Owns: one range. Limits: one page of GR_RANGE_PAGE_KEYS keys.
+// Source: §4.7. Owns: one range. Limits: one page of keys.
 #include "core/repair/repair.h"
 
 enum { REST_MS_MAX = 1000 };
@@ -57,17 +58,17 @@ static bool choose(struct gr_node *node)
     struct gr_scrub *scrub = &node->repair->scrub;
     gr_assert(!scrub->range.link.in); // scrub-2
     uint32_t partitions = node->ring->partitions;
-    for (int first = scrub->building ? 2 : 1; first >= 0; first--) {
+    for (int first = scrub->building ? 3 : 1; first >= 0; first--) {
         for (uint32_t i = 1; i <= partitions; i++) {
             uint32_t at = (scrub->partition + i) % partitions;
             const struct gr_partition *p = &node->partition[at];
-            if (!gr_holder_has(node, at) || (first == 2 && p->leaf != NULL) ||
-                (first == 1 && !gr_job_wants_read(node, at)))
+            if (!gr_holder_has(node, at) || (first >= 2 && p->leaf != NULL) ||
+                (first == 3 && !p->is_behind) || (first == 1 && !gr_job_wants_read(node, at)))
                 continue;
             scrub->partition = at;
             return true;
         }
-        scrub->building = false;
+        scrub->building &= first == 3;
     }
     return false;
 }
@@ -83,7 +84,7 @@ static void rest(struct gr_node *node)
     scrub->building &= node->stats.unread > 0;
     node->scrub_urgent &= node->stats.unread > 0;
     if (scrub->building || node->board->reading > 0)
-        span.ns = GR_MIN(node->now.ns - scrub->asked.ns, REST_MS_MAX * (int64_t)1000000);
+        span.ns = 0;
     wake(node, span);
 }
 
@@ -102,7 +103,7 @@ static void ask(struct gr_node *node)
     if (!node->scrub_urgent && !gr_work_begin(node, work_of(node), &scrub->timer))
         return;
     scrub->asked = node->now;
-    gr_range_ask(node, &scrub->range, GR_RANGE_PAGE_KEYS);
+    gr_range_ask(node, &scrub->range, GR_MAX(node->config.index_page_rows / 4, GR_RANGE_PAGE_KEYS));
 }
 
 void gr_scrub_timer(struct gr_node *node)
@@ -186,7 +187,7 @@ static void compare(struct gr_node *node, struct gr_partition *p, struct gr_rang
     if (p->leaf != NULL)
         return;
     // What was read is what is there: from now on count, sum and tree say so.
-    p->urgent = false;
+    p->urgent = p->is_behind = false;
     p->count = range->count;
     p->sum = range->sum;
     gr_keyspace_deinit(&p->keyspace);
@@ -233,7 +234,9 @@ static void on_page(
     if (err != GR_OK || at_end)
         gr_range_close(node, range);
     if (err == GR_OK && !at_end)
-        wake(node, (struct gr_span){node->scrub_urgent ? 0 : node->now.ns - scrub->asked.ns});
+        wake(node, (struct gr_span){node->scrub_urgent || work_of(node) != GR_WORK_SCRUB
+                                        ? 0
+                                        : node->now.ns - scrub->asked.ns});
     else if (err == GR_OK)
         rest(node);
     else
