@@ -129,7 +129,7 @@ void gr_node_free(struct gr_node *node)
     gr_hint_deinit(node);
     gr_dots_deinit(node);
     gr_assert(node->unapplied.count + node->unsynced.count == 0);
-    gr_assert(node->lookups.count == 0 && node->givens.count == 0);
+    gr_assert(node->lookups == 0 && node->givens.count == 0);
     for (uint32_t p = 0; p < node->ring->partitions; p++) {
         gr_clock_deinit(&node->partition[p].clock);
         gr_hook_memory(node->partition[p].leaf, 0);

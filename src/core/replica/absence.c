@@ -37,11 +37,13 @@
 //       that was read before.
 //   absence-8  The test of absence-1 is not applied to the elements of a collection. A key that
 //       has lost an element is unreadable as a whole (disk_folder-1, pages-1).
+//   absence-9  Keys that are read while their leaf is being checksummed share the next scan of it. The
+//       cost of repair then follows the leaves that differ, not their keys times their size.
 //
 //   key read -> state held back -> leaf read page by page -> checksum matches: sent, or merged
 //                                                        '-> mismatch: corruption
 //
-// Owns: node->lookups, and copies of the messages that they hold back. Limits: LOOKUPS_MAX
+// Owns: node->leaf_checks, and copies of the messages that they hold back. Limits: LOOKUPS_MAX
 // messages, memory_max.
 #include "core/replica/replica.h"
 
@@ -137,9 +139,16 @@ bool gr_absence_is_known(struct gr_node *node, const struct gr_keyop *op,
 
 enum { LOOKUPS_MAX = 8192 };
 
+// The scans of one leaf.
+struct check {
+    struct gr_map_node by_leaf;
+    struct gr_range range;
+    struct gr_list lookups;
+    uint32_t covered; // how many of them the current scan verifies: the first ones
+};
+
 struct lookup {
     struct gr_list_node link;
-    struct gr_range range;
     uint32_t damages;     // of the partition, when the key was read
     gr_absence_told told; // with `ticket`: a writer waits; NULL: a message does
     uint64_t ticket;
@@ -151,27 +160,44 @@ struct lookup {
 static void on_page(
     struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err);
 
+static void scan_leaf(struct gr_node *node, struct check *check, uint32_t partition, gr_cursor at)
+{
+    uint32_t leaf = gr_merkle_leaf(node->ring, partition, at);
+    check->covered = check->lookups.count; // absence-3
+    gr_range_open(node, &check->range, on_page, partition,
+        gr_merkle_first(node->ring, partition, leaf),
+        gr_merkle_first(node->ring, partition, leaf + 1), false);
+    gr_range_ask(node, &check->range, GR_RANGE_PAGE_KEYS);
+}
+
 // NULL: it cannot be looked at now.
 static struct lookup *lookup_new(struct gr_node *node, const struct gr_key *key)
 {
     uint32_t p = gr_ring_partition(node->ring, key->slot);
-    if (node->store != GR_OK || !gr_holder_ready(node, p) || node->lookups.count == LOOKUPS_MAX)
+    if (node->store != GR_OK || !gr_holder_ready(node, p) || node->lookups == LOOKUPS_MAX)
         return NULL;
     gr_probe(&node->probes, GR_PROBE_WITNESS);
     struct lookup *lookup = gr_hook_memory(NULL, sizeof *lookup);
     *lookup = (struct lookup){.damages = node->partition[p].damages};
-    gr_list_append(&node->lookups, &lookup->link);
-    uint32_t leaf = gr_merkle_leaf(node->ring, p, gr_cursor_of(key->slot, key->hash));
-    gr_range_open(node, &lookup->range, on_page, p, gr_merkle_first(node->ring, p, leaf),
-        gr_merkle_first(node->ring, p, leaf + 1), false);
-    gr_range_ask(node, &lookup->range, GR_RANGE_PAGE_KEYS);
+    node->lookups++;
+    gr_cursor at = gr_cursor_of(key->slot, key->hash);
+    uint64_t id = (uint64_t)p * GR_MERKLE_LEAVES_MAX + gr_merkle_leaf(node->ring, p, at);
+    struct gr_map_node *link = gr_map_first(&node->leaf_checks, id);
+    if (link != NULL && GR_RULE(node, LOOKUP_EACH)) { // absence-9
+        gr_list_append(&GR_CONTAINER(link, struct check, by_leaf)->lookups, &lookup->link);
+        return lookup;
+    }
+    struct check *check = gr_hook_memory(NULL, sizeof *check);
+    *check = (struct check){0};
+    gr_map_insert(&node->leaf_checks, &check->by_leaf, id);
+    gr_list_append(&check->lookups, &lookup->link);
+    scan_leaf(node, check, p, at);
     return lookup;
 }
 
 static void lookup_free(struct gr_node *node, struct lookup *lookup)
 {
-    gr_range_close(node, &lookup->range);
-    gr_list_remove(&node->lookups, &lookup->link);
+    node->lookups--;
     gr_assert(node->memory >= lookup->arena.bytes);
     node->memory -= lookup->arena.bytes;
     gr_arena_deinit(&lookup->arena);
@@ -239,18 +265,8 @@ static bool adds_up(struct gr_node *node, const struct gr_range *range, enum gr_
     return same;
 }
 
-static void on_page(
-    struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err)
+static void lookup_end(struct gr_node *node, struct lookup *lookup, bool sound)
 {
-    struct lookup *lookup = GR_CONTAINER(range, struct lookup, range);
-    gr_assert(lookup->link.in);
-    gr_work_pay(node, GR_WORK_REPAIR, GR_RECORD_COST + event->entry_count * GR_SCAN_COST, 0);
-    if (err == GR_OK && range->frontier < range->end) {
-        gr_range_ask(node, range, GR_RANGE_PAGE_KEYS);
-        return;
-    }
-    bool sound = adds_up(node, range, err) && // absence-7
-                 lookup->damages == node->partition[range->partition].damages;
     gr_absence_told told = lookup->told;
     gr_assert(told != NULL || lookup->message.verified); // absence-3
     uint64_t ticket = lookup->ticket;
@@ -261,8 +277,44 @@ static void on_page(
         told(node, ticket, sound);
 }
 
+static void check_free(struct gr_node *node, struct check *check)
+{
+    for (struct gr_list_node *link; (link = gr_list_take(&check->lookups)) != NULL;)
+        lookup_free(node, GR_CONTAINER(link, struct lookup, link));
+    gr_range_close(node, &check->range);
+    gr_map_remove(&node->leaf_checks, &check->by_leaf);
+    gr_hook_memory(check, 0);
+}
+
+static void on_page(
+    struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err)
+{
+    struct check *check = GR_CONTAINER(range, struct check, range);
+    gr_assert(check->covered > 0 && check->covered <= check->lookups.count);
+    gr_work_pay(node, GR_WORK_REPAIR, GR_RECORD_COST + event->entry_count * GR_SCAN_COST, 0);
+    if (err == GR_OK && range->frontier < range->end) {
+        gr_range_ask(node, range, GR_RANGE_PAGE_KEYS);
+        return;
+    }
+    bool sound = adds_up(node, range, err);
+    gr_range_close(node, range);
+    if (!GR_RULE(node, LOOKUP_EARLY))
+        check->covered = check->lookups.count;
+    for (; check->covered > 0; check->covered--) {
+        struct lookup *lookup = GR_CONTAINER(gr_list_take(&check->lookups), struct lookup, link);
+        lookup_end(node, lookup, // absence-7
+            sound && lookup->damages == node->partition[range->partition].damages);
+    }
+    if (check->lookups.count > 0)
+        scan_leaf(node, check, range->partition, range->first);
+    else
+        check_free(node, check);
+}
+
 void gr_absence_deinit(struct gr_node *node)
 {
-    while (node->lookups.first != NULL)
-        lookup_free(node, GR_CONTAINER(node->lookups.first, struct lookup, link));
+    for (uint32_t i = 0; i < node->leaf_checks.bucket_count; i++)
+        while (node->leaf_checks.bucket[i] != NULL)
+            check_free(node, GR_CONTAINER(node->leaf_checks.bucket[i], struct check, by_leaf));
+    gr_map_deinit(&node->leaf_checks);
 }
