@@ -28,6 +28,7 @@ struct gr_node_config gr_node_config_default(void)
         .rank_block_rows = 256,
         .read_batch_max = GR_MATCH_KEYS_MAX,
         .index_page_rows = 2048,
+        .exchange_bytes = 8 << 20,
         .exchange_interval = gr_span_ms(10000),
         .exchange_grace = gr_span_ms(10000),
         .lag_interval = gr_span_ms(1000),

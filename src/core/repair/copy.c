@@ -13,13 +13,11 @@
 //   page -gr_copy_keep-> buffered -gr_copy_bring, with the clock join-> written
 //                           '--- overtaken by a local write: offered (offer.c)
 //
-// Source: §4.9, §6.2. Owns: the copies of an anti-entropy exchange. Limits: COPY_BYTES_MAX
-// bytes of copies. Records that do not fit are offered.
+// Source: §4.9, §6.2. Owns: the copies of an anti-entropy exchange. Limits: exchange_bytes
+// of copies. Records that do not fit are offered.
 #include "core/repair/repair.h"
 
 #include <string.h>
-
-enum { COPY_BYTES_MAX = 8 << 20 };
 
 // copy-1, but for writes that the exchange has noted.
 static bool is_free(struct gr_node *node, struct gr_exchange *x, const struct gr_entry *there)
@@ -36,7 +34,7 @@ static bool is_free(struct gr_node *node, struct gr_exchange *x, const struct gr
 bool gr_copy_may(struct gr_node *node, struct gr_exchange *x, const struct gr_entry *there)
 {
     if (!x->copies || gr_record_is_part(&there->record) || x->watch.overflow ||
-        x->copy_arena.bytes >= COPY_BYTES_MAX)
+        x->copy_arena.bytes >= x->bytes_max)
         return false;
     for (uint32_t i = x->noted; i < x->watch.count && GR_RULE(node, COPY_OVER); i++)
         if (x->watch.note[i].key.hash == there->key.hash)
@@ -56,6 +54,21 @@ void gr_copy_keep(struct gr_exchange *x, const struct gr_entry *there)
     }
     x->copy[x->copy_count++] = (struct gr_entry){.key = gr_key_copy(&x->copy_arena, &there->key),
         .record = gr_record_copy(&x->copy_arena, &there->record, false)};
+}
+
+bool gr_copy_has(const struct gr_exchange *x, const struct gr_key *key)
+{
+    for (uint32_t from = 0, end = x->copy_count; from < end;) {
+        uint32_t middle = from + (end - from) / 2;
+        int order = gr_key_compare(key, &x->copy[middle].key);
+        if (order == 0)
+            return true;
+        if (order < 0)
+            end = middle;
+        else
+            from = middle + 1;
+    }
+    return false;
 }
 
 uint32_t gr_copy_overtaken(struct gr_node *node, struct gr_exchange *x)

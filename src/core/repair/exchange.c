@@ -26,6 +26,8 @@
 //       they are written with the join, and not before. A key that is written here meanwhile is offered.
 //   exchange-8  The pages of a key are compared before its head is merged. An element that came in
 //       between, and that the head's context covers, is late in the sense of exchange-6.
+//   exchange-9  A run whose differing keys take too much memory begins again with fewer leaves. An
+//       exchange thus completes however many keys differ. The copies that it has are kept.
 //
 //   idle -> BEGIN -BEGUN-> leaves -LEAVES-> run of leaves that differ: range, compare -> offer keys
 //     ^                |                      ^------------------- next run --------------'   |
@@ -124,6 +126,8 @@ void gr_exchange_start(
                                           : gr_hook_memory(NULL, sizeof *x);
     *x = (struct gr_exchange){.state = GR_EXCHANGE_BEGIN,
         .timer.kind = GR_TIMER_EXCHANGE,
+        .run_leaves = GR_MERKLE_LEAVES_MAX,
+        .bytes_max = node->config.exchange_bytes,
         .work = gr_flow_work(node, partition),
         .asked_at = node->now,
         .damages = node->partition[partition].damages,
@@ -295,8 +299,8 @@ void gr_exchange_next_run(struct gr_node *node, struct gr_exchange *x)
         return;
     }
     x->run_from = x->run_end = from;
-    for (uint32_t leaf = from, gap = gap_of(node, x); leaf < leaves && leaf <= x->run_end + gap;
-         leaf++)
+    for (uint32_t leaf = from, gap = gap_of(node, x);
+         leaf < GR_MIN(leaves, from + x->run_leaves) && leaf <= x->run_end + gap; leaf++)
         if (x->differs[leaf])
             x->run_end = leaf + 1;
     gr_assert(x->run_end > x->run_from && x->run_end <= leaves);
@@ -413,8 +417,9 @@ static void merge_pages(struct gr_node *node, struct gr_exchange *x)
         int order = here == NULL ? 1 : there == NULL ? -1 : gr_key_compare(&here->key, &there->key);
         if (order > 0 && gr_copy_may(node, x, there))
             gr_copy_keep(x, there);
-        else if (order != 0 || gr_record_is_part(&here->record) ||
-                 !gr_record_equal(&here->record, &there->record))
+        else if (order > 0 ? !gr_copy_has(x, &there->key)
+                           : order < 0 || gr_record_is_part(&here->record) ||
+                                 !gr_record_equal(&here->record, &there->record))
             gr_offer_add(x, order <= 0 ? &here->key : &there->key,
                 order < 0 ? &nothing : &there->record,
                 order <= 0 && gr_value_exists(&here->record));
@@ -430,7 +435,7 @@ static void add_written(struct gr_node *node, struct gr_exchange *x)
 {
     gr_assert(x->range.link.in);
     x->failed |= x->watch.overflow;
-    for (uint32_t i = 0; i < x->watch.count; i++) {
+    for (uint32_t i = 0, count = x->watch.count; i < count; i++) {
         const struct gr_key *key = &x->watch.note[i].key;
         gr_cursor cursor = gr_cursor_of(key->slot, key->hash);
         if (cursor < x->range.first || cursor >= x->range.end)
@@ -457,17 +462,36 @@ static void end_run(struct gr_node *node, struct gr_exchange *x)
     gr_offer_more(node, x);
 }
 
+// exchange-9. True: the run must begin again.
+static bool shortens_run(const struct gr_node *node, struct gr_exchange *x)
+{
+    if (x->arena.bytes < x->bytes_max / 4 || x->run_end - x->run_from == 1 ||
+        !GR_RULE(node, RUNS_UNBOUNDED))
+        return false;
+    uint32_t reached = gr_merkle_leaf(node->ring, x->partition, GR_MIN(x->here.end, x->there.end));
+    gr_assert(reached >= x->run_from && reached < x->run_end);
+    x->run_leaves = GR_MAX((reached - x->run_from) / 2, 1);
+    x->run_end = x->run_from;
+    x->copies = false;
+    return true;
+}
+
 // Both pages are here, or one was used up: goes on.
 static void compare_pages(struct gr_node *node, struct gr_exchange *x)
 {
     gr_assert(x->state == GR_EXCHANGE_RANGE);
     gr_cursor end = x->range.end;
     gr_assert(x->here.end <= end && x->there.end <= end);
-    if (x->here.here && x->there.here)
+    bool has_both = x->here.here && x->there.here;
+    if (has_both)
         merge_pages(node, x);
     gr_flow_account(node, x);
     if (x->here.end == end && x->there.end == end && !x->here.here && !x->there.here) {
         end_run(node, x);
+        return;
+    }
+    if (has_both && shortens_run(node, x)) {
+        gr_exchange_next_run(node, x);
         return;
     }
     bool more_there = !x->there.here && x->there.end < end;

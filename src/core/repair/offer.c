@@ -21,13 +21,13 @@
 //            ^                        '-- refused, the first time --'
 //            '------------------------------------'
 //
-// Source: §4.7; exchange.c. Owns: the items of an exchange. Bounds: ITEMS_BYTES_MAX of keys
+// Source: §4.7; exchange.c. Owns: the items of an exchange. Bounds: exchange_bytes of keys
 // (what does not fit waits for the next exchange), OFFERS_MAX keys under way.
 #include "core/repair/repair.h"
 
 #include <string.h>
 
-enum { ITEMS_BYTES_MAX = 8 << 20, OFFERS_MAX = 256, ITEM_BYTES_MIN = 512 };
+enum { OFFERS_MAX = 256, ITEM_BYTES_MIN = 512 };
 
 struct unknown {
     struct gr_map_node link;
@@ -52,12 +52,14 @@ void gr_offer_add(
 {
     gr_assert(x->item_count <= x->item_capacity);
     gr_assert(x->item_next == 0 && x->item_active == 0); // all are added first
-    if (x->arena.bytes >= ITEMS_BYTES_MAX) {
+    if (x->arena.bytes >= x->bytes_max) {
         x->failed = true; // the next exchange finds the others
         return;
     }
     if (there == NULL && is_added(x, key))
         return;
+    if (there == NULL && (x->copies || x->copy_count > 0))
+        gr_watch_note(&x->watch, key); // a copy of it must not overwrite the outcome (copy-1)
     if (x->item_count == x->item_capacity) {
         x->item_capacity = GR_MAX(x->item_capacity * 2, 32);
         struct gr_exchange_item *more =

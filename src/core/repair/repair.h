@@ -156,6 +156,8 @@ struct gr_exchange {
     uint32_t copy_count, copy_capacity;
     struct gr_arena copy_arena;
     uint32_t run_from, run_end; // leaves being compared
+    uint32_t run_leaves;        // at most (exchange-9)
+    size_t bytes_max;           // of the copies, and of the items
     struct gr_range range;
     struct gr_exchange_page here, there;
     struct gr_arena arena; // of the items
@@ -181,6 +183,8 @@ bool gr_exchange_tell(struct gr_node *node, struct gr_exchange *x, struct gr_mes
 // copy.c: a record that the peer's page has may be written as it is there.
 bool gr_copy_may(struct gr_node *node, struct gr_exchange *x, const struct gr_entry *there);
 void gr_copy_keep(struct gr_exchange *x, const struct gr_entry *there);
+// True if the key is among the copies. Valid until gr_copy_overtaken reorders them.
+bool gr_copy_has(const struct gr_exchange *x, const struct gr_key *key);
 // How many copies are none any more, for their keys were written here since: they stand behind the others.
 uint32_t gr_copy_overtaken(struct gr_node *node, struct gr_exchange *x);
 // The write that joins the clock brings them.

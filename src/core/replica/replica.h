@@ -643,7 +643,7 @@ struct gr_watch {
     struct gr_clock clock;            // owned: the clock as it was,
     struct gr_sum *leaf;              // owned: and the tree
     struct gr_arena arena;            // of the keys
-    const struct gr_watch_note *note; // of every write since
+    const struct gr_watch_note *note; // of every write since, but for those of the exchange
     uint32_t count, capacity;
     uint32_t late; // notes that gr_watch_late has been over
     bool overflow; // more than GR_WATCH_BYTES_MAX: not all are noted
@@ -655,6 +655,8 @@ struct gr_watch_note {
     bool covered;      // by the peer's head of a paged key
 };
 
+// The key counts as written.
+void gr_watch_note(struct gr_watch *watch, const struct gr_key *key);
 // exchange-8. The keyop has merged the head of a paged key.
 void gr_watch_on_head(struct gr_node *node, const struct gr_keyop *op);
 void gr_watch_open(

@@ -64,17 +64,23 @@ static void note_write(struct gr_watch *watch, const struct gr_key *key, const s
         (struct gr_watch_note){.key = gr_key_copy(&watch->arena, key), .dot = *dot};
 }
 
+void gr_watch_note(struct gr_watch *watch, const struct gr_key *key)
+{
+    note_write(watch, key, &(struct gr_dot){0});
+}
+
 static void watch_write(
     struct gr_watch *watch, const struct gr_keyop *op, const struct gr_record *record)
 {
     gr_assert(watch->link.in);
     const struct gr_dot none = {0};
-    if (op->kind == GR_KEYOP_COPY && op->call == watch->exchange)
-        return; // the peer has it as well
-    bool brought = (op->kind == GR_KEYOP_OFFER && op->peer_call == watch->exchange) ||
-                   (op->kind == GR_KEYOP_OFFERED && op->call == watch->exchange);
+    // The peer has these as well, and their leaves have been compared already.
+    if (op->kind == GR_KEYOP_OFFER ? op->peer_call == watch->exchange
+                                   : (op->kind == GR_KEYOP_COPY || op->kind == GR_KEYOP_OFFERED) &&
+                                         op->call == watch->exchange)
+        return;
     const struct gr_dot *noted = &none;
-    for (struct gr_siblings all = {.of = record}; !brought && gr_siblings_next(&all);) {
+    for (struct gr_siblings all = {.of = record}; gr_siblings_next(&all);) {
         if (gr_dot_equal(noted, &all.at->dot) || gr_clock_has(&watch->clock, &all.at->dot))
             continue;
         noted = &all.at->dot;
