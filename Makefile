@@ -4,6 +4,7 @@ SEEDS   = 1000
 FIRST   = 1
 SECONDS = 60
 RELEASE = build/release
+COMMA   = ,
 SELECT  = $(if $(ONLY),--only '$(ONLY)') $(if $(REPEAT),--repeat '$(REPEAT)') $(if $(LIST),--list)
 C_FILES = $(shell find src include sim test bench -name "*.[ch]" 2>/dev/null)
 
@@ -77,6 +78,11 @@ sessions: build ## benchmark a session store on three sites with a network parti
 	@tools/install-deps bench
 	@bench/sessions $(if $(SMALL),--small)
 
+recovery: build ## measure repair, rebalancing and expiry under load (one hour) and draw docs/recovery.svg; ONLY=scenario
+	@tools/install-deps bench
+	@tools/install-deps figure
+	@bench/recovery --check --picture docs/recovery.svg $(subst $(COMMA), ,$(ONLY))
+
 scale: build ## measure operations with up to ten million keys (one hour) and draw docs/scale.svg
 	@tools/install-deps bench
 	@tools/install-deps figure
@@ -107,4 +113,4 @@ clean: ## remove everything that was built
 help: ## print this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## /\1\t/p' Makefile | expand -t 14
 
-.PHONY: build run quick test proof check docs fmt sim sim-canaries sim-crowd sim-overload fuzz bench sessions scale figure8 install deb clean help
+.PHONY: build run quick test proof check docs fmt sim sim-canaries sim-crowd sim-overload fuzz bench sessions recovery scale figure8 install deb clean help

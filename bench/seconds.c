@@ -21,6 +21,7 @@ static void write_line(struct gr_seconds *seconds)
                 (unsigned long long)count);
     }
     fputc('\n', seconds->file);
+    (void)fflush(seconds->file); // bench/recovery reads the file during the run
     memset(&seconds->latency, 0, sizeof seconds->latency);
 }
 

@@ -1,0 +1,324 @@
+"""The `service` scenario of bench/recovery: the Dynamo paper's service level (section 2.2) through failures.
+
+Its client is not bench/load, because it must follow redirects, reconnect, and open another connection whenever all
+are waiting. Otherwise one stalled server would also delay the requests for the others.
+"""
+from __future__ import annotations
+
+import argparse
+import collections
+import dataclasses
+import os
+import random
+import selectors
+import shutil
+import signal
+import socket
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+
+import driver
+import lib
+
+PHASES = ("healthy", "frozen", "return", "rebuild", "join", "leave")
+LATE_S, TIMEOUT_S = 0.3, 2.0
+TTL_S, COUNTERS = 7200, 5000
+MISSED_MAX = 0.001
+TIME_RATIO_MAX = {"return": 6, "rebuild": 6, "join": 1}  # to Valkey or Redis
+Bounds = Iterator[tuple[bool, str]]  # whether each bound is met, and its description
+
+
+class RedisCluster(driver.Redis):
+    """Three primaries with two replicas each, so that a key has three copies. It is tuned for a fast failover."""
+    FOUNDERS, REPLICAS = 9, 6
+    REBALANCE_S_MAX = 900  # moving the slots takes a minute or more, even without keys
+
+    def launch(self, node: int, *options: object) -> None:
+        super().launch(node, "--cluster-enabled", "yes", "--cluster-port", self.port(node) + self.NODES_MAX,
+                       "--cluster-node-timeout", 2000, "--cluster-require-full-coverage", "no",
+                       "--cluster-allow-replica-migration", "no", *options)
+
+    def manage(self, action: str, *words: str, seconds: int = driver.READY_S_MAX) -> None:
+        done = lib.run(shutil.which("valkey-cli") or "redis-cli", "--cluster", action, *words, "--cluster-yes",
+                       timeout=seconds)
+        if done.returncode != 0:
+            raise RuntimeError(f"--cluster {action} has failed: {done.stdout[-500:]}{done.stderr}")
+
+    def at(self, node: int) -> str:
+        return f"127.0.0.1:{self.port(node)}"
+
+    def is_formed(self) -> bool:
+        wanted = {b"cluster_state:ok", b"cluster_known_nodes:%d" % len(self.processes)}
+        return all(wanted <= set(driver.ask(self.port(node), "CLUSTER", "INFO").split()) for node in self.processes)
+
+    def replicas(self) -> dict[int, int]:
+        """The primary of each replica that is in sync."""
+        states = {node: lib.info(self.port(node), "replication") for node in self.processes}
+        return {node: int(state["master_port"]) - self.base for node, state in states.items()
+                if state.get("master_link_status") == "up"}
+
+    def create(self, keys: int, *options: object) -> None:
+        for node in range(self.FOUNDERS):
+            self.launch(node)
+        self.manage("create", *map(self.at, self.processes), "--cluster-replicas", "2")
+        driver.wait_for(self.is_formed, "the cluster has formed")
+        self.settle(driver.READY_S_MAX)
+        # Each primary gets all keys, and refuses those of the others.
+        loads = [driver.Load([self.port(node)], "--fill", "--keys", keys, "--pipeline", 16, *options)
+                 for node in set(self.replicas().values())]
+        results = [load.wait() for load in loads]
+        if sum(result["done"] for result in results) != keys:
+            raise RuntimeError(f"not all keys were written: {results}")
+
+    def wipe(self, node: int) -> None:
+        shutil.rmtree(self.dir / str(node) / "appendonlydir")
+        (self.dir / str(node) / "dump.rdb").unlink(missing_ok=True)
+
+    def settle(self, seconds: int) -> None:
+        driver.wait_for(lambda: len(self.replicas()) == self.REPLICAS, "all replicas are in sync", seconds, 0.2)
+
+    def join(self, seconds: int) -> None:
+        self.launch(self.FOUNDERS)
+        self.manage("add-node", self.at(self.FOUNDERS), self.at(0))
+        driver.wait_for(self.is_formed, "all nodes know the new one")
+        self.rebalance(9 / 4, seconds)  # 3/7 of the keys, like the seventh node of Gramme
+
+    def leave(self, seconds: int) -> None:
+        self.rebalance(0, seconds)
+
+    def rebalance(self, weight: float, seconds: int) -> None:
+        driver.wait_for(self.agrees_on_slots, "all nodes have the same slot map")
+        name = driver.ask(self.port(self.FOUNDERS), "CLUSTER", "MYID").decode()
+        self.manage("rebalance", self.at(0), "--cluster-weight", f"{name}={weight}", "--cluster-use-empty-masters",
+                    "--cluster-pipeline", "100", seconds=max(seconds, self.REBALANCE_S_MAX))
+
+    def agrees_on_slots(self) -> bool:
+        maps = (driver.ask(self.port(node), "CLUSTER", "SLOTS") for node in self.processes)
+        return len({frozenset((first, last, owner[1]) for first, last, owner, *_ in each) for each in maps}) == 1
+
+
+System = driver.Gramme | RedisCluster
+
+
+@dataclasses.dataclass
+class Request:
+    due: float
+    name: str
+    data: bytes
+    port: int = 0
+    reply: bytes = b""
+    asking: bool = False  # the reply to ASKING precedes its own
+    latency_s: float = 0  # 0 until it has ended
+    miss: str = ""
+
+
+class Clients:
+    """An open loop with one request per connection and no retries. Latency counts from the scheduled time."""
+
+    def __init__(self, ports: list[int], args: argparse.Namespace) -> None:
+        self.ports, self.args, self.running = ports, args, True
+        self.requests: list[Request] = []
+        self.waiting: dict[socket.socket, Request] = {}
+        self.idle: dict[int, list[socket.socket]] = collections.defaultdict(list)
+        self.selector, self.random = selectors.DefaultSelector(), random.Random(1)
+        self.began = time.monotonic()
+
+    def command(self) -> tuple[object, ...]:
+        key = self.random.randrange(self.args.keys)
+        session, value = f"key:{key:010}", self.random.randbytes(self.args.bytes)
+        commands: list[tuple[object, ...]] = [
+            ("GET", session), ("SET", session, value, "EX", TTL_S), ("EXPIRE", session, TTL_S),
+            ("HINCRBY", f"cart:{key % COUNTERS}", key % 7, 1), ("EVAL", driver.LIMITER, 1, f"limit:{key % COUNTERS}")]
+        return self.random.choices(commands, (60, 15, 10, 10, 5))[0]
+
+    def finish(self, request: Request, miss: str) -> None:
+        latency_s = time.monotonic() - request.due
+        request.miss, request.data, request.reply = miss or "late" * (latency_s > LATE_S), b"", b""
+        request.latency_s = latency_s
+
+    def close(self, connection: socket.socket, miss: str) -> None:
+        port = self.selector.unregister(connection).data
+        if connection in self.waiting:
+            self.finish(self.waiting.pop(connection), miss)
+        else:
+            self.idle[port].remove(connection)
+        connection.close()
+
+    def send(self, request: Request, port: int, asking: bool = False) -> None:
+        request.port, request.asking, request.reply = port, asking, b""
+        if self.idle[port]:
+            connection = self.idle[port].pop()
+            self.waiting[connection] = request
+            self.write(connection)
+            return
+        connection = socket.socket()
+        connection.setblocking(False)  # a frozen server does not accept connections
+        connection.connect_ex(("127.0.0.1", port))
+        self.waiting[connection] = request
+        self.selector.register(connection, selectors.EVENT_WRITE, port)
+
+    def write(self, connection: socket.socket) -> None:
+        request = self.waiting[connection]
+        try:
+            connection.sendall(lib.encode("ASKING") * request.asking + request.data)
+            self.selector.modify(connection, selectors.EVENT_READ, request.port)
+        except OSError:
+            self.close(connection, "connection")
+
+    def read(self, connection: socket.socket) -> None:
+        try:
+            data = connection.recv(1 << 16)
+        except OSError:
+            data = b""
+        if not data or connection not in self.waiting:
+            self.close(connection, "connection")
+            return
+        request = self.waiting[connection]
+        request.reply += data
+        line, ended, rest = request.reply.partition(b"\r\n")
+        if request.asking:
+            line, ended, rest = rest.partition(b"\r\n")
+        absent = line in (b"$-1", b":0")
+        if not ended or (line.startswith(b"$") and not absent and len(rest) < int(line[1:]) + 2):
+            return
+        del self.waiting[connection]
+        self.idle[request.port].append(connection)
+        error = line[1:].split()[0].decode() if line.startswith(b"-") else ""
+        if error in ("MOVED", "ASK"):
+            self.send(request, int(line.rpartition(b":")[2]), error == "ASK")
+        else:
+            self.finish(request, error or "absent" * absent)
+
+    def run(self) -> None:
+        due = self.began
+        while self.running:
+            now = time.monotonic()
+            while due <= now:
+                words = self.command()
+                self.requests.append(Request(due, str(words[0]), lib.encode(*words)))
+                self.send(self.requests[-1], self.random.choice(self.ports))
+                due += 1 / self.args.rate
+            for key, events in self.selector.select(due - time.monotonic()):
+                assert isinstance(key.fileobj, socket.socket)
+                if key.fileobj.fileno() >= 0:
+                    (self.write if events & selectors.EVENT_WRITE else self.read)(key.fileobj)
+            for connection in [each for each, request in self.waiting.items() if now - request.due > TIMEOUT_S]:
+                self.close(connection, "timeout")
+        for connection in sum(self.idle.values(), list(self.waiting)):
+            self.close(connection, "timeout")
+
+
+def victims(system: System) -> list[int]:
+    """Two nodes that share keys, and that clients do not use as their entry. A primary comes first."""
+    if isinstance(system, driver.Gramme):
+        return [5, 6]
+    return next([primary, replica] for replica, primary in system.replicas().items() if 0 not in (primary, replica))
+
+
+def phases(system: System, args: argparse.Namespace) -> Iterator[str]:
+    """Carries out the phases, and yields the name of each when it ends."""
+    if "healthy" in args.phases:
+        time.sleep(args.seconds / 2)
+        yield "healthy"
+    if "frozen" in args.phases:
+        pid = system.pid(victims(system)[0])
+        os.kill(pid, signal.SIGSTOP)
+        try:
+            time.sleep(args.seconds / 2)
+        finally:
+            os.kill(pid, signal.SIGCONT)
+        time.sleep(args.seconds / 4)
+        system.settle(args.timeout)
+        yield "frozen"
+    for count, outage, recovery in ((2, "two killed", "return"), (1, "one killed", "rebuild")):
+        if recovery not in args.phases:
+            continue
+        down = victims(system)[:count]
+        for node in down:
+            system.kill(node)
+        time.sleep(args.seconds)
+        if recovery == "rebuild":
+            system.wipe(down[0])
+        yield outage
+        for node in down:
+            system.launch(node)
+        system.settle(args.timeout)
+        yield recovery
+    if {"join", "leave"} & set(args.phases):
+        system.join(args.timeout)
+        yield "join"
+    if "leave" in args.phases:
+        system.leave(args.timeout)
+        yield "leave"
+
+
+def summary(requests: list[Request]) -> list[float]:
+    """The share of requests that missed, and the p50, p99 and p99.9 in ms."""
+    latencies = sorted(1000 * request.latency_s for request in requests)
+    return [sum(bool(request.miss) for request in requests) / len(requests),
+            *(latencies[int(share * len(latencies))] for share in (0.5, 0.99, 0.999))]
+
+
+def observe(name: str, system: System, args: argparse.Namespace,
+            draw: Callable[[tuple[object, ...]], None]) -> driver.Result:
+    """Prints each phase as it ends. `draw` gets the rows for bench/recovery.gnuplot."""
+    table = driver.Table({"System": 12, "Phase": 10}, "Seconds", "Missed", "p50 ms", "p99 ms", "p99.9 ms", "Causes")
+    clients, counted = Clients(system.ports[:3], args), 0
+    result: driver.Result = {}
+    with ThreadPoolExecutor(1) as pool:
+        loop, began = pool.submit(clients.run), clients.began
+        try:
+            for phase in phases(system, args):
+                seconds, requests = time.monotonic() - began, clients.requests[counted:]
+                driver.wait_for(lambda: loop.done() or all(request.latency_s for request in requests),
+                                "all requests have ended", pause_s=0.02)
+                if loop.done():
+                    break
+                missed, *latencies = summary(requests)
+                causes = collections.Counter(f"{request.name} {request.miss}" for request in requests if request.miss)
+                table.row(name, phase, seconds, f"{missed:.3%}", *latencies,
+                          ", ".join(f"{count} {cause}" for cause, count in causes.most_common(3)))
+                draw((name, "phase", began - clients.began, phase, 0))
+                result |= {phase: seconds, f"{phase} missed": missed}
+                began, counted = time.monotonic(), counted + len(requests)
+        finally:
+            clients.running = False
+        loop.result()
+    for first in range(0, counted, args.rate):
+        missed, _, p99_ms, _ = summary(clients.requests[first:min(first + args.rate, counted)])
+        draw((name, "second", first / args.rate + 0.5, p99_ms, 100 * missed))
+    return result
+
+
+def service(args: argparse.Namespace) -> Bounds:
+    names = ["Gramme"] if args.alone else ["Gramme", driver.redis_name()]
+    timelines: dict[int, list[tuple[object, ...]]] = collections.defaultdict(list)
+
+    def run(name: str, turn: int) -> driver.Result:
+        system: System = driver.Gramme(6) if name == "Gramme" else RedisCluster("always")
+        with system:
+            options = ("--value-bytes", args.bytes, "--ttl", TTL_S)
+            if isinstance(system, RedisCluster):
+                system.create(args.keys, *options)
+            else:
+                driver.fill(system.ports, args.keys, *options)
+            system.settle(args.timeout)
+            return observe(name, system, args, timelines[turn].append)
+
+    medians = driver.alternate(args.rounds, names, run)
+    if args.picture:
+        driver.plot("recovery", args.picture, timelines[0], other="".join(names[1:]))
+    ours, theirs = medians["Gramme"], medians[names[-1]]
+    if args.rounds > 1:
+        table = driver.Table({"Phase, median": 0}, *(f"{name}, {what}" for name in names for what in ("s", "missed")))
+        for phase in (key for key in ours if f"{key} missed" in ours):
+            table.row(phase, *(cell for each in medians.values()
+                               for cell in (each[phase], f"{each[f'{phase} missed']:.3%}")))
+    for phase in ("rebuild", "join"):
+        if (missed := ours.get(f"{phase} missed")) is not None:
+            yield missed <= MISSED_MAX, f"{missed:.3%} of requests miss in the {phase}, at most {MISSED_MAX:.1%}"
+    for phase, bound in TIME_RATIO_MAX.items():
+        if phase in ours and not args.alone:
+            ratio = ours[phase] / theirs[phase]
+            yield ratio <= bound, f"the {phase} takes {ratio:.2f} times as long as in {names[1]}, at most {bound}"
