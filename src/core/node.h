@@ -140,6 +140,7 @@ enum gr_event_type {
     GR_EVENT_RING,      // `ring` takes the place of the one before, which is not used any more
     GR_EVENT_HOLDS,     // a member says what it holds: peer, run, holds
     GR_EVENT_AGREED,    // the cluster has agreed on r, w, pw, durability, value_max, siblings_max
+                        // and the background bandwidth, which is in `number`
     GR_EVENT_SPOKEN,    // every member reads frames of version `spoken`, for good
     GR_EVENT_WORD,      // a member says `word`: peer
     GR_EVENT_CALLED,    // actors numbered up to `number` are over, for good; this node goes on as

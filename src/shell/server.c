@@ -76,6 +76,7 @@ static struct gr_node *make_node(struct gr_server *server)
     node.durability = (enum gr_durability)server->roster.agreed[GR_AGREED_DURABILITY];
     node.value_max = server->roster.agreed[GR_AGREED_VALUE_MAX];
     node.siblings_max = server->roster.agreed[GR_AGREED_SIBLINGS_MAX];
+    node.background.bandwidth = server->roster.agreed[GR_AGREED_BACKGROUND_BANDWIDTH];
     node.spoken = gr_switch_spoken(server);
     node.read_timeout = gr_config_span(config, GR_SETTING_READ_TIMEOUT);
     node.write_timeout = gr_config_span(config, GR_SETTING_WRITE_TIMEOUT);

@@ -3,9 +3,10 @@
 // Source: §4.5 and §6.1, which leave R, W and durability to whoever runs it. Owns: nothing.
 #include "core/members/agreed.h"
 
-#define RANGE(from, to) .least = (from), .most = (to)
-#define WORDS(...)      ((const char *const[]){__VA_ARGS__})
-#define CHOICES(...)    .choices = WORDS(__VA_ARGS__), .most = GR_COUNT(WORDS(__VA_ARGS__)) - 1
+#define RANGE(from, to)  .least = (from), .most = (to)
+#define OFF_OR(from, to) .least_useful = (from), .most = (to)
+#define WORDS(...)       ((const char *const[]){__VA_ARGS__})
+#define CHOICES(...)     .choices = WORDS(__VA_ARGS__), .most = GR_COUNT(WORDS(__VA_ARGS__)) - 1
 #define ROW(symbol, number, text, of_kind, allowed, by_default, version, summary)                  \
     [number] = {.name = (text),                                                                    \
         .kind = GR_AGREED_##of_kind,                                                               \

@@ -18,6 +18,7 @@ struct gr_agreed_info {
     const char *name;
     enum gr_agreed_kind kind;
     uint32_t least, most;       // a choice has the values from 0 to `most`
+    uint32_t least_useful;      // an operator cannot set a value between 0 and this
     const char *const *choices; // of GR_AGREED_CHOICE
     uint32_t initial;
     uint8_t since; // the first peer protocol version that has it

@@ -23,9 +23,9 @@ enum { GR_DATABASES_DEFAULT = 16, GR_MAX_AGE_MS_MAX = 24 * 3600 * 1000 };
 
 // X(symbol, number, name, kind, allowed values, default, first protocol version, summary)
 //
-// Numbers are stored and sent, so rows are only appended. The allowed values are RANGE(least, most) or
-// CHOICES(words). The cluster file overrides the defaults of r, w, durability and sync_interval. A
-// setting cannot be changed until all members use its protocol version.
+// Numbers are stored and sent, so rows are only appended. The allowed values are RANGE(least, most),
+// OFF_OR(least, most) or CHOICES(words). The cluster file overrides the defaults of r, w, durability and
+// sync_interval. A setting cannot be changed until all members use its protocol version.
 #define GR_AGREED_TABLE(X)                                                                         \
     X(R, 1, "r", QUORUM, RANGE(1, GR_REPLICAS_MAX), 1, 6, "Default read quorum")                   \
     X(W, 2, "w", QUORUM, RANGE(1, GR_REPLICAS_MAX), 1, 6, "Default write quorum")                  \
@@ -48,6 +48,8 @@ enum { GR_DATABASES_DEFAULT = 16, GR_MAX_AGE_MS_MAX = 24 * 3600 * 1000 };
     X(MAX_AGE, 11, "max_age", DURATION, RANGE(0, GR_MAX_AGE_MS_MAX), 0, 6,                         \
         "Staleness that a bounded read accepts, or off")                                           \
     X(READS, 12, "reads", CHOICE, CHOICES("quorum", "bounded"), 0, 6,                              \
-        "Whether all reads are bounded, or those after READONLY")
+        "Whether all reads are bounded, or those after READONLY")                                  \
+    X(BACKGROUND_BANDWIDTH, 13, "background_bandwidth", SIZE, OFF_OR(64 << 10, 2000 << 20), 0, 7,  \
+        "Bytes per second of background traffic per node, or off")
 
 #endif

@@ -308,6 +308,15 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
                 "to send `READONLY`.",
             .page = "bounded-reads.md",
         },
+    [GR_AGREED_BACKGROUND_BANDWIDTH] =
+        {
+            .effect = "Limits the bytes per second that each node sends plus receives for repair, "
+                      "partition transfers, hint delivery and backups. Client requests and their "
+                      "replication do not count.",
+            .when = "Set it if background work fills a slow or metered link. A limit prolongs the "
+                    "time during which data has fewer than N replicas.",
+            .page = "monitoring.md",
+        },
 };
 
 static struct gr_config_doc describe_cluster(int index)

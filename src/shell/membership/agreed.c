@@ -83,7 +83,8 @@ void gr_roster_take_agreed(struct gr_server *server)
         .pw = (uint8_t)force[GR_AGREED_PW],
         .durability = (enum gr_durability)force[GR_AGREED_DURABILITY],
         .value_max = force[GR_AGREED_VALUE_MAX],
-        .siblings_max = force[GR_AGREED_SIBLINGS_MAX]};
+        .siblings_max = force[GR_AGREED_SIBLINGS_MAX],
+        .number = force[GR_AGREED_BACKGROUND_BANDWIDTH]};
     gr_turn_step(server, &event);
     gr_storage_set_interval(server->storage, gr_span_ms(force[GR_AGREED_SYNC_INTERVAL]));
 }

@@ -242,8 +242,8 @@ static uint32_t most_taken(const struct gr_layout *now, const struct gr_layout *
     return most;
 }
 
-// Members take over beside each other, each one partition after the other, as far as the throttle
-// lets it: so the one that takes most says how long it lasts.
+// Members receive in parallel, so the one that receives most determines the duration. The bandwidth
+// limit counts each replica twice, at its sender and at its receiver.
 static void estimate_time(const struct gr_server *server, struct gr_cluster_view *view)
 {
     const struct gr_throttle_config *pace = &gr_node_config(server->node)->background;
@@ -252,6 +252,11 @@ static void estimate_time(const struct gr_server *server, struct gr_cluster_view
         most + gr_throttle_slices(view->keys * most / moves, view->bytes * most / moves);
     view->seconds = 1 + GR_MAX(slices / SLICES_PER_S, most * PARTITION_MS / 1000);
     view->seconds_busy = view->seconds + slices / pace->slice_rate_min;
+    if (pace->bandwidth == 0)
+        return;
+    uint64_t busiest = GR_MAX(most, 2 * moves / view->next->member_count);
+    view->seconds = GR_MAX(view->seconds, 1 + view->bytes * busiest / moves / pace->bandwidth);
+    view->seconds_busy = GR_MAX(view->seconds_busy, view->seconds);
 }
 
 // From what this node holds itself: one partition is much like another.
@@ -628,6 +633,11 @@ static const char *set(struct gr_server *server, const struct gr_stage_ask *ask,
     }
     if (ask->key == GR_AGREED_PW && ask->value > n)
         return "pw cannot exceed the replication factor";
+    if (ask->value > 0 && ask->value < gr_agreed_info(ask->key)->least_useful) {
+        snprintf(why, GR_PLAN_WHY_BYTES, "%s must be %s. A lower limit would stall repair",
+            gr_agreed_name(ask->key), gr_agreed_possible(ask->key).text);
+        return why;
+    }
     uint8_t since = gr_agreed_info(ask->key)->since;
     if (gr_switch_spoken(server) < since) {
         snprintf(why, GR_PLAN_WHY_BYTES,

@@ -185,7 +185,8 @@ struct gr_agreed_words gr_agreed_possible(enum gr_agreed_key key)
     const struct gr_agreed_info *info = gr_agreed_info(key);
     struct gr_agreed_words words = {""};
     char least[GR_AGREED_TEXT], most[GR_AGREED_TEXT];
-    print_number(GR_MAX(info->least, (uint32_t)has_unit(info)), units_of(info->kind), least);
+    uint32_t lowest = GR_MAX(info->least, info->least_useful);
+    print_number(GR_MAX(lowest, (uint32_t)has_unit(info)), units_of(info->kind), least);
     print_number(info->most, units_of(info->kind), most);
     const char *off = info->least == 0 ? "off, or " : "";
     switch (info->kind) {

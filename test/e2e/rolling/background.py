@@ -1,0 +1,76 @@
+"""Repair between the releases, and `background_bandwidth` before and after the switchover."""
+from __future__ import annotations
+
+import os
+import time
+
+from cluster import Cluster, wait_until
+from lib import GRAMME, Cases, Resp, gramme, info
+
+KEYS, VALUE_BYTES = 500, 4000
+WAIT_S = 60
+
+
+def set_limit(cluster: Cluster, node: int, value: str) -> str:
+    """Returns the error, or an empty string."""
+    return str(gramme("cluster", "set", "background_bandwidth", value, "--at", cluster.at(node)).stderr)
+
+
+def limit_is_refused(cases: Cases, cluster: Cluster, node: int, what: str) -> None:
+    error = set_limit(cluster, node, "1mb")
+    cases.ok("until all members use peer protocol version 7" in error,
+             f"{what}: background_bandwidth is refused with the reason", error)
+
+
+def keys(cluster: Cluster, node: int) -> int:
+    return int(info(cluster.port(node))["gramme_keys"])
+
+
+def settle(cluster: Cluster) -> None:
+    gramme("wait", "settled", "--timeout", f"{WAIT_S}s", "--at", cluster.at(1)).check_returncode()
+
+
+def lose_disk(cluster: Cluster, node: int) -> None:
+    cluster.kill(node)
+    cluster.wipe(node)
+    cluster.launch(node)
+    wait_until(lambda: gramme("repair", "status", cluster.at(node)).returncode == 0, WAIT_S, f"n{node} answers")
+
+
+def check_direction(cases: Cases, cluster: Cluster, source: int, target: int, what: str) -> None:
+    cluster.kill(target)
+    with Resp(cluster.port(source)) as resp:
+        resp.write_all([("SET", f"{target}:{i}", os.urandom(VALUE_BYTES)) for i in range(KEYS // 2)])
+    wanted = keys(cluster, source)
+    cluster.start(target)
+    cases.eventually(lambda: keys(cluster, target) == wanted, f"{what}: missed writes are repaired")
+    settle(cluster)
+    lose_disk(cluster, target)
+    cases.eventually(lambda: keys(cluster, target) == wanted, f"{what}: an empty node is rebuilt")
+    settle(cluster)
+
+
+def check_limit(cases: Cases, cluster: Cluster) -> None:
+    limit = 128 << 10
+    cases.eventually(lambda: set_limit(cluster, 1, "128kb") == "", "background_bandwidth is set after the switchover")
+    error = set_limit(cluster, 1, "63kb")
+    cases.ok("from 64kb" in error and "stall repair" in error, "a useless limit is refused with the reason", error)
+    began = time.monotonic()
+    lose_disk(cluster, 2)
+    wait_until(lambda: keys(cluster, 2) >= KEYS // 4, WAIT_S, "the rebuild proceeds")
+    rate = keys(cluster, 2) * VALUE_BYTES / (time.monotonic() - began)
+    cases.ok(rate < 2 * limit, "a rebuild keeps to the limit, apart from the pages in flight", rate)
+    cases.equal(set_limit(cluster, 1, "off"), "", "the limit is lifted")
+    cases.eventually(lambda: keys(cluster, 2) == KEYS, "the rebuild completes")
+
+
+def check_repair(cases: Cases, old: str, options: list[str]) -> None:
+    """With two nodes and no reads, only anti-entropy with the other release can supply the keys."""
+    cluster = Cluster(nodes=2, n=2, r=1, w=1, options=options)
+    cluster.program[2] = old
+    with cluster:
+        settle(cluster)
+        check_direction(cases, cluster, 1, 2, "from the current binary to the release")
+        check_direction(cases, cluster, 2, 1, "from the release to the current binary")
+        cluster.replace(2, GRAMME)
+        check_limit(cases, cluster)
