@@ -1,5 +1,6 @@
 # What the Redis server, the HTTP server and the command line have in common. It does no I/O.
 gr_api_sources = files(
+    'backlog.c',
     'bucket.c',
     'json.c',
     'metadata.c',

@@ -182,17 +182,16 @@ static const struct gr_metric stats[] = {
     COUNTER("gramme_indeterminate_writes_total", "gramme_indeterminate_writes_total", NONE, node.indeterminate,
         "Writes coordinated by this node that were not acknowledged, but may take effect."),
     GAUGE("gramme_foreground_p99_us", "gramme_foreground_p99_seconds", US, foreground_p99_us,
-        "99th percentile of request latency in the last second, over the requests that this node "
+        "99th percentile of request latency in the last 250 ms, over the requests that this node "
         "coordinates or serves as a replica. Under light load, the window extends until it has "
-        "200 requests, up to one minute. The value can be up to 13% too high, and is 0 on an idle"
+        "100 requests, up to 750 ms. The value can be up to 13% too high, and is 0 on an idle"
         " node. A request refused for overload counts as the slowest possible."),
     GAUGE("gramme_background_target_us", "gramme_background_target_seconds", US, background_target_us,
-        "The p99 latency above which background work is throttled. It is 1.5 times the p99 "
-        "without background work, but at least 1/32 of `background_target` and at most "
-        "`background_target`."),
+        "The p99 latency above which background work is throttled. It is `background_target`, "
+        "plus any p99 that stays above it while background work is at its minimum."),
     GAUGE("gramme_background_slices_per_second", "gramme_background_slices_per_second", NONE, background_rate,
-        "The rate currently allowed for background work, from 128 to 8,192. A slice is 8 records "
-        "or 8 KiB."),
+        "The rate currently allowed for background work, at least 128. A slice is 8 records "
+        "or 8 KiB. Writes earn an additional allowance for the work that they cause."),
     COUNTER("gramme_background_slices_total", "gramme_background_slices_total", NONE, background_slices_total,
         "Slices of background work started."),
     COUNTER("keyspace_hits", "gramme_keyspace_hits_total", NONE, counters.hits,
@@ -399,13 +398,17 @@ static const struct gr_metric entropy[] = {
     GAUGE("partitions_damaged", "gramme_partitions_corrupt", NONE, node.damaged,
         "Partitions with detected corruption that is not repaired yet."),
     GAUGE("partitions_behind", NULL, NONE, node.behind,
-        "Partitions that still need an exchange with the peer that was compared last. For alerts,"
-        " use `partitions_lacking`, which covers all peers."),
+        "Partitions that still need an exchange, counted once for each peer. For alerts,"
+        " use `partitions_lacking`."),
     COUNTER("exchanges", "gramme_repair_exchanges_total", NONE, node.exchanges,
         "Exchanges that this node started and that have ended."),
     COUNTER("exchanges_failed", "gramme_repair_exchanges_failed_total", NONE, node.exchanges_failed,
         "Exchanges that this node started and that did not complete. Anti-entropy tries again by "
         "itself."),
+    GAUGE("exchanges_open", "gramme_repair_exchanges_open", NONE, node.exchanges_open,
+        "Exchanges that this node started and that are in progress."),
+    GAUGE("exchange_bytes", "gramme_repair_exchange_memory_bytes", BYTES, node.exchange_bytes,
+        "Memory of these exchanges."),
     COUNTER("keys_offered", NULL, NONE, node.keys_offered,
         "Keys reconciled in exchanges that this node started."),
     COUNTER("keys_taken", NULL, NONE, node.keys_taken,
@@ -435,6 +438,44 @@ static const struct gr_metric entropy[] = {
     GAUGE("repair_seconds_left", "gramme_repair_remaining_seconds", S, repair.left_s,
         "Estimated time until no partition is behind. 0 if none is behind, and -1 if there is no "
         "estimate yet."),
+};
+#undef BASE
+
+#define BASE struct gr_metrics
+static const struct gr_metric backlogs[] = {
+    GAUGE("gramme_expiry_lag_seconds", "gramme_expiry_lag_seconds", S, expiry_lag_s,
+        "How long the removal of the oldest expired key is overdue. Up to about 180 is normal."),
+    COUNTER("gramme_expired_keys_total", "gramme_expired_keys_total", NONE, node.expired,
+        "Expired keys whose deletion this node has issued for all replicas."),
+    GAUGE("partitions_unstripped", "gramme_partitions_unstripped", NONE, backlogs.left[GR_BACKLOG_CONTEXTS],
+        "Partitions with leftover contexts or tombstones that are ready for removal."),
+    GAUGE("partitions_dropping", "gramme_partitions_dropping", NONE, backlogs.left[GR_BACKLOG_DROP],
+        "Partitions that were transferred to other nodes and are being deleted here."),
+};
+
+static const struct gr_metric background[] = {
+    GAUGE("gramme_background_bandwidth", "gramme_background_limit_bytes_per_second", NONE, background_bandwidth,
+        "The cluster setting `background_bandwidth`. Absent while it is `off`.", WHEN(background_bandwidth)),
+    COUNTER("gramme_background_bytes_total", "gramme_background_bytes_total", BYTES, node.background_bytes,
+        "Traffic of the kinds that `background_bandwidth` limits, sent plus received."),
+};
+#undef BASE
+
+#define BASE struct gr_backlog_line
+static const struct gr_metric backlog[] = {
+    GAUGE("left", NULL, NONE, backlog.left,
+        "Size of the backlog."),
+    GAUGE("per_minute", NULL, NONE, backlog.per_minute,
+        "Partitions, hints or expired keys completed per minute. 0 if the backlog is empty."),
+    GAUGE("seconds_left", "gramme_backlog_remaining_seconds", S, backlog.left_s,
+        "Estimated time until the backlog is empty. -1 if it has not shrunk in the last minute."),
+};
+#undef BASE
+
+#define BASE struct gr_count_line
+static const struct gr_metric work[] = {
+    COUNTER("slices", "gramme_background_class_slices_total", NONE, count,
+        "Slices of background work of this class."),
 };
 #undef BASE
 
@@ -573,6 +614,12 @@ const struct gr_metric_section gr_metric_sections[] = {
             "[hinted handoff](../consistency.md#sloppy-quorums-and-hinted-handoff). There is one "
             "line for each member for which hints are waiting. Identify the member by `name`, not"
             " by the number after `hints`."},
+    {"backlogs", "Backlogs", PRIVATE, METRICS(backlogs), .label = {"backlog"},
+        LINES("backlog_NAME", backlog_lines, gr_backlog_line, backlog),
+        .notes = "There is one line for each [backlog](../monitoring.md#backlogs)."},
+    {"background", "Background", PRIVATE, METRICS(background), .label = {"class"},
+        LINES("background_CLASS", work_lines, gr_count_line, work),
+        .notes = "There is one line for each class of [background work](../monitoring.md#background-work)."},
     {"latency", "Latency", PRIVATE, .on_request = true, METRICS(latency),
         .label = {"protocol", "operation"},
         LINES("latency_PROTOCOL_OPERATION", latency_lines, gr_latency_line, operation),

@@ -4,6 +4,7 @@
 #ifndef GR_API_METRICS_H
 #define GR_API_METRICS_H
 
+#include "api/backlog.h"
 #include "base/bytes.h"
 #include "base/histogram.h"
 #include "core/node.h"
@@ -75,6 +76,10 @@ struct gr_hint_line {
     const char *name;
     uint64_t hints, bytes;
     int64_t oldest_s;
+};
+struct gr_backlog_line {
+    struct gr_metric_line line;
+    struct gr_backlog backlog;
 };
 struct gr_database_line {
     struct gr_metric_line line;
@@ -162,6 +167,9 @@ struct gr_metrics {
     int64_t hint_age_s;
     struct gr_repair_view repair;
     struct gr_transfer_view transfers;
+    struct gr_backlog_sample backlogs;
+    int64_t expiry_lag_s;
+    uint32_t background_bandwidth;
     struct gr_lag_view lag;
     int64_t lag_ms;
     bool has_lag;           // of at least one partition
@@ -169,7 +177,7 @@ struct gr_metrics {
     uint32_t max_age_ms;
     bool cluster_session; // it was asked through the Redis Cluster port
     const char *mode;
-    struct gr_metric_lines member_lines, hint_lines, database_lines;
+    struct gr_metric_lines member_lines, hint_lines, database_lines, backlog_lines, work_lines;
     struct gr_metric_lines command_lines, error_lines, unsupported_lines, latency_lines,
         status_lines;
 };

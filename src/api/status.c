@@ -64,6 +64,20 @@ bool gr_info_member(struct gr_bytes info, int index, struct gr_status_member *re
     return true;
 }
 
+bool gr_info_backlog(struct gr_bytes info, enum gr_backlog_kind kind, struct gr_backlog *ret)
+{
+    char name[32];
+    snprintf(name, sizeof name, "backlog_%s", gr_backlog_info[kind].name);
+    struct gr_bytes line = gr_info_field(info, name);
+    struct gr_backlog backlog;
+    if (!gr_decimal_read(find(line, ',', '=', "left"), &backlog.left) || backlog.left <= 0 ||
+        !gr_decimal_read(find(line, ',', '=', "per_minute"), &backlog.per_minute) ||
+        !gr_decimal_read(find(line, ',', '=', "seconds_left"), &backlog.left_s))
+        return false;
+    *ret = backlog;
+    return true;
+}
+
 // ---- conclusions -----------------------------------------------------------------------------
 
 const char *gr_status_state(const struct gr_status_node *node)

@@ -2,6 +2,7 @@
 #ifndef GR_API_STATUS_H
 #define GR_API_STATUS_H
 
+#include "api/backlog.h"
 #include "base/bytes.h"
 #include "core/data/ring.h"
 
@@ -25,6 +26,8 @@ struct gr_bytes gr_info_field(struct gr_bytes info, const char *name);
 int64_t gr_info_number(struct gr_bytes info, const char *name); // 0 if it is absent
 // The member at that position of the section Members. False: there is none.
 bool gr_info_member(struct gr_bytes info, int index, struct gr_status_member *ret);
+// False: the backlog is empty, or the node does not report it.
+bool gr_info_backlog(struct gr_bytes info, enum gr_backlog_kind kind, struct gr_backlog *ret);
 
 // "down", "loading" or "up".
 const char *gr_status_state(const struct gr_status_node *node);

@@ -159,6 +159,27 @@ void gr_ask_write_json(struct gr_writer *to, const struct gramme_reply *reply)
     }
 }
 
+int gr_ask_write_backlogs(
+    struct gr_writer *to, const char *prefix, const struct gramme_reply *reply)
+{
+    const struct gramme_reply *list = reply != NULL ? gr_ask_field(reply, "backlogs") : NULL;
+    if (list == NULL) // 0.3.0 reports none
+        return 0;
+    struct gr_table texts;
+    gr_table_init(&texts, 1);
+    for (size_t i = 0; i < list->count; i++) {
+        const struct gramme_reply *item = &list->item[i];
+        int64_t left_s = gr_ask_number(item, "seconds-left");
+        struct gr_backlog_info info = {
+            gr_ask_text(item, "name"), gr_ask_text(item, "unit"), gr_ask_text(item, "rate-unit")};
+        struct gr_backlog backlog = {gr_ask_number(item, "left"), gr_ask_number(item, "per-minute"),
+            left_s > 0 ? left_s : GR_PACE_UNKNOWN};
+        gr_text_print(to, "%s backlog %.200s\n", prefix, gr_table_backlog(&texts, &info, &backlog));
+    }
+    gr_table_deinit(&texts);
+    return (int)list->count;
+}
+
 void gr_ask_print_json(const struct gramme_reply *reply)
 {
     struct gr_writer text;

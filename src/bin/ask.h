@@ -41,6 +41,10 @@ int gr_ask_relay(
 void gr_ask_write_json(struct gr_writer *to, const struct gramme_reply *reply);
 // The reply to stdout.
 void gr_ask_print_json(const struct gramme_reply *reply);
+// Appends a line for each backlog in a reply of GR.REPAIR STATUS or GR.CLUSTER TRANSFERS, behind `prefix`
+// and a space. Returns their number. `reply` may be NULL.
+int gr_ask_write_backlogs(
+    struct gr_writer *to, const char *prefix, const struct gramme_reply *reply);
 
 // ---- INFO ------------------------------------------------------------------------------------
 

@@ -342,10 +342,11 @@ int gr_verb_cluster_settings(const struct gr_options *options, int argc, char **
 // What one node said; wanted is -1 if it did not answer.
 struct transfers {
     int64_t wanted, gained, leaving, rate, left;
+    int backlogs;
 };
 
-static struct transfers ask_node(
-    const struct gr_options *options, const struct gr_status_member *member, bool json)
+static struct transfers ask_node(const struct gr_options *options,
+    const struct gr_status_member *member, bool json, struct gr_writer *backlogs)
 {
     struct transfers said = {.wanted = -1, .left = -1};
     struct gramme *client = gr_ask_open_at(options, member->address);
@@ -366,7 +367,9 @@ static struct transfers ask_node(
         const struct gramme_reply *left = gr_ask_field(reply, "seconds-left");
         said = (struct transfers){gr_ask_number(reply, "wanted"), gr_ask_number(reply, "gained"),
             gr_ask_number(reply, "leaving"), gr_ask_number(reply, "keys-per-second"),
-            left != NULL && left->kind == GRAMME_INTEGER ? left->integer : -1};
+            left != NULL && left->kind == GRAMME_INTEGER ? left->integer : -1, 0};
+        if (!json && said.wanted + said.leaving > 0)
+            said.backlogs = gr_ask_write_backlogs(backlogs, member->name, reply);
     }
     gramme_close(client);
     return said;
@@ -403,18 +406,21 @@ static void add_row(
 }
 
 // Prints once; how many partitions are still on their way, or are not known to be.
-static int64_t show_transfers(
-    const struct gr_options *options, const struct gr_status_member *member, int count)
+static int64_t show_transfers(const struct gr_options *options,
+    const struct gr_status_member *member, int count, int *ret_lines)
 {
     int64_t open = 0;
-    int silent = 0;
+    int silent = 0, lines = 0;
+    struct gr_writer backlogs;
+    gr_writer_init(&backlogs, GR_OUTPUT_BYTES_MAX);
     struct gr_table table;
     gr_table_init(&table, 5);
     gr_table_row(&table, (const char *const[]){"NODE", "TAKES OVER", "RATE", "LEFT", "HANDS OVER"});
     for (int i = 0; i < count; i++) {
         if (is_json(options))
             printf(i == 0 ? "[" : ",\n ");
-        struct transfers said = ask_node(options, &member[i], is_json(options));
+        struct transfers said = ask_node(options, &member[i], is_json(options), &backlogs);
+        lines += said.backlogs;
         silent += said.wanted < 0;
         open += said.wanted < 0 ? 1 : said.wanted + said.leaving; // it may have some
         if (!is_json(options))
@@ -427,6 +433,8 @@ static int64_t show_transfers(
     if (silent > 0 && !is_json(options))
         printf("Transfer progress is unknown for nodes that did not answer.\n");
     gr_table_deinit(&table);
+    gr_output_flush_progress(&backlogs);
+    *ret_lines = 1 + count + (silent > 0) + (isatty(STDERR_FILENO) ? lines : 0);
     return open;
 }
 
@@ -442,7 +450,8 @@ int gr_verb_transfers(const struct gr_options *options, int argc, char **argv)
             code = gr_ask_may(options, "GR.CLUSTER", "TRANSFERS");
         if (code != GR_EXIT_OK)
             return code;
-        int64_t open = show_transfers(options, member, count);
+        int lines = 0;
+        int64_t open = show_transfers(options, member, count, &lines);
         if (open == 0 && !is_json(options))
             printf("No transfers in progress.\n");
         fflush(stdout);
@@ -450,6 +459,6 @@ int gr_verb_transfers(const struct gr_options *options, int argc, char **argv)
             return GR_EXIT_OK;
         nanosleep(&(struct timespec){.tv_sec = WATCH_MS / 1000}, NULL);
         if (!is_json(options) && isatty(STDOUT_FILENO)) // over what was printed before
-            printf("\033[%dA\033[J", count + 1);
+            printf("\033[%dA\033[J", lines);
     }
 }

@@ -83,6 +83,20 @@ const char *gr_table_seconds(struct gr_table *table, int64_t seconds)
 
 // ---- JSON ----------------------------------------------------------------------------------
 
+const char *gr_table_backlog(
+    struct gr_table *table, const struct gr_backlog_info *info, const struct gr_backlog *backlog)
+{
+    bool is_fast = backlog->per_minute >= 600;
+    const char *remaining = "time left unknown";
+    if (backlog->left_s >= 0)
+        remaining =
+            gr_table_format(table, "about %s left", gr_table_seconds(table, backlog->left_s));
+    return gr_table_format(table, "%s: %s %s, %s %s/%s, %s", info->name,
+        gr_table_number(table, backlog->left), info->unit,
+        gr_table_number(table, backlog->per_minute / (is_fast ? 60 : 1)), info->rate_unit,
+        is_fast ? "s" : "min", remaining);
+}
+
 const char *gr_text_shown(struct gr_arena *arena, struct gr_bytes bytes)
 {
     bool text = gr_text_is_utf8(bytes);
@@ -101,6 +115,14 @@ void gr_output_flush(struct gr_writer *text)
 {
     if (text->size > 0)
         fwrite(text->data, 1, text->size, stdout);
+    gr_writer_deinit(text);
+}
+
+void gr_output_flush_progress(struct gr_writer *text)
+{
+    fflush(stdout);
+    if (text->size > 0)
+        fwrite(text->data, 1, text->size, stderr);
     gr_writer_deinit(text);
 }
 

@@ -2,6 +2,7 @@
 #ifndef GR_BIN_OUTPUT_H
 #define GR_BIN_OUTPUT_H
 
+#include "api/backlog.h"
 #include "base/arena.h"
 #include "base/bytes.h"
 
@@ -30,6 +31,8 @@ const char *gr_text_shown(struct gr_arena *arena, struct gr_bytes bytes);
 enum { GR_OUTPUT_BYTES_MAX = 1 << 30 };
 // Writes the text to stdout, and frees it.
 void gr_output_flush(struct gr_writer *text);
+// Likewise to stderr, so that scripts still find only a table on stdout.
+void gr_output_flush_progress(struct gr_writer *text);
 
 // To stdout: a JSON string, or {"base64":"..."} where the bytes are no UTF-8.
 void gr_json_bytes(struct gr_bytes bytes);
@@ -39,5 +42,8 @@ void gr_json_text(const char *text);
 const char *gr_table_number(struct gr_table *table, int64_t number);
 // "3d 4h", "5m 12s", "8s"; belongs to the table.
 const char *gr_table_seconds(struct gr_table *table, int64_t seconds);
+// "hints: 900 hints, 30 hints/s, about 30s left"; belongs to the table.
+const char *gr_table_backlog(
+    struct gr_table *table, const struct gr_backlog_info *info, const struct gr_backlog *backlog);
 
 #endif

@@ -217,6 +217,10 @@ static void print_status(const struct gramme_reply *status)
         printf("    repair is paused because the store rejects writes (%s); see `gramme status`\n",
             gr_ask_text(status, "store"));
     print_moved(status, &t);
+    struct gr_writer backlogs;
+    gr_writer_init(&backlogs, GR_OUTPUT_BYTES_MAX);
+    gr_ask_write_backlogs(&backlogs, "   ", status);
+    gr_output_flush(&backlogs);
     print_exchanges(gr_ask_field(status, "exchanges"), &t);
     print_peers(gr_ask_field(status, "peers"));
     print_damages(gr_ask_field(status, "damage"), gr_ask_number(status, "damaged"));
@@ -304,6 +308,8 @@ static int show_all(const struct gr_options *options)
     if (code != GR_EXIT_OK)
         return code;
     bool json = options->output == GR_OUTPUT_JSON;
+    struct gr_writer backlogs;
+    gr_writer_init(&backlogs, GR_OUTPUT_BYTES_MAX);
     struct gr_table table;
     gr_table_init(&table, 8);
     gr_table_row(&table, (const char *const[]){"NODE", "PARTITIONS", "WHOLE", "BEHIND", "UNKNOWN",
@@ -325,6 +331,8 @@ static int show_all(const struct gr_options *options)
             printf(", \"error\": ");
             gr_json_text(error);
             printf("}");
+        } else {
+            gr_ask_write_backlogs(&backlogs, member[i].name, reply);
         }
         add_node_row(&table, member[i].name, reply, "no answer");
         gramme_close(asked.client);
@@ -334,6 +342,7 @@ static int show_all(const struct gr_options *options)
     else
         gr_table_print(&table);
     gr_table_deinit(&table);
+    gr_output_flush_progress(&backlogs);
     return silent == count ? GR_EXIT_UNREACHABLE : GR_EXIT_OK;
 }
 

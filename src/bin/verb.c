@@ -184,6 +184,9 @@ const struct gr_verb gr_verbs[] = {
         "Run it after a commit, and between the steps of a rolling restart. A node that\n"
         "is down does not count if it has been decommissioned.\n"
         "\n"
+        "Progress goes to stderr: the node that is not settled, and the size, rate and\n"
+        "remaining time of its backlogs.\n"
+        "\n"
         "The user needs the ACL rules `+info` and `%R~*`. `--timeout` and the exit status\n"
         "are those of `gramme wait ready`.",
         ASKING, 0, 0, gr_verb_wait},
@@ -274,7 +277,8 @@ const struct gr_verb gr_verbs[] = {
     {"transfers", "Show rebalancing progress", "",
         "Queries every node for the partitions it still has to receive (TAKES OVER) and\n"
         "to transfer to other nodes (HANDS OVER). With `--watch`, refreshes every second\n"
-        "until rebalancing is complete.",
+        "until rebalancing is complete. The size, rate and remaining time of the backlogs\n"
+        "of these nodes follow on stderr.",
         ASKING | GR_TAKES(WATCH), 0, 0, gr_verb_transfers},
     {"hints", "Show pending hinted handoffs", "[NODE]",
         "When an owner of a key is down, a fallback node stores the write as a hint. It\n"
@@ -286,7 +290,8 @@ const struct gr_verb gr_verbs[] = {
         ASKING, 0, 1, gr_verb_hints},
     {"repair status", "Show anti-entropy repair progress", "[NODE [PARTITION]]",
         "Replicas continuously compare their data and repair differences (anti-entropy).\n"
-        "Without arguments, prints one row per node.\n"
+        "Without arguments, prints one row per node. The size, rate and remaining time of\n"
+        "each backlog, such as hints or expiry, follow on stderr.\n"
         "\n"
         "With NODE (a name or HOST:PORT), prints that node's details: the partitions in\n"
         "sync, the state of each peer, the repair rate, the estimated time remaining, and\n"

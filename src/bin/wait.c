@@ -20,6 +20,8 @@ struct waiting {
     bool unreachable;          // the node of --at did not answer
     int code;                  // wait-2: the exit code, if the wait has to end
     struct gr_arena arena;     // for the replies of one poll
+    const char *node;          // the member that is not settled, or NULL; in the arena
+    struct gr_bytes info;      // its INFO
 };
 
 static int64_t now_ms(void)
@@ -107,7 +109,11 @@ static bool is_member_settled(
 {
     const char *node = member->name;
     struct gr_bytes info = {0};
-    if (!fetch_info(waiting, member->address, &info) || !is_ready(waiting, node, info))
+    bool answered = fetch_info(waiting, member->address, &info);
+    waiting->node =
+        (const char *)gr_arena_copy(&waiting->arena, gr_bytes(node, strlen(node) + 1)).data;
+    waiting->info = info;
+    if (!answered || !is_ready(waiting, node, info))
         return false;
     if (gr_info_number(info, "gramme_members_up") < gr_info_number(info, "gramme_members"))
         return pending(waiting, "%s cannot reach every member of the ring", node);
@@ -151,6 +157,7 @@ static bool holds(struct waiting *waiting, bool settled)
     const char *at = waiting->options.at;
     struct gr_bytes info = {0};
     gr_arena_clear(&waiting->arena);
+    waiting->node = NULL;
     waiting->unreachable = !fetch_info(waiting, at, &info);
     if (waiting->unreachable)
         return false;
@@ -160,6 +167,19 @@ static bool holds(struct waiting *waiting, bool settled)
         return false;
     }
     return is_ready(waiting, at, info) && (!settled || is_settled(waiting, info));
+}
+
+static void print_backlogs(const struct waiting *waiting)
+{
+    struct gr_table texts;
+    gr_table_init(&texts, 1);
+    for (enum gr_backlog_kind kind = 0; waiting->node != NULL && kind < GR_BACKLOG_KINDS; kind++) {
+        struct gr_backlog backlog;
+        if (gr_info_backlog(waiting->info, kind, &backlog))
+            fprintf(stderr, "    %s backlog %s\n", waiting->node,
+                gr_table_backlog(&texts, &gr_backlog_info[kind], &backlog));
+    }
+    gr_table_deinit(&texts);
 }
 
 static int poll_until(struct waiting *waiting, const char *condition, int64_t limit_ms)
@@ -175,6 +195,7 @@ static int poll_until(struct waiting *waiting, const char *condition, int64_t li
                 "timed out; not %s: %s", condition, waiting->reason);
         if (now - shown_ms >= PROGRESS_MS && strcmp(shown, waiting->reason) != 0) {
             fprintf(stderr, "waiting: %s\n", waiting->reason);
+            print_backlogs(waiting);
             memcpy(shown, waiting->reason, sizeof shown);
             shown_ms = now;
         }

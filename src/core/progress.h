@@ -83,6 +83,29 @@ void gr_repair_look(const struct gr_node *node, struct gr_instant now, struct gr
 // How many in a hundred partitions are whole, rounded down: 100 only if all are.
 uint32_t gr_repair_percent(const struct gr_repair_view *view);
 
+// Background work that is waiting. X(symbol, name, unit of its size, unit of its rate)
+#define GR_BACKLOG_TABLE(X)                                                                        \
+    X(FIRST_SCRUB, "first_scrub", "partitions", "partitions")                                      \
+    X(BEHIND, "behind", "partitions", "partitions")                                                \
+    X(INCOMING, "incoming", "partitions", "partitions")                                            \
+    X(OUTGOING, "outgoing", "partitions", "partitions")                                            \
+    X(HINTS, "hints", "hints", "hints")                                                            \
+    X(EXPIRY, "expiry", "seconds", "keys") /* the lag beyond the normal one */                     \
+    X(CONTEXTS, "contexts", "partitions", "partitions")                                            \
+    X(PURGE, "purge", "partitions", "partitions")                                                  \
+    X(DROP, "drop", "partitions", "partitions")
+
+#define GR_BACKLOG_KIND(symbol, ...) GR_BACKLOG_##symbol,
+enum gr_backlog_kind { GR_BACKLOG_TABLE(GR_BACKLOG_KIND) GR_BACKLOG_KINDS };
+#undef GR_BACKLOG_KIND
+
+struct gr_backlog_sample {
+    struct gr_instant at;
+    uint64_t left[GR_BACKLOG_KINDS];
+    uint64_t hints_delivered, expired; // in this run
+};
+struct gr_backlog_sample gr_repair_look_backlogs(const struct gr_node *node, struct gr_instant now);
+
 // Another member, over all partitions that both own.
 struct gr_repair_peer {
     uint32_t shared;

@@ -105,6 +105,7 @@ struct gr_redis_shared {
         users; // the host changes them, then calls gr_redis_users_changed for every session
     struct gr_list denials; // ACL LOG
     struct gr_traffic traffic;
+    struct gr_backlog_history backlogs; // the host records it
     struct gr_redis_stats stats;
     struct gr_pubsub pubsub;
 };

@@ -649,4 +649,8 @@ bool gr_redis_condition(struct gr_redis *session, struct gr_redis_command *cmd);
 // Of a command that starts: what was refused before it may refuse it too.
 void gr_redis_follow(struct gr_redis *session, struct gr_redis_command *cmd);
 
+// Writes the map entry "backlogs", which lists those of the node that are not empty.
+void gr_redis_reply_backlogs(
+    const struct gr_redis *session, const struct gr_node *of, const struct gr_resp *resp);
+
 #endif

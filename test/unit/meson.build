@@ -58,6 +58,7 @@ unit_tests = [
     ['redis_scan', gr_redis_dep],
     ['redis_transaction', gr_redis_dep],
     ['redis_unsupported', gr_redis_dep],
+    ['backlog', gr_api_dep],
     ['status', gr_api_dep],
     ['http', [gr_redis_dep, gr_http_dep]],
     ['address', gr_shell_dep],

@@ -115,7 +115,7 @@ static void test_status(void **state)
     struct gr_clock_row row = {.actor = {99, 1}, .base = 12};
     struct gr_clock owed = {.row = &row, .count = 1};
     say("GR.REPAIR STATUS\r\n");
-    expect_part("%26\r\n$4\r\nnode\r\n$2\r\nn1\r\n$3\r\nrun\r\n:4\r\n$5\r\nstore\r\n$2\r\nok\r\n");
+    expect_part("%27\r\n$4\r\nnode\r\n$2\r\nn1\r\n$3\r\nrun\r\n:4\r\n$5\r\nstore\r\n$2\r\nok\r\n");
     gr_node_load_owed(node, held, &owed);
     say("GR.REPAIR STATUS\r\n");
     expect_part("$6\r\nbehind\r\n:1\r\n");

@@ -272,6 +272,18 @@ function transferLines({node, transfers}) {
   ].filter(Boolean);
 }
 
+// Leftover contexts come and go within a second under any write load, so they are not listed.
+const BACKLOGS = {first_scrub: "First scrub", behind: "Repair", incoming: "Incoming transfers", outgoing: "Outgoing transfers",
+  hints: "Hint delivery", expiry: "Expiry delay", purge: "Flush purge", drop: "Deletion of former partitions"};
+function backlogLines({node, transfers}) {
+  return (transfers.backlogs ?? []).filter(backlog => backlog.name in BACKLOGS).map(backlog => {
+    const {"per-minute": perMinute, "rate-unit": unit, "seconds-left": seconds} = backlog;
+    const rate = perMinute < 600 ? `${number(perMinute)} ${unit}/min` : `${number(perMinute / 60)} ${unit}/s`;
+    return html("li", {}, label(node), ` ${BACKLOGS[backlog.name]}: ${count(backlog.left, backlog.unit.slice(0, -1))}`,
+      html("span", {class: "note"}, ` ${rate}, ${seconds === null ? "time left unknown" : `about ${duration(seconds)} left`}`));
+  });
+}
+
 // ---- the key inspector -------------------------------------------------------------------------
 
 function drawVersion(version, values, everywhere) {
@@ -368,6 +380,7 @@ async function refresh() {
   drawActions();
   drawReports("hints", hints, hintLines, "No pending hints.");
   drawReports("transfers", transfers, transferLines, "No transfers in progress.");
+  drawReports("backlogs", transfers, backlogLines, "No backlogs reported.");
 }
 
 async function refreshForever() {

@@ -181,6 +181,40 @@ static void read_hints(const struct reading *reading)
     m->hint_lines = (struct gr_metric_lines){line, count};
 }
 
+static void read_backlogs(const struct reading *reading)
+{
+    const struct gr_redis_host *host = reading->host;
+    const struct gr_node *node = host->node(host->host);
+    struct gr_metrics *m = reading->metrics;
+    if (node == NULL)
+        return;
+    m->backlogs = gr_repair_look_backlogs(node, host->now(host->host));
+    m->expiry_lag_s = m->node.expiry_lag.ns / gr_span_ms(1000).ns;
+    struct gr_backlog_line *line =
+        gr_arena_array(reading->arena, struct gr_backlog_line, GR_BACKLOG_KINDS);
+    for (enum gr_backlog_kind kind = 0; kind < GR_BACKLOG_KINDS; kind++) {
+        const char *name = gr_backlog_info[kind].name;
+        line[kind] =
+            (struct gr_backlog_line){{format_text(reading->arena, "backlog_%s", name), {name}},
+                gr_backlog_estimate(&host->shared->backlogs, &m->backlogs, kind)};
+    }
+    m->backlog_lines = (struct gr_metric_lines){line, GR_BACKLOG_KINDS};
+}
+
+static void read_work(const struct reading *reading)
+{
+#define WORK_LINE(symbol, name, weight) {"background_" name, {name}},
+    static const struct gr_metric_line names[] = {GR_WORK_TABLE(WORK_LINE)};
+    struct gr_metrics *m = reading->metrics;
+    struct gr_count_line *line =
+        gr_arena_array(reading->arena, struct gr_count_line, GR_WORK_CLASSES);
+    for (int work = 0; work < GR_WORK_CLASSES; work++)
+        line[work] = (struct gr_count_line){names[work], m->node.work_slices[work]};
+    m->work_lines = (struct gr_metric_lines){line, GR_WORK_CLASSES};
+    m->background_bandwidth =
+        reading->host->agreed(reading->host->host, GR_AGREED_BACKGROUND_BANDWIDTH);
+}
+
 // Of the partitions that this node owns. DBSIZE asks the cluster.
 static void read_keyspace(const struct reading *reading)
 {
@@ -320,6 +354,8 @@ static void read_all(
     read_lag(&reading);
     read_members(&reading);
     read_hints(&reading);
+    read_backlogs(&reading);
+    read_work(&reading);
     read_keyspace(&reading);
     read_latency(&reading);
     read_commands(&reading);

@@ -189,6 +189,31 @@ static void reply_moved(const struct gr_repair_view *view, const struct gr_resp 
     }
 }
 
+void gr_redis_reply_backlogs(
+    const struct gr_redis *session, const struct gr_node *of, const struct gr_resp *resp)
+{
+    const struct gr_redis_host *host = &session->host;
+    struct gr_backlog_sample now = gr_repair_look_backlogs(of, host->now(host->host));
+    size_t count = 0;
+    for (enum gr_backlog_kind kind = 0; kind < GR_BACKLOG_KINDS; kind++)
+        count += now.left[kind] > 0;
+    gr_resp_text(resp, "backlogs");
+    gr_resp_array(resp, count);
+    for (enum gr_backlog_kind kind = 0; kind < GR_BACKLOG_KINDS; kind++) {
+        if (now.left[kind] == 0)
+            continue;
+        struct gr_backlog backlog = gr_backlog_estimate(&host->shared->backlogs, &now, kind);
+        gr_resp_map(resp, 6);
+        gr_resp_entry_text(resp, "name", gr_backlog_info[kind].name);
+        gr_resp_entry_integer(resp, "left", backlog.left);
+        gr_resp_entry_text(resp, "unit", gr_backlog_info[kind].unit);
+        gr_resp_entry_integer(resp, "per-minute", backlog.per_minute);
+        gr_resp_entry_text(resp, "rate-unit", gr_backlog_info[kind].rate_unit);
+        gr_resp_entry_known(
+            resp, "seconds-left", backlog.left_s != GR_PACE_UNKNOWN, backlog.left_s);
+    }
+}
+
 static void reply_status(
     struct gr_redis *session, struct gr_redis_command *cmd, const struct gr_node *of)
 {
@@ -196,7 +221,7 @@ static void reply_status(
     struct gr_repair_view view;
     gr_repair_look(of, host->now(host->host), &view);
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    gr_resp_map(&resp, 26);
+    gr_resp_map(&resp, 27);
     gr_resp_entry_text(&resp, "node", ring_of(session)->member[host->self(host->host)].name);
     gr_resp_entry_integer(&resp, "run", view.run);
     gr_resp_entry_text(&resp, "store", view.store == GR_OK ? "ok" : gr_err_info(view.store)->name);
@@ -216,6 +241,7 @@ static void reply_status(
     reply_exchanges(session, &view, &resp);
     reply_damages(session, of, &resp);
     reply_job(&view.job, &resp);
+    gr_redis_reply_backlogs(session, of, &resp);
 }
 
 // ---- STATUS partition --------------------------------------------------------------------------

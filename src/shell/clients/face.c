@@ -162,6 +162,10 @@ void gr_face_look(struct gr_server *server)
     gr_pace_add(&clients->load, now(server), 0,
         load - (load >= clients->load_seen ? clients->load_seen : 0));
     clients->load_seen = load;
+    struct gr_backlog_sample sample = {.at = now(server)};
+    if (server->node != NULL)
+        sample = gr_repair_look_backlogs(server->node, sample.at);
+    gr_backlog_record(&clients->shared.backlogs, &sample);
 }
 
 static uint64_t request_load(struct gr_server *server)

@@ -351,9 +351,10 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
         },
     [GR_SETTING_EXCHANGE_GRACE] =
         {
-            .effect = "How long anti-entropy waits after it detects a difference, because the "
-                      "cause is usually a write in flight. Keys are compared and repaired only if "
-                      "the peer is still behind after this time.",
+            .effect =
+                "How long anti-entropy waits after it detects a difference, because the "
+                "cause is usually a write in flight. Keys are compared and repaired only if "
+                "the peer is still behind after this time. Partition transfers, and the comparison with a peer that has just reconnected, do not wait.",
             .when = "Lower it, together with `exchange_interval`, to repair differences sooner. A "
                     "value below the replication delay causes unnecessary comparisons.",
         },
@@ -443,9 +444,10 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
         },
     [GR_SETTING_BACKGROUND_TARGET] =
         {
-            .effect = "The latency target for client requests. While their 99th percentile is "
-                      "above it, the node throttles background work such as repair and "
-                      "rebalancing.",
+            .effect =
+                "The latency target for client requests. While their 99th percentile is "
+                "above it, the node throttles background work such as repair and "
+                "rebalancing. A latency that persists while background work is at its minimum, as with wide-area quorums, is added to the target.",
             .when = "Lower it if background work slows down requests. Raise it if repair or "
                     "rebalancing takes too long.",
             .page = "monitoring.md",

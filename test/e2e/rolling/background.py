@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import os
+import re
 import time
 
 from cluster import Cluster, wait_until
@@ -48,6 +49,18 @@ def check_direction(cases: Cases, cluster: Cluster, source: int, target: int, wh
     lose_disk(cluster, target)
     cases.eventually(lambda: keys(cluster, target) == wanted, f"{what}: an empty node is rebuilt")
     settle(cluster)
+    cases.equal([gramme(*command, "--at", cluster.at(target)).returncode
+                 for command in (("transfers",), ("repair", "status"), ("repair", "status", f"n{target}"))],
+                [0, 0, 0], f"{what}: the progress commands work")
+
+
+def check_progress(cases: Cases, cluster: Cluster) -> None:
+    """Precondition: the rebuild of n2 is under way, and lasts for at least six more seconds."""
+    progress = r"backlog incoming: \d+ partitions, [1-9]\d* partitions/(s|min), about [\w ]+ left"
+    for command in ("transfers", "repair status", "repair status n2", "wait settled --timeout 6s"):
+        done = gramme(*command.split(), "--at", cluster.at(1))
+        cases.ok(re.search(progress, done.stdout if command.endswith("n2") else done.stderr),
+                 f"`gramme {command}` shows what is left, the rate and the time remaining", done)
 
 
 def check_limit(cases: Cases, cluster: Cluster) -> None:
@@ -60,6 +73,7 @@ def check_limit(cases: Cases, cluster: Cluster) -> None:
     wait_until(lambda: keys(cluster, 2) >= KEYS // 4, WAIT_S, "the rebuild proceeds")
     rate = keys(cluster, 2) * VALUE_BYTES / (time.monotonic() - began)
     cases.ok(rate < 2 * limit, "a rebuild keeps to the limit, apart from the pages in flight", rate)
+    check_progress(cases, cluster)
     cases.equal(set_limit(cluster, 1, "off"), "", "the limit is lifted")
     cases.eventually(lambda: keys(cluster, 2) == KEYS, "the rebuild completes")
 
