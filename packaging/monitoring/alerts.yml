@@ -159,3 +159,85 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} keeps refusing logins."
+      # Backlogs. Each has existed for 30 minutes, and is no smaller than it was then.
+      - alert: GrammeHintsGrowing
+        expr: >-
+          gramme_hints >= gramme_hints offset 30m
+          and min_over_time(gramme_hints[30m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has hints that are not being delivered fast enough."
+      - alert: GrammeRepairStalled
+        expr: >-
+          gramme_partitions_behind >= gramme_partitions_behind offset 30m
+          and min_over_time(gramme_partitions_behind[30m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is not catching up with other replicas."
+      - alert: GrammeIncomingTransfersStalled
+        expr: >-
+          gramme_transfers_incoming >= gramme_transfers_incoming offset 30m
+          and min_over_time(gramme_transfers_incoming[30m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is not receiving its new partitions."
+      - alert: GrammeOutgoingTransfersStalled
+        expr: >-
+          gramme_transfers_outgoing >= gramme_transfers_outgoing offset 30m
+          and min_over_time(gramme_transfers_outgoing[30m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is not handing over its former partitions."
+      - alert: GrammeFirstScrubStalled
+        expr: >-
+          gramme_partitions_unscrubbed >= gramme_partitions_unscrubbed offset 30m
+          and min_over_time(gramme_partitions_unscrubbed[30m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} makes no progress with its first scrub."
+      - alert: GrammeExpiryBehind
+        expr: >-
+          gramme_expiry_lag_seconds >= gramme_expiry_lag_seconds offset 30m
+          and min_over_time(gramme_expiry_lag_seconds[30m]) > 600
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} does not keep up with expired keys."
+      - alert: GrammeContextsGrowing
+        expr: >-
+          gramme_partitions_unstripped >= gramme_partitions_unstripped offset 30m
+          and min_over_time(gramme_partitions_unstripped[30m]) > 0
+        for: 10m
+        labels:
+          severity: info
+        annotations:
+          summary: "{{ $labels.instance }} does not keep up with leftover contexts."
+      - alert: GrammePurgeStalled
+        expr: >-
+          gramme_partitions_unpurged >= gramme_partitions_unpurged offset 30m
+          and min_over_time(gramme_partitions_unpurged[30m]) > 0
+        for: 10m
+        labels:
+          severity: info
+        annotations:
+          summary: "{{ $labels.instance }} makes no progress purging flushed keys."
+      - alert: GrammeDropStalled
+        expr: >-
+          gramme_partitions_dropping >= gramme_partitions_dropping offset 30m
+          and min_over_time(gramme_partitions_dropping[30m]) > 0
+        for: 10m
+        labels:
+          severity: info
+        annotations:
+          summary: "{{ $labels.instance }} makes no progress deleting its former partitions."

@@ -176,3 +176,115 @@ tests:
         exp_alerts:
           - exp_labels: {job: gramme, instance: bad, severity: warning}
             exp_annotations: {summary: "bad keeps refusing logins."}
+  # Backlogs: one that grows or is stuck fires. One that shrinks, is new or empties regularly does not.
+  - interval: 1m
+    input_series:
+      - {series: 'gramme_hints{instance="growing"}', values: 700+9x60}
+      - {series: 'gramme_hints{instance="stuck"}', values: 700x60}
+      - {series: 'gramme_hints{instance="shrinking"}', values: 900-1x60}
+      - {series: 'gramme_hints{instance="new"}', values: 0x35 700+9x25}
+      - {series: 'gramme_hints{instance="normal"}', values: 9x19 0 9x19 0 9x19}
+      - {series: 'gramme_partitions_behind{instance="growing"}', values: 700+9x60}
+      - {series: 'gramme_partitions_behind{instance="stuck"}', values: 700x60}
+      - {series: 'gramme_partitions_behind{instance="shrinking"}', values: 900-1x60}
+      - {series: 'gramme_partitions_behind{instance="new"}', values: 0x35 700+9x25}
+      - {series: 'gramme_partitions_behind{instance="normal"}', values: 9x19 0 9x19 0 9x19}
+      - {series: 'gramme_transfers_incoming{instance="growing"}', values: 700+9x60}
+      - {series: 'gramme_transfers_incoming{instance="stuck"}', values: 700x60}
+      - {series: 'gramme_transfers_incoming{instance="shrinking"}', values: 900-1x60}
+      - {series: 'gramme_transfers_incoming{instance="new"}', values: 0x35 700+9x25}
+      - {series: 'gramme_transfers_incoming{instance="normal"}', values: 9x19 0 9x19 0 9x19}
+      - {series: 'gramme_transfers_outgoing{instance="growing"}', values: 700+9x60}
+      - {series: 'gramme_transfers_outgoing{instance="stuck"}', values: 700x60}
+      - {series: 'gramme_transfers_outgoing{instance="shrinking"}', values: 900-1x60}
+      - {series: 'gramme_transfers_outgoing{instance="new"}', values: 0x35 700+9x25}
+      - {series: 'gramme_transfers_outgoing{instance="normal"}', values: 9x19 0 9x19 0 9x19}
+      - {series: 'gramme_partitions_unscrubbed{instance="growing"}', values: 700+9x60}
+      - {series: 'gramme_partitions_unscrubbed{instance="stuck"}', values: 700x60}
+      - {series: 'gramme_partitions_unscrubbed{instance="shrinking"}', values: 900-1x60}
+      - {series: 'gramme_partitions_unscrubbed{instance="new"}', values: 0x35 700+9x25}
+      - {series: 'gramme_partitions_unscrubbed{instance="normal"}', values: 9x19 0 9x19 0 9x19}
+      - {series: 'gramme_expiry_lag_seconds{instance="growing"}', values: 700+9x60}
+      - {series: 'gramme_expiry_lag_seconds{instance="stuck"}', values: 700x60}
+      - {series: 'gramme_expiry_lag_seconds{instance="shrinking"}', values: 900-1x60}
+      - {series: 'gramme_expiry_lag_seconds{instance="new"}', values: 0x35 700+9x25}
+      - {series: 'gramme_expiry_lag_seconds{instance="normal"}', values: 180x60}
+      - {series: 'gramme_partitions_unstripped{instance="growing"}', values: 700+9x60}
+      - {series: 'gramme_partitions_unstripped{instance="stuck"}', values: 700x60}
+      - {series: 'gramme_partitions_unstripped{instance="shrinking"}', values: 900-1x60}
+      - {series: 'gramme_partitions_unstripped{instance="new"}', values: 0x35 700+9x25}
+      - {series: 'gramme_partitions_unstripped{instance="normal"}', values: 9x19 0 9x19 0 9x19}
+      - {series: 'gramme_partitions_unpurged{instance="growing"}', values: 700+9x60}
+      - {series: 'gramme_partitions_unpurged{instance="stuck"}', values: 700x60}
+      - {series: 'gramme_partitions_unpurged{instance="shrinking"}', values: 900-1x60}
+      - {series: 'gramme_partitions_unpurged{instance="new"}', values: 0x35 700+9x25}
+      - {series: 'gramme_partitions_unpurged{instance="normal"}', values: 9x19 0 9x19 0 9x19}
+      - {series: 'gramme_partitions_dropping{instance="growing"}', values: 700+9x60}
+      - {series: 'gramme_partitions_dropping{instance="stuck"}', values: 700x60}
+      - {series: 'gramme_partitions_dropping{instance="shrinking"}', values: 900-1x60}
+      - {series: 'gramme_partitions_dropping{instance="new"}', values: 0x35 700+9x25}
+      - {series: 'gramme_partitions_dropping{instance="normal"}', values: 9x19 0 9x19 0 9x19}
+    alert_rule_test:
+      - eval_time: 60m
+        alertname: GrammeHintsGrowing
+        exp_alerts:
+          - exp_labels: {instance: growing, severity: warning}
+            exp_annotations: {summary: "growing has hints that are not being delivered fast enough."}
+          - exp_labels: {instance: stuck, severity: warning}
+            exp_annotations: {summary: "stuck has hints that are not being delivered fast enough."}
+      - eval_time: 60m
+        alertname: GrammeRepairStalled
+        exp_alerts:
+          - exp_labels: {instance: growing, severity: warning}
+            exp_annotations: {summary: "growing is not catching up with other replicas."}
+          - exp_labels: {instance: stuck, severity: warning}
+            exp_annotations: {summary: "stuck is not catching up with other replicas."}
+      - eval_time: 60m
+        alertname: GrammeIncomingTransfersStalled
+        exp_alerts:
+          - exp_labels: {instance: growing, severity: warning}
+            exp_annotations: {summary: "growing is not receiving its new partitions."}
+          - exp_labels: {instance: stuck, severity: warning}
+            exp_annotations: {summary: "stuck is not receiving its new partitions."}
+      - eval_time: 60m
+        alertname: GrammeOutgoingTransfersStalled
+        exp_alerts:
+          - exp_labels: {instance: growing, severity: warning}
+            exp_annotations: {summary: "growing is not handing over its former partitions."}
+          - exp_labels: {instance: stuck, severity: warning}
+            exp_annotations: {summary: "stuck is not handing over its former partitions."}
+      - eval_time: 60m
+        alertname: GrammeFirstScrubStalled
+        exp_alerts:
+          - exp_labels: {instance: growing, severity: warning}
+            exp_annotations: {summary: "growing makes no progress with its first scrub."}
+          - exp_labels: {instance: stuck, severity: warning}
+            exp_annotations: {summary: "stuck makes no progress with its first scrub."}
+      - eval_time: 60m
+        alertname: GrammeExpiryBehind
+        exp_alerts:
+          - exp_labels: {instance: growing, severity: warning}
+            exp_annotations: {summary: "growing does not keep up with expired keys."}
+          - exp_labels: {instance: stuck, severity: warning}
+            exp_annotations: {summary: "stuck does not keep up with expired keys."}
+      - eval_time: 60m
+        alertname: GrammeContextsGrowing
+        exp_alerts:
+          - exp_labels: {instance: growing, severity: info}
+            exp_annotations: {summary: "growing does not keep up with leftover contexts."}
+          - exp_labels: {instance: stuck, severity: info}
+            exp_annotations: {summary: "stuck does not keep up with leftover contexts."}
+      - eval_time: 60m
+        alertname: GrammePurgeStalled
+        exp_alerts:
+          - exp_labels: {instance: growing, severity: info}
+            exp_annotations: {summary: "growing makes no progress purging flushed keys."}
+          - exp_labels: {instance: stuck, severity: info}
+            exp_annotations: {summary: "stuck makes no progress purging flushed keys."}
+      - eval_time: 60m
+        alertname: GrammeDropStalled
+        exp_alerts:
+          - exp_labels: {instance: growing, severity: info}
+            exp_annotations: {summary: "growing makes no progress deleting its former partitions."}
+          - exp_labels: {instance: stuck, severity: info}
+            exp_annotations: {summary: "stuck makes no progress deleting its former partitions."}
