@@ -45,7 +45,7 @@ static struct {
     struct gr_list queue, delayed;
     struct gr_instant now;
     struct gr_arena arena; // of what was handed out
-    bool up[TRIO][TRIO], holds_syncs;
+    bool up[TRIO][TRIO], holds_syncs, drops[GR_MSG_TYPE_COUNT];
     uint64_t number; // of the latest actor
     uint64_t sent[GR_MSG_TYPE_COUNT], expiry_changes;
     char wrong[1024];
@@ -123,7 +123,8 @@ static void emit(void *arg, const struct gr_effect *effect)
     int n = (int)(host - trio.host);
     struct waiting *next;
     if (effect->type == GR_EFFECT_SEND) {
-        carry(n, effect->peer, effect->message);
+        if (!trio.drops[effect->message->type])
+            carry(n, effect->peer, effect->message);
     } else if (effect->type == GR_EFFECT_WRITE) {
         sim_disk_write(&host->disk, effect->write, host->config.actor);
         sim_disk_synced(&host->disk, effect->write->number);
@@ -284,6 +285,18 @@ void trio_restart_without(int node, const char *key)
 void trio_delay(int node, bool delays)
 {
     trio.host[node].delays = delays;
+}
+
+void trio_drop(enum gr_message_type type, bool drops)
+{
+    trio.drops[type] = drops;
+}
+
+void trio_repair(int node)
+{
+    push(
+        node, (struct gr_event){.type = GR_EVENT_REPAIR, .repair = {GR_REPAIR_RUN, GR_REPAIR_ALL}});
+    settle();
 }
 
 void trio_hold_syncs(bool holds)

@@ -1,7 +1,7 @@
 // Three nodes in one process, each with a Redis client, for test scenarios that are written as commands.
 //
-// All three nodes own every key, and node A is the first owner. Messages are lost or delayed only on a link
-// that the test has cut. Time advances only when the test advances it.
+// All three nodes own every key, and node A is the first owner. Messages are lost or delayed only where the
+// test says so. Time advances only when the test advances it.
 #ifndef GR_TEST_TRIO_H
 #define GR_TEST_TRIO_H
 
@@ -39,6 +39,8 @@ void trio_hold_syncs(bool holds);        // likewise the syncs of all disks
 void trio_low_space(int node, bool low); // its disk is below the reserve, or not any more
 void trio_anew_with(uint8_t owners);     // all begin again, and only the first so many own keys
 void trio_reconnect(int node);           // its client's session is freed, and a new one begins
+void trio_drop(enum gr_message_type type, bool drops); // all such messages are lost
+void trio_repair(int node); // an operator asks it to exchange all partitions
 void trio_props(const char *bucket, const char *name, const char *value); // its only property
 void trio_set(enum gr_agreed_key key, uint32_t value); // on all nodes: pw, max_age or reads
 // Makes the next ring, in which these nodes own all keys, such as "BC". The nodes in `known_to` adopt it.

@@ -146,6 +146,7 @@ script_names = [
     'update_set',
     'touch_late',
     'update_touch',
+    'verify_shared',
 ]
 
 scripts = []

@@ -58,6 +58,7 @@ static void missed_flush(void)
     trio_cut(B);
     trio_expect(A, "FLUSHALL", "OK");
     trio_pass(2100);
+    trio_drop(GR_MSG_PROBE, true); // or the new link would start a repair at once
     trio_heal();
     trio_pass(POLL_MS);
     trio_check(lag_of(B).lag.ns > gr_span_ms(2000).ns, "equal clocks are not enough");
@@ -134,9 +135,11 @@ static void peer_loses_a_write(void)
 {
     trio_cut(A);
     trio_expect(A, "SET k lost", "OK");
+    trio_drop(GR_MSG_PROBE, true); // or the new link would start a repair at once
     trio_heal();
     trio_pass(2 * POLL_MS);
     trio_check(lag_of(B).awaits == A, "B waits for the write");
+    trio_drop(GR_MSG_PROBE, false);
     trio_restart_without(A, "k");
     trio_mend();
     trio_check(is_normal(B), "it has stopped waiting");
@@ -148,6 +151,7 @@ static void missed_write_is_fetched(void)
     (void)trio_ask(B, "GR.GET other MAXAGE 5000");
     trio_cut(B);
     trio_expect(A, "SET k v", "OK");
+    trio_drop(GR_MSG_PROBE, true); // or the new link would start a repair at once
     trio_heal();
     trio_pass(4500);
     trio_check(trio_stored(B, "k").count == 1 && is_normal(B), "B has caught up");

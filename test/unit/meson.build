@@ -88,6 +88,7 @@ unit_tests = [
     ['unverified', trio_dep],
     ['backup', trio_dep],
     ['reserve', trio_dep],
+    ['recovery', trio_dep],
     ['cache', trio_dep],
     ['expiry_index', trio_dep],
     ['get_batch', trio_dep],

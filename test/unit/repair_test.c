@@ -401,7 +401,7 @@ static void test_run(void **state)
     ask(GR_REPAIR_RUN, GR_REPAIR_ALL);
     assert_true(look().job.busy);
     assert_int_equal(look().job.rounds, 2 * PARTITIONS);
-    assert_int_equal(world.begins, 1); // job-1: one at a time
+    assert_int_equal(world.begins, PARTITIONS); // flow-3: one for each partition
     assert_int_equal(answer_begins(100, GR_OK), 2 * PARTITIONS);
     struct gr_repair_view view = look();
     assert_false(view.job.busy);

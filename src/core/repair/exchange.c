@@ -180,8 +180,11 @@ static void learn(
     gr_assert(partition < node->ring->partitions);
     struct gr_partition *p = &node->partition[partition];
     uint32_t copies = x != NULL ? x->copy_count : 0;
-    if (copies == 0 && gr_clock_includes(&p->clock, seen))
+    if (copies == 0 && gr_clock_includes(&p->clock, seen)) {
+        if (p->strippable) // the offers have closed the gaps
+            gr_leftover_soon(node, p);
         return;
+    }
     const struct gr_clock_row **row;
     uint32_t count =
         gr_clock_below(&node->scratch, &p->clock, gr_clock_horizon(seen), seen->count, &row);

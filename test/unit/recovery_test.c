@@ -1,0 +1,308 @@
+// Background work on three simulated nodes: it starts at once, stays within its limits, and no class
+// of it starves.
+#include <stdio.h>
+
+#include "test/trio.h"
+
+enum { PARTITIONS = 4, SLOW_SLICES = 16, STEP_MS = 50, WAIT_MS_MAX = 120000 };
+
+static struct gr_node_stats stats(int node)
+{
+    return gr_node_stats(trio_node(node));
+}
+
+static int64_t keys_of(int node)
+{
+    int64_t keys = 0;
+    for (uint32_t p = 0; p < PARTITIONS; p++)
+        keys += gr_node_count(trio_node(node), p);
+    return keys;
+}
+
+// `ttl_s` may be NULL.
+static void fill(const char *prefix, int count, size_t bytes, const char *ttl_s)
+{
+    static const uint8_t value[16 << 10];
+    for (int i = 0; i < count; i++) {
+        char key[32];
+        gr_assert(snprintf(key, sizeof key, "%s%d", prefix, i) > 0 && bytes <= sizeof value);
+        const struct gr_bytes word[] = {gr_bytes_text("SET"), gr_bytes_text(key),
+            gr_bytes(value, bytes), gr_bytes_text("EX"), gr_bytes_text(ttl_s == NULL ? "" : ttl_s)};
+        trio_check(trio_ask_raw(A, word, ttl_s == NULL ? 3 : 5).data[0] == '+', "a key is written");
+    }
+}
+
+static void slow_down(int node, uint32_t slices)
+{
+    trio_config(node)->background.slice_rate_min = slices;
+    trio_config(node)->background.slice_rate_max = slices;
+    trio_restart(node);
+    trio_pass(10000);
+}
+
+static bool is_complete(int node)
+{
+    return gr_node_transfers(trio_node(node)).wanted == 0 &&
+           gr_sum_equal(trio_sum(node), trio_sum(A));
+}
+
+struct recovery {
+    int64_t ms;
+    uint32_t exchanges; // the most that `busy` had open
+    size_t bytes;       // the most memory that they took
+};
+
+// Waits until `node` has what A has.
+static struct recovery recover(int node, int busy)
+{
+    struct recovery seen = {0};
+    for (; !is_complete(node) && seen.ms < WAIT_MS_MAX; seen.ms += STEP_MS) {
+        seen.exchanges = GR_MAX(seen.exchanges, stats(busy).exchanges_open);
+        seen.bytes = GR_MAX(seen.bytes, stats(busy).exchange_bytes);
+        trio_pass(STEP_MS);
+    }
+    trio_check(is_complete(node), "the replica catches up");
+    return seen;
+}
+
+// ---- no class starves (throttle-7) -----------------------------------------------------------
+
+// For 15 s, `busy` takes most of the node's allowance, and each of the other classes gets some.
+static void check_shares(int node, enum gr_work busy, unsigned others)
+{
+    trio_pass(3000); // what was saved up is spent
+    struct gr_node_stats before = stats(node);
+    trio_pass(15000);
+    struct gr_node_stats after = stats(node);
+    for (int work = 0; work < GR_WORK_CLASSES; work++) {
+        uint64_t slices = after.work_slices[work] - before.work_slices[work];
+        trio_check(!(others >> work & 1) || slices >= 4, "each class makes progress");
+        trio_check(work != (int)busy || slices >= 15 * SLOW_SLICES / 4, "the busy class is busy");
+    }
+    trio_check(!is_complete(C), "its work has not ended");
+}
+
+static void cleanup_beside_repair(void)
+{
+    trio_config(B)->expire_rest = gr_span_ms(3600000); // only A expires keys
+    trio_restart(B);
+    trio_config(A)->scrub_interval = gr_span_ms(1000);
+    fill("short:", 600, 1, "1");
+    trio_expect(A, "SELECT 1", "OK");
+    fill("flushed:", 600, 1, NULL);
+    trio_cut(C);
+    trio_expect(A, "SELECT 0", "OK");
+    fill("missed:", 600, 8 << 10, NULL);
+    trio_pass(80000);
+    trio_drop(GR_MSG_PROBE, true); // only A repairs
+    trio_config(A)->background.slice_rate_min = SLOW_SLICES;
+    trio_config(A)->background.slice_rate_max = SLOW_SLICES;
+    trio_restart(A);
+    trio_repair(A);
+    trio_expect(B, "SELECT 1", "OK");
+    trio_expect(B, "FLUSHDB", "OK");
+    check_shares(
+        A, GR_WORK_REPAIR, 1U << GR_WORK_EXPIRY | 1U << GR_WORK_RECLAIM | 1U << GR_WORK_SCRUB);
+}
+
+// The small partitions are repaired first, and leave contexts behind.
+static void stripping_beside_repair(void)
+{
+    slow_down(C, SLOW_SLICES);
+    trio_cut(C);
+    fill("{a}", 300, 16 << 10, NULL);
+    fill("{b}", 60, 1, NULL);
+    trio_heal();
+    check_shares(C, GR_WORK_REPAIR, 1U << GR_WORK_STRIP);
+}
+
+static void hints_beside_transfer(void)
+{
+    trio_anew_with(2);
+    slow_down(C, SLOW_SLICES);
+    fill("old:", 600, 8 << 10, NULL);
+    trio_cut(B);
+    fill("hinted:", 300, 8 << 10, NULL);
+    trio_heal();
+    trio_ring("ABC", "ABC");
+    check_shares(C, GR_WORK_REPAIR, 1U << GR_WORK_HINTS);
+}
+
+static void backup_beside_rebalancing(void)
+{
+    trio_anew_with(2);
+    slow_down(B, 8 * SLOW_SLICES);
+    fill("old:", 800, 16 << 10, NULL);
+    trio_ring("AC", "ABC");
+    const struct gr_bytes word[] = {
+        gr_bytes_text("GR.DUMP"), gr_bytes_text("PAGE"), gr_bytes_text("0")};
+    for (int page = 0; page < 10; page++)
+        trio_check(trio_ask_raw(A, word, GR_COUNT(word)).data[0] == '*', "a page is dumped");
+    trio_check(stats(B).work_slices[GR_WORK_BACKUP] >= 80, "the source serves the backup");
+    trio_check(stats(B).work_slices[GR_WORK_REBALANCE] >= 80, "it serves the transfer");
+    trio_check(gr_node_transfers(trio_node(C)).wanted == PARTITIONS, "the transfer has not ended");
+}
+
+// throttle-8. The node's own allowance covers a tenth of this load.
+static void expiry_keeps_pace(void)
+{
+    enum { PER_S = 40 };
+    slow_down(A, 1);
+    for (int s = 0; s < 200; s++) {
+        char prefix[16];
+        gr_assert(snprintf(prefix, sizeof prefix, "%d:", s) > 0);
+        fill(prefix, PER_S, 1, "1");
+        trio_pass(1000 - PER_S);
+    }
+    trio_check(stats(A).expired > UINT64_C(80) * PER_S, "the first owner keeps pace");
+}
+
+// ---- exchanges -------------------------------------------------------------------------------
+
+// compare-4.
+static void return_is_noticed(void)
+{
+    trio_cut(C);
+    fill("k", 40, 1, NULL);
+    trio_heal();
+    trio_check(recover(C, A).ms <= 1000, "repair does not wait for the grace period");
+    trio_pass(2000);
+    uint64_t probes = trio_sent(GR_MSG_PROBE);
+    trio_pass(60000);
+    trio_check(trio_sent(GR_MSG_PROBE) - probes <= 72, "the rounds are regular again");
+}
+
+// compare-4.
+static void failing_repair_backs_off(void)
+{
+    trio_low_space(C, true);
+    fill("k", 40, 1, NULL);
+    trio_pass(60000);
+    uint64_t begins = trio_sent(GR_MSG_BEGIN);
+    trio_pass(60000);
+    trio_check(trio_sent(GR_MSG_BEGIN) - begins <= 56, "it is tried once per interval");
+    trio_low_space(C, false);
+    (void)recover(C, A);
+}
+
+// scrub-4. The key is in the last partition, and the first one takes several pages.
+static void behind_is_scrubbed_first(void)
+{
+    fill("{b}", 2000, 1, NULL);
+    trio_cut(C);
+    fill("{a}", 1, 1, NULL);
+    trio_restart_without(C, NULL);
+    while (gr_node_tree(trio_node(C), PARTITIONS - 1) == NULL)
+        trio_pass(STEP_MS);
+    trio_check(stats(C).unread == 2, "the partitions that are in sync wait");
+}
+
+// C replaces B across a slow link.
+static void begin_transfer(int keys, size_t bytes)
+{
+    fill("k", keys, bytes, NULL);
+    trio_restart(C);
+    trio_delay(B, true);
+    trio_ring("AC", "ABC");
+}
+
+// flow-1, flow-3.
+static void exchanges_overlap(void)
+{
+    trio_anew_with(2);
+    begin_transfer(400, 16 << 10);
+    uint64_t pages = trio_sent(GR_MSG_RANGE);
+    trio_pass(2 * TRIO_DELAY_MS + STEP_MS);
+    trio_check(trio_sent(GR_MSG_RANGE) - pages == 1, "the window starts with one page");
+    struct recovery seen = recover(C, C);
+    trio_check(seen.exchanges == PARTITIONS, "all partitions are in flight");
+    trio_check(seen.ms <= INT64_C(14) * TRIO_DELAY_MS, "26 pages take far fewer round trips");
+}
+
+// flow-3.
+static void protocol_6_has_one_exchange(void)
+{
+    trio_anew_with(2);
+    for (int node = A; node < TRIO; node++) {
+        trio_config(node)->spoken = 6;
+        trio_restart(node);
+    }
+    begin_transfer(40, 1);
+    trio_check(recover(C, C).exchanges == 1, "the source serves one at a time");
+    trio_check(trio_sent(GR_MSG_END) == 0, "no message of protocol 7 is sent");
+}
+
+// flow-2. A partition has 1.6 MiB, and the budget is 1 MiB.
+static void memory_is_shared(void)
+{
+    trio_anew_with(2);
+    trio_config(C)->memory_max = 4 << 20;
+    begin_transfer(400, 16 << 10);
+    trio_check(recover(C, C).bytes < 4 << 20, "only the oldest exchange exceeds the budget");
+}
+
+// flow-4.
+static void last_copy_is_critical(void)
+{
+    trio_anew_with(2);
+    fill("k", 100, 1000, NULL);
+    trio_cut(B);
+    trio_ring("ABC", "ABC");
+    trio_pass(1000);
+    trio_check(keys_of(C) == 100 && stats(A).work_slices[GR_WORK_CRITICAL] >= 12 &&
+                   stats(C).work_slices[GR_WORK_CRITICAL] >= 12,
+        "both nodes treat the transfer as critical");
+}
+
+static void bandwidth_is_limited(void)
+{
+    trio_anew_with(2);
+    trio_config(B)->background.bandwidth = 64 << 10;
+    trio_restart(B);
+    trio_config(C)->background.bandwidth = 64 << 10;
+    begin_transfer(200, 16 << 10);
+    int64_t ms = recover(C, C).ms;
+    trio_check(ms > 40000 && ms < 60000, "3,200 KiB take about 50 s");
+}
+
+// exchange-9. Neither the copies nor the keys of a partition fit. Some copies are overtaken.
+static void large_partitions_complete(void)
+{
+    trio_anew_with(2);
+    trio_config(C)->exchange_bytes = 384 << 10;
+    begin_transfer(8000, 200);
+    for (int i = 0; i < 100; i++) {
+        trio_check(trio_ask(A, "DEL k%d", i)[0] == '1', "a key is deleted");
+        trio_pass(10);
+    }
+    for (int ms = 0; ms < 30000 && gr_node_transfers(trio_node(C)).wanted > 0; ms += STEP_MS)
+        trio_pass(STEP_MS);
+    trio_check(
+        gr_node_transfers(trio_node(C)).wanted == 0 && keys_of(C) == 7900, "all keys arrive");
+    trio_check(trio_reached(C, GR_PROBE_EXCHANGE_COPIED) >= PARTITIONS, "the copies are kept");
+    trio_check(stats(C).keys_offered < 8000, "no key is offered twice");
+}
+
+int main(void)
+{
+    static const struct trio_story stories[] = {
+        {"expiry, purge and scrub beside repair", cleanup_beside_repair, 2,
+            {GR_CANARY_STRICT_PRIORITY}},
+        {"stripping beside repair", stripping_beside_repair, 2, {0}},
+        {"hints beside a transfer", hints_beside_transfer, 2, {GR_CANARY_STRICT_PRIORITY}},
+        {"a backup beside rebalancing", backup_beside_rebalancing, 2, {GR_CANARY_STRICT_PRIORITY}},
+        {"expiry keeps pace with writes", expiry_keeps_pace, 2, {GR_CANARY_NO_CREDIT}},
+        {"a node that returns is repaired at once", return_is_noticed, 2, {GR_CANARY_UNHURRIED}},
+        {"a repair that fails backs off", failing_repair_backs_off, 2, {0}},
+        {"a partition that is behind is scrubbed first", behind_is_scrubbed_first, 2,
+            {GR_CANARY_SCRUB_IN_ORDER}},
+        {"exchanges overlap", exchanges_overlap, 2, {GR_CANARY_ONE_EXCHANGE, GR_CANARY_NO_WINDOW}},
+        {"protocol 6 has one exchange per peer", protocol_6_has_one_exchange, 2, {0}},
+        {"exchanges share their memory", memory_is_shared, 2, {GR_CANARY_EXCHANGES_UNBOUNDED}},
+        {"the last copy is critical", last_copy_is_critical, 2, {GR_CANARY_RISK_IGNORED}},
+        {"the bandwidth is limited", bandwidth_is_limited, 2, {GR_CANARY_BANDWIDTH_FREE}},
+        {"large partitions are transferred", large_partitions_complete, 2,
+            {GR_CANARY_RUNS_UNBOUNDED}},
+    };
+    return trio_tell(stories, GR_COUNT(stories));
+}
