@@ -296,6 +296,7 @@ struct gr_effect {
                           // unreadable, and does not fail the page
     bool whole;           // SCAN of GR_SCAN_RECORDS: with values; the page ends soon behind
                           // GR_PAGE_BYTES of them
+    bool no_fill;         // SCAN of GR_SCAN_RECORDS: the answer needs no `context`
     gr_cursor cursor_end; // SCAN of GR_SCAN_RECORDS: nothing from here on; 0 = the partition's end
     uint32_t limit;
     struct gr_wall wall;

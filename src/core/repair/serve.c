@@ -316,7 +316,6 @@ static void on_page(
         .type = GR_MSG_PAGE,
         .id = served->id,
         .status = err,
-        .context = err == GR_OK ? event->context : GR_CONTEXT_NOTHING,
         .cursor = at->frontier,
     };
     if (err == GR_OK)

@@ -120,6 +120,7 @@ void gr_range_ask(struct gr_node *node, struct gr_range *range, uint32_t limit)
             .cursor_end = range->end,
             .whole = range->whole,
             .lenient = true,
+            .no_fill = !range->needs_fill,
             .limit = limit});
 }
 

@@ -599,7 +599,8 @@ struct gr_range {
     struct gr_page *page;     // under way, or NULL
     gr_range_on_page on_page;
     uint32_t partition, limit;
-    bool whole; // its pages have values
+    bool whole;      // its pages have values
+    bool needs_fill; // and the context of the clock
     gr_cursor first, frontier, end;
     struct gr_sum *leaf; // owned; one for each leaf of the partition, or NULL: not wanted
     struct gr_sum sum;

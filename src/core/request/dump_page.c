@@ -87,7 +87,7 @@ static void open_range(struct gr_node *node, struct reading *reading, bool may_f
     gr_range_open(node, &reading->range, on_page, reading->partition,
         reading->state == VERIFYING ? first : reading->cursor, leaf_start(node, reading, end),
         true);
-    reading->range.whole = reading->state != VERIFYING;
+    reading->range.whole = reading->range.needs_fill = reading->state != VERIFYING;
 }
 
 void gr_dump_page_timer(struct gr_node *node, struct gr_call *call)

@@ -250,7 +250,7 @@ enum gr_err gr_scan_run(struct gr_store *store, struct gr_store_snapshot *snapsh
     page->end = (gr_cursor)(page->partition + 1) * (GR_SLOTS / partitions) << 38;
     if (page->cursor_end != 0)
         page->end = GR_MIN(page->end, page->cursor_end);
-    if (page->kind == GR_SCAN_RECORDS)
+    if (page->kind == GR_SCAN_RECORDS && !page->no_fill)
         err = read_fill(store, snapshot, arena, page);
     if (err != GR_OK)
         return err == GR_ERR_FORMAT ? GR_ERR_CORRUPT : err;

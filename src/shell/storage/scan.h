@@ -10,6 +10,7 @@ struct gr_scan_page {
     enum gr_scan_kind kind;
     uint32_t partition, limit;
     bool whole;   // RECORDS: with values, but for a record that has more than GR_PAGE_BYTES of them
+    bool no_fill; // `context` is not wanted
     bool lenient; // RECORDS: rows that are not what was written are shown as unreadable
     gr_cursor cursor, cursor_end; // RECORDS: cursor_end 0 means the partition's
     struct gr_wall wall, due;

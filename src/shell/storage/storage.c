@@ -432,6 +432,7 @@ void gr_storage_scan(struct gr_storage *storage, const struct gr_effect *effect)
         .cursor_end = effect->cursor_end,
         .whole = effect->whole,
         .lenient = effect->lenient,
+        .no_fill = effect->no_fill,
         .limit = effect->limit,
         .wall = effect->wall,
         .due = effect->due,
@@ -449,7 +450,7 @@ void gr_storage_scan(struct gr_storage *storage, const struct gr_effect *effect)
 // The snapshot will show the clock with which a page of records is filled. False: not yet.
 static bool settles_clock(struct gr_storage *storage, struct job *job)
 {
-    if (job->page.kind != GR_SCAN_RECORDS)
+    if (job->page.kind != GR_SCAN_RECORDS || job->page.no_fill)
         return true;
     struct gr_disk_range range = gr_disk_range_clock(&job->arena, job->page.partition);
     return gr_store_settle(storage->store, range.from, range.to) == GR_OK;
