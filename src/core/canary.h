@@ -261,6 +261,8 @@
     X(LOOKUP_EACH, "lookup-each", "a leaf is verified separately for each of its keys")            \
     X(LOOKUP_EARLY, "lookup-early", "a key is verified by a scan that began before it was read")   \
     X(RUNS_UNBOUNDED, "runs-unbounded", "all keys of a run must fit into memory")                  \
+    X(CONTEXTS_OFFERED, "contexts-offered",                                                        \
+        "a key is offered although only its leftover context differs")                             \
     X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
     X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \

@@ -165,7 +165,9 @@ static void return_is_noticed(void)
     trio_cut(C);
     fill("k", 40, 1, NULL);
     trio_heal();
+    fill("new", 40, 1, NULL);
     trio_check(recover(C, A).ms <= 1000, "repair does not wait for the grace period");
+    trio_check(trio_sent(GR_MSG_OFFER) == 40, "only the missed keys are offered"); // exchange-10
     trio_pass(2000);
     uint64_t probes = trio_sent(GR_MSG_PROBE);
     trio_pass(60000);
@@ -292,7 +294,8 @@ int main(void)
         {"hints beside a transfer", hints_beside_transfer, 2, {GR_CANARY_STRICT_PRIORITY}},
         {"a backup beside rebalancing", backup_beside_rebalancing, 2, {GR_CANARY_STRICT_PRIORITY}},
         {"expiry keeps pace with writes", expiry_keeps_pace, 2, {GR_CANARY_NO_CREDIT}},
-        {"a node that returns is repaired at once", return_is_noticed, 2, {GR_CANARY_UNHURRIED}},
+        {"a node that returns is repaired at once", return_is_noticed, 2,
+            {GR_CANARY_UNHURRIED, GR_CANARY_CONTEXTS_OFFERED}},
         {"a repair that fails backs off", failing_repair_backs_off, 2, {0}},
         {"a partition that is behind is scrubbed first", behind_is_scrubbed_first, 2,
             {GR_CANARY_SCRUB_IN_ORDER}},

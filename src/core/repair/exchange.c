@@ -28,6 +28,8 @@
 //       between, and that the head's context covers, is late in the sense of exchange-6.
 //   exchange-9  A run whose differing keys take too much memory begins again with fewer leaves. An
 //       exchange thus completes however many keys differ. The copies that it has are kept.
+//   exchange-10  Records that differ only in contexts that the joined clocks imply are equal. A replica
+//       with a gap in its clock stores such a context with every new write.
 //
 //   idle -> BEGIN -BEGUN-> leaves -LEAVES-> run of leaves that differ: range, compare -> offer keys
 //     ^                |                      ^------------------- next run --------------'   |
@@ -70,6 +72,7 @@ static void close_exchange(struct gr_node *node, struct gr_exchange *x)
     gr_offer_forget(x);
     gr_copy_forget(x);
     gr_clock_deinit(&x->theirs);
+    gr_clock_deinit(&x->both);
     gr_flow_release_all(node, x);
     gr_flow_of(node, x->peer)->exchanges--;
     repair->partition[x->partition].own = NULL;
@@ -371,6 +374,8 @@ static void on_begun(struct gr_node *node, struct gr_exchange *x, const struct g
         end(node, x, GR_ERR_BUSY);
         return;
     }
+    x->both = gr_clock_copy(&x->theirs);
+    gr_clock_join(&x->both, &x->watch.clock);
     x->state = GR_EXCHANGE_LEAVES;
     struct gr_message branch = {.type = GR_MSG_BRANCH, .branches = x->branches};
     (void)gr_exchange_tell(node, x, &branch);
@@ -406,6 +411,19 @@ static const struct gr_entry *entry_below(const struct gr_exchange_page *page, g
     return gr_cursor_of(entry->key.slot, entry->key.hash) < end ? entry : NULL;
 }
 
+// exchange-10.
+static bool is_same(struct gr_node *node, const struct gr_exchange *x, const struct gr_record *here,
+    const struct gr_record *there)
+{
+    if (gr_record_is_part(here) || gr_record_is_part(there))
+        return false;
+    if (gr_record_equal(here, there))
+        return true;
+    struct gr_record own = gr_record_strip(&node->scratch, here, &x->both);
+    struct gr_record other = gr_record_strip(&node->scratch, there, &x->both);
+    return gr_record_equal(&own, &other) && GR_RULE(node, CONTEXTS_OFFERED);
+}
+
 // What both sides have shown: keys that differ become items.
 static void merge_pages(struct gr_node *node, struct gr_exchange *x)
 {
@@ -421,8 +439,7 @@ static void merge_pages(struct gr_node *node, struct gr_exchange *x)
         if (order > 0 && gr_copy_may(node, x, there))
             gr_copy_keep(x, there);
         else if (order > 0 ? !gr_copy_has(x, &there->key)
-                           : order < 0 || gr_record_is_part(&here->record) ||
-                                 !gr_record_equal(&here->record, &there->record))
+                           : order < 0 || !is_same(node, x, &here->record, &there->record))
             gr_offer_add(x, order <= 0 ? &here->key : &there->key,
                 order < 0 ? &nothing : &there->record,
                 order <= 0 && gr_value_exists(&here->record));

@@ -145,8 +145,8 @@ struct gr_exchange {
     uint16_t peer;
     uint32_t partition;
     gr_exchange_ended ended;
-    struct gr_clock theirs;
-    struct gr_watch watch; // since it began: its clock is what the peer may join
+    struct gr_clock theirs, both; // the peer's copy, and its join with the one of the watch
+    struct gr_watch watch;        // since it began: its clock is what the peer may join
     bool differs[GR_MERKLE_LEAVES_MAX];
     uint32_t branches;     // whose leaves were asked for
     bool asked;            // for the peer's next page
