@@ -96,12 +96,12 @@ def cpu_us_each(pids: Sequence[int], work: Callable[[], int]) -> float:
     return 1e6 * (cpu_total_s(pids) - before) / count
 
 
-def wait_until_idle(pids: Sequence[int]) -> None:
+def wait_until_idle(pids: Sequence[int], seconds: int = IDLE_S_MAX) -> None:
     """Keeps the compactions after a fill out of the next measurement."""
     def rest() -> int:
         time.sleep(1)
         return 1
-    wait_for(lambda: cpu_us_each(pids, rest) < 35_000 * len(pids), "the servers are idle", IDLE_S_MAX, 0)
+    wait_for(lambda: cpu_us_each(pids, rest) < 35_000 * len(pids), "the servers are idle", seconds, 0)
 
 
 def process_field(pid: int, file: str, name: str) -> int:

@@ -21,12 +21,14 @@ set arrow from graph 0, first 300 to graph 1, first 300 nohead dashtype 2 lc rgb
 unset key
 
 at(kind) = strcol(1) eq name && strcol(2) eq kind ? column(3) : NaN
+# These phases are short, so their labels would cover the next ones.
+height(phase) = phase eq "return" || phase eq "rebuild" ? 2500 : 140000
 do for [panel = 1:panels] {
     name = panel == 1 ? "Gramme" : other
     set title name
     plot table using (at("phase")):(200000) with impulses lc rgb "#b0b0b0", \
          table using (at("second")):($5 > 0 ? $5 : NaN) axes x1y2 with points pt 7 ps 0.5 lc rgb "#b03030", \
          table using (at("second")):4 with lines lw 1.5 lc rgb "#2050b0", \
-         table using (at("phase")):(140000):4 with labels right rotate by 90 offset 0.8, 0 font ",10"
+         table using (at("phase")):(height(strcol(4))):4 with labels right rotate by 90 offset 0.8, 0 font ",10"
 }
 unset multiplot
