@@ -86,8 +86,8 @@ recovery: build ## measure repair, rebalancing and expiry under load (one hour) 
 scale: build ## measure operations with up to ten million keys (one hour) and draw docs/scale.svg
 	@tools/install-deps bench
 	@tools/install-deps figure
-	@bench/scale
-	@gnuplot -e "table='$(RELEASE)/scale.txt'; picture='docs/scale.svg'" bench/scale.gnuplot
+	@bench/workloads --scaling --keys 50000,300000,1000000,10000000 --engine rocksdb,memory \
+		--connections 64 --seconds 3 --picture docs/scale.svg
 
 figure8: build ## compare the paper's partitioning strategies and draw docs/figure8.svg
 	@tools/install-deps figure

@@ -1,4 +1,4 @@
-# The load generator that bench/run and bench/workloads drive. Built by `make bench` and by the tests, not by `make build`.
+# The load generator of the benchmarks. Built by `make bench` and by the tests, not by `make build`.
 executable(
     'load',
     [gr_shell_hooks] + files('command.c', 'load.c', 'options.c', 'reply.c', 'seconds.c', 'socket.c'),

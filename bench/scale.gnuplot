@@ -1,10 +1,10 @@
-# Draws the results of bench/scale: the cost of an operation and of a key, by number of keys. Usage:
+# Draws `bench/workloads --scaling`: the cost of an operation and of a key, by number of keys. Usage:
 #   gnuplot -e "table='FILE'; picture='FILE'" bench/scale.gnuplot
 set terminal svg size 960,400 font "sans-serif,12" background rgb "white"
 set output picture
 set multiplot layout 1,2
 set logscale x 10
-set xrange [30000:15000000]
+set xrange [*<30000:15000000<*] noextend
 set xtics ("50,000" 50000, "300,000" 300000, "a million" 1000000, "ten million" 10000000)
 set xlabel "keys of 100 B"
 set yrange [0:*]
