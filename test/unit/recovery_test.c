@@ -271,7 +271,7 @@ static void bandwidth_is_limited(void)
 static void large_partitions_complete(void)
 {
     trio_anew_with(2);
-    trio_config(C)->exchange_bytes = 384 << 10;
+    trio_config(C)->exchange_bytes = 768 << 10;
     begin_transfer(8000, 200);
     for (int i = 0; i < 100; i++) {
         trio_check(trio_ask(A, "DEL k%d", i)[0] == '1', "a key is deleted");

@@ -460,11 +460,13 @@ static void answer_cover(struct gr_node *node, uint16_t peer, const struct gr_me
                       gr_clock_includes(&node->partition[p].clock, &message->clock_list[i]);
         if (!covers)
             behind[count++] = p;
-        if (p < node->ring->partitions && i < message->clock_count && gr_unverified(node, p) &&
-            GR_RULE(node, SCRUB_IN_ORDER))
-            node->partition[p].is_behind |=
-                !gr_clock_includes(&node->partition[p].clock, &message->clock_list[i]);
-        if (p < node->ring->partitions && i < message->clock_count && gr_holder_ready(node, p))
+        if (p >= node->ring->partitions || i >= message->clock_count || !gr_holder_has(node, p))
+            continue;
+        bool lacks =
+            !covers && !gr_clock_includes(&node->partition[p].clock, &message->clock_list[i]);
+        if (lacks && gr_unverified(node, p) && GR_RULE(node, SCRUB_IN_ORDER))
+            node->partition[p].is_behind = true;
+        if (lacks || gr_holder_ready(node, p))
             gr_board_here(node, p, peer, covers,
                 gr_clock_hash(&message->clock_list[i]) + node->partition[p].floor_hash);
         if (covers)

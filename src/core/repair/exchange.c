@@ -38,16 +38,16 @@
 //
 // What happens to one key is in offer.c.
 //
-// Source: §4.7. Owns: two clock copies, a page of either side. Bounds: a page of GR_RANGE_PAGE_KEYS
-// keys.
+// Source: §4.7. Owns: two clock copies, a page of either side. Bounds: those of flow.c.
 #include "core/repair/repair.h"
 
 #include <string.h>
 
 // Equal leaves between two that differ are read along with them if they hold about so many keys: a
-// run of its own costs both sides a question, an answer and a read. At most half a branch of them.
-enum { GAP_KEYS = 32, GAP_BRANCHES = 2 };
-enum { COPY_PAGE_KEYS = 512, BARE_PAGE_BYTES = 16 << 10 };
+// run of its own costs both sides a question, an answer and a read. A replica with few keys takes at
+// most half a branch of them, because its count says little about the peer's.
+enum { GAP_KEYS = 96, GAP_BRANCHES = 2 };
+enum { BARE_PAGE_BYTES = 32 << 10 };
 
 static void on_page(
     struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err);
@@ -286,7 +286,7 @@ static uint32_t gap_of(struct gr_node *node, struct gr_exchange *x)
     uint32_t leaves = gr_merkle_leaves(node->ring);
     int64_t keys = GR_MAX(node->partition[x->partition].count, 1);
     uint32_t most = x->copies ? leaves : leaves / GR_MERKLE_BRANCHES / GAP_BRANCHES;
-    return (uint32_t)GR_MIN((int64_t)GAP_KEYS * leaves / keys, (int64_t)most);
+    return (uint32_t)GR_MIN((int64_t)GAP_KEYS * leaves / keys, GR_MAX((int64_t)most, keys));
 }
 
 void gr_exchange_next_run(struct gr_node *node, struct gr_exchange *x)
@@ -517,7 +517,7 @@ static void compare_pages(struct gr_node *node, struct gr_exchange *x)
     bool more_there = !x->there.here && x->there.end < end;
     if (!x->here.here && x->here.end < end && x->range.page == NULL) {
         x->noted = x->watch.count;
-        gr_range_ask(node, &x->range, GR_RANGE_PAGE_KEYS);
+        gr_range_ask(node, &x->range, gr_repair_page_keys(node));
     }
     if (!more_there || x->asked)
         return;
@@ -529,7 +529,7 @@ static void compare_pages(struct gr_node *node, struct gr_exchange *x)
         .type = GR_MSG_RANGE,
         .cursor = x->there.end,
         .cursor_end = end,
-        .limit = x->copies ? COPY_PAGE_KEYS : GR_RANGE_PAGE_KEYS,
+        .limit = gr_repair_page_keys(node),
         .whole = x->copies,
     };
     (void)gr_exchange_tell(node, x, &range);

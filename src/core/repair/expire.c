@@ -27,7 +27,7 @@
 #include "core/repair/repair.h"
 
 // The id of a batch is a multiple of this, so the id of a STATE names both the batch and the key.
-enum { IDS = 2 * GR_MATCH_KEYS_MAX };
+enum { IDS = GR_MATCH_KEYS_MAX + 1 };
 enum { NO_FINGERPRINT = 2 }; // every real one is odd
 
 struct item {
@@ -283,10 +283,10 @@ void gr_expire_start(struct gr_node *node, const struct gr_entry *row, uint32_t 
 {
     static const struct gr_keyop_to to_batch = {.stored = on_checked};
     gr_assert(count > 0 && count <= GR_MATCH_KEYS_MAX);
-    node->ids |= IDS - 1;
+    node->ids += IDS - 1 - node->ids % IDS;
     struct batch *batch = gr_call_new(
         node, GR_CALL_EXPIRE, sizeof *batch, &(struct gr_asker){0}, node->config.write_timeout);
-    node->ids |= IDS - 1;
+    node->ids += IDS - 1;
     gr_assert(batch->call.id % IDS == 0);
     batch->partition = gr_ring_partition(node->ring, row->key.slot);
     batch->item = gr_arena_take_zero(&batch->call.arena, count * sizeof *batch->item);

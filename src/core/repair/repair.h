@@ -422,6 +422,12 @@ static inline struct gr_exchange *gr_exchange_of(const struct gr_node *node, uin
     return node->repair->partition[partition].own;
 }
 
+// The records in a page of a scrub or an exchange.
+static inline uint32_t gr_repair_page_keys(const struct gr_node *node)
+{
+    return GR_MAX(node->config.index_page_rows / 4, GR_RANGE_PAGE_KEYS);
+}
+
 static inline bool gr_node_has_parallel_exchanges(const struct gr_node *node)
 {
     return node->config.spoken >= GR_SPOKEN_PARALLEL_EXCHANGES;

@@ -103,7 +103,7 @@ static void ask(struct gr_node *node)
     if (!node->scrub_urgent && !gr_work_begin(node, work_of(node), &scrub->timer))
         return;
     scrub->asked = node->now;
-    gr_range_ask(node, &scrub->range, GR_MAX(node->config.index_page_rows / 4, GR_RANGE_PAGE_KEYS));
+    gr_range_ask(node, &scrub->range, gr_repair_page_keys(node));
 }
 
 void gr_scrub_timer(struct gr_node *node)
