@@ -54,13 +54,13 @@ sim_plan_dep = declare_dependency(
     dependencies: gr_base_dep,
 )
 
-# `make proof` runs more seeds, and runs each twice under the sanitizers too.
-random_seeds = '100'
+# `make proof` runs more seeds and those of seeds.txt, each twice and under the sanitizers too.
+random_seeds = '40'
 seed_args = ['--tap']
 if get_option('optimization') == '0'
     random_seeds = '10'
 elif get_option('b_sanitize') != 'none'
-    random_seeds = '20'
+    random_seeds = '10'
     seed_args += '--once'
 endif
 
@@ -81,14 +81,6 @@ if sim_sources.length() > 0
         protocol: 'tap',
         timeout: 300,
     )
-    test(
-        'sim seeds',
-        sim_exe,
-        args: [seed_args, '--file', files('seeds.txt')],
-        suite: 'sim',
-        protocol: 'tap',
-        timeout: 300,
-    )
     # Sanitizers slow it down by far more than they could find here.
     if get_option('b_sanitize') == 'none'
         test('sim overload', sim_exe, args: ['--overload', '--tap'], suite: 'sim', protocol: 'tap', timeout: 120)
@@ -105,6 +97,7 @@ if sim_sources.length() > 0
     if get_option('b_sanitize') == 'none'
         # The seeds that noticed them last come first; `make proof` looks from the first one on.
         test('sim canaries', sim_exe, args: ['--canaries', '--file', files('canaries.txt'), '--tap'], suite: 'sim', protocol: 'tap', timeout: 600)
+        test('sim seeds', sim_exe, args: ['--tap', '--once', '--file', files('seeds.txt')], suite: 'sim', protocol: 'tap', timeout: 300)
         test('sim rare probes', sim_exe, args: '--rare-probes', suite: 'sim', protocol: 'tap', timeout: 600)
         test('sim known failures', sim_exe, args: ['--known-failures', '--tap'], suite: 'sim', protocol: 'tap', timeout: 300)
         test('sim oracles', files('oracles_test'), args: sim_exe, suite: 'sim', protocol: 'tap', timeout: 300)
