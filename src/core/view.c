@@ -200,6 +200,29 @@ struct gr_transfer_view gr_node_transfers(const struct gr_node *node)
     return view;
 }
 
+struct gr_backlog_sample gr_repair_look_backlogs(const struct gr_node *node, struct gr_instant now)
+{
+    enum { NORMAL_LAG_S = 180 }; // the expiry index has one row per key and minute
+    struct gr_transfer_view transfers = gr_node_transfers(node);
+    int64_t lag_s = gr_expire_scan_lag(node).ns / gr_span_ms(1000).ns;
+    struct gr_backlog_sample sample = {
+        .at = now, .hints_delivered = node->stats.hints_delivered, .expired = node->stats.expired};
+    uint64_t *left = sample.left;
+    left[GR_BACKLOG_FIRST_SCRUB] = node->stats.unread;
+    left[GR_BACKLOG_BEHIND] = node->board->behind;
+    left[GR_BACKLOG_INCOMING] = transfers.wanted;
+    left[GR_BACKLOG_OUTGOING] = transfers.leaving;
+    left[GR_BACKLOG_EXPIRY] = (uint64_t)GR_MAX(lag_s - NORMAL_LAG_S, 0);
+    left[GR_BACKLOG_PURGE] = node->stats.uncleared;
+    for (uint32_t i = 0; i < node->owed_count; i++)
+        left[GR_BACKLOG_HINTS] += node->owed[i]->count;
+    for (uint32_t p = 0; p < node->ring->partitions; p++) {
+        left[GR_BACKLOG_CONTEXTS] += node->partition[p].strippable || gr_leftover_strips(node, p);
+        left[GR_BACKLOG_DROP] += node->partition[p].dropping;
+    }
+    return sample;
+}
+
 struct gr_horizon_view gr_node_horizon(const struct gr_node *node)
 {
     struct gr_horizon_view view = gr_horizon_see(node);

@@ -367,6 +367,8 @@ struct gr_plan {
 };
 
 const struct gr_cluster_view *gr_plan_look(struct gr_server *server);
+// Adds the keys, bytes and seconds to a view that has a next ring, unless this node holds nothing.
+void gr_plan_estimate(struct gr_server *server, struct gr_cluster_view *view);
 const char *gr_plan_ask(struct gr_server *server, const struct gr_stage_ask *ask, char *why);
 // The node goes by another layout from now on: was the plan of the old one lost?
 void gr_plan_replaced(

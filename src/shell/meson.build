@@ -22,6 +22,7 @@ gr_shell_sources = files(
     'lua/script_state.c',
     'membership/agreed.c',
     'membership/called.c',
+    'membership/estimate.c',
     'membership/facts.c',
     'membership/plan.c',
     'membership/roster.c',
