@@ -1,6 +1,7 @@
 """Repair between the releases, and `background_bandwidth` before and after the switchover."""
 from __future__ import annotations
 
+import json
 import os
 import re
 import time
@@ -63,6 +64,17 @@ def check_progress(cases: Cases, cluster: Cluster) -> None:
                  f"`gramme {command}` shows what is left, the rate and the time remaining", done)
 
 
+def check_plan(cases: Cases, cluster: Cluster, limit: int) -> None:
+    at = ("--at", cluster.at(1))
+    gramme("cluster", "set", "n", "1", *at).check_returncode()
+    gramme("cluster", "commit", *at).check_returncode()
+    settle(cluster)
+    error = set_limit(cluster, 1, f"{limit}b")
+    plan = json.loads(gramme("cluster", "set", "n", "2", "-o", "json", *at).stdout)
+    cases.ok(10 < plan["bytes"] / limit <= plan["seconds"] <= plan["seconds-busy"],
+             "the estimate of a plan respects the limit", (error, plan))
+
+
 def check_limit(cases: Cases, cluster: Cluster) -> None:
     limit = 128 << 10
     cases.eventually(lambda: set_limit(cluster, 1, "128kb") == "", "background_bandwidth is set after the switchover")
@@ -88,3 +100,4 @@ def check_repair(cases: Cases, old: str, options: list[str]) -> None:
         check_direction(cases, cluster, 2, 1, "from the release to the current binary")
         cluster.replace(2, GRAMME)
         check_limit(cases, cluster)
+        check_plan(cases, cluster, 64 << 10)
