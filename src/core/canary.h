@@ -224,6 +224,7 @@
     X(POP_SPLIT, "pop-split", "each step of a single pop is a write of its own")                   \
     X(STEP_LIMITED, "step-limited", "a size limit applies to each step of a transaction")          \
     X(RESULT_UNLIMITED, "result-unlimited", "no size limit applies to a transaction")              \
+    X(SET_HIDDEN, "set-hidden", "a plain SET stays hidden behind a paged collection")              \
     X(MARKER_LOST, "marker-lost", "a TTL update removes the marker of a restore")                  \
     X(REMOVAL_UNREPEATED, "removal-unrepeated", "a removal that finds nothing never writes")       \
     X(VALUES_UNCOUNTED, "values-uncounted", "a read loads values without reserving memory")        \
