@@ -439,6 +439,37 @@ static void limits_the_result(void)
     trio_expect(C, "LINDEX l 0", "new");
 }
 
+// The same push exceeds both one write and the limit of a list.
+static void queue_too_long_a_list(void)
+{
+    static const char value[1 << 20];
+    struct gr_bytes word[] = {
+        gr_bytes_text("RPUSH"), gr_bytes_text("l"), gr_bytes(value, sizeof value)};
+    trio_expect(A, "MULTI", "OK");
+    queue(A, "DEL source");
+    for (size_t i = 0; i <= GR_WRITE_BYTES / sizeof value; i++)
+        trio_check(trio_ask_raw(A, word, GR_COUNT(word)).data[0] == '+', "a push is queued");
+}
+
+// transaction_limits-4.
+static void commits_nothing_before_an_excess(void)
+{
+    trio_expect(A, "SET source item", "OK");
+    queue_too_long_a_list();
+    trio_expect(A, "EXEC", "-ERR");
+    trio_expect(B, "EXISTS l", "0");
+    trio_expect(B, "GET source", "item");
+}
+
+static void trims_an_excess(void)
+{
+    queue_too_long_a_list();
+    queue(A, "LTRIM l 1 -1");
+    queue(A, "LTRIM l 0 1");
+    trio_check(trio_ask(A, "EXEC")[0] == '[', "the block succeeds");
+    trio_expect(B, "LLEN l", "2");
+}
+
 // ---- wide writes -----------------------------------------------------------------------------
 
 static void begin_wide_write(void)
@@ -589,6 +620,9 @@ int main(void)
         {"a revived key", spares_a_revived_key, 1, {GR_CANARY_EXPIRY_UNWATCHED}},
         {"a size limit", limits_the_result, 2,
             {GR_CANARY_STEP_LIMITED, GR_CANARY_RESULT_UNLIMITED}},
+        {"a size limit beyond one write", commits_nothing_before_an_excess, 2,
+            {GR_CANARY_EXCESS_COMMITS}},
+        {"an excess is trimmed", trims_an_excess, 2, {0}},
         {"a wide write", shows_a_wide_write_at_once, 1,
             {GR_CANARY_PENDING_VISIBLE, GR_CANARY_WRITE_SPLIT}},
         {"a restart during a wide write", finishes_a_wide_write_after_a_restart, 1,

@@ -306,7 +306,8 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
     if (clears(&decision) && check_clear(node, tx, key, &decision) == WAITS)
         return WAITS;
     if (key->in_dirty.in && decision.result.written && key->exceptions == NULL &&
-        !gr_transaction_fits_draft(node, &key->copy, &decision.delta)) { // transaction_limits-1
+        !gr_transaction_fits_draft(node, &key->copy, &decision.delta) &&
+        !gr_transaction_defers_write(node, key, &decision)) { // transaction_limits-1
         gr_probe(&node->probes, GR_PROBE_WRITE_FULL);
         tx->wanted =
             GR_MAX(tx->wanted, GR_RULE(node, SIZE_UNLOCKS) ? GR_ROUND_KEEP : GR_ROUND_RELEASE);

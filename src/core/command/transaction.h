@@ -180,6 +180,9 @@ size_t gr_transaction_weigh(const struct gr_working *copy);
 void gr_transaction_limit_memory(struct gr_node *node, struct gr_transaction *tx);
 // transaction_limits-3. Before the decision's change is applied.
 void gr_transaction_note_excess(struct gr_used_key *key, const struct gr_decision *decision);
+// transaction_limits-4. The decision's change is added to the draft even if it does not fit.
+bool gr_transaction_defers_write(
+    const struct gr_node *node, const struct gr_used_key *key, const struct gr_decision *decision);
 // transaction_limits-3. The error of a changed key that exceeds its size limit, or GR_OK.
 GR_MUST_USE enum gr_err gr_transaction_check_sizes(
     struct gr_node *node, const struct gr_transaction *tx);

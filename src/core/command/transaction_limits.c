@@ -8,6 +8,9 @@
 //       copies are dropped. Locks are released only if the locked keys alone take half of memory_max.
 //   transaction_limits-3  A step may exceed the size limit of a collection. The limit applies to what is
 //       about to be committed. If that exceeds it, and is larger than before, the transaction fails.
+//   transaction_limits-4  After the switchover, transaction_limits-1 does not apply to a step that exceeds
+//       that limit, or finds it exceeded. The transaction may yet fail, and must then have written nothing.
+//       If it trims the key instead, only transaction_limits-2 bounds that write.
 //
 // Owns: nothing.
 #include "core/command/transaction.h"
@@ -97,18 +100,28 @@ void gr_transaction_note_excess(struct gr_used_key *key, const struct gr_decisio
     key->excess.bytes = before->count == 0 ? 0 : key->copy.census.bytes;
 }
 
+static enum gr_err check_size(const struct gr_node *node, const struct gr_used_key *key)
+{
+    const struct gr_excess *excess = &key->excess;
+    const struct gr_census *result = &key->copy.census;
+    if (excess->type == GR_TYPE_NONE || result->count[excess->type] == 0)
+        return GR_OK;
+    uint64_t count = (uint64_t)result->count[excess->type] + excess->ahead;
+    return gr_collection_fits(excess->type, count > excess->count ? count : 0,
+        result->bytes > excess->bytes ? result->bytes : 0, gr_node_has_large_keys(node));
+}
+
+bool gr_transaction_defers_write(
+    const struct gr_node *node, const struct gr_used_key *key, const struct gr_decision *decision)
+{
+    return gr_node_has_large_keys(node) && GR_RULE(node, EXCESS_COMMITS) &&
+           (decision->excess != GR_OK || check_size(node, key) != GR_OK);
+}
+
 enum gr_err gr_transaction_check_sizes(struct gr_node *node, const struct gr_transaction *tx)
 {
     enum gr_err err = GR_OK;
-    for (struct gr_list_node *at = tx->dirty.first; at != NULL && err == GR_OK; at = at->after) {
-        const struct gr_used_key *key = GR_CONTAINER(at, struct gr_used_key, in_dirty);
-        const struct gr_excess *excess = &key->excess;
-        const struct gr_census *result = &key->copy.census;
-        if (excess->type == GR_TYPE_NONE || result->count[excess->type] == 0)
-            continue;
-        uint64_t count = (uint64_t)result->count[excess->type] + excess->ahead;
-        err = gr_collection_fits(excess->type, count > excess->count ? count : 0,
-            result->bytes > excess->bytes ? result->bytes : 0, gr_node_has_large_keys(node));
-    }
+    for (struct gr_list_node *at = tx->dirty.first; at != NULL && err == GR_OK; at = at->after)
+        err = check_size(node, GR_CONTAINER(at, struct gr_used_key, in_dirty));
     return GR_RULE(node, RESULT_UNLIMITED) ? err : GR_OK;
 }
