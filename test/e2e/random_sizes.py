@@ -63,6 +63,9 @@ class Walk:
                      ("LINDEX", key, rank), ("LPUSH", key, *some)]}
         if between(0, 5) == 0:
             return self.add(between(1, 4))
+        if size > 20 and between(0, 5) == 0:  # no block empties such a key, so the reply is WRONGTYPE
+            other = self.chance.choice([kind for kind in commands if kind != self.kind])
+            return self.chance.choice([*commands[other], (COUNT[other], key), listing(other, key)])
         return self.chance.choice([*commands[self.kind], (COUNT[self.kind], key)])
 
     def race(self) -> None:

@@ -421,6 +421,22 @@ static void spares_a_revived_key(void)
     trio_everywhere("ZRANGE z 0 -1", "[late next]");
 }
 
+// working-7. With few changed names, and with many (working-5).
+static void counts_after_a_wrong_type(void)
+{
+    static const char *const wrong[] = {
+        "LINDEX z 0", "LPOP z", "RPUSH z a", "SPOP z", "SCARD z", "HGETALL z", "HGET z a"};
+    fill();
+    for (size_t i = 0; i < 2 * GR_COUNT(wrong); i++) {
+        trio_expect(B, "MULTI", "OK");
+        queue(B, i % 2 == 0 ? "ZADD z 1 m1" : "ZADD z 1 m1 2 m2 3 m3");
+        queue(B, wrong[i / 2]);
+        queue(B, "ZCARD z");
+        queue(B, "ZREMRANGEBYRANK z 0 -41");
+        trio_expect(B, "EXEC", "[0 -WRONGTYPE 40 0]");
+    }
+}
+
 // transaction_limits-3. The limit is that of release 0.3.0, which needs fewer elements.
 static void limits_the_result(void)
 {
@@ -618,6 +634,7 @@ int main(void)
             {GR_CANARY_SIZE_UNLOCKS}},
         {"a repair during a block", notices_a_repair, 1, {GR_CANARY_CHANGE_UNNOTICED}},
         {"a revived key", spares_a_revived_key, 1, {GR_CANARY_EXPIRY_UNWATCHED}},
+        {"a command of another type", counts_after_a_wrong_type, 2, {GR_CANARY_WRONG_TYPE_LOADS}},
         {"a size limit", limits_the_result, 2,
             {GR_CANARY_STEP_LIMITED, GR_CANARY_RESULT_UNLIMITED}},
         {"a size limit beyond one write", commits_nothing_before_an_excess, 2,

@@ -13,6 +13,8 @@
 //       changed (section-1). If those are many, the state keeps them instead, and the section is loaded
 //       from its beginning.
 //   working-6  A push needs no element once the totals are exact. They include the first and the last rank.
+//   working-7  A scope has names of one type, and the totals are wrong unless the changed names are loaded.
+//       A command for another type than that of a changed key therefore loads no elements of its own.
 //
 // Owns: the copy's arena, which is rebuilt when it has doubled.
 #include <string.h>
@@ -96,6 +98,31 @@ static bool tells(struct gr_arena *scratch, const struct gr_record *record, stru
         return true;
     struct gr_value value = gr_value_of(scratch, record, now);
     return gr_value_tells(record, &value);
+}
+
+// The type of the key, from its totals.
+static uint8_t shown_type(
+    const struct gr_working *copy, struct gr_arena *scratch, struct gr_wall now)
+{
+    struct gr_record head = part_of(copy, scratch, &(struct gr_scope){0});
+    return (uint8_t)gr_value_of(scratch, &head, now).type;
+}
+
+// working-7. What the request needs of a key whose elements the draft has changed.
+static struct gr_scope scope_of_changed(struct gr_node *node, const struct gr_working *copy,
+    const struct gr_request *request, struct gr_wall now)
+{
+    struct gr_scope needed = gr_request_scope(request);
+    if (!gr_type_is_collection(needed.type) || request->verb == GR_VERB_RESTORE ||
+        !GR_RULE(node, WRONG_TYPE_LOADS))
+        return needed;
+    const struct gr_folder *changed = copy->draft.record.folder;
+    uint8_t type = shown_type(copy, &node->scratch, now);
+    if (type == GR_TYPE_NONE && needed.count == 0) // the draft may have removed every element
+        type = (uint8_t)changed->element[changed->count - 1].type;
+    if (type == needed.type || !gr_type_is_collection(type))
+        return needed;
+    return (struct gr_scope){.type = type, .all = needed.all};
 }
 
 // working-5. What must be loaded for a request that the part in the copy cannot be extended for.
@@ -188,6 +215,9 @@ bool gr_working_view(struct gr_node *node, struct gr_working *copy,
 {
     struct gr_arena *scratch = &node->scratch;
     struct gr_scope needed = *ret_scope = gr_request_scope(request);
+    if ((gr_record_is_part(&copy->state.record) || copy->is_outdated) &&
+        gr_record_elements(&copy->draft.record) > 0)
+        needed = *ret_scope = scope_of_changed(node, copy, request, now);
     copy->extends = false;
     copy->skips_values = gr_decide_skips_values(node, request);
     if (copy->is_outdated) {
@@ -198,7 +228,7 @@ bool gr_working_view(struct gr_node *node, struct gr_working *copy,
         return false;
     *ret = copy->state.record;
     bool pushes = request->op == GR_OP_UPDATE && request->verb == GR_VERB_INSERT &&
-                  needed.type == GR_TYPE_LIST;
+                  needed.type == GR_TYPE_LIST && needed.section != NULL;
     if (pushes && (copy->counted || !gr_record_is_part(ret)) && ret->folder != NULL) { // working-6
         struct gr_record part = part_of(copy, scratch, &(struct gr_scope){0});
         if (gr_record_is_part(&part) && tells(scratch, &part, now)) {
