@@ -539,6 +539,19 @@ static void discards_a_torn_write(void)
     trio_expect(C, "ZCARD z", "80");
 }
 
+// transaction_limits-1. The destination's clear, elements and TTL are one write.
+static void moves_with_one_write(void)
+{
+    fill();
+    trio_expect(A, "EXPIRE z 1000", "1");
+    trio_expect(A, "SADD target a b c d e f", "6");
+    uint64_t puts = gr_node_stats(trio_node(A)).puts;
+    trio_expect(B, "RENAME z target", "OK");
+    trio_check(gr_node_stats(trio_node(A)).puts == puts + 2, "each key is written once");
+    trio_expect(C, "ZCARD target", "40");
+    trio_check(atoi(trio_ask(C, "TTL target")) > 900, "the TTL has moved");
+}
+
 // large_read-1, large_read-2, decide-6.
 static void counts_values_before_it_loads_them(void)
 {
@@ -628,7 +641,8 @@ int main(void)
         {"an outstanding dot", spares_an_outstanding_write, 2, {GR_CANARY_OUTSTANDING_DOT}},
         {"a SET at an owner that is behind", overwrites_at_an_owner_that_is_behind, 2,
             {GR_CANARY_SET_HIDDEN}},
-        {"a pop in several steps", pops_with_one_write, 2, {GR_CANARY_POP_SPLIT}},
+        {"a pop in several steps", pops_with_one_write, 2,
+            {GR_CANARY_POP_SPLIT, GR_CANARY_LIST_UNPAGED}},
         {"a scan keeps the lock", keeps_its_lock_for_a_scan, 1, {GR_CANARY_CLEAR_UNLOCKS}},
         {"several writes keep the locks", keeps_its_locks_beyond_one_write, 1,
             {GR_CANARY_SIZE_UNLOCKS}},
@@ -645,6 +659,7 @@ int main(void)
         {"a restart during a wide write", finishes_a_wide_write_after_a_restart, 1,
             {GR_CANARY_PENDING_VOLATILE}},
         {"a restart before its last row", discards_a_torn_write, 1, {0}},
+        {"a move", moves_with_one_write, 2, {GR_CANARY_WRITE_SPLIT}},
         {"large fields", counts_values_before_it_loads_them, 2, {GR_CANARY_VALUES_UNCOUNTED}},
         {"ranks", ranks_match_a_model, 2, {GR_CANARY_RANKS_UNADJUSTED, GR_CANARY_RANKS_UNUSED}},
     };

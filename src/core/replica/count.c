@@ -52,7 +52,8 @@ enum gr_err gr_count_has_room(const struct gr_node *node, const struct gr_record
 {
     uint64_t had = value->type == GR_TYPE_NONE || bytes <= 0 ? 0 : gr_folder_census(seen).bytes;
     return gr_collection_fits(type, elements > 0 ? value->count + elements : 0,
-        bytes > 0 ? had + (uint64_t)bytes : 0, gr_node_has_large_keys(node));
+        bytes > 0 ? had + (uint64_t)bytes : 0,
+        gr_node_has_large_keys(node) && GR_RULE(node, LIST_UNPAGED));
 }
 
 // The number that an increment finds: 0 if it is not there.
