@@ -30,7 +30,8 @@
 //   transfer-6  The flag is set only after a holder has reported under this node's ring (holder-7).
 //       That holder no longer answers polls under an earlier ring, so an owner that does not know of
 //       the new holder stops measuring its lag (lag-3).
-//   transfer-7  Partitions that have one copy left are transferred first.
+//   transfer-7  Partitions that have one copy left are transferred first. So are those that one source
+//       has given, because they vote only after the last source. A failed attempt ends that priority.
 //
 //   owner, not held -> exchange with its source -clocks joined-> (transfer-3) -> held -> announced
 //                        ^-- failed: retry after AGAIN_MS --'
@@ -100,9 +101,18 @@ static void hold(struct gr_node *node, uint32_t partition)
     gr_assert(gr_holder_shows(node, partition)); // holder-1
 }
 
+// transfer-7.
+static bool goes_first(const struct gr_node *node, uint32_t partition)
+{
+    const struct gr_partition *p = &node->partition[partition];
+    return p->tried_at.ns == 0 &&
+           (p->given_count > 0 || (node->handover->transfer.has_critical &&
+                                      gr_flow_work(node, partition) == GR_WORK_CRITICAL));
+}
+
 // The next exchange that can begin now.
 static bool find_next(
-    struct gr_node *node, bool only_critical, uint16_t *ret_peer, uint32_t *ret_partition)
+    struct gr_node *node, bool only_first, uint16_t *ret_peer, uint32_t *ret_partition)
 {
     const struct gr_transfer *transfer = &node->handover->transfer;
     uint32_t partitions = node->ring->partitions;
@@ -114,8 +124,7 @@ static bool find_next(
         gr_assert(p->tried_at.ns <= node->now.ns);
         struct gr_instant again = gr_instant_after(p->tried_at, gr_span_ms(AGAIN_MS));
         if (!gr_source_is_wanted(node, at) || !gr_holder_ready(node, at) ||
-            gr_exchange_of(node, at) != NULL ||
-            (only_critical && gr_flow_work(node, at) != GR_WORK_CRITICAL) ||
+            gr_exchange_of(node, at) != NULL || (only_first && !goes_first(node, at)) ||
             (p->tried_at.ns != 0 && !gr_instant_reached(node->now, again)))
             continue;
         int source = gr_source_next(node, at, -1);
@@ -133,12 +142,13 @@ static bool find_next(
 
 bool gr_transfer_next(struct gr_node *node, uint16_t *ret_peer, uint32_t *ret_partition)
 {
-    const struct gr_transfer *transfer = &node->handover->transfer;
-    bool is_critical =
-        transfer->has_critical && find_next(node, true, ret_peer, ret_partition); // transfer-7
-    if (!is_critical && !(transfer->waits && find_next(node, false, ret_peer, ret_partition)))
+    if (!node->handover->transfer.waits)
         return false;
-    node->handover->transfer.at = *ret_partition;
+    if (!find_next(node, true, ret_peer, ret_partition)) {
+        if (!find_next(node, false, ret_peer, ret_partition))
+            return false;
+        node->handover->transfer.at = *ret_partition;
+    }
     node->partition[*ret_partition].tried_at = node->now;
     return true;
 }
