@@ -57,6 +57,9 @@ static void on_page(struct gr_node *node, const struct gr_page *page, const stru
     if (scan->page.count == 0 && event->status == GR_OK) // the first page
         scan->oldest.ms =
             count > 0 ? event->entry[0].due.ms : GR_MAX(scan->oldest.ms, scan->until.ms);
+    else if (count > 0 && node->stats.expired != scan->expired) // a long pass is making progress
+        scan->oldest = event->entry[0].due;
+    scan->expired = node->stats.expired;
     scan->is_reading = false;
     scan->has_more = count >= node->config.index_page_rows;
     scan->next = 0;

@@ -324,7 +324,8 @@ struct gr_expire_scan {
     uint32_t next;         // entry of the page
     uint32_t in_flight;    // rows in the batches of expire.c
     struct gr_wall until;  // where this pass ends
-    struct gr_wall oldest; // no earlier row was there when this pass began; 0: unknown
+    struct gr_wall oldest; // of the rows that are left, as far as is known; 0: unknown
+    uint64_t expired;      // stats.expired at the previous page
     bool is_open, is_reading, has_more;
 };
 
