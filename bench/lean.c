@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <valgrind/callgrind.h>
 
 #include "bench/lean_workloads.h"
 #include "redis/redis.h"
@@ -410,6 +411,7 @@ int main(int argc, char **argv)
             lean_command(&input[i], workload->command, random_key(), random_key);
     }
     bytes_sent = bytes_written = 0;
+    CALLGRIND_START_INSTRUMENTATION; // the setup runs much faster without it
     measured(workload, input, count);
     printf("%u operations, %zu bytes sent, %zu written\n", (unsigned)OPERATIONS, bytes_sent,
         bytes_written);
