@@ -73,10 +73,6 @@ void gr_asker_tell(
     gr_assert((result->err == GR_OK) == (result->outcome == GR_DONE));
     switch (asker->kind) {
     case GR_ASKER_CLIENT:
-        if (asker->has_written && result->outcome == GR_REJECTED) { // reset-4
-            result->outcome = GR_INDETERMINATE;
-            result->err = GR_ERR_PARTIAL_DELETE;
-        }
         result->ticket = asker->ticket;
         result->op = asker->op;
         result->limit = result->err == GR_ERR_LIMIT_VALUE      ? node->config.value_max

@@ -32,9 +32,8 @@ struct gr_asker {
     uint64_t group;       // the call that has combined increments into this command, or 0
     uint16_t peer;        // if `remote`: the node where the client is
     bool remote;
-    bool has_written; // CLIENT: an earlier call has written for this request (reset-4)
-    bool timed;       // CLIENT, HERE: by a timeout that the client set
-    bool stamps;      // CLIENT: its result stamps the key (stamps-1)
+    bool timed;  // CLIENT, HERE: by a timeout that the client set
+    bool stamps; // CLIENT: its result stamps the key (stamps-1)
 };
 
 // Who is told of a client's request that is being stepped.

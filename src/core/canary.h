@@ -224,7 +224,6 @@
     X(POP_SPLIT, "pop-split", "each step of a single pop is a write of its own")                   \
     X(STEP_LIMITED, "step-limited", "a size limit applies to each step of a transaction")          \
     X(RESULT_UNLIMITED, "result-unlimited", "no size limit applies to a transaction")              \
-    X(SET_HIDDEN, "set-hidden", "a plain SET stays hidden behind a paged collection")              \
     X(EXCESS_COMMITS, "excess-commits", "a full write is committed at a size limit")               \
     X(WRONG_TYPE_LOADS, "wrong-type-loads", "a command of another type reloads a changed key")     \
     X(LIST_UNPAGED, "list-unpaged", "a list is limited to one batch after the switchover")         \

@@ -16,8 +16,6 @@ static void on_put_answer(
 {
     if (message->type == GR_MSG_ACK)
         gr_sloppy_on_ack(node, (struct gr_put *)call, peer, message);
-    else if (message->status == GR_ERR_PAGED)
-        gr_reset_on_hidden(node, (struct gr_put *)call);
     else
         gr_reset_on_report(node, (struct gr_put *)call, &message->record);
 }

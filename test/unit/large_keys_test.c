@@ -282,33 +282,6 @@ static void spares_an_outstanding_write(void)
     trio_expect(A, "ZCARD z", "0");
 }
 
-// That node has missed all of z, and reaches only B.
-static void fill_without(int node, int members)
-{
-    use_tiny_sizes(GR_WRITE_ELEMENTS);
-    trio_cut(node);
-    for (int i = 0; i < members; i++)
-        trio_check(trio_ask(B, "ZADD z %d m%d", i, i)[0] == '1', "a member is added");
-    trio_cut(A + C - node);
-    trio_link(node, B, true);
-}
-
-// reset-4. A also coordinates the command, and C does not.
-static void overwrites_at_an_owner_that_is_behind(void)
-{
-    for (int round = 0; round < 4; round++) {
-        int node = round % 2 == 0 ? A : C;
-        fill_without(node, round < 2 ? MEMBERS : BATCH + 1); // write-4: the SET pages the latter
-        trio_expect(node, "SET z text EX 100000", "OK");
-        trio_expect(B, "GET z", "text");
-        trio_mend();
-        trio_everywhere("GET z", "text");
-        trio_check(atoi(trio_ask(B, "TTL z")) > 0, "the value has its TTL");
-        trio_check(trio_stored(B, "z").count == 1, "the value is stored once");
-        trio_expect(B, "DEL z", "1");
-    }
-}
-
 static void push_one_batch(void)
 {
     static struct gr_bytes word[2 + GR_BATCH_ELEMENTS];
@@ -639,8 +612,6 @@ int main(void)
         {"a key of release 0.3.0", learns_the_bound_of_an_old_key, 1, {GR_CANARY_BOUND_UNKNOWN}},
         {"too many exceptions", removes_many_exceptions_in_steps, 1, {0}},
         {"an outstanding dot", spares_an_outstanding_write, 2, {GR_CANARY_OUTSTANDING_DOT}},
-        {"a SET at an owner that is behind", overwrites_at_an_owner_that_is_behind, 2,
-            {GR_CANARY_SET_HIDDEN}},
         {"a pop in several steps", pops_with_one_write, 2,
             {GR_CANARY_POP_SPLIT, GR_CANARY_LIST_UNPAGED}},
         {"a scan keeps the lock", keeps_its_lock_for_a_scan, 1, {GR_CANARY_CLEAR_UNLOCKS}},

@@ -109,24 +109,10 @@ static bool on_drawn(struct gr_node *node, struct gr_keyop *op, const struct gr_
     return adds;
 }
 
-bool gr_replica_hides_value(
-    const struct gr_node *node, const struct gr_keyop *op, const struct gr_record *merged)
-{
-    if (op->kind != GR_KEYOP_DELTA || merged->folder == NULL ||
-        gr_record_find(merged, &op->dot) == NULL || !gr_node_has_large_keys(node))
-        return false;
-    if (gr_record_is_part(merged))
-        return gr_record_is_paged(merged);
-    return gr_write_layout(node, &GR_RECORD_NOTHING, merged) == GR_ROWS_PAGED; // write-4
-}
-
-// reset-1, reset-4. The report is sent before the acknowledgement.
+// reset-1. The report is sent before the acknowledgement.
 static void on_written(
     struct gr_node *node, const struct gr_keyop *op, const struct gr_record *merged)
 {
-    if (merged->folder != NULL && gr_replica_hides_value(node, op, merged))
-        show(node, op->peer, op->peer_call, &op->key, false, false, &GR_SCOPE_ALL, GR_ERR_PAGED,
-            &GR_RECORD_NOTHING, NULL);
     if (op->kind != GR_KEYOP_DELTA || merged->count < 2)
         return;
     const struct gr_sibling *value = gr_record_find(merged, &op->dot);

@@ -402,9 +402,6 @@ void gr_replica_on_match(struct gr_node *node, uint16_t peer, const struct gr_me
 // A write that this node sends itself: `to` is told with `call`. Not GR_OK: it certainly is not taken.
 GR_MUST_USE enum gr_err gr_replica_take(struct gr_node *node, const struct gr_message *delta,
     const struct gr_keyop_to *to, uint64_t call);
-// reset-4. The operation has stored a string, and the key is still a paged collection.
-bool gr_replica_hides_value(
-    const struct gr_node *node, const struct gr_keyop *op, const struct gr_record *merged);
 // A get found that `member` (-1: one that is not known here) shows what this replica says is gone:
 // if that is so, it is told.
 void gr_replica_look_again(struct gr_node *node, const struct gr_key *key, int member);

@@ -142,7 +142,6 @@ struct gr_put {
     bool adopted;              // its dot is assigned here or not at all (gr_put_adopt)
     bool blocked;              // WAITING: this node was asked for the dot, and the key is locked
     bool watches;              // WAITING: `target` is watched (reach.c)
-    bool is_hidden;            // SENT: a paged collection hides the value (reset-4)
     uint32_t resets;           // SENT: second writes that the reply waits for (reset-2)
     struct gr_pending pending; // while its own copy is written and it is not answered
     struct gr_quorum quorum;
@@ -194,19 +193,12 @@ struct gr_scope gr_compose_scope(const struct gr_node *node, struct gr_arena *ar
     const struct gr_put *put, const struct gr_draw *draw);
 // What is sent to every owner, in node->scratch. Assigns the dots of new shares.
 struct gr_record gr_compose(struct gr_node *node, struct gr_put *put, const struct gr_drawn *drawn);
-// put-4. Sends the empty write for that dot. If it is lost there is a gap (dots-1). `put` may be NULL.
-void gr_compose_send_unused(struct gr_node *node, const struct gr_put *put,
-    const struct gr_key *key, const struct gr_dot *dot);
 
 // ---- reset.c --------------------------------------------------------------------------------
 
 // A replica has stored the put's value, and reports shares that the put has not reset. The put may
 // be freed.
 void gr_reset_on_report(struct gr_node *node, struct gr_put *put, const struct gr_record *reported);
-// reset-4. A replica has stored the put's value behind a paged collection. Its acknowledgement follows.
-void gr_reset_on_hidden(struct gr_node *node, struct gr_put *put);
-// reset-4. Passes the client on to a command, and frees the put.
-void gr_reset_as_command(struct gr_node *node, struct gr_put *put);
 
 // ---- ownerless.c ----------------------------------------------------------------------------
 

@@ -168,9 +168,6 @@ void gr_put_count_votes(struct gr_node *node, struct gr_put *put)
             gr_asker_acked(node, &put->call.asker, put->acks_told, put->durable_told, settled);
         }
         release(node, put);
-    } else if (met && put->is_hidden) {
-        gr_reset_as_command(node, put);
-        return;
     } else if (met ? put->resets == 0 : gr_quorum_lost(quorum)) {
         answer(node, put, met ? GR_DONE : GR_INDETERMINATE, met ? GR_OK : GR_ERR_WRITE_QUORUM,
             quorum->yes, settled);
@@ -181,6 +178,34 @@ void gr_put_count_votes(struct gr_node *node, struct gr_put *put)
     }
     if (settled && put->answered)
         gr_call_free(node, &put->call);
+}
+
+// ---- the write ------------------------------------------------------------------------------
+
+// put-4. If it is lost there is a gap (dots-1).
+static void leave_unused(struct gr_node *node, const struct gr_put *put, const struct gr_key *key,
+    const struct gr_dot *dot)
+{
+    if (!GR_RULE(node, UNUSED_UNTOLD))
+        return;
+    gr_probe(&node->probes, GR_PROBE_DOT_UNUSED);
+    const uint16_t *owner = gr_ring_owners(node->ring, gr_ring_partition(node->ring, key->slot));
+    struct gr_message nothing = {.type = GR_MSG_DELTA,
+        .id = gr_node_id(node), // no call's: the acknowledgement is not waited for
+        .key = *key,
+        .dot = *dot,
+        .record = {.context = gr_context_make(&node->scratch, NULL, 0, dot, 1)}};
+    struct gr_sibling again = {.dot = *dot};
+    if (!GR_RULE(node, RENAMED) && put != NULL && put->delta.count > 0) {
+        again.value = put->delta.sibling[0].value;
+        again.has_metadata = put->delta.sibling[0].has_metadata;
+        again.origin = put->delta.sibling[0].origin;
+        nothing.record.sibling = &again;
+        nothing.record.count = 1;
+    }
+    for (uint8_t i = 0; i < node->ring->n; i++)
+        if (owner[i] != node->config.self)
+            (void)gr_node_send(node, owner[i], &nothing);
 }
 
 // ---- the dot: drawn here ---------------------------------------------------------------------
@@ -463,7 +488,7 @@ void gr_put_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_messag
     int position = put == NULL ? -1 : awaited(put, peer);
     if (position < 0) {
         if (message->status == GR_OK && message->shown.size == 0) // else it is counted there
-            gr_compose_send_unused(node, put, &message->key, &message->dot);
+            leave_unused(node, put, &message->key, &message->dot);
         return;
     }
     put->awaited &= (uint8_t) ~(1u << position);
@@ -569,8 +594,8 @@ void gr_put_timer(struct gr_node *node, struct gr_call *call)
         return;
     }
     bool asked = adds(put) && put->add != GR_ADD_TICKET &&
-                 (put->target != node->config.self || put->doubted);                 // put-7
-    if (put->state == GR_PUT_SENT && gr_quorum_met(&put->quorum) && !put->is_hidden) // reset-3
+                 (put->target != node->config.self || put->doubted); // put-7
+    if (put->state == GR_PUT_SENT && gr_quorum_met(&put->quorum))    // reset-3
         finish(node, put, GR_DONE, GR_OK, put->quorum.yes);
     else if (put->state == GR_PUT_SENT || asked)
         finish(node, put, GR_INDETERMINATE, GR_ERR_WRITE_QUORUM, put->quorum.yes);

@@ -1,4 +1,4 @@
-// Resets the increments, and clears the paged collection, that a plain SET has missed (§4.4).
+// Resets the increments that a plain SET has missed (§4.4).
 //
 // A plain SET resets the shares on the owner that assigns its dot (counter-2). That owner may not
 // have received an increment that was already acknowledged. The increment would then count on top
@@ -11,9 +11,6 @@
 //       It replies to the client when that write has ended.
 //   reset-3  The outcome of the SET does not depend on the second write. If that fails, the
 //       increments count as concurrent with the SET.
-//   reset-4  The owner may also have missed a paged collection, which would hide the value (value-4).
-//       After the switchover to peer protocol 7, a replica reports that too. With W acknowledgements the
-//       SET then becomes a command (dispatch-2), whose result is the reply. It is never REJECTED (put-1).
 //
 // Owns: nothing. The second write is a put of its own.
 #include "core/data/draft.h"
@@ -35,20 +32,6 @@ static void ignore_acks(
     struct gr_node *node, const struct gr_asker *asker, uint8_t acks, uint8_t durable, bool settled)
 {
     (void)node, (void)asker, (void)acks, (void)durable, (void)settled;
-}
-
-void gr_reset_on_hidden(struct gr_node *node, struct gr_put *put)
-{
-    put->is_hidden = put->write.plain && put->write.as_command != NULL && GR_RULE(node, SET_HIDDEN);
-}
-
-void gr_reset_as_command(struct gr_node *node, struct gr_put *put)
-{
-    gr_assert(put->is_hidden && !put->answered);
-    put->call.asker.has_written = true;
-    put->write.as_command(node, put);
-    gr_pending_remove(node, &put->pending);
-    gr_call_free(node, &put->call);
 }
 
 // reset-2.

@@ -110,18 +110,7 @@ static void on_kept_here(
         on_answer(node, put, node->config.self, err, durable);
 }
 
-// reset-4.
-static void on_written_here(
-    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *merged)
-{
-    if (!gr_replica_hides_value(node, op, merged))
-        return;
-    struct gr_put *put = gr_call_find(node, GR_CALL_PUT, op->call);
-    if (put != NULL)
-        gr_reset_on_hidden(node, put);
-}
-
-static const struct gr_keyop_to to_here = {.written = on_written_here, .stored = on_kept_here};
+static const struct gr_keyop_to to_here = {.stored = on_kept_here};
 
 // False: this node certainly does not take it.
 static bool give(
