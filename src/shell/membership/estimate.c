@@ -42,7 +42,8 @@ static uint32_t most_taken(const struct gr_layout *now, const struct gr_layout *
     for (uint32_t i = 0; i < next->partitions * next->n; i++) {
         uint16_t owner = next->owner[i];
         if (!is_owner(now, i / next->n, next->member[owner].id))
-            most = GR_MAX(most, ++taken[owner]);
+            taken[owner]++;
+        most = GR_MAX(most, taken[owner]);
     }
     return most;
 }
