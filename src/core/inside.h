@@ -319,6 +319,9 @@ void gr_node_foreground(struct gr_node *node, struct gr_instant since);
 GR_MUST_USE bool gr_work_admits(struct gr_node *node, enum gr_work work, struct gr_timer *retry);
 // The same, and a piece that is admitted is charged as one record.
 GR_MUST_USE bool gr_work_begin(struct gr_node *node, enum gr_work work, struct gr_timer *retry);
+// The same for a scan that may find nothing. It costs a slice, and credit does not pay for it.
+GR_MUST_USE bool gr_work_begin_scan(
+    struct gr_node *node, enum gr_work work, struct gr_timer *retry);
 // See gr_throttle_pay.
 void gr_work_pay(struct gr_node *node, enum gr_work work, uint64_t cost, uint64_t traffic);
 

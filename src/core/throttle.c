@@ -344,6 +344,17 @@ bool gr_work_begin(struct gr_node *node, enum gr_work work, struct gr_timer *ret
     return is_admitted;
 }
 
+bool gr_work_begin_scan(struct gr_node *node, enum gr_work work, struct gr_timer *retry)
+{
+    uint64_t credit = node->throttle.credit[work];
+    node->throttle.credit[work] = 0;
+    bool is_admitted = gr_work_admits(node, work, retry);
+    if (is_admitted)
+        gr_work_pay(node, work, GR_SLICE_BYTES, 0);
+    node->throttle.credit[work] = credit;
+    return is_admitted;
+}
+
 void gr_work_pay(struct gr_node *node, enum gr_work work, uint64_t cost, uint64_t traffic)
 {
     gr_throttle_pay(&node->throttle, node->now, work, cost, traffic);
