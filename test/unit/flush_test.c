@@ -90,6 +90,11 @@ static void late(void)
 // Before the rows have gone.
 static void at_once(void)
 {
+    for (int node = A; node < TRIO; node++) { // at full speed the purge would end first
+        trio_config(node)->background.slice_rate_max = 128;
+        trio_restart(node);
+    }
+    trio_mend();
     for (int i = 0; i < 20000; i++)
         trio_ask(A, "SET %d v", i);
     for (int i = 0; i < 8; i++)
