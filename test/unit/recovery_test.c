@@ -267,22 +267,34 @@ static void bandwidth_is_limited(void)
     trio_check(ms > 40000 && ms < 60000, "3,200 KiB take about 50 s");
 }
 
-// exchange-9. Neither the copies nor the keys of a partition fit. Some copies are overtaken.
-static void large_partitions_complete(void)
+// exchange-9. Neither the copies nor the keys of a partition fit.
+static void transfer_large_partitions(int deletes)
 {
     trio_anew_with(2);
-    trio_config(C)->exchange_bytes = 768 << 10;
+    trio_config(C)->index_page_rows = 512;
+    trio_config(C)->exchange_bytes = 384 << 10;
     begin_transfer(8000, 200);
-    for (int i = 0; i < 100; i++) {
+    for (int i = 0; i < deletes; i++) {
         trio_check(trio_ask(A, "DEL k%d", i)[0] == '1', "a key is deleted");
         trio_pass(10);
     }
     for (int ms = 0; ms < 30000 && gr_node_transfers(trio_node(C)).wanted > 0; ms += STEP_MS)
         trio_pass(STEP_MS);
-    trio_check(
-        gr_node_transfers(trio_node(C)).wanted == 0 && keys_of(C) == 7900, "all keys arrive");
+    trio_check(gr_node_transfers(trio_node(C)).wanted == 0 && keys_of(C) == 8000 - deletes,
+        "all keys arrive");
     trio_check(trio_reached(C, GR_PROBE_EXCHANGE_COPIED) >= PARTITIONS, "the copies are kept");
     trio_check(stats(C).keys_offered < 8000, "no key is offered twice");
+}
+
+static void large_partitions_complete(void)
+{
+    transfer_large_partitions(0);
+    trio_check(stats(C).exchanges_failed == 0, "no exchange fails");
+}
+
+static void deletes_overtake_copies(void)
+{
+    transfer_large_partitions(100);
 }
 
 int main(void)
@@ -306,6 +318,7 @@ int main(void)
         {"the bandwidth is limited", bandwidth_is_limited, 2, {GR_CANARY_BANDWIDTH_FREE}},
         {"large partitions are transferred", large_partitions_complete, 2,
             {GR_CANARY_RUNS_UNBOUNDED}},
+        {"deletes overtake the copies of large partitions", deletes_overtake_copies, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }
