@@ -13,7 +13,7 @@ static const struct rare_probe {
     uint64_t seed;
 } rare[] = {
     {GR_PROBE_MESSAGE_LATE, SIM_PAUSE, 803},
-    {GR_PROBE_EXCHANGE_DISPUTED, SIM_LOST_RECORD, 71},
+    {GR_PROBE_EXCHANGE_DISPUTED, SIM_LOST_RECORD, 171},
     {GR_PROBE_HEARSAY, SIM_LOST_RECORD, 19},
 };
 
