@@ -81,8 +81,6 @@ const char *gr_table_seconds(struct gr_table *table, int64_t seconds)
     return gr_table_format(table, "%llds", s);
 }
 
-// ---- JSON ----------------------------------------------------------------------------------
-
 const char *gr_table_backlog(
     struct gr_table *table, const struct gr_backlog_info *info, const struct gr_backlog *backlog)
 {
@@ -96,6 +94,8 @@ const char *gr_table_backlog(
         gr_table_number(table, backlog->per_minute / (is_fast ? 60 : 1)), info->rate_unit,
         is_fast ? "s" : "min", remaining);
 }
+
+// ---- JSON ----------------------------------------------------------------------------------
 
 const char *gr_text_shown(struct gr_arena *arena, struct gr_bytes bytes)
 {

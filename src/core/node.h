@@ -70,9 +70,8 @@ struct gr_node_config {
     uint32_t rank_block_rows;    // of a counted block (replica/paged/ranks.c)
     uint32_t read_batch_max;     // reads that share a message, up to GR_MATCH_KEYS_MAX; 0: none do
     uint32_t index_page_rows;    // that background work reads from an index at once; at least 4
-    size_t
-        exchange_bytes; // of the records that one exchange copies, and of the keys that it offers
-    uint64_t hint_bytes_max;       // of hints kept for others; over it this node does not stand in
+    size_t exchange_bytes;       // of the copies of one exchange, and of its keys
+    uint64_t hint_bytes_max;     // of hints kept for others; over it this node does not stand in
     struct gr_span queue_wait_max; // a request that waited longer before its step: BUSY (node-5)
     struct gr_throttle_config background;
     // Anti-entropy (§4.7): how often a peer's clocks are compared with ours (0: none at all, and no
