@@ -31,6 +31,7 @@
     X(SPARE_WITHHELD, "spare-withheld", "a seat whose owner is silent takes no spare node")        \
     X(LEAVER_REFUSES, "leaver-refuses", "a former owner refuses a put that no owner can take")     \
     X(HINT_RING_BOUND, "hint-ring-bound", "a fallback node with another ring refuses a hint")      \
+    X(SUCCESSOR_UNASKED, "successor-unasked", "a get does not follow a handover")                  \
     X(LEAVER_UNUSED, "leaver-unused", "a voter that has left is not asked to store a hint")        \
     X(HINT_EARLY, "hint-deleted-early", "a hint goes when it is sent, not when its owner has it")  \
     X(HINT_FOLD, "fold", "a fallback folds its own dots into a range")                             \

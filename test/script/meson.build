@@ -58,6 +58,7 @@ script_names = [
     'get_fetches_elsewhere',
     'get_former_voter',
     'get_unverified',
+    'get_handed_over',
     'get_hedges',
     'get_leaves_out',
     'get_lagging',
