@@ -469,17 +469,6 @@ static void on_substitute(struct gr_node *node, struct gr_get *get, uint16_t mem
     progress(node, get);
 }
 
-// get-7. The owner decides whether it serves reads (holder-2), and a position keeps its site (site-1).
-static bool passes_to_owner(const struct gr_node *node, const struct gr_get *get, int position)
-{
-    uint16_t owner = get->list.member[position], voter = get->list.voter[position];
-    bool is_source = get->bounded != NULL && get->bounded->position == position;
-    if (owner == voter || is_source || get->options.explain || !GR_RULE(node, SUCCESSOR_UNASKED))
-        return false;
-    return (owner != node->config.self || gr_holder_shows(node, get->partition)) &&
-           (!gr_quorum_by_site(get->options.r) || gr_ring_same_site(node->ring, owner, voter));
-}
-
 void gr_get_on_state(struct gr_node *node, struct gr_call *call, uint16_t member,
     enum gr_err status, bool unverified, const struct gr_record *record)
 {
@@ -521,7 +510,7 @@ void gr_get_on_state(struct gr_node *node, struct gr_call *call, uint16_t member
     } else if (!fetched) {
         get->state[position] = GR_GET_FAILED;
         get->error[position] = status;
-        if (status == GR_ERR_NOT_OWNER && passes_to_owner(node, get, position)) {
+        if (status == GR_ERR_NOT_OWNER && gr_get_passes_to_owner(node, get, position)) {
             get->list.voter[position] = get->list.member[position];
             get->state[position] = GR_GET_UNASKED;
         }

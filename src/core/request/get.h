@@ -182,6 +182,8 @@ static inline struct gr_get_substitute *gr_get_substitute(struct gr_get *get, ui
     return NULL;
 }
 
+// get-7. True if the owner of the position may replace its voter, which has refused.
+bool gr_get_passes_to_owner(const struct gr_node *node, const struct gr_get *get, int position);
 // Of two other owners, at these positions, the first is to be asked before the second.
 bool gr_get_prefers(
     const struct gr_node *node, uint32_t partition, const struct gr_preference *list, int a, int b);

@@ -132,6 +132,17 @@ bool gr_get_ask(struct gr_node *node, struct gr_get *get, uint8_t position, bool
     return gr_replica_submit(node, op) == GR_OK;
 }
 
+// get-7. The owner decides whether it serves reads (holder-2), and a position keeps its site (site-1).
+bool gr_get_passes_to_owner(const struct gr_node *node, const struct gr_get *get, int position)
+{
+    uint16_t owner = get->list.member[position], voter = get->list.voter[position];
+    bool is_source = get->bounded != NULL && get->bounded->position == position;
+    if (owner == voter || is_source || get->options.explain || !GR_RULE(node, SUCCESSOR_UNASKED))
+        return false;
+    return (owner != node->config.self || gr_holder_shows(node, get->partition)) &&
+           (!gr_quorum_by_site(get->options.r) || gr_ring_same_site(node->ring, owner, voter));
+}
+
 // Positions that are worth a question: those that count toward R, and with PR any.
 static uint8_t wanted(const struct gr_get *get)
 {
