@@ -159,7 +159,9 @@ void sim_typed_saw(struct sim *sim, const struct gr_request *request, const stru
         return;
     int number = (int)(request->ticket - TYPED_TICKET);
     struct sim_typed_op *op = &typed->op[number];
-    bool clears = op->verb == GR_VERB_SET || op->verb == GR_VERB_DELETE || read->value.due;
+    bool is_string = read->value.type == GR_TYPE_STRING;
+    bool clears = op->verb == GR_VERB_SET || op->verb == GR_VERB_DELETE || read->value.due ||
+                  (is_string && (op->verb == GR_VERB_EXPIRE || op->verb == GR_VERB_PERSIST));
     struct gr_record state = *read->merged;
     if (clears && gr_record_is_part(&state) && gr_change_is_covered(&state))
         state = with_unread(sim, &request->key, read->merged);

@@ -220,10 +220,11 @@ static void write_more(struct gr_field_out *fields, const struct gr_census *cens
     struct gr_writer *out = fields->writer;
     const struct gr_window *window = census->window;
     const struct gr_bound *bound = census->paged ? census->bound : NULL;
+    bool has_written = census->paged && (census->is_dated || bound != NULL);
     gr_write_u8(
         out, (uint8_t)((census->paged ? CENSUS_PAGED : 0) | (window != NULL ? CENSUS_WINDOW : 0) |
                        (window != NULL && window->more ? CENSUS_MORE : 0) |
-                       (bound != NULL ? CENSUS_BOUND : 0)));
+                       (bound != NULL ? CENSUS_BOUND : 0) | (has_written ? CENSUS_WRITTEN : 0)));
     for (int type = GR_TYPE_ZSET; type < GR_TYPE_COUNT; type++)
         gr_write_varint(out, census->count[type]);
     gr_write_u64(out, census->not_low);
@@ -234,6 +235,10 @@ static void write_more(struct gr_field_out *fields, const struct gr_census *cens
         write_position(out, &window->last);
     if (bound != NULL)
         write_bound(fields, bound);
+    if (has_written) {
+        gr_write_u64(out, census->written);
+        gr_write_u8(out, census->is_dated);
+    }
 }
 
 void gr_field_write_record(struct gr_field_out *out, const struct gr_record *record, bool bare)

@@ -11,8 +11,9 @@ enum {
     CENSUS_PAGED = 1,
     CENSUS_WINDOW = 2,
     CENSUS_MORE = 4,
-    CENSUS_BOUND = 8, // since peer protocol 7 and data format 5
-    SCOPE_MORE = 128, // in place of a scope's type: a scope that release 0.2.0 cannot read
+    CENSUS_BOUND = 8,    // since peer protocol 7 and data format 5
+    CENSUS_WRITTEN = 16, // likewise
+    SCOPE_MORE = 128,    // in place of a scope's type: a scope that release 0.2.0 cannot read
     SCOPE_FLAGS = GR_SCOPE_CLOCK | GR_SCOPE_SUMMARY | GR_SCOPE_UNSKIPPED | GR_SCOPE_PAGES,
     SCOPE_ALL = 8,
     SCOPE_SECTION = 16,

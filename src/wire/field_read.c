@@ -274,7 +274,7 @@ static const struct gr_bound *read_bound(struct gr_field_in *in)
 
 static void read_more(struct gr_field_in *in, struct gr_census *census)
 {
-    uint8_t flags = gr_field_read_u8(in, 2 * CENSUS_BOUND - 1);
+    uint8_t flags = gr_field_read_u8(in, 2 * CENSUS_WRITTEN - 1);
     census->paged = flags & CENSUS_PAGED;
     for (int type = GR_TYPE_ZSET; type < GR_TYPE_COUNT; type++)
         census->count[type] = (uint32_t)gr_field_read_varint(in, INT32_MAX);
@@ -288,7 +288,11 @@ static void read_more(struct gr_field_in *in, struct gr_census *census)
         census->window = window;
     }
     census->bound = flags & CENSUS_BOUND ? read_bound(in) : NULL;
-    if (!has_more(census) || (census->bound != NULL && !census->paged))
+    if (flags & CENSUS_WRITTEN) {
+        census->written = gr_read_u64(&in->reader);
+        census->is_dated = gr_field_read_u8(in, 1);
+    }
+    if (!has_more(census) || ((flags & (CENSUS_BOUND | CENSUS_WRITTEN)) && !census->paged))
         gr_reader_fail(&in->reader);
 }
 

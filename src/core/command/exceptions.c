@@ -202,10 +202,9 @@ static struct gr_record pages_of(
 static bool is_valid(struct gr_node *node, const struct gr_transaction *tx,
     const struct gr_exceptions *scan, const struct gr_record *read)
 {
-    const struct gr_sibling *end =
-        gr_record_winner(gr_folder_find(read, GR_TYPE_END, gr_bytes(NULL, 0)));
-    if (scan->is_due && !(end != NULL && gr_sibling_due(end, tx->tag.time)) &&
-        GR_RULE(node, EXPIRY_UNWATCHED))
+    bool is_due = gr_value_elements_are_due(read, tx->tag.time) ||
+                  gr_value_of(&node->scratch, read, tx->tag.time).due; // value-5
+    if (scan->is_due && !is_due && GR_RULE(node, EXPIRY_UNWATCHED))
         return false;
     return scan->stage == REMOVES || gr_context_includes(&read->context, &scan->context);
 }

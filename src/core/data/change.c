@@ -164,8 +164,9 @@ struct gr_record gr_change_begin(struct gr_arena *arena, const struct gr_record 
         return gr_change_clear(arena, seen, time); // change-2
     if (!value->mixed || !GR_RULE_OF(canary, HIDDEN_STAY))
         return GR_RECORD_NOTHING;
-    if (gr_record_is_paged(seen)) // value-4
-        return without_string(arena, seen, time);
+    if (gr_record_is_paged(seen)) // value-4, value-5
+        return value->type == GR_TYPE_STRING ? GR_RECORD_NOTHING
+                                             : without_string(arena, seen, time);
     gr_assert(!gr_record_is_part(seen)); // change-3
     struct gr_record change =
         value->type == GR_TYPE_STRING ? *seen : gr_change_clear(arena, seen, time);

@@ -123,13 +123,16 @@ bool gr_pairs_next(struct gr_pairs *both)
 struct weight {
     bool shown, has_context;
     uint64_t bytes, digest;
+    gr_hybrid written;
 };
 
 static inline struct weight weigh(const struct gr_element *element)
 {
     const struct gr_record *record = &element->record;
-    bool there = gr_counter_written(record) != 0;
+    gr_hybrid written = gr_counter_written(record);
+    bool there = written != 0;
     struct weight one = {.shown = there && element->type != GR_TYPE_END,
+        .written = element->type == GR_TYPE_END ? 0 : written,
         .has_context = !gr_context_empty(&record->context),
         .bytes = there ? element->name.size : 0};
     uint64_t seed = gr_hash64(element->name, element->type);
@@ -152,6 +155,7 @@ void gr_census_add(struct gr_census *census, const struct gr_element *element)
     census->contexts += one.has_context;
     census->bytes += one.bytes;
     census->digest += one.digest;
+    census->written = GR_MAX(census->written, one.written);
     uint64_t rank;
     if (gr_collections[element->type].is_ordered && gr_score_find(&element->record, &rank)) {
         census->not_low = GR_MAX(census->not_low, ~rank);
@@ -167,7 +171,7 @@ uint32_t gr_census_live(const struct gr_census *census)
     return live;
 }
 
-// The bounds of the ranks stay, because they are still valid.
+// The bounds of the ranks and of the timestamps stay, because they are still valid.
 bool gr_census_take(struct gr_census *census, const struct gr_element *element)
 {
     struct weight one = weigh(element);
@@ -374,8 +378,12 @@ const struct gr_folder *gr_folder_merge(
     struct gr_folder *merged =
         make(arena, element, count, &(of_b ? b : a)->folder->rest, GR_ROWS_BY_NAME);
     if (gr_record_is_part(a) && gr_record_is_part(b)) {
-        merged->rest.paged = a->folder->rest.paged || b->folder->rest.paged;
-        merged->rest.bound = gr_bound_join(arena, a->folder->rest.bound, b->folder->rest.bound);
+        const struct gr_census *of = &a->folder->rest, *other = &b->folder->rest;
+        merged->rest.paged = of->paged || other->paged;
+        merged->rest.bound = gr_bound_join(arena, of->bound, other->bound);
+        merged->rest.is_dated = of->paged == other->paged ? of->is_dated && other->is_dated
+                                                          : of->is_dated || other->is_dated;
+        merged->rest.written = GR_MAX(of->written, other->written);
     }
     return merged;
 }

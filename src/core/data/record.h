@@ -102,6 +102,8 @@ struct gr_census {
     uint32_t count[GR_TYPE_COUNT];  // and those of each collection type that have a value
     bool paged;                     // they belong to a key that is never read whole (pages.c)
     bool is_removed;                // a transaction has removed them by name; never stored or sent
+    bool is_dated;                  // `written` includes every element of a paged key (value-5)
+    gr_hybrid written;              // the latest timestamp of an element, also of a removed one
     uint64_t bytes;                 // of names and values
     uint64_t digest;                // equal where their siblings are
     uint64_t not_low, high;         // no rank of an ordered element is outside ~not_low .. high

@@ -13,6 +13,9 @@
 //       and the key has not expired. Otherwise the whole key must be read.
 //   value-4  A paged key is never read whole. Its type is the collection type with the most elements.
 //       Elements of other types stay hidden until the key is deleted or has become small.
+//   value-5  A string hides the elements of a paged key if it is the latest write, as in value-1. A plain
+//       SET causes this when its dot comes from an owner that has missed the collection. The summary
+//       has the latest timestamp of the elements from the time that the key has a bound (bound-3).
 //
 // Owns: nothing. Results live in the caller's arena.
 #include "core/data/value.h"
@@ -56,7 +59,9 @@ static struct survey survey(const struct gr_record *record)
     all.types = 0;
     for (int type = GR_TYPE_HASH; type < GR_TYPE_COUNT; type++)
         all.types += all.count[type] > 0;
-    if (all.types > 0 && (all.last == GR_TYPE_NONE || record->folder->rest.paged))
+    const struct gr_census *rest = &record->folder->rest;
+    bool is_overwritten = all.last == GR_TYPE_STRING && rest->is_dated && last >= rest->written;
+    if (all.types > 0 && (all.last == GR_TYPE_NONE || (rest->paged && !is_overwritten)))
         all.last = largest(&all);
     return all;
 }
@@ -134,6 +139,12 @@ struct gr_wall gr_value_counted_expiry(struct gr_arena *arena, const struct gr_r
     bool is_collection = all.types > all.count[GR_TYPE_STRING];
     const struct gr_sibling *end = is_collection ? end_of(record) : end_of_string(arena, record);
     return (struct gr_wall){end == NULL ? 0 : end->expires.ms};
+}
+
+bool gr_value_elements_are_due(const struct gr_record *record, struct gr_wall now)
+{
+    const struct gr_sibling *end = end_of(record);
+    return end != NULL && gr_sibling_due(end, now);
 }
 
 bool gr_value_is_over(const struct gr_record *whole, struct gr_wall now)

@@ -29,6 +29,8 @@ bool gr_value_is_mixed(const struct gr_record *record);
 // The expiry time of a key that exists; 0: none. A key of several types has that of its collection
 // here, so that a partial record gives the same result as the whole one.
 struct gr_wall gr_value_counted_expiry(struct gr_arena *arena, const struct gr_record *record);
+// The TTL of its collection has passed, whichever type the key has.
+bool gr_value_elements_are_due(const struct gr_record *record, struct gr_wall now);
 // All of it may go for good at that time.
 bool gr_value_is_over(const struct gr_record *whole, struct gr_wall now);
 // What is shown of the key's own siblings, or of an element's: the latest, with what was counted on

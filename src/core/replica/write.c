@@ -111,12 +111,14 @@ static struct gr_record with_rows(struct gr_node *node, const struct gr_record *
     return laid_out;
 }
 
-// bound-1. The folder of `record` is the caller's own.
+// bound-1, value-5. The folder of `record` is the caller's own.
 static void raise_bound(struct gr_node *node, const struct gr_partition *p,
     const struct gr_bound *bound, struct gr_record *record)
 {
-    ((struct gr_folder *)record->folder)->rest.bound = gr_bound_raise(
+    struct gr_census *rest = &((struct gr_folder *)record->folder)->rest;
+    rest->bound = gr_bound_raise(
         &node->scratch, bound, record, gr_clock_horizon(&p->clock), node->config.canary);
+    rest->is_dated = gr_bound_is_known(rest->bound) && GR_RULE(node, SET_HIDDEN);
 }
 
 struct gr_record gr_write_lay_out(struct gr_node *node, const struct gr_key *key,

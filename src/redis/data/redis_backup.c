@@ -171,7 +171,8 @@ GR_REDIS_PREPARE(gr_dump_key)
 GR_REDIS_TAKE(gr_dump_key)
 {
     (void)index;
-    if (cmd->sum < 0 && gr_record_is_part(result->merged) && result->value.type != GR_TYPE_NONE) {
+    if (cmd->sum < 0 && gr_record_is_part(result->merged) &&
+        gr_type_is_collection(result->value.type)) {
         struct gr_resp resp = gr_redis_reply(session, cmd);
         gr_resp_null(&resp);
         return;

@@ -374,7 +374,8 @@ void gr_get_select(struct gr_node *node, const struct gr_scope *scope, struct gr
     bool is_part = gr_record_is_part(merged);
     if (!gr_scope_selects(scope)) {
         struct gr_section all = gr_section_all(GR_ORDER_PLACE);
-        if (scope->all && is_part && scope->count == 0 && result->value.type != GR_TYPE_NONE) {
+        if (scope->all && is_part && scope->count == 0 &&
+            gr_type_is_collection(result->value.type)) {
             result->more = gr_section_copy(&node->scratch, &all);
             result->item_count = 0;
         }

@@ -141,6 +141,7 @@ static void correct(struct gr_census *rest, const struct lack *lack)
         rest->count[type] += lack->is.count[type] - lack->was.count[type];
     rest->rows = GR_MAX(rest->rows + lack->is.rows - lack->was.rows, gr_census_live(rest));
     rest->digest += lack->is.digest - lack->was.digest;
+    rest->written = GR_MAX(rest->written, lack->is.written);
     rest->bound = NULL;
 }
 
