@@ -48,7 +48,7 @@ bool gr_decide_only_adds(const struct gr_request *request)
            (verb == GR_VERB_ADD || verb == GR_VERB_LOCK || gr_update_is_plain(request) ||
                (verb == GR_VERB_INSERT && !request->nx) ||
                (verb == GR_VERB_PURGE &&
-                   (request->scope.section == NULL || request->nx))); // purge-2
+                   (request->scope.section == NULL || request->nx || request->xx))); // purge-5
 }
 
 bool gr_decide_skips_values(const struct gr_node *node, const struct gr_request *request)

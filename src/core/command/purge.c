@@ -11,13 +11,15 @@
 //       expired.
 //   purge-3  The command behaves as if it had found the key that the first step found.
 //   purge-4  After a step that may have written, any failure is INDETERMINATE.
+//   purge-5  A step needs no read quorum if its command needs none. The step for a plain SET says so
+//       with `xx`, which release 0.3.0 ignores.
 //
 // Owns: nothing. Limits: a step removes about STEP_ELEMENTS elements or STEP_BYTES; PASSES_MAX passes
 // over the key.
 #include "core/command/command.h"
 #include "core/data/paged/pages.h"
 
-enum { STEP_ELEMENTS = 1000, STEP_BYTES = 4 << 20, PASSES_MAX = 4 };
+enum { STEP_ELEMENTS = 1000, STEP_BYTES = 4 << 20, PASSES_MAX = 16 };
 
 // ---- at the coordinator ----------------------------------------------------------------------
 
@@ -39,6 +41,8 @@ enum gr_err gr_purge_decide(struct gr_node *node, struct gr_decision *d, gr_hybr
     struct gr_arena *arena = &node->scratch;
     const struct gr_scope step = {.section = d->request->scope.section};
     bool is_large = gr_record_is_paged(d->seen) && !gr_change_can_clear(d->seen);
+    // A step that has read all remaining elements may see a later string, which the command does not (value-4).
+    d->read.value.due |= step.section != NULL && gr_value_elements_are_due(d->seen, d->now);
     bool is_due = d->read.value.due || !GR_RULE(node, PURGE_UNEXPIRED); // purge-2
     if (step.section == NULL) {
         if (is_due && !is_large && gr_node_has_large_keys(node) && d->seen->folder != NULL)
@@ -87,6 +91,7 @@ static bool send_step(
         .pw = command->pw,
         .dw = command->dw,
         .scope.section = &purge->step,
+        .xx = replaces && gr_decide_only_adds(command), // purge-5
         .nx = !replaces}; // purge-2
     return true;
 }
