@@ -142,6 +142,27 @@ static void repeated_removals(void)
     trio_check(trio_sent(GR_MSG_DELTA) == deltas, "nothing is written if the replicas agree");
 }
 
+// counter-8. C increments the old value beside a DEL, and A repeats that DEL.
+static void repeated_removal_keeps_the_ttl(void)
+{
+    trio_cut(C);
+    trio_expect(C, "INCR n", "1");
+    trio_mend();
+    trio_expect(A, "EXPIRE n 100000", "1");
+    trio_cut(A);
+    trio_expect(A, "DEL n", "1");
+    trio_cut(C);
+    trio_expect(C, "INCR n", "2");
+    trio_link(A, B, true);
+    trio_props("default", "r", "2");
+    uint64_t deltas = trio_sent(GR_MSG_DELTA);
+    trio_expect(A, "DEL n", "0");
+    trio_check(trio_sent(GR_MSG_DELTA) > deltas, "the removal is repeated");
+    trio_mend();
+    trio_everywhere("GET n", "1");
+    trio_check(trio_ask(B, "TTL n")[0] != '-', "the surviving increment expires");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -152,6 +173,8 @@ int main(void)
         {"a scan sees earlier writes", scan_sees_earlier_writes, 2, {GR_CANARY_NONE}},
         {"moves", moves, 2, {GR_CANARY_NONE}},
         {"a removal is repeated", repeated_removals, 2, {GR_CANARY_REMOVAL_UNREPEATED}},
+        {"a repeated removal keeps the TTL", repeated_removal_keeps_the_ttl, 1,
+            {GR_CANARY_TTL_DELETED}},
         {"a large commit yields", large_commit_yields, 2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));

@@ -331,6 +331,8 @@ static void repeat_removal(struct gr_node *node, struct gr_decision *d)
         removal = gr_change_clear(arena, d->seen, time);
     else
         return;
+    if (removal.count > 0 && GR_RULE(node, TTL_DELETED)) // counter-8: they are reset already
+        removal.sibling = gr_counter_shares(arena, d->seen).sibling;
     removal = gr_change_sign(arena, &removal, &GR_RECORD_NOTHING, &d->dot);
     d->delta = gr_record_merge(arena, &d->delta, &removal);
 }
