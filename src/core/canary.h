@@ -32,6 +32,8 @@
     X(LEAVER_REFUSES, "leaver-refuses", "a former owner refuses a put that no owner can take")     \
     X(HINT_RING_BOUND, "hint-ring-bound", "a fallback node with another ring refuses a hint")      \
     X(SUCCESSOR_UNASKED, "successor-unasked", "a get does not follow a handover")                  \
+    X(RESET_REFUSED, "reset-refused",                                                              \
+        "a write that resets a retired actor's share comes too late")                              \
     X(LEAVER_UNUSED, "leaver-unused", "a voter that has left is not asked to store a hint")        \
     X(HINT_EARLY, "hint-deleted-early", "a hint goes when it is sent, not when its owner has it")  \
     X(HINT_FOLD, "fold", "a fallback folds its own dots into a range")                             \

@@ -76,6 +76,7 @@ script_names = [
     'horizon',
     'horizon_closed',
     'horizon_hints',
+    'horizon_reset',
     'horizon_waits',
     'latch',
     'late',

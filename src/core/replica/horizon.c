@@ -23,7 +23,8 @@
 //       incarnation, and when corruption is detected.
 //   horizon-4  Once all members have been done up to a number, an owner accepts an unknown dot of
 //       an actor up to that number only through anti-entropy. A write or read repair that arrives
-//       so late is rejected, because the other owners may never receive it.
+//       so late is rejected, because the other owners may never receive it. A share that is
+//       fully reset (counter-3) is accepted, because it counts nothing wherever it is missing.
 //   horizon-5  A member is complete (`has`) up to a number when three conditions hold in one view.
 //       All members were done up to that number. Since then, a comparison with every other owner of
 //       each of its partitions has shown that the member has everything that owner had. And that
@@ -234,8 +235,10 @@ bool gr_horizon_admits(
     if ((op->kind != GR_KEYOP_DELTA && op->kind != GR_KEYOP_REPAIR) || op->unreadable)
         return true;
     bool late = is_late(node, op->partition, &op->dot);
-    for (struct gr_siblings all = {.of = incoming}; !late && gr_siblings_next(&all);)
-        late = is_late(node, op->partition, &all.at->dot);
+    for (struct gr_siblings all = {.of = incoming}; !late && gr_siblings_next(&all);) {
+        bool is_reset = all.at->share && !gr_share_counts(all.at) && GR_RULE(node, RESET_REFUSED);
+        late = !is_reset && is_late(node, op->partition, &all.at->dot);
+    }
     return !late || !GR_RULE(node, HORIZON_LATE);
 }
 
