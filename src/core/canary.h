@@ -34,6 +34,7 @@
     X(SUCCESSOR_UNASKED, "successor-unasked", "a get does not follow a handover")                  \
     X(RESET_REFUSED, "reset-refused",                                                              \
         "a write that resets a retired actor's share comes too late")                              \
+    X(DOUBT_UNSHARED, "doubt-unshared", "a write from a doubtful replica casts no doubt")          \
     X(LEAVER_UNUSED, "leaver-unused", "a voter that has left is not asked to store a hint")        \
     X(HINT_EARLY, "hint-deleted-early", "a hint goes when it is sent, not when its owner has it")  \
     X(HINT_FOLD, "fold", "a fallback folds its own dots into a range")                             \

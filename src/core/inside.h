@@ -258,6 +258,12 @@ struct gr_node {
     struct gr_handover *handover;
 };
 
+// absence-10. The flag for a DELTA or DRAWN of that partition.
+static inline bool gr_node_doubts(const struct gr_node *node, uint32_t partition)
+{
+    return node->partition[partition].doubtful && node->config.spoken >= GR_SPOKEN_DOUBTFUL_WRITES;
+}
+
 // The cluster has switched over to the formats that GR_SPOKEN_LARGE_KEYS names.
 static inline bool gr_node_has_large_keys(const struct gr_node *node)
 {

@@ -10,7 +10,8 @@
 // The oldest and newest version of frames. What is said, or kept on disk, in a way that older
 // programs cannot read begins only when gr_node_config.spoken is the version that brought it.
 enum { GR_SPOKEN_OLDEST = 6, GR_SPOKEN_NEWEST = 7 };
-enum { GR_SPOKEN_LARGE_KEYS = 7 }; // page tables in reads, bounds, generations and wide writes
+enum { GR_SPOKEN_LARGE_KEYS = 7 };      // page tables in reads, bounds, generations and wide writes
+enum { GR_SPOKEN_DOUBTFUL_WRITES = 7 }; // DELTA and DRAWN have `doubtful`
 enum { GR_SPOKEN_PARALLEL_EXCHANGES = 7 }; // several with one peer, and END
 
 enum { GR_MATCH_KEYS_MAX = 64 };

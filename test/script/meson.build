@@ -44,6 +44,7 @@ script_names = [
     'exchange_one_key_behind',
     'exchange_quicker',
     'exchange_doubtful',
+    'exchange_doubtful_write',
     'exchange_refused',
     'exchange_served',
     'exchange_slices',

@@ -33,7 +33,7 @@
 //   applied w3, synced w3
 //   load clock foo 1:1-3 | leftover foo | count foo 5 | hint foo 1:4 RECORD for=2 [since=]
 //                                        before the first event
-//   from 1 delta #7 foo 1:4 RECORD [durable] [for=2] [relay=2,3] [by=4],
+//   from 1 delta #7 foo 1:4 RECORD [durable] [doubtful] [for=2] [relay=2,3] [by=4],
 //          read #7 foo [bare] [for=2], repair #7 foo RECORD,
 //          scan, count, ack c1 ok [durable]|ERROR, state c1 RECORD|ERROR,
 //          draw #7 foo [plain delete bytes= context=]
@@ -390,6 +390,7 @@ static void read_question(struct player *player, const struct line *line, struct
     const char *owner = words_option(line, "for", NULL);
     m->owed_to = owner == NULL ? 0 : words_member(words, owner);
     m->durable = words_flag(line, "durable");
+    m->doubtful = words_flag(line, "doubtful");
     if (m->type == GR_MSG_DELTA) {
         rings_read_relay(words, line, m);
         m->dot = words_dot(words, word(line, 5));

@@ -252,6 +252,8 @@ static inline struct gr_message some_message(
     if (type == GR_MSG_DELTA)
         add_relay(random, arena, &m);
     m.durable = (type == GR_MSG_ACK || type == GR_MSG_DELTA) && gr_random_chance(random, 500);
+    if (type == GR_MSG_DELTA || type == GR_MSG_DRAWN)
+        m.doubtful = gr_random_chance(random, 500);
     m.bare = type == GR_MSG_READ && gr_random_chance(random, 500);
     if (type == GR_MSG_READ)
         m.scope = some_scope(random, arena);

@@ -96,6 +96,7 @@ static bool on_drawn(struct gr_node *node, struct gr_keyop *op, const struct gr_
         .dot = drawn->dot,
         .context = op->draw.plain ? drawn->seen : GR_CONTEXT_NOTHING,
         .above = drawn->above,
+        .doubtful = gr_node_doubts(node, op->partition),
         .record = adds ? drawn->written : drawn->shares,
         .shown = drawn->shown};
     if (!adds)
@@ -208,6 +209,8 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
         if (asker < 0)
             return;
         peer = (uint16_t)asker;
+        if (message->doubtful && GR_RULE(node, DOUBT_UNSHARED))
+            node->partition[partition].doubtful = true; // absence-10
     }
     gr_assert(peer != node->config.self);
     node->stats.load++;

@@ -504,6 +504,7 @@ void gr_put_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_messag
         finish(node, put, GR_DONE, GR_OK, 0);
         return;
     }
+    node->partition[put->partition].doubtful |= message->doubtful; // absence-10
     struct gr_drawn drawn = {.dot = message->dot,
         .seen = message->context,
         .above = message->above,

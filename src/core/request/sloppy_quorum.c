@@ -150,6 +150,7 @@ static bool send_delta(struct gr_node *node, struct gr_put *put, uint16_t member
         .durable =
             put->write.dw > 0 || commit ||
             (buffered && position == (has_own(put) ? put->own : 0) && GR_RULE(node, NOBODY_SYNCS)),
+        .doubtful = gr_node_doubts(node, put->partition),
         .owed_to = of_list ? 0 : node->ring->member[owner].id,
         .relay_list = relay,
         .relay_count = relay_count,

@@ -106,10 +106,12 @@ struct gr_record gr_frame_read_piece(struct gr_field_in *in, struct gr_message *
     return write;
 }
 
+enum { DELTA_DURABLE = 1, DELTA_DOUBTFUL = 2 };
+
 GR_FRAME_WRITE(delta)
 {
     gr_write_varint(out->writer, m->owed_to);
-    gr_write_u8(out->writer, m->durable);
+    gr_write_u8(out->writer, (m->durable ? DELTA_DURABLE : 0) | (m->doubtful ? DELTA_DOUBTFUL : 0));
     write_relay(out, m);
     gr_field_write_dot(out, &m->dot);
     gr_frame_write_piece(out, m, &m->record);
@@ -118,7 +120,9 @@ GR_FRAME_WRITE(delta)
 GR_FRAME_READ(delta)
 {
     m->owed_to = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
-    m->durable = gr_field_read_u8(in, 1);
+    uint8_t flags = gr_field_read_u8(in, DELTA_DURABLE | DELTA_DOUBTFUL);
+    m->durable = flags & DELTA_DURABLE;
+    m->doubtful = flags & DELTA_DOUBTFUL;
     read_relay(in, m);
     m->dot = gr_field_read_dot(in);
     m->record = gr_frame_read_piece(in, m);
@@ -369,6 +373,7 @@ static void write_status(struct gr_field_out *out, const struct gr_message *m)
     bool bounded = m->bounded && m->type == GR_MSG_STATE;
     gr_write_u8(out->writer,
         (uint8_t)(m->status | (m->unverified && shows_state(m->type) ? STATUS_UNVERIFIED : 0) |
+                  (m->doubtful && m->type == GR_MSG_DRAWN ? STATUS_UNVERIFIED : 0) |
                   (bounded ? STATUS_BOUNDED : 0)));
     if (bounded)
         gr_frame_write_recency(out, &m->recency);
@@ -388,7 +393,8 @@ static void read_status(struct gr_field_in *in, struct gr_message *m)
 {
     uint8_t status = gr_read_u8(&in->reader);
     m->unverified = (status & STATUS_UNVERIFIED) && shows_state(m->type);
-    status -= m->unverified ? STATUS_UNVERIFIED : 0;
+    m->doubtful = (status & STATUS_UNVERIFIED) && m->type == GR_MSG_DRAWN;
+    status -= m->unverified || m->doubtful ? STATUS_UNVERIFIED : 0;
     if ((status & STATUS_BOUNDED) && m->type == GR_MSG_STATE) {
         status -= STATUS_BOUNDED;
         m->bounded = true;
