@@ -32,6 +32,7 @@
     X(LEAVER_REFUSES, "leaver-refuses", "a former owner refuses a put that no owner can take")     \
     X(HINT_RING_BOUND, "hint-ring-bound", "a fallback node with another ring refuses a hint")      \
     X(SUCCESSOR_UNASKED, "successor-unasked", "a get does not follow a handover")                  \
+    X(KEEPER_EARLY, "keeper-early", "a node that could vote for a seat only keeps its hint")       \
     X(RESET_REFUSED, "reset-refused",                                                              \
         "a write that resets a retired actor's share comes too late")                              \
     X(DOUBT_UNSHARED, "doubt-unshared", "a write from a doubtful replica casts no doubt")          \

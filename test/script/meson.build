@@ -101,6 +101,7 @@ script_names = [
     'put_spare',
     'put_spare_silent',
     'put_spare_interval',
+    'put_spare_keeper',
     'put_spare_newcomer',
     'put_after_leaving',
     'put_voter_left',

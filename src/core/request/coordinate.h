@@ -121,6 +121,7 @@ struct gr_seat {
     struct gr_fallbacks walk;        // over those who may stand in
     bool newcomer, newcomer_durable; // its owner, who does not hold yet, has stored it
     bool closed;                     // nobody is left who could stand in
+    bool lacks_keeper;               // it waits for a spare node first (sloppy_quorum-14)
     uint16_t keeper; // then one who stands in elsewhere keeps a hint for its owner too
 };
 

@@ -39,6 +39,8 @@
 //       answer, which may never come.
 //   sloppy_quorum-13  A former owner that is a voter in this node's list may take no more writes
 //       (holder-6). It is then asked again, to store a hint for the owner, and votes as a fallback node.
+//   sloppy_quorum-14  A node that keeps a hint for a seat cannot vote for it (sloppy_quorum-9). So a seat
+//       that the quorum needs gets such a keeper only when it is given up.
 //
 //   seat: owner asked --ack--> voted
 //           | passed on by another (sloppy_quorum-7), hedge delay over: asked from here
@@ -356,7 +358,8 @@ static bool move_spare(
         return false;
     gr_probe(&node->probes, GR_PROBE_PUT_SPARE);
     const struct gr_asked *voter = find_asked(put, put->list.voter[spare->position]);
-    put->seat[spare->position].asked = voter == NULL ? -1 : (int)(voter - put->asked);
+    bool has_voter = voter != NULL && voter->position == spare->position;
+    put->seat[spare->position].asked = has_voter ? (int)(voter - put->asked) : -1;
     put->seat[position].asked = (int)(spare - put->asked);
     put->seat[position].has_spare = true;
     *spare = (struct gr_asked){.member = spare->member,
@@ -391,6 +394,20 @@ static bool ask_spare(struct gr_node *node, struct gr_put *put, uint8_t position
     return hope;
 }
 
+// sloppy_quorum-14. The quorum cannot be met without one of the seats that have no fallback node.
+static bool needs_closed_seat(const struct gr_node *node, const struct gr_put *put)
+{
+    struct gr_quorum without = put->quorum;
+    for (uint8_t i = 0; i < without.n; i++) {
+        const struct gr_seat *seat = &put->seat[i];
+        bool has_fallback = is_waiting(put, i) && seat->asked >= 0 &&
+                            put->asked[seat->asked].member != put->list.voter[i];
+        if (seat->closed && !has_fallback)
+            (void)gr_quorum_vote(&without, i, GR_VOTE_NO, GR_VOTER_AWAY, false);
+    }
+    return !put->answered && gr_quorum_lost(&without) && GR_RULE(node, KEEPER_EARLY);
+}
+
 // Asks the next healthy node of the walk to stand in. When nobody is left, and nobody who was asked
 // may still answer, the seat says so (sloppy_quorum-3).
 static void stand_in(struct gr_node *node, struct gr_put *put, uint8_t position)
@@ -406,7 +423,9 @@ static void stand_in(struct gr_node *node, struct gr_put *put, uint8_t position)
             node, put->partition, put->list.voter[position], &seat->walk, !has_own(put));
         if (next < 0 || put->asked_count == GR_ASKED_MAX) {
             seat->closed = true;
-            keep_too(node, put, position);
+            seat->lacks_keeper = needs_closed_seat(node, put);
+            if (!seat->lacks_keeper)
+                keep_too(node, put, position);
             break;
         }
         if (ask(node, put, (uint16_t)next, position)) {
@@ -422,6 +441,8 @@ static void stand_in(struct gr_node *node, struct gr_put *put, uint8_t position)
         return;
     if ((seat->closed && ask_spare(node, put, position)) || waits)
         return;
+    if (seat->lacks_keeper && !put->released)
+        keep_too(node, put, position);
     (void)gr_quorum_vote(
         &put->quorum, position, seat->doubtful ? GR_VOTE_MUTE : GR_VOTE_NO, GR_VOTER_AWAY, false);
 }
