@@ -32,6 +32,10 @@
     X(LEAVER_REFUSES, "leaver-refuses", "a former owner refuses a put that no owner can take")     \
     X(HINT_RING_BOUND, "hint-ring-bound", "a fallback node with another ring refuses a hint")      \
     X(SUCCESSOR_UNASKED, "successor-unasked", "a get does not follow a handover")                  \
+    X(STRICT_KEEPS, "strict-keeps", "a strict read relies on a replica whose link is down")        \
+    X(READ_ONCE, "read-once", "a get does not repeat a question that may be lost")                 \
+    X(LOAD_ONCE, "load-once", "a transaction does not repeat a read that may be lost")             \
+    X(TOKEN_WAITS, "token-waits", "only one owner is asked for an idempotency token")              \
     X(KEEPER_EARLY, "keeper-early", "a node that could vote for a seat only keeps its hint")       \
     X(RESET_REFUSED, "reset-refused",                                                              \
         "a write that resets a retired actor's share comes too late")                              \

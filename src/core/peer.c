@@ -91,6 +91,14 @@ void gr_hedge_spend(struct gr_node *node)
     node->hedge_credit -= GR_MIN(node->hedge_credit, HEDGE_ANSWERS);
 }
 
+bool gr_hedge_take(struct gr_node *node)
+{
+    if (node->hedge_credit < HEDGE_ANSWERS)
+        return false;
+    gr_hedge_spend(node);
+    return true;
+}
+
 void gr_peer_link(struct gr_peer *peer, uint64_t run)
 {
     if (run == peer->run)

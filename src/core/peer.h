@@ -47,6 +47,8 @@ void gr_peer_answered(
 struct gr_instant gr_hedge_at(const struct gr_node *node, uint16_t member, enum gr_ask ask,
     struct gr_instant asked, struct gr_instant deadline, bool awaited);
 void gr_hedge_spend(struct gr_node *node);
+// Spends one hedge. False: none is saved, so nothing may be done twice (peer-3).
+bool gr_hedge_take(struct gr_node *node);
 // A link was made with this run of the peer, over which that cannot be said.
 void gr_peer_link(struct gr_peer *peer, uint64_t run);
 // True the first time that a sequence of the run that is linked is seen.

@@ -92,6 +92,24 @@ static void slow_source_of_a_strict_read(void)
     expect_values(C, "GR.GET k MAXAGE 60000", "[old]]");
 }
 
+// get-6. Only B has the newest value, and its link goes down before that value arrives.
+static void lost_value_of_a_strict_read(void)
+{
+    begin_bounded();
+    trio_low_space(C, true);
+    trio_expect(C, "SET k stamped", "OK");
+    trio_low_space(A, true);
+    trio_expect(B, "SET k new", "-INCOMPLETE");
+    trio_link(A, C, false);
+    trio_delay(C, true);
+    trio_begin(C, "GR.GET k MAXAGE 60000");
+    trio_pass(1);
+    trio_pass(TRIO_DELAY_MS + 10);
+    trio_link(A, C, true);
+    trio_link(B, C, false);
+    expect_values(C, "", "[stamped]]");
+}
+
 // get_bounded-2. The slow source suffices, but the other owner has shown a newer value and is slow too.
 static void slow_value_after_the_source(void)
 {
@@ -304,6 +322,7 @@ int main(void)
         {"a strict read waits for its source", slow_source_of_a_strict_read, 1, {0}},
         {"a widened read needs its quorum", slow_value_after_the_source, 2,
             {GR_CANARY_NEED_LOWERED}},
+        {"a strict read loses a replica", lost_value_of_a_strict_read, 2, {GR_CANARY_STRICT_KEEPS}},
         {"which reads are bounded", who_asks_for_it, 2, {0}},
         {"the bound", the_bound, 2, {GR_CANARY_AGE_IGNORED, GR_CANARY_STRICT_AT_QUORUM}},
         {"a client reads its write", own_write, 2, {GR_CANARY_WRITES_UNSTAMPED}},

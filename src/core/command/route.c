@@ -16,7 +16,10 @@
 //       That state and the coordinator's replica are a read quorum, which saves a round trip.
 //       An unverified replica does not send its state (unverified.c).
 //   route-7  A coordinator with slow links answers pings, but its reads time out. The command then
-//       goes to the next owner, if there is time left for that owner to reply.
+//       goes to the next owner, which gets the whole timeout. After write_timeout only the first
+//       coordinator is replaced, because slow reads at several of them mean overload.
+//   route-8  A read under a lock that the transaction already has is repeated after each two read
+//       timeouts, because a lost one would keep the key locked. Each repetition counts as a hedge (peer-3).
 //
 //   choose -> UNSENT -the peer has answered recently (reach-3)-> SENT -result-> answered
 //     ^---------'-unreachable                 refused, or no reply to a read -'
@@ -202,6 +205,14 @@ static bool send_command(struct gr_node *node, struct route *route)
     return sent;
 }
 
+static void set_timer(struct gr_node *node, struct route *route)
+{
+    struct gr_instant at = route->call.deadline;
+    if (route->pinned && route->command.kind == GR_COMMAND_LOCK && GR_RULE(node, LOAD_ONCE))
+        at.ns = GR_MIN(at.ns, node->now.ns + 2 * node->config.read_timeout.ns); // route-8
+    gr_timer_set(&node->timers, &route->call.timer, at);
+}
+
 static void send_to_target(struct gr_node *node, struct route *route)
 {
     if (route->target == node->config.self) {
@@ -217,7 +228,7 @@ static void send_to_target(struct gr_node *node, struct route *route)
         next_target(node, route);
         return;
     }
-    gr_timer_set(&node->timers, &route->call.timer, route->call.deadline);
+    set_timer(node, route);
     bool sent = gr_reach_is_fresh(node, route->target) && send_command(node, route);
     set_state(node, route, sent ? SENT : UNSENT);
 }
@@ -290,8 +301,16 @@ static bool is_too_slow(
 {
     return result->err == GR_ERR_READ_QUORUM && route->target != node->config.self &&
            result->timeout.ns >= node->config.failover_timeout.ns && !route->call.asker.timed &&
-           node->now.ns < route->call.begun.ns + node->config.write_timeout.ns &&
+           (route->tried_count == 1 ||
+               node->now.ns < route->call.begun.ns + node->config.write_timeout.ns) &&
            GR_RULE(node, SLOW_COORDINATOR);
+}
+
+// route-7.
+static void extend(const struct gr_node *node, struct route *route)
+{
+    struct gr_call *call = &route->call;
+    call->deadline.ns = GR_MIN(node->now.ns + call->timeout.ns, gr_call_end(call).ns);
 }
 
 void gr_route_on_result(
@@ -315,6 +334,8 @@ void gr_route_on_result(
                (is_unfit(result) || is_too_slow(node, route, result))) {
         if (gr_err_info(result->err)->class == GR_CLASS_OURS) // route-4
             route->command.refusal = result->err;
+        if (is_too_slow(node, route, result))
+            extend(node, route);
         next_target(node, route);
     } else {
         finish(node, route, result);
@@ -349,10 +370,16 @@ void gr_route_timer(struct gr_node *node, struct gr_call *call)
         return;
     }
     gr_assert(route->target != node->config.self);
-    if (gr_call_goes_on(node, call, node->peer[route->target].heard))
-        gr_timer_set(&node->timers, &call->timer, call->deadline);
-    else if (may_have_written(route))
+    if (!gr_instant_reached(node->now, call->deadline)) { // route-8
+        gr_assert(route->command.has_lock && !may_have_written(route));
+        if (route->state == SENT && gr_hedge_take(node))
+            (void)send_command(node, route);
+        set_timer(node, route);
+    } else if (gr_call_goes_on(node, call, node->peer[route->target].heard)) {
+        set_timer(node, route);
+    } else if (may_have_written(route)) {
         fail(node, route, GR_INDETERMINATE, GR_ERR_NO_REPLY);
-    else
+    } else {
         fail(node, route, GR_REJECTED, GR_ERR_TIMEOUT);
+    }
 }

@@ -25,6 +25,8 @@
 //       R others have answered. The get then is one that this replica never answered.
 //   get-7  If a former holder refuses because it has handed the partition over, the owner of its position
 //       votes instead. Several positions can be handed over during one get.
+//   get-8  A get that continues after its timeout (call-1) repeats its open questions, because one may
+//       be lost. Each repetition counts as a hedge (peer-3).
 //
 //   start -> ASKING --R answered--> (COMPLETING -> ) answered -> late: repairs -> freed
 //              | a replica is slow: ask one more     | all asked have answered, or the deadline
@@ -610,6 +612,7 @@ void gr_get_timer(struct gr_node *node, struct gr_call *call)
         return;
     }
     if (!get->answered && !get->options.explain && gr_call_goes_on(node, call, heard(node, get))) {
+        gr_get_ask_again(node, get);
         gr_get_set_timer(node, get);
         return;
     }

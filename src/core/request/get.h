@@ -167,6 +167,8 @@ uint8_t gr_get_outstanding(const struct gr_get *get);
 // Sends the question; false if it certainly did not leave. May answer at once: the caller must not
 // touch the get after a local question unless it finds it again.
 bool gr_get_ask(struct gr_node *node, struct gr_get *get, uint8_t position, bool bare);
+// get-8. Repeats the question to each peer that has not answered.
+void gr_get_ask_again(struct gr_node *node, const struct gr_get *get);
 // Asks a position that has not been asked. Likewise; false: it has failed.
 bool gr_get_ask_first(struct gr_node *node, struct gr_get *get, uint8_t position);
 // Asks one more; false if nobody is left. Likewise.

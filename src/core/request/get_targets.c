@@ -101,6 +101,32 @@ static bool is_wanted(struct gr_node *node, const struct gr_keyop *op)
 
 static const struct gr_keyop_to to_get = {.shown = on_shown, .is_wanted = is_wanted};
 
+static bool send_read(struct gr_node *node, const struct gr_get *get, uint16_t member, bool bare)
+{
+    struct gr_message read = {
+        .type = GR_MSG_READ,
+        .id = get->call.id,
+        .deadline_ms = gr_node_remaining_ms(node, gr_call_end(&get->call)),
+        .key = get->key,
+        .bare = bare,
+        .bounded = get->bounded != NULL,
+        .scope = get->options.scope,
+    };
+    return gr_node_send(node, member, &read);
+}
+
+// get-8. Either answer may be taken for that of a fetch, so values are asked for. The time of the first
+// question stays, because the first answer may still come (get_bounded-1).
+void gr_get_ask_again(struct gr_node *node, const struct gr_get *get)
+{
+    for (uint8_t i = 0; i < get->list.n && GR_RULE(node, READ_ONCE); i++) {
+        uint16_t member = get->list.voter[i];
+        bool is_awaited = get->state[i] == GR_GET_ASKED || (get->fetching >> i & 1);
+        if (is_awaited && member != node->config.self && gr_hedge_take(node))
+            (void)send_read(node, get, member, get->options.bare);
+    }
+}
+
 // Sends the question; false if it certainly did not leave. May answer at once: the caller must not
 // touch the get after a local question unless it finds it again.
 bool gr_get_ask(struct gr_node *node, struct gr_get *get, uint8_t position, bool bare)
@@ -109,18 +135,8 @@ bool gr_get_ask(struct gr_node *node, struct gr_get *get, uint8_t position, bool
     uint16_t member = get->list.voter[position];
     gr_assert(get->list.held >> position & 1); // holder-1
     get->asked_at[position] = node->now;
-    if (member != node->config.self) {
-        struct gr_message read = {
-            .type = GR_MSG_READ,
-            .id = get->call.id,
-            .deadline_ms = gr_node_remaining_ms(node, gr_call_end(&get->call)),
-            .key = get->key,
-            .bare = bare,
-            .bounded = get->bounded != NULL,
-            .scope = get->options.scope,
-        };
-        return gr_node_send(node, member, &read);
-    }
+    if (member != node->config.self)
+        return send_read(node, get, member, bare);
     struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_READ, &get->key, 0);
     if (op == NULL)
         return false;
@@ -420,8 +436,9 @@ bool gr_get_leave_out_silent(struct gr_node *node, struct gr_get *get)
     }
     // Hints do not replace an owner that may be merely slow (reach-5).
     uint8_t others = (get->fetching & silent ? owners : gr_get_counted(get)) & ~silent;
-    // A strict read needs its source or all owners (get_bounded-3).
+    // A strict read needs its source or all owners (get_bounded-3), so it waits for a value that may come.
     bool is_strict = get->bounded != NULL && get->bounded->bound.freshness == GR_FRESH_STRICT &&
+                     ((get->fetching & silent) || !GR_RULE(node, STRICT_KEEPS)) &&
                      GR_RULE(node, NEED_LOWERED);
     if (silent == 0 || is_strict || !gr_need_met(&get->need, others) ||
         gr_need_bits(owners) - gr_need_bits(silent) < get->options.pr ||

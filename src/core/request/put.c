@@ -26,6 +26,7 @@
 //       without asking fallback nodes. The client then learns the cause, and a certain outcome.
 //   put-10  A former owner that takes no more writes (holder-6) can still be a voter in its own list.
 //       It then assigns the dot like any other node that is no owner.
+//   put-11  Any owner can issue an idempotency token, so the next one is asked after failover_timeout.
 //
 //   start -> WAITING -- dot --> SENT -- W votes: OK; W impossible, or deadline: INDETERMINATE
 //              |                 |      (then late: until all votes, the deadline, or eviction)
@@ -385,10 +386,12 @@ static enum gr_err sign(struct gr_node *node, struct gr_put *put, enum gr_err wh
 // When another way is tried, or the put ends. This node's own store is given as long as there is.
 static struct gr_instant late_at(const struct gr_node *node, const struct gr_put *put)
 {
-    if (put->awaited == 0 || (put->target == node->config.self && !put->blocked) || adds(put))
+    bool issues = put->add == GR_ADD_TICKET && GR_RULE(node, TOKEN_WAITS); // put-11
+    if (put->awaited == 0 || (put->target == node->config.self && !put->blocked) ||
+        (adds(put) && !issues))
         return put->call.deadline;
     struct gr_instant hedge =
-        put->blocked
+        put->blocked || issues
             ? gr_instant_after(put->sent_at, node->config.failover_timeout)
             : gr_hedge_at(node, put->target, GR_ASK_DRAW, put->sent_at, put->call.deadline, true);
     return hedge.ns < put->call.deadline.ns ? hedge : put->call.deadline;
@@ -451,8 +454,10 @@ static void next_counter(struct gr_node *node, struct gr_put *put, enum gr_err w
             !gr_reach_is_reachable(node, voter) || (!self && node->peer[voter].draining) ||
             (self && !gr_put_may_draw(node, &put->list)))
             continue;
-        if (!self && ask(node, put, i))
+        if (!self && ask(node, put, i)) {
+            gr_timer_set(&node->timers, &put->call.timer, late_at(node, put));
             return;
+        }
         put->tried |= (uint8_t)(1u << i);
         if (!self)
             continue;
@@ -464,6 +469,8 @@ static void next_counter(struct gr_node *node, struct gr_put *put, enum gr_err w
         put->awaited &= (uint8_t) ~(1u << i);
         why = err;
     }
+    if (put->add == GR_ADD_TICKET && put->awaited != 0 && !hopeless) // put-11
+        return;
     // Only the owner that issued the token gets as far as the value, and it has not counted it.
     bool certain = why == GR_ERR_OLD_TICKET ||
                    (gr_err_info(why)->class == GR_CLASS_CALLER && GR_RULE(node, REFUSAL_DOUBTED));

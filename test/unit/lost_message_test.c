@@ -1,0 +1,75 @@
+// Tests that a request with a reachable quorum survives one lost message on a link that stays up.
+#include <stdio.h>
+#include <string.h>
+
+#include "test/trio.h"
+
+enum { ANSWERS = 60, MEMBERS = 12, ACTIVITY_MS = 400 };
+
+// peer-3. Answers from peers allow that node to repeat a request.
+static void earn_hedges(int node)
+{
+    for (int i = 0; i < ANSWERS; i++)
+        trio_expect(node, "SET other 1", "OK");
+}
+
+// get-8. B answers other requests, so the get continues after its timeout.
+static void repeats_a_read(void)
+{
+    trio_expect(A, "SADD k a b", "2");
+    trio_cut(C);
+    earn_hedges(A);
+    trio_drop(GR_MSG_READ, true);
+    trio_begin(A, "SCARD k");
+    trio_pass(ACTIVITY_MS);
+    trio_drop(GR_MSG_READ, false);
+    trio_expect(B, "INCR n", "1");
+    trio_expect(A, "", "2");
+}
+
+// route-8. The block has the lock of z when it asks for a second member.
+static void repeats_a_read_under_a_lock(void)
+{
+    for (int node = A; node < TRIO; node++) {
+        trio_config(node)->page_rows = 4;
+        trio_config(node)->inline_bytes_max = 0;
+        trio_restart(node);
+    }
+    trio_mend();
+    for (int i = 0; i < MEMBERS; i++)
+        trio_check(trio_ask(A, "ZADD z %d m%d", i, i)[0] == '1', "a member is added");
+    earn_hedges(B);
+    trio_expect(B, "MULTI", "OK");
+    trio_expect(B, "ZSCORE z m1", "QUEUED");
+    trio_expect(B, "ZSCORE z m2", "QUEUED");
+    trio_delay(B, true);
+    trio_begin(B, "EXEC");
+    for (int ms = 0; ms < 1000 && gr_node_stats(trio_node(A)).locks == 0; ms++)
+        trio_pass(1);
+    trio_drop(GR_MSG_COMMAND, true);
+    trio_delay(B, false);
+    trio_pass((int64_t)2 * TRIO_DELAY_MS);
+    trio_drop(GR_MSG_COMMAND, false);
+    trio_expect(A, "ZADD z 50 late", "1");
+    trio_expect(B, "", "[1 2]");
+}
+
+// put-11.
+static void asks_another_owner_for_a_token(void)
+{
+    trio_drop(GR_MSG_DRAW, true);
+    const char *token = trio_ask(B, "GR.TICKET k");
+    trio_drop(GR_MSG_DRAW, false);
+    trio_check(strcmp(trio_ask(C, "GR.INCR k BY 5 ID %s", token), "5") == 0, "the token is valid");
+    trio_everywhere("GET k", "5");
+}
+
+int main(void)
+{
+    static const struct trio_story stories[] = {
+        {"a lost read", repeats_a_read, 2, {GR_CANARY_READ_ONCE}},
+        {"a lost read under a lock", repeats_a_read_under_a_lock, 2, {GR_CANARY_LOAD_ONCE}},
+        {"a lost request for a token", asks_another_owner_for_a_token, 2, {GR_CANARY_TOKEN_WAITS}},
+    };
+    return trio_tell(stories, GR_COUNT(stories));
+}
