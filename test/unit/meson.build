@@ -99,6 +99,7 @@ unit_tests = [
     ['row_layout', trio_dep],
     ['collections', trio_dep],
     ['large_keys', trio_dep],
+    ['large_types', trio_dep],
     ['lost_message', trio_dep],
     ['scan', gr_shell_dep],
     ['storage_damage', gr_shell_dep],

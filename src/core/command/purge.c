@@ -91,8 +91,8 @@ static bool send_step(
         .pw = command->pw,
         .dw = command->dw,
         .scope.section = &purge->step,
-        .xx = replaces && gr_decide_only_adds(command), // purge-5
-        .nx = !replaces}; // purge-2
+        .xx = gr_update_is_plain(command), // purge-5
+        .nx = !replaces};                  // purge-2
     return true;
 }
 

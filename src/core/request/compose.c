@@ -127,3 +127,28 @@ struct gr_record gr_compose(struct gr_node *node, struct gr_put *put, const stru
     };
     return with_shares(node, put, &drawn->shares, &delta);
 }
+
+void gr_compose_send_unused(struct gr_node *node, const struct gr_put *put,
+    const struct gr_key *key, const struct gr_dot *dot)
+{
+    if (!GR_RULE(node, UNUSED_UNTOLD))
+        return;
+    gr_probe(&node->probes, GR_PROBE_DOT_UNUSED);
+    const uint16_t *owner = gr_ring_owners(node->ring, gr_ring_partition(node->ring, key->slot));
+    struct gr_message nothing = {.type = GR_MSG_DELTA,
+        .id = gr_node_id(node), // no call's: the acknowledgement is not waited for
+        .key = *key,
+        .dot = *dot,
+        .record = {.context = gr_context_make(&node->scratch, NULL, 0, dot, 1)}};
+    struct gr_sibling again = {.dot = *dot};
+    if (!GR_RULE(node, RENAMED) && put != NULL && put->delta.count > 0) {
+        again.value = put->delta.sibling[0].value;
+        again.has_metadata = put->delta.sibling[0].has_metadata;
+        again.origin = put->delta.sibling[0].origin;
+        nothing.record.sibling = &again;
+        nothing.record.count = 1;
+    }
+    for (uint8_t i = 0; i < node->ring->n; i++)
+        if (owner[i] != node->config.self)
+            (void)gr_node_send(node, owner[i], &nothing);
+}

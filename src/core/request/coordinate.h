@@ -194,6 +194,9 @@ struct gr_scope gr_compose_scope(const struct gr_node *node, struct gr_arena *ar
     const struct gr_put *put, const struct gr_draw *draw);
 // What is sent to every owner, in node->scratch. Assigns the dots of new shares.
 struct gr_record gr_compose(struct gr_node *node, struct gr_put *put, const struct gr_drawn *drawn);
+// put-4. Sends the empty write for that dot. If it is lost there is a gap (dots-1). `put` may be NULL.
+void gr_compose_send_unused(struct gr_node *node, const struct gr_put *put,
+    const struct gr_key *key, const struct gr_dot *dot);
 
 // ---- reset.c --------------------------------------------------------------------------------
 

@@ -181,34 +181,6 @@ void gr_put_count_votes(struct gr_node *node, struct gr_put *put)
         gr_call_free(node, &put->call);
 }
 
-// ---- the write ------------------------------------------------------------------------------
-
-// put-4. If it is lost there is a gap (dots-1).
-static void leave_unused(struct gr_node *node, const struct gr_put *put, const struct gr_key *key,
-    const struct gr_dot *dot)
-{
-    if (!GR_RULE(node, UNUSED_UNTOLD))
-        return;
-    gr_probe(&node->probes, GR_PROBE_DOT_UNUSED);
-    const uint16_t *owner = gr_ring_owners(node->ring, gr_ring_partition(node->ring, key->slot));
-    struct gr_message nothing = {.type = GR_MSG_DELTA,
-        .id = gr_node_id(node), // no call's: the acknowledgement is not waited for
-        .key = *key,
-        .dot = *dot,
-        .record = {.context = gr_context_make(&node->scratch, NULL, 0, dot, 1)}};
-    struct gr_sibling again = {.dot = *dot};
-    if (!GR_RULE(node, RENAMED) && put != NULL && put->delta.count > 0) {
-        again.value = put->delta.sibling[0].value;
-        again.has_metadata = put->delta.sibling[0].has_metadata;
-        again.origin = put->delta.sibling[0].origin;
-        nothing.record.sibling = &again;
-        nothing.record.count = 1;
-    }
-    for (uint8_t i = 0; i < node->ring->n; i++)
-        if (owner[i] != node->config.self)
-            (void)gr_node_send(node, owner[i], &nothing);
-}
-
 // ---- the dot: drawn here ---------------------------------------------------------------------
 
 static bool is_wanted(struct gr_node *node, const struct gr_keyop *op)
@@ -495,7 +467,7 @@ void gr_put_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_messag
     int position = put == NULL ? -1 : awaited(put, peer);
     if (position < 0) {
         if (message->status == GR_OK && message->shown.size == 0) // else it is counted there
-            leave_unused(node, put, &message->key, &message->dot);
+            gr_compose_send_unused(node, put, &message->key, &message->dot);
         return;
     }
     put->awaited &= (uint8_t) ~(1u << position);

@@ -1,0 +1,155 @@
+// Tests that a paged key changes its type like a small one.
+#include <stdio.h>
+#include <string.h>
+
+#include "base/random.h"
+#include "test/unit/large_keys.h"
+
+// ---- a string beside elements ----------------------------------------------------------------
+
+// value-5. That node has missed all of z, and assigns the dot of a SET.
+static void overwrite_unseen(int node, const char *set)
+{
+    trio_cut(node);
+    for (int i = 0; i < MEMBERS; i++)
+        trio_check(trio_ask(B, "ZADD z %d m%d", i, i)[0] == '1', "a member is added");
+    trio_pass(10);
+    trio_link(node, B, true);
+    trio_expect(node, set, "OK");
+}
+
+// Each command meets the string while the replicas differ, and again after repair.
+static void overwrites_at_an_owner_that_is_behind(void)
+{
+    static const char *const then[][3] = {{"ZADD z 1 a", "-WRONGTYPE", "7"}, {"INCR z", "8", "8"},
+        {"APPEND z 0", "2", "70"}, {"EXPIRE z 100000", "1", "7"}, {"SET z 9", "OK", "9"},
+        {"GETDEL z", "7", "nil"}, {"RENAME z other", "OK", "nil"}, {"TYPE z", "string", "7"}};
+    use_tiny_sizes(GR_WRITE_ELEMENTS);
+    for (size_t i = 0; i < 2 * GR_COUNT(then); i++) {
+        int node = i / 2 % 2 == 0 ? A : C;
+        overwrite_unseen(node, "SET z 7");
+        trio_expect(B, "GET z", "7");
+        if (i % 2 == 1)
+            trio_mend();
+        trio_expect(node, then[i / 2][0], then[i / 2][1]);
+        trio_mend();
+        trio_everywhere("GET z", then[i / 2][2]);
+        (void)trio_ask(B, "DEL z");
+        trio_everywhere("EXISTS z", "0");
+    }
+}
+
+// The hidden members expire with the string, also if they must be scanned for that.
+static void expires_with_the_string(void)
+{
+    use_tiny_sizes(GR_WRITE_ELEMENTS);
+    trio_cut(C);
+    trio_expect(B, "ZINCRBY z 1 counted", "1");
+    trio_cut(A);
+    trio_heal();
+    overwrite_unseen(C, "SET z text PX 1000000");
+    trio_mend();
+    trio_everywhere("GET z", "text");
+    trio_pass(1000000);
+    trio_everywhere("EXISTS z", "0");
+    trio_expect(C, "ZADD z 1 new", "1");
+    trio_everywhere("ZRANGE z 0 -1", "[new]");
+}
+
+// value-5. The members are later than the string, and have not seen it.
+static void hide_a_string(void)
+{
+    use_tiny_sizes(GR_WRITE_ELEMENTS);
+    alone(C, "SET z text", "OK");
+    trio_pass(10);
+    add_members();
+    trio_mend();
+    trio_everywhere("ZCARD z", "40");
+}
+
+// value-5. While the key gets its bound, the latest timestamp is that of some members only.
+static void hide_a_string_of_an_old_key(void)
+{
+    use_protocol(GR_SPOKEN_OLDEST);
+    hide_a_string();
+    use_protocol(GR_SPOKEN_NEWEST);
+    trio_everywhere("ZCARD z", "40");
+    trio_mend();
+    trio_everywhere("ZCARD z", "40");
+    struct gr_record stored = trio_stored(B, "z");
+    trio_check(stored.count == 1, "the string is still stored");
+}
+
+// update-3. The increment has a token, so an owner executes it and not the key's coordinator.
+static void counts_in_an_expired_old_key(void)
+{
+    use_protocol(GR_SPOKEN_OLDEST);
+    fill();
+    trio_expect(A, "PEXPIRE z 10", "1");
+    trio_pass(20);
+    const char *token = trio_ask(B, "GR.TICKET z");
+    trio_check(strcmp(trio_ask(B, "GR.INCR z BY 5 ID %s", token), "5") == 0, "it is counted");
+    trio_everywhere("GET z", "5");
+}
+
+// ---- one block, two sizes --------------------------------------------------------------------
+
+enum { BLOCKS = 60, BLOCK_COMMANDS = 7, TRANSCRIPT_BYTES = 2048 };
+
+// Each block finds z filled, and ends with what z has become.
+static void run_blocks(char transcript[BLOCKS][TRANSCRIPT_BYTES])
+{
+    static const char *const command[] = {"ZREMRANGEBYRANK z 0 -1", "ZREMRANGEBYRANK z 0 -2",
+        "ZREMRANGEBYSCORE z 0 +inf", "ZPOPMIN z 39", "ZPOPMAX z", "ZREM z m0 m39", "ZADD z 3 a",
+        "ZINCRBY z 1 m39", "ZCARD z", "ZRANK z m39", "SADD z a b c d e f", "SREM z a", "SCARD z",
+        "HSET z a 1 b 2", "HINCRBY z c 1", "HLEN z", "RPUSH z a b c d e f", "LPOP z", "LLEN z",
+        "LTRIM z 1 -1", "INCR z", "DEL z", "TYPE z", "EXISTS z", "EXPIRE z 100000", "PERSIST z"};
+    static const char *const last[] = {"TYPE z", "ZCARD z", "SCARD z", "HLEN z", "LLEN z"};
+    enum { EMPTYING = 4 }; // the first commands
+    struct gr_random random;
+    gr_random_init(&random, 2);
+    for (int block = 0; block < BLOCKS; block++) {
+        int node = block % TRIO;
+        (void)trio_ask(A, "DEL z");
+        add_members();
+        trio_expect(node, "MULTI", "OK");
+        for (int i = 0; i < BLOCK_COMMANDS; i++)
+            queue(node, command[gr_random_below(&random, i == 1 ? EMPTYING : GR_COUNT(command))]);
+        for (size_t i = 0; i < GR_COUNT(last); i++)
+            queue(node, last[i]);
+        int size = snprintf(transcript[block], TRANSCRIPT_BYTES, "%s", trio_ask(node, "EXEC"));
+        for (size_t i = 0; i < GR_COUNT(last) && size < TRANSCRIPT_BYTES; i++)
+            size += snprintf(transcript[block] + size, (size_t)(TRANSCRIPT_BYTES - size), " %s",
+                trio_ask(C, "%s", last[i]));
+        trio_check(size < TRANSCRIPT_BYTES, "the replies fit");
+    }
+}
+
+// working-7. Blocks that empty a key and fill it as another type.
+static void replies_as_for_a_small_key(void)
+{
+    static char small[BLOCKS][TRANSCRIPT_BYTES], paged[BLOCKS][TRANSCRIPT_BYTES];
+    run_blocks(small);
+    use_tiny_sizes(GR_WRITE_ELEMENTS);
+    run_blocks(paged);
+    for (int block = 0; block < BLOCKS; block++) {
+        bool same = strcmp(small[block], paged[block]) == 0;
+        if (!same)
+            printf("# block %d\n# small: %s\n# paged: %s\n", block, small[block], paged[block]);
+        trio_check(same, "a paged key gives the same replies");
+    }
+}
+
+int main(void)
+{
+    static const struct trio_story stories[] = {
+        {"a SET at an owner that is behind", overwrites_at_an_owner_that_is_behind, 2,
+            {GR_CANARY_SET_HIDDEN}},
+        {"a string expires beside members", expires_with_the_string, 1, {GR_CANARY_SET_HIDDEN}},
+        {"an earlier string", hide_a_string, 1, {0}},
+        {"an earlier string of release 0.3.0", hide_a_string_of_an_old_key, 1, {0}},
+        {"a token for an expired key of release 0.3.0", counts_in_an_expired_old_key, 2, {0}},
+        {"blocks that change the type", replies_as_for_a_small_key, 2, {0}},
+    };
+    return trio_tell(stories, GR_COUNT(stories));
+}
