@@ -260,7 +260,11 @@ static struct gr_record merge_states(
         return gr_record_merge(&node->scratch, a, b);
     const struct gr_record *paged = gr_record_is_part(a) ? a : b, *other = paged == a ? b : a;
     bool is_behind = gr_context_includes(&other->context, &paged->context);
-    return is_behind || (paged->count == 0 && gr_change_can_clear(paged)) ? *other : *paged;
+    if (is_behind || (paged->count == 0 && gr_change_can_clear(paged)))
+        return *other;
+    return other->count == 0 ? *paged // value-5
+                             : gr_change_overlay(&node->scratch, paged, other,
+                                   &(struct gr_scope){0}, node->config.canary);
 }
 
 // keys-3, for one key: what R holders say of it together.
