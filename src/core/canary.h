@@ -237,6 +237,7 @@
     X(WRONG_TYPE_LOADS, "wrong-type-loads", "a command of another type reloads a changed key")     \
     X(LIST_UNPAGED, "list-unpaged", "a list is limited to one batch after the switchover")         \
     X(SET_HIDDEN, "set-hidden", "a paged collection hides a later string")                         \
+    X(REMOVED_DATES, "removed-dates", "a removed element of a paged key hides an earlier string")  \
     X(MARKER_LOST, "marker-lost", "a TTL update removes the marker of a restore")                  \
     X(REMOVAL_UNREPEATED, "removal-unrepeated", "a removal that finds nothing never writes")       \
     X(VALUES_UNCOUNTED, "values-uncounted", "a read loads values without reserving memory")        \

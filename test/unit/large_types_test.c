@@ -5,6 +5,8 @@
 #include "base/random.h"
 #include "test/unit/large_keys.h"
 
+enum { REPAIR_MS = 30000 };
+
 // ---- a string beside elements ----------------------------------------------------------------
 
 // value-5. That node has missed all of z, and assigns the dot of a SET.
@@ -65,6 +67,40 @@ static void hide_a_string(void)
     add_members();
     trio_mend();
     trio_everywhere("ZCARD z", "40");
+}
+
+// value-6. Only A and B have stored a member that is later than the string, and have removed it again.
+static void forgets_a_removed_member(void)
+{
+    for (int round = 0; round < 2; round++) {
+        (void)trio_ask(A, "DEL z");
+        use_tiny_sizes(GR_WRITE_ELEMENTS);
+        trio_cut(C);
+        add_members();
+        trio_pass(10);
+        trio_expect(C, "SET z text", "OK");
+        trio_pass(10);
+        trio_expect(A, "ZADD z 50 late", "1");
+        if (round == 1) { // B gets the string before the removal
+            trio_cut(A);
+            trio_link(B, C, true);
+            trio_pass(REPAIR_MS);
+            trio_expect(B, "ZCARD z", "41");
+        }
+        trio_expect(A, "ZREM z late", "1");
+        trio_mend();
+        trio_everywhere("GET z", "text");
+    }
+}
+
+// keys-5. A has not received the string, and C has nothing else.
+static void scans_for_the_string(void)
+{
+    use_tiny_sizes(GR_WRITE_ELEMENTS);
+    overwrite_unseen(C, "SET z text");
+    trio_cut(B);
+    trio_link(A, C, true);
+    trio_expect(A, "SCAN 0 COUNT 100000 TYPE string", "[0 [z]]");
 }
 
 // value-5. While the key gets its bound, the latest timestamp is that of some members only.
@@ -146,6 +182,8 @@ int main(void)
         {"a SET at an owner that is behind", overwrites_at_an_owner_that_is_behind, 2,
             {GR_CANARY_SET_HIDDEN}},
         {"a string expires beside members", expires_with_the_string, 1, {GR_CANARY_SET_HIDDEN}},
+        {"a removed member", forgets_a_removed_member, 1, {GR_CANARY_REMOVED_DATES}},
+        {"a scan by type", scans_for_the_string, 2, {0}},
         {"an earlier string", hide_a_string, 1, {0}},
         {"an earlier string of release 0.3.0", hide_a_string_of_an_old_key, 1, {0}},
         {"a token for an expired key of release 0.3.0", counts_in_an_expired_old_key, 2, {0}},

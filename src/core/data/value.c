@@ -16,6 +16,8 @@
 //   value-5  A string hides the elements of a paged key if it is the latest write, as in value-1. A plain
 //       SET causes this when its dot comes from an owner that has missed the collection. The summary
 //       has the latest timestamp of the elements from the time that the key has a bound (bound-3).
+//   value-6  That timestamp may be of a removed element, which other replicas have never stored. If it
+//       hides a string, the replica therefore determines it again from all pages (write-5).
 //
 // Owns: nothing. Results live in the caller's arena.
 #include "core/data/value.h"

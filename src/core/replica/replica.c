@@ -260,6 +260,10 @@ static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
         gr_steps_next(node, op, read);
         return NEXT_STEP;
     }
+    if (op->bounds && op->step == GR_STEP_HEAD && op->latch->bounder == NULL) { // write-5
+        op->step = GR_STEP_NONE;
+        return NEXT_STEP;
+    }
     bool told = op->kind == GR_KEYOP_PUT && op->step != GR_STEP_NONE; // gr_steps_plan
     if (op->to != NULL && op->to->written != NULL && !told)
         op->to->written(
@@ -398,6 +402,8 @@ enum gr_err gr_replica_submit(struct gr_node *node, struct gr_keyop *op)
 
 // ---- events --------------------------------------------------------------------------------
 
+static void convert_soon(struct gr_node *node, const struct gr_keyop *op, enum gr_keyop_kind kind);
+
 static void reader_done(
     struct gr_node *node, struct gr_keyop *op, enum gr_err status, const struct gr_record *stored)
 {
@@ -458,6 +464,8 @@ static void writer_done(
     }
     if (op->hides && !gr_pending_write_end(node, op, err))
         return;
+    if (op->uncovers)
+        convert_soon(node, op, GR_KEYOP_RESTRIP);
     if (status != GR_OK || (op->unreadable && latch->version == op->version))
         gr_cache_forget(node, &latch->key);
     else if (latch->version == op->version)

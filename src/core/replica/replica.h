@@ -12,17 +12,18 @@
 // One key with something under way.
 struct gr_latch {
     struct gr_map_node link;
-    struct gr_key key;       // in `bytes`
-    struct gr_keyop *holder; // the one writer between its read and its write
-    struct gr_list queue;    // writers that wait
-    uint32_t readers;        // reads under way
-    bool converts;           // a GR_KEYOP_CONVERT has been submitted
-    bool is_hidden;          // the holder applies a write in steps (pending_write-1),
-    struct gr_list waiting;  // and these readers wait for its end
-    uint64_t version;        // counts writes, to tell a read that its key has changed
-    struct gr_lock *lock;    // NULL: the key is not locked
-    struct gr_list blocked;  // writers that wait for the lock
-    struct gr_list pending;  // struct gr_pending, in the order of execution
+    struct gr_key key;              // in `bytes`
+    struct gr_keyop *holder;        // the one writer between its read and its write
+    struct gr_list queue;           // writers that wait
+    uint32_t readers;               // reads under way
+    bool converts;                  // a GR_KEYOP_CONVERT has been submitted
+    const struct gr_keyop *bounder; // the pass that may complete the bound (write-5), or NULL
+    bool is_hidden;                 // the holder applies a write in steps (pending_write-1),
+    struct gr_list waiting;         // and these readers wait for its end
+    uint64_t version;               // counts writes, to tell a read that its key has changed
+    struct gr_lock *lock;           // NULL: the key is not locked
+    struct gr_list blocked;         // writers that wait for the lock
+    struct gr_list pending;         // struct gr_pending, in the order of execution
     uint8_t bytes[];
 };
 
@@ -213,6 +214,7 @@ struct gr_keyop {
     bool discards;         // steps-4
     bool switches;         // steps-5: its next batch drops the elements that it has not read
     bool bounds;           // RESTRIP: it also completes the bound (bound-3)
+    bool uncovers;         // its write has made the bound partial (write-5)
     bool hides;            // it has hidden its key,
     bool is_torn;          // it was loaded, and rows are missing
     uint16_t pending_rows; // that it has stored,

@@ -14,6 +14,9 @@
 //       Below the disk reserve, element rows stay as they are.
 //   write-4  The page table is added or removed by the next writer, which reads the whole key for that.
 //       It moves no row, so neither the throttle nor the disk reserve delays it.
+//   write-5  The bound of a paged key becomes partial when a hidden string changes, or when an element
+//       is removed beside one (value-6). The pass that completes it finds the latest timestamp of the
+//       elements. Only a pass that began after the last such write may complete it.
 //
 // Owns: nothing. The data that a WRITE points to is in node->scratch.
 #include "base/hash.h"
@@ -139,8 +142,22 @@ struct gr_record gr_write_lay_out(struct gr_node *node, const struct gr_key *key
     return paged;
 }
 
+// write-5.
+static bool may_uncover_string(const struct gr_record *stored, const struct gr_record *after)
+{
+    gr_hybrid string = gr_counter_written(after);
+    const struct gr_census *rest = &stored->folder->rest;
+    if (string == 0 || (rest->is_dated && string >= rest->written))
+        return false;
+    bool may = string != gr_counter_written(stored);
+    for (struct gr_pairs both = {.of_a = stored, .of_b = after}; !may && gr_pairs_next(&both);)
+        may = both.a != NULL && gr_counter_written(&both.a->record) >
+                                    (both.b == NULL ? 0 : gr_counter_written(&both.b->record));
+    return may;
+}
+
 // pages-1.
-static struct gr_record update_pages(struct gr_node *node, const struct gr_keyop *op,
+static struct gr_record update_pages(struct gr_node *node, struct gr_keyop *op,
     const struct gr_record *stored, const struct gr_record *after)
 {
     struct gr_pages *pages = gr_arena_array(&node->scratch, struct gr_pages, 1);
@@ -153,7 +170,16 @@ static struct gr_record update_pages(struct gr_node *node, const struct gr_keyop
     ((struct gr_folder *)record.folder)->pages = pages;
     const struct gr_bound *old = stored->folder->rest.bound;
     struct gr_bound bound = old != NULL ? *old : (struct gr_bound){.is_partial = true}; // bound-3
-    bound.is_partial &= !(op->bounds && op->step == GR_STEP_HEAD);
+    if (op->bounds && op->step == GR_STEP_PAGES && op->page == 0) {
+        op->latch->bounder = op;
+        bound.is_partial = true;
+        ((struct gr_folder *)record.folder)->rest.written = 0;
+    }
+    bound.is_partial &= !(op->bounds && op->step == GR_STEP_HEAD && op->latch->bounder == op);
+    if (old != NULL && may_uncover_string(stored, after) && GR_RULE(node, REMOVED_DATES)) {
+        op->latch->bounder = NULL;
+        op->uncovers = bound.is_partial = true;
+    }
     if (op->step != GR_STEP_ONE_PAGE || GR_RULE(node, BOUND_REPAIR))
         raise_bound(node, &node->partition[op->partition],
             old != NULL || op->bounds ? &bound : NULL, &record);
@@ -161,7 +187,7 @@ static struct gr_record update_pages(struct gr_node *node, const struct gr_keyop
 }
 
 // What is stored of the key after the write: all of it if `stored` is complete, else the part.
-static struct gr_record lay_out(struct gr_node *node, const struct gr_keyop *op,
+static struct gr_record lay_out(struct gr_node *node, struct gr_keyop *op,
     const struct gr_record *stored, const struct gr_record *before, const struct gr_record *after)
 {
     if (after->folder == NULL)

@@ -122,6 +122,8 @@ bool gr_steps_begin(struct gr_node *node, struct gr_keyop *op, const struct gr_r
         return false;
     op->bare = false;
     op->bounds = op->kind == GR_KEYOP_RESTRIP && gr_write_wants_bound(node, read);
+    if (op->bounds)
+        op->latch->bounder = op;
     op->floors = gr_floor_key_hash(&node->partition[op->partition].floors, op->key.bucket);
     gr_steps_next(
         node, op, GR_RULE(node, BOUND_UNKNOWN) || !op->bounds ? read : &GR_RECORD_NOTHING);
