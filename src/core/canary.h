@@ -275,6 +275,7 @@
     X(LOOKUP_EACH, "lookup-each", "a leaf is verified separately for each of its keys")            \
     X(LOOKUP_EARLY, "lookup-early", "a key is verified by a scan that began before it was read")   \
     X(RUNS_UNBOUNDED, "runs-unbounded", "all keys of a run must fit into memory")                  \
+    X(COPIES_WAIT, "copies-wait", "copied records are stored only after the peer has joined")      \
     X(CONTEXTS_OFFERED, "contexts-offered",                                                        \
         "a key is offered although only its leftover context differs")                             \
     X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \

@@ -297,6 +297,20 @@ static void deletes_overtake_copies(void)
     transfer_large_partitions(100);
 }
 
+// exchange-11.
+static void update_during_join(void)
+{
+    trio_anew_with(2);
+    fill("{a}", 100, 1, NULL);
+    begin_transfer(0, 0);
+    uint64_t joins = trio_sent(GR_MSG_JOIN);
+    for (int ms = 0; ms < WAIT_MS_MAX && trio_sent(GR_MSG_JOIN) == joins; ms++)
+        trio_pass(1);
+    trio_expect(A, "SET {a}0 new", "OK");
+    (void)recover(C, C);
+    trio_check(stats(C).exchanges_failed == 0, "the partition is transferred once");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -319,6 +333,8 @@ int main(void)
         {"large partitions are transferred", large_partitions_complete, 2,
             {GR_CANARY_RUNS_UNBOUNDED}},
         {"deletes overtake the copies of large partitions", deletes_overtake_copies, 2, {0}},
+        {"an update during the join keeps the copies", update_during_join, 2,
+            {GR_CANARY_COPIES_WAIT}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

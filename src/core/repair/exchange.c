@@ -30,6 +30,8 @@
 //       exchange thus completes however many keys differ. The copies that it has are kept.
 //   exchange-10  Records that differ only in contexts that the joined clocks imply are equal. A replica
 //       with a gap in its clock stores such a context with every new write.
+//   exchange-11  An exchange that has copies joins the peer's clock before it sends JOIN. During that
+//       round trip a write could overtake a copy, and the peer takes no more offers afterward.
 //
 //   idle -> BEGIN -BEGUN-> leaves -LEAVES-> run of leaves that differ: range, compare -> offer keys
 //     ^                |                      ^------------------- next run --------------'   |
@@ -272,6 +274,11 @@ static void join(struct gr_node *node, struct gr_exchange *x)
         take_all(node, x);
         end(node, x, GR_OK); // there is nothing to say
         return;
+    }
+    if (x->copy_count > 0 && GR_RULE(node, COPIES_WAIT)) { // exchange-11
+        learn(node, x->partition, &x->theirs, x);
+        gr_copy_forget(x);
+        x->has_joined = true;
     }
     struct gr_message message = {
         .type = GR_MSG_JOIN, .clock_list = late ? now : &x->watch.clock, .clock_count = 1};
@@ -622,8 +629,9 @@ static void on_joined(struct gr_node *node, struct gr_exchange *x, const struct 
     x->is_served = false;
     // exchange-6: the peer has joined; here it is for the next exchange.
     gr_assert(!x->failed && x->item_active == 0);
-    bool late = x->watch.overflow || gr_watch_late(node, &x->watch, &x->theirs) != NULL ||
-                gr_copy_overtaken(node, x) > 0;
+    bool late = !x->has_joined &&
+                (x->watch.overflow || gr_watch_late(node, &x->watch, &x->theirs) != NULL ||
+                    gr_copy_overtaken(node, x) > 0);
     if (!late)
         take_all(node, x);
     end(node, x, late ? GR_ERR_BUSY : GR_OK);

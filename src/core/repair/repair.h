@@ -136,6 +136,7 @@ struct gr_exchange {
     size_t in_flight, accounted; // bytes of the peer's window, and of the memory budget
     uint32_t requests;           // pages and keys in flight
     bool is_served;              // the peer may keep state for it
+    bool has_joined;             // exchange-11
     bool paused;                 // it waits for flow control
     bool busy;                   // offer_more is at work: it will see what ends meanwhile
     uint32_t damages;            // of the partition here, when it began
