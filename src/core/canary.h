@@ -234,6 +234,8 @@
     X(STEP_LIMITED, "step-limited", "a size limit applies to each step of a transaction")          \
     X(RESULT_UNLIMITED, "result-unlimited", "no size limit applies to a transaction")              \
     X(EXCESS_COMMITS, "excess-commits", "a full write is committed at a size limit")               \
+    X(EMPTIED_REFILLS, "emptied-refills", "a transaction counts the elements that it has removed") \
+    X(POPS_RELOAD, "pops-reload", "each pop of a transaction reads the key again")                 \
     X(WRONG_TYPE_LOADS, "wrong-type-loads", "a command of another type reloads a changed key")     \
     X(LIST_UNPAGED, "list-unpaged", "a list is limited to one batch after the switchover")         \
     X(SET_HIDDEN, "set-hidden", "a paged collection hides a later string")                         \

@@ -130,7 +130,19 @@ static void counts_in_an_expired_old_key(void)
 
 // ---- one block, two sizes --------------------------------------------------------------------
 
-enum { BLOCKS = 60, BLOCK_COMMANDS = 7, TRANSCRIPT_BYTES = 2048 };
+enum { BLOCKS = 120, BLOCK_COMMANDS = 7, TRANSCRIPT_BYTES = 2048 };
+
+// B holds a share, so the bound proves no clear at A. No command counts before the last member is gone.
+static void begin_with_removals(int node)
+{
+    trio_cut(A);
+    trio_expect(B, "ZINCRBY z 0 m0", "0");
+    trio_mend();
+    trio_expect(node, "MULTI", "OK");
+    for (int i = 0; i < MEMBERS; i += 2)
+        trio_check(
+            strcmp(trio_ask(node, "ZREM z m%d m%d", i, i + 1), "QUEUED") == 0, "it is queued");
+}
 
 // Each block finds z filled, and ends with what z has become.
 static void run_blocks(char transcript[BLOCKS][TRANSCRIPT_BYTES])
@@ -148,7 +160,10 @@ static void run_blocks(char transcript[BLOCKS][TRANSCRIPT_BYTES])
         int node = block % TRIO;
         (void)trio_ask(A, "DEL z");
         add_members();
-        trio_expect(node, "MULTI", "OK");
+        if (block >= BLOCKS / 2)
+            begin_with_removals(node);
+        else
+            trio_expect(node, "MULTI", "OK");
         for (int i = 0; i < BLOCK_COMMANDS; i++)
             queue(node, command[gr_random_below(&random, i == 1 ? EMPTYING : GR_COUNT(command))]);
         for (size_t i = 0; i < GR_COUNT(last); i++)
@@ -161,7 +176,7 @@ static void run_blocks(char transcript[BLOCKS][TRANSCRIPT_BYTES])
     }
 }
 
-// working-7. Blocks that empty a key and fill it as another type.
+// working-7, working-8. Blocks that empty a key and fill it as another type.
 static void replies_as_for_a_small_key(void)
 {
     static char small[BLOCKS][TRANSCRIPT_BYTES], paged[BLOCKS][TRANSCRIPT_BYTES];
@@ -170,10 +185,30 @@ static void replies_as_for_a_small_key(void)
     run_blocks(paged);
     for (int block = 0; block < BLOCKS; block++) {
         bool same = strcmp(small[block], paged[block]) == 0;
-        if (!same)
+        if (!same && trio_config(A)->canary == GR_CANARY_NONE)
             printf("# block %d\n# small: %s\n# paged: %s\n", block, small[block], paged[block]);
         trio_check(same, "a paged key gives the same replies");
     }
+}
+
+// working-9. The pops also see the members that the block has added and moved.
+static void pops_share_reads(void)
+{
+    fill();
+    for (int node = A; node < TRIO; node++)
+        trio_config(node)->batch_elements = GR_BATCH_ELEMENTS;
+    restart_all();
+    uint64_t reads = trio_sent(GR_MSG_READ);
+    trio_expect(A, "MULTI", "OK");
+    for (int i = 0; i < 10; i++)
+        queue(A, "ZPOPMIN z");
+    queue(A, "ZADD z -1 m30 99 m10");
+    queue(A, "ZPOPMIN z 2");
+    queue(A, "ZPOPMAX z 2");
+    trio_expect(A, "EXEC",
+        "[[m0 0] [m1 1] [m2 2] [m3 3] [m4 4] [m5 5] [m6 6] [m7 7] [m8 8] [m9 9] 0 "
+        "[m30 -1 m11 11] [m10 99 m39 39]]");
+    trio_check(trio_sent(GR_MSG_READ) - reads < 12, "there are fewer reads than pops");
 }
 
 int main(void)
@@ -187,7 +222,8 @@ int main(void)
         {"an earlier string", hide_a_string, 1, {0}},
         {"an earlier string of release 0.3.0", hide_a_string_of_an_old_key, 1, {0}},
         {"a token for an expired key of release 0.3.0", counts_in_an_expired_old_key, 2, {0}},
-        {"blocks that change the type", replies_as_for_a_small_key, 2, {0}},
+        {"blocks that change the type", replies_as_for_a_small_key, 2, {GR_CANARY_EMPTIED_REFILLS}},
+        {"pops share their reads", pops_share_reads, 2, {GR_CANARY_POPS_RELOAD}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

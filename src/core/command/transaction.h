@@ -12,19 +12,27 @@ struct gr_table {
     uint32_t capacity; // of its array of elements
 };
 
+// working-9. One end of an ordered collection.
+struct gr_working_end {
+    uint8_t type; // GR_TYPE_NONE: neither end
+    bool is_last;
+};
+
 // A transaction's copy of one key. Zeroed: nothing is loaded.
 struct gr_working {
     struct gr_arena arena;
-    struct gr_table state;   // the key as it was read, merged with the draft
-    struct gr_table draft;   // the transaction's changes
-    struct gr_census census; // of the state
-    struct gr_scope scope;   // the elements that were read, if the state is a part
-    size_t state_bytes;      // at least those of the names and values in the state,
-    size_t draft_bytes;      // and in the draft
-    size_t compact_at;       // bytes of the arena
-    uint64_t changes;        // provisional dots used so far,
-    uint32_t shares;         // and those of shares
-    uint32_t asked;          // names that were loaded one by one
+    struct gr_table state;     // the key as it was read, merged with the draft
+    struct gr_table draft;     // the transaction's changes
+    struct gr_census census;   // of the state
+    struct gr_scope scope;     // the elements that were read, if the state is a part
+    size_t state_bytes;        // at least those of the names and values in the state,
+    size_t draft_bytes;        // and in the draft
+    size_t compact_at;         // bytes of the arena
+    uint64_t changes;          // provisional dots used so far,
+    uint32_t shares;           // and those of shares
+    uint32_t asked;            // names that were loaded one by one
+    struct gr_working_end end; // at which the last section was read
+    uint8_t paged_type;        // of a paged key as it is stored, or GR_TYPE_NONE
     bool loaded;
     bool is_outdated;  // the state must be loaded again, with the names that the draft has changed
     bool has_bare;     // some fields were loaded without their values,

@@ -15,6 +15,10 @@
 //   working-6  A push needs no element once the totals are exact. They include the first and the last rank.
 //   working-7  A scope has names of one type, and the totals are wrong unless the changed names are loaded.
 //       A command for another type than that of a changed key therefore loads no elements of its own.
+//   working-8  A draft that has removed all elements of a paged key may go on with another type. A load that
+//       replaces the state still names the removed elements. Sections only extend the state.
+//   working-9  The rows that were read at one end of a paged key serve further commands at that end. A read
+//       has more rows the more names have changed (section-1), so a loop of pops needs few reads.
 //
 // Owns: the copy's arena, which is rebuilt when it has doubled.
 #include <string.h>
@@ -125,10 +129,21 @@ static struct gr_scope scope_of_changed(struct gr_node *node, const struct gr_wo
     return (struct gr_scope){.type = type, .all = needed.all};
 }
 
+// working-8.
+static bool is_emptied(const struct gr_node *node, const struct gr_working *copy)
+{
+    return gr_type_is_collection(copy->paged_type) && copy->census.count[copy->paged_type] == 0 &&
+           GR_RULE(node, EMPTIED_REFILLS);
+}
+
 // working-5. What must be loaded for a request that the part in the copy cannot be extended for.
-static struct gr_scope with_changed(struct gr_working *copy, struct gr_arena *scratch,
+static struct gr_scope with_changed(struct gr_node *node, const struct gr_working *copy,
     const struct gr_scope *needed, struct gr_wall now)
 {
+    struct gr_arena *scratch = &node->scratch;
+    const struct gr_scope removed = {.type = copy->paged_type};
+    if (is_emptied(node, copy))
+        needed = &removed;
     struct gr_scope named = {.name = needed->name, .count = needed->count, .type = needed->type};
     if (!gr_type_is_collection(named.type))
         named.type = (uint8_t)gr_value_of(scratch, &copy->state.record, now).type;
@@ -164,12 +179,12 @@ static bool is_heavy(const struct gr_node *node, const struct gr_working *copy)
 }
 
 // working-5. What a heavy copy loads for a section or a count.
-static struct gr_scope heavy_scope(struct gr_working *copy, struct gr_arena *scratch,
+static struct gr_scope heavy_scope(struct gr_node *node, struct gr_working *copy,
     const struct gr_scope *needed, struct gr_wall now)
 {
     if (!copy->counted) {
-        copy->skips_values = true;
-        return with_changed(copy, scratch, &(struct gr_scope){.type = needed->type}, now);
+        copy->skips_values = gr_node_has_large_keys(node);
+        return with_changed(node, copy, &(struct gr_scope){.type = needed->type}, now);
     }
     struct gr_section section = *needed->section;
     if (!section.inverts) {
@@ -177,7 +192,37 @@ static struct gr_scope heavy_scope(struct gr_working *copy, struct gr_arena *scr
         section.stop = INT64_MAX;
     }
     copy->extends = true;
-    return (struct gr_scope){.type = needed->type, .section = gr_section_copy(scratch, &section)};
+    return (struct gr_scope){
+        .type = needed->type, .section = gr_section_copy(&node->scratch, &section)};
+}
+
+// working-9. The end of an ordered collection at which the scope's section begins.
+static struct gr_working_end end_of(const struct gr_scope *scope)
+{
+    const struct gr_section all = gr_section_all(GR_ORDER_SCORE), *section = scope->section;
+    if (section == NULL || section->order != all.order || section->inverts || section->start != 0 ||
+        gr_position_compare(&section->from, &all.from) != 0 ||
+        gr_position_compare(&section->to, &all.to) != 0)
+        return (struct gr_working_end){.type = GR_TYPE_NONE};
+    return (struct gr_working_end){scope->type, section->reverse};
+}
+
+// working-9.
+static bool has_rows_at_end(
+    struct gr_node *node, const struct gr_working *copy, const struct gr_scope *needed)
+{
+    const struct gr_record *state = &copy->state.record;
+    const struct gr_window *window = state->folder->rest.window;
+    struct gr_working_end end = end_of(needed);
+    if (end.type == GR_TYPE_NONE || end.type != copy->end.type ||
+        end.is_last != copy->end.is_last || needed->count > 0 || window == NULL ||
+        !copy->census.paged || copy->has_bare || !GR_RULE(node, POPS_RELOAD))
+        return false;
+    struct gr_item *item;
+    uint32_t count = gr_value_items(&node->scratch, state, end.type, &item);
+    struct gr_selection step = gr_section_select(
+        &node->scratch, needed->section, item, count, window, copy->census.count[end.type]);
+    return step.more == NULL;
 }
 
 // The state is a part. False: *ret_scope must be loaded.
@@ -188,9 +233,11 @@ static bool has_scope(struct gr_node *node, struct gr_working *copy, bool counts
     struct gr_scope needed = *ret_scope;
     bool uncounted = counts && !copy->counted;
     if (gr_scope_selects(&needed) || (uncounted && copy->census.paged)) {
+        copy->has_section = copy->has_section || has_rows_at_end(node, copy, &needed);
         if (!copy->has_section)
-            *ret_scope = is_heavy(node, copy) ? heavy_scope(copy, scratch, &needed, now)
-                                              : with_changed(copy, scratch, &needed, now);
+            *ret_scope = is_heavy(node, copy) || is_emptied(node, copy)
+                             ? heavy_scope(node, copy, &needed, now)
+                             : with_changed(node, copy, &needed, now);
         return copy->has_section;
     }
     if (copy->census.paged) {
@@ -203,7 +250,7 @@ static bool has_scope(struct gr_node *node, struct gr_working *copy, bool counts
         return true;
     copy->asked += ret_scope->all ? 0 : ret_scope->count - copy->scope.count;
     if (ret_scope->all || copy->asked > NAMES_MAX || copy->census.rows <= SMALL_ROWS) {
-        *ret_scope = with_changed(copy, scratch, &needed, now); // if the key is paged by now
+        *ret_scope = with_changed(node, copy, &needed, now); // if the key is paged by now
         ret_scope->all = true;
     }
     return false;
@@ -221,7 +268,7 @@ bool gr_working_view(struct gr_node *node, struct gr_working *copy,
     copy->extends = false;
     copy->skips_values = gr_decide_skips_values(node, request);
     if (copy->is_outdated) {
-        *ret_scope = with_changed(copy, scratch, &needed, now);
+        *ret_scope = with_changed(node, copy, &needed, now);
         ret_scope->all = true;
     }
     if (!copy->loaded || copy->is_outdated)
@@ -251,7 +298,7 @@ bool gr_working_view(struct gr_node *node, struct gr_working *copy,
     }
     if (tells(scratch, ret, now) || gr_record_is_paged(ret))
         return true;
-    *ret_scope = with_changed(copy, scratch, &needed, now);
+    *ret_scope = with_changed(node, copy, &needed, now);
     ret_scope->all = true;
     return false;
 }
@@ -443,6 +490,7 @@ static void extend(struct gr_working *copy, struct gr_arena *scratch, const stru
     folder = (struct gr_folder *)copy->state.record.folder;
     folder->rest.window = gr_folder_copy(&copy->arena, &window, true)->rest.window;
     copy->has_section = true;
+    copy->end = end_of(scope);
 }
 
 void gr_working_load(struct gr_working *copy, struct gr_arena *scratch,
@@ -460,7 +508,9 @@ void gr_working_load(struct gr_working *copy, struct gr_arena *scratch,
             gr_scope_names(scratch, read, scope->section == NULL ? GR_TYPE_NONE : scope->type);
         known = gr_scope_join(scratch, &known, &selected);
     }
+    copy->paged_type = GR_TYPE_NONE;
     if (gr_record_is_paged(read)) { // working-4
+        copy->paged_type = (uint8_t)gr_value_of(scratch, read, (struct gr_wall){0}).type;
         struct gr_record named = gr_change_restate(scratch, &state, &known);
         state = gr_record_merge(scratch, &state, &named);
     }
@@ -477,4 +527,5 @@ void gr_working_load(struct gr_working *copy, struct gr_arena *scratch,
     copy->has_bare = !gr_record_complete(read);
     copy->counted = counted;
     copy->has_section = scope->section != NULL;
+    copy->end = end_of(scope);
 }

@@ -121,7 +121,7 @@ static int descending(const void *a, const void *b)
     return ascending(b, a);
 }
 
-// section-2. The known elements of the range, in their order.
+// section-2. The known elements of the range, in their order. A single pop needs only the first.
 static uint32_t arrange(const struct gr_section *section, const struct gr_item *item,
     uint32_t count, const struct gr_window *window, struct placed *ret)
 {
@@ -138,8 +138,15 @@ static uint32_t arrange(const struct gr_section *section, const struct gr_item *
             (section->reverse ? -beyond : beyond) <= 0)
             ret[kept++] = (struct placed){at, &item[i]};
     }
-    gr_sort(ret, kept, sizeof *ret, section->reverse ? descending : ascending);
-    return kept;
+    int (*compare)(const void *, const void *) = section->reverse ? descending : ascending;
+    if (section->stop != 0 || section->start != 0 || section->inverts) {
+        gr_sort(ret, kept, sizeof *ret, compare);
+        return kept;
+    }
+    for (uint32_t i = 1; i < kept; i++)
+        if (compare(&ret[i], ret) < 0)
+            ret[0] = ret[i];
+    return GR_MIN(kept, 1);
 }
 
 // The rest of the section after `last`. `done` elements of the range were up to there.
