@@ -60,8 +60,38 @@ static struct kept *find(const struct gr_journal *journal, struct gr_bytes key, 
     return link == NULL ? NULL : GR_CONTAINER(link, struct kept, by_key);
 }
 
-static void forget(struct gr_journal *journal, struct kept *kept)
+// The number of rows before that key.
+static size_t position_of(const struct gr_journal *journal, struct gr_bytes key)
 {
+    size_t low = 0, high = journal->rows.count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (gr_bytes_compare(key_of(journal->sorted[middle]), key) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static void insert(struct gr_journal *journal, struct kept *kept, uint64_t hash)
+{
+    size_t count = journal->rows.count, at = position_of(journal, key_of(kept));
+    if (count == journal->sorted_capacity) {
+        journal->sorted_capacity = 2 * count + 64;
+        journal->sorted =
+            gr_hook_memory(journal->sorted, journal->sorted_capacity * sizeof(void *));
+    }
+    memmove(&journal->sorted[at + 1], &journal->sorted[at], (count - at) * sizeof(void *));
+    journal->sorted[at] = kept;
+    gr_map_insert(&journal->rows, &kept->by_key, hash);
+}
+
+static void forget(struct gr_journal *journal, size_t at)
+{
+    struct kept *kept = journal->sorted[at];
+    memmove(&journal->sorted[at], &journal->sorted[at + 1],
+        (journal->rows.count - at - 1) * sizeof(void *));
     gr_map_remove(&journal->rows, &kept->by_key);
     gr_hook_memory(kept->bytes, 0);
     gr_hook_memory(kept, 0);
@@ -69,9 +99,9 @@ static void forget(struct gr_journal *journal, struct kept *kept)
 
 void gr_journal_deinit(struct gr_journal *journal)
 {
-    for (uint32_t i = 0; i < journal->rows.bucket_count; i++)
-        while (journal->rows.bucket[i] != NULL)
-            forget(journal, GR_CONTAINER(journal->rows.bucket[i], struct kept, by_key));
+    while (journal->rows.count > 0)
+        forget(journal, journal->rows.count - 1);
+    gr_hook_memory(journal->sorted, 0);
     gr_map_deinit(&journal->rows);
     gr_writer_deinit(&journal->row);
     *journal = (struct gr_journal){0};
@@ -90,7 +120,7 @@ void gr_journal_note(
         *kept = (struct kept){.key_size = key.size, .room = key.size + value.size};
         kept->bytes = gr_hook_memory(NULL, kept->room);
         memcpy(kept->bytes, key.data, key.size);
-        gr_map_insert(&journal->rows, &kept->by_key, hash);
+        insert(journal, kept, hash);
     } else if (key.size + value.size > kept->room) {
         kept->room = key.size + value.size;
         kept->bytes = gr_hook_memory(kept->bytes, kept->room);
@@ -157,7 +187,7 @@ static void is_whole(struct gr_journal *journal, struct kept *kept)
 {
     gr_list_remove(&journal->dirty, &kept->link);
     if (kept->removed)
-        forget(journal, kept);
+        forget(journal, position_of(journal, key_of(kept)));
 }
 
 void gr_journal_applied(struct gr_journal *journal)
@@ -177,20 +207,19 @@ void gr_journal_applied(struct gr_journal *journal)
 
 // ---- settling --------------------------------------------------------------------------------
 
-static bool is_within(const struct kept *kept, struct gr_bytes from, struct gr_bytes to)
+static bool is_dirty(const struct kept *kept)
 {
-    return gr_bytes_compare(from, key_of(kept)) <= 0 && gr_bytes_compare(key_of(kept), to) < 0;
+    return kept->link.in && !kept->is_noted;
 }
 
 bool gr_journal_settle(struct gr_journal *journal, struct gr_bytes from, struct gr_bytes to,
     const struct gr_journal_sink *sink)
 {
     bool any = false;
-    for (struct gr_list_node *link = journal->dirty.first; link != NULL; link = link->after) {
-        const struct kept *kept = GR_CONTAINER(link, struct kept, link);
-        if (!is_within(kept, from, to))
+    for (size_t at = position_of(journal, from), end = position_of(journal, to); at < end; at++) {
+        if (!is_dirty(journal->sorted[at]))
             continue;
-        write_whole(kept, sink);
+        write_whole(journal->sorted[at], sink);
         any = true;
     }
     return any;
@@ -198,12 +227,11 @@ bool gr_journal_settle(struct gr_journal *journal, struct gr_bytes from, struct 
 
 void gr_journal_settled(struct gr_journal *journal, struct gr_bytes from, struct gr_bytes to)
 {
-    for (struct gr_list_node *link = journal->dirty.first, *after; link != NULL; link = after) {
-        after = link->after;
-        struct kept *kept = GR_CONTAINER(link, struct kept, link);
-        if (is_within(kept, from, to))
-            is_whole(journal, kept);
-    }
+    // Backward, because a removed row leaves the array.
+    for (size_t first = position_of(journal, from), end = position_of(journal, to); end > first;
+         end--)
+        if (is_dirty(journal->sorted[end - 1]))
+            is_whole(journal, journal->sorted[end - 1]);
 }
 
 // ---- opening ---------------------------------------------------------------------------------

@@ -25,6 +25,8 @@ struct gr_journal {
     uint64_t number;      // of the journal's next row
     uint32_t whole;       // how many of `dirty` this batch writes whole
     struct gr_writer row;
+    void **sorted; // `rows` in the order of their keys
+    size_t sorted_capacity;
 };
 
 // Where rows go: into the batch that the store is given.
