@@ -2,6 +2,11 @@
 //
 // A page names its large keys, which are then read from as many replicas as answered for the page. If a
 // read fails, the page at that key is requested again, to learn which replicas are left.
+//
+// The walk keeps to `background_bandwidth`. The node that it asks has the most traffic: it receives the
+// other replicas' data and sends the result. A node's throttle sees neither that nor the large keys.
+#include <poll.h>
+
 #include "bin/backup/transfer.h"
 #include "core/data/paged/pages.h"
 
@@ -10,7 +15,7 @@ struct step {
     struct gr_walk *walk;
     struct gr_arena arena, scratch;
     struct gr_parts parts;
-    int64_t replicas;
+    int64_t replicas, bandwidth;
 };
 
 static int malformed(void)
@@ -18,11 +23,30 @@ static int malformed(void)
     return gr_report(GR_EXIT_ERROR, "the reply to GR.DUMP is malformed");
 }
 
+static void wait_for_bandwidth(struct gr_target *target)
+{
+    enum { PAUSE_MS = 100 };
+    for (int64_t left_ms; (left_ms = target->next_read_us / 1000 - gr_report_now_ms()) > 0;) {
+        (void)poll(NULL, 0, (int)GR_MIN(left_ms, PAUSE_MS));
+        if (target->on_wait != NULL)
+            target->on_wait(target->host);
+    }
+    target->next_read_us = GR_MAX(target->next_read_us, gr_report_now_ms() * 1000);
+}
+
+static void count_traffic(const struct step *step, const struct gr_reply *data)
+{
+    if (step->bandwidth > 0)
+        step->walk->target->next_read_us +=
+            (int64_t)data->text.size * step->replicas * 1000000 / step->bandwidth;
+}
+
 static int ask_page(struct step *step, gr_cursor cursor, const struct gr_reply **ret)
 {
     struct gr_walk *walk = step->walk;
     char digits[GR_DECIMAL_BYTES];
     struct gr_bytes text = gr_bytes(digits, gr_decimal((int64_t)cursor, digits));
+    wait_for_bandwidth(walk->target);
     int code =
         gr_target_call(walk->target, GR_WORDS(GR_WORD("GR.DUMP"), GR_WORD("PAGE"), text), ret);
     if (code != GR_EXIT_OK)
@@ -34,6 +58,8 @@ static int ask_page(struct step *step, gr_cursor cursor, const struct gr_reply *
     for (uint32_t i = 0; i < absent->count && walk->on_absent != NULL; i++)
         walk->on_absent(walk->to.host, absent->value[i].text);
     step->replicas = gr_reply_number(*ret, "replicas");
+    step->bandwidth = gr_reply_number(*ret, "bandwidth");
+    count_traffic(step, gr_reply_field(*ret, "entries"));
     return GR_EXIT_OK;
 }
 
@@ -43,6 +69,7 @@ static int ask_key(struct step *step, const struct gr_key *key, uint32_t page,
 {
     struct gr_target *target = step->walk->target;
     const struct gr_reply *reply = NULL;
+    wait_for_bandwidth(target);
     for (int64_t failing_since_ms = 0;;) {
         char digits[2][GR_DECIMAL_BYTES];
         const struct gr_bytes word[] = {GR_WORD("GR.DUMP"), GR_WORD("KEY"), key->bucket, key->key,
@@ -59,6 +86,7 @@ static int ask_key(struct step *step, const struct gr_key *key, uint32_t page,
         if (code != GR_EXIT_OK)
             return code;
     }
+    count_traffic(step, reply);
     struct gr_reader in = gr_reader_of(reply->text);
     gr_arena_clear(&step->scratch);
     *ret_is_paged = reply->type == GR_REPLY_NULL && page == GR_PAGES;

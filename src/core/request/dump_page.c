@@ -138,7 +138,7 @@ static void pay(struct gr_node *node, const struct gr_event *event)
 {
     size_t bytes = 0;
     for (uint32_t i = 0; i < event->entry_count; i++)
-        bytes += gr_record_value_bytes(&event->entry[i].record);
+        bytes += event->entry[i].key.key.size + gr_record_value_bytes(&event->entry[i].record);
     uint64_t cost = GR_MAX(
         event->entry_count * (GR_SLICE_BYTES / SLICE_KEYS), bytes / (SLICE_BYTES / GR_SLICE_BYTES));
     gr_work_pay(node, GR_WORK_BACKUP, cost, bytes);

@@ -107,7 +107,7 @@ static void reply_page(struct gr_redis *session, struct gr_redis_command *cmd,
 {
     const struct gr_dump *dump = result->dump;
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    gr_resp_map(&resp, 5);
+    gr_resp_map(&resp, 6);
     gr_resp_entry_integer(
         &resp, "cursor", result->cursor == GR_CURSOR_END ? 0 : (int64_t)result->cursor);
     gr_resp_text(&resp, "entries");
@@ -125,6 +125,8 @@ static void reply_page(struct gr_redis *session, struct gr_redis_command *cmd,
     gr_resp_array(&resp, dump->absent_count);
     for (uint8_t i = 0; i < dump->absent_count; i++)
         gr_resp_text(&resp, session->host.ring(session->host.host)->member[dump->absent[i]].name);
+    gr_resp_entry_integer(&resp, "bandwidth",
+        session->host.agreed(session->host.host, GR_AGREED_BACKGROUND_BANDWIDTH));
 }
 
 GR_REDIS_TAKE(gr_dump_page)
