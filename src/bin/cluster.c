@@ -365,7 +365,9 @@ static struct transfers ask_node(const struct gr_options *options,
     }
     if (answered) {
         const struct gramme_reply *left = gr_ask_field(reply, "seconds-left");
-        said = (struct transfers){gr_ask_number(reply, "wanted"), gr_ask_number(reply, "gained"),
+        said = (struct transfers){gr_ask_number(reply, "wanted"),
+            GR_MAX(gr_ask_number(reply, "gained"),
+                gr_ask_number(reply, "wanted") + gr_ask_number(reply, "received")),
             gr_ask_number(reply, "leaving"), gr_ask_number(reply, "keys-per-second"),
             left != NULL && left->kind == GRAMME_INTEGER ? left->integer : -1, 0};
         if (!json && said.wanted + said.leaving > 0)

@@ -12,7 +12,7 @@
 #include "bin/ask.h"
 #include "bin/output.h"
 
-enum { POLL_MS = 200, REPLY_MS = 5000, PROGRESS_MS = 5000, REASON_BYTES = 400 };
+enum { POLL_MS = 200, REPLY_MS = 5000, PROGRESS_MS = 5000, REPEAT_MS = 30000, REASON_BYTES = 400 };
 
 struct waiting {
     struct gr_options options; // with the timeout of one reply
@@ -193,7 +193,7 @@ static int poll_until(struct waiting *waiting, const char *condition, int64_t li
         if (limit_ms > 0 && now - began >= limit_ms)
             return gr_complain(waiting->unreachable ? GR_EXIT_UNREACHABLE : GR_EXIT_ERROR,
                 "timed out; not %s: %s", condition, waiting->reason);
-        if (now - shown_ms >= PROGRESS_MS && strcmp(shown, waiting->reason) != 0) {
+        if (now - shown_ms >= (strcmp(shown, waiting->reason) != 0 ? PROGRESS_MS : REPEAT_MS)) {
             fprintf(stderr, "waiting: %s\n", waiting->reason);
             print_backlogs(waiting);
             memcpy(shown, waiting->reason, sizeof shown);

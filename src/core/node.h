@@ -384,6 +384,7 @@ bool gr_node_is_founded(const struct gr_node *node);
 // and did not own before the last ring, and those that it has and does not own any more.
 struct gr_transfer_view {
     uint32_t wanted, gained, leaving;
+    uint32_t received; // since none was wanted
 };
 struct gr_transfer_view gr_node_transfers(const struct gr_node *node);
 // The preference list of the partition, with its voters as this node knows them.

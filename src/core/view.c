@@ -186,7 +186,7 @@ bool gr_node_has_all_voters(const struct gr_node *node)
 
 struct gr_transfer_view gr_node_transfers(const struct gr_node *node)
 {
-    struct gr_transfer_view view = {0};
+    struct gr_transfer_view view = {.received = node->handover->transfer.received};
     const struct gr_ring *ring = node->ring;
     for (uint32_t p = 0; p < ring->partitions; p++) {
         bool owns = gr_holder_owns(node, p), had = false;

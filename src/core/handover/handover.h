@@ -19,6 +19,7 @@ void gr_adopt_members(struct gr_node *node, uint16_t count);
 struct gr_transfer {
     struct gr_timer timer;
     uint32_t at;              // the partition that was begun last
+    uint32_t received;        // partitions since none was wanted
     bool waits, has_critical; // some partition is wanted; one of them has one copy left
 };
 

@@ -95,6 +95,7 @@ static void hold(struct gr_node *node, uint32_t partition)
     bool empty = p->count == 0 && p->clock.count == 0; // what was given was nobody's
     gr_holder_hold(node, partition, !empty);
     gr_source_forget(p);
+    node->handover->transfer.received++;
     gr_probe(&node->probes, GR_PROBE_TRANSFER_HELD);
     gr_holder_write(node, partition, NULL, 0);
     gr_board_judge(node, partition);
@@ -166,8 +167,10 @@ void gr_transfer_timer(struct gr_node *node)
         transfer->has_critical =
             transfer->has_critical || gr_flow_work(node, p) == GR_WORK_CRITICAL;
     }
-    if (!transfer->waits)
+    if (!transfer->waits) {
+        transfer->received = 0;
         return;
+    }
     gr_timer_set(&node->timers, &transfer->timer, gr_instant_after(node->now, gr_span_ms(LOOK_MS)));
     gr_schedule_at(node, node->now);
 }

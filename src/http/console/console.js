@@ -267,7 +267,7 @@ function transferLines({node, transfers}) {
     html("progress", {max: total, value: total - open, "aria-label": node + text}));
   return [
     wanted && line(` has ${count(wanted, "partition")} to receive${left === null ? "" : `, about ${duration(left)} left`}`,
-      wanted, Math.max(wanted, gained)),
+      wanted, Math.max(wanted + (transfers.received ?? 0), gained)),
     leaving && line(` has ${count(leaving, "partition")} to hand over`, leaving, mostLeaving.get(node)),
   ].filter(Boolean);
 }

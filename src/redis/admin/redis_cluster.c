@@ -257,7 +257,7 @@ GR_REDIS_RUN(gr_cluster_transfers)
     struct gr_repair_view repair;
     gr_repair_look(of, session->host.now(session->host.host), &repair);
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    gr_resp_map(&resp, 9);
+    gr_resp_map(&resp, 10);
     gr_resp_entry_integer(&resp, "version", session->host.ring(session->host.host)->version);
     gr_resp_entry_integer(&resp, "wanted", view.wanted);
     gr_resp_entry_integer(&resp, "gained", view.gained);
@@ -271,6 +271,7 @@ GR_REDIS_RUN(gr_cluster_transfers)
         gr_backlog_estimate(&session->host.shared->backlogs, &now, GR_BACKLOG_INCOMING).left_s;
     gr_resp_entry_known(&resp, "seconds-left", left_s > 0, left_s);
     gr_redis_reply_backlogs(session, of, &resp);
+    gr_resp_entry_integer(&resp, "received", view.received);
 }
 
 // ---- changing --------------------------------------------------------------------------------

@@ -57,6 +57,8 @@ def check_direction(cases: Cases, cluster: Cluster, source: int, target: int, wh
 
 def check_progress(cases: Cases, cluster: Cluster) -> None:
     """Precondition: the rebuild of n2 is under way, and lasts for at least six more seconds."""
+    cases.eventually(lambda: re.search(r"\] [1-9]\d* of ", gramme("transfers", "--at", cluster.at(1)).stdout),
+                     "the progress bar counts the partitions of a rebuild")
     progress = r"backlog incoming: \d+ partitions, [1-9]\d* partitions/(s|min), about [\w ]+ left"
     for command in ("transfers", "repair status", "repair status n2", "wait settled --timeout 6s"):
         done = gramme(*command.split(), "--at", cluster.at(1))
