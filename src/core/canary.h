@@ -278,6 +278,10 @@
     X(LOOKUP_EARLY, "lookup-early", "a key is verified by a scan that began before it was read")   \
     X(RUNS_UNBOUNDED, "runs-unbounded", "all keys of a run must fit into memory")                  \
     X(COPIES_WAIT, "copies-wait", "copied records are stored only after the peer has joined")      \
+    X(COPIES_ALWAYS, "copies-always", "a transfer fetches the values of keys that it has")         \
+    X(EXPIRY_AWAITS_ALL, "expiry-awaits-all", "expiry waits for members that are not owners")      \
+    X(EXPIRY_REREADS, "expiry-rereads", "each pass reads all rows that wait for an owner")         \
+    X(REPLACED_AS_LOST, "replaced-as-lost", "a concurrent delete fails an exchange")               \
     X(CONTEXTS_OFFERED, "contexts-offered",                                                        \
         "a key is offered although only its leftover context differs")                             \
     X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \

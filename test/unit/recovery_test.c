@@ -157,6 +157,34 @@ static void expiry_keeps_pace(void)
     trio_check(stats(A).expired > UINT64_C(80) * PER_S, "the first owner keeps pace");
 }
 
+// expire_scan-5.
+static void expiry_ignores_other_members(void)
+{
+    trio_anew_with(2);
+    fill("k", 40, 1, "1");
+    trio_cut(C);
+    trio_pass(300000);
+    trio_check(keys_of(A) + keys_of(B) == 0, "the keys are removed");
+}
+
+// expire_scan-5.
+static void waiting_rows_are_skipped(void)
+{
+    enum { KEYS = 2000 };
+    trio_config(A)->index_page_rows = 16;
+    trio_restart(A);
+    fill("k", KEYS, 1, "10");
+    trio_cut(C);
+    trio_pass(300000);
+    uint64_t before = stats(A).work_slices[GR_WORK_EXPIRY];
+    trio_pass(60000);
+    trio_check(keys_of(A) == KEYS, "the keys wait for the owner");
+    trio_check(stats(A).work_slices[GR_WORK_EXPIRY] - before < KEYS * GR_SCAN_COST / GR_SLICE_BYTES,
+        "six passes cost less than reading the rows once");
+    trio_mend();
+    trio_check(keys_of(A) == 0, "they are removed when it returns");
+}
+
 // ---- exchanges -------------------------------------------------------------------------------
 
 // compare-4.
@@ -284,12 +312,12 @@ static void transfer_large_partitions(int deletes)
         "all keys arrive");
     trio_check(trio_reached(C, GR_PROBE_EXCHANGE_COPIED) >= PARTITIONS, "the copies are kept");
     trio_check(stats(C).keys_offered < 8000, "no key is offered twice");
+    trio_check(stats(C).exchanges_failed == 0, "no exchange fails");
 }
 
 static void large_partitions_complete(void)
 {
     transfer_large_partitions(0);
-    trio_check(stats(C).exchanges_failed == 0, "no exchange fails");
 }
 
 static void deletes_overtake_copies(void)
@@ -311,6 +339,20 @@ static void update_during_join(void)
     trio_check(stats(C).exchanges_failed == 0, "the partition is transferred once");
 }
 
+// copy-2. Replication delivers most keys before the transfer begins.
+static void known_values_stay(void)
+{
+    trio_anew_with(2);
+    fill("{a}old", 100, 1, NULL);
+    trio_drop(GR_MSG_BEGIN, true);
+    trio_ring("AC", "ABC");
+    fill("{a}new", 400, 8 << 10, NULL);
+    trio_drop(GR_MSG_BEGIN, false);
+    (void)recover(C, C);
+    trio_check(
+        stats(C).work_slices[GR_WORK_REBALANCE] < 100, "the large values are not sent again");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -320,6 +362,9 @@ int main(void)
         {"hints beside a transfer", hints_beside_transfer, 2, {GR_CANARY_STRICT_PRIORITY}},
         {"a backup beside rebalancing", backup_beside_rebalancing, 2, {GR_CANARY_STRICT_PRIORITY}},
         {"expiry keeps pace with writes", expiry_keeps_pace, 2, {GR_CANARY_NO_CREDIT}},
+        {"expiry ignores other members", expiry_ignores_other_members, 2,
+            {GR_CANARY_EXPIRY_AWAITS_ALL}},
+        {"rows that wait are skipped", waiting_rows_are_skipped, 2, {GR_CANARY_EXPIRY_REREADS}},
         {"a node that returns is repaired at once", return_is_noticed, 2,
             {GR_CANARY_UNHURRIED, GR_CANARY_CONTEXTS_OFFERED}},
         {"a repair that fails backs off", failing_repair_backs_off, 2, {0}},
@@ -332,9 +377,11 @@ int main(void)
         {"the bandwidth is limited", bandwidth_is_limited, 2, {GR_CANARY_BANDWIDTH_FREE}},
         {"large partitions are transferred", large_partitions_complete, 2,
             {GR_CANARY_RUNS_UNBOUNDED}},
-        {"deletes overtake the copies of large partitions", deletes_overtake_copies, 2, {0}},
+        {"deletes overtake the copies of large partitions", deletes_overtake_copies, 2,
+            {GR_CANARY_REPLACED_AS_LOST}},
         {"an update during the join keeps the copies", update_during_join, 2,
             {GR_CANARY_COPIES_WAIT}},
+        {"a transfer leaves out known values", known_values_stay, 2, {GR_CANARY_COPIES_ALWAYS}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

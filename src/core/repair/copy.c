@@ -9,6 +9,8 @@
 //
 //   copy-1  A copy is written only for a key without local history: it has no record, no operation
 //       in flight, and no value that this replica has seen and removed.
+//   copy-2  Pages with values also carry the keys that this replica has. They are not requested if it has
+//       more than twice as many keys as it lacks writes.
 //
 //   page -gr_copy_keep-> buffered -gr_copy_bring, with the clock join-> written
 //                           '--- overtaken by a local write: offered (offer.c)
@@ -29,6 +31,14 @@ static bool is_free(struct gr_node *node, struct gr_exchange *x, const struct gr
     for (struct gr_siblings all = {.of = &there->record}; free && gr_siblings_next(&all);)
         free = !gr_clock_has(&p->clock, &all.at->dot);
     return free || !GR_RULE(node, COPY_OVER);
+}
+
+bool gr_copy_pays(const struct gr_node *node, const struct gr_exchange *x)
+{
+    const struct gr_partition *p = &node->partition[x->partition];
+    return gr_clock_horizon(&x->theirs) > gr_clock_horizon(&p->clock) ||
+           (uint64_t)p->count / 2 <= gr_clock_lacks(&p->clock, &x->theirs) ||
+           !GR_RULE(node, COPIES_ALWAYS);
 }
 
 bool gr_copy_may(struct gr_node *node, struct gr_exchange *x, const struct gr_entry *there)

@@ -359,7 +359,7 @@ static void on_begun(struct gr_node *node, struct gr_exchange *x, const struct g
     (void)gr_horizon_shut(node, message->view, message->done);
     x->past = gr_past_of(message, x->past.ownership);
     x->copies = gr_source_is_wanted(node, x->partition) && !message->lacking &&
-                gr_holder_says(node, x->peer, x->partition);
+                gr_holder_says(node, x->peer, x->partition) && gr_copy_pays(node, x);
     node->partition[x->partition].doubtful |= message->doubtful;
     if (!GR_RULE(node, EARLY_JOIN))
         learn(node, x->partition, &x->theirs, NULL);

@@ -8,6 +8,9 @@
 //   expire_scan-3  At most a quarter of a page is in flight. While writes have earned credit
 //       (throttle-8), four pages are. Expiry then competes with pipelining clients on equal terms.
 //   expire_scan-4  The first owner that is up takes a row (expire-2). The others skip it.
+//   expire_scan-5  A row waits for `expire_patience` only if one of its own key's owners is down. A pass
+//       that meets such rows continues shortly before the end of the previous pass, so its cost does
+//       not grow with the outage.
 //
 // Owns: one page of keys. Limits: index_page_rows keys in a page.
 #include "core/repair/repair.h"
@@ -19,20 +22,22 @@ static struct gr_expire_scan *scan_of(const struct gr_node *node)
     return &node->repair->expiry;
 }
 
-// expire-1. Any member of the ring may own an expired key.
-static struct gr_wall pass_end(const struct gr_node *node)
-{
-    if (node->unsure)
-        return (struct gr_wall){0};
-    for (uint16_t m = 0; m < node->ring->member_count && GR_RULE(node, REAP_ALONE); m++)
-        if (!node->ring->member[m].out && !node->ring->member[m].gone && !gr_node_peer_up(node, m))
-            return gr_wall_ago(node, node->config.expire_patience);
-    return gr_wall_ago(node, node->config.expire_rest);
-}
-
 static uint32_t partition_of(const struct gr_node *node, const struct gr_entry *entry)
 {
     return gr_ring_partition(node->ring, entry->key.slot);
+}
+
+// expire-1, expire_scan-5.
+static bool awaits_owner(const struct gr_node *node, const struct gr_entry *entry)
+{
+    struct gr_preference list = gr_holder_list(node, partition_of(node, entry));
+    bool is_down = false;
+    for (uint8_t i = 0; i < list.n; i++)
+        is_down |= !gr_node_peer_up(node, list.voter[i]);
+    for (uint16_t m = 0; !GR_RULE(node, EXPIRY_AWAITS_ALL) && m < node->ring->member_count; m++)
+        is_down |= !gr_node_peer_up(node, m);
+    return is_down && entry->due.ms > gr_wall_ago(node, node->config.expire_patience).ms &&
+           GR_RULE(node, REAP_ALONE);
 }
 
 // expire_scan-4. A node that does not vote comes last. It still removes its own early rows (write-2).
@@ -57,8 +62,8 @@ static void on_page(struct gr_node *node, const struct gr_page *page, const stru
     if (scan->page.count == 0 && event->status == GR_OK) // the first page
         scan->oldest.ms =
             count > 0 ? event->entry[0].due.ms : GR_MAX(scan->oldest.ms, scan->until.ms);
-    else if (count > 0 && node->stats.expired != scan->expired) // a long pass is making progress
-        scan->oldest = event->entry[0].due;
+    else if (count > 0 && node->stats.expired != scan->expired && !scan->has_waiting)
+        scan->oldest = event->entry[0].due; // a long pass is making progress
     scan->expired = node->stats.expired;
     scan->is_reading = false;
     scan->has_more = count >= node->config.index_page_rows;
@@ -74,8 +79,11 @@ static void read_page(struct gr_node *node)
     struct gr_effect effect = {
         .scan = GR_SCAN_DUE, .limit = node->config.index_page_rows, .wall = scan->until};
     if (scan->page.count > 0) {
-        effect.key = scan->page.entry[scan->page.count - 1].key;
-        effect.due = scan->page.entry[scan->page.count - 1].due;
+        const struct gr_entry *last = &scan->page.entry[scan->page.count - 1];
+        effect.key = last->key;
+        effect.due = last->due;
+        if (awaits_owner(node, last) && GR_RULE(node, EXPIRY_REREADS)) // expire_scan-5
+            effect.due.ms = GR_MAX(effect.due.ms, (scan->visited.ms / MINUTE_MS - 1) * MINUTE_MS);
     }
     scan->is_reading = true;
     (void)gr_page_ask(node, &(struct gr_page){.on_read = on_page}, &effect);
@@ -110,7 +118,9 @@ static bool start_batches(struct gr_node *node)
     for (uint32_t count; scan->next < scan->page.count; scan->next += count) {
         const struct gr_entry *first = &scan->page.entry[scan->next];
         count = batch_size(node);
-        if (node->store != GR_OK || !is_own_turn(node, first))
+        bool waits = awaits_owner(node, first);
+        scan->has_waiting |= waits;
+        if (node->store != GR_OK || waits || !is_own_turn(node, first))
             continue;
         if (!has_room(node) || !gr_work_admits(node, GR_WORK_EXPIRY, &scan->timer))
             return false;
@@ -128,7 +138,10 @@ void gr_expire_scan_timer(struct gr_node *node)
     if (!scan->is_open) { // expire_scan-1
         scan->is_open = scan->has_more = true;
         scan->next = scan->page.count = 0;
-        scan->until = pass_end(node);
+        scan->has_waiting = false;
+        scan->visited = scan->until;
+        scan->until.ms =
+            node->unsure ? 0 : gr_wall_ago(node, node->config.expire_rest).ms; // expire-1
         if (scan->oldest.ms == 0 && !node->unsure)
             scan->oldest = node->wall;
     }

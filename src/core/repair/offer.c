@@ -14,6 +14,7 @@
 //   offer-4  An unverified outcome is refused if it has no new value, and lacks a value that the
 //       peer's page showed and that this node has not seen. The peer may have lost the record since,
 //       and this node would pass that absence on as verified. The next exchange checksums the leaf.
+//       A value that this node's own record has replaced counts as seen.
 //
 //   A key that is paged on either side continues in offer_pages.c.
 //
@@ -185,6 +186,15 @@ void gr_offer_more(struct gr_node *node, struct gr_exchange *x)
         gr_exchange_next_run(node, x);
 }
 
+// offer-4.
+static bool has_seen_all(const struct gr_record *filled, const struct gr_record *there)
+{
+    for (struct gr_siblings all = {.of = there}; gr_siblings_next(&all);)
+        if (!gr_record_saw(filled, &all))
+            return false;
+    return true;
+}
+
 // The filled state of a key was read here.
 static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_err err,
     const struct gr_record *filled)
@@ -212,6 +222,8 @@ static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_er
     };
     x->item[index].bytes += (uint32_t)gr_flow_pay(node, x->work, &offer);
     const struct gr_record *there = x->item[index].there;
+    x->item[index].has_seen_all =
+        there != NULL && has_seen_all(filled, there) && GR_RULE(node, REPLACED_AS_LOST);
     bool vanished = x->item[index].had_values && !gr_value_exists(filled);
     if (there != NULL && !vanished && !gr_absence_takes(there, filled)) {
         (void)gr_exchange_tell(node, x, &offer);
@@ -259,7 +271,8 @@ void gr_offer_on_offered(
         sound &= gr_record_saw(&message->record, &all);
     size_t bytes = gr_record_value_bytes(&message->record);
     struct gr_keyop *op = NULL;
-    if (sound && !may_be_lost(node, x, x->item[index].there, message))
+    if (sound &&
+        (x->item[index].has_seen_all || !may_be_lost(node, x, x->item[index].there, message)))
         op = gr_keyop_new(node, GR_KEYOP_OFFERED, &x->item[index].key, bytes);
     if (op == NULL) {
         item_done(node, x, index, false);

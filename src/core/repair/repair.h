@@ -103,6 +103,7 @@ struct gr_exchange_item {
     struct gr_key key;
     const struct gr_record *there; // what the peer's page showed, bare; NULL: that is not known
     bool had_values;               // this node's own page showed some
+    bool has_seen_all;             // of the values in `there` (offer-4)
     enum gr_item_state state;
     bool again;                   // it was refused once, as unverified maybe (absence-6)
     struct gr_offer_pages *pages; // GR_ITEM_PAGES
@@ -191,6 +192,8 @@ uint32_t gr_copy_overtaken(struct gr_node *node, struct gr_exchange *x);
 // The write that joins the clock brings them.
 void gr_copy_bring(struct gr_node *node, struct gr_exchange *x, struct gr_store_write *write);
 void gr_copy_forget(struct gr_exchange *x);
+// copy-2. The exchange has the peer's clock.
+bool gr_copy_pays(const struct gr_node *node, const struct gr_exchange *x);
 // All keys of a run of leaves are done: the next run of leaves that differ, or the end.
 void gr_exchange_next_run(struct gr_node *node, struct gr_exchange *x);
 void gr_exchange_deinit(struct gr_node *node);
@@ -322,12 +325,14 @@ void gr_index_page_keep(struct gr_index_page *page, const struct gr_entry *entry
 struct gr_expire_scan {
     struct gr_timer timer;
     struct gr_index_page page;
-    uint32_t next;         // entry of the page
-    uint32_t in_flight;    // rows in the batches of expire.c
-    struct gr_wall until;  // where this pass ends
-    struct gr_wall oldest; // of the rows that are left, as far as is known; 0: unknown
-    uint64_t expired;      // stats.expired at the previous page
+    uint32_t next;          // entry of the page
+    uint32_t in_flight;     // rows in the batches of expire.c
+    struct gr_wall until;   // where this pass ends
+    struct gr_wall visited; // where the previous one ended
+    struct gr_wall oldest;  // of the rows that are left, as far as is known; 0: unknown
+    uint64_t expired;       // stats.expired at the previous page
     bool is_open, is_reading, has_more;
+    bool has_waiting; // this pass has met a row that waits for an owner
 };
 
 void gr_expire_scan_init(struct gr_node *node);
