@@ -176,6 +176,26 @@ static void test_a_stall_that_lasts(void **state)
     assert_int_equal(gr_storage_state(storage), GR_OK);
 }
 
+// storage-1. The records of a transfer have no write of their own.
+static void test_stalled_copies_are_read(void **state)
+{
+    (void)state;
+    struct gr_sibling sibling = {
+        .dot = {self, 1}, .origin = {1 << 16, {1, 1}}, .value = gr_bytes_text("1")};
+    struct gr_entry copy = {.key = key_of("a"), .record = {.sibling = &sibling, .count = 1}};
+    apply_fault = GR_ERR_STALLED;
+    gr_storage_write(storage, &(struct gr_store_write){.number = ++writes,
+                                  .partition = partition_of("a"),
+                                  .copy = &copy,
+                                  .copy_count = 1,
+                                  .count = 1});
+    read_key(1, "a");
+    gr_storage_commit(storage);
+    expect_read(1, "1");
+    apply_fault = GR_OK;
+    assert_true(turn_until(GR_EVENT_SYNCED).number == 1);
+}
+
 // What waited and is refused in the end is as if it had been refused at once.
 static void test_a_stall_ends_badly(void **state)
 {
@@ -421,6 +441,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_many_commits_in_one_sync, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_slow_engine, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_stall_that_lasts, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_stalled_copies_are_read, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_stall_ends_badly, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_trouble_behind, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_failed_apply, set_up, tear_down),

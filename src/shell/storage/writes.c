@@ -287,6 +287,11 @@ static void batch_remove(void *host, struct gr_bytes key)
     gr_store_batch_delete(host, key);
 }
 
+static void add_slot(struct load *load, uint16_t slot)
+{
+    load->slots[slot / 8] |= (uint8_t)(1u << (slot % 8));
+}
+
 void gr_writes_add(struct gr_writes *writes, const struct gr_store_write *write)
 {
     gr_assert(write->number == writes->last + 1);
@@ -297,7 +302,9 @@ void gr_writes_add(struct gr_writes *writes, const struct gr_store_write *write)
     writes->last = load->last = write->number;
     load->urgent |= write->sync;
     if (write->key.key.size > 0)
-        load->slots[write->key.slot / 8] |= (uint8_t)(1u << (write->key.slot % 8));
+        add_slot(load, write->key.slot);
+    for (uint32_t i = 0; i < write->copy_count; i++)
+        add_slot(load, write->copy[i].key.slot);
 }
 
 static void remember_group(struct gr_writes *writes, uint64_t store_number, uint64_t last)
