@@ -8,6 +8,8 @@
 //       anybody, and if the ring gives it back meanwhile, that waits until nothing is left.
 //   drop-2  The counter of dots stays: a dot that was given out is never given out again, whatever
 //       was dropped.
+//   drop-3  The strings of a page go into the record cache, so their removal needs no further read. That is
+//       skipped if the range was written while the page was read.
 //
 //   held -(leave.c)-> dropping: page -> its keys -> page ... -> nothing left: forgotten
 //
@@ -164,8 +166,12 @@ static void on_page(
     drop->next = 0;
     drop->count = err == GR_OK ? event->entry_count : 0;
     drop->key = gr_arena_array(&drop->arena, struct gr_key, drop->count);
-    for (uint32_t i = 0; i < drop->count; i++)
-        drop->key[i] = gr_key_copy(&drop->arena, &event->entry[i].key);
+    for (uint32_t i = 0; i < drop->count; i++) {
+        const struct gr_entry *entry = &event->entry[i];
+        drop->key[i] = gr_key_copy(&drop->arena, &entry->key);
+        if (range->note_count == 0 && entry->record.folder == NULL && !entry->unreadable)
+            gr_cache_remember(node, &entry->key, &entry->record); // drop-3
+    }
     drop->pending = 1; // the page itself, so that its end is noticed once
     go_on(node);
 }
