@@ -282,6 +282,7 @@
     X(EXPIRY_AWAITS_ALL, "expiry-awaits-all", "expiry waits for members that are not owners")      \
     X(EXPIRY_REREADS, "expiry-rereads", "each pass reads all rows that wait for an owner")         \
     X(REPLACED_AS_LOST, "replaced-as-lost", "a concurrent delete fails an exchange")               \
+    X(HINTS_RACED, "hints-raced", "exchanges repeat the work of hint delivery")                    \
     X(CONTEXTS_OFFERED, "contexts-offered",                                                        \
         "a key is offered although only its leftover context differs")                             \
     X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \

@@ -235,8 +235,9 @@ struct gr_node {
     struct gr_list spent;      // keys to be cleared up (spent.c), in the order of their writes
     struct gr_owed **owed;     // one for each member that anything was owed to
     uint32_t owed_count;
-    uint64_t hint_bytes; // of all what is owed
-    struct gr_list late; // calls that have answered
+    uint64_t hint_bytes;                  // of all what is owed
+    struct gr_instant hints_arrive_until; // compare-6
+    struct gr_list late;                  // calls that have answered
     struct gr_cache cache;
     struct gr_list unapplied; // keyops whose write is not known to be applied, in order
     struct gr_list unsynced;  // likewise to be durable

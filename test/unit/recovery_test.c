@@ -215,6 +215,27 @@ static void failing_repair_backs_off(void)
     (void)recover(C, A);
 }
 
+// compare-6. C has the hints for B, and takes some seconds to deliver them.
+static void hints_go_first(void)
+{
+    trio_anew_with(2);
+    trio_config(C)->index_page_rows = 128;
+    slow_down(C, SLOW_SLICES);
+    trio_cut(B);
+    fill("k", 300, 1, NULL);
+    trio_pass(3000);
+    trio_link(B, C, true);
+    trio_pass(300);
+    uint64_t probes = trio_sent(GR_MSG_PROBE);
+    trio_drop(GR_MSG_PROBED, true);
+    trio_heal();
+    trio_pass(1000);
+    trio_check(keys_of(B) > 0 && keys_of(B) < 300, "the hints are being delivered");
+    trio_check(trio_sent(GR_MSG_PROBE) - probes == 1, "only the node without hints compares");
+    trio_drop(GR_MSG_PROBED, false);
+    (void)recover(B, B);
+}
+
 // scrub-4. The key is in the last partition, and the first one takes several pages.
 static void behind_is_scrubbed_first(void)
 {
@@ -367,6 +388,7 @@ int main(void)
         {"rows that wait are skipped", waiting_rows_are_skipped, 2, {GR_CANARY_EXPIRY_REREADS}},
         {"a node that returns is repaired at once", return_is_noticed, 2,
             {GR_CANARY_UNHURRIED, GR_CANARY_CONTEXTS_OFFERED}},
+        {"hints go before comparisons", hints_go_first, 2, {GR_CANARY_HINTS_RACED}},
         {"a repair that fails backs off", failing_repair_backs_off, 2, {0}},
         {"a partition that is behind is scrubbed first", behind_is_scrubbed_first, 2,
             {GR_CANARY_SCRUB_IN_ORDER}},

@@ -17,6 +17,8 @@
 //       to exchange_interval.
 //   compare-5  While a horizon waits for it (horizon-5) a round is begun at once, and has HURRY_MS
 //       at most: a member that restarts every ten seconds begins another view each time.
+//   compare-6  A round waits while this node sends or receives hints, for at most HINT_INTERVALS exchange
+//       intervals. Exchanges would deliver the same writes again, and read whole leaves to find them.
 //
 //   rest -timer-> PROBE -PROBED-> grace -timer-> COVER -COVERED-> ... -> work: exchanges -> rest
 //     ^------- equal ------'                        '-- all covered --> rest
@@ -28,7 +30,7 @@
 #include "base/hash.h"
 
 enum { PARTITIONS_MAX = 1024, COPIES_BYTES_MAX = 8 << 20, COVER_MAX = 256, HURRY_MS = 1000 };
-enum { PAUSE_MS_MIN = 100 };
+enum { PAUSE_MS_MIN = 100, HINT_INTERVALS = 3 };
 
 // ---- hashes --------------------------------------------------------------------------------
 
@@ -61,7 +63,7 @@ static void forget(struct gr_compare *round)
     gr_hook_memory(round->partition, 0);
     round->clock = NULL;
     round->partition = NULL;
-    round->count = round->at = round->kept = round->asked = 0;
+    round->count = round->at = round->kept = round->asked = round->waited_ms = 0;
 }
 
 static struct gr_compare *round_of(const struct gr_node *node, uint16_t peer)
@@ -219,10 +221,27 @@ void gr_compare_on_exchange(struct gr_node *node, const struct gr_exchange *x, e
         set_behind(node, round, round->behind - 1);
 }
 
+// compare-6. A few hints are not worth the wait.
+static bool awaits_hints(const struct gr_node *node, const struct gr_compare *round)
+{
+    bool has_hints = node->now.ns < node->hints_arrive_until.ns;
+    for (uint32_t i = 0; i < node->owed_count; i++) {
+        const struct gr_owed *owed = node->owed[i];
+        has_hints |= owed->count > node->config.index_page_rows / 16 && owed->place >= 0 &&
+                     gr_node_peer_up(node, (uint16_t)owed->place);
+    }
+    return has_hints && node->stats.damaged == 0 && GR_RULE(node, HINTS_RACED) &&
+           gr_span_ms(round->waited_ms).ns < HINT_INTERVALS * node->config.exchange_interval.ns;
+}
+
 void gr_compare_timer(struct gr_node *node, struct gr_compare *round)
 {
     gr_assert(round->state != GR_COMPARE_WORK);
-    if (round->state == GR_COMPARE_REST)
+    bool is_idle = round->state == GR_COMPARE_REST || round->state == GR_COMPARE_GRACE;
+    if (is_idle && awaits_hints(node, round)) {
+        round->waited_ms += PAUSE_MS_MIN;
+        wait(node, round, round->state, gr_span_ms(PAUSE_MS_MIN));
+    } else if (round->state == GR_COMPARE_REST)
         probe(node, round);
     else if (round->state == GR_COMPARE_GRACE)
         cover(node, round);

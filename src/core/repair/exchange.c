@@ -29,7 +29,8 @@
 //   exchange-9  A run whose differing keys take too much memory begins again with fewer leaves. An
 //       exchange thus completes however many keys differ. The copies that it has are kept.
 //   exchange-10  Records that differ only in contexts that the joined clocks imply are equal. A replica
-//       with a gap in its clock stores such a context with every new write.
+//       with a gap in its clock stores such a context with every new write. One that the own clock implies
+//       already is swept, because the trees would otherwise stay unequal.
 //   exchange-11  An exchange that has copies joins the peer's clock before it sends JOIN. During that
 //       round trip a write could overtake a copy, and the peer takes no more offers afterward.
 //
@@ -418,19 +419,6 @@ static const struct gr_entry *entry_below(const struct gr_exchange_page *page, g
     return gr_cursor_of(entry->key.slot, entry->key.hash) < end ? entry : NULL;
 }
 
-// exchange-10.
-static bool is_same(struct gr_node *node, const struct gr_exchange *x, const struct gr_record *here,
-    const struct gr_record *there)
-{
-    if (gr_record_is_part(here) || gr_record_is_part(there))
-        return false;
-    if (gr_record_equal(here, there))
-        return true;
-    struct gr_record own = gr_record_strip(&node->scratch, here, &x->both);
-    struct gr_record other = gr_record_strip(&node->scratch, there, &x->both);
-    return gr_record_equal(&own, &other) && GR_RULE(node, CONTEXTS_OFFERED);
-}
-
 // What both sides have shown: keys that differ become items.
 static void merge_pages(struct gr_node *node, struct gr_exchange *x)
 {
@@ -445,8 +433,9 @@ static void merge_pages(struct gr_node *node, struct gr_exchange *x)
         int order = here == NULL ? 1 : there == NULL ? -1 : gr_key_compare(&here->key, &there->key);
         if (order > 0 && gr_copy_may(node, x, there))
             gr_copy_keep(x, there);
-        else if (order > 0 ? !gr_copy_has(x, &there->key)
-                           : order < 0 || !is_same(node, x, &here->record, &there->record))
+        else if (order > 0
+                     ? !gr_copy_has(x, &there->key)
+                     : order < 0 || !gr_offer_is_needless(node, x, &here->record, &there->record))
             gr_offer_add(x, order <= 0 ? &here->key : &there->key,
                 order < 0 ? &nothing : &there->record,
                 order <= 0 && gr_value_exists(&here->record));

@@ -48,6 +48,23 @@ static bool is_added(struct gr_exchange *x, const struct gr_key *key)
     return false;
 }
 
+bool gr_offer_is_needless(struct gr_node *node, const struct gr_exchange *x,
+    const struct gr_record *here, const struct gr_record *there)
+{
+    if (gr_record_is_part(here) || gr_record_is_part(there))
+        return false;
+    if (gr_record_equal(here, there))
+        return true;
+    struct gr_record own = gr_record_strip(&node->scratch, here, &x->both);
+    struct gr_record other = gr_record_strip(&node->scratch, there, &x->both);
+    if (!gr_record_equal(&own, &other) || !GR_RULE(node, CONTEXTS_OFFERED))
+        return false;
+    struct gr_partition *p = &node->partition[x->partition];
+    own = gr_record_strip(&node->scratch, here, &p->clock);
+    p->strippable |= !gr_record_equal(&own, here);
+    return true;
+}
+
 void gr_offer_add(
     struct gr_exchange *x, const struct gr_key *key, const struct gr_record *there, bool had_values)
 {

@@ -50,6 +50,7 @@ struct gr_compare {
     uint32_t open;        // partitions that this round has not found in sync,
     uint32_t was_open;    // and the previous one
     struct gr_span pause; // compare-4; 0: the rounds are regular
+    uint32_t waited_ms;   // compare-6
     bool repeats;         // something has changed since this round began
 };
 
@@ -206,6 +207,9 @@ void gr_offer_add(struct gr_exchange *x, const struct gr_key *key, const struct 
 void gr_offer_forget(struct gr_exchange *exchange); // all of them
 // Goes on until all are done, as the throttle admits it; then to the next run of leaves.
 void gr_offer_more(struct gr_node *node, struct gr_exchange *x);
+// exchange-10. The two records of a key are equal, or will be once their contexts are swept.
+bool gr_offer_is_needless(struct gr_node *node, const struct gr_exchange *x,
+    const struct gr_record *here, const struct gr_record *there);
 void gr_offer_on_offered(
     struct gr_node *node, struct gr_exchange *x, const struct gr_message *message);
 void gr_offer_again(

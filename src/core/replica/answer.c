@@ -198,6 +198,15 @@ static void take_over(struct gr_keyop *op, const struct gr_message *message)
     }
 }
 
+// compare-6. A hint arrives as a durable write that is older than any write in flight.
+static void note_hint(struct gr_node *node, const struct gr_record *write)
+{
+    enum { PAGE_GAP_MS = 1000 };
+    int64_t written_ms = gr_hybrid_ms(gr_record_time_max(write));
+    if (written_ms != 0 && node->wall.ms - written_ms > node->config.write_timeout.ns / 1000000)
+        node->hints_arrive_until = gr_instant_after(node->now, gr_span_ms(PAGE_GAP_MS));
+}
+
 void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     gr_assert(message->type == GR_MSG_READ || message->type == GR_MSG_DELTA ||
@@ -211,6 +220,8 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
         peer = (uint16_t)asker;
         if (message->doubtful && GR_RULE(node, DOUBT_UNSHARED))
             node->partition[partition].doubtful = true; // absence-10
+        if (message->durable)
+            note_hint(node, &message->record);
     }
     gr_assert(peer != node->config.self);
     node->stats.load++;
