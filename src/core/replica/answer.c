@@ -162,7 +162,8 @@ enum gr_err gr_replica_take(struct gr_node *node, const struct gr_message *delta
 void gr_replica_tell(
     struct gr_node *node, const struct gr_keyop *op, const struct gr_record *written)
 {
-    gr_assert(gr_actor_compare(op->dot.actor, node->config.actor) == 0);
+    // The actor may have retired between the steps of the write (horizon-1).
+    gr_assert(op->dot.actor.store == node->config.actor.store);
     struct gr_preference list = gr_holder_list(node, op->partition);
     for (uint16_t m = 0; m < node->ring->member_count; m++) {
         struct gr_message message = {
