@@ -400,8 +400,10 @@ static bool needs_closed_seat(const struct gr_node *node, const struct gr_put *p
     struct gr_quorum without = put->quorum;
     for (uint8_t i = 0; i < without.n; i++) {
         const struct gr_seat *seat = &put->seat[i];
+        // A fallback node at another site may be cut off together with the owner.
         bool has_fallback = is_waiting(put, i) && seat->asked >= 0 &&
-                            put->asked[seat->asked].member != put->list.voter[i];
+                            put->asked[seat->asked].member != put->list.voter[i] &&
+                            !node->peer[put->asked[seat->asked].member].far;
         if (seat->closed && !has_fallback)
             (void)gr_quorum_vote(&without, i, GR_VOTE_NO, GR_VOTER_AWAY, false);
     }
