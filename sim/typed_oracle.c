@@ -175,6 +175,9 @@ void sim_typed_saw(struct sim *sim, const struct gr_request *request, const stru
         return; // it replaces nothing
     op->read = true;
     op->last = saw;
+    for (int i = 0; i < typed->count && request->verb == GR_VERB_PURGE; i++)
+        if (typed->op[i].type == GR_TYPE_STRING) // purge-1: a step removes only elements
+            op->last.names[i] = 0;
     op->state = gr_record_copy(&sim->oracle.arena, &state, false);
     op->shown = read->value.type;
     const struct gr_sibling *winner = gr_record_winner(read->merged);
