@@ -5,11 +5,18 @@
 //   garbage-1  One page is deleted at a time, when the throttle admits it. That continues below the
 //       disk reserve, because it frees space.
 //   garbage-2  The job rests only after a scan has found nothing, and no key has switched meanwhile.
+//   garbage-3  A pause precedes each page. The clear itself is answered first, and requests that take several
+//       turns do not wait for a page in each of them.
 //
 // Owns: node->collector. Limits: a page has an eighth of batch_elements rows.
 #include "core/repair/repair.h"
 
-enum { RETRY_MS = 1000 };
+enum { RETRY_MS = 1000, ROWS_PER_MS = 100 };
+
+static uint32_t page_rows(const struct gr_node *node)
+{
+    return node->config.batch_elements / 8 + 1;
+}
 
 static void wake(struct gr_node *node, int64_t ms)
 {
@@ -21,7 +28,7 @@ void gr_garbage_soon(struct gr_node *node)
 {
     node->collector.again = true; // garbage-2
     if (!node->collector.reads && node->collector.timer.place == 0 && GR_RULE(node, GARBAGE_KEPT))
-        wake(node, 0);
+        wake(node, page_rows(node) / ROWS_PER_MS); // garbage-3
 }
 
 static void on_page(struct gr_node *node, const struct gr_page *page, const struct gr_event *event)
@@ -45,7 +52,7 @@ static void on_page(struct gr_node *node, const struct gr_page *page, const stru
         gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
     }
     if (garbage->count > 0 || job->again)
-        wake(node, 0);
+        wake(node, page_rows(node) / ROWS_PER_MS); // garbage-3
 }
 
 void gr_garbage_timer(struct gr_node *node)
@@ -61,7 +68,6 @@ void gr_garbage_timer(struct gr_node *node)
     job->reads = true;
     job->again = false;
     (void)gr_page_ask(node, &(struct gr_page){.on_read = on_page},
-        &(struct gr_effect){.scan = GR_SCAN_GARBAGE,
-            .after = &job->after,
-            .limit = node->config.batch_elements / 8 + 1});
+        &(struct gr_effect){
+            .scan = GR_SCAN_GARBAGE, .after = &job->after, .limit = page_rows(node)});
 }
