@@ -478,6 +478,7 @@ struct gr_turn_state {
     struct gr_list urgent;    // likewise, of transactions in progress (turn-5)
     struct gr_list bulk;      // likewise, reads of connections with other reads in flight (turn-6)
     bool bulk_is_next;
+    bool has_had_batch;    // of a wide command, which ends the turn (turn-8)
     size_t deferred_bytes; // that they take
     uint32_t begun;        // requests that the node has not answered yet
     struct gr_repair_ask ask[GR_TURN_ASKS_MAX];

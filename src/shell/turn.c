@@ -28,7 +28,7 @@
 //   turn-7  A few small requests may begin until three quarters of memory_max are in use. The largest
 //       single write takes more than half, and must not stop the requests for other keys.
 //   turn-8  After a large request, those that wait go before the transactions of turn-5. The batches of
-//       a large write would otherwise run back to back.
+//       a large write would otherwise run back to back. Each of them also ends the turn.
 //
 // Bounds: ROUNDS_MAX rounds and about TURN_NS in one turn, so that a client with a long pipeline or
 // large values does not keep the others from their sockets; client_memory for what waits.
@@ -248,6 +248,7 @@ static bool step_deferred(struct gr_server *server)
         if (deferred == NULL || !may_begin(server, &deferred->request))
             break;
         yields |= deferred->arena.bytes > SMALL_BYTES; // turn-8
+        turn->has_had_batch |= yields && deferred->request.essential;
         gr_list_remove(deferred->queue, &deferred->link);
         turn->bulk_is_next = deferred->queue != &turn->bulk;
         turn->deferred_bytes -= bytes_of(deferred);
@@ -328,10 +329,12 @@ static void settle(struct gr_server *server, uint32_t *rounds)
     for (;;) {
         gr_space_check(server);
         gr_storage_commit(server->storage);
-        if (*rounds >= ROUNDS_MAX || (*rounds > 0 && is_late(server, gr_machine_now()))) {
+        if (*rounds >= ROUNDS_MAX ||
+            (*rounds > 0 && (server->turn.has_had_batch || is_late(server, gr_machine_now())))) {
             uv_async_send(&server->turn.again);
             return;
         }
+        server->turn.has_had_batch = false;
         if (!step_ready(server))
             return;
         ++*rounds;

@@ -5,6 +5,8 @@
 //   redis_collect-2  A write of more than GR_BATCH_ELEMENTS names is a transaction, which gets them in batches.
 //       Each batch says how many names follow, so that a size limit applies before the first commit.
 //   redis_collect-3  If a later batch or a later step of a pop is refused, its transaction fails.
+//   redis_collect-4  A whole key is sorted by name as its steps arrive, because one sort at the end would
+//       block the event loop. Each sorted run is more than twice as long as the next.
 //
 // Owns: the collected items, in the command's page arena. Limits: twice the output limit of a
 // connection for their names and values.
@@ -13,10 +15,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { RUNS_MAX = 34 }; // for 2^32 items
+
 struct gr_redis_steps {
     struct gr_result all;
     struct gr_item *item;
     size_t capacity, bytes;
+    uint32_t run_start[RUNS_MAX], runs; // redis_collect-4
     bool begun, is_whole;
 };
 
@@ -42,6 +47,37 @@ struct gr_item *gr_redis_sorted_items(struct gr_arena *arena, const struct gr_re
 }
 
 // ---- reading ---------------------------------------------------------------------------------
+
+// The items before `middle` and those from there on are sorted.
+static void merge(struct gr_item *item, uint32_t middle, uint32_t count)
+{
+    uint32_t left = middle, right = count - middle;
+    struct gr_item *second = gr_hook_memory(NULL, right * sizeof *second);
+    memcpy(second, item + middle, right * sizeof *second);
+    while (right > 0) {
+        bool takes_left = left > 0 && by_name(&item[left - 1], &second[right - 1]) > 0;
+        item[--count] = takes_left ? item[--left] : second[--right];
+    }
+    gr_hook_memory(second, 0);
+}
+
+// redis_collect-4. The items from `first` on are new. After the last step one run is left.
+static void sort_step(struct gr_redis_steps *steps, uint32_t first, bool is_last)
+{
+    uint32_t end = steps->all.item_count;
+    if (first < end) {
+        gr_assert(steps->runs < RUNS_MAX);
+        qsort(steps->item + first, end - first, sizeof *steps->item, by_name);
+        steps->run_start[steps->runs++] = first;
+    }
+    for (; steps->runs > 1; steps->runs--) {
+        uint32_t from = steps->run_start[steps->runs - 2],
+                 middle = steps->run_start[steps->runs - 1];
+        if (!is_last && (middle - from) / 2 > end - middle)
+            break;
+        merge(steps->item + from, middle - from, end - from);
+    }
+}
 
 // False: failed.
 static bool keep_items(struct gr_redis *session, struct gr_redis_command *cmd,
@@ -103,15 +139,16 @@ const struct gr_result *gr_redis_collect(struct gr_redis *session, struct gr_red
                 .existed = result->existed,
                 .now = result->now}};
     bool goes_on = result->value.type == steps->all.value.type;
+    uint32_t first = steps->all.item_count;
     if (goes_on && !keep_items(session, cmd, steps, result))
         return NULL;
+    if (steps->is_whole)
+        sort_step(steps, first, !goes_on || result->more == NULL);
     steps->all.integer += goes_on ? result->integer : 0;
     if (goes_on && result->more != NULL) {
         ask_more(cmd, index, steps, result);
         return NULL;
     }
-    if (steps->is_whole && steps->all.item_count > 1)
-        qsort(steps->item, steps->all.item_count, sizeof *steps->item, by_name);
     steps->begun = false;
     return &steps->all;
 }
@@ -135,7 +172,7 @@ struct gr_request gr_redis_next_batch(struct gr_request *rest)
     struct gr_request batch = *rest;
     const struct gr_bytes *name = rest->scope.name;
     // Once a command needs several batches, small ones keep each turn of the event loop short.
-    uint32_t count = 0, parts = rest->essential || rest->scope.count > GR_BATCH_ELEMENTS ? 4 : 1;
+    uint32_t count = 0, parts = rest->essential || rest->scope.count > GR_BATCH_ELEMENTS ? 8 : 1;
     for (size_t bytes = 0; count < GR_MIN(rest->scope.count, GR_BATCH_ELEMENTS / parts) &&
                            bytes <= GR_BATCH_BYTES / parts &&
                            (count == 0 || gr_bytes_compare(name[count - 1], name[count]) < 0);
