@@ -64,8 +64,9 @@ static bool next_slice(struct gr_node *node, struct gr_keyop *op)
     op->index += op->index < total && write->folder->element[op->index].type == GR_TYPE_END;
     if (op->index == total)
         return false;
+    // Merging an element costs several times as much as sending it, so these slices are smaller.
     struct gr_record slice =
-        gr_wide_write_slice(&node->scratch, write, op->index, node->config.batch_elements);
+        gr_wide_write_slice(&node->scratch, write, op->index, node->config.batch_elements / 4);
     struct gr_scope scope =
         gr_scope_names(&op->arena, &slice, (uint8_t)slice.folder->element[0].type);
     op->index += scope.count;
