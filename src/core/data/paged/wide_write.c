@@ -7,10 +7,10 @@
 //   wide_write-3  A replica sends nothing while it applies a wide write, which can take seconds. The timeout
 //       of such a write therefore grows with its size, and so does the wait before a fallback node is asked.
 //
-// Owns: nothing. Limits: a slice has an eighth of a batch.
+// Owns: nothing. Limits: a slice has an eighth of the elements of a batch, and about SLICE_BYTES.
 #include "core/data/paged/wide_write.h"
 
-enum { SLICES = 8 }; // of a batch
+enum { SLICES = 8, SLICE_BYTES = 128 << 10 };
 
 bool gr_wide_write_is(const struct gr_record *write, uint32_t batch_elements)
 {
@@ -41,8 +41,7 @@ struct gr_record gr_wide_write_slice(
     if (left == 0)
         return slice;
     const struct gr_element *element = &write->folder->element[first];
-    for (size_t bytes = 0;
-         count < GR_MIN(left, batch_elements / SLICES + 1) && bytes < GR_BATCH_BYTES / SLICES;
+    for (size_t bytes = 0; count < GR_MIN(left, batch_elements / SLICES + 1) && bytes < SLICE_BYTES;
          count++)
         bytes += element[count].name.size + gr_record_value_bytes(&element[count].record);
     struct gr_folder *folder = gr_arena_array(arena, struct gr_folder, 1);
