@@ -305,6 +305,7 @@ static void deletes_and_overwrites(void)
     trio_expect(B, "EXPIRE z 1000", "1");
     trio_expect(B, "SET z other XX KEEPTTL", "OK");
     trio_everywhere("TTL z", "1000");
+    trio_pass(1000); // garbage-3
     trio_check(trio_rows(A, GR_DISK_RECORD) == 1, "no element or index row is left");
 }
 
