@@ -176,7 +176,7 @@ void sim_typed_saw(struct sim *sim, const struct gr_request *request, const stru
     op->read = true;
     op->last = saw;
     for (int i = 0; i < typed->count && request->verb == GR_VERB_PURGE; i++)
-        if (typed->op[i].type == GR_TYPE_STRING) // purge-1: a step removes only elements
+        if (typed->op[i].type == GR_TYPE_STRING) // a step names only elements (purge.c)
             op->last.names[i] = 0;
     op->state = gr_record_copy(&sim->oracle.arena, &state, false);
     op->shown = read->value.type;
