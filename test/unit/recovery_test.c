@@ -236,6 +236,28 @@ static void hints_go_first(void)
     (void)recover(B, B);
 }
 
+// compare-6. These writes carry the timestamps of older values.
+static void updates_are_no_hints(void)
+{
+    enum { KEYS = 8 };
+    static const char *const command[][2] = {{"SET s%d v", "EXPIRE s%d 1000"},
+        {"INCR i%d", "INCR i%d"}, {"INCR d%d", "DEL d%d"}, {"HINCRBY h%d f 1", "HDEL h%d f"}};
+    for (size_t kind = 0; kind < GR_COUNT(command); kind++) {
+        for (int i = 0; i < KEYS; i++)
+            trio_check(trio_ask(A, command[kind][0], i)[0] != '-', "a key is written");
+        trio_cut(C);
+        trio_pass(5000);
+        trio_link(A, B, false);
+        trio_link(A, B, true);
+        uint64_t probes = trio_sent(GR_MSG_PROBE);
+        trio_drop(GR_MSG_PROBED, true);
+        for (int i = 0; i < KEYS; i++, trio_pass(STEP_MS))
+            trio_check(trio_ask(A, command[kind][1], i)[0] != '-', "it is updated");
+        trio_check(trio_sent(GR_MSG_PROBE) - probes == 2, "both nodes compare at once");
+        trio_drop(GR_MSG_PROBED, false);
+    }
+}
+
 // scrub-4. The key is in the last partition, and the first one takes several pages.
 static void behind_is_scrubbed_first(void)
 {
@@ -389,6 +411,7 @@ int main(void)
         {"a node that returns is repaired at once", return_is_noticed, 2,
             {GR_CANARY_UNHURRIED, GR_CANARY_CONTEXTS_OFFERED}},
         {"hints go before comparisons", hints_go_first, 2, {GR_CANARY_HINTS_RACED}},
+        {"updates of old keys are no hints", updates_are_no_hints, 2, {0}},
         {"a repair that fails backs off", failing_repair_backs_off, 2, {0}},
         {"a partition that is behind is scrubbed first", behind_is_scrubbed_first, 2,
             {GR_CANARY_SCRUB_IN_ORDER}},

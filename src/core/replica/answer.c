@@ -203,8 +203,15 @@ static void take_over(struct gr_keyop *op, const struct gr_message *message)
 static void note_hint(struct gr_node *node, const struct gr_record *write)
 {
     enum { PAGE_GAP_MS = 1000 };
-    int64_t written_ms = gr_hybrid_ms(gr_record_time_max(write));
-    if (written_ms != 0 && node->wall.ms - written_ms > node->config.write_timeout.ns / 1000000)
+    int64_t recent_ms = node->wall.ms - node->config.write_timeout.ns / 1000000;
+    bool is_old = false;
+    for (struct gr_siblings all = {.of = write}; gr_siblings_next(&all);) {
+        if (gr_hybrid_ms(GR_MAX(all.at->origin.time, all.at->touch)) >= recent_ms)
+            return;
+        // A share that a new removal has reset keeps its old timestamp.
+        is_old |= !all.at->share || gr_share_counts(all.at);
+    }
+    if (is_old)
         node->hints_arrive_until = gr_instant_after(node->now, gr_span_ms(PAGE_GAP_MS));
 }
 
