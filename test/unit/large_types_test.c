@@ -211,6 +211,29 @@ static void pops_share_reads(void)
     trio_check(trio_sent(GR_MSG_READ) - reads < 12, "there are fewer reads than pops");
 }
 
+// redis_collect-4. A paged key arrives in the order of its hashes, in four steps.
+static void whole_key_is_sorted(void)
+{
+    enum { COUNT = 35000, PART = 5000, DIGITS = 5 };
+    static char name[COUNT][DIGITS + 1];
+    static struct gr_bytes word[2 + PART];
+    word[0] = gr_bytes_text("SADD");
+    word[1] = gr_bytes_text("s");
+    for (int i = 0; i < COUNT; i++) {
+        gr_assert(snprintf(name[i], sizeof name[i], "%05d", i) == DIGITS);
+        word[2 + i % PART] = gr_bytes_text(name[i]);
+        if (i % PART == PART - 1)
+            trio_check(trio_ask_raw(A, word, 2 + PART).data[0] == ':', "members are added");
+    }
+    word[0] = gr_bytes_text("SMEMBERS");
+    struct gr_bytes reply = trio_ask_raw(B, word, 2);
+    size_t head = strlen("*35000\r\n"), prefix = strlen("$5\r\n"), each = prefix + DIGITS + 2;
+    bool is_sorted = reply.size == head + COUNT * each;
+    for (size_t i = 0; i < COUNT && is_sorted; i++)
+        is_sorted = memcmp(reply.data + head + i * each + prefix, name[i], DIGITS) == 0;
+    trio_check(is_sorted, "all members arrive in the order of their names");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -223,6 +246,7 @@ int main(void)
         {"an earlier string of release 0.3.0", hide_a_string_of_an_old_key, 1, {0}},
         {"a token for an expired key of release 0.3.0", counts_in_an_expired_old_key, 2, {0}},
         {"blocks that change the type", replies_as_for_a_small_key, 2, {GR_CANARY_EMPTIED_REFILLS}},
+        {"a whole key is sorted", whole_key_is_sorted, 2, {0}},
         {"pops share their reads", pops_share_reads, 2, {GR_CANARY_POPS_RELOAD}},
     };
     return trio_tell(stories, GR_COUNT(stories));
