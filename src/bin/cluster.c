@@ -341,7 +341,7 @@ int gr_verb_cluster_settings(const struct gr_options *options, int argc, char **
 
 // What one node said; wanted is -1 if it did not answer.
 struct transfers {
-    int64_t wanted, gained, leaving, rate, left;
+    int64_t wanted, total, leaving, rate, left;
     int backlogs;
 };
 
@@ -396,7 +396,7 @@ static void add_row(
         gr_table_row(table, (const char *const[]){member->name, "no answer", "-", "-", "-"});
         return;
     }
-    int64_t all = GR_MAX(said->gained, said->wanted);
+    int64_t all = said->total;
     bool busy = said->wanted > 0;
     gr_table_row(table,
         (const char *const[]){member->name, all > 0 ? bar(table, said->wanted, all) : "-",
