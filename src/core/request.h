@@ -76,7 +76,7 @@ enum gr_expire_condition {
     GR_EXPIRE_XX_LT, // likewise, and only if there is one
 };
 
-// How recent the answer to a GET must be (request/get_bounded.c).
+// How recent the answer to a GET must be (request/read/get_bounded.c).
 enum gr_freshness {
     GR_FRESH_QUORUM,  // as R replicas have it
     GR_FRESH_BOUNDED, // one replica answers if it is within max_age, else R do
