@@ -313,12 +313,13 @@ void trio_low_space(int node, bool low)
 void trio_set(enum gr_agreed_key key, uint32_t value)
 {
     trio.agreed[key] = value;
-    for (int n = 0; n < TRIO && key == GR_AGREED_PW; n++) {
+    for (int n = 0; n < TRIO; n++) {
         const struct gr_node_config *config = &trio.host[n].config;
         push(n, (struct gr_event){.type = GR_EVENT_AGREED,
                     .r = config->r,
                     .w = config->w,
-                    .pw = (uint8_t)value,
+                    .pr = (uint8_t)trio.agreed[GR_AGREED_PR],
+                    .pw = (uint8_t)trio.agreed[GR_AGREED_PW],
                     .durability = config->durability,
                     .value_max = config->value_max,
                     .siblings_max = config->siblings_max});

@@ -42,7 +42,8 @@ void trio_reconnect(int node);           // its client's session is freed, and a
 void trio_drop(enum gr_message_type type, bool drops); // all such messages are lost
 void trio_repair(int node); // an operator asks it to exchange all partitions
 void trio_props(const char *bucket, const char *name, const char *value); // its only property
-void trio_set(enum gr_agreed_key key, uint32_t value); // on all nodes: pw, max_age or reads
+void trio_set(
+    enum gr_agreed_key key, uint32_t value); // on all nodes: pr, pw, conditional, max_age or reads
 // Makes the next ring, in which these nodes own all keys, such as "BC". The nodes in `known_to` adopt it.
 void trio_ring(const char *owners, const char *known_to);
 void trio_withhold_reports(int node); // it does not learn any more what the others hold

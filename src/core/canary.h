@@ -285,6 +285,7 @@
     X(HINTS_RACED, "hints-raced", "exchanges repeat the work of hint delivery")                    \
     X(CONTEXTS_OFFERED, "contexts-offered",                                                        \
         "a key is offered although only its leftover context differs")                             \
+    X(PR_IGNORED, "pr-ignored", "the cluster's pr does not apply to reads")                        \
     X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
     X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \

@@ -64,6 +64,8 @@ static void on_request(struct gr_node *node, const struct gr_request *asked)
     request.w = request.w != 0 ? request.w : node->config.w;
     if (node->config.pw > request.pw && GR_RULE(node, PW_IGNORED))
         request.pw = node->config.pw;
+    if (node->config.pr > request.pr && GR_RULE(node, PR_IGNORED))
+        request.pr = node->config.pr;
     gr_assert(request.r > 0 && request.w > 0); // or nobody would have to answer
     gr_request_start(node, &request);
 }

@@ -50,7 +50,7 @@ struct gr_node_config {
     // What the cluster has agreed on, and may change (GR_EVENT_AGREED): R and W of requests that do
     // not say otherwise, and
     uint8_t r, w;
-    uint8_t pw; // the least PW of all writes
+    uint8_t pr, pw; // the least PR of all reads, and PW of all writes
     enum gr_durability durability;
     uint32_t value_max, siblings_max; // of puts that this node coordinates: core/members/agreed.h
     uint8_t spoken; // every member reads frames of this version, and that stays so
@@ -138,14 +138,14 @@ enum gr_event_type {
     GR_EVENT_REPAIR,    // an operator asks for `repair`
     GR_EVENT_RING,      // `ring` takes the place of the one before, which is not used any more
     GR_EVENT_HOLDS,     // a member says what it holds: peer, run, holds
-    GR_EVENT_AGREED,    // the cluster has agreed on r, w, pw, durability, value_max, siblings_max
-                        // and the background bandwidth, which is in `number`
-    GR_EVENT_SPOKEN,    // every member reads frames of version `spoken`, for good
-    GR_EVENT_WORD,      // a member says `word`: peer
-    GR_EVENT_CALLED,    // actors numbered up to `number` are over, for good; this node goes on as
-                        // `actor`
-    GR_EVENT_SERVICE,   // the node's `service` has changed
-    GR_EVENT_SPACE,     // the disk is below its reserve (`status` GR_ERR_NO_SPACE), or not any more
+    GR_EVENT_AGREED,  // the cluster has agreed on r, w, pr, pw, durability, value_max, siblings_max
+                      // and the background bandwidth, which is in `number`
+    GR_EVENT_SPOKEN,  // every member reads frames of version `spoken`, for good
+    GR_EVENT_WORD,    // a member says `word`: peer
+    GR_EVENT_CALLED,  // actors numbered up to `number` are over, for good; this node goes on as
+                      // `actor`
+    GR_EVENT_SERVICE, // the node's `service` has changed
+    GR_EVENT_SPACE,   // the disk is below its reserve (`status` GR_ERR_NO_SPACE), or not any more
 };
 
 // Borrowed for the duration of the step.
@@ -167,7 +167,7 @@ struct gr_event {
     // stands elsewhere. Its members begin with those of the ring before, in the same places.
     const struct gr_ring *ring;
     const struct gr_holds *holds; // HOLDS: but for `dropping`
-    uint8_t r, w, pw;             // AGREED: as in a request, and fit for the ring
+    uint8_t r, w, pr, pw;         // AGREED: as in a request, and fit for the ring
     enum gr_durability durability;
     uint32_t value_max, siblings_max; // AGREED: with durability, all of them
     uint8_t spoken;                   // SPOKEN: no less than before

@@ -72,6 +72,7 @@ static struct gr_node *make_node(struct gr_server *server)
     node.blank = server->datadir.created && server->this_run >> 32 == 1;
     node.r = (uint8_t)server->roster.agreed[GR_AGREED_R];
     node.w = (uint8_t)server->roster.agreed[GR_AGREED_W];
+    node.pr = (uint8_t)server->roster.agreed[GR_AGREED_PR];
     node.pw = (uint8_t)server->roster.agreed[GR_AGREED_PW];
     node.durability = (enum gr_durability)server->roster.agreed[GR_AGREED_DURABILITY];
     node.value_max = server->roster.agreed[GR_AGREED_VALUE_MAX];

@@ -8,7 +8,7 @@
 //       the previous ring.
 //   adopt-2  The result of an anti-entropy comparison with a peer is kept for as long as both nodes
 //       own the partition.
-//   adopt-3  The default R, W and PW always fit the ring: a value above N is reduced to N.
+//   adopt-3  The default R, W, PR and PW always fit the ring: a value above N is reduced to N.
 //   adopt-4  A raised durability mode applies to every reply that this node sends afterward,
 //       including replies to puts already in flight. Earlier replies keep the guarantee under which
 //       they were sent.
@@ -55,6 +55,7 @@ void gr_adopt_ring(struct gr_node *node, const struct gr_ring *ring)
     node->config.r = gr_quorum_cut(node->config.r, ring->n); // adopt-3
     node->config.w = gr_quorum_cut(node->config.w, ring->n);
     node->config.pw = GR_MIN(node->config.pw, ring->n);
+    node->config.pr = GR_MIN(node->config.pr, ring->n);
     gr_assert(gr_quorum_fits(node->config.r, ring->n)); // adopt-3
     gr_assert(gr_quorum_fits(node->config.w, ring->n));
     gr_probe(&node->probes, GR_PROBE_RING_ADOPTED);
@@ -95,7 +96,7 @@ static void raise_puts(struct gr_node *node)
 
 void gr_adopt_agreed(struct gr_node *node, const struct gr_event *event)
 {
-    gr_assert(gr_quorum_fits(event->r, node->ring->n));
+    gr_assert(gr_quorum_fits(event->r, node->ring->n) && event->pr <= node->ring->n);
     gr_assert(gr_quorum_fits(event->w, node->ring->n) && event->pw <= node->ring->n);
     gr_assert((unsigned)event->durability < GR_DURABILITY_COUNT);
     gr_assert(event->value_max > 0 && event->value_max <= GR_VALUE_BYTES_MAX);
@@ -106,6 +107,7 @@ void gr_adopt_agreed(struct gr_node *node, const struct gr_event *event)
     node->config.r = event->r;
     node->config.w = event->w;
     node->config.pw = event->pw;
+    node->config.pr = event->pr;
     node->config.durability = event->durability;
     node->config.value_max = event->value_max;
     node->config.siblings_max = event->siblings_max;

@@ -50,6 +50,8 @@ enum { GR_DATABASES_DEFAULT = 16, GR_MAX_AGE_MS_MAX = 24 * 3600 * 1000 };
     X(READS, 12, "reads", CHOICE, CHOICES("quorum", "bounded"), 0, 6,                              \
         "Whether all reads are bounded, or those after READONLY")                                  \
     X(BACKGROUND_BANDWIDTH, 13, "background_bandwidth", SIZE, OFF_OR(64 << 10, 2000 << 20), 0, 7,  \
-        "Bytes per second of background traffic per node, or off")
+        "Bytes per second of background traffic per node, or off")                                 \
+    X(PR, 14, "pr", OWNERS, RANGE(0, GR_REPLICAS_MAX), 0, 7,                                       \
+        "Number of owners that must answer every read")
 
 #endif

@@ -287,6 +287,14 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
                     "write. A write then fails while no owner of its key is reachable.",
             .page = "bounded-reads.md",
         },
+    [GR_AGREED_PR] =
+        {
+            .effect =
+                "The number of a key's owners that must answer every quorum read. Fallback nodes do not count. A request or a bucket can raise it, but not lower it. Any value above 0 turns degraded reads off.",
+            .when =
+                "Use it with `pw`, so that `pr` + `pw` > N, if a read must fail rather than miss an acknowledged write. Leave `max_age` off then, because a bounded read asks one replica.",
+            .page = "consistency.md",
+        },
     [GR_AGREED_MAX_AGE] =
         {
             .effect = "The staleness that a bounded read accepts. One replica answers such a read "

@@ -3,7 +3,7 @@
 //
 //   agreed-1  What was set wins over the cluster file, and the same is in force wherever the same
 //       facts are known: files say only what is in force until somebody sets it.
-//   agreed-2  R, W and PW fit the ring: of more than N all are asked.
+//   agreed-2  R, W, PR and PW fit the ring: of more than N all are asked.
 //   agreed-3  What is in force is taken at once by whoever goes by it, without a restart: the node,
 //       and the store's thread that syncs.
 #include <string.h>
@@ -36,7 +36,8 @@ void gr_roster_agreed(const struct gr_server *server, enum gr_agreed_key key, st
     *ret = (struct gr_agreed){.value = otherwise(&server->cluster, key)};
     if (known != NULL && gr_agreed_decode(key, gr_bytes(known->value, known->size), ret) == GR_OK)
         ret->version = known->version;
-    if (key == GR_AGREED_R || key == GR_AGREED_W || key == GR_AGREED_PW) // agreed-2
+    enum gr_agreed_kind kind = gr_agreed_info(key)->kind;
+    if (kind == GR_AGREED_QUORUM || kind == GR_AGREED_OWNERS) // agreed-2
         ret->value =
             gr_quorum_cut((uint8_t)ret->value, layout->version > 0 ? layout->n : server->cluster.n);
 }
@@ -80,6 +81,7 @@ void gr_roster_take_agreed(struct gr_server *server)
     struct gr_event event = {.type = GR_EVENT_AGREED,
         .r = (uint8_t)force[GR_AGREED_R],
         .w = (uint8_t)force[GR_AGREED_W],
+        .pr = (uint8_t)force[GR_AGREED_PR],
         .pw = (uint8_t)force[GR_AGREED_PW],
         .durability = (enum gr_durability)force[GR_AGREED_DURABILITY],
         .value_max = force[GR_AGREED_VALUE_MAX],

@@ -558,6 +558,8 @@ static const char *set(struct gr_server *server, const struct gr_stage_ask *ask,
     }
     if (ask->key == GR_AGREED_PW && ask->value > n)
         return "pw cannot exceed the replication factor";
+    if (ask->key == GR_AGREED_PR && ask->value > n)
+        return "pr cannot exceed the replication factor";
     if (ask->value > 0 && ask->value < gr_agreed_info(ask->key)->least_useful) {
         snprintf(why, GR_PLAN_WHY_BYTES, "%s must be %s. A lower limit would stall repair",
             gr_agreed_name(ask->key), gr_agreed_possible(ask->key).text);
