@@ -113,6 +113,7 @@ gr_core_sources = files(
     'request/read/get_repair.c',
     'request/read/get_source.c',
     'request/read/get_steady.c',
+    'request/read/get_unverified.c',
     'request/get_targets.c',
     'request/hint.c',
     'request/hint_read.c',

@@ -19,8 +19,7 @@
 //   get-4  Of a collection replicas show the part that is asked for. That will do if each part tells what the
 //       key is (value-3), and, where elements are counted, all leave out the same. Else the get begins anew, for
 //       all of the key; only such a one repairs. get_combine.c handles paged keys and sections.
-//   get-5  A disputed answer counts as a failure, and its replica is asked again after RETRY_MS
-//       (unverified-2).
+//   get-5  A disputed answer counts as a failure, and its replica is asked again (get_unverified.c).
 //   get-6  A replica that showed a sibling, and is late or fails to bring its value, is left out once
 //       R others have answered. The get then is one that this replica never answered.
 //   get-7  If a former holder refuses because it has handed the partition over, the owner of its position
@@ -35,8 +34,6 @@
 // Owns: states of replicas are copied into the call's arena.
 #include "core/request/get.h"
 #include "core/request/coordinate.h"
-
-enum { RETRY_MS = 5 };
 
 static void progress(struct gr_node *node, struct gr_get *get);
 
@@ -317,33 +314,6 @@ static bool may_be_met(const struct gr_get *get)
     return gr_need_met(&get->need, gr_get_may_count(get)) && owners >= get->options.pr;
 }
 
-static bool is_disputed(const struct gr_node *node, const struct gr_get *get, uint8_t position)
-{
-    const struct gr_record *state = &get->record[position];
-    for (uint8_t i = 0; i < get->list.n; i++)
-        if (i != position && get->state[i] == GR_GET_ANSWERED &&
-            gr_unverified_is_disputed(node, state, &get->record[i]))
-            return true;
-    return false;
-}
-
-// get-5.
-static void set_disputed_aside(struct gr_node *node, struct gr_get *get)
-{
-    for (uint8_t i = 0; i < get->list.n; i++) {
-        if (!(get->unverified >> i & 1) || get->state[i] != GR_GET_ANSWERED ||
-            !is_disputed(node, get, i))
-            continue;
-        get->state[i] = GR_GET_FAILED;
-        get->error[i] = GR_ERR_LOADING;
-        get->fetching &= (uint8_t) ~(1U << i);
-        get->failed_fetch[i] = get->asked_values = false;
-        get->disputed |= (uint8_t)(1U << i);
-        get->retry_at = gr_instant_after(node->now, gr_span_ms(RETRY_MS));
-        gr_unverified_report(node, get->list.voter[i], &get->key);
-    }
-}
-
 static void retry_disputed(struct gr_node *node, struct gr_get *get)
 {
     for (uint8_t i = 0; i < GR_REPLICAS_MAX; i++) {
@@ -432,7 +402,7 @@ static void progress(struct gr_node *node, struct gr_get *get)
         return;
     }
     if (get->unverified != 0)
-        set_disputed_aside(node, get);
+        gr_get_check_unverified(node, get);
     if (get->bounded != NULL && waits_for_source(node, get))
         return;
     if (is_met(get) || (!GR_RULE(node, ONE_READ) && gr_get_answers(get) > 0))

@@ -144,6 +144,13 @@ enum gr_err gr_get_bounded_end(
 // stamps-1, for any get.
 bool gr_get_source_has(const struct gr_node *node, const struct gr_get *get);
 
+// ---- get_unverified.c --------------------------------------------------------------------------
+
+// The answer counts as a failure. Its replica scrubs the partition, and is asked again at get->retry_at.
+void gr_get_set_aside(struct gr_node *node, struct gr_get *get, uint8_t position);
+// Does that with every disputed answer.
+void gr_get_check_unverified(struct gr_node *node, struct gr_get *get);
+
 // ---- get_targets.c ---------------------------------------------------------------------------
 
 // Positions in that state.
