@@ -18,7 +18,8 @@
 //   oracle-4  A rejected write never has a dot. (promise 7)
 //   oracle-5  No dot names two writes, a write has one dot, and every request is answered at most
 //       once, by as many as were asked for.
-//   oracle-6  Of nodes that stand in, only those that keep a hint of the key count toward R.
+//   oracle-6  Of nodes that stand in, only those that keep a hint of the key count toward R, unless the
+//       result says that the read was degraded (progress-9).
 //   oracle-7  What a disk held for certain when another lost it stays. Only a write that no disk
 //       held durably at such a moment is excused.
 //   oracle-8  A write is told no more acknowledgements than nodes held it, and no more durable ones
@@ -580,7 +581,7 @@ void sim_oracle_result(struct sim_oracle *oracle, int number, const struct gr_re
                                                 : op->w;
     if (result->outcome == GR_DONE && op->kind == SIM_GET && result->acks < op->r)
         sim_oracle_fail(oracle, "get %d was answered by %d of R=%d", number, result->acks, op->r);
-    if (result->outcome == GR_DONE && op->kind == SIM_GET &&
+    if (result->outcome == GR_DONE && op->kind == SIM_GET && !result->degraded &&
         result->acks - result->primaries > __builtin_popcount(oracle->keepers[op->key]))
         sim_oracle_fail(oracle, "get %d counts nodes that never kept a hint of the key", number);
     if (result->outcome == GR_DONE && result->written && result->acks < op->w)

@@ -20,6 +20,10 @@
 //       outcome was.
 //   progress-7  A command may find its key locked while an earlier command on that key has met a fault
 //       and is overdue. Without an owner, that command keeps the lock until its write ends (execute-5).
+//   progress-8  A request that may use a degraded read needs one voter, and a fallback node for each
+//       further one. Its node must have known throughout that the other owners were unreachable.
+//       An owner at another site can replace the fallback node (get_degraded-6).
+//   progress-9  No other request is degraded, and none that has a quorum without it.
 #include "sim/world.h"
 
 // A replica that has lost something casts no vote until it was told everything again. Nor does
@@ -59,6 +63,10 @@ void sim_progress_begin(struct sim *sim, struct sim_op *op)
     struct gr_preference list = gr_node_voters(sim->node[op->node].node, op->partition);
     for (int i = 0; i < list.n; i++)
         op->listed |= (list.held >> i & 1u) << list.voter[i];
+    for (int n = 0; n < sim->node_count; n++)
+        if (sim->node[n].node != NULL &&
+            gr_node_config(sim->node[n].node)->spoken >= GR_SPOKEN_DEGRADED)
+            op->upgraded |= 1u << n;
     op->reported = sim_has_all_reports(sim, op->node);
 }
 
@@ -120,6 +128,12 @@ void sim_progress_step(struct sim *sim, int node)
         host->overloaded_at = sim->now;
     if (reached[GR_PROBE_HINT_FULL] > host->hints_refused)
         host->hints_full_at = sim->now;
+    for (uint16_t n = 0; n < gr_node_config(host->node)->ring->member_count; n++) {
+        if (n == node || gr_node_serving_run(host->node, n) != 0)
+            host->lost_at[n] = 0;
+        else if (host->lost_at[n] == 0)
+            host->lost_at[n] = sim->now;
+    }
     host->refusals = refusals;
     host->hints_refused = reached[GR_PROBE_HINT_FULL];
 }
@@ -189,12 +203,46 @@ static bool has_issuer(const struct sim *sim, const struct sim_op *op, unsigned 
     return false;
 }
 
-// progress-1.
-static bool has_quorum(const struct sim *sim, const struct sim_op *op, unsigned nodes)
+static bool may_degrade(const struct sim_op *op)
 {
-    unsigned voters = voters_among(sim, op, nodes), writers = voters;
-    if ((op->by_site != 0 && !sim_site_met(sim, op, voters)) ||
-        (reads(op) && __builtin_popcount(voters) < op->r) ||
+    return op->by_site != GR_QUORUM_EACH &&
+           (op->kind == SIM_GET ? op->freshness <= GR_FRESH_BOUNDED : op->may_degrade);
+}
+
+// progress-8. `nodes` were reachable from `node`.
+static bool has_degraded_quorum(
+    const struct sim *sim, const struct sim_op *op, int node, unsigned nodes)
+{
+    unsigned owners = owners_of(sim, op), voters = voters_among(sim, op, nodes);
+    if (!may_degrade(op) || (nodes & ~op->upgraded) != 0 || !sim_was_calm(sim, op))
+        return false;
+    struct sim_group group =
+        op->by_site != 0 ? sim_site_need(sim, op).group[0] : (struct sim_group){owners, ~0u, op->r};
+    int answers = __builtin_popcount(voters & group.owners), fallbacks = 0;
+    for (int n = 0; n < sim->node_count; n++) {
+        int64_t lost_at = sim->node[node].lost_at[n];
+        if (((group.owners & ~voters) >> n & 1) && (lost_at == 0 || lost_at >= op->issued_ns))
+            return false;
+        fallbacks += ((nodes & group.nodes & ~owners) >> n & 1) && !sim->ring.member[n].out &&
+                     (op->kind == SIM_GET || sim->node[n].hints_full_at < op->issued_ns);
+    }
+    bool has_remote = op->kind == SIM_GET && (voters & ~group.owners) != 0 &&
+                      answers + group.least > __builtin_popcount(group.owners);
+    return answers > 0 && (answers + fallbacks >= group.least || has_remote);
+}
+
+static bool has_enough_voters(const struct sim *sim, const struct sim_op *op, unsigned voters)
+{
+    return (op->by_site == 0 || sim_site_met(sim, op, voters)) &&
+           (!reads(op) || __builtin_popcount(voters) >= op->r);
+}
+
+// progress-1.
+static bool has_quorum(const struct sim *sim, const struct sim_op *op, int node)
+{
+    unsigned nodes = reachable(sim, op, node), voters = voters_among(sim, op, nodes),
+             writers = voters;
+    if (!(has_enough_voters(sim, op, voters) || has_degraded_quorum(sim, op, node, nodes)) ||
         (op->has_token && !has_issuer(sim, op, voters)))
         return false;
     for (int n = 0; n < sim->node_count; n++)
@@ -208,7 +256,7 @@ static bool had_failing_coordinator(const struct sim *sim, const struct sim_op *
     // The first owner that is asked executes an idempotent increment (put-7).
     unsigned asked = op->has_token ? op->drawers : op->coordinator;
     for (int n = 0; n < sim->node_count; n++)
-        if ((asked >> n & 1) && (!(nodes >> n & 1) || !has_quorum(sim, op, reachable(sim, op, n))))
+        if ((asked >> n & 1) && (!(nodes >> n & 1) || !has_quorum(sim, op, n)))
             return true;
     return false;
 }
@@ -286,12 +334,28 @@ static bool is_permitted(
     }
 }
 
+// progress-9. An owner that was silent counts as unreachable until it answers the next ping (reach-1).
+static bool is_wrongly_degraded(
+    const struct sim *sim, const struct sim_op *op, const struct gr_result *result)
+{
+    if (op->kind != SIM_GET || !may_degrade(op))
+        return !may_degrade(op);
+    struct sim_op earlier = *op;
+    earlier.issued_ns -= 2 * sim->node[op->node].config.failover_timeout.ns;
+    return result->primaries == 0 ||
+           (sim_was_calm(sim, op) &&
+               has_enough_voters(
+                   sim, op, voters_among(sim, op, reachable(sim, &earlier, op->node))));
+}
+
 void sim_progress_end(struct sim *sim, const struct sim_op *op, const char *name, int number,
     const struct gr_result *result)
 {
     sim_progress_step(sim, op->node); // it may have refused work in this very step
     unsigned nodes = reachable(sim, op, op->node);
-    if (nodes == 0 || !has_quorum(sim, op, nodes))
+    if (result->degraded && result->err == GR_OK && is_wrongly_degraded(sim, op, result))
+        sim_oracle_fail(&sim->oracle, "%s %d must not be degraded", name, number);
+    if (nodes == 0 || !has_quorum(sim, op, op->node))
         return;
     enum sim_verdict excuse = find_excuse(sim, op, nodes);
     sim_count(sim, op->kind == SIM_GET ? SIM_READS : SIM_WRITES, excuse);

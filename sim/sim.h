@@ -88,6 +88,8 @@ struct sim_op {
     bool reported;              // sim_has_all_reports of its node
     bool only_adds;             // a command that needs no read quorum (decide-4)
     bool has_token;             // an idempotent increment, or the request for its token
+    bool may_degrade;           // a command that may use a degraded read
+    unsigned upgraded;          // the nodes that used peer protocol 7 when it began, a bit each
     bool overlaps;              // with another request for the same increment
     bool increments;            // a counter, a field or a score
     bool mixed_types;           // its key is written as several types

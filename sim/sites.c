@@ -69,8 +69,10 @@ void sim_sites_written(struct sim_oracle *oracle, int number)
 
 // So many owners of a group had the write when it was acknowledged, and have not lost it since,
 // that a get to which enough of the group have answered has heard one of them.
-static bool is_heard(const struct sim_group *group, const struct sim_op *write)
+static bool is_heard(const struct sim_group *group, const struct sim_op *write, bool degraded)
 {
+    if (degraded) // get_degraded-6: it overlaps every local write quorum
+        return __builtin_popcount(write->keeps & group->owners) >= group->least;
     int owners = __builtin_popcount(group->owners);
     return __builtin_popcount(write->keeps & group->owners) + group->least > owners;
 }
@@ -89,7 +91,7 @@ void sim_sites_read(
                             !op->excused && !op->unmet &&
                             sim_was_calm(oracle->sim, op); // who kept a hint then is no owner now
         for (int g = 0; g < need.count && acknowledged; g++)
-            if (is_heard(&need.group[g], op) &&
+            if (is_heard(&need.group[g], op, result->degraded) &&
                 !gr_context_covers(&result->record.context, &op->dot))
                 sim_oracle_fail(oracle,
                     "get %d (R=%s, asked of node %d) of key %d does not cover write %d, "

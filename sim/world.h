@@ -195,6 +195,8 @@ struct sim_node {
     uint64_t ruined_rows;                 // partitions that have lost a row here, a bit each
     uint64_t refusals, hints_refused;     // for lack of queue space or time, in this run,
     int64_t overloaded_at, hints_full_at; // and when the last of each was
+    // Since when it has taken each peer for unreachable; 0: it does not.
+    int64_t lost_at[SIM_NODES_MAX];
 };
 
 // An action that goes on: what is needed to end it.

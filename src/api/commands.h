@@ -31,6 +31,7 @@ struct gr_api_failure {
     enum gr_err err;
     bool indeterminate;  // a write may still take effect
     uint8_t got, wanted; // replicas, if a quorum was not met
+    bool degraded;       // also of a success: it rests on a degraded read
 };
 
 // The read-only commands that a node runs for its peers. The numbers are sent: append only.

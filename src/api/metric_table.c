@@ -269,6 +269,8 @@ static const struct gr_metric replication[] = {
         "Bounded reads that fell back to R or more replicas."),
     COUNTER("gramme_bounded_reads_stale", "gramme_bounded_reads_stale_total", NONE, node.reads_stale,
         "Reads with `MAXAGE` or `AFTER` that failed with `STALE`."),
+    COUNTER("gramme_degraded_reads", "gramme_degraded_reads_total", NONE, node.reads_degraded,
+        "Reads that this node completed although too few owners and hints were reachable for R."),
     TEXT("gramme_node", "node", NONE, name,
         "The node's name."),
     GAUGE("gramme_frame_version", "gramme_peer_protocol_version", NONE, frame_version,

@@ -94,6 +94,7 @@
     X(GET_NOT_ALONE, "a bounded read needed more replicas than its source")                        \
     X(GET_STALE, "a strict read could not keep its bound")                                         \
     X(EXPIRY_ROW_MOVED, "an early row of the expiry index was moved")                              \
+    X(GET_DEGRADED, "an empty fallback node counted toward R")                                     \
     X(GET_SUBSTITUTE, "a get was answered by a node that keeps hints for the key")                 \
     X(HINT_DELIVERED, "a hint was delivered")                                                      \
     X(HINT_FAILED, "a hint could not be delivered and was kept")                                   \

@@ -18,7 +18,7 @@ enum gr_call_flag {
         gr_put_on_link_down, gr_put_on_silence, gr_put_timer)                                      \
     /* A read at quorum R. */                                                                      \
     X(GET, GR_CALL_PATIENT | GR_CALL_LISTENS, ANSWER(STATE), gr_get_on_message,                    \
-        gr_get_on_link_down, ignore, gr_get_timer)                                                 \
+        gr_get_on_link_down, gr_get_on_silence, gr_get_timer)                                      \
     /* The gets that count a paged key whose replicas have diverged. They have the timers. */      \
     X(RECOUNT, GR_CALL_TRACKS, 0, NULL, ignore, ignore, no_timer)                                  \
     /* Gets that share a message. */                                                               \

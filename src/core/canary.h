@@ -43,6 +43,9 @@
     X(LEAVER_UNUSED, "leaver-unused", "a voter that has left is not asked to store a hint")        \
     X(HINT_EARLY, "hint-deleted-early", "a hint goes when it is sent, not when its owner has it")  \
     X(HINT_FOLD, "fold", "a fallback folds its own dots into a range")                             \
+    X(NEVER_DEGRADED, "never-degraded", "an empty fallback node never counts toward R")            \
+    X(STRICT_DEGRADED, "strict-degraded",                                                          \
+        "strict reads and conditional commands are degraded too")                                  \
     X(HINT_SILENT, "hint-silent", "a fallback without a hint for the key counts toward R")         \
     X(ANY_RUN, "any-run", "a frame that was meant for an earlier run is taken")                    \
     X(ABSENT_ON_ERROR, "absent-on-error", "a record that cannot be read is called absent")         \
@@ -145,6 +148,7 @@
         "who was passed a write on and is silent is not asked again")                              \
     X(HEDGE_UNBOUNDED, "hedge-unbounded", "whoever is late is asked otherwise, however many are")  \
     X(UNKEPT, "unkept", "an owner that nobody is left to stand in for is forgotten")               \
+    X(REMOTE_UNASKED, "remote-unasked", "a local read never asks an owner at another site")        \
     X(AWAY_COUNTS, "away-counts",                                                                  \
         "one who stands in at another site counts toward a quorum of the site")                    \
     X(SERVE_EARLY, "serve-early", "an owner shows a partition before it holds it")                 \
@@ -286,6 +290,11 @@
     X(CONTEXTS_OFFERED, "contexts-offered",                                                        \
         "a key is offered although only its leftover context differs")                             \
     X(PR_IGNORED, "pr-ignored", "the cluster's pr does not apply to reads")                        \
+    X(SLOW_REPLACED, "slow-replaced",                                                              \
+        "an empty fallback node replaces an owner that is only slow")                              \
+    X(HINTS_UNSOUGHT, "hints-unsought", "a degraded read does not look for hints first")           \
+    X(LONE_BELIEVED, "lone-believed", "the absence at a lone unverified replica is believed")      \
+    X(FLUSH_UNSHARED, "flush-unshared", "a fallback node does not send its flush watermarks")      \
     X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
     X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \

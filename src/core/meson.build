@@ -108,6 +108,7 @@ gr_core_sources = files(
     'request/get.c',
     'request/read/get_batch.c',
     'request/read/get_bounded.c',
+    'request/read/get_degraded.c',
     'request/paged/get_combine.c',
     'request/paged/get_recount.c',
     'request/read/get_repair.c',

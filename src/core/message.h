@@ -13,6 +13,9 @@ enum { GR_SPOKEN_OLDEST = 6, GR_SPOKEN_NEWEST = 7 };
 enum { GR_SPOKEN_LARGE_KEYS = 7 };      // page tables in reads, bounds, generations and wide writes
 enum { GR_SPOKEN_DOUBTFUL_WRITES = 7 }; // DELTA and DRAWN have `doubtful`
 enum { GR_SPOKEN_PARALLEL_EXCHANGES = 7 }; // several with one peer, and END
+enum {
+    GR_SPOKEN_DEGRADED = 7
+}; // degraded reads, and the flags that commands and hints have for them
 
 enum { GR_MATCH_KEYS_MAX = 64 };
 

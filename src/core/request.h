@@ -230,6 +230,7 @@ struct gr_result {
                           // a GET then has its `key`
     struct gr_wall now;   // the time at which expiry was looked at
     bool alone;           // GET: one replica has answered, within the request's `freshness`
+    bool degraded;        // it rests on a degraded read, or was refused because of one
     bool aborted;         // the request's transaction has failed as a whole, with this outcome
     uint8_t combined;     // inside the core only: enum gr_combined,
     bool replicas_differ; // whether the answers of a get were not all the same,

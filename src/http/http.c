@@ -157,6 +157,7 @@ static bool take_reply(struct gr_http *http)
     if (reply == NULL)
         return false;
     http->state = GR_HTTP_RUNNING;
+    request->is_degraded |= request->failure.degraded;
     if (reply->type != GR_REPLY_ERROR)
         request->next(http, reply);
     else if (request->failed != NULL)

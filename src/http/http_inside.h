@@ -83,6 +83,7 @@ struct gr_http_request {
     gr_http_step *next;
     gr_http_step *failed; // NULL: an error reply is the response
     struct gr_api_failure failure;
+    bool is_degraded; // one of its commands has used a degraded read
     enum gr_report report;
     struct gr_bytes kept; // something of an earlier reply
     uint32_t attempts;

@@ -130,6 +130,8 @@ void gr_http_begin(struct gr_http *http, int status, const char *policy)
     gr_http_write_header(to, "Content-Security-Policy", // http_response-1
         gr_bytes_text(policy != NULL ? policy : "sandbox; default-src 'none'"));
     gr_http_write_date(to, "Date", http->host.wall(http->host.host));
+    if (request->is_degraded)
+        gr_text_add(to, "X-Gramme-Degraded: true\r\n");
     if (!request->keeps_alive || request->is_old)
         gr_text_add(
             to, request->keeps_alive ? "Connection: keep-alive\r\n" : "Connection: close\r\n");

@@ -452,6 +452,7 @@ static void take_result(
     bool wrote = result->op == GR_OP_PUT || result->written;
     call->wrote = wrote && (!cmd->inner || result->acks > 0); // not just a working copy
     cmd->wrote |= wrote || result->op == GR_OP_FLUSH;
+    session->caller.failure.degraded |= result->degraded;
     bool failed_before = cmd->failed;
     size_t before = cmd->answer_bytes;
     if (!failed_before)

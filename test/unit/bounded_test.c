@@ -234,6 +234,7 @@ static void change_of_source(void)
     trio_expect(A, "SET k new", "OK");
     trio_expect(C, "GET k", "new");
     trio_link(A, C, false);
+    trio_set(GR_AGREED_PR, 1); // the quorum read that follows must not be degraded
     trio_expect(C, "GET k", "-TRYAGAIN");
     trio_low_space(B, false);
 }

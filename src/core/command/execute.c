@@ -408,6 +408,7 @@ static void start_read(struct gr_node *node, struct gr_task *task, enum extent e
         .pr = request->pr,
         .scope = gr_command_scope(command),
         .coordinates = !command->local,
+        .is_strict = true,
         .compares = may_remove(command),
         .is_large = extent == LARGE,
         .is_behind = task->is_behind,

@@ -25,10 +25,11 @@ struct gr_get_bound {
 
 struct gr_get_options {
     uint8_t r, pr;
-    bool explain;  // ask all, answer with what each holds
-    bool counted;  // how many elements there are must be exact (get-4)
-    bool anyhow;   // where R cannot be had, what has come will do, and be it nothing
-    bool compares; // the result says whether the replicas differ
+    bool explain;   // ask all, answer with what each holds
+    bool counted;   // how many elements there are must be exact (get-4)
+    bool anyhow;    // where R cannot be had, what has come will do, and be it nothing
+    bool is_strict; // it is never degraded (get_degraded.c)
+    bool compares;  // the result says whether the replicas differ
     struct gr_scope scope;
     bool background; // no client waits for it: it is not counted
     struct gr_span timeout;
@@ -69,6 +70,7 @@ void gr_get_show(struct gr_node *node, const struct gr_record *merged, struct gr
 void gr_get_select(struct gr_node *node, const struct gr_scope *scope, struct gr_result *result);
 void gr_get_timer(struct gr_node *node, struct gr_call *call);
 void gr_get_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
+void gr_get_on_silence(struct gr_node *node, struct gr_call *call, uint16_t peer);
 // A peer's STATE.
 void gr_get_on_message(
     struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_message *message);

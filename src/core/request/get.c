@@ -10,7 +10,7 @@
 //
 //   get-1  Each position of the preference list counts once, and only what it can read is said. A
 //       node that stands in speaks for one position at most, only with hints in hand (hint-4), and
-//       never counts toward PR; the owner's own answer, when it comes after all, does.
+//       never counts toward PR; the owner's own answer, when it comes after all, does. get_degraded.c has the exception.
 //   get-2  The answer is the merge of at least R filled states; its values are complete.
 //   get-3  Read repair gives: only to a replica that lacks a sibling, never absence alone. One who
 //       shows it is asked to look again and to send what it has (absence.c). The merge is not sent:
@@ -99,6 +99,8 @@ static bool part_will_do(
 static bool parts_will_do(
     struct gr_node *node, const struct gr_get *get, const struct gr_value *value)
 {
+    if (get->is_degraded && node->partition[get->partition].floors.count > 0)
+        return false; // the totals of a lone owner may include flushed elements
     bool will = gr_value_tells(&get->merged, value);
     for (uint8_t i = 0; i < get->list.n && GR_RULE(node, PART_BELIEVED); i++) {
         will &= get->state[i] != GR_GET_ANSWERED || part_will_do(get, &get->record[i], value);
@@ -190,11 +192,13 @@ static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
             node, &get->call, (struct gr_span){get->call.deadline.ns - get->call.begun.ns}),
         .now = node->wall,
         .replicas_differ = get->options.compares && answers_differ(get),
+        .degraded = merged && get->is_degraded,
     };
     if (get->options.explain)
         explain(node, get, &result);
     else if (err == GR_OK && !show(node, get, &result))
         return;
+    node->stats.reads_degraded += result.degraded;
     if (get->confirmed)
         result.record.context = GR_CONTEXT_NOTHING;
     if (get->bounded != NULL)
@@ -329,22 +333,25 @@ static void retry_disputed(struct gr_node *node, struct gr_get *get)
 static void ask_enough(struct gr_node *node, struct gr_get *get)
 {
     uint64_t id = get->call.id;
+    bool owners = true;
     while (!may_be_met(get)) {
-        bool owners = owners_may_answer(node, get) >=
-                      (GR_RULE(node, NEEDLESS_REFUSAL) ? get->options.pr : get->list.n);
+        owners = owners_may_answer(node, get) >=
+                 (GR_RULE(node, NEEDLESS_REFUSAL) ? get->options.pr : get->list.n);
         owners &= !awaits(get, GR_GET_FAILED);
-        if (!owners || !gr_get_ask_next(node, get)) {
-            if ((owners && gr_get_outstanding(get) > 0) || get->disputed != 0)
-                break;
-            answer(node, get, GR_ERR_READ_QUORUM);
-            gr_call_free(node, &get->call);
-            return;
-        }
+        if (!owners || !gr_get_ask_next(node, get))
+            break;
         get = gr_call_find(node, GR_CALL_GET, id);
         if (get == NULL || get->answered)
             return;
     }
-    gr_get_set_timer(node, get);
+    if (gr_get_degrade(node, get)) {
+        progress(node, get);
+    } else if (may_be_met(get) || (owners && gr_get_outstanding(get) > 0) || get->disputed != 0) {
+        gr_get_set_timer(node, get);
+    } else {
+        answer(node, get, GR_ERR_READ_QUORUM);
+        gr_call_free(node, &get->call);
+    }
 }
 
 // True: a bounded read waits for its source, or has been answered.
@@ -423,6 +430,7 @@ static void on_substitute(struct gr_node *node, struct gr_get *get, uint16_t mem
     gr_assert(!substitute->spoke); // get-1
     substitute->open = false;
     substitute->spoke = status == GR_OK;
+    substitute->is_empty = status == GR_ERR_NOT_FOUND;
     if (member != node->config.self)
         gr_peer_answered(node, member, GR_ASK_READ, substitute->asked_at);
     bool near = gr_ring_same_site(node->ring, member, get->list.voter[i]);
@@ -521,6 +529,13 @@ void gr_get_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t pe
     gr_get_on_state(node, call, peer, GR_ERR_UNREACHABLE, false, &GR_RECORD_NOTHING);
 }
 
+void gr_get_on_silence(struct gr_node *node, struct gr_call *call, uint16_t peer)
+{
+    struct gr_get *get = (struct gr_get *)call;
+    if (gr_preference_voted(&get->list, peer) >= 0 && gr_get_degrade(node, get))
+        progress(node, get);
+}
+
 // When one of those that are waited for was heard last.
 static struct gr_instant heard(const struct gr_node *node, const struct gr_get *get)
 {
@@ -577,7 +592,9 @@ void gr_get_timer(struct gr_node *node, struct gr_call *call)
             gr_hedge_spend(node);
         }
         get = gr_call_find(node, GR_CALL_GET, id);
-        if (get != NULL && !get->answered)
+        if (get != NULL && gr_get_degrade(node, get))
+            progress(node, get);
+        else if (get != NULL && !get->answered)
             gr_get_set_timer(node, get);
         return;
     }

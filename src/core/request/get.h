@@ -11,8 +11,9 @@ enum { GR_GET_SUBSTITUTES_MAX = 32 };
 struct gr_get_substitute {
     uint16_t member;
     uint8_t position;
-    bool open;  // it has not answered
-    bool spoke; // it had hints: it votes once, and R answers are those of R nodes
+    bool open;     // it has not answered
+    bool spoke;    // it had hints: it votes once, and R answers are those of R nodes
+    bool is_empty; // it has answered, and has no hint that votes
     struct gr_instant asked_at;
 };
 
@@ -82,6 +83,9 @@ struct gr_get {
     uint8_t stood_in, near;                  // positions that such a node answered for, a bit each;
                                              // of them, those where it is at the position's site
     struct gr_record hints[GR_REPLICAS_MAX]; // what it said
+    // get_degraded.c
+    uint8_t replaced; // positions for which an empty fallback node counts, a bit each
+    bool is_degraded;
 };
 
 // ---- get_steady.c ----------------------------------------------------------------------------
@@ -144,6 +148,11 @@ enum gr_err gr_get_bounded_end(
 // stamps-1, for any get.
 bool gr_get_source_has(const struct gr_node *node, const struct gr_get *get);
 
+// ---- get_degraded.c ----------------------------------------------------------------------------
+
+// True: the get has become degraded, or has set an answer aside for that, and must make progress.
+bool gr_get_degrade(struct gr_node *node, struct gr_get *get);
+
 // ---- get_unverified.c --------------------------------------------------------------------------
 
 // The answer counts as a failure. Its replica scrubs the partition, and is asked again at get->retry_at.
@@ -199,6 +208,8 @@ bool gr_get_prefers(
 // When the voter of the position is late.
 struct gr_instant gr_get_hedge_at(
     const struct gr_node *node, const struct gr_get *get, uint8_t position);
+// A fallback node that was asked for the position is not late yet.
+bool gr_get_awaits_fallback(const struct gr_node *node, const struct gr_get *get, uint8_t position);
 // Somebody who was asked is due for a hedge.
 bool gr_get_late(const struct gr_node *node, const struct gr_get *get);
 // True while someone who was asked for a value is not yet late with it.

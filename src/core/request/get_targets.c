@@ -25,7 +25,8 @@ uint8_t gr_get_count(const struct gr_get *get, uint8_t state)
 static bool is_answered(const struct gr_get *get, uint8_t position)
 {
     gr_assert(position < get->list.n);
-    return get->state[position] == GR_GET_ANSWERED || get->stood_in >> position & 1;
+    return get->state[position] == GR_GET_ANSWERED ||
+           (get->stood_in | get->replaced) >> position & 1;
 }
 
 uint8_t gr_get_answers(const struct gr_get *get)
@@ -36,14 +37,13 @@ uint8_t gr_get_answers(const struct gr_get *get)
     return count;
 }
 
-// Positions whose answer counts toward R (quorum-4).
+// Positions whose answer counts toward R (quorum-4, get_degraded-1).
 uint8_t gr_get_counted(const struct gr_get *get)
 {
     gr_assert((get->near & ~get->stood_in) == 0);
-    unsigned positions = get->need.by_site ? get->near : get->stood_in;
-    for (uint8_t i = 0; i < get->list.n; i++)
-        positions |= (unsigned)(get->state[i] == GR_GET_ANSWERED) << i;
-    return (uint8_t)positions;
+    uint8_t owners = gr_get_positions(get, GR_GET_ANSWERED);
+    uint8_t hinted = get->need.by_site ? get->near : get->stood_in;
+    return owners | hinted | (owners != 0 ? get->replaced : 0);
 }
 
 // A node that stands in for the owner of the position was asked and may still answer.
@@ -248,6 +248,15 @@ static bool is_late(const struct gr_node *node, const struct gr_get *get,
     return gr_instant_reached(node->now, substitute_hedge_at(node, get, substitute));
 }
 
+bool gr_get_awaits_fallback(const struct gr_node *node, const struct gr_get *get, uint8_t position)
+{
+    for (int i = 0; i < get->substitute_count; i++)
+        if (get->substitute[i].open && get->substitute[i].position == position &&
+            !is_late(node, get, &get->substitute[i]))
+            return true;
+    return false;
+}
+
 // When a fallback node may be asked in place of the position's owner (reach-5).
 static struct gr_instant fallback_at(
     const struct gr_node *node, const struct gr_get *get, uint8_t position)
@@ -270,11 +279,7 @@ static bool wants_substitute(struct gr_node *node, const struct gr_get *get, uin
             gr_reach_suspect(node, get->list.voter[i]);
         return false;
     }
-    for (int s = 0; s < get->substitute_count; s++)
-        if (get->substitute[s].open && get->substitute[s].position == i &&
-            !is_late(node, get, &get->substitute[s]))
-            return false;
-    return true;
+    return !gr_get_awaits_fallback(node, get, i);
 }
 
 static bool has_spoken(const struct gr_get *get, uint16_t member)
@@ -387,7 +392,8 @@ bool gr_get_late(const struct gr_node *node, const struct gr_get *get)
 void gr_get_set_timer(struct gr_node *node, struct gr_get *get)
 {
     struct gr_instant at = get->call.deadline;
-    bool more = next_position(node, get) >= 0 || node->ring->member_count > get->list.n;
+    bool more = next_position(node, get) >= 0 || node->ring->member_count > get->list.n ||
+                get->options.r == GR_QUORUM_LOCAL;
     for (uint8_t i = 0; i < get->list.n && !get->answered; i++) {
         if ((get->state[i] != GR_GET_ASKED || !more) && !(get->fetching >> i & 1))
             continue;
@@ -440,7 +446,7 @@ bool gr_get_leave_out_silent(struct gr_node *node, struct gr_get *get)
     bool is_strict = get->bounded != NULL && get->bounded->bound.freshness == GR_FRESH_STRICT &&
                      ((get->fetching & silent) || !GR_RULE(node, STRICT_KEEPS)) &&
                      GR_RULE(node, NEED_LOWERED);
-    if (silent == 0 || is_strict || !gr_need_met(&get->need, others) ||
+    if (silent == 0 || is_strict || get->replaced != 0 || !gr_need_met(&get->need, others) ||
         gr_need_bits(owners) - gr_need_bits(silent) < get->options.pr ||
         !GR_RULE(node, SILENT_KEPT))
         return false;

@@ -13,6 +13,7 @@ enum { READ_PAGE = 1024 };
 struct hint_read {
     struct gr_map_node by_ticket;
     bool bare, wants_dots;
+    uint32_t partition;
     gr_hint_shown shown; // of a get here, with `call`; NULL:
     uint64_t call;
     uint16_t peer;      // the node that asks,
@@ -29,6 +30,7 @@ static bool start_read(
     struct hint_read *kept = gr_hook_memory(NULL, sizeof *kept);
     *kept = read;
     kept->since = node->arrived;
+    kept->partition = gr_ring_partition(node->ring, key->slot);
     uint64_t ticket = gr_node_id(node);
     gr_map_insert(&node->hint_reads, &kept->by_ticket, ticket);
     gr_node_emit(node, &(struct gr_effect){
@@ -87,7 +89,7 @@ static enum gr_err merge_hints(struct gr_node *node, const struct hint_read *rea
     if (event->hint_count == 0 && GR_RULE(node, HINT_SILENT))
         return GR_ERR_NOT_FOUND;
     if (event->cursor != GR_CURSOR_END)
-        return GR_ERR_BUSY;
+        return GR_ERR_NOT_FOUND; // it cannot vote, but a degraded read can count it
     struct gr_record merged = merge_all(&node->scratch, event->hint, event->hint_count);
     *ret = read->bare ? gr_record_copy(&node->scratch, &merged, true) : merged;
     return GR_OK;
@@ -98,6 +100,8 @@ static void on_read(struct gr_node *node, struct hint_read *read, const struct g
     struct gr_message state = {.type = GR_MSG_STATE, .id = read->peer_call, .bare = read->bare};
     state.status = merge_hints(node, read, event, &state.record);
     gr_assert(state.status == GR_OK || gr_record_empty(&state.record)); // hint-4
+    if (GR_RULE(node, FLUSH_UNSHARED)) // the only owner that answers may have missed a flush
+        state.floors = node->partition[read->partition].floors;
     gr_node_foreground(node, read->since);
     struct gr_clock dots = {0};
     for (uint32_t i = 0; i < event->hint_count && state.status == GR_OK; i++)

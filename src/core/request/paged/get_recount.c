@@ -202,6 +202,7 @@ static void start_read(struct gr_node *node, struct recount *recount, const stru
     const struct gr_get_options *asked = &recount->options;
     struct gr_get_options options = {.r = asked->r,
         .pr = asked->pr,
+        .is_strict = asked->is_strict,
         .scope = *scope,
         .background = true,
         .timeout = asked->timeout,
