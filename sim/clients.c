@@ -151,6 +151,8 @@ void sim_clients_act(struct sim_clients *clients, int c)
     client->waits_for = number;
     struct sim_op *op = &clients->oracle->op[number];
     op->node = node;
+    op->may_degrade = kind == SIM_EXPIRE || kind == SIM_DEL ||
+                      (kind == SIM_SET_OLD && sim_is_available(clients->sim));
     sim_progress_begin(clients->sim, op);
     if (kind == SIM_GET)
         sim_staleness_ask(clients->sim, op, &request);

@@ -60,6 +60,7 @@ static void build_nodes(struct sim *sim)
         host->config.newcomer = true;
         host->config.r = host->config.w = (uint8_t)(sim->ring.n / 2 + 1);
         host->config.canary = sim->options->canary;
+        host->config.is_available = sim_is_available(sim);
         host->config.cache_bytes_max = caches[gr_random_below(&random, 3)];
         uint64_t turn = sim->plan.seed / 2 + (uint64_t)i;
         host->config.cache_value_max = cached_values[turn % GR_COUNT(cached_values)];

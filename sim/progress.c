@@ -22,7 +22,8 @@
 //       and is overdue. Without an owner, that command keeps the lock until its write ends (execute-5).
 //   progress-8  A request that may use a degraded read needs one voter, and a fallback node for each
 //       further one. Its node must have known throughout that the other owners were unreachable.
-//       An owner at another site can replace the fallback node (get_degraded-6).
+//       An owner at another site can replace the fallback node (get_degraded-6). A command may be refused if the
+//       read finds nothing, unless the cluster has conditional = available (degraded-2).
 //   progress-9  No other request is degraded, and none that has a quorum without it.
 #include "sim/world.h"
 
@@ -357,6 +358,9 @@ void sim_progress_end(struct sim *sim, const struct sim_op *op, const char *name
         sim_oracle_fail(&sim->oracle, "%s %d must not be degraded", name, number);
     if (nodes == 0 || !has_quorum(sim, op, op->node))
         return;
+    if (result->degraded && result->err == GR_ERR_READ_QUORUM && !sim_is_available(sim) &&
+        !has_enough_voters(sim, op, voters_among(sim, op, nodes)))
+        return; // progress-8
     enum sim_verdict excuse = find_excuse(sim, op, nodes);
     sim_count(sim, op->kind == SIM_GET ? SIM_READS : SIM_WRITES, excuse);
     if (is_permitted(op, excuse, result) ||

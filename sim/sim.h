@@ -284,6 +284,12 @@ bool sim_has_seen(const struct sim *sim, int node, uint32_t partition, const str
 // wrong about it.
 bool sim_was_suspect(const struct sim *sim, int key, uint64_t since);
 
+// The run uses conditional = available.
+static inline bool sim_is_available(const struct sim *sim)
+{
+    return sim_plan_of(sim)->seed % 5 == 0;
+}
+
 // ---- staleness: replication lag and bounded reads --------------------------------------------
 
 struct gr_span sim_staleness_interval(const struct sim *sim); // between polls

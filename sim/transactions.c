@@ -358,7 +358,8 @@ static void begin_attempt(struct sim *sim, struct sim_tx_op *op)
     if (op->block)
         op->tag = (struct gr_transaction_tag){.number = ++sim->transactions.attempts,
             .age = (uint64_t)(op - sim->transactions.op) + 1,
-            .time = {op->now}};
+            .time = {op->now},
+            .is_strict = op->tag.is_strict};
 }
 
 static void begin(struct sim *sim, struct sim_tx_op *op)
@@ -550,6 +551,7 @@ void sim_transactions_result(struct sim *sim, const struct gr_result *result)
         op->now = result->op == GR_OP_GET && !op->block ? result->now.ms : op->now;
     }
     op->failed |= result->aborted;
+    op->tag.is_strict |= result->aborted && result->degraded;
     if (ends || !op->block)
         end_attempt(sim, op);
     else

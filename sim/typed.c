@@ -130,6 +130,9 @@ static void describe(struct sim *sim, int node, struct sim_typed_op *op)
         .increments = op->verb == GR_VERB_ADD,
         .mixed_types = op->key == SIM_KEY_MIXED,
         .has_token = op->ticketed,
+        .may_degrade = op->verb == GR_VERB_DELETE || op->verb == GR_VERB_REMOVE ||
+                       op->verb == GR_VERB_EXPIRE || op->verb == GR_VERB_PERSIST ||
+                       ((op->nx || op->verb == GR_VERB_POP) && sim_is_available(sim)),
         .dot = op->once,
         .key = -1,
         .partition = gr_ring_partition(&sim->ring, sim->typed.key[op->key].slot),

@@ -320,6 +320,7 @@ void trio_set(enum gr_agreed_key key, uint32_t value)
                     .w = config->w,
                     .pr = (uint8_t)trio.agreed[GR_AGREED_PR],
                     .pw = (uint8_t)trio.agreed[GR_AGREED_PW],
+                    .is_available = trio.agreed[GR_AGREED_CONDITIONAL] == GR_CONDITIONAL_AVAILABLE,
                     .durability = config->durability,
                     .value_max = config->value_max,
                     .siblings_max = config->siblings_max});

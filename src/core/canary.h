@@ -295,6 +295,10 @@
     X(HINTS_UNSOUGHT, "hints-unsought", "a degraded read does not look for hints first")           \
     X(LONE_BELIEVED, "lone-believed", "the absence at a lone unverified replica is believed")      \
     X(FLUSH_UNSHARED, "flush-unshared", "a fallback node does not send its flush watermarks")      \
+    X(DEGRADED_VOTES, "degraded-votes", "a hint that follows from a degraded read votes")          \
+    X(HINTS_DELETED, "hints-deleted", "a delete succeeds without an owner")                        \
+    X(MISS_ACCEPTED, "miss-accepted", "a delete succeeds although a degraded read found nothing")  \
+    X(DEGRADED_WRITES, "degraded-writes", "a transaction writes after a degraded read")            \
     X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
     X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \

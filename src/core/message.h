@@ -64,6 +64,7 @@ struct gr_write {
     bool ownerless;    // the draft adds to shares of this node, which no owner knows (ownerless.c)
     bool has_metadata; // as in struct gr_sibling
     bool restores;     // the draft may exceed the limit for siblings (restore-6)
+    bool degraded;     // the draft follows from a degraded read (degraded-5)
     struct gr_bytes value;
     struct gr_context context; // what the client saw
     uint8_t w, pw, dw;         // w as in struct gr_request
@@ -87,6 +88,7 @@ struct gr_command {
     bool counted;              // LOCK: the number of elements must be exact
     bool bare;                 // LOCK: the elements of a paged key need no values
     bool keeps_lock;           // COMMIT
+    bool degraded;             // LOCK: the read may be degraded; COMMIT: it was
     struct gr_record draft;    // COMMIT (data/draft.h)
     // RUN, LOCK: the sender's replica, filled and without values (route-6), or NULL. It is not copied.
     const struct gr_record *replica;
@@ -112,6 +114,7 @@ struct gr_lock_grant {
     // Never sent.
     uint16_t coordinator;
     bool local;
+    bool is_ownerless;   // no owner has answered the read
     enum gr_err refusal; // as in struct gr_command
 };
 
@@ -147,6 +150,7 @@ struct gr_message {
     uint8_t durable_acks; // of them, those whose disk has it
     bool durable;
     bool draining;
+    bool degraded; // DELTA for a fallback node: its hint does not vote
     bool bare;
     bool unverified; // the sender has not scrubbed the partition since it started
     bool bounded;

@@ -50,7 +50,8 @@ struct gr_node_config {
     // What the cluster has agreed on, and may change (GR_EVENT_AGREED): R and W of requests that do
     // not say otherwise, and
     uint8_t r, w;
-    uint8_t pr, pw; // the least PR of all reads, and PW of all writes
+    uint8_t pr, pw;    // the least PR of all reads, and PW of all writes
+    bool is_available; // conditional = available (degraded-3)
     enum gr_durability durability;
     uint32_t value_max, siblings_max; // of puts that this node coordinates: core/members/agreed.h
     uint8_t spoken; // every member reads frames of this version, and that stays so
@@ -95,6 +96,7 @@ struct gr_hint {
     struct gr_key key;
     struct gr_dot dot;       // of the write
     bool stood_in;           // kept by the node where the put landed, for want of an owner's run
+    bool degraded;           // it does not vote (degraded-5); never together with `stood_in`
     struct gr_wall since;    // when it was kept
     struct gr_record record; // the delta: its context says what the writer saw, never a fill
 };
@@ -168,6 +170,7 @@ struct gr_event {
     const struct gr_ring *ring;
     const struct gr_holds *holds; // HOLDS: but for `dropping`
     uint8_t r, w, pr, pw;         // AGREED: as in a request, and fit for the ring
+    bool is_available;            // AGREED
     enum gr_durability durability;
     uint32_t value_max, siblings_max; // AGREED: with durability, all of them
     uint8_t spoken;                   // SPOKEN: no less than before

@@ -92,6 +92,7 @@ struct gr_transaction_tag {
     uint64_t age;        // smaller is older; a restarted transaction keeps its age
     struct gr_wall time; // of the attempt's start; all its commands use it for expiry
     bool continues;      // the attempt has had a result, so it may hold locks that others wait for
+    bool is_strict;      // no read may be degraded: set after a restart that says `degraded`
 };
 
 // One sibling of a string, or one part of a collection (command/restore.c).

@@ -117,7 +117,8 @@ void gr_redis_unselect(struct gr_redis *session, const struct gr_redis_command *
 
 bool gr_redis_condition(struct gr_redis *session, struct gr_redis_command *cmd)
 {
-    cmd->denied = session->host.agreed(session->host.host, GR_AGREED_CONDITIONAL) != 0;
+    cmd->denied =
+        session->host.agreed(session->host.host, GR_AGREED_CONDITIONAL) == GR_CONDITIONAL_REFUSE;
     if (cmd->denied)
         gr_redis_fail(cmd,
             "ERR conditional writes and scripts are disabled (conditional = refuse), because two "

@@ -216,6 +216,7 @@ static void conclude(struct gr_redis *session)
         session->database = tx->database;
         memcpy(session->unselected, tx->unselected, sizeof tx->unselected);
     }
+    tx->tag.is_strict |= tx->failure.degraded; // degraded-6
     if (tx->failure.err == GR_ERR_RESTART && back_off(session))
         return;
     if (failed) {

@@ -291,6 +291,11 @@ void gr_redis_result_text(struct gr_writer *to, const struct gr_result *result)
             " partitions were flushed on fewer than W owners; the flush may still take effect on "
             "the other owners",
             info->resp, result->count);
+    } else if (result->err == GR_ERR_READ_QUORUM && result->needed == 0) { // degraded-2, degraded-4
+        gr_redis_print(to, "%s %s; no other replica is available", info->resp,
+            result->degraded
+                ? "fewer than R replicas answered, and they do not have the key or element"
+                : "a delete needs an owner of the key, and none answered");
     } else if (result->err == GR_ERR_READ_QUORUM) {
         gr_redis_print(to, "%s ", info->resp);
         print_replicas(to, result, "R");

@@ -74,6 +74,7 @@ static struct gr_node *make_node(struct gr_server *server)
     node.w = (uint8_t)server->roster.agreed[GR_AGREED_W];
     node.pr = (uint8_t)server->roster.agreed[GR_AGREED_PR];
     node.pw = (uint8_t)server->roster.agreed[GR_AGREED_PW];
+    node.is_available = server->roster.agreed[GR_AGREED_CONDITIONAL] == GR_CONDITIONAL_AVAILABLE;
     node.durability = (enum gr_durability)server->roster.agreed[GR_AGREED_DURABILITY];
     node.value_max = server->roster.agreed[GR_AGREED_VALUE_MAX];
     node.siblings_max = server->roster.agreed[GR_AGREED_SIBLINGS_MAX];

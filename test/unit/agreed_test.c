@@ -189,7 +189,7 @@ static void test_allowed_values(void **state)
         [GR_AGREED_SYNC_INTERVAL] = "a duration from 1ms to 1s",
         [GR_AGREED_VALUE_MAX] = "a size from 1b to 8mb (b, kb, mb)",
         [GR_AGREED_SIBLINGS_MAX] = "a number from 1 to 100",
-        [GR_AGREED_CONDITIONAL] = "best-effort or refuse",
+        [GR_AGREED_CONDITIONAL] = "best-effort, refuse or available",
         [GR_AGREED_PW] = "0 to N",
         [GR_AGREED_MAX_AGE] = "off, or a duration from 1ms to 24h",
     };

@@ -64,6 +64,15 @@ void gr_decide(struct gr_node *node, struct gr_decision *decision);
 GR_MUST_USE enum gr_err gr_edit(
     struct gr_node *node, struct gr_decision *decision, const struct gr_origin *origin);
 
+// ---- degraded.c --------------------------------------------------------------------------------
+
+// degraded-1. It deletes, removes named elements or updates a TTL, without a condition.
+bool gr_degraded_is_safe(const struct gr_request *request);
+// The request may be decided on a degraded read.
+bool gr_degraded_admits(const struct gr_node *node, const struct gr_request *request);
+// degraded-2, degraded-4. May turn the decision into a refusal. The read was degraded, or had no owner.
+void gr_degraded_check(const struct gr_node *node, struct gr_decision *decision, bool is_ownerless);
+
 // ---- edit_ordered.c -------------------------------------------------------------------------
 
 // The names and values that an INSERT into a sorted set or a list writes. They set result.integer.

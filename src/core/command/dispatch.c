@@ -65,6 +65,7 @@ static void start_get(
         .r = request->r,
         .pr = request->pr,
         .explain = request->op == GR_OP_EXPLAIN,
+        .is_strict = request->transaction.is_strict,
         .scope = request->scope,
         .counted = request->scope.count == 0,
         .totals = gr_decide_needs_total(request),

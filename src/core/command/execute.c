@@ -169,6 +169,7 @@ static bool write_draft(
     struct gr_asker asker = asker_of(task);
     struct gr_write write = gr_update_write(node, &command->request);
     write.draft = *draft;
+    write.degraded = task->is_degraded || command->degraded;
     write.restores = command->request.verb == GR_VERB_RESTORE && GR_RULE(node, RESTORE_LIMITED);
     task->state = WRITING;
     gr_timer_stop(&node->timers, &task->call.timer);
@@ -194,6 +195,8 @@ static bool run(struct gr_node *node, struct gr_task *task, struct gr_keyop *op,
         .dot = gr_draft_dot(1),
         .share = gr_draft_share_dot(pen->actor, 1)};
     gr_decide(node, &decision);
+    if (task->is_degraded || task->is_ownerless)
+        gr_degraded_check(node, &decision, task->is_ownerless);
     bool has_steps = request->verb == GR_VERB_POP && decision.result.more != NULL &&
                      gr_node_has_large_keys(node) && GR_RULE(node, POP_SPLIT);
     if (has_steps || decision.result.err == GR_ERR_PAGED) { // execute-7
@@ -217,10 +220,13 @@ static bool run(struct gr_node *node, struct gr_task *task, struct gr_keyop *op,
 static void send_grant(struct gr_node *node, struct gr_task *task, const struct gr_record *seen,
     const struct gr_pen *pen)
 {
-    struct gr_lock_grant grant = {.state = *seen, .pen = *pen};
+    struct gr_lock_grant grant = {.state = *seen, .pen = *pen, .is_ownerless = task->is_ownerless};
     bool differ = task->replicas_differ && gr_node_has_large_keys(node); // 0.3.0 lacks the flag
     finish(node, task,
-        &(struct gr_result){.grant = &grant, .replicas_differ = differ, .now = node->wall});
+        &(struct gr_result){.grant = &grant,
+            .replicas_differ = differ,
+            .degraded = task->is_degraded,
+            .now = node->wall});
 }
 
 // decide-7. Any step of a transaction may be a removal.
@@ -369,6 +375,13 @@ static void on_local_read(struct gr_node *node, struct gr_task *task, const stru
 
 // ---- reading and queueing --------------------------------------------------------------------
 
+// decide-4.
+static bool only_adds(const struct gr_command *command)
+{
+    return command->kind == GR_COMMAND_LOCK ? command->anyhow
+                                            : gr_decide_only_adds(&command->request);
+}
+
 static void enqueue_with(struct gr_node *node, struct gr_task *task, const struct gr_record *read)
 {
     task->read = gr_record_copy(&task->call.arena, read, false);
@@ -384,6 +397,8 @@ static void on_read(
     gr_assert(task != NULL && task->state == READING);
     struct gr_result failed = *read;
     task->replicas_differ |= read->replicas_differ;
+    task->is_degraded = read->degraded && !only_adds(&task->command);
+    task->is_ownerless = task->command.local && read->primaries == 0;
     if (read->err != GR_OK) {
         finish(node, task, &failed);
     } else if (task->command.local) {
@@ -408,16 +423,19 @@ static void start_read(struct gr_node *node, struct gr_task *task, enum extent e
         .pr = request->pr,
         .scope = gr_command_scope(command),
         .coordinates = !command->local,
-        .is_strict = true,
+
         .compares = may_remove(command),
         .is_large = extent == LARGE,
         .is_behind = task->is_behind,
         .bare = gr_task_skips_values(node, task) && !task->needs_values,
         .counted = gr_task_is_counted(task),
         .totals = command->kind == GR_COMMAND_LOCK || gr_decide_needs_total(request),
-        .anyhow = command->kind == GR_COMMAND_LOCK ? command->anyhow : gr_decide_only_adds(request),
+        .anyhow = only_adds(command),
         .background = extent != AS_NAMED,
         .timeout = asker.timed ? request->timeout : node->config.read_timeout};
+    options.is_strict =
+        !options.anyhow &&
+        !(command->kind == GR_COMMAND_LOCK ? command->degraded : gr_degraded_admits(node, request));
     options.scope.all |= extent == WHOLE;
     task->state = READING;
     task->reads_whole = extent == WHOLE;

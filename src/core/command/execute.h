@@ -9,15 +9,16 @@ struct gr_task {
     struct gr_command command;
     struct gr_lock_owner owner;
     enum { READING, QUEUED, WRITING, REPLYING } state;
-    bool blocked;            // QUEUED: behind a lock
-    bool reads_whole;        // its last read was for all of the key
-    bool needs_values;       // a read without values was not enough
-    bool is_behind;          // execute-6: it reads under the lock
-    bool was_carried;        // `read` is the state of the sender's replica (route-6)
-    bool replicas_differ;    // decide-7
-    struct gr_record read;   // at quorum R
-    uint8_t combined;        // enum gr_combined
-    struct gr_result result; // the reply, if the write succeeds
+    bool blocked;                   // QUEUED: behind a lock
+    bool reads_whole;               // its last read was for all of the key
+    bool needs_values;              // a read without values was not enough
+    bool is_behind;                 // execute-6: it reads under the lock
+    bool was_carried;               // `read` is the state of the sender's replica (route-6)
+    bool replicas_differ;           // decide-7
+    bool is_degraded, is_ownerless; // its last read was (degraded.c)
+    struct gr_record read;          // at quorum R
+    uint8_t combined;               // enum gr_combined
+    struct gr_result result;        // the reply, if the write succeeds
     struct gr_pending pending;
 };
 

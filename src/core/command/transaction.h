@@ -91,13 +91,14 @@ struct gr_used_key {
     bool local;
     enum gr_err refusal;
     struct gr_pen pen;
-    bool replicas_differ;    // decide-7
-    bool anyhow;             // it was loaded for a command that needs no read quorum
-    bool was_read;           // a command has replied from this copy (decide-5)
-    bool counts;             // the draft has increments
-    bool last;               // commit-6
-    struct gr_request_id id; // of its last change
-    uint32_t write;          // number of its commit in flight, from 1; 0: that writes nothing
+    bool replicas_differ;           // decide-7
+    bool anyhow;                    // it was loaded for a command that needs no read quorum
+    bool is_degraded, is_ownerless; // a read of the copy was (degraded.c)
+    bool was_read;                  // a command has replied from this copy (decide-5)
+    bool counts;                    // the draft has increments
+    bool last;                      // commit-6
+    struct gr_request_id id;        // of its last change
+    uint32_t write; // number of its commit in flight, from 1; 0: that writes nothing
     size_t write_bytes;
     uint8_t bytes[];
 };
@@ -119,7 +120,9 @@ struct gr_transaction {
     struct gr_transaction_tag tag;
     uint8_t w; // the cluster's
     bool ended;
-    bool wrote;               // something was written, or may have been
+    bool wrote; // something was written, or may have been
+    // degraded-6. A step has used a degraded read; and one that does not fall under degraded-1.
+    bool is_degraded, has_stale_reply;
     struct gr_result failure; // `err` is GR_OK until the transaction has failed as a whole
     size_t weight;            // of the copies (transaction_limits-2)
     struct gr_map keys;
@@ -194,6 +197,18 @@ bool gr_transaction_defers_write(
 // transaction_limits-3. The error of a changed key that exceeds its size limit, or GR_OK.
 GR_MUST_USE enum gr_err gr_transaction_check_sizes(
     struct gr_node *node, const struct gr_transaction *tx);
+
+// ---- transaction_degraded.c --------------------------------------------------------------------
+
+// The step may use a degraded read.
+bool gr_transaction_may_degrade(
+    const struct gr_node *node, const struct gr_transaction *tx, const struct gr_request *request);
+// degraded-6. The step must not write, because of the transaction's degraded reads.
+bool gr_transaction_bars_write(
+    const struct gr_node *node, const struct gr_transaction *tx, const struct gr_request *request);
+// Applies the rules of degraded.c to a step's decision. False: the attempt cannot go on with it.
+bool gr_transaction_check_degraded(const struct gr_node *node, struct gr_transaction *tx,
+    const struct gr_used_key *key, struct gr_decision *decision);
 
 // ---- exceptions.c ---------------------------------------------------------------------------
 

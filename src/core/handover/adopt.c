@@ -108,6 +108,7 @@ void gr_adopt_agreed(struct gr_node *node, const struct gr_event *event)
     node->config.w = event->w;
     node->config.pw = event->pw;
     node->config.pr = event->pr;
+    node->config.is_available = event->is_available;
     node->config.durability = event->durability;
     node->config.value_max = event->value_max;
     node->config.siblings_max = event->siblings_max;

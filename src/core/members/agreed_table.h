@@ -18,6 +18,8 @@ enum gr_agreed_kind {
     GR_AGREED_DURATION, // milliseconds; likewise
 };
 
+enum gr_conditional { GR_CONDITIONAL_BEST_EFFORT, GR_CONDITIONAL_REFUSE, GR_CONDITIONAL_AVAILABLE };
+
 enum { GR_SYNC_INTERVAL_MS_DEFAULT = 100, GR_SYNC_INTERVAL_MS_MAX = 1000 };
 enum { GR_DATABASES_DEFAULT = 16, GR_MAX_AGE_MS_MAX = 24 * 3600 * 1000 };
 
@@ -37,7 +39,7 @@ enum { GR_DATABASES_DEFAULT = 16, GR_MAX_AGE_MS_MAX = 24 * 3600 * 1000 };
         "Maximum size of a value")                                                                 \
     X(SIBLINGS_MAX, 6, "siblings_max", INTEGER, RANGE(1, GR_SIBLINGS_MAX), GR_SIBLINGS_MAX, 6,     \
         "Maximum number of siblings that a write may leave")                                       \
-    X(CONDITIONAL, 7, "conditional", CHOICE, CHOICES("best-effort", "refuse"), 0, 6,               \
+    X(CONDITIONAL, 7, "conditional", CHOICE, CHOICES("best-effort", "refuse", "available"), 0, 6,  \
         "Whether SET NX, WATCH and scripts are run or refused")                                    \
     X(DATABASES, 8, "databases", INTEGER, RANGE(1, GR_DATABASES_MAX), GR_DATABASES_DEFAULT, 6,     \
         "Number of databases available to SELECT")                                                 \

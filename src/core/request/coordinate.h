@@ -295,6 +295,11 @@ typedef void (*gr_hint_shown)(struct gr_node *node, uint64_t call, enum gr_err e
     const struct gr_record *record, const struct gr_clock *dots);
 bool gr_hint_read(struct gr_node *node, uint64_t owner, const struct gr_key *key, bool bare,
     gr_hint_shown shown, uint64_t call);
+// hint-4. The answer of a fallback node has hints. With GR_ERR_NOT_FOUND they do not vote.
+static inline bool gr_hint_is_shown(enum gr_err status, const struct gr_record *record)
+{
+    return status == GR_OK || (status == GR_ERR_NOT_FOUND && !gr_record_empty(record));
+}
 // A peer's READ, likewise. GR_OK: it is answered later, or nobody waits for it any more.
 GR_MUST_USE enum gr_err gr_hint_show(
     struct gr_node *node, uint16_t peer, const struct gr_message *message);

@@ -99,7 +99,8 @@ static bool part_will_do(
 static bool parts_will_do(
     struct gr_node *node, const struct gr_get *get, const struct gr_value *value)
 {
-    if (get->is_degraded && node->partition[get->partition].floors.count > 0)
+    if (get->is_degraded &&
+        gr_floor_key_hash(&node->partition[get->partition].floors, get->key.bucket) != 0)
         return false; // the totals of a lone owner may include flushed elements
     bool will = gr_value_tells(&get->merged, value);
     for (uint8_t i = 0; i < get->list.n && GR_RULE(node, PART_BELIEVED); i++) {
@@ -429,20 +430,22 @@ static void on_substitute(struct gr_node *node, struct gr_get *get, uint16_t mem
     gr_assert(i < get->list.n);
     gr_assert(!substitute->spoke); // get-1
     substitute->open = false;
-    substitute->spoke = status == GR_OK;
+    substitute->spoke = gr_hint_is_shown(status, record);
     substitute->is_empty = status == GR_ERR_NOT_FOUND;
     if (member != node->config.self)
         gr_peer_answered(node, member, GR_ASK_READ, substitute->asked_at);
     bool near = gr_ring_same_site(node->ring, member, get->list.voter[i]);
-    if (status == GR_OK && (!(get->stood_in >> i & 1) || (near && !(get->near >> i & 1)))) {
+    if (substitute->spoke) {
         gr_probe(&node->probes, GR_PROBE_GET_SUBSTITUTE);
         get->stood_in |= (uint8_t)(1u << i);
-        get->near |= (uint8_t)(near << i);
+        get->voted |= (uint8_t)((status == GR_OK) << i);
+        get->near |= (uint8_t)((status == GR_OK && near) << i);
         struct gr_record both = gr_record_merge(&node->scratch, &get->hints[i], record);
         both = gr_folder_part(&node->scratch, &both, &get->options.scope);
         get->hints[i] = gr_record_copy(&get->call.arena, &both, false);
         gr_call_account(node, &get->call);
-    } else if (status != GR_OK && !get->answered) {
+    }
+    if (status != GR_OK && !get->answered) {
         (void)gr_get_ask_substitute(
             node, get); // the next of the walk, or whom another position waited for
     }

@@ -80,8 +80,9 @@ struct gr_get {
     struct gr_get_substitute *substitute; // GR_GET_SUBSTITUTES_MAX, once there is one
     int substitute_count;
     struct gr_fallbacks walk[GR_REPLICAS_MAX]; // over the healthy others
-    uint8_t stood_in, near;                  // positions that such a node answered for, a bit each;
-                                             // of them, those where it is at the position's site
+    uint8_t stood_in; // positions for which such a node has sent hints, a bit each;
+    uint8_t voted,
+        near; // those where it votes (hint-4); and where it is also at the position's site
     struct gr_record hints[GR_REPLICAS_MAX]; // what it said
     // get_degraded.c
     uint8_t replaced; // positions for which an empty fallback node counts, a bit each

@@ -25,8 +25,7 @@ uint8_t gr_get_count(const struct gr_get *get, uint8_t state)
 static bool is_answered(const struct gr_get *get, uint8_t position)
 {
     gr_assert(position < get->list.n);
-    return get->state[position] == GR_GET_ANSWERED ||
-           (get->stood_in | get->replaced) >> position & 1;
+    return get->state[position] == GR_GET_ANSWERED || (get->voted | get->replaced) >> position & 1;
 }
 
 uint8_t gr_get_answers(const struct gr_get *get)
@@ -40,9 +39,9 @@ uint8_t gr_get_answers(const struct gr_get *get)
 // Positions whose answer counts toward R (quorum-4, get_degraded-1).
 uint8_t gr_get_counted(const struct gr_get *get)
 {
-    gr_assert((get->near & ~get->stood_in) == 0);
+    gr_assert((get->near & ~get->voted) == 0 && (get->voted & ~get->stood_in) == 0);
     uint8_t owners = gr_get_positions(get, GR_GET_ANSWERED);
-    uint8_t hinted = get->need.by_site ? get->near : get->stood_in;
+    uint8_t hinted = get->need.by_site ? get->near : get->voted;
     return owners | hinted | (owners != 0 ? get->replaced : 0);
 }
 
@@ -79,7 +78,7 @@ static void on_own(struct gr_node *node, uint64_t id, enum gr_err status,
         struct gr_recency recency = gr_replica_recency(node, get->partition);
         gr_get_bounded_on_state(get, position, &recency);
     }
-    if (status == GR_OK && (get->options.scope.flags & GR_SCOPE_CLOCK))
+    if ((get->options.scope.flags & GR_SCOPE_CLOCK) && gr_hint_is_shown(status, filled))
         gr_combine_on_clock(get, node->config.self, clock);
     gr_get_on_state(
         node, call, node->config.self, status, gr_unverified(node, get->partition), filled);
@@ -285,7 +284,8 @@ static bool wants_substitute(struct gr_node *node, const struct gr_get *get, uin
 static bool has_spoken(const struct gr_get *get, uint16_t member)
 {
     for (int i = 0; i < get->substitute_count; i++)
-        if (get->substitute[i].spoke && get->substitute[i].member == member)
+        if (get->substitute[i].spoke && !get->substitute[i].is_empty &&
+            get->substitute[i].member == member)
             return true;
     return false;
 }

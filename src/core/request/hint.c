@@ -13,6 +13,7 @@
 //   hint-3  A node rejects a new hint that would exceed hint_bytes_max. It never drops a stored
 //       hint to free space.
 //   hint-4  In a get, a fallback node votes in place of an owner only if it has a hint for the key.
+//       Hints that follow from a degraded read are merged, but do not vote (degraded-5).
 //   hint-5  At most one page of hints per owner is in flight, and each page starts only when the
 //       throttle admits it (§6.5). A hint whose delivery fails is kept and retried.
 //   hint-6  Release 0.1.0 could execute a put twice and leave two hints on one node, one of them
@@ -213,6 +214,7 @@ static enum gr_err keep(struct gr_node *node, const struct gr_message *delta,
         .key = delta->key,
         .dot = delta->dot,
         .since = node->wall,
+        .degraded = delta->degraded,
         .record = delta->record,
     };
     if (node->store != GR_OK)

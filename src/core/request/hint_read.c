@@ -92,22 +92,25 @@ static enum gr_err merge_hints(struct gr_node *node, const struct hint_read *rea
         return GR_ERR_NOT_FOUND; // it cannot vote, but a degraded read can count it
     struct gr_record merged = merge_all(&node->scratch, event->hint, event->hint_count);
     *ret = read->bare ? gr_record_copy(&node->scratch, &merged, true) : merged;
-    return GR_OK;
+    bool votes = event->hint_count == 0 || !GR_RULE(node, DEGRADED_VOTES);
+    for (uint32_t i = 0; i < event->hint_count; i++)
+        votes |= !event->hint[i].degraded;
+    return votes ? GR_OK : GR_ERR_NOT_FOUND;
 }
 
 static void on_read(struct gr_node *node, struct hint_read *read, const struct gr_event *event)
 {
     struct gr_message state = {.type = GR_MSG_STATE, .id = read->peer_call, .bare = read->bare};
     state.status = merge_hints(node, read, event, &state.record);
-    gr_assert(state.status == GR_OK || gr_record_empty(&state.record)); // hint-4
+    bool has_hints = gr_hint_is_shown(state.status, &state.record);
     if (GR_RULE(node, FLUSH_UNSHARED)) // the only owner that answers may have missed a flush
         state.floors = node->partition[read->partition].floors;
     gr_node_foreground(node, read->since);
     struct gr_clock dots = {0};
-    for (uint32_t i = 0; i < event->hint_count && state.status == GR_OK; i++)
+    for (uint32_t i = 0; i < event->hint_count && has_hints; i++)
         (void)gr_clock_add(&dots, &event->hint[i].dot);
     state.clock_list = &dots;
-    state.clock_count = read->wants_dots && state.status == GR_OK;
+    state.clock_count = read->wants_dots && has_hints;
     if (read->shown != NULL)
         read->shown(node, read->call, state.status, &state.record, &dots);
     else if (!gr_instant_reached(node->now, read->deadline))

@@ -154,6 +154,7 @@ static bool send_delta(struct gr_node *node, struct gr_put *put, uint16_t member
             (buffered && position == (has_own(put) ? put->own : 0) && GR_RULE(node, NOBODY_SYNCS)),
         .doubtful = gr_node_doubts(node, put->partition),
         .owed_to = of_list ? 0 : node->ring->member[owner].id,
+        .degraded = put->write.degraded,
         .relay_list = relay,
         .relay_count = relay_count,
     };
@@ -316,6 +317,7 @@ static void keep_too(struct gr_node *node, struct gr_put *put, uint8_t position)
         .key = put->key,
         .record = put->delta,
         .dot = put->dot,
+        .degraded = put->write.degraded,
         .owed_to = node->ring->member[put->list.member[position]].id,
     };
     if (!give(node, put, keeper->member, &message))

@@ -244,17 +244,20 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
         },
     [GR_AGREED_CONDITIONAL] =
         {
-            .effect = "Controls conditional writes: `SET NX`, `SETNX`, `MSETNX`, `HSETNX`, "
-                      "`ZADD NX`, `RENAMENX`, `COPY` without `REPLACE`, `WATCH`, Lua scripts "
-                      "and a compare-and-set over HTTP.\n\n"
-                      "- `best-effort`: the condition is tested at the key's coordinator. Two "
-                      "concurrent conditional writes can both succeed during a node failure "
-                      "or a network partition.\n"
-                      "- `refuse`: these commands return an error and have no effect.",
-            .when = "Use `refuse` to prevent applications from relying on these commands for "
-                    "locks or uniqueness. Check your frameworks first: Django and redis-rack need "
-                    "them for sessions, and Laravel with phpredis treats the error as a rate "
-                    "limit that has not been reached.",
+            .effect =
+                "Controls conditional writes: `SET NX`, `SETNX`, `MSETNX`, `HSETNX`, "
+                "`ZADD NX`, `RENAMENX`, `COPY` without `REPLACE`, `WATCH`, Lua scripts "
+                "and a compare-and-set over HTTP.\n\n"
+                "- `best-effort`: the condition is tested at the key's coordinator. Two "
+                "concurrent conditional writes can both succeed during a node failure "
+                "or a network partition.\n"
+                "- `refuse`: these commands return an error and have no effect.\n"
+                "- `available`: like `best-effort`, but commands also proceed after a degraded read, which can be stale. Removals by rank do not.",
+            .when =
+                "Use `available` for sessions and caches, which should work while a key has one reachable owner. Do not use it for one-time tokens. Use `refuse` to prevent applications from relying on these commands for "
+                "locks or uniqueness. Check your frameworks first: Django and redis-rack need "
+                "them for sessions, and Laravel with phpredis treats the error as a rate "
+                "limit that has not been reached.",
             .page = "transactions.md",
         },
     [GR_AGREED_DATABASES] =

@@ -83,6 +83,7 @@ void gr_roster_take_agreed(struct gr_server *server)
         .w = (uint8_t)force[GR_AGREED_W],
         .pr = (uint8_t)force[GR_AGREED_PR],
         .pw = (uint8_t)force[GR_AGREED_PW],
+        .is_available = force[GR_AGREED_CONDITIONAL] == GR_CONDITIONAL_AVAILABLE,
         .durability = (enum gr_durability)force[GR_AGREED_DURABILITY],
         .value_max = force[GR_AGREED_VALUE_MAX],
         .siblings_max = force[GR_AGREED_SIBLINGS_MAX],

@@ -160,7 +160,7 @@ static struct gr_bytes hint_key(struct gr_arena *arena, const struct gr_hint *hi
     gr_write_u64_big(&row, hint->owner);
     write_tail(&row, &hint->key);
     write_dot(&row, &hint->dot);
-    gr_write_u8(&row, hint->stood_in);
+    gr_write_u8(&row, hint->degraded ? GR_DISK_HINT_DEGRADED : hint->stood_in);
     return key_end(&row);
 }
 

@@ -118,4 +118,6 @@ GR_MUST_USE enum gr_err gr_disk_tighten(const struct gr_disk_source *source, str
 GR_MUST_USE enum gr_err gr_disk_check_index(const struct gr_disk_source *source,
     struct gr_arena *arena, const struct gr_key *key, const struct gr_record *part);
 
+enum { GR_DISK_HINT_DEGRADED = 2 }; // the last byte of such a hint's key, since data format 5
+
 #endif

@@ -246,10 +246,11 @@ enum gr_err gr_disk_read_hint(
     hint.dot.counter = gr_read_u64_big(&key);
     uint8_t stood_in = gr_read_u8(&key);
     hint.stood_in = stood_in == 1;
+    hint.degraded = stood_in == GR_DISK_HINT_DEGRADED;
     struct gr_bytes content = content_of(row_key, value);
     if (!gr_reader_done(&key) || content.size == 0 || hint.owner == 0 ||
-        hint.owner > GR_MEMBER_ID_MAX || stood_in > 1 || hint.dot.counter == 0 ||
-        hint.dot.counter > GR_COUNTER_MAX)
+        hint.owner > GR_MEMBER_ID_MAX || stood_in > GR_DISK_HINT_DEGRADED ||
+        hint.dot.counter == 0 || hint.dot.counter > GR_COUNTER_MAX)
         return GR_ERR_CORRUPT;
     struct gr_field_in in;
     gr_field_in_init(&in, content, arena, UINT32_MAX);

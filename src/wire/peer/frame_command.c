@@ -33,6 +33,10 @@ enum {
     DISK_FULL = 1 << 3,
     MORE = 1 << 4,
     DIFFER = 1 << 5,
+    DEGRADED = 1 << 6,
+    // Added to the kind of a COMMAND, since peer protocol 7
+    KIND_MASK = 3,
+    KIND_DEGRADED = 1 << 2,
     TIMEOUT_MS_MAX = 3600 * 1000,
 };
 
@@ -227,8 +231,8 @@ GR_FRAME_WRITE(command)
     const struct gr_request *request = &command->request;
     gr_assert(!command->local && (command->replica == NULL || command->kind != GR_COMMAND_COMMIT));
     gr_field_write_key(out, &request->key);
-    const uint8_t head[] = {
-        (uint8_t)command->kind, request->r, request->pr, request->w, request->pw, request->dw};
+    uint8_t kind = (uint8_t)command->kind | bit(command->degraded, KIND_DEGRADED);
+    const uint8_t head[] = {kind, request->r, request->pr, request->w, request->pw, request->dw};
     gr_write_bytes(w, gr_bytes(head, sizeof head));
     if (command->kind != GR_COMMAND_RUN)
         gr_write_varint(w, command->transaction);
@@ -275,7 +279,10 @@ GR_FRAME_READ(command)
     struct gr_request *request = &command->request;
     m->command = command;
     m->key = request->key = gr_field_read_key(in);
-    command->kind = (enum gr_command_kind)gr_field_read_u8(in, GR_COMMAND_COMMIT);
+    uint8_t kind = gr_field_read_u8(in, 2 * KIND_DEGRADED - 1);
+    require(in, (kind & KIND_MASK) <= GR_COMMAND_COMMIT);
+    command->kind = (enum gr_command_kind)(kind & KIND_MASK);
+    command->degraded = kind & KIND_DEGRADED;
     request->r = gr_read_u8(&in->reader);
     request->pr = gr_field_read_u8(in, GR_REPLICAS_MAX);
     request->w = gr_read_u8(&in->reader);
@@ -316,7 +323,8 @@ GR_FRAME_WRITE(result)
     gr_write_u8(w, bit(result->existed, EXISTED) | bit(result->written, WRITTEN) |
                        bit(result->disk_full, DISK_FULL) | bit(grant != NULL, GRANTED) |
                        bit(result->more != NULL, MORE) |
-                       bit(grant != NULL && result->replicas_differ, DIFFER));
+                       bit(grant != NULL && result->replicas_differ, DIFFER) |
+                       bit(result->degraded, DEGRADED));
     if (grant != NULL) {
         gr_write_u64(w, grant->pen.actor.store);
         gr_write_u64(w, grant->pen.actor.run);
@@ -363,7 +371,8 @@ GR_FRAME_READ(result)
     result->err = (enum gr_err)gr_field_read_u8(in, GR_ERR_COUNT - 1);
     result->outcome = (enum gr_outcome)gr_field_read_u8(in, GR_INDETERMINATE);
     require(in, (result->err == GR_OK) == (result->outcome == GR_DONE));
-    uint8_t flags = gr_field_read_u8(in, 2 * DIFFER - 1);
+    uint8_t flags = gr_field_read_u8(in, 2 * DEGRADED - 1);
+    result->degraded = flags & DEGRADED;
     require(in, (flags & GRANTED) || !(flags & DIFFER));
     result->replicas_differ = flags & DIFFER;
     result->existed = flags & EXISTED;

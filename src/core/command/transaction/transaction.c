@@ -98,6 +98,12 @@ static void fail(struct gr_transaction *tx, const struct gr_result *refusal)
         tx->failure = (struct gr_result){.outcome = GR_INDETERMINATE, .err = GR_ERR_PARTIAL_COMMIT};
 }
 
+// degraded-6.
+static void restart_strictly(struct gr_transaction *tx)
+{
+    fail(tx, &(struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_RESTART, .degraded = true});
+}
+
 // transaction-6. The result of a step.
 static void tell(struct gr_node *node, struct gr_transaction *tx, const struct gr_request *request,
     const struct gr_asker *asker, struct gr_result result)
@@ -156,6 +162,8 @@ static void on_locked(struct gr_node *node, const struct gr_asker *asker,
         key->coordinator = grant->coordinator;
         key->local = grant->local;
         key->refusal = grant->refusal;
+        key->is_degraded |= result->degraded;
+        key->is_ownerless = grant->is_ownerless;
         key->replicas_differ |= result->replicas_differ;
         if (!key->in_dirty.in) // the draft may have shares of the earlier pen
             key->pen = grant->pen;
@@ -187,6 +195,7 @@ static void load(struct gr_node *node, struct gr_transaction *tx, struct gr_used
     command.has_lock = key->locked;
     command.has_others = tx->locked > 0;
     command.anyhow = key->anyhow;
+    command.degraded = gr_transaction_may_degrade(node, tx, &step->request);
     command.counted = gr_decide_counts(&step->request) && key->exceptions == NULL;
     command.bare = key->copy.skips_values && key->exceptions == NULL;
     key->loading = true;
@@ -278,7 +287,9 @@ static void finish_step(struct gr_node *node, struct gr_transaction *tx, struct 
 static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
     const struct gr_request *request, const struct gr_asker *asker, struct gr_scope *ret_scope)
 {
-    if (key->anyhow && !key->in_dirty.in && !gr_decide_only_adds(request)) // transaction-6
+    if (!key->in_dirty.in && (key->anyhow ? !gr_decide_only_adds(request)
+                                          : key->is_degraded && !gr_transaction_may_degrade(node,
+                                                                    tx, request))) // transaction-6
         gr_transaction_drop_copy(node, tx, key);
     struct gr_wall now = GR_RULE(node, MANY_TIMES) ? tx->tag.time : node->wall; // transaction-2
     struct gr_record seen;
@@ -297,6 +308,10 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
         .replicas_differ = key->replicas_differ && gr_decide_removes(request),
         .defers_limit = GR_RULE(node, STEP_LIMITED)};
     gr_decide(node, &decision);
+    if (!gr_transaction_check_degraded(node, tx, key, &decision)) {
+        restart_strictly(tx);
+        return WAITS;
+    }
     bool has_scans = asker->kind == GR_ASKER_HERE ||
                      (gr_node_has_large_keys(node) && GR_RULE(node, CLEAR_UNLOCKS));
     if (decision.result.err == GR_ERR_PAGED && !has_scans) { // transaction-7
@@ -477,6 +492,7 @@ static void start_alone(struct gr_node *node, struct gr_transaction *tx, struct 
         forget_state(node, tx, tx->key[i]);
     tx->wrote |= writes_key(request) || request->op == GR_OP_FLUSH;
     request->transaction.number = 0;
+    request->transaction.is_strict = !node->config.is_available; // degraded-6
     gr_request_start(node, request);
     free_step(node, &tx->barriers, step);
 }
@@ -503,6 +519,10 @@ static void go_on(struct gr_node *node, struct gr_transaction *tx)
             tx->wanted = GR_ROUND_NONE;
         } else if (barrier == NULL) {
             return;
+        } else if (!failed &&
+                   (writes_key(&barrier->request) || barrier->request.op == GR_OP_FLUSH) &&
+                   gr_transaction_bars_write(node, tx, &barrier->request)) {
+            restart_strictly(tx);
         } else if (!failed && !(barrier->committed && tx->dirty.count == 0)) {
             barrier->committed = true;
             begin_round(node, tx, round_before(&barrier->request));

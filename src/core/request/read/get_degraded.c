@@ -58,7 +58,7 @@ static bool has_searched(const struct gr_node *node, const struct gr_get *get, u
     for (int i = 0; i < get->substitute_count; i++)
         empty += get->substitute[i].position == position && get->substitute[i].is_empty;
     return empty >= get->list.n || (get->need.by_site && walk->away) ||
-           (get->stood_in >> position & 1) ||
+           (get->voted >> position & 1) ||
            (walk->ended && !gr_get_awaits_fallback(node, get, position)) ||
            !GR_RULE(node, HINTS_UNSOUGHT);
 }
