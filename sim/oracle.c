@@ -6,8 +6,7 @@
 // The claim is checked whenever a replica writes and whenever a client is answered.
 //
 //   oracle-1  A covered write is shown, is a delete, or was seen by another covered write. (promise
-//       2: what nobody had seen must not vanish) A touch is one that is never shown; and that it
-//       saw its value replaces it by nothing.
+//       2: what nobody had seen must not vanish) A touch is one that is never shown, and replaces no sibling.
 //   oracle-2  No shown write was seen by a covered or shown one. (promises 3 and 4: no zombies, no
 //       false siblings)
 //   oracle-3  A get with R + W > N, counting owners, covers every write acknowledged before it
@@ -339,6 +338,29 @@ static struct sim_set past_of(const struct sim_oracle *oracle, const struct sim_
     return past;
 }
 
+// oracle-1. A TTL update replaces only what had been replaced before. After corruption its context can
+// cover a write without the one that replaced it (absence-1).
+static struct sim_set note_touch(
+    struct sim_oracle *oracle, struct sim_op *op, const struct gr_named *write)
+{
+    const struct sim_history *history = &oracle->history[op->key];
+    struct sim_set covered, past, may;
+    covered_of(oracle, history, &write->seen, &covered, &past, &may);
+    op->touch = gr_record_winner(write->touched)->touch;
+    for (int i = 0; i < history->count; i++) {
+        const struct sim_write *value = history->write[i];
+        const struct gr_sibling *kept = gr_record_find(write->touched, &value->dot);
+        if (kept != NULL && kept->touch == op->touch)
+            set_add(&op->touched, value->op);
+        if (kept != NULL)
+            past.word[i / 64] &= ~(1ull << (i % 64));
+        else if (set_has(&covered, i) &&
+                 (op->blind || set_has(&may, i) || was_replaced(history, i)))
+            set_add(&past, i);
+    }
+    return past;
+}
+
 static void named(struct sim_oracle *oracle, int number, const struct gr_named *write)
 {
     struct sim_op *op = &oracle->op[number];
@@ -352,21 +374,16 @@ static void named(struct sim_oracle *oracle, int number, const struct gr_named *
         sim_oracle_fail(oracle, "write %d replaces other versions than its context names", number);
     op->blind |= is_read_where_run(op->kind) && sim_was_suspect(oracle->sim, op->key, op->issued);
     op->dot = write->dot;
-    struct sim_set past = past_of(oracle, history, &write->seen);
-    int touched = write->touched != NULL ? write_of(history, &write->touched->dot) : -1;
-    if (touched >= 0) {
-        op->touch = write->touched->touch;
-        op->touched = history->write[touched]->op;
-        past.word[touched / 64] &= ~(1ull << (touched % 64));
-    }
-    enter(oracle, number, write, &past, op->removes || touched >= 0);
+    struct sim_set past = write->touched != NULL ? note_touch(oracle, op, write)
+                                                 : past_of(oracle, history, &write->seen);
+    enter(oracle, number, write, &past, op->removes || write->touched != NULL);
 }
 
 // ---- ends ------------------------------------------------------------------------------------
 
 static bool is_touch_of(const struct sim_op *op, int value)
 {
-    return op->touch != 0 && op->touched == value;
+    return op->touch != 0 && set_has(&op->touched, value);
 }
 
 // Most owners have it, and did when its client was told that it is done.

@@ -118,7 +118,7 @@ struct sim_op {
     unsigned lost_with[SIM_NODES_MAX]; // of a node that lost it: which disks held it then and since
     int64_t expires_ms;                // 0: never
     gr_hybrid touch;                   // of a value that keeps its dot:
-    int touched;                       // the operation that wrote it
+    struct sim_set touched;            // the operations that wrote those values
     // staleness.c. Of a get: what it asked for. Of a write, for each node: since when that has it as a
     // holder, and when it first acknowledged or showed it to a client; 0: never.
     enum gr_freshness freshness;

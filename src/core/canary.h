@@ -46,6 +46,7 @@
     X(NEVER_DEGRADED, "never-degraded", "an empty fallback node never counts toward R")            \
     X(STRICT_DEGRADED, "strict-degraded",                                                          \
         "strict reads and conditional commands are degraded too")                                  \
+    X(TOUCH_DISCARDS, "touch-discards", "a TTL update keeps only the latest sibling")              \
     X(HINT_SILENT, "hint-silent", "a fallback without a hint for the key counts toward R")         \
     X(ANY_RUN, "any-run", "a frame that was meant for an earlier run is taken")                    \
     X(ABSENT_ON_ERROR, "absent-on-error", "a record that cannot be read is called absent")         \
@@ -299,6 +300,8 @@
     X(HINTS_DELETED, "hints-deleted", "a delete succeeds without an owner")                        \
     X(MISS_ACCEPTED, "miss-accepted", "a delete succeeds although a degraded read found nothing")  \
     X(DEGRADED_WRITES, "degraded-writes", "a transaction writes after a degraded read")            \
+    X(HIDDEN_UNDELETED, "hidden-undeleted",                                                        \
+        "a delete leaves the siblings behind an expired value")                                    \
     X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
     X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \

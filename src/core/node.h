@@ -262,9 +262,9 @@ struct gr_store_write {
 struct gr_named {
     struct gr_key key;
     struct gr_dot dot;
-    struct gr_request_id id;          // {0, 0}: a due value goes, or shares are reset
-    struct gr_context seen;           // what it replaces
-    const struct gr_sibling *touched; // the value with its new end, or NULL
+    struct gr_request_id id;         // {0, 0}: a due value goes, or shares are reset
+    struct gr_context seen;          // what it replaces
+    const struct gr_record *touched; // the draft of a TTL update, or NULL
 };
 
 enum gr_scan_kind {

@@ -125,8 +125,8 @@ static void last_write_wins(void)
     trio_check(gr_node_stats(trio_node(A)).discards == 1, "the hidden value counts as discarded");
     write_on_both_sides("SET j early", "SET j late");
     trio_expect(A, "EXPIRE j 1000", "1");
-    trio_check(trio_stored(A, "j").count == 1 && gr_node_stats(trio_node(A)).discards == 2,
-        "a TTL update discards it too");
+    trio_check(trio_stored(A, "j").count == 2 && gr_node_stats(trio_node(A)).discards == 1,
+        "a TTL update discards nothing");
 }
 
 static void metadata(void)

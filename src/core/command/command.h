@@ -59,6 +59,8 @@ bool gr_decide_skips_values(const struct gr_node *node, const struct gr_request 
 bool gr_decide_removes(const struct gr_request *request);
 // For edit.c: the error of a command whose check of the collection's size has that result.
 GR_MUST_USE enum gr_err gr_decide_limit(struct gr_decision *decision, enum gr_err err);
+// The key exists, or an expired value hides a live sibling.
+bool gr_decide_has_value(const struct gr_decision *decision);
 void gr_decide(struct gr_node *node, struct gr_decision *decision);
 // For decide.c: INSERT, REMOVE and POP; and EXPIRE and PERSIST of a collection.
 GR_MUST_USE enum gr_err gr_edit(

@@ -7,11 +7,9 @@
 //   decide-1  A command writes with the context of exactly what it read. A write that it did not
 //       see survives as a sibling. Among siblings, clients see the one with the largest origin
 //       (timestamp, then request id): last-write-wins.
-//   decide-2  A TTL update (`touch`: EXPIRE, PERSIST, GETEX) writes the existing value, with its
-//       dot and origin, and a new expiry time. It never revives a value that was replaced or
+//   decide-2  A TTL update (`touch`: EXPIRE, PERSIST, GETEX) writes every existing sibling, with its dot and origin. Those that have not expired get the new expiry time. It never revives a value that was replaced or
 //       deleted, in whichever order the writes arrive.
-//   decide-3  A command that acts on an existing value writes nothing if the value is absent or
-//       expired.
+//   decide-3  A command that acts on an existing value writes nothing if the value is absent or expired. A delete also removes the live siblings that an expired value hides.
 //   decide-4  A command that only adds to a key stays available without a read quorum. It is applied
 //       to whatever could be read.
 //   decide-5  Two coordinators of one key can both find a condition true. Neither write replaces the
@@ -162,33 +160,54 @@ static struct effect compute(
     }
 }
 
+// decide-2. The result has no shares.
+static struct gr_record renew_values(
+    struct gr_node *node, const struct gr_decision *d, struct gr_wall expires, gr_hybrid time)
+{
+    struct gr_sibling *sibling = gr_arena_array(&node->scratch, struct gr_sibling, d->seen->count);
+    const struct gr_sibling *winner = gr_record_winner(d->seen);
+    bool keeps_all =
+        GR_RULE(node, TOUCH_DISCARDS) && GR_RULE(node, TOUCH_WRITES) && GR_RULE(node, THIN_TOUCH);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < d->seen->count; i++) {
+        const struct gr_sibling *old = &d->seen->sibling[i];
+        if (old->share || (old != winner && !keeps_all))
+            continue;
+        struct gr_sibling *kept = &sibling[count++];
+        *kept = *old;
+        if (old != winner && gr_sibling_due(old, d->now))
+            continue;
+        kept->touch = time;
+        kept->expires = expires;
+        kept->renewed = GR_RULE(node, TOUCH_WRITES);
+        kept->dot = kept->renewed ? old->dot : d->dot;
+    }
+    return (struct gr_record){.sibling = count > 0 ? sibling : NULL, .count = count};
+}
+
 // decide-1, decide-2. Of a counter that was never SET, only the shares get the new expiry time.
 static struct gr_record write_string(struct gr_node *node, const struct gr_decision *d,
     const struct effect *effect, const struct gr_origin *origin)
 {
     struct gr_arena *arena = &node->scratch;
-    const struct gr_sibling *text = effect->action == TOUCH ? gr_record_winner(d->seen) : NULL;
-    struct gr_sibling *sibling = gr_arena_new(arena, struct gr_sibling);
-    *sibling = (struct gr_sibling){.dot = d->dot,
-        .origin = *origin,
-        .has_metadata = d->request->has_metadata,
-        .value = effect->value};
+    struct gr_record delta = GR_RECORD_NOTHING;
+    if (effect->action == TOUCH) {
+        delta = renew_values(node, d, effect->expires, origin->time);
+    } else if (effect->action == REPLACE) {
+        struct gr_sibling *sibling = gr_arena_array(arena, struct gr_sibling, 1);
+        *sibling = (struct gr_sibling){.dot = d->dot,
+            .origin = *origin,
+            .expires = effect->expires,
+            .has_metadata = d->request->has_metadata,
+            .value = effect->value};
+        delta = (struct gr_record){.sibling = sibling, .count = 1};
+    }
     struct gr_record seen =
         gr_record_is_part(d->seen) ? gr_change_narrow(arena, d->seen) : *d->seen;
     struct gr_context context = seen.context;
-    if (text != NULL) {
-        *sibling = *text;
-        sibling->touch = origin->time;
-        sibling->renewed = GR_RULE(node, TOUCH_WRITES);
-        sibling->dot = sibling->renewed ? text->dot : d->dot;
-        if (!GR_RULE(node, THIN_TOUCH))
-            context = gr_context_make(arena, NULL, 0, &text->dot, 1);
-    }
-    sibling->expires = effect->expires;
-    bool has_value = effect->action == REPLACE || text != NULL;
-    struct gr_record delta = {.sibling = has_value ? sibling : NULL,
-        .count = has_value,
-        .context = gr_context_with(arena, &context, &d->dot)};
+    if (effect->action == TOUCH && delta.count > 0 && !GR_RULE(node, THIN_TOUCH))
+        context = gr_context_make(arena, NULL, 0, &delta.sibling->dot, 1);
+    delta.context = gr_context_with(arena, &context, &d->dot);
     struct gr_record shares = gr_change_remains(arena, &seen); // counter-4
     if (gr_record_empty(&shares) || !GR_RULE(node, SHARES_TAKEN))
         return delta;
@@ -217,6 +236,9 @@ static enum gr_err update_value(
     struct effect effect = compute(node, request, old);
     gr_assert(old != NULL || effect.action <= REPLACE); // decide-3
     gr_assert(effect.err == GR_OK || effect.action == NOTHING);
+    if (old == NULL && gr_decide_removes(request) && gr_decide_has_value(d) &&
+        GR_RULE(node, HIDDEN_UNDELETED)) // decide-3
+        effect = (struct effect){.action = REMOVE, .integer = 1};
     d->result.integer = effect.integer;
     if (old != NULL && shows)
         d->result.old_value = old->value;
@@ -227,7 +249,7 @@ static enum gr_err update_value(
         return gr_edit(node, d, origin);
     if (gr_record_is_part(d->seen) && !gr_change_can_clear(d->seen))
         return GR_ERR_PAGED;
-    if (effect.action != REMOVE && d->seen->count > 1)
+    if (effect.action == REPLACE && d->seen->count > 1)
         node->stats.discards += gr_record_conflicts(&node->scratch, d->seen, d->now);
     d->delta = write_string(node, d, &effect, origin);
     return GR_OK;

@@ -35,14 +35,6 @@ static struct gr_origin origin_above(
     return (struct gr_origin){GR_MAX(GR_MAX(time, above), GR_HYBRID_FIRST), stored->id};
 }
 
-static bool is_present(const struct gr_decision *d)
-{
-    bool is_present = d->read.value.type != GR_TYPE_NONE;
-    for (uint32_t i = 0; i < d->read.record.count; i++) // siblings behind an expired winner
-        is_present |= !gr_sibling_due(&d->read.record.sibling[i], d->now);
-    return is_present;
-}
-
 // ---- strings ---------------------------------------------------------------------------------
 
 // restore-3. True: the key has only other siblings of the entry. *ret_above: the latest timestamp of those
@@ -184,7 +176,7 @@ enum gr_err gr_restore_decide(struct gr_node *node, struct gr_decision *d)
     if (largest > node->config.value_max)
         return GR_ERR_LIMIT_VALUE;
     bool replaces = !request->restore.continues && // restore-1
-                    (!request->nx || !is_present(d) || !GR_RULE(node, RESTORE_OVERWRITES));
+                    (!request->nx || !gr_decide_has_value(d) || !GR_RULE(node, RESTORE_OVERWRITES));
     if (replaces && !gr_change_can_clear(d->seen))
         return GR_ERR_PAGED;
     d->result.expires = request->expires;

@@ -85,7 +85,7 @@ static struct gr_record seal(struct gr_node *node, struct gr_put *put, const str
         .dot = *dot,
         .id = put->write.id,
         .seen = gr_draft_known(&node->scratch, &context).context,
-        .touched = text != NULL && !gr_dot_is_provisional(&text->dot) ? text : NULL};
+        .touched = text != NULL && !gr_dot_is_provisional(&text->dot) ? draft : NULL};
     gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_NAMED, .named = &named});
     uint32_t count = gr_draft_shares(draft);
     struct gr_dot *share = gr_arena_array(&node->scratch, struct gr_dot, count);
