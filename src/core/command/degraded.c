@@ -4,8 +4,7 @@
 //       context of what they have read, so a newer version on an unreachable owner survives.
 //   degraded-2  Such a command is refused if it does not find what it names. The owner may have missed that
 //       write, and a logout would be dropped.
-//   degraded-3  `conditional = available` lifts that refusal, and admits every other command except a
-//       restore and a removal by rank.
+//   degraded-3  `conditional = available` lifts that refusal, and admits every other command except the restore of a backup and a removal by rank.
 //   degraded-4  A delete is refused without an owner's answer. It would remove only the hinted value, and
 //       the older one would return. A transaction can still delete a key that it has changed.
 //   degraded-5  The hints of a write that follows a degraded read do not vote. Otherwise an EXPIRE would
@@ -39,7 +38,8 @@ bool gr_degraded_admits(const struct gr_node *node, const struct gr_request *req
         return false;
     if (request->op == GR_OP_GET || request->verb == GR_VERB_LOAD || gr_degraded_is_safe(request))
         return true;
-    return node->config.is_available && request->verb != GR_VERB_RESTORE &&
+    return node->config.is_available &&
+           (request->verb != GR_VERB_RESTORE || request->transaction.number != 0) &&
            !removes_by_rank(request);
 }
 

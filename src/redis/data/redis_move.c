@@ -10,6 +10,8 @@
 //   redis_move-2  The source of a move is changed last and committed last (commit-6), so a failure
 //       loses no data. If any write after the first is refused, the transaction fails.
 //   redis_move-3  The TTL follows the first batch of elements, so it is in the destination's first write.
+//   redis_move-4  A string keeps its siblings, with their timestamps and TTLs. Each is a write of its own
+//       (restore-3), and the visible one is the first.
 //
 // Owns: the value that was read and the list of writes, in the command's arena.
 #include <string.h>
@@ -26,6 +28,8 @@ struct gr_redis_move {
     bool replaces, has_member, begun;
     struct gr_request write[WRITES_MAX];
     uint32_t count, next;
+    struct gr_request *sibling; // redis_move-4: those that have yet to follow the first write
+    uint32_t sibling_count;
 };
 
 // ---- the list of writes ----------------------------------------------------------------------
@@ -63,7 +67,7 @@ static void replace(
     enum gr_err err = check_limits(session, cmd);
     if (err != GR_OK)
         gr_redis_fail_with(cmd, &(struct gr_result){.outcome = GR_REJECTED, .err = err});
-    bool string = move->content.verb == GR_VERB_SET;
+    bool string = move->content.verb != GR_VERB_INSERT;
     if (!string)
         add_write(move, key, (struct gr_request){.verb = GR_VERB_DELETE});
     if (!string && move->expires.ms != 0) { // redis_move-3
@@ -80,6 +84,12 @@ static bool write_next(struct gr_redis *session, struct gr_redis_command *cmd)
     struct gr_redis_move *move = cmd->move;
     if (cmd->failed)
         return false;
+    if (move->begun && move->sibling_count > 0) {
+        cmd->ask = move->sibling[--move->sibling_count];
+        cmd->ask.key = move->write[0].key;
+        gr_redis_more(session, cmd, 1, false);
+        return false;
+    }
     if (move->next == move->count)
         return strcmp(cmd->spec->name, "rename") == 0 ? gr_redis_close_ok(session, cmd)
                                                       : gr_redis_close_sum(session, cmd);
@@ -192,13 +202,39 @@ static struct gr_request content_of(
     return type == GR_TYPE_LIST ? gr_redis_push(arena, value, read->item_count, true) : insert;
 }
 
+// redis_move-4. False: the source has no siblings.
+static bool keep_siblings(struct gr_redis_command *cmd, const struct gr_result *read)
+{
+    struct gr_redis_move *move = cmd->move;
+    const struct gr_sibling **live =
+        gr_arena_array(&cmd->arena, const struct gr_sibling *, read->record.count);
+    uint16_t count = (uint16_t)gr_record_values(&read->record, read->now, live);
+    if (count < 2)
+        return false;
+    struct gr_origin *origin = gr_arena_array(&cmd->arena, struct gr_origin, count);
+    move->sibling = gr_arena_array(&cmd->arena, struct gr_request, count);
+    for (uint16_t i = 0; i < count; i++) {
+        struct gr_request *write = &move->sibling[i];
+        origin[i] = live[i]->origin;
+        *write = string_of(&cmd->arena, read, live[i]);
+        write->op = GR_OP_UPDATE;
+        write->verb = GR_VERB_RESTORE;
+        write->essential = true;
+        write->restore = (struct gr_restore){
+            .origin = origin, .count = count, .at = i, .continues = i < count - 1};
+    }
+    move->sibling_count = count - 1U;
+    move->content = move->sibling[count - 1];
+    return true;
+}
+
 GR_REDIS_TAKE(copy)
 {
     if (result->op != GR_OP_GET ||
         (index == SOURCE && (result = gr_redis_collect(session, cmd, index, result)) == NULL))
         return;
     cmd->move->type[index] = result->value.type;
-    if (index == SOURCE && result->value.type != GR_TYPE_NONE) {
+    if (index == SOURCE && result->value.type != GR_TYPE_NONE && !keep_siblings(cmd, result)) {
         cmd->move->content = content_of(&cmd->arena, result, cmd->steps != NULL);
         cmd->move->expires = result->value.expires;
     }
