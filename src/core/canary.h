@@ -302,6 +302,8 @@
     X(DEGRADED_WRITES, "degraded-writes", "a transaction writes after a degraded read")            \
     X(HIDDEN_UNDELETED, "hidden-undeleted",                                                        \
         "a delete leaves the siblings behind an expired value")                                    \
+    X(FULL_UNORDERED, "full-unordered",                                                            \
+        "every node coordinates its own commands while all disks are full")                        \
     X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
     X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \

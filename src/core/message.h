@@ -13,6 +13,7 @@ enum { GR_SPOKEN_OLDEST = 6, GR_SPOKEN_NEWEST = 7 };
 enum { GR_SPOKEN_LARGE_KEYS = 7 };      // page tables in reads, bounds, generations and wide writes
 enum { GR_SPOKEN_DOUBTFUL_WRITES = 7 }; // DELTA and DRAWN have `doubtful`
 enum { GR_SPOKEN_PARALLEL_EXCHANGES = 7 }; // several with one peer, and END
+enum { GR_SPOKEN_HANDOVER = 7 }; // claims, and the flags that say why a command has failed over
 enum {
     GR_SPOKEN_DEGRADED = 7
 }; // degraded reads, and the flags that commands and hints have for them
@@ -88,6 +89,7 @@ struct gr_command {
     bool counted;              // LOCK: the number of elements must be exact
     bool bare;                 // LOCK: the elements of a paged key need no values
     bool keeps_lock;           // COMMIT
+    bool accepts_full;         // RUN, LOCK: a coordinator below its disk reserve will do (route-9)
     bool degraded;             // LOCK: the read may be degraded; COMMIT: it was
     struct gr_record draft;    // COMMIT (data/draft.h)
     // RUN, LOCK: the sender's replica, filled and without values (route-6), or NULL. It is not copied.

@@ -38,8 +38,7 @@ static void additions_are_refused(void)
     trio_expect(A, "MSET text v number 1", "OK");
     all_low(true);
     static const char *const commands[] = {"SET k v", "SET text w", "SETNX k v", "APPEND text w",
-        "INCR number", "HSET k f v", "HINCRBY k f 1", "SADD k m", "RENAME text k", "COPY text k",
-        "EXPIRE text 10"};
+        "INCR number", "HSET k f v", "HINCRBY k f 1", "SADD k m", "RENAME text k", "COPY text k"};
     for (size_t i = 0; i < GR_COUNT(commands); i++)
         trio_everywhere(commands[i], "-ERR");
     all_low(false);
@@ -74,6 +73,30 @@ static void removals_work(void)
     trio_nothing_is_left("d");
 }
 
+static void ttl_updates_work(void)
+{
+    trio_expect(A, "SET login v EX 10", "OK");
+    all_low(true);
+    trio_expect(B, "GETEX login EX 50", "v");
+    trio_everywhere("TTL login", "50");
+    trio_expect(C, "PERSIST login", "1");
+    trio_expect(A, "EXPIRE login 900", "1");
+    trio_pass(60000);
+    trio_everywhere("GET login", "v");
+}
+
+static void a_token_has_one_winner(void)
+{
+    trio_expect(A, "SET token v", "OK");
+    all_low(true);
+    int winners = 0;
+    for (int node = A; node < TRIO; node++)
+        trio_begin(node, "GETDEL token");
+    for (int node = A; node < TRIO; node++)
+        winners += trio_ask(node, "%s", "")[0] == 'v';
+    trio_check(winners == 1, "one client gets the token");
+}
+
 // Only A and B own keys. C can keep hints.
 static void hints(void)
 {
@@ -99,6 +122,8 @@ int main(void)
         {"one is low", one_is_low, 2, {GR_CANARY_RESERVE_IGNORED}},
         {"additions are refused", additions_are_refused, 2, {GR_CANARY_RESERVE_IGNORED}},
         {"removals work", removals_work, 2, {GR_CANARY_RESERVE_IGNORED}},
+        {"TTL updates work", ttl_updates_work, 2, {0}},
+        {"a token has one winner", a_token_has_one_winner, 2, {GR_CANARY_FULL_UNORDERED}},
         {"hints", hints, 2, {GR_CANARY_RESERVE_IGNORED}},
     };
     return trio_tell(stories, GR_COUNT(stories));

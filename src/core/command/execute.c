@@ -9,7 +9,7 @@
 //       The next command does not wait for the replication of that write. Only its reply does
 //       (lock-4).
 //   execute-3  A node refuses to coordinate while it is starting or draining, cannot write its
-//       replica, is below its disk reserve, or cannot reach W nodes. It still serves the locks that it has granted.
+//       replica, is below its disk reserve (but see route-9), or cannot reach W nodes. It still serves the locks that it has granted.
 //   execute-4  A commit writes only while its lock is valid.
 //   execute-5  Without a replica (route-4) the order is reversed: lock, read at R, write, and unlock
 //       when the write is answered.
@@ -203,8 +203,11 @@ static bool run(struct gr_node *node, struct gr_task *task, struct gr_keyop *op,
         refuse(node, task, GR_ERR_PAGED);
         return false;
     }
-    if (op == NULL && gr_route_refuses(node, task->command.refusal, &decision)) {
-        refuse(node, task, task->command.refusal);
+    enum gr_err refusal = op == NULL                   ? task->command.refusal
+                          : task->command.accepts_full ? GR_ERR_NO_SPACE
+                                                       : GR_OK;
+    if (refusal != GR_OK && gr_route_refuses(node, refusal, &decision)) {
+        refuse(node, task, refusal);
         return false;
     }
     gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_SAW,
@@ -545,7 +548,8 @@ static bool may_coordinate(struct gr_node *node, struct gr_task *task)
     const struct gr_request *request = &task->command.request;
     bool serves = node->config.service == GR_SERVICE_READY && node->wall.ms > 0;
     enum gr_err err = serves ? check_replica(node, &request->key) : GR_ERR_LOADING;
-    if (err == GR_OK && node->low_space && GR_RULE(node, RESERVE_IGNORED))
+    if (node->low_space && (err == GR_OK || err == GR_ERR_STALLED) && !task->command.accepts_full &&
+        GR_RULE(node, RESERVE_IGNORED))
         err = GR_ERR_NO_SPACE;
     if (err == GR_OK && task->call.asker.remote && !quorums_fit(request, node->ring->n))
         err = GR_ERR_NOT_OWNER; // the sender's ring may have a larger N (adopt-3)

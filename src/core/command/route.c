@@ -20,6 +20,9 @@
 //       coordinator is replaced, because slow reads at several of them mean overload.
 //   route-8  A read under a lock that the transaction already has is repeated after each two read
 //       timeouts, because a lost one would keep the key locked. Each repetition counts as a hedge (peer-3).
+//   route-9  If all reachable owners are out of disk space, the first one still coordinates the commands
+//       that add no data, so that they stay serializable. A transaction goes there only if this node
+//       is full too, because fallback nodes could otherwise take its additions.
 //
 //   choose -> UNSENT -the peer has answered recently (reach-3)-> SENT -result-> answered
 //     ^---------'-unreachable                 refused, or no reply to a read -'
@@ -136,7 +139,8 @@ static void finish(struct gr_node *node, struct route *route, const struct gr_re
         grant.pen.canary = node->config.canary;
         grant.coordinator = route->target;
         grant.local = route->command.local;
-        grant.refusal = route->command.refusal;
+        bool is_refused = route->command.local || route->command.accepts_full || route->pinned;
+        grant.refusal = is_refused ? route->command.refusal : GR_OK;
         answer.grant = &grant;
     }
     set_state(node, route, IDLE);
@@ -149,6 +153,15 @@ static void fail(
 {
     node->stats.indeterminate += outcome == GR_INDETERMINATE;
     finish(node, route, &(struct gr_result){.outcome = outcome, .err = err, .now = node->wall});
+}
+
+// route-9.
+static bool suits_full_owner(const struct gr_node *node, const struct gr_command *command)
+{
+    return command->refusal == GR_ERR_NO_SPACE && node->config.spoken >= GR_SPOKEN_HANDOVER &&
+           (command->kind == GR_COMMAND_LOCK ? node->low_space
+                                             : !gr_decide_only_adds(&command->request)) &&
+           GR_RULE(node, FULL_UNORDERED);
 }
 
 // The target, if there was one, has certainly not executed the command.
@@ -164,6 +177,12 @@ static void next_target(struct gr_node *node, struct route *route)
                    : choose(node, &route->command.request.key, route);
     if (route->tried_count > 0)
         gr_probe(&node->probes, GR_PROBE_COMMAND_FAILOVER);
+    if (next == GR_ROUTE_ANY && !route->command.accepts_full &&
+        suits_full_owner(node, &route->command)) {
+        route->command.accepts_full = true;
+        route->tried_count = 0;
+        next = choose(node, &route->command.request.key, route);
+    }
     if (next == GR_ROUTE_ANY) { // route-4
         gr_probe(&node->probes, GR_PROBE_COMMAND_OWNERLESS);
         route->command.local = true;
@@ -277,7 +296,8 @@ void gr_route_start(struct gr_node *node, const struct gr_asker *asker,
 // route-3.
 static bool may_retry(const struct gr_node *node, const struct route *route, enum gr_err err)
 {
-    bool stays = err == GR_ERR_BUSY || route->pinned || route->command.local;
+    bool stays =
+        err == GR_ERR_BUSY || route->pinned || route->command.local || route->command.accepts_full;
     struct gr_span patience = stays ? node->config.write_timeout : node->config.failover_timeout;
     int64_t next = node->now.ns + gr_span_ms(RETRY_MS).ns;
     return (err == GR_ERR_BUSY || err == GR_ERR_STALLED) && next < route->call.deadline.ns &&

@@ -261,15 +261,6 @@ struct gr_record gr_change_at(
     return (struct gr_record){.folder = gr_folder_make(arena, element, 1, NULL)};
 }
 
-// A string and its TTL are one row.
-static bool rewrites_value(const struct gr_siblings *at, const struct gr_record *filled)
-{
-    if (at->in != NULL || at->at->share || !at->at->renewed)
-        return false;
-    const struct gr_sibling *stored = filled == NULL ? NULL : gr_record_has(filled, at);
-    return filled == NULL || (stored != NULL && stored->touch < at->at->touch);
-}
-
 bool gr_change_adds(const struct gr_record *change, const struct gr_record *filled)
 {
     for (struct gr_siblings all = {.of = change}; gr_siblings_next(&all);) {
@@ -277,7 +268,7 @@ bool gr_change_adds(const struct gr_record *change, const struct gr_record *fill
         bool is_reset = all.at->share && !gr_share_counts(all.at);
         bool is_new =
             filled == NULL ? gr_dot_is_provisional(&all.at->dot) : !gr_record_saw(filled, &all);
-        if (is_new ? !is_ttl && !is_reset : rewrites_value(&all, filled))
+        if (is_new && !is_ttl && !is_reset)
             return true;
     }
     return false;

@@ -54,8 +54,7 @@ struct gr_record gr_change_sign(struct gr_arena *arena, const struct gr_record *
 struct gr_record gr_change_at(
     struct gr_arena *arena, enum gr_type type, struct gr_bytes name, const struct gr_record *row);
 
-// It has a value or a counter share that `filled` has not seen, or a new TTL for a string, which
-// rewrites its value. Removals and other TTL updates add nothing.
+// It has a value or a counter share that `filled` has not seen. Removals and TTL updates add nothing.
 // If `filled` is NULL, the change is a draft (draft.h).
 bool gr_change_adds(const struct gr_record *change, const struct gr_record *filled);
 

@@ -25,7 +25,7 @@
 //   replica-8  A read of a collection that overlaps a write is repeated under the latch. The cache
 //       may not hold it, so a key that is written continuously would starve the reader.
 //   replica-9  Below its disk reserve a node refuses every write, repair and hint that adds data. It
-//       does so before it assigns or learns a dot. Removals are stored. So is the
+//       does so before it assigns or learns a dot. Removals and TTL updates are stored. So is the
 //       commit of a transaction whose lock this node has already granted.
 //   replica-10  An operation works on the elements that it names, even if the cache or the store has
 //       returned all of them. Replicas with different row layouts therefore show the same part.

@@ -37,6 +37,7 @@ enum {
     // Added to the kind of a COMMAND, since peer protocol 7
     KIND_MASK = 3,
     KIND_DEGRADED = 1 << 2,
+    KIND_ACCEPTS_FULL = 1 << 3,
     TIMEOUT_MS_MAX = 3600 * 1000,
 };
 
@@ -231,7 +232,8 @@ GR_FRAME_WRITE(command)
     const struct gr_request *request = &command->request;
     gr_assert(!command->local && (command->replica == NULL || command->kind != GR_COMMAND_COMMIT));
     gr_field_write_key(out, &request->key);
-    uint8_t kind = (uint8_t)command->kind | bit(command->degraded, KIND_DEGRADED);
+    uint8_t kind = (uint8_t)command->kind | bit(command->degraded, KIND_DEGRADED) |
+                   bit(command->accepts_full, KIND_ACCEPTS_FULL);
     const uint8_t head[] = {kind, request->r, request->pr, request->w, request->pw, request->dw};
     gr_write_bytes(w, gr_bytes(head, sizeof head));
     if (command->kind != GR_COMMAND_RUN)
@@ -279,10 +281,11 @@ GR_FRAME_READ(command)
     struct gr_request *request = &command->request;
     m->command = command;
     m->key = request->key = gr_field_read_key(in);
-    uint8_t kind = gr_field_read_u8(in, 2 * KIND_DEGRADED - 1);
+    uint8_t kind = gr_field_read_u8(in, 2 * KIND_ACCEPTS_FULL - 1);
     require(in, (kind & KIND_MASK) <= GR_COMMAND_COMMIT);
     command->kind = (enum gr_command_kind)(kind & KIND_MASK);
     command->degraded = kind & KIND_DEGRADED;
+    command->accepts_full = kind & KIND_ACCEPTS_FULL;
     request->r = gr_read_u8(&in->reader);
     request->pr = gr_field_read_u8(in, GR_REPLICAS_MAX);
     request->w = gr_read_u8(&in->reader);

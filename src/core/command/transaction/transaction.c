@@ -211,7 +211,7 @@ static void load(struct gr_node *node, struct gr_transaction *tx, struct gr_used
 static bool may_change(struct gr_node *node, const struct gr_used_key *key,
     const struct gr_decision *decision, const struct gr_asker *asker, struct gr_result *ret_refusal)
 {
-    if (key->local && gr_route_refuses(node, key->refusal, decision)) {
+    if (gr_route_refuses(node, key->refusal, decision)) {
         *ret_refusal = (struct gr_result){.outcome = GR_REJECTED, .err = key->refusal};
         return false;
     }
