@@ -304,6 +304,12 @@ void trio_hold_syncs(bool holds)
     trio.holds_syncs = holds;
 }
 
+void trio_event(int node, struct gr_event event)
+{
+    push(node, event);
+    settle();
+}
+
 void trio_low_space(int node, bool low)
 {
     push(node, (struct gr_event){.type = GR_EVENT_SPACE, .status = low ? GR_ERR_NO_SPACE : GR_OK});

@@ -37,8 +37,9 @@ enum { TRIO_DELAY_MS = TRIO_SCRUB_PAGE_MS };
 void trio_delay(int node, bool delays);  // messages that are sent to it from now on take so long
 void trio_hold_syncs(bool holds);        // likewise the syncs of all disks
 void trio_low_space(int node, bool low); // its disk is below the reserve, or not any more
-void trio_anew_with(uint8_t owners);     // all begin again, and only the first so many own keys
-void trio_reconnect(int node);           // its client's session is freed, and a new one begins
+void trio_event(int node, struct gr_event event); // it takes that step now
+void trio_anew_with(uint8_t owners); // all begin again, and only the first so many own keys
+void trio_reconnect(int node);       // its client's session is freed, and a new one begins
 void trio_drop(enum gr_message_type type, bool drops); // all such messages are lost
 void trio_repair(int node); // an operator asks it to exchange all partitions
 void trio_props(const char *bucket, const char *name, const char *value); // its only property

@@ -304,6 +304,7 @@
         "a delete leaves the siblings behind an expired value")                                    \
     X(FULL_UNORDERED, "full-unordered",                                                            \
         "every node coordinates its own commands while all disks are full")                        \
+    X(STALL_FINAL, "stall-final", "a write is not repeated for a replica that had stalled")        \
     X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
     X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \

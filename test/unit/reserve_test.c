@@ -97,6 +97,17 @@ static void a_token_has_one_winner(void)
     trio_check(winners == 1, "one client gets the token");
 }
 
+static void a_removal_waits_for_stalled_replicas(void)
+{
+    trio_expect(A, "SET k v", "OK");
+    for (int node = B; node < TRIO; node++)
+        trio_event(node, (struct gr_event){.type = GR_EVENT_STORE, .status = GR_ERR_STALLED});
+    trio_begin(A, "DEL k");
+    trio_pass(500);
+    trio_event(B, (struct gr_event){.type = GR_EVENT_STORE, .status = GR_OK});
+    trio_expect(A, "", "1");
+}
+
 // Only A and B own keys. C can keep hints.
 static void hints(void)
 {
@@ -124,6 +135,8 @@ int main(void)
         {"removals work", removals_work, 2, {GR_CANARY_RESERVE_IGNORED}},
         {"TTL updates work", ttl_updates_work, 2, {0}},
         {"a token has one winner", a_token_has_one_winner, 2, {GR_CANARY_FULL_UNORDERED}},
+        {"a removal waits for stalled replicas", a_removal_waits_for_stalled_replicas, 2,
+            {GR_CANARY_STALL_FINAL}},
         {"hints", hints, 2, {GR_CANARY_RESERVE_IGNORED}},
     };
     return trio_tell(stories, GR_COUNT(stories));

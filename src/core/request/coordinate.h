@@ -108,8 +108,9 @@ struct gr_asked {
     struct gr_instant asked_at;
     uint8_t position;
     bool answered;
-    bool applied; // it has acknowledged, and its link has not gone down since
-    bool durable; // it has the write on its disk, and nothing more to say
+    bool applied;    // it has acknowledged, and its link has not gone down since
+    bool is_stalled; // sloppy_quorum-15
+    bool durable;    // it has the write on its disk, and nothing more to say
 };
 
 enum { GR_ASKED_MAX = 32 };
@@ -138,15 +139,16 @@ struct gr_put {
     bool answered;
     uint8_t acks_told, durable_told; // in the answer and after it
     struct gr_span timeout;
-    struct gr_span work;       // that a replica may need for a wide write (wide_write-3)
-    struct gr_instant sent_at; // WAITING: when the last of those who may draw its dot was asked
-    uint16_t target;           // who that is
-    uint8_t tried, awaited;    // positions that were asked for it, and that may still answer
-    bool adopted;              // its dot is assigned here or not at all (gr_put_adopt)
-    bool blocked;              // WAITING: this node was asked for the dot, and the key is locked
-    bool watches;              // WAITING: `target` is watched (reach.c)
-    uint32_t resets;           // SENT: second writes that the reply waits for (reset-2)
-    struct gr_pending pending; // while its own copy is written and it is not answered
+    struct gr_span work;        // that a replica may need for a wide write (wide_write-3)
+    struct gr_instant sent_at;  // WAITING: when the last of those who may draw its dot was asked
+    struct gr_instant retry_at; // sloppy_quorum-15; 0: no peer is stalled
+    uint16_t target;            // who that is
+    uint8_t tried, awaited;     // positions that were asked for it, and that may still answer
+    bool adopted;               // its dot is assigned here or not at all (gr_put_adopt)
+    bool blocked;               // WAITING: this node was asked for the dot, and the key is locked
+    bool watches;               // WAITING: `target` is watched (reach.c)
+    uint32_t resets;            // SENT: second writes that the reply waits for (reset-2)
+    struct gr_pending pending;  // while its own copy is written and it is not answered
     struct gr_quorum quorum;
     struct gr_context context; // what the client gets back: what it saw, and the new dot
     struct gr_bytes shown;     // of an increment: the sum

@@ -41,6 +41,8 @@
 //       (holder-6). It is then asked again, to store a hint for the owner, and votes as a fallback node.
 //   sloppy_quorum-14  A node that keeps a hint for a seat cannot vote for it (sloppy_quorum-9). So a seat
 //       that the quorum needs gets such a keeper only when it is given up.
+//   sloppy_quorum-15  A peer whose storage engine has stalled counts as slow. While the client waits, it is sent
+//       the write again every STALL_MS until the timeout. A nearly full disk stalls for each compaction.
 //
 //   seat: owner asked --ack--> voted
 //           | passed on by another (sloppy_quorum-7), hedge delay over: asked from here
@@ -51,6 +53,8 @@
 // Owns: nothing; the put's arena holds key, value and context until no seat is open. Bounds:
 // GR_ASKED_MAX nodes are asked for one put.
 #include "core/request/coordinate.h"
+
+enum { STALL_MS = 10 };
 
 static void on_answer(
     struct gr_node *node, struct gr_put *put, uint16_t peer, enum gr_err status, bool durable);
@@ -487,7 +491,7 @@ static struct gr_instant due_at(
 static void set_timer(struct gr_node *node, struct gr_put *put)
 {
     gr_assert(put->state == GR_PUT_SENT);
-    struct gr_instant at = put->call.deadline;
+    struct gr_instant at = put->retry_at.ns != 0 ? put->retry_at : put->call.deadline;
     for (uint8_t i = 0; i < put->quorum.n; i++) {
         const struct gr_seat *seat = &put->seat[i];
         if (is_voted(put, i) || is_here(node, put, i) || seat->closed || put->released ||
@@ -557,6 +561,31 @@ void gr_sloppy_start(struct gr_node *node, struct gr_put *put, uint8_t own,
     set_timer(node, put);
 }
 
+// sloppy_quorum-15. False: the refusal is final.
+static bool awaits_stalled(struct gr_node *node, struct gr_put *put, struct gr_asked *asked)
+{
+    struct gr_instant at = gr_instant_after(node->now, gr_span_ms(STALL_MS));
+    if (put->answered || asked->member == node->config.self ||
+        at.ns >= put->call.begun.ns + put->timeout.ns || !GR_RULE(node, STALL_FINAL))
+        return false;
+    asked->is_stalled = true;
+    put->retry_at = at;
+    set_timer(node, put);
+    return true;
+}
+
+static void retry_stalled(struct gr_node *node, struct gr_put *put)
+{
+    put->retry_at.ns = 0;
+    for (struct gr_asked *asked = put->asked; asked < put->asked + put->asked_count; asked++) {
+        if (asked->is_stalled && !asked->answered)
+            asked->answered =
+                put->answered || !send_delta(node, put, asked->member, asked->position, NULL, 0);
+        asked->is_stalled = false;
+    }
+    look_for_spares(node, put);
+}
+
 static void on_answer(
     struct gr_node *node, struct gr_put *put, uint16_t peer, enum gr_err status, bool durable)
 {
@@ -575,7 +604,7 @@ static void on_answer(
         asked->asked_at = node->now;
         return;
     }
-    asked->answered = true;
+    asked->answered = !(first && status == GR_ERR_STALLED && awaits_stalled(node, put, asked));
     asked->applied |= status == GR_OK;
     asked->durable |= status == GR_OK && durable;
     put->disk_full |= status == GR_ERR_NO_SPACE;
@@ -649,6 +678,8 @@ void gr_sloppy_timer(struct gr_node *node, struct gr_put *put)
 {
     gr_assert(!gr_instant_reached(node->now, put->call.deadline));
     check_seats(put);
+    if (put->retry_at.ns != 0)
+        retry_stalled(node, put);
     for (uint8_t i = 0; i < put->quorum.n; i++) {
         struct gr_seat *seat = &put->seat[i];
         if (is_voted(put, i) || is_here(node, put, i) || seat->closed || seat->asked < 0)
