@@ -271,6 +271,8 @@ static const struct gr_metric replication[] = {
         "Reads with `MAXAGE` or `AFTER` that failed with `STALE`."),
     COUNTER("gramme_degraded_reads", "gramme_degraded_reads_total", NONE, node.reads_degraded,
         "Reads that this node completed although too few owners and hints were reachable for R."),
+    COUNTER("gramme_writes_on_few_hosts", "gramme_writes_on_few_hosts_total", NONE, node.writes_on_few_hosts,
+        "Writes that were acknowledged with copies on fewer than W hosts."),
     TEXT("gramme_node", "node", NONE, name,
         "The node's name."),
     GAUGE("gramme_frame_version", "gramme_peer_protocol_version", NONE, frame_version,

@@ -305,6 +305,8 @@
     X(FULL_UNORDERED, "full-unordered",                                                            \
         "every node coordinates its own commands while all disks are full")                        \
     X(STALL_FINAL, "stall-final", "a write is not repeated for a replica that had stalled")        \
+    X(ONE_HOST, "one-host", "two nodes of one host count as two copies")                           \
+    X(RESTART_SLOPPY, "restart-sloppy", "a hint replaces an owner during an orderly restart")      \
     X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
     X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \

@@ -123,6 +123,7 @@ gr_core_sources = files(
     'request/keys.c',
     'request/ownerless.c',
     'request/put.c',
+    'request/put_spread.c',
     'request/reset.c',
     'request/sloppy_quorum.c',
     'request/update.c',

@@ -446,7 +446,7 @@ struct gr_node_stats {
     uint64_t commits, restarts, lock_waits; // of transactions that began here; of any request here
     // Bounded reads: answered by one replica; by more; with GR_ERR_STALE.
     uint64_t reads_alone, reads_widened, reads_stale;
-    uint64_t reads_degraded;
+    uint64_t reads_degraded, writes_on_few_hosts;
     uint64_t replica_reads, replica_writes;
     uint64_t load;                  // requests for keys, from clients and from peers (§6.2)
     uint64_t discards;              // siblings that a write under last-write-wins replaced unread

@@ -112,6 +112,7 @@ script_names = [
     'put_hedges_few',
     'put_rejected',
     'put_relayed',
+    'put_restart',
     'put_sites',
     'put_stands_in',
     'put_substitute',

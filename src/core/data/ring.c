@@ -89,6 +89,12 @@ void gr_ring_find_sites(struct gr_ring *ring)
             head++;
         gr_assert(head == m || ring->member[head].site_head == head); // ring-4
         ring->member[m].site_head = head;
+        struct gr_bytes host = gr_bytes_text(ring->member[m].host);
+        while (head < m && (host.size == 0 || !gr_ring_same_site(ring, head, m) ||
+                               !gr_bytes_equal(gr_bytes_text(ring->member[head].host), host)))
+            head++;
+        ring->member[m].host_head = head;
+        ring->shares_hosts = (m > 0 && ring->shares_hosts) || head != m;
     }
 }
 

@@ -52,6 +52,7 @@ struct gr_member {
                                       // has not come yet
     bool gone;                        // it was removed: nobody talks to it any more
     uint16_t site_head;               // the first member at the same site: the ring finds it
+    uint16_t host_head; // likewise on the same host; a member without a host label has its own
 };
 
 // A member's number, the same at every node: a hash of its name, from 1 to GR_MEMBER_ID_MAX.
@@ -64,6 +65,7 @@ struct gr_ring {
     uint64_t version;
     uint32_t partitions; // Q, a power of two
     uint8_t n;           // replicas of each key
+    bool shares_hosts;   // two members have the same host
     uint16_t member_count;
     struct gr_member *member;
     uint16_t *owner; // partitions * n: the preference lists

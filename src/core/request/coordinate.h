@@ -142,13 +142,14 @@ struct gr_put {
     struct gr_span work;        // that a replica may need for a wide write (wide_write-3)
     struct gr_instant sent_at;  // WAITING: when the last of those who may draw its dot was asked
     struct gr_instant retry_at; // sloppy_quorum-15; 0: no peer is stalled
-    uint16_t target;            // who that is
-    uint8_t tried, awaited;     // positions that were asked for it, and that may still answer
-    bool adopted;               // its dot is assigned here or not at all (gr_put_adopt)
-    bool blocked;               // WAITING: this node was asked for the dot, and the key is locked
-    bool watches;               // WAITING: `target` is watched (reach.c)
-    uint32_t resets;            // SENT: second writes that the reply waits for (reset-2)
-    struct gr_pending pending;  // while its own copy is written and it is not answered
+    struct gr_instant spread_until; // put_spread-3; 0: it has not waited
+    uint16_t target;                // who that is
+    uint8_t tried, awaited;         // positions that were asked for it, and that may still answer
+    bool adopted;                   // its dot is assigned here or not at all (gr_put_adopt)
+    bool blocked;              // WAITING: this node was asked for the dot, and the key is locked
+    bool watches;              // WAITING: `target` is watched (reach.c)
+    uint32_t resets;           // SENT: second writes that the reply waits for (reset-2)
+    struct gr_pending pending; // while its own copy is written and it is not answered
     struct gr_quorum quorum;
     struct gr_context context; // what the client gets back: what it saw, and the new dot
     struct gr_bytes shown;     // of an increment: the sum
@@ -185,6 +186,11 @@ void gr_put_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t pe
 void gr_put_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 // After a vote: answers when the result is certain, frees when nobody is left to hear.
 void gr_put_count_votes(struct gr_node *node, struct gr_put *put);
+
+// ---- put_spread.c ------------------------------------------------------------------------------
+
+// The put has its quorum. True: its reply waits for a further copy, and its timer is set.
+bool gr_spread_waits(struct gr_node *node, struct gr_put *put);
 
 // ---- compose.c ------------------------------------------------------------------------------
 

@@ -131,7 +131,7 @@ static void answer(struct gr_node *node, struct gr_put *put, enum gr_outcome out
 static void finish(struct gr_node *node, struct gr_put *put, enum gr_outcome outcome,
     enum gr_err err, uint8_t acks)
 {
-    gr_assert(outcome != GR_DONE || put->add == GR_ADD_TICKET || put->resets > 0);
+    gr_assert(outcome != GR_DONE || put->add == GR_ADD_TICKET || gr_quorum_met(&put->quorum));
     answer(node, put, outcome, err, acks, true);
     gr_call_free(node, &put->call);
 }
@@ -169,7 +169,7 @@ void gr_put_count_votes(struct gr_node *node, struct gr_put *put)
             gr_asker_acked(node, &put->call.asker, put->acks_told, put->durable_told, settled);
         }
         release(node, put);
-    } else if (met ? put->resets == 0 : gr_quorum_lost(quorum)) {
+    } else if (met ? put->resets == 0 && !gr_spread_waits(node, put) : gr_quorum_lost(quorum)) {
         answer(node, put, met ? GR_DONE : GR_INDETERMINATE, met ? GR_OK : GR_ERR_WRITE_QUORUM,
             quorum->yes, settled);
         if (!settled) {
@@ -569,13 +569,13 @@ void gr_put_timer(struct gr_node *node, struct gr_call *call)
         gr_call_free(node, call);
         return;
     }
-    if (gr_call_goes_on(node, call, heard(node, put))) {
+    if (put->spread_until.ns == 0 && gr_call_goes_on(node, call, heard(node, put))) {
         gr_timer_set(&node->timers, &call->timer, call->deadline);
         return;
     }
     bool asked = adds(put) && put->add != GR_ADD_TICKET &&
                  (put->target != node->config.self || put->doubted); // put-7
-    if (put->state == GR_PUT_SENT && gr_quorum_met(&put->quorum))    // reset-3
+    if (put->state == GR_PUT_SENT && gr_quorum_met(&put->quorum))    // reset-3, put_spread-3
         finish(node, put, GR_DONE, GR_OK, put->quorum.yes);
     else if (put->state == GR_PUT_SENT || asked)
         finish(node, put, GR_INDETERMINATE, GR_ERR_WRITE_QUORUM, put->quorum.yes);

@@ -1,0 +1,92 @@
+// Delays the reply to a write that has its quorum, while a better placed copy is on its way (§4.6).
+//
+//   put_spread-1  A write waits for copies on W hosts, if the nodes that it was sent to can provide them. In a
+//       quorum by site it waits only for nodes at those sites.
+//   put_spread-2  While an owner restarts in an orderly way, a write waits for W of the other owners. Every
+//       read quorum then has the write, also before the hint is delivered.
+//   put_spread-3  The wait lasts for failover_timeout at most, and never causes a refusal.
+//
+// Owns: nothing. The put belongs to put.c.
+#include "core/request/coordinate.h"
+
+struct hosts {
+    uint16_t head[GR_ASKED_MAX + 1];
+    uint8_t count;
+};
+
+static void add_host(const struct gr_node *node, struct hosts *hosts, uint16_t member)
+{
+    uint16_t head = node->ring->member[member].host_head;
+    for (uint8_t i = 0; i < hosts->count; i++)
+        if (hosts->head[i] == head)
+            return;
+    hosts->head[hosts->count++] = head;
+}
+
+static bool is_expected(
+    const struct gr_node *node, const struct gr_put *put, const struct gr_asked *asked)
+{
+    return !asked->answered && !asked->is_stalled && gr_reach_is_reachable(node, asked->member) &&
+           (gr_need_positions(&put->need) >> asked->position & 1) &&
+           (!put->need.by_site ||
+               gr_ring_same_site(node->ring, asked->member, put->list.voter[asked->position]));
+}
+
+static bool expects_own(const struct gr_put *put)
+{
+    return put->own < put->list.n && put->quorum.vote[put->own] == GR_VOTE_NONE;
+}
+
+// put_spread-1. The hosts that have a copy; with `or_will`, also those where one is expected.
+static uint8_t count_hosts(const struct gr_node *node, const struct gr_put *put, bool or_will)
+{
+    struct hosts hosts = {.count = 0};
+    if (put->own < put->list.n && (or_will || !expects_own(put)))
+        add_host(node, &hosts, node->config.self);
+    for (const struct gr_asked *asked = put->asked; asked < put->asked + put->asked_count; asked++)
+        if (asked->applied || asked->durable || (or_will && is_expected(node, put, asked)))
+            add_host(node, &hosts, asked->member);
+    return hosts.count;
+}
+
+// put_spread-2.
+static bool awaits_owner(const struct gr_node *node, const struct gr_put *put, uint8_t wanted)
+{
+    if (put->quorum.primary >= wanted || !GR_RULE(node, RESTART_SLOPPY))
+        return false;
+    bool restarts = false, is_coming = expects_own(put);
+    for (uint8_t i = 0; i < put->list.n; i++)
+        restarts |= node->peer[put->list.voter[i]].draining;
+    for (const struct gr_asked *asked = put->asked; asked < put->asked + put->asked_count; asked++)
+        is_coming |=
+            asked->member == put->list.voter[asked->position] && is_expected(node, put, asked);
+    return restarts && is_coming;
+}
+
+// put_spread-3. False: the time is over.
+static bool wait_longer(struct gr_node *node, struct gr_put *put)
+{
+    if (put->spread_until.ns == 0)
+        put->spread_until.ns =
+            GR_MIN(node->now.ns + node->config.failover_timeout.ns, put->call.deadline.ns);
+    if (gr_instant_reached(node->now, put->spread_until))
+        return false;
+    if (put->spread_until.ns < put->call.timer.at.ns)
+        gr_timer_set(&node->timers, &put->call.timer, put->spread_until);
+    return true;
+}
+
+bool gr_spread_waits(struct gr_node *node, struct gr_put *put)
+{
+    gr_assert(!put->answered);
+    if (!node->ring->shares_hosts && put->quorum.primary == put->quorum.yes)
+        return false;
+    uint8_t wanted = gr_need_total(&put->need);
+    uint8_t hosts = node->ring->shares_hosts ? count_hosts(node, put, false) : wanted;
+    bool awaits_host =
+        hosts < wanted && count_hosts(node, put, true) > hosts && GR_RULE(node, ONE_HOST);
+    if ((awaits_host || awaits_owner(node, put, wanted)) && wait_longer(node, put))
+        return true;
+    node->stats.writes_on_few_hosts += hosts < wanted;
+    return false;
+}
