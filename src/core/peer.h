@@ -31,9 +31,10 @@ struct gr_peer {
     struct gr_instant ping_at; // when the next ping is due, if `pinging`
     uint32_t watchers;         // calls that depend on it
     bool pinging, silent;
-    bool returned; // it was silent, and has answered since the last gr_reach_look
-    bool draining; // it coordinates no new commands in this run
-    bool told;     // it knows that this node is draining
+    bool returned;        // it was silent, and has answered since the last gr_reach_look
+    bool draining;        // it coordinates no new commands in this run
+    bool told;            // it knows that this node is draining
+    uint64_t last_result; // the sequence of the last result that it was sent while this node drains
 };
 
 void gr_peer_init(struct gr_peer *peer);
@@ -77,6 +78,8 @@ void gr_reach_soon(struct gr_node *node);
 enum gr_reach_change { GR_REACH_SAME, GR_REACH_SILENT, GR_REACH_BACK };
 // For each peer when the timer fires: sends the ping that is due, and sets the timer again.
 enum gr_reach_change gr_reach_look(struct gr_node *node, uint16_t member);
+// This node is draining, and has just sent the result of a command.
+void gr_reach_on_result_sent(struct gr_node *node, uint16_t member);
 // reach-4. Every reachable peer knows that this node is draining.
 bool gr_reach_all_told(const struct gr_node *node);
 

@@ -11,7 +11,7 @@
 //       the answer to a ping, so that it can still go to another node. A peer at another site is
 //       trusted until a ping is overdue, because a round trip to it is expensive.
 //   reach-4  A draining node pings each peer until that peer confirms the notice. Messages arrive
-//       in order, so no new command follows the confirmation.
+//       in order, so no new command follows the confirmation. A result needs a further confirmation, so that it has arrived before this node stops. A PONG names its PING; one of release 0.3.0 names none.
 //   reach-5  While a client waits, a fallback node replaces an owner only if that owner is
 //       unreachable, has refused, or has not answered for failover_timeout. Otherwise a read quorum
 //       and a write quorum could miss each other in a cluster that is merely busy. Quorums by site
@@ -130,14 +130,24 @@ void gr_reach_on_message(struct gr_node *node, uint16_t member, const struct gr_
 {
     struct gr_peer *peer = &node->peer[member];
     if (message->type == GR_MSG_PONG) {
-        peer->told |= message->draining;
+        peer->told |= message->draining && (message->id == 0 || message->id > peer->last_result);
         gr_reach_alive(node, member);
         return;
     }
     gr_assert(message->type == GR_MSG_PING);
     peer->draining |= message->draining;
-    struct gr_message pong = {.type = GR_MSG_PONG, .draining = message->draining};
+    struct gr_message pong = {.type = GR_MSG_PONG,
+        .id = message->draining ? message->sequence : 0,
+        .draining = message->draining};
     (void)gr_node_send(node, member, &pong);
+}
+
+void gr_reach_on_result_sent(struct gr_node *node, uint16_t member)
+{
+    struct gr_peer *peer = &node->peer[member];
+    peer->told = false; // reach-4
+    peer->last_result = peer->sequence;
+    gr_reach_soon(node);
 }
 
 // reach-4.

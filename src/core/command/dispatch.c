@@ -128,6 +128,8 @@ static void send_result(struct gr_node *node, const struct gr_asker *asker,
     (void)settled;
     struct gr_message message = {.type = GR_MSG_RESULT, .id = asker->call, .result = result};
     (void)gr_node_send(node, asker->peer, &message);
+    if (node->config.service == GR_SERVICE_DRAINING)
+        gr_reach_on_result_sent(node, asker->peer);
 }
 
 void gr_command_on_command(struct gr_node *node, uint16_t peer, const struct gr_message *message)
