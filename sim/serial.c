@@ -1,4 +1,4 @@
-// Checks that the history of a run without failures is strictly serializable.
+// Checks that the history of a run without failures is strictly serializable. Orderly restarts are no failures.
 //
 // A depth-first search looks for an order of all commands and transactions that respects real time,
 // and in which a single Redis server would have given the same replies. The reads at the end of the

@@ -134,7 +134,7 @@ static void draw_block(struct sim *sim, struct sim_tx_op *op, bool barrier)
     struct sim_transactions *all = &sim->transactions;
     enum sim_tx_key key = draw_key(all);
     // After a barrier a transaction may release its locks for another key. That is a stated limit.
-    bool one_key = barrier ? sim->scenario == SIM_SCENARIO_HEALTHY : below(all, 4) == 0;
+    bool one_key = barrier ? sim_scenario_is_serial(sim->scenario) : below(all, 4) == 0;
     op->block = true;
     op->early = barrier;
     op->parallel = !barrier && below(all, 2) == 0;
@@ -194,10 +194,14 @@ static void draw_plain_set(struct sim *sim, struct sim_tx_op *op, enum sim_tx_ke
 {
     struct sim_transactions *all = &sim->transactions;
     add(op, key, GR_VERB_SET)->number = 1 + below(all, 1000000);
-    if (sim->scenario != SIM_SCENARIO_HEALTHY)
+    if (!sim_scenario_is_serial(sim->scenario))
         return;
     op->exclusive =
         !(keys_in_use(sim, false) >> key & 1) && sim->now - all->used_ns[key] >= IDLE_MS * MS;
+    if (sim->scenario == SIM_SCENARIO_ROLLING) { // the coordinator changes, so it becomes a command
+        op->step[0].want_old = !op->exclusive;
+        return;
+    }
     uint32_t partition = gr_ring_partition(&sim->ring, all->key[key].slot);
     const uint16_t *owner = gr_ring_owners(&sim->ring, partition);
     if (!op->exclusive)

@@ -13,6 +13,12 @@ enum sim_scenario {
     SIM_SCENARIO_OWNERLESS, // the owners of a counter are repeatedly cut off from two nodes
 };
 
+// Its history must be strictly serializable.
+static inline bool sim_scenario_is_serial(enum sim_scenario scenario)
+{
+    return scenario == SIM_SCENARIO_HEALTHY || scenario == SIM_SCENARIO_ROLLING;
+}
+
 enum sim_tx_key {
     SIM_TX_REGISTER, // strings that are never incremented
     SIM_TX_NUMBER,   // strings and counters

@@ -257,6 +257,6 @@ void sim_transactions_audit(struct sim *sim)
                 audit_entry(sim, op, &op->step[i]);
     if (sim->scenario == SIM_SCENARIO_OWNERLESS)
         audit_shares(sim);
-    if (sim->scenario == SIM_SCENARIO_HEALTHY && !sim->oracle.failed)
+    if (sim_scenario_is_serial(sim->scenario) && !sim->oracle.failed)
         sim_serial_check(sim);
 }

@@ -24,6 +24,7 @@
     X(GET_SIBLINGS, "a get answered with siblings")                                                \
     X(GET_FAILED, "a get ended with fewer than R answers")                                         \
     X(LATCH_WAITED, "a request waited for another of the same key")                                \
+    X(CLAIM_REFUSED, "a new coordinator waited for the previous one")                              \
     X(COMMAND_FAILOVER, "a command went to another coordinator")                                   \
     X(COMMAND_CARRIED, "a command carried the state of its sender's replica")                      \
     X(PUT_RESET, "a plain SET reset an increment that it had missed")                              \

@@ -42,7 +42,8 @@ enum gr_call_flag {
     /* The deletion of some expired keys. Its answers have ids of their own. */                    \
     X(EXPIRE, GR_CALL_TRACKS, 0, NULL, gr_expire_on_link_down, ignore, gr_expire_timer)            \
     /* A command at its coordinator. */                                                            \
-    X(EXECUTE, GR_CALL_PATIENT, 0, NULL, ignore, ignore, gr_execute_timer)                         \
+    X(EXECUTE, GR_CALL_PATIENT, ANSWER(CLAIMED), gr_execute_on_claimed,                            \
+        ignore, ignore, gr_execute_timer)                                                          \
     /* A command on its way to its coordinator. */                                                 \
     X(ROUTE, GR_CALL_TRACKS | GR_CALL_PATIENT, ANSWER(RESULT), on_route_answer,                    \
         gr_route_on_unreachable, gr_route_on_unreachable, gr_route_timer)                          \

@@ -122,6 +122,7 @@
     X(LOST_LOCK_USED, "lost-lock-used", "a transaction commits a key whose lock it has lost")      \
     X(RESTART_WRITTEN, "restart-written", "a transaction restarts after it has written a key")     \
     X(SOURCE_FIRST, "source-first", "the source of a move is written with its destination")        \
+    X(UNCLAIMED, "unclaimed", "a new coordinator does not wait for the previous one")              \
     X(DRAIN_UNTOLD, "drain-untold", "a draining node does not wait until its peers know")          \
     X(SHARE_EARLY, "share-early", "a share goes before what replaced its counter is on the disk")  \
     X(REAP_ALONE, "reap-alone", "who deletes a due value has not asked the other owners")          \
@@ -307,6 +308,9 @@
     X(STALL_FINAL, "stall-final", "a write is not repeated for a replica that had stalled")        \
     X(ONE_HOST, "one-host", "two nodes of one host count as two copies")                           \
     X(RESTART_SLOPPY, "restart-sloppy", "a hint replaces an owner during an orderly restart")      \
+    X(CLAIM_WAITS, "claim-waits", "a transaction that has locks waits for a claim")                \
+    X(CLAIM_KEPT, "claim-kept", "a claim outlasts the return of a rival")                          \
+    X(LEAVER_ABORTS, "leaver-aborts", "a former owner refuses the commits of its locks")           \
     X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
     X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \

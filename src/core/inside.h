@@ -31,6 +31,17 @@
 // Which of a partition's stored keys have an entry in the record cache (cache-3).
 enum gr_cached { GR_CACHED_SOME, GR_CACHED_FILLING, GR_CACHED_ALL };
 
+// This node's work as a coordinator in one partition (command/claim.c).
+struct gr_coordination {
+    struct gr_list tasks;
+    uint32_t locks;
+    struct gr_instant ended; // its latest task; 0: there was none
+    bool is_claimed;         // its commands need no claim of their own
+    bool is_partial;         // a rival was unreachable when it became so
+    bool has_claimant;
+    uint16_t claimant; // the latest peer that has sent a claim
+};
+
 struct gr_partition {
     struct gr_clock clock;
     uint64_t counter;       // of this run's last dot here
@@ -72,6 +83,7 @@ struct gr_partition {
     struct gr_instant complete;     // repair/lag.c; 0: unknown
     uint32_t dumped_leaf;           // dump_page-2: it counts as verified
     struct gr_instant dumped_until; // until then
+    struct gr_coordination coordination;
 };
 
 enum gr_timer_kind {

@@ -1,6 +1,7 @@
 # The paper: pure state machines.
 gr_core_sources = files(
     'command/transaction/acks.c',
+    'command/claim.c',
     'command/transaction/commit.c',
     'command/decide.c',
     'command/degraded.c',

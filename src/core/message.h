@@ -14,9 +14,7 @@ enum { GR_SPOKEN_LARGE_KEYS = 7 };      // page tables in reads, bounds, generat
 enum { GR_SPOKEN_DOUBTFUL_WRITES = 7 }; // DELTA and DRAWN have `doubtful`
 enum { GR_SPOKEN_PARALLEL_EXCHANGES = 7 }; // several with one peer, and END
 enum { GR_SPOKEN_HANDOVER = 7 }; // claims, and the flags that say why a command has failed over
-enum {
-    GR_SPOKEN_DEGRADED = 7
-}; // degraded reads, and the flags that commands and hints have for them
+enum { GR_SPOKEN_DEGRADED = 7 }; // degraded reads, and their flags
 
 enum { GR_MATCH_KEYS_MAX = 64 };
 
@@ -89,9 +87,10 @@ struct gr_command {
     bool counted;              // LOCK: the number of elements must be exact
     bool bare;                 // LOCK: the elements of a paged key need no values
     bool keeps_lock;           // COMMIT
-    bool accepts_full;         // RUN, LOCK: a coordinator below its disk reserve will do (route-9)
-    bool degraded;             // LOCK: the read may be degraded; COMMIT: it was
-    struct gr_record draft;    // COMMIT (data/draft.h)
+    bool fails_over;        // RUN, LOCK: the sender has skipped an owner that has failed (claim-5)
+    bool accepts_full;      // RUN, LOCK: a coordinator below its disk reserve will do (route-9)
+    bool degraded;          // LOCK: the read may be degraded; COMMIT: it was
+    struct gr_record draft; // COMMIT (data/draft.h)
     // RUN, LOCK: the sender's replica, filled and without values (route-6), or NULL. It is not copied.
     const struct gr_record *replica;
     // Never sent. The node that received the request coordinates it without its replica (route-4).

@@ -117,7 +117,11 @@
     /* Like PAGE. */                                                                               \
     X(DUMPED, 42, "dumped", 6, on_answer, page, STATUS)                                            \
     /* The sender's exchange has ended without a JOINED. Not answered. */                          \
-    X(END, 43, "end", 7, gr_serve_on_message, nothing, NONE)
+    X(END, 43, "end", 7, gr_serve_on_message, nothing, NONE)                                       \
+    /* The sender is about to coordinate a command: key, ticket. */                                \
+    X(CLAIM, 44, "claim", 7, gr_claim_on_message, claim, KEY)                                      \
+    /* status: GR_OK, or GR_ERR_KEY_LOCKED. With `bare`, the whole partition is idle. */           \
+    X(CLAIMED, 45, "claimed", 7, on_answer, claimed, STATUS)
 // clang-format on
 
 #define GR_MESSAGE_TYPE(symbol, number, ...) GR_MSG_##symbol = (number),

@@ -120,6 +120,12 @@ static void tell_calls(struct gr_node *node, uint16_t peer,
     }
 }
 
+static void on_return(struct gr_node *node, uint16_t member)
+{
+    gr_ownerless_on_return(node, member);
+    gr_claim_on_return(node);
+}
+
 static void on_reach_timer(struct gr_node *node)
 {
     for (uint16_t m = 0; m < node->ring->member_count; m++) {
@@ -127,7 +133,7 @@ static void on_reach_timer(struct gr_node *node)
         if (change == GR_REACH_SILENT)
             tell_calls(node, m, call_silence);
         else if (change == GR_REACH_BACK)
-            gr_ownerless_on_return(node, m);
+            on_return(node, m);
     }
     gr_route_resume(node);
 }
@@ -145,7 +151,7 @@ static void on_link(struct gr_node *node, uint16_t peer, bool up, uint64_t run)
     gr_repair_on_link(node, peer, up);
     if (up) {
         gr_hint_on_link(node, peer);
-        gr_ownerless_on_return(node, peer);
+        on_return(node, peer);
         gr_transfer_soon(node);
         return;
     }

@@ -59,6 +59,7 @@ struct gr_node_config {
     struct gr_span failover_timeout; // after which a silent peer is unreachable (reach.c)
     enum gr_service service;
     uint32_t calls_max;          // requests and peers' requests under way; over it: BUSY
+    bool skips_claims;           // for a host whose peers are scripted (command/claim.c)
     size_t memory_max;           // bytes that they may take; over it: BUSY
     uint32_t latch_queue_max;    // writers waiting for one key; over it: BUSY
     size_t cache_bytes_max;      // of the record cache

@@ -196,6 +196,7 @@ static void on_ring(struct player *player, const struct line *line, enum gr_cana
     config.ring = &player->ring;
     config.canary = canary;
     config.lag_interval.ns = 0; // test/unit/lag_test.c has the polls
+    config.skips_claims = true; // test/unit/claim_test.c has those
     config.r = words_quorum(&player->words, line, "r", "2");
     config.w = words_quorum(&player->words, line, "w", "2");
     config.calls_max = (uint32_t)number_or(player, line, "calls", "100");
@@ -246,7 +247,7 @@ static void on_client(struct player *player, const struct line *line)
         .limit = (uint32_t)words_number(words, words_option(line, "limit", "10")),
         .transaction = {(uint64_t)number_of(player, line, "tx"),
             (uint64_t)number_of(player, line, "age"),
-            words_wall(words, words_option(line, "began", "0")), false},
+            words_wall(words, words_option(line, "began", "0")), false, false},
     };
     if (is(op, "commit") || is(op, "abort")) {
         request.op = is(op, "commit") ? GR_OP_COMMIT : GR_OP_ABORT;

@@ -136,15 +136,17 @@ static bool all_named(void)
         bool of_pages = c >= GR_CANARY_PAGE_RAISES && c <= GR_CANARY_PURGE_UNEXPIRED;
         // test/unit/backup_test.c
         bool of_backups = c >= GR_CANARY_DUMP_QUORUM_ONLY && c <= GR_CANARY_RESTORE_LIMITED;
-        // test/unit/throttle_test.c and recovery_test.c
+        // test/unit/throttle_test.c, recovery_test.c, degraded_test.c and claim_test.c
         bool of_recovery = c >= GR_CANARY_NO_CREDIT && c <= GR_CANARY_BANDWIDTH_FREE;
         // test/unit/bounded_test.c and lost_message_test.c
         bool of_losses = c >= GR_CANARY_STRICT_KEEPS && c <= GR_CANARY_TOKEN_WAITS;
+        // sim/canaries.txt
+        bool simulated = c == GR_CANARY_UNCLAIMED || c == GR_CANARY_REMOTE_UNASKED;
         // sim/oracles_test
         bool planted = c == GR_CANARY_ELEMENT_LOST || c == GR_CANARY_NEEDLESS_REFUSAL;
-        if (!named[c] && !planted && !of_recovery && !of_backups && !of_pages && !of_lag &&
-            !of_buckets && !of_speed && !of_disks && !of_types && !of_host && !of_members &&
-            !of_time && !of_losses) {
+        if (!named[c] && !planted && !simulated && !of_recovery && !of_backups && !of_pages &&
+            !of_lag && !of_buckets && !of_speed && !of_disks && !of_types && !of_host &&
+            !of_members && !of_time && !of_losses) {
             fprintf(stderr, "no script names %s\n", gr_canary_name((enum gr_canary)c));
             all = false;
         }

@@ -122,6 +122,9 @@ static inline const struct gr_command *some_command(
         *replica = some_record(random, arena, SOME_BARE);
         command->replica = replica;
     }
+    command->degraded = some_flag(random);
+    command->accepts_full = some_flag(random);
+    command->fails_over = some_flag(random);
     if (command->kind == GR_COMMAND_LOCK) {
         command->age = gr_random_next(random);
         command->has_lock = some_flag(random);
@@ -147,6 +150,7 @@ static inline const struct gr_result *some_result(struct gr_random *random, stru
     struct gr_result *result = gr_arena_new(arena, struct gr_result);
     result->existed = some_flag(random);
     result->written = some_flag(random);
+    result->degraded = some_flag(random);
     if (gr_random_chance(random, 300)) {
         struct gr_lock_grant *grant = gr_arena_new(arena, struct gr_lock_grant);
         grant->pen.actor = some_actor(random);
@@ -203,6 +207,9 @@ static inline void add_command(
         m->key_list = key;
         m->hash_list = fingerprint;
     }
+    if (m->type == GR_MSG_CLAIM)
+        m->ticket = gr_random_next(random);
+    m->degraded = m->type == GR_MSG_DELTA && some_flag(random);
     if (m->type == GR_MSG_MATCHED)
         m->hash = gr_random_next(random);
     m->draining = (m->type == GR_MSG_PING || m->type == GR_MSG_PONG) && some_flag(random);
@@ -250,8 +257,10 @@ static inline bool same_command(const struct gr_command *a, const struct gr_comm
     return a->kind == b->kind && same_request(&a->request, &b->request) &&
            a->transaction == b->transaction && a->age == b->age && a->has_lock == b->has_lock &&
            a->has_others == b->has_others && a->anyhow == b->anyhow && a->counted == b->counted &&
-           a->keeps_lock == b->keeps_lock && same_record(&a->draft, &b->draft) &&
-           a->local == b->local && a->counts == b->counts && a->refusal == b->refusal;
+           a->keeps_lock == b->keeps_lock && a->degraded == b->degraded &&
+           a->accepts_full == b->accepts_full && a->fails_over == b->fails_over &&
+           same_record(&a->draft, &b->draft) && a->local == b->local && a->counts == b->counts &&
+           a->refusal == b->refusal;
 }
 
 static inline bool same_grant(const struct gr_lock_grant *a, const struct gr_lock_grant *b)
@@ -268,7 +277,8 @@ static inline bool same_result(const struct gr_result *a, const struct gr_result
                 a->needed == b->needed && a->quorum == b->quorum && a->reached == b->reached &&
                 a->primaries == b->primaries && a->durable == b->durable &&
                 a->durable_needed == b->durable_needed && a->timeout.ns == b->timeout.ns &&
-                a->existed == b->existed && a->written == b->written && a->integer == b->integer &&
+                a->existed == b->existed && a->degraded == b->degraded &&
+                a->written == b->written && a->integer == b->integer &&
                 gr_bytes_equal(a->old_value, b->old_value) && a->expires.ms == b->expires.ms &&
                 a->item_count == b->item_count && same_grant(a->grant, b->grant) &&
                 same_section(a->more, b->more);

@@ -234,12 +234,12 @@ static inline struct gr_message some_message(
     };
     if (type == GR_MSG_COMMAND || type == GR_MSG_DELTA || type == GR_MSG_READ ||
         type == GR_MSG_REPAIR || type == GR_MSG_OFFER || type == GR_MSG_VERIFY ||
-        type == GR_MSG_DRAW || type == GR_MSG_DRAWN)
+        type == GR_MSG_DRAW || type == GR_MSG_DRAWN || type == GR_MSG_CLAIM)
         m.key = some_key(random, arena);
     if (type == GR_MSG_ACK || type == GR_MSG_STATE || type == GR_MSG_PAGE ||
         type == GR_MSG_COUNTED || type == GR_MSG_BEGUN || type == GR_MSG_LEAVES ||
         type == GR_MSG_OFFERED || type == GR_MSG_JOINED || type == GR_MSG_DRAWN ||
-        type == GR_MSG_DUMPED)
+        type == GR_MSG_DUMPED || type == GR_MSG_CLAIMED)
         m.status = (enum gr_err)gr_random_below(random, GR_ERR_COUNT);
     add_command(random, arena, &m);
     add_draw(random, arena, &m);
@@ -275,7 +275,7 @@ static inline struct gr_message some_message(
         add_partitions(random, arena, &m);
     if (type == GR_MSG_COUNTED)
         m.count = (int64_t)gr_random_below(random, ((uint64_t)1 << 54) + 1) - ((int64_t)1 << 53);
-    if (type == GR_MSG_BOOKS || type == GR_MSG_BOOKED)
+    if (type == GR_MSG_BOOKS || type == GR_MSG_BOOKED || type == GR_MSG_CLAIMED)
         m.bare = gr_random_chance(random, 500);
     if (type == GR_MSG_BOOKED) {
         add_partitions(random, arena, &m);
@@ -328,6 +328,7 @@ static inline bool same_union(const struct gr_message *a, const struct gr_messag
     case GR_MSG_RESULT:
         return same_result(a->result, b->result);
     case GR_MSG_ACKED:
+    case GR_MSG_CLAIM:
         return a->ticket == b->ticket;
     case GR_MSG_MATCH:
         for (uint32_t i = 0; i < GR_MIN(a->hash_count, b->hash_count); i++)
@@ -348,17 +349,17 @@ static inline bool same_union(const struct gr_message *a, const struct gr_messag
 
 static inline bool same_message(const struct gr_message *a, const struct gr_message *b)
 {
-    bool same = a->type == b->type && a->id == b->id && a->run == b->run && a->to == b->to &&
-                a->sequence == b->sequence && a->hybrid == b->hybrid &&
-                a->deadline_ms == b->deadline_ms && a->status == b->status && a->acks == b->acks &&
-                a->durable_acks == b->durable_acks && a->owed_to == b->owed_to &&
-                a->draining == b->draining && a->durable == b->durable && a->bare == b->bare &&
-                a->bounded == b->bounded && same_key(&a->key, &b->key) && same_union(a, b) &&
-                same_record(&a->record, &b->record) && gr_dot_equal(&a->dot, &b->dot) &&
-                gr_context_equal(&a->context, &b->context) && a->above == b->above &&
-                a->partition == b->partition && a->cursor == b->cursor && a->limit == b->limit &&
-                a->entry_count == b->entry_count && a->partition_count == b->partition_count &&
-                a->count == b->count;
+    bool same =
+        a->type == b->type && a->id == b->id && a->run == b->run && a->to == b->to &&
+        a->sequence == b->sequence && a->hybrid == b->hybrid && a->deadline_ms == b->deadline_ms &&
+        a->status == b->status && a->acks == b->acks && a->durable_acks == b->durable_acks &&
+        a->owed_to == b->owed_to && a->draining == b->draining && a->degraded == b->degraded &&
+        a->durable == b->durable && a->bare == b->bare && a->bounded == b->bounded &&
+        same_key(&a->key, &b->key) && same_union(a, b) && same_record(&a->record, &b->record) &&
+        gr_dot_equal(&a->dot, &b->dot) && gr_context_equal(&a->context, &b->context) &&
+        a->above == b->above && a->partition == b->partition && a->cursor == b->cursor &&
+        a->limit == b->limit && a->entry_count == b->entry_count &&
+        a->partition_count == b->partition_count && a->count == b->count;
     same = same && a->asked_by == b->asked_by && a->relay_count == b->relay_count;
     for (uint32_t i = 0; same && i < a->relay_count; i++)
         same = a->relay_list[i] == b->relay_list[i];

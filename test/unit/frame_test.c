@@ -498,6 +498,9 @@ static void test_known_commands(void **state)
     check_fields(&(struct gr_message){.type = GR_MSG_POLL, .ring = 1, .hash = 2}, 37,
         "01000000000000000200000000000000");
     check_fields(&(struct gr_message){.type = GR_MSG_POLLED, .bare = true}, 38, "01");
+    m = (struct gr_message){.type = GR_MSG_CLAIM, .key = key, .ticket = 7};
+    check_fields(&m, 44, "0162016b0700000000000000");
+    check_fields(&(struct gr_message){.type = GR_MSG_CLAIMED, .bare = true}, 45, "0001");
 }
 
 // What an exchange begins and ends with: clocks as rows of bases and distances, sums, a partition.

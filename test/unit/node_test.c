@@ -97,6 +97,10 @@ static bool answer_entropy(struct world *world, struct pending *p, struct gr_mes
         answer.record = chance(world, 300) ? some_record(world, false)
                                            : knowing(world, p->partition, p->key, true);
         break;
+    case GR_MSG_CLAIM:
+        answer.type = GR_MSG_CLAIMED;
+        answer.bare = chance(world, 500);
+        break;
     case GR_MSG_JOIN:
         answer.type = GR_MSG_JOINED;
         break;

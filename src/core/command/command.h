@@ -60,7 +60,14 @@ bool gr_decide_removes(const struct gr_request *request);
 // For edit.c: the error of a command whose check of the collection's size has that result.
 GR_MUST_USE enum gr_err gr_decide_limit(struct gr_decision *decision, enum gr_err err);
 // The key exists, or an expired value hides a live sibling.
-bool gr_decide_has_value(const struct gr_decision *decision);
+static inline bool gr_decide_has_value(const struct gr_decision *d)
+{
+    bool has_value = d->read.value.type != GR_TYPE_NONE;
+    for (uint32_t i = 0; i < d->read.record.count; i++)
+        has_value |= !gr_sibling_due(&d->read.record.sibling[i], d->now);
+    return has_value;
+}
+
 void gr_decide(struct gr_node *node, struct gr_decision *decision);
 // For decide.c: INSERT, REMOVE and POP; and EXPIRE and PERSIST of a collection.
 GR_MUST_USE enum gr_err gr_edit(
@@ -146,9 +153,18 @@ void gr_route_resume(struct gr_node *node);
 void gr_execute_start(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_command *command);
 void gr_execute_timer(struct gr_node *node, struct gr_call *call);
+void gr_execute_on_claimed(
+    struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_message *message);
 // Reports more acknowledgements of a command's write to the node where its client is.
 void gr_execute_acked(struct gr_node *node, const struct gr_asker *asker, uint8_t acks,
     uint8_t durable, bool settled);
+
+// ---- claim.c -----------------------------------------------------------------------------------
+
+// A peer's CLAIM.
+void gr_claim_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+// claim-6. A member is reachable again.
+void gr_claim_on_return(struct gr_node *node);
 
 // ---- increments.c ---------------------------------------------------------------------------
 

@@ -10,7 +10,8 @@
 //       (lock-4).
 //   execute-3  A node refuses to coordinate while it is starting or draining, cannot write its
 //       replica, is below its disk reserve (but see route-9), or cannot reach W nodes. It still serves the locks that it has granted.
-//   execute-4  A commit writes only while its lock is valid.
+//   execute-4  A commit writes only while its lock is valid. If this node has handed the partition over
+//       meanwhile, it writes like a coordinator without a replica.
 //   execute-5  Without a replica (route-4) the order is reversed: lock, read at R, write, and unlock
 //       when the write is answered.
 //   execute-6  Of a paged key, and for a section, the read says whether this replica includes the others
@@ -19,7 +20,7 @@
 //   execute-7  A command that must scan a paged key, or pop in several steps, is refused with GR_ERR_PAGED.
 //       The receiving node then runs it as a transaction (solo.c).
 //
-//   with a replica:  READING -> QUEUED -> (WRITING ->) REPLYING
+//   with a replica:  (CLAIMING ->) READING -> QUEUED -> (WRITING ->) REPLYING
 //   if it is behind: READING -> QUEUED -> READING -> QUEUED -> (WRITING ->) REPLYING
 //   without:         QUEUED -> READING -> (WRITING ->) REPLYING
 //
@@ -58,6 +59,9 @@ static void finish(struct gr_node *node, struct gr_task *task, struct gr_result 
     if ((command->local || task->is_behind) && unlocks && !resent)
         gr_locks_release(node, key_of(task), &task->owner);
     node->executing--;
+    gr_list_remove(&task->coordination->tasks, &task->link);
+    if (task->state != STARTING)
+        task->coordination->ended = node->now;
     gr_call_free(node, &task->call);
 }
 
@@ -172,6 +176,7 @@ static bool write_draft(
     write.degraded = task->is_degraded || command->degraded;
     write.restores = command->request.verb == GR_VERB_RESTORE && GR_RULE(node, RESTORE_LIMITED);
     task->state = WRITING;
+    task->advanced = node->now;
     gr_timer_stop(&node->timers, &task->call.timer);
     if (op != NULL)
         return gr_put_adopt(node, &asker, op, &write, task->call.timeout);
@@ -298,6 +303,20 @@ static bool run_and_unlock(struct gr_node *node, struct gr_task *task, struct gr
     return writes;
 }
 
+// execute-4. The task cannot use this node's replica.
+static void leave_replica(struct gr_node *node, struct gr_task *task, enum gr_err err)
+{
+    struct gr_command *command = &task->command;
+    if (err != GR_ERR_NOT_OWNER || command->kind != GR_COMMAND_COMMIT ||
+        has_lost_lock(node, task) || !GR_RULE(node, LEAVER_ABORTS)) {
+        refuse(node, task, err);
+        return;
+    }
+    command->local = true;
+    command->counts = gr_draft_shares(&command->draft) > 0;
+    (void)write_draft(node, task, NULL, &command->draft);
+}
+
 // A single command has no transaction to restart, so it is sent again.
 static enum gr_err check_task(struct gr_node *node, const struct gr_task *task)
 {
@@ -315,7 +334,7 @@ static enum gr_turn on_turn(
     gr_assert(task->state == QUEUED);
     enum gr_err err = check_task(node, task);
     if (err != GR_OK) {
-        refuse(node, task, err);
+        leave_replica(node, task, err);
         return GR_TURN_DONE;
     }
     if (task->command.kind == GR_COMMAND_COMMIT)
@@ -441,6 +460,7 @@ static void start_read(struct gr_node *node, struct gr_task *task, enum extent e
         !(command->kind == GR_COMMAND_LOCK ? command->degraded : gr_degraded_admits(node, request));
     options.scope.all |= extent == WHOLE;
     task->state = READING;
+    task->advanced = node->now;
     task->reads_whole = extent == WHOLE;
     gr_timer_stop(&node->timers, &task->call.timer); // the get has its own
     if (command->local && options.anyhow && gr_ownerless_skips_read(node, key_of(task)))
@@ -467,7 +487,7 @@ static void on_ended(struct gr_node *node, const struct gr_keyop *op, enum gr_er
     (void)durable;
     struct gr_task *task = err == GR_OK ? NULL : find(node, op->call);
     if (task != NULL)
-        refuse(node, task, err);
+        leave_replica(node, task, err);
 }
 
 static const struct gr_keyop_to to_task = {
@@ -503,9 +523,29 @@ static void enqueue(struct gr_node *node, struct gr_task *task)
         refuse(node, find(node, id), GR_ERR_BUSY);
 }
 
+static void follow_claim(struct gr_node *node, struct gr_task *task, enum gr_claim_verdict verdict)
+{
+    if (verdict == GR_CLAIM_GRANTED)
+        start_read(node, task, AS_NAMED);
+    else if (verdict != GR_CLAIM_WAITS)
+        refuse(node, task, verdict == GR_CLAIM_RESTARTS ? GR_ERR_RESTART : GR_ERR_KEY_LOCKED);
+}
+
+void gr_execute_on_claimed(
+    struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_message *message)
+{
+    struct gr_task *task = (struct gr_task *)call;
+    if (task->state == CLAIMING)
+        follow_claim(node, task, gr_claim_on_answer(node, task, peer, message));
+}
+
 void gr_execute_timer(struct gr_node *node, struct gr_call *call)
 {
     struct gr_task *task = (struct gr_task *)call;
+    if (task->state == CLAIMING) {
+        follow_claim(node, task, gr_claim_ask(node, task));
+        return;
+    }
     gr_assert(task->state == QUEUED || task->state == REPLYING);
     bool is_hidden = task->state == QUEUED && gr_key_is_hidden(node, key_of(task));
     if (is_hidden && gr_instant_reached(node->now, call->deadline) &&
@@ -576,10 +616,20 @@ static bool is_quorum_with(const struct gr_node *node, const struct gr_task *tas
            (list.held >> own & 1) && (list.held >> other & 1);
 }
 
+// claim-1, claim-3, claim-5.
+static bool needs_claim(const struct gr_node *node, const struct gr_task *task)
+{
+    return !task->coordination->is_claimed && !task->command.has_lock &&
+           !task->command.fails_over && node->config.spoken >= GR_SPOKEN_HANDOVER &&
+           !node->config.skips_claims && GR_RULE(node, UNCLAIMED) && GR_RULE(node, ANY_COORDINATOR);
+}
+
 // `sent` is the state of the sender's replica, or NULL.
 static void start_reading(struct gr_node *node, struct gr_task *task, const struct gr_record *sent)
 {
-    if (sent != NULL && is_quorum_with(node, task)) {
+    if (needs_claim(node, task)) {
+        follow_claim(node, task, gr_claim_ask(node, task));
+    } else if (sent != NULL && is_quorum_with(node, task)) {
         gr_probe(&node->probes, GR_PROBE_COMMAND_CARRIED);
         task->was_carried = true;
         enqueue_with(node, task, sent);
@@ -601,6 +651,10 @@ void gr_execute_start(
     task->command = gr_command_copy(&task->call.arena, command);
     gr_call_account(node, &task->call);
     node->executing++;
+    task->coordination =
+        &node->partition[gr_ring_partition(node->ring, request->key.slot)].coordination;
+    gr_list_append(&task->coordination->tasks, &task->link);
+    task->advanced = node->now;
     task->owner = (struct gr_lock_owner){.transaction = command->transaction,
         .age = command->age,
         .member = gr_asker_member(node, asker)};

@@ -1,4 +1,4 @@
-// A command at its coordinator. Shared by execute.c and execute_state.c.
+// A command at its coordinator. Shared by execute.c, execute_state.c and claim.c.
 #ifndef GR_CORE_COMMAND_EXECUTE_H
 #define GR_CORE_COMMAND_EXECUTE_H
 
@@ -8,7 +8,7 @@ struct gr_task {
     struct gr_call call;
     struct gr_command command;
     struct gr_lock_owner owner;
-    enum { READING, QUEUED, WRITING, REPLYING } state;
+    enum { STARTING, CLAIMING, READING, QUEUED, WRITING, REPLYING } state;
     bool blocked;                   // QUEUED: behind a lock
     bool reads_whole;               // its last read was for all of the key
     bool needs_values;              // a read without values was not enough
@@ -20,7 +20,22 @@ struct gr_task {
     uint8_t combined;               // enum gr_combined
     struct gr_result result;        // the reply, if the write succeeds
     struct gr_pending pending;
+    struct gr_coordination *coordination; // of its partition
+    struct gr_list_node link;             // among those tasks
+    struct gr_claim *claim;               // in the arena, once it is CLAIMING
+    struct gr_instant advanced;           // when it began, or last began to read or to write
 };
+
+// ---- claim.c -----------------------------------------------------------------------------------
+
+enum gr_claim_verdict { GR_CLAIM_GRANTED, GR_CLAIM_WAITS, GR_CLAIM_RESTARTS, GR_CLAIM_EXPIRED };
+
+// Begins the task's claim, or continues it at the task's timer. With GR_CLAIM_WAITS that timer is set.
+enum gr_claim_verdict gr_claim_ask(struct gr_node *node, struct gr_task *task);
+enum gr_claim_verdict gr_claim_on_answer(
+    struct gr_node *node, struct gr_task *task, uint16_t peer, const struct gr_message *message);
+
+// ---- execute_state.c ---------------------------------------------------------------------------
 
 // It needs the exact number of elements.
 bool gr_task_is_counted(const struct gr_task *task);

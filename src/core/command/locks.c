@@ -43,9 +43,9 @@ static size_t bytes_of(const struct gr_lock *lock)
     return sizeof *lock + sizeof *lock->latch + key->key.size + key->bucket.size;
 }
 
-static uint32_t damages_of(const struct gr_node *node, const struct gr_key *key)
+static struct gr_partition *partition_of(const struct gr_node *node, const struct gr_key *key)
 {
-    return node->partition[gr_ring_partition(node->ring, key->slot)].damages;
+    return &node->partition[gr_ring_partition(node->ring, key->slot)];
 }
 
 static void check_later(struct gr_node *node, struct holder *holder)
@@ -73,10 +73,11 @@ void gr_locks_grant(
         .exclusive = exclusive,
         .latch = latch,
         .actor = node->config.actor,
-        .damages = damages_of(node, &latch->key)};
+        .damages = partition_of(node, &latch->key)->damages};
     gr_list_append(&holder->locks, &lock->link);
     node->memory += bytes_of(lock);
     node->stats.locks++;
+    partition_of(node, &latch->key)->coordination.locks++;
 }
 
 // Takes the lock from its holder. The holder is freed with its last lock.
@@ -85,6 +86,7 @@ static void detach(struct gr_node *node, struct holder *holder, struct gr_lock *
     gr_list_remove(&holder->locks, &lock->link);
     node->memory -= bytes_of(lock);
     node->stats.locks--;
+    partition_of(node, &lock->latch->key)->coordination.locks--;
     if (gr_actor_compare(lock->actor, node->config.actor) != 0) { // locks-3
         gr_assert(node->horizon.locks > 0);
         node->horizon.locks--;
@@ -116,8 +118,8 @@ struct gr_lock *gr_locks_find(
     struct gr_node *node, const struct gr_key *key, const struct gr_lock_owner *owner)
 {
     struct gr_lock *lock = owned(node, key, owner);
-    bool valid =
-        lock != NULL && (!lock->exclusive || lock->damages == damages_of(node, key)); // locks-2
+    bool valid = lock != NULL &&
+                 (!lock->exclusive || lock->damages == partition_of(node, key)->damages); // locks-2
     return valid ? lock : NULL;
 }
 

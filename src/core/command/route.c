@@ -50,6 +50,12 @@ static void send_to_target(struct gr_node *node, struct route *route);
 
 // ---- choosing --------------------------------------------------------------------------------
 
+// claim-5.
+static void note_failure(const struct gr_node *node, struct route *route)
+{
+    route->command.fails_over = node->config.spoken >= GR_SPOKEN_HANDOVER;
+}
+
 static bool is_candidate(const struct gr_node *node, const struct route *route, uint16_t member)
 {
     for (uint8_t i = 0; route != NULL && i < route->tried_count; i++)
@@ -356,6 +362,8 @@ void gr_route_on_result(
             route->command.refusal = result->err;
         if (is_too_slow(node, route, result))
             extend(node, route);
+        if (result->err == GR_ERR_STALLED || is_too_slow(node, route, result))
+            note_failure(node, route);
         next_target(node, route);
     } else {
         finish(node, route, result);
@@ -376,6 +384,8 @@ void gr_route_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_
     struct route *route = (struct route *)call;
     if (route->target != peer)
         return;
+    if (node->peer[peer].silent)
+        note_failure(node, route);
     if (may_have_written(route) && GR_RULE(node, COMMAND_RESENT))
         fail(node, route, GR_INDETERMINATE, GR_ERR_NO_REPLY);
     else

@@ -38,6 +38,7 @@ enum {
     KIND_MASK = 3,
     KIND_DEGRADED = 1 << 2,
     KIND_ACCEPTS_FULL = 1 << 3,
+    KIND_FAILS_OVER = 1 << 4,
     TIMEOUT_MS_MAX = 3600 * 1000,
 };
 
@@ -233,7 +234,8 @@ GR_FRAME_WRITE(command)
     gr_assert(!command->local && (command->replica == NULL || command->kind != GR_COMMAND_COMMIT));
     gr_field_write_key(out, &request->key);
     uint8_t kind = (uint8_t)command->kind | bit(command->degraded, KIND_DEGRADED) |
-                   bit(command->accepts_full, KIND_ACCEPTS_FULL);
+                   bit(command->accepts_full, KIND_ACCEPTS_FULL) |
+                   bit(command->fails_over, KIND_FAILS_OVER);
     const uint8_t head[] = {kind, request->r, request->pr, request->w, request->pw, request->dw};
     gr_write_bytes(w, gr_bytes(head, sizeof head));
     if (command->kind != GR_COMMAND_RUN)
@@ -281,11 +283,12 @@ GR_FRAME_READ(command)
     struct gr_request *request = &command->request;
     m->command = command;
     m->key = request->key = gr_field_read_key(in);
-    uint8_t kind = gr_field_read_u8(in, 2 * KIND_ACCEPTS_FULL - 1);
+    uint8_t kind = gr_field_read_u8(in, 2 * KIND_FAILS_OVER - 1);
     require(in, (kind & KIND_MASK) <= GR_COMMAND_COMMIT);
     command->kind = (enum gr_command_kind)(kind & KIND_MASK);
     command->degraded = kind & KIND_DEGRADED;
     command->accepts_full = kind & KIND_ACCEPTS_FULL;
+    command->fails_over = kind & KIND_FAILS_OVER;
     request->r = gr_read_u8(&in->reader);
     request->pr = gr_field_read_u8(in, GR_REPLICAS_MAX);
     request->w = gr_read_u8(&in->reader);
@@ -465,4 +468,26 @@ GR_FRAME_WRITE(ping)
 GR_FRAME_READ(ping)
 {
     m->draining = gr_field_read_u8(in, 1);
+}
+
+// ---- CLAIM and CLAIMED -------------------------------------------------------------------------
+
+GR_FRAME_WRITE(claim)
+{
+    gr_write_u64(out->writer, m->ticket);
+}
+
+GR_FRAME_READ(claim)
+{
+    m->ticket = gr_read_u64(&in->reader);
+}
+
+GR_FRAME_WRITE(claimed)
+{
+    gr_write_u8(out->writer, m->bare);
+}
+
+GR_FRAME_READ(claimed)
+{
+    m->bare = gr_field_read_u8(in, 1);
 }

@@ -1,0 +1,174 @@
+// Hands the coordination of a key from one node to another, so that their commands never overlap (§4.5).
+//
+// Nodes learn of a stop, a start or a ring change at different times. Until all have, commands for one key
+// arrive at two nodes. A coordinator therefore first claims the key from its rivals, the other nodes that
+// could coordinate it. This is the mutual exclusion of Ricart and Agrawala, with repeated requests in place
+// of deferred replies. In the steady state one node has claimed the whole partition, and sends nothing.
+//
+//   claim-1  A command or lock request starts when every reachable rival has granted its claim. With
+//       `w local`, only the nodes of one site are rivals.
+//   claim-2  A node refuses a claim while it has a command or a lock on that key, or an older claim.
+//   claim-3  If no rival has coordinated in the partition for failover_timeout, the claim extends to the
+//       partition, until a rival sends one. After that pause, the state that a command carries
+//       (route-6) is newer than the last write of a rival.
+//   claim-4  A transaction that has other locks restarts when its claim is refused, so claims cannot deadlock.
+//   claim-5  A failure does not delay a command twice. It needs no claim if its sender has already waited for
+//       a failed owner. A command that is stuck for half of write_timeout refuses no claim.
+//   claim-6  The claim of a partition ends when a rival that was unreachable may have returned.
+//
+// Owns: the claims, in the arenas of their tasks, and struct gr_coordination. Limits: RIVALS_MAX.
+#include "core/command/execute.h"
+
+enum { RIVALS_MAX = 3 * GR_REPLICAS_MAX + 1, RETRY_MS_MIN = 2, RETRY_MS_MAX = 50 };
+
+struct gr_claim {
+    gr_hybrid ticket; // smaller is older
+    uint16_t awaited[RIVALS_MAX];
+    uint8_t count;
+    bool is_contested; // a rival is active in the partition
+};
+
+static bool is_recent(const struct gr_node *node, struct gr_instant at)
+{
+    return at.ns != 0 && node->now.ns - at.ns < node->config.failover_timeout.ns;
+}
+
+// ---- claiming ----------------------------------------------------------------------------------
+
+static void add_rival(const struct gr_node *node, struct gr_claim *claim, uint16_t member)
+{
+    if (member == node->config.self ||
+        (node->config.w == GR_QUORUM_LOCAL && node->peer[member].far))
+        return;
+    for (uint8_t i = 0; i < claim->count; i++)
+        if (claim->awaited[i] == member)
+            return;
+    gr_assert(claim->count < RIVALS_MAX);
+    claim->awaited[claim->count++] = member;
+}
+
+// A former owner may still have locks. The latest claimant may use a ring that this node does not know.
+static void begin(struct gr_node *node, struct gr_task *task)
+{
+    const struct gr_ring *ring = node->ring;
+    uint32_t partition = gr_ring_partition(ring, task->command.request.key.slot);
+    struct gr_preference list = gr_holder_list(node, partition);
+    struct gr_claim *claim = task->claim = gr_arena_new(&task->call.arena, struct gr_claim);
+    gr_call_account(node, &task->call);
+    claim->ticket = gr_node_hybrid(node, 0);
+    for (uint8_t i = 0; i < list.n; i++) {
+        add_rival(node, claim, list.member[i]);
+        add_rival(node, claim, list.voter[i]);
+    }
+    for (uint8_t i = 0; ring->before != NULL && i < ring->before_n; i++)
+        add_rival(node, claim, ring->before[(size_t)partition * ring->before_n + i]);
+    if (task->coordination->has_claimant)
+        add_rival(node, claim, task->coordination->claimant);
+    task->state = CLAIMING;
+}
+
+// claim-1, claim-3.
+static bool is_granted(struct gr_node *node, struct gr_task *task)
+{
+    struct gr_claim *claim = task->claim;
+    for (uint8_t i = 0; i < claim->count; i++)
+        if (gr_reach_is_reachable(node, claim->awaited[i]))
+            return false;
+    for (uint8_t i = 0; i < claim->count; i++) {
+        const struct gr_peer *peer = &node->peer[claim->awaited[i]];
+        claim->is_contested |= peer->draining && is_recent(node, peer->alive);
+    }
+    if (!claim->is_contested) {
+        task->coordination->is_claimed = true;
+        task->coordination->is_partial = claim->count > 0;
+    }
+    return true;
+}
+
+enum gr_claim_verdict gr_claim_ask(struct gr_node *node, struct gr_task *task)
+{
+    if (task->claim == NULL)
+        begin(node, task);
+    if (is_granted(node, task))
+        return GR_CLAIM_GRANTED;
+    if (gr_instant_reached(node->now, task->call.deadline))
+        return GR_CLAIM_EXPIRED;
+
+    for (uint8_t i = 0; i < task->claim->count; i++) {
+        uint16_t rival = task->claim->awaited[i];
+        struct gr_message message = {.type = GR_MSG_CLAIM,
+            .id = task->call.id,
+            .key = task->command.request.key,
+            .ticket = task->claim->ticket};
+        if (gr_reach_is_reachable(node, rival) && gr_node_send(node, rival, &message))
+            gr_reach_suspect(node, rival);
+    }
+    gr_timer_set(
+        &node->timers, &task->call.timer, gr_instant_after(node->now, gr_span_ms(RETRY_MS_MAX)));
+    return GR_CLAIM_WAITS;
+}
+
+enum gr_claim_verdict gr_claim_on_answer(
+    struct gr_node *node, struct gr_task *task, uint16_t peer, const struct gr_message *message)
+{
+    struct gr_claim *claim = task->claim;
+    uint8_t at = 0;
+    while (at < claim->count && claim->awaited[at] != peer)
+        at++;
+    if (at == claim->count)
+        return GR_CLAIM_WAITS;
+    claim->is_contested |= !message->bare;
+    if (message->status == GR_OK) {
+        claim->awaited[at] = claim->awaited[--claim->count];
+        return is_granted(node, task) ? GR_CLAIM_GRANTED : GR_CLAIM_WAITS;
+    }
+    gr_probe(&node->probes, GR_PROBE_CLAIM_REFUSED);
+    if (task->command.has_others && GR_RULE(node, CLAIM_WAITS)) // claim-4
+        return GR_CLAIM_RESTARTS;
+    int64_t pause_ns = gr_span_ms(RETRY_MS_MIN).ns + (node->now.ns - task->call.begun.ns) / 4;
+    gr_timer_set(&node->timers, &task->call.timer,
+        (struct gr_instant){GR_MIN(node->now.ns + pause_ns, task->call.timer.at.ns)});
+    return GR_CLAIM_WAITS;
+}
+
+void gr_claim_on_return(struct gr_node *node)
+{
+    for (uint32_t p = 0; p < node->ring->partitions && GR_RULE(node, CLAIM_KEPT); p++)
+        node->partition[p].coordination.is_claimed &= !node->partition[p].coordination.is_partial;
+}
+
+// ---- granting ----------------------------------------------------------------------------------
+
+// claim-2, claim-5.
+static bool goes_first(
+    const struct gr_node *node, const struct gr_task *task, uint16_t peer, gr_hybrid ticket)
+{
+    const struct gr_member *member = node->ring->member;
+    if (task->state != CLAIMING)
+        return node->now.ns - task->advanced.ns < node->config.write_timeout.ns / 2;
+    return task->claim->ticket != ticket ? task->claim->ticket < ticket
+                                         : member[node->config.self].id < member[peer].id;
+}
+
+void gr_claim_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+{
+    struct gr_coordination *own =
+        &node->partition[gr_ring_partition(node->ring, message->key.slot)].coordination;
+    const struct gr_latch *latch = gr_latch_find(node, &message->key);
+    bool is_taken = latch != NULL && latch->lock != NULL && latch->lock->exclusive;
+    own->is_claimed = false;
+    own->has_claimant = true;
+    own->claimant = peer;
+    for (struct gr_list_node *at = own->tasks.first; at != NULL; at = at->after) {
+        struct gr_task *task = GR_CONTAINER(at, struct gr_task, link);
+        if (task->state == CLAIMING)
+            task->claim->is_contested = true;
+        is_taken = is_taken || (gr_key_equal(&task->command.request.key, &message->key) &&
+                                   goes_first(node, task, peer, message->ticket));
+    }
+    struct gr_message answer = {.type = GR_MSG_CLAIMED,
+        .id = message->id,
+        .status = is_taken ? GR_ERR_KEY_LOCKED : GR_OK,
+        .bare = own->tasks.count == 0 && own->locks == 0 && !is_recent(node, own->ended)};
+    (void)gr_node_send(node, peer, &answer);
+}
