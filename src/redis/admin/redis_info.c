@@ -47,13 +47,33 @@ static uint32_t members_up(const struct gr_redis_host *host)
     return up;
 }
 
+// `each` counts as `local`, so that one lost site does not empty the load balancers of the others. Some
+// partition must have its quorum. A read can replace one local node with a remote one (get_degraded-6).
+static bool reaches_quorum(const struct gr_redis_host *host, enum gr_agreed_key key)
+{
+    const struct gr_ring *ring = host->ring(host->host);
+    uint32_t quorum = host->agreed(host->host, key), up = members_up(host), up_here = 0;
+    if (!gr_quorum_by_site((uint8_t)quorum))
+        return up >= quorum;
+    uint16_t self = host->self(host->host);
+    for (uint16_t i = 0; i < ring->member_count; i++)
+        up_here += !ring->member[i].out && host->peer_up(host->host, i) &&
+                   gr_ring_same_site(ring, i, self);
+    for (uint32_t p = 0; p < ring->partitions; p++) {
+        uint32_t here = 0;
+        for (uint8_t i = 0; i < ring->n; i++)
+            here += gr_ring_same_site(ring, gr_ring_owners(ring, p)[i], self);
+        bool has_remote = key == GR_AGREED_R && here % 2 == 0 && up > up_here;
+        if (here == 0 ? up > ring->n / 2U : up_here + has_remote > here / 2)
+            return true;
+    }
+    return false;
+}
+
 bool gr_redis_host_serves(const struct gr_redis_host *host)
 {
-    uint32_t up = members_up(host);
-    uint8_t r = (uint8_t)host->agreed(host->host, GR_AGREED_R);
-    uint8_t w = (uint8_t)host->agreed(host->host, GR_AGREED_W);
-    return host->ready(host->host) && up >= (gr_quorum_by_site(r) ? 1 : r) &&
-           up >= (gr_quorum_by_site(w) ? 1 : w);
+    return host->ready(host->host) && reaches_quorum(host, GR_AGREED_R) &&
+           reaches_quorum(host, GR_AGREED_W);
 }
 
 static void count_blocked(void *arg, struct gr_redis *client)
