@@ -653,4 +653,15 @@ void gr_redis_follow(struct gr_redis *session, struct gr_redis_command *cmd);
 void gr_redis_reply_backlogs(
     const struct gr_redis *session, const struct gr_node *of, const struct gr_resp *resp);
 
+static inline bool gr_redis_uses_library(const struct gr_redis *session, const char *name)
+{
+    return strncmp(session->lib_name, name, strlen(name)) == 0;
+}
+
+// StackExchange.Redis sends no write for a minute after it has been told that the node is a replica.
+static inline bool gr_redis_caches_role(const struct gr_redis *session)
+{
+    return gr_redis_uses_library(session, "SE.Redis");
+}
+
 #endif

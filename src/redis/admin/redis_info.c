@@ -401,6 +401,10 @@ GR_REDIS_RUN(info)
     read_all(&session->host, &cmd->arena, &metrics);
     metrics.cluster_session = session->cluster;
     metrics.mode = session->cluster ? "cluster" : "standalone";
+    if (gr_redis_caches_role(session)) {
+        metrics.role = "master";
+        metrics.link_status = NULL;
+    }
     bool sees_all = gr_redis_sees(session, cmd, NULL); // redis_permit-2
     struct gr_writer text;
     gr_writer_init(&text, TEXT_BYTES_MAX);

@@ -147,7 +147,7 @@ GR_REDIS_TAKE(memory_usage)
 GR_REDIS_RUN(role)
 {
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    bool serves = gr_redis_host_serves(&session->host);
+    bool serves = gr_redis_host_serves(&session->host) || gr_redis_caches_role(session);
     gr_resp_array(&resp, serves ? 3 : 5);
     gr_resp_text(&resp, serves ? "master" : "slave");
     if (serves) {

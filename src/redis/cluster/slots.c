@@ -129,16 +129,12 @@ struct gr_bytes gr_slots_own(const struct gr_redis *session, struct gr_arena *ar
     return gr_bytes(bits, (partitions + 7) / 8);
 }
 
-static bool uses_library(const struct gr_redis *session, const char *name)
-{
-    return strncmp(session->lib_name, name, strlen(name)) == 0;
-}
-
 // slots-5.
 static bool may_notify(const struct gr_redis *session, const struct gr_redis_command *cmd)
 {
     return session->members_lost != session->host.shared->members_lost &&
-           (uses_library(session, "node-redis") || uses_library(session, "go-redis")) &&
+           (gr_redis_uses_library(session, "node-redis") ||
+               gr_redis_uses_library(session, "go-redis")) &&
            (cmd->spec->flags & GR_REDIS_READ) && !cmd->writes && session->queue.count == 1 &&
            session->burst == 1 && !gr_redis_has_more(session);
 }
