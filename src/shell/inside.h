@@ -72,6 +72,7 @@ struct gr_peer_link {
     bool cut;
     bool down; // the cluster takes it for down, and that was logged
     bool resolving;
+    bool is_absent;   // an attempt to connect has failed in this run
     bool plain;       // it has no TLS: the next dial is without (link-5)
     uint8_t secret;   // the number of the cluster secret of its latest link; 0: it had none
     uv_timer_t retry; // the next dial
@@ -139,6 +140,8 @@ void gr_links_look(struct gr_server *server);
 void gr_links_cut(struct gr_server *server, uint16_t member, bool cut);
 bool gr_links_sent(const struct gr_server *server);   // nothing waits to leave
 int gr_links_missing(const struct gr_server *server); // members of the ring without a link
+// A member of the ring has no link, and has not turned out to be unreachable.
+bool gr_links_are_pending(const struct gr_server *server);
 // The node has just started, so a member without a link may yet connect.
 bool gr_links_are_awaited(const struct gr_server *server);
 uint16_t gr_links_plain(const struct gr_server *server); // links without TLS
@@ -190,6 +193,8 @@ void gr_dial_later(struct gr_peer_link *peer);
 bool gr_dial_is_aside(const struct gr_peer_link *peer);
 // The member says that it is elsewhere: it is dialled there, soon.
 void gr_dial_moved(struct gr_peer_link *peer);
+// dial-3. The member has visited this node, so it is running.
+void gr_dial_now(struct gr_peer_link *peer);
 
 // ---- talk of members -------------------------------------------------------------------------
 

@@ -145,7 +145,8 @@ void gr_server_look(struct gr_server *server)
         return;
     // With so many members up no preference list lacks a quorum. Before that, a node that has just
     // started would refuse what it can do a moment later.
-    bool enough = gr_links_missing(server) <= ring->n - quorum;
+    // A running member without a link would miss this node's claims and published messages.
+    bool enough = gr_links_missing(server) <= ring->n - quorum && !gr_links_are_pending(server);
     bool at_first = uv_now(&server->loop) - server->run_started_ms < GRACE_MS;
     if ((!enough && gr_links_are_awaited(server)) || !is_known(server, at_first) || !knows_time)
         return;

@@ -8,8 +8,7 @@
 //   dial-2  All addresses at which it may be have their turn: where it says that it is, then where
 //       this node's cluster file has it, and of each all that the name stands for. The one where it
 //       was found is the first again.
-//   dial-3  Who should be called and is not calls itself, from VISIT_MS on: then the other one
-//       hears where it is by now (a visit: link-4).
+//   dial-3  Who should be called and is not calls itself, at its start and then from VISIT_MS on (a visit: link-4). The other one then knows where it is, and calls at once.
 #include <stdio.h>
 #include <string.h>
 
@@ -78,6 +77,7 @@ static void not_found(struct gr_peer_link *peer, int status)
     if (!gr_dial_is_aside(peer))
         log_unresolved(peer->said, gr_link_name(peer), status);
     peer->turn++;
+    peer->is_absent = peer->server->links.news = true;
     gr_dial_later(peer);
 }
 
@@ -119,6 +119,13 @@ void gr_dial_later(struct gr_peer_link *peer)
     peer->backoff_ms = most;
     uint64_t wait = most / 2 + gr_random_below(&peer->server->random, most / 2 + 1);
     uv_timer_start(&peer->retry, on_retry, wait, 0);
+}
+
+void gr_dial_now(struct gr_peer_link *peer)
+{
+    peer->backoff_ms = 0;
+    peer->turn = 0;
+    uv_timer_start(&peer->retry, on_retry, 0, 0);
 }
 
 void gr_dial_moved(struct gr_peer_link *peer)
@@ -179,7 +186,8 @@ void gr_dial_begin(struct gr_server *server)
     for (uint16_t i = 1; i < server->links.count; i++) {
         struct gr_peer_link *peer = server->links.peer[i];
         peer->backoff_ms = 0;
-        uv_timer_start(&peer->retry, on_retry, gr_dial_is_ours(peer) ? 0 : VISIT_MS, 0);
+        peer->is_absent = false;
+        uv_timer_start(&peer->retry, on_retry, 0, 0);
     }
     uv_timer_start(&server->links.seek, on_seek, 0, SEEK_MS);
 }

@@ -112,6 +112,8 @@ void gr_conn_close(struct gr_conn *conn, const char *why)
         gr_link_say(peer->said, gr_link_name(peer), why);
     }
     if (peer->dialled == conn) {
+        peer->is_absent |= !peer->plain;
+        links->news = true;
         peer->dialled = NULL;
         peer->turn += !peer->plain; // it was not there: dial-2
     }
@@ -243,7 +245,11 @@ static void attach(struct gr_conn *conn, struct gr_peer_link *peer)
         tell(peer, false);
     peer->conn = conn;
     peer->secret = other->secret;
-    peer->dialled = NULL;
+    peer->is_absent = false;
+    if (!conn->visit || peer->dialled == conn)
+        peer->dialled = NULL;
+    if (conn->visit && !conn->dialled && other->run != 0 && server->this_run != 0)
+        gr_dial_now(peer);
     if (!conn->visit) {
         peer->said[0] = '\0';
         gr_log(GR_LOG_INFO, "peer %s: link is up, peer protocol version %u%s", gr_link_name(peer),
@@ -611,6 +617,7 @@ bool gr_links_tell(struct gr_server *server)
     for (uint16_t i = 0; i < links->count; i++)
         if (links->peer[i]->told && !gr_link_is_up(links->peer[i]))
             tell(links->peer[i], false);
+    gr_server_look(server);
     return true;
 }
 

@@ -41,6 +41,17 @@ int gr_links_missing(const struct gr_server *server)
     return missing;
 }
 
+bool gr_links_are_pending(const struct gr_server *server)
+{
+    for (uint16_t m = 1; m < server->links.count; m++) {
+        const struct gr_peer_link *peer = server->links.peer[m];
+        if (!server->roster.ring.member[m].out && !gr_link_is_up(peer) && !peer->is_absent &&
+            !peer->cut)
+            return true;
+    }
+    return false;
+}
+
 // Before a peer connects, it may wait a full backoff for each address that it knows for this node
 // (dial-2).
 bool gr_links_are_awaited(const struct gr_server *server)
