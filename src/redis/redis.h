@@ -99,7 +99,8 @@ struct gr_redis_shared {
     struct gr_instant now;          // recent, at each call into a session
     struct gr_instant ring_changed; // when that last happened
     uint64_t members_lost;          // counts the members that have dropped out of the slot map
-    uint64_t slow_us;               // commands that take so long enter the slow log; 0: none do
+    bool is_leaving;  // the node is about to stop, and has left the slot map (slots-7)
+    uint64_t slow_us; // commands that take so long enter the slow log; 0: none do
     struct gr_buckets buckets;
     struct gr_users
         users; // the host changes them, then calls gr_redis_users_changed for every session

@@ -72,8 +72,9 @@ static bool reaches_quorum(const struct gr_redis_host *host, enum gr_agreed_key 
 
 bool gr_redis_host_serves(const struct gr_redis_host *host)
 {
-    return host->ready(host->host) && reaches_quorum(host, GR_AGREED_R) &&
-           reaches_quorum(host, GR_AGREED_W);
+    return host->ready(host->host) && !host->shared->is_leaving &&
+           reaches_quorum(host, GR_AGREED_R) && reaches_quorum(host, GR_AGREED_W) &&
+           reaches_quorum(host, GR_AGREED_PR);
 }
 
 static void count_blocked(void *arg, struct gr_redis *client)

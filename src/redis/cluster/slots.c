@@ -13,10 +13,11 @@
 //       redirected, and keys of different slots may be mixed.
 //   slots-5  node-redis and go-redis wait for MOVED before they refresh their map, and a node that
 //       fails sends none. After such a failure each of their connections gets one MOVED, even if it
-//       names this node. It is the reply to a read that came alone, so that no pipeline fails and no
+//       names this node. It is the reply to a command that came alone, so that no pipeline fails and no
 //       write is reordered. Other libraries do not get it: redis-py would take the node for a replica.
 //   slots-6  A member that has left in the latest ring change keeps one slot while it runs. node-redis
 //       fails the commands in flight to a node that drops out of its map, and one slot has few.
+//   slots-7  A node that is about to stop gives all its slots to others, and redirects its clients.
 //
 // Owns nothing.
 #include "redis/cluster/slots.h"
@@ -31,7 +32,8 @@ enum { SETTLE_MS = 1000 };
 
 static bool accepts(const struct gr_redis_host *host, uint16_t member)
 {
-    return host->cluster_address(host->host, member) != NULL;
+    return host->cluster_address(host->host, member) != NULL &&
+           !(host->shared->is_leaving && member == host->self(host->host));
 }
 
 static bool is_near(const struct gr_redis_host *host, uint16_t member)
@@ -130,13 +132,12 @@ struct gr_bytes gr_slots_own(const struct gr_redis *session, struct gr_arena *ar
 }
 
 // slots-5.
-static bool may_notify(const struct gr_redis *session, const struct gr_redis_command *cmd)
+static bool may_notify(const struct gr_redis *session)
 {
     return session->members_lost != session->host.shared->members_lost &&
            (gr_redis_uses_library(session, "node-redis") ||
                gr_redis_uses_library(session, "go-redis")) &&
-           (cmd->spec->flags & GR_REDIS_READ) && !cmd->writes && session->queue.count == 1 &&
-           session->burst == 1 && !gr_redis_has_more(session);
+           session->queue.count == 1 && session->burst == 1 && !gr_redis_has_more(session);
 }
 
 void gr_slots_redirect(struct gr_redis *session, struct gr_redis_command *cmd)
@@ -154,7 +155,7 @@ void gr_slots_redirect(struct gr_redis *session, struct gr_redis_command *cmd)
     bool stays = (cmd->spec->flags & GR_REDIS_BATCH) ||
                  session->batch.watched.count > 0 || // slots-4
                  cmd->mute || shared->now.ns - shared->ring_changed.ns < gr_span_ms(SETTLE_MS).ns;
-    if (stays || (here && !may_notify(session, cmd))) {
+    if (stays || (here && !may_notify(session))) {
         ++*(here ? &shared->traffic.counters.cluster_direct
                  : &shared->traffic.counters.cluster_indirect);
         return;

@@ -189,7 +189,8 @@ GR_REDIS_RUN(cluster_info)
     gr_redis_print(&text,
         "cluster_state:%s\r\ncluster_slots_assigned:%d\r\ncluster_slots_ok:%d\r\n"
         "cluster_slots_pfail:0\r\ncluster_slots_fail:0\r\n",
-        gr_redis_host_serves(map.host) ? "ok" : "fail", GR_SLOTS, GR_SLOTS);
+        gr_redis_host_serves(map.host) || map.host->shared->is_leaving ? "ok" : "fail", GR_SLOTS,
+        GR_SLOTS);
     gr_redis_print(&text,
         "cluster_known_nodes:%u\r\ncluster_size:%u\r\ncluster_current_epoch:%" PRIu64
         "\r\ncluster_my_epoch:%" PRIu64 "\r\n",

@@ -402,7 +402,7 @@ static void on_connection(uv_stream_t *socket, int status)
     }
     struct gr_client *client = client_new(server);
     client->protocol = &listener->port->protocol;
-    if (uv_accept(socket, (uv_stream_t *)&client->stream.tcp) != 0 || server->stopping) {
+    if (uv_accept(socket, (uv_stream_t *)&client->stream.tcp) != 0) {
         client_close(client);
         return;
     }

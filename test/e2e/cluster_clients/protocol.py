@@ -116,15 +116,15 @@ def check_notice(cases: Cases, cluster: Cluster, ports: list[int]) -> None:
         other.write_all([("CLIENT", "SETINFO", "LIB-NAME", "redis-py")])
         cluster.kill(2)
         wait_for_map(ports[:1])
-        quiet = [node.ask("SET", "k", "v"), *node.ask_all([("GET", "k")] * 2), other.ask("GET", "k")]
-        replies = [node.ask("GET", "k"), node.ask("GET", "k")]
-    cases.ok(quiet == [b"OK", b"v", b"v", b"v"] and str(replies[0]).endswith(f":{ports[0]}") and replies[1] == b"v",
-             "after a failure, one read of node-redis gets MOVED, so that it refreshes its map", (quiet, replies))
+        quiet = [*node.ask_all([("SET", "k", "v"), ("GET", "k")]), other.ask("GET", "k")]
+        replies = [node.ask("SET", "k", "w"), node.ask("GET", "k")]
+    cases.ok(quiet == [b"OK", b"v", b"v"] and str(replies[0]).endswith(f":{ports[0]}") and replies[1] == b"v",
+             "after a failure, one command of node-redis gets MOVED, so that it refreshes its map", (quiet, replies))
 
 
 def check_sites(cases: Cases) -> None:
-    """With N = 2 and three sites, a site has no owner of some partitions."""
-    cluster = Cluster(nodes=4, n=2, r=1, w=1, partitions=16, sites={1: "a", 2: "a", 3: "b", 4: "c"})
+    """With N = 2 and three sites, a light site has no owner of some partitions."""
+    cluster = Cluster(nodes=4, n=2, r=1, w=1, partitions=16, sites={1: "a", 2: "a", 3: "b weight=2", 4: "c weight=2"})
     ports = [cluster.port(node) + 1 for node in cluster.nodes]
     for number, port in zip(cluster.nodes, ports):
         cluster.own_options[number] = ["--resp-cluster", f"127.0.0.1:{port}", "--http", "off"]
