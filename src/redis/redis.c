@@ -588,6 +588,7 @@ struct gr_redis *gr_redis_new(
     session->cluster = config->cluster;
     session->stateless = config->stateless;
     session->members_lost = host->shared->members_lost;
+    (void)gr_slots_refresh(session);
     session->connected = host->now(host->host);
     session->born = session->active = host->wall(host->host);
     gr_random_init(&session->random, config->id ^ (uint64_t)session->born.ms << 20);

@@ -99,7 +99,10 @@ struct gr_redis_shared {
     struct gr_instant now;          // recent, at each call into a session
     struct gr_instant ring_changed; // when that last happened
     uint64_t members_lost;          // counts the members that have dropped out of the slot map
-    bool is_leaving;  // the node is about to stop, and has left the slot map (slots-7)
+    bool is_leaving; // the node is about to stop, and has left the slot map (slots-7)
+    // slots-8. The members that had slots at the last look, and how often one has been added.
+    bool has_slots[GR_MEMBERS_MAX];
+    uint64_t map_version;
     uint64_t slow_us; // commands that take so long enter the slow log; 0: none do
     struct gr_buckets buckets;
     struct gr_users

@@ -18,6 +18,9 @@
 //   slots-6  A member that has left in the latest ring change keeps one slot while it runs. node-redis
 //       fails the commands in flight to a node that drops out of its map, and one slot has few.
 //   slots-7  A node that is about to stop gives all its slots to others, and redirects its clients.
+//   slots-8  A client scans the nodes of its own map, and would miss the keys of a node that has got slots
+//       since. Each connection that is older than such a change gets one CLUSTERDOWN instead of a scan,
+//       unless it has fetched the map.
 //
 // Owns nothing.
 #include "redis/cluster/slots.h"
@@ -131,6 +134,31 @@ struct gr_bytes gr_slots_own(const struct gr_redis *session, struct gr_arena *ar
     return gr_bytes(bits, (partitions + 7) / 8);
 }
 
+bool gr_slots_refresh(struct gr_redis *session)
+{
+    const struct gr_redis_host *host = &session->host;
+    struct gr_redis_shared *shared = host->shared;
+    if (!has_map(session))
+        return false;
+    bool has_slots[GR_MEMBERS_MAX] = {false}, has_grown = false;
+    for (uint32_t p = 0; p < host->ring(host->host)->partitions; p++) {
+        uint16_t member = gr_slots_member(host, p);
+        has_slots[member] = true;
+        has_grown |= !shared->has_slots[member];
+    }
+    memcpy(shared->has_slots, has_slots, sizeof has_slots);
+    shared->map_version += has_grown;
+    bool was_outdated = session->map_version != shared->map_version;
+    session->map_version = shared->map_version;
+    return was_outdated;
+}
+
+static bool scans(const struct gr_redis_spec *spec)
+{
+    return spec->close == gr_redis_close_scan || spec->close == gr_redis_close_keys ||
+           spec->close == gr_redis_close_dbsize;
+}
+
 // slots-5.
 static bool may_notify(const struct gr_redis *session)
 {
@@ -145,6 +173,9 @@ void gr_slots_redirect(struct gr_redis *session, struct gr_redis_command *cmd)
     const struct gr_redis_host *host = &session->host;
     struct gr_redis_shared *shared = host->shared;
     struct gr_redis_places places;
+    if (!cmd->failed && !cmd->inner && scans(cmd->spec) && gr_slots_refresh(session)) // slots-8
+        gr_redis_fail(cmd,
+            "CLUSTERDOWN a node has been added to the slot map; fetch the map and start the scan again");
     if (cmd->failed || cmd->inner || !has_map(session) ||
         !gr_redis_places(cmd->spec, cmd->arg, cmd->arg_count, &places) || places.count == 0)
         return;

@@ -93,6 +93,7 @@ static const char *id_of(const struct gr_ring *ring, uint16_t member, char text[
 
 GR_REDIS_RUN(cluster_slots)
 {
+    (void)gr_slots_refresh(session);
     struct map map = read_map(session, cmd);
     char id[ID_BYTES];
     struct gr_resp resp = gr_redis_reply(session, cmd);
@@ -137,6 +138,7 @@ static void reply_shard(const struct gr_resp *resp, const struct map *map, uint1
 
 GR_REDIS_RUN(cluster_shards)
 {
+    (void)gr_slots_refresh(session);
     struct map map = read_map(session, cmd);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_array(&resp, map.listed);
@@ -172,6 +174,7 @@ static void reply_text(
 
 GR_REDIS_RUN(cluster_nodes)
 {
+    (void)gr_slots_refresh(session);
     struct map map = read_map(session, cmd);
     struct gr_writer text;
     gr_writer_init(&text, TEXT_BYTES_MAX);
