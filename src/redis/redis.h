@@ -185,6 +185,8 @@ struct gr_redis_host {
     bool (*peer_up)(void *host, uint16_t member); // true for self
     // Where it accepts Redis Cluster clients now, "host:port"; NULL: it does not. The node is ready.
     const char *(*cluster_address)(void *host, uint16_t member);
+    // Where it has last accepted them; NULL: that is not known.
+    const char *(*last_cluster_address)(void *host, uint16_t member);
     // Of the link to it, 0 if it is down; for self, the highest that this node speaks.
     uint8_t (*frame_version)(void *host, uint16_t member);
     // Before it speaks the newest frames nothing begins that older programs cannot read.

@@ -105,9 +105,16 @@ bool gr_slots_lists(const struct gr_redis_host *host, uint16_t member)
                                                    is_near(host, member) && accepts(host, member));
 }
 
+bool gr_slots_is_down(const struct gr_redis_host *host, uint16_t member)
+{
+    return !host->ring(host->host)->member[member].out && is_near(host, member) &&
+           host->cluster_address(host->host, member) == NULL &&
+           host->last_cluster_address(host->host, member) != NULL;
+}
+
 struct gr_endpoint gr_slots_endpoint(const struct gr_redis_host *host, uint16_t member)
 {
-    const char *address = host->cluster_address(host->host, member);
+    const char *address = host->last_cluster_address(host->host, member);
     const char *colon = strrchr(address, ':');
     gr_assert(colon != NULL);
     int brackets = address[0] == '[';

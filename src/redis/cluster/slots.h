@@ -16,6 +16,8 @@ uint16_t gr_slots_member(const struct gr_redis_host *host, uint32_t partition);
 int gr_slots_kept(const struct gr_redis_host *host, uint16_t member);
 // The member is one of those that this node shows to its clients.
 bool gr_slots_lists(const struct gr_redis_host *host, uint16_t member);
+// It would be one of those, but does not accept clients now.
+bool gr_slots_is_down(const struct gr_redis_host *host, uint16_t member);
 // Of such a member, or of one that gr_slots_member has returned.
 struct gr_endpoint gr_slots_endpoint(const struct gr_redis_host *host, uint16_t member);
 // The partitions that the map gives to this node, a bit each, in `arena`. Empty if the session is

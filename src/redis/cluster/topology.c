@@ -6,6 +6,8 @@
 //   topology-2  Every node is a primary. A node that is listed as a replica of some slots goes missing
 //       from several clients' lists of primaries.
 //   topology-3  A node's id is the same on all nodes and across restarts.
+//   topology-4  CLUSTER NODES lists a member that is down, with the flag `fail`. Lettuce 6 refuses a
+//       redirection to a node that it has not seen there.
 //
 // Owns nothing: a map lives in the arena of its command.
 #include <inttypes.h>
@@ -152,9 +154,10 @@ static void print_node(struct gr_writer *to, const struct map *map, uint16_t mem
 {
     char id[ID_BYTES];
     struct gr_endpoint at = gr_slots_endpoint(map->host, member);
-    gr_redis_print(to, "%s %s:%u@0 %smaster - 0 0 %" PRIu64 " connected",
-        id_of(map->ring, member, id), at.host, at.port,
-        member == map->host->self(map->host->host) ? "myself," : "", map->ring->version);
+    bool is_up = map->shard[member].listed;
+    gr_redis_print(to, "%s %s:%u@0 %smaster%s - 0 0 %" PRIu64 " %s", id_of(map->ring, member, id),
+        at.host, at.port, member == map->host->self(map->host->host) ? "myself," : "",
+        is_up ? "" : ",fail", map->ring->version, is_up ? "connected" : "disconnected");
     for (const struct range *range = map->shard[member].first; range != NULL; range = range->next) {
         gr_redis_print(to, " %u", range->first);
         if (range->last != range->first)
@@ -179,7 +182,7 @@ GR_REDIS_RUN(cluster_nodes)
     struct gr_writer text;
     gr_writer_init(&text, TEXT_BYTES_MAX);
     for (uint16_t m = 0; m < map.ring->member_count; m++)
-        if (map.shard[m].listed)
+        if (map.shard[m].listed || gr_slots_is_down(map.host, m)) // topology-4
             print_node(&text, &map, m);
     reply_text(session, cmd, &text);
 }

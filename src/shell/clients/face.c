@@ -67,6 +67,12 @@ static const char *cluster_address(void *host, uint16_t member)
     return serves && announced->address[0] != '\0' ? announced->address : NULL;
 }
 
+static const char *last_cluster_address(void *host, uint16_t member)
+{
+    const char *address = ((const struct gr_server *)host)->roster.announced[member].address;
+    return address[0] != '\0' ? address : NULL;
+}
+
 static uint8_t frame_version(void *host, uint16_t member)
 {
     return gr_links_version(host, member);
@@ -351,6 +357,7 @@ struct gr_redis_host gr_face_host(struct gr_server *server)
         .self = self,
         .peer_up = peer_up,
         .cluster_address = cluster_address,
+        .last_cluster_address = last_cluster_address,
         .frame_version = frame_version,
         .awaited = awaited,
         .status = status,

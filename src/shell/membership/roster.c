@@ -354,8 +354,10 @@ static void tell_holds(struct gr_server *server, uint16_t place)
                   memcmp(holds.held, none, holds.words * sizeof *none) == 0 &&
                   gr_members_status(&server->talks.members, place) == GR_STATUS_DOWN;
     struct gr_announced *announced = &server->roster.announced[place];
-    announced->run = holdings.run;
-    memcpy(announced->address, holdings.cluster_address, sizeof announced->address);
+    announced->run =
+        holdings.cluster_address[0] != '\0' ? holdings.run : UINT64_MAX; // never a peer's run
+    if (holdings.cluster_address[0] != '\0') // the last one stays known (topology-4)
+        memcpy(announced->address, holdings.cluster_address, sizeof announced->address);
     if (absent)
         holds.ring = gr_node_ring_digest(server->node);
     if (known || absent)
