@@ -57,6 +57,7 @@ gr_core_sources = files(
     'placement/assign.c',
     'placement/holder.c',
     'placement/layout.c',
+    'placement/pairs.c',
     'placement/placement.c',
     'placement/site.c',
     'placement/source.c',

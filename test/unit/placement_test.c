@@ -298,6 +298,27 @@ static void test_replicas(void **state)
     assert_int_equal(plan(&world, 7), GR_ERR_INVALID);
 }
 
+// pairs-2. On average, two of six nodes share a fifth of the partitions.
+static void test_replica_sets_are_spread(void **state)
+{
+    (void)state;
+    enum { NODES = 6, N = 3 };
+    struct gr_place place[NODES];
+    struct gr_placement placement;
+    static uint16_t owner[PARTITIONS * N];
+    int shared[NODES][NODES] = {{0}};
+    for (uint16_t m = 0; m < NODES; m++)
+        place[m] = (struct gr_place){.host = m, .weight = 1};
+    assert_int_equal(
+        gr_placement_plan(PARTITIONS, N, place, NODES, NULL, owner, &placement), GR_OK);
+    for (int i = 0; i < PARTITIONS * N; i++)
+        for (int k = i - i % N; k < i; k++)
+            shared[GR_MAX(owner[i], owner[k])][GR_MIN(owner[i], owner[k])]++;
+    for (int a = 0; a < NODES; a++)
+        for (int b = 0; b < a; b++)
+            assert_in_range(shared[a][b], PARTITIONS / 5 - 2, PARTITIONS / 5 + 3);
+}
+
 static int nothing_is_left(void **state)
 {
     (void)state;
@@ -312,6 +333,7 @@ int main(void)
         cmocka_unit_test(test_grows_and_shrinks),
         cmocka_unit_test(test_random_worlds),
         cmocka_unit_test(test_replicas),
+        cmocka_unit_test(test_replica_sets_are_spread),
     };
     return cmocka_run_group_tests_name("placement", tests, NULL, nothing_is_left);
 }

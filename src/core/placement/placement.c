@@ -23,6 +23,7 @@
 #include <string.h>
 
 #include "core/placement/assign.h"
+#include "core/placement/pairs.h"
 
 enum { NOBODY = UINT16_MAX };
 enum level { LEVEL_SITE, LEVEL_RACK, LEVEL_HOST, LEVEL_NODE };
@@ -396,9 +397,8 @@ static void find_spots(struct plan *plan, const uint16_t *member)
     }
 }
 
-static void swap(struct plan *plan, const uint16_t *member)
+static void swap(struct plan *plan)
 {
-    find_spots(plan, member);
     struct gr_assign assign;
     gr_assign_init(&assign, plan->partitions, plan->count);
     assign.may_swap = keeps_spread;
@@ -426,6 +426,21 @@ static void swap(struct plan *plan, const uint16_t *member)
         gr_assert(are_even(plan, owner, count)); // placement-1
     }
     gr_assign_deinit(&assign);
+}
+
+static bool is_valid_set(const void *host, const uint16_t *owner)
+{
+    const struct plan *plan = host;
+    return are_even(plan, owner, plan->n);
+}
+
+static void improve(struct plan *plan, const uint16_t *member, bool has_spare_moves)
+{
+    find_spots(plan, member);
+    if (has_spare_moves)
+        swap(plan);
+    gr_pairs_spread(&(struct gr_pairs_plan){
+        plan->partitions, plan->n, plan->count, plan->had, plan->has, is_valid_set, plan});
     for (int level = LEVEL_SITE; level < LEVEL_NODE; level++) {
         gr_hook_memory(plan->spot_of[level], 0);
         gr_hook_memory(plan->spot[level], 0);
@@ -596,10 +611,8 @@ enum gr_err gr_placement_plan(uint32_t partitions, uint8_t n, const struct gr_pl
         .member = member, .count = count, .copies = copies, .total = partitions * n};
     deal(&plan, &all, LEVEL_SITE);
     *ret_placement = count_moves(&plan, hosts);
-    if (ret_placement->moves > ret_placement->ideal && before != NULL) {
-        swap(&plan, member);
-        *ret_placement = count_moves(&plan, hosts);
-    }
+    improve(&plan, member, ret_placement->moves > ret_placement->ideal && before != NULL);
+    *ret_placement = count_moves(&plan, hosts);
     list_owners(&plan, ret_owner);
     deal_first_places(&plan, ret_owner);
     check_lists(&plan, ret_owner);

@@ -10,7 +10,8 @@
 //   4  To each node its share by weight, but for one partition, of what 1 to 3 leave to its site,
 //      rack and host.
 //   5  The fewest moves from the ring before.
-//   6  To each node its share of first places, by weight.
+//   6  Any two nodes share about equally many partitions (pairs.c).
+//   7  To each node its share of first places, by weight.
 #ifndef GR_CORE_PLACEMENT_PLACEMENT_H
 #define GR_CORE_PLACEMENT_PLACEMENT_H
 
