@@ -247,6 +247,8 @@ static const struct gr_metric replication[] = {
         "Partitions of the cluster of which this node can reach fewer than N complete replicas."),
     GAUGE("gramme_ring_version", "gramme_ring_version", NONE, ring_version,
         "Version of the ring that this node uses."),
+    GAUGE("gramme_ring_unplanned", "gramme_ring_unplanned", FLAG, ring_unplanned,
+        "1 if the ring ignores sites, racks, hosts or weights that a plan would apply."),
     GAUGE("gramme_transfers_incoming", "gramme_transfers_incoming", NONE, transfers.wanted,
         "Partitions that this node owns but has not received yet."),
     GAUGE("gramme_transfers_outgoing", "gramme_transfers_outgoing", NONE, transfers.leaving,

@@ -160,6 +160,7 @@ struct gr_metrics {
     uint8_t n, frame_version;
     uint32_t members, members_up, partitions, under_replicated, buckets;
     uint64_t ring_version;
+    bool ring_unplanned;
     uint64_t client_requests_total;
     const struct gr_histogram *siblings;
     struct gr_counters counters;

@@ -265,6 +265,19 @@ static void add_horizon_note(struct gr_table *note, const struct asked *most)
                                most->horizon, most->names)});
 }
 
+static void add_ring_note(struct gr_table *note, const struct gr_status_node *node, int count)
+{
+    for (int i = 0; i < count; i++) {
+        if (gr_info_number(node[i].info, "gramme_ring_unplanned") == 0)
+            continue;
+        add_alarm(note, "ring",
+            gr_table_format(note,
+                "replicas share a site, rack or host needlessly, or weights are ignored. Run `gramme cluster set n %lld` and `gramme cluster commit` to rebalance.",
+                (long long)gr_info_number(node[i].info, "gramme_replicas_per_key")));
+        return;
+    }
+}
+
 static void add_balance_note(
     struct gr_table *note, const struct gr_status_node *node, int count, int index)
 {
@@ -302,6 +315,7 @@ static void print_status(const struct gr_status_node *node, int count)
         if (strtol(asked.names, NULL, 10) > strtol(most.names, NULL, 10))
             most = asked;
     }
+    add_ring_note(&note, node, count);
     add_waits_note(&note, &waits);
     add_horizon_note(&note, &most);
     gr_table_print(&table);

@@ -273,6 +273,8 @@ struct gr_roster {
     bool holds_news[GR_MEMBERS_MAX]; // the node is to be told what it holds
     bool news, any_holds_news;       // for gr_roster_settle
     bool staged_news;
+    // gr_layout_improve of `layout`, in its arena. Version 0: it needs no plan.
+    struct gr_layout planned;
     char path[GR_DATADIR_PATH_BYTES + 8]; // the file FACTS
     uv_timer_t save;
     uint64_t save_ms; // when it fires; 0: everything is saved
@@ -329,6 +331,11 @@ bool gr_roster_is_word(const char *text);
 
 // The store of that member, as it says; 0: it is not known.
 uint64_t gr_roster_store(const struct gr_server *server, uint16_t member);
+// What the member says that it holds, in `arena`. False: nothing is known.
+bool gr_roster_holdings(const struct gr_server *server, uint16_t place, struct gr_arena *arena,
+    struct gr_holdings *ret);
+// founding.c. Commits the planned ring of a new cluster when it can. True: the node must not serve yet.
+bool gr_founding_look(struct gr_server *server);
 // The last run of that store that any member told; 0: none.
 uint64_t gr_roster_run(const struct gr_server *server, uint64_t store);
 // This node says that of itself, if that is news.

@@ -24,6 +24,7 @@ gr_shell_sources = files(
     'membership/called.c',
     'membership/estimate.c',
     'membership/facts.c',
+    'membership/founding.c',
     'membership/plan.c',
     'membership/roster.c',
     'membership/staged.c',

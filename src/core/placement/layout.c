@@ -195,6 +195,41 @@ enum gr_err gr_layout_plan(struct gr_arena *arena, const struct gr_layout *now,
     return GR_OK;
 }
 
+// Pairs of replicas of a partition that are in the same place.
+struct sharing {
+    uint32_t sites, racks, hosts;
+};
+
+static struct sharing count_sharing(const struct gr_layout *layout, const struct gr_place *place)
+{
+    struct sharing pairs = {0};
+    for (size_t i = 0; i < (size_t)layout->partitions * layout->n; i++) {
+        for (size_t k = i - i % layout->n; k < i; k++) {
+            const struct gr_place *a = &place[layout->owner[i]], *b = &place[layout->owner[k]];
+            pairs.sites += a->site == b->site;
+            pairs.racks += a->rack == b->rack;
+            pairs.hosts += a->host == b->host;
+        }
+    }
+    return pairs;
+}
+
+bool gr_layout_improve(struct gr_arena *arena, const struct gr_layout *now, struct gr_layout *ret)
+{
+    struct gr_placement placement;
+    if (now->version != 1 || gr_layout_plan(arena, now, now->member, now->member_count, now->n, ret,
+                                 &placement) != GR_OK)
+        return false;
+    struct gr_place *place = gr_arena_array(arena, struct gr_place, now->member_count);
+    find_places(now->member, now->member_count, place);
+    bool has_weights = false;
+    for (uint16_t m = 1; m < now->member_count; m++)
+        has_weights |= place[m].weight != place[0].weight;
+    struct sharing was = count_sharing(now, place), is = count_sharing(ret, place);
+    return is.sites < was.sites || is.racks < was.racks || is.hosts < was.hosts ||
+           (has_weights && placement.moves > 0);
+}
+
 // ---- a node's own view -----------------------------------------------------------------------
 
 void gr_layout_ring(const struct gr_layout *layout, const struct gr_member *member, uint16_t count,

@@ -101,6 +101,9 @@ struct gr_layout gr_layout_first(struct gr_arena *arena, uint32_t partitions, ui
 GR_MUST_USE enum gr_err gr_layout_plan(struct gr_arena *arena, const struct gr_layout *now,
     const struct gr_layout_member *member, uint16_t count, uint8_t n, struct gr_layout *ret,
     struct gr_placement *ret_placement);
+// A plan for the same members, as above. False: `now` needs none, because it is a plan itself, or because a
+// plan would neither spread replicas over more sites, racks or hosts, nor apply different weights.
+bool gr_layout_improve(struct gr_arena *arena, const struct gr_layout *now, struct gr_layout *ret);
 // The ring that a node goes by, whose table of members is `member`: all of the layout's must be in
 // it. Who is not in the layout, or out in it, is out. Hosts and sites are those of the layout.
 void gr_layout_ring(const struct gr_layout *layout, const struct gr_member *member, uint16_t count,

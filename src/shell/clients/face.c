@@ -202,6 +202,14 @@ static enum gr_err store_state(const struct gr_server *server)
                                                                             : state;
 }
 
+static void add_cpu_time(struct gr_metrics *info)
+{
+    uv_rusage_t used = {0};
+    (void)uv_getrusage(&used);
+    info->cpu_user_us = (uint64_t)(used.ru_utime.tv_sec * 1000000 + used.ru_utime.tv_usec);
+    info->cpu_system_us = (uint64_t)(used.ru_stime.tv_sec * 1000000 + used.ru_stime.tv_usec);
+}
+
 static void info(void *host, struct gr_metrics *ret_info)
 {
     const struct gr_server *server = host;
@@ -218,11 +226,7 @@ static void info(void *host, struct gr_metrics *ret_info)
         stats = gr_node_stats(server->node);
         horizon = gr_node_horizon(server->node);
     }
-    uv_rusage_t used = {0};
-    (void)uv_getrusage(&used);
     *ret_info = (struct gr_metrics){
-        .cpu_user_us = (uint64_t)(used.ru_utime.tv_sec * 1000000 + used.ru_utime.tv_usec),
-        .cpu_system_us = (uint64_t)(used.ru_stime.tv_sec * 1000000 + used.ru_stime.tv_usec),
         .run_id = server->this_run,
         .scripts = clients->scripts.known.count,
         .horizon = horizon,
@@ -259,6 +263,7 @@ static void info(void *host, struct gr_metrics *ret_info)
         .disk_free_bytes = gr_volume_free(gr_config_text(server->config, GR_SETTING_DATA)),
         .disk_reserve_bytes = server->space.reserve,
         .disk_low = server->space.warns,
+        .ring_unplanned = server->serving && server->roster.planned.version != 0,
         .requests = stats.calls,
         .requests_waiting =
             server->turn.deferred.count + server->turn.urgent.count + server->turn.bulk.count,
@@ -273,6 +278,7 @@ static void info(void *host, struct gr_metrics *ret_info)
         .background_target_us = (uint64_t)(stats.background_target.ns / 1000),
         .node = stats,
     };
+    add_cpu_time(ret_info);
     gr_guard_info(server, ret_info);
 }
 

@@ -441,12 +441,11 @@ static const struct gr_config_text file_texts[KEY_COUNT] = {
             .name = "member",
             .type = "list of fields",
             .initial = "none (required)",
-            .effect = "Declares an initial member, with one line per node. The fields are the "
-                      "node's name, its host, its peer address and its client address. Names and "
-                      "peer addresses must be unique. There must be at least `n` members. The "
-                      "order of the lines alone determines the first ring, and must be the same on "
-                      "every node. Host, site, rack and weight affect placement from the first "
-                      "`gramme cluster commit` on. Nodes that join later are not listed.",
+            .effect =
+                "Declares an initial member, with one line per node. The fields are the "
+                "node's name, its host, its peer address and its client address. Names and "
+                "peer addresses must be unique. There must be at least `n` members. The "
+                "order of the lines must be the same on every node. A new cluster places replicas by site, rack, host and weight before it serves requests. Nodes that join later are not listed.",
             .when = "Update the line if the address of an initial member changes. Do not add, "
                     "remove or reorder lines; change the membership with `gramme cluster` "
                     "commands.",

@@ -68,10 +68,8 @@ static bool card_of(const struct gr_server *server, uint64_t id, struct gr_card 
 static bool holdings_of(
     const struct gr_server *server, uint64_t id, struct gr_arena *arena, struct gr_holdings *ret)
 {
-    const struct gr_known *known = gr_facts_find(facts_of(server), GR_FACT_HOLDS, id);
-    return known != NULL &&
-           gr_holdings_decode(gr_bytes(known->value, known->size), arena, ret) == GR_OK &&
-           ret->partitions == server->cluster.partitions;
+    int place = gr_members_find(&server->talks.members, id);
+    return place >= 0 && gr_roster_holdings(server, (uint16_t)place, arena, ret);
 }
 
 // ---- notes -----------------------------------------------------------------------------------
@@ -401,6 +399,8 @@ static const char *stage_n(struct gr_server *server, uint8_t n, char *why)
     }
     if (!find_staged(server, &plan->arena, &staged))
         staged = gr_stage_begin(&plan->arena, now);
+    if (server->roster.planned.version != 0 && staged.what[0] == '\0')
+        staged.n = 0; // founding-3: the same N is a change too, because its plan applies the labels
     enum gr_stage_fault fault = gr_stage_n(&staged, n, &next);
     if (fault == GR_STAGE_OK)
         return say_staged(server, &next);

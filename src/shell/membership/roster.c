@@ -196,8 +196,7 @@ bool gr_roster_is_banned(const struct gr_server *server, uint64_t store)
     return gr_members_bans(&server->talks.members, store);
 }
 
-// What a member says that it holds, and for which store. False: nothing is known.
-static bool find_holdings(
+bool gr_roster_holdings(
     const struct gr_server *server, uint16_t place, struct gr_arena *arena, struct gr_holdings *ret)
 {
     const struct gr_known *known =
@@ -211,7 +210,7 @@ uint64_t gr_roster_store(const struct gr_server *server, uint16_t member)
 {
     struct gr_arena arena = {0};
     struct gr_holdings holdings = {0};
-    (void)find_holdings(server, member, &arena, &holdings);
+    (void)gr_roster_holdings(server, member, &arena, &holdings);
     gr_arena_deinit(&arena);
     return holdings.store;
 }
@@ -222,7 +221,7 @@ uint64_t gr_roster_run(const struct gr_server *server, uint64_t store)
     uint64_t run = 0;
     for (uint16_t m = 0; m < server->talks.members.count; m++) {
         struct gr_holdings holdings;
-        if (find_holdings(server, m, &arena, &holdings) && holdings.store == store)
+        if (gr_roster_holdings(server, m, &arena, &holdings) && holdings.store == store)
             run = GR_MAX(run, holdings.run);
         gr_arena_clear(&arena);
     }
@@ -315,6 +314,8 @@ static void take_layout(struct gr_server *server)
     gr_arena_deinit(&roster->arena);
     roster->arena = arena;
     roster->layout = layout;
+    if (!gr_layout_improve(&roster->arena, &layout, &roster->planned))
+        roster->planned.version = 0;
 }
 
 static void adopt(struct gr_server *server)
@@ -344,7 +345,7 @@ static void tell_holds(struct gr_server *server, uint16_t place)
     struct gr_arena arena = {0};
     static const uint64_t none[GR_HOLDS_WORDS_MAX];
     struct gr_holdings holdings = {0};
-    bool known = find_holdings(server, place, &arena, &holdings);
+    bool known = gr_roster_holdings(server, place, &arena, &holdings);
     bool counts = known && !gr_roster_is_banned(server, holdings.store);
     struct gr_holds holds = {.bare_in = holdings.bare_in,
         .ring = holdings.ring,
