@@ -117,6 +117,7 @@ gr_core_sources = files(
     'request/paged/get_recount.c',
     'request/read/get_repair.c',
     'request/read/get_source.c',
+    'request/read/get_status.c',
     'request/read/get_steady.c',
     'request/read/get_unverified.c',
     'request/get_targets.c',

@@ -81,8 +81,8 @@ struct gr_get {
     int substitute_count;
     struct gr_fallbacks walk[GR_REPLICAS_MAX]; // over the healthy others
     uint8_t stood_in; // positions for which such a node has sent hints, a bit each;
-    uint8_t voted,
-        near; // those where it votes (hint-4); and where it is also at the position's site
+    uint8_t voted;    // those where it votes (hint-4);
+    uint8_t near;     // and where it is also at the position's site
     struct gr_record hints[GR_REPLICAS_MAX]; // what it said
     // get_degraded.c
     uint8_t replaced; // positions for which an empty fallback node counts, a bit each
@@ -149,6 +149,22 @@ enum gr_err gr_get_bounded_end(
 // stamps-1, for any get.
 bool gr_get_source_has(const struct gr_node *node, const struct gr_get *get);
 
+// ---- get_status.c ------------------------------------------------------------------------------
+
+// Those that count toward R now, a bit each; and once everyone who was asked has answered.
+uint8_t gr_get_counted(const struct gr_get *get);
+// When the voter of the position is late.
+struct gr_instant gr_get_hedge_at(
+    const struct gr_node *node, const struct gr_get *get, uint8_t position);
+// A fallback node that was asked for the position is not late yet.
+bool gr_get_awaits_fallback(const struct gr_node *node, const struct gr_get *get, uint8_t position);
+// Somebody who was asked is due for a hedge.
+bool gr_get_late(const struct gr_node *node, const struct gr_get *get);
+struct gr_instant gr_get_fallback_hedge_at(const struct gr_node *node, const struct gr_get *get,
+    const struct gr_get_substitute *substitute);
+bool gr_get_fallback_is_late(const struct gr_node *node, const struct gr_get *get,
+    const struct gr_get_substitute *substitute);
+
 // ---- get_degraded.c ----------------------------------------------------------------------------
 
 // True: the get has become degraded, or has set an answer aside for that, and must make progress.
@@ -176,8 +192,6 @@ static inline uint8_t gr_get_positions(const struct gr_get *get, uint8_t state)
 
 // Positions that were answered for, by their voters or by those who stand in.
 uint8_t gr_get_answers(const struct gr_get *get);
-// Those that count toward R now, a bit each; and once everyone who was asked has answered.
-uint8_t gr_get_counted(const struct gr_get *get);
 uint8_t gr_get_may_count(const struct gr_get *get);
 // How many may still be answered for.
 uint8_t gr_get_outstanding(const struct gr_get *get);
@@ -206,13 +220,6 @@ bool gr_get_passes_to_owner(const struct gr_node *node, const struct gr_get *get
 // Of two other owners, at these positions, the first is to be asked before the second.
 bool gr_get_prefers(
     const struct gr_node *node, uint32_t partition, const struct gr_preference *list, int a, int b);
-// When the voter of the position is late.
-struct gr_instant gr_get_hedge_at(
-    const struct gr_node *node, const struct gr_get *get, uint8_t position);
-// A fallback node that was asked for the position is not late yet.
-bool gr_get_awaits_fallback(const struct gr_node *node, const struct gr_get *get, uint8_t position);
-// Somebody who was asked is due for a hedge.
-bool gr_get_late(const struct gr_node *node, const struct gr_get *get);
 // True while someone who was asked for a value is not yet late with it.
 bool gr_get_fetch_in_time(const struct gr_node *node, const struct gr_get *get);
 // get-6, once all who show a missing value were asked for it. False: the others do not suffice.

@@ -36,15 +36,6 @@ uint8_t gr_get_answers(const struct gr_get *get)
     return count;
 }
 
-// Positions whose answer counts toward R (quorum-4, get_degraded-1).
-uint8_t gr_get_counted(const struct gr_get *get)
-{
-    gr_assert((get->near & ~get->voted) == 0 && (get->voted & ~get->stood_in) == 0);
-    uint8_t owners = gr_get_positions(get, GR_GET_ANSWERED);
-    uint8_t hinted = get->need.by_site ? get->near : get->voted;
-    return owners | hinted | (owners != 0 ? get->replaced : 0);
-}
-
 // A node that stands in for the owner of the position was asked and may still answer.
 static bool is_substituted(const struct gr_get *get, uint8_t position)
 {
@@ -225,37 +216,6 @@ static int next_position(struct gr_node *node, const struct gr_get *get)
     return best;
 }
 
-struct gr_instant gr_get_hedge_at(
-    const struct gr_node *node, const struct gr_get *get, uint8_t position)
-{
-    gr_assert(position < get->list.n);
-    return gr_hedge_at(node, get->list.voter[position], GR_ASK_READ, get->asked_at[position],
-        get->call.deadline, true);
-}
-
-static struct gr_instant substitute_hedge_at(const struct gr_node *node, const struct gr_get *get,
-    const struct gr_get_substitute *substitute)
-{
-    return gr_hedge_at(
-        node, substitute->member, GR_ASK_READ, substitute->asked_at, get->call.deadline, true);
-}
-
-static bool is_late(const struct gr_node *node, const struct gr_get *get,
-    const struct gr_get_substitute *substitute)
-{
-    gr_assert(substitute->open);
-    return gr_instant_reached(node->now, substitute_hedge_at(node, get, substitute));
-}
-
-bool gr_get_awaits_fallback(const struct gr_node *node, const struct gr_get *get, uint8_t position)
-{
-    for (int i = 0; i < get->substitute_count; i++)
-        if (get->substitute[i].open && get->substitute[i].position == position &&
-            !is_late(node, get, &get->substitute[i]))
-            return true;
-    return false;
-}
-
 // When a fallback node may be asked in place of the position's owner (reach-5).
 static struct gr_instant fallback_at(
     const struct gr_node *node, const struct gr_get *get, uint8_t position)
@@ -319,7 +279,7 @@ static bool ask_for(struct gr_node *node, struct gr_get *get, uint8_t i)
         if (member < 0)
             break;
         const struct gr_get_substitute *busy = gr_get_substitute(get, (uint16_t)member);
-        if (busy != NULL && !is_late(node, get, busy))
+        if (busy != NULL && !gr_get_fallback_is_late(node, get, busy))
             return false;
         get->walk[i] = walk;
         if (busy != NULL || has_spoken(get, (uint16_t)member) ||
@@ -375,19 +335,6 @@ bool gr_get_ask_next(struct gr_node *node, struct gr_get *get)
     }
 }
 
-// Somebody who was asked is due for a hedge.
-bool gr_get_late(const struct gr_node *node, const struct gr_get *get)
-{
-    for (uint8_t i = 0; i < get->list.n; i++)
-        if ((get->state[i] == GR_GET_ASKED || (get->fetching >> i & 1)) &&
-            gr_instant_reached(node->now, gr_get_hedge_at(node, get, i)))
-            return true;
-    for (int i = 0; i < get->substitute_count; i++)
-        if (get->substitute[i].open && is_late(node, get, &get->substitute[i]))
-            return true;
-    return false;
-}
-
 // When the first of those asked is due for a hedge, or the deadline.
 void gr_get_set_timer(struct gr_node *node, struct gr_get *get)
 {
@@ -403,7 +350,7 @@ void gr_get_set_timer(struct gr_node *node, struct gr_get *get)
     }
     for (int i = 0; i < get->substitute_count && !get->answered; i++) {
         const struct gr_get_substitute *substitute = &get->substitute[i];
-        struct gr_instant hedge = substitute_hedge_at(node, get, substitute);
+        struct gr_instant hedge = gr_get_fallback_hedge_at(node, get, substitute);
         if (substitute->open && hedge.ns > node->now.ns && hedge.ns < at.ns)
             at = hedge;
     }

@@ -63,19 +63,21 @@ static bool has_searched(const struct gr_node *node, const struct gr_get *get, u
            !GR_RULE(node, HINTS_UNSOUGHT);
 }
 
-// get_degraded-1. `site` is a member at the quorum's site.
-static uint8_t count_empty_nodes(
-    const struct gr_node *node, const struct gr_get *get, uint16_t site)
+static bool has_answered(const struct gr_get_substitute *fallback)
 {
-    const struct gr_get_substitute *first = get->substitute;
+    return fallback->is_empty || fallback->spoke;
+}
+
+// get_degraded-1. The fallback nodes that have answered. `site` is a member at the quorum's site.
+static uint8_t count_fallbacks(const struct gr_node *node, const struct gr_get *get, uint16_t site)
+{
+    const struct gr_get_substitute *asked = get->substitute;
     uint8_t count = 0;
     for (int i = 0; i < get->substitute_count; i++) {
-        bool counts = first[i].is_empty &&
-                      (!get->need.by_site || gr_ring_same_site(node->ring, first[i].member, site));
-        for (int k = 0; k < get->substitute_count;
-             k++) // it may have been asked for several positions
-            counts &= first[k].member != first[i].member ||
-                      (first[k].is_empty ? k >= i : !first[k].spoke);
+        bool counts = has_answered(&asked[i]) &&
+                      (!get->need.by_site || gr_ring_same_site(node->ring, asked[i].member, site));
+        for (int k = 0; k < i; k++) // it may have been asked for several positions
+            counts &= asked[k].member != asked[i].member || !has_answered(&asked[k]);
         count += counts;
     }
     return count;
@@ -109,6 +111,8 @@ static bool add_remote_owner(struct gr_node *node, struct gr_get *get, uint8_t o
 
 bool gr_get_degrade(struct gr_node *node, struct gr_get *get)
 {
+    if (get->substitute_count == 0 && !get->need.by_site)
+        return false;
     const struct gr_group *group = &get->need.group[0];
     uint8_t owners = gr_get_positions(get, GR_GET_ANSWERED) & group->positions;
     uint8_t counted = gr_get_counted(get) & group->positions;
@@ -123,8 +127,8 @@ bool gr_get_degrade(struct gr_node *node, struct gr_get *get)
     }
     if (gr_need_bits(replaced) < missing)
         return false;
-    if (count_empty_nodes(node, get, get->list.voter[__builtin_ctz(owners)]) <
-        missing + gr_need_bits(get->replaced))
+    if (count_fallbacks(node, get, get->list.voter[__builtin_ctz(owners)]) <
+        group->least - gr_need_bits(owners))
         return add_remote_owner(node, get, owners);
     if (check_lone_answer(node, get, owners)) {
         gr_probe(&node->probes, GR_PROBE_GET_DEGRADED);

@@ -1,0 +1,56 @@
+// Tells which answers of a get count, and which are late. It sends nothing and changes nothing.
+//
+// Owns: nothing. The get belongs to get.c.
+#include "core/request/get.h"
+
+// Positions whose answer counts toward R (quorum-4, get_degraded-1).
+uint8_t gr_get_counted(const struct gr_get *get)
+{
+    gr_assert((get->near & ~get->voted) == 0 && (get->voted & ~get->stood_in) == 0);
+    uint8_t owners = gr_get_positions(get, GR_GET_ANSWERED);
+    uint8_t hinted = get->need.by_site ? get->near : get->voted;
+    return owners | hinted | (owners != 0 ? get->replaced : 0);
+}
+
+struct gr_instant gr_get_hedge_at(
+    const struct gr_node *node, const struct gr_get *get, uint8_t position)
+{
+    gr_assert(position < get->list.n);
+    return gr_hedge_at(node, get->list.voter[position], GR_ASK_READ, get->asked_at[position],
+        get->call.deadline, true);
+}
+
+struct gr_instant gr_get_fallback_hedge_at(const struct gr_node *node, const struct gr_get *get,
+    const struct gr_get_substitute *substitute)
+{
+    return gr_hedge_at(
+        node, substitute->member, GR_ASK_READ, substitute->asked_at, get->call.deadline, true);
+}
+
+bool gr_get_fallback_is_late(const struct gr_node *node, const struct gr_get *get,
+    const struct gr_get_substitute *substitute)
+{
+    gr_assert(substitute->open);
+    return gr_instant_reached(node->now, gr_get_fallback_hedge_at(node, get, substitute));
+}
+
+bool gr_get_awaits_fallback(const struct gr_node *node, const struct gr_get *get, uint8_t position)
+{
+    for (int i = 0; i < get->substitute_count; i++)
+        if (get->substitute[i].open && get->substitute[i].position == position &&
+            !gr_get_fallback_is_late(node, get, &get->substitute[i]))
+            return true;
+    return false;
+}
+
+bool gr_get_late(const struct gr_node *node, const struct gr_get *get)
+{
+    for (uint8_t i = 0; i < get->list.n; i++)
+        if ((get->state[i] == GR_GET_ASKED || (get->fetching >> i & 1)) &&
+            gr_instant_reached(node->now, gr_get_hedge_at(node, get, i)))
+            return true;
+    for (int i = 0; i < get->substitute_count; i++)
+        if (get->substitute[i].open && gr_get_fallback_is_late(node, get, &get->substitute[i]))
+            return true;
+    return false;
+}
