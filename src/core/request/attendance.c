@@ -41,7 +41,7 @@ struct gr_attendance gr_put_attendance(struct gr_node *node, uint32_t partition,
 {
     uint8_t owners = owners_up(node, list), up = seats_up(node, partition, list, owners);
     bool enough = up >= gr_put_needed(write, need) && owners >= write->pw;
-    if (!gr_quorum_by_site(write->w))
+    if (!need->by_site) // also `local` in a site without replicas (site-2)
         return (struct gr_attendance){up, enough};
     uint8_t there = gr_site_up(node, partition, list, need);
     gr_assert(there <= gr_need_total(need));
