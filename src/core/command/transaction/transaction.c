@@ -287,9 +287,10 @@ static void finish_step(struct gr_node *node, struct gr_transaction *tx, struct 
 static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
     const struct gr_request *request, const struct gr_asker *asker, struct gr_scope *ret_scope)
 {
-    if (!key->in_dirty.in && (key->anyhow ? !gr_decide_only_adds(request)
-                                          : key->is_degraded && !gr_transaction_may_degrade(node,
-                                                                    tx, request))) // transaction-6
+    bool is_too_weak = key->anyhow
+                           ? !gr_decide_only_adds(request)
+                           : key->is_degraded && !gr_transaction_may_degrade(node, tx, request);
+    if (is_too_weak && !key->in_dirty.in) // transaction-6
         gr_transaction_drop_copy(node, tx, key);
     struct gr_wall now = GR_RULE(node, MANY_TIMES) ? tx->tag.time : node->wall; // transaction-2
     struct gr_record seen;
@@ -320,8 +321,11 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
     }
     if (clears(&decision) && check_clear(node, tx, key, &decision) == WAITS)
         return WAITS;
+    // draft-2: a further sibling needs a dot, and so a write, of its own.
+    bool adds_sibling =
+        request->verb == GR_VERB_RESTORE && request->restore.continues && decision.delta.count > 0;
     if (key->in_dirty.in && decision.result.written && key->exceptions == NULL &&
-        !gr_transaction_fits_draft(node, &key->copy, &decision.delta) &&
+        (adds_sibling || !gr_transaction_fits_draft(node, &key->copy, &decision.delta)) &&
         !gr_transaction_defers_write(node, key, &decision)) { // transaction_limits-1
         gr_probe(&node->probes, GR_PROBE_WRITE_FULL);
         tx->wanted =

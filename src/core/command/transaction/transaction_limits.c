@@ -44,10 +44,6 @@ bool gr_transaction_fits_draft(
 {
     const struct gr_record *draft = &copy->draft.record;
     size_t elements = gr_record_elements(draft), bytes = gr_record_value_bytes(delta);
-    const struct gr_sibling *value = gr_record_winner(draft);
-    if (value != NULL && gr_record_winner(delta) != NULL &&
-        !gr_context_covers(&delta->context, &value->dot))
-        return false; // draft-2: a further sibling needs a dot of its own
     if (gr_record_empty(draft) || !gr_context_empty(&delta->context) ||
         gr_transaction_fits_write(
             node, elements + gr_record_elements(delta), copy->draft_bytes + bytes))
@@ -59,8 +55,7 @@ bool gr_transaction_fits_draft(
         const struct gr_element *element = &delta->folder->element[i];
         const struct gr_record *replaced = gr_folder_find(draft, element->type, element->name);
         elements += gr_record_empty(replaced);
-        bytes -=
-            gr_record_empty(replaced) ? 0 : element->name.size + gr_record_value_bytes(replaced);
+        bytes -= replaced->count * element->name.size + gr_record_value_bytes(replaced);
     }
     return gr_transaction_fits_write(node, elements, bytes);
 }
