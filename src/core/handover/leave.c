@@ -14,6 +14,7 @@
 //       only then do the records go (drop.c). The counter of dots stays.
 //   leave-5  Whoever does not cover is given what it lacks, by an exchange, and all are asked
 //       again.
+//   leave-6  The partition stays until its locks have ended, because the drop would void them (locks-2).
 //
 //   former holder -all hold-> asks all N -all cover-> drop.c
 //                               ^  '- one lacks -> exchange -'
@@ -116,7 +117,8 @@ static int choose(struct gr_node *node, bool *ret_some)
         *ret_some = true;
         bool gives = gr_exchange_of(node, at) != NULL; // leave-5
         if (next < 0 && all_hold(node, at) && p->leaf != NULL && p->damage == NULL && !gives &&
-            all_hear(node, at))
+            all_hear(node, at) &&
+            (p->coordination.locks == 0 || !GR_RULE(node, LEAVER_ABORTS))) // leave-6
             next = (int)at;
     }
     return next;
