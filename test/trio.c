@@ -207,18 +207,6 @@ void trio_link(int a, int b, bool up)
     settle();
 }
 
-void trio_cut(int node)
-{
-    trio_link(node, (node + 1) % TRIO, false);
-    trio_link(node, (node + 2) % TRIO, false);
-}
-
-void trio_heal(void)
-{
-    for (int n = 0; n < TRIO; n++)
-        trio_link(n, (n + 1) % TRIO, true);
-}
-
 void trio_mend(void)
 {
     trio_heal();
@@ -292,13 +280,6 @@ void trio_drop(enum gr_message_type type, bool drops)
     trio.drops[type] = drops;
 }
 
-void trio_repair(int node)
-{
-    push(
-        node, (struct gr_event){.type = GR_EVENT_REPAIR, .repair = {GR_REPAIR_RUN, GR_REPAIR_ALL}});
-    settle();
-}
-
 void trio_hold_syncs(bool holds)
 {
     trio.holds_syncs = holds;
@@ -307,12 +288,6 @@ void trio_hold_syncs(bool holds)
 void trio_event(int node, struct gr_event event)
 {
     push(node, event);
-    settle();
-}
-
-void trio_low_space(int node, bool low)
-{
-    push(node, (struct gr_event){.type = GR_EVENT_SPACE, .status = low ? GR_ERR_NO_SPACE : GR_OK});
     settle();
 }
 
@@ -347,6 +322,12 @@ void trio_ring(const char *owners, const char *known_to)
     for (; *known_to != 0; known_to++)
         push(*known_to - 'A', (struct gr_event){.type = GR_EVENT_RING, .ring = ring});
     settle();
+}
+
+void trio_share_host(int a, int b)
+{
+    trio.ring.member[a].host[0] = trio.ring.member[b].host[0] = 'h';
+    gr_ring_find_sites(&trio.ring);
 }
 
 void trio_withhold_reports(int node)
@@ -516,12 +497,6 @@ struct gr_record trio_stored(int node, const char *key)
     return stored;
 }
 
-void trio_everywhere(const char *command, const char *reply)
-{
-    for (int n = A; n < TRIO; n++)
-        trio_expect(n, command, reply);
-}
-
 struct gr_node_config *trio_config(int node)
 {
     return &trio.host[node].config;
@@ -570,15 +545,6 @@ struct gr_sum trio_sum(int node)
 int64_t trio_ms(void)
 {
     return trio.now.ns / 1000000;
-}
-
-void trio_nothing_is_left(const char *key)
-{
-    trio_mend();
-    for (int n = A; n < TRIO; n++) {
-        struct gr_record stored = trio_stored(n, key);
-        trio_check(gr_record_empty(&stored), "nothing is left");
-    }
 }
 
 // ---- stories -----------------------------------------------------------------------------------

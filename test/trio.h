@@ -28,6 +28,8 @@ void trio_heal(void);    // all links are up, and nothing is compared yet
 void trio_pass(int64_t ms);
 void trio_mend(void); // heals, and lets time pass until all have compared
 void trio_restart(int node);
+void trio_skip_claims(int node);    // it restarts, and its commands do not wait for delayed rivals
+void trio_share_host(int a, int b); // those nodes get the same host label
 void trio_lose(int node, const char *key); // its disk loses that record silently
 // It restarts without the record of that key, or with all records if `key` is NULL. Its first scrub
 // is slow: a page takes TRIO_SCRUB_PAGE_MS.
@@ -43,8 +45,8 @@ void trio_reconnect(int node);       // its client's session is freed, and a new
 void trio_drop(enum gr_message_type type, bool drops); // all such messages are lost
 void trio_repair(int node); // an operator asks it to exchange all partitions
 void trio_props(const char *bucket, const char *name, const char *value); // its only property
-void trio_set(
-    enum gr_agreed_key key, uint32_t value); // on all nodes: pr, pw, conditional, max_age or reads
+// On all nodes: pr, pw, conditional, max_age or reads.
+void trio_set(enum gr_agreed_key key, uint32_t value);
 // Makes the next ring, in which these nodes own all keys, such as "BC". The nodes in `known_to` adopt it.
 void trio_ring(const char *owners, const char *known_to);
 void trio_withhold_reports(int node); // it does not learn any more what the others hold

@@ -316,6 +316,7 @@ static void end_delays(void)
 // transaction-8. Repair brings a member after the block has read the key, and before its scan ends.
 static void notices_a_repair(void)
 {
+    trio_skip_claims(A);
     fill();
     increment_at_c(1);
     begin_block_before_repair();

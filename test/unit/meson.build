@@ -79,6 +79,8 @@ unit_tests = [
     ['storage_pages', gr_shell_dep],
     ['minimise', sim_plan_dep],
     ['pool', sim_plan_dep],
+    ['claim', trio_dep],
+    ['degraded', trio_dep],
     ['folder', trio_dep],
     ['section', trio_dep],
     ['types', trio_dep],

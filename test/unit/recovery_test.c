@@ -342,6 +342,7 @@ static void bandwidth_is_limited(void)
 static void transfer_large_partitions(int deletes)
 {
     trio_anew_with(2);
+    trio_skip_claims(A);
     trio_config(C)->index_page_rows = 512;
     trio_config(C)->exchange_bytes = 384 << 10;
     begin_transfer(8000, 200);

@@ -95,6 +95,7 @@ static void a_token_has_one_winner(void)
     for (int node = A; node < TRIO; node++)
         winners += trio_ask(node, "%s", "")[0] == 'v';
     trio_check(winners == 1, "one client gets the token");
+    trio_check(trio_reached(C, GR_PROBE_COMMAND_OWNERLESS) == 0, "the first owner coordinates");
 }
 
 static void a_removal_waits_for_stalled_replicas(void)

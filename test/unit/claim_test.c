@@ -1,0 +1,103 @@
+// Tests of the handover of coordination (core/command/claim.c), and of the copies that a write waits for
+// (core/request/put_spread.c).
+#include <stdlib.h>
+
+#include "test/trio.h"
+
+static void begin_block(int node, const char *first, const char *second)
+{
+    trio_expect(node, "MULTI", "OK");
+    trio_expect(node, first, "QUEUED");
+    trio_expect(node, second, "QUEUED");
+}
+
+static void expect_one_winner(void)
+{
+    trio_begin(A, "SETNX k a");
+    trio_begin(B, "SETNX k b");
+    long winners = strtol(trio_ask(A, "%s", ""), NULL, 10);
+    winners += strtol(trio_ask(B, "%s", ""), NULL, 10);
+    trio_check(winners == 1, "one client wins");
+}
+
+static void rings_differ(void)
+{
+    trio_ring("BCA", "B");
+    expect_one_winner();
+}
+
+static void the_steady_state_needs_no_claim(void)
+{
+    trio_expect(B, "APPEND k a", "1");
+    uint64_t claims = trio_sent(GR_MSG_CLAIM);
+    trio_everywhere("PERSIST k", "0");
+    trio_expect(C, "APPEND {k}other a", "1");
+    trio_check(claims == 2 && trio_sent(GR_MSG_CLAIM) == claims, "the partition is claimed once");
+}
+
+static void a_rival_returns(void)
+{
+    trio_ring("BCA", "B");
+    trio_link(A, B, false);
+    trio_expect(A, "DEL k", "0");
+    trio_expect(B, "DEL k", "0");
+    trio_heal();
+    expect_one_winner();
+}
+
+static void claims_do_not_deadlock(void)
+{
+    trio_ring("BCA", "B");
+    trio_reconnect(B); // its backoff gets another seed
+    begin_block(A, "APPEND x a", "APPEND y a");
+    begin_block(B, "APPEND y b", "APPEND x b");
+    int64_t begun = trio_ms();
+    trio_begin(A, "EXEC");
+    trio_begin(B, "EXEC");
+    trio_check(trio_ask(A, "%s", "")[0] == '[' && trio_ask(B, "%s", "")[0] == '[', "both commit");
+    trio_check(trio_ms() - begun < TRIO_DELAY_MS, "neither waits for a timeout");
+    trio_expect(C, "STRLEN x", "2");
+}
+
+// A hands its partitions to B while C has locks there.
+static void a_former_owner_commits(void)
+{
+    trio_anew_with(1);
+    begin_block(C, "APPEND x c", "APPEND y c");
+    trio_delay(C, true);
+    trio_begin(C, "EXEC");
+    while (gr_node_stats(trio_node(A)).locks < 2)
+        trio_pass(1);
+    trio_delay(C, false);
+    trio_ring("B", "ABC");
+    trio_expect(C, "", "[1 1]");
+    trio_check(gr_node_stats(trio_node(C)).restarts == 0, "the first attempt commits");
+    trio_mend();
+    trio_everywhere("MGET x y", "[c c]");
+}
+
+static void a_write_waits_for_two_hosts(void)
+{
+    trio_share_host(A, B);
+    trio_delay(C, true);
+    trio_expect(A, "SET k v", "OK");
+    trio_check(trio_stored(C, "k").count == 1, "the second host has the write");
+    trio_cut(C);
+    int64_t begun = trio_ms();
+    trio_expect(A, "SET k w", "OK");
+    trio_check(trio_ms() - begun < TRIO_DELAY_MS, "an unreachable host is not awaited");
+    trio_check(gr_node_stats(trio_node(A)).writes_on_few_hosts == 1, "that write is counted");
+}
+
+int main(void)
+{
+    static const struct trio_story stories[] = {
+        {"the rings differ", rings_differ, 2, {GR_CANARY_UNCLAIMED}},
+        {"the steady state needs no claim", the_steady_state_needs_no_claim, 2, {0}},
+        {"a rival returns", a_rival_returns, 2, {GR_CANARY_CLAIM_KEPT}},
+        {"claims do not deadlock", claims_do_not_deadlock, 2, {GR_CANARY_CLAIM_WAITS}},
+        {"a former owner commits", a_former_owner_commits, 1, {GR_CANARY_LEAVER_ABORTS}},
+        {"a write waits for two hosts", a_write_waits_for_two_hosts, 2, {GR_CANARY_ONE_HOST}},
+    };
+    return trio_tell(stories, GR_COUNT(stories));
+}

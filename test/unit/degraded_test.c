@@ -1,0 +1,216 @@
+// Tests of degraded reads, of the commands that use them, and of commands on siblings.
+//
+// In most stories A and B own all keys, C is their fallback node, and R = W = 2.
+#include <string.h>
+
+#include "test/trio.h"
+
+static void lose_an_owner(void)
+{
+    trio_anew_with(2);
+    trio_expect(A, "SET k v", "OK");
+    trio_expect(A, "HSET hash f 1 g 2", "2");
+    trio_expect(A, "ZADD ranks 1 a 2 b", "2");
+    trio_mend();
+    trio_cut(B);
+}
+
+static void expect_block(const char *first, const char *second, const char *reply)
+{
+    trio_expect(C, "MULTI", "OK");
+    trio_expect(C, first, "QUEUED");
+    trio_expect(C, second, "QUEUED");
+    trio_expect(C, "EXEC", reply);
+}
+
+// ---- reads -------------------------------------------------------------------------------------
+
+static void one_owner_suffices(void)
+{
+    lose_an_owner();
+    trio_expect(A, "MGET k absent", "[v nil]");
+    trio_expect(C, "HGETALL hash", "[f 1 g 2]");
+    trio_check(gr_node_stats(trio_node(C)).reads_degraded == 1, "the read is counted");
+    trio_expect(C, "GR.GET k PR 1", "-TRYAGAIN");
+    trio_expect(C, "GR.GET k MAXAGE 0", "-STALE");
+    trio_expect(C, "SCAN 0", "-TRYAGAIN");
+    trio_set(GR_AGREED_PR, 1);
+    trio_expect(C, "GET k", "-TRYAGAIN");
+    trio_expect(C, "DEL k", "-TRYAGAIN");
+}
+
+static void a_slow_owner_is_awaited(void)
+{
+    trio_anew_with(2);
+    trio_expect(A, "SET k v", "OK");
+    trio_drop(GR_MSG_READ, true); // B answers pings, but not this read
+    trio_begin(A, "GET k");
+    trio_pass(1);
+    trio_drop(GR_MSG_READ, false);
+    trio_expect(A, "", "-TRYAGAIN");
+}
+
+static void a_lone_replica_is_verified(void)
+{
+    trio_anew_with(2);
+    trio_expect(A, "SET k v", "OK");
+    trio_mend();
+    trio_restart_without(A, "k");
+    trio_cut(B);
+    trio_expect(C, "GET k", "-TRYAGAIN");
+    trio_mend();
+    trio_everywhere("GET k", "v");
+}
+
+// R = W = 1, so that B can flush without A.
+static void a_flush_is_not_undone(void)
+{
+    trio_anew_with(2);
+    trio_expect(A, "SET k v", "OK");
+    trio_mend();
+    trio_cut(A);
+    trio_expect(C, "FLUSHALL", "OK");
+    trio_cut(B);
+    trio_props("default", "r", "2");
+    trio_link(A, C, true);
+    trio_expect(A, "GET k", "nil");
+}
+
+// ---- commands ----------------------------------------------------------------------------------
+
+static void removals_and_ttl_updates_work(void)
+{
+    lose_an_owner();
+    trio_expect(C, "EXPIRE hash 1000", "1");
+    trio_expect(C, "HDEL hash f", "1");
+    trio_expect(C, "GETEX k EX 1000", "v");
+    trio_expect(A, "PERSIST k", "1");
+    trio_expect(C, "DEL k", "1");
+    trio_expect(C, "GET k", "nil");
+    trio_nothing_is_left("k");
+    trio_everywhere("HGETALL hash", "[g 2]");
+}
+
+static void a_miss_is_refused(void)
+{
+    lose_an_owner();
+    trio_expect(C, "DEL absent", "-TRYAGAIN");
+    trio_expect(C, "EXPIRE absent 10", "-TRYAGAIN");
+    trio_expect(C, "HDEL hash f absent", "-TRYAGAIN");
+    trio_expect(C, "HLEN hash", "2");
+}
+
+static void a_newer_version_survives(void)
+{
+    lose_an_owner();
+    trio_check(trio_ask(B, "GR.PUT k \"\" newer W 1")[0] != '-', "the other owner takes a write");
+    trio_expect(C, "DEL k", "1");
+    trio_mend();
+    trio_everywhere("GET k", "newer");
+}
+
+static void conditions_stay_strict(void)
+{
+    static const char *const commands[] = {"SET other v NX", "GETDEL k", "APPEND k w", "WATCH k",
+        "EXPIRE k 2000 GT", "ZPOPMIN ranks", "ZREMRANGEBYRANK ranks 0 0", "RENAME k other"};
+    lose_an_owner();
+    trio_expect(C, "EXPIRE k 1000", "1"); // its hint must not vote
+    for (size_t i = 0; i < GR_COUNT(commands); i++)
+        trio_expect(C, commands[i], "-TRYAGAIN");
+}
+
+static void conditions_can_be_available(void)
+{
+    lose_an_owner();
+    trio_set(GR_AGREED_CONDITIONAL, GR_CONDITIONAL_AVAILABLE);
+    trio_expect(C, "SET other v NX", "OK");
+    trio_expect(A, "SET other w NX", "nil");
+    trio_expect(C, "DEL absent", "0");
+    expect_block("GET k", "APPEND k w", "[v 2]");
+    trio_expect(C, "ZREMRANGEBYRANK ranks 0 0", "-TRYAGAIN");
+}
+
+static void transactions_do_not_write_what_is_stale(void)
+{
+    lose_an_owner();
+    expect_block("GET k", "HLEN hash", "[v 2]");
+    expect_block("GET k", "INCR count", "[-NOTDONE 1]");
+    expect_block("EXPIRE hash 1000", "DEL k", "[1 1]");
+}
+
+static void a_delete_needs_an_owner(void)
+{
+    trio_anew_with(1);
+    trio_expect(A, "SET k old", "OK");
+    trio_cut(A);
+    trio_expect(C, "GET k", "-TRYAGAIN");
+    trio_expect(C, "SET k new", "OK");
+    trio_expect(C, "DEL k", "-TRYAGAIN");
+    trio_expect(C, "GETDEL k", "-TRYAGAIN");
+    trio_expect(C, "EXPIRE k -1", "-TRYAGAIN");
+    expect_block("SET scratch v", "DEL scratch", "[OK 1]");
+}
+
+// ---- siblings ----------------------------------------------------------------------------------
+
+static void write_siblings(const char *later)
+{
+    trio_cut(C);
+    trio_expect(A, "SET k early", "OK");
+    trio_pass(10);
+    trio_expect(C, later, "OK");
+    trio_mend();
+}
+
+static void expect_siblings(const char *key)
+{
+    trio_check(
+        strstr(trio_ask(B, "GR.GET %s", key), "[early late]") != NULL, "both siblings are kept");
+}
+
+static void siblings_are_kept(void)
+{
+    write_siblings("SET k late");
+    trio_expect(B, "EXPIRE k 1000", "1");
+    trio_expect(B, "GETEX k PERSIST", "late");
+    expect_siblings("k");
+    trio_expect(B, "COPY k copy", "1");
+    trio_expect(B, "RENAME k renamed", "OK");
+    expect_siblings("copy");
+    expect_siblings("renamed");
+    trio_expect(B, "MGET k renamed", "[nil late]");
+    trio_expect(B, "EXPIRE copy 1", "1");
+    trio_nothing_is_left("copy");
+}
+
+static void hidden_siblings_are_deleted(void)
+{
+    write_siblings("SET k late EX 100");
+    trio_pass(10000);
+    trio_expect(B, "GET k", "nil");
+    trio_expect(B, "DEL k", "1");
+    trio_nothing_is_left("k");
+}
+
+int main(void)
+{
+    static const struct trio_story stories[] = {
+        {"one owner suffices", one_owner_suffices, 2,
+            {GR_CANARY_NEVER_DEGRADED, GR_CANARY_STRICT_DEGRADED, GR_CANARY_PR_IGNORED}},
+        {"a slow owner is awaited", a_slow_owner_is_awaited, 2, {GR_CANARY_SLOW_REPLACED}},
+        {"a lone replica is verified", a_lone_replica_is_verified, 2, {GR_CANARY_LONE_BELIEVED}},
+        {"a flush is not undone", a_flush_is_not_undone, 1, {GR_CANARY_FLUSH_UNSHARED}},
+        {"removals and TTL updates work", removals_and_ttl_updates_work, 2, {0}},
+        {"a miss is refused", a_miss_is_refused, 2, {GR_CANARY_MISS_ACCEPTED}},
+        {"a newer version survives", a_newer_version_survives, 2, {0}},
+        {"conditions stay strict", conditions_stay_strict, 2, {GR_CANARY_DEGRADED_VOTES}},
+        {"conditions can be available", conditions_can_be_available, 2, {0}},
+        {"transactions do not write what is stale", transactions_do_not_write_what_is_stale, 2,
+            {GR_CANARY_DEGRADED_WRITES}},
+        {"a delete needs an owner", a_delete_needs_an_owner, 1, {GR_CANARY_HINTS_DELETED}},
+        {"siblings are kept", siblings_are_kept, 1, {GR_CANARY_TOUCH_DISCARDS}},
+        {"hidden siblings are deleted", hidden_siblings_are_deleted, 1,
+            {GR_CANARY_HIDDEN_UNDELETED}},
+    };
+    return trio_tell(stories, GR_COUNT(stories));
+}
