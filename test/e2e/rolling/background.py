@@ -1,4 +1,4 @@
-"""Repair between the releases, and `background_bandwidth` before and after the switchover."""
+"""Repair between the releases, and the newer cluster settings before and after the switchover."""
 from __future__ import annotations
 
 import json
@@ -18,10 +18,11 @@ def set_limit(cluster: Cluster, node: int, value: str) -> str:
     return str(gramme("cluster", "set", "background_bandwidth", value, "--at", cluster.at(node)).stderr)
 
 
-def limit_is_refused(cases: Cases, cluster: Cluster, node: int, what: str) -> None:
-    error = set_limit(cluster, node, "1mb")
-    cases.ok("until all members use peer protocol version 7" in error,
-             f"{what}: background_bandwidth is refused with the reason", error)
+def settings_are_refused(cases: Cases, cluster: Cluster, node: int, what: str) -> None:
+    for name, value in (("background_bandwidth", "1mb"), ("pr", "1"), ("conditional", "available")):
+        error = gramme("cluster", "set", name, value, "--at", cluster.at(node)).stderr
+        cases.ok("until all members use peer protocol version 7" in error,
+                 f"{what}: {name} {value} is refused with the reason", error)
 
 
 def keys(cluster: Cluster, node: int) -> int:
