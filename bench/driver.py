@@ -213,6 +213,12 @@ class Gramme(lib.Demo):
     def kill(self, node: int) -> None:
         self.tell("kill", str(node))
 
+    def members(self) -> list[int]:
+        return list(range(1, self.nodes + 1))
+
+    def stop_node(self, node: int) -> None:
+        self.tell("stop", str(node))
+
     def wipe(self, node: int) -> None:
         shutil.rmtree(proof.data_of(self, node))
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import argparse
 import collections
+import contextlib
 import dataclasses
 import os
 import random
@@ -21,7 +22,7 @@ from concurrent.futures import ThreadPoolExecutor
 import driver
 import lib
 
-PHASES = ("healthy", "frozen", "return", "rebuild", "join", "leave")
+PHASES = ("healthy", "frozen", "partition", "restart", "return", "rebuild", "join", "leave")
 LATE_S, TIMEOUT_S = 0.3, 2.0
 TTL_S, COUNTERS = 7200, 5000
 MISSED_MAX = 0.001
@@ -70,6 +71,18 @@ class RedisCluster(driver.Redis):
         results = [load.wait() for load in loads]
         if sum(result["done"] for result in results) != keys:
             raise RuntimeError(f"not all keys were written: {results}")
+
+    def members(self) -> list[int]:
+        return list(self.processes)
+
+    def stop_node(self, node: int) -> None:
+        """A primary first hands its slots to a replica."""
+        for replica in [each for each, primary in self.replicas().items() if primary == node][:1]:
+            driver.wait_for(self.is_formed, "all nodes are connected")
+            driver.ask(self.port(replica), "CLUSTER", "FAILOVER")
+            driver.wait_for(lambda: node in self.replicas(), "the replica has taken over")
+        self.processes[node].terminate()
+        self.processes[node].wait()
 
     def wipe(self, node: int) -> None:
         shutil.rmtree(self.dir / str(node) / "appendonlydir")
@@ -123,6 +136,17 @@ class Clients:
         self.idle: dict[int, list[socket.socket]] = collections.defaultdict(list)
         self.selector, self.random = selectors.DefaultSelector(), random.Random(1)
         self.began = time.monotonic()
+
+    @contextlib.contextmanager
+    def avoiding(self, port: int, others: list[int]) -> Iterator[None]:
+        """Drains a server, as a load balancer does. Redirections can still lead to it."""
+        usual = self.ports
+        self.ports = [each for each in others if each != port][:len(usual)]
+        sent = len(self.requests) + 1  # the next one may have chosen its port already
+        driver.wait_for(lambda: len(self.requests) > sent and all(each.latency_s for each in self.requests[:sent]),
+                        "the server is drained")
+        yield
+        self.ports = usual
 
     def command(self) -> tuple[object, ...]:
         key = self.random.randrange(self.args.keys)
@@ -216,7 +240,7 @@ def victims(system: System) -> list[int]:
     return next([primary, replica] for replica, primary in system.replicas().items() if 0 not in (primary, replica))
 
 
-def phases(system: System, args: argparse.Namespace) -> Iterator[str]:
+def phases(system: System, clients: Clients, args: argparse.Namespace) -> Iterator[str]:
     """Carries out the phases, and yields the name of each when it ends."""
     if "healthy" in args.phases:
         time.sleep(args.seconds / 2)
@@ -231,6 +255,19 @@ def phases(system: System, args: argparse.Namespace) -> Iterator[str]:
         time.sleep(args.seconds / 4)
         system.settle(args.timeout)
         yield "frozen"
+    if "partition" in args.phases and isinstance(system, driver.Gramme):  # Redis cannot cut its own links
+        system.tell("split", "1,2,3,4|5,6")
+        time.sleep(args.seconds / 2)
+        system.tell("heal")
+        system.settle(args.timeout)
+        yield "partition"
+    if "restart" in args.phases:
+        for node in system.members():
+            with clients.avoiding(system.port(node), [system.port(each) for each in system.members()]):
+                system.stop_node(node)
+                system.launch(node)
+            system.settle(args.timeout)
+        yield "restart"
     for count, outage, recovery in ((2, "two killed", "return"), (1, "one killed", "rebuild")):
         if recovery not in args.phases:
             continue
@@ -269,7 +306,7 @@ def observe(name: str, system: System, args: argparse.Namespace,
     with ThreadPoolExecutor(1) as pool:
         loop, began = pool.submit(clients.run), clients.began
         try:
-            for phase in phases(system, args):
+            for phase in phases(system, clients, args):
                 seconds, requests = time.monotonic() - began, clients.requests[counted:]
                 driver.wait_for(lambda: loop.done() or all(request.latency_s for request in requests),
                                 "all requests have ended", pause_s=0.02)
@@ -310,14 +347,15 @@ def service(args: argparse.Namespace) -> Bounds:
     if args.picture:
         driver.plot("recovery", args.picture, timelines[0], other="".join(names[1:]))
     ours, theirs = medians["Gramme"], medians[names[-1]]
+    measured = [key for key in ours if f"{key} missed" in ours]
     if args.rounds > 1:
         table = driver.Table({"Phase, median": 0}, *(f"{name}, {what}" for name in names for what in ("s", "missed")))
-        for phase in (key for key in ours if f"{key} missed" in ours):
-            table.row(phase, *(cell for each in medians.values()
-                               for cell in (each[phase], f"{each[f'{phase} missed']:.3%}")))
-    for phase in ("rebuild", "join"):
-        if (missed := ours.get(f"{phase} missed")) is not None:
-            yield missed <= MISSED_MAX, f"{missed:.3%} of requests miss in the {phase}, at most {MISSED_MAX:.1%}"
+        for phase in measured:
+            table.row(phase, *(cell for each in medians.values() for cell in
+                               ((each[phase], f"{each[f'{phase} missed']:.3%}") if phase in each else ("-", "-"))))
+    for phase in measured:
+        missed = ours[f"{phase} missed"]
+        yield missed <= MISSED_MAX, f"{phase}: {missed:.3%} of requests miss, at most {MISSED_MAX:.1%}"
     for phase, bound in TIME_RATIO_MAX.items():
         if phase in ours and not args.alone:
             ratio = ours[phase] / theirs[phase]
