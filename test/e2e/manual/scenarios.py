@@ -236,6 +236,15 @@ def sites(reader: Reader) -> None:
     with reader.hosts.connect() as client:
         reader.cases.equal(set(client.read_all([("EXISTS", key) for key in KEYS])), {0},
                            "local reads succeed while a node of the site is down")
+    reader.hosts.start(3)
+    reader.wait_connected()
+    fill(reader, "first")
+    for host in (2, 4, 6, 8):
+        reader.hosts.kill(host)
+    reader.wait_connected()
+    fill(reader, "second")
+    reader.follow("data-centers.md: Recovering from the loss of a data center")
+    expect_data(reader, "second", "the remaining site has all its writes")
 
 
 def own_certificates(reader: Reader) -> None:
