@@ -126,7 +126,7 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
         {
             .effect = "The weight that the node gets when `gramme cluster join` is run without "
                       "one. A node owns partitions in proportion to its weight. An initial member "
-                      "takes its weight from the cluster file, but the first ring ignores it.",
+                      "takes its weight from the cluster file.",
             .when = "Set it before the node joins if nodes differ in capacity. For a node that is "
                     "already in the ring, use `gramme cluster weight`.",
             .page = "membership.md",
