@@ -14,7 +14,8 @@ enum { GR_SPOKEN_LARGE_KEYS = 7 };      // page tables in reads, bounds, generat
 enum { GR_SPOKEN_DOUBTFUL_WRITES = 7 }; // DELTA and DRAWN have `doubtful`
 enum { GR_SPOKEN_PARALLEL_EXCHANGES = 7 }; // several with one peer, and END
 enum { GR_SPOKEN_HANDOVER = 7 }; // claims, and the flags that say why a command has failed over
-enum { GR_SPOKEN_DEGRADED = 7 }; // degraded reads, and their flags
+enum { GR_SPOKEN_SIBLING_DRAFTS = 7 }; // a draft has several new siblings of a string
+enum { GR_SPOKEN_DEGRADED = 7 };       // degraded reads, and their flags
 
 enum { GR_MATCH_KEYS_MAX = 64 };
 

@@ -183,6 +183,31 @@ static void siblings_are_kept(void)
     trio_nothing_is_left("copy");
 }
 
+static void copied_siblings_are_one_write(void)
+{
+    write_siblings("SET k late");
+    uint64_t deltas = trio_sent(GR_MSG_DELTA);
+    expect_block("COPY k copy", "EXPIRE copy 1000", "[1 1]");
+    trio_check(trio_sent(GR_MSG_DELTA) == deltas + 2, "each other replica gets one write");
+    expect_block("COPY k other", "APPEND other !", "[1 5]");
+    trio_horizon(); // no dot is missing from a clock
+    expect_siblings("copy");
+    trio_check(trio_stored(B, "other").count == 1, "a later step replaces all of them");
+}
+
+static void siblings_are_copied_without_an_owner(void)
+{
+    trio_anew_with(1);
+    trio_cut(A);
+    trio_check(
+        trio_ask(C, "GR.PUT k \"\" early")[0] != '-' && trio_ask(C, "GR.PUT k \"\" late")[0] != '-',
+        "siblings are written");
+    trio_expect(C, "SET copy old", "OK");
+    trio_expect(C, "COPY k copy REPLACE", "1");
+    trio_mend();
+    expect_siblings("copy");
+}
+
 static void hidden_siblings_are_deleted(void)
 {
     write_siblings("SET k late EX 100");
@@ -209,6 +234,9 @@ int main(void)
             {GR_CANARY_DEGRADED_WRITES}},
         {"a delete needs an owner", a_delete_needs_an_owner, 1, {GR_CANARY_HINTS_DELETED}},
         {"siblings are kept", siblings_are_kept, 1, {GR_CANARY_TOUCH_DISCARDS}},
+        {"copied siblings are one write", copied_siblings_are_one_write, 1,
+            {GR_CANARY_COMMIT_EACH}},
+        {"siblings are copied without an owner", siblings_are_copied_without_an_owner, 1, {0}},
         {"hidden siblings are deleted", hidden_siblings_are_deleted, 1,
             {GR_CANARY_HIDDEN_UNDELETED}},
     };

@@ -242,8 +242,13 @@ static void test_unsound(void **state)
     struct gr_record draft = {
         .sibling = sibling, .count = 1, .context = {.vv = &second, .vv_count = 1}};
     assert_true(gr_draft_is_sound(&draft, actor));
-    draft.count = 2; // draft-2
-    assert_false(gr_draft_is_sound(&draft, actor));
+    draft.count = 2; // draft-2. A copied string may have two changes, but an element may not.
+    assert_true(gr_draft_is_sound(&draft, actor));
+    struct gr_element element = {GR_TYPE_HASH, gr_bytes_text("field"), draft};
+    struct gr_record hash = {.folder = &(struct gr_folder){.element = &element, .count = 1}};
+    assert_false(gr_draft_is_sound(&hash, actor));
+    element.record.count = 1;
+    assert_true(gr_draft_is_sound(&hash, actor));
     draft.count = 1;
     draft.context = (struct gr_context){0}; // it does not cover its sibling
     assert_false(gr_draft_is_sound(&draft, actor));

@@ -182,6 +182,7 @@ static bool write_draft(
         return gr_put_adopt(node, &asker, op, &write, task->call.timeout);
     write.ownerless =
         command->kind == GR_COMMAND_RUN ? command->request.verb == GR_VERB_ADD : command->counts;
+    write.ownerless |= gr_draft_further_siblings(draft) > 0; // an owner would assign only one dot
     gr_put_start(node, &asker, key_of(task), &write, task->call.timeout);
     return false;
 }

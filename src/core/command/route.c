@@ -92,7 +92,10 @@ bool gr_route_refuses(struct gr_node *node, enum gr_err refusal, const struct gr
 {
     if (refusal == GR_OK || !decision->result.written)
         return false;
-    return decision->request->verb == GR_VERB_ADD ||
+    const struct gr_request *request = decision->request;
+    bool adds_sibling = request->verb == GR_VERB_RESTORE && request->transaction.number != 0 &&
+                        request->restore.count > 1;
+    return request->verb == GR_VERB_ADD || adds_sibling ||
            (refusal == GR_ERR_NO_SPACE && gr_replica_lacks_space(node, &decision->delta, NULL));
 }
 

@@ -7,7 +7,8 @@
 //   draft-1  Changes are numbered from 1 under an actor that no node has. A context therefore covers
 //       all earlier changes with one entry.
 //   draft-2  All changes of a draft get the same real dot. Each change replaces the siblings of its
-//       row that it has seen, so no row has two siblings with a provisional dot of that kind.
+//       row that it has seen, so no element has two siblings with a provisional dot of that kind. A copied
+//       string can have several. Each further one gets a dot of its own.
 //   draft-3  Each new share gets a dot of its own (count-1). Its provisional dot has the actor that
 //       will hold it, and a counter that no actor reaches.
 //   draft-4  A provisional dot is never stored, and never leaves the core except in a draft.
@@ -55,12 +56,21 @@ uint32_t gr_draft_shares(const struct gr_record *draft)
     return count;
 }
 
+uint32_t gr_draft_further_siblings(const struct gr_record *draft)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i + 1 < draft->count; i++) // provisional dots sort last
+        count += is_change(&draft->sibling[i].dot);
+    return count;
+}
+
 bool gr_draft_is_sound(const struct gr_record *draft, struct gr_actor actor)
 {
     uint32_t shares = gr_draft_shares(draft);
     for (struct gr_siblings all = {.of = draft}; gr_siblings_next(&all);) {
         const struct gr_dot *dot = &all.at->dot;
-        if (is_change(dot) && all.next > 1 && is_change(&all.at[-1].dot)) // draft-2
+        if (all.in != NULL && is_change(dot) && all.next > 1 &&
+            is_change(&all.at[-1].dot)) // draft-2
             return false;
         if (is_new_share(dot) && (!all.at->share || dot->counter - share_base > shares ||
                                      dot->actor.store != actor.store)) // locks-3
@@ -191,6 +201,22 @@ struct gr_record gr_draft_seal(struct gr_arena *arena, const struct gr_record *d
 {
     gr_assert(!gr_dot_is_provisional(dot)); // draft-4
     return seal(arena, draft, &(struct names){dot, share, share_count});
+}
+
+struct gr_record gr_draft_name_siblings(
+    struct gr_arena *arena, const struct gr_record *draft, const struct gr_dot *dot)
+{
+    struct gr_record named = *draft;
+    struct gr_sibling *sibling = gr_arena_array(arena, struct gr_sibling, draft->count);
+    for (uint32_t i = 0; i < draft->count; i++) {
+        sibling[i] = draft->sibling[i];
+        if (i + 1 == draft->count || !is_change(&sibling[i].dot))
+            continue;
+        named.context = gr_context_with(arena, &named.context, dot);
+        sibling[i].dot = *dot++;
+    }
+    named.sibling = sibling;
+    return named;
 }
 
 struct gr_record gr_draft_known(struct gr_arena *arena, const struct gr_record *draft)

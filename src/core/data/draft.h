@@ -20,4 +20,10 @@ struct gr_record gr_draft_seal(struct gr_arena *arena, const struct gr_record *d
 // The draft without anything that has a provisional dot.
 struct gr_record gr_draft_known(struct gr_arena *arena, const struct gr_record *draft);
 
+// draft-2. The new siblings of a string, less one.
+uint32_t gr_draft_further_siblings(const struct gr_record *draft);
+// Gives them those real dots. Only gr_draft_seal may use the result, whose siblings are not sorted.
+struct gr_record gr_draft_name_siblings(
+    struct gr_arena *arena, const struct gr_record *draft, const struct gr_dot *dot);
+
 #endif

@@ -76,6 +76,19 @@ static struct gr_record with_shares(struct gr_node *node, struct gr_put *put,
     return gr_counter_with(arena, delta, &shares);
 }
 
+// draft-2.
+static struct gr_record name_siblings(struct gr_node *node, const struct gr_put *put)
+{
+    uint32_t count = put->write.draft.count > 1 ? gr_draft_further_siblings(&put->write.draft) : 0;
+    if (count == 0)
+        return put->write.draft;
+    gr_assert(put->adopted || put->write.ownerless);
+    struct gr_dot *dot = gr_arena_array(&node->scratch, struct gr_dot, count);
+    for (uint32_t i = 0; i < count; i++)
+        dot[i] = gr_dot_draw(node, put->partition);
+    return gr_draft_name_siblings(&node->scratch, &put->write.draft, dot);
+}
+
 static struct gr_record seal(struct gr_node *node, struct gr_put *put, const struct gr_dot *dot)
 {
     const struct gr_record *draft = &put->write.draft;
@@ -94,7 +107,8 @@ static struct gr_record seal(struct gr_node *node, struct gr_put *put, const str
         share[i] = i > 0 || text != NULL || GR_RULE(node, SHARE_NAMED)
                        ? gr_dot_draw(node, put->partition)
                        : *dot;
-    return gr_draft_seal(&node->scratch, draft, dot, share, count);
+    struct gr_record whole = name_siblings(node, put);
+    return gr_draft_seal(&node->scratch, &whole, dot, share, count);
 }
 
 struct gr_record gr_compose(struct gr_node *node, struct gr_put *put, const struct gr_drawn *drawn)

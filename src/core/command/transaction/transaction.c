@@ -321,11 +321,8 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
     }
     if (clears(&decision) && check_clear(node, tx, key, &decision) == WAITS)
         return WAITS;
-    // draft-2: a further sibling needs a dot, and so a write, of its own.
-    bool adds_sibling =
-        request->verb == GR_VERB_RESTORE && request->restore.continues && decision.delta.count > 0;
     if (key->in_dirty.in && decision.result.written && key->exceptions == NULL &&
-        (adds_sibling || !gr_transaction_fits_draft(node, &key->copy, &decision.delta)) &&
+        !gr_transaction_fits_draft(node, &key->copy, &decision.delta) &&
         !gr_transaction_defers_write(node, key, &decision)) { // transaction_limits-1
         gr_probe(&node->probes, GR_PROBE_WRITE_FULL);
         tx->wanted =
