@@ -209,6 +209,7 @@ struct gr_node {
     uint64_t run;                     // random: names this run's requests
     enum gr_err store;                // GR_OK, or why the store takes no writes
     bool low_space;                   // the disk is below its reserve (replica-9)
+    bool refuses_rewrites;            // and has no room for the old copies that TTL updates leave
     bool scrub_urgent;                // some partition may be `urgent`
     uint64_t ids;                     // last id of a call, ticket or request given out
     uint64_t requests;                // that this run has named

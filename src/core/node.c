@@ -275,10 +275,11 @@ static void on_store(struct gr_node *node, enum gr_err status)
         gr_cache_clear(node);
 }
 
-static void on_space(struct gr_node *node, enum gr_err status)
+static void on_space(struct gr_node *node, enum gr_err status, bool refuses_rewrites)
 {
     gr_assert(status == GR_OK || status == GR_ERR_NO_SPACE);
     node->low_space = status != GR_OK;
+    node->refuses_rewrites = refuses_rewrites;
     if (!node->low_space)
         gr_transfer_soon(node);
 }
@@ -378,7 +379,7 @@ static void take(struct gr_node *node, const struct gr_event *event)
         on_service(node, event->service);
         break;
     case GR_EVENT_SPACE:
-        on_space(node, event->status);
+        on_space(node, event->status, event->refuses_rewrites);
         break;
     }
 }

@@ -172,6 +172,7 @@ struct gr_event {
     const struct gr_holds *holds; // HOLDS: but for `dropping`
     uint8_t r, w, pr, pw;         // AGREED: as in a request, and fit for the ring
     bool is_available;            // AGREED
+    bool refuses_rewrites;        // SPACE
     enum gr_durability durability;
     uint32_t value_max, siblings_max; // AGREED: with durability, all of them
     uint8_t spoken;                   // SPOKEN: no less than before

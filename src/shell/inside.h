@@ -504,9 +504,10 @@ struct gr_turn_state {
 
 struct gr_space {
     uv_timer_t timer;
-    uint64_t reserve; // bytes, in this run; 0: there is none
-    bool warns, low;  // space-4, space-2
-    uint64_t written; // gr_storage_written when the free space was last read
+    uint64_t reserve;      // bytes, in this run; 0: there is none
+    bool warns, low;       // space-4, space-2
+    bool refuses_rewrites; // space-6
+    uint64_t written;      // gr_storage_written when the free space was last read
     struct gr_store_usage usage;
     uint64_t usage_ms;
     struct gr_reclaim reclaim;

@@ -14,6 +14,7 @@
 //       reserve.
 //   space-5  Compacting one collection (reclaim-5) also flushes the memtables and merges level 0.
 //       It is therefore done at most once in KEY_PAUSE_MS, and less often if it takes long.
+//   space-6  A new TTL for a string leaves its old copy until a compaction. Such writes are refused below three quarters of the default reserve, and if that compaction would not fit. Deletes must always have room.
 //
 // Owns: server->space.
 #include <inttypes.h>
@@ -31,6 +32,7 @@ enum {
     KEY_PAUSE_MS = 10000,
     KEY_PAUSE_TIMES = 5, // of the compaction's duration
     VOLUME_SHARES = 10,
+    USUAL_RESERVE_BYTES = 1 << 30,
     TOMBSTONE_SHARES = 5,
 };
 
@@ -67,27 +69,33 @@ static void warn(struct gr_server *server, const struct gr_volume *volume)
 }
 
 // space-2.
-static void keep_reserve(struct gr_server *server, uint64_t free)
+static void keep_reserve(struct gr_server *server, const struct gr_volume *volume)
 {
     struct gr_space *space = &server->space;
     // Pending writes will take free space, and will enlarge the next compaction as much.
-    uint64_t needed =
-        GR_MAX(space->reserve, space->usage.needed_bytes) + 2 * gr_storage_pending(server->storage);
+    uint64_t pending = 2 * gr_storage_pending(server->storage), free = volume->free;
+    uint64_t needed = GR_MAX(space->reserve, space->usage.needed_bytes) + pending;
     uint64_t resumes = needed + space->reserve / 4;
-    bool low = free < (space->low ? resumes : needed);
-    if (low == space->low)
+    uint64_t usual =
+        GR_MIN(space->reserve, GR_MIN(volume->size / VOLUME_SHARES, (uint64_t)USUAL_RESERVE_BYTES));
+    bool was_low = space->low, low = free < (was_low ? resumes : needed);
+    bool refuses_rewrites =
+        free < GR_MAX(usual / 4 * 3, space->usage.needed_bytes) + pending; // space-6
+    if (low == was_low && refuses_rewrites == space->refuses_rewrites)
         return;
     space->low = low;
-    if (low)
+    space->refuses_rewrites = refuses_rewrites;
+    if (low && !was_low)
         gr_log(GR_LOG_WARN,
             "disk full: %" PRIu64 " MiB are free on the disk of %s; this node stores no new data "
             "until %" PRIu64 " MiB are free (disk_reserve). Reads, deletes and expiry continue",
             free >> 20, data_of(server), resumes >> 20);
-    else
+    else if (was_low && !low)
         gr_log(GR_LOG_INFO,
             "%" PRIu64 " MiB of disk space are free; this node stores new data again", free >> 20);
-    gr_turn_step(server,
-        &(struct gr_event){.type = GR_EVENT_SPACE, .status = low ? GR_ERR_NO_SPACE : GR_OK});
+    gr_turn_step(server, &(struct gr_event){.type = GR_EVENT_SPACE,
+                             .status = low ? GR_ERR_NO_SPACE : GR_OK,
+                             .refuses_rewrites = refuses_rewrites});
 }
 
 static void reclaim(struct gr_server *server)
@@ -132,7 +140,7 @@ static void look(struct gr_server *server)
     }
     if (known) {
         warn(server, &volume);
-        keep_reserve(server, volume.free);
+        keep_reserve(server, &volume);
         gr_storage_pause(server->storage,
             volume.free < space->reserve / 2 && space->usage.compacting); // space-3
     }
@@ -159,7 +167,7 @@ void gr_space_check(struct gr_server *server)
 void gr_space_begin(struct gr_server *server)
 {
     struct gr_space *space = &server->space;
-    space->low = false;
+    space->low = space->refuses_rewrites = false;
     space->usage = gr_store_usage(gr_storage_store(server->storage));
     space->usage_ms = uv_now(&server->loop);
     gr_reclaim_init(

@@ -83,6 +83,12 @@ static void ttl_updates_work(void)
     trio_expect(A, "EXPIRE login 900", "1");
     trio_pass(60000);
     trio_everywhere("GET login", "v");
+    for (int node = A; node < TRIO; node++)
+        trio_event(
+            node, (struct gr_event){
+                      .type = GR_EVENT_SPACE, .status = GR_ERR_NO_SPACE, .refuses_rewrites = true});
+    trio_everywhere("EXPIRE login 10", "-ERR");
+    trio_expect(B, "DEL login", "1");
 }
 
 static void a_token_has_one_winner(void)

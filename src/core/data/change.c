@@ -261,6 +261,18 @@ struct gr_record gr_change_at(
     return (struct gr_record){.folder = gr_folder_make(arena, element, 1, NULL)};
 }
 
+bool gr_change_rewrites(const struct gr_record *change, const struct gr_record *filled)
+{
+    for (uint32_t i = 0; i < change->count; i++) {
+        const struct gr_sibling *at = &change->sibling[i];
+        const struct gr_sibling *stored = filled == NULL ? NULL : gr_record_find(filled, &at->dot);
+        if (!at->share && at->renewed &&
+            (filled == NULL || (stored != NULL && stored->touch < at->touch)))
+            return true;
+    }
+    return false;
+}
+
 bool gr_change_adds(const struct gr_record *change, const struct gr_record *filled)
 {
     for (struct gr_siblings all = {.of = change}; gr_siblings_next(&all);) {

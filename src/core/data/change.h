@@ -57,5 +57,7 @@ struct gr_record gr_change_at(
 // It has a value or a counter share that `filled` has not seen. Removals and TTL updates add nothing.
 // If `filled` is NULL, the change is a draft (draft.h).
 bool gr_change_adds(const struct gr_record *change, const struct gr_record *filled);
+// Likewise, it has a new TTL for a string. A string and its TTL are one row, so the value is written again.
+bool gr_change_rewrites(const struct gr_record *change, const struct gr_record *filled);
 
 #endif

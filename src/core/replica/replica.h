@@ -273,7 +273,10 @@ void gr_keyop_free(struct gr_node *node, struct gr_keyop *op);
 static inline bool gr_replica_lacks_space(
     struct gr_node *node, const struct gr_record *change, const struct gr_record *filled)
 {
-    if (!node->low_space || !gr_change_adds(change, filled) || !GR_RULE(node, RESERVE_IGNORED))
+    if (!node->low_space ||
+        !(gr_change_adds(change, filled) ||
+            (node->refuses_rewrites && gr_change_rewrites(change, filled))) ||
+        !GR_RULE(node, RESERVE_IGNORED))
         return false;
     gr_probe(&node->probes, GR_PROBE_SPACE_REFUSED);
     return true;
