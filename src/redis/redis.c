@@ -588,7 +588,7 @@ struct gr_redis *gr_redis_new(
     session->cluster = config->cluster;
     session->stateless = config->stateless;
     session->members_lost = host->shared->members_lost;
-    (void)gr_slots_refresh(session);
+    gr_slots_refresh(session, false);
     session->connected = host->now(host->host);
     session->born = session->active = host->wall(host->host);
     gr_random_init(&session->random, config->id ^ (uint64_t)session->born.ms << 20);
@@ -630,6 +630,7 @@ void gr_redis_free(struct gr_redis *session)
 
 void gr_redis_shared_deinit(struct gr_redis_shared *shared)
 {
+    shared->served = gr_hook_memory(shared->served, 0);
     gr_users_deinit(&shared->users);
     gr_redis_forget_denials(shared);
     gr_buckets_deinit(&shared->buckets);

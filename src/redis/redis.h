@@ -100,7 +100,10 @@ struct gr_redis_shared {
     struct gr_instant ring_changed; // when that last happened
     uint64_t members_lost;          // counts the members that have dropped out of the slot map
     bool is_leaving; // the node is about to stop, and has left the slot map (slots-7)
-    // slots-8. The members that had slots at the last look, and how often one has been added.
+    // slots-8. For each partition, when this node last had its slots; NULL before the first look.
+    struct gr_instant *served, first_served;
+    uint64_t members_noted; // members_lost at the latest look
+    // slots-9. The members that had slots at the last look, and how often one has been added.
     bool has_slots[GR_MEMBERS_MAX];
     uint64_t map_version;
     uint64_t slow_us; // commands that take so long enter the slow log; 0: none do
@@ -321,5 +324,8 @@ size_t gr_redis_unread(const struct gr_redis *session);
 size_t gr_redis_held(const struct gr_redis *session);
 // Bytes of memory that the session takes, input and output included.
 size_t gr_redis_memory(const struct gr_redis *session);
+
+// slots-8. Records the slot map. The host calls it periodically, and when a link changes.
+void gr_redis_note_slots(const struct gr_redis_host *host);
 
 #endif

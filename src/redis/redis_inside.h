@@ -300,9 +300,11 @@ struct gr_redis {
     size_t output_max;
     struct gr_random random;
     enum { GR_REDIS_READS_DEFAULT, GR_REDIS_READONLY, GR_REDIS_READWRITE } read_mode;
-    bool cluster;                // as in struct gr_redis_config
-    uint64_t members_lost;       // of the shared state, at the connection's start or last MOVED
-    uint64_t map_version;        // likewise, at its start or when it last learned of the map
+    bool cluster;             // as in struct gr_redis_config
+    uint64_t members_lost;    // of the shared state, at the connection's start or last MOVED
+    uint64_t map_version;     // likewise, at its start or when it last learned of the map
+    struct gr_instant mapped; // when it was opened, or last fetched the map
+    bool has_fetched_map;
     struct gr_instant connected; // or its latest READONLY (redis_bounded-2)
     bool stateless;              // as in struct gr_redis_config
 

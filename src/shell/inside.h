@@ -443,7 +443,8 @@ void gr_clients_init(struct gr_server *server);
 const char *gr_clients_listen(
     struct gr_server *server, enum gr_setting setting, const struct sockaddr *address);
 void gr_clients_stop_listening(struct gr_server *server);
-void gr_clients_close(struct gr_server *server); // all handles; connections must have ended
+void gr_face_note_slots(struct gr_server *server); // slots-8
+void gr_clients_close(struct gr_server *server);   // all handles; connections must have ended
 // What is under way is answered, and nothing more is read; each closes when it is done.
 void gr_clients_drain(struct gr_server *server);
 void gr_clients_end(struct gr_server *server); // closes all connections

@@ -141,6 +141,10 @@ void gr_server_look(struct gr_server *server)
     const struct gr_ring *ring = &server->roster.ring;
     int quorum = GR_MAX(quorum_of(server, GR_AGREED_R), quorum_of(server, GR_AGREED_W));
     bool knows_time = server->node != NULL && gr_talks_know_time(server);
+    struct gr_redis_shared *shared = &server->clients.shared;
+    if (shared->members_noted !=
+        shared->members_lost) // it may return before the next periodic look
+        gr_face_note_slots(server);
     if (server->node == NULL || server->serving || gr_founding_look(server))
         return;
     // With so many members up no preference list lacks a quorum. Before that, a node that has just

@@ -18,11 +18,11 @@
 //   slots-6  A member that has left in the latest ring change keeps one slot while it runs. node-redis
 //       fails the commands in flight to a node that drops out of its map, and one slot has few.
 //   slots-7  A node that is about to stop gives all its slots to others, and redirects its clients.
-//   slots-8  A client scans the nodes of its own map, and would miss the keys of a node that has got slots
-//       since. Each connection that is older than such a change gets one CLUSTERDOWN instead of a scan,
-//       unless it has fetched the map.
-//
-// Owns nothing.
+//   slots-8  A client scans the nodes of its own map, which may be outdated. SCAN and KEYS therefore also cover the
+//       slots that this node has had since the connection was opened, or fetched the map. SCAN may repeat keys, so
+//       it goes back MAP_AGE_MS further for a connection that has not fetched it.
+//   slots-9  KEYS and DBSIZE should count each key once. A connection that is older than the return of a node gets one CLUSTERDOWN for them.
+// Owns: shared->served.
 #include "redis/cluster/slots.h"
 
 #include <stdio.h>
@@ -31,7 +31,7 @@
 
 #include "base/hash.h"
 
-enum { SETTLE_MS = 1000 };
+enum { SETTLE_MS = 1000, START_MS = 5000, MAP_AGE_MS = 3600 * 1000 };
 
 static bool accepts(const struct gr_redis_host *host, uint16_t member)
 {
@@ -129,41 +129,82 @@ static bool has_map(const struct gr_redis *session)
     return session->cluster && session->host.ready(session->host.host);
 }
 
-struct gr_bytes gr_slots_own(const struct gr_redis *session, struct gr_arena *arena)
+// slots-8. The nodes of a cluster become ready one after another, which no client has to follow.
+static int64_t covers_since_ns(const struct gr_redis *session, const struct gr_redis_spec *spec)
+{
+    const struct gr_redis_shared *shared = session->host.shared;
+    if (spec->close != gr_redis_close_scan && spec->close != gr_redis_close_keys)
+        return INT64_MAX;
+    if (spec->close == gr_redis_close_keys || session->has_fetched_map)
+        return session->mapped.ns;
+    int64_t first_ns =
+        shared->first_served.ns + (shared->members_lost == 0 ? gr_span_ms(START_MS).ns : 0);
+    return GR_MIN(
+        session->mapped.ns, GR_MAX(session->mapped.ns - gr_span_ms(MAP_AGE_MS).ns, first_ns));
+}
+
+struct gr_bytes gr_slots_own(const struct gr_redis *session, struct gr_redis_command *cmd)
 {
     const struct gr_redis_host *host = &session->host;
     if (!has_map(session))
         return gr_bytes(NULL, 0);
     uint32_t partitions = host->ring(host->host)->partitions;
-    uint8_t *bits = gr_arena_take_zero(arena, (partitions + 7) / 8);
+    const struct gr_instant *served = host->shared->served;
+    int64_t since_ns = covers_since_ns(session, cmd->spec);
+    uint8_t *bits = gr_arena_take_zero(&cmd->arena, (partitions + 7) / 8);
     for (uint32_t p = 0; p < partitions; p++)
-        bits[p / 8] |= (uint8_t)((gr_slots_member(host, p) == host->self(host->host)) << p % 8);
+        if (gr_slots_member(host, p) == host->self(host->host) ||
+            (served != NULL && served[p].ns >= since_ns))
+            bits[p / 8] |= (uint8_t)(1U << p % 8);
     return gr_bytes(bits, (partitions + 7) / 8);
 }
 
-bool gr_slots_refresh(struct gr_redis *session)
+void gr_redis_note_slots(const struct gr_redis_host *host)
 {
-    const struct gr_redis_host *host = &session->host;
     struct gr_redis_shared *shared = host->shared;
-    if (!has_map(session))
-        return false;
+    if (!host->ready(host->host))
+        return;
+    uint32_t partitions = host->ring(host->host)->partitions;
+    struct gr_instant now = host->now(host->host);
+    if (shared->served == NULL) {
+        shared->served =
+            memset(gr_hook_memory(NULL, partitions * sizeof now), 0, partitions * sizeof now);
+        shared->first_served = now;
+    }
     bool has_slots[GR_MEMBERS_MAX] = {false}, has_grown = false;
-    for (uint32_t p = 0; p < host->ring(host->host)->partitions; p++) {
+    for (uint32_t p = 0; p < partitions; p++) {
         uint16_t member = gr_slots_member(host, p);
         has_slots[member] = true;
         has_grown |= !shared->has_slots[member];
+        if (member == host->self(host->host))
+            shared->served[p] = now;
     }
     memcpy(shared->has_slots, has_slots, sizeof has_slots);
     shared->map_version += has_grown;
-    bool was_outdated = session->map_version != shared->map_version;
-    session->map_version = shared->map_version;
-    return was_outdated;
+    shared->members_noted = shared->members_lost;
 }
 
-static bool scans(const struct gr_redis_spec *spec)
+// slots-9. True: the session may have missed a member.
+static bool take_map_version(struct gr_redis *session)
 {
-    return spec->close == gr_redis_close_scan || spec->close == gr_redis_close_keys ||
-           spec->close == gr_redis_close_dbsize;
+    uint64_t known = session->map_version;
+    gr_redis_note_slots(&session->host);
+    session->map_version = session->host.shared->map_version;
+    return known != session->map_version;
+}
+
+void gr_slots_refresh(struct gr_redis *session, bool fetches)
+{
+    if (!session->cluster)
+        return;
+    session->mapped = session->host.now(session->host.host);
+    session->has_fetched_map = fetches;
+    (void)take_map_version(session);
+}
+
+static bool counts_keys(const struct gr_redis_spec *spec)
+{
+    return spec->close == gr_redis_close_keys || spec->close == gr_redis_close_dbsize;
 }
 
 // slots-5.
@@ -180,9 +221,9 @@ void gr_slots_redirect(struct gr_redis *session, struct gr_redis_command *cmd)
     const struct gr_redis_host *host = &session->host;
     struct gr_redis_shared *shared = host->shared;
     struct gr_redis_places places;
-    if (!cmd->failed && !cmd->inner && scans(cmd->spec) && gr_slots_refresh(session)) // slots-8
+    if (!cmd->failed && !cmd->inner && counts_keys(cmd->spec) && take_map_version(session))
         gr_redis_fail(cmd,
-            "CLUSTERDOWN a node has been added to the slot map; fetch the map and start the scan again");
+            "CLUSTERDOWN a node has been added to the slot map; fetch the map and repeat the command");
     if (cmd->failed || cmd->inner || !has_map(session) ||
         !gr_redis_places(cmd->spec, cmd->arg, cmd->arg_count, &places) || places.count == 0)
         return;

@@ -22,9 +22,9 @@ bool gr_slots_is_down(const struct gr_redis_host *host, uint16_t member);
 struct gr_endpoint gr_slots_endpoint(const struct gr_redis_host *host, uint16_t member);
 // The partitions that the map gives to this node, a bit each, in `arena`. Empty if the session is
 // not of the Redis Cluster port, where every node answers for all keys.
-struct gr_bytes gr_slots_own(const struct gr_redis *session, struct gr_arena *arena);
-// slots-8. From now on the session counts as knowing the map. True: it may have missed a new member.
-bool gr_slots_refresh(struct gr_redis *session);
+struct gr_bytes gr_slots_own(const struct gr_redis *session, struct gr_redis_command *cmd);
+// slots-8. The session has been opened, or fetches the map.
+void gr_slots_refresh(struct gr_redis *session, bool fetches);
 // Before a command of the Redis Cluster port starts. It may fail with MOVED or CLUSTERDOWN.
 void gr_slots_redirect(struct gr_redis *session, struct gr_redis_command *cmd);
 

@@ -95,7 +95,7 @@ static const char *id_of(const struct gr_ring *ring, uint16_t member, char text[
 
 GR_REDIS_RUN(cluster_slots)
 {
-    (void)gr_slots_refresh(session);
+    gr_slots_refresh(session, true);
     struct map map = read_map(session, cmd);
     char id[ID_BYTES];
     struct gr_resp resp = gr_redis_reply(session, cmd);
@@ -140,7 +140,7 @@ static void reply_shard(const struct gr_resp *resp, const struct map *map, uint1
 
 GR_REDIS_RUN(cluster_shards)
 {
-    (void)gr_slots_refresh(session);
+    gr_slots_refresh(session, true);
     struct map map = read_map(session, cmd);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_array(&resp, map.listed);
@@ -177,7 +177,7 @@ static void reply_text(
 
 GR_REDIS_RUN(cluster_nodes)
 {
-    (void)gr_slots_refresh(session);
+    gr_slots_refresh(session, true);
     struct map map = read_map(session, cmd);
     struct gr_writer text;
     gr_writer_init(&text, TEXT_BYTES_MAX);

@@ -112,7 +112,7 @@ static void begin(struct gr_redis *session, struct gr_redis_command *cmd,
     walk->last = &walk->first;
     walk->enough = enough;
     if (cmd->spec->close != gr_redis_close_gr_bucket_list)
-        walk->own = gr_slots_own(session, &cmd->arena);
+        walk->own = gr_slots_own(session, cmd);
     cmd->walk = walk;
     cmd->ask.op = GR_OP_SCAN;
     cmd->ask.value = gr_bytes(NULL, 0);
@@ -367,7 +367,7 @@ GR_REDIS_CLOSE(randomkey)
 GR_REDIS_PREPARE(dbsize)
 {
     cmd->ask.op = GR_OP_COUNT;
-    cmd->ask.value = gr_slots_own(session, &cmd->arena); // redis_scan-6
+    cmd->ask.value = gr_slots_own(session, cmd); // redis_scan-6
     cmd->ask.key.bucket = gr_redis_bucket(cmd);
     cmd->total = 1;
 }

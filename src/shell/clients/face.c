@@ -160,6 +160,13 @@ static uint64_t resident_bytes(void)
     return pages * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
+void gr_face_note_slots(struct gr_server *server)
+{
+    struct gr_redis_host host = gr_face_host(server);
+    if (server->clients.cluster.port != NULL)
+        gr_redis_note_slots(&host);
+}
+
 // The load is counted by the node, which starts again at 0 when the store is reopened.
 void gr_face_look(struct gr_server *server)
 {
@@ -172,6 +179,7 @@ void gr_face_look(struct gr_server *server)
     if (server->node != NULL)
         sample = gr_repair_look_backlogs(server->node, sample.at);
     gr_backlog_record(&clients->shared.backlogs, &sample);
+    gr_face_note_slots(server);
 }
 
 static uint64_t request_load(struct gr_server *server)

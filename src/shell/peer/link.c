@@ -192,8 +192,7 @@ static void tell(struct gr_peer_link *peer, bool up)
     struct gr_server *server = peer->server;
     if (!up && server->roster.announced[peer->member].address[0] != '\0' &&
         gr_ring_same_site(&server->roster.ring, 0, peer->member))
-        server->clients.shared.members_lost++;            // slots-5
-    server->clients.shared.has_slots[peer->member] &= up; // slots-8
+        server->clients.shared.members_lost++; // slots-5
     peer->told = up;
     gr_turn_step(peer->server, &event);
 }
