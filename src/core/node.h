@@ -396,6 +396,8 @@ struct gr_transfer_view gr_node_transfers(const struct gr_node *node);
 struct gr_preference gr_node_voters(const struct gr_node *node, uint32_t partition);
 // The run of a peer that is reachable and not draining; else 0.
 uint64_t gr_node_serving_run(const struct gr_node *node, uint16_t peer);
+// The peer is stopping, and still reachable.
+bool gr_node_is_draining(const struct gr_node *node, uint16_t peer);
 bool gr_node_peer_up(const struct gr_node *node, uint16_t peer); // true for itself
 // A draining node can stop without failing a command: its peers send it no new ones, and it has no
 // command, lock or commit in progress.

@@ -56,6 +56,12 @@ struct gr_preference gr_node_voters(const struct gr_node *node, uint32_t partiti
     return gr_holder_list(node, partition);
 }
 
+bool gr_node_is_draining(const struct gr_node *node, uint16_t peer)
+{
+    gr_assert(peer < node->ring->member_count && peer != node->config.self);
+    return gr_reach_is_reachable(node, peer) && node->peer[peer].draining;
+}
+
 uint64_t gr_node_serving_run(const struct gr_node *node, uint16_t peer)
 {
     gr_assert(peer < node->ring->member_count && peer != node->config.self);

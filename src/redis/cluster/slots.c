@@ -17,7 +17,7 @@
 //       write is reordered. Other libraries do not get it: redis-py would take the node for a replica.
 //   slots-6  A member that has left in the latest ring change keeps one slot while it runs. node-redis
 //       fails the commands in flight to a node that drops out of its map, and one slot has few.
-//   slots-7  A node that is about to stop gives all its slots to others, and redirects its clients.
+//   slots-7  A node that is about to stop gives all its slots to others, and redirects its clients. For node-redis it keeps one, as in slots-6.
 //   slots-8  A client scans the nodes of its own map, which may be outdated. SCAN and KEYS therefore also cover the
 //       slots that this node has had since the connection was opened, or fetched the map. SCAN may repeat keys, so
 //       it goes back MAP_AGE_MS further for a connection that has not fetched it.
@@ -87,9 +87,16 @@ uint16_t gr_slots_member(const struct gr_redis_host *host, uint32_t partition)
 }
 
 // slots-6.
-int gr_slots_kept(const struct gr_redis_host *host, uint16_t member)
+int gr_slots_kept(const struct gr_redis *session, uint16_t member)
 {
+    const struct gr_redis_host *host = &session->host;
     const struct gr_ring *ring = host->ring(host->host);
+    bool is_stopping = member == host->self(host->host)
+                           ? host->shared->is_leaving
+                           : gr_node_is_draining(host->node(host->host), member);
+    if (is_stopping && is_near(host, member) && gr_redis_uses_library(session, "node-redis") &&
+        host->last_cluster_address(host->host, member) != NULL) // slots-7
+        return (int)(ring->member[member].id % GR_SLOTS);
     if (!ring->member[member].out || ring->before == NULL || !is_near(host, member) ||
         !accepts(host, member))
         return -1;
@@ -230,7 +237,7 @@ void gr_slots_redirect(struct gr_redis *session, struct gr_redis_command *cmd)
     uint16_t slot = gr_key_slot(cmd->arg[places.first]);
     uint16_t member = gr_slots_member(host, gr_ring_partition(host->ring(host->host), slot));
     uint16_t self = host->self(host->host);
-    bool here = member == self || gr_slots_kept(host, self) == slot;
+    bool here = member == self || gr_slots_kept(session, self) == slot;
     bool stays = (cmd->spec->flags & GR_REDIS_BATCH) ||
                  session->batch.watched.count > 0 || // slots-4
                  cmd->mute || shared->now.ns - shared->ring_changed.ns < gr_span_ms(SETTLE_MS).ns;

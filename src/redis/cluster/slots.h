@@ -13,7 +13,7 @@ struct gr_endpoint {
 // The member to which clients of this node should send the keys of the partition. The node is ready.
 uint16_t gr_slots_member(const struct gr_redis_host *host, uint32_t partition);
 // The slot that the map gives to a member that has just left the ring, or -1. Scans ignore it.
-int gr_slots_kept(const struct gr_redis_host *host, uint16_t member);
+int gr_slots_kept(const struct gr_redis *session, uint16_t member);
 // The member is one of those that this node shows to its clients.
 bool gr_slots_lists(const struct gr_redis_host *host, uint16_t member);
 // It would be one of those, but does not accept clients now.

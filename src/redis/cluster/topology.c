@@ -38,8 +38,9 @@ struct map {
     uint32_t listed, with_slots;
 };
 
-static const uint16_t *members_by_slot(const struct gr_redis_host *host, struct gr_arena *arena)
+static const uint16_t *members_by_slot(const struct gr_redis *session, struct gr_arena *arena)
 {
+    const struct gr_redis_host *host = &session->host;
     const struct gr_ring *ring = host->ring(host->host);
     uint16_t *by_slot = gr_arena_array(arena, uint16_t, GR_SLOTS);
     for (uint32_t p = 0, slot = 0; p < ring->partitions; p++) {
@@ -48,7 +49,7 @@ static const uint16_t *members_by_slot(const struct gr_redis_host *host, struct 
             by_slot[slot] = member;
     }
     for (uint16_t m = 0; m < ring->member_count; m++) {
-        int kept = gr_slots_kept(host, m);
+        int kept = gr_slots_kept(session, m);
         if (kept >= 0)
             by_slot[kept] = m;
     }
@@ -66,7 +67,7 @@ static struct map read_map(struct gr_redis *session, struct gr_redis_command *cm
             gr_arena_array(&cmd->arena, struct range, ring->partitions + 2U * ring->member_count),
         .shard = gr_arena_take_zero(&cmd->arena, ring->member_count * sizeof *map.shard)};
     struct range *last = NULL;
-    const uint16_t *by_slot = members_by_slot(host, &cmd->arena);
+    const uint16_t *by_slot = members_by_slot(session, &cmd->arena);
     for (uint32_t slot = 0; slot < GR_SLOTS; slot++) {
         uint16_t member = by_slot[slot];
         struct shard *shard = &map.shard[member];
