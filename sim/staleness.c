@@ -165,7 +165,7 @@ static void check_answer(struct sim *sim, const struct sim_op *get, const struct
         const struct sim_op *write = &sim->oracle.op[history->write[i]->op];
         const char *duty = find_duty(sim, get, write, result->alone);
         if (duty != NULL && !gr_context_covers(&result->record.context, &write->dot) &&
-            !(result->alone && is_lost_beyond_gap(sim, write)))
+            !(result->acks == 1 && is_lost_beyond_gap(sim, write)))
             sim_oracle_fail(&sim->oracle, "bounded get %d (%u replicas) lacks write %d, which %s",
                 (int)(get - sim->oracle.op), result->acks, history->write[i]->op, duty);
     }
