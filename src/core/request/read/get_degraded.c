@@ -109,6 +109,20 @@ static bool add_remote_owner(struct gr_node *node, struct gr_get *get, uint8_t o
     return true;
 }
 
+// get_degraded-6. A late answer from the local site makes the remote owner unnecessary.
+static bool drop_remote_owner(const struct gr_node *node, struct gr_get *get, uint8_t owners)
+{
+    struct gr_group *local = &get->need.group[0];
+    if (gr_need_bits(owners) +
+            count_fallbacks(node, get, get->list.voter[__builtin_ctz(local->positions)]) <=
+        local->least)
+        return false;
+    local->least++;
+    get->need.count = 1;
+    get->is_degraded = false;
+    return true;
+}
+
 bool gr_get_degrade(struct gr_node *node, struct gr_get *get)
 {
     if (get->substitute_count == 0 && !get->need.by_site)
@@ -116,6 +130,8 @@ bool gr_get_degrade(struct gr_node *node, struct gr_get *get)
     const struct gr_group *group = &get->need.group[0];
     uint8_t owners = gr_get_positions(get, GR_GET_ANSWERED) & group->positions;
     uint8_t counted = gr_get_counted(get) & group->positions;
+    if (get->is_degraded && get->need.count > 1)
+        return !get->answered && drop_remote_owner(node, get, owners);
     if (owners == 0 || gr_need_bits(counted) >= group->least || !may_degrade(node, get))
         return false;
     uint8_t missing = group->least - gr_need_bits(counted);
