@@ -361,7 +361,8 @@ int64_t gr_node_count(const struct gr_node *node, uint32_t partition);
 // is known, and they count as keys of database 0 without a TTL.
 void gr_node_keyspace(const struct gr_node *node, uint32_t partition, struct gr_key_count *ret);
 // It changes whenever this node learns of a flush.
-uint64_t gr_node_flush_digest(const struct gr_node *node);
+// With a bucket that is not empty, only the flushes of that bucket change it.
+uint64_t gr_node_flush_digest(const struct gr_node *node, struct gr_bytes bucket);
 // The fewest acknowledgements that any member needs for a write at the cluster's W.
 uint8_t gr_node_least_w(const struct gr_node *node);
 // Of all partitions, those of which fewer than N replicas are held by reachable members.

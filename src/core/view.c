@@ -242,11 +242,14 @@ struct gr_horizon_view gr_node_horizon(const struct gr_node *node)
     return view;
 }
 
-uint64_t gr_node_flush_digest(const struct gr_node *node)
+uint64_t gr_node_flush_digest(const struct gr_node *node, struct gr_bytes bucket)
 {
     uint64_t digest = 0;
-    for (uint32_t p = 0; p < node->ring->partitions; p++)
-        digest += node->partition[p].floor_hash * (2 * p + 1);
+    for (uint32_t p = 0; p < node->ring->partitions; p++) {
+        const struct gr_partition *at = &node->partition[p];
+        digest += (bucket.size > 0 ? gr_floor_key_hash(&at->floors, bucket) : at->floor_hash) *
+                  (2 * p + 1);
+    }
     return digest;
 }
 

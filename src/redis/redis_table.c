@@ -166,7 +166,7 @@ static const struct gr_redis_spec gr_cluster_subs[] = {
 };
 
 static const struct gr_redis_spec gr_dump_subs[] = {
-    {"gr.dump|info", 2, GR_REDIS_ADMIN | ANY_BUCKET, DO_RUN(gr_dump_info),
+    {"gr.dump|info", -2, GR_REDIS_ADMIN | ANY_BUCKET, DO_RUN(gr_dump_info), HOW("[bucket]"),
         TEXT("0.3.0", "Get the cluster state that a backup records")},
     {"gr.dump|key", -5, GR_REDIS_ADMIN | ANY_BUCKET, DO_CALL(gr_dump_key, gr_dump_key),
         HOW("bucket name replicas [page]"), TEXT("0.3.0", "Read a large key for a backup")},

@@ -2,7 +2,7 @@
 //
 //   backup-1  The walk begins when no member keeps a hint that is older than the backup for a member that
 //       is up. Until then a write may be on fallback nodes only.
-//   backup-2  The backup is incomplete if that wait has timed out, if a flush ran, or if W members were
+//   backup-2  The backup is incomplete if that wait has timed out, if a flush of its keys ran, or if W members were
 //       absent at any time. An acknowledged write is on W members, so fewer cannot hide it.
 //   backup-3  Everything that this verdict needs is in the notes of the file, so a resumed backup has it.
 //   backup-4  An incomplete backup does not get the requested name, and so replaces no complete one.
@@ -121,8 +121,11 @@ static struct gr_bytes ask_flushes(struct backup *backup, const struct gr_status
     struct gramme *client = gr_ask_open_at(backup->options, member->address);
     const struct gramme_reply *info = NULL;
     struct gr_bytes digest = {0};
-    if (gr_ask(client, &info, "GR.DUMP", "INFO", NULL) == GRAMME_OK &&
-        strcmp(gr_ask_text(info, "cluster"), backup->target.id) == 0)
+    enum gramme_outcome outcome =
+        gr_ask(client, &info, "GR.DUMP", "INFO", (const char *)backup->filter.bucket.data, NULL);
+    if (strcmp(gramme_error_word(client), "ERR") == 0) // release 0.3.0 takes no bucket
+        outcome = gr_ask(client, &info, "GR.DUMP", "INFO", NULL);
+    if (outcome == GRAMME_OK && strcmp(gr_ask_text(info, "cluster"), backup->target.id) == 0)
         digest = decimal(backup, gr_ask_number(info, "flushes"));
     gramme_close(client);
     return digest;

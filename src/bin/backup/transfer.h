@@ -22,7 +22,7 @@ enum { GR_BUCKET_NAME_BYTES = 2 + GR_DECIMAL_BYTES + 1 };
 
 // It must not move.
 struct gr_filter {
-    struct gr_bytes bucket, into; // empty: all; unchanged
+    struct gr_bytes bucket, into; // empty: all; unchanged. A zero byte follows each.
     const char *match;            // NULL: all
     char room[2][GR_BUCKET_NAME_BYTES];
 };

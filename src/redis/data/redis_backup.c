@@ -236,7 +236,10 @@ GR_REDIS_RUN(gr_dump_info)
 {
     const struct gr_redis_host *host = &session->host;
     const struct gr_node *node = host->node(host->host);
-    if (!is_allowed(cmd))
+    struct gr_bytes bucket = cmd->arg_count > 2 ? cmd->arg[2] : gr_bytes(NULL, 0);
+    if (cmd->arg_count > 3)
+        gr_redis_fail_arity(cmd);
+    if (cmd->failed || !is_allowed(cmd))
         return;
     if (node == NULL) {
         gr_redis_fail_with(cmd, &(struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_LOADING});
@@ -255,7 +258,7 @@ GR_REDIS_RUN(gr_dump_info)
     gr_resp_entry_integer(&resp, "w", least_w(session));
     gr_resp_entry_integer(&resp, "databases", host->agreed(host->host, GR_AGREED_DATABASES));
     gr_resp_entry_integer(&resp, "value_max", host->agreed(host->host, GR_AGREED_VALUE_MAX));
-    gr_resp_entry_integer(&resp, "flushes", (int64_t)(gr_node_flush_digest(node) >> 1));
+    gr_resp_entry_integer(&resp, "flushes", (int64_t)(gr_node_flush_digest(node, bucket) >> 1));
     gr_resp_entry_integer(&resp, "load_elements", gr_node_write_elements(node));
     gr_resp_text(&resp, "buckets");
     gr_resp_array(&resp, host->shared->buckets.by_id.count);
