@@ -106,7 +106,8 @@ struct gr_redis_shared {
     // slots-9. The members that had slots at the last look, and how often one has been added.
     bool has_slots[GR_MEMBERS_MAX];
     uint64_t map_version;
-    uint64_t slow_us; // commands that take so long enter the slow log; 0: none do
+    uint64_t slow_us;   // commands that take so long enter the slow log; 0: none do
+    uint64_t pepper_id; // equal in clusters whose password hashes are compatible
     struct gr_buckets buckets;
     struct gr_users
         users; // the host changes them, then calls gr_redis_users_changed for every session

@@ -5,7 +5,7 @@
 //   redis_acl-1  SETUSER modifies a copy of the user. The copy replaces the user only if every rule
 //       is valid.
 //   redis_acl-2  Replies show a password only as its slow hash. The `#` and `!` rules accept the
-//       SHA-256 of a password, as in Redis, or one of the hashes shown for that user.
+//       SHA-256 of a password, as in Redis, or one of the hashes shown for that user. `#argon2id:` adds a slow hash as it is, for a restore.
 //
 // Owns nothing. Limits: RULES_BYTES_MAX and HASHES_MAX per SETUSER.
 #include <openssl/rand.h>
@@ -63,13 +63,17 @@ static const char *apply_password(struct gr_redis *session, struct gr_redis_comm
 {
     uint8_t mark = rule.data[0];
     struct gr_bytes text = gr_bytes(rule.data + 1, rule.size - 1);
+    bool is_slow_hash = gr_text_begins(rule, "#argon2id:");
+    if (is_slow_hash)
+        (void)gr_text_cut(&text, ':');
     struct gr_redis_password password = {.user = user->name, .digest = gr_digest_of(text)};
     if ((mark == '#' || mark == '!') && !read_digest(text, &password.digest))
         return "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters";
     const struct gr_user *before = find(session, user->name);
-    const struct gr_digest *hash = before != NULL && gr_user_has_password(before, &password.digest)
-                                       ? &password.digest
-                                       : gr_redis_hash(session, cmd, &password);
+    const struct gr_digest *hash =
+        is_slow_hash || (before != NULL && gr_user_has_password(before, &password.digest))
+            ? &password.digest
+            : gr_redis_hash(session, cmd, &password);
     return hash == NULL ? NULL : gr_user_set_password(user, hash, mark == '>' || mark == '#');
 }
 

@@ -251,7 +251,7 @@ GR_REDIS_RUN(gr_dump_info)
     for (size_t i = 0; i < sizeof token->cluster; i++)
         gr_text_print(&id, "%02x", token->cluster[i]);
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    gr_resp_map(&resp, 8);
+    gr_resp_map(&resp, 9);
     gr_resp_text(&resp, "cluster");
     gr_resp_bulk(&resp, gr_writer_bytes(&id));
     gr_resp_entry_integer(&resp, "time", host->wall(host->host).ms);
@@ -263,6 +263,7 @@ GR_REDIS_RUN(gr_dump_info)
     gr_resp_text(&resp, "buckets");
     gr_resp_array(&resp, host->shared->buckets.by_id.count);
     gr_buckets_visit(&host->shared->buckets, reply_bucket, &resp);
+    gr_resp_entry_integer(&resp, "pepper_id", (int64_t)(host->shared->pepper_id >> 1));
     gr_writer_deinit(&id);
 }
 

@@ -17,6 +17,7 @@
 #include "shell/os/file.h"
 #include "shell/os/log_format.h"
 #include "shell/security/authority.h"
+#include "shell/security/password.h"
 #include "shell/server.h"
 
 static bool tls_is(const struct gr_server *server, const char *choice)
@@ -144,6 +145,7 @@ static int refuse(const char *exposed, const char *lack, const char *asked)
 int gr_guard_open(struct gr_server *server, const char *exposed)
 {
     char why[GR_WHY_BYTES], asked[GR_WHY_BYTES] = "", member[GR_CONFIG_TEXT_MAX];
+    server->clients.shared.pepper_id = gr_password_pepper_id(&server->cluster);
     gr_users_load(&server->clients.shared.users, &server->talks.members.facts);
     gr_buckets_load(&server->clients.shared.buckets, &server->talks.members.facts);
     if (!gr_audit_open(server, why))

@@ -16,6 +16,14 @@ struct gr_digest gr_password_salt(const struct gr_cluster *cluster, struct gr_by
     return salt;
 }
 
+uint64_t gr_password_pepper_id(const struct gr_cluster *cluster)
+{
+    struct gr_digest id;
+    gr_mac(cluster->pepper, "gramme pepper id 1", gr_bytes_text(""), id.byte);
+    struct gr_reader in = gr_reader_of(gr_bytes(id.byte, sizeof id.byte));
+    return gr_read_u64(&in);
+}
+
 // With malloc, glibc would keep one block resident for each worker thread.
 static int map_block(uint8_t **ret_block, size_t size)
 {

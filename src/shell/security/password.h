@@ -10,4 +10,7 @@ struct gr_digest gr_password_salt(const struct gr_cluster *cluster, struct gr_by
 // Takes some tens of milliseconds, and 19 MiB. From any thread.
 struct gr_digest gr_password_hash(const struct gr_digest *salt, const struct gr_digest *digest);
 
+// Identifies the secret that salts the hashes, and does not reveal it.
+uint64_t gr_password_pepper_id(const struct gr_cluster *cluster);
+
 #endif
