@@ -14,6 +14,7 @@ gramme_sources = [gr_shell_hooks] + files(
     'backup/report.c',
     'backup/restore_file.c',
     'backup/target.c',
+    'backup/users.c',
     'backup/verify.c',
     'backup/walk.c',
     'bundle.c',

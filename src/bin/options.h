@@ -34,7 +34,7 @@ struct gr_options {
     // Backup, restore, import and export. NULL = not given.
     const char *db, *bucket, *into_db, *source_ca, *from, *format;
     const char *skip[GR_OPTION_LIST_MAX + 1];
-    bool replace, dry_run, resume, users, against_cluster, follow, scan, finish;
+    bool replace, dry_run, resume, users, passwords, against_cluster, follow, scan, finish;
 };
 
 enum gr_option {
@@ -67,6 +67,7 @@ enum gr_option {
     GR_OPTION_DRY_RUN,
     GR_OPTION_RESUME,
     GR_OPTION_USERS,
+    GR_OPTION_PASSWORDS,
     GR_OPTION_AGAINST_CLUSTER,
     GR_OPTION_SKIP,
     GR_OPTION_FOLLOW,

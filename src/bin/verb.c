@@ -356,7 +356,7 @@ const struct gr_verb gr_verbs[] = {
         "\n"
         "A reply may take 30s by default. A failing command is retried for twice the\n"
         "`--timeout`, on other members too.",
-        SELECTING | GR_TAKES(BUCKET) | GR_TAKES(USERS), 1, 1, gr_verb_backup},
+        SELECTING | GR_TAKES(BUCKET) | GR_TAKES(USERS) | GR_TAKES(PASSWORDS), 1, 1, gr_verb_backup},
     {"restore", "Write the keys of a backup to a cluster", "FILE|-",
         "Writes each key of the backup that the cluster does not have, as a new write.\n"
         "The cluster can have any size, and can be in use. With `--replace`, existing\n"

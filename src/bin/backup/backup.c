@@ -60,26 +60,6 @@ static void on_absent(void *host, struct gr_bytes name)
         note_text(host, "absent", name); // backup-3
 }
 
-// A line of ACL LIST. A selector in parentheses is one word. Password hashes are left out, because they
-// are salted with a secret of the cluster.
-static void note_user(struct backup *backup, struct gr_bytes line)
-{
-    struct gr_bytes *word = gr_arena_array(&backup->arena, struct gr_bytes, line.size + 1);
-    uint32_t count = 0;
-    for (bool is_open = false; line.size > 0;) {
-        struct gr_bytes next = gr_text_cut(&line, ' ');
-        if (is_open)
-            word[count - 1].size += 1 + next.size;
-        else if (count < 2 || !gr_text_begins(next, "#"))
-            word[count++] = next;
-        struct gr_bytes last = word[count - 1];
-        is_open =
-            count > 2 && last.size > 0 && last.data[0] == '(' && last.data[last.size - 1] != ')';
-    }
-    if (count > 1)
-        gr_archive_note_write(&backup->notes, word, count);
-}
-
 static int note_cluster(struct backup *backup)
 {
     struct gr_target *target = &backup->target;
@@ -107,10 +87,7 @@ static int note_cluster(struct backup *backup)
     }
     if (code != GR_EXIT_OK || !backup->options->users)
         return code;
-    code = gr_target_call(target, GR_WORDS(GR_WORD("ACL"), GR_WORD("LIST")), &reply);
-    for (uint32_t i = 0; code == GR_EXIT_OK && i < reply->count; i++)
-        note_user(backup, reply->value[i].text);
-    return code;
+    return gr_users_back_up(target, &backup->notes);
 }
 
 // ---- the verdict -----------------------------------------------------------------------------
@@ -279,7 +256,8 @@ static int continue_part(struct backup *backup)
     if (!gr_bytes_equal(gr_backup_note(archive, "cluster"), GR_WORD(backup->target.id)) ||
         !gr_bytes_equal(gr_backup_note(archive, "bucket"), backup->filter.bucket) ||
         !gr_bytes_equal(gr_backup_note(archive, "match"), GR_WORD(match == NULL ? "" : match)) ||
-        (gr_backup_note(archive, "user").data != NULL) != backup->options->users)
+        (gr_backup_note(archive, "user").data != NULL) != backup->options->users ||
+        (gr_backup_note(archive, "pepper_id").data != NULL) != backup->options->passwords)
         return gr_report(GR_EXIT_ERROR,
             "%s is from another cluster or was made with other options; omit --resume to replace it",
             backup->out.part);
@@ -353,6 +331,8 @@ static int run(struct backup *backup)
 int gr_verb_backup(const struct gr_options *options, int argc, char **argv)
 {
     (void)argc;
+    if (options->passwords && !options->users)
+        return gr_report(GR_EXIT_USAGE, "--passwords needs --users");
     struct backup backup = {.options = options, .out.fd = -1};
     struct gr_writer *buffers[] = {&backup.entries, &backup.notes, &backup.record};
     backup.walk =

@@ -2,8 +2,8 @@
 //
 //   restore_file-1  A regular file is verified completely before the first write, also against the
 //       cluster's limits. A pipe is verified chunk by chunk.
-//   restore_file-2  Without --replace, a bucket gets its properties only if it has none. An existing user
-//       is never changed, because the backup has no passwords.
+//   restore_file-2  Without --replace, a bucket gets its properties only if it has none.
+//   restore_file-3  Whatever the backup has besides keys, and the restore does not apply, is named.
 #include "base/hash.h"
 #include "bin/backup/transfer.h"
 #include "bin/output.h"
@@ -68,64 +68,81 @@ static int check(struct restore *restore)
     return code;
 }
 
-// restore_file-2. *ret: the cluster has properties for that bucket, or that user.
-static int exists(struct restore *restore, bool is_user, struct gr_bytes name, bool *ret)
+// The name and the properties of a bucket, or NULL if it has none. `info` is the reply to GR.DUMP INFO.
+static const struct gr_reply *find_bucket(const struct gr_reply *info, struct gr_bytes name)
 {
-    const struct gr_reply *reply = NULL;
-    int code = gr_target_call(&restore->target,
-        GR_WORDS(GR_WORD(is_user ? "ACL" : "GR.DUMP"), GR_WORD(is_user ? "USERS" : "INFO")),
-        &reply);
-    const struct gr_reply *list =
-        code != GR_EXIT_OK || is_user ? reply : gr_reply_field(reply, "buckets");
-    *ret = false;
-    for (uint32_t i = 0; list != NULL && i < list->count; i++) {
-        const struct gr_reply *item = &list->value[i];
-        *ret |= gr_bytes_equal(item->count > 0 ? item->value[0].text : item->text, name);
-    }
-    return code;
+    const struct gr_reply *list = gr_reply_field(info, "buckets");
+    for (uint32_t i = 0; list != NULL && i < list->count; i++)
+        if (list->value[i].count > 0 && gr_bytes_equal(list->value[i].value[0].text, name))
+            return &list->value[i];
+    return NULL;
 }
 
-// The note's words are a name and its rules or properties.
-static int apply_note(struct restore *restore, const struct gr_archive_note *note, bool is_user)
+// restore_file-2. The note's words are the name of a bucket and its properties.
+static int apply_properties(struct restore *restore, const struct gr_archive_note *note)
 {
     struct gr_target *target = &restore->target;
     struct gr_bytes *word = gr_arena_array(&restore->arena, struct gr_bytes, note->count + 1);
-    struct gr_bytes name =
-        is_user ? note->word[1] : gr_filter_target(&restore->filter, note->word[1]);
+    struct gr_bytes name = gr_filter_target(&restore->filter, note->word[1]);
     const char *shown = gr_text_shown(&restore->arena, name);
     const struct gr_reply *reply = NULL;
-    bool is_there = false;
-    int code = exists(restore, is_user, name, &is_there);
-    if (code != GR_EXIT_OK || (is_there && (is_user || !restore->options->replace)))
+    int code = gr_target_call(target, GR_WORDS(GR_WORD("GR.DUMP"), GR_WORD("INFO")), &reply);
+    const struct gr_reply *now = code == GR_EXIT_OK ? find_bucket(reply, name) : NULL;
+    bool is_same = now != NULL && now->count + 1 == note->count;
+    for (uint32_t i = 1; is_same && i < now->count; i++)
+        is_same = gr_bytes_equal(now->value[i].text, note->word[i + 1]);
+    if (code != GR_EXIT_OK || is_same)
         return code;
-    if (is_there)
+    if (now != NULL && !restore->options->replace)
+        return gr_report(
+            0, "kept the properties of bucket '%s', which differ from the backup", shown);
+    if (now != NULL)
         code =
             gr_target_call(target, GR_WORDS(GR_WORD("GR.BUCKET"), GR_WORD("RESET"), name), &reply);
-    word[0] = GR_WORD(is_user ? "ACL" : "GR.BUCKET");
-    word[1] = GR_WORD(is_user ? "SETUSER" : "SET");
+    word[0] = GR_WORD("GR.BUCKET");
+    word[1] = GR_WORD("SET");
     word[2] = name;
     memcpy(word + 3, note->word + 2, (note->count - 2) * sizeof *word);
     if (code == GR_EXIT_OK && gr_target_call(target, word, note->count + 1, &reply) != GR_EXIT_OK) {
         restore->loader.totals.refused++;
-        gr_report(0, "refused the %s '%s'", is_user ? "user" : "properties of bucket", shown);
-    } else if (code == GR_EXIT_OK && is_user) {
-        gr_report(0, "restored the user '%s' without passwords; add one with `gramme acl setuser`",
-            shown);
+        gr_report(0, "refused the properties of bucket '%s'", shown);
     }
     return code;
 }
 
-static int apply_notes(struct restore *restore, bool of_users)
+// restore_file-3. A user who may not read the settings can still restore.
+static void compare_setting(struct restore *restore, struct gr_bytes name, struct gr_bytes saved)
 {
-    struct gr_reader in = gr_reader_of(gr_writer_bytes(&restore->reader.archive.notes));
-    struct gr_bytes only = of_users ? gr_bytes(NULL, 0) : restore->filter.bucket;
+    struct gr_arena *arena = &restore->arena;
+    const struct gr_reply *all = gr_pipe_call(
+        &restore->target.lane[0], GR_WORDS(GR_WORD("GR.CLUSTER"), GR_WORD("SETTINGS")));
+    for (uint32_t i = 0; all != NULL && i < all->count; i++) {
+        const struct gr_reply *its_name = gr_reply_field(&all->value[i], "name");
+        const struct gr_reply *value = gr_reply_field(&all->value[i], "value");
+        if (its_name != NULL && value != NULL && gr_bytes_equal(its_name->text, name) &&
+            !gr_bytes_equal(value->text, saved))
+            gr_report(0, "kept the cluster setting %s = %s; the backup has %s",
+                gr_text_shown(arena, name), gr_text_shown(arena, value->text),
+                gr_text_shown(arena, saved));
+    }
+}
+
+static int apply_notes(struct restore *restore)
+{
+    const struct gr_archive *archive = &restore->reader.archive;
+    struct gr_reader in = gr_reader_of(gr_writer_bytes(&archive->notes));
+    struct gr_bytes only = restore->filter.bucket;
     struct gr_archive_note note;
     int code = GR_EXIT_OK;
-    while (code == GR_EXIT_OK && gr_archive_note_read(&in, &restore->arena, &note))
-        if (note.count > 1 &&
-            gr_bytes_equal(note.word[0], GR_WORD(of_users ? "user" : "properties")) &&
+    while (code == GR_EXIT_OK && gr_archive_note_read(&in, &restore->arena, &note)) {
+        if (note.count == 3 && gr_bytes_equal(note.word[0], GR_WORD("setting")))
+            compare_setting(restore, note.word[1], note.word[2]);
+        if (note.count > 1 && gr_bytes_equal(note.word[0], GR_WORD("properties")) &&
             (only.size == 0 || gr_bytes_equal(only, note.word[1])))
-            code = apply_note(restore, &note, of_users);
+            code = apply_properties(restore, &note);
+    }
+    if (!restore->options->users && gr_backup_note(archive, "user").data != NULL)
+        gr_report(0, "the backup also has users, which only --users restores");
     return code;
 }
 
@@ -143,12 +160,14 @@ static int load(struct restore *restore)
     }
     gr_report_on_interrupt("continue with --resume");
     gr_progress_begin("restore", 0, restore->resumed);
-    int code = apply_notes(restore, false);
+    int code = apply_notes(restore);
     while (code == GR_EXIT_OK && !reader->has_ended)
         code = gr_backup_reader_next(
             reader, &restore->filter, &(struct gr_visitor){load_entry, restore});
     code = code != GR_EXIT_OK ? code : gr_loader_flush(&restore->loader);
-    code = code != GR_EXIT_OK || !options->users ? code : apply_notes(restore, true);
+    if (code == GR_EXIT_OK && options->users)
+        code =
+            gr_users_restore(&restore->target, &reader->archive, &restore->loader.totals.refused);
     const struct gr_load_totals *done = &restore->loader.totals;
     const struct gr_total totals[] = {{"restored", done->written}, {"present", done->present},
         {"expired", done->expired}, {"refused", done->refused}};

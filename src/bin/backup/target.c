@@ -58,6 +58,7 @@ int gr_target_open(struct gr_target *target, const struct gr_options *options)
     target->databases = gr_reply_number(info, "databases");
     target->value_max = gr_reply_number(info, "value_max");
     target->load_elements = gr_reply_number(info, "load_elements");
+    target->pepper_id = gr_reply_number(info, "pepper_id");
     target->clock_ms = gr_reply_number(info, "time") - gr_report_now_ms();
     return GR_EXIT_OK;
 }

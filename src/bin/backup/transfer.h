@@ -66,6 +66,7 @@ struct gr_target {
     int member_count, next_member;
     char id[33];
     int64_t w, databases, value_max;
+    int64_t pepper_id;           // 0: release 0.3.0
     int64_t load_elements;       // of one GR.LOAD with several parts; 0: it takes only one
     int64_t clock_ms;            // the cluster's time minus gr_report_now_ms
     int64_t patience_ms;         // for which a failing command is repeated
@@ -126,6 +127,13 @@ int gr_backup_reader_next(
 struct gr_bytes gr_backup_note(const struct gr_archive *archive, const char *name);
 // Prints why the backup is incomplete, if it is.
 int gr_backup_verdict(const struct gr_archive *archive);
+
+// ---- users.c: users and their password hashes --------------------------------------------------
+
+// Adds the users of the cluster to the notes of a backup.
+int gr_users_back_up(struct gr_target *target, struct gr_writer *notes);
+// Creates those of a backup, and names whatever it does not apply. Adds the failures to *refused.
+int gr_users_restore(struct gr_target *target, const struct gr_archive *archive, uint64_t *refused);
 
 // ---- loader.c: entries into a cluster --------------------------------------------------------
 
