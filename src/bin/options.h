@@ -32,7 +32,7 @@ struct gr_options {
     const char *dir;    // NULL = not given
     const char *engine; // NULL = not given
     // Backup, restore, import and export. NULL = not given.
-    const char *db, *bucket, *into_db, *source_ca, *from, *format;
+    const char *db, *bucket, *into_db, *source_ca, *source_cert, *source_key, *from, *format;
     const char *skip[GR_OPTION_LIST_MAX + 1];
     bool replace, dry_run, resume, users, passwords, against_cluster, follow, scan, finish;
 };
@@ -74,6 +74,8 @@ enum gr_option {
     GR_OPTION_SCAN,
     GR_OPTION_FINISH,
     GR_OPTION_SOURCE_CA,
+    GR_OPTION_SOURCE_CERT,
+    GR_OPTION_SOURCE_KEY,
     GR_OPTION_FROM,
     GR_OPTION_FORMAT,
     GR_OPTION_COUNT

@@ -378,7 +378,7 @@ const struct gr_verb gr_verbs[] = {
         "to Redis, run `gramme import --finish` as the same user on the same host, and\n"
         "then switch the clients.",
         LOADING | GR_TAKES(SKIP) | GR_TAKES(FOLLOW) | GR_TAKES(SCAN) | GR_TAKES(FINISH) |
-            GR_TAKES(SOURCE_CA),
+            GR_TAKES(SOURCE_CA) | GR_TAKES(SOURCE_CERT) | GR_TAKES(SOURCE_KEY),
         0, 1, gr_verb_import},
     {"export", "Write keys in a format for Redis", "FILE|-",
         "Writes an RDB file, or with `--format resp` commands for `redis-cli --pipe`.\n"

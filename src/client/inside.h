@@ -32,6 +32,7 @@ struct gramme {
     struct gr_writer request;
     struct gr_writer login; // the request that each connection begins with, if any
     SSL_CTX *context;       // NULL: plain text
+    const char *certified;  // borrowed: the name that the certificate must have; NULL: `host`
     SSL_SESSION *resumed;   // by the next connection
     struct gr_tls *tls;
     struct gr_arena arena; // what the last call handed out

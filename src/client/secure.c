@@ -54,9 +54,10 @@ void gr_client_tls_begin(struct gramme *client)
 {
     client->tls = gr_tls_new(client->context, true);
     SSL *ssl = client->tls->ssl;
-    if (!X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), client->host)) {
-        gr_assert(X509_VERIFY_PARAM_set1_host(SSL_get0_param(ssl), client->host, 0));
-        (void)SSL_set_tlsext_host_name(ssl, client->host);
+    const char *name = client->certified != NULL ? client->certified : client->host;
+    if (!X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), name)) {
+        gr_assert(X509_VERIFY_PARAM_set1_host(SSL_get0_param(ssl), name, 0));
+        (void)SSL_set_tlsext_host_name(ssl, name);
     }
     if (client->resumed != NULL)
         (void)SSL_set_session(ssl, client->resumed);

@@ -30,8 +30,10 @@ void gr_pipe_disconnect(struct gr_pipe *pipe)
 
 static bool fail(struct gr_pipe *pipe, int error)
 {
+    const struct gr_tls *tls = pipe->client->tls;
+    const char *why = error == 0 ? "closed by the server" : strerror(error);
     (void)gr_client_fail(pipe->client, GRAMME_REJECTED, "LOST", "the connection to %s was lost: %s",
-        pipe->client->address, error == 0 ? "closed by the server" : strerror(error));
+        pipe->client->address, tls != NULL && tls->error[0] != 0 ? tls->error : why);
     gr_pipe_disconnect(pipe);
     return false;
 }

@@ -66,6 +66,18 @@ static int finish(const struct gr_target *target, const char *url)
     return code;
 }
 
+// A database in the URL is the same as --db.
+static int take_database(struct gr_options *options, const char *url)
+{
+    struct gr_source source = {0};
+    int code = gr_source_parse(&source, url);
+    if (source.database != NULL && options->db != NULL && strcmp(source.database, options->db) != 0)
+        code = gr_report(GR_EXIT_USAGE, "the URL and --db name different databases");
+    options->db = source.database != NULL ? source.database : options->db;
+    gr_source_close(&source);
+    return code;
+}
+
 int gr_verb_import(const struct gr_options *options, int argc, char **argv)
 {
     const char *from = argc > 0 ? argv[0] : NULL;
@@ -78,8 +90,12 @@ int gr_verb_import(const struct gr_options *options, int argc, char **argv)
             GR_EXIT_USAGE, "--follow, --scan and --finish need a redis:// or rediss:// URL");
     if (options->follow + options->dry_run + options->finish > 1)
         return gr_report(GR_EXIT_USAGE, "--follow, --dry-run and --finish exclude each other");
+    struct gr_options selected = *options;
+    int code = is_live ? take_database(&selected, from) : GR_EXIT_OK;
+    if (code != GR_EXIT_OK)
+        return code;
     struct gr_importer importer;
-    int code = gr_importer_open(&importer, options);
+    code = gr_importer_open(&importer, &selected);
     if (code == GR_EXIT_OK && options->finish) {
         code = finish(&importer.target, from);
     } else if (code == GR_EXIT_OK) {

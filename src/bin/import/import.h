@@ -84,6 +84,7 @@ struct gr_source {
     char address[GR_CLIENT_ADDRESS_BYTES];
     struct gr_arena arena;
     const char *user, *password;
+    const char *database; // in the URL, or NULL
     bool uses_tls, has_expiry_times, has_field_ttls;
     struct gr_shard *shard;
     uint16_t shard_count;
@@ -98,7 +99,7 @@ struct gr_source {
 };
 
 bool gr_source_is_url(const char *text);
-// Sets only the address, the login and `uses_tls`.
+// Sets only the address, the database, the login and `uses_tls`.
 int gr_source_parse(struct gr_source *source, const char *url);
 // gr_source_close must follow, also after a failure.
 int gr_source_open(struct gr_source *source, struct gr_importer *importer, const char *url);

@@ -10,9 +10,13 @@
 
 enum { REPLY_MS = 60000, COMMAND_BYTES_MAX = 32 << 20 };
 
+#define USER_RULES                                                                                 \
+    "~* &* +@read +@connection +info +psync +replconf +psubscribe +cluster|slots +cluster|nodes"
+
 bool gr_source_is_url(const char *text)
 {
-    return strncasecmp(text, "redis://", 8) == 0 || strncasecmp(text, "rediss://", 9) == 0;
+    size_t scheme = strcspn(text, ":/");
+    return strncmp(text + scheme, "://", 3) == 0;
 }
 
 static const char *decode(struct gr_arena *arena, const char *from, const char *end)
@@ -29,12 +33,18 @@ static const char *decode(struct gr_arena *arena, const char *from, const char *
     return text;
 }
 
-// redis[s]://[[USER]:PASSWORD@]HOST[:PORT][/]
+// (redis|valkey)[s]://[[USER]:PASSWORD@]HOST[:PORT][/[DATABASE]]. No message repeats the password.
 int gr_source_parse(struct gr_source *source, const char *url)
 {
     const char *rest = strstr(url, "://") + 3, *at = strrchr(rest, '@');
-    source->uses_tls = rest - url == 9;
+    struct gr_bytes scheme = gr_bytes(url, strcspn(url, ":"));
+    source->uses_tls = gr_text_is(scheme, "rediss") || gr_text_is(scheme, "valkeys");
+    if (!source->uses_tls && !gr_text_is(scheme, "redis") && !gr_text_is(scheme, "valkey"))
+        return gr_report(
+            GR_EXIT_USAGE, "the URL must begin with redis://, rediss://, valkey:// or valkeys://");
     source->password = getenv("GRAMME_SOURCE_PASSWORD");
+    if (source->password != NULL && source->password[0] == 0)
+        source->password = NULL;
     if (at != NULL) {
         const char *colon = memchr(rest, ':', (size_t)(at - rest));
         if (colon != rest && (colon != NULL || source->password != NULL))
@@ -44,9 +54,11 @@ int gr_source_parse(struct gr_source *source, const char *url)
         rest = at + 1;
     }
     size_t size = strcspn(rest, "/?");
-    if (rest[size] != 0 && strcmp(rest + size, "/") != 0)
-        return gr_report(GR_EXIT_USAGE,
-            "the URL must end with the host or port; select one database with --db N");
+    const char *path = rest + size + (rest[size] == '/');
+    if (path[strspn(path, "0123456789")] != 0)
+        return gr_report(
+            GR_EXIT_USAGE, "the URL must end with the host, the port or the number of a database");
+    source->database = path[0] != 0 ? path : NULL;
     if (size == 0 || size > GR_CLIENT_ADDRESS_BYTES - 8)
         return gr_report(GR_EXIT_USAGE, "the URL has no valid host name");
     bool has_port = rest[size - 1] != ']' && memchr(rest, ':', size) != NULL;
@@ -68,15 +80,43 @@ int gr_source_failed(const struct gr_pipe *pipe)
             "a user into the URL: redis://USER@HOST.",
             pipe->client->address, error);
     bool is_gone = strcmp(word, "UNREACHABLE") == 0 || strcmp(word, "LOST") == 0;
-    return gr_report(is_gone ? GR_EXIT_UNREACHABLE : GR_EXIT_ERROR, "cannot read the source: %s%s",
-        error, strcmp(word, "TLS") == 0 ? "\n  --source-ca FILE names the CAs to trust." : "");
+    const char *advice = "";
+    if (strcmp(word, "NOPERM") == 0)
+        advice = "\n  Its user needs: " USER_RULES;
+    else if (strcmp(word, "TLS") == 0)
+        advice = "\n  --source-ca FILE names the CAs to trust.";
+    bool lacks_certificate = pipe->client->context != NULL &&
+                             SSL_CTX_get0_certificate(pipe->client->context) == NULL &&
+                             (is_gone || strcmp(word, "TLS") == 0) &&
+                             strstr(error, "cannot") == NULL; // it has connected
+    return gr_report(is_gone ? GR_EXIT_UNREACHABLE : GR_EXIT_ERROR,
+        "cannot read the source: %s%s%s", error, advice,
+        lacks_certificate
+            ? "\n  If it requires a client certificate, use --source-cert FILE and --source-key FILE."
+            : "");
 }
 
-static void open_pipe(const struct gr_source *source, const char *address, struct gr_pipe *pipe)
+static int use_tls(const struct gr_options *options, struct gramme *client)
+{
+    const char *key = options->source_key != NULL ? options->source_key : options->source_cert;
+    if (gramme_use_tls(client, options->source_ca) != GRAMME_OK)
+        return gr_report(GR_EXIT_ERROR, "%s", gramme_error(client));
+    gr_assert(SSL_CTX_set_min_proto_version(client->context, TLS1_2_VERSION));
+    if (options->source_cert == NULL)
+        return GR_EXIT_OK;
+    if (!SSL_CTX_use_certificate_chain_file(client->context, options->source_cert))
+        return gr_report(GR_EXIT_ERROR, "cannot load a PEM certificate from %s: %s",
+            options->source_cert, gr_tls_reason());
+    if (!SSL_CTX_use_PrivateKey_file(client->context, key, SSL_FILETYPE_PEM) ||
+        !SSL_CTX_check_private_key(client->context))
+        return gr_report(GR_EXIT_ERROR, "cannot load the certificate's private key from %s: %s",
+            key, gr_tls_reason());
+    return GR_EXIT_OK;
+}
+
+static int open_pipe(const struct gr_source *source, const char *address, struct gr_pipe *pipe)
 {
     struct gramme *client = gramme_open(address, REPLY_MS);
-    if (source->uses_tls)
-        (void)gramme_use_tls(client, source->importer->options->source_ca); // the first call tells
     if (source->password != NULL) {
         struct gr_resp login = {&client->login, false}; // before Redis 6, AUTH takes no user
         gr_writer_init(&client->login, GR_CLIENT_BYTES_MAX);
@@ -87,6 +127,28 @@ static void open_pipe(const struct gr_source *source, const char *address, struc
         gr_resp_text(&login, source->password);
     }
     gr_pipe_init(pipe, client);
+    return source->uses_tls ? use_tls(source->importer->options, client) : GR_EXIT_OK;
+}
+
+// The certificate of a cluster's primary may have its address, its announced host name, or the URL's host.
+static void choose_certified_name(struct gr_source *source, struct gr_shard *shard,
+    const struct gr_reply *node, const char *url_host)
+{
+    const struct gr_reply *announced =
+        node->count > 3 ? gr_reply_field(&node->value[3], "hostname") : NULL;
+    const struct gr_bytes names[] = {
+        announced != NULL ? announced->text : GR_WORD(""), GR_WORD(url_host)};
+    for (size_t i = 0; i < GR_COUNT(names) && !gr_pipe_connect(&shard->extra) &&
+                       strcmp(gramme_error_word(shard->extra.client), "TLS") == 0;
+         i++) {
+        if (names[i].size == 0 ||
+            names[i].data[0] == 0) // an empty name would match every certificate
+            continue;
+        const char *name = memcpy(
+            gr_arena_take_zero(&source->arena, names[i].size + 1), names[i].data, names[i].size);
+        shard->reads.client->certified = shard->extra.client->certified = name;
+        shard->lookup.client->certified = shard->stream.client->certified = name;
+    }
 }
 
 // Returns the number of the shard, which is added if it is new.
@@ -100,10 +162,10 @@ static uint16_t shard_at(struct gr_source *source, const char *address)
     struct gr_shard *shard = &source->shard[source->shard_count];
     *shard = (struct gr_shard){0};
     snprintf(shard->address, sizeof shard->address, "%s", address);
-    open_pipe(source, address, &shard->reads);
-    open_pipe(source, address, &shard->extra);
-    open_pipe(source, address, &shard->lookup);
-    open_pipe(source, address, &shard->stream);
+    (void)open_pipe(source, address, &shard->reads);
+    (void)open_pipe(source, address, &shard->extra);
+    (void)open_pipe(source, address, &shard->lookup);
+    (void)open_pipe(source, address, &shard->stream);
     gr_resp_parser_init(&shard->parser, COMMAND_BYTES_MAX, COMMAND_BYTES_MAX);
     return source->shard_count++;
 }
@@ -140,7 +202,10 @@ static int read_slots(
             memchr(host.data, ':', host.size) ? "[%.*s]:%d" : "%.*s:%d",
             (int)GR_MIN(host.size, (size_t)255), (const char *)host.data,
             (uint16_t)range->value[2].value[1].integer);
-        uint16_t shard = adds ? shard_at(source, address) : 0;
+        uint16_t known = source->shard_count, shard = adds ? shard_at(source, address) : 0;
+        if (source->uses_tls && source->shard_count > known)
+            choose_certified_name(
+                source, &source->shard[shard], &range->value[2], pipe->client->host);
         for (int64_t slot = range->value[0].integer; slot <= range->value[1].integer;
              slot++, covered++) {
             *ret_digest += gr_hash64(GR_WORD(address), (uint64_t)slot);
@@ -187,6 +252,24 @@ static bool knows(struct gr_pipe *pipe, const char *command)
            strstr(gramme_error(pipe->client), "wrong number of arguments") != NULL;
 }
 
+// A live import needs these commands only when a key changes, which may be after hours.
+static int check_permissions(struct gr_pipe *pipe)
+{
+    enum { WORDS_MAX = 4 };
+    static const char *const probes[] = {"SELECT 0", "SCAN 0", "TYPE ?", "PTTL ?", "STRLEN ?",
+        "GET ?", "HSCAN ? 0", "SSCAN ? 0", "ZSCAN ? 0", "LRANGE ? 0 0"};
+    for (size_t i = 0; i < GR_COUNT(probes); i++) {
+        struct gr_bytes word[WORDS_MAX], rest = GR_WORD(probes[i]);
+        size_t count = 0;
+        while (rest.size > 0 && count < WORDS_MAX)
+            word[count++] = gr_text_cut(&rest, ' ');
+        if (gr_pipe_call(pipe, word, count) == NULL &&
+            strstr(gramme_error(pipe->client), "no permissions to run") != NULL)
+            return gr_source_failed(pipe);
+    }
+    return GR_EXIT_OK;
+}
+
 static int survey(struct gr_source *source, struct gr_pipe *first)
 {
     const struct gr_reply *info = gr_pipe_call(first, GR_WORDS(GR_WORD("INFO")));
@@ -214,8 +297,13 @@ int gr_source_open(struct gr_source *source, struct gr_importer *importer, const
     int code = gr_source_parse(source, url);
     if (code != GR_EXIT_OK)
         return code;
-    open_pipe(source, source->address, &first);
-    code = survey(source, &first);
+    const struct gr_options *options = importer->options;
+    if (options->source_cert != NULL ? !source->uses_tls : options->source_key != NULL)
+        return gr_report(
+            GR_EXIT_USAGE, "a client certificate needs --source-cert and a rediss:// URL");
+    code = open_pipe(source, source->address, &first);
+    code = code != GR_EXIT_OK ? code : survey(source, &first);
+    code = code != GR_EXIT_OK || !options->follow ? code : check_permissions(&first);
     gr_pipe_deinit(&first);
     return code;
 }

@@ -300,6 +300,8 @@ static int replicate(struct gr_source *source, struct gr_shard *shard, struct gr
         return gr_source_failed(pipe);
     (void)gr_pipe_call(pipe, GR_WORDS(GR_WORD("REPLCONF"), GR_WORD("capa"), GR_WORD("eof"),
                                  GR_WORD("capa"), GR_WORD("psync2")));
+    // Valkey 9 otherwise chooses an older RDB version, in which it cannot write field TTLs.
+    (void)gr_pipe_call(pipe, GR_WORDS(GR_WORD("REPLCONF"), GR_WORD("version"), GR_WORD("9.0.0")));
     gr_pipe_add(
         pipe, GR_WORDS(GR_WORD("PSYNC"), GR_WORD(continues ? shard->replication_id : "?"),
                   gr_bytes(digits,
