@@ -260,6 +260,10 @@ static int check_file(
         return gr_report(GR_EXIT_ERROR,
             "nothing of %s was loaded (keys and libraries that cannot be imported: %llu)", in->name,
             (unsigned long long)importer->stopped);
+    if (code == GR_EXIT_OK && ret->is_aof_base)
+        gr_report(0,
+            "warning: %s is the base of an append-only file, and lacks the writes since its last rewrite; import the running server, or a file from SAVE",
+            in->name);
     if (code == GR_EXIT_OK && !ret->is_checked)
         gr_report(0, "warning: %s has no checksum, so corruption may go unnoticed", in->name);
     return code;

@@ -269,6 +269,30 @@ static int receive_snapshot(struct gr_source *source, struct gr_pipe *pipe, stru
     return code;
 }
 
+static bool stop_at_key(void *host, const struct gr_rdb_key *key)
+{
+    (void)host, (void)key;
+    return false;
+}
+
+static bool stop_at_other(void *host, enum gr_obstacle obstacle, struct gr_bytes name)
+{
+    (void)host, (void)obstacle, (void)name;
+    return false;
+}
+
+// A replica passes on the stream of its primary, without a SELECT. The head of the snapshot has the database.
+static int read_stream_database(struct gr_shard *shard, struct gr_infile *snapshot)
+{
+    struct gr_rdb_outcome head = {0};
+    int code = gr_infile_rewind(snapshot);
+    if (code == GR_EXIT_OK)
+        (void)gr_rdb_read(&snapshot->input,
+            &(struct gr_rdb_sink){.begin = stop_at_key, .other = stop_at_other}, &head);
+    shard->read.database = head.stream_database;
+    return snapshot->error != 0 ? gr_infile_refuse(snapshot, "") : code;
+}
+
 static int subscribe(struct gr_source *source, struct gr_shard *shard)
 {
     const struct gr_reply *setting = gr_pipe_call(&shard->lookup,
@@ -327,7 +351,11 @@ static int replicate(struct gr_source *source, struct gr_shard *shard, struct gr
     shard->read = (struct gr_stream_position){(uint64_t)offset, 0};
     shard->loaded.offset = 0;
     gr_keyset_clear(&shard->dirty);
-    return receive_snapshot(source, pipe, snapshot);
+    int code = receive_snapshot(source, pipe, snapshot);
+    code = code != GR_EXIT_OK ? code : read_stream_database(shard, snapshot);
+    if (code != GR_EXIT_OK)
+        shard->replication_id[0] = 0;
+    return code;
 }
 
 int gr_stream_start(struct gr_source *source, struct gr_shard *shard, struct gr_infile *snapshot)

@@ -276,6 +276,18 @@ static void read_expiry(struct reader *reader, bool in_seconds)
     reader->key.expires.ms = GR_MAX(ms, 1);
 }
 
+static void read_property(struct reader *reader)
+{
+    struct gr_bytes name = gr_rdb_string(&reader->in, &reader->name);
+    int64_t number = 0;
+    if (!gr_decimal_read(gr_rdb_string(&reader->in, &reader->value), &number) || number < 0)
+        return;
+    if (gr_bytes_equal(name, gr_bytes_text("repl-stream-db")))
+        reader->in.outcome->stream_database = (uint64_t)number;
+    if (gr_bytes_equal(name, gr_bytes_text("aof-base")))
+        reader->in.outcome->is_aof_base = number != 0;
+}
+
 static void read_record(struct reader *reader, unsigned code)
 {
     struct gr_rdb_scanner *in = &reader->in;
@@ -300,8 +312,7 @@ static void read_record(struct reader *reader, unsigned code)
         (void)(code == GR_RDB_IDLE_TIME ? gr_rdb_length(in) : gr_rdb_fixed(in, 1));
         break;
     case GR_RDB_PROPERTY:
-        (void)gr_rdb_string(in, NULL);
-        (void)gr_rdb_string(in, NULL);
+        read_property(reader);
         break;
     case GR_RDB_EXPIRES_MS:
     case GR_RDB_EXPIRES_S:

@@ -42,10 +42,12 @@ struct gr_rdb_sink {
 };
 
 struct gr_rdb_outcome {
-    uint64_t size;     // bytes that were read
-    uint64_t checksum; // of those before the stored checksum
-    bool is_checked;   // the file has a checksum
-    bool evicts;       // its keys have LRU or LFU data, so the server had an eviction policy
+    uint64_t size;            // bytes that were read
+    uint64_t checksum;        // of those before the stored checksum
+    bool is_checked;          // the file has a checksum
+    bool evicts;              // its keys have LRU or LFU data, so the server had an eviction policy
+    bool is_aof_base;         // later writes are in other files
+    uint64_t stream_database; // in which the replication stream continues after this snapshot
     char why[GR_RDB_WHY_BYTES]; // empty if the file is valid, or if the sink has ended the reading
 };
 
