@@ -252,61 +252,15 @@ struct scan {
     struct gr_source *source;
     uint8_t flag;
     int (*between)(struct gr_source *source);
-    uint64_t total, seen;
 };
 
-static int scan_database(struct scan *scan, struct gr_shard *shard, uint64_t database)
+static int copy_page(void *host, struct gr_shard *shard, struct gr_keyset *keys)
 {
-    const struct gr_filter *filter = &scan->source->importer->filter;
-    char room[GR_BUCKET_NAME_BYTES], digits[GR_DECIMAL_BYTES], cursor[32] = "0";
-    struct gr_bytes bucket = gr_database_bucket(database, room);
-    struct gr_keyset keys = {0};
-    int code = GR_EXIT_OK;
-    if (filter->bucket.size > 0 && !gr_bytes_equal(filter->bucket, bucket))
-        return GR_EXIT_OK;
-    if (database >= GR_DATABASES_MAX)
-        return gr_report(GR_EXIT_ERROR, "the source uses database %llu, and Gramme has at most %d",
-            (unsigned long long)database, GR_DATABASES_MAX);
-    do {
-        const struct gr_reply *page =
-            gr_pipe_call(&shard->extra, GR_WORDS(GR_WORD("SELECT"), decimal(database, digits)));
-        if (page != NULL)
-            page = gr_pipe_call(&shard->extra,
-                GR_WORDS(GR_WORD("SCAN"), GR_WORD(cursor), GR_WORD("COUNT"), GR_WORD("500")));
-        if (page == NULL || page->count != 2)
-            return gr_source_failed(&shard->extra);
-        snprintf(cursor, sizeof cursor, "%.*s", GR_TEXT_SHOWN(page->value[0].text));
-        for (uint32_t i = 0; i < page->value[1].count; i++)
-            if (gr_filter_accepts(filter, bucket, page->value[1].value[i].text))
-                gr_keyset_add(&keys, bucket, page->value[1].value[i].text)->flags = scan->flag;
-        scan->seen += page->value[1].count;
-        code = gr_copy_keys(scan->source, shard, &keys);
-        code = code != GR_EXIT_OK || scan->between == NULL ? code : scan->between(scan->source);
-        gr_progress((double)scan->seen / (double)GR_MAX(scan->total, scan->seen + 1), scan->seen);
-    } while (code == GR_EXIT_OK && strcmp(cursor, "0") != 0);
-    return code;
-}
-
-// The lines of INFO keyspace look like "db3:keys=12,expires=0". In the first pass keys are only counted.
-static int scan_shard(struct scan *scan, struct gr_shard *shard, bool counts)
-{
-    struct gr_arena arena = {0};
-    struct gr_bytes info = {0};
-    int code = gr_source_info(shard, "keyspace", &info);
-    for (info = gr_arena_copy(&arena, info); code == GR_EXIT_OK && info.size > 0;) {
-        struct gr_bytes line = gr_text_cut(&info, '\n'), name = gr_text_cut(&line, ':');
-        int64_t database = 0, keys = 0;
-        if (!gr_text_begins(name, "db") ||
-            !gr_decimal_read(gr_bytes(name.data + 2, name.size - 2), &database))
-            continue;
-        (void)gr_text_cut(&line, '=');
-        if (counts && gr_decimal_read(gr_text_cut(&line, ','), &keys))
-            scan->total += (uint64_t)keys;
-        if (!counts)
-            code = scan_database(scan, shard, (uint64_t)database);
-    }
-    gr_arena_deinit(&arena);
-    return code;
+    const struct scan *scan = host;
+    for (struct gr_keyset_item *at = NULL; (at = gr_keyset_next(keys, at)) != NULL;)
+        at->flags = scan->flag;
+    int code = gr_copy_keys(scan->source, shard, keys);
+    return code != GR_EXIT_OK || scan->between == NULL ? code : scan->between(scan->source);
 }
 
 static int report_functions(struct gr_importer *importer, struct gr_shard *shard)
@@ -323,10 +277,9 @@ static int report_functions(struct gr_importer *importer, struct gr_shard *shard
 
 int gr_copy_all(struct gr_source *source, uint8_t flag, int (*between)(struct gr_source *source))
 {
-    struct scan scan = {source, flag, between, 0, 0};
+    struct scan scan = {source, flag, between};
     int code = report_functions(source->importer, source->shard);
-    for (int pass = 0; pass < 2; pass++)
-        for (uint16_t i = 0; i < source->shard_count && code == GR_EXIT_OK; i++)
-            code = scan_shard(&scan, &source->shard[i], pass == 0);
-    return code != GR_EXIT_OK ? code : gr_source_check_slots(source);
+    return code != GR_EXIT_OK
+               ? code
+               : gr_source_scan(source, &(struct gr_source_scan){copy_page, &scan, 0});
 }

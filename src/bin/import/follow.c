@@ -251,18 +251,11 @@ static int step(struct follow *follow)
 // follow-4.
 static int drain(struct follow *follow, struct gr_shard *shard)
 {
-    struct gr_bytes info = {0};
-    int code = gr_source_info(shard, "replication", &info);
-    uint64_t offset = (uint64_t)gr_info_number(info, "master_repl_offset");
-    while (
-        code == GR_EXIT_OK && (shard->loaded.offset < offset || follow->source->needs_comparison)) {
+    struct gr_health health;
+    int code = gr_health_check_history(shard, &health);
+    while (code == GR_EXIT_OK && shard->history == health.history &&
+           (shard->loaded.offset < (uint64_t)health.offset || follow->source->needs_comparison))
         code = step(follow);
-        if (code == GR_EXIT_OK && shard->loaded.offset < offset &&
-            shard->loaded.offset == shard->read.offset &&
-            (code = gr_source_info(shard, "replication", &info)) ==
-                GR_EXIT_OK) // it may have restarted
-            offset = GR_MIN(offset, (uint64_t)gr_info_number(info, "master_repl_offset"));
-    }
     return code;
 }
 

@@ -41,6 +41,7 @@ static int copy_once(struct gr_source *source)
     importer->only_checks = importer->options->dry_run;
     gr_progress_begin("import", 0, 0);
     code = gr_copy_all(source, 0, NULL);
+    code = code != GR_EXIT_OK ? code : gr_health_check(source);
     if (importer->stopped > 0) // a partial key may have to be deleted
         (void)gr_loader_flush(&importer->loader);
     return code == GR_EXIT_OK && importer->stopped > 0 ? GR_EXIT_ERROR : code;
@@ -50,8 +51,10 @@ static int import_live(struct gr_importer *importer, const char *url)
 {
     struct gr_source source;
     int code = gr_source_open(&source, importer, url);
+    code = code != GR_EXIT_OK ? code : gr_health_begin(&source);
     if (code == GR_EXIT_OK)
         code = importer->options->follow ? gr_follow(&source) : copy_once(&source);
+    gr_health_report_evictions(&source);
     gr_source_close(&source);
     return code;
 }

@@ -77,6 +77,9 @@ struct gr_shard {
     int64_t acknowledged_ms, heard_ms;
     struct gr_keyset dirty; // the numbers of a key are the position of its first unloaded change
     struct gr_checkpoint checkpoint;
+    // health.c
+    uint64_t history; // that of the data in the cluster
+    int64_t evicted;  // when the import began
 };
 
 struct gr_source {
@@ -105,11 +108,60 @@ int gr_source_parse(struct gr_source *source, const char *url);
 int gr_source_open(struct gr_source *source, struct gr_importer *importer, const char *url);
 void gr_source_close(struct gr_source *source);
 int gr_source_failed(const struct gr_pipe *pipe);
-// A section of INFO, which is valid until the next command on `extra`.
-int gr_source_info(struct gr_shard *shard, const char *section, struct gr_bytes *ret);
+// On `extra`.
+int gr_source_select(struct gr_shard *shard, uint64_t database);
+// Its data is valid until the end of the enclosing block.
+#define GR_NUMBER_WORD(number) gr_number_word((int64_t)(number), (char[GR_DECIMAL_BYTES]){0})
+static inline struct gr_bytes gr_number_word(int64_t number, char digits[GR_DECIMAL_BYTES])
+{
+    return gr_bytes(digits, gr_decimal(number, digits));
+}
+// The commands for a type of collection. A list has only the first.
+struct gr_type_commands {
+    const char *length, *scan, *get, *add, *remove;
+};
+extern const struct gr_type_commands gr_type_commands[GR_TYPE_COUNT];
 // Fails if slots have moved between the primaries of a Redis Cluster.
 int gr_source_check_slots(struct gr_source *source);
 struct gr_shard *gr_source_shard_of(const struct gr_source *source, struct gr_bytes key);
+
+// ---- health.c: what a live Redis says of itself -----------------------------------------------
+
+struct gr_health {
+    uint64_t history; // changes when the server restarts, or when a replica gets another data set
+    int64_t offset, evicted, expired;
+    int64_t changes;                          // by commands since the last snapshot; -1: unknown
+    bool is_loading, is_replica, is_detached; // the last: a replica without a link to its primary
+    bool is_writable_replica;
+};
+
+// False: `extra` has the error, and nothing was printed.
+bool gr_health_read(struct gr_shard *shard, struct gr_health *ret);
+// Reads it, and fails if the history is not that of the shard.
+int gr_health_check_history(struct gr_shard *shard, struct gr_health *ret);
+// Sets the history of all shards. It fails for a detached replica.
+int gr_health_begin(struct gr_source *source);
+// Fails if a shard has another history, or is a detached replica.
+int gr_health_check(struct gr_source *source);
+void gr_health_report_evictions(struct gr_source *source);
+
+// Of the databases that the filter selects, by their numbers at the source.
+struct gr_key_counts {
+    int64_t keys[GR_DATABASES_MAX], with_ttl[GR_DATABASES_MAX], total;
+};
+
+int gr_health_count_keys(struct gr_source *source, struct gr_key_counts *ret);
+
+// ---- scan.c: the names of all keys of a live Redis --------------------------------------------
+
+struct gr_source_scan {
+    // Gets the keys of one page that the filter accepts. It may empty the set.
+    int (*visit)(void *host, struct gr_shard *shard, struct gr_keyset *keys);
+    void *host;
+    uint64_t limit; // it stops in a database of a shard after about so many keys; 0: never
+};
+
+int gr_source_scan(struct gr_source *source, const struct gr_source_scan *scan);
 
 // ---- copy.c: keys of a live Redis go to the importer -----------------------------------------
 

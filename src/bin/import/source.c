@@ -13,6 +13,13 @@ enum { REPLY_MS = 60000, COMMAND_BYTES_MAX = 32 << 20 };
 #define USER_RULES                                                                                 \
     "~* &* +@read +@connection +info +psync +replconf +psubscribe +cluster|slots +cluster|nodes"
 
+const struct gr_type_commands gr_type_commands[GR_TYPE_COUNT] = {
+    [GR_TYPE_HASH] = {"HLEN", "HSCAN", "HGET", "HSET", "HDEL"},
+    [GR_TYPE_SET] = {"SCARD", "SSCAN", "SISMEMBER", "SADD", "SREM"},
+    [GR_TYPE_ZSET] = {"ZCARD", "ZSCAN", "ZSCORE", "ZADD", "ZREM"},
+    [GR_TYPE_LIST] = {.length = "LLEN"},
+};
+
 bool gr_source_is_url(const char *text)
 {
     size_t scheme = strcspn(text, ":/");
@@ -170,14 +177,11 @@ static uint16_t shard_at(struct gr_source *source, const char *address)
     return source->shard_count++;
 }
 
-int gr_source_info(struct gr_shard *shard, const char *section, struct gr_bytes *ret)
+int gr_source_select(struct gr_shard *shard, uint64_t database)
 {
-    const struct gr_reply *reply =
-        gr_pipe_call(&shard->extra, GR_WORDS(GR_WORD("INFO"), GR_WORD(section)));
-    if (reply == NULL)
-        return gr_source_failed(&shard->extra);
-    *ret = reply->text;
-    return GR_EXIT_OK;
+    bool is_done =
+        gr_pipe_call(&shard->extra, GR_WORDS(GR_WORD("SELECT"), GR_NUMBER_WORD(database))) != NULL;
+    return is_done ? GR_EXIT_OK : gr_source_failed(&shard->extra);
 }
 
 // Reads CLUSTER SLOTS. With `adds` it also sets up the shards.
