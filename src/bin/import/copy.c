@@ -1,25 +1,22 @@
 // Reads keys from a live Redis with ordinary commands, and passes them to the importer.
-//
-// A batch takes two round trips: one for the types and TTLs, and one for the values. Larger collections
-// continue page by page. These reads are not atomic. A key that changes meanwhile is marked again by the
-// stream (follow-1), or is found by the final comparison.
+//   copy-1  A batch first reads the types, TTLs and sizes, and then the values. Larger collections continue
+//       page by page. These reads are not atomic. A key that changes meanwhile is marked again by the stream
+//       (follow-1), or is found by the final comparison.
+//   copy-2  Redis counts unread replies toward maxmemory, and evicts keys for them. About GR_SOURCE_BYTES_MAX
+//       are therefore requested at a time. The size of a collection is the source's own estimate.
 #include "api/text.h"
 #include "bin/import/import.h"
 
-#define PAGE "256"
-enum { PAGE_ITEMS = 256 };
+enum { PAGE_ITEMS_MAX = 256, UNKNOWN_ITEM_BYTES = 32 << 10 };
 
 struct plan {
     struct gr_rdb_key key;
     const struct gr_keyset_item *item;
     enum gr_obstacle obstacle;
     bool exists, may_have_field_ttls;
+    int64_t length, page_items; // of a collection
+    int64_t bytes;              // of its first read
 };
-
-static struct gr_bytes decimal(uint64_t number, char digits[GR_DECIMAL_BYTES])
-{
-    return gr_bytes(digits, gr_decimal((int64_t)number, digits));
-}
 
 // Each round of a batch begins with a SELECT, and has one wherever the database changes.
 static bool needs_select(const struct plan *all, uint32_t at)
@@ -29,8 +26,7 @@ static bool needs_select(const struct plan *all, uint32_t at)
 
 static void add_select(struct gr_pipe *pipe, uint64_t database)
 {
-    char digits[GR_DECIMAL_BYTES];
-    gr_pipe_add(pipe, GR_WORDS(GR_WORD("SELECT"), decimal(database, digits)));
+    gr_pipe_add(pipe, GR_WORDS(GR_WORD("SELECT"), GR_NUMBER_WORD(database)));
 }
 
 // NULL: a failure. A key that has changed its type is no failure, and gives an error reply.
@@ -68,6 +64,7 @@ static bool take_plan(const struct gr_source *source, struct gr_pipe *pipe, stru
     plan->exists &= reply->integer >= -1;
     if ((reply = next_reply(pipe)) == NULL)
         return false;
+    plan->bytes = reply->type == GR_REPLY_INTEGER ? reply->integer : 0;
     if (reply->type == GR_REPLY_INTEGER && reply->integer > target->value_max)
         plan->obstacle = GR_OBSTACLE_LIMIT;
     if (!source->has_field_ttls)
@@ -98,28 +95,66 @@ static bool make_plans(
     return is_good;
 }
 
-// ---- values ----------------------------------------------------------------------------------
-
 static bool has_value(const struct plan *plan)
 {
     return plan->exists && plan->obstacle == GR_OBSTACLE_NONE;
 }
 
+static bool is_collection(const struct plan *plan)
+{
+    return has_value(plan) && gr_type_is_collection(plan->key.type);
+}
+
+// copy-2. A source may lack MEMORY.
+static bool take_size(struct gr_pipe *pipe, struct plan *plan)
+{
+    const struct gr_reply *reply = gr_pipe_reply(pipe);
+    if (reply == NULL)
+        return false;
+    plan->length = reply->type == GR_REPLY_INTEGER ? GR_MAX(reply->integer, 1) : 1;
+    if ((reply = gr_pipe_reply(pipe)) == NULL)
+        return false;
+    int64_t item_bytes = reply->type == GR_REPLY_INTEGER ? GR_MAX(reply->integer / plan->length, 1)
+                                                         : UNKNOWN_ITEM_BYTES;
+    plan->page_items = GR_MAX(GR_MIN(GR_SOURCE_BYTES_MAX / item_bytes, (int64_t)PAGE_ITEMS_MAX), 1);
+    plan->bytes = GR_MIN(plan->length, plan->page_items) * item_bytes;
+    return true;
+}
+
+static bool measure_collections(struct gr_pipe *pipe, struct plan *plan, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (needs_select(plan, i))
+            add_select(pipe, plan[i].key.database);
+        if (!is_collection(&plan[i]))
+            continue;
+        gr_pipe_add(
+            pipe, GR_WORDS(GR_WORD(gr_type_commands[plan[i].key.type].length), plan[i].key.name));
+        gr_pipe_add(pipe, GR_WORDS(GR_WORD("MEMORY"), GR_WORD("USAGE"), plan[i].key.name,
+                              GR_WORD("SAMPLES"), GR_NUMBER_WORD(PAGE_ITEMS_MAX)));
+    }
+    bool is_good = gr_pipe_flush(pipe);
+    for (uint32_t i = 0; i < count && is_good; i++)
+        is_good = (!needs_select(plan, i) || next_reply(pipe) != NULL) &&
+                  (!is_collection(&plan[i]) || take_size(pipe, &plan[i]));
+    return is_good;
+}
+
+// ---- values ----------------------------------------------------------------------------------
+
 // `cursor` is that of a scan, and `index` the position in a list.
 static void add_read(
-    struct gr_pipe *pipe, const struct plan *plan, struct gr_bytes cursor, uint64_t index)
+    struct gr_pipe *pipe, const struct plan *plan, struct gr_bytes cursor, int64_t index)
 {
-    char digits[2][GR_DECIMAL_BYTES];
     enum gr_type type = plan->key.type;
-    const char *scan = type == GR_TYPE_HASH ? "HSCAN" : type == GR_TYPE_SET ? "SSCAN" : "ZSCAN";
     if (type == GR_TYPE_STRING)
         gr_pipe_add(pipe, GR_WORDS(GR_WORD("GET"), plan->key.name));
     else if (type == GR_TYPE_LIST)
-        gr_pipe_add(pipe, GR_WORDS(GR_WORD("LRANGE"), plan->key.name, decimal(index, digits[0]),
-                              decimal(index + PAGE_ITEMS - 1, digits[1])));
+        gr_pipe_add(pipe, GR_WORDS(GR_WORD("LRANGE"), plan->key.name, GR_NUMBER_WORD(index),
+                              GR_NUMBER_WORD(index + plan->page_items - 1)));
     else
-        gr_pipe_add(
-            pipe, GR_WORDS(GR_WORD(scan), plan->key.name, cursor, GR_WORD("COUNT"), GR_WORD(PAGE)));
+        gr_pipe_add(pipe, GR_WORDS(GR_WORD(gr_type_commands[type].scan), plan->key.name, cursor,
+                              GR_WORD("COUNT"), GR_NUMBER_WORD(plan->page_items)));
 }
 
 // False: the importer has failed.
@@ -143,13 +178,12 @@ static bool pass_items(struct gr_importer *importer, enum gr_type type, const st
 // The pipe has selected the key's database. `pairs` is not valid afterwards.
 static bool find_field_ttls(struct gr_pipe *pipe, struct plan *plan, const struct gr_reply *pairs)
 {
-    char digits[GR_DECIMAL_BYTES];
     uint32_t count = pairs->count / 2;
     struct gr_bytes *word = gr_hook_memory(NULL, (4 + (size_t)count) * sizeof *word);
     word[0] = GR_WORD("HPTTL");
     word[1] = plan->key.name;
     word[2] = GR_WORD("FIELDS");
-    word[3] = decimal(count, digits);
+    word[3] = GR_NUMBER_WORD(count);
     for (size_t i = 0; i < count; i++)
         word[4 + i] = pairs->value[2 * i].text;
     gr_pipe_add(pipe, word, 4 + (size_t)count);
@@ -165,20 +199,20 @@ static bool find_field_ttls(struct gr_pipe *pipe, struct plan *plan, const struc
 static int read_collection(struct gr_importer *importer, struct gr_pipe *extra, struct plan *plan,
     const struct gr_reply *reply)
 {
-    char digits[GR_DECIMAL_BYTES];
     bool is_list = plan->key.type == GR_TYPE_LIST;
-    for (uint64_t index = PAGE_ITEMS; is_list || reply->count == 2; index += PAGE_ITEMS) {
+    for (int64_t index = plan->page_items; is_list || reply->count == 2;
+         index += plan->page_items) {
         const struct gr_reply *list = is_list ? reply : &reply->value[1];
         char cursor[32] = "0";
         if (!is_list)
             snprintf(cursor, sizeof cursor, "%.*s", GR_TEXT_SHOWN(reply->value[0].text));
-        bool has_more = is_list ? list->count == PAGE_ITEMS : strcmp(cursor, "0") != 0;
+        bool has_more = is_list ? list->count == plan->page_items : strcmp(cursor, "0") != 0;
         bool asks_ttls =
             plan->key.type == GR_TYPE_HASH && plan->may_have_field_ttls && list->count > 1;
         if (!pass_items(importer, plan->key.type, list))
             return importer->code;
-        if (index == PAGE_ITEMS && (has_more || asks_ttls) &&
-            gr_pipe_call(extra, GR_WORDS(GR_WORD("SELECT"), decimal(plan->key.database, digits))) ==
+        if (index == plan->page_items && (has_more || asks_ttls) &&
+            gr_pipe_call(extra, GR_WORDS(GR_WORD("SELECT"), GR_NUMBER_WORD(plan->key.database))) ==
                 NULL)
             return gr_source_failed(extra);
         if (asks_ttls && !find_field_ttls(extra, plan, list))
@@ -219,6 +253,35 @@ static int copy_key(struct gr_importer *importer, struct gr_shard *shard, struct
                                                                               : importer->code;
 }
 
+// copy-2. How many of the plans are read together.
+static uint32_t count_next(const struct plan *plan, uint32_t left)
+{
+    uint32_t count = 1;
+    for (int64_t bytes = plan->bytes;
+         count < left && bytes + plan[count].bytes <= GR_SOURCE_BYTES_MAX; count++)
+        bytes += plan[count].bytes;
+    return count;
+}
+
+static int copy_values(
+    struct gr_source *source, struct gr_shard *shard, struct plan *plan, uint32_t count)
+{
+    struct gr_pipe *pipe = &shard->reads;
+    for (uint32_t i = 0; i < count; i++) {
+        if (needs_select(plan, i))
+            add_select(pipe, plan[i].key.database);
+        if (has_value(&plan[i]))
+            add_read(pipe, &plan[i], GR_WORD("0"), 0);
+    }
+    int code = gr_pipe_flush(pipe) ? GR_EXIT_OK : gr_source_failed(pipe);
+    for (uint32_t i = 0; i < count && code == GR_EXIT_OK; i++)
+        code = needs_select(plan, i) && next_reply(pipe) == NULL
+                   ? gr_source_failed(pipe)
+                   : copy_key(source->importer, shard, &plan[i]);
+    gr_stream_poll(source); // unread notifications count toward maxmemory too
+    return code;
+}
+
 int gr_copy_keys(struct gr_source *source, struct gr_shard *shard, struct gr_keyset *keys)
 {
     struct gr_pipe *pipe = &shard->reads;
@@ -228,18 +291,13 @@ int gr_copy_keys(struct gr_source *source, struct gr_shard *shard, struct gr_key
         plan[count++] = (struct plan){
             .key = {.database = gr_bucket_database(at->key.bucket), .name = at->key.key},
             .item = at};
-    bool is_good = gr_pipe_connect(pipe) && make_plans(source, pipe, plan, count);
-    for (uint32_t i = 0; i < count && is_good; i++) {
-        if (needs_select(plan, i))
-            add_select(pipe, plan[i].key.database);
-        if (has_value(&plan[i]))
-            add_read(pipe, &plan[i], GR_WORD("0"), 0);
+    bool is_good = gr_pipe_connect(pipe) && make_plans(source, pipe, plan, count) &&
+                   measure_collections(pipe, plan, count);
+    int code = is_good ? GR_EXIT_OK : gr_source_failed(pipe);
+    for (uint32_t at = 0, next; at < count && code == GR_EXIT_OK; at += next) {
+        next = count_next(plan + at, count - at);
+        code = copy_values(source, shard, plan + at, next);
     }
-    int code = is_good && gr_pipe_flush(pipe) ? GR_EXIT_OK : gr_source_failed(pipe);
-    for (uint32_t i = 0; i < count && code == GR_EXIT_OK; i++)
-        code = needs_select(plan, i) && next_reply(pipe) == NULL
-                   ? gr_source_failed(pipe)
-                   : copy_key(source->importer, shard, &plan[i]);
     source->importer->has_digest = false;
     gr_hook_memory(plan, 0);
     gr_keyset_clear(keys);

@@ -165,7 +165,7 @@ int gr_source_scan(struct gr_source *source, const struct gr_source_scan *scan);
 
 // ---- copy.c: keys of a live Redis go to the importer -----------------------------------------
 
-enum { GR_COPY_KEYS_MAX = 500 };
+enum { GR_COPY_KEYS_MAX = 500, GR_SOURCE_BYTES_MAX = 1 << 20 };
 enum gr_copy_flag {
     GR_COPY_IF_DIFFERENT = 1, // the first number is the digest of the key in the cluster
     GR_COPY_IF_ABSENT = 2,
