@@ -27,6 +27,8 @@ gramme_sources = [gr_shell_hooks] + files(
     'demo/demo_place.c',
     'import/copy.c',
     'import/finish.c',
+    'import/verify.c',
+    'import/compare.c',
     'import/scan.c',
     'import/health.c',
     'import/follow.c',

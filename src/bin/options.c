@@ -103,6 +103,8 @@ static const struct option table[GR_OPTION_COUNT] = {
         "Its private key, unless that file has it too"},
     [GR_OPTION_SOURCE_CERT] = {"--source-cert", "", KIND_TEXT, PLACE(source_cert), 0, 0, "FILE",
         "Client certificate for a `rediss://` source"},
+    [GR_OPTION_VERIFY] = {"--verify", "", KIND_FLAG, PLACE(verify), 0, 0, "",
+        "Compare the source with the cluster, and write nothing"},
     [GR_OPTION_FROM] = {"--from", "", KIND_TEXT, PLACE(from), 0, 0, "BACKUP",
         "Read this backup instead of the cluster"},
     [GR_OPTION_FORMAT] = {"--format", "", KIND_TEXT, PLACE(format), 0, 0, "NAME",

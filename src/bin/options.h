@@ -34,7 +34,7 @@ struct gr_options {
     // Backup, restore, import and export. NULL = not given.
     const char *db, *bucket, *into_db, *source_ca, *source_cert, *source_key, *from, *format;
     const char *skip[GR_OPTION_LIST_MAX + 1];
-    bool replace, dry_run, resume, users, passwords, against_cluster, follow, scan, finish;
+    bool replace, dry_run, resume, users, passwords, against_cluster, follow, scan, finish, verify;
 };
 
 enum gr_option {
@@ -73,6 +73,7 @@ enum gr_option {
     GR_OPTION_FOLLOW,
     GR_OPTION_SCAN,
     GR_OPTION_FINISH,
+    GR_OPTION_VERIFY,
     GR_OPTION_SOURCE_CA,
     GR_OPTION_SOURCE_CERT,
     GR_OPTION_SOURCE_KEY,

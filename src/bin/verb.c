@@ -376,9 +376,12 @@ const struct gr_verb gr_verbs[] = {
         "\n"
         "With `--follow`, the import keeps copying changes. To cut over, stop the writes\n"
         "to Redis, run `gramme import --finish` as the same user on the same host, and\n"
-        "then switch the clients.",
+        "then switch the clients.\n"
+        "\n"
+        "`--verify` compares types, values and TTLs with ordinary reads. It lists the keys\n"
+        "that differ, and exits with status 1 if there are any.",
         LOADING | GR_TAKES(SKIP) | GR_TAKES(FOLLOW) | GR_TAKES(SCAN) | GR_TAKES(FINISH) |
-            GR_TAKES(SOURCE_CA) | GR_TAKES(SOURCE_CERT) | GR_TAKES(SOURCE_KEY),
+            GR_TAKES(VERIFY) | GR_TAKES(SOURCE_CA) | GR_TAKES(SOURCE_CERT) | GR_TAKES(SOURCE_KEY),
         0, 1, gr_verb_import},
     {"export", "Write keys in a format for Redis", "FILE|-",
         "Writes an RDB file, or with `--format resp` commands for `redis-cli --pipe`.\n"

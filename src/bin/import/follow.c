@@ -81,17 +81,6 @@ static void note_progress(struct gr_source *source, bool saves_now)
 
 // ---- comparisons -----------------------------------------------------------------------------
 
-// Calls `visit` for the entries of the cluster that the import is responsible for.
-static struct gr_walk walk_of(struct follow *follow, struct gr_filter *filter,
-    int (*visit)(void *host, const struct gr_backup_entry *entry))
-{
-    struct gr_importer *importer = follow->source->importer;
-    *filter =
-        (struct gr_filter){.bucket = gr_filter_target(&importer->filter, importer->filter.bucket),
-            .match = importer->filter.match};
-    return (struct gr_walk){&importer->target, filter, {visit, follow}, 0, NULL};
-}
-
 static int on_compared(void *host, const struct gr_backup_entry *entry)
 {
     struct follow *follow = host;
@@ -113,7 +102,8 @@ static int compare(struct follow *follow)
 {
     struct gr_source *source = follow->source;
     struct gr_filter filter;
-    struct gr_walk walk = walk_of(follow, &filter, on_compared);
+    struct gr_walk walk =
+        gr_importer_walk(source->importer, &filter, (struct gr_visitor){on_compared, follow});
     uint64_t first = source->importer->keys;
     int code = GR_EXIT_OK;
     gr_report(0, "comparing all keys with the source");
@@ -150,7 +140,8 @@ static int on_existing(void *host, const struct gr_backup_entry *entry)
 static int check_empty(struct follow *follow)
 {
     struct gr_filter filter;
-    struct gr_walk walk = walk_of(follow, &filter, on_existing);
+    struct gr_walk walk = gr_importer_walk(
+        follow->source->importer, &filter, (struct gr_visitor){on_existing, follow});
     int code = GR_EXIT_OK;
     while (code == GR_EXIT_OK && walk.cursor < GR_CURSOR_END)
         code = gr_walk_page(&walk);

@@ -1,5 +1,5 @@
-// gramme import: chooses between a file, one copy of a live Redis, following it, and the cut-over.
-#include "bin/import/import.h"
+// gramme import: chooses between a file, one copy of a live Redis, following it, the cut-over and a comparison.
+#include "bin/import/verify.h"
 
 // importer-2. A pipe can be read only once, so it is stored first.
 static int spool(struct gr_infile *pipe, struct gr_infile *ret)
@@ -52,7 +52,9 @@ static int import_live(struct gr_importer *importer, const char *url)
     struct gr_source source;
     int code = gr_source_open(&source, importer, url);
     code = code != GR_EXIT_OK ? code : gr_health_begin(&source);
-    if (code == GR_EXIT_OK)
+    if (code == GR_EXIT_OK && importer->options->verify)
+        code = gr_verify(&source);
+    else if (code == GR_EXIT_OK)
         code = importer->options->follow ? gr_follow(&source) : copy_once(&source);
     gr_health_report_evictions(&source);
     gr_source_close(&source);
@@ -93,6 +95,10 @@ int gr_verb_import(const struct gr_options *options, int argc, char **argv)
             GR_EXIT_USAGE, "--follow, --scan and --finish need a redis:// or rediss:// URL");
     if (options->follow + options->dry_run + options->finish > 1)
         return gr_report(GR_EXIT_USAGE, "--follow, --dry-run and --finish exclude each other");
+    if (options->verify && (!is_live || options->follow || options->dry_run || options->finish ||
+                               options->replace || options->resume))
+        return gr_report(GR_EXIT_USAGE,
+            "--verify needs a URL, and excludes --follow, --finish, --dry-run, --replace and --resume");
     struct gr_options selected = *options;
     int code = is_live ? take_database(&selected, from) : GR_EXIT_OK;
     if (code != GR_EXIT_OK)
@@ -101,6 +107,8 @@ int gr_verb_import(const struct gr_options *options, int argc, char **argv)
     code = gr_importer_open(&importer, &selected);
     if (code == GR_EXIT_OK && options->finish) {
         code = finish(&importer.target, from);
+    } else if (code == GR_EXIT_OK && options->verify) {
+        code = import_live(&importer, from);
     } else if (code == GR_EXIT_OK) {
         gr_report_on_interrupt("continue with --resume");
         code = is_live ? import_live(&importer, from) : import_file(&importer, from);

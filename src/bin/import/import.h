@@ -50,6 +50,15 @@ void gr_importer_close(struct gr_importer *importer);
 int gr_importer_delete(struct gr_importer *importer, struct gr_bytes bucket, struct gr_bytes key);
 // Checks an RDB file completely, and then loads it unless --dry-run is given.
 int gr_importer_load_file(struct gr_importer *importer, struct gr_infile *in, bool may_resume);
+// A walk over the keys of the cluster that the options select. It uses *filter.
+static inline struct gr_walk gr_importer_walk(
+    struct gr_importer *importer, struct gr_filter *filter, struct gr_visitor to)
+{
+    *filter =
+        (struct gr_filter){.bucket = gr_filter_target(&importer->filter, importer->filter.bucket),
+            .match = importer->filter.match};
+    return (struct gr_walk){&importer->target, filter, to, 0, NULL};
+}
 void gr_importer_warn_of_eviction(void);
 // Prints the summary. `code` is the outcome so far.
 int gr_importer_report(const struct gr_importer *importer, int code);

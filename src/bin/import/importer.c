@@ -100,7 +100,7 @@ int gr_importer_delete(struct gr_importer *importer, struct gr_bytes bucket, str
         .bucket = gr_filter_target(&importer->filter, bucket), .key = key};
     bool can_exist = key.size > 0 && key.size <= GR_KEY_BYTES_MAX &&
                      gr_bucket_database(none.bucket) < importer->target.databases;
-    return importer->loader.mirrors && importer->replaces && can_exist
+    return importer->loader.mirrors && importer->replaces && can_exist && !importer->only_checks
                ? gr_loader_add(&importer->loader, &none, true)
                : GR_EXIT_OK;
 }

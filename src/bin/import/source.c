@@ -280,7 +280,8 @@ static int survey(struct gr_source *source, struct gr_pipe *first)
     if (info == NULL)
         return gr_source_failed(first);
     struct gr_bytes policy = gr_info_field(info->text, "maxmemory_policy");
-    if (policy.data != NULL && !gr_text_is(policy, "noeviction"))
+    if (policy.data != NULL && !gr_text_is(policy, "noeviction") &&
+        !source->importer->options->verify)
         gr_importer_warn_of_eviction();
     bool is_cluster = gr_info_number(info->text, "cluster_enabled") == 1;
     source->has_expiry_times = knows(first, "PEXPIRETIME");
