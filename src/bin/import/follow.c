@@ -9,7 +9,7 @@
 //       keys that are absent.
 //   follow-4  The cut-over loads everything up to the source's current offset, and ends the import.
 //       Otherwise a key that expires at the source would be deleted in the cluster.
-//   follow-5  The import replaces and deletes keys, so it begins only with empty databases.
+//   follow-5  The import replaces and deletes keys only in databases that it has filled (databases.c).
 #include <poll.h>
 
 #include "base/hash.h"
@@ -86,7 +86,7 @@ static int on_compared(void *host, const struct gr_backup_entry *entry)
     struct follow *follow = host;
     const struct gr_source *source = follow->source;
     struct gr_bytes only = source->importer->filter.bucket;
-    if (gr_bucket_database(entry->bucket) == GR_DATABASE_NAMED)
+    if (!gr_databases_has(source->importer, entry->bucket))
         return GR_EXIT_OK;
     struct gr_keyset *batch =
         &follow->batch[gr_source_shard_of(source, entry->key) - source->shard];
@@ -125,29 +125,6 @@ static int compare(struct follow *follow)
 
 // ---- beginning -------------------------------------------------------------------------------
 
-static int on_existing(void *host, const struct gr_backup_entry *entry)
-{
-    (void)host;
-    if (gr_bucket_database(entry->bucket) == GR_DATABASE_NAMED)
-        return GR_EXIT_OK;
-    return gr_report(GR_EXIT_ERROR,
-        "--follow needs empty databases, but the cluster has the %s\n  --resume continues an earlier "
-        "import. --replace makes the databases equal to the source, and deletes their other keys.",
-        gr_report_key(entry->bucket, entry->key));
-}
-
-// follow-5.
-static int check_empty(struct follow *follow)
-{
-    struct gr_filter filter;
-    struct gr_walk walk = gr_importer_walk(
-        follow->source->importer, &filter, (struct gr_visitor){on_existing, follow});
-    int code = GR_EXIT_OK;
-    while (code == GR_EXIT_OK && walk.cursor < GR_CURSOR_END)
-        code = gr_walk_page(&walk);
-    return code;
-}
-
 // `loads`: the cluster has nothing of this shard, so a snapshot is better than a comparison.
 static int start_stream(struct gr_source *source, struct gr_shard *shard, bool loads)
 {
@@ -166,6 +143,12 @@ static int start_stream(struct gr_source *source, struct gr_shard *shard, bool l
     return code;
 }
 
+static uint64_t identity_of(const struct gr_importer *importer, const char *address)
+{
+    return gr_filter_hash(
+        &importer->filter, gr_hash64(GR_WORD(address), gr_hash64(GR_WORD(importer->target.id), 0)));
+}
+
 static int begin(struct follow *follow)
 {
     struct gr_source *source = follow->source;
@@ -173,17 +156,19 @@ static int begin(struct follow *follow)
     bool is_resumed = false;
     for (struct gr_shard *shard = source->shard; shard < shards_end(source); shard++) {
         const uint64_t *number = shard->checkpoint.number;
-        uint64_t identity =
-            gr_hash64(GR_WORD(shard->address), gr_hash64(GR_WORD(importer->target.id), 0));
         is_resumed |= gr_checkpoint_open(&shard->checkpoint, "live-import",
-            gr_filter_hash(&importer->filter, identity), importer->options->resume);
+            identity_of(importer, shard->address), importer->options->resume);
         shard->read = (struct gr_stream_position){number[OFFSET], number[DATABASE]};
         memcpy(shard->replication_id, shard->checkpoint.text, sizeof shard->replication_id - 1);
         source->needs_comparison |= number[NEEDS_COMPARISON] != 0;
         source->needs_final_comparison |= number[NEEDS_FINAL_COMPARISON] != 0;
     }
     bool is_new = !is_resumed && !importer->options->replace;
-    int code = is_new ? check_empty(follow) : GR_EXIT_OK;
+    struct gr_key_counts counts;
+    int code = gr_health_count_keys(source, &counts);
+    if (code == GR_EXIT_OK)
+        code = gr_databases_begin(
+            source->importer, counts.keys, identity_of(importer, source->address), is_resumed);
     if (code == GR_EXIT_OK && !is_resumed) // without a replication id, so a resumed run compares
         note_progress(source, true);
     for (struct gr_shard *shard = source->shard; shard < shards_end(source) && code == GR_EXIT_OK;
@@ -295,6 +280,8 @@ int gr_follow(struct gr_source *source)
         if (code == GR_EXIT_OK)
             gr_checkpoint_remove(&source->shard[i].checkpoint);
     }
+    if (code == GR_EXIT_OK)
+        gr_checkpoint_remove(&source->importer->filled);
     gr_finish_close(&follow.finish, code,
         code == GR_EXIT_OK ? "the import has ended; switch the clients to Gramme" : text);
     return code;

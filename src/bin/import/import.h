@@ -21,6 +21,9 @@ struct gr_importer {
     uint64_t keys;   // that the sink has got in this pass
     uint64_t skipped, stopped, expired, hyperloglogs;
     struct gr_keyset reported;
+    // databases.c
+    struct gr_checkpoint filled; // its numbers have a bit for each database of the cluster
+    bool has_all_databases;
     // How the sink treats the next key.
     bool only_checks;
     bool replaces;
@@ -62,6 +65,16 @@ static inline struct gr_walk gr_importer_walk(
 void gr_importer_warn_of_eviction(void);
 // Prints the summary. `code` is the outcome so far.
 int gr_importer_report(const struct gr_importer *importer, int code);
+
+// ---- databases.c: where a live import may replace and delete keys -----------------------------
+
+// `keys` are those of each database of the source. `identity` is that of the checkpoint.
+int gr_databases_begin(struct gr_importer *importer, const int64_t keys[GR_DATABASES_MAX],
+    uint64_t identity, bool is_resumed);
+// The import is responsible for that bucket of the cluster.
+bool gr_databases_has(const struct gr_importer *importer, struct gr_bytes bucket);
+// Before a key is written there. It fails if somebody else has filled that database.
+int gr_databases_take(struct gr_importer *importer, struct gr_bytes bucket);
 
 // ---- source.c: a live Redis ------------------------------------------------------------------
 

@@ -91,7 +91,10 @@ static int load(void *host, const struct gr_backup_entry *entry)
     struct gr_importer *importer = host;
     bool is_same = importer->has_digest && !entry->continues && !entry->has_more &&
                    gr_backup_entry_digest(entry) == importer->digest;
-    return is_same ? GR_EXIT_OK : gr_loader_add(&importer->loader, entry, importer->replaces);
+    int code = gr_databases_take(importer, entry->bucket);
+    return code != GR_EXIT_OK || is_same
+               ? code
+               : gr_loader_add(&importer->loader, entry, importer->replaces);
 }
 
 int gr_importer_delete(struct gr_importer *importer, struct gr_bytes bucket, struct gr_bytes key)
@@ -99,7 +102,8 @@ int gr_importer_delete(struct gr_importer *importer, struct gr_bytes bucket, str
     struct gr_backup_entry none = {
         .bucket = gr_filter_target(&importer->filter, bucket), .key = key};
     bool can_exist = key.size > 0 && key.size <= GR_KEY_BYTES_MAX &&
-                     gr_bucket_database(none.bucket) < importer->target.databases;
+                     gr_bucket_database(none.bucket) < importer->target.databases &&
+                     gr_databases_has(importer, none.bucket);
     return importer->loader.mirrors && importer->replaces && can_exist && !importer->only_checks
                ? gr_loader_add(&importer->loader, &none, true)
                : GR_EXIT_OK;

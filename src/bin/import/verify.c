@@ -129,7 +129,7 @@ static int on_entry(void *host, const struct gr_backup_entry *entry)
     struct verify *verify = host;
     struct gr_comparison *comparison = verify->comparison;
     uint64_t hash = hash_of(entry->bucket, entry->key);
-    if (gr_bucket_database(entry->bucket) == GR_DATABASE_NAMED)
+    if (!gr_databases_has(comparison->source->importer, entry->bucket))
         return GR_EXIT_OK;
     if (!entry->continues && !comparison->only_losses)
         gr_write_bytes(&verify->seen, gr_bytes(&hash, sizeof hash));
