@@ -143,6 +143,12 @@ int gr_loader_flush(struct gr_loader *loader)
     return GR_EXIT_OK;
 }
 
+void gr_loader_discard(struct gr_loader *loader)
+{
+    loader->count = 0;
+    gr_writer_clear(&loader->entries);
+}
+
 // loader-2. The entry is the next part of the last command, and both fit one write.
 static bool fits_last(const struct gr_loader *loader, const struct gr_backup_entry *entry)
 {

@@ -158,6 +158,8 @@ void gr_loader_deinit(struct gr_loader *loader);
 int gr_loader_add(struct gr_loader *loader, const struct gr_backup_entry *entry, bool replaces);
 // 0: all entries were acknowledged.
 int gr_loader_flush(struct gr_loader *loader);
+// Forgets the entries that were not sent.
+void gr_loader_discard(struct gr_loader *loader);
 // `keys` were handled completely. It flushes first.
 int gr_loader_save(struct gr_loader *loader, struct gr_checkpoint *checkpoint, uint64_t keys);
 // The reverse: returns `keys`.

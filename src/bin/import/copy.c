@@ -293,7 +293,9 @@ int gr_copy_keys(struct gr_source *source, struct gr_shard *shard, struct gr_key
             .item = at};
     bool is_good = gr_pipe_connect(pipe) && make_plans(source, pipe, plan, count) &&
                    measure_collections(pipe, plan, count);
-    int code = is_good ? GR_EXIT_OK : gr_source_failed(pipe);
+    struct gr_health health;
+    int code =
+        is_good ? gr_health_check_history(shard, &health) : gr_source_failed(pipe); // health-1
     for (uint32_t at = 0, next; at < count && code == GR_EXIT_OK; at += next) {
         next = count_next(plan + at, count - at);
         code = copy_values(source, shard, plan + at, next);

@@ -10,21 +10,25 @@
 //   follow-4  The cut-over loads everything up to the source's current offset, and ends the import.
 //       Otherwise a key that expires at the source would be deleted in the cluster.
 //   follow-5  The import replaces and deletes keys only in databases that it has filled (databases.c).
+//   follow-6  A source with a new history (health-1) is followed only if it lacks no key or element of the cluster.
+//       --replace waives that when the import starts, but not for a later restart of the source.
+//   follow-7  If the source fails, the import waits for it as long as for the cluster, and continues from the position of follow-2.
 #include <poll.h>
 
 #include "base/hash.h"
-#include "bin/import/import.h"
+#include "bin/import/verify.h"
 
-enum { IDLE_MS = 20, SLOT_CHECK_MS = 5000 };
+enum { IDLE_MS = 20, RETRY_MS = 200, SLOT_CHECK_MS = 5000 };
 // The numbers of a checkpoint.
-enum { OFFSET, DATABASE, NEEDS_COMPARISON, NEEDS_FINAL_COMPARISON };
+enum { OFFSET, DATABASE, NEEDS_COMPARISON, NEEDS_FINAL_COMPARISON, HISTORY };
 
 struct follow {
     struct gr_source *source;
     struct gr_finish finish;
     bool is_in_sync;
     int64_t slots_checked_ms;
-    struct gr_keyset *batch; // of a comparison, for each shard
+    int64_t failing_since_ms; // 0: the latest step has succeeded
+    struct gr_keyset *batch;  // of a comparison, for each shard
 };
 
 static struct gr_shard *shards_end(const struct gr_source *source)
@@ -64,8 +68,9 @@ static void note_progress(struct gr_source *source, bool saves_now)
         struct gr_stream_position safe =
             oldest == NULL ? shard->read
                            : (struct gr_stream_position){oldest->number[0], oldest->number[1]};
-        const uint64_t number[] = {
-            safe.offset, safe.database, source->needs_comparison, source->needs_final_comparison};
+        const uint64_t number[] = {safe.offset, safe.database, source->needs_comparison,
+            source->needs_final_comparison, shard->history};
+        shard->safe = safe;
         if (!source->needs_comparison && safe.offset != shard->loaded.offset) {
             shard->loaded = safe;
             shard->acknowledged_ms = 0;
@@ -120,10 +125,37 @@ static int compare(struct follow *follow)
         gr_progress(gr_cursor_share(walk.cursor), source->importer->keys - first);
     }
     gr_progress_begin("scan", 0, 0);
-    return code != GR_EXIT_OK ? code : gr_copy_all(source, GR_COPY_IF_ABSENT, copy_dirty);
+    code = code != GR_EXIT_OK ? code : gr_copy_all(source, GR_COPY_IF_ABSENT, copy_dirty);
+    source->needs_comparison |= code != GR_EXIT_OK;
+    return code;
 }
 
 // ---- beginning -------------------------------------------------------------------------------
+
+// follow-6.
+static int accept_history(struct gr_source *source, struct gr_shard *shard)
+{
+    struct gr_health health;
+    if (!gr_health_read(shard, &health))
+        return gr_source_failed(&shard->extra);
+    source->needs_final_comparison |=
+        health.is_writable_replica; // its own writes are not in the stream
+    if (health.history == shard->history)
+        return GR_EXIT_OK;
+    gr_report(
+        0, "%s has a new history; checking that it still has the imported keys", shard->address);
+    struct gr_comparison losses = {.source = source, .list = stderr, .only_losses = true};
+    int code = gr_verify_all(&losses);
+    source->has_lost_data = code == GR_EXIT_OK && gr_compare_differences(&losses) > 0;
+    if (source->has_lost_data)
+        return gr_report(GR_EXIT_ERROR,
+            "the source has restarted or failed over, and lacks data that the cluster has; nothing was deleted\n"
+            "  If the source is right, continue with --follow --resume --replace, which deletes that data.");
+    if (code == GR_EXIT_OK)
+        shard->history = health.history;
+    source->needs_comparison = true;
+    return code;
+}
 
 // `loads`: the cluster has nothing of this shard, so a snapshot is better than a comparison.
 static int start_stream(struct gr_source *source, struct gr_shard *shard, bool loads)
@@ -140,7 +172,7 @@ static int start_stream(struct gr_source *source, struct gr_shard *shard, bool l
         source->needs_comparison = true; // stream-3
     source->importer->loader.mirrors = true;
     gr_infile_close(&snapshot);
-    return code;
+    return code != GR_EXIT_OK ? code : accept_history(source, shard);
 }
 
 static uint64_t identity_of(const struct gr_importer *importer, const char *address)
@@ -158,11 +190,15 @@ static int begin(struct follow *follow)
         const uint64_t *number = shard->checkpoint.number;
         is_resumed |= gr_checkpoint_open(&shard->checkpoint, "live-import",
             identity_of(importer, shard->address), importer->options->resume);
-        shard->read = (struct gr_stream_position){number[OFFSET], number[DATABASE]};
+        shard->read = shard->safe = (struct gr_stream_position){number[OFFSET], number[DATABASE]};
         memcpy(shard->replication_id, shard->checkpoint.text, sizeof shard->replication_id - 1);
         source->needs_comparison |= number[NEEDS_COMPARISON] != 0;
         source->needs_final_comparison |= number[NEEDS_FINAL_COMPARISON] != 0;
+        source->needs_comparison |= importer->options->replace;
     }
+    for (struct gr_shard *shard = source->shard; shard < shards_end(source); shard++)
+        if (is_resumed && !importer->options->replace) // follow-6
+            shard->history = shard->checkpoint.number[HISTORY];
     bool is_new = !is_resumed && !importer->options->replace;
     struct gr_key_counts counts;
     int code = gr_health_count_keys(source, &counts);
@@ -206,9 +242,11 @@ static int step(struct follow *follow)
     if (code == GR_EXIT_OK && gr_report_now_ms() - follow->slots_checked_ms > SLOT_CHECK_MS) {
         follow->slots_checked_ms = gr_report_now_ms();
         code = gr_source_check_slots(source);
+        gr_health_report_evictions(source);
     }
     if (code != GR_EXIT_OK)
         return code;
+    follow->failing_since_ms = 0;
     note_progress(source, false);
     gr_stream_poll(source);
     uint64_t backlog = backlog_of(source);
@@ -222,6 +260,55 @@ static int step(struct follow *follow)
         (void)poll(
             &(struct pollfd){.fd = source->shard->stream.client->fd, .events = POLLIN}, 1, IDLE_MS);
     return GR_EXIT_OK;
+}
+
+enum condition { SERVES, HAS_NEW_HISTORY, IS_DOWN };
+
+static enum condition find_condition(struct gr_source *source)
+{
+    enum condition worst = SERVES;
+    for (struct gr_shard *shard = source->shard; shard < shards_end(source); shard++) {
+        struct gr_health health;
+        gr_pipe_disconnect(&shard->extra);
+        if (!gr_health_read(shard, &health) || health.is_loading || health.is_detached)
+            return IS_DOWN;
+        if (source->owner != NULL &&
+            gr_pipe_call(&shard->extra, GR_WORDS(GR_WORD("TYPE"), GR_WORD("?"))) == NULL &&
+            strcmp(gramme_error_word(shard->extra.client), "CLUSTERDOWN") == 0)
+            return IS_DOWN;
+        worst = health.history != shard->history ? HAS_NEW_HISTORY : worst;
+    }
+    return worst;
+}
+
+// follow-7. A step has failed with `code`. 0: the import can go on.
+static int recover(struct follow *follow, int code)
+{
+    struct gr_source *source = follow->source;
+    const struct gr_target *target = &source->importer->target;
+    if (source->has_lost_data || target->failing_since_ms != 0 ||
+        (code != GR_EXIT_UNREACHABLE && find_condition(source) == SERVES))
+        return code;
+    follow->failing_since_ms =
+        follow->failing_since_ms != 0 ? follow->failing_since_ms : gr_report_now_ms();
+    follow->is_in_sync = false;
+    gr_loader_discard(&source->importer->loader);
+    for (uint16_t i = 0; i < source->shard_count; i++) {
+        struct gr_shard *shard = &source->shard[i];
+        gr_pipe_disconnect(&shard->stream);
+        gr_pipe_disconnect(&shard->reads);
+        gr_keyset_clear(&shard->dirty);
+        gr_keyset_clear(&follow->batch[i]);
+        shard->read = shard->safe;
+    }
+    gr_report(0, "waiting for the source");
+    while (gr_report_now_ms() - follow->failing_since_ms < target->patience_ms) {
+        (void)poll(NULL, 0, RETRY_MS);
+        if (find_condition(source) != IS_DOWN)
+            return GR_EXIT_OK;
+    }
+    return gr_report(code, "gave up after %lld s; --resume continues the import",
+        (long long)target->patience_ms / 1000);
 }
 
 // follow-4.
@@ -270,7 +357,8 @@ int gr_follow(struct gr_source *source)
     int code = gr_finish_listen(&follow.finish, target->id, source->address);
     code = code != GR_EXIT_OK ? code : begin(&follow);
     while (code == GR_EXIT_OK && !gr_finish_is_asked(&follow.finish))
-        code = step(&follow);
+        if ((code = step(&follow)) != GR_EXIT_OK)
+            code = recover(&follow, code);
     code = code != GR_EXIT_OK ? code : cut_over(&follow, &text);
     if (code == GR_EXIT_OK && source->importer->loader.totals.refused > 0)
         code = GR_EXIT_ERROR;

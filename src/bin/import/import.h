@@ -95,7 +95,7 @@ struct gr_shard {
     // stream.c
     struct gr_resp_parser parser;
     char replication_id[GR_REPLICATION_ID_BYTES]; // empty: unknown
-    struct gr_stream_position read, loaded;
+    struct gr_stream_position read, loaded, safe;
     int64_t acknowledged_ms, heard_ms;
     struct gr_keyset dirty; // the numbers of a key are the position of its first unloaded change
     struct gr_checkpoint checkpoint;
@@ -115,6 +115,7 @@ struct gr_source {
     uint16_t shard_count;
     uint16_t *owner; // of each slot; NULL unless it is a Redis Cluster
     uint64_t slot_digest;
+    bool has_lost_data; // follow-6
     // stream.c
     bool scans;                  // it has no replication stream
     bool needs_comparison;       // changes were missed

@@ -290,6 +290,7 @@ static int read_stream_database(struct gr_shard *shard, struct gr_infile *snapsh
         (void)gr_rdb_read(&snapshot->input,
             &(struct gr_rdb_sink){.begin = stop_at_key, .other = stop_at_other}, &head);
     shard->read.database = head.stream_database;
+    shard->safe = shard->read;
     return snapshot->error != 0 ? gr_infile_refuse(snapshot, "") : code;
 }
 
