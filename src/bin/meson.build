@@ -27,6 +27,7 @@ gramme_sources = [gr_shell_hooks] + files(
     'demo/demo_place.c',
     'import/copy.c',
     'import/finish.c',
+    'import/cutover.c',
     'import/databases.c',
     'import/verify.c',
     'import/compare.c',

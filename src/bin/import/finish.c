@@ -1,5 +1,5 @@
 // The Unix socket through which `gramme import --finish` ends a live import of the same user on the same
-// host. A connection is the request. The reply is the exit code as one digit, and a sentence.
+// host. A connection is the request. The reply is the exit code as one digit, a sentence with a zero byte, and lines of notes.
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -8,6 +8,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "api/text.h"
 #include "base/hash.h"
 #include "bin/import/import.h"
 
@@ -79,12 +80,13 @@ bool gr_finish_is_asked(struct gr_finish *finish)
     return finish->client >= 0;
 }
 
-void gr_finish_close(struct gr_finish *finish, int code, const char *text)
+void gr_finish_close(struct gr_finish *finish, int code, const char *text, struct gr_bytes notes)
 {
     char reply[256];
     int size = snprintf(reply, sizeof reply, "%d%s", code, text);
-    if (finish->client >= 0)
-        (void)send(finish->client, reply, (size_t)size, MSG_NOSIGNAL);
+    if (finish->client >= 0 && send(finish->client, reply, (size_t)size + 1, MSG_NOSIGNAL) > 0 &&
+        notes.size > 0)
+        (void)send(finish->client, notes.data, notes.size, MSG_NOSIGNAL);
     if (finish->listener >= 0)
         (void)unlinkat(finish->directory, finish->name, 0);
     const int all[] = {finish->lock, finish->listener, finish->directory, finish->client};
@@ -95,16 +97,20 @@ void gr_finish_close(struct gr_finish *finish, int code, const char *text)
 
 static int ask(int directory, const char *name)
 {
-    char reply[256] = "";
+    char reply[256 + GR_FINISH_NOTES_BYTES_MAX] = "";
     struct sockaddr_un place = address_of(directory, name);
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd >= 0 && connect(fd, (struct sockaddr *)&place, sizeof place) == 0)
-        (void)recv(fd, reply, sizeof reply - 1, MSG_WAITALL);
+        (void)recv(fd, reply, sizeof reply - 2, MSG_WAITALL);
     if (fd >= 0)
         (void)close(fd);
     if (reply[0] == 0)
         return gr_report(
             GR_EXIT_ERROR, "the import has ended before the cut-over; its output has the reason");
+    for (struct gr_bytes notes = GR_WORD(reply + strlen(reply) + 1); notes.size > 0;) {
+        struct gr_bytes note = gr_text_cut(&notes, '\n');
+        gr_report(0, "%.*s", (int)note.size, (const char *)note.data);
+    }
     if (reply[0] != '0')
         return gr_report(reply[0] - '0', "%s", reply + 1);
     puts(reply + 1);

@@ -322,35 +322,43 @@ static int drain(struct follow *follow, struct gr_shard *shard)
     return code;
 }
 
-static int cut_over(struct follow *follow, const char **ret_text)
+// The keys that are dirty now. It ends even if the source keeps changing.
+static int copy_backlog(struct gr_source *source)
 {
-    struct gr_source *source = follow->source;
     int code = GR_EXIT_OK;
-    for (struct gr_shard *shard = source->shard; shard < shards_end(source); shard++)
-        code = code != GR_EXIT_OK || source->scans ? code : drain(follow, shard);
-    gr_stream_poll(source);
-    uint64_t writes = source->writes;
-    if (code == GR_EXIT_OK && source->needs_final_comparison)
-        code = compare(follow);
     for (uint64_t left = backlog_of(source) / GR_COPY_KEYS_MAX + 1; code == GR_EXIT_OK && left > 0;
          left--)
         code = copy_dirty(source);
-    code = code != GR_EXIT_OK ? code : gr_source_check_slots(source);
-    (void)poll(NULL, 0, 5 * IDLE_MS); // for writes that have not been stopped
+    return code;
+}
+
+static int cut_over(struct follow *follow, struct gr_cutover *cutover)
+{
+    struct gr_source *source = follow->source;
+    int code = step(follow); // the stream may have ended
+    code = code != GR_EXIT_OK ? code : gr_cutover_begin(cutover);
+    for (struct gr_shard *shard = source->shard; shard < shards_end(source); shard++)
+        code = code != GR_EXIT_OK || source->scans ? code : drain(follow, shard);
     gr_stream_poll(source);
-    if (code != GR_EXIT_OK || source->writes == writes)
+    cutover->writes = source->writes;
+    if (code == GR_EXIT_OK && source->needs_final_comparison)
+        code = compare(follow);
+    code = code != GR_EXIT_OK ? code : copy_backlog(source);
+    if (code != GR_EXIT_OK)
         return code;
-    *ret_text =
-        "the source still receives writes, which the cluster lacks; stop them, and run the import "
-        "again with --follow --resume";
-    return gr_report(GR_EXIT_ERROR, "%s", *ret_text);
+    code = gr_cutover_check(cutover);
+    note_progress(source, true);
+    // A delete that has reached a replica meanwhile may not have been expiry.
+    return code != GR_EXIT_OK ? code : copy_backlog(source);
 }
 
 int gr_follow(struct gr_source *source)
 {
     struct gr_target *target = &source->importer->target;
     struct follow follow = {.source = source};
-    const char *text = "the import has failed; its output has the reason";
+    struct gr_cutover cutover = {
+        .source = source, .failure = "the import has failed; its output has the reason"};
+    gr_writer_init(&cutover.notes, GR_FINISH_NOTES_BYTES_MAX);
     follow.batch = gr_arena_take_zero(&source->arena, source->shard_count * sizeof *follow.batch);
     target->on_wait = gr_stream_poll;
     target->host = source;
@@ -359,7 +367,7 @@ int gr_follow(struct gr_source *source)
     while (code == GR_EXIT_OK && !gr_finish_is_asked(&follow.finish))
         if ((code = step(&follow)) != GR_EXIT_OK)
             code = recover(&follow, code);
-    code = code != GR_EXIT_OK ? code : cut_over(&follow, &text);
+    code = code != GR_EXIT_OK ? code : cut_over(&follow, &cutover);
     if (code == GR_EXIT_OK && source->importer->loader.totals.refused > 0)
         code = GR_EXIT_ERROR;
     for (uint16_t i = 0; i < source->shard_count; i++) {
@@ -371,6 +379,8 @@ int gr_follow(struct gr_source *source)
     if (code == GR_EXIT_OK)
         gr_checkpoint_remove(&source->importer->filled);
     gr_finish_close(&follow.finish, code,
-        code == GR_EXIT_OK ? "the import has ended; switch the clients to Gramme" : text);
+        code == GR_EXIT_OK ? "the import has ended; switch the clients to Gramme" : cutover.failure,
+        gr_writer_bytes(&cutover.notes));
+    gr_writer_deinit(&cutover.notes);
     return code;
 }

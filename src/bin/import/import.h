@@ -212,6 +212,8 @@ void gr_stream_poll(void *source);
 
 int gr_follow(struct gr_source *source);
 
+enum { GR_FINISH_NOTES_BYTES_MAX = 64 << 10 };
+
 // The socket through which `gramme import --finish` ends a running import.
 struct gr_finish {
     int directory, lock, listener, client; // -1: none
@@ -221,7 +223,7 @@ struct gr_finish {
 int gr_finish_listen(struct gr_finish *finish, const char *cluster, const char *address);
 bool gr_finish_is_asked(struct gr_finish *finish);
 // Sends the outcome to the process that has asked.
-void gr_finish_close(struct gr_finish *finish, int code, const char *text);
+void gr_finish_close(struct gr_finish *finish, int code, const char *text, struct gr_bytes notes);
 // `address` is NULL for the only import into that cluster.
 int gr_finish_ask(const char *cluster, const char *address);
 

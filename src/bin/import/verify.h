@@ -40,4 +40,21 @@ int gr_verify_sample(struct gr_comparison *comparison);
 // gramme import --verify. Here a difference is a failure.
 int gr_verify(struct gr_source *source);
 
+// ---- cutover.c: may the clients switch? -------------------------------------------------------
+
+struct gr_cutover {
+    struct gr_source *source;
+    struct gr_health *before; // of each shard, in the source's arena
+    int64_t began_ms;
+    uint64_t writes; // source->writes, when the stream was drained
+    bool has_writes;
+    const char *failure;    // for the process that has asked
+    struct gr_writer notes; // lines for it; the caller initializes and frees them
+};
+
+// Before the stream is drained.
+int gr_cutover_begin(struct gr_cutover *cutover);
+// When the cluster should have everything.
+int gr_cutover_check(struct gr_cutover *cutover);
+
 #endif
