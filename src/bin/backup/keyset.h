@@ -11,7 +11,9 @@ struct gr_keyset_item {
     struct gr_list_node link;
     struct gr_key key;
     uint64_t number[2]; // zero at first
-    uint8_t flags;      // likewise
+    uint8_t *data;      // what was appended
+    uint32_t data_size;
+    uint8_t flags; // likewise
     uint8_t bytes[];
 };
 
@@ -25,6 +27,9 @@ struct gr_keyset {
 // Finds the key, or adds a copy of it.
 struct gr_keyset_item *gr_keyset_add(
     struct gr_keyset *set, struct gr_bytes bucket, struct gr_bytes key);
+struct gr_keyset_item *gr_keyset_find(
+    const struct gr_keyset *set, const struct gr_key *key); // or NULL
+void gr_keyset_append(struct gr_keyset *set, struct gr_keyset_item *item, struct gr_bytes data);
 // The item after `item`, or the first one for NULL. NULL at the end.
 struct gr_keyset_item *gr_keyset_next(
     const struct gr_keyset *set, const struct gr_keyset_item *item);

@@ -5,7 +5,7 @@
 //   copy-2  Redis counts unread replies toward maxmemory, and evicts keys for them. About GR_SOURCE_BYTES_MAX
 //       are therefore requested at a time. The size of a collection is the source's own estimate.
 #include "api/text.h"
-#include "bin/import/import.h"
+#include "bin/import/patch.h"
 
 enum { PAGE_ITEMS_MAX = 256, UNKNOWN_ITEM_BYTES = 32 << 10 };
 
@@ -253,6 +253,24 @@ static int copy_key(struct gr_importer *importer, struct gr_shard *shard, struct
                                                                               : importer->code;
 }
 
+// stream-5. Returns the number of plans that are left. A key of one page is cheaper to copy in the batch.
+static uint32_t patch_large_keys(
+    struct gr_source *source, struct gr_shard *shard, struct plan *plan, uint32_t count)
+{
+    uint32_t left = 0;
+    for (const struct plan *at = plan; at < plan + count; at++) {
+        struct gr_patch patch = {.source = source,
+            .shard = shard,
+            .item = at->item,
+            .key = at->key,
+            .page_items = at->page_items};
+        if (at->item->flags != GR_COPY_ELEMENTS || at->length <= at->page_items ||
+            !gr_patch(&patch))
+            plan[left++] = *at;
+    }
+    return left;
+}
+
 // copy-2. How many of the plans are read together.
 static uint32_t count_next(const struct plan *plan, uint32_t left)
 {
@@ -296,6 +314,7 @@ int gr_copy_keys(struct gr_source *source, struct gr_shard *shard, struct gr_key
     struct gr_health health;
     int code =
         is_good ? gr_health_check_history(shard, &health) : gr_source_failed(pipe); // health-1
+    count = code == GR_EXIT_OK ? patch_large_keys(source, shard, plan, count) : 0;
     for (uint32_t at = 0, next; at < count && code == GR_EXIT_OK; at += next) {
         next = count_next(plan + at, count - at);
         code = copy_values(source, shard, plan + at, next);

@@ -49,7 +49,9 @@ static int copy_dirty(struct gr_source *source)
         struct gr_keyset_item *item;
         while (batch.order.count < GR_COPY_KEYS_MAX &&
                (item = gr_keyset_next(&shard->dirty, NULL)) != NULL) {
-            (void)gr_keyset_add(&batch, item->key.bucket, item->key.key);
+            struct gr_keyset_item *copy = gr_keyset_add(&batch, item->key.bucket, item->key.key);
+            copy->flags = item->flags;
+            gr_keyset_append(&batch, copy, gr_bytes(item->data, item->data_size));
             gr_keyset_remove(&shard->dirty, item);
         }
         if (batch.order.count > 0)

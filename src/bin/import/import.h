@@ -192,6 +192,9 @@ enum { GR_COPY_KEYS_MAX = 500, GR_SOURCE_BYTES_MAX = 1 << 20 };
 enum gr_copy_flag {
     GR_COPY_IF_DIFFERENT = 1, // the first number is the digest of the key in the cluster
     GR_COPY_IF_ABSENT = 2,
+    GR_COPY_WHOLE = 4,
+    GR_COPY_ELEMENTS =
+        8, // stream-5. Its data has the names, each after its size as a 32-bit number.
 };
 
 // Copies the keys, whose buckets name the source's databases, and empties the set. On success the cluster

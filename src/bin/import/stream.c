@@ -8,6 +8,8 @@
 //       that is too large, a full dirty set, and a stream that could not be continued.
 //   stream-4  Scripts that are replicated verbatim may write keys that they do not declare, and
 //       notifications omit flushes. Both demand a comparison at the cut-over.
+//   stream-5  A command that changes only some elements, or the TTL, records the names that it has. A large key is
+//       then not copied whole (patch.c). Names may take half of DIRTY_BYTES_MAX.
 //
 // Limits: DIRTY_BYTES_MAX for the dirty keys of all shards.
 #include <ctype.h>
@@ -27,24 +29,32 @@ enum {
 
 // ---- marking ---------------------------------------------------------------------------------
 
-static void mark(
-    struct gr_source *source, struct gr_shard *shard, uint64_t database, struct gr_bytes key)
+// NULL: the key is not in the set.
+static struct gr_keyset_item *add_dirty(struct gr_source *source, struct gr_shard *shard,
+    uint64_t database, struct gr_bytes key, uint8_t flag)
 {
     char room[GR_BUCKET_NAME_BYTES];
     struct gr_bytes bucket = gr_database_bucket(database, room);
     if (!gr_filter_accepts(&source->importer->filter, bucket, key))
-        return;
+        return NULL;
     if (shard->dirty.bytes > DIRTY_BYTES_MAX / source->shard_count ||
         database >= GR_DATABASES_MAX) {
         source->needs_comparison = true; // stream-3
-        return;
+        return NULL;
     }
     struct gr_keyset_item *item = gr_keyset_add(&shard->dirty, bucket, key);
     if (item->flags == 0) {
         item->number[0] = shard->read.offset;
         item->number[1] = shard->read.database;
-        item->flags = 1;
     }
+    item->flags |= flag;
+    return item;
+}
+
+static void mark(
+    struct gr_source *source, struct gr_shard *shard, uint64_t database, struct gr_bytes key)
+{
+    (void)add_dirty(source, shard, database, key, GR_COPY_WHOLE);
 }
 
 static struct gr_keyset_item *command_named(struct gr_source *source, struct gr_bytes name)
@@ -116,6 +126,53 @@ static void mark_keys(
             mark(source, shard, (uint64_t)other, word[2]);
 }
 
+// stream-5. These commands and events need no names.
+static bool changes_ends_or_ttl(struct gr_bytes name)
+{
+    return is_one_of(name,
+        "lpush rpush lpushx rpushx lpop rpop ltrim lset linsert lrem zpopmin zpopmax zremrangebyrank zremrangebyscore zremrangebylex expire pexpire expireat pexpireat persist");
+}
+
+// stream-5. Every `step`th word from `first` on is a name. One too many does no harm.
+static void mark_names(struct gr_source *source, struct gr_shard *shard, struct gr_bytes key,
+    const struct gr_bytes *first, const struct gr_bytes *end, int step)
+{
+    struct gr_keyset_item *item =
+        add_dirty(source, shard, shard->read.database, key, GR_COPY_ELEMENTS);
+    for (ptrdiff_t i = 0; item != NULL && item->flags == GR_COPY_ELEMENTS && i < end - first;
+         i += step) {
+        uint32_t size = htole32((uint32_t)first[i].size);
+        gr_keyset_append(&shard->dirty, item, gr_bytes(&size, sizeof size));
+        gr_keyset_append(&shard->dirty, item, first[i]);
+        if (shard->dirty.bytes > DIRTY_BYTES_MAX / 2 / source->shard_count)
+            item->flags |= GR_COPY_WHOLE;
+    }
+}
+
+// stream-5. False: the command may change anything in its keys.
+static bool mark_elements(
+    struct gr_source *source, struct gr_shard *shard, const struct gr_bytes *word, uint32_t count)
+{
+    const struct gr_bytes *end = word + count;
+    if (count < 2)
+        return false;
+    if (is_one_of(word[0], "hset hmset hsetnx hincrby")) {
+        mark_names(source, shard, word[1], word + 2, end, 2);
+    } else if (is_one_of(word[0], "hdel sadd srem zrem")) {
+        mark_names(source, shard, word[1], word + 2, end, 1);
+    } else if (count > 3 && is_one_of(word[0], "zadd zincrby")) { // the last word is a member
+        mark_names(source, shard, word[1], word + 3 + count % 2, end, 2);
+    } else if (count > 2 && is_one_of(word[0], "smove lmove rpoplpush")) {
+        mark_names(source, shard, word[1], end - 1, end, 1);
+        mark_names(source, shard, word[2], end - 1, end, 1);
+    } else if (changes_ends_or_ttl(word[0])) {
+        mark_names(source, shard, word[1], end, end, 1);
+    } else {
+        return false;
+    }
+    return true;
+}
+
 static void on_command(
     struct gr_source *source, struct gr_shard *shard, struct gr_bytes *word, uint32_t count)
 {
@@ -132,7 +189,8 @@ static void on_command(
     } else if (!is_one_of(word[0], "ping multi exec publish spublish script")) {
         source->needs_final_comparison |= is_one_of(word[0], "eval evalsha"); // stream-4
         source->writes += !is_one_of(word[0], "del unlink");                  // these may be expiry
-        mark_keys(source, shard, word, count);
+        if (!mark_elements(source, shard, word, count))
+            mark_keys(source, shard, word, count);
     }
 }
 
@@ -148,8 +206,12 @@ static void on_notification(
         return;
     (void)gr_text_cut(&rest, ':');
     bool is_by_key = gr_text_is(kind, "__keyspace");
-    source->writes += !is_one_of(is_by_key ? word[3] : rest, "expired evicted keymiss");
-    mark(source, shard, (uint64_t)database, is_by_key ? rest : word[3]);
+    struct gr_bytes event = is_by_key ? word[3] : rest;
+    if (gr_text_is(event, "keymiss")) // the import's own reads cause it
+        return;
+    source->writes += !is_one_of(event, "expired evicted");
+    (void)add_dirty(source, shard, (uint64_t)database, is_by_key ? rest : word[3],
+        changes_ends_or_ttl(event) ? GR_COPY_ELEMENTS : GR_COPY_WHOLE);
 }
 
 // ---- reading ---------------------------------------------------------------------------------
