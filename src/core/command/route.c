@@ -19,7 +19,7 @@
 //       goes to the next owner, which gets the whole timeout. After write_timeout only the first
 //       coordinator is replaced, because slow reads at several of them mean overload.
 //   route-8  A read under a lock that the transaction already has is repeated after each two read
-//       timeouts, because a lost one would keep the key locked. Each repetition counts as a hedge (peer-3).
+//       timeouts, because a lost one would keep the key locked. Each repetition after the first counts as a hedge (peer-3).
 //   route-9  If all reachable owners are out of disk space, the first one still coordinates the commands
 //       that add no data, so that they stay serializable. A transaction goes there only if this node
 //       is full too, because fallback nodes could otherwise take its additions.
@@ -405,7 +405,8 @@ void gr_route_timer(struct gr_node *node, struct gr_call *call)
     gr_assert(route->target != node->config.self);
     if (!gr_instant_reached(node->now, call->deadline)) { // route-8
         gr_assert(route->command.has_lock && !may_have_written(route));
-        if (route->state == SENT && gr_hedge_take(node))
+        bool is_first = node->now.ns - call->begun.ns < 4 * node->config.read_timeout.ns;
+        if (route->state == SENT && (is_first || gr_hedge_take(node)))
             (void)send_command(node, route);
         set_timer(node, route);
     } else if (gr_call_goes_on(node, call, node->peer[route->target].heard)) {
