@@ -5,7 +5,7 @@
 
 #include "bin/import/import.h"
 
-// ---- compare.c: does the source have what the cluster has? ------------------------------------
+// ---- questions.c: does the source have what the cluster has? ------------------------------------
 
 enum { GR_DIFFERENCES_MAX = 1000 }; // a comparison stops after about so many
 

@@ -3,9 +3,9 @@
 // Each question is an ordinary read with an expected answer. It shares no code with the copy, so a defect there
 // cannot hide its own effect.
 //
-//   compare-1  Two collections are equal if the source has every element of the cluster, and as many.
-//   compare-2  The expected answers bound the bytes in flight (copy-2).
-//   compare-3  Clocks differ, so a key that expires within SKEW_MS may be absent. Expiry times must be equal. If the
+//   questions-1  Two collections are equal if the source has every element of the cluster, and as many.
+//   questions-2  The expected answers bound the bytes in flight (copy-2).
+//   questions-3  Clocks differ, so a key that expires within SKEW_MS may be absent. Expiry times must be equal. If the
 //       source has no PEXPIRETIME, they may differ by as much.
 //
 // Owns: the open questions, and a hash of each element of the current list.
@@ -71,7 +71,7 @@ static bool is_expected(
     switch (question->subject) {
     case DATABASE:
         return true;
-    case EXPIRY: // compare-3. `expected` is the time of the question.
+    case EXPIRY: // questions-3. `expected` is the time of the question.
         if (reply->integer < 0 || source->has_expiry_times)
             return reply->integer == (expires_ms != 0 ? expires_ms : -1);
         return expires_ms - reply->integer >= (int64_t)question->expected - SKEW_MS &&
@@ -113,7 +113,7 @@ static void note_difference(
     bool has_expired =
         key->expires.ms != 0 && (is_extra || subject != EXPIRY) &&
         key->expires.ms <= gr_target_now(&comparison->source->importer->target).ms + SKEW_MS;
-    if (has_expired || (comparison->only_losses && !is_loss)) // compare-3
+    if (has_expired || (comparison->only_losses && !is_loss)) // questions-3
         return;
     key->is_settled = true;
     ++*(is_extra ? &comparison->extra : &comparison->different);
@@ -158,7 +158,7 @@ static int take_answers(struct gr_comparison *comparison)
 
 // ---- questions ---------------------------------------------------------------------------------
 
-// compare-2. `bytes`: of the expected answer.
+// questions-2. `bytes`: of the expected answer.
 static int ask(struct gr_comparison *comparison, struct question question, size_t bytes,
     const struct gr_bytes *word, size_t count)
 {
@@ -287,7 +287,7 @@ int gr_compare_add(struct gr_comparison *comparison, const struct gr_backup_entr
     if (code != GR_EXIT_OK || entry->has_more)
         return code;
     code = ask(comparison, (struct question){.subject = LENGTH, .expected = all->key->length}, 0,
-        GR_WORDS(GR_WORD(gr_type_commands[entry->type].length), entry->key)); // compare-1
+        GR_WORDS(GR_WORD(gr_type_commands[entry->type].length), entry->key)); // questions-1
     return code != GR_EXIT_OK || all->list.size == 0 ? code : ask_list(comparison);
 }
 
