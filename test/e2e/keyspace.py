@@ -32,6 +32,12 @@ class Redis:
              "--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes", *words], stdout=subprocess.DEVNULL)
         wait_until(self.is_ready, 60, "redis-server is ready")
 
+    def restart(self) -> None:
+        """After a crash. It has the data of its last snapshot."""
+        self.__exit__()
+        self.process = subprocess.Popen(self.process.args, stdout=subprocess.DEVNULL)
+        wait_until(self.is_ready, 60, "redis-server is ready")
+
     def is_ready(self) -> bool:
         if self.process.poll() is not None:
             raise RuntimeError("redis-server has ended")
@@ -50,6 +56,12 @@ class Redis:
     def __exit__(self, *_: object) -> None:
         self.process.kill()
         self.process.wait()
+
+
+def replica_of(primary: Redis) -> Redis:
+    replica = Redis("--replicaof", primary.host, str(primary.port))
+    wait_until(lambda: b"master_link_status:up" in replica.ask("INFO"), 60, "the replica is in sync")
+    return replica
 
 
 class Running:
@@ -154,4 +166,23 @@ def random_write(chance: random.Random, keys: int) -> Command:
         ("LMOVE", a, b, "LEFT", "RIGHT"), ("SORT", a, "ALPHA", "STORE", b), ("RENAME", a, b), ("PERSIST", a),
         ("EXPIRE", a, 20000 + n), ("PEXPIRE", a, 1), ("MOVE", a, 3 * (n % 2)), ("COPY", a, b, "DB", 3 * (n % 2)),
         ("EVAL", "redis.call('set', KEYS[1] .. 'x', 1)", 1, a), ("SELECT", 3 * (n % 2))]
+    return chance.choice(commands)
+
+
+def large_keys(size: int) -> list[Command]:
+    """One collection of each type, with the name of that type."""
+    pairs = [number for number in range(size) for _ in range(2)]
+    return [("HSET", "hash", *pairs), ("ZADD", "zset", *pairs), ("SADD", "set", *range(size)),
+            ("RPUSH", "list", *range(size))]
+
+
+def element_write(chance: random.Random, size: int) -> Command:
+    """Changes a few elements, or the TTL, of one of those."""
+    a, b, key = chance.randrange(2 * size), chance.randrange(size), chance.choice(("hash", "zset", "set", "list"))
+    commands: list[Command] = [
+        ("HSET", "hash", a, b, "", a), ("HDEL", "hash", a, b), ("HINCRBYFLOAT", "hash", a, 0.5), ("SADD", "set", a),
+        ("SREM", "set", a, b), ("SPOP", "set", 2), ("ZADD", "zset", "GT", a, b), ("ZADD", "zset", "-inf", a, 1, b),
+        ("ZINCRBY", "zset", 0.1, a), ("ZREM", "zset", b), ("ZPOPMAX", "zset"), ("ZREMRANGEBYRANK", "zset", 0, 1),
+        ("LPUSH", "list", a, b), ("RPUSH", "list", a, a), ("LPOP", "list"), ("LTRIM", "list", 1, -2),
+        ("RPOPLPUSH", "list", "list"), ("EXPIRE", key, 10000 + a), ("PERSIST", key)]
     return chance.choice(commands)
