@@ -10,7 +10,7 @@
 //   follow-4  The cut-over loads everything up to the source's current offset, and ends the import.
 //       Otherwise a key that expires at the source would be deleted in the cluster.
 //   follow-5  The import replaces and deletes keys only in databases that it has filled (databases.c).
-//   follow-6  A source with a new history (health-1) is followed only if it lacks no key or element of the cluster.
+//   follow-6  A source with a new history (health-1) is followed only if it has all keys of the cluster, unchanged.
 //       --replace waives that when the import starts, but not for a later restart of the source.
 //   follow-7  If the source fails, the import waits for it as long as for the cluster, and continues from the position of follow-2.
 #include <poll.h>
@@ -151,7 +151,7 @@ static int accept_history(struct gr_source *source, struct gr_shard *shard)
     source->has_lost_data = code == GR_EXIT_OK && gr_compare_differences(&losses) > 0;
     if (source->has_lost_data)
         return gr_report(GR_EXIT_ERROR,
-            "the source has restarted or failed over, and lacks data that the cluster has; nothing was deleted\n"
+            "the source has restarted or failed over, and lacks keys or values that the cluster has; nothing was deleted\n"
             "  If the source is right, continue with --follow --resume --replace, which deletes that data.");
     if (code == GR_EXIT_OK)
         shard->history = health.history;
@@ -159,16 +159,24 @@ static int accept_history(struct gr_source *source, struct gr_shard *shard)
     return code;
 }
 
-// `loads`: the cluster has nothing of this shard, so a snapshot is better than a comparison.
-static int start_stream(struct gr_source *source, struct gr_shard *shard, bool loads)
+// LOADS: the cluster has nothing of this shard, so a snapshot is better than a comparison.
+enum start { LOADS, REPLACES, CONTINUES };
+
+static int start_stream(struct gr_source *source, struct gr_shard *shard, enum start start)
 {
     struct gr_infile snapshot;
+    char id[sizeof shard->replication_id];
+    memcpy(id, shard->replication_id, sizeof id);
     int code = gr_stream_start(source, shard, &snapshot);
+    // follow-6. INFO stops showing a promotion when Redis frees its backlog.
+    if (start == CONTINUES && code == GR_EXIT_OK && snapshot.file != NULL && id[0] != 0 &&
+        strcmp(id, shard->replication_id) != 0)
+        shard->history = 0;
     snapshot.on_read = gr_stream_poll; // stream-1
     snapshot.host = source;
     source->importer->loader.mirrors = false;
     source->importer->replaces = true;
-    if (code == GR_EXIT_OK && snapshot.file != NULL && loads)
+    if (code == GR_EXIT_OK && snapshot.file != NULL && start == LOADS)
         code = gr_importer_load_file(source->importer, &snapshot, false);
     else if (snapshot.file != NULL)
         source->needs_comparison = true; // stream-3
@@ -201,7 +209,9 @@ static int begin(struct follow *follow)
     for (struct gr_shard *shard = source->shard; shard < shards_end(source); shard++)
         if (is_resumed && !importer->options->replace) // follow-6
             shard->history = shard->checkpoint.number[HISTORY];
-    bool is_new = !is_resumed && !importer->options->replace;
+    enum start start = is_resumed ? CONTINUES : LOADS;
+    if (importer->options->replace)
+        start = REPLACES;
     struct gr_key_counts counts;
     int code = gr_health_count_keys(source, &counts);
     if (code == GR_EXIT_OK)
@@ -211,7 +221,7 @@ static int begin(struct follow *follow)
         note_progress(source, true);
     for (struct gr_shard *shard = source->shard; shard < shards_end(source) && code == GR_EXIT_OK;
          shard++)
-        code = start_stream(source, shard, is_new);
+        code = start_stream(source, shard, start);
     return code;
 }
 
@@ -228,7 +238,7 @@ static uint64_t backlog_of(const struct gr_source *source)
 static int reconnect(struct gr_source *source, struct gr_shard *shard)
 {
     gr_report(0, "the stream from %s has ended; reconnecting", shard->address);
-    return start_stream(source, shard, false);
+    return start_stream(source, shard, CONTINUES);
 }
 
 static int step(struct follow *follow)

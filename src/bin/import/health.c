@@ -1,6 +1,6 @@
 // Reads from INFO whether a live Redis still has the data that the import has begun with.
 //
-//   health-1  A server that has restarted may have lost keys, and so may a replica whose primary has. Either has
+//   health-1  A server that has restarted or was promoted may have lost keys, and so may its replicas. Each has
 //       a new history. The absence of a key counts only under the history that the import knows.
 //   health-2  A replica without a link keeps serving old data, so no import ends with it.
 //   health-3  INFO may omit databases. DBSIZE is then asked instead.
@@ -22,8 +22,11 @@ bool gr_health_read(struct gr_shard *shard, struct gr_health *ret)
         .is_replica = is_replica,
         .is_detached = is_replica && !gr_text_is(gr_info_field(info, "master_link_status"), "up"),
         .is_writable_replica = gr_text_is(gr_info_field(info, "slave_read_only"), "0")};
-    if (is_replica) // health-1
-        ret->history = gr_hash64(gr_info_field(info, "master_replid"), ret->history);
+    // health-1. The first id of a primary changes when the import connects, and the second at a promotion.
+    ret->history = gr_hash64(
+        gr_info_field(info, is_replica ? "master_replid" : "master_replid2"), ret->history);
+    if (!is_replica)
+        ret->history = gr_hash64(gr_info_field(info, "second_repl_offset"), ret->history);
     // A replica also counts the keys that expire at its primary.
     if (is_replica ||
         !gr_decimal_read(gr_info_field(info, "rdb_changes_since_last_save"), &ret->changes))

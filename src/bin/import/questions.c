@@ -107,13 +107,10 @@ static void note_difference(
     enum subject subject = question->subject;
     bool is_extra = subject == EXPIRY && reply->integer == NO_KEY,
          is_type = reply->type == GR_REPLY_ERROR;
-    bool is_loss =
-        is_extra || is_type || reply->type == GR_REPLY_NULL ||
-        ((subject == MEMBER || subject == LENGTH) && (uint64_t)reply->integer < question->expected);
     bool has_expired =
         key->expires.ms != 0 && (is_extra || subject != EXPIRY) &&
         key->expires.ms <= gr_target_now(&comparison->source->importer->target).ms + SKEW_MS;
-    if (has_expired || (comparison->only_losses && !is_loss)) // questions-3
+    if (has_expired) // questions-3
         return;
     key->is_settled = true;
     ++*(is_extra ? &comparison->extra : &comparison->different);

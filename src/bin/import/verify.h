@@ -13,7 +13,7 @@ enum { GR_DIFFERENCES_MAX = 1000 }; // a comparison stops after about so many
 struct gr_comparison {
     struct gr_source *source;
     FILE *list;       // gets a line for each difference
-    bool only_losses; // a difference counts only if the source lacks a key or an element
+    bool only_losses; // keys that only the source has do not count
     uint64_t keys, missing, extra, different;
     uint64_t unread; // paged keys of a sample, whose elements were not compared
     struct gr_questions *questions;
