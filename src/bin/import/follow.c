@@ -222,6 +222,11 @@ static int begin(struct follow *follow)
     for (struct gr_shard *shard = source->shard; shard < shards_end(source) && code == GR_EXIT_OK;
          shard++)
         code = start_stream(source, shard, start);
+    if (code != GR_EXIT_OK && start == LOADS && importer->stopped > 0 &&
+        importer->loader.totals.written == 0) { // follow-5
+        memset(source->importer->filled.number, 0, sizeof importer->filled.number);
+        gr_checkpoint_save(&source->importer->filled);
+    }
     return code;
 }
 
