@@ -41,6 +41,13 @@ int gr_cutover_begin(struct gr_cutover *cutover)
 
 // ---- writes ------------------------------------------------------------------------------------
 
+// The counter of INFO includes the keys that the filter leaves out. The replication stream tells them apart.
+static bool ignores_counter(const struct gr_source *source)
+{
+    const struct gr_filter *filter = &source->importer->filter;
+    return !source->scans && (filter->bucket.size > 0 || filter->match != NULL);
+}
+
 // *ret_awaits: a replica has not heard from its primary yet.
 static int look_for_writes(struct gr_cutover *cutover, bool *ret_awaits)
 {
@@ -59,7 +66,7 @@ static int look_for_writes(struct gr_cutover *cutover, bool *ret_awaits)
         before->changes = now.changes; // a snapshot lowers it
         *ret_awaits |= now.is_replica && now.offset == before->offset;
     }
-    if (!cutover->has_writes && source->writes == cutover->writes)
+    if ((!cutover->has_writes || ignores_counter(source)) && source->writes == cutover->writes)
         return GR_EXIT_OK;
     return fail(cutover,
         "the source still receives writes, which the cluster lacks; stop them, and run the import again with --follow --resume");
@@ -138,9 +145,12 @@ static void note_checks(
     if (done->unread > 0)
         gr_text_print(notes, "not checked: the elements of %llu large collections in the sample\n",
             (unsigned long long)done->unread);
+    if (cutover->has_writes)
+        gr_text_print(notes,
+            "not checked: whether deletes have stopped, because the source gets writes for other keys\n");
     if (cutover->before->changes < 0)
         gr_text_print(notes, "not checked: whether %s have stopped, because the source %s\n",
-            cutover->source->scans ? "writes without a notification" : "deletes",
+            cutover->source->scans ? "deletes and writes without a notification" : "deletes",
             cutover->before->is_replica ? "is a replica" : "reports no write counter");
 }
 

@@ -37,6 +37,7 @@ static struct gr_keyset_item *add_dirty(struct gr_source *source, struct gr_shar
     struct gr_bytes bucket = gr_database_bucket(database, room);
     if (!gr_filter_accepts(&source->importer->filter, bucket, key))
         return NULL;
+    source->writes++;
     if (shard->dirty.bytes > DIRTY_BYTES_MAX / source->shard_count ||
         database >= GR_DATABASES_MAX) {
         source->needs_comparison = true; // stream-3
@@ -188,9 +189,12 @@ static void on_command(
         shard->acknowledged_ms = 0;
     } else if (!is_one_of(word[0], "ping multi exec publish spublish script")) {
         source->needs_final_comparison |= is_one_of(word[0], "eval evalsha"); // stream-4
-        source->writes += !is_one_of(word[0], "del unlink");                  // these may be expiry
+        source->writes += is_one_of(word[0], "eval evalsha");
+        uint64_t writes = source->writes;
         if (!mark_elements(source, shard, word, count))
             mark_keys(source, shard, word, count);
+        if (is_one_of(word[0], "del unlink")) // these may be expiry
+            source->writes = writes;
     }
 }
 
@@ -209,9 +213,11 @@ static void on_notification(
     struct gr_bytes event = is_by_key ? word[3] : rest;
     if (gr_text_is(event, "keymiss")) // the import's own reads cause it
         return;
-    source->writes += !is_one_of(event, "expired evicted");
+    uint64_t writes = source->writes;
     (void)add_dirty(source, shard, (uint64_t)database, is_by_key ? rest : word[3],
         changes_ends_or_ttl(event) ? GR_COPY_ELEMENTS : GR_COPY_WHOLE);
+    if (is_one_of(event, "expired evicted del")) // a replica reports expiry as a delete
+        source->writes = writes;
 }
 
 // ---- reading ---------------------------------------------------------------------------------
