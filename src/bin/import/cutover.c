@@ -117,14 +117,16 @@ static bool do_counts_differ(struct gr_cutover *cutover, const struct gr_key_cou
                     importer->filter.match != NULL ? -1 : count_in_cluster(&importer->target, to);
         if (ours == theirs)
             continue;
-        if (counts->total <= FEW_KEYS ||
-            (ours >= 0 && (ours > theirs + expired || ours < theirs - counts->with_ttl[database] -
-                                                                 (int64_t)importer->skipped)))
+        // Redis removes expired keys until a tenth of the keys with a TTL are left over.
+        int64_t stale = GR_MIN(counts->with_ttl[database] / 10, expired);
+        if (counts->total <= FEW_KEYS || importer->filter.match != NULL ||
+            (ours >= 0 &&
+                (ours > theirs + expired || ours < theirs - stale - (int64_t)importer->skipped)))
             return true;
         if (ours < 0)
             gr_text_print(&cutover->notes,
-                "not checked: the key count of database %u, because %s\n", database,
-                importer->filter.match != NULL ? "of --match" : "the cluster has refused DBSIZE");
+                "not checked: the key count of database %u, because the cluster has refused DBSIZE\n",
+                database);
         else
             gr_text_print(&cutover->notes,
                 "not checked: whether expired or skipped keys explain that database %u has %lld keys at the source and %lld in the cluster\n",
@@ -142,6 +144,9 @@ static void note_checks(
         gr_writer_clear(notes);
     gr_text_print(notes, "compared %s %llu keys\n",
         is_complete ? "all" : "the key counts and a sample of", (unsigned long long)done->keys);
+    if (done->is_cut_short)
+        gr_text_print(
+            notes, "not checked: the rest of the sample, because its values are too large\n");
     if (done->unread > 0)
         gr_text_print(notes, "not checked: the elements of %llu large collections in the sample\n",
             (unsigned long long)done->unread);

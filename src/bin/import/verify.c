@@ -113,6 +113,7 @@ static int scan_source(struct verify *verify, uint64_t limit)
     gr_progress_begin("scan", 0, 0);
     int code = gr_source_scan(
         verify->comparison->source, &(struct gr_source_scan){on_page, verify, limit});
+    verify->comparison->is_cut_short = verify->bytes_left == 0;
     return gr_compare_end(verify->comparison, code == ENOUGH ? GR_EXIT_OK : code);
 }
 

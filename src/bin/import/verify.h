@@ -15,7 +15,8 @@ struct gr_comparison {
     FILE *list;       // gets a line for each difference
     bool only_losses; // keys that only the source has do not count
     uint64_t keys, missing, extra, different;
-    uint64_t unread; // paged keys of a sample, whose elements were not compared
+    uint64_t unread;   // paged keys of a sample, whose elements were not compared
+    bool is_cut_short; // a sample has reached its limit in bytes
     struct gr_questions *questions;
 };
 
