@@ -4,10 +4,19 @@
 //       (follow-1), or is found by the final comparison.
 //   copy-2  Redis counts unread replies toward maxmemory, and evicts keys for them. About GR_SOURCE_BYTES_MAX
 //       are therefore requested at a time. The size of a collection is the source's own estimate.
+//   copy-3  The large elements of a list may be adjacent, and no command tells their sizes. A list whose head is not
+//       typical of it is therefore read in very small pages.
+#include <stdlib.h>
+
 #include "api/text.h"
 #include "bin/import/patch.h"
 
-enum { PAGE_ITEMS_MAX = 256, UNKNOWN_ITEM_BYTES = 32 << 10 };
+enum {
+    PAGE_ITEMS_MAX = 256,
+    UNKNOWN_ITEM_BYTES = 32 << 10,
+    HEAD_SAMPLES = 8,
+    UNEVEN_PAGE_ITEMS = 2
+};
 
 struct plan {
     struct gr_rdb_key key;
@@ -118,7 +127,25 @@ static bool take_size(struct gr_pipe *pipe, struct plan *plan)
                                                          : UNKNOWN_ITEM_BYTES;
     plan->page_items = GR_MAX(GR_MIN(GR_SOURCE_BYTES_MAX / item_bytes, (int64_t)PAGE_ITEMS_MAX), 1);
     plan->bytes = GR_MIN(plan->length, plan->page_items) * item_bytes;
+    if (plan->key.type != GR_TYPE_LIST)
+        return true;
+    int64_t total = item_bytes * plan->length;
+    if ((reply = gr_pipe_reply(pipe)) == NULL)
+        return false;
+    // copy-3. One of the samples may be a node that is nearly empty.
+    if (reply->type == GR_REPLY_INTEGER &&
+        llabs(reply->integer - total) > GR_SOURCE_BYTES_MAX + total / HEAD_SAMPLES) {
+        plan->page_items = GR_MIN(plan->page_items, (int64_t)UNEVEN_PAGE_ITEMS);
+        plan->bytes = GR_SOURCE_BYTES_MAX;
+    }
     return true;
+}
+
+// `samples`: 0 for all.
+static void add_usage(struct gr_pipe *pipe, const struct plan *plan, int samples)
+{
+    gr_pipe_add(pipe, GR_WORDS(GR_WORD("MEMORY"), GR_WORD("USAGE"), plan->key.name,
+                          GR_WORD("SAMPLES"), GR_NUMBER_WORD(samples)));
 }
 
 static bool measure_collections(struct gr_pipe *pipe, struct plan *plan, uint32_t count)
@@ -130,8 +157,10 @@ static bool measure_collections(struct gr_pipe *pipe, struct plan *plan, uint32_
             continue;
         gr_pipe_add(
             pipe, GR_WORDS(GR_WORD(gr_type_commands[plan[i].key.type].length), plan[i].key.name));
-        gr_pipe_add(pipe, GR_WORDS(GR_WORD("MEMORY"), GR_WORD("USAGE"), plan[i].key.name,
-                              GR_WORD("SAMPLES"), GR_NUMBER_WORD(PAGE_ITEMS_MAX)));
+        bool is_list = plan[i].key.type == GR_TYPE_LIST;
+        add_usage(pipe, &plan[i], is_list ? 0 : PAGE_ITEMS_MAX);
+        if (is_list)
+            add_usage(pipe, &plan[i], HEAD_SAMPLES);
     }
     bool is_good = gr_pipe_flush(pipe);
     for (uint32_t i = 0; i < count && is_good; i++)
