@@ -375,6 +375,9 @@ static int report_functions(struct gr_importer *importer, struct gr_shard *shard
 {
     const struct gr_reply *list =
         gr_pipe_call(&shard->extra, GR_WORDS(GR_WORD("FUNCTION"), GR_WORD("LIST")));
+    if (list == NULL && strcmp(gramme_error_word(shard->extra.client), "NOPERM") == 0)
+        gr_report(0,
+            "not checked: whether the source has functions, which are not imported; the user lacks +function|list");
     for (uint32_t i = 0; list != NULL && i < list->count; i++) {
         const struct gr_reply *name = gr_reply_field(&list->value[i], "library_name");
         if (name != NULL && !importer->sink.other(importer, GR_OBSTACLE_FUNCTION, name->text))
