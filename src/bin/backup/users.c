@@ -5,6 +5,7 @@
 //   users-2  An existing user is kept, and named if it differs from the backup.
 //   users-3  The exception is an unrestricted `default`, as a new cluster has it. It gets its rules last,
 //       because the restore may run as that user. It does not get them if nobody could log in afterwards.
+//   users-4  `gramme tls init` turns `default` off. That user is restored only with a password, so the cluster stays closed.
 #include "api/text.h"
 #include "bin/backup/transfer.h"
 #include "bin/output.h"
@@ -145,6 +146,9 @@ static int restore_user(struct restore *restore, const struct user *saved)
         bool has_same_rules = is_same_note(&now.rules, &saved->rules);
         if (!has_same_rules && gr_bytes_equal(line, GR_WORD("user default on nopass ~* &* +@all")))
             restrict_default(restore, saved);
+        else if (restore->has_passwords && saved->hashes.count > 2 &&
+                 gr_bytes_equal(line, GR_WORD("user default off ~* &* +@all")))
+            set_user(restore, saved, true); // users-4
         else if (!has_same_rules ||
                  (restore->has_passwords && !is_same_note(&now.hashes, &saved->hashes)))
             gr_report(0, "kept the existing user '%s', whose %s differ from the backup", // users-2
