@@ -229,7 +229,7 @@ void sim_typed_act(struct sim *sim)
     if (!typed->on || !sim_node_up(sim, node) || !sim_clocks_know(sim, node))
         return;
     for (int i = 0; i < typed->count; i++) // whatever was answered, and whether or not
-        if (typed->op[i].once.counter != 0 && typed->op[i].sent < 3 &&
+        if (sim_node_up(sim, node) && typed->op[i].once.counter != 0 && typed->op[i].sent < 3 &&
             below(typed, 1 + 8 * (uint32_t)typed->op[i].sent) == 0)
             send(sim, node, i);
     struct sim_typed_op *op = &typed->op[typed->count];

@@ -12,7 +12,7 @@ struct gr_endpoint {
 
 // The member to which clients of this node should send the keys of the partition. The node is ready.
 uint16_t gr_slots_member(const struct gr_redis_host *host, uint32_t partition);
-// The slot that the map gives to a member that has just left the ring, or -1. Scans ignore it.
+// The slot that the map gives to a member that is stopping or has just left the ring, or -1. Scans ignore it.
 int gr_slots_kept(const struct gr_redis *session, uint16_t member);
 // The member is one of those that this node shows to its clients.
 bool gr_slots_lists(const struct gr_redis_host *host, uint16_t member);
@@ -20,7 +20,7 @@ bool gr_slots_lists(const struct gr_redis_host *host, uint16_t member);
 bool gr_slots_is_down(const struct gr_redis_host *host, uint16_t member);
 // Of such a member, or of one that gr_slots_member has returned.
 struct gr_endpoint gr_slots_endpoint(const struct gr_redis_host *host, uint16_t member);
-// The partitions that the map gives to this node, a bit each, in `arena`. Empty if the session is
+// The partitions that the map gives to this node, a bit each. Empty if the session is
 // not of the Redis Cluster port, where every node answers for all keys.
 struct gr_bytes gr_slots_own(const struct gr_redis *session, struct gr_redis_command *cmd);
 // slots-8. The session has been opened, or fetches the map.
