@@ -114,6 +114,8 @@ def check_notice(cases: Cases, cluster: Cluster, ports: list[int]) -> None:
     with Resp(ports[0]) as node, Resp(ports[0]) as other:
         node.write_all([("CLIENT", "SETINFO", "LIB-NAME", "node-redis(app)")])
         other.write_all([("CLIENT", "SETINFO", "LIB-NAME", "redis-py")])
+        wait_until(lambda: "MOVED" in str([str(other.ask("GET", i)) for i in range(20)]), WAIT_S,
+                   "the first ring is old enough for redirections")
         cluster.kill(2)
         wait_for_map(ports[:1])
         quiet = [*node.ask_all([("SET", "k", "v"), ("GET", "k")]), other.ask("GET", "k")]
