@@ -81,6 +81,7 @@ struct gr_peer_link {
     uint32_t turn;                        // of the addresses at which it may be: dial-2
     char said[GR_HANDSHAKE_REASON_BYTES]; // the last trouble that was logged
     uint64_t heard_run, heard_number;     // of its latest published message (broadcast-1)
+    uint64_t last_store, last_run;        // the latest incarnation that has had a link (called-5)
 };
 
 // Published messages (broadcast.c).

@@ -12,9 +12,15 @@ uint8_t gr_identity_version(const struct gr_server *server)
     return (uint8_t)gr_config_number(server->config, GR_SETTING_FRAME_VERSION);
 }
 
+// An incarnation that has run only briefly may have accepted writes before gossip announced it.
 static uint64_t seen(void *host, uint64_t store)
 {
-    return gr_roster_run(host, store);
+    const struct gr_server *server = host;
+    uint64_t run = gr_roster_run(server, store);
+    for (uint16_t member = 1; member < server->links.count; member++)
+        if (server->links.peer[member]->last_store == store)
+            run = GR_MAX(run, server->links.peer[member]->last_run);
+    return run;
 }
 
 void gr_identity_fill(

@@ -254,6 +254,9 @@ static void attach(struct gr_conn *conn, struct gr_peer_link *peer)
         peer->said[0] = '\0';
         gr_log(GR_LOG_INFO, "peer %s: link is up, peer protocol version %u%s", gr_link_name(peer),
             gr_conn_version(conn), conn->stream.tls != NULL ? ", TLS" : "");
+        peer->last_run =
+            other->store == peer->last_store ? GR_MAX(peer->last_run, other->run) : other->run;
+        peer->last_store = other->store;
         gr_called_greeted(server, peer->member, other);
         tell(peer, true);
     }
