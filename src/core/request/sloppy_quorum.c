@@ -400,10 +400,12 @@ static bool ask_spare(struct gr_node *node, struct gr_put *put, uint8_t position
     return hope;
 }
 
-// sloppy_quorum-14. The quorum cannot be met without one of the seats that have no fallback node.
-static bool needs_closed_seat(const struct gr_node *node, const struct gr_put *put)
+// sloppy_quorum-14. The quorum cannot be met without this seat, or without one of those that have no fallback node.
+static bool needs_closed_seat(
+    const struct gr_node *node, const struct gr_put *put, uint8_t position)
 {
-    struct gr_quorum without = put->quorum;
+    struct gr_quorum without = put->quorum, alone = put->quorum;
+    (void)gr_quorum_vote(&alone, position, GR_VOTE_NO, GR_VOTER_AWAY, false);
     for (uint8_t i = 0; i < without.n; i++) {
         const struct gr_seat *seat = &put->seat[i];
         // A fallback node at another site may be cut off together with the owner.
@@ -413,7 +415,8 @@ static bool needs_closed_seat(const struct gr_node *node, const struct gr_put *p
         if (seat->closed && !has_fallback)
             (void)gr_quorum_vote(&without, i, GR_VOTE_NO, GR_VOTER_AWAY, false);
     }
-    return !put->answered && gr_quorum_lost(&without) && GR_RULE(node, KEEPER_EARLY);
+    return !put->answered && (gr_quorum_lost(&without) || gr_quorum_lost(&alone)) &&
+           GR_RULE(node, KEEPER_EARLY);
 }
 
 // Asks the next healthy node of the walk to stand in. When nobody is left, and nobody who was asked
@@ -431,7 +434,7 @@ static void stand_in(struct gr_node *node, struct gr_put *put, uint8_t position)
             node, put->partition, put->list.voter[position], &seat->walk, !has_own(put));
         if (next < 0 || put->asked_count == GR_ASKED_MAX) {
             seat->closed = true;
-            seat->lacks_keeper = needs_closed_seat(node, put);
+            seat->lacks_keeper = needs_closed_seat(node, put, position);
             if (!seat->lacks_keeper)
                 keep_too(node, put, position);
             break;
