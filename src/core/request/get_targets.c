@@ -373,9 +373,12 @@ bool gr_get_fetch_in_time(const struct gr_node *node, const struct gr_get *get)
 
 static bool shows_missing(const struct gr_get *get, uint8_t position)
 {
-    for (struct gr_siblings all = {.of = &get->merged}; gr_siblings_next(&all);)
-        if (all.at->bare && gr_record_has(&get->record[position], &all) != NULL)
+    for (struct gr_siblings all = {.of = &get->merged}; gr_siblings_next(&all);) {
+        const struct gr_sibling *shown =
+            all.at->bare ? gr_record_has(&get->record[position], &all) : NULL;
+        if (shown != NULL && shown->bare)
             return true;
+    }
     return false;
 }
 
@@ -389,6 +392,8 @@ bool gr_get_leave_out_silent(struct gr_node *node, struct gr_get *get)
     }
     // Hints do not replace an owner that may be merely slow (reach-5).
     uint8_t others = (get->fetching & silent ? owners : gr_get_counted(get)) & ~silent;
+    // Another replica whose value is overdue may be needed for it again.
+    others &= (uint8_t)~get->fetching;
     // A strict read needs its source or all owners (get_bounded-3), so it waits for a value that may come.
     bool is_strict = get->bounded != NULL && get->bounded->bound.freshness == GR_FRESH_STRICT &&
                      ((get->fetching & silent) || !GR_RULE(node, STRICT_KEEPS)) &&
