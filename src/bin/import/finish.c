@@ -1,5 +1,6 @@
 // The Unix socket through which `gramme import --finish` ends a live import of the same user on the same
-// host. A connection is the request. The reply is the exit code as one digit, a sentence with a zero byte, and lines of notes.
+// host. A connection is the request. The reply is the exit code as one digit, a NUL-terminated
+// message, and lines of notes.
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
