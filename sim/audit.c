@@ -53,10 +53,10 @@ void sim_audit_expiry_row(struct sim *sim, int n, const struct gr_key *key)
     gr_arena_deinit(&arena);
 }
 
-void sim_audit_reply(struct sim *sim, const struct gr_result *result)
+void sim_audit_reply(struct sim *sim, int node, const struct gr_result *result)
 {
     if (result->ticket >= TYPED_TICKET) {
-        sim_typed_result(sim, result);
+        sim_typed_result(sim, node, result);
         return;
     }
     sim->audit_done = true;

@@ -279,6 +279,22 @@ static bool is_overdue_before(
            reachable(sim, other, other->node) != (1u << sim->node_count) - 1;
 }
 
+// An idempotent increment is sent to several nodes. Each may lock the key to clear it (update-3).
+static bool has_overdue_request(
+    const struct sim *sim, const struct sim_typed_op *other, const struct sim_op *op)
+{
+    for (int n = 0; n < sim->node_count && &other->request != op; n++) {
+        if (other->open[n] == 0)
+            continue;
+        struct sim_op request = other->request;
+        request.node = n;
+        request.issued_ns = other->open_ns[n];
+        if (is_overdue_before(sim, &request, op))
+            return true;
+    }
+    return false;
+}
+
 // progress-7.
 static bool is_behind_failing_command(const struct sim *sim, const struct sim_op *op)
 {
@@ -289,8 +305,7 @@ static bool is_behind_failing_command(const struct sim *sim, const struct sim_op
     }
     for (const struct sim_typed_op *other = sim->typed.op; other < sim->typed.op + sim->typed.count;
          other++)
-        behind |=
-            other->in_flight > 0 && other->over == 0 && is_overdue_before(sim, &other->request, op);
+        behind |= has_overdue_request(sim, other, op);
     return behind && is_command(op);
 }
 

@@ -143,6 +143,8 @@ static void describe(struct sim *sim, int node, struct sim_typed_op *op)
         .issued = sim_order(sim),
         .issued_ns = sim->now,
         .overlaps = op->in_flight++ > 0};
+    if (op->open[node]++ == 0)
+        op->open_ns[node] = sim->now;
     sim_progress_begin(sim, &op->request);
 }
 
@@ -280,7 +282,7 @@ void sim_typed_go_on(struct sim *sim)
         reset_counter(sim);
 }
 
-void sim_typed_result(struct sim *sim, const struct gr_result *result)
+void sim_typed_result(struct sim *sim, int node, const struct gr_result *result)
 {
     int number = (int)(result->ticket - TYPED_TICKET);
     struct sim_typed_op *op = &sim->typed.op[number];
@@ -288,6 +290,8 @@ void sim_typed_result(struct sim *sim, const struct gr_result *result)
         (long long)result->integer);
     // An answer does not say which request it is for, so overlapping retries cannot be judged.
     op->in_flight--;
+    gr_assert(op->open[node] > 0);
+    op->open[node]--;
     if (!op->flush && !op->request.overlaps)
         sim_progress_end(sim, &op->request, "typed", number, result);
     if (op->sent == 0) {
@@ -315,7 +319,9 @@ void sim_typed_result(struct sim *sim, const struct gr_result *result)
 void sim_typed_crashed(struct sim *sim, int node)
 {
     struct sim_typed *typed = &sim->typed;
-    for (struct sim_typed_op *op = typed->op; op < typed->op + typed->count; op++)
+    for (struct sim_typed_op *op = typed->op; op < typed->op + typed->count; op++) {
+        op->open[node] = 0;
         if (op->over == 0 && op->request.node == node)
             op->over = typed->count;
+    }
 }

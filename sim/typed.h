@@ -29,22 +29,25 @@ struct sim_typed_op {
     bool flush; // instead: of the bucket of all these keys
     bool heard; // by all members, of one ring
     bool nx;
-    bool reads;                // instead: a section of the key is read
-    int popped;                // POP of a list: the command whose element it has returned, plus 1
-    uint8_t names;             // a bit each
-    int digit;                 // ADD
-    struct gr_dot once;        // ADD: its ticket
-    bool ticketed;             // ADD: it asks for one first, and is sent again
-    int sent, rejected;        // how often, not counting that
-    bool done;                 // it was written, and acknowledged
-    int ended;                 // how many commands there were when it was answered; 0: it was not
-    int over;                  // likewise, or when its node crashed
-    uint64_t began, answered;  // in the order of all events
-    int64_t expires_ms;        // EXPIRE
-    bool armed;                // a flush or a plain SET may have begun to remove writes
-    bool counted;              // ADD with a ticket: an owner has executed it
-    struct sim_op request;     // its latest request, for progress.c
-    int in_flight;             // requests that are not answered
+    bool reads;               // instead: a section of the key is read
+    int popped;               // POP of a list: the command whose element it has returned, plus 1
+    uint8_t names;            // a bit each
+    int digit;                // ADD
+    struct gr_dot once;       // ADD: its ticket
+    bool ticketed;            // ADD: it asks for one first, and is sent again
+    int sent, rejected;       // how often, not counting that
+    bool done;                // it was written, and acknowledged
+    int ended;                // how many commands there were when it was answered; 0: it was not
+    int over;                 // likewise, or when its node crashed
+    uint64_t began, answered; // in the order of all events
+    int64_t expires_ms;       // EXPIRE
+    bool armed;               // a flush or a plain SET may have begun to remove writes
+    bool counted;             // ADD with a ticket: an owner has executed it
+    struct sim_op request;    // its latest request, for progress.c
+    int in_flight;            // requests that are not answered
+    // For each node: its unanswered requests, and since when it has had one.
+    uint8_t open[SIM_NODES_MAX];
+    int64_t open_ns[SIM_NODES_MAX];
     struct sim_typed_set saw;  // the writes that it has read
     struct gr_record state;    // its last read
     struct sim_typed_set last; // the writes in its last read
@@ -96,7 +99,7 @@ void sim_typed_init(struct sim *sim);
 void sim_typed_act(struct sim *sim);
 // All has healed, and horizons rise: some more, which meet the shares of runs that are over.
 void sim_typed_go_on(struct sim *sim);
-void sim_typed_result(struct sim *sim, const struct gr_result *result);
+void sim_typed_result(struct sim *sim, int node, const struct gr_result *result);
 // The commands that this node has received will not be answered.
 void sim_typed_crashed(struct sim *sim, int node);
 

@@ -195,7 +195,7 @@ static void on_reply(struct sim *sim, int n, const struct gr_result *result)
         return;
     }
     if (result->ticket >= AUDIT_TICKET) {
-        sim_audit_reply(sim, result);
+        sim_audit_reply(sim, n, result);
         return;
     }
     sim->node[n].ticket[result->ticket >> 32] = 0;

@@ -388,7 +388,7 @@ void sim_audit_silent_loss(struct sim *sim);
 void sim_audit_store(struct sim *sim, int node);
 
 // audit.c
-void sim_audit_reply(struct sim *sim, const struct gr_result *result);
+void sim_audit_reply(struct sim *sim, int node, const struct gr_result *result);
 void sim_audit(struct sim *sim);
 // After a write, which may have no key: the key's TTL is in the expiry index.
 void sim_audit_expiry_row(struct sim *sim, int n, const struct gr_key *key);
