@@ -6,7 +6,7 @@
 //
 //   copies-1  A write is lost if a fault takes it from the last replica, or from the last node. A hint
 //       cannot stand in for the last replica, because it may have been delivered already. The excuse
-//       ends when a replica has the write again.
+//       ends when a replica has the write again. A flush is such a write.
 //   copies-2  With `durability = commit`, a crash excuses nothing.
 //   copies-3  A replica whose row was removed or altered claims only what its record says. Its clock
 //       would claim that everything missing there was deleted.
@@ -20,9 +20,9 @@ struct reading {
     uint32_t partition;
     struct gr_arena *arena;
     struct gr_clock clock; // of one node
-    bool dropping;         // likewise
+    bool held, dropping;   // likewise
     struct gr_record hints;
-    struct gr_floors floors;
+    struct gr_floors floors, replica_floors;
 };
 
 static bool on_holds(void *host, struct gr_bytes row_key, struct gr_bytes value)
@@ -31,6 +31,7 @@ static bool on_holds(void *host, struct gr_bytes row_key, struct gr_bytes value)
     struct gr_holds holds;
     enum gr_err err = gr_disk_read_holds(row_key, value, reading->arena, &holds);
     gr_assert(err == GR_OK);
+    reading->held = holds.held[reading->partition / 64] >> (reading->partition % 64) & 1;
     reading->dropping = holds.dropping[reading->partition / 64] >> (reading->partition % 64) & 1;
     return true;
 }
@@ -66,6 +67,8 @@ static bool on_floor(void *host, struct gr_bytes row_key, struct gr_bytes value)
     gr_assert(err == GR_OK && reading->floors.count < FLOORS_MAX);
     if (floor.partition == reading->partition)
         reading->floors.floor[reading->floors.count++] = floor;
+    if (floor.partition == reading->partition && reading->held)
+        reading->replica_floors.floor[reading->replica_floors.count++] = floor;
     return floor.partition <= reading->partition;
 }
 
@@ -80,6 +83,7 @@ static void add_replica(
 {
     struct gr_arena *arena = reading->arena;
     struct gr_record state = GR_RECORD_NOTHING;
+    reading->held = true;
     reading->dropping = false;
     walk(disk, GR_DISK_HOLDS, reading, on_holds);
     if (reading->dropping) // drop-1
@@ -104,7 +108,8 @@ struct sim_copies sim_copies_read(
     struct reading reading = {.key = key,
         .partition = gr_ring_partition(&sim->ring, key->slot),
         .arena = arena,
-        .floors.floor = gr_arena_array(arena, struct gr_floor, FLOORS_MAX)};
+        .floors.floor = gr_arena_array(arena, struct gr_floor, FLOORS_MAX),
+        .replica_floors.floor = gr_arena_array(arena, struct gr_floor, FLOORS_MAX)};
     for (int n = 0; n < sim->node_count; n++) {
         struct sim_disk *disk = &sim->node[n].disk;
         add_replica(disk, ruined >> n & 1, &reading, &copies);
@@ -113,7 +118,7 @@ struct sim_copies sim_copies_read(
     }
     copies.all = gr_record_merge(arena, &copies.replicas, &reading.hints);
     copies.all = gr_floor_cut(arena, &reading.floors, key->bucket, &copies.all);
-    copies.replicas = gr_floor_cut(arena, &reading.floors, key->bucket, &copies.replicas);
+    copies.replicas = gr_floor_cut(arena, &reading.replica_floors, key->bucket, &copies.replicas);
     return copies;
 }
 
