@@ -208,6 +208,18 @@ static bool can_talk(const struct sim *sim, int a, int b)
            sim->node[b].alone_until <= sim->now;
 }
 
+// Like the server, a starting node coordinates only when it has links to all running members.
+static void serve_when_linked(struct sim *sim, int n)
+{
+    const struct sim_node *host = &sim->node[n];
+    if (host->node == NULL || gr_node_config(host->node)->service != GR_SERVICE_STARTING)
+        return;
+    for (int peer = 0; peer < sim->node_count; peer++)
+        if (peer != n && can_talk(sim, n, peer) && host->linked_run[peer] == 0)
+            return;
+    sim_step(sim, n, &(struct gr_event){.type = GR_EVENT_SERVICE, .service = GR_SERVICE_READY});
+}
+
 void sim_network_link(struct sim *sim, struct sim_event *event)
 {
     int n = event->node, peer = event->peer;
@@ -235,6 +247,7 @@ void sim_network_link(struct sim *sim, struct sim_event *event)
     sim_step(sim, n,
         &(struct gr_event){
             .type = GR_EVENT_LINK, .peer = (uint16_t)peer, .up = event->up, .run = run});
+    serve_when_linked(sim, n);
 }
 
 static bool linked(const struct sim *sim, int a, int b)

@@ -461,6 +461,8 @@ void sim_start(struct sim *sim, int n)
     sim_horizon_start(sim, n, bits);
     host->config.run = host->life + 1;
     host->config.blank = first;
+    bool awaits_links = !first && sim->scenario == SIM_SCENARIO_ROLLING;
+    host->config.service = awaits_links ? GR_SERVICE_STARTING : GR_SERVICE_READY;
     host->config.seed = gr_random_next(&random);
     host->node = gr_node_new(&host->config);
     host->tick_at = INT64_MAX;
