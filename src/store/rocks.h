@@ -17,6 +17,8 @@ struct gr_rocks {
     rocksdb_options_t *options;
     rocksdb_block_based_table_options_t *table;
     rocksdb_cache_t *cache;
+    uint64_t cache_bytes_max;
+    _Atomic uint64_t cache_bytes; // its capacity so far
     rocksdb_env_t *env;
     rocksdb_readoptions_t *read_any, *read_cached;
     rocksdb_writeoptions_t *write_now, *write_patiently;
@@ -53,6 +55,8 @@ void gr_rocks_reclaim_stop(struct gr_rocks *rocks);
 // iterator goes by.
 void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options *options);
 rocksdb_readoptions_t *gr_rocks_reading(void);
+void gr_rocks_grow_cache(
+    struct gr_rocks *rocks); // before a read that may load blocks, on any thread
 void gr_rocks_compress(struct gr_rocks *rocks, int how); // RocksDB's number of it
 
 // rocksdb_batch.c: what is written next, in rocks->scratch.

@@ -264,6 +264,8 @@ static void rocks_close(struct gr_store *store)
 static enum gr_err read_with(struct gr_rocks *rocks, const rocksdb_readoptions_t *options,
     struct gr_bytes key, struct gr_store_value *ret_value)
 {
+    if (options != rocks->read_cached)
+        gr_rocks_grow_cache(rocks);
     char *status = NULL;
     rocksdb_pinnableslice_t *slice =
         rocksdb_get_pinned(rocks->db, options, (const char *)key.data, key.size, &status);

@@ -3,6 +3,7 @@
 // Limits: cache_bytes for blocks, indexes and filters; buffer_bytes for
 // memtables; twice that for the write-ahead log; 512 open tables; 2 background threads. A small
 // reserve_bytes lowers the sizes of memtables, tables and compactions.
+#include <stdatomic.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -10,6 +11,8 @@
 
 enum {
     CACHE_BYTES_DEFAULT = 64 << 20,
+    CACHE_FIRST_SHARE = 8,
+    CACHE_BYTES_PER_READ = 16 << 10,
     BUFFER_BYTES_DEFAULT = 64 << 20,
     BUFFER_BYTES_MIN = 256 << 10,
     BUFFER_PARTS = 4, // one is filled while others are written out
@@ -39,9 +42,24 @@ rocksdb_readoptions_t *gr_rocks_reading(void)
     return read;
 }
 
+// RocksDB caches the index and the filter of every new table, and keeps them after it has deleted the table.
+// Writes alone would thus fill the cache with useless blocks. It therefore starts small, and only reads enlarge it.
+void gr_rocks_grow_cache(struct gr_rocks *rocks)
+{
+    if (atomic_load(&rocks->cache_bytes) >= rocks->cache_bytes_max)
+        return;
+    uint64_t bytes =
+        atomic_fetch_add(&rocks->cache_bytes, CACHE_BYTES_PER_READ) + CACHE_BYTES_PER_READ;
+    rocksdb_cache_set_capacity(rocks->cache, GR_MIN(bytes, rocks->cache_bytes_max));
+}
+
 static void set_table_options(struct gr_rocks *rocks, uint64_t cache_bytes)
 {
-    rocks->cache = rocksdb_cache_create_lru(cache_bytes);
+    rocks->cache =
+        rocksdb_cache_create_lru(cache_bytes); // this size determines the number of shards
+    rocks->cache_bytes_max = cache_bytes;
+    atomic_store(&rocks->cache_bytes, cache_bytes / CACHE_FIRST_SHARE);
+    gr_rocks_grow_cache(rocks);
     rocks->table = rocksdb_block_based_options_create();
     rocksdb_block_based_options_set_block_cache(rocks->table, rocks->cache);
     rocksdb_block_based_options_set_block_size(rocks->table, BLOCK_BYTES);

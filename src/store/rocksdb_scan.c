@@ -93,6 +93,8 @@ static void begin_scan(struct rocks_scan *scan)
     scan->skipped_before = skipped_here();
     // A background scan passes over much and comes back to nothing.
     rocksdb_readoptions_set_fill_cache(scan->read, scan->base.cached);
+    if (scan->base.cached)
+        gr_rocks_grow_cache(scan->rocks);
     scan->iterator = rocksdb_create_iterator(scan->rocks->db, scan->read);
     if (scan->base.reverse) {
         rocksdb_iter_seek_to_last(scan->iterator);

@@ -1,0 +1,58 @@
+// Tests that the block cache of the rocksdb engine takes memory only when reads need it.
+#include <string.h>
+
+#include "store/rocks.h"
+#include "test/store/support.h"
+
+enum { CACHE_BYTES = 2 << 20, TABLES = 8, ROWS = 300, KEY_BYTES = 1000, VALUE_BYTES = 4096 };
+
+// Long keys with a common prefix make a large index.
+static struct gr_bytes make_key(uint8_t *key, uint32_t number)
+{
+    memset(key, 'k', KEY_BYTES);
+    memcpy(key + KEY_BYTES - sizeof number, &number, sizeof number);
+    return gr_bytes(key, KEY_BYTES);
+}
+
+static void rewrite_table(struct gr_store *store)
+{
+    static const uint8_t value[VALUE_BYTES];
+    uint8_t key[KEY_BYTES];
+    struct gr_store_batch *batch = gr_store_batch_new();
+    for (uint32_t row = 0; row < ROWS; row++)
+        gr_store_batch_put(batch, make_key(key, row), gr_bytes(value, sizeof value));
+    (void)test_apply(store, batch);
+    gr_store_batch_free(batch);
+    rocksdb_compact_range(((struct gr_rocks *)store)->db, NULL, 0, NULL, 0);
+}
+
+static void test_grows_with_reads(void **state)
+{
+    (void)state;
+    test_dir_make();
+    struct gr_store *store;
+    struct gr_store_options options = {.cache_bytes = CACHE_BYTES, .create = true};
+    assert_int_equal(
+        gr_store_open(&gr_store_rocksdb, test_dir("cache"), &options, &store, NULL, 0), GR_OK);
+    rocksdb_cache_t *cache = ((struct gr_rocks *)store)->cache;
+    for (int table = 0; table < TABLES; table++)
+        rewrite_table(store);
+    assert_in_range(rocksdb_cache_get_usage(cache), 1, CACHE_BYTES / 4);
+
+    for (uint32_t row = 0; row < ROWS; row++) {
+        uint8_t key[KEY_BYTES];
+        struct gr_store_value value;
+        assert_int_equal(gr_store_get(store, make_key(key, row), GR_STORE_READ_ANY, &value), GR_OK);
+        gr_store_value_done(store, &value);
+    }
+    assert_in_range(rocksdb_cache_get_usage(cache), ROWS * VALUE_BYTES, CACHE_BYTES);
+    assert_int_equal(rocksdb_cache_get_capacity(cache), CACHE_BYTES);
+    gr_store_close(store);
+    test_dir_remove();
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_grows_with_reads)};
+    return cmocka_run_group_tests_name("cache", tests, NULL, NULL);
+}
