@@ -115,7 +115,9 @@ static void reclaim(struct gr_server *server)
     space->key_began_ms = of_key ? now : 0;
     if (of_key)
         space->key_due_ms = now + KEY_PAUSE_MS; // space-5
-    bool is_due = space->low || gr_reclaim_is_steady(&space->reclaim, space->usage.bytes, now);
+    uint32_t leaving = space->warns ? 0 : gr_node_transfers(server->node).leaving;
+    bool is_due =
+        space->low || gr_reclaim_is_due(&space->reclaim, space->usage.bytes, leaving, now);
     if (of_key || (is_due && gr_reclaim_take(
                                  &space->reclaim, space->usage.bytes, space->low, &arena, &range)))
         gr_store_reclaim(store, range.from, range.to);

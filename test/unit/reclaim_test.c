@@ -102,13 +102,38 @@ static void test_mass_deletion(void **state)
     uint64_t ms = 0;
     do
         count(&reclaim, 1, 4 * MIB, 0);
-    while (!gr_reclaim_is_steady(&reclaim, STORE_BYTES, ms += 1000) && ms < 100000);
+    while (!gr_reclaim_is_due(&reclaim, STORE_BYTES, 0, ms += 1000) && ms < 100000);
     assert_in_range(ms, 30000, 60000);
     expect(&reclaim, false, 1, 2);
-    assert_true(gr_reclaim_is_steady(&reclaim, STORE_BYTES, ms));
+    assert_false(gr_reclaim_is_due(&reclaim, STORE_BYTES, 0, ms));
+    count(&reclaim, 1, 20 * MIB, 0);
+    assert_false(gr_reclaim_is_due(&reclaim, STORE_BYTES, 0, ms));
+    assert_true(gr_reclaim_is_due(&reclaim, STORE_BYTES, 0, ms + 3000));
+}
+
+// reclaim-6.
+static void test_slow_handover(void **state)
+{
+    (void)state;
+    struct gr_reclaim reclaim = {0};
+    uint64_t ms = 0;
+    count(&reclaim, 1, 20 * MIB, 0);
+    for (uint32_t leaving = 9; leaving > 0; leaving--)
+        assert_false(gr_reclaim_is_due(&reclaim, STORE_BYTES, leaving, ms += 10000));
+    assert_true(gr_reclaim_is_due(&reclaim, STORE_BYTES, 1, ms += 30000)); // it is stuck
+    assert_false(gr_reclaim_is_due(&reclaim, STORE_BYTES, 0, ms));
+    assert_true(gr_reclaim_is_due(&reclaim, STORE_BYTES, 0, ms + 3000));
+}
+
+// reclaim-7.
+static void test_small_gain(void **state)
+{
+    (void)state;
+    struct gr_reclaim reclaim = {0};
     count(&reclaim, 1, 4 * MIB, 0);
-    assert_false(gr_reclaim_is_steady(&reclaim, STORE_BYTES, ms));
-    assert_true(gr_reclaim_is_steady(&reclaim, STORE_BYTES, ms + 3000));
+    assert_false(gr_reclaim_is_due(&reclaim, STORE_BYTES, 0, 0));
+    assert_false(gr_reclaim_is_due(&reclaim, STORE_BYTES, 0, 60000));
+    assert_true(gr_reclaim_is_due(&reclaim, 32 * MIB, 0, 60000));
 }
 
 // reclaim-4.
@@ -150,6 +175,8 @@ int main(void)
         cmocka_unit_test(test_a_fifth),
         cmocka_unit_test(test_near_ranges),
         cmocka_unit_test(test_mass_deletion),
+        cmocka_unit_test(test_slow_handover),
+        cmocka_unit_test(test_small_gain),
         cmocka_unit_test(test_overwrites),
         cmocka_unit_test(test_order),
         cmocka_unit_test(test_restart),

@@ -13,7 +13,8 @@
 //       TOMBSTONES_MAX tombstones. The collection with the most goes first.
 //   reclaim-6  Above the reserve, no range is compacted while the gain grows by a sixteenth within
 //       STEADY_MS. A compaction also rewrites level 0 and the level below it. One for each dropped
-//       partition would keep the disk busy, and delay every sync.
+//       partition would keep the disk busy, and delay every sync. A throttled handover is slower than that, so each partition that it hands over restarts a wait of HANDOVER_MS.
+//   reclaim-7  For the same reason, all ranges together must gain a sixteenth of those two levels. The hints of a short outage are not worth a compaction.
 //
 // Owns: nothing.
 #include "shell/storage/reclaim.h"
@@ -26,6 +27,8 @@ enum {
     SHARES = 5,
     TABLE_BYTES = 32 << 20,
     STEADY_MS = 3000,
+    HANDOVER_MS = 30000,
+    FIRST_LEVELS_BYTES = 256 << 20,
     TOMBSTONES_MAX = 1000,
     SHRUNK_BYTES_MIN = 64 << 10,
 };
@@ -105,7 +108,8 @@ static uint64_t gain_of(const struct gr_reclaim_range *range, uint64_t store_byt
     return range->shrunk >= least ? range->shrunk : 0;
 }
 
-bool gr_reclaim_is_steady(struct gr_reclaim *reclaim, uint64_t store_bytes, uint64_t now_ms)
+bool gr_reclaim_is_due(
+    struct gr_reclaim *reclaim, uint64_t store_bytes, uint32_t leaving, uint64_t now_ms)
 {
     uint64_t gain = 0;
     for (size_t i = 0; i < GR_RECLAIM_RANGES; i++)
@@ -115,7 +119,12 @@ bool gr_reclaim_is_steady(struct gr_reclaim *reclaim, uint64_t store_bytes, uint
         reclaim->steady_ms = now_ms + STEADY_MS;
     if (grows || gain < reclaim->gain)
         reclaim->gain = gain;
-    return now_ms >= reclaim->steady_ms;
+    if (leaving != reclaim->leaving)
+        reclaim->handover_ms = now_ms + (leaving > 0 ? HANDOVER_MS : STEADY_MS);
+    reclaim->leaving = leaving;
+    uint64_t rewritten = GR_MIN(store_bytes, (uint64_t)FIRST_LEVELS_BYTES); // reclaim-7
+    return now_ms >= GR_MAX(reclaim->steady_ms, reclaim->handover_ms) &&
+           gain >= rewritten / 16 / GR_RECLAIM_RANGES;
 }
 
 bool gr_reclaim_take(struct gr_reclaim *reclaim, uint64_t store_bytes, bool low_space,

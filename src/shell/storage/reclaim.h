@@ -22,7 +22,8 @@ struct gr_reclaim {
     // reclaim-5: the key whose read has skipped the most tombstones, and how many; 0: there is none.
     gr_cursor littered;
     uint64_t tombstones;
-    uint64_t gain, steady_ms; // reclaim-6: the mean when it last grew, and the end of the wait
+    uint64_t gain, steady_ms;      // reclaim-6: the mean when it last grew, and the end of the wait
+    uint64_t leaving, handover_ms; // likewise for the partitions to hand over
 };
 
 // For a store that was just opened. `shrunk`: much of it has been deleted.
@@ -33,8 +34,9 @@ void gr_reclaim_skipped(struct gr_reclaim *reclaim, const struct gr_key *key, ui
 // reclaim-5. Takes the rows of that key, in `arena`. False: no key has too many tombstones.
 bool gr_reclaim_take_key(
     struct gr_reclaim *reclaim, struct gr_arena *arena, struct gr_disk_range *ret);
-// reclaim-6. False while a mass deletion is in progress. It is asked about once per second.
-bool gr_reclaim_is_steady(struct gr_reclaim *reclaim, uint64_t store_bytes, uint64_t now_ms);
+// reclaim-6, reclaim-7. It is asked about once per second. `leaving` counts the partitions that the node has yet to hand over.
+bool gr_reclaim_is_due(
+    struct gr_reclaim *reclaim, uint64_t store_bytes, uint32_t leaving, uint64_t now_ms);
 // Takes the keys that should be compacted next, in `arena`. False: there are none.
 bool gr_reclaim_take(struct gr_reclaim *reclaim, uint64_t store_bytes, bool low_space,
     struct gr_arena *arena, struct gr_disk_range *ret);
