@@ -223,7 +223,7 @@ int gr_ring_find(const struct gr_ring *ring, uint64_t id)
 uint32_t gr_ring_partition(const struct gr_ring *ring, uint16_t slot)
 {
     gr_assert(slot < GR_SLOTS);
-    return slot / (GR_SLOTS / ring->partitions);
+    return slot * ring->partitions / GR_SLOTS; // both are powers of two
 }
 
 uint32_t gr_ring_first_slot(const struct gr_ring *ring, uint32_t partition)
