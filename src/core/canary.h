@@ -270,6 +270,8 @@
     X(NO_CREDIT, "no-credit", "writes earn no allowance for the work that they cause")             \
     X(EQUAL_WEIGHTS, "equal-weights", "all classes of background work have the same priority")     \
     X(STRICT_PRIORITY, "strict-priority", "the most urgent class takes the whole allowance")       \
+    X(STRIP_STARVED, "strip-starved", "the throttle never admits stripping")                       \
+    X(TRANSFER_IN_ORDER, "transfer-in-order", "no partition is transferred before its turn")       \
     X(NO_BASELINE, "no-baseline", "latency with another cause keeps the throttle at its minimum")  \
     X(EXPIRY_UNBATCHED, "expiry-unbatched",                                                        \
         "the owners are asked about each expired key separately")                                  \

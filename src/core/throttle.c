@@ -269,6 +269,8 @@ bool gr_throttle_admits(struct gr_throttle *throttle, struct gr_instant now, enu
     advance(throttle, now);
     earn(throttle, now);
     gr_assert(throttle->allowance[work] <= BURST_SLICES_MAX * SLICE); // throttle-2
+    if (!GR_RULE_OF(throttle->canary, STRIP_STARVED) && work == GR_WORK_STRIP)
+        return false;
     return (throttle->allowance[work] > 0 || throttle->credit[work] > 0) &&
            (!is_capped(throttle) || throttle->traffic[work] > 0);
 }

@@ -292,14 +292,19 @@ static void exchanges_overlap(void)
     trio_check(seen.ms <= INT64_C(14) * TRIO_DELAY_MS, "26 pages take far fewer round trips");
 }
 
-// flow-3.
-static void protocol_6_has_one_exchange(void)
+static void begin_with_protocol_6(void)
 {
     trio_anew_with(2);
     for (int node = A; node < TRIO; node++) {
         trio_config(node)->spoken = 6;
         trio_restart(node);
     }
+}
+
+// flow-3.
+static void protocol_6_has_one_exchange(void)
+{
+    begin_with_protocol_6();
     begin_transfer(40, 1);
     trio_check(recover(C, C).exchanges == 1, "the source serves one at a time");
     trio_check(trio_sent(GR_MSG_END) == 0, "no message of protocol 7 is sent");
@@ -397,12 +402,29 @@ static void known_values_stay(void)
         stats(C).work_slices[GR_WORK_REBALANCE] < 100, "the large values are not sent again");
 }
 
+// transfer-7. Each partition has two sources.
+static void begun_goes_first(void)
+{
+    enum { KEYS = 400 };
+    begin_with_protocol_6(); // two exchanges run at once
+    fill("k", KEYS, 4 << 10, NULL);
+    slow_down(C, SLOW_SLICES);
+    trio_ring("ABC", "ABC");
+    uint32_t partitions = gr_node_transfers(trio_node(C)).wanted;
+    for (int ms = 0; ms < WAIT_MS_MAX && keys_of(C) < KEYS * 3 / 4; ms += STEP_MS)
+        trio_pass(STEP_MS);
+    trio_check(gr_node_transfers(trio_node(C)).wanted <= partitions * 3 / 4,
+        "partitions vote before all others have been copied");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
         {"expiry, purge and scrub beside repair", cleanup_beside_repair, 2,
             {GR_CANARY_STRICT_PRIORITY}},
-        {"stripping beside repair", stripping_beside_repair, 2, {0}},
+        {"stripping beside repair", stripping_beside_repair, 2, {GR_CANARY_STRIP_STARVED}},
+        {"a partition that has begun is finished first", begun_goes_first, 2,
+            {GR_CANARY_TRANSFER_IN_ORDER}},
         {"hints beside a transfer", hints_beside_transfer, 2, {GR_CANARY_STRICT_PRIORITY}},
         {"a backup beside rebalancing", backup_beside_rebalancing, 2, {GR_CANARY_STRICT_PRIORITY}},
         {"expiry keeps pace with writes", expiry_keeps_pace, 2, {GR_CANARY_NO_CREDIT}},

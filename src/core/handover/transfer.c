@@ -106,7 +106,7 @@ static void hold(struct gr_node *node, uint32_t partition)
 static bool goes_first(const struct gr_node *node, uint32_t partition)
 {
     const struct gr_partition *p = &node->partition[partition];
-    return p->tried_at.ns == 0 &&
+    return p->tried_at.ns == 0 && GR_RULE(node, TRANSFER_IN_ORDER) &&
            (p->given_count > 0 || (node->handover->transfer.has_critical &&
                                       gr_flow_work(node, partition) == GR_WORK_CRITICAL));
 }
