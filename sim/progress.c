@@ -105,19 +105,43 @@ static void note_voter(struct sim *sim, int node)
             op->request.voters &= ~(1u << node);
 }
 
+static struct sim_op *find_op(struct sim *sim, struct gr_request_id id)
+{
+    if (id.run == TYPED_TICKET)
+        return &sim->typed.op[id.number].request;
+    return id.run == 0x51 ? &sim->oracle.op[id.number - 1] : NULL;
+}
+
 void sim_progress_sent(struct sim *sim, int from, int to, const struct gr_message *message)
 {
     if (message->status == GR_ERR_NOT_OWNER)
         note_voter(sim, from);
     if (message->type == GR_MSG_DRAW)
         note_draw(sim, from, to, &message->key);
-    if (message->type != GR_MSG_COMMAND)
+    struct sim_op *op =
+        message->type == GR_MSG_COMMAND ? find_op(sim, message->command->request.id) : NULL;
+    if (op != NULL)
+        op->coordinator = 1u << to;
+}
+
+// progress-8.
+void sim_progress_saw(
+    struct sim *sim, const struct gr_request *request, const struct gr_result *read)
+{
+    struct sim_op *op = find_op(sim, request->id);
+    if (op == NULL)
         return;
-    struct gr_request_id id = message->command->request.id;
-    if (id.run == TYPED_TICKET)
-        sim->typed.op[id.number].request.coordinator = 1u << to;
-    if (id.run == 0x51)
-        sim->oracle.op[id.number - 1].coordinator = 1u << to;
+    op->missed |= read->value.type == GR_TYPE_NONE;
+    if (op->missed || request->verb != GR_VERB_REMOVE)
+        return;
+    struct gr_arena arena = {0};
+    struct gr_item *item;
+    uint32_t count = gr_value_items(&arena, read->merged, request->scope.type, &item), found = 0;
+    for (uint32_t i = 0; i < count; i++)
+        for (uint32_t k = 0; k < request->scope.count; k++)
+            found += gr_bytes_equal(item[i].name, request->scope.name[k]);
+    op->missed = found < request->scope.count;
+    gr_arena_deinit(&arena);
 }
 
 void sim_progress_step(struct sim *sim, int node)
@@ -373,8 +397,8 @@ void sim_progress_end(struct sim *sim, const struct sim_op *op, const char *name
         sim_oracle_fail(&sim->oracle, "%s %d must not be degraded", name, number);
     if (nodes == 0 || !has_quorum(sim, op, op->node))
         return;
-    if (result->degraded && result->err == GR_ERR_READ_QUORUM && !sim_is_available(sim) &&
-        !has_enough_voters(sim, op, voters_among(sim, op, nodes)))
+    if (result->degraded && result->err == GR_ERR_READ_QUORUM && op->missed &&
+        !sim_is_available(sim) && !has_enough_voters(sim, op, voters_among(sim, op, nodes)))
         return; // progress-8
     enum sim_verdict excuse = find_excuse(sim, op, nodes);
     sim_count(sim, op->kind == SIM_GET ? SIM_READS : SIM_WRITES, excuse);

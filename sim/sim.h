@@ -90,21 +90,22 @@ struct sim_op {
     bool has_token;             // an idempotent increment, or the request for its token
     bool may_degrade;           // a command that may use a degraded read
     unsigned upgraded;          // the nodes that used peer protocol 7 when it began, a bit each
-    bool overlaps;              // with another request for the same increment
-    bool increments;            // a counter, a field or a score
-    bool mixed_types;           // its key is written as several types
-    unsigned voters;            // when it began, a bit each
-    unsigned listed;            // as voters by its node then, likewise
-    unsigned coordinator;       // the last node that it was sent to as a command, likewise
-    unsigned drawers;           // the owners that were asked for its dot
-    bool lost_copy;             // a disk that had it was lost, rolled back or corrupt,
-    bool false_vote;            // and its node may have answered gets without it
-    bool unmet;                 // a disk lost it that nobody known to hold it gives it back to
-    bool excused;               // no disk holds it for certain any more
-    bool forgotten;             // that it was replaced: no disk holds this any more
-    struct gr_dot dot;          // drawn for it, or its token, or counter 0
-    struct gr_context sent;     // of a put or a delete: its client's context
-    bool blind;                 // replaces what a node knew whose record had silently vanished
+    bool missed;      // a coordinator's read lacked the key, or an element that the command names
+    bool overlaps;    // with another request for the same increment
+    bool increments;  // a counter, a field or a score
+    bool mixed_types; // its key is written as several types
+    unsigned voters;  // when it began, a bit each
+    unsigned listed;  // as voters by its node then, likewise
+    unsigned coordinator;   // the last node that it was sent to as a command, likewise
+    unsigned drawers;       // the owners that were asked for its dot
+    bool lost_copy;         // a disk that had it was lost, rolled back or corrupt,
+    bool false_vote;        // and its node may have answered gets without it
+    bool unmet;             // a disk lost it that nobody known to hold it gives it back to
+    bool excused;           // no disk holds it for certain any more
+    bool forgotten;         // that it was replaced: no disk holds this any more
+    struct gr_dot dot;      // drawn for it, or its token, or counter 0
+    struct gr_context sent; // of a put or a delete: its client's context
+    bool blind;             // replaces what a node knew whose record had silently vanished
     // Of the nodes, as bits: which ever held the write or what replaced it, or kept a hint of it;
     // which do, unless they handed it over; whose disk has it, or had it and handed it over; whose
     // disk ever had it; and which held it when the client was told that it is done, and did not
@@ -312,6 +313,9 @@ void sim_staleness_audit(struct sim *sim);
 void sim_progress_begin(struct sim *sim, struct sim_op *op);
 // A node sends the message to another; a node has taken a step.
 void sim_progress_sent(struct sim *sim, int from, int to, const struct gr_message *message);
+// A coordinator has decided the command on that state.
+void sim_progress_saw(
+    struct sim *sim, const struct gr_request *request, const struct gr_result *read);
 void sim_progress_step(struct sim *sim, int node);
 // It was answered: what had to succeed did. `name` and `number` identify it in the story.
 void sim_progress_end(struct sim *sim, const struct sim_op *op, const char *name, int number,
