@@ -44,6 +44,12 @@ if get_option('b_sanitize') == 'none' and get_option('optimization') not in ['0'
     add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=2', language: 'c')
 endif
 
+# Stack traces and profiles need only line tables. Tracking the variables of code that is optimized this much would
+# take half as long again to compile. build/quick has full debug information.
+if get_option('optimization') == '3' and get_option('debug')
+    add_project_arguments('-g1', language: 'c')
+endif
+
 if get_option('fuzz')
     add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
 endif

@@ -14,8 +14,8 @@ test_hooks_dep = declare_dependency(
     dependencies: gr_base_dep,
 )
 
-# Optimizing a test program fully takes longer than running it. build/quick has its debug information.
-test_options = get_option('optimization') == '3' ? ['optimization=1', 'debug=false'] : ['optimization=0']
+# Optimizing a test program takes longer than running it.
+test_options = ['optimization=0']
 
 # cmocka prints one TAP line per case, which tools/test-all counts.
 test_env = environment()

@@ -155,8 +155,8 @@ gr_core_deps = [gr_base_dep]
 gr_core_canaries_lib = static_library(
     'gr_core_canaries',
     gr_core_sources,
-    # Only tests use it. -O3 and full debug information would make it take two thirds longer to compile.
-    c_args: ['-DGR_CANARIES_FLY'] + (get_option('optimization') == '3' ? ['-g1'] : []),
+    # Only tests use it. -O3 would take longer to compile than it saves.
+    c_args: '-DGR_CANARIES_FLY',
     override_options: get_option('optimization') == '3' ? ['optimization=2'] : [],
     include_directories: inc,
     dependencies: gr_core_deps,
