@@ -55,7 +55,7 @@ sim_plan_dep = declare_dependency(
 )
 
 # `make proof` runs more seeds and those of seeds.txt, each twice and under the sanitizers too.
-random_seeds = '40'
+random_seeds = '20'
 seed_args = ['--tap']
 if get_option('optimization') == '0'
     random_seeds = '10'

@@ -1,7 +1,7 @@
 # Random schedules of the executable specification (partition_clock.py), replayed on src/core. The
 # sanitizers make the replay several times slower and it shares the processors with the model.
 # `make proof` runs 2,000 schedules, and 600 with the sanitizers.
-model_runs = get_option('b_sanitize') == 'none' ? '400' : '150'
+model_runs = get_option('b_sanitize') == 'none' ? '200' : '150'
 
 model_replay = executable(
     'model_replay',
