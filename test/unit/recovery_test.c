@@ -417,6 +417,31 @@ static void begun_goes_first(void)
         "partitions vote before all others have been copied");
 }
 
+// Waits for the next page of hints, and returns its size.
+static uint64_t next_page(void)
+{
+    uint64_t before = trio_sent(GR_MSG_DELTA);
+    for (int ms = 0; ms < WAIT_MS_MAX && trio_sent(GR_MSG_DELTA) == before; ms++)
+        trio_pass(1);
+    return trio_sent(GR_MSG_DELTA) - before;
+}
+
+// hint-10. C has the hints for B.
+static void hint_pages_adapt(void)
+{
+    trio_anew_with(2);
+    trio_cut(B);
+    fill("k", 500, 1, NULL);
+    trio_pass(3000);
+    trio_delay(B, true);
+    trio_link(B, C, true);
+    for (uint64_t hints = 32; hints <= 128; hints *= 2)
+        trio_check(next_page() == hints, "pages grow while the round trip is constant");
+    trio_delay(C, true);
+    for (uint64_t hints = 64; hints >= 32; hints /= 2)
+        trio_check(next_page() == hints, "pages shrink when the answers take longer");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -433,6 +458,7 @@ int main(void)
         {"rows that wait are skipped", waiting_rows_are_skipped, 2, {GR_CANARY_EXPIRY_REREADS}},
         {"a node that returns is repaired at once", return_is_noticed, 2,
             {GR_CANARY_UNHURRIED, GR_CANARY_CONTEXTS_OFFERED}},
+        {"pages of hints follow the delay", hint_pages_adapt, 2, {GR_CANARY_NO_WINDOW}},
         {"hints go before comparisons", hints_go_first, 2, {GR_CANARY_HINTS_RACED}},
         {"updates of old keys are no hints", updates_are_no_hints, 2, {0}},
         {"a repair that fails backs off", failing_repair_backs_off, 2, {0}},

@@ -262,11 +262,14 @@ struct gr_owed {
     gr_cursor cursor;      // where the next page begins
     gr_cursor from;        // where the page under way began
     uint32_t sent, failed; // of this page: under way, and answered otherwise than "stored"
-    bool stored;           // of this page, one at least was answered so
-    bool fresh;            // one was kept since that SCAN was asked for
-    bool unreadable;       // the last SCAN failed, and that was logged
-    bool misaddressed;     // the ring has changed since all of them were looked at:
-    bool whole;            // that is what the walk under way does
+    uint32_t window;       // hint-10: the most hints in a page
+    struct gr_instant sent_at; // of this page
+    struct gr_span fastest;    // of the pages on this link; 0: there was none
+    bool stored;               // of this page, one at least was answered so
+    bool fresh;                // one was kept since that SCAN was asked for
+    bool unreadable;           // the last SCAN failed, and that was logged
+    bool misaddressed;         // the ring has changed since all of them were looked at:
+    bool whole;                // that is what the walk under way does
 };
 
 // The bytes that a hint counts for.

@@ -27,6 +27,7 @@
 //       no get asks it for hints.
 //   hint-9  A node stores a hint even if its own ring names other owners, because the coordinator may
 //       have no other node for its quorum. hint-7 then corrects the target.
+//   hint-10  A node that returns has empty caches, and its reads queue behind the hints of all senders. The first page on a link is therefore small. The size halves if a page takes half of the throttle's target longer than the fastest one, and doubles otherwise.
 //
 //   per owner:  idle --link up, hint stored--> timer, admitted -> page -> deltas -> acks -> page
 //                ^                                                '-- all failed: RETRY_MS --'
@@ -258,6 +259,8 @@ static uint32_t page_hints(const struct gr_node *node, const struct gr_owed *owe
     gr_assert(owed->count > 0);
     uint32_t free_calls = node->config.calls_max - GR_MIN(node->call_count, node->config.calls_max);
     uint32_t most = GR_MIN(node->config.index_page_rows / 4, free_calls / 32);
+    if (is_up(node, owed) && GR_RULE(node, NO_WINDOW))
+        most = GR_MIN(most, owed->window);
     uint64_t fitting = GR_PAGE_BYTES / GR_MAX(owed->bytes / owed->count, ROW_BYTES) + 1;
     return (uint32_t)GR_MIN(fitting, GR_MAX(most, PAGE_HINTS_MIN));
 }
@@ -291,6 +294,16 @@ void gr_hint_timer(struct gr_node *node, struct gr_timer *timer)
         scan_page(node, owed);
 }
 
+// hint-10.
+static void adapt_window(const struct gr_node *node, struct gr_owed *owed)
+{
+    int64_t ns = GR_MAX(node->now.ns - owed->sent_at.ns, 1);
+    owed->fastest.ns = owed->fastest.ns == 0 ? ns : GR_MIN(owed->fastest.ns, ns);
+    uint32_t window = GR_MAX(owed->window, PAGE_HINTS_MIN);
+    bool is_slow = ns - owed->fastest.ns > node->throttle.config.target.ns / 2;
+    owed->window = is_slow ? window / 2 : GR_MIN(2 * window, node->config.index_page_rows / 4);
+}
+
 // All of a page have been answered.
 static void page_done(struct gr_node *node, struct gr_owed *owed)
 {
@@ -298,6 +311,8 @@ static void page_done(struct gr_node *node, struct gr_owed *owed)
     gr_assert(owed->cursor >= owed->from);
     bool stuck = (owed->failed > 0 || !is_up(node, owed)) && !owed->stored;
     bool failed = owed->failed > 0;
+    if (owed->stored)
+        adapt_window(node, owed);
     owed->failed = 0;
     owed->stored = false;
     if (stuck && owed->cursor == owed->from) {
@@ -529,6 +544,7 @@ static void on_page(struct gr_node *node, struct gr_owed *owed, const struct gr_
             .timer.kind = GR_TIMER_HINTS}; // none misaddressed
         return;
     }
+    owed->sent_at = node->now;
     owed->sent = 1; // this page itself, so that its end is noticed once
     for (uint32_t i = 0; i < event->hint_count; i++)
         deal_with(node, owed, &event->hint[i]);
@@ -577,6 +593,8 @@ void gr_hint_on_link(struct gr_node *node, uint16_t peer)
     gr_assert(node->peer[peer].up);
     // Those who stood in for a node that is back do not all begin at once.
     struct gr_owed *owed = gr_hint_owed(node, node->ring->member[peer].id);
+    owed->window = 0; // hint-10
+    owed->fastest.ns = 0;
     deliver_soon(node, owed, (int64_t)gr_random_below(&node->random, SPREAD_MS));
 }
 
