@@ -57,6 +57,8 @@ void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options 
 rocksdb_readoptions_t *gr_rocks_reading(void);
 void gr_rocks_grow_cache(
     struct gr_rocks *rocks); // before a read that may load blocks, on any thread
+// With those options. If it sets *ret_status, the caller still closes a result that is not NULL.
+rocksdb_t *gr_rocks_open_writable(const struct gr_rocks *rocks, const char *dir, char **ret_status);
 void gr_rocks_compress(struct gr_rocks *rocks, int how); // RocksDB's number of it
 
 // rocksdb_batch.c: what is written next, in rocks->scratch.

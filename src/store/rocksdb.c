@@ -146,7 +146,7 @@ static rocksdb_t *open_files(
     const struct gr_rocks *rocks, const char *dir, bool read_only, char **ret_status)
 {
     return read_only ? rocksdb_open_for_read_only(rocks->options, dir, 0, ret_status)
-                     : rocksdb_open(rocks->options, dir, ret_status);
+                     : gr_rocks_open_writable(rocks, dir, ret_status);
 }
 
 // What the journal says, and in the scratch batch that its rows go. *ret_status as RocksDB's.

@@ -4,6 +4,7 @@
 // memtables; twice that for the write-ahead log; 512 open tables; 2 background threads. A small
 // reserve_bytes lowers the sizes of memtables, tables and compactions.
 #include <stdatomic.h>
+#include <stdio.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -130,6 +131,24 @@ static void set_memtables(rocksdb_options_t *options, uint64_t buffer_bytes)
     rocksdb_options_set_write_buffer_size(options, part / (uint64_t)count);
     rocksdb_options_set_min_write_buffer_number_to_merge(options, count);
     rocksdb_options_set_max_write_buffer_number(options, BUFFER_PARTS * count);
+}
+
+// Replaying the log writes a table for each memtable. So many small tables would start a compaction just when
+// the node has to catch up. The replay therefore uses memtables of the size of a whole part.
+rocksdb_t *gr_rocks_open_writable(const struct gr_rocks *rocks, const char *dir, char **ret_status)
+{
+    rocksdb_options_t *options = rocks->options;
+    size_t bytes = rocksdb_options_get_write_buffer_size(options);
+    size_t count = (size_t)rocksdb_options_get_min_write_buffer_number_to_merge(options);
+    rocksdb_options_set_write_buffer_size(options, bytes * count);
+    rocksdb_t *db = rocksdb_open(options, dir, ret_status);
+    rocksdb_options_set_write_buffer_size(options, bytes);
+    char text[24];
+    (void)snprintf(text, sizeof text, "%zu", bytes);
+    if (db != NULL && count > 1)
+        rocksdb_set_options(
+            db, 1, (const char *[]){"write_buffer_size"}, (const char *[]){text}, ret_status);
+    return db;
 }
 
 void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options *options)

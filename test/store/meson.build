@@ -38,7 +38,7 @@ store_failing_exe = executable(
     store_test_support,
     dependencies: store_test_deps,
 )
-store_cache_exe = executable('store-cache', files('cache.c'), store_test_support, dependencies: store_test_deps)
+store_options_exe = executable('store-options', files('options.c'), store_test_support, dependencies: store_test_deps)
 store_status_exe = executable('store-status', files('status.c'), dependencies: store_test_deps)
 
 foreach engine : ['memory', 'rocksdb']
@@ -67,7 +67,7 @@ test(
     protocol: 'tap',
     env: test_env,
 )
-test('store cache', store_cache_exe, suite: 'store', protocol: 'tap', env: test_env)
+test('store options', store_options_exe, suite: 'store', protocol: 'tap', env: test_env)
 test('store failing', store_failing_exe, suite: 'store', protocol: 'tap', env: test_env)
 test('store journal', store_journal_exe, suite: 'store', protocol: 'tap', env: test_env)
 test('store status', store_status_exe, suite: 'store', protocol: 'tap', env: test_env)

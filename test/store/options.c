@@ -1,4 +1,4 @@
-// Tests that the block cache of the rocksdb engine takes memory only when reads need it.
+// Tests the options of the rocksdb engine that change while a store is open.
 #include <string.h>
 
 #include "store/rocks.h"
@@ -14,7 +14,7 @@ static struct gr_bytes make_key(uint8_t *key, uint32_t number)
     return gr_bytes(key, KEY_BYTES);
 }
 
-static void rewrite_table(struct gr_store *store)
+static void write_rows(struct gr_store *store)
 {
     static const uint8_t value[VALUE_BYTES];
     uint8_t key[KEY_BYTES];
@@ -23,10 +23,9 @@ static void rewrite_table(struct gr_store *store)
         gr_store_batch_put(batch, make_key(key, row), gr_bytes(value, sizeof value));
     (void)test_apply(store, batch);
     gr_store_batch_free(batch);
-    rocksdb_compact_range(((struct gr_rocks *)store)->db, NULL, 0, NULL, 0);
 }
 
-static void test_grows_with_reads(void **state)
+static void test_cache_grows_with_reads(void **state)
 {
     (void)state;
     test_dir_make();
@@ -35,8 +34,10 @@ static void test_grows_with_reads(void **state)
     assert_int_equal(
         gr_store_open(&gr_store_rocksdb, test_dir("cache"), &options, &store, NULL, 0), GR_OK);
     rocksdb_cache_t *cache = ((struct gr_rocks *)store)->cache;
-    for (int table = 0; table < TABLES; table++)
-        rewrite_table(store);
+    for (int table = 0; table < TABLES; table++) {
+        write_rows(store);
+        rocksdb_compact_range(((struct gr_rocks *)store)->db, NULL, 0, NULL, 0);
+    }
     assert_in_range(rocksdb_cache_get_usage(cache), 1, CACHE_BYTES / 4);
 
     for (uint32_t row = 0; row < ROWS; row++) {
@@ -51,8 +52,32 @@ static void test_grows_with_reads(void **state)
     test_dir_remove();
 }
 
+static void test_log_becomes_one_table(void **state)
+{
+    (void)state;
+    enum { BUFFER_BYTES = 256 << 20, BATCHES = 12 }; // they fill two memtables
+    test_dir_make();
+    for (int run = 0; run < 2; run++) {
+        struct gr_store *store = test_open(&gr_store_rocksdb, test_dir("log"), BUFFER_BYTES);
+        char path[512];
+        assert_int_equal(test_file_find(test_dir("log"), ".sst", 0, path, sizeof path), run);
+        assert_false(test_file_find(test_dir("log"), ".sst", 1, path, sizeof path));
+        for (int batch = 0; batch < BATCHES; batch++)
+            write_rows(store);
+        uint64_t full = 0;
+        assert_int_equal(rocksdb_property_int(((struct gr_rocks *)store)->db,
+                             "rocksdb.num-immutable-mem-table", &full),
+            0);
+        assert_in_range(full, 1, 3);
+        (void)test_sync(store);
+        gr_store_close(store);
+    }
+    test_dir_remove();
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_grows_with_reads)};
-    return cmocka_run_group_tests_name("cache", tests, NULL, NULL);
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_cache_grows_with_reads),
+        cmocka_unit_test(test_log_becomes_one_table)};
+    return cmocka_run_group_tests_name("options", tests, NULL, NULL);
 }
