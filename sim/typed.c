@@ -143,6 +143,7 @@ static void describe(struct sim *sim, int node, struct sim_typed_op *op)
         .issued = sim_order(sim),
         .issued_ns = sim->now,
         .overlaps = op->in_flight++ > 0};
+    op->latest_ns[node] = sim->now;
     if (op->open[node]++ == 0)
         op->open_ns[node] = sim->now;
     sim_progress_begin(sim, &op->request);
@@ -292,6 +293,7 @@ void sim_typed_result(struct sim *sim, int node, const struct gr_result *result)
     op->in_flight--;
     gr_assert(op->open[node] > 0);
     op->open[node]--;
+    op->open_ns[node] = op->latest_ns[node];
     if (!op->flush && !op->request.overlaps)
         sim_progress_end(sim, &op->request, "typed", number, result);
     if (op->sent == 0) {

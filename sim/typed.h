@@ -45,9 +45,9 @@ struct sim_typed_op {
     bool counted;             // ADD with a ticket: an owner has executed it
     struct sim_op request;    // its latest request, for progress.c
     int in_flight;            // requests that are not answered
-    // For each node: its unanswered requests, and since when it has had one.
+    // For each node: its unanswered requests, and when one of them began. An answer is taken to be for the oldest.
     uint8_t open[SIM_NODES_MAX];
-    int64_t open_ns[SIM_NODES_MAX];
+    int64_t open_ns[SIM_NODES_MAX], latest_ns[SIM_NODES_MAX];
     struct sim_typed_set saw;  // the writes that it has read
     struct gr_record state;    // its last read
     struct sim_typed_set last; // the writes in its last read

@@ -95,14 +95,20 @@ void sim_typed_loss_end(struct sim *sim, struct sim_loss *loss)
 }
 
 // copies-1. Ends the excuses of the writes and removals that a replica has again.
-static void end_excuses(
-    struct sim *sim, enum sim_typed_key key, const struct gr_record *state, struct gr_arena *arena)
+static void end_excuses(struct sim *sim, enum sim_typed_key key, const struct gr_record *state,
+    const struct sim_typed_set *anywhere, struct gr_arena *arena)
 {
     struct sim_typed *typed = &sim->typed;
     struct sim_typed_set there = sim_typed_decode(typed, key, state);
     unsigned left = 0;
     for (int i = 0; i < typed->count; i++) {
         struct sim_typed_op *op = &typed->op[i];
+        for (int k = 0; op->flush && k < typed->count; k++) {
+            if (typed->op[k].key != key)
+                continue;
+            op->undone.names[k] &= there.names[k] | anywhere->names[k];
+            left |= op->undone.names[k];
+        }
         if (op->flush || op->key != key)
             continue;
         op->lost &= (uint8_t)~there.names[i];
@@ -124,7 +130,7 @@ struct sim_typed_set sim_typed_on_disks(struct sim *sim, enum sim_typed_key key)
     struct sim_copies copies = read_copies(sim, key, &arena);
     struct sim_typed_set there = sim_typed_decode(&sim->typed, key, &copies.all);
     if (sim->typed.has_excuses[key])
-        end_excuses(sim, key, &copies.replicas, &arena);
+        end_excuses(sim, key, &copies.replicas, &there, &arena);
     gr_arena_deinit(&arena);
     return there;
 }
