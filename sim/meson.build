@@ -9,7 +9,6 @@ sim_sources = files(
     'disk.c',
     'disk_load.c',
     'faults.c',
-    'known.c',
     'loaded.c',
     'main.c',
     'network.c',
@@ -43,7 +42,7 @@ sim_sources = files(
 # What unit tests may use without a world.
 sim_plan_lib = static_library(
     'sim_plan',
-    files('minimise.c', 'plan.c', 'pool.c'),
+    files('known.c', 'minimise.c', 'plan.c', 'pool.c'),
     include_directories: [inc, inc_top],
     dependencies: gr_base_dep,
     build_by_default: false,

@@ -103,6 +103,7 @@ unit_tests = [
     ['large_keys', trio_dep],
     ['large_types', trio_dep],
     ['lost_message', trio_dep],
+    ['known', sim_plan_dep],
     ['scan', gr_shell_dep],
     ['storage_damage', gr_shell_dep],
 ]
