@@ -14,7 +14,9 @@
 //       reserve.
 //   space-5  Compacting one collection (reclaim-5) also flushes the memtables and merges level 0.
 //       It is therefore done at most once in KEY_PAUSE_MS, and less often if it takes long.
-//   space-6  A new TTL for a string leaves its old copy until a compaction. Such writes are refused below three quarters of the default reserve, and if that compaction would not fit. Deletes must always have room.
+//   space-6  A new TTL for a string leaves its old copy until a compaction. Such writes are refused
+//       below three quarters of the default reserve, and if that compaction would not fit. Deletes must
+//       always have room.
 //
 // Owns: server->space.
 #include <inttypes.h>
@@ -115,7 +117,9 @@ static void reclaim(struct gr_server *server)
     space->key_began_ms = of_key ? now : 0;
     if (of_key)
         space->key_due_ms = now + KEY_PAUSE_MS; // space-5
-    uint32_t leaving = space->warns ? 0 : gr_node_transfers(server->node).leaving;
+    bool can_wait =
+        space->reserve > 0 && !space->warns; // without a reserve, the free space is unknown
+    uint32_t leaving = can_wait ? gr_node_transfers(server->node).leaving : 0;
     bool is_due =
         space->low || gr_reclaim_is_due(&space->reclaim, space->usage.bytes, leaving, now);
     if (of_key || (is_due && gr_reclaim_take(

@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "store/dir.h"
 #include "store/rocks.h"
 
 enum {
@@ -52,6 +53,9 @@ void gr_rocks_grow_cache(struct gr_rocks *rocks)
     uint64_t bytes =
         atomic_fetch_add(&rocks->cache_bytes, CACHE_BYTES_PER_READ) + CACHE_BYTES_PER_READ;
     rocksdb_cache_set_capacity(rocks->cache, GR_MIN(bytes, rocks->cache_bytes_max));
+    if (atomic_load(&rocks->cache_bytes) >=
+        rocks->cache_bytes_max) // the last step may have overtaken this one
+        rocksdb_cache_set_capacity(rocks->cache, rocks->cache_bytes_max);
 }
 
 static void set_table_options(struct gr_rocks *rocks, uint64_t cache_bytes)
@@ -140,6 +144,9 @@ rocksdb_t *gr_rocks_open_writable(const struct gr_rocks *rocks, const char *dir,
     rocksdb_options_t *options = rocks->options;
     size_t bytes = rocksdb_options_get_write_buffer_size(options);
     size_t count = (size_t)rocksdb_options_get_min_write_buffer_number_to_merge(options);
+    if (!gr_store_dir_has(
+            dir, rocks->slack_bytes)) // the next log preallocates the size of a memtable
+        count = 1;
     rocksdb_options_set_write_buffer_size(options, bytes * count);
     rocksdb_t *db = rocksdb_open(options, dir, ret_status);
     rocksdb_options_set_write_buffer_size(options, bytes);

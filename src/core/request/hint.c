@@ -27,7 +27,9 @@
 //       no get asks it for hints.
 //   hint-9  A node stores a hint even if its own ring names other owners, because the coordinator may
 //       have no other node for its quorum. hint-7 then corrects the target.
-//   hint-10  A node that returns has empty caches, and its reads queue behind the hints of all senders. The first page on a link is therefore small. The size halves if a page takes half of the throttle's target longer than the fastest one, and doubles otherwise.
+//   hint-10  A node that returns has empty caches, and its reads queue behind the hints of all senders.
+//       The first page on a link is therefore small. The size halves if a page takes half of the
+//       throttle's target longer than the fastest one, and doubles otherwise.
 //
 //   per owner:  idle --link up, hint stored--> timer, admitted -> page -> deltas -> acks -> page
 //                ^                                                '-- all failed: RETRY_MS --'

@@ -13,8 +13,10 @@
 //       TOMBSTONES_MAX tombstones. The collection with the most goes first.
 //   reclaim-6  Above the reserve, no range is compacted while the gain grows by a sixteenth within
 //       STEADY_MS. A compaction also rewrites level 0 and the level below it. One for each dropped
-//       partition would keep the disk busy, and delay every sync. A throttled handover is slower than that, so each partition that it hands over restarts a wait of HANDOVER_MS.
-//   reclaim-7  For the same reason, all ranges together must gain a sixteenth of those two levels. The hints of a short outage are not worth a compaction.
+//       partition would keep the disk busy, and delay every sync. A throttled handover is slower than
+//       that, so each partition that it hands over restarts a wait of HANDOVER_MS.
+//   reclaim-7  For the same reason, all ranges together must gain a sixteenth of those two levels. The
+//       hints of a short outage are not worth a compaction.
 //
 // Owns: nothing.
 #include "shell/storage/reclaim.h"

@@ -34,7 +34,8 @@ void gr_reclaim_skipped(struct gr_reclaim *reclaim, const struct gr_key *key, ui
 // reclaim-5. Takes the rows of that key, in `arena`. False: no key has too many tombstones.
 bool gr_reclaim_take_key(
     struct gr_reclaim *reclaim, struct gr_arena *arena, struct gr_disk_range *ret);
-// reclaim-6, reclaim-7. It is asked about once per second. `leaving` counts the partitions that the node has yet to hand over.
+// reclaim-6, reclaim-7. It is asked about once per second. `leaving` counts the partitions that the
+// node has yet to hand over.
 bool gr_reclaim_is_due(
     struct gr_reclaim *reclaim, uint64_t store_bytes, uint32_t leaving, uint64_t now_ms);
 // Takes the keys that should be compacted next, in `arena`. False: there are none.
