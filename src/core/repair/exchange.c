@@ -519,6 +519,7 @@ static void compare_pages(struct gr_node *node, struct gr_exchange *x)
         return;
     if (!gr_flow_reserve(node, x, x->copies ? GR_PAGE_BYTES : BARE_PAGE_BYTES))
         return;
+    gr_flow_prepay_page(node, x);
     x->asked_at = node->now;
     x->asked = true;
     struct gr_message range = {
@@ -578,7 +579,7 @@ static void on_their_page(
     }
     x->asked = false;
     gr_flow_release(node, x, x->in_flight, x->asked_at);
-    (void)gr_flow_pay(node, x->work, message);
+    gr_flow_pay_page(node, x, message);
     keep_page(&x->there, message->entry, message->entry_count, message->cursor);
     // An entry without a record names a key that was written there since its clock was copied.
     struct gr_entry *entry = (struct gr_entry *)x->there.entry;

@@ -12,6 +12,8 @@
 //       time until all members use protocol 7. After that it is in more, the longer the round trip is.
 //   flow-4  The throttle admits each exchange, page and key. Their class follows the number of copies
 //       that the partition has left.
+//   flow-5  A page of copies is charged when it is requested, with the size of the peer's last one.
+//       Otherwise all exchanges would be admitted at once at any rate, and their pages would arrive together.
 //
 // Owns: the windows. Limits: GR_EXCHANGES_MAX exchanges, and GR_PEER_EXCHANGES_MAX with one peer.
 #include "core/repair/repair.h"
@@ -56,13 +58,35 @@ static size_t bytes_of(const struct gr_key *key, const struct gr_record *record)
            (1 + (size_t)gr_record_elements(record)) * RECORD_OVERHEAD_BYTES;
 }
 
-size_t gr_flow_pay(struct gr_node *node, enum gr_work work, const struct gr_message *message)
+static size_t message_bytes(const struct gr_message *message)
 {
     size_t bytes = bytes_of(&message->key, &message->record);
     for (uint32_t i = 0; i < message->entry_count; i++)
         bytes += bytes_of(&message->entry[i].key, &message->entry[i].record);
+    return bytes;
+}
+
+size_t gr_flow_pay(struct gr_node *node, enum gr_work work, const struct gr_message *message)
+{
+    size_t bytes = message_bytes(message);
     gr_work_pay(node, work, bytes, bytes);
     return bytes;
+}
+
+// flow-5.
+void gr_flow_prepay_page(struct gr_node *node, struct gr_exchange *x)
+{
+    x->prepaid = x->copies && GR_RULE(node, NO_WINDOW) ? gr_flow_of(node, x->peer)->page_bytes : 0;
+    gr_work_pay(node, x->work, x->prepaid, 0);
+}
+
+void gr_flow_pay_page(
+    struct gr_node *node, const struct gr_exchange *x, const struct gr_message *page)
+{
+    size_t bytes = message_bytes(page);
+    if (x->copies)
+        gr_flow_of(node, x->peer)->page_bytes = (uint32_t)GR_MIN(bytes, GR_PAGE_BYTES);
+    gr_work_pay(node, x->work, bytes - GR_MIN(bytes, x->prepaid), bytes);
 }
 
 // ---- windows ---------------------------------------------------------------------------------

@@ -135,6 +135,7 @@ struct gr_exchange {
     struct gr_map_node by_id;
     enum gr_work work;
     struct gr_instant asked_at;  // when BEGIN or the latest RANGE was sent
+    uint32_t prepaid;            // flow-5: of the requested page
     size_t in_flight, accounted; // bytes of the peer's window, and of the memory budget
     uint32_t requests;           // pages and keys in flight
     bool is_served;              // the peer may keep state for it
@@ -260,6 +261,7 @@ enum { GR_EXCHANGES_MAX = 192, GR_PEER_EXCHANGES_MAX = 64 };
 struct gr_flow {
     uint32_t exchanges;
     uint32_t item_bytes;       // that the next key is expected to take
+    uint32_t page_bytes;       // likewise the next page of copies
     size_t window, in_flight;  // in bytes
     struct gr_instant filled;  // when the window last refused a request
     struct gr_span round_trip; // the shortest on this link; 0: unknown
@@ -269,6 +271,10 @@ struct gr_flow {
 struct gr_exchange *gr_exchange_find(const struct gr_node *node, uint64_t id);
 // The class of an exchange of the partition.
 enum gr_work gr_flow_work(const struct gr_node *node, uint32_t partition);
+// flow-5. When a page is requested, and when it has arrived.
+void gr_flow_prepay_page(struct gr_node *node, struct gr_exchange *x);
+void gr_flow_pay_page(
+    struct gr_node *node, const struct gr_exchange *x, const struct gr_message *page);
 // Charges the class for the records of a message that is sent or received, and returns their bytes.
 size_t gr_flow_pay(struct gr_node *node, enum gr_work work, const struct gr_message *message);
 void gr_flow_on_link(struct gr_flow *flow);
