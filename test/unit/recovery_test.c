@@ -215,8 +215,8 @@ static void failing_repair_backs_off(void)
     (void)recover(C, A);
 }
 
-// compare-6. C has the hints for B, and takes some seconds to deliver them.
-static void hints_go_first(void)
+// C has the hints for B, and takes some seconds to deliver them.
+static void begin_hint_delivery(void)
 {
     trio_anew_with(2);
     trio_config(C)->index_page_rows = 128;
@@ -226,6 +226,25 @@ static void hints_go_first(void)
     trio_pass(3000);
     trio_link(B, C, true);
     trio_pass(300);
+}
+
+// scrub-6. Each partition is one page.
+static void scrub_yields_to_hints(void)
+{
+    begin_hint_delivery();
+    uint64_t passes = stats(B).passes;
+    trio_event(
+        B, (struct gr_event){.type = GR_EVENT_REPAIR, .repair = {GR_REPAIR_SCRUB, GR_REPAIR_ALL}});
+    trio_pass(30);
+    trio_check(stats(B).passes - passes == 2, "the scrub pauses between pages");
+    trio_pass(50);
+    trio_check(stats(B).passes - passes == PARTITIONS, "it does not wait for all hints");
+}
+
+// compare-6.
+static void hints_go_first(void)
+{
+    begin_hint_delivery();
     uint64_t probes = trio_sent(GR_MSG_PROBE);
     trio_drop(GR_MSG_PROBED, true);
     trio_heal();
@@ -411,7 +430,7 @@ static void begun_goes_first(void)
     slow_down(C, SLOW_SLICES);
     trio_ring("ABC", "ABC");
     uint32_t partitions = gr_node_transfers(trio_node(C)).wanted;
-    for (int ms = 0; ms < WAIT_MS_MAX && keys_of(C) < KEYS * 3 / 4; ms += STEP_MS)
+    for (int ms = 0; ms < WAIT_MS_MAX && keys_of(C) < KEYS * 2 / 3; ms += STEP_MS)
         trio_pass(STEP_MS);
     trio_check(gr_node_transfers(trio_node(C)).wanted <= partitions * 3 / 4,
         "partitions vote before all others have been copied");
@@ -442,6 +461,22 @@ static void hint_pages_adapt(void)
         trio_check(next_page() == hints, "pages shrink when the answers take longer");
 }
 
+// flow-5. A page takes the allowance of two seconds.
+static void pages_are_spaced(void)
+{
+    trio_anew_with(2);
+    slow_down(C, SLOW_SLICES);
+    begin_transfer(400, 16 << 10);
+    trio_pass(3000);
+    uint64_t first = trio_sent(GR_MSG_RANGE);
+    for (int second = 0; second < 12; second++) {
+        uint64_t pages = trio_sent(GR_MSG_RANGE);
+        trio_pass(1000);
+        trio_check(trio_sent(GR_MSG_RANGE) - pages <= 1, "pages are requested one by one");
+    }
+    trio_check(trio_sent(GR_MSG_RANGE) - first >= 5, "no page is charged twice");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -459,6 +494,8 @@ int main(void)
         {"a node that returns is repaired at once", return_is_noticed, 2,
             {GR_CANARY_UNHURRIED, GR_CANARY_CONTEXTS_OFFERED}},
         {"pages of hints follow the delay", hint_pages_adapt, 2, {GR_CANARY_NO_WINDOW}},
+        {"pages of copies are evenly spaced", pages_are_spaced, 2, {GR_CANARY_NO_WINDOW}},
+        {"a scrub yields to hints", scrub_yields_to_hints, 2, {GR_CANARY_HINTS_RACED}},
         {"hints go before comparisons", hints_go_first, 2, {GR_CANARY_HINTS_RACED}},
         {"updates of old keys are no hints", updates_are_no_hints, 2, {0}},
         {"a repair that fails backs off", failing_repair_backs_off, 2, {0}},

@@ -18,13 +18,15 @@
 //       are known to be behind get their first scrub before the others.
 //   scrub-5  A scan reads only the row of a paged key. The pages are then read one by one, which checks
 //       them (pages-1). The scrub does not wait for that.
+//   scrub-6  While a backlog of hints arrives, a scrub that is not urgent reads one page in HINT_PAUSE_MS.
+//       Comparisons wait for the hints anyway (compare-6), and both at once would overload a cold node.
 //
 //   idle -timer-> range open -page-> pause -timer-> page ... -end-> compared, next partition
 //
 // Source: §4.7. Owns: one range. Limits: one page of keys.
 #include "core/repair/repair.h"
 
-enum { REST_MS_MAX = 1000 };
+enum { REST_MS_MAX = 1000, HINT_PAUSE_MS = 20 };
 
 static void on_page(
     struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err);
@@ -115,6 +117,12 @@ void gr_scrub_timer(struct gr_node *node)
         repair->behind_since = node->now;
     if (node->store != GR_OK) {
         wake(node, gr_span_ms(REST_MS_MAX));
+        return;
+    }
+    int64_t pause_ns = scrub->asked.ns + gr_span_ms(HINT_PAUSE_MS).ns - node->now.ns; // scrub-6
+    if (pause_ns > 0 && node->now.ns < node->hints_arrive_until.ns && !node->scrub_urgent &&
+        GR_RULE(node, HINTS_RACED)) {
+        wake(node, (struct gr_span){pause_ns});
         return;
     }
     if (!scrub->range.link.in) {
