@@ -15,8 +15,8 @@
 //   space-5  Compacting one collection (reclaim-5) also flushes the memtables and merges level 0.
 //       It is therefore done at most once in KEY_PAUSE_MS, and less often if it takes long.
 //   space-6  A new TTL for a string leaves its old copy until a compaction. Such writes are refused
-//       below three quarters of the default reserve, and if that compaction would not fit. Deletes must
-//       always have room.
+//       below three quarters of the default reserve, or two thirds of what the engine needs. That need
+//       covers two compactions, so one still fits. Deletes must always have room.
 //
 // Owns: server->space.
 #include <inttypes.h>
@@ -82,7 +82,7 @@ static void keep_reserve(struct gr_server *server, const struct gr_volume *volum
         GR_MIN(space->reserve, GR_MIN(volume->size / VOLUME_SHARES, (uint64_t)USUAL_RESERVE_BYTES));
     bool was_low = space->low, low = free < (was_low ? resumes : needed);
     bool refuses_rewrites =
-        free < GR_MAX(usual / 4 * 3, space->usage.needed_bytes) + pending; // space-6
+        free < GR_MAX(usual / 4 * 3, space->usage.needed_bytes / 3 * 2) + pending; // space-6
     if (low == was_low && refuses_rewrites == space->refuses_rewrites)
         return;
     space->low = low;
