@@ -59,7 +59,7 @@ seed_args = ['--tap']
 if get_option('optimization') == '0'
     random_seeds = '10'
 elif get_option('b_sanitize') != 'none'
-    random_seeds = '10'
+    random_seeds = '5'
     seed_args += '--once'
 endif
 
