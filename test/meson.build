@@ -14,7 +14,7 @@ test_hooks_dep = declare_dependency(
     dependencies: gr_base_dep,
 )
 
-# Optimizing a test program takes longer than running it.
+# Test programs are not optimized, so that they compile faster.
 test_options = ['optimization=0']
 
 # cmocka prints one TAP line per case, which tools/test-all counts.

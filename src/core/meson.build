@@ -155,7 +155,7 @@ gr_core_deps = [gr_base_dep]
 gr_core_canaries_lib = static_library(
     'gr_core_canaries',
     gr_core_sources,
-    # Only tests use it. -O3 would take longer to compile than it saves.
+    # Only tests use it. -O2 compiles faster than -O3.
     c_args: '-DGR_CANARIES_FLY',
     override_options: get_option('optimization') == '3' ? ['optimization=2'] : [],
     include_directories: inc,
