@@ -333,6 +333,7 @@ static void take(struct gr_node *node, const struct gr_event *event)
         gr_assert(event->number <= node->writes);
         if (!gr_page_on_done(node, event) && !gr_hint_on_done(node, event))
             gr_unreachable("a scan's ticket is known until it is answered");
+        gr_tidy(node); // the scrub finds spent shares, and an idle node does not sync
         break;
     case GR_EVENT_APPLIED:
         gr_assert(event->number <= node->writes);

@@ -15,6 +15,7 @@ script_names = [
     'count_asks',
     'count_ends',
     'count_own',
+    'count_scrubbed',
     'count_seen',
     'damage_again',
     'damage_deserted',

@@ -239,6 +239,9 @@ static bool read_sibling(struct words *words, const char **at, struct gr_sibling
     ret->origin.id = (struct gr_request_id){1, ret->origin.time};
     if (ret->share) {
         ret->origin.id = (struct gr_request_id){0, 0};
+        if (**at == '&')
+            ret->origin.id.run =
+                words->ring->member[strtoul(*at + 1, (char **)(uintptr_t)at, 10)].id;
         ret->value = gr_share_write(words->arena, &share);
     }
     return true;

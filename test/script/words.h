@@ -9,6 +9,7 @@
 //            0:1~@10               the same without its value
 //            0:1#7@10%5/8          a share: 7 were counted, the last at 10 ms; who replaced the
 //                                  counter had seen the 5 that there were at 8 ms
+//            0:1#7@10&2            in an event: a share that member 2 holds
 //   record   [0:1=x@10] {0:1-1}    siblings and context; `nothing` when there is neither
 //   cursor   p3, at:foo, after:foo, end   where partition 3 begins, key foo, behind it, behind all;
 //            leaf:foo              behind the Merkle leaf that holds foo
