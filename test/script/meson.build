@@ -7,6 +7,7 @@ script_names = [
     'command_drain',
     'command_executed',
     'command_failover',
+    'command_handed_over',
     'command_ownerless',
     'command_routed',
     'command_sent_once',

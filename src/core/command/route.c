@@ -9,7 +9,8 @@
 //   route-4  If no owner takes the command, this node coordinates it without a replica, using only
 //       quorum reads and writes (`local`). An increment is refused if an owner's store has failed,
 //       because that error tells the operator what to do. So is any new data if this node and an
-//       owner are out of disk space. Removals therefore work while all disks are full.
+//       owner are out of disk space. Removals therefore work while all disks are full. A failed store is
+//       no reason to refuse if a later voter is healthy, and has only handed the partition over.
 //   route-5  A request about a lock that a transaction already has goes to the node that has the
 //       lock, and to no other.
 //   route-6  With R = 2, an owner that has the key in its cache sends its state with the command.
@@ -363,6 +364,8 @@ void gr_route_on_result(
                (is_unfit(result) || is_too_slow(node, route, result))) {
         if (gr_err_info(result->err)->class == GR_CLASS_OURS) // route-4
             route->command.refusal = result->err;
+        else if (result->err == GR_ERR_NOT_OWNER && route->command.refusal != GR_ERR_NO_SPACE)
+            route->command.refusal = GR_OK;
         if (is_too_slow(node, route, result))
             extend(node, route);
         if (result->err == GR_ERR_STALLED || is_too_slow(node, route, result))
