@@ -23,6 +23,7 @@
 #include <stdio.h>
 
 #include "core/data/change.h"
+#include "core/data/paged/pages.h"
 #include "sim/world.h"
 
 // Of each command the names under which a record has it. False: typed_oracle-2.
@@ -177,6 +178,11 @@ void sim_typed_saw(struct sim *sim, const struct gr_request *request, const stru
     op->last = saw;
     for (int i = 0; i < typed->count && request->verb == GR_VERB_PURGE; i++)
         if (typed->op[i].type == GR_TYPE_STRING) // a step names only elements (purge.c)
+            op->last.names[i] = 0;
+    bool keeps_hidden = gr_record_is_paged(&state) && !clears && request->verb != GR_VERB_PURGE &&
+                        read->value.type != GR_TYPE_NONE; // value-4
+    for (int i = 0; i < typed->count && keeps_hidden; i++)
+        if (typed->op[i].type != GR_TYPE_STRING)
             op->last.names[i] = 0;
     op->state = gr_record_copy(&sim->oracle.arena, &state, false);
     op->shown = read->value.type;
