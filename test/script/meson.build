@@ -110,6 +110,7 @@ script_names = [
     'put_voter_left',
     'put_link_lost',
     'put_next_owner',
+    'put_owners_slow',
     'put_past_its_deadline',
     'put_hedges_few',
     'put_rejected',

@@ -191,6 +191,8 @@ void gr_put_count_votes(struct gr_node *node, struct gr_put *put);
 
 // The put has its quorum. True: its reply waits for a further copy, and its timer is set.
 bool gr_spread_waits(struct gr_node *node, struct gr_put *put);
+// No owner is left to ask for a dot. True: one may still answer, and the put's timer is set.
+bool gr_spread_waits_for_dot(struct gr_node *node, struct gr_put *put);
 
 // ---- compose.c ------------------------------------------------------------------------------
 

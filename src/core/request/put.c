@@ -343,6 +343,8 @@ static enum gr_err sign(struct gr_node *node, struct gr_put *put, enum gr_err wh
     if (!gr_horizon_signs(node, &put->write.context) ||
         !gr_horizon_signs(node, &put->write.draft.context))
         return GR_ERR_BUSY;
+    if (gr_spread_waits_for_dot(node, put))
+        return GR_ERR_UNREACHABLE;
     gr_probe(&node->probes, GR_PROBE_PUT_SIGNED);
     struct gr_drawn drawn = {.dot = gr_dot_sign(node, put->partition)};
     struct gr_record delta = gr_compose(node, put, &drawn);

@@ -1,10 +1,13 @@
-// Delays the reply to a write that has its quorum, while a better placed copy is on its way (§4.6).
+// Delays a write that could proceed, while a better placed node may still answer (§4.6).
 //
 //   put_spread-1  A write waits for copies on W hosts, if the nodes that it was sent to can provide them. In a
 //       quorum by site it waits only for nodes at those sites.
 //   put_spread-2  While an owner restarts in an orderly way, a write waits for W of the other owners. Every
 //       read quorum then has the write, also before the hint is delivered.
 //   put_spread-3  The wait lasts for failover_timeout at most, and never causes a refusal.
+//   put_spread-4  A node that is no owner assigns the dot of a plain write only once it may replace
+//       every owner that it has asked (reach-5). Such a write replaces nothing, so a cluster that is
+//       merely busy would otherwise create siblings.
 //
 // Owns: nothing. The put belongs to put.c.
 #include "core/request/coordinate.h"
@@ -89,4 +92,26 @@ bool gr_spread_waits(struct gr_node *node, struct gr_put *put)
         return true;
     node->stats.writes_on_few_hosts += hosts < wanted;
     return false;
+}
+
+// put_spread-4.
+bool gr_spread_waits_for_dot(struct gr_node *node, struct gr_put *put)
+{
+    gr_assert(put->state == GR_PUT_WAITING);
+    if (!put->write.plain || put->need.by_site)
+        return false;
+    bool waits = false;
+    for (uint8_t i = 0; i < put->list.n; i++) {
+        if (!(put->awaited >> i & 1))
+            continue;
+        uint16_t owner = put->list.voter[i];
+        struct gr_instant at =
+            gr_reach_fallback_at(node, owner, put->sent_at, node->now, put->call.deadline);
+        if (gr_instant_reached(node->now, at))
+            continue;
+        gr_reach_suspect(node, owner);
+        gr_timer_set(&node->timers, &put->call.timer, at);
+        waits = true;
+    }
+    return waits;
 }
