@@ -150,13 +150,19 @@ gr_core_sources = files(
 
 gr_core_deps = [gr_base_dep]
 
+# With sanitizers, these options of clang save a third of the compile time.
+fast_compile_args = []
+if cold_options.length() > 0 and cc.get_id() == 'clang'
+    fast_compile_args = ['-fno-inline', '-mllvm', '-fast-isel', '-mllvm', '-optimize-regalloc=0']
+endif
+
 # The same with rules that can be left out (canary.h), for what is there to notice. Linked whole, it
 # stands before the other wherever that comes along with another room.
 gr_core_canaries_lib = static_library(
     'gr_core_canaries',
     gr_core_sources,
     # Only tests use it. -O2 compiles faster than -O3.
-    c_args: '-DGR_CANARIES_FLY',
+    c_args: ['-DGR_CANARIES_FLY', fast_compile_args],
     override_options: get_option('optimization') == '3' ? ['optimization=2'] : [],
     include_directories: inc,
     dependencies: gr_core_deps,
