@@ -13,7 +13,7 @@
 //       began. (promise 2) Not of a write that a disk lost after it was durable there: its vote is
 //       empty. Not of writes that were acknowledged while its partition changed hands, until that
 //       is settled; nor of one that only nodes held that nobody takes for holders, when a disk lost it
-//       or an owner stopped being a holder.
+//       or an owner stopped being a holder, or when such a node stopped being an owner after that loss.
 //   oracle-4  A rejected write never has a dot. (promise 7)
 //   oracle-5  No dot names two writes, a write has one dot, and every request is answered at most
 //       once, by as many as were asked for.

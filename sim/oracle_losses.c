@@ -85,11 +85,25 @@ void sim_oracle_stops_holding(struct sim_oracle *oracle, int node, uint32_t part
     }
 }
 
+// oracle-3. After a disk fault, the write's last copies are on nodes that neither hold its partition
+// nor own it in that node's ring.
+static bool is_stranded(struct sim_oracle *oracle, int node, const struct sim_op *op)
+{
+    unsigned copies = 0, sources = sim_holders(oracle->sim, op->partition);
+    for (int m = 0; m < sim_node_count(oracle->sim); m++) {
+        copies |= (unsigned)sim_holds(oracle->sim, m, op, &op->dot) << m;
+        sources |= (unsigned)sim_gives(oracle->sim, node, m, op->partition) << m;
+    }
+    return copies != 0 && (copies & sources) == 0;
+}
+
 void sim_oracle_ring_adopted(struct sim_oracle *oracle, int node)
 {
-    for (struct sim_op *op = oracle->op; op < oracle->op + oracle->count; op++)
+    for (struct sim_op *op = oracle->op; op < oracle->op + oracle->count; op++) {
         if (op->lost_with[node] != 0 && !sim_keeps(oracle->sim, node, op->partition))
             op->lost_with[node] = 0;
+        op->unmet |= op->lost_copy && op->dot.counter != 0 && is_stranded(oracle, node, op);
+    }
 }
 
 void sim_oracle_whole(struct sim_oracle *oracle, int node, uint32_t partition)
