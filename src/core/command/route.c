@@ -9,8 +9,8 @@
 //   route-4  If no owner takes the command, this node coordinates it without a replica, using only
 //       quorum reads and writes (`local`). An increment is refused if an owner's store has failed,
 //       because that error tells the operator what to do. So is any new data if this node and an
-//       owner are out of disk space. Removals therefore work while all disks are full. A failed store is
-//       no reason to refuse if a later voter is healthy, and has only handed the partition over.
+//       owner are out of disk space. Removals therefore work while all disks are full. A failed or full
+//       store is no reason to refuse an increment if a later voter has only handed the partition over.
 //   route-5  A request about a lock that a transaction already has goes to the node that has the
 //       lock, and to no other.
 //   route-6  With R = 2, an owner that has the key in its cache sends its state with the command.
@@ -343,6 +343,13 @@ static void extend(const struct gr_node *node, struct route *route)
     call->deadline.ns = GR_MIN(node->now.ns + call->timeout.ns, gr_call_end(call).ns);
 }
 
+// route-4, route-9. An owner's full disk decides how this command runs, whatever later voters say.
+static bool needs_refusal(const struct gr_node *node, const struct gr_command *command)
+{
+    return command->refusal == GR_ERR_NO_SPACE &&
+           (node->low_space || command->request.verb != GR_VERB_ADD);
+}
+
 void gr_route_on_result(
     struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_result *result)
 {
@@ -364,7 +371,7 @@ void gr_route_on_result(
                (is_unfit(result) || is_too_slow(node, route, result))) {
         if (gr_err_info(result->err)->class == GR_CLASS_OURS) // route-4
             route->command.refusal = result->err;
-        else if (result->err == GR_ERR_NOT_OWNER && route->command.refusal != GR_ERR_NO_SPACE)
+        else if (result->err == GR_ERR_NOT_OWNER && !needs_refusal(node, &route->command))
             route->command.refusal = GR_OK;
         if (is_too_slow(node, route, result))
             extend(node, route);
