@@ -302,6 +302,9 @@ void sim_typed_result(struct sim *sim, int node, const struct gr_result *result)
     }
     bool inserts = op->verb == GR_VERB_INSERT; // is done when it is said to be (edit-1)
     op->done |= result->outcome == GR_DONE && (result->written || inserts || op->flush);
+    if (op->verb == GR_VERB_REMOVE &&
+        result->integer == 0) // decide-7: it leaves hidden types alone
+        op->last = (struct sim_typed_set){0};
     op->heard = result->unheard == 0 && op->request.first_ring == sim->latest;
     op->rejected += result->outcome == GR_REJECTED || (result->outcome == GR_DONE && !op->done);
     op->ended = op->over = sim->typed.count;
