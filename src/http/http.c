@@ -102,6 +102,10 @@ static void read_body(struct gr_http *http)
         gr_http_fail(http, 413, "the body exceeds the limit of %zu bytes", request->body_max);
         return;
     }
+    if (is_object && gr_http_header(http, "content-range").data != NULL) {
+        gr_http_fail(http, 400, "Content-Range is not supported; a write replaces the whole value");
+        return;
+    }
     if (gr_http_has_body(http) && !request->is_old &&
         gr_text_is(gr_http_header(http, "expect"), "100-continue"))
         gr_text_add(&http->output, "HTTP/1.1 100 Continue\r\n\r\n");

@@ -54,7 +54,7 @@ static bool is_own_origin(struct gr_bytes origin, struct gr_bytes host)
 static bool check_source(struct gr_http *http)
 {
     const struct gr_http_request *request = &http->request;
-    struct gr_bytes host = gr_http_header(http, "host"), origin = gr_http_header(http, "origin");
+    struct gr_bytes host = request->host, origin = gr_http_header(http, "origin");
     bool needs_local =
         http->config.hosts == GR_HTTP_HOSTS_LOCAL ||
         (http->config.hosts == GR_HTTP_HOSTS_LOCAL_OR_LOGIN && request->route->command != NULL &&

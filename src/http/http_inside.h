@@ -67,9 +67,11 @@ struct gr_http_request {
     size_t received;                            // bytes
     uint32_t age_s;
     bool after_cr, has_head, is_complete, too_large;
-    bool keeps_alive, is_old;   // the latter: HTTP/1.0
-    enum gr_http_method method; // 0: another one
-    struct gr_bytes path, query;
+    const uint8_t *framing;         // during a call of llhttp: the first unchecked byte of a body
+    bool after_data, has_bad_chunk; // http_parser-4
+    bool keeps_alive, is_old;       // the latter: HTTP/1.0
+    enum gr_http_method method;     // 0: another one
+    struct gr_bytes host, path, query;
     const struct gr_http_route *route;
     struct gr_bytes bucket, key; // decoded
     bool has_type;               // the path begins with /types/default

@@ -7,6 +7,8 @@
 //   http_parser-2  A CR in the head must be followed by LF. Some versions of llhttp take a bare CR for
 //       a line end, and a proxy in front of the node might not.
 //   http_parser-3  Trailers are dropped, and no upgrade to another protocol is accepted.
+//   http_parser-4  The data of a chunk is followed by CRLF, and so is every other line of a chunked body.
+//       llhttp 8.1 checks this only in its strict mode, which also refuses UTF-8 in a URL.
 //
 // Owns: http->head and http->body. Limits: GR_HTTP_HEAD_BYTES_MAX, GR_HTTP_HEADERS_MAX, body_max.
 #include <jansson.h>
@@ -64,9 +66,24 @@ static int on_head_end(llhttp_t *parser)
     return HPE_PAUSED;   // http_parser-1
 }
 
+// http_parser-4. Checks the bytes from request->framing to `end`, which belong to no chunk's data.
+static void check_framing(struct gr_http_request *request, const uint8_t *end)
+{
+    for (; request->framing < end; request->framing++) {
+        uint8_t byte = *request->framing;
+        request->has_bad_chunk |=
+            (request->after_data && byte != '\r') || request->after_cr != (byte == '\n');
+        request->after_cr = byte == '\r';
+        request->after_data = false;
+    }
+}
+
 static int on_body(llhttp_t *parser, const char *at, size_t size)
 {
     struct gr_http *http = parser->data;
+    check_framing(&http->request, (const uint8_t *)at);
+    http->request.framing += size;
+    http->request.after_data |= size > 0;
     http->request.too_large = size > http->request.body_max - http->body.size;
     if (http->request.too_large)
         return -1;
@@ -126,6 +143,18 @@ static enum gr_http_method method_of(const llhttp_t *parser)
     }
 }
 
+// RFC 9112, 3.2.2. A target can be a whole URL, whose host then replaces the header Host.
+static void take_authority(struct gr_http_request *request)
+{
+    struct gr_bytes rest = request->path;
+    if (!gr_text_begins(rest, "http://") && !gr_text_begins(rest, "https://"))
+        return;
+    (void)gr_text_cut(&rest, '/');
+    (void)gr_text_cut(&rest, '/');
+    request->host = gr_text_cut(&rest, '/');
+    request->path = rest.size == 0 ? gr_bytes_text("/") : gr_bytes(rest.data - 1, rest.size + 1);
+}
+
 static void take_head(struct gr_http *http)
 {
     struct gr_http_request *request = &http->request;
@@ -136,6 +165,34 @@ static void take_head(struct gr_http *http)
     request->keeps_alive = llhttp_should_keep_alive(&http->parser) != 0;
     request->query = gr_bytes(http->head.data, request->target_size);
     request->path = gr_text_cut(&request->query, '?');
+    request->host = gr_http_header(http, "host");
+    take_authority(request);
+}
+
+// Refuses what llhttp accepts, but a proxy could read differently. False: the request has been answered.
+static bool check_head(struct gr_http *http)
+{
+    uint32_t hosts = 0, codings = 0;
+    bool has_bad_name = false, has_other_coding = false;
+    for (uint32_t i = 0; i < http->request.header_count; i++) {
+        struct gr_header header = gr_http_header_at(http, i);
+        has_bad_name |= header.name.size == 0 || header.name.data[header.name.size - 1] == ' ';
+        hosts += gr_text_is(header.name, "host");
+        if (gr_text_is(header.name, "transfer-encoding"))
+            has_other_coding |= ++codings > 1 || !gr_text_is(header.value, "chunked");
+    }
+    has_other_coding &= (http->parser.flags & F_CHUNKED) != 0; // otherwise llhttp refuses it
+    if (!has_bad_name && hosts <= 1 && !has_other_coding)
+        return true;
+    http->request.keeps_alive = false;
+    if (has_other_coding)
+        gr_http_fail(http, 501,
+            "the only supported Transfer-Encoding is chunked; use Content-Encoding for compressed values");
+    else
+        gr_http_fail(http, 400, "the request is not valid HTTP/1.1: %s",
+            has_bad_name ? "a header name is empty or ends with a space"
+                         : "it has several Host headers");
+    return false;
 }
 
 static void refuse(struct gr_http *http, llhttp_errno_t err, bool has_cr)
@@ -151,9 +208,10 @@ static void refuse(struct gr_http *http, llhttp_errno_t err, bool has_cr)
             GR_HTTP_HEAD_BYTES_MAX >> 10, GR_HTTP_HEADERS_MAX);
     else
         gr_http_fail(http, 400, "the request is not valid HTTP/1.1: %s",
-            has_cr           ? "a CR is not followed by LF"
-            : reason != NULL ? reason
-                             : llhttp_errno_name(err));
+            has_cr                   ? "a CR is not followed by LF"
+            : request->has_bad_chunk ? "a chunk or its size line does not end with CRLF"
+            : reason != NULL         ? reason
+                                     : llhttp_errno_name(err));
 }
 
 enum gr_http_parsed gr_http_parse(struct gr_http *http, struct gr_bytes input, size_t *ret_used)
@@ -162,6 +220,7 @@ enum gr_http_parsed gr_http_parse(struct gr_http *http, struct gr_bytes input, s
     bool in_head = !request->has_head;
     if (in_head)
         input.size = GR_MIN(input.size, GR_HTTP_HEAD_BYTES_MAX - request->received);
+    request->framing = input.data;
     llhttp_errno_t err = llhttp_execute(&http->parser, (const char *)input.data, input.size);
     if (err == HPE_PAUSED) {
         input.size = (size_t)(llhttp_get_error_pos(&http->parser) - (const char *)input.data);
@@ -170,8 +229,11 @@ enum gr_http_parsed gr_http_parse(struct gr_http *http, struct gr_bytes input, s
     *ret_used = input.size;
     request->received += input.size;
     request->too_large |= in_head && err == HPE_OK && request->received == GR_HTTP_HEAD_BYTES_MAX;
-    bool has_cr = in_head && (err == HPE_OK || err == HPE_PAUSED) && has_bare_cr(request, input);
-    if ((err != HPE_OK && err != HPE_PAUSED) || request->too_large || has_cr) {
+    bool is_parsed = err == HPE_OK || err == HPE_PAUSED;
+    bool has_cr = in_head && is_parsed && has_bare_cr(request, input);
+    if (!in_head && is_parsed)
+        check_framing(request, input.data + input.size);
+    if (!is_parsed || request->too_large || has_cr || request->has_bad_chunk) {
         refuse(http, err, has_cr);
         return GR_HTTP_BROKEN;
     }
@@ -179,6 +241,8 @@ enum gr_http_parsed gr_http_parse(struct gr_http *http, struct gr_bytes input, s
         return GR_HTTP_MORE;
     if (in_head)
         take_head(http);
+    if (in_head && !check_head(http))
+        return GR_HTTP_BROKEN;
     request->is_complete = !in_head;
     return in_head ? GR_HTTP_GOT_HEAD : GR_HTTP_GOT_ALL;
 }
