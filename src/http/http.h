@@ -58,8 +58,9 @@ enum gr_http_hosts {
 
 struct gr_http_config {
     enum gr_http_hosts hosts;
-    const char *own_host; // counts as local; it outlives the session
-    uint32_t timeout_s;   // for a request to arrive, and for a response to be read
+    const char *own_host;      // counts as local; it outlives the session
+    struct gr_bytes own_names; // likewise, separated by commas
+    uint32_t timeout_s;        // for a request to arrive, and for a response to be read
 };
 
 // Both arguments are copied. Never NULL.

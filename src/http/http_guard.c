@@ -8,7 +8,8 @@
 //   http_guard-1  A request other than GET and HEAD is refused if its Origin is not its own Host.
 //   http_guard-2  A loopback listener accepts only a local Host. Otherwise a foreign name that resolves
 //       to 127.0.0.1 would be the page's own origin (DNS rebinding). Another listener does the same for
-//       a request that is admitted only because it comes from loopback.
+//       a request that is admitted only because it comes from loopback. The names in tls_names count
+//       as local, because the operator controls them.
 //   http_guard-3  Every request is authenticated on its own, because a proxy sends the requests of
 //       different users over one connection. The password is not checked again while the header and
 //       the users are unchanged.
@@ -35,6 +36,9 @@ static bool is_local(const struct gr_http *http, struct gr_bytes host)
     bool is_number = gr_text_begins(name, "127.");
     for (size_t i = 0; i < name.size; i++)
         is_number &= name.data[i] == '.' || (name.data[i] >= '0' && name.data[i] <= '9');
+    for (struct gr_bytes names = http->config.own_names; names.size > 0 && name.size > 0;)
+        if (equal_any_case(name, gr_text_strip(gr_text_cut(&names, ','))))
+            return true;
     size_t tail = GR_MIN(name.size, strlen(".localhost"));
     return is_number || gr_text_is(name, "localhost") ||
            gr_text_is(gr_bytes(name.data + name.size - tail, tail), ".localhost") ||

@@ -357,6 +357,8 @@ bool gr_http_find_route(struct gr_http *http)
         if (!matches(route->pattern, path, name) ||
             (route->refusal != NULL && allowed != 0 && route->methods == ANY))
             continue;
+        if (route->command == NULL && http->parser.method == HTTP_OPTIONS)
+            request->method = GR_GET; // the default of HAProxy's health checks
         if (route->methods & request->method) {
             request->route = route;
             return check_drop(http) && take_names(http, name);

@@ -114,6 +114,7 @@ static void *open_session(struct gr_server *server, struct gr_redis *commands, b
         &clients->shared.now, wall, node, unready, random_bytes, call, reply, log_out, report,
         is_demo(server) ? demo : NULL};
     struct gr_http_config config = {.own_host = clients->http_host,
+        .own_names = gr_bytes_text(gr_config_text(server->config, GR_SETTING_TLS_NAMES)),
         .timeout_s = (uint32_t)(gr_config_number(server->config, GR_SETTING_HTTP_TIMEOUT) / 1000)};
     if (clients->http.is_loopback)
         config.hosts = GR_HTTP_HOSTS_LOCAL;

@@ -248,7 +248,8 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
         {
             .effect = "Additional names for the certificate that the cluster CA issues to this "
                       "node. The certificate always contains the node's name, its `host`, its two "
-                      "addresses and loopback. This setting has no effect with `tls_cert`.",
+                      "addresses and loopback. A certificate from `tls_cert` is not changed. "
+                      "An HTTP listener on loopback also accepts these names as the `Host`.",
             .when = "Add the name of a load balancer, or any other name that clients connect to.",
             .page = "security.md",
         },
