@@ -58,6 +58,7 @@ enum gr_http_hosts {
 
 struct gr_http_config {
     enum gr_http_hosts hosts;
+    bool is_spare;             // the connection exceeds maxclients (http_guard-5)
     const char *own_host;      // counts as local; it outlives the session
     struct gr_bytes own_names; // likewise, separated by commas
     uint32_t timeout_s;        // for a request to arrive, and for a response to be read
@@ -82,5 +83,7 @@ void gr_http_demo_answered(struct gr_http *http, struct gr_bytes answer);
 
 struct gr_session_state gr_http_state(const struct gr_http *http);
 bool gr_http_is_idle(const struct gr_http *http); // it is between two requests
+// It exceeds maxclients, and has not asked for a health check or the metrics.
+bool gr_http_is_refused(const struct gr_http *http);
 
 #endif

@@ -14,6 +14,8 @@
 //       different users over one connection. The password is not checked again while the header and
 //       the users are unchanged.
 //   http_guard-4  A connection without a user is closed after each response.
+//   http_guard-5  A connection above maxclients can make one request, for a health check or the metrics.
+//       Otherwise a busy node would fail its liveness probe, and be restarted.
 //
 // Owns: http->credentials.
 #include "http/http_inside.h"
@@ -78,6 +80,25 @@ static bool check_source(struct gr_http *http)
     return false;
 }
 
+// http_guard-5. False: the request has been answered.
+static bool check_room(struct gr_http *http)
+{
+    const struct gr_http_route *route = http->request.route;
+    if (!http->config.is_spare)
+        return true;
+    http->is_probe = route->command == NULL || strcmp(route->pattern, "metrics") == 0;
+    if (http->is_probe)
+        return true;
+    gr_http_write_refusal(&http->output, GR_REFUSAL_FULL);
+    gr_http_finish(http, 503);
+    return false;
+}
+
+bool gr_http_is_refused(const struct gr_http *http)
+{
+    return http->config.is_spare && !http->is_probe;
+}
+
 // ---- logging in ------------------------------------------------------------------------------
 
 static void on_logged_in(struct gr_http *http, const struct gr_reply *reply)
@@ -106,7 +127,8 @@ static void log_in(struct gr_http *http, struct gr_bytes authorization)
 void gr_http_guard(struct gr_http *http, void (*admit)(struct gr_http *http))
 {
     struct gr_http_request *request = &http->request;
-    if (!gr_http_find_route(http) || !check_source(http))
+    request->keeps_alive &= !http->config.is_spare;
+    if (!gr_http_find_route(http) || !check_room(http) || !check_source(http))
         return;
     struct gr_bytes authorization = gr_http_header(http, "authorization");
     uint64_t users_version = http->host.node(http->host.host).users_version;

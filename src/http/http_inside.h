@@ -98,6 +98,7 @@ struct gr_http {
     struct gr_http_config config;
     enum gr_http_phase state;
     bool pumping, input_ended;
+    bool is_probe; // http_guard-5
     llhttp_t parser;
     struct gr_writer input; // not parsed yet, from input_at on
     size_t input_at;

@@ -18,7 +18,8 @@
 //       is closed. Reads in flight may reserve another quarter of held_max (redis/redis_budget.c).
 //   client-5  A stranger has STRANGER_MS to log in. When there is no room, one who has had a second gives way.
 //   client-6  Loopback has NEAR_MIN places, whatever others take. Who finds none is told so, if need be behind its
-//       handshake, for which SPARE_MAX more are let in.
+//       handshake, for which SPARE_MAX more are let in. The HTTP port has as many again, and answers
+//       health checks and requests for metrics on them (http_guard-5).
 //   client-7  Received commands run even if the client has closed or reset the connection. After a
 //       failed write, replies are discarded and the socket is read to its end, under client-3 and
 //       client-4. A WAIT of such a client ends within a second, so the connection always ends.
@@ -213,7 +214,7 @@ static void on_opened(struct gr_stream *stream)
 {
     struct gr_client *client = (struct gr_client *)stream;
     client->server->clients.plain += stream->tls == NULL;
-    if (client->spare)
+    if (client->spare && client->protocol != &gr_http_port.protocol)
         send_away(client, GR_REFUSAL_FULL);
     else if (stream->tls == NULL && stream->first == GR_TLS_FIRST_BYTE)
         send_away(client, GR_REFUSAL_NO_TLS);
@@ -363,8 +364,8 @@ static void client_begin(struct gr_client *client, const struct gr_client_listen
     gr_map_insert(&clients->by_id, &client->by_id, (uint32_t)client->id);
     clients->shared.budget.reserved_max = clients->held_max / 4;
     client->commands = gr_redis_new(&clients->host, &config);
-    client->session =
-        listener->port->open(client->server, client->commands, client->stream.loopback);
+    client->session = listener->port->open(
+        client->server, client->commands, client->stream.loopback, client->spare);
     note_stranger(client);
     gr_stream_answer(&client->stream, &client->server->trust.clients);
 }
@@ -408,8 +409,10 @@ static void on_connection(uv_stream_t *socket, int status)
     }
     gr_stream_tune(&client->stream);
     client->spare = !find_room(server, client->stream.loopback);
-    server->clients.refused += client->spare;
-    if (client->spare && (server->trust.clients == NULL || server->clients.spare >= SPARE_MAX))
+    bool may_probe = listener == &server->clients.http && server->clients.spare < 2 * SPARE_MAX;
+    bool is_refused = client->spare && !may_probe;
+    server->clients.refused += is_refused;
+    if (is_refused && (server->trust.clients == NULL || server->clients.spare >= SPARE_MAX))
         client_refuse(client);
     else
         client_begin(client, listener);

@@ -18,7 +18,8 @@
 struct gr_port {
     struct gr_protocol protocol;
     // A new session, which takes over the connection's command session.
-    void *(*open)(struct gr_server *server, struct gr_redis *commands, bool loopback);
+    void *(*open)(
+        struct gr_server *server, struct gr_redis *commands, bool loopback, bool is_spare);
 };
 extern const struct gr_port gr_redis_port, gr_http_port;
 

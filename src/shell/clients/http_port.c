@@ -106,14 +106,16 @@ static bool is_demo(const struct gr_server *server)
 
 // ---- a connection ----------------------------------------------------------------------------
 
-static void *open_session(struct gr_server *server, struct gr_redis *commands, bool loopback)
+static void *open_session(
+    struct gr_server *server, struct gr_redis *commands, bool loopback, bool is_spare)
 {
     struct gr_clients *clients = &server->clients;
     struct connection *connection = gr_hook_memory(NULL, sizeof *connection);
     struct gr_http_host host = {connection, &clients->shared.buckets, &clients->shared.traffic,
         &clients->shared.now, wall, node, unready, random_bytes, call, reply, log_out, report,
         is_demo(server) ? demo : NULL};
-    struct gr_http_config config = {.own_host = clients->http_host,
+    struct gr_http_config config = {.is_spare = is_spare,
+        .own_host = clients->http_host,
         .own_names = gr_bytes_text(gr_config_text(server->config, GR_SETTING_TLS_NAMES)),
         .timeout_s = (uint32_t)(gr_config_number(server->config, GR_SETTING_HTTP_TIMEOUT) / 1000)};
     if (clients->http.is_loopback)
@@ -132,6 +134,7 @@ static struct gr_http *http_of(const void *session)
 static void free_session(void *session)
 {
     gr_redis_free(((struct connection *)session)->commands);
+    server_of(session)->clients.refused += gr_http_is_refused(http_of(session));
     gr_http_free(http_of(session));
     gr_hook_memory(session, 0);
 }

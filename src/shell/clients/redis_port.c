@@ -14,10 +14,12 @@ const char *gr_refusal_text(enum gr_refusal why)
     return text[why];
 }
 
-static void *open_session(struct gr_server *server, struct gr_redis *commands, bool loopback)
+static void *open_session(
+    struct gr_server *server, struct gr_redis *commands, bool loopback, bool is_spare)
 {
     (void)server;
     (void)loopback;
+    (void)is_spare;
     return commands;
 }
 
