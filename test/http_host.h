@@ -16,7 +16,7 @@ struct http_host {
 static inline struct gr_http_node http_host_node(void *arg)
 {
     const struct host *host = arg;
-    return (struct gr_http_node){3, 2, 2, &host->token, host->shared.users.version};
+    return (struct gr_http_node){3, 2, 2, &host->token, host->shared.users.version, false};
 }
 
 static inline const char *http_host_unready(void *arg, bool complete)

@@ -16,7 +16,22 @@ static void write_base64(struct gr_writer *to, struct gr_bytes bytes)
     gr_write_bytes(to, gr_bytes("==", (3 - bytes.size % 3) % 3));
 }
 
-void gr_json_write_bytes(struct gr_writer *to, struct gr_bytes bytes)
+// `at` points to a valid UTF-8 sequence of several bytes. Returns their number.
+static size_t write_escaped(struct gr_writer *to, const uint8_t *at)
+{
+    size_t size = at[0] < 0xe0 ? 2 : at[0] < 0xf0 ? 3 : 4;
+    uint32_t code = at[0] & (0x7fU >> size);
+    for (size_t i = 1; i < size; i++)
+        code = code << 6 | (at[i] & 0x3fU);
+    if (code > 0xffff) {
+        gr_text_print(to, "\\u%04x", 0xd800 + ((code - 0x10000) >> 10));
+        code = 0xdc00 + (code & 0x3ff);
+    }
+    gr_text_print(to, "\\u%04x", code);
+    return size;
+}
+
+static void write_string(struct gr_writer *to, struct gr_bytes bytes, bool is_ascii)
 {
     if (!gr_text_is_utf8(bytes)) {
         gr_text_add(to, "{\"base64\":\"");
@@ -33,10 +48,22 @@ void gr_json_write_bytes(struct gr_writer *to, struct gr_bytes bytes)
             gr_text_add(to, "\\n");
         else if (byte < 0x20 || byte == 0x7f)
             gr_text_print(to, "\\u%04x", byte);
+        else if (byte > 0x7f && is_ascii)
+            i += write_escaped(to, bytes.data + i) - 1;
         else
             gr_write_u8(to, byte);
     }
     gr_write_u8(to, '"');
+}
+
+void gr_json_write_bytes(struct gr_writer *to, struct gr_bytes bytes)
+{
+    write_string(to, bytes, false);
+}
+
+void gr_json_write_ascii(struct gr_writer *to, struct gr_bytes bytes)
+{
+    write_string(to, bytes, true);
 }
 
 void gr_json_write_text(struct gr_writer *to, const char *text)

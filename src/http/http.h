@@ -21,6 +21,7 @@ struct gr_http_node {
     uint8_t n, r, w; // of the cluster
     const struct gr_token_key *token_key;
     uint64_t users_version; // changes with every change of a user
+    bool is_riak;           // http_dialect = riak
 };
 
 // Every function gets `host`, and none calls back into the session before it returns.

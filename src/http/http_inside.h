@@ -142,7 +142,7 @@ bool gr_http_accepts(const struct gr_http *http, const char *type);
 struct gr_bytes gr_http_parameter(struct gr_http *http, const char *name);
 // False: a percent sign is not followed by two hexadecimal digits.
 bool gr_http_decode(
-    struct gr_arena *arena, struct gr_bytes text, bool is_query, struct gr_bytes *ret);
+    struct gr_arena *arena, struct gr_bytes text, bool plus_is_space, struct gr_bytes *ret);
 // The body as a JSON object, which the caller releases. NULL: the request has been answered.
 struct json_t *gr_http_json_body(struct gr_http *http);
 // A string, whole number or boolean as a command's argument. Its data is NULL for anything else.

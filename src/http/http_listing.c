@@ -7,6 +7,7 @@
 //       a part for the whole.
 //   http_listing-3  A continuation is the scan position of the first key that was not returned, or the
 //       last bucket that was. A key that exists throughout is therefore returned exactly once.
+//   http_listing-4  A listing is ASCII, because Riak's Python client decodes it in blocks of any length.
 //
 // Owns: request.listing. Limits: one page of SCAN, and CHUNK_BYTES.
 #include "api/json.h"
@@ -49,7 +50,7 @@ static void write_item(struct gr_http *http, struct gr_bytes item)
 {
     struct gr_http_listing *listing = http->request.listing;
     gr_text_add(&http->text, listing->has_item ? "," : "");
-    gr_json_write_bytes(&http->text, item);
+    gr_json_write_ascii(&http->text, item); // http_listing-4
     listing->has_item = true;
     listing->left--;
 }
@@ -95,11 +96,18 @@ static void end(struct gr_http *http, struct gr_bytes continuation)
         gr_http_send_json(http);
 }
 
+// Riak's Python client does not release its connection if a stream has an error status.
+static bool reports_in_body(const struct gr_http *http, int status)
+{
+    return http->request.has_begun || (status == 503 && http->request.listing->streams &&
+                                          http->host.node(http->host.host).is_riak);
+}
+
 // http_listing-2.
 void gr_http_listing_abort(struct gr_http *http, struct gr_bytes error)
 {
     bool streams = http->request.listing->streams;
-    if (!http->request.has_begun) {
+    if (!reports_in_body(http, 503)) {
         gr_http_fail(http, 503, "%.*s", GR_TEXT_SHOWN(error));
         return;
     }
@@ -121,11 +129,11 @@ void gr_http_listing_abort(struct gr_http *http, struct gr_bytes error)
 
 static void on_failed(struct gr_http *http, const struct gr_reply *error)
 {
-    if (!http->request.has_begun)
+    int status = gr_http_status_of(http, error);
+    if (!reports_in_body(http, status))
         gr_http_fail_with(http, error);
     else
-        gr_http_listing_abort(
-            http, gr_http_status_of(http, error) == 503 ? gr_bytes_text("timeout") : error->text);
+        gr_http_listing_abort(http, status == 503 ? gr_bytes_text("timeout") : error->text);
 }
 
 static int64_t position_of(const struct gr_http *http, struct gr_bytes name)

@@ -291,7 +291,7 @@ static int hex_digit(uint8_t byte)
 }
 
 bool gr_http_decode(
-    struct gr_arena *arena, struct gr_bytes text, bool is_query, struct gr_bytes *ret)
+    struct gr_arena *arena, struct gr_bytes text, bool plus_is_space, struct gr_bytes *ret)
 {
     uint8_t *decoded = gr_arena_take(arena, text.size + 1);
     size_t size = 0;
@@ -303,7 +303,7 @@ bool gr_http_decode(
                 return false;
             byte = (uint8_t)(16 * hex_digit(text.data[i + 1]) + hex_digit(text.data[i + 2]));
             i += 2;
-        } else if (byte == '+' && is_query) {
+        } else if (byte == '+' && plus_is_space) {
             byte = ' ';
         }
         decoded[size++] = byte;

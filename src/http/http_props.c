@@ -17,7 +17,7 @@ static const char search[] = "search is not supported";
 static const struct foreign {
     const char *name;
     const char *shown;   // in JSON; NULL: it is not shown
-    const char *refusal; // of any value but false, null and an empty list; NULL: it is ignored
+    const char *refusal; // of a value that turns it on; NULL: it is ignored
 } foreign[] = {
     {"big_vclock", "50", NULL},
     {"small_vclock", "50", NULL},
@@ -27,6 +27,12 @@ static const struct foreign {
     {"chash_keyfun", "{\"mod\": \"riak_core_util\", \"fun\": \"chash_std_keyfun\"}", NULL},
     {"linkfun", "{\"mod\": \"riak_kv_wm_link_walker\", \"fun\": \"mapreduce_linkfun\"}", NULL},
     {"name", NULL, NULL},
+    {"active", NULL, NULL},
+    {"claimant", NULL, NULL},
+    {"hll_precision", NULL, NULL},
+    {"aae_tree_exclude", NULL, "anti-entropy covers every bucket"},
+    {"node_confirms", NULL, "replicas are always on different nodes; use the property w"},
+    {"sync_on_write", NULL, "use the property dw"},
     {"precommit", "[]", hooks},
     {"postcommit", "[]", hooks},
     {"search", "false", search},
@@ -76,6 +82,16 @@ static const struct foreign *find_foreign(const char *name)
     return NULL;
 }
 
+static bool is_off(const char *name, const json_t *value)
+{
+    if (json_is_string(value))
+        return strcmp(name, "sync_on_write") == 0 &&
+               strcmp(json_string_value(value), "backend") == 0;
+    return json_is_false(value) || json_is_null(value) ||
+           (json_is_integer(value) && json_integer_value(value) == 0) ||
+           (json_is_array(value) && json_array_size(value) == 0);
+}
+
 // Appends the names and values for GR.BUCKET SET. False: the request has been answered.
 static bool read_props(struct gr_http *http, json_t *props, struct gr_bytes *word, uint32_t *count)
 {
@@ -83,9 +99,7 @@ static bool read_props(struct gr_http *http, json_t *props, struct gr_bytes *wor
         const char *name = json_object_iter_key(at);
         const json_t *value = json_object_iter_value(at);
         const struct foreign *other = find_foreign(name);
-        bool is_off = json_is_false(value) || json_is_null(value) ||
-                      (json_is_array(value) && json_array_size(value) == 0);
-        if (other != NULL && other->refusal != NULL && !is_off) {
+        if (other != NULL && other->refusal != NULL && !is_off(name, value)) {
             gr_http_fail(http, 400, "the property %s cannot be set: %s", name, other->refusal);
             return false;
         }

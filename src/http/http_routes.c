@@ -5,7 +5,7 @@
 //   http_routes-1  Every route but the health checks names a command. It gets the ACL decision of that
 //       command, with the same entry in the ACL log and the audit log.
 //   http_routes-2  A path is split at its slashes before it is percent-decoded, so a key may contain
-//       any byte. A plus sign in a path is a plus sign.
+//       any byte. A plus sign in a path is a plus sign, unless http_dialect is riak.
 //   http_routes-3  A bucket is not dropped through a path that ends with a slash. Clients and proxies
 //       remove dot segments, so a request to delete the key `..` arrives with such a path.
 //
@@ -121,6 +121,8 @@ static void on_stats(struct gr_http *http, const struct gr_reply *reply)
 {
     static const char *const texts[] = {"config_file", "run_id", "gramme_node", "gramme_set_aside",
         "gramme_frame_version_awaits", "gramme_horizon_awaits", "gramme_secret_awaits"};
+    if (http->host.node(http->host.host).is_riak) // clients choose their requests by it
+        gr_text_add(&http->text, "{\"riak_kv_version\": \"2.2.3\"");
     for (struct gr_bytes info = reply->text; info.size > 0;) {
         struct gr_bytes line = gr_text_cut(&info, '\n'), value = gr_text_cut(&line, '\r');
         struct gr_bytes name = gr_text_cut(&value, ':');
@@ -320,8 +322,9 @@ static bool take_names(struct gr_http *http, const struct gr_bytes name[2])
 {
     struct gr_http_request *request = &http->request;
     struct gr_bytes query;
-    if (!gr_http_decode(&http->arena, name[0], false, &request->bucket) ||
-        !gr_http_decode(&http->arena, name[1], false, &request->key) ||
+    bool is_riak = http->host.node(http->host.host).is_riak;
+    if (!gr_http_decode(&http->arena, name[0], is_riak, &request->bucket) ||
+        !gr_http_decode(&http->arena, name[1], is_riak, &request->key) ||
         !gr_http_decode(&http->arena, request->query, true, &query)) {
         gr_http_fail(
             http, 400, "the URL has a percent sign that two hexadecimal digits do not follow");

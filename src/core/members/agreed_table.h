@@ -54,6 +54,8 @@ enum { GR_DATABASES_DEFAULT = 16, GR_MAX_AGE_MS_MAX = 24 * 3600 * 1000 };
     X(BACKGROUND_BANDWIDTH, 13, "background_bandwidth", SIZE, OFF_OR(64 << 10, 2000 << 20), 0, 7,  \
         "Bytes per second of background traffic per node, or off")                                 \
     X(PR, 14, "pr", OWNERS, RANGE(0, GR_REPLICAS_MAX), 0, 7,                                       \
-        "Number of owners that must answer every read")
+        "Number of owners that must answer every read")                                            \
+    X(HTTP_DIALECT, 15, "http_dialect", CHOICE, CHOICES("gramme", "riak"), 0, 7,                   \
+        "Whether the HTTP port imitates Riak more closely")
 
 #endif

@@ -31,6 +31,7 @@ static struct gr_http_node node(void *host)
     return (struct gr_http_node){.n = server->roster.ring.n,
         .r = (uint8_t)commands->agreed(server, GR_AGREED_R),
         .w = (uint8_t)commands->agreed(server, GR_AGREED_W),
+        .is_riak = commands->agreed(server, GR_AGREED_HTTP_DIALECT) != 0,
         .token_key = commands->token_key(server),
         .users_version = server->clients.shared.users.version};
 }

@@ -298,6 +298,14 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
                 "Use it with `pw`, so that `pr` + `pw` > N, if a read must fail rather than miss an acknowledged write. Leave `max_age` off then, because a bounded read asks one replica.",
             .page = "consistency.md",
         },
+    [GR_AGREED_HTTP_DIALECT] =
+        {
+            .effect =
+                "With `riak`, a plus sign in the name of a bucket or key is a space, `/stats` reports a version of Riak, and a streamed listing reports every timeout in its body.",
+            .when =
+                "Set it to `riak` before you use Riak's Python client. Other clients must then write a plus sign in a name as `%2B`.",
+            .page = "reference/http-api.md",
+        },
     [GR_AGREED_MAX_AGE] =
         {
             .effect = "The staleness that a bounded read accepts. One replica answers such a read "
