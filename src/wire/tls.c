@@ -1,12 +1,12 @@
 // TLS over memory buffers. See tls.h. OpenSSL reads from tls->in and writes to tls->out through a
 // BIO that has no buffer of its own.
 //
-//   tls-1  Only TLS 1.3 is allowed. No data is accepted before the handshake completes, because
-//       early data could be replayed.
+//   tls-1  Only TLS 1.3 is allowed by default. No data is accepted before the handshake completes,
+//       because early data could be replayed.
 //   tls-2  The connecting side may send at most HANDSHAKE_BYTES_MAX before the handshake completes.
 //       Neither side may send more than IDLE_BYTES_MAX without application data.
 //   tls-3  The sending key is replaced after GR_TLS_KEY_RECORDS records. RFC 8446, section 5.5, allows
-//       about 2^24.5 records under one AES-GCM key.
+//       about 2^24.5 records under one AES-GCM key. TLS 1.2 cannot replace a key.
 //
 // Owns: the SSL object and `out`. Limits: OUT_BYTES_MAX, and OpenSSL's two buffers of one record
 // each.
@@ -71,6 +71,13 @@ SSL_CTX *gr_tls_context(void)
     SSL_CTX_set_options(context, SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF); // clients keep tickets
     return context;
+}
+
+void gr_tls_allow_1_2(SSL_CTX *context)
+{
+    gr_assert(SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) &&
+              SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20"));
+    SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
 }
 
 struct gr_tls *gr_tls_new(SSL_CTX *context, bool dials)
@@ -143,7 +150,8 @@ static void fail_call(struct gr_tls *tls)
     if (code == SSL_R_CERTIFICATE_VERIFY_FAILED)
         fail_certificate(tls, SSL_get_verify_result(tls->ssl));
     else if (code == SSL_R_UNSUPPORTED_PROTOCOL)
-        fail(tls, "the remote side does not support TLS 1.3", "");
+        fail(tls, "the remote side does not support TLS 1.3",
+            SSL_get_min_proto_version(tls->ssl) == TLS1_2_VERSION ? " or 1.2" : "");
     else if (code >= SSL_AD_REASON_OFFSET && code < SSL_AD_REASON_OFFSET + 256)
         fail(tls, "the remote side sent an alert: ",
             SSL_alert_desc_string_long(code - SSL_AD_REASON_OFFSET));
@@ -208,7 +216,8 @@ bool gr_tls_write(struct gr_tls *tls, struct gr_bytes piece)
 {
     size_t written;
     gr_assert(tls->ready && piece.size <= GR_TLS_PIECE_BYTES);
-    if (tls->error[0] == 0 && tls->records >= GR_TLS_KEY_RECORDS) { // tls-3
+    if (tls->error[0] == 0 && tls->records >= GR_TLS_KEY_RECORDS &&
+        SSL_version(tls->ssl) >= TLS1_3_VERSION) { // tls-3
         tls->records = 0;
         if (SSL_key_update(tls->ssl, SSL_KEY_UPDATE_NOT_REQUESTED) != 1)
             fail_call(tls);

@@ -30,6 +30,8 @@ struct gr_tls {
 
 // What every context of ours begins as. Never NULL.
 SSL_CTX *gr_tls_context(void);
+// Also accepts TLS 1.2, with ephemeral keys and authenticated encryption only.
+void gr_tls_allow_1_2(SSL_CTX *context);
 // Never NULL. Who `dials` reads once to get the first bytes to send.
 struct gr_tls *gr_tls_new(SSL_CTX *context, bool dials);
 void gr_tls_free(struct gr_tls *tls); // NULL is allowed

@@ -60,6 +60,8 @@ enum gr_config_kind {
         "separate certificate for clients")                                                        \
     X(TLS_CLIENT_PORT_KEY, "tls_client_port_key", PATH, "", 0, 0, "",                              \
         "private key for tls_client_port_cert")                                                    \
+    X(TLS_MIN_VERSION, "tls_min_version", CHOICE, "1.3", 0, 0, "1.2 1.3",                          \
+        "oldest TLS version that the client ports accept")                                         \
     X(TLS_NAMES, "tls_names", HOSTS, "", 0, 0, "",                                                 \
         "additional names in the certificate issued by the cluster CA")                            \
     X(TLS_LIFETIME, "tls_lifetime", SPAN, "2160h", 5000, 31536000000, "",                          \

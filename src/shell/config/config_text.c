@@ -244,6 +244,14 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
             .when = "Set it together with `tls_client_port_cert`.",
             .page = "security.md",
         },
+    [GR_SETTING_TLS_MIN_VERSION] =
+        {
+            .effect = "The oldest TLS version on the Redis, Redis Cluster and HTTP ports. TLS 1.2 "
+                      "uses only ECDHE with AES-GCM or ChaCha20, and keeps one key for the whole "
+                      "connection. Nodes always use TLS 1.3 with each other.",
+            .when = "Set it to 1.2 for a client or proxy that does not offer TLS 1.3.",
+            .page = "security.md",
+        },
     [GR_SETTING_TLS_NAMES] =
         {
             .effect = "Additional names for the certificate that the cluster CA issues to this "

@@ -161,6 +161,12 @@ static bool has_client_port_cert(const struct gr_server *server)
     return gr_certificates_has(server->config, GR_SETTING_TLS_CLIENT_PORT_CERT);
 }
 
+static void set_min_version(const struct gr_server *server, SSL_CTX *clients)
+{
+    if (gr_config_is(server->config, GR_SETTING_TLS_MIN_VERSION, "1.2"))
+        gr_tls_allow_1_2(clients);
+}
+
 static bool load_node(struct gr_server *server, char *why)
 {
     struct gr_trust *trust = &server->trust;
@@ -190,6 +196,7 @@ static bool load_node(struct gr_server *server, char *why)
         trust->clients = NULL;
     } else {
         (void)include_chain_expiry(&next.node_expiry, next.clients);
+        set_min_version(server, next.clients);
     }
     gr_trust_deinit(trust); // trust-1
     *trust = next;
@@ -205,6 +212,7 @@ static bool load_client_port(struct gr_server *server, char *why)
         return false;
     SSL_CTX_free(trust->clients); // trust-1
     trust->clients = context;
+    set_min_version(server, context);
     trust->client_port_files.loaded = stamp;
     trust->client_port_expiry = (struct gr_expiry){0};
     include_expiry(&trust->client_port_expiry, SSL_CTX_get0_certificate(context));
