@@ -1,4 +1,5 @@
-// The body of a PUBLISH frame: whatever is accepted is within the limits, and survives another encoding.
+// The body of a PUBLISH or SUBSCRIBERS frame: whatever is accepted is within the limits, and survives
+// another encoding.
 #include "wire/peer/frame.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -10,8 +11,26 @@ static bool decode(struct gr_bytes body, struct gr_publish *ret)
            gr_publish_decode(contents, ret) == GR_OK;
 }
 
+static void check_count(struct gr_bytes body)
+{
+    struct gr_topic_count count, again;
+    struct gr_bytes contents;
+    struct gr_writer out;
+    if (!gr_frame_is_subscribers(body, GR_FRAME_VERSION, &contents) ||
+        gr_topic_count_decode(contents, &count) != GR_OK)
+        return;
+    gr_writer_init(&out, GR_FRAME_BYTES_MAX);
+    gr_topic_count_encode(&out, &count);
+    gr_assert(count.kind < GR_TOPIC_KINDS &&
+              gr_topic_count_decode(gr_writer_bytes(&out), &again) == GR_OK);
+    gr_assert(again.kind == count.kind && again.count == count.count &&
+              gr_bytes_equal(again.name, count.name));
+    gr_writer_deinit(&out);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+    check_count(gr_bytes(data, size));
     struct gr_publish publish, again;
     struct gr_writer out;
     struct gr_bytes body;

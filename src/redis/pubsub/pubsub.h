@@ -11,9 +11,6 @@
 #include "base/map.h"
 #include "wire/peer/publish.h"
 
-// The three separate namespaces of subscriptions.
-enum gr_topic_kind { GR_TOPIC_CHANNEL, GR_TOPIC_PATTERN, GR_TOPIC_SHARD, GR_TOPIC_KINDS };
-
 // The subscriptions of all sessions of a node. It starts zeroed.
 struct gr_pubsub {
     size_t backlog_max; // unsent bytes of all subscribers; set by the host, 0: no limit

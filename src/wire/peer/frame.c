@@ -38,6 +38,7 @@ enum {
     TYPE_TALK = 255,           // in place of a message's
     TYPE_PUBLISH = 254,        // likewise
     TYPE_RENEWAL = 253,        // likewise
+    TYPE_SUBSCRIBERS = 252,    // likewise
     JOIN_BYTES_MAX = 64 << 10, // of a frame that one more message goes into
 };
 
@@ -560,6 +561,23 @@ static bool is_of_type(struct gr_bytes body, uint8_t version, uint8_t type, stru
 bool gr_frame_is_publish(struct gr_bytes frame_body, uint8_t version, struct gr_bytes *ret_publish)
 {
     return is_of_type(frame_body, version, TYPE_PUBLISH, ret_publish);
+}
+
+void gr_frame_subscribers(
+    struct gr_writer *out, uint8_t version, const struct gr_topic_count *count)
+{
+    if (out->bad)
+        return;
+    size_t start = out->size;
+    begin(out, version, TYPE_SUBSCRIBERS);
+    gr_topic_count_encode(out, count);
+    finish(out, start);
+}
+
+bool gr_frame_is_subscribers(
+    struct gr_bytes frame_body, uint8_t version, struct gr_bytes *ret_count)
+{
+    return is_of_type(frame_body, version, TYPE_SUBSCRIBERS, ret_count);
 }
 
 void gr_frame_renewal(struct gr_writer *out, uint8_t version, struct gr_bytes proof)

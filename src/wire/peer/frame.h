@@ -68,6 +68,11 @@ bool gr_frame_is_talk(struct gr_bytes frame_body, uint8_t version, struct gr_byt
 // Likewise for a PUBLISH frame. gr_publish_decode takes its contents.
 void gr_frame_publish(struct gr_writer *out, uint8_t version, const struct gr_publish *publish);
 bool gr_frame_is_publish(struct gr_bytes frame_body, uint8_t version, struct gr_bytes *ret_publish);
+// Likewise for a SUBSCRIBERS frame and gr_topic_count_decode.
+void gr_frame_subscribers(
+    struct gr_writer *out, uint8_t version, const struct gr_topic_count *count);
+bool gr_frame_is_subscribers(
+    struct gr_bytes frame_body, uint8_t version, struct gr_bytes *ret_count);
 // Likewise for a RENEWAL frame, which carries the result of gr_handshake_renewal.
 void gr_frame_renewal(struct gr_writer *out, uint8_t version, struct gr_bytes proof);
 bool gr_frame_is_renewal(struct gr_bytes frame_body, uint8_t version, struct gr_bytes *ret_proof);

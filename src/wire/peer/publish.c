@@ -44,3 +44,23 @@ enum gr_err gr_publish_decode(struct gr_bytes bytes, struct gr_publish *ret)
     *ret = publish;
     return GR_OK;
 }
+
+void gr_topic_count_encode(struct gr_writer *out, const struct gr_topic_count *count)
+{
+    gr_assert(count->name.size <= GR_CHANNEL_BYTES_MAX);
+    gr_write_u8(out, (uint8_t)count->kind);
+    gr_write_block(out, count->name);
+    gr_write_varint(out, count->count);
+}
+
+enum gr_err gr_topic_count_decode(struct gr_bytes bytes, struct gr_topic_count *ret)
+{
+    struct gr_reader in = gr_reader_of(bytes);
+    uint8_t kind = gr_read_u8(&in);
+    struct gr_bytes name = gr_read_block(&in, GR_CHANNEL_BYTES_MAX);
+    uint64_t count = gr_read_varint(&in);
+    if (!gr_reader_done(&in) || kind >= GR_TOPIC_KINDS || count > UINT32_MAX)
+        return GR_ERR_MALFORMED;
+    *ret = (struct gr_topic_count){kind, name, (uint32_t)count};
+    return GR_OK;
+}

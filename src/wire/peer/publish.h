@@ -37,4 +37,18 @@ void gr_publish_encode(struct gr_writer *out, const struct gr_publish *publish);
 // Parses all of `bytes`, and borrows from them. GR_ERR_MALFORMED leaves *ret untouched.
 GR_MUST_USE enum gr_err gr_publish_decode(struct gr_bytes bytes, struct gr_publish *ret);
 
+// The three separate namespaces of subscriptions. The numbers are sent.
+enum gr_topic_kind { GR_TOPIC_CHANNEL, GR_TOPIC_PATTERN, GR_TOPIC_SHARD, GR_TOPIC_KINDS };
+
+// The contents of a SUBSCRIBERS frame: the sender's subscriptions to one topic. The name is borrowed.
+struct gr_topic_count {
+    enum gr_topic_kind kind;
+    struct gr_bytes name;
+    uint32_t count;
+};
+
+void gr_topic_count_encode(struct gr_writer *out, const struct gr_topic_count *count);
+// Like gr_publish_decode.
+GR_MUST_USE enum gr_err gr_topic_count_decode(struct gr_bytes bytes, struct gr_topic_count *ret);
+
 #endif
