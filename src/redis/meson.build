@@ -30,6 +30,7 @@ gr_redis_sources = files(
     'data/redis_zrange.c',
     'data/redis_zset.c',
     'pubsub/channels.c',
+    'pubsub/counts.c',
     'pubsub/deliver.c',
     'pubsub/publish.c',
     'pubsub/subscribe.c',

@@ -1,5 +1,7 @@
 // Publish/subscribe in the sessions of one node: order, transactions, slow subscribers and limits.
 // test/e2e/pubsub compares the replies with those of Redis.
+#include <stdlib.h>
+
 #include "test/unit/redis_parts.h"
 
 #define MESSAGE(mark, text) mark "3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\n" text "\r\n"
@@ -262,6 +264,50 @@ static void subscription_limits(void **state)
     assert_int_equal(fill(host.session, "this connection would exceed the limit of 32 MiB"), 7810);
 }
 
+// counts-1, counts-2. Each peer reports back what it is sent, so it doubles this node's counts.
+static void peers_converge_at_any_pace(void **state)
+{
+    (void)state;
+    enum { PEERS = 3, TOPICS = 5, STEPS = 4000 };
+    struct gr_pubsub *pubsub = &host.shared.pubsub;
+    struct gr_pubsub_peer peers[PEERS] = {0};
+    struct gr_redis *sessions[2 * TOPICS] = {0};
+    unsigned short seed[3] = {1};
+    char text[32], reply[16];
+    int checks = 0;
+    for (int step = 0; step < STEPS; step++) {
+        struct gr_pubsub_peer *peer = &peers[nrand48(seed) % PEERS];
+        long action = nrand48(seed) % 32, at = nrand48(seed) % (long)GR_COUNT(sessions);
+        snprintf(text, sizeof text, "SUBSCRIBE c%ld\r\n", at % TOPICS);
+        if (action == 0) {
+            (peer->link.in ? gr_pubsub_remove_peer : gr_pubsub_add_peer)(pubsub, peer);
+        } else if (action < 8 && sessions[at] == NULL) {
+            sessions[at] = subscriber(text, 0);
+        } else if (action < 8) {
+            gr_redis_free(sessions[at]);
+            sessions[at] = NULL;
+        } else if (peer->next != NULL) {
+            struct gr_topic_count count = gr_pubsub_next_count(peer);
+            assert_true(gr_pubsub_take_count(pubsub, peer, &count));
+            gr_pubsub_count_sent(pubsub, peer);
+        }
+        for (int i = 0; i < TOPICS && !gr_pubsub_has_unsent(pubsub); i++) {
+            unsigned local = (sessions[i] != NULL) + (sessions[i + TOPICS] != NULL);
+            snprintf(text, sizeof text, "PUBLISH c%d 1", i);
+            snprintf(reply, sizeof reply, ":%u\r\n", local * (1 + pubsub->peers.count));
+            ask(text, reply);
+            checks += pubsub->peers.count > 1;
+        }
+    }
+    assert_true(checks > 100);
+    for (size_t i = 0; i < GR_COUNT(sessions); i++)
+        if (sessions[i] != NULL)
+            gr_redis_free(sessions[i]);
+    for (int i = 0; i < PEERS; i++)
+        gr_pubsub_remove_peer(pubsub, &peers[i]);
+    assert_int_equal(pubsub->by_name.count + pubsub->changes.count + pubsub->remote_bytes, 0);
+}
+
 static void loading(void **state)
 {
     (void)state;
@@ -285,6 +331,7 @@ int main(void)
         REDIS_TEST(subscribers_together_are_bounded),
         REDIS_TEST(size_limits),
         REDIS_TEST(subscription_limits),
+        REDIS_TEST(peers_converge_at_any_pace),
         REDIS_TEST(loading),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -353,9 +353,9 @@ static void read_pubsub(const struct reading *reading)
     const struct gr_pubsub *pubsub = &reading->host->shared->pubsub;
     struct gr_metrics *m = reading->metrics;
     m->pubsub_clients = pubsub->subscribers.count;
-    m->pubsub_channels = pubsub->topics[GR_TOPIC_CHANNEL].count;
-    m->pubsub_patterns = pubsub->topics[GR_TOPIC_PATTERN].count;
-    m->pubsub_shard_channels = pubsub->topics[GR_TOPIC_SHARD].count;
+    m->pubsub_channels = pubsub->local_topics[GR_TOPIC_CHANNEL];
+    m->pubsub_patterns = pubsub->local_topics[GR_TOPIC_PATTERN];
+    m->pubsub_shard_channels = pubsub->local_topics[GR_TOPIC_SHARD];
 }
 
 // ---- the command -----------------------------------------------------------------------------

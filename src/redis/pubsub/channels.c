@@ -1,8 +1,9 @@
 // The subscriptions of a node, indexed by name and by session.
 //
-// A topic is a channel, a pattern or a shard channel. Other nodes do not know this node's topics.
+// A topic is a channel, a pattern or a shard channel.
 //
-//   channels-1  A topic exists exactly while it has a subscription.
+//   channels-1  A topic exists while it has a subscription on any linked node, or while a peer has
+//       not been told of the end of its last one here.
 //   channels-2  A session is in the list of subscribers exactly while it has a subscription.
 //
 // Owns: topics and subscriptions. Limits: a subscription is charged its name and OVERHEAD_BYTES. A
@@ -69,10 +70,13 @@ bool gr_pubsub_has_room(
     return !cmd->failed;
 }
 
-static struct gr_topic *topic_new(
+struct gr_topic *gr_pubsub_obtain(
     struct gr_pubsub *pubsub, enum gr_topic_kind kind, struct gr_bytes name)
 {
-    struct gr_topic *topic = gr_hook_memory(NULL, sizeof *topic + name.size);
+    struct gr_topic *topic = gr_pubsub_topic(pubsub, kind, name);
+    if (topic != NULL)
+        return topic;
+    topic = gr_hook_memory(NULL, sizeof *topic + name.size);
     *topic = (struct gr_topic){.kind = kind, .name = gr_bytes(topic + 1, name.size)};
     if (name.size > 0)
         memcpy(topic + 1, name.data, name.size);
@@ -81,15 +85,27 @@ static struct gr_topic *topic_new(
     return topic;
 }
 
+// channels-1.
+void gr_pubsub_release(struct gr_pubsub *pubsub, struct gr_topic *topic)
+{
+    if (topic->subscriptions.count > 0 || topic->unsent > 0)
+        return;
+    if (topic->in_changes.in)
+        gr_list_remove(&pubsub->changes, &topic->in_changes);
+    if (topic->remote != NULL)
+        return;
+    gr_map_remove(&pubsub->by_name, &topic->by_name);
+    gr_list_remove(&pubsub->topics[topic->kind], &topic->link);
+    gr_hook_memory(topic, 0);
+}
+
 void gr_pubsub_add(struct gr_redis *session, enum gr_topic_kind kind, struct gr_bytes name)
 {
     struct gr_pubsub *pubsub = &session->host.shared->pubsub;
     struct gr_subscriber *subscriber = &session->subscriber;
     if (gr_pubsub_subscription(session, kind, name) != NULL)
         return;
-    struct gr_topic *topic = gr_pubsub_topic(pubsub, kind, name);
-    if (topic == NULL)
-        topic = topic_new(pubsub, kind, name);
+    struct gr_topic *topic = gr_pubsub_obtain(pubsub, kind, name);
     struct gr_subscription *subscription = gr_hook_memory(NULL, sizeof *subscription);
     *subscription = (struct gr_subscription){.topic = topic, .session = session};
     gr_map_insert(&pubsub->by_session, &subscription->by_session, pair_hash(session, topic));
@@ -97,6 +113,8 @@ void gr_pubsub_add(struct gr_redis *session, enum gr_topic_kind kind, struct gr_
     gr_list_append(&subscriber->subscriptions[kind], &subscription->in_session);
     subscriber->bytes += name.size + OVERHEAD_BYTES;
     pubsub->bytes += name.size + OVERHEAD_BYTES;
+    pubsub->local_topics[kind] += topic->subscriptions.count == 1;
+    gr_pubsub_count_changed(pubsub, topic);
     if (subscriber->link.in)
         return;
     gr_list_append(&pubsub->subscribers, &subscriber->link); // channels-2
@@ -118,11 +136,8 @@ void gr_pubsub_remove(struct gr_subscription *subscription)
         gr_list_remove(&pubsub->subscribers, &subscriber->link);
         gr_writer_deinit(&subscriber->deferred);
     }
-    if (topic->subscriptions.count == 0) { // channels-1
-        gr_map_remove(&pubsub->by_name, &topic->by_name);
-        gr_list_remove(&pubsub->topics[topic->kind], &topic->link);
-        gr_hook_memory(topic, 0);
-    }
+    pubsub->local_topics[topic->kind] -= topic->subscriptions.count == 0;
+    gr_pubsub_count_changed(pubsub, topic);
 }
 
 void gr_pubsub_remove_all(struct gr_redis *session)
@@ -136,7 +151,7 @@ void gr_pubsub_remove_all(struct gr_redis *session)
 
 void gr_pubsub_deinit(struct gr_pubsub *pubsub)
 {
-    gr_assert(pubsub->bytes == 0);
+    gr_assert(pubsub->bytes == 0 && pubsub->by_name.count == 0);
     gr_map_deinit(&pubsub->by_name);
     gr_map_deinit(&pubsub->by_session);
 }

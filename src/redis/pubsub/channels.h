@@ -4,11 +4,14 @@
 
 #include "redis/redis_inside.h"
 
-// A channel, a pattern or a shard channel that has at least one subscription.
+// A channel, a pattern or a shard channel (channels-1).
 struct gr_topic {
     struct gr_map_node by_name; // first
     struct gr_list_node link;   // in pubsub->topics[kind]
     struct gr_list subscriptions;
+    struct gr_list_node in_changes;
+    struct gr_remote_count *remote; // a chain with one entry for each peer that has subscribers
+    uint32_t unsent;                // peers that have not been sent its current count
     enum gr_topic_kind kind;
     struct gr_bytes name; // points behind this struct
 };
@@ -32,6 +35,10 @@ struct gr_topic *gr_pubsub_topic(
     const struct gr_pubsub *pubsub, enum gr_topic_kind kind, struct gr_bytes name);
 struct gr_subscription *gr_pubsub_subscription(
     const struct gr_redis *session, enum gr_topic_kind kind, struct gr_bytes name);
+// Finds or creates the topic. gr_pubsub_release frees it if nothing refers to it.
+struct gr_topic *gr_pubsub_obtain(
+    struct gr_pubsub *pubsub, enum gr_topic_kind kind, struct gr_bytes name);
+void gr_pubsub_release(struct gr_pubsub *pubsub, struct gr_topic *topic);
 // True if the session may add subscriptions to all names in arg[1...]. False: the command has failed.
 bool gr_pubsub_has_room(
     const struct gr_redis *session, struct gr_redis_command *cmd, enum gr_topic_kind kind);
@@ -43,10 +50,18 @@ void gr_pubsub_remove_all(struct gr_redis *session);
 // When all sessions are freed.
 void gr_pubsub_deinit(struct gr_pubsub *pubsub);
 
+// ---- counts.c --------------------------------------------------------------------------------
+
+// The topic has gained or lost a subscription on this node. It may be freed.
+void gr_pubsub_count_changed(struct gr_pubsub *pubsub, struct gr_topic *topic);
+// The subscriptions on other nodes that the session is shown (counts-3).
+uint32_t gr_pubsub_remote_count(const struct gr_redis *session, const struct gr_topic *topic);
+
 // ---- deliver.c -------------------------------------------------------------------------------
 
-// The result that gr_pubsub_deliver would have now.
-uint32_t gr_pubsub_receivers(struct gr_pubsub *pubsub, const struct gr_publication *publication);
+// The reply to that session's PUBLISH. With `sends`, the message is also delivered on this node.
+uint32_t gr_pubsub_receivers(
+    const struct gr_redis *publisher, const struct gr_publication *publication, bool sends);
 // The subscriber's transaction has ended (deliver-2).
 void gr_pubsub_resume(struct gr_redis *session);
 // The subscriber's user has changed (deliver-4).

@@ -155,10 +155,11 @@ static void send_message(struct gr_redis *session, const struct gr_topic *topic,
         shed(pubsub);
 }
 
-static uint32_t visit_topic(
-    const struct gr_topic *topic, const struct gr_publication *publication, bool sends)
+// `publisher` NULL: the message is from another node.
+static uint32_t visit_topic(const struct gr_topic *topic, const struct gr_redis *publisher,
+    const struct gr_publication *publication, bool sends)
 {
-    uint32_t count = 0;
+    uint32_t count = publisher == NULL ? 0 : gr_pubsub_remote_count(publisher, topic);
     for (struct gr_list_node *at = topic->subscriptions.first; at != NULL; at = at->after) {
         struct gr_redis *session = GR_CONTAINER(at, struct gr_subscription, in_topic)->session;
         if (sends && !session->ending) // deliver-1
@@ -169,30 +170,32 @@ static uint32_t visit_topic(
 }
 
 // As in Redis, patterns do not match shard channels.
-static uint32_t visit(
-    struct gr_pubsub *pubsub, const struct gr_publication *publication, bool sends)
+static uint32_t visit(struct gr_pubsub *pubsub, const struct gr_redis *publisher,
+    const struct gr_publication *publication, bool sends)
 {
     bool sharded = publication->kind == GR_PUBLICATION_SHARDED;
     const struct gr_topic *topic =
         gr_pubsub_topic(pubsub, sharded ? GR_TOPIC_SHARD : GR_TOPIC_CHANNEL, publication->channel);
-    uint32_t count = topic == NULL ? 0 : visit_topic(topic, publication, sends);
+    uint32_t count = topic == NULL ? 0 : visit_topic(topic, publisher, publication, sends);
     struct gr_list_node *at = sharded ? NULL : pubsub->topics[GR_TOPIC_PATTERN].first;
     for (; at != NULL; at = at->after) {
         topic = GR_CONTAINER(at, struct gr_topic, link);
-        if (gr_redis_glob(topic->name, publication->channel, false))
-            count += visit_topic(topic, publication, sends);
+        if ((topic->subscriptions.count > 0 || publisher != NULL) &&
+            gr_redis_glob(topic->name, publication->channel, false))
+            count += visit_topic(topic, publisher, publication, sends);
     }
     return count;
 }
 
 uint32_t gr_pubsub_deliver(struct gr_pubsub *pubsub, const struct gr_publication *publication)
 {
-    return visit(pubsub, publication, true);
+    return visit(pubsub, NULL, publication, true);
 }
 
-uint32_t gr_pubsub_receivers(struct gr_pubsub *pubsub, const struct gr_publication *publication)
+uint32_t gr_pubsub_receivers(
+    const struct gr_redis *publisher, const struct gr_publication *publication, bool sends)
 {
-    return visit(pubsub, publication, false);
+    return visit(&publisher->host.shared->pubsub, publisher, publication, sends);
 }
 
 void gr_pubsub_resume(struct gr_redis *session)

@@ -7,8 +7,8 @@
 //       writes of its connection have been answered.
 //   publish-2  A transaction keeps its messages until it has committed. Those of an attempt that
 //       fails or restarts are discarded, so each message is sent at most once.
-//   publish-3  The reply counts the subscriptions on this node. In a transaction they are counted when
-//       the command runs.
+//   publish-3  The reply counts the subscriptions that this node knows (counts.c). In a transaction
+//       they are counted when the command runs.
 //
 // Owns: the messages of a session's transaction. Limits: KEPT_BYTES_MAX of them.
 #include "redis/pubsub/channels.h"
@@ -20,7 +20,7 @@ static uint32_t send_everywhere(struct gr_redis *session, const struct gr_public
     struct gr_redis_shared *shared = session->host.shared;
     shared->traffic.counters.published++;
     session->host.broadcast(session->host.host, publication);
-    return gr_pubsub_deliver(&shared->pubsub, publication);
+    return gr_pubsub_receivers(session, publication, true);
 }
 
 // publish-2. False: failed.
@@ -67,9 +67,8 @@ static void publish(
             GR_PAYLOAD_BYTES_MAX >> 20);
     if (cmd->failed || (cmd->inner && !keep(session, cmd, &publication)))
         return;
-    uint32_t receivers = cmd->inner
-                             ? gr_pubsub_receivers(&session->host.shared->pubsub, &publication)
-                             : send_everywhere(session, &publication);
+    uint32_t receivers = cmd->inner ? gr_pubsub_receivers(session, &publication, false)
+                                    : send_everywhere(session, &publication);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_integer(&resp, receivers);
 }

@@ -114,11 +114,19 @@ static enum gr_topic_kind listed_kind(const struct gr_redis_command *cmd)
     return gr_text_begins(cmd->arg[1], "shard") ? GR_TOPIC_SHARD : GR_TOPIC_CHANNEL;
 }
 
-// The name of the topic, or NULL if the command's pattern excludes it.
+static uint32_t subscribers_of(const struct gr_redis *session, const struct gr_topic *topic)
+{
+    return topic == NULL ? 0 : topic->subscriptions.count + gr_pubsub_remote_count(session, topic);
+}
+
+// The name of the topic, or NULL if it has no subscriber or the command's pattern excludes it.
 static const struct gr_bytes *listed_name(
     const struct gr_redis_command *cmd, const struct gr_list_node *link)
 {
-    const struct gr_bytes *name = &GR_CONTAINER(link, struct gr_topic, link)->name;
+    const struct gr_topic *topic = GR_CONTAINER(link, struct gr_topic, link);
+    const struct gr_bytes *name = &topic->name;
+    if (subscribers_of(cmd->session, topic) == 0)
+        return NULL;
     return cmd->arg_count == 2 || gr_redis_glob(cmd->arg[2], *name, false) ? name : NULL;
 }
 
@@ -154,12 +162,16 @@ GR_REDIS_RUN(pubsub_numsub)
         const struct gr_topic *topic =
             gr_pubsub_topic(&session->host.shared->pubsub, listed_kind(cmd), cmd->arg[i]);
         gr_resp_bulk(&resp, cmd->arg[i]);
-        gr_resp_integer(&resp, topic == NULL ? 0 : topic->subscriptions.count);
+        gr_resp_integer(&resp, subscribers_of(session, topic));
     }
 }
 
 GR_REDIS_RUN(pubsub_numpat)
 {
+    const struct gr_list_node *at = session->host.shared->pubsub.topics[GR_TOPIC_PATTERN].first;
+    int64_t count = 0;
+    for (; at != NULL; at = at->after)
+        count += listed_name(cmd, at) != NULL;
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    gr_resp_integer(&resp, session->host.shared->pubsub.topics[GR_TOPIC_PATTERN].count);
+    gr_resp_integer(&resp, count);
 }
