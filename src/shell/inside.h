@@ -92,7 +92,15 @@ struct gr_broadcast {
     uint64_t run, number; // of this node's latest message
 };
 
+struct gr_count_calls {
+    void (*on_link_up)(struct gr_conn *conn);
+    void (*on_link_closed)(struct gr_conn *conn); // also one that was never up
+    void (*before_flush)(struct gr_server *server);
+    void (*on_count)(struct gr_conn *conn, struct gr_bytes contents); // may close the connection
+};
+
 struct gr_links {
+    const struct gr_count_calls *counts; // set by clients/subscribers.c
     struct gr_listener listener;
     char local[GR_ADDRESS_TEXT_BYTES]; // where it listens first
     struct gr_peer_link **peer;        // one for each place of the ring's table, the own one unused

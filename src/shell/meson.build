@@ -7,6 +7,7 @@ gr_shell_sources = files(
     'clients/pressure.c',
     'clients/redis_port.c',
     'clients/reports.c',
+    'clients/subscriber_counts.c',
     'clients/subscribers.c',
     'config/cluster.c',
     'config/config.c',

@@ -51,11 +51,11 @@ static const struct gr_redis_group differences[] = {
      "nodes.",
         " script|load script|exists evalsha evalsha_ro "},
     {"Reaches the subscribers of all nodes, [at most once](../pubsub.md#delivery-guarantees). The "
-     "reply counts those of this node. A message is limited to 1 MiB.",
+     "reply [counts](../pubsub.md#subscriber-counts) those of all reachable nodes. A message is limited to 1 MiB.",
         " publish spublish "},
     {"The connection is closed if [messages are lost](../pubsub.md#lost-messages).",
         " subscribe psubscribe ssubscribe "},
-    {"Covers the subscribers of this node only.",
+    {"[Covers](../pubsub.md#subscriber-counts) all reachable nodes, or one node on the Redis Cluster port.",
         " pubsub|channels pubsub|numpat pubsub|numsub pubsub|shardchannels pubsub|shardnumsub "},
     {"Applies to all reachable nodes.", " script|flush "},
     {"Counts the replicas of each key that have all of this connection's writes. See "

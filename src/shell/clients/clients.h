@@ -35,6 +35,7 @@ void gr_face_kill(void *host, struct gr_redis *session);
 
 struct gr_redis_host gr_face_host(struct gr_server *server);
 void gr_face_look(struct gr_server *server); // once a second
+extern const struct gr_count_calls gr_subscriber_counts;
 // Completes server->clients.host.
 void gr_subscribers_init(struct gr_server *server);
 // The error that a Redis client gets.

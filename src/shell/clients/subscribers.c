@@ -28,6 +28,7 @@ void gr_subscribers_init(struct gr_server *server)
     struct gr_clients *clients = &server->clients;
     server->links.broadcast.on_message = on_message;
     server->links.broadcast.on_loss = on_loss;
+    server->links.counts = &gr_subscriber_counts;
     clients->host.broadcast = broadcast;
     clients->host.wake = wake;
     clients->shared.pubsub.backlog_max =

@@ -1,5 +1,5 @@
 // Decodes the frames received on a peer link. Each frame carries messages for the node, gossip, a
-// published message or a proof of a secret.
+// published message, a subscriber count or a proof of a secret.
 //
 // A few messages are decoded ahead of their steps, so that the node's cached state for their keys
 // can be prefetched from memory. Messages are stepped in arrival order, and before any other frame
@@ -87,7 +87,11 @@ static void take_frame(struct gr_conn *conn, struct gr_bytes body, struct ahead 
             gr_conn_close(conn, "received a malformed published message");
         return;
     }
-    struct gr_bytes proof;
+    struct gr_bytes count, proof;
+    if (gr_frame_is_subscribers(body, gr_conn_version(conn), &count)) {
+        conn->server->links.counts->on_count(conn, count);
+        return;
+    }
     if (gr_frame_is_renewal(body, gr_conn_version(conn), &proof)) {
         gr_renewal_take(conn, proof);
         return;

@@ -90,6 +90,7 @@ void gr_conn_close(struct gr_conn *conn, const char *why)
     if (conn->stream.closing)
         return;
     gr_stream_close(&conn->stream);
+    links->counts->on_link_closed(conn);
     if (conn->in_dirty.in)
         gr_list_remove(&links->dirty, &conn->in_dirty);
     if (!conn->dialled && peer == NULL)
@@ -257,6 +258,7 @@ static void attach(struct gr_conn *conn, struct gr_peer_link *peer)
         peer->last_run =
             other->store == peer->last_store ? GR_MAX(peer->last_run, other->run) : other->run;
         peer->last_store = other->store;
+        server->links.counts->on_link_up(conn);
         gr_called_greeted(server, peer->member, other);
         tell(peer, true);
     }
@@ -626,6 +628,7 @@ bool gr_links_tell(struct gr_server *server)
 
 void gr_links_flush(struct gr_server *server)
 {
+    server->links.counts->before_flush(server);
     uint64_t now = uv_now(&server->loop);
     for (struct gr_list_node *at; (at = gr_list_take(&server->links.dirty)) != NULL;) {
         struct gr_conn *conn = GR_CONTAINER(at, struct gr_conn, in_dirty);

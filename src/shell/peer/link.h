@@ -1,4 +1,5 @@
-// One connection to a peer: private declarations shared by this folder and security/admit.c.
+// One connection to a peer: private declarations shared by this folder, security/admit.c and
+// clients/subscriber_counts.c.
 #ifndef GR_SHELL_LINK_H
 #define GR_SHELL_LINK_H
 
@@ -24,6 +25,8 @@ struct gr_conn {
     uint64_t heard_ms;      // 0: nothing was heard yet
     uint64_t published;     // the number in the latest PUBLISH frame in `out`
     size_t published_bytes; // an upper bound of such frames that are unsent
+    struct gr_pubsub_peer subscriptions;
+    size_t count_bytes; // an upper bound of the SUBSCRIBERS frames that are unsent
     uv_connect_t connect;
     char from[GR_ADDRESS_TEXT_BYTES]; // who dialled
 };
