@@ -191,15 +191,18 @@ static void push_json(lua_State *lua)
     lua_setfield(lua, -2, "encode_keep_buffer");
 }
 
-// cjson takes longer to open than most scripts run.
+// These libraries are opened on first use, because few scripts need them.
 static int on_unknown(lua_State *lua)
 {
     const char *name = luaL_checkstring(lua, 2);
-    if (strcmp(name, "cmsgpack") == 0 || strcmp(name, "struct") == 0)
+    if (strcmp(name, "cmsgpack") == 0)
         return luaL_error(lua, "%s is not supported; use cjson", name);
-    if (strcmp(name, "cjson") != 0)
+    if (strcmp(name, "cjson") == 0)
+        push_json(lua);
+    else if (strcmp(name, "struct") == 0)
+        gr_box_push_struct(lua);
+    else
         return luaL_error(lua, "Script attempted to access nonexistent global variable '%s'", name);
-    push_json(lua);
     lua_pushvalue(lua, 2);
     lua_pushvalue(lua, -2);
     lua_rawset(lua, LUA_GLOBALSINDEX);

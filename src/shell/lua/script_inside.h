@@ -68,6 +68,30 @@ struct gr_script *gr_script_of(lua_State *lua);
 // The libraries. From then on no global comes to be, or is read that is not there.
 void gr_box_open(lua_State *lua);
 
+// ---- script_binary.c -------------------------------------------------------------------------
+
+// A growing string. Its memory is a value on the Lua stack, so it counts toward the script's limit.
+struct gr_box_buffer {
+    lua_State *lua;
+    int slot;
+    uint8_t *data;
+    size_t size, capacity;
+};
+struct gr_box_buffer gr_box_buffer_push(lua_State *lua);
+void gr_box_add_bytes(struct gr_box_buffer *buffer, const void *bytes, size_t size);
+// Integers of any size. Bytes above the lowest eight are written as 0, and are ignored when read.
+void gr_box_add_integer(
+    struct gr_box_buffer *buffer, uint64_t bits, size_t size, bool is_big_endian);
+uint64_t gr_box_read_integer(const uint8_t *bytes, size_t size, bool is_big_endian);
+int64_t gr_box_signed(uint64_t bits, size_t size);
+// IEEE 754 numbers of 4 or 8 bytes.
+uint64_t gr_box_float_bits(double number, size_t size);
+double gr_box_float(uint64_t bits, size_t size);
+
+// ---- script_struct.c -------------------------------------------------------------------------
+
+void gr_box_push_struct(lua_State *lua); // the library's table
+
 // ---- script_json.c ---------------------------------------------------------------------------
 
 // The Lua function cjson.decode.
