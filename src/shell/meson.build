@@ -19,6 +19,7 @@ gr_shell_sources = files(
     'lua/script_binary.c',
     'lua/script_box.c',
     'lua/script_json.c',
+    'lua/script_msgpack.c',
     'lua/script_pattern.c',
     'lua/script_redis.c',
     'lua/script_state.c',

@@ -196,8 +196,8 @@ static int on_unknown(lua_State *lua)
 {
     const char *name = luaL_checkstring(lua, 2);
     if (strcmp(name, "cmsgpack") == 0)
-        return luaL_error(lua, "%s is not supported; use cjson", name);
-    if (strcmp(name, "cjson") == 0)
+        gr_box_push_msgpack(lua);
+    else if (strcmp(name, "cjson") == 0)
         push_json(lua);
     else if (strcmp(name, "struct") == 0)
         gr_box_push_struct(lua);

@@ -88,9 +88,11 @@ int64_t gr_box_signed(uint64_t bits, size_t size);
 uint64_t gr_box_float_bits(double number, size_t size);
 double gr_box_float(uint64_t bits, size_t size);
 
-// ---- script_struct.c -------------------------------------------------------------------------
+// ---- script_msgpack.c, script_struct.c -------------------------------------------------------
 
-void gr_box_push_struct(lua_State *lua); // the library's table
+// Each pushes the table of its library.
+void gr_box_push_msgpack(lua_State *lua);
+void gr_box_push_struct(lua_State *lua);
 
 // ---- script_json.c ---------------------------------------------------------------------------
 
