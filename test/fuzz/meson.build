@@ -22,6 +22,7 @@ fuzzers = [
     ['layout', gr_wire_dep],
     ['lua_pattern', gr_shell_dep, 2000],
     ['lua_json', gr_shell_dep],
+    ['lua_pack', gr_shell_dep],
     ['rdb', gr_wire_dep],
     ['backup', gr_wire_dep, 2000],
     ['wal', gr_store_dep],
