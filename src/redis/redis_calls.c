@@ -396,7 +396,7 @@ void gr_redis_fail_with(struct gr_redis_command *cmd, const struct gr_result *re
     }
     struct gr_writer text;
     gr_writer_init(&text, 512);
-    gr_redis_result_text(&text, result);
+    gr_redis_result_text(cmd->session, &text, result);
     gr_redis_fail(cmd, "%.*s", (int)text.size, (const char *)text.data);
     gr_writer_deinit(&text);
 }

@@ -621,7 +621,8 @@ bool gr_redis_typed(struct gr_redis_command *cmd, const struct gr_result *result
 const struct gr_sibling *gr_redis_visible(const struct gr_result *result);
 // Writes the words of an error of the core: "TRYAGAIN 1 of R=2 replicas answered within 500 ms".
 // The first one changes if something was written (redis_calls-3).
-void gr_redis_result_text(struct gr_writer *to, const struct gr_result *result);
+void gr_redis_result_text(
+    const struct gr_redis *session, struct gr_writer *to, const struct gr_result *result);
 
 // ---- redis_table.c, redis_refuse.c -----------------------------------------------------------
 

@@ -180,7 +180,7 @@ static void reply_with_failure(struct gr_redis *session)
     struct gr_writer text, error;
     gr_writer_init(&text, 512);
     gr_writer_init(&error, 544);
-    gr_redis_result_text(&text, &tx->failure);
+    gr_redis_result_text(session, &text, &tx->failure);
     const uint8_t *rest = text.data;
     if (tx->failure.outcome == GR_INDETERMINATE) {
         gr_write_bytes(&error, gr_bytes_text("INCOMPLETE"));

@@ -277,7 +277,15 @@ static void print_replicas(struct gr_writer *to, const struct gr_result *result,
         gr_redis_print(to, "%u of %s=%u replicas", result->acks, name, result->needed);
 }
 
-void gr_redis_result_text(struct gr_writer *to, const struct gr_result *result)
+static bool reports_oom(const struct gr_redis *session, enum gr_err err)
+{
+    bool is_full = err == GR_ERR_NO_SPACE || err == GR_ERR_LIMIT_LIST ||
+                   err == GR_ERR_LIMIT_SHORT_LIST || err == GR_ERR_LIMIT_PAGED;
+    return is_full && session->host.agreed(session->host.host, GR_AGREED_FULL_ERROR) != 0;
+}
+
+void gr_redis_result_text(
+    const struct gr_redis *session, struct gr_writer *to, const struct gr_result *result)
 {
     const struct gr_err_info *info = gr_err_info(result->err);
     int64_t ms = result->timeout.ns / 1000000;
@@ -323,7 +331,8 @@ void gr_redis_result_text(struct gr_writer *to, const struct gr_result *result)
             "returned context",
             info->resp, result->limit);
     } else {
-        gr_redis_print(to, "%s %s", info->resp, info->text);
+        gr_redis_print(
+            to, "%s %s", reports_oom(session, result->err) ? "OOM" : info->resp, info->text);
         if (result->outcome == GR_INDETERMINATE && result->err != GR_ERR_NO_TICKET)
             gr_redis_print(to, "; it may still take effect");
     }

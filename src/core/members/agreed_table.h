@@ -56,6 +56,8 @@ enum { GR_DATABASES_DEFAULT = 16, GR_MAX_AGE_MS_MAX = 24 * 3600 * 1000 };
     X(PR, 14, "pr", OWNERS, RANGE(0, GR_REPLICAS_MAX), 0, 7,                                       \
         "Number of owners that must answer every read")                                            \
     X(HTTP_DIALECT, 15, "http_dialect", CHOICE, CHOICES("gramme", "riak"), 0, 7,                   \
-        "Whether the HTTP port imitates Riak more closely")
+        "Whether the HTTP port imitates Riak more closely")                                        \
+    X(FULL_ERROR, 16, "full_error", CHOICE, CHOICES("err", "oom"), 0, 7,                           \
+        "Error prefix of a write to a full disk or collection")
 
 #endif

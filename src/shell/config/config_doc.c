@@ -306,6 +306,14 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
                 "Set it to `riak` before you use Riak's Python client. Other clients must then write a plus sign in a name as `%2B`.",
             .page = "reference/http-api.md",
         },
+    [GR_AGREED_FULL_ERROR] =
+        {
+            .effect =
+                "The prefix of the error when a write is refused because the disks are full, or because a collection has reached its size limit: `ERR` or `OOM`.",
+            .when =
+                "Set it to `oom` for PHP applications. phpredis throws an exception for `OOM`, but returns `false` for `ERR`, which frameworks often ignore.",
+            .page = "errors.md",
+        },
     [GR_AGREED_MAX_AGE] =
         {
             .effect = "The staleness that a bounded read accepts. One replica answers such a read "

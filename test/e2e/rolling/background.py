@@ -20,7 +20,7 @@ def set_limit(cluster: Cluster, node: int, value: str) -> str:
 
 def settings_are_refused(cases: Cases, cluster: Cluster, node: int, what: str) -> None:
     for name, value in (("background_bandwidth", "1mb"), ("pr", "1"), ("conditional", "available"),
-                        ("http_dialect", "riak")):
+                        ("http_dialect", "riak"), ("full_error", "oom")):
         error = gramme("cluster", "set", name, value, "--at", cluster.at(node)).stderr
         cases.ok("until all members use peer protocol version 7" in error,
                  f"{what}: {name} {value} is refused with the reason", error)
