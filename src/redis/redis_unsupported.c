@@ -8,11 +8,15 @@
 //       of a command name. Arguments never do, except for the name of a subcommand.
 //   redis_unsupported-3  An unauthenticated connection adds no name and no log line, so that a port
 //       scanner cannot use up the names.
+//   redis_unsupported-4  The counters show what an application lacks. They omit a command that libraries
+//       only try when they connect, and include subscriptions to keyspace notifications.
 //
 // Owns: shared->stats.unsupported.
 #include <stdio.h>
 
 #include "redis/redis_inside.h"
+
+static const char notifications[] = "keyspace-notifications";
 
 // Appends the word in lower case. False: it is not the name of a command (redis_unsupported-2).
 static bool append_word(char *name, struct gr_bytes word)
@@ -65,8 +69,9 @@ static bool count_name(struct gr_redis *session, const char *name)
             return true;
         }
     }
-    const char *reason = strcmp(name, "cluster") == 0 ? gr_redis_cluster_refusal
-                                                      : gr_redis_refusal(gr_bytes_text(name));
+    const char *reason = name == notifications ? "the subscription is accepted, but gets no events"
+                         : strcmp(name, "cluster") == 0 ? gr_redis_cluster_refusal
+                                                        : gr_redis_refusal(gr_bytes_text(name));
     if (reason == NULL && all->unknown_count == GR_REDIS_UNKNOWN_NAMES_MAX) // redis_unsupported-1
         return false;
     all->unknown_count += reason == NULL;
@@ -75,7 +80,8 @@ static bool count_name(struct gr_redis *session, const char *name)
     added->count = 1;
     snprintf(added->name, sizeof added->name, "%s", name);
     if (reason != NULL)
-        warn(session, "the unsupported command", name, reason);
+        warn(session, name == notifications ? "the unsupported feature" : "the unsupported command",
+            name, reason);
     else
         warn(session, "the unknown command", name, "Redis 7.0 has no such command");
     return true;
@@ -86,7 +92,10 @@ void gr_redis_count_unsupported(struct gr_redis *session, const struct gr_redis_
     struct gr_redis_unsupported *all = &session->host.shared->stats.unsupported;
     char name[GR_REDIS_UNSUPPORTED_NAME_BYTES];
     bool is_stranger = gr_redis_is_stranger(session); // redis_unsupported-3
-    if (!is_stranger && read_name(cmd, name) && count_name(session, name))
+    bool has_name = read_name(cmd, name);
+    if (has_name && strcmp(name, "client|maint_notifications") == 0) // redis_unsupported-4
+        return;
+    if (!is_stranger && has_name && count_name(session, name))
         return;
     all->other++;
     if (is_stranger || all->has_logged_other)
@@ -94,4 +103,12 @@ void gr_redis_count_unsupported(struct gr_redis *session, const struct gr_redis_
     all->has_logged_other = true;
     warn(session, "an unknown command, counted as", GR_REDIS_OTHER_NAME,
         "its name is malformed, or too many unknown names have been received");
+}
+
+// redis_unsupported-4.
+void gr_redis_count_subscription(struct gr_redis *session, struct gr_bytes name)
+{
+    if (gr_text_begins(name, "__keyspace") || gr_text_begins(name, "__keyevent") ||
+        gr_text_begins(name, "__key*"))
+        (void)count_name(session, notifications);
 }

@@ -82,6 +82,7 @@ GR_REDIS_RUN(subscribe)
     if (cmd->failed || !gr_pubsub_has_room(session, cmd, kind)) // subscribe-3
         return;
     for (uint32_t i = 1; i < cmd->arg_count; i++) {
+        gr_redis_count_subscription(session, cmd->arg[i]);
         gr_pubsub_add(session, kind, cmd->arg[i]);
         confirm(session, cmd, &cmd->arg[i], count_of(session, kind));
     }
