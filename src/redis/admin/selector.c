@@ -220,6 +220,10 @@ static const char *add_command(
 bool gr_selector_runs(const struct gr_selector *selector, const struct gr_attempt *attempt)
 {
     uint32_t categories = gr_redis_categories(attempt->spec);
+    // GR.LOAD is revoked with the commands that write, but is not granted with them.
+    uint32_t granted_by = categories & GR_REDIS_ADMIN
+                              ? categories & ~(uint32_t)(GR_REDIS_WRITE | GR_REDIS_STRING)
+                              : categories;
     bool runs = selector->all[GR_GRANT_COMMANDS];
     for (const struct gr_list_node *at = selector->rules[GR_GRANT_COMMANDS].first; at != NULL;
          at = at->after) {
@@ -228,7 +232,7 @@ bool gr_selector_runs(const struct gr_selector *selector, const struct gr_attemp
         if (named && rule->first.size > 0)
             named =
                 attempt->count > 1 && gr_redis_is(attempt->word[1], (const char *)rule->first.data);
-        if (named || (rule->category & categories))
+        if (named || (rule->category & (rule->allows ? granted_by : categories)))
             runs = rule->allows;
     }
     return runs;
