@@ -166,6 +166,8 @@ static void write_siblings(struct gr_field_out *out, const struct gr_record *rec
         const struct gr_sibling *sibling = &record->sibling[i];
         write_dot(out, &sibling->dot);
         gr_field_write_origin(out, &sibling->origin);
+        if (sibling->is_default_ttl)
+            gr_write_varint(out->writer, DEFAULT_TTL);
         if (sibling->renewed || sibling->share)
             gr_write_varint(out->writer, sibling->share ? SHARE : RENEWED);
         gr_write_varint(out->writer, sibling->touch);

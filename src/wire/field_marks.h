@@ -18,12 +18,13 @@ enum {
     SCOPE_ALL = 8,
     SCOPE_SECTION = 16,
     // No touch is of these times. They say that one follows:
-    RENEWED = 1, // made since the write
-    SHARE = 2,   // or none, and what was counted
+    RENEWED = 1,     // made since the write
+    SHARE = 2,       // or none, and what was counted
+    DEFAULT_TTL = 3, // it precedes those; since peer protocol 7 and data format 5
     // In place of a value's size. The size of the value with its metadata follows.
     WITH_METADATA = GR_VALUE_BYTES_MAX + 2,
 };
-_Static_assert((int)SHARE < (int)GR_HYBRID_FIRST, "a time is no mark");
+_Static_assert((int)DEFAULT_TTL < (int)GR_HYBRID_FIRST, "a time is no mark");
 
 static inline bool has_more(const struct gr_census *census)
 {

@@ -187,11 +187,14 @@ static struct gr_sibling read_sibling(struct gr_field_in *in, enum gr_field_valu
     struct gr_sibling sibling = {.dot = read_dot_of_write(in)};
     sibling.origin = gr_field_read_origin(in);
     sibling.touch = gr_read_varint(&in->reader);
+    sibling.is_default_ttl = sibling.touch == DEFAULT_TTL;
+    if (sibling.is_default_ttl)
+        sibling.touch = gr_read_varint(&in->reader);
     sibling.renewed = sibling.touch == RENEWED;
     sibling.share = sibling.touch == SHARE;
     if (sibling.renewed || sibling.share)
         sibling.touch = gr_read_varint(&in->reader);
-    if (sibling.touch > 0 ? sibling.touch <= SHARE : sibling.renewed)
+    if (sibling.touch > 0 ? sibling.touch < GR_HYBRID_FIRST : sibling.renewed)
         gr_reader_fail(&in->reader);
     sibling.expires.ms = (int64_t)gr_read_varint(&in->reader);
     uint64_t size = gr_field_read_varint(in, WITH_METADATA);

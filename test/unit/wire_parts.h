@@ -96,6 +96,7 @@ static inline struct gr_record some_record(
         memmove(&sibling[at + 1], &sibling[at], (kept - at) * sizeof *sibling);
         sibling[at] = (struct gr_sibling){.dot = dot, .origin = some_origin(random)};
         sibling[at].touch = gr_random_chance(random, 500) ? 0 : gr_random_next(random);
+        sibling[at].is_default_ttl = sibling[at].dot.counter % 3 == 0;
         sibling[at].renewed = sibling[at].touch > 1 && gr_random_chance(random, 500);
         sibling[at].expires.ms = (int64_t)some_u64(random);
         sibling[at].share = !sibling[at].renewed && gr_random_chance(random, 100);
@@ -127,7 +128,8 @@ static inline bool same_record(const struct gr_record *a, const struct gr_record
     for (uint32_t i = 0; i < a->count; i++) {
         const struct gr_sibling *x = &a->sibling[i], *y = &b->sibling[i];
         if (!same_origin(&x->origin, &y->origin) || x->touch != y->touch ||
-            x->renewed != y->renewed || x->expires.ms != y->expires.ms || x->bare != y->bare ||
+            x->is_default_ttl != y->is_default_ttl || x->renewed != y->renewed ||
+            x->expires.ms != y->expires.ms || x->bare != y->bare ||
             !gr_bytes_equal(x->value, y->value))
             return false;
     }

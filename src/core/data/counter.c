@@ -179,6 +179,7 @@ struct gr_record gr_counter_view(
     if (end != NULL) {
         shown.touch = end->touch;
         shown.expires = end->expires;
+        shown.is_default_ttl = end->is_default_ttl;
     }
     char digits[GR_NUMBER_TEXT_BYTES];
     shown.value =
@@ -239,6 +240,7 @@ struct gr_record gr_counter_touch(
         gr_assert(sibling[i].share);
         sibling[i].touch = time;
         sibling[i].expires = expires;
+        sibling[i].is_default_ttl = false;
     }
     return touched;
 }
@@ -331,6 +333,7 @@ struct gr_record gr_counter_add(struct gr_arena *arena, const struct gr_record *
         (end->share || (end->expires.ms != 0 && GR_RULE_OF(pen->canary, TTL_DELETED)))) {
         own.touch = GR_MAX(end->touch, end->share ? 0 : end->origin.time); // counter-8
         own.expires = end->expires;
+        own.is_default_ttl = end->is_default_ttl;
     }
     own.origin = now;
     write_sum(arena, &own, plus(sum.sum, amount));

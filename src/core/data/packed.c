@@ -34,6 +34,7 @@ enum {
     SHARE = 16,
     BARE = 32,
     METADATA = 64,
+    DEFAULT_TTL = 128,
 };
 
 _Static_assert(GR_VALUE_BYTES_MAX / OMITTED_UNIT <= UINT16_MAX, "an omitted size fits");
@@ -103,8 +104,8 @@ static uint8_t *write_row(
         *previous = at;
         *to++ = (uint8_t)((same ? SAME_WRITE : 0) | (at->touch != 0 ? TOUCHED : 0) |
                           (at->expires.ms != 0 ? EXPIRES : 0) | (at->renewed ? RENEWED : 0) |
-                          (at->share ? SHARE : 0) | (bare ? BARE : 0) |
-                          (at->has_metadata ? METADATA : 0));
+                          (at->is_default_ttl ? DEFAULT_TTL : 0) | (at->share ? SHARE : 0) |
+                          (bare ? BARE : 0) | (at->has_metadata ? METADATA : 0));
         if (!same)
             to = put(put(to, &at->dot, sizeof at->dot), &at->origin, sizeof at->origin);
         if (at->touch != 0)
@@ -182,6 +183,7 @@ static inline void read_sibling(struct unpacker *from, bool bare, struct gr_sibl
     *ret = (struct gr_sibling){.dot = from->previous->dot,
         .origin = from->previous->origin,
         .renewed = flags & RENEWED,
+        .is_default_ttl = flags & DEFAULT_TTL,
         .share = flags & SHARE,
         .has_metadata = flags & METADATA,
         .bare = (flags & BARE) || (bare && !(flags & SHARE))};

@@ -66,6 +66,7 @@ static struct gr_sibling join(
     const struct gr_sibling *later = end_compare(a, b) < 0 ? b : a;
     both.touch = later->touch;
     both.expires = later->expires;
+    both.is_default_ttl = later->is_default_ttl;
     both.renewed = later->renewed;
     gr_assert(end_compare(&both, a) >= 0 && end_compare(&both, b) >= 0);
     if (a->share && b->share)

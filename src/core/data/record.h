@@ -8,7 +8,7 @@
 typedef uint64_t gr_hybrid;
 
 // The first that is given, whatever the machine's clock says: what is less marks ends (wire/field.c).
-enum { GR_HYBRID_FIRST = 3 };
+enum { GR_HYBRID_FIRST = 4 };
 
 static inline gr_hybrid gr_hybrid_from(struct gr_wall wall)
 {
@@ -41,15 +41,16 @@ int gr_origin_compare(const struct gr_origin *a, const struct gr_origin *b);
 struct gr_sibling {
     struct gr_dot dot;
     struct gr_origin origin;
-    gr_hybrid touch;        // of the last EXPIRE or PERSIST; 0 = the put itself
-    struct gr_wall expires; // 0 = never
-    bool renewed;           // touched since it was written. Not: the touch drew the dot itself, as
-                            // in values that release 0.1.0 wrote
-    bool bare;              // the value was not asked for: only the dot and the rest are here
-    bool share;             // no value, but what one run has counted (counter.h); never bare
-    bool has_metadata;      // `value` ends with metadata and its size (gr_metadata_split)
-    uint32_t omitted;       // if bare: about the size of the value, or 0 if unknown; never sent
-    struct gr_bytes value;  // borrowed
+    gr_hybrid touch;         // of the last EXPIRE or PERSIST; 0 = the put itself
+    struct gr_wall expires;  // 0 = never
+    bool renewed;            // touched since it was written. Not: the touch drew the dot itself, as
+                             // in values that release 0.1.0 wrote
+    bool bare;               // the value was not asked for: only the dot and the rest are here
+    bool share;              // no value, but what one run has counted (counter.h); never bare
+    bool is_default_ttl : 1; // `expires` comes from the default TTL of the bucket
+    bool has_metadata : 1;   // `value` ends with metadata and its size (gr_metadata_split)
+    uint32_t omitted;        // if bare: about the size of the value, or 0 if unknown; never sent
+    struct gr_bytes value;   // borrowed
 };
 
 // One key's state. Stored, `context` is what the partition clock's base does not cover; filled, it

@@ -109,6 +109,7 @@ struct gr_value gr_value_of(
     return (struct gr_value){.type = all.last,
         .mixed = is_mixed(&all),
         .count = all.count[all.last],
+        .is_default_ttl = end != NULL && end->is_default_ttl,
         .expires.ms = end == NULL ? 0 : end->expires.ms};
 }
 

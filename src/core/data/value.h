@@ -9,6 +9,7 @@ struct gr_value {
     enum gr_type type;      // NONE: there is no such key, or it is due
     bool due;               // it would be there but for its end
     bool mixed;             // it was written as another type too, which is hidden
+    bool is_default_ttl;    // as in struct gr_sibling
     uint32_t count;         // of elements
     struct gr_wall expires; // 0 = never
 };
