@@ -113,6 +113,8 @@
     X(WRITE_UNLOCKED, "write-unlocked", "plain writes and share cleanup do not wait for a lock")   \
     X(COMMIT_EACH, "commit-each", "a transaction writes a key after every command")                \
     X(BUCKET_SPLITS, "bucket-splits", "a write with its bucket's quorums commits the transaction") \
+    X(TTL_SEPARATE, "ttl-separate", "a default TTL needs a second write")                          \
+    X(OWN_TTL_RENEWED, "own-ttl-renewed", "a write renews a TTL that a client has set")            \
     X(FLUSHALL_NAMED, "flushall-named", "FLUSHALL also clears named buckets")                      \
     X(KEYSPACE_STALE, "keyspace-stale", "only a scrub updates the key counts of a database")       \
     X(MANY_TIMES, "many-times", "each command of a transaction reads the clock")                   \

@@ -4,6 +4,7 @@ gr_core_sources = files(
     'command/claim.c',
     'command/transaction/commit.c',
     'command/decide.c',
+    'command/default_ttl.c',
     'command/degraded.c',
     'command/dispatch.c',
     'command/edit.c',

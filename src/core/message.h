@@ -15,6 +15,7 @@ enum { GR_SPOKEN_DOUBTFUL_WRITES = 7 }; // DELTA and DRAWN have `doubtful`
 enum { GR_SPOKEN_PARALLEL_EXCHANGES = 7 }; // several with one peer, and END
 enum { GR_SPOKEN_HANDOVER = 7 }; // claims, and the flags that say why a command has failed over
 enum { GR_SPOKEN_SIBLING_DRAFTS = 7 }; // a draft has several new siblings of a string
+enum { GR_SPOKEN_DEFAULT_TTL = 7 };    // in requests and siblings
 enum { GR_SPOKEN_DEGRADED = 7 };       // degraded reads, and their flags
 
 enum { GR_MATCH_KEYS_MAX = 64 };
@@ -53,6 +54,7 @@ struct gr_write {
     struct gr_request_id id; // of this request
     struct gr_origin origin;
     struct gr_wall expires;
+    uint32_t default_ttl_s;           // not 0: `expires` comes from it
     bool remove;                      // a delete: no value
     bool plain;                       // replaces whatever is there; `context` is unused
     const struct gr_increment *count; // of no value: an increment; or NULL

@@ -53,6 +53,13 @@ enum gr_verb {
     GR_VERB_LOAD, // likewise, and reads `scope` at quorum R for the transaction's later commands
 };
 
+// Of the verbs that clients use.
+static inline bool gr_verb_may_create(enum gr_verb verb)
+{
+    return verb == GR_VERB_SET || verb == GR_VERB_APPEND || verb == GR_VERB_PATCH ||
+           verb == GR_VERB_INSERT || verb == GR_VERB_ADD;
+}
+
 enum gr_option {
     GR_ONLY_GREATER = 1,  // INSERT, ADD: a member's score changes only if it rises,
     GR_ONLY_LESS = 2,     // or falls
@@ -142,6 +149,9 @@ struct gr_request {
     enum gr_expire_condition condition;
     bool nx, xx, keep_ttl, want_old, persist;
     uint8_t options; // enum gr_option
+    // The default TTL of the bucket (default_ttl.c). Of a PUT, a SET without keep_ttl and an EXPIRE: `expires` comes from it.
+    bool renews_ttl;
+    uint32_t default_ttl_s; // 0: none
     enum gr_add add;
     gr_number amount;
     struct gr_dot once;            // a ticket: with it an increment counts once; counter 0: none

@@ -81,6 +81,8 @@ static inline void add_run(
     request->condition = (enum gr_expire_condition)gr_random_below(random, GR_EXPIRE_XX_LT + 1);
     request->limit = (uint32_t)some_u64(random);
     request->options = (uint8_t)gr_random_below(random, 2 * GR_ONLY_EQUAL);
+    request->default_ttl_s = gr_verb_may_create(request->verb) ? request->limit / 2 : 0;
+    request->renews_ttl = request->limit % 2;
     if (request->verb == GR_VERB_POP)
         request->scope = (struct gr_scope){
             .type = GR_TYPE_LIST, .section = some_section(random, arena, GR_ORDER_SCORE)};
@@ -246,6 +248,7 @@ static inline bool same_request(const struct gr_request *a, const struct gr_requ
                 a->keep_ttl == b->keep_ttl && a->want_old == b->want_old &&
                 a->persist == b->persist && a->add == b->add && a->amount == b->amount &&
                 a->limit == b->limit && a->options == b->options &&
+                a->default_ttl_s == b->default_ttl_s && a->renews_ttl == b->renews_ttl &&
                 (a->values == NULL) == (b->values == NULL);
     for (uint32_t i = 0; same && a->values != NULL && i < a->scope.count; i++)
         same = gr_bytes_equal(a->values[i], b->values[i]);

@@ -179,6 +179,7 @@ static struct gr_record renew_values(
             continue;
         kept->touch = time;
         kept->expires = expires;
+        kept->is_default_ttl = false;
         kept->renewed = GR_RULE(node, TOUCH_WRITES);
         kept->dot = kept->renewed ? old->dot : d->dot;
     }
@@ -233,6 +234,8 @@ static enum gr_err update_value(
     const struct gr_sibling *old = folder ? &whole : NULL;
     if (d->read.value.type == GR_TYPE_STRING)
         old = gr_record_winner(&d->read.record);
+    if (verb == GR_VERB_EXPIRE && request->default_ttl_s != 0 && !gr_default_ttl_applies(node, d))
+        return GR_OK;
     struct effect effect = compute(node, request, old);
     gr_assert(old != NULL || effect.action <= REPLACE); // decide-3
     gr_assert(effect.err == GR_OK || effect.action == NOTHING);
@@ -382,4 +385,6 @@ void gr_decide(struct gr_node *node, struct gr_decision *d)
     d->result.outcome = d->result.err == GR_OK ? GR_DONE : GR_REJECTED;
     d->result.written = !gr_record_empty(&d->delta);
     gr_assert(d->result.err == GR_OK || !d->result.written);
+    if (d->request->default_ttl_s != 0 && d->result.written)
+        gr_default_ttl_add(node, d);
 }

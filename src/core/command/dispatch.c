@@ -49,6 +49,7 @@ static void start_put(
     struct gr_write write = gr_update_write(node, request);
     write.origin.time = gr_node_hybrid(node, 0);
     write.expires = request->expires;
+    write.default_ttl_s = request->default_ttl_s;
     write.remove = request->remove;
     write.exact = true;
     write.value = request->value;

@@ -126,6 +126,7 @@ struct gr_record gr_compose(struct gr_node *node, struct gr_put *put, const stru
     *sibling = (struct gr_sibling){.dot = drawn->dot,
         .origin = write->origin,
         .expires = write->expires,
+        .is_default_ttl = write->default_ttl_s != 0,
         .has_metadata = write->has_metadata,
         .value = write->value};
     bool all = write->plain || !GR_RULE(node, FILLED_DELTA);

@@ -112,6 +112,7 @@ struct gr_request gr_update_request(const struct gr_node *node, const struct gr_
         .value = write->value,
         .has_metadata = write->has_metadata,
         .expires = write->expires,
+        .default_ttl_s = write->default_ttl_s,
         .r = node->config.r,
         .w = write->w,
         .pw = write->pw,
@@ -160,6 +161,7 @@ void gr_update_start(struct gr_node *node, const struct gr_asker *asker,
         struct gr_write write = gr_update_write(node, request);
         write.origin.time = gr_node_hybrid(node, 0);
         write.expires = request->expires;
+        write.default_ttl_s = request->default_ttl_s;
         write.plain = true;
         write.as_command = as_command;
         write.value = request->value;

@@ -17,6 +17,8 @@ enum {
     HAS_VALUES = 1 << 6,
     HAS_OPTIONS = 1 << 7, // a byte follows: enum gr_option, and
     HAS_METADATA = 1 << 4,
+    HAS_DEFAULT_TTL = 1 << 5,
+    RENEWS_TTL = 1 << 6,
     // RESTORE
     CONTINUES = 1 << 0,
     HAS_MORE = 1 << 1,
@@ -117,7 +119,9 @@ static struct gr_restore read_restore(struct gr_field_in *in)
 static void write_run(struct gr_field_out *out, const struct gr_request *request)
 {
     struct gr_writer *w = out->writer;
-    uint8_t options = request->options | bit(request->has_metadata, HAS_METADATA);
+    uint8_t options = request->options | bit(request->has_metadata, HAS_METADATA) |
+                      bit(request->default_ttl_s != 0, HAS_DEFAULT_TTL) |
+                      bit(request->renews_ttl, RENEWS_TTL);
     gr_write_u8(w, (uint8_t)request->verb);
     gr_write_u8(w, bit(has_scope(request), HAS_SCOPE) | bit(request->nx, NX) |
                        bit(request->xx, XX) | bit(request->keep_ttl, KEEP_TTL) |
@@ -125,6 +129,8 @@ static void write_run(struct gr_field_out *out, const struct gr_request *request
                        bit(request->values != NULL, HAS_VALUES) | bit(options != 0, HAS_OPTIONS));
     if (options != 0)
         gr_write_u8(w, options);
+    if (options & HAS_DEFAULT_TTL)
+        gr_write_varint(w, request->default_ttl_s);
     if (has_scope(request))
         gr_field_write_scope(out, &request->scope);
     for (uint32_t i = 0; request->values != NULL && i < request->scope.count; i++)
@@ -172,10 +178,16 @@ static void read_run(struct gr_field_in *in, struct gr_request *request)
     request->op = GR_OP_UPDATE;
     request->verb = (enum gr_verb)gr_field_read_u8(in, GR_VERB_MARK);
     uint8_t flags = gr_read_u8(&in->reader);
-    uint8_t options = flags & HAS_OPTIONS ? gr_field_read_u8(in, 2 * HAS_METADATA - 1) : 0;
+    uint8_t options = flags & HAS_OPTIONS ? gr_field_read_u8(in, 2 * RENEWS_TTL - 1) : 0;
     require(in, (options != 0) == ((flags & HAS_OPTIONS) != 0));
     request->options = options & (HAS_METADATA - 1);
     request->has_metadata = options & HAS_METADATA;
+    request->renews_ttl = options & RENEWS_TTL;
+    if (options & HAS_DEFAULT_TTL) {
+        request->default_ttl_s = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
+        require(in, request->default_ttl_s != 0 &&
+                        (request->verb == GR_VERB_EXPIRE || gr_verb_may_create(request->verb)));
+    }
     request->nx = flags & NX;
     request->xx = flags & XX;
     request->keep_ttl = flags & KEEP_TTL;
