@@ -469,9 +469,9 @@ void trio_expect(int node, const char *command, const char *reply)
             command, came, reply);
 }
 
-void trio_props(const char *bucket, const char *name, const char *value)
+static void set_props(
+    const char *bucket, struct gr_props props, const char *name, const char *value)
 {
-    struct gr_props props = {0};
     struct gr_writer fact;
     gr_assert(gr_prop_read(&props, gr_prop_find(gr_bytes_text(name)), gr_bytes_text(value), TRIO) ==
               NULL);
@@ -481,6 +481,17 @@ void trio_props(const char *bucket, const char *name, const char *value)
         gr_buckets_take(&trio.host[n].shared.buckets, gr_bucket_id(gr_bytes_text(bucket)),
             gr_writer_bytes(&fact));
     gr_writer_deinit(&fact);
+}
+
+void trio_props(const char *bucket, const char *name, const char *value)
+{
+    set_props(bucket, (struct gr_props){0}, name, value);
+}
+
+void trio_add_prop(const char *bucket, const char *name, const char *value)
+{
+    set_props(
+        bucket, *gr_buckets_find(&trio.host[A].shared.buckets, gr_bytes_text(bucket)), name, value);
 }
 
 const struct gr_node *trio_node(int node)

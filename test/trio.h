@@ -45,6 +45,7 @@ void trio_reconnect(int node);       // its client's session is freed, and a new
 void trio_drop(enum gr_message_type type, bool drops); // all such messages are lost
 void trio_repair(int node); // an operator asks it to exchange all partitions
 void trio_props(const char *bucket, const char *name, const char *value); // its only property
+void trio_add_prop(const char *bucket, const char *name, const char *value);
 // On all nodes: pr, pw, conditional, max_age or reads.
 void trio_set(enum gr_agreed_key key, uint32_t value);
 // Makes the next ring, in which these nodes own all keys, such as "BC". The nodes in `known_to` adopt it.

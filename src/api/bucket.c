@@ -19,7 +19,7 @@ enum { FORMAT = 1 };
 #define TTL_S_MAX UINT32_C(3153600000) // 100 years
 
 static const char *const names[GR_PROP_COUNT] = {"r", "w", "rw", "pr", "pw", "dw", "allow_mult",
-    "last_write_wins", "basic_quorum", "notfound_ok", "ttl"};
+    "last_write_wins", "basic_quorum", "notfound_ok", "ttl", "ttl_renew"};
 
 // ---- one property ----------------------------------------------------------------------------
 
@@ -140,8 +140,7 @@ bool gr_props_apply(
             request->expires.ms != 0 ? request->expires.ms : now.ms + 1000 * ttl_s;
         return false;
     }
-    return updates && (verb == GR_VERB_SET || verb == GR_VERB_APPEND || verb == GR_VERB_PATCH ||
-                          verb == GR_VERB_INSERT || verb == GR_VERB_ADD);
+    return updates && gr_verb_may_create(verb);
 }
 
 const char *gr_bucket_check_name(struct gr_bytes name)

@@ -32,6 +32,7 @@ enum gr_prop {
     GR_PROP_BASIC_QUORUM,
     GR_PROP_NOTFOUND_OK,
     GR_PROP_TTL, // in seconds; 0: none
+    GR_PROP_TTL_RENEW,
     GR_PROP_COUNT
 };
 

@@ -128,7 +128,7 @@ static bool all_named(void)
         bool of_disks = c == GR_CANARY_UNVERIFIED_BELIEVED || c == GR_CANARY_RESERVE_IGNORED;
         // test/unit/get_batch_test.c, expiry_index_test.c and cache_test.c
         bool of_speed = c >= GR_CANARY_BATCH_BLIND && c <= GR_CANARY_EVICTED_ABSENT;
-        // test/unit/bucket_test.c
+        // test/unit/bucket_test.c and default_ttl_test.c
         bool of_buckets = c >= GR_CANARY_BUCKET_SPLITS && c <= GR_CANARY_KEYSPACE_STALE;
         // sim/staleness.c and test/unit/bounded_test.c
         bool of_lag = c >= GR_CANARY_LAG_QUORUM && c <= GR_CANARY_PW_IGNORED;

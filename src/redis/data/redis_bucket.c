@@ -2,8 +2,9 @@
 //
 //   redis_bucket-1  The name of a session's bucket cannot change during a transaction.
 //   redis_bucket-2  In a bucket with a default TTL, no write leaves its key without a TTL, except
-//       PERSIST. A write that cannot carry an expiry time, such as HSET, is followed by a TTL update
-//       if the key has no TTL. The command is acknowledged after both.
+//       PERSIST. The request carries that TTL (core/command/default_ttl.c). A write whose result shows
+//       none is followed by a TTL update, and the command is acknowledged after both. That happens before
+//       peer protocol 7, and for the increments of core/request/update.c.
 //   redis_bucket-3  A drop resets the properties and flushes the bucket. Each name that was ever
 //       dropped has a watermark in every partition, so it counts toward GR_BUCKETS_MAX. FLUSHDB
 //       is allowed only in a named bucket that already counts, because it has properties.
@@ -51,17 +52,36 @@ struct gr_props gr_redis_props(const struct gr_redis *session, struct gr_bytes b
         gr_buckets_find(&session->host.shared->buckets, bucket), &session->caller.props);
 }
 
+static bool requests_carry_ttl(const struct gr_redis *session)
+{
+    const struct gr_node *node = session->host.node(session->host.host);
+    return node != NULL && gr_node_config(node)->spoken >= GR_SPOKEN_DEFAULT_TTL;
+}
+
+// False: the cluster cannot do that yet.
+static bool carry_ttl(
+    const struct gr_redis *session, const struct gr_props *props, struct gr_request *request)
+{
+    if (!requests_carry_ttl(session))
+        return false;
+    request->default_ttl_s = gr_props_get(props, GR_PROP_TTL, 0);
+    request->renews_ttl = gr_props_get(props, GR_PROP_TTL_RENEW, false);
+    return true;
+}
+
 bool gr_redis_apply_props(struct gr_redis *session, struct gr_request *request)
 {
     if (request->key.bucket.size == 0) // FLUSHALL, or the end of a transaction
         return false;
     struct gr_props props = gr_redis_props(session, request->key.bucket);
-    struct gr_wall now = {0};
+    struct gr_wall now = {0}, own = request->expires;
     if (gr_props_has(&props, GR_PROP_TTL))
         now = request->transaction.number != 0 ? request->transaction.time
                                                : session->host.wall(session->host.host);
     bool may_lack_ttl =
         gr_props_apply(&props, session->host.ring(session->host.host)->n, now, request);
+    if (may_lack_ttl || request->expires.ms != own.ms)
+        (void)carry_ttl(session, &props, request);
     if (request->timeout.ns == 0)
         request->timeout = session->caller.timeout;
     return may_lack_ttl;
@@ -75,9 +95,10 @@ bool gr_redis_default_ttl(
     int64_t ttl_s = gr_props_get(&props, GR_PROP_TTL, 0);
     *ret = (struct gr_request){.op = GR_OP_UPDATE,
         .verb = GR_VERB_EXPIRE,
-        .condition = GR_EXPIRE_NX,
         .key = *key,
         .expires.ms = session->host.wall(session->host.host).ms + 1000 * ttl_s};
+    if (!carry_ttl(session, &props, ret))
+        ret->condition = GR_EXPIRE_NX;
     return ttl_s > 0;
 }
 
@@ -138,6 +159,7 @@ GR_REDIS_RUN(gr_bucket_get)
     reply_flag(&resp, GR_PROP_BASIC_QUORUM, gr_props_get(props, GR_PROP_BASIC_QUORUM, false));
     reply_flag(&resp, GR_PROP_NOTFOUND_OK, gr_props_get(props, GR_PROP_NOTFOUND_OK, true));
     gr_resp_entry_integer(&resp, "ttl", gr_props_get(props, GR_PROP_TTL, 0));
+    reply_flag(&resp, GR_PROP_TTL_RENEW, gr_props_get(props, GR_PROP_TTL_RENEW, false));
 }
 
 // False: failed.
@@ -190,6 +212,12 @@ GR_REDIS_RUN(gr_bucket_set)
         gr_props_get(&props, GR_PROP_LAST_WRITE_WINS, false))
         gr_redis_fail(cmd, "ERR allow_mult and last_write_wins cannot both be true: "
                            "last-write-wins keeps no siblings");
+    if (!gr_props_get(&props, GR_PROP_TTL_RENEW, false)) // 0.3.0 could not restore it from a backup
+        props.set &= ~(1u << GR_PROP_TTL_RENEW);
+    else if (!cmd->failed && !requests_carry_ttl(session))
+        gr_redis_fail(cmd,
+            "ERR ttl_renew cannot be set until all members use peer protocol version %d",
+            GR_SPOKEN_DEFAULT_TTL);
     if (!cmd->failed && keep(session, cmd, &props))
         gr_redis_run_ok(session, cmd);
 }
