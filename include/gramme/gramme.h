@@ -83,6 +83,10 @@ GRAMME_API enum gramme_outcome gramme_use_tls(struct gramme *client, const char 
 // From now on each connection logs in first. `user` may be NULL: "default". Both are copied. A wrong one is told by the next call, as WRONGPASS.
 GRAMME_API void gramme_use_login(struct gramme *client, const char *user, const char *password);
 
+// From now on all keys are those of this bucket, also after a reconnect. Redis database N is the bucket "dbN". NULL
+// selects "default", which is database 0. The name is copied. If the node refuses it, every call is GRAMME_REJECTED.
+GRAMME_API void gramme_use_bucket(struct gramme *client, const char *bucket);
+
 // Closes the connection and frees everything the client owns. NULL is allowed.
 GRAMME_API void gramme_close(struct gramme *client);
 

@@ -10,6 +10,7 @@
 
 #include "api/json.h"
 #include "api/text.h"
+#include "bin/backup/transfer.h"
 #include "bin/output.h"
 
 enum { ERROR_BYTES = 128 };
@@ -39,6 +40,16 @@ struct gramme *gr_ask_open_at(const struct gr_options *options, const char *addr
 struct gramme *gr_ask_open(const struct gr_options *options)
 {
     return gr_ask_open_at(options, options->at);
+}
+
+struct gramme *gr_ask_open_keys(const struct gr_options *options)
+{
+    struct gr_filter filter;
+    if (gr_filter_init(&filter, options) != GR_EXIT_OK)
+        return NULL;
+    struct gramme *client = gr_ask_open(options);
+    gramme_use_bucket(client, (const char *)filter.bucket.data);
+    return client;
 }
 
 static bool is_word(const struct gramme *client, const char *word)

@@ -13,6 +13,8 @@
 struct gramme *gr_ask_open(const struct gr_options *options);
 struct gramme *gr_ask_open_at(
     const struct gr_options *options, const char *address); // or of another
+// A client for the keys that --db or --bucket selects. NULL: a usage error has been printed.
+struct gramme *gr_ask_open_keys(const struct gr_options *options);
 
 // Says on stderr why the last call of `client` did not end well and what to do about it, and
 // returns the exit code for it.

@@ -55,8 +55,14 @@ static void print_value_json(const char *key, const struct gramme_value *value)
 }
 
 // Numbered values on stdout; what they mean and how to make them one on stderr.
-static void print_siblings(const char *key, const struct gramme_value *value)
+static void print_siblings(
+    const struct gr_options *options, const char *key, const struct gramme_value *value)
 {
+    char place[GR_BUCKET_BYTES_MAX + 16] = "";
+    if (options->db != NULL)
+        snprintf(place, sizeof place, " --db %s", options->db);
+    else if (options->bucket != NULL)
+        snprintf(place, sizeof place, " --bucket '%s'", options->bucket);
     for (size_t i = 0; i < value->count; i++) {
         printf("%zu) ", i + 1);
         put_bytes(value->value[i]);
@@ -66,10 +72,10 @@ static void print_siblings(const char *key, const struct gramme_value *value)
     fprintf(stderr,
         "'%s' has %zu values (siblings) from concurrent writes.\n"
         "To resolve the conflict, write the merged value:\n"
-        "    gramme put '%s' VALUE\n"
+        "    gramme put '%s' VALUE%s\n"
         "To replace only these values and keep any newer write:\n"
-        "    gramme put '%s' VALUE --context %.*s\n",
-        key, value->count, key, key, (int)value->context.size,
+        "    gramme put '%s' VALUE%s --context %.*s\n",
+        key, value->count, key, place, key, place, (int)value->context.size,
         value->context.size > 0 ? (const char *)value->context.data : "");
 }
 
@@ -129,7 +135,9 @@ int gr_verb_get(const struct gr_options *options, int argc, char **argv)
 {
     (void)argc;
     const char *key = argv[0];
-    struct gramme *client = gr_ask_open(options);
+    struct gramme *client = gr_ask_open_keys(options);
+    if (client == NULL)
+        return GR_EXIT_USAGE;
     struct gramme_read how = read_options(options);
     struct gramme_value value;
     int code = GR_EXIT_OK;
@@ -148,7 +156,7 @@ int gr_verb_get(const struct gr_options *options, int argc, char **argv)
             "'%s' has %zu values (siblings), but -o raw prints only one; use -o json", key,
             value.count);
     } else if (value.count > 1) {
-        print_siblings(key, &value);
+        print_siblings(options, key, &value);
     } else {
         put_bytes(value.value[0]);
         if (options->output != GR_OUTPUT_RAW)
@@ -241,7 +249,11 @@ int gr_verb_put(const struct gr_options *options, int argc, char **argv)
         return gr_complain(
             GR_EXIT_ERROR, "standard input is unreadable or exceeds the value limit of 8 MiB");
     }
-    struct gramme *client = gr_ask_open(options);
+    struct gramme *client = gr_ask_open_keys(options);
+    if (client == NULL) {
+        gr_writer_deinit(&buffer);
+        return GR_EXIT_USAGE;
+    }
     struct gramme_write how = write_options(options);
     struct gramme_bytes context = {NULL, 0};
     bool found = false;
@@ -261,7 +273,9 @@ int gr_verb_del(const struct gr_options *options, int argc, char **argv)
 {
     (void)argc;
     const char *key = argv[0];
-    struct gramme *client = gr_ask_open(options);
+    struct gramme *client = gr_ask_open_keys(options);
+    if (client == NULL)
+        return GR_EXIT_USAGE;
     struct gramme_write how = write_options(options);
     struct gramme_bytes context = {NULL, 0};
     bool found = false;
@@ -307,7 +321,9 @@ int gr_verb_keys(const struct gr_options *options, int argc, char **argv)
 {
     (void)argc;
     (void)argv;
-    struct gramme *client = gr_ask_open(options);
+    struct gramme *client = gr_ask_open_keys(options);
+    if (client == NULL)
+        return GR_EXIT_USAGE;
     struct listing listing = {.output = options->output};
     enum gramme_outcome outcome = gramme_keys(client, options->match, print_key, &listing);
     int code = GR_EXIT_OK;

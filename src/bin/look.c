@@ -444,7 +444,9 @@ static enum gramme_outcome ask_about_key(struct gramme *client, const char *comm
 static int look_at_key(const struct gr_options *options, const char *command, const char *key,
     void (*print)(const char *key, const struct gramme_reply *reply))
 {
-    struct gramme *client = gr_ask_open(options);
+    struct gramme *client = gr_ask_open_keys(options);
+    if (client == NULL)
+        return GR_EXIT_USAGE;
     const struct gramme_reply *reply = NULL;
     enum gramme_outcome outcome = ask_about_key(client, command, key, &reply);
     int code = GR_EXIT_OK;

@@ -11,10 +11,11 @@
 #include "core/members/agreed_table.h"
 
 #define ASKING    GR_TAKES_COMMON
+#define KEYED     (ASKING | GR_TAKES(DB) | GR_TAKES(BUCKET))
 #define SELECTING (ASKING | GR_TAKES(DB) | GR_TAKES(MATCH) | GR_TAKES(RESUME))
 #define LOADING   (SELECTING | GR_TAKES(INTO_DB) | GR_TAKES(REPLACE) | GR_TAKES(DRY_RUN))
 #define WRITING                                                                                    \
-    (ASKING | GR_TAKES(W) | GR_TAKES(PW) | GR_TAKES(DW) | GR_TAKES(CONTEXT) | GR_TAKES(BLIND))
+    (KEYED | GR_TAKES(W) | GR_TAKES(PW) | GR_TAKES(DW) | GR_TAKES(CONTEXT) | GR_TAKES(BLIND))
 
 #define SETTING_HELP(symbol, number, name, kind, allowed, initial, since, summary)                 \
     "- `" name "`: " summary "\n"
@@ -113,7 +114,7 @@ const struct gr_verb gr_verbs[] = {
         "Concurrent writes can leave a key with several values, called siblings. The\n"
         "siblings are printed as a numbered list, and standard error explains how to\n"
         "resolve the conflict.",
-        ASKING | GR_TAKES(R) | GR_TAKES(PR), 1, 1, gr_verb_get},
+        KEYED | GR_TAKES(R) | GR_TAKES(PR), 1, 1, gr_verb_get},
     {"put", "Write the value of a key", "KEY VALUE",
         "Reads the key's causal context, then writes VALUE in place of the values that\n"
         "the read returned. A concurrent write is kept as a sibling. If VALUE is `-`, the\n"
@@ -137,8 +138,9 @@ const struct gr_verb gr_verbs[] = {
         WRITING & ~GR_TAKES(BLIND), 1, 1, gr_verb_del},
     {"keys", "List keys", "",
         "Prints every key in database 0, one per line, in no particular order. A key that\n"
-        "is created or deleted during the scan may or may not be listed.",
-        ASKING | GR_TAKES(MATCH), 0, 0, gr_verb_keys},
+        "is created or deleted during the scan may or may not be listed. `--db` and\n"
+        "`--bucket` select other keys.",
+        KEYED | GR_TAKES(MATCH), 0, 0, gr_verb_keys},
     {"bucket", "List, configure and drop buckets", "SUBCOMMAND [ARGUMENT]...",
         "Sends the command `GR.BUCKET`. Changes apply to the whole cluster. For example:\n"
         "\n"
@@ -332,12 +334,12 @@ const struct gr_verb gr_verbs[] = {
     {"key where", "Show which nodes own a key", "KEY",
         "Prints the key's hash slot, its partition and its preference list: the nodes\n"
         "that own the key, in the order in which they are contacted.",
-        ASKING, 1, 1, gr_verb_key_where},
+        KEYED, 1, 1, gr_verb_key_where},
     {"key explain", "Show the state of a key on each replica", "KEY",
         "Queries every owner of the key. For each value, prints its version (dot), write\n"
         "time and expiry time. A replica that differs from the others is behind or could\n"
         "not be queried.",
-        ASKING, 1, 1, gr_verb_key_explain},
+        KEYED, 1, 1, gr_verb_key_explain},
     {"backup verify", "Check a backup file", "FILE|-",
         "Verifies every chunk and entry of a backup, without a cluster. Exits with status\n"
         "1 if the file is corrupt, truncated or marked incomplete.\n"

@@ -55,6 +55,7 @@ void gramme_close(struct gramme *client)
         return;
     gr_client_disconnect(client);
     gr_writer_deinit(&client->request);
+    gr_writer_deinit(&client->bucket);
     gr_client_forget(client);
     gr_arena_deinit(&client->arena);
     gr_hook_memory(client, 0);
@@ -143,11 +144,26 @@ static enum gramme_outcome ask(
                : outcome;
 }
 
+void gramme_use_bucket(struct gramme *client, const char *bucket)
+{
+    gr_client_disconnect(client);
+    gr_writer_deinit(&client->bucket);
+    if (bucket == NULL)
+        return;
+    gr_client_begin(client, 3);
+    gr_client_text(client, "GR.BUCKET");
+    gr_client_text(client, "USE");
+    gr_client_text(client, bucket);
+    client->bucket = client->request;
+    gr_writer_init(&client->request, GR_CLIENT_BYTES_MAX);
+}
+
 // However that fails, the request behind it was not sent.
-static enum gramme_outcome log_in(struct gramme *client)
+static enum gramme_outcome set_up(struct gramme *client)
 {
     const struct gr_reply *reply = NULL;
-    if (ask(client, &client->login, &reply) == GRAMME_OK)
+    if ((client->login.size == 0 || ask(client, &client->login, &reply) == GRAMME_OK) &&
+        (client->bucket.size == 0 || ask(client, &client->bucket, &reply) == GRAMME_OK))
         return GRAMME_OK;
     gr_client_disconnect(client);
     return GRAMME_REJECTED;
@@ -160,8 +176,8 @@ enum gramme_outcome gr_client_end(struct gramme *client, const struct gr_reply *
             GR_CLIENT_BYTES_MAX >> 20);
     gr_arena_clear(&client->arena);
     enum gramme_outcome outcome = gr_client_connect(client);
-    if (outcome == GRAMME_OK && client->fresh && client->login.size > 0)
-        outcome = log_in(client);
+    if (outcome == GRAMME_OK && client->fresh)
+        outcome = set_up(client);
     client->fresh = false;
     if (outcome == GRAMME_OK)
         outcome = ask(client, &client->request, ret_reply);

@@ -30,10 +30,11 @@ struct gramme {
     char word[GR_CLIENT_WORD_BYTES];
     char error[GR_CLIENT_ERROR_BYTES];
     struct gr_writer request;
-    struct gr_writer login; // the request that each connection begins with, if any
-    SSL_CTX *context;       // NULL: plain text
-    const char *certified;  // borrowed: the name that the certificate must have; NULL: `host`
-    SSL_SESSION *resumed;   // by the next connection
+    struct gr_writer login;  // the request that each connection begins with, if any
+    struct gr_writer bucket; // the request that follows it, if any
+    SSL_CTX *context;        // NULL: plain text
+    const char *certified;   // borrowed: the name that the certificate must have; NULL: `host`
+    SSL_SESSION *resumed;    // by the next connection
     struct gr_tls *tls;
     struct gr_arena arena; // what the last call handed out
     struct gr_reply_parser parser;

@@ -163,4 +163,23 @@ def confined_users(cases: Cases, demo: Demo) -> None:
     cases.equal(carts.get("/buckets/things/keys?keys=true").json(), {"keys": ["cart:1"]}, "also in a listing")
 
 
-PARTS = (listings, properties, without_siblings, drops, confined_users)
+def key_commands(cases: Cases, demo: Demo) -> None:
+    def tool(*words: str) -> Any:
+        return gramme(*words, "--at", demo.at())
+
+    web = Web(demo.http_port())
+    for bucket, place in (("db9", ("--db", "9")), ("tools", ("--bucket", "tools"))):
+        cases.equal([tool("put", "saw", "sharp", *place).stdout, web.get(f"/buckets/{bucket}/keys/saw").text,
+                     tool("get", "saw", *place).stdout, tool("keys", *place).stdout, tool("get", "saw").returncode],
+                    ["ok\n", "sharp", "sharp\n", "saw\n", 3], f"put, get and keys use {place[0]}")
+        web.put(f"/buckets/{bucket}/keys/saw?w=all", "blunt")
+        cases.equal(tool("get", "saw", *place).stderr.count(f"VALUE {place[0]} "), 2, "so does the advice on siblings")
+        cases.equal(json.loads(tool("key", "explain", "saw", "-o", "json", *place).stdout),
+                    web.get(f"/v1/key/explain?bucket={bucket}&key=saw").json(), "and key explain")
+        cases.equal((tool("del", "saw", *place).stdout, tool("keys", *place).stdout), ("deleted\n", ""), "and del")
+    cases.equal([tool("put", "saw", "1", *place).returncode for place in (
+        ("--db", "x"), ("--db", "1", "--bucket", "b"), ("--bucket", ""), ("--bucket", "b" * 256))]
+        + [tool("get", "saw").returncode], [2, 2, 2, 1, 3], "a wrong selection writes nothing to database 0")
+
+
+PARTS = (listings, key_commands, properties, without_siblings, drops, confined_users)
