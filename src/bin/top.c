@@ -1,4 +1,4 @@
-// gramme top: the load of every node, refreshed once per second.
+// gramme top: the load of every node and the busiest keys, refreshed once per second.
 //
 // The member list comes from any member that has answered, so the view survives the failure of the
 // node that was named first.
@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/sort.h"
 #include "bin/ask.h"
 #include "bin/output.h"
 #include "wire/resp.h"
@@ -124,6 +125,81 @@ static void print_table(const struct sample *before, const struct sample *now)
     gr_table_deinit(&table);
 }
 
+// ---- the busiest keys --------------------------------------------------------------------------
+
+enum { KEYS_KEPT = 1024, KEYS_SHOWN = 10 };
+
+struct hot_keys {
+    struct gr_arena arena;
+    struct hot_key {
+        const char *bucket, *key; // as they are shown
+        int64_t rate;
+    } key[KEYS_KEPT];
+    size_t count;
+};
+
+static void add_hot_key(struct hot_keys *all, const struct gramme_reply *row)
+{
+    const char *bucket = gr_text_shown(&all->arena, gr_ask_bytes(row->item[0].text));
+    const char *key = gr_text_shown(&all->arena, gr_ask_bytes(row->item[1].text));
+    size_t at = 0;
+    while (at < all->count &&
+           (strcmp(all->key[at].key, key) != 0 || strcmp(all->key[at].bucket, bucket) != 0))
+        at++;
+    if (at < all->count)
+        all->key[at].rate += row->item[2].integer;
+    else if (at < KEYS_KEPT)
+        all->key[all->count++] = (struct hot_key){bucket, key, row->item[2].integer};
+}
+
+// False: the user may not see keys, or the node is too old. A node logs or counts each such refusal.
+static bool ask_hot_keys(
+    const struct gr_options *options, const char *address, struct hot_keys *all)
+{
+    struct gramme *client = gr_ask_open_at(options, address);
+    const struct gramme_reply *reply;
+    bool is_answered = gr_ask(client, &reply, "GR.HOTKEYS", NULL) == GRAMME_OK;
+    for (size_t i = 0; is_answered && i < reply->count; i++)
+        if (reply->item[i].count >= 3)
+            add_hot_key(all, &reply->item[i]);
+    const char *word = gramme_error_word(client);
+    bool is_refused = strcmp(word, "NOPERM") == 0 || strcmp(word, "ERR") == 0;
+    gramme_close(client);
+    return !is_refused;
+}
+
+static int busiest_first(const void *a, const void *b)
+{
+    int64_t first = ((const struct hot_key *)a)->rate, second = ((const struct hot_key *)b)->rate;
+    return (first < second) - (first > second);
+}
+
+// False: a node has refused, and nothing was printed.
+static bool print_hot_keys(const struct gr_options *options, const struct sample *now)
+{
+    struct hot_keys all = {.count = 0};
+    bool is_allowed = true;
+    for (int i = 0; i < now->count && is_allowed; i++)
+        if (has(&now->node[i], "connected_clients"))
+            is_allowed = ask_hot_keys(options, now->node[i].member.address, &all);
+    gr_sort(all.key, all.count, sizeof *all.key, busiest_first);
+    if (is_allowed && all.count > 0) {
+        struct gr_table table;
+        gr_table_init(&table, 3);
+        gr_table_row(&table, (const char *const[]){"REQ/S", "BUCKET", "KEY"});
+        for (size_t i = 0; i < all.count && i < KEYS_SHOWN; i++)
+            gr_table_row(&table, (const char *const[]){gr_table_number(&table, all.key[i].rate),
+                                     all.key[i].bucket, all.key[i].key});
+        putchar('\n');
+        gr_table_print(&table);
+        gr_table_deinit(&table);
+    }
+    gr_arena_deinit(&all.arena);
+    return is_allowed;
+}
+
+// ---- refreshing --------------------------------------------------------------------------------
+
 static void print_sample(
     const struct gr_options *options, const struct sample *before, const struct sample *now)
 {
@@ -146,10 +222,12 @@ int gr_verb_top(const struct gr_options *options, int argc, char **argv)
     int count = 0;
     if (argc > 0 && (!gr_decimal_read(gr_bytes_text(argv[0]), &left) || left < 1))
         return gr_complain(GR_EXIT_USAGE, "COUNT must be a positive whole number");
+    bool shows_keys = options->output != GR_OUTPUT_JSON;
     int code = gr_ask_cluster(options, member, GR_MEMBERS_MAX, &count);
     while (code == GR_EXIT_OK && left-- > 0) {
         struct sample now = take_sample(options, member, count);
         print_sample(options, &before, &now);
+        shows_keys = shows_keys && print_hot_keys(options, &now);
         count = update_members(&now, member);
         gr_arena_deinit(&before.arena);
         before = now;

@@ -170,7 +170,10 @@ const struct gr_verb gr_verbs[] = {
         "    P99         99th percentile of its recent request latency\n"
         "    HINTS       Writes that it stores for other nodes\n"
         "    TRANSFERS   Partitions that it still has to receive or send\n"
-        "    BALANCE     Deviation of its request load from its share, if above 15%",
+        "    BALANCE     Deviation of its request load from its share, if above 15%\n"
+        "\n"
+        "A second table has the ten busiest keys that the user may read, with their\n"
+        "estimated request rates on all nodes together. It needs `GR.HOTKEYS`.",
         ASKING, 0, 1, gr_verb_top},
     {"wait ready", "Wait until a node serves requests", "",
         "Polls the node until it has started and reaches enough members for the cluster's\n"

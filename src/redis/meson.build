@@ -1,5 +1,6 @@
 # The Redis server: sessions, commands and replies. It does no I/O.
 gr_redis_sources = files(
+    'admin/hot_keys.c',
     'admin/redis_acl.c',
     'admin/redis_admin.c',
     'admin/redis_cluster.c',

@@ -317,6 +317,9 @@ static void submit(struct gr_redis *session, struct gr_redis_command *cmd)
     struct gr_request request = cmd->ask;
     if (cmd->key != NULL)
         request.key = cmd->key[i];
+    if (!cmd->essential)
+        gr_hot_keys_count(
+            &session->host.shared->stats.hot, &request.key, session->host.shared->now);
     if (cmd->value != NULL)
         request.value = cmd->value[i];
     if (cmd->span != NULL) {

@@ -151,6 +151,7 @@ GR_REDIS_PREPARE(gr_explain);
 GR_REDIS_TAKE(gr_explain);
 GR_REDIS_RUN(gr_where);
 GR_REDIS_RUN(gr_hints);
+GR_REDIS_RUN(gr_hotkeys);
 GR_REDIS_RUN(gr_link);
 // redis_backup.c
 GR_REDIS_RUN(gr_dump_info);

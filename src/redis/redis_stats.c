@@ -26,6 +26,7 @@ void gr_redis_stats_deinit(struct gr_redis_stats *stats)
     gr_hook_memory(stats->error, 0);
     gr_hook_memory(stats->unsupported.named, 0);
     gr_hook_memory(stats->slow, 0);
+    gr_hot_keys_deinit(&stats->hot);
     *stats = (struct gr_redis_stats){0};
 }
 

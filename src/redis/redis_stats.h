@@ -2,7 +2,7 @@
 #ifndef GR_REDIS_STATS_H
 #define GR_REDIS_STATS_H
 
-#include "base/base.h"
+#include "redis/admin/hot_keys.h"
 
 enum {
     GR_REDIS_TABLE_MAX = 256,
@@ -51,6 +51,7 @@ struct gr_redis_stats {
     struct gr_redis_error_stats *error;
     uint32_t error_count;
     struct gr_redis_unsupported unsupported;
+    struct gr_hot_keys hot;
     struct gr_redis_slow *slow; // entry N is at N % GR_REDIS_SLOWLOG_MAX
     uint32_t slow_count;        // the newest ones that SLOWLOG shows
     // LATENCY LATEST; `at` is 0 if there has been no slow command.

@@ -313,6 +313,8 @@ const struct gr_redis_spec gr_redis_table[] = {
         TEXT("0.1.0", "Get all siblings of a key and their context")},
     {"gr.hints", 1, READ | ANY_BUCKET, DO_RUN(gr_hints),
         TEXT("0.1.0", "Show the hints that this node stores for other nodes")},
+    {"gr.hotkeys", 1, READ | GR_REDIS_KEYSPACE, DO_RUN(gr_hotkeys),
+        TEXT("0.4.0", "List the keys that this node's clients request most often")},
     {"gr.incr", -2, WRITE, ONE_KEY, 'w', DO_CALL(gr_incr, add),
         HOW("key [BY increment] [ID ticket] [W n] [PW n] [DW n] [TIMEOUT ms]"),
         TEXT("0.2.0", "Increment a counter, at most once per idempotency token")},
