@@ -53,9 +53,9 @@ spec:
   serviceName: gramme-nodes
   # One node alone has no quorum, so an ordered start would never get past the first pod.
   podManagementPolicy: Parallel
+  # RollingUpdate would replace a pod while one with a lower number is down. Use the script `rollout`.
   updateStrategy:
-    type: RollingUpdate
-  minReadySeconds: 10
+    type: OnDelete
   selector:
     matchLabels:
       app.kubernetes.io/name: gramme
@@ -114,8 +114,8 @@ spec:
             - {name: redis, containerPort: 7379}
             - {name: redis-cluster, containerPort: 7380}
             - {name: peer, containerPort: 7390}
-          # A pod with a new disk passes only when it has its data again. Until then, a rolling
-          # update and the disruption budget keep the other pods running. It gets a day for that.
+          # A pod with a new disk passes only when it has its data again. Until then, the
+          # disruption budget keeps the other pods running. It gets a day for that.
           startupProbe:
             httpGet: {path: /startupz, port: http, scheme: HTTPS}
             periodSeconds: 2

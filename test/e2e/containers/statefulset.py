@@ -1,6 +1,6 @@
 """Plays the life of the StatefulSet in packaging/kubernetes, with the environment, volumes and probes of its manifest.
 
-Like the StatefulSet controller, the test decides by the probes alone when to replace the next pod.
+Like an eviction, most parts decide by the probes alone when to replace the next pod.
 """
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ import re
 import shutil
 import signal
 import ssl
+import subprocess
 import threading
 from pathlib import Path
 from typing import Any
@@ -233,6 +234,39 @@ def roll(cases: Cases, pods: StatefulSet, new_disk: bool, application: Applicati
         replace(cases, pods, ordinal, new_disk, application)
 
 
+def roll_while_down(cases: Cases, pods: StatefulSet, application: Application) -> None:
+    """The script's kubectl passes its arguments to this function, and gets back an exit status and its output."""
+    kubectl = Path(temporary_dir(), "kubectl")
+    kubectl.write_text('#!/bin/sh\necho "$*" >&2\nread -r status output\necho "$output"\nexit "$status"\n')
+    kubectl.chmod(0o755)
+    pods.delete(0)
+    deleted = []
+    with subprocess.Popen([f"{ROOT}/packaging/kubernetes/rollout", "-n", NAMESPACE], stdin=subprocess.PIPE, text=True,
+                          stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
+                          env={"PATH": f"{kubectl.parent}:{os.environ['PATH']}"}) as script:
+        assert script.stderr is not None
+        for line in itertools.islice(script.stderr, 100):
+            verb, *words = line.removeprefix(f"-n {NAMESPACE} ").split()
+            status, ordinal = 0, int((re.findall(r"gramme-(\d)", line) or [0])[0])
+            if verb == "exec":
+                status = pods.pods[ordinal].exec(*words[2:]).returncode
+            elif verb == "wait":
+                pods.wait_ready(ordinal)
+            elif verb == "delete":
+                deleted.append((ordinal, [pods.probe(each, "startupProbe") for each in pods.pods]))
+                pods.delete(ordinal)
+                application.progress()
+                pods.create(ordinal)
+            if status != 0 and 0 not in pods.pods:
+                pods.create(0)
+            print(status, pods.spec["replicas"] if verb == "get" else "", file=script.stdin, flush=True)
+        if script.stderr.readline():
+            script.kill()
+    cases.equal((pods.spec["updateStrategy"]["type"], script.returncode, deleted),
+                ("OnDelete", 0, [(ordinal, [200] * 3) for ordinal in (2, 1, 0)]),
+                "a rollout that begins while pod 0 is down deletes each pod only while all three serve")
+
+
 def rotate_secret(cases: Cases, pods: StatefulSet, application: Application) -> None:
     """Two rolling updates stand in for the SIGHUPs of docs/security.md."""
     file = pods.secrets / "cluster"
@@ -281,6 +315,7 @@ def play(cases: Cases, image: Image) -> None:
     move_all(cases, pods, keys)
     application = Application(pods)
     application.start()
+    roll_while_down(cases, pods, application)
     rotate_secret(cases, pods, application)
     expect_keys(cases, pods, keys + application.written[:], "rolling updates with kept disks")
     replace_disks(cases, pods, application)
