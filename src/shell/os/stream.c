@@ -37,14 +37,15 @@ void gr_stream_init(struct gr_stream *stream, uv_loop_t *loop, struct gr_stream_
 }
 
 // getpeername fails once the peer has reset the connection, although its bytes can still be read.
-// SO_PEERNAME does not, but it needs the exact size of the address.
+// SO_PEERNAME does not, but it needs the exact size of the address. QEMU's user mode lacks it.
 static bool get_address(const struct gr_stream *stream, bool peer, struct sockaddr_storage *ret)
 {
     uv_os_fd_t socket;
     socklen_t size = sizeof *ret;
     return uv_fileno((const uv_handle_t *)&stream->tcp, &socket) == 0 &&
            getsockname(socket, (struct sockaddr *)ret, &size) == 0 &&
-           (!peer || getsockopt(socket, SOL_SOCKET, SO_PEERNAME, ret, &size) == 0);
+           (!peer || getpeername(socket, (struct sockaddr *)ret, &size) == 0 ||
+               getsockopt(socket, SOL_SOCKET, SO_PEERNAME, ret, &size) == 0);
 }
 
 void gr_stream_tune(struct gr_stream *stream)
