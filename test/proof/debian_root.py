@@ -1,4 +1,4 @@
-"""Minimal Debian 12 systems for the tests of the packages, the image and `make install`. They need root."""
+"""Minimal Debian systems for the tests of the packages, the image and `make install`. They need root."""
 from __future__ import annotations
 
 import os
@@ -34,13 +34,13 @@ def copy(source: Path, name: str) -> Path:
     return root
 
 
-def minimal(name: str) -> Path:
+def minimal(name: str, suite: str = "bookworm") -> Path:
     """A new copy of what debootstrap installs."""
-    base, partial = ROOTS / "base", ROOTS / "partial"
+    base, partial = ROOTS / suite, ROOTS / "partial"
     if not base.exists():
         shutil.rmtree(partial, ignore_errors=True)
         partial.mkdir(parents=True)
-        check(run("debootstrap", "--variant=minbase", "bookworm", str(partial), timeout=1800))
+        check(run("debootstrap", "--variant=minbase", suite, str(partial), timeout=1800))
         partial.rename(base)
     return copy(base, name)
 
