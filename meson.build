@@ -5,7 +5,7 @@ project(
     'c',
     version: '0.4.0',
     license: 'Apache-2.0',
-    meson_version: '>=1.0.0',
+    meson_version: '>=0.61.0',
     default_options: [
         'c_std=c17',
         'warning_level=2',
