@@ -498,7 +498,7 @@ void gr_redis_input(struct gr_redis *session, struct gr_bytes bytes)
     if (session->queue.count == 0 && session->parked == NULL && session->input.size == 0 &&
         !gr_redis_in_transaction(session)) {
         session->burst = 0;
-        session->open = false;
+        session->open = session->has_moved = false;
     }
     if (session->input.size > 0) {
         gr_write_bytes(&session->input, bytes);

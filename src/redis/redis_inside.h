@@ -294,6 +294,7 @@ struct gr_redis {
     uint64_t commands;
     uint32_t burst;                    // commands since nothing was under way, nor anything unread
     bool open;                         // of one of them it was said that it may have been done
+    bool has_moved;                    // one of them got MOVED
     const struct gr_redis_spec *last;  // the newest command
     const struct gr_redis_spec *found; // in the table last: the next is often the same
     bool resp3, replies_off, skip_next, ending, input_ended, pumping;

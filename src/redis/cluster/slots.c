@@ -9,8 +9,8 @@
 //   slots-3  All nodes of a site rank the candidates alike, and a node ranks itself by what it knows
 //       best. MOVED therefore points up the ranking, and cannot loop. While nodes may still use
 //       different rings, for SETTLE_MS after a change, it is not sent.
-//   slots-4  A command is redirected by its first key. Commands between WATCH and EXEC are never
-//       redirected, and keys of different slots may be mixed.
+//   slots-4  A command is redirected by its first key. Commands between WATCH and EXEC are redirected
+//       only behind a MOVED in the same pipeline, which they would overtake. Slots may be mixed.
 //   slots-5  node-redis and go-redis wait for MOVED before they refresh their map, and a node that
 //       fails sends none. After such a failure each of their connections gets one MOVED, even if it
 //       names this node. It is the reply to a command that came alone, so that no pipeline fails and no
@@ -228,18 +228,20 @@ void gr_slots_redirect(struct gr_redis *session, struct gr_redis_command *cmd)
     const struct gr_redis_host *host = &session->host;
     struct gr_redis_shared *shared = host->shared;
     struct gr_redis_places places;
+    const struct gr_redis_spec *spec =
+        session->has_moved && session->batch.open ? cmd->top : cmd->spec;
     if (!cmd->failed && !cmd->inner && counts_keys(cmd->spec) && take_map_version(session))
         gr_redis_fail(cmd,
             "CLUSTERDOWN a node has been added to the slot map; fetch the map and repeat the command");
     if (cmd->failed || cmd->inner || !has_map(session) ||
-        !gr_redis_places(cmd->spec, cmd->arg, cmd->arg_count, &places) || places.count == 0)
+        !gr_redis_places(spec, cmd->arg, cmd->arg_count, &places) || places.count == 0)
         return;
     uint16_t slot = gr_key_slot(cmd->arg[places.first]);
     uint16_t member = gr_slots_member(host, gr_ring_partition(host->ring(host->host), slot));
     uint16_t self = host->self(host->host);
     bool here = member == self || gr_slots_kept(session, self) == slot;
     bool stays = (cmd->spec->flags & GR_REDIS_BATCH) ||
-                 session->batch.watched.count > 0 || // slots-4
+                 (session->batch.watched.count > 0 && !session->has_moved) || // slots-4
                  cmd->mute || shared->now.ns - shared->ring_changed.ns < gr_span_ms(SETTLE_MS).ns;
     if (stays || (here && !may_notify(session))) {
         ++*(here ? &shared->traffic.counters.cluster_direct
@@ -248,6 +250,7 @@ void gr_slots_redirect(struct gr_redis *session, struct gr_redis_command *cmd)
     }
     struct gr_endpoint to = gr_slots_endpoint(host, here ? self : member);
     session->members_lost = shared->members_lost;
+    session->has_moved = true;
     shared->traffic.counters.cluster_moved++;
     gr_redis_fail(cmd, "MOVED %u %s:%u", slot, to.host, to.port);
 }

@@ -89,6 +89,10 @@ def check_moved(cases: Cases, ports: list[int]) -> None:
         block = [("WATCH", other), ("GET", other), ("MULTI",), ("INCRBY", other, 0), ("EXEC",)]
         cases.equal([node.ask(*words) for words in block], [b"OK", other[1:].encode(), b"OK", b"QUEUED",
                                                             [int(other[1:])]], "a transaction is not redirected")
+        replies = node.ask_all([("SET", other, 1), ("MULTI",), ("SET", other, 2), ("EXEC",), ("MULTI",), ("GET", own),
+                                ("EXEC",)])
+        cases.equal((str(replies[2]), str(replies[3]).split()[0], replies[6]), (moved, "EXECABORT", [own[1:].encode()]),
+                    "unless it would overtake a redirected command")
 
 
 def check_scans(cases: Cases, demo: Demo, ports: list[int]) -> None:
