@@ -26,9 +26,11 @@ struct gr_api_call {
     struct gr_span timeout; // 0: the default
 };
 
-// What an error reply says in words. Zeroed if the error did not come from the core.
+// What an error reply says in words.
 struct gr_api_failure {
-    enum gr_err err;
+    enum gr_prefix prefix;
+    bool has_no_plan;    // GR.CLUSTER PLAN has found nothing staged
+    enum gr_err err;     // GR_OK if the error did not come from the core
     bool indeterminate;  // a write may still take effect
     uint8_t got, wanted; // replicas, if a quorum was not met
     bool degraded;       // also of a success: it rests on a degraded read

@@ -67,10 +67,33 @@ enum gr_err_class {
     GR_CLASS_CORRUPTION, // bytes are not what they were
 };
 
+// The first word of a RESP error (docs/errors.md).
+enum gr_prefix {
+    GR_PREFIX_IN_TEXT, // a permanent error whose text begins with its prefix
+    GR_PREFIX_ERR,
+    GR_PREFIX_TRYAGAIN,
+    GR_PREFIX_LOADING,
+    GR_PREFIX_BUSY,
+    GR_PREFIX_NOTDONE,
+    GR_PREFIX_STALE,
+    GR_PREFIX_INCOMPLETE,
+    GR_PREFIX_NOREPLICAS,
+    GR_PREFIX_WRONGTYPE,
+    GR_PREFIX_BADCONTEXT,
+    GR_PREFIX_OOM,
+    GR_PREFIX_NOAUTH,
+    GR_PREFIX_WRONGPASS,
+    GR_PREFIX_NOPERM,
+    GR_PREFIX_COUNT
+};
+
+// With the space that follows it; empty for GR_PREFIX_IN_TEXT.
+const char *gr_prefix_text(enum gr_prefix prefix);
+
 struct gr_err_info {
     enum gr_err_class class;
     const char *name; // "BUSY": stable, for programs and logs
-    const char *resp; // first word of the RESP error
+    enum gr_prefix prefix;
     int http;         // status of the HTTP answer
     const char *text; // one sentence for people: what is wrong and what to do
 };

@@ -29,7 +29,7 @@ static void on_shown(struct gr_http *http, const struct gr_reply *reply)
 
 static void on_no_plan(struct gr_http *http, const struct gr_reply *error)
 {
-    if (gr_text_is(error->text, "err nothing is staged"))
+    if (http->request.failure.has_no_plan)
         gr_http_fail(http, http->request.method == GR_POST ? 409 : 404, "nothing is staged");
     else
         gr_http_fail_with(http, error);

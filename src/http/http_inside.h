@@ -177,7 +177,8 @@ __attribute__((format(printf, 3, 4))) void gr_http_fail(
     struct gr_http *http, int status, const char *format, ...);
 // The response to an error reply.
 void gr_http_fail_with(struct gr_http *http, const struct gr_reply *error);
-int gr_http_status_of(const struct gr_http *http, const struct gr_reply *error);
+void gr_http_fail_wrong_type(struct gr_http *http);
+int gr_http_status_of(const struct gr_http *http); // of request.failure
 // An IMF-fixdate, such as "Sun, 06 Nov 1994 08:49:37 GMT", in seconds since 1970. False: it is none.
 bool gr_http_read_date(struct gr_bytes text, int64_t *ret_s);
 

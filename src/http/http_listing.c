@@ -129,7 +129,7 @@ void gr_http_listing_abort(struct gr_http *http, struct gr_bytes error)
 
 static void on_failed(struct gr_http *http, const struct gr_reply *error)
 {
-    int status = gr_http_status_of(http, error);
+    int status = gr_http_status_of(http);
     if (!reports_in_body(http, status))
         gr_http_fail_with(http, error);
     else

@@ -240,32 +240,39 @@ void gr_http_fail(struct gr_http *http, int status, const char *format, ...)
     send_error(http, status, gr_bytes_text(text));
 }
 
-int gr_http_status_of(const struct gr_http *http, const struct gr_reply *error)
+int gr_http_status_of(const struct gr_http *http)
 {
-    static const struct {
-        const char *prefix;
-        int status;
-    } statuses[] = {{"noauth ", 401}, {"wrongpass ", 401}, {"noperm ", 403}, {"wrongtype ", 409},
-        {"badcontext ", 400}, {"err ", 400}};
-    if (http->request.failure.err != GR_OK)
-        return gr_err_info(http->request.failure.err)->http;
-    for (size_t i = 0; i < GR_COUNT(statuses); i++)
-        if (gr_text_begins(error->text, statuses[i].prefix))
-            return statuses[i].status;
-    return 503;
+    static const int statuses[GR_PREFIX_COUNT] = {[GR_PREFIX_IN_TEXT] = 400,
+        [GR_PREFIX_ERR] = 400,
+        [GR_PREFIX_BADCONTEXT] = 400,
+        [GR_PREFIX_NOAUTH] = 401,
+        [GR_PREFIX_WRONGPASS] = 401,
+        [GR_PREFIX_NOPERM] = 403,
+        [GR_PREFIX_WRONGTYPE] = 409};
+    const struct gr_api_failure *failure = &http->request.failure;
+    if (failure->err != GR_OK)
+        return gr_err_info(failure->err)->http;
+    return statuses[failure->prefix] != 0 ? statuses[failure->prefix] : 503;
+}
+
+void gr_http_fail_wrong_type(struct gr_http *http)
+{
+    gr_http_fail(http, 409,
+        "the key holds a counter or a collection; change it on the Redis "
+        "port, or delete it without X-Riak-Vclock");
 }
 
 void gr_http_fail_with(struct gr_http *http, const struct gr_reply *error)
 {
+    struct gr_api_failure *failure = &http->request.failure;
     struct gr_bytes message = error->text;
-    http->request.failure.indeterminate |=
-        gr_text_begins(message, "incomplete ") || gr_text_begins(message, "noreplicas ");
-    if (gr_text_begins(message, "wrongtype "))
-        message = gr_bytes_text("the key holds a counter or a collection; change it on the Redis "
-                                "port, or delete it without X-Riak-Vclock");
+    failure->indeterminate |=
+        failure->prefix == GR_PREFIX_INCOMPLETE || failure->prefix == GR_PREFIX_NOREPLICAS;
+    (void)gr_text_cut(&message, ' '); // the prefix is for Redis clients
+    if (failure->prefix == GR_PREFIX_WRONGTYPE)
+        gr_http_fail_wrong_type(http);
     else
-        (void)gr_text_cut(&message, ' '); // the prefix is for Redis clients
-    send_error(http, gr_http_status_of(http, error), message);
+        send_error(http, gr_http_status_of(http), message);
 }
 
 void gr_http_write_refusal(struct gr_writer *to, enum gr_refusal why)

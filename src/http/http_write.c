@@ -131,11 +131,6 @@ static void call_write(struct gr_http *http, gr_http_step *next)
         gr_http_call_text(http, GR_API_TRUSTED, "GR.DEL", word, 2, next);
 }
 
-static void refuse_collection(struct gr_http *http)
-{
-    gr_http_fail_with(http, &(struct gr_reply){.text = gr_bytes_text("WRONGTYPE ")});
-}
-
 // ---- conditional writes (http_write-2) -------------------------------------------------------
 
 static void watch(struct gr_http *http);
@@ -170,7 +165,7 @@ static void on_current(struct gr_http *http, const struct gr_reply *reply)
     if (gr_http_test_conditions(http, &object, &http->request.overwrites) != 0)
         return;
     if (object.collection != NULL && !deletes(http))
-        refuse_collection(http);
+        gr_http_fail_wrong_type(http);
     else if (http->request.overwrites)
         gr_http_call_text(http, GR_API_TRUSTED, "MULTI", NULL, 0, on_multi);
     else
@@ -197,7 +192,7 @@ static void on_type(struct gr_http *http, const struct gr_reply *reply)
 {
     http->request.failure = (struct gr_api_failure){0};
     if (gr_json_collection(reply->text) != NULL)
-        refuse_collection(http);
+        gr_http_fail_wrong_type(http);
     else
         call_write(http, on_written);
 }

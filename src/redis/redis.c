@@ -304,8 +304,7 @@ static void start(struct gr_redis *session, struct gr_redis_command *cmd)
         gr_slots_redirect(session, cmd);
     if (!cmd->failed && !(cmd->spec->flags & GR_REDIS_LOADING) &&
         !session->host.ready(session->host.host)) {
-        const struct gr_err_info *info = gr_err_info(GR_ERR_LOADING);
-        gr_redis_fail(cmd, "%s %s", info->resp, info->text);
+        gr_redis_fail_code(cmd, GR_ERR_LOADING);
     }
     if (cmd->failed) {
         cmd->total = cmd->key_count = 0;
@@ -420,7 +419,7 @@ static struct gr_redis_command *read_command(struct gr_redis *session)
         struct gr_redis_command *cmd = gr_redis_command_new(session);
         if (parsed != GR_RESP_COMMAND) {
             cmd->ends = parsed == GR_RESP_BROKEN;
-            gr_redis_fail(cmd, "%s", session->parser.error);
+            gr_redis_fail_foreign(cmd, gr_bytes_text(session->parser.error));
             return cmd;
         }
         cmd->arg_count = session->parser.count;

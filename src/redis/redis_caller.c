@@ -43,8 +43,10 @@ const struct gr_reply *gr_redis_call_reply(
         (session->output.size == 0 && !session->ending))
         return NULL;
     *ret_failure = session->caller.failure;
-    if (session->output.size == 0)
+    if (session->output.size == 0) {
+        ret_failure->prefix = GR_PREFIX_NOAUTH;
         return error_reply(arena, "NOAUTH the user was deleted");
+    }
     const struct gr_reply *reply = NULL;
     struct gr_reply_parser parser;
     size_t used = 0;

@@ -96,16 +96,53 @@ void gr_redis_command_free(struct gr_redis *session, struct gr_redis_command *cm
 
 // ---- errors --------------------------------------------------------------------------------
 
-void gr_redis_fail(struct gr_redis_command *cmd, const char *format, ...)
+static void fail(struct gr_redis_command *cmd, enum gr_prefix prefix, struct gr_bytes text)
+{
+    cmd->failed = true;
+    cmd->prefix = prefix;
+    cmd->error = gr_arena_copy(&cmd->arena, text);
+}
+
+__attribute__((format(printf, 3, 0))) static void fail_formatted(
+    struct gr_redis_command *cmd, enum gr_prefix prefix, const char *format, va_list args)
 {
     char text[512];
+    int size = vsnprintf(text, sizeof text, format, args);
+    gr_assert(size > 0);
+    fail(cmd, prefix, gr_bytes(text, GR_MIN((size_t)size, sizeof text - 1)));
+}
+
+void gr_redis_fail(struct gr_redis_command *cmd, const char *format, ...)
+{
     va_list args;
     va_start(args, format);
-    int size = vsnprintf(text, sizeof text, format, args);
+    fail_formatted(cmd, GR_PREFIX_IN_TEXT, format, args);
     va_end(args);
-    gr_assert(size > 0);
-    cmd->failed = true;
-    cmd->error = gr_arena_copy(&cmd->arena, gr_bytes(text, GR_MIN((size_t)size, sizeof text - 1)));
+}
+
+void gr_redis_fail_as(struct gr_redis_command *cmd, enum gr_prefix prefix, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    fail_formatted(cmd, prefix, format, args);
+    va_end(args);
+}
+
+void gr_redis_fail_code(struct gr_redis_command *cmd, enum gr_err err)
+{
+    fail(cmd, gr_err_info(err)->prefix, gr_bytes_text(gr_err_info(err)->text));
+}
+
+void gr_redis_fail_foreign(struct gr_redis_command *cmd, struct gr_bytes text)
+{
+    for (enum gr_prefix prefix = GR_PREFIX_ERR; prefix < GR_PREFIX_COUNT; prefix++) {
+        size_t size = strlen(gr_prefix_text(prefix));
+        if (text.size >= size && memcmp(text.data, gr_prefix_text(prefix), size) == 0) {
+            fail(cmd, prefix, gr_bytes(text.data + size, text.size - size));
+            return;
+        }
+    }
+    fail(cmd, GR_PREFIX_IN_TEXT, text);
 }
 
 void gr_redis_fail_syntax(struct gr_redis_command *cmd)
@@ -149,7 +186,8 @@ bool gr_redis_room(struct gr_redis *session, struct gr_redis_command *cmd, size_
     session->guess = GR_MAX(session->guess, cmd->answer_bytes);
     if (session->host.shared->budget.exhausted && !cmd->takes &&
         gr_redis_budget_refuses(session, cmd)) {
-        gr_redis_fail(cmd, "BUSY the replies of all clients exceed client_memory; try again later");
+        gr_redis_fail_as(cmd, GR_PREFIX_BUSY,
+            "the replies of all clients exceed client_memory; try again later");
         return false;
     }
     size_t limit = 2 * session->output_max;
@@ -159,8 +197,8 @@ bool gr_redis_room(struct gr_redis *session, struct gr_redis_command *cmd, size_
         gr_redis_fail(cmd, "ERR reply exceeds the limit of %zu MiB; request less data at a time",
             limit >> 20);
     else
-        gr_redis_fail(cmd,
-            "BUSY unread replies on this connection exceed %zu MiB; read them, then try again",
+        gr_redis_fail_as(cmd, GR_PREFIX_BUSY,
+            "unread replies on this connection exceed %zu MiB; read them, then try again",
             limit >> 20);
     return false;
 }
@@ -176,36 +214,43 @@ void gr_redis_keep_answer(
 }
 
 // redis_calls-4. By now all that was sent with this command is here, or has been answered.
-void gr_redis_send_error(struct gr_redis *session, struct gr_bytes error)
+static enum gr_prefix safe_prefix(struct gr_redis *session, enum gr_prefix prefix)
 {
-    static const struct {
-        const char *known, *unknown;
-    } words[] = {{"TRYAGAIN ", "NOTDONE "}, {"LOADING ", "NOTDONE "}, {"BUSY ", "NOTDONE "},
-        {"NOREPLICAS ", "INCOMPLETE "}, {"INCOMPLETE ", "INCOMPLETE "}};
-    const struct gr_resp resp = {gr_redis_sink(session), session->resp3};
     bool block = session->transaction.block;
-    session->transaction.counted = gr_redis_in_transaction(session);
     bool company = block || session->burst > 1 || gr_redis_has_more(session);
-    for (size_t i = 0; i < GR_COUNT(words); i++) {
-        size_t size = strlen(words[i].known);
-        if (error.size < size || memcmp(error.data, words[i].known, size) != 0)
-            continue;
-        // After BUSY only what failed too is repeated: that matters if it may have been done.
-        bool tell = words[i].known[0] == 'B' ? session->open || block : company;
-        session->open |= words[i].unknown[0] == 'I';
-        if (!tell)
-            break;
-        struct gr_writer text;
-        gr_writer_init(&text, error.size + 16);
-        gr_write_bytes(&text, gr_bytes_text(words[i].unknown));
-        gr_write_bytes(&text, gr_bytes(error.data + size, error.size - size));
-        gr_resp_error(&resp, gr_writer_bytes(&text));
-        gr_redis_stats_error(session, gr_writer_bytes(&text));
-        gr_writer_deinit(&text);
-        return;
+    switch (prefix) {
+    case GR_PREFIX_TRYAGAIN:
+    case GR_PREFIX_LOADING:
+        return company ? GR_PREFIX_NOTDONE : prefix;
+    case GR_PREFIX_BUSY: // Only what failed too is repeated: that matters if it may have been done.
+        return session->open || block ? GR_PREFIX_NOTDONE : prefix;
+    case GR_PREFIX_NOREPLICAS:
+    case GR_PREFIX_INCOMPLETE:
+        session->open = true;
+        return company ? GR_PREFIX_INCOMPLETE : prefix;
+    default:
+        return prefix;
     }
-    gr_resp_error(&resp, error);
-    gr_redis_stats_error(session, error);
+}
+
+struct gr_writer gr_redis_error_text(enum gr_prefix prefix, struct gr_bytes error)
+{
+    struct gr_writer text;
+    gr_writer_init(&text, error.size + 16);
+    gr_text_add(&text, gr_prefix_text(prefix));
+    gr_write_bytes(&text, error);
+    return text;
+}
+
+void gr_redis_send_error(struct gr_redis *session, enum gr_prefix prefix, struct gr_bytes error)
+{
+    session->transaction.counted = gr_redis_in_transaction(session);
+    session->caller.failure.prefix = prefix;
+    struct gr_writer text = gr_redis_error_text(safe_prefix(session, prefix), error);
+    gr_resp_error(
+        &(struct gr_resp){gr_redis_sink(session), session->resp3}, gr_writer_bytes(&text));
+    gr_redis_stats_error(session, gr_writer_bytes(&text));
+    gr_writer_deinit(&text);
 }
 
 // Sends what is done at the head of the queue.
@@ -221,7 +266,7 @@ static void send_done(struct gr_redis *session)
                 gr_write_bytes(gr_redis_sink(session), gr_writer_bytes(&cmd->reply));
         }
         if (cmd->refused && !cmd->mute)
-            gr_redis_send_error(session, cmd->error);
+            gr_redis_send_error(session, cmd->prefix, cmd->error);
         if (cmd->called)
             gr_redis_script_answered(session, cmd);
         gr_list_remove(&session->queue, &cmd->link);
@@ -399,8 +444,8 @@ void gr_redis_fail_with(struct gr_redis_command *cmd, const struct gr_result *re
     }
     struct gr_writer text;
     gr_writer_init(&text, 512);
-    gr_redis_result_text(cmd->session, &text, result);
-    gr_redis_fail(cmd, "%.*s", (int)text.size, (const char *)text.data);
+    enum gr_prefix prefix = gr_redis_result_text(cmd->session, &text, result);
+    fail(cmd, prefix, gr_writer_bytes(&text));
     gr_writer_deinit(&text);
 }
 
@@ -413,17 +458,19 @@ static void count_done(struct gr_redis_command *cmd)
     else if (cmd->wrote && !cmd->unsure) // the error of a later step may say "nothing was done"
         snprintf(done, sizeof done, "the command was partly applied");
     struct gr_bytes error = cmd->error;
-    const uint8_t *space = memchr(error.data, ' ', error.size);
-    if (!cmd->wrote || space == NULL) {
+    if (!cmd->wrote) {
         if (done[0] != 0)
-            gr_redis_fail(cmd, "%.*s; %s", (int)error.size, (const char *)error.data, done);
+            gr_redis_fail_as(
+                cmd, cmd->prefix, "%.*s; %s", (int)error.size, (const char *)error.data, done);
         return;
     }
+    if (cmd->prefix == GR_PREFIX_IN_TEXT)
+        (void)gr_text_cut(&error, ' ');
     // redis_calls-3. Programs with the first libgramme know one word for it, and say GR.PUT and GR.DEL only.
-    const char *word = cmd->spec->take == gr_redis_take_gr_put ? "NOREPLICAS" : "INCOMPLETE";
-    size_t rest = error.size - (size_t)(space + 1 - error.data);
-    gr_redis_fail(cmd, "%s %s%s%.*s", word, done,
-        done[0] != 0 ? "; another operation failed: " : "", (int)rest, (const char *)space + 1);
+    gr_redis_fail_as(cmd,
+        cmd->spec->take == gr_redis_take_gr_put ? GR_PREFIX_NOREPLICAS : GR_PREFIX_INCOMPLETE,
+        "%s%s%.*s", done, done[0] != 0 ? "; another operation failed: " : "", (int)error.size,
+        (const char *)error.data);
 }
 
 static struct gr_redis_call *find_call(const struct gr_redis *session, uint32_t ticket)

@@ -132,6 +132,7 @@ struct gr_redis_command {
     struct gr_bytes *arg;   // the words; borrowed from the input until gr_redis_keep_words
     uint32_t arg_count;
     struct gr_bytes error; // said instead of a result; empty = none
+    enum gr_prefix prefix; // that precedes it
     enum gr_err err;       // behind `error`, if it is one of the core
     struct gr_redis_sample sample;
     bool holds_reply; // a later call may still fail
@@ -516,7 +517,9 @@ void gr_redis_finish(struct gr_redis *session, struct gr_redis_command *cmd);
 void gr_redis_finish_with_error(struct gr_redis *session, struct gr_redis_command *cmd);
 // Where the replies go that are due: to the client, or to the transaction until it has committed.
 struct gr_writer *gr_redis_sink(struct gr_redis *session);
-void gr_redis_send_error(struct gr_redis *session, struct gr_bytes error);
+void gr_redis_send_error(struct gr_redis *session, enum gr_prefix prefix, struct gr_bytes error);
+// Returns the error with its prefix. The caller releases it.
+struct gr_writer gr_redis_error_text(enum gr_prefix prefix, struct gr_bytes error);
 // Makes the calls that may be made; finishes the command when all are answered.
 void gr_redis_go_on(struct gr_redis *session, struct gr_redis_command *cmd);
 
@@ -524,9 +527,15 @@ void gr_redis_go_on(struct gr_redis *session, struct gr_redis_command *cmd);
 
 // Where the reply of this command goes now.
 struct gr_resp gr_redis_reply(struct gr_redis *session, struct gr_redis_command *cmd);
-// The command is answered with this error: "ERR ..." in printf's language.
+// The command is answered with this permanent error: "ERR ..." in printf's language.
 __attribute__((format(printf, 2, 3))) void gr_redis_fail(
     struct gr_redis_command *cmd, const char *format, ...);
+// For an error on whose prefix a server acts. The text has none.
+__attribute__((format(printf, 3, 4))) void gr_redis_fail_as(
+    struct gr_redis_command *cmd, enum gr_prefix prefix, const char *format, ...);
+void gr_redis_fail_code(struct gr_redis_command *cmd, enum gr_err err);
+// For the whole text of an error from a script or from the host. It is copied.
+void gr_redis_fail_foreign(struct gr_redis_command *cmd, struct gr_bytes text);
 void gr_redis_fail_with(struct gr_redis_command *cmd, const struct gr_result *result);
 void gr_redis_fail_syntax(struct gr_redis_command *cmd);
 void gr_redis_fail_integer(struct gr_redis_command *cmd);
@@ -622,9 +631,9 @@ enum gr_type gr_redis_type(const struct gr_redis_spec *spec);
 bool gr_redis_typed(struct gr_redis_command *cmd, const struct gr_result *result);
 // What the plain face shows of a GET, or NULL.
 const struct gr_sibling *gr_redis_visible(const struct gr_result *result);
-// Writes the words of an error of the core: "TRYAGAIN 1 of R=2 replicas answered within 500 ms".
-// The first one changes if something was written (redis_calls-3).
-void gr_redis_result_text(
+// Writes the words of an error of the core: "1 of R=2 replicas answered within 500 ms".
+// Returns its prefix, which changes if something was written (redis_calls-3).
+enum gr_prefix gr_redis_result_text(
     const struct gr_redis *session, struct gr_writer *to, const struct gr_result *result);
 
 // ---- redis_table.c, redis_refuse.c -----------------------------------------------------------

@@ -121,7 +121,8 @@ bool gr_redis_log_in(struct gr_redis *session, struct gr_redis_command *cmd, str
     if (!gr_user_admits(user, hash, asked.far)) {
         gr_redis_note_denial(
             session, &(struct gr_redis_denial){GR_DENIED_AUTH, gr_bytes_text("AUTH"), false}, name);
-        gr_redis_fail(cmd, "WRONGPASS invalid username-password pair or user is disabled.");
+        gr_redis_fail_as(
+            cmd, GR_PREFIX_WRONGPASS, "invalid username-password pair or user is disabled.");
         return false;
     }
     become(session, user);

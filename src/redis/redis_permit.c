@@ -132,37 +132,39 @@ struct gr_redis_denial gr_redis_judge(const struct gr_user *user, const struct g
 static void fail_denied(const struct gr_redis *session, struct gr_redis_command *cmd)
 {
     bool key = cmd->denial.why == GR_DENIED_KEY, channel = cmd->denial.why == GR_DENIED_CHANNEL;
-    const char *exec =
-        cmd->spec->run == gr_redis_run_exec ? "EXECABORT Transaction discarded because of: " : "";
     if (gr_redis_is_stranger(session))
-        gr_redis_fail(cmd, "%sNOAUTH Authentication required.", exec);
+        gr_redis_fail_as(cmd, GR_PREFIX_NOAUTH, "Authentication required.");
     else if (session->run.script != NULL)
         gr_redis_fail(cmd, "ERR The user executing the script can't %s",
             key       ? "access at least one of the keys mentioned in the command arguments"
             : channel ? "publish to the channel mentioned in the command"
                       : "run this command or subcommand");
     else if (session->transaction.block)
-        gr_redis_fail(cmd,
-            "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This command is no longer allowed for the following reason: no permission to %s",
+        gr_redis_fail_as(cmd, GR_PREFIX_NOPERM,
+            "ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This command is no longer allowed for the following reason: no permission to %s",
             key       ? "touch the specified keys"
             : channel ? "access one of the channels used as arguments"
                       : "execute the command or subcommand");
     else if (channel)
-        gr_redis_fail(cmd,
-            "NOPERM this user has no permissions to access one of the channels used as arguments");
+        gr_redis_fail_as(cmd, GR_PREFIX_NOPERM,
+            "this user has no permissions to access one of the channels used as arguments");
     else if (cmd->denial.is_bucket)
-        gr_redis_fail(cmd, "NOPERM this user has no permissions to access the '%.*s' bucket",
+        gr_redis_fail_as(cmd, GR_PREFIX_NOPERM,
+            "this user has no permissions to access the '%.*s' bucket",
             GR_TEXT_SHOWN(cmd->denial.object));
     else if (key && (cmd->spec->flags & GR_REDIS_WHOLE))
-        gr_redis_fail(cmd,
-            "NOPERM this user has no permissions to access all keys, which the '%s' command needs",
+        gr_redis_fail_as(cmd, GR_PREFIX_NOPERM,
+            "this user has no permissions to access all keys, which the '%s' command needs",
             cmd->spec->name);
     else if (key)
-        gr_redis_fail(
-            cmd, "NOPERM this user has no permissions to access one of the keys used as arguments");
+        gr_redis_fail_as(cmd, GR_PREFIX_NOPERM,
+            "this user has no permissions to access one of the keys used as arguments");
     else
-        gr_redis_fail(cmd, "%sNOPERM this user has no permissions to run the '%s' command", exec,
-            cmd->spec->name);
+        gr_redis_fail_as(cmd, GR_PREFIX_NOPERM,
+            "this user has no permissions to run the '%s' command", cmd->spec->name);
+    if (cmd->spec->run == gr_redis_run_exec && session->run.script == NULL)
+        gr_redis_fail(cmd, "EXECABORT Transaction discarded because of: %s%.*s",
+            gr_prefix_text(cmd->prefix), (int)cmd->error.size, (const char *)cmd->error.data);
 }
 
 bool gr_redis_permit(struct gr_redis *session, struct gr_redis_command *cmd)

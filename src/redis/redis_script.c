@@ -41,8 +41,8 @@ GR_REDIS_RUN(eval)
     struct gr_script *script = scripts->start(scripts->host, name, cmd->arg + 3, cmd->key_count,
         cmd->arg_count - 3, session->resp3, session);
     if (script == NULL) {
-        gr_redis_fail(cmd,
-            "BUSY not enough script memory for this script and its arguments; nothing was done");
+        gr_redis_fail_as(cmd, GR_PREFIX_BUSY,
+            "not enough script memory for this script and its arguments; nothing was done");
         return;
     }
     session->run = (struct gr_redis_run){.script = script,
@@ -73,10 +73,13 @@ void gr_redis_script_answered(struct gr_redis *session, const struct gr_redis_co
 {
     struct gr_redis_run *run = &session->run;
     run->wrote |= cmd->wrote;
-    if (cmd->refused)
-        gr_resp_error(&(struct gr_resp){.to = &run->reply}, cmd->error);
-    else
+    if (!cmd->refused) {
         gr_write_bytes(&run->reply, gr_writer_bytes(&cmd->reply));
+        return;
+    }
+    struct gr_writer text = gr_redis_error_text(cmd->prefix, cmd->error);
+    gr_resp_error(&(struct gr_resp){.to = &run->reply}, gr_writer_bytes(&text));
+    gr_writer_deinit(&text);
 }
 
 // Why a script may not call that; NULL: it may.
@@ -126,15 +129,13 @@ static struct gr_redis_command *call_or_prefetch(
 // redis_script-1, redis_script-2. A command that is nothing but its error.
 static struct gr_redis_command *failure(struct gr_redis *session, struct gr_bytes text)
 {
-    static const struct gr_redis_group again = {.names = " tryagain busy loading noreplicas "};
     struct gr_redis_command *cmd = gr_redis_command_of(session, NULL, 0, false);
-    const uint8_t *space = memchr(text.data, ' ', text.size);
-    struct gr_bytes word = gr_bytes(text.data, space == NULL ? 0 : (size_t)(space - text.data));
-    cmd->failed = true;
-    cmd->error = gr_arena_copy(&cmd->arena, text);
-    if (session->run.wrote && gr_redis_group_has(&again, word))
-        gr_redis_fail(cmd, "INCOMPLETE the script failed after writing:%.*s",
-            (int)(text.size - word.size), (const char *)text.data + word.size);
+    gr_redis_fail_foreign(cmd, text);
+    bool is_retried = cmd->prefix == GR_PREFIX_TRYAGAIN || cmd->prefix == GR_PREFIX_BUSY ||
+                      cmd->prefix == GR_PREFIX_LOADING || cmd->prefix == GR_PREFIX_NOREPLICAS;
+    if (session->run.wrote && is_retried)
+        gr_redis_fail_as(cmd, GR_PREFIX_INCOMPLETE, "the script failed after writing: %.*s",
+            (int)cmd->error.size, (const char *)cmd->error.data);
     return cmd;
 }
 

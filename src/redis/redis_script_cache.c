@@ -49,7 +49,7 @@ static bool load(const struct gr_redis_scripts *scripts, struct gr_redis_command
 {
     char why[GR_SCRIPT_WHY_BYTES];
     if (!scripts->load(scripts->host, source, ret_name, why))
-        gr_redis_fail(cmd, "%s", why);
+        gr_redis_fail_foreign(cmd, gr_bytes_text(why));
     return !cmd->failed;
 }
 

@@ -177,23 +177,17 @@ static bool back_off(struct gr_redis *session)
 static void reply_with_failure(struct gr_redis *session)
 {
     struct gr_redis_transaction *tx = &session->transaction;
-    struct gr_writer text, error;
+    struct gr_writer text;
     gr_writer_init(&text, 512);
-    gr_writer_init(&error, 544);
-    gr_redis_result_text(session, &text, &tx->failure);
-    const uint8_t *rest = text.data;
-    if (tx->failure.outcome == GR_INDETERMINATE) {
-        gr_write_bytes(&error, gr_bytes_text("INCOMPLETE"));
-        rest = memchr(text.data, ' ', text.size);
-    }
-    gr_write_bytes(&error, gr_bytes(rest, text.size - (size_t)(rest - text.data)));
+    enum gr_prefix prefix = gr_redis_result_text(session, &text, &tx->failure);
+    if (tx->failure.outcome == GR_INDETERMINATE)
+        prefix = GR_PREFIX_INCOMPLETE;
     gr_writer_clear(&tx->reply);
     if (session->caller.active)
         gr_redis_call_failed(session, &tx->failure);
     for (uint32_t i = 0; i < (tx->answered ? tx->left : 1); i++)
-        gr_redis_send_error(session, gr_writer_bytes(&error));
+        gr_redis_send_error(session, prefix, gr_writer_bytes(&text));
     gr_writer_deinit(&text);
-    gr_writer_deinit(&error);
 }
 
 // A script writes its error reply itself.

@@ -111,8 +111,7 @@ bool gr_redis_integer(struct gr_redis_command *cmd, struct gr_bytes text, int64_
 
 static bool fail_limit(struct gr_redis_command *cmd, enum gr_err err)
 {
-    const struct gr_err_info *info = gr_err_info(err);
-    gr_redis_fail(cmd, "%s %s", info->resp, info->text);
+    gr_redis_fail_code(cmd, err);
     cmd->err = err;
     return false;
 }
@@ -284,7 +283,7 @@ static bool reports_oom(const struct gr_redis *session, enum gr_err err)
     return is_full && session->host.agreed(session->host.host, GR_AGREED_FULL_ERROR) != 0;
 }
 
-void gr_redis_result_text(
+enum gr_prefix gr_redis_result_text(
     const struct gr_redis *session, struct gr_writer *to, const struct gr_result *result)
 {
     const struct gr_err_info *info = gr_err_info(result->err);
@@ -295,17 +294,16 @@ void gr_redis_result_text(
         snprintf(owners, sizeof owners, ", %u of them owners", result->primaries);
     if (result->op == GR_OP_FLUSH && result->outcome == GR_INDETERMINATE) {
         gr_redis_print(to,
-            "%s %" PRId64
+            "%" PRId64
             " partitions were flushed on fewer than W owners; the flush may still take effect on "
             "the other owners",
-            info->resp, result->count);
+            result->count);
     } else if (result->err == GR_ERR_READ_QUORUM && result->needed == 0) { // degraded-2, degraded-4
-        gr_redis_print(to, "%s %s; no other replica is available", info->resp,
+        gr_redis_print(to, "%s; no other replica is available",
             result->degraded
                 ? "fewer than R replicas answered, and they do not have the key or element"
                 : "a delete needs an owner of the key, and none answered");
     } else if (result->err == GR_ERR_READ_QUORUM) {
-        gr_redis_print(to, "%s ", info->resp);
         print_replicas(to, result, "R");
         gr_redis_print(to, " answered%s", owners);
         if (ms > 0)
@@ -313,7 +311,7 @@ void gr_redis_result_text(
         else
             gr_redis_print(to, "; no other replica is available");
     } else if (result->err == GR_ERR_WRITE_QUORUM) {
-        gr_redis_print(to, "%s write reached ", info->resp);
+        gr_redis_print(to, "write reached ");
         print_replicas(to, result, "W");
         gr_redis_print(to, "%s", owners);
         if (result->durable_needed > 0)
@@ -322,18 +320,18 @@ void gr_redis_result_text(
             gr_redis_print(to, "; the disk of a replica is full");
         gr_redis_print(to, "; it may still take effect");
     } else if (result->err == GR_ERR_LIMIT_VALUE && result->limit > 0) {
-        gr_redis_print(to, "%s value exceeds the limit of %" PRIu32 " bytes (value_max)",
-            info->resp, result->limit);
+        gr_redis_print(
+            to, "value exceeds the limit of %" PRIu32 " bytes (value_max)", result->limit);
     } else if (result->err == GR_ERR_LIMIT_SIBLINGS && result->limit > 0) {
         gr_redis_print(to,
-            "%s the key has reached the limit of %" PRIu32
+            "the key has reached the limit of %" PRIu32
             " siblings (siblings_max) or 32 MiB of siblings; read the key, then write with the "
             "returned context",
-            info->resp, result->limit);
+            result->limit);
     } else {
-        gr_redis_print(
-            to, "%s %s", reports_oom(session, result->err) ? "OOM" : info->resp, info->text);
+        gr_redis_print(to, "%s", info->text);
         if (result->outcome == GR_INDETERMINATE && result->err != GR_ERR_NO_TICKET)
             gr_redis_print(to, "; it may still take effect");
     }
+    return reports_oom(session, result->err) ? GR_PREFIX_OOM : info->prefix;
 }

@@ -23,7 +23,7 @@ static void test_all_described(void **state)
     for (int i = 0; i < GR_ERR_COUNT; i++) {
         const struct gr_err_info *info = gr_err_info((enum gr_err)i);
         assert_true(is_word(info->name));
-        assert_true(is_word(info->resp));
+        assert_in_range(info->prefix, GR_PREFIX_ERR, GR_PREFIX_COUNT - 1);
         assert_true(info->text[0] != 0);
         assert_null(strpbrk(info->text, "\r\n")); // it stands in a RESP error line
         assert_true(strcmp(info->name, "UNKNOWN") != 0);

@@ -135,7 +135,7 @@ static void keep(struct gr_redis *session, struct gr_redis_command *cmd,
     char why[GR_GUARD_WHY_BYTES];
     gr_redis_audit(session, cmd, "users", "");
     if (!session->host.guard->keep(session->host.host, name, count, value, why))
-        gr_redis_fail(cmd, "%s", why);
+        gr_redis_fail_foreign(cmd, gr_bytes_text(why));
 }
 
 GR_REDIS_RUN(acl_setuser)

@@ -107,8 +107,8 @@ static bool read_hello_options(struct gr_redis *session, struct gr_redis_command
     if (user > 0 && !gr_redis_log_in(session, cmd, cmd->arg[user], cmd->arg[user + 1]))
         return false;
     if (gr_redis_is_stranger(session))
-        gr_redis_fail(cmd,
-            "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time");
+        gr_redis_fail_as(cmd, GR_PREFIX_NOAUTH,
+            "HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time");
     return !cmd->failed &&
            (name == 0 || set_name(cmd, "Client names", cmd->arg[name], session->name));
 }

@@ -198,6 +198,7 @@ GR_REDIS_RUN(gr_cluster_plan)
     const struct gr_cluster_view *view = view_of(session);
     if (view->staged == NULL) {
         gr_redis_fail(cmd, "ERR nothing is staged");
+        session->caller.failure.has_no_plan = true;
         return;
     }
     struct gr_resp resp = gr_redis_reply(session, cmd);
@@ -250,7 +251,7 @@ GR_REDIS_RUN(gr_cluster_transfers)
 {
     const struct gr_node *of = session->host.node(session->host.host);
     if (of == NULL) {
-        gr_redis_fail(cmd, "LOADING the node has not finished starting");
+        gr_redis_fail_as(cmd, GR_PREFIX_LOADING, "the node has not finished starting");
         return;
     }
     struct gr_transfer_view view = gr_node_transfers(of);

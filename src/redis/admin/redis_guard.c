@@ -42,8 +42,8 @@ static void ask(struct gr_redis *session, struct gr_redis_command *cmd, enum gr_
     char why[GR_GUARD_WHY_BYTES];
     struct gr_resp resp = gr_redis_reply(session, cmd);
     if (!session->host.guard->ask(session->host.host, what, number, &resp, why))
-        gr_redis_fail(cmd, "%s", why);
-    if (event != NULL && (!cmd->failed || strncmp(why, "ERR ", 4) != 0))
+        gr_redis_fail_foreign(cmd, gr_bytes_text(why));
+    if (event != NULL && (!cmd->failed || cmd->prefix != GR_PREFIX_ERR))
         gr_redis_audit(session, cmd, event, "");
 }
 

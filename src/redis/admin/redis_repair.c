@@ -335,8 +335,8 @@ static bool may(struct gr_redis *session, struct gr_redis_command *cmd, const st
     default:
         if (!changes)
             return true;
-        gr_redis_fail(cmd, "%s cannot repair while the store rejects writes: %s",
-            gr_err_info(err)->resp, gr_err_info(err)->text);
+        gr_redis_fail_as(cmd, gr_err_info(err)->prefix,
+            "cannot repair while the store rejects writes: %s", gr_err_info(err)->text);
         return false;
     }
 }
@@ -347,8 +347,7 @@ static void ask(struct gr_redis *session, struct gr_redis_command *cmd, const st
     const struct gr_redis_host *host = &session->host;
     uint64_t asked = host->repair(host->host, &what);
     if (asked == 0) {
-        gr_redis_fail(cmd, "%s too many repair requests are pending; try again",
-            gr_err_info(GR_ERR_BUSY)->resp);
+        gr_redis_fail_as(cmd, GR_PREFIX_BUSY, "too many repair requests are pending; try again");
         return;
     }
     struct gr_repair_view view;
@@ -372,8 +371,7 @@ GR_REDIS_RUN(gr_repair)
         return;
     }
     if (of == NULL) {
-        const struct gr_err_info *info = gr_err_info(GR_ERR_LOADING);
-        gr_redis_fail(cmd, "%s %s", info->resp, info->text);
+        gr_redis_fail_code(cmd, GR_ERR_LOADING);
         return;
     }
     uint32_t partition = GR_REPAIR_ALL;

@@ -173,8 +173,8 @@ static bool keep(
     gr_assert(!value.bad);
     if (!session->host.guard->keep_bucket(
             session->host.host, cmd->arg[2], gr_writer_bytes(&value), why))
-        gr_redis_fail(cmd, "%s", why);
-    if (!cmd->failed || strncmp(why, "ERR ", 4) != 0)
+        gr_redis_fail_foreign(cmd, gr_bytes_text(why));
+    if (!cmd->failed || cmd->prefix != GR_PREFIX_ERR)
         gr_redis_audit(session, cmd, "buckets", "");
     gr_writer_deinit(&value);
     return !cmd->failed;

@@ -207,8 +207,7 @@ static bool read_context(const struct gr_redis *session, struct gr_redis_command
         cmd->arg[2], &cmd->arena, &cmd->ask.context);
     if (err == GR_OK)
         return true;
-    const struct gr_err_info *info = gr_err_info(err);
-    gr_redis_fail(cmd, "%s %s", info->resp, info->text);
+    gr_redis_fail_code(cmd, err);
     return false;
 }
 
@@ -331,8 +330,7 @@ GR_REDIS_TAKE(gr_get)
         gr_resp_null(&resp);
     } else if (!reply_token(session, cmd, &resp, &record->context)) {
         resp.to->size = start;
-        const struct gr_err_info *info = gr_err_info(GR_ERR_LIMIT_CONTEXT);
-        gr_redis_fail(cmd, "%s %s", info->resp, info->text);
+        gr_redis_fail_code(cmd, GR_ERR_LIMIT_CONTEXT);
         return;
     }
     gr_resp_array(&resp, count);
