@@ -41,6 +41,12 @@ static inline const struct gr_reply *http_host_reply(
     return gr_redis_call_reply(((struct host *)arg)->session, arena, ret_failure);
 }
 
+static inline const struct gr_reply *http_host_authorize(void *arg, const struct gr_api_call *call,
+    struct gr_arena *arena, struct gr_api_failure *ret_failure)
+{
+    return gr_redis_authorize(((struct host *)arg)->session, call, arena, ret_failure);
+}
+
 static inline bool http_host_log_out(void *arg)
 {
     gr_redis_log_out(((struct host *)arg)->session);
@@ -85,7 +91,7 @@ static inline void http_host_connect(struct http_host *host)
     host->http = gr_http_new(
         &(struct gr_http_host){host, &shared->buckets, &shared->traffic, &shared->now, host_wall,
             http_host_node, http_host_unready, http_host_random, http_host_call, http_host_reply,
-            http_host_log_out, http_host_report, http_host_demo},
+            http_host_authorize, http_host_log_out, http_host_report, http_host_demo},
         &(struct gr_http_config){
             .hosts = GR_HTTP_HOSTS_LOCAL, .own_host = "node.example", .timeout_s = 30});
 }

@@ -11,7 +11,6 @@
 
 enum gr_api_mode {
     GR_API_RUN,     // it is authorized, then executed
-    GR_API_CHECK,   // it is only authorized, and the reply is OK or the denial
     GR_API_TRUSTED, // it is only executed, as a step of a request that was authorized
 };
 
@@ -35,6 +34,10 @@ struct gr_api_failure {
     uint8_t got, wanted; // replicas, if a quorum was not met
     bool degraded;       // also of a success: it rests on a degraded read
 };
+
+// Makes the ACL decision for a call without executing it. Returns NULL, or the denial in `arena`.
+typedef const struct gr_reply *gr_api_authorize(void *host, const struct gr_api_call *call,
+    struct gr_arena *arena, struct gr_api_failure *ret_failure);
 
 // The read-only commands that a node runs for its peers. The numbers are sent: append only.
 enum gr_report {

@@ -63,17 +63,39 @@ void gr_http_call(struct gr_http *http, enum gr_api_mode mode, const struct gr_b
     http->host.call(http->host.host, &request->call);
 }
 
-void gr_http_call_text(struct gr_http *http, enum gr_api_mode mode, const char *command,
-    const struct gr_bytes *argument, uint32_t count, gr_http_step *next)
+// Returns the number of words.
+static uint32_t split(const char *command, const struct gr_bytes *argument, uint32_t count,
+    struct gr_bytes word[WORDS_MAX])
 {
-    struct gr_bytes word[WORDS_MAX], rest = gr_bytes_text(command);
+    struct gr_bytes rest = gr_bytes_text(command);
     uint32_t words = 0;
     while (rest.size > 0 && words < WORDS_MAX)
         word[words++] = gr_text_cut(&rest, ' ');
     gr_assert(rest.size == 0 && words + count <= WORDS_MAX);
     for (uint32_t i = 0; i < count; i++)
         word[words++] = argument[i];
-    gr_http_call(http, mode, word, words, next);
+    return words;
+}
+
+void gr_http_call_text(struct gr_http *http, enum gr_api_mode mode, const char *command,
+    const struct gr_bytes *argument, uint32_t count, gr_http_step *next)
+{
+    struct gr_bytes word[WORDS_MAX];
+    gr_http_call(http, mode, word, split(command, argument, count, word), next);
+}
+
+bool gr_http_authorize(
+    struct gr_http *http, const char *command, const struct gr_bytes *argument, uint32_t count)
+{
+    struct gr_bytes word[WORDS_MAX];
+    const struct gr_api_call call = {.word = word,
+        .count = split(command, argument, count, word),
+        .bucket = http->request.call.bucket};
+    const struct gr_reply *denial =
+        http->host.authorize(http->host.host, &call, &http->arena, &http->request.failure);
+    if (denial != NULL)
+        gr_http_fail_with(http, denial);
+    return denial == NULL;
 }
 
 void gr_http_finish(struct gr_http *http, int status)

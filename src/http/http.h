@@ -41,6 +41,7 @@ struct gr_http_host {
     void (*call)(void *host, const struct gr_api_call *call);
     const struct gr_reply *(*reply)(
         void *host, struct gr_arena *arena, struct gr_api_failure *ret_failure);
+    gr_api_authorize *authorize;
     // The session becomes the default user if that needs no password. False: it has no user now.
     bool (*log_out)(void *host);
 

@@ -61,7 +61,8 @@ void gr_http_admin_report(struct gr_http *http)
     struct gr_http_request *request = &http->request;
     while (strcmp(gr_report_command(request->report), request->route->command) != 0)
         request->report++;
-    gr_http_call_text(http, GR_API_CHECK, request->route->command, NULL, 0, ask_members);
+    if (gr_http_authorize(http, request->route->command, NULL, 0))
+        ask_members(http, &(struct gr_reply){0});
 }
 
 // NULL: *ret_error says why there is none.
@@ -203,18 +204,14 @@ static void on_plan(struct gr_http *http, const struct gr_reply *plan)
         name.size > 0 ? &name : &gr_reply_field(plan, "plan")->text, 1, on_committed);
 }
 
-static void on_may_commit(struct gr_http *http, const struct gr_reply *reply)
-{
-    (void)reply;
-    http->request.failed = on_no_plan;
-    gr_http_call_text(http, GR_API_TRUSTED, "GR.CLUSTER PLAN", NULL, 0, on_plan);
-}
-
 void gr_http_admin_commit(struct gr_http *http)
 {
-    if (http->body.size == 0 ||
-        read_fields(http, (const char *const[]){"plan"}, 1, 0, &http->request.kept) >= 0)
-        gr_http_call_text(http, GR_API_CHECK, "GR.CLUSTER COMMIT", NULL, 0, on_may_commit);
+    if ((http->body.size > 0 &&
+            read_fields(http, (const char *const[]){"plan"}, 1, 0, &http->request.kept) < 0) ||
+        !gr_http_authorize(http, "GR.CLUSTER COMMIT", NULL, 0))
+        return;
+    http->request.failed = on_no_plan;
+    gr_http_call_text(http, GR_API_TRUSTED, "GR.CLUSTER PLAN", NULL, 0, on_plan);
 }
 
 // ---- one key ---------------------------------------------------------------------------------
@@ -330,9 +327,10 @@ static bool read_action(struct gr_http *http, char *ret_line, size_t size)
     return true;
 }
 
-static void on_may_control(struct gr_http *http, const struct gr_reply *reply)
+void gr_http_admin_demo(struct gr_http *http)
 {
-    (void)reply;
+    if (!gr_http_authorize(http, "GR.LINK HEAL", NULL, 0))
+        return;
     char line[160] = "status";
     if (http->host.demo == NULL && http->request.method != GR_POST) {
         send_text(http, "{\"demo\": false}\n");
@@ -342,9 +340,4 @@ static void on_may_control(struct gr_http *http, const struct gr_reply *reply)
         http->state = GR_HTTP_WAITING;
         http->host.demo(http->host.host, line);
     }
-}
-
-void gr_http_admin_demo(struct gr_http *http)
-{
-    gr_http_call_text(http, GR_API_CHECK, "GR.LINK HEAL", NULL, 0, on_may_control);
 }

@@ -123,6 +123,9 @@ void gr_http_call(struct gr_http *http, enum gr_api_mode mode, const struct gr_b
 // The same, of words with a space between and of further arguments.
 void gr_http_call_text(struct gr_http *http, enum gr_api_mode mode, const char *command,
     const struct gr_bytes *argument, uint32_t count, gr_http_step *next);
+// Whether the user may run that command. False: the request has been answered.
+bool gr_http_authorize(
+    struct gr_http *http, const char *command, const struct gr_bytes *argument, uint32_t count);
 // The response is complete.
 void gr_http_finish(struct gr_http *http, int status);
 

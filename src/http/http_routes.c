@@ -54,14 +54,15 @@ static void ping(struct gr_http *http)
 }
 
 // Riak's clients find the resources by these names.
-static void on_root(struct gr_http *http, const struct gr_reply *reply)
+static void root(struct gr_http *http)
 {
     static const char *const resource[][2] = {{"riak_kv_wm_bucket_type", "/types"},
         {"riak_kv_wm_buckets", "/buckets"}, {"riak_kv_wm_keylist", "/buckets"},
         {"riak_kv_wm_object", "/buckets"}, {"riak_kv_wm_ping", "/ping"},
         {"riak_kv_wm_props", "/buckets"}, {"riak_kv_wm_stats", "/stats"}, {"gramme_admin", "/v1"},
         {"gramme_metrics", "/metrics"}};
-    (void)reply;
+    if (!gr_http_authorize(http, "PING", NULL, 0))
+        return;
     bool is_browser = gr_http_accepts(http, "text/html");
     gr_http_begin(http, 200, is_browser ? gr_http_console_policy : NULL);
     gr_text_add(&http->output, "Vary: Accept\r\nLink: ");
@@ -77,11 +78,6 @@ static void on_root(struct gr_http *http, const struct gr_reply *reply)
         gr_http_end(http, 200, "text/html; charset=utf-8", gr_http_console_page);
     else
         gr_http_end(http, 200, "application/json", gr_writer_bytes(&http->text));
-}
-
-static void root(struct gr_http *http)
-{
-    gr_http_call_text(http, GR_API_CHECK, "PING", NULL, 0, on_root);
 }
 
 static void on_metrics(struct gr_http *http, const struct gr_reply *reply)
@@ -145,15 +141,11 @@ static void stats(struct gr_http *http)
     gr_http_call_text(http, GR_API_RUN, "INFO all", NULL, 0, on_stats);
 }
 
-static void on_unsupported(struct gr_http *http, const struct gr_reply *reply)
-{
-    (void)reply;
-    gr_http_fail(http, 501, "%s", http->request.route->refusal);
-}
-
 static void unsupported(struct gr_http *http)
 {
-    gr_http_call_text(http, GR_API_CHECK, "PING", NULL, 0, on_unsupported);
+    if (!gr_http_authorize(http, "PING", NULL, 0))
+        return;
+    gr_http_fail(http, 501, "%s", http->request.route->refusal);
 }
 
 static void admin_index(struct gr_http *http);
@@ -237,9 +229,11 @@ static void write_methods(struct gr_writer *to, unsigned methods)
                 to, "%s%s", (methods & ((1u << i) - 1)) != 0 ? ", " : "", method_names[i]);
 }
 
-static void on_admin_index(struct gr_http *http, const struct gr_reply *reply)
+// The table of routes.
+static void admin_index(struct gr_http *http)
 {
-    (void)reply;
+    if (!gr_http_authorize(http, "PING", NULL, 0))
+        return;
     for (const struct gr_http_route *at = gr_http_routes; at < gr_http_routes + gr_http_route_count;
          at++) {
         if (at->refusal != NULL)
@@ -252,12 +246,6 @@ static void on_admin_index(struct gr_http *http, const struct gr_reply *reply)
     }
     gr_text_add(&http->text, "]\n");
     gr_http_send_json(http);
-}
-
-// The table of routes.
-static void admin_index(struct gr_http *http)
-{
-    gr_http_call_text(http, GR_API_CHECK, "PING", NULL, 0, on_admin_index);
 }
 
 // ---- finding the route -----------------------------------------------------------------------

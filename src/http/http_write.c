@@ -197,9 +197,12 @@ static void on_type(struct gr_http *http, const struct gr_reply *reply)
         call_write(http, on_written);
 }
 
-static void on_authorized(struct gr_http *http, const struct gr_reply *reply)
+static void begin_write(struct gr_http *http)
 {
-    (void)reply;
+    const struct gr_bytes word[] = {http->request.key, gr_bytes("", 0), gr_bytes("", 0)};
+    if (!gr_http_authorize(http, http->request.route->command, word, deletes(http) ? 2 : 3) ||
+        (http->request.returns_body && !gr_http_authorize(http, "GR.GET", word, 1))) // http_write-1
+        return;
     struct gr_props props = gr_http_props(http);
     if (gr_http_is_conditional(http)) {
         watch(http);
@@ -209,21 +212,6 @@ static void on_authorized(struct gr_http *http, const struct gr_reply *reply)
     } else {
         call_write(http, on_written);
     }
-}
-
-static void on_may_write(struct gr_http *http, const struct gr_reply *reply)
-{
-    if (http->request.returns_body) // http_write-1
-        gr_http_read_object(http, GR_API_CHECK, on_authorized);
-    else
-        on_authorized(http, reply);
-}
-
-static void authorize(struct gr_http *http)
-{
-    const struct gr_bytes word[] = {http->request.key, gr_bytes("", 0), gr_bytes("", 0)};
-    gr_http_call_text(http, GR_API_CHECK, http->request.route->command, word, deletes(http) ? 2 : 3,
-        on_may_write);
 }
 
 static void make_key(struct gr_http *http)
@@ -268,7 +256,7 @@ void gr_http_put_object(struct gr_http *http)
     else if (has_index(http))
         gr_http_fail(http, 501, "secondary indexes are not supported; remove X-Riak-Index-*");
     else
-        authorize(http);
+        begin_write(http);
 }
 
 void gr_http_delete_object(struct gr_http *http)
@@ -282,5 +270,5 @@ void gr_http_delete_object(struct gr_http *http)
         gr_props_put(props, prop, gr_props_get(props, prop, rw));
     if (gr_props_has(props, GR_PROP_R) || gr_props_has(props, GR_PROP_W))
         gr_props_put(props, GR_PROP_RW, 0);
-    authorize(http);
+    begin_write(http);
 }

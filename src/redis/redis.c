@@ -153,11 +153,6 @@ static void prepare(struct gr_redis *session, struct gr_redis_command *cmd)
     bool known = !cmd->failed && (session->user->unlimited || gr_redis_permit(session, cmd));
     if (known && gr_pubsub_is_subscriber(session))
         known = gr_pubsub_admits(session, cmd);
-    if (known && session->caller.mode == GR_API_CHECK) {
-        static const struct gr_redis_spec allowed = {
-            "ping", -1, GR_REDIS_LOADING, .run = gr_redis_run_ok};
-        cmd->spec = &allowed;
-    }
     if (known && (!(cmd->spec->flags & GR_REDIS_CONDITION) || gr_redis_condition(session, cmd)) &&
         cmd->spec->prepare != NULL)
         cmd->spec->prepare(session, cmd);

@@ -299,6 +299,9 @@ bool gr_redis_closing(const struct gr_redis *session);
 
 // ---- for another protocol (api/commands.h), instead of input and output ---------------------
 
+// See gr_api_authorize.
+const struct gr_reply *gr_redis_authorize(struct gr_redis *session, const struct gr_api_call *call,
+    struct gr_arena *arena, struct gr_api_failure *ret_failure);
 void gr_redis_call(struct gr_redis *session, const struct gr_api_call *call);
 // The reply to that call, in `arena`; NULL: it has none yet.
 const struct gr_reply *gr_redis_call_reply(

@@ -8,7 +8,7 @@
 // Owns: session->caller.
 #include "redis/redis_inside.h"
 
-void gr_redis_call(struct gr_redis *session, const struct gr_api_call *call)
+static void begin_call(struct gr_redis *session, const struct gr_api_call *call)
 {
     struct gr_redis_caller *caller = &session->caller;
     *caller = (struct gr_redis_caller){
@@ -18,6 +18,35 @@ void gr_redis_call(struct gr_redis *session, const struct gr_api_call *call)
     session->resp3 = true;
     gr_redis_use_bucket(
         session, call->bucket.size > 0 ? call->bucket : gr_bytes_text(GR_BUCKET_FIRST));
+}
+
+const struct gr_reply *gr_redis_authorize(struct gr_redis *session, const struct gr_api_call *call,
+    struct gr_arena *arena, struct gr_api_failure *ret_failure)
+{
+    struct gr_reply *denial = NULL;
+    gr_assert(call->mode == GR_API_RUN);
+    if (session->user->unlimited)
+        return NULL;
+    begin_call(session, call);
+    struct gr_redis_command *cmd = gr_redis_command_of(session, call->word, call->count, true);
+    gr_assert(cmd->spec != NULL && gr_redis_arity_fits(cmd->spec, call->count));
+    if (cmd->denial.why != GR_DENIED_NOT) {
+        if (!gr_redis_is_stranger(session))
+            gr_redis_note_denial(session, &cmd->denial, session->user->name);
+        struct gr_writer text = gr_redis_error_text(cmd->prefix, cmd->error);
+        denial = gr_arena_new(arena, struct gr_reply);
+        *denial = (struct gr_reply){
+            .type = GR_REPLY_ERROR, .text = gr_arena_copy(arena, gr_writer_bytes(&text))};
+        *ret_failure = (struct gr_api_failure){.prefix = cmd->prefix};
+        gr_writer_deinit(&text);
+    }
+    gr_redis_command_free(session, cmd);
+    return denial;
+}
+
+void gr_redis_call(struct gr_redis *session, const struct gr_api_call *call)
+{
+    begin_call(session, call);
     struct gr_writer text;
     gr_writer_init(&text, session->input.size_max);
     const struct gr_resp resp = {.to = &text};

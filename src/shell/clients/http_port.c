@@ -70,6 +70,12 @@ static const struct gr_reply *reply(
     return gr_redis_call_reply(((struct connection *)host)->commands, arena, ret_failure);
 }
 
+static const struct gr_reply *authorize(void *host, const struct gr_api_call *command,
+    struct gr_arena *arena, struct gr_api_failure *ret_failure)
+{
+    return gr_redis_authorize(((struct connection *)host)->commands, command, arena, ret_failure);
+}
+
 static bool log_out(void *host)
 {
     const struct connection *connection = host;
@@ -113,8 +119,8 @@ static void *open_session(
     struct gr_clients *clients = &server->clients;
     struct connection *connection = gr_hook_memory(NULL, sizeof *connection);
     struct gr_http_host host = {connection, &clients->shared.buckets, &clients->shared.traffic,
-        &clients->shared.now, wall, node, unready, random_bytes, call, reply, log_out, report,
-        is_demo(server) ? demo : NULL};
+        &clients->shared.now, wall, node, unready, random_bytes, call, reply, authorize, log_out,
+        report, is_demo(server) ? demo : NULL};
     struct gr_http_config config = {.is_spare = is_spare,
         .own_host = clients->http_host,
         .own_names = gr_bytes_text(gr_config_text(server->config, GR_SETTING_TLS_NAMES)),
