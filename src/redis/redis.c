@@ -145,7 +145,6 @@ static void prepare(struct gr_redis *session, struct gr_redis_command *cmd)
     cmd->span = NULL;
     cmd->key_count = cmd->total = 0;
     cmd->sum = 0;
-    cmd->option = 0;
     cmd->answer = NULL;
     cmd->denied = false;
     cmd->database = session->database;

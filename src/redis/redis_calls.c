@@ -594,7 +594,7 @@ void gr_redis_timer(struct gr_redis *session)
 {
     session->rests = false;
     if (session->waiting != NULL) {
-        session->waiting->flag = true; // the time is over
+        session->waiting->timed_out = true;
         session->waiting->spec->run(session, session->waiting);
     }
     gr_redis_pump(session);

@@ -137,9 +137,10 @@ struct gr_redis_command {
     struct gr_redis_sample sample;
     bool holds_reply; // a later call may still fail
     bool mute, kept, done, waiting, going, failed;
-    bool stalled; // its next read waits for the budget
-    bool ends;    // the connection ends with this reply
-    bool refused; // `error` is the reply
+    bool timed_out; // while it waited
+    bool stalled;   // its next read waits for the budget
+    bool ends;      // the connection ends with this reply
+    bool refused;   // `error` is the reply
     bool barrier, writes, takes;
     bool inner;       // of a transaction
     bool called;      // by a script, which is given the reply
@@ -163,26 +164,26 @@ struct gr_redis_command {
     struct gr_redis_hold *hold;
     uint32_t next, pending, answered;
 
-    // What chapters keep between calls.
-    int64_t sum;
-    uint32_t option;
-    struct gr_bytes text;
-    bool flag;
+    // Between calls.
+    void *state;             // of the file that implements the command (GR_REDIS_STATE)
+    int64_t sum;             // its integer reply so far
     struct gr_bytes *answer; // of call i; data NULL = none
     size_t answer_bytes;
     size_t gathered; // its part of the session's `gathered`
     struct gr_arena page;
-    struct gr_redis_walk *walk;       // redis_scan.c
-    struct gr_redis_members *members; // redis_sets.c: of call i
-    union {
-        struct gr_redis_move *move; // redis_move.c
-        struct gr_redis_load *load; // redis_backup.c
-    };
-    struct gr_redis_steps *steps;   // redis_collect.c: of call i,
-    struct gr_request *rest;        // and the names that are not sent yet
+    struct gr_redis_steps *steps;   // redis_collect.c: of call i
     const struct gr_request *again; // set by `take`: the same call continues with this request
-    struct gr_redis_hash *hashes;   // redis_login.c
 };
+
+static inline void *gr_redis_state(struct gr_redis_command *cmd, size_t size)
+{
+    if (cmd->state == NULL)
+        cmd->state = gr_arena_take_zero(&cmd->arena, size);
+    return cmd->state;
+}
+
+// The command's state, which starts zeroed. All its handlers must name the same type.
+#define GR_REDIS_STATE(cmd, type) ((type *)gr_redis_state(cmd, sizeof(type)))
 
 // A write of which more acknowledgements may come: what WAIT and WAITAOF ask about.
 struct gr_redis_write {

@@ -79,12 +79,12 @@ bool gr_redis_is_stranger(const struct gr_redis *session)
 const struct gr_digest *gr_redis_hash(struct gr_redis *session, struct gr_redis_command *cmd,
     const struct gr_redis_password *password)
 {
-    for (const struct gr_redis_hash *at = cmd->hashes; at != NULL; at = at->before)
+    for (const struct gr_redis_hash *at = cmd->state; at != NULL; at = at->before)
         if (memcmp(&at->digest, &password->digest, sizeof at->digest) == 0)
             return &at->hash;
     struct gr_redis_hash *made = gr_arena_new(&cmd->arena, struct gr_redis_hash);
-    *made = (struct gr_redis_hash){.before = cmd->hashes, .digest = password->digest};
-    cmd->hashes = made;
+    *made = (struct gr_redis_hash){.before = cmd->state, .digest = password->digest};
+    cmd->state = made;
     if (session->host.guard->hash(session->host.host, gr_redis_id(session),
             gr_redis_address(session), password, &made->hash))
         return &made->hash;
@@ -100,7 +100,7 @@ void gr_redis_hashed(struct gr_redis *session, const struct gr_digest *hash)
     struct gr_redis_command *cmd = session->login.hashing;
     gr_assert(cmd != NULL && cmd->barrier);
     session->login.hashing = NULL;
-    cmd->hashes->hash = *hash;
+    GR_REDIS_STATE(cmd, struct gr_redis_hash)->hash = *hash;
     cmd->waiting = false;
     if (gr_redis_permit(session, cmd))
         gr_redis_run(session, cmd);

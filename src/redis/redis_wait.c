@@ -141,12 +141,22 @@ static uint8_t replicas_with_writes(const struct gr_redis *session, bool durable
 
 // ---- WAIT and WAITAOF ------------------------------------------------------------------------
 
+struct wanted {
+    int64_t replicas;
+    uint32_t local; // of WAITAOF
+};
+
+static struct wanted *wanted_of(struct gr_redis_command *cmd)
+{
+    return GR_REDIS_STATE(cmd, struct wanted);
+}
+
 // arg[at] replicas, arg[at + 1] milliseconds
 static void read_wait(struct gr_redis_command *cmd, uint32_t at)
 {
     int64_t timeout;
-    cmd->flag = false;
-    if (!gr_redis_integer(cmd, cmd->arg[at], &cmd->sum))
+    cmd->timed_out = false;
+    if (!gr_redis_integer(cmd, cmd->arg[at], &wanted_of(cmd)->replicas))
         return;
     if (!gr_decimal_read(cmd->arg[at + 1], &timeout) || timeout > INT64_MAX / 1000000)
         gr_redis_fail(cmd, "ERR timeout is not an integer or out of range");
@@ -175,17 +185,17 @@ GR_REDIS_PREPARE(waitaof)
         return;
     }
     read_wait(cmd, 2);
-    cmd->option = (uint32_t)local;
+    wanted_of(cmd)->local = (uint32_t)local;
 }
 
 // True: the answer is due. Else it waits, for the next acknowledgement or until the time is over
-// (cmd->flag).
+// (cmd->timed_out).
 static bool wait_ends(struct gr_redis *session, struct gr_redis_command *cmd, bool reached)
 {
     if (reached)
         return true;
-    session->told = cmd->flag;
-    if (cmd->flag)
+    session->told = cmd->timed_out;
+    if (cmd->timed_out)
         return true;
     if (!cmd->waiting && cmd->ask.timeout.ns > 0)
         session->host.timer(session->host.host, session, cmd->ask.timeout);
@@ -198,7 +208,7 @@ static void end_wait(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     if (!cmd->waiting)
         return;
-    if (!cmd->flag && cmd->ask.timeout.ns > 0)
+    if (!cmd->timed_out && cmd->ask.timeout.ns > 0)
         session->host.timer(session->host.host, session, (struct gr_span){0});
     gr_redis_finish_wait(session);
 }
@@ -215,7 +225,7 @@ GR_REDIS_RUN(wait)
 {
     // Beside the coordinator, which is what Redis calls the master.
     int64_t reached = GR_MAX(replicas_with_writes(session, false) - 1, 0);
-    if (!wait_ends(session, cmd, reached >= cmd->sum))
+    if (!wait_ends(session, cmd, reached >= wanted_of(cmd)->replicas))
         return;
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_integer(&resp, reached);
@@ -227,7 +237,8 @@ GR_REDIS_RUN(waitaof)
 {
     int64_t synced = replicas_with_writes(session, true);
     int64_t local = GR_MIN(synced, 1), others = synced - local;
-    if (!wait_ends(session, cmd, local >= cmd->option && others >= cmd->sum))
+    if (!wait_ends(
+            session, cmd, local >= wanted_of(cmd)->local && others >= wanted_of(cmd)->replicas))
         return;
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_array(&resp, 2);

@@ -161,7 +161,7 @@ GR_REDIS_PREPARE(gr_dump_key)
         (cmd->arg_count == 6 && !read_number(cmd, 5, GR_PAGES, &page)) ||
         !set_key(cmd, cmd->arg[2], cmd->arg[3]))
         return;
-    cmd->sum = page;
+    *GR_REDIS_STATE(cmd, int64_t) = page;
     cmd->ask = (struct gr_request){.op = GR_OP_GET,
         .r = (uint8_t)replicas,
         .pr = (uint8_t)replicas,
@@ -172,20 +172,21 @@ GR_REDIS_PREPARE(gr_dump_key)
 // The reply is null if the key must be read page by page.
 GR_REDIS_TAKE(gr_dump_key)
 {
+    int64_t page = *GR_REDIS_STATE(cmd, int64_t);
     (void)index;
-    if (cmd->sum < 0 && gr_record_is_part(result->merged) &&
+    if (page < 0 && gr_record_is_part(result->merged) &&
         gr_type_is_collection(result->value.type)) {
         struct gr_resp resp = gr_redis_reply(session, cmd);
         gr_resp_null(&resp);
         return;
     }
     struct gr_backup_entry entry = entry_of(&cmd->page, cmd->key, result->merged, result->now);
-    if (cmd->sum >= 0 && gr_type_is_collection(entry.type)) {
+    if (page >= 0 && gr_type_is_collection(entry.type)) {
         struct gr_item *item = (struct gr_item *)entry.item;
         uint32_t count = 0;
         gr_assert(item != NULL || entry.count == 0);
         for (uint32_t i = 0; i < entry.count; i++)
-            if (gr_page_of(item[i].name) == cmd->sum)
+            if (gr_page_of(item[i].name) == page)
                 item[count++] = item[i];
         entry.count = count;
         entry.continues = true;
@@ -356,6 +357,11 @@ static struct gr_redis_load *read_entries(struct gr_redis_command *cmd)
     return first;
 }
 
+static struct gr_redis_load *load_of(struct gr_redis_command *cmd)
+{
+    return GR_REDIS_STATE(cmd, struct gr_redis_load);
+}
+
 GR_REDIS_PREPARE(gr_load)
 {
     bool replaces = gr_redis_is(cmd->arg[1], "replace");
@@ -372,7 +378,7 @@ GR_REDIS_PREPARE(gr_load)
     if (gr_backup_entry_is_expired(entry, session->host.wall(session->host.host)) ||
         !set_key(cmd, entry->bucket, entry->key))
         return; // redis_backup-2
-    cmd->load = load;
+    cmd->state = load;
     cmd->has_batches = load->next != NULL;
     cmd->sum = GR_RESTORE_PRESENT;
     cmd->ask = (struct gr_request){.op = GR_OP_UPDATE, .verb = GR_VERB_RESTORE, .nx = !replaces};
@@ -403,15 +409,15 @@ GR_REDIS_TAKE(gr_load)
     (void)index;
     uint16_t next = cmd->ask.restore.at + 1;
     cmd->sum = GR_MAX(cmd->sum, result->integer);
-    const struct gr_backup_entry *entry = &cmd->load->entry;
+    const struct gr_backup_entry *entry = &load_of(cmd)->entry;
     bool has_sibling = entry->type == GR_TYPE_STRING && next < entry->count; // restore-3
-    bool has_part = cmd->load->next != NULL && result->integer == GR_RESTORE_WRITTEN;
+    bool has_part = load_of(cmd)->next != NULL && result->integer == GR_RESTORE_WRITTEN;
     if (has_sibling)
         ask_sibling(cmd, entry, next);
     if (has_part) { // redis_backup-3
-        cmd->load = cmd->load->next;
+        cmd->state = load_of(cmd)->next;
         cmd->ask.essential = true;
-        ask_elements(cmd, &cmd->load->entry);
+        ask_elements(cmd, &load_of(cmd)->entry);
     }
     if (has_sibling || has_part) {
         cmd->ask.key = cmd->key[0];

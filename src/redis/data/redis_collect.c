@@ -198,14 +198,15 @@ bool gr_redis_defers(struct gr_redis_command *cmd)
 
 void gr_redis_split(struct gr_redis_command *cmd)
 {
-    cmd->rest = NULL;
+    cmd->state = NULL;
     if (cmd->ask.scope.count <= GR_REDIS_CALLS_MAX && !(cmd->ask.options & GR_COUNT_CHANGED))
         return;
     gr_assert(cmd->kept);
-    cmd->rest = gr_arena_array(&cmd->arena, struct gr_request, 1);
-    *cmd->rest = cmd->ask;
-    cmd->ask = gr_redis_next_batch(cmd->rest);
-    cmd->has_batches = cmd->rest->scope.count > 0;
+    struct gr_request *rest =
+        GR_REDIS_STATE(cmd, struct gr_request); // the names that are not sent yet
+    *rest = cmd->ask;
+    cmd->ask = gr_redis_next_batch(rest);
+    cmd->has_batches = rest->scope.count > 0;
 }
 
 // HSET, HMSET, HDEL, SADD, SREM, ZADD, ZREM, and the pushes, whose result is a length
@@ -213,14 +214,15 @@ GR_REDIS_TAKE(batch)
 {
     (void)index;
     cmd->sum = result->integer + (cmd->ask.scope.type == GR_TYPE_LIST ? 0 : cmd->sum);
-    if (cmd->rest != NULL && cmd->rest->scope.count > 0) {
-        cmd->ask = gr_redis_next_batch(cmd->rest);
+    struct gr_request *rest = cmd->state;
+    if (rest != NULL && rest->scope.count > 0) {
+        cmd->ask = gr_redis_next_batch(rest);
         cmd->ask.key = cmd->key[0];
         cmd->again = &cmd->ask;
         return;
     }
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    if (cmd->flag)
+    if (cmd->spec->name[0] == 'h' && cmd->spec->name[1] == 'm') // HMSET
         gr_resp_simple(&resp, "OK");
     else
         gr_resp_integer(&resp, cmd->sum);

@@ -23,6 +23,11 @@ struct gr_item *gr_redis_sorted_items(struct gr_arena *arena, const struct gr_re
 bool gr_redis_ask_section(struct gr_redis_command *cmd, const struct gr_section *section);
 // The elements start..stop of an ordered collection. *ret_flipped: they arrive in the opposite order.
 struct gr_section gr_redis_by_index(int64_t start, int64_t stop, bool reverse, bool *ret_flipped);
+
+// The state of a command whose reply is a range of items.
+struct gr_redis_items {
+    uint32_t shown; // as gr_redis_reply_items takes it
+};
 // An optional argument that is a count. False: failed.
 bool gr_redis_read_count(struct gr_redis_command *cmd, uint32_t at, int64_t *ret);
 

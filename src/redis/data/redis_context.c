@@ -35,7 +35,6 @@ enum {
     OPT_COUNT = 16,
     OPT_BOUND = 32
 };
-enum { WITH_HEADERS = 1, OVERWRITE = 2 }; // in cmd->option
 
 // One of R W PR PW DW, the number of replicas; R and W may ask by site. False: failed.
 static bool read_replicas(const struct gr_redis *session, struct gr_redis_command *cmd,
@@ -116,15 +115,24 @@ static bool read_count(const struct gr_redis *session, struct gr_redis_command *
     return true;
 }
 
+struct flags {
+    bool with_meta, with_headers, overwrites;
+};
+
+static struct flags *flags_of(struct gr_redis_command *cmd)
+{
+    return GR_REDIS_STATE(cmd, struct flags);
+}
+
 // An option without a value. False: the word is none.
 static bool read_flag(struct gr_redis_command *cmd, struct gr_bytes word, uint32_t may)
 {
     if ((may & (OPT_READ | OPT_WRITE)) && !(may & OPT_COUNT) && gr_redis_is(word, "withmeta"))
-        cmd->flag = true;
+        flags_of(cmd)->with_meta = true;
     else if ((may & OPT_READ) && gr_redis_is(word, "withheaders"))
-        cmd->option |= WITH_HEADERS;
+        flags_of(cmd)->with_headers = true;
     else if ((may & OPT_VALUE) && gr_redis_is(word, "overwrite"))
-        cmd->option |= OVERWRITE;
+        flags_of(cmd)->overwrites = true;
     else
         return false;
     return true;
@@ -145,12 +153,11 @@ static bool read_header(struct gr_redis_command *cmd, uint32_t at, struct gr_wri
     return why == NULL;
 }
 
-// Options from arg[at] on; cmd->flag = WITHMETA. `metadata` is NULL without OPT_VALUE. False: failed.
+// Options from arg[at] on. `metadata` is NULL without OPT_VALUE. False: failed.
 static bool read_options(const struct gr_redis *session, struct gr_redis_command *cmd, uint32_t at,
     uint32_t may, struct gr_writer *metadata)
 {
     struct gr_redis_time time = {GR_REDIS_TIME_NONE, gr_bytes(NULL, 0)};
-    cmd->flag = false;
     for (; at < cmd->arg_count; at++) {
         struct gr_bytes word = cmd->arg[at];
         if (read_flag(cmd, word, may))
@@ -321,8 +328,8 @@ GR_REDIS_TAKE(gr_get)
     }
     if (!gr_redis_room(session, cmd, gr_record_value_bytes(record)))
         return;
-    bool with_headers = cmd->option & WITH_HEADERS;
-    cmd->flag |= with_headers;
+    bool with_headers = flags_of(cmd)->with_headers;
+    flags_of(cmd)->with_meta |= with_headers;
     struct gr_resp resp = gr_redis_reply(session, cmd);
     size_t start = resp.to->size;
     gr_resp_array(&resp, 2);
@@ -335,10 +342,10 @@ GR_REDIS_TAKE(gr_get)
     }
     gr_resp_array(&resp, count);
     for (uint32_t i = 0; i < count; i++) {
-        if (cmd->flag)
+        if (flags_of(cmd)->with_meta)
             gr_resp_array(&resp, 4 + with_headers);
         gr_resp_bulk(&resp, seen[i]->value);
-        if (cmd->flag) {
+        if (flags_of(cmd)->with_meta) {
             gr_resp_integer(&resp, gr_hybrid_ms(seen[i]->origin.time));
             reply_expiry(&resp, seen[i]->expires);
             reply_dot(&resp, &seen[i]->dot);
@@ -363,7 +370,7 @@ GR_REDIS_PREPARE(gr_put)
         cmd->ask.has_metadata = true;
     }
     gr_writer_deinit(&metadata);
-    if (!cmd->failed && ((cmd->option & OVERWRITE) || keeps_latest(session, cmd))) {
+    if (!cmd->failed && (flags_of(cmd)->overwrites || keeps_latest(session, cmd))) {
         cmd->ask.op = GR_OP_UPDATE;
         cmd->ask.verb = GR_VERB_SET;
         cmd->ask.context = GR_CONTEXT_NOTHING;
@@ -387,11 +394,11 @@ GR_REDIS_TAKE(gr_put)
 {
     (void)index;
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    if (cmd->flag)
+    if (flags_of(cmd)->with_meta)
         gr_resp_array(&resp, 3);
     if (!reply_token(session, cmd, &resp, &result->record.context))
         gr_resp_null(&resp);
-    if (cmd->flag) {
+    if (flags_of(cmd)->with_meta) {
         gr_resp_integer(&resp, result->acks);
         gr_resp_integer(&resp, result->primaries);
     }

@@ -90,7 +90,6 @@ GR_REDIS_PREPARE(insert)
     cmd->ask.op = GR_OP_UPDATE;
     cmd->ask.verb = GR_VERB_INSERT;
     cmd->ask.nx = cmd->spec->arity > 0;
-    cmd->flag = cmd->spec->name[1] == 'm'; // HMSET replies OK
     if (is_hash(cmd) && cmd->arg_count % 2 != 0)
         gr_redis_fail_arity(cmd);
     else if (!gr_redis_defers(cmd) && gr_redis_names(cmd, cmd->arg_count, 1 + is_hash(cmd)) &&
@@ -244,14 +243,24 @@ GR_REDIS_TAKE(whole)
 
 // ---- HSCAN, SSCAN, ZSCAN ---------------------------------------------------------------------
 
-// The error of the options, or NULL. cmd->option is the position of the pattern, or 0.
+struct scan {
+    uint32_t pattern;  // its position among the words, or 0
+    const char *error; // of the options; it counts only if the key exists
+};
+
+static struct scan *scan_of(struct gr_redis_command *cmd)
+{
+    return GR_REDIS_STATE(cmd, struct scan);
+}
+
+// The error of the options, or NULL.
 static const char *read_scan_options(struct gr_redis_command *cmd, int64_t *ret_count)
 {
     *ret_count = PAGE_DEFAULT;
     for (uint32_t i = 3; i < cmd->arg_count; i += 2) {
         bool last = i + 1 == cmd->arg_count;
         if (!last && gr_redis_is(cmd->arg[i], "match"))
-            cmd->option = i + 1;
+            scan_of(cmd)->pattern = i + 1;
         else if (!last && gr_redis_is(cmd->arg[i], "count") &&
                  !gr_decimal_read(cmd->arg[i + 1], ret_count))
             return "ERR value is not an integer or out of range";
@@ -271,7 +280,7 @@ GR_REDIS_PREPARE(matching)
         return;
     }
     const char *error = read_scan_options(cmd, &count);
-    cmd->text = error == NULL ? gr_bytes(NULL, 0) : gr_bytes_text(error);
+    scan_of(cmd)->error = error;
     struct gr_section section = gr_section_all(GR_ORDER_PLACE);
     section.from.rank = (uint64_t)cursor % GR_PLACES; // redis_elements-1
     section.limit = error != NULL ? 1 : (uint32_t)GR_MIN(count, (int64_t)GR_BATCH_ELEMENTS);
@@ -286,12 +295,14 @@ static int item_compare(const void *a, const void *b)
 GR_REDIS_TAKE(matching)
 {
     (void)index;
-    if (gr_redis_typed(cmd, result) && cmd->text.size > 0 && result->value.type != GR_TYPE_NONE)
-        gr_redis_fail(cmd, "%.*s", (int)cmd->text.size, (const char *)cmd->text.data);
+    if (gr_redis_typed(cmd, result) && scan_of(cmd)->error != NULL &&
+        result->value.type != GR_TYPE_NONE)
+        gr_redis_fail(cmd, "%s", scan_of(cmd)->error);
     struct gr_item *item = gr_arena_array(&cmd->page, struct gr_item, result->item_count);
     size_t count = 0;
     for (uint32_t i = 0; i < result->item_count && !cmd->failed; i++)
-        if (cmd->option == 0 || gr_redis_glob(cmd->arg[cmd->option], result->item[i].name, false))
+        if (scan_of(cmd)->pattern == 0 ||
+            gr_redis_glob(cmd->arg[scan_of(cmd)->pattern], result->item[i].name, false))
             item[count++] = result->item[i];
     unsigned shown = NAMES | beside_name(cmd);
     if (cmd->failed || !gr_redis_items_fit(session, cmd, item, count, shown))
@@ -311,24 +322,35 @@ GR_REDIS_TAKE(matching)
 
 // ---- HRANDFIELD, SRANDMEMBER, ZRANDMEMBER ----------------------------------------------------
 
-// key [count [WITHVALUES|WITHSCORES]]; cmd->sum is the count.
+struct sample {
+    int64_t count; // negative: elements may repeat
+};
+
+static struct sample *sample_of(struct gr_redis_command *cmd)
+{
+    return GR_REDIS_STATE(cmd, struct sample);
+}
+
+// key [count [WITHVALUES|WITHSCORES]]
 GR_REDIS_PREPARE(any)
 {
-    cmd->sum = 1;
+    sample_of(cmd)->count = 1;
     bool has_more = beside_name(cmd) != 0;
     bool values = has_more && cmd->arg_count == 4 &&
                   gr_redis_is(cmd->arg[3], is_hash(cmd) ? "withvalues" : "withscores");
     if (cmd->arg_count > 2 && (has_more || cmd->arg_count == 3) &&
-        !gr_redis_integer(cmd, cmd->arg[2], &cmd->sum))
+        !gr_redis_integer(cmd, cmd->arg[2], &sample_of(cmd)->count))
         return;
     if (cmd->arg_count > 3 && !values) {
         gr_redis_fail_syntax(cmd);
-    } else if (cmd->sum < -ANY_MAX) {
+    } else if (sample_of(cmd)->count < -ANY_MAX) {
         gr_redis_fail(cmd,
             "ERR value is out of range: a negative count can return at most %d elements", ANY_MAX);
     } else {
-        struct gr_section section = random_section(session,
-            (uint64_t)(cmd->sum >= 0 ? cmd->sum : GR_MIN(-cmd->sum, (int64_t)GR_BATCH_ELEMENTS)));
+        struct gr_section section = random_section(
+            session, (uint64_t)(sample_of(cmd)->count >= 0
+                                    ? sample_of(cmd)->count
+                                    : GR_MIN(-sample_of(cmd)->count, (int64_t)GR_BATCH_ELEMENTS)));
         (void)gr_redis_ask_section(cmd, &section);
     }
 }
@@ -339,10 +361,12 @@ GR_REDIS_TAKE(any)
         (result = gr_redis_collect(session, cmd, index, result)) == NULL)
         return;
     size_t all = result->item_count;
-    size_t count = all == 0 ? 0 : cmd->sum < 0 ? (size_t)-cmd->sum : GR_MIN((size_t)cmd->sum, all);
+    size_t count = all == 0                    ? 0
+                   : sample_of(cmd)->count < 0 ? (size_t)-sample_of(cmd)->count
+                                               : GR_MIN((size_t)sample_of(cmd)->count, all);
     struct gr_item *item = gr_arena_array(&cmd->page, struct gr_item, count);
     for (size_t i = 0, at = 0; at < count; i++) {
-        if (cmd->sum < 0)
+        if (sample_of(cmd)->count < 0)
             item[at++] = result->item[gr_random_below(&session->random, all)];
         else if (gr_random_below(&session->random, all - i) < count - at)
             item[at++] = result->item[i];

@@ -248,6 +248,15 @@ static const char *float_error(struct gr_bytes by, bool of_field)
                     : "ERR increment would produce NaN or Infinity";
 }
 
+struct deferred {
+    struct gr_bytes error; // of an argument; what the key holds decides whether it is sent
+};
+
+static struct deferred *deferred_of(struct gr_redis_command *cmd)
+{
+    return GR_REDIS_STATE(cmd, struct deferred);
+}
+
 // INCR key, DECR key, INCRBY key n, DECRBY key n, INCRBYFLOAT key n; HINCRBY and HINCRBYFLOAT key field n
 GR_REDIS_PREPARE(add)
 {
@@ -267,7 +276,7 @@ GR_REDIS_PREPARE(add)
             return;
         }
         // For a string, Redis reports a wrong type or a wrong stored value first.
-        cmd->text = gr_bytes_text(float_error(by, false));
+        deferred_of(cmd)->error = gr_bytes_text(float_error(by, false));
         cmd->ask = (struct gr_request){.op = GR_OP_GET};
         (void)gr_redis_key(cmd);
         return;
@@ -293,7 +302,8 @@ static void fail_float(struct gr_redis_command *cmd, const struct gr_result *rea
     if (stored != NULL && !gr_number_is_decimal(stored->value) && !is_infinity(stored->value))
         gr_redis_fail(cmd, "ERR value is not a valid float");
     else
-        gr_redis_fail(cmd, "%.*s", (int)cmd->text.size, (const char *)cmd->text.data);
+        gr_redis_fail(cmd, "%.*s", (int)deferred_of(cmd)->error.size,
+            (const char *)deferred_of(cmd)->error.data);
 }
 
 GR_REDIS_TAKE(add)
@@ -325,12 +335,12 @@ GR_REDIS_PREPARE(getex)
         return;
     cmd->ask.op = GR_OP_UPDATE;
     cmd->ask.verb = GR_VERB_GETEX;
-    cmd->text = gr_bytes(NULL, 0); // why the time is none
+    deferred_of(cmd)->error = gr_bytes(NULL, 0); // why the time is none
     cmd->ask.persist = options.set & OPT_PERSIST;
     if (options.time.what != GR_REDIS_TIME_NONE) {
         if (!gr_redis_time_read(session, cmd, &options.time, &cmd->ask.expires)) {
             // Redis looks for the key first: without one the answer is nil, whatever the time.
-            cmd->text = cmd->error;
+            deferred_of(cmd)->error = cmd->error;
             cmd->failed = false;
             cmd->ask.op = GR_OP_GET;
         } else if (gr_redis_time_past(session, cmd->ask.expires))
@@ -343,8 +353,9 @@ GR_REDIS_PREPARE(getex)
 
 GR_REDIS_TAKE(getex)
 {
-    if (cmd->text.size > 0 && gr_redis_visible(result) != NULL)
-        gr_redis_fail(cmd, "%.*s", (int)cmd->text.size, (const char *)cmd->text.data);
+    if (deferred_of(cmd)->error.size > 0 && gr_redis_visible(result) != NULL)
+        gr_redis_fail(cmd, "%.*s", (int)deferred_of(cmd)->error.size,
+            (const char *)deferred_of(cmd)->error.data);
     else if (result->op == GR_OP_GET)
         gr_redis_take_get(session, cmd, index, result);
     else

@@ -103,18 +103,29 @@ GR_REDIS_PREPARE(lrange)
     int64_t start, stop;
     if (!read_indexes(cmd, &start, &stop))
         return;
-    struct gr_section section = gr_redis_by_index(start, stop, false, &cmd->flag);
-    cmd->option = GR_REDIS_VALUES | (cmd->flag ? GR_REDIS_FLIPPED : 0);
+    bool flipped = false;
+    struct gr_section section = gr_redis_by_index(start, stop, false, &flipped);
+    GR_REDIS_STATE(cmd, struct gr_redis_items)->shown =
+        GR_REDIS_VALUES | (flipped ? GR_REDIS_FLIPPED : 0);
     (void)gr_redis_ask_section(cmd, &section);
 }
 
-// Redis looks at the index only if the list exists. cmd->flag: it is a number.
+struct lindex {
+    bool is_number;
+};
+
+static struct lindex *lindex_of(struct gr_redis_command *cmd)
+{
+    return GR_REDIS_STATE(cmd, struct lindex);
+}
+
+// Redis looks at the index only if the list exists.
 GR_REDIS_PREPARE(lindex)
 {
     (void)session;
     int64_t at = 0;
     bool flipped;
-    cmd->flag = gr_decimal_read(cmd->arg[2], &at);
+    lindex_of(cmd)->is_number = gr_decimal_read(cmd->arg[2], &at);
     struct gr_section section = gr_redis_by_index(at, at, false, &flipped);
     (void)gr_redis_ask_section(cmd, &section);
 }
@@ -124,7 +135,7 @@ GR_REDIS_TAKE(lindex)
     if (!gr_redis_typed(cmd, result) ||
         (result = gr_redis_collect(session, cmd, index, result)) == NULL)
         return;
-    if (!cmd->flag && result->value.type != GR_TYPE_NONE)
+    if (!lindex_of(cmd)->is_number && result->value.type != GR_TYPE_NONE)
         gr_redis_fail_integer(cmd);
     else
         reply_one(session, cmd, result);

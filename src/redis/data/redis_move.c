@@ -42,10 +42,15 @@ static void add_write(struct gr_redis_move *move, const struct gr_key *key, stru
     move->write[move->count++] = write;
 }
 
+static struct gr_redis_move *move_of(const struct gr_redis_command *cmd)
+{
+    return cmd->state;
+}
+
 // redis_move-1.
 static enum gr_err check_limits(const struct gr_redis *session, const struct gr_redis_command *cmd)
 {
-    const struct gr_request *content = &cmd->move->content;
+    const struct gr_request *content = &move_of(cmd)->content;
     size_t value_max = session->host.agreed(session->host.host, GR_AGREED_VALUE_MAX), bytes = 0;
     for (uint32_t i = 0; i < content->scope.count; i++) {
         size_t size = content->values == NULL ? 0 : content->values[i].size;
@@ -62,7 +67,7 @@ static enum gr_err check_limits(const struct gr_redis *session, const struct gr_
 static void replace(
     struct gr_redis *session, struct gr_redis_command *cmd, const struct gr_key *key)
 {
-    struct gr_redis_move *move = cmd->move;
+    struct gr_redis_move *move = move_of(cmd);
     enum gr_err err = check_limits(session, cmd);
     if (err != GR_OK)
         gr_redis_fail_with(cmd, &(struct gr_result){.outcome = GR_REJECTED, .err = err});
@@ -80,7 +85,7 @@ static void replace(
 // For `close`. True: all are done, and the reply is written.
 static bool write_next(struct gr_redis *session, struct gr_redis_command *cmd)
 {
-    struct gr_redis_move *move = cmd->move;
+    struct gr_redis_move *move = move_of(cmd);
     if (cmd->failed)
         return false;
     if (move->begun && move->sibling_count > 0) {
@@ -107,9 +112,9 @@ static bool write_next(struct gr_redis *session, struct gr_redis_command *cmd)
 bool gr_redis_store_set(struct gr_redis *session, struct gr_redis_command *cmd,
     const struct gr_key *key, const struct gr_bytes *member, size_t count)
 {
-    if (cmd->move == NULL) {
-        cmd->move = gr_arena_new(&cmd->arena, struct gr_redis_move);
-        cmd->move->content = (struct gr_request){.verb = GR_VERB_INSERT,
+    if (key != NULL) { // the first call
+        cmd->state = gr_arena_new(&cmd->arena, struct gr_redis_move);
+        move_of(cmd)->content = (struct gr_request){.verb = GR_VERB_INSERT,
             .scope = {.type = GR_TYPE_SET, .name = member, .count = (uint32_t)count}};
         cmd->sum = (int64_t)count;
         replace(session, cmd, key);
@@ -124,8 +129,8 @@ static bool read_both(struct gr_redis_command *cmd, bool replaces)
 {
     gr_redis_keep_words(cmd);
     cmd->ask = (struct gr_request){.op = GR_OP_GET, .scope.all = true};
-    cmd->move = gr_arena_new(&cmd->arena, struct gr_redis_move);
-    cmd->move->replaces = replaces;
+    cmd->state = gr_arena_new(&cmd->arena, struct gr_redis_move);
+    move_of(cmd)->replaces = replaces;
     if (!gr_redis_keys(cmd, 1, 3, 1, false))
         return false;
     cmd->total = replaces ? 1 : 2;
@@ -204,7 +209,7 @@ static struct gr_request content_of(
 // redis_move-4. False: the source has no siblings.
 static bool keep_siblings(struct gr_redis_command *cmd, const struct gr_result *read)
 {
-    struct gr_redis_move *move = cmd->move;
+    struct gr_redis_move *move = move_of(cmd);
     const struct gr_sibling **live =
         gr_arena_array(&cmd->arena, const struct gr_sibling *, read->record.count);
     uint16_t count = (uint16_t)gr_record_values(&read->record, read->now, live);
@@ -233,16 +238,16 @@ GR_REDIS_TAKE(copy)
     if (result->op != GR_OP_GET ||
         (index == SOURCE && (result = gr_redis_collect(session, cmd, index, result)) == NULL))
         return;
-    cmd->move->type[index] = result->value.type;
+    move_of(cmd)->type[index] = result->value.type;
     if (index == SOURCE && result->value.type != GR_TYPE_NONE && !keep_siblings(cmd, result)) {
-        cmd->move->content = content_of(&cmd->arena, result, cmd->steps != NULL);
-        cmd->move->expires = result->value.expires;
+        move_of(cmd)->content = content_of(&cmd->arena, result, cmd->steps != NULL);
+        move_of(cmd)->expires = result->value.expires;
     }
 }
 
 GR_REDIS_CLOSE(copy)
 {
-    struct gr_redis_move *move = cmd->move;
+    struct gr_redis_move *move = move_of(cmd);
     bool moves = cmd->spec->prepare == gr_redis_prepare_rename;
     if (move->begun)
         return write_next(session, cmd);
@@ -275,14 +280,14 @@ GR_REDIS_TAKE(smove)
     (void)session;
     if (result->op != GR_OP_GET)
         return;
-    cmd->move->type[index] = result->value.type;
+    move_of(cmd)->type[index] = result->value.type;
     for (uint32_t i = 0; index == SOURCE && i < result->item_count; i++)
-        cmd->move->has_member |= gr_bytes_equal(result->item[i].name, cmd->arg[3]);
+        move_of(cmd)->has_member |= gr_bytes_equal(result->item[i].name, cmd->arg[3]);
 }
 
 GR_REDIS_CLOSE(smove)
 {
-    struct gr_redis_move *move = cmd->move;
+    struct gr_redis_move *move = move_of(cmd);
     if (move->begun || move->type[SOURCE] == GR_TYPE_NONE)
         return write_next(session, cmd);
     if (move->type[SOURCE] != GR_TYPE_SET ||

@@ -54,6 +54,7 @@ struct gr_redis_walk {
     uint32_t met, shown, partitions;
     struct gr_instant enough; // from then on, what there is will do
     bool lists_buckets;
+    bool has_wrapped;        // of RANDOMKEY
     struct gr_bytes *bucket; // sorted; there are `shown` of them
     gr_cursor cursor;
     struct part *first, **last; // the reply
@@ -85,11 +86,16 @@ static gr_cursor next_own(
     return at;
 }
 
+static struct gr_redis_walk *walk_of(const struct gr_redis_command *cmd)
+{
+    return cmd->state;
+}
+
 // The next calls: `width` partitions from the cursor on.
 static void ask_parts(struct gr_redis *session, struct gr_redis_command *cmd, uint32_t width)
 {
     const struct gr_ring *ring = session->host.ring(session->host.host);
-    struct gr_redis_walk *walk = cmd->walk;
+    struct gr_redis_walk *walk = walk_of(cmd);
     gr_cursor at = next_own(session, walk, walk->cursor);
     uint32_t calls = 0;
     if (at == GR_CURSOR_END && walk->cursor < at) // a command makes at least one call
@@ -113,7 +119,7 @@ static void begin(struct gr_redis *session, struct gr_redis_command *cmd,
     walk->enough = enough;
     if (cmd->spec->close != gr_redis_close_gr_bucket_list)
         walk->own = gr_slots_own(session, cmd);
-    cmd->walk = walk;
+    cmd->state = walk;
     cmd->ask.op = GR_OP_SCAN;
     cmd->ask.value = gr_bytes(NULL, 0);
     cmd->ask.key.bucket = gr_redis_bucket(cmd);
@@ -166,8 +172,8 @@ GR_REDIS_PREPARE(scan)
 static bool meets(
     const struct gr_redis *session, const struct gr_redis_command *cmd, const struct gr_key *key)
 {
-    return is_own(session->host.ring(session->host.host), cmd->walk, key->slot) &&
-           (!cmd->walk->narrow || gr_redis_sees(session, cmd, key));
+    return is_own(session->host.ring(session->host.host), walk_of(cmd), key->slot) &&
+           (!walk_of(cmd)->narrow || gr_redis_sees(session, cmd, key));
 }
 
 static bool shows(const struct gr_redis_walk *walk, const struct gr_key *key)
@@ -180,7 +186,7 @@ static bool shows(const struct gr_redis_walk *walk, const struct gr_key *key)
 static void note_bucket(
     struct gr_redis *session, struct gr_redis_command *cmd, struct gr_bytes name)
 {
-    struct gr_redis_walk *walk = cmd->walk;
+    struct gr_redis_walk *walk = walk_of(cmd);
     uint32_t low = 0, high = walk->shown;
     while (low < high) {
         uint32_t middle = (low + high) / 2;
@@ -203,7 +209,7 @@ static void note_bucket(
 
 GR_REDIS_TAKE(scan)
 {
-    struct gr_redis_walk *walk = cmd->walk;
+    struct gr_redis_walk *walk = walk_of(cmd);
     struct part *part = &walk->part[index];
     *part = (struct part){.end = result->cursor};
     size_t bytes = 0;
@@ -236,7 +242,7 @@ GR_REDIS_TAKE(scan)
 // Takes what joins on to the cursor. False: something is missing there.
 static bool join_parts(const struct gr_redis *session, struct gr_redis_command *cmd)
 {
-    struct gr_redis_walk *walk = cmd->walk;
+    struct gr_redis_walk *walk = walk_of(cmd);
     for (uint32_t i = 0; i < cmd->total && (walk->midway || walk->met < walk->count); i++) {
         struct part *part = gr_arena_new(&cmd->arena, struct part);
         *part = walk->part[i];
@@ -265,7 +271,7 @@ static void reply_keys(const struct gr_resp *resp, const struct gr_redis_walk *w
 // All calls of a round are answered. False: the next one is asked for.
 static bool is_over(struct gr_redis *session, struct gr_redis_command *cmd)
 {
-    struct gr_redis_walk *walk = cmd->walk;
+    struct gr_redis_walk *walk = walk_of(cmd);
     uint32_t width = join_parts(session, cmd) ? GR_MIN(2 * cmd->total, SIDE_BY_SIDE) : 1;
     bool enough = walk->met >= walk->count || walk->shown > KEYS_MAX ||
                   session->host.now(session->host.host).ns >= walk->enough.ns;
@@ -285,11 +291,11 @@ GR_REDIS_CLOSE(scan)
     if (!is_over(session, cmd))
         return false;
     char cursor[GR_DECIMAL_BYTES];
-    int64_t next = cmd->walk->cursor >= GR_CURSOR_END ? 0 : (int64_t)cmd->walk->cursor;
+    int64_t next = walk_of(cmd)->cursor >= GR_CURSOR_END ? 0 : (int64_t)walk_of(cmd)->cursor;
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_array(&resp, 2);
     gr_resp_bulk(&resp, gr_bytes(cursor, gr_decimal(next, cursor)));
-    reply_keys(&resp, cmd->walk);
+    reply_keys(&resp, walk_of(cmd));
     return true;
 }
 
@@ -298,7 +304,7 @@ GR_REDIS_CLOSE(scan)
 GR_REDIS_PREPARE(keys)
 {
     begin(session, cmd, gr_arena_new(&cmd->arena, struct gr_redis_walk), UINT32_MAX, GR_NEVER);
-    cmd->walk->pattern = gr_arena_copy(&cmd->arena, cmd->arg[1]);
+    walk_of(cmd)->pattern = gr_arena_copy(&cmd->arena, cmd->arg[1]);
 }
 
 GR_REDIS_CLOSE(keys)
@@ -306,10 +312,10 @@ GR_REDIS_CLOSE(keys)
     if (!is_over(session, cmd))
         return false;
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    if (cmd->walk->shown > KEYS_MAX)
+    if (walk_of(cmd)->shown > KEYS_MAX)
         gr_redis_fail(cmd, "ERR more than %d keys match; use SCAN (redis-cli --scan)", KEYS_MAX);
     else
-        reply_keys(&resp, cmd->walk);
+        reply_keys(&resp, walk_of(cmd));
     return !cmd->failed;
 }
 
@@ -317,30 +323,30 @@ GR_REDIS_PREPARE(gr_bucket_list)
 {
     begin(session, cmd, gr_arena_new(&cmd->arena, struct gr_redis_walk), UINT32_MAX, GR_NEVER);
     cmd->ask.key.bucket = gr_bytes(NULL, 0);
-    cmd->walk->none = cmd->walk->lists_buckets = true;
+    walk_of(cmd)->none = walk_of(cmd)->lists_buckets = true;
 }
 
 GR_REDIS_CLOSE(gr_bucket_list)
 {
     if (!is_over(session, cmd))
         return false;
-    if (cmd->walk->shown > KEYS_MAX) {
+    if (walk_of(cmd)->shown > KEYS_MAX) {
         gr_redis_fail(
             cmd, "ERR there are more than %d buckets, which is too many to list", KEYS_MAX);
         return false;
     }
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    gr_resp_array(&resp, cmd->walk->shown);
-    for (uint32_t i = 0; i < cmd->walk->shown; i++)
-        gr_resp_bulk(&resp, cmd->walk->bucket[i]);
+    gr_resp_array(&resp, walk_of(cmd)->shown);
+    for (uint32_t i = 0; i < walk_of(cmd)->shown; i++)
+        gr_resp_bulk(&resp, walk_of(cmd)->bucket[i]);
     return true;
 }
 
-// The first behind any place; if there is none (cmd->option), the first of all.
+// The first behind any place; if there is none, the first of all.
 GR_REDIS_PREPARE(randomkey)
 {
     struct gr_redis_walk *walk = gr_arena_new(&cmd->arena, struct gr_redis_walk);
-    walk->cursor = cmd->option > 0 ? 0 : gr_random_below(&session->random, GR_CURSOR_END);
+    walk->cursor = gr_random_below(&session->random, GR_CURSOR_END);
     begin(session, cmd, walk, 1, GR_NEVER);
 }
 
@@ -348,11 +354,12 @@ GR_REDIS_CLOSE(randomkey)
 {
     if (!is_over(session, cmd))
         return false;
-    const struct part *part = cmd->walk->first;
+    const struct part *part = walk_of(cmd)->first;
     while (part != NULL && part->shown == 0)
         part = part->next;
-    if (part == NULL && cmd->option++ == 0) {
-        gr_redis_prepare_randomkey(session, cmd);
+    if (part == NULL && !walk_of(cmd)->has_wrapped) {
+        begin(session, cmd, gr_arena_new(&cmd->arena, struct gr_redis_walk), 1, GR_NEVER);
+        walk_of(cmd)->has_wrapped = true;
         gr_redis_more(session, cmd, cmd->total, true);
         return false;
     }
@@ -372,7 +379,7 @@ GR_REDIS_PREPARE(dbsize)
     cmd->total = 1;
 }
 
-// redis_scan-3. cmd->flag: it has to walk.
+// redis_scan-3.
 GR_REDIS_TAKE(dbsize)
 {
     if (result->op == GR_OP_SCAN) {
@@ -380,21 +387,22 @@ GR_REDIS_TAKE(dbsize)
         return;
     }
     cmd->sum = cmd->database == 0 || (result->mixture & GR_MIXED_BUCKETS) ? result->count : 0;
-    cmd->flag = cmd->sum > 0 && result->mixture != 0 &&
-                (result->mixture != GR_MIXED_DUE || cmd->sum <= KEYS_MAX);
-    cmd->flag |= !gr_redis_sees(session, cmd, NULL); // redis_scan-4
+    bool walks = cmd->sum > 0 && result->mixture != 0 &&
+                 (result->mixture != GR_MIXED_DUE || cmd->sum <= KEYS_MAX);
+    if (walks || !gr_redis_sees(session, cmd, NULL)) // redis_scan-4
+        GR_REDIS_STATE(cmd, struct gr_redis_walk)->none = true;
 }
 
 GR_REDIS_CLOSE(dbsize)
 {
-    if (cmd->flag && cmd->ask.op == GR_OP_COUNT) {
-        begin(session, cmd, gr_arena_new(&cmd->arena, struct gr_redis_walk), UINT32_MAX, GR_NEVER);
-        cmd->walk->none = true;
+    struct gr_redis_walk *walk = cmd->state;
+    if (walk != NULL && cmd->ask.op == GR_OP_COUNT) {
+        begin(session, cmd, walk, UINT32_MAX, GR_NEVER);
         gr_redis_more(session, cmd, cmd->total, true);
         return false;
     }
-    if (cmd->flag && !is_over(session, cmd))
+    if (walk != NULL && !is_over(session, cmd))
         return false;
-    cmd->sum = cmd->flag ? cmd->walk->met : cmd->sum;
+    cmd->sum = walk != NULL ? walk->met : cmd->sum;
     return gr_redis_close_sum(session, cmd);
 }

@@ -20,12 +20,23 @@ struct gr_redis_members {
 // Which members of two sets stay.
 enum { OF_FIRST = 1, OF_SECOND = 2, OF_BOTH = 4, OF_ANY = 7 };
 
+struct sets {
+    struct gr_redis_members *members; // of call i
+    uint32_t bytes;
+    int64_t limit; // of SINTERCARD
+};
+
+static struct sets *sets_of(struct gr_redis_command *cmd)
+{
+    return GR_REDIS_STATE(cmd, struct sets);
+}
+
 static void ask_sets(struct gr_redis_command *cmd, uint32_t first, uint32_t end)
 {
     cmd->ask.op = GR_OP_GET;
     cmd->ask.scope = GR_SCOPE_ALL;
     if (gr_redis_keys(cmd, first, end, 1, false))
-        cmd->members = gr_arena_array(&cmd->arena, struct gr_redis_members, cmd->total);
+        sets_of(cmd)->members = gr_arena_array(&cmd->arena, struct gr_redis_members, cmd->total);
 }
 
 // SINTER, SUNION, SDIFF
@@ -48,7 +59,7 @@ GR_REDIS_PREPARE(store)
     cmd->key[cmd->total] = destination;
 }
 
-// SINTERCARD numkeys key... [LIMIT n]; cmd->sum is the limit.
+// SINTERCARD numkeys key... [LIMIT n]
 GR_REDIS_PREPARE(sintercard)
 {
     (void)session;
@@ -65,7 +76,7 @@ GR_REDIS_PREPARE(sintercard)
     for (uint32_t i = end; i < cmd->arg_count && !cmd->failed; i += 2) {
         if (i + 1 == cmd->arg_count || !gr_redis_is(cmd->arg[i], "limit"))
             gr_redis_fail_syntax(cmd);
-        else if (!gr_decimal_read(cmd->arg[i + 1], &cmd->sum) || cmd->sum < 0)
+        else if (!gr_decimal_read(cmd->arg[i + 1], &sets_of(cmd)->limit) || sets_of(cmd)->limit < 0)
             gr_redis_fail(cmd, "ERR LIMIT can't be negative");
     }
     if (!cmd->failed)
@@ -86,10 +97,10 @@ GR_REDIS_TAKE(sets)
     for (uint32_t i = 0; i < result->item_count; i++)
         name[i] =
             result != step ? result->item[i].name : gr_arena_copy(&cmd->page, result->item[i].name);
-    cmd->members[index] = (struct gr_redis_members){name, result->item_count};
+    sets_of(cmd)->members[index] = (struct gr_redis_members){name, result->item_count};
     gr_redis_gather(session, cmd, cmd->page.bytes - cmd->gathered);
     cmd->answer_bytes = 0; // all that is kept so far is judged each time
-    (void)gr_redis_room(session, cmd, cmd->option += (uint32_t)bytes);
+    (void)gr_redis_room(session, cmd, sets_of(cmd)->bytes += (uint32_t)bytes);
 }
 
 static struct gr_redis_members combine(
@@ -120,20 +131,21 @@ static struct gr_redis_members combine_all(
 
 GR_REDIS_CLOSE(sets)
 {
-    if (cmd->move != NULL)
+    if (cmd->ask.op != GR_OP_GET) // redis_move.c has taken over the state
         return gr_redis_store_set(session, cmd, NULL, NULL, 0);
     bool less = strncmp(cmd->spec->name, "sdiff", 5) == 0;
     bool any = strncmp(cmd->spec->name, "sunion", 6) == 0;
-    struct gr_redis_members all = combine_all(
-        &cmd->page, cmd->members + less, cmd->total - less, less || any ? OF_ANY : OF_BOTH);
+    struct gr_redis_members all = combine_all(&cmd->page, sets_of(cmd)->members + less,
+        cmd->total - less, less || any ? OF_ANY : OF_BOTH);
     if (less)
-        all = combine(&cmd->page, cmd->members[0], all, OF_FIRST);
+        all = combine(&cmd->page, sets_of(cmd)->members[0], all, OF_FIRST);
     if (cmd->writes)
         return gr_redis_store_set(session, cmd, &cmd->key[cmd->total], all.name, all.count);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     if (cmd->spec->counted > 0) {
-        gr_resp_integer(
-            &resp, cmd->sum > 0 ? GR_MIN(cmd->sum, (int64_t)all.count) : (int64_t)all.count);
+        gr_resp_integer(&resp, sets_of(cmd)->limit > 0
+                                   ? GR_MIN(sets_of(cmd)->limit, (int64_t)all.count)
+                                   : (int64_t)all.count);
     } else {
         gr_resp_set(&resp, all.count);
         for (size_t i = 0; i < all.count; i++)

@@ -17,6 +17,7 @@ struct range {
     enum kind kind;
     bool reverse, with_scores;
     int64_t offset, count; // of LIMIT
+    bool is_flipped;       // set by read_range
 };
 
 // ---- bounds ----------------------------------------------------------------------------------
@@ -50,16 +51,15 @@ static bool read_name_bound(
     return true;
 }
 
-// The range is in arg[2] and arg[3]. False: failed. Otherwise cmd->flag says that it is flipped.
-static bool read_range(
-    struct gr_redis_command *cmd, const struct range *range, struct gr_section *ret)
+// The range is in arg[2] and arg[3]. False: failed.
+static bool read_range(struct gr_redis_command *cmd, struct range *range, struct gr_section *ret)
 {
     if (range->kind == BY_INDEX) {
         int64_t start, stop;
         if (!gr_redis_integer(cmd, cmd->arg[2], &start) ||
             !gr_redis_integer(cmd, cmd->arg[3], &stop))
             return false;
-        *ret = gr_redis_by_index(start, stop, range->reverse, &cmd->flag);
+        *ret = gr_redis_by_index(start, stop, range->reverse, &range->is_flipped);
         return true;
     }
     struct gr_bytes min = cmd->arg[2 + range->reverse], max = cmd->arg[3 - range->reverse];
@@ -124,17 +124,20 @@ static bool read_options(struct gr_redis_command *cmd, struct range *range)
     return !cmd->failed;
 }
 
-// cmd->option says how the items are shown.
+static struct gr_redis_items *items_of(struct gr_redis_command *cmd)
+{
+    return GR_REDIS_STATE(cmd, struct gr_redis_items);
+}
+
 GR_REDIS_PREPARE(zrange)
 {
     struct range range = range_of(cmd);
     struct gr_section section;
-    cmd->flag = false;
     if (!read_options(cmd, &range) || !read_range(cmd, &range, &section))
         return;
-    cmd->option = GR_REDIS_NAMES | (cmd->flag ? GR_REDIS_FLIPPED : 0);
+    items_of(cmd)->shown = GR_REDIS_NAMES | (range.is_flipped ? GR_REDIS_FLIPPED : 0);
     if (range.with_scores)
-        cmd->option |= GR_REDIS_SCORES | (session->resp3 ? GR_REDIS_PAIRS : 0);
+        items_of(cmd)->shown |= GR_REDIS_SCORES | (session->resp3 ? GR_REDIS_PAIRS : 0);
     (void)gr_redis_ask_section(cmd, &section);
 }
 
@@ -145,7 +148,7 @@ GR_REDIS_TAKE(range)
         return;
     result = gr_redis_collect(session, cmd, index, result);
     if (result != NULL)
-        gr_redis_reply_items(session, cmd, result->item, result->item_count, cmd->option);
+        gr_redis_reply_items(session, cmd, result->item, result->item_count, items_of(cmd)->shown);
 }
 
 // ---- ZCOUNT, ZLEXCOUNT, ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX --------------------
@@ -175,7 +178,7 @@ GR_REDIS_PREPARE(zpop)
         return;
     struct gr_section section =
         gr_section_first((uint64_t)count, strcmp(cmd->spec->name, "zpopmax") == 0);
-    cmd->option = GR_REDIS_NAMES | GR_REDIS_SCORES |
-                  (session->resp3 && cmd->arg_count == 3 ? GR_REDIS_PAIRS : 0);
+    items_of(cmd)->shown = GR_REDIS_NAMES | GR_REDIS_SCORES |
+                           (session->resp3 && cmd->arg_count == 3 ? GR_REDIS_PAIRS : 0);
     (void)gr_redis_ask_section(cmd, &section);
 }
