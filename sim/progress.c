@@ -114,7 +114,7 @@ static struct sim_op *find_op(struct sim *sim, struct gr_request_id id)
 
 void sim_progress_sent(struct sim *sim, int from, int to, const struct gr_message *message)
 {
-    if (message->status == GR_ERR_NOT_OWNER)
+    if (message->status == GR_ERR_NOT_OWNER || message->status == GR_ERR_LOADING)
         note_voter(sim, from);
     if (message->type == GR_MSG_DRAW)
         note_draw(sim, from, to, &message->key);
