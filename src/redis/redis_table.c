@@ -361,7 +361,7 @@ const struct gr_redis_spec gr_redis_table[] = {
         HOW("key"), TEXT("2.0.0", "Get the number of fields in a hash")},
     {"hmget", -3, READ | FAST | HASH, ONE_KEY, 'r', DO_CALL(named, fields),
         HOW("key field..."), TEXT("2.0.0", "Get the values of several hash fields")},
-    {"hmset", -4, WRITE | FAST | HASH, ONE_KEY, 'u', DO_CALL(insert, set),
+    {"hmset", -4, WRITE | FAST | HASH, ONE_KEY, 'u', DO_CALL(insert, batch),
         HOW("key (field value)..."), TEXT("2.0.0", "Set hash fields")},
     {"hrandfield", -2, READ | HASH, ONE_KEY, 'r', DO_CALL(any, any),
         HOW("key [count] [WITHVALUES]"), TEXT("6.2.0", "Get random fields of a hash")},
