@@ -108,11 +108,23 @@ static void renews_a_value_that_was_set(void)
     trio_nothing_is_left("k");
 }
 
+// default_ttl-3.
+static void ends_a_rate_limit(void)
+{
+    set_defaults(true);
+    for (int i = 0; i < 4; i++) {
+        trio_expect(B, "INCR k", i % 2 ? "2" : "1");
+        trio_expect(B, "EXPIRE k 3 NX", i % 2 ? "0" : "1");
+        trio_pass(2000);
+    }
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
         {"a command and its default TTL are one write", takes_one_write, 2,
             {GR_CANARY_TTL_SEPARATE}},
+        {"a rate limit with EXPIRE NX ends", ends_a_rate_limit, 2, {GR_CANARY_OWN_TTL_RENEWED}},
         {"random commands", follows_the_model, 2, {GR_CANARY_OWN_TTL_RENEWED}},
         {"increments renew the TTL of a SET", renews_a_value_that_was_set, 2, {GR_CANARY_NONE}},
     };

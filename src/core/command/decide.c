@@ -236,7 +236,10 @@ static enum gr_err update_value(
         old = gr_record_winner(&d->read.record);
     if (verb == GR_VERB_EXPIRE && request->default_ttl_s != 0 && !gr_default_ttl_applies(node, d))
         return GR_OK;
-    struct effect effect = compute(node, request, old);
+    bool yields = verb == GR_VERB_EXPIRE && request->renews_ttl &&
+                  d->read.value.is_default_ttl; // default_ttl-3
+    static const struct gr_sibling without_ttl;
+    struct effect effect = compute(node, request, yields ? &without_ttl : old);
     gr_assert(old != NULL || effect.action <= REPLACE); // decide-3
     gr_assert(effect.err == GR_OK || effect.action == NOTHING);
     if (old == NULL && gr_decide_removes(request) && gr_decide_has_value(d) &&

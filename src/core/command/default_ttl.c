@@ -3,6 +3,7 @@
 //   default_ttl-1  The TTL is part of the command's own write, so no failure leaves the key without it.
 //   default_ttl-2  It applies if the key has no TTL. With renews_ttl it also replaces a TTL that came
 //       from the default. It never replaces one that the command has read and that a client has set.
+//   default_ttl-3  EXPIRE NX replaces a TTL that writes renew. A rate limit would otherwise never end.
 //
 // Owns: nothing.
 #include "core/command/command.h"

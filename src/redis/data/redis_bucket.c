@@ -82,6 +82,8 @@ bool gr_redis_apply_props(struct gr_redis *session, struct gr_request *request)
         gr_props_apply(&props, session->host.ring(session->host.host)->n, now, request);
     if (may_lack_ttl || request->expires.ms != own.ms)
         (void)carry_ttl(session, &props, request);
+    else if (request->condition == GR_EXPIRE_NX && requests_carry_ttl(session)) // default_ttl-3
+        request->renews_ttl = gr_props_get(&props, GR_PROP_TTL_RENEW, false);
     if (request->timeout.ns == 0)
         request->timeout = session->caller.timeout;
     return may_lack_ttl;
