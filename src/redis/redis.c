@@ -491,7 +491,9 @@ void gr_redis_input(struct gr_redis *session, struct gr_bytes bytes)
     if (session->queue.count == 0 && session->parked == NULL && session->input.size == 0 &&
         !gr_redis_in_transaction(session)) {
         session->burst = 0;
-        session->open = session->has_moved = false;
+        session->open = false;
+        if (session->moved != NULL && !session->batch.open)
+            session->moved = gr_hook_memory(session->moved, 0);
     }
     if (session->input.size > 0) {
         gr_write_bytes(&session->input, bytes);
@@ -597,6 +599,7 @@ struct gr_redis *gr_redis_new(
 
 void gr_redis_free(struct gr_redis *session)
 {
+    gr_hook_memory(session->moved, 0);
     struct gr_list_node *link;
     while ((link = gr_list_take(&session->queue)) != NULL)
         gr_redis_command_destroy(GR_CONTAINER(link, struct gr_redis_command, link));

@@ -294,9 +294,9 @@ struct gr_redis {
     char lib_name[GR_REDIS_NAME_BYTES_MAX + 1], lib_version[GR_REDIS_NAME_BYTES_MAX + 1];
     struct gr_wall born, active;
     uint64_t commands;
-    uint32_t burst;                    // commands since nothing was under way, nor anything unread
-    bool open;                         // of one of them it was said that it may have been done
-    bool has_moved;                    // one of them got MOVED
+    uint32_t burst; // commands since nothing was under way, nor anything unread
+    bool open;      // of one of them it was said that it may have been done
+    uint8_t *moved; // a bit for each slot for which one of them got MOVED, or NULL
     const struct gr_redis_spec *last;  // the newest command
     const struct gr_redis_spec *found; // in the table last: the next is often the same
     bool resp3, replies_off, skip_next, ending, input_ended, pumping;

@@ -10,7 +10,8 @@
 //       best. MOVED therefore points up the ranking, and cannot loop. While nodes may still use
 //       different rings, for SETTLE_MS after a change, it is not sent.
 //   slots-4  A command is redirected by its first key. Commands between WATCH and EXEC are redirected
-//       only behind a MOVED in the same pipeline, which they would overtake. Slots may be mixed.
+//       only behind a MOVED for one of their slots that arrived with them. They would overtake that
+//       command. Keys of different slots may be mixed.
 //   slots-5  node-redis and go-redis wait for MOVED before they refresh their map, and a node that
 //       fails sends none. After such a failure each of their connections gets one MOVED, even if it
 //       names this node. It is the reply to a command that came alone, so that no pipeline fails and no
@@ -223,25 +224,47 @@ static bool may_notify(const struct gr_redis *session)
            session->queue.count == 1 && session->burst == 1 && !gr_redis_has_more(session);
 }
 
+// slots-4. The first key's slot that got MOVED in this pipeline, or -1.
+static int find_moved(const struct gr_redis *session, const struct gr_redis_command *cmd)
+{
+    struct gr_redis_places places;
+    if (session->moved == NULL || !gr_redis_places(cmd->top, cmd->arg, cmd->arg_count, &places))
+        return -1;
+    for (uint32_t i = 0; i < places.count; i++) {
+        uint16_t slot = gr_key_slot(cmd->arg[places.first + i * places.step]);
+        if (session->moved[slot / 8] >> slot % 8 & 1)
+            return slot;
+    }
+    return -1;
+}
+
+static void note_moved(struct gr_redis *session, uint16_t slot)
+{
+    if (session->moved == NULL)
+        session->moved = memset(gr_hook_memory(NULL, GR_SLOTS / 8), 0, GR_SLOTS / 8);
+    session->moved[slot / 8] |= 1U << slot % 8;
+}
+
 void gr_slots_redirect(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     const struct gr_redis_host *host = &session->host;
     struct gr_redis_shared *shared = host->shared;
-    struct gr_redis_places places;
-    const struct gr_redis_spec *spec =
-        session->has_moved && session->batch.open ? cmd->top : cmd->spec;
+    struct gr_redis_places places = {0};
     if (!cmd->failed && !cmd->inner && counts_keys(cmd->spec) && take_map_version(session))
         gr_redis_fail(cmd,
             "CLUSTERDOWN a node has been added to the slot map; fetch the map and repeat the command");
-    if (cmd->failed || cmd->inner || !has_map(session) ||
-        !gr_redis_places(spec, cmd->arg, cmd->arg_count, &places) || places.count == 0)
+    if (cmd->failed || cmd->inner || !has_map(session))
         return;
-    uint16_t slot = gr_key_slot(cmd->arg[places.first]);
+    int moved = session->batch.open ? find_moved(session, cmd) : -1;
+    if (moved < 0 &&
+        (!gr_redis_places(cmd->spec, cmd->arg, cmd->arg_count, &places) || places.count == 0))
+        return;
+    uint16_t slot = moved >= 0 ? (uint16_t)moved : gr_key_slot(cmd->arg[places.first]);
     uint16_t member = gr_slots_member(host, gr_ring_partition(host->ring(host->host), slot));
     uint16_t self = host->self(host->host);
     bool here = member == self || gr_slots_kept(session, self) == slot;
     bool stays = (cmd->spec->flags & GR_REDIS_BATCH) ||
-                 (session->batch.watched.count > 0 && !session->has_moved) || // slots-4
+                 (session->batch.watched.count > 0 && moved < 0) || // slots-4
                  cmd->mute || shared->now.ns - shared->ring_changed.ns < gr_span_ms(SETTLE_MS).ns;
     if (stays || (here && !may_notify(session))) {
         ++*(here ? &shared->traffic.counters.cluster_direct
@@ -250,7 +273,7 @@ void gr_slots_redirect(struct gr_redis *session, struct gr_redis_command *cmd)
     }
     struct gr_endpoint to = gr_slots_endpoint(host, here ? self : member);
     session->members_lost = shared->members_lost;
-    session->has_moved = true;
+    note_moved(session, slot);
     shared->traffic.counters.cluster_moved++;
     gr_redis_fail(cmd, "MOVED %u %s:%u", slot, to.host, to.port);
 }

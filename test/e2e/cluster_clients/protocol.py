@@ -93,6 +93,10 @@ def check_moved(cases: Cases, ports: list[int]) -> None:
                                 ("EXEC",)])
         cases.equal((str(replies[2]), str(replies[3]).split()[0], replies[6]), (moved, "EXECABORT", [own[1:].encode()]),
                     "unless it would overtake a redirected command")
+        node.ask_all([("SET", other, 1), ("MULTI",)])
+        third = next(key for key, slot in slot_of.items() if slots[slot] != ports[0] and slot != slot_of[other])
+        cases.equal([str(node.ask("MSET", own, 2, other, 2)), node.ask("GET", third), node.ask("DISCARD")],
+                    [moved, b"QUEUED", b"OK"], "that depends on all keys of a command, and on no other slot")
 
 
 def check_scans(cases: Cases, demo: Demo, ports: list[int]) -> None:
