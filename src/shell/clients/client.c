@@ -393,6 +393,19 @@ static bool find_room(struct gr_server *server, bool loopback)
     return false;
 }
 
+// client-6. The idle connections of a pool must not keep a probe out.
+static void make_room_for_probe(struct gr_clients *clients)
+{
+    uint32_t count = 0;
+    for (struct gr_list_node *at = clients->strangers.last; at != NULL; at = at->before) {
+        struct gr_client *client = GR_CONTAINER(at, struct gr_client, in_strangers);
+        if (client->spare && ++count == 2 * SPARE_MAX) {
+            send_away(client, GR_REFUSAL_FULL);
+            return;
+        }
+    }
+}
+
 static void on_connection(uv_stream_t *socket, int status)
 {
     const struct gr_client_listener *listener = (struct gr_client_listener *)socket;
@@ -409,7 +422,9 @@ static void on_connection(uv_stream_t *socket, int status)
     }
     gr_stream_tune(&client->stream);
     client->spare = !find_room(server, client->stream.loopback);
-    bool may_probe = listener == &server->clients.http && server->clients.spare < 2 * SPARE_MAX;
+    bool may_probe = listener == &server->clients.http;
+    if (may_probe && client->spare && server->clients.spare >= 2 * SPARE_MAX)
+        make_room_for_probe(&server->clients);
     bool is_refused = client->spare && !may_probe;
     server->clients.refused += is_refused;
     if (is_refused && (server->trust.clients == NULL || server->clients.spare >= SPARE_MAX))
