@@ -176,22 +176,22 @@ static bool check_head(struct gr_http *http)
     bool has_bad_name = false, has_other_coding = false;
     for (uint32_t i = 0; i < http->request.header_count; i++) {
         struct gr_header header = gr_http_header_at(http, i);
-        has_bad_name |= header.name.size == 0 || header.name.data[header.name.size - 1] == ' ';
+        has_bad_name |=
+            header.name.size == 0 || memchr(header.name.data, ' ', header.name.size) != NULL;
         hosts += gr_text_is(header.name, "host");
         if (gr_text_is(header.name, "transfer-encoding"))
             has_other_coding |= ++codings > 1 || !gr_text_is(header.value, "chunked");
     }
-    has_other_coding &= (http->parser.flags & F_CHUNKED) != 0; // otherwise llhttp refuses it
+    http->request.keeps_alive &= codings == 0 || !http->request.is_old; // RFC 9112, 6.1
     if (!has_bad_name && hosts <= 1 && !has_other_coding)
         return true;
     http->request.keeps_alive = false;
     if (has_other_coding)
-        gr_http_fail(http, 501,
+        gr_http_fail(http, http->parser.flags & F_CHUNKED ? 501 : 400,
             "the only supported Transfer-Encoding is chunked; use Content-Encoding for compressed values");
     else
         gr_http_fail(http, 400, "the request is not valid HTTP/1.1: %s",
-            has_bad_name ? "a header name is empty or ends with a space"
-                         : "it has several Host headers");
+            has_bad_name ? "a header name is empty or has a space" : "it has several Host headers");
     return false;
 }
 
