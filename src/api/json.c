@@ -31,7 +31,7 @@ static size_t write_escaped(struct gr_writer *to, const uint8_t *at)
     return size;
 }
 
-static void write_string(struct gr_writer *to, struct gr_bytes bytes, bool is_ascii)
+static void write_string(struct gr_writer *to, struct gr_bytes bytes, bool is_ascii, uint8_t also)
 {
     if (!gr_text_is_utf8(bytes)) {
         gr_text_add(to, "{\"base64\":\"");
@@ -46,7 +46,7 @@ static void write_string(struct gr_writer *to, struct gr_bytes bytes, bool is_as
             gr_write_u8(to, '\\');
         if (byte == '\n')
             gr_text_add(to, "\\n");
-        else if (byte < 0x20 || byte == 0x7f)
+        else if (byte < 0x20 || byte == 0x7f || byte == also)
             gr_text_print(to, "\\u%04x", byte);
         else if (byte > 0x7f && is_ascii)
             i += write_escaped(to, bytes.data + i) - 1;
@@ -58,12 +58,12 @@ static void write_string(struct gr_writer *to, struct gr_bytes bytes, bool is_as
 
 void gr_json_write_bytes(struct gr_writer *to, struct gr_bytes bytes)
 {
-    write_string(to, bytes, false);
+    write_string(to, bytes, false, 0);
 }
 
-void gr_json_write_ascii(struct gr_writer *to, struct gr_bytes bytes)
+void gr_json_write_ascii(struct gr_writer *to, struct gr_bytes bytes, uint8_t also)
 {
-    write_string(to, bytes, true);
+    write_string(to, bytes, true, also);
 }
 
 void gr_json_write_text(struct gr_writer *to, const char *text)

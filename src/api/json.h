@@ -8,8 +8,8 @@
 // A string, or {"base64":"..."} if the bytes are not UTF-8.
 void gr_json_write_bytes(struct gr_writer *to, struct gr_bytes bytes);
 void gr_json_write_text(struct gr_writer *to, const char *text);
-// Like gr_json_write_bytes, but every character outside ASCII is escaped.
-void gr_json_write_ascii(struct gr_writer *to, struct gr_bytes bytes);
+// Like gr_json_write_bytes, but every character outside ASCII and the byte `also` are escaped.
+void gr_json_write_ascii(struct gr_writer *to, struct gr_bytes bytes, uint8_t also);
 // A reply in RESP3, whose maps become objects.
 void gr_json_write_reply(struct gr_writer *to, const struct gr_reply *reply);
 

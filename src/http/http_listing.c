@@ -8,6 +8,7 @@
 //   http_listing-3  A continuation is the scan position of the first key that was not returned, or the
 //       last bucket that was. A key that exists throughout is therefore returned exactly once.
 //   http_listing-4  A listing is ASCII, because Riak's Python client decodes it in blocks of any length.
+//       It also splits a stream at every closing brace, so the dialect riak escapes those in names.
 //
 // Owns: request.listing. Limits: one page of SCAN, and CHUNK_BYTES.
 #include "api/json.h"
@@ -18,7 +19,7 @@
 enum { CHUNK_BYTES = 32 << 10, PAGE_KEYS = 1000 };
 
 struct gr_http_listing {
-    bool streams;
+    bool streams, is_riak;
     int64_t left;   // how many more are wanted
     int64_t cursor; // of the next page
     bool has_item;  // the open JSON array has
@@ -29,7 +30,9 @@ static struct gr_http_listing *begin(struct gr_http *http, const char *name, int
 {
     struct gr_bytes how = gr_http_parameter(http, name), limit = gr_http_parameter(http, "limit");
     struct gr_http_listing *listing = gr_arena_new(&http->arena, struct gr_http_listing);
-    *listing = (struct gr_http_listing){.streams = gr_text_is(how, "stream"), .left = INT64_MAX};
+    *listing = (struct gr_http_listing){.streams = gr_text_is(how, "stream"),
+        .is_riak = http->host.node(http->host.host).is_riak,
+        .left = INT64_MAX};
     if (!listing->streams && !gr_text_is(how, "true"))
         gr_http_fail(http, how.data == NULL ? status_without : 400,
             "the parameter %s must be true or stream; a listing scans all keys of the cluster",
@@ -50,7 +53,7 @@ static void write_item(struct gr_http *http, struct gr_bytes item)
 {
     struct gr_http_listing *listing = http->request.listing;
     gr_text_add(&http->text, listing->has_item ? "," : "");
-    gr_json_write_ascii(&http->text, item); // http_listing-4
+    gr_json_write_ascii(&http->text, item, listing->is_riak ? '}' : 0); // http_listing-4
     listing->has_item = true;
     listing->left--;
 }
@@ -99,8 +102,8 @@ static void end(struct gr_http *http, struct gr_bytes continuation)
 // Riak's Python client does not release its connection if a stream has an error status.
 static bool reports_in_body(const struct gr_http *http, int status)
 {
-    return http->request.has_begun || (status == 503 && http->request.listing->streams &&
-                                          http->host.node(http->host.host).is_riak);
+    return http->request.has_begun ||
+           (status == 503 && http->request.listing->streams && http->request.listing->is_riak);
 }
 
 // http_listing-2.
