@@ -275,6 +275,7 @@ static void peers_converge_at_any_pace(void **state)
     unsigned short seed[3] = {1};
     char text[32], reply[16];
     int checks = 0;
+    pubsub->remote_max = 4096;
     for (int step = 0; step < STEPS; step++) {
         struct gr_pubsub_peer *peer = &peers[nrand48(seed) % PEERS];
         long action = nrand48(seed) % 32, at = nrand48(seed) % (long)GR_COUNT(sessions);
@@ -308,6 +309,23 @@ static void peers_converge_at_any_pace(void **state)
     assert_int_equal(pubsub->by_name.count + pubsub->changes.count + pubsub->remote_bytes, 0);
 }
 
+static void remote_counts_are_bounded(void **state)
+{
+    (void)state;
+    struct gr_pubsub *pubsub = &host.shared.pubsub;
+    struct gr_pubsub_peer peer = {0};
+    struct gr_topic_count a = {GR_TOPIC_CHANNEL, gr_bytes_text("a"), 1},
+                          b = {GR_TOPIC_CHANNEL, gr_bytes_text("b"), 1};
+    pubsub->remote_max = 300;
+    gr_pubsub_add_peer(pubsub, &peer);
+    assert_true(gr_pubsub_take_count(pubsub, &peer, &a));
+    assert_false(gr_pubsub_take_count(pubsub, &peer, &b));
+    a.count = 0;
+    assert_true(gr_pubsub_take_count(pubsub, &peer, &a) && gr_pubsub_take_count(pubsub, &peer, &b));
+    ask("PUBSUB CHANNELS", "*1\r\n$1\r\nb\r\n");
+    gr_pubsub_remove_peer(pubsub, &peer);
+}
+
 static void loading(void **state)
 {
     (void)state;
@@ -332,6 +350,7 @@ int main(void)
         REDIS_TEST(size_limits),
         REDIS_TEST(subscription_limits),
         REDIS_TEST(peers_converge_at_any_pace),
+        REDIS_TEST(remote_counts_are_bounded),
         REDIS_TEST(loading),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

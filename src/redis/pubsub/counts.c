@@ -9,10 +9,10 @@
 //       the nodes.
 //
 // Owns: the counts of other nodes. Limits: each is charged its name and OVERHEAD_BYTES, and all
-// together may have REMOTE_BYTES_MAX.
+// together may have pubsub->remote_max.
 #include "redis/pubsub/channels.h"
 
-enum { OVERHEAD_BYTES = 200, REMOTE_BYTES_MAX = 256 << 20 };
+enum { OVERHEAD_BYTES = 200 };
 
 struct gr_remote_count {
     struct gr_list_node in_peer;
@@ -98,7 +98,7 @@ bool gr_pubsub_take_count(
     struct gr_topic *topic = gr_pubsub_obtain(pubsub, count->kind, count->name);
     struct gr_remote_count **place = find_entry(topic, peer);
     size_t bytes = topic->name.size + OVERHEAD_BYTES;
-    if (*place == NULL && pubsub->remote_bytes + bytes > REMOTE_BYTES_MAX) {
+    if (*place == NULL && pubsub->remote_bytes + bytes > pubsub->remote_max) {
         gr_pubsub_release(pubsub, topic);
         return count->count == 0;
     }

@@ -15,6 +15,7 @@
 // The subscriptions of all sessions of a node. It starts zeroed.
 struct gr_pubsub {
     size_t backlog_max; // unsent bytes of all subscribers; set by the host, 0: no limit
+    size_t remote_max;  // bytes for the counts of other nodes; set by the host
 
     struct gr_map by_name, by_session; // topics; subscriptions
     struct gr_list topics[GR_TOPIC_KINDS];

@@ -31,6 +31,7 @@ void gr_subscribers_init(struct gr_server *server)
     server->links.counts = &gr_subscriber_counts;
     clients->host.broadcast = broadcast;
     clients->host.wake = wake;
+    clients->shared.pubsub.remote_max = gr_machine_memory("") / 16;
     clients->shared.pubsub.backlog_max =
         (size_t)gr_config_number(server->config, GR_SETTING_CLIENT_MEMORY) / 2;
 }
