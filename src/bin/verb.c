@@ -173,7 +173,8 @@ const struct gr_verb gr_verbs[] = {
         "    BALANCE     Deviation of its request load from its share, if above 15%\n"
         "\n"
         "A second table has the ten busiest keys that the user may read, with their\n"
-        "estimated request rates on all nodes together. It needs `GR.HOTKEYS`.",
+        "estimated request rates on all nodes together. It needs `GR.HOTKEYS`, and is not\n"
+        "part of the JSON.",
         ASKING, 0, 1, gr_verb_top},
     {"wait ready", "Wait until a node serves requests", "",
         "Polls the node until it has started and reaches enough members for the cluster's\n"
