@@ -2,8 +2,9 @@
 //
 // Source: the Space-Saving algorithm of Metwally, Agrawal and El Abbadi (2005).
 //
-//   hot_keys-1  A key that is not in the table replaces the one with the lowest count, and inherits that
-//       count. Only what it gains afterwards is reported, so evenly spread requests show no key.
+//   hot_keys-1  A key that is not in the table replaces the one with the lowest count in its group, and
+//       inherits that count. Only what it gains afterwards is reported, so evenly spread requests show
+//       no key. The hash of a key selects its group.
 //   hot_keys-2  The counts and the time that they cover are halved every HALF_LIFE_MS.
 //   hot_keys-3  The busier the node, the fewer requests are sampled. The gaps are random, because
 //       clients repeat patterns.
@@ -13,7 +14,7 @@
 #include "base/sort.h"
 #include "redis/redis_inside.h"
 
-enum { KEYS_MAX = 64, SAMPLES = 1024, HALF_LIFE_MS = 5000 };
+enum { KEYS_MAX = 128, GROUP_KEYS = 4, SAMPLES = 256, HALF_LIFE_MS = 5000 };
 
 struct entry {
     uint64_t count, gained; // requests
@@ -49,9 +50,10 @@ static int64_t age(struct gr_hot_table *table, struct gr_instant now)
 // hot_keys-1.
 static void add(struct gr_hot_table *table, const struct gr_key *key, uint32_t requests)
 {
-    struct entry *lowest = table->entry;
+    struct entry *group = table->entry + key->hash % KEYS_MAX / GROUP_KEYS * GROUP_KEYS,
+                 *lowest = group;
     table->total += requests;
-    for (struct entry *at = table->entry; at < table->entry + KEYS_MAX; at++) {
+    for (struct entry *at = group; at < group + GROUP_KEYS; at++) {
         if (at->key.hash == key->hash && gr_key_equal(&at->key, key)) {
             at->count += requests;
             at->gained += requests;
@@ -103,7 +105,7 @@ GR_REDIS_RUN(gr_hotkeys)
     size_t count = 0;
     for (size_t i = 0; table != NULL && i < KEYS_MAX; i++) {
         const struct entry *at = &table->entry[i];
-        if (1000 * at->gained >= ms && 200 * at->gained >= table->total &&
+        if (1000 * at->gained >= ms && 100 * at->gained >= table->total &&
             gr_redis_sees(session, cmd, &at->key)) // hot_keys-4
             shown[count++] = *at;
     }
