@@ -56,8 +56,11 @@ uint64_t gr_read_long_varint(struct gr_reader *reader)
 {
     uint64_t value = 0;
     const uint8_t *at = reader->at;
-    unsigned bits = 7 * (unsigned)GR_MIN(gr_reader_left(reader), (size_t)10);
-    for (unsigned shift = 0; shift < bits; shift += 7) {
+    size_t left = gr_reader_left(reader);
+#pragma GCC unroll 10 // makes the shifts constant
+    for (unsigned shift = 0; shift < 70; shift += 7) {
+        if (left-- == 0)
+            break;
         uint8_t byte = *at++;
         if (shift == 63 && byte > 1)
             break;
