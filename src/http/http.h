@@ -44,6 +44,8 @@ struct gr_http_host {
     gr_api_authorize *authorize;
     // The session becomes the default user if that needs no password. False: it has no user now.
     bool (*log_out)(void *host);
+    // The session's user is admitted only from loopback.
+    bool (*needs_loopback)(void *host);
 
     // Asks every member, as the session's user. gr_http_reported follows.
     void (*report)(void *host, enum gr_report report);

@@ -56,6 +56,17 @@ static bool is_own_origin(struct gr_bytes origin, struct gr_bytes host)
     return scheme > 0 && equal_any_case(gr_bytes(origin.data + scheme, origin.size - scheme), host);
 }
 
+// http_guard-2. False: the request has been answered.
+static bool check_local(struct gr_http *http)
+{
+    struct gr_bytes host = http->request.host;
+    if (host.data == NULL || is_local(http, host))
+        return true;
+    gr_http_fail(http, 403, "the Host '%.*s' is not a loopback address; use 127.0.0.1 or localhost",
+        GR_TEXT_SHOWN(host));
+    return false;
+}
+
 // False: the request has been answered.
 static bool check_source(struct gr_http *http)
 {
@@ -65,12 +76,10 @@ static bool check_source(struct gr_http *http)
         http->config.hosts == GR_HTTP_HOSTS_LOCAL ||
         (http->config.hosts == GR_HTTP_HOSTS_LOCAL_OR_LOGIN && request->route->command != NULL &&
             gr_http_header(http, "authorization").data == NULL);
+    if (needs_local && !check_local(http))
+        return false;
     if (host.data == NULL && !request->is_old)
         gr_http_fail(http, 400, "the header Host is missing");
-    else if (host.data != NULL && needs_local && !is_local(http, host))
-        gr_http_fail(http, 403,
-            "the Host '%.*s' is not a loopback address; use 127.0.0.1 or localhost",
-            GR_TEXT_SHOWN(host));
     else if (origin.data != NULL && !(request->method & (GR_GET | GR_HEAD)) &&
              (host.data == NULL || !is_own_origin(origin, host)))
         gr_http_fail(http, 403, "requests from the Origin '%.*s' may not change anything",
@@ -101,11 +110,21 @@ bool gr_http_is_refused(const struct gr_http *http)
 
 // ---- logging in ------------------------------------------------------------------------------
 
+// http_guard-2. Credentials prove nothing if the user accepts any password.
+static void admit_user(struct gr_http *http)
+{
+    bool needs_local = http->config.hosts == GR_HTTP_HOSTS_LOCAL_OR_LOGIN &&
+                       http->request.route->command != NULL &&
+                       http->host.needs_loopback(http->host.host);
+    if (!needs_local || check_local(http))
+        http->request.admit(http);
+}
+
 static void on_logged_in(struct gr_http *http, const struct gr_reply *reply)
 {
     (void)reply;
     gr_write_bytes(&http->credentials, gr_http_header(http, "authorization"));
-    http->request.admit(http);
+    admit_user(http);
 }
 
 static void log_in(struct gr_http *http, struct gr_bytes authorization)
@@ -132,15 +151,15 @@ void gr_http_guard(struct gr_http *http, void (*admit)(struct gr_http *http))
         return;
     struct gr_bytes authorization = gr_http_header(http, "authorization");
     uint64_t users_version = http->host.node(http->host.host).users_version;
+    request->admit = admit;
     if (authorization.size > 0 && users_version == http->users_version &&
         gr_bytes_equal(authorization, gr_writer_bytes(&http->credentials))) { // http_guard-3
-        admit(http);
+        admit_user(http);
         return;
     }
     gr_writer_clear(&http->credentials);
     http->users_version = users_version;
     bool has_user = http->host.log_out(http->host.host);
-    request->admit = admit;
     if (request->route->command == NULL) {
         request->keeps_alive &= has_user; // http_guard-4
         admit(http);

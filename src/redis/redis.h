@@ -318,6 +318,8 @@ uint64_t gr_redis_id(const struct gr_redis *session);
 const char *gr_redis_address(const struct gr_redis *session);
 // It has yet to log in.
 bool gr_redis_is_stranger(const struct gr_redis *session);
+// Its user is admitted only from loopback.
+bool gr_redis_needs_loopback(const struct gr_redis *session);
 // Reads in flight, including one that is being submitted.
 uint32_t gr_redis_reads(const struct gr_redis *session);
 // Commands that were taken in so far.

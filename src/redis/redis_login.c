@@ -76,6 +76,11 @@ bool gr_redis_is_stranger(const struct gr_redis *session)
     return session->user == &gr_redis_stranger;
 }
 
+bool gr_redis_needs_loopback(const struct gr_redis *session)
+{
+    return session->user->nopass && !gr_user_admits(session->user, NULL, true);
+}
+
 const struct gr_digest *gr_redis_hash(struct gr_redis *session, struct gr_redis_command *cmd,
     const struct gr_redis_password *password)
 {

@@ -37,9 +37,8 @@ static void dates(void **state)
 }
 
 // Appends the responses.
-static void serve(struct gr_bytes input, size_t piece, struct gr_writer *responses)
+static void feed(struct gr_bytes input, size_t piece, struct gr_writer *responses)
 {
-    http_host_open(&host);
     for (size_t at = 0; at < input.size; at += piece) {
         gr_http_input(host.http, gr_bytes(input.data + at, GR_MIN(piece, input.size - at)));
         do {
@@ -53,6 +52,47 @@ static void serve(struct gr_bytes input, size_t piece, struct gr_writer *respons
                 gr_http_flushed(host.http);
             }
         } while (gr_http_output(host.http)->size > 0);
+    }
+}
+
+static void serve(struct gr_bytes input, size_t piece, struct gr_writer *responses)
+{
+    http_host_open(&host);
+    feed(input, piece, responses);
+    http_host_close(&host);
+}
+
+static void expect_status(const char *name, const char *credentials, const char *status)
+{
+    char request[256];
+    struct gr_writer response;
+    int size = snprintf(request, sizeof request,
+        "GET /buckets/default/keys/a HTTP/1.1\r\nHost: %s\r\nAuthorization: Basic %s\r\n\r\n", name,
+        credentials);
+    assert_in_range(size, 1, sizeof request - 1);
+    gr_writer_init(&response, 1 << 16);
+    feed(gr_bytes_text(request), sizeof request, &response);
+    if (response.size < strlen(status) || memcmp(response.data, status, strlen(status)) != 0)
+        fail_msg("%s: %.*s", status, (int)response.size, (const char *)response.data);
+    gr_writer_deinit(&response);
+}
+
+// http_guard-2: any web page can log in as `default` while that has no password.
+static void foreign_host_needs_a_password(void **state)
+{
+    (void)state;
+    const char *any = "ZGVmYXVsdDp4", *app = "YXBwOnB3"; // default:x and app:pw
+    http_host_open(&host);
+    gr_redis_input(host.host.session, gr_bytes_text("ACL SETUSER app on >pw ~* +@all\r\n"));
+    gr_writer_clear(gr_redis_output(host.host.session));
+    gr_redis_flushed(host.host.session);
+    for (int is_logged_in = 0; is_logged_in < 2; is_logged_in++) {
+        http_host_connect(&host);
+        host.http->config.hosts = GR_HTTP_HOSTS_LOCAL_OR_LOGIN;
+        expect_status("other.example", app, "HTTP/1.1 404");
+        if (is_logged_in)
+            expect_status("localhost", any, "HTTP/1.1 404");
+        expect_status("other.example", any, "HTTP/1.1 403");
     }
     http_host_close(&host);
 }
@@ -85,6 +125,7 @@ static void pieces(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(dates), cmocka_unit_test(pieces)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(dates), cmocka_unit_test(pieces),
+        cmocka_unit_test(foreign_host_needs_a_password)};
     return cmocka_run_group_tests_name("http", tests, NULL, NULL);
 }

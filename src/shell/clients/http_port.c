@@ -83,6 +83,11 @@ static bool log_out(void *host)
     return !gr_redis_is_stranger(connection->commands);
 }
 
+static bool needs_loopback(void *host)
+{
+    return gr_redis_needs_loopback(((const struct connection *)host)->commands);
+}
+
 static void on_reported(void *session, const struct gr_member_report *reports, uint32_t count)
 {
     gr_http_reported(((struct connection *)session)->http, reports, count);
@@ -120,7 +125,7 @@ static void *open_session(
     struct connection *connection = gr_hook_memory(NULL, sizeof *connection);
     struct gr_http_host host = {connection, &clients->shared.buckets, &clients->shared.traffic,
         &clients->shared.now, wall, node, unready, random_bytes, call, reply, authorize, log_out,
-        report, is_demo(server) ? demo : NULL};
+        needs_loopback, report, is_demo(server) ? demo : NULL};
     struct gr_http_config config = {.is_spare = is_spare,
         .own_host = clients->http_host,
         .own_names = gr_bytes_text(gr_config_text(server->config, GR_SETTING_TLS_NAMES)),
