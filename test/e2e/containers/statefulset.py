@@ -203,6 +203,19 @@ def first_start(cases: Cases, pods: StatefulSet) -> list[str]:
     return keys
 
 
+def check_tools(cases: Cases, pods: StatefulSet) -> None:
+    rdb = r"REDIS0009\0\1k\1v\377" + r"\0" * 8
+    done = pods.pods[0].exec("sh", "-c", f"printf '{rdb}' | gramme import - --db 0 --into-db 5")
+    cases.ok(done.returncode == 0 and "1 imported" in done.stdout,
+             "an import has a temporary directory, although the root is read-only", done)
+    names = re.findall(r"`server_name: (\S+)`", Path(ROOT, "docs/containers.md").read_text())
+    replies = []
+    for name in names:
+        with connect(pods.pods[1].address, 7379, pods.ca, "admin", pods.password, server_hostname=name) as client:
+            replies.append(client.ask("PING"))
+    cases.equal(replies, [b"PONG"], "the certificate of a pod has the name that the manual gives to Prometheus")
+
+
 def move_all(cases: Cases, pods: StatefulSet, keys: list[str]) -> None:
     """One pod gets the old address of another."""
     ordinals, reused = sorted(pods.pods), pods.pods[1].address
@@ -312,6 +325,7 @@ def play(cases: Cases, image: Image) -> None:
     pods = StatefulSet(image)
     check_manifest(cases, pods)
     keys = first_start(cases, pods)
+    check_tools(cases, pods)
     move_all(cases, pods, keys)
     application = Application(pods)
     application.start()
