@@ -310,6 +310,8 @@ enum gr_prefix gr_redis_result_text(
             gr_redis_print(to, " within %" PRId64 " ms", ms);
         else
             gr_redis_print(to, "; no other replica is available");
+        if (ms > 0 && GR_MIN(result->primaries, result->reached) >= result->needed)
+            gr_redis_print(to, "; the data of a replica did not arrive");
     } else if (result->err == GR_ERR_WRITE_QUORUM) {
         gr_redis_print(to, "write reached ");
         print_replicas(to, result, "W");

@@ -10,6 +10,10 @@ static void result_errors(void **state)
     say("GET a\r\n");
     refuse(host_take(&host), GR_ERR_READ_QUORUM, 1, 2);
     expect("-TRYAGAIN 1 of R=2 replicas answered within 500 ms\r\n");
+    say("GET a\r\n");
+    refuse(host_take(&host), GR_ERR_READ_QUORUM, 3, 2);
+    expect(
+        "-TRYAGAIN 3 of R=2 replicas answered within 500 ms; the data of a replica did not arrive\r\n");
     say("SET a b\r\n");
     refuse(host_take(&host), GR_ERR_WRITE_QUORUM, 1, 2);
     expect("-INCOMPLETE write reached 1 of W=2 replicas; it may still take effect\r\n");
