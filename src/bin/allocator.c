@@ -13,13 +13,15 @@
 __attribute__((visibility("default"))) const char *malloc_conf = "thp:always,narenas:2";
 
 // Freed pages that jemalloc keeps, and the unused parts of huge pages, count toward a cgroup's limit.
-// Under load they can take more than 100 MiB.
+// Under load they can take more than 100 MiB. Returning them at once doubles the CPU time of large values.
 __attribute__((constructor)) static void fit_small_limit(void)
 {
-    ssize_t decay_ms = 0;
-    if (gr_machine_memory("") >= (uint64_t)1 << 30)
+    uint64_t limit = gr_machine_memory("");
+    ssize_t decay_ms = limit < (uint64_t)512 << 20 ? 0 : 1000;
+    if (limit >= (uint64_t)1 << 30)
         return;
-    (void)prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
+    if (decay_ms == 0)
+        (void)prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
     // The first arena exists already. The second name sets the default of later ones.
     (void)mallctl("arena.0.dirty_decay_ms", NULL, NULL, &decay_ms, sizeof decay_ms);
     (void)mallctl("arenas.dirty_decay_ms", NULL, NULL, &decay_ms, sizeof decay_ms);
