@@ -47,6 +47,7 @@ void sim_transactions_init(struct sim *sim)
     all->paged = sim->node[0].config.page_rows <= SIM_TX_NAMES;
     all->sorted = all->paged || sim->plan.seed / 32 % 2 == 1;
     all->hot = below(all, 900);
+    all->hot_reads = below(all, 2) == 0 ? 7 : 2;
     all->hot_key = below(all, SIM_TX_LIMITER);
     all->pace_us = paces[below(all, GR_COUNT(paces))];
     if (sim->scenario != SIM_SCENARIO_HEALTHY) // the operations have to last for the whole run
@@ -112,7 +113,7 @@ static void add_command(struct sim_transactions *all, struct sim_tx_op *op, enum
     step->want_old = sets && !step->nx && (!op->block || below(all, 2) == 0);
     if (step->verb == GR_VERB_EXPIRE || (sets && below(all, 4) == 0))
         step->ttl_ms = below(all, 2) == 0 ? 1 + below(all, 60) : LONG_TTL_MS;
-    if (op->block && below(all, 4) == 0) {
+    if (op->block && below(all, 8) < (key == all->hot_key ? all->hot_reads : 2)) {
         step->op = GR_OP_GET;
         step->whole = type == GR_TYPE_STRING || below(all, 2) == 0;
     }
@@ -363,7 +364,8 @@ static void begin_attempt(struct sim *sim, struct sim_tx_op *op)
         op->tag = (struct gr_transaction_tag){.number = ++sim->transactions.attempts,
             .age = (uint64_t)(op - sim->transactions.op) + 1,
             .time = {op->now},
-            .is_strict = op->tag.is_strict};
+            .is_strict = op->tag.is_strict,
+            .is_alone = op->tag.is_alone};
 }
 
 static void begin(struct sim *sim, struct sim_tx_op *op)
@@ -556,6 +558,7 @@ void sim_transactions_result(struct sim *sim, const struct gr_result *result)
     }
     op->failed |= result->aborted;
     op->tag.is_strict |= result->aborted && result->degraded;
+    op->tag.is_alone |= result->aborted && result->alone;
     if (ends || !op->block)
         end_attempt(sim, op);
     else

@@ -113,6 +113,7 @@ struct sim_transactions {
     struct sim_tx_client client[SIM_CLIENTS_MAX];
     uint32_t kinds, hot, pace_us; // bits of the kinds of operations in use; share of the hot key
     enum sim_tx_key hot_key;
+    uint32_t hot_reads; // of 8 steps of blocks on the hot key
     bool sorted;        // the set is a sorted set
     bool paged;         // the collections are, so they are read as sections
     bool exceeds_write; // one write cannot have all names of a key

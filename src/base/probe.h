@@ -113,6 +113,8 @@
     X(CLEAR_SCANNED, "the pages of a key were scanned before it was cleared")                      \
     X(CLEAR_IN_STEPS, "a key had too many exceptions for one write")                               \
     X(COMMAND_SOLO, "a single command ran as a transaction")                                       \
+    X(LOCK_SHARED, "two transactions shared a lock")                                               \
+    X(RESTART_ALONE, "a transaction restarted to run alone")                                       \
     X(WRITE_FULL, "a transaction committed a key that had reached the write size")                 \
     X(RANKS_JUMPED, "a read passed counted blocks of a rank index")                                \
     X(WRITE_IN_PIECES, "a wide write was sent in pieces")                                          \

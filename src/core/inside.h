@@ -223,6 +223,8 @@ struct gr_node {
     uint64_t holds_number;      // of the last WRITE that changed what is held here, not told yet; 0
     struct gr_map calls, latches, keyops, pages, hint_reads;
     struct gr_map transactions, lock_holders; // command/transaction/transaction.c, command/locks.c
+    struct gr_map shared_locks;               // replica/lock.c
+    struct gr_key_usage *usage;               // command/transaction/usage.c
     struct gr_list unsent;                    // commands that wait for a ping (command/route.c)
     struct gr_list open_batches;    // reads that wait for the next tick (request/read/get_batch.c)
     struct gr_list open_increments; // likewise (command/increments.c)

@@ -22,6 +22,7 @@ gr_core_sources = files(
     'command/transaction/transaction_degraded.c',
     'command/transaction/transaction_keys.c',
     'command/transaction/transaction_limits.c',
+    'command/transaction/usage.c',
     'command/transaction/working.c',
     'data/paged/bound.c',
     'data/change.c',

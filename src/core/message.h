@@ -17,6 +17,7 @@ enum { GR_SPOKEN_HANDOVER = 7 }; // claims, and the flags that say why a command
 enum { GR_SPOKEN_SIBLING_DRAFTS = 7 }; // a draft has several new siblings of a string
 enum { GR_SPOKEN_DEFAULT_TTL = 7 };    // in requests and siblings
 enum { GR_SPOKEN_DEGRADED = 7 };       // degraded reads, and their flags
+enum { GR_SPOKEN_SHARED_LOCKS = 7 };
 
 enum { GR_MATCH_KEYS_MAX = 64 };
 
@@ -86,6 +87,7 @@ struct gr_command {
     uint64_t transaction, age; // LOCK, COMMIT: its id at the sender; its age
     bool has_lock;             // LOCK: the transaction has this lock, and needs more of the key
     bool has_others;           // LOCK: the transaction has other locks (lock-2)
+    bool shares;               // LOCK: the transaction will not write the key (lock-5)
     bool anyhow;               // LOCK: any state will do if R replicas cannot be read
     bool counted;              // LOCK: the number of elements must be exact
     bool bare;                 // LOCK: the elements of a paged key need no values

@@ -60,6 +60,7 @@ struct gr_node_config {
     enum gr_service service;
     uint32_t calls_max;          // requests and peers' requests under way; over it: BUSY
     bool skips_claims;           // for a host whose peers are scripted (command/claim.c)
+    uint8_t reads_to_share;      // usage-2; 0: the default
     size_t memory_max;           // bytes that they may take; over it: BUSY
     uint32_t latch_queue_max;    // writers waiting for one key; over it: BUSY
     size_t cache_bytes_max;      // of the record cache

@@ -100,6 +100,7 @@ struct gr_transaction_tag {
     struct gr_wall time; // of the attempt's start; all its commands use it for expiry
     bool continues;      // the attempt has had a result, so it may hold locks that others wait for
     bool is_strict;      // no read may be degraded: set after a restart that says `degraded`
+    bool is_alone;       // it shares no lock and no commit: set after a restart that says `alone`
 };
 
 // One sibling of a string, or one part of a collection (command/restore.c).
@@ -237,10 +238,11 @@ struct gr_result {
     const struct gr_item *item;     // GET: elements by name: those of the scope, or more; or those
     uint32_t item_count;            // that its section selects, and then `integer` are before them
     const struct gr_section
-        *more;            // GET, POP: not NULL: the request must be repeated with this section;
-                          // a GET then has its `key`
-    struct gr_wall now;   // the time at which expiry was looked at
-    bool alone;           // GET: one replica has answered, within the request's `freshness`
+        *more;          // GET, POP: not NULL: the request must be repeated with this section;
+                        // a GET then has its `key`
+    struct gr_wall now; // the time at which expiry was looked at
+    bool
+        alone; // GET: one replica has answered, within the request's `freshness`. GR_ERR_RESTART: see the tag
     bool degraded;        // it rests on a degraded read, or was refused because of one
     bool aborted;         // the request's transaction has failed as a whole, with this outcome
     uint8_t combined;     // inside the core only: enum gr_combined,

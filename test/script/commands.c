@@ -3,7 +3,7 @@
 //   client 7 VERB foo [ARGUMENT] [OPTIONS] [tx=1 age=5 began=10 last]
 //   client 7 commit|abort tx=1
 //   from 1 command #7 foo VERB [ARGUMENT] [OPTIONS] [r= w= dw= timeout= ticket=]
-//          command #7 foo lock tx=#3 [age= has-lock has-others]
+//          command #7 foo lock tx=#3 [age= has-lock has-others shares]
 //            (both may end with `replica RECORD`)
 //          command #7 foo commit RECORD tx=#3 [keeps-lock ticket=]
 //          result c1 done|rejected ERROR|indeterminate ERROR [acks= existed written integer= timeout=]
@@ -92,6 +92,7 @@ static void read_command(struct words *words, const struct line *line, struct gr
         .age = (uint64_t)option(words, line, "age"),
         .has_lock = words_flag(line, "has-lock"),
         .has_others = words_flag(line, "has-others"),
+        .shares = words_flag(line, "shares"),
         .keeps_lock = words_flag(line, "keeps-lock")};
     for (int at = 6; at < line->count; at++) {
         if (!is(line->word[at], "replica"))
@@ -205,6 +206,7 @@ static void show_command(struct text *text, struct words *words, const struct gr
     }
     show_flag(text, command->has_lock, "has-lock");
     show_flag(text, command->has_others, "has-others");
+    show_flag(text, command->shares, "shares");
     show_flag(text, command->keeps_lock, "keeps-lock");
     text_add(text, " within=%ums", m->deadline_ms);
     if (command->replica != NULL) {

@@ -86,6 +86,7 @@ script_names = [
     'late',
     'limits',
     'lock_lost',
+    'lock_shared',
     'lock_wait_die',
     'lock_writers',
     'message_too_new',

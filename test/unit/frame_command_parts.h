@@ -131,6 +131,7 @@ static inline const struct gr_command *some_command(
         command->age = gr_random_next(random);
         command->has_lock = some_flag(random);
         command->has_others = some_flag(random);
+        command->shares = some_flag(random);
         command->anyhow = some_flag(random);
         command->counted = some_flag(random);
         request->scope = some_scope(random, arena);
@@ -259,11 +260,11 @@ static inline bool same_command(const struct gr_command *a, const struct gr_comm
 {
     return a->kind == b->kind && same_request(&a->request, &b->request) &&
            a->transaction == b->transaction && a->age == b->age && a->has_lock == b->has_lock &&
-           a->has_others == b->has_others && a->anyhow == b->anyhow && a->counted == b->counted &&
-           a->keeps_lock == b->keeps_lock && a->degraded == b->degraded &&
-           a->accepts_full == b->accepts_full && a->fails_over == b->fails_over &&
-           same_record(&a->draft, &b->draft) && a->local == b->local && a->counts == b->counts &&
-           a->refusal == b->refusal;
+           a->has_others == b->has_others && a->shares == b->shares && a->anyhow == b->anyhow &&
+           a->counted == b->counted && a->keeps_lock == b->keeps_lock &&
+           a->degraded == b->degraded && a->accepts_full == b->accepts_full &&
+           a->fails_over == b->fails_over && same_record(&a->draft, &b->draft) &&
+           a->local == b->local && a->counts == b->counts && a->refusal == b->refusal;
 }
 
 static inline bool same_grant(const struct gr_lock_grant *a, const struct gr_lock_grant *b)

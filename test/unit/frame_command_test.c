@@ -66,7 +66,7 @@ static void test_command_fields(void **state)
     CHECK_BYTE(m, VERB + 4, GR_EXPIRE_XX_LT, GR_EXPIRE_XX_LT + 1);
     command = valid(GR_COMMAND_LOCK);
     CHECK_BYTE(m, BEHIND, 1, 0); // the transaction
-    CHECK_BYTE(m, BEHIND + 9, 0x3e, 0x40);
+    CHECK_BYTE(m, BEHIND + 9, 0x7e, 0x80);
     command = valid(GR_COMMAND_COMMIT);
     CHECK_BYTE(m, BEHIND, 1, 0);
     CHECK_BYTE(m, BEHIND + 11, 1, 2);

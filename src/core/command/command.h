@@ -179,9 +179,9 @@ void gr_increments_execute(struct gr_node *node);
 
 // ---- locks.c --------------------------------------------------------------------------------
 
-// The latch is held by a keyop of the owner, and the key is not locked.
+// The latch is held by a keyop of the owner, and the key is not locked, unless all its locks are shared.
 void gr_locks_grant(struct gr_node *node, struct gr_latch *latch, const struct gr_lock_owner *owner,
-    bool exclusive);
+    bool exclusive, bool is_shared);
 // The owner's lock on that key; NULL if it has none, or if the lock is not valid any more (locks-2).
 struct gr_lock *gr_locks_find(
     struct gr_node *node, const struct gr_key *key, const struct gr_lock_owner *owner);

@@ -274,8 +274,8 @@ static bool take_lock(struct gr_node *node, struct gr_task *task, struct gr_keyo
     }
     if (!task->command.has_lock && !task->is_behind)
         gr_locks_release(node, key_of(task), &task->owner); // of a request that was given up
-    if (op->latch->lock == NULL)
-        gr_locks_grant(node, op->latch, &task->owner, !task->command.local);
+    if (gr_lock_of(node, op->latch, &task->owner) == NULL)
+        gr_locks_grant(node, op->latch, &task->owner, !task->command.local, op->shares);
     return true;
 }
 
@@ -517,6 +517,7 @@ static void enqueue(struct gr_node *node, struct gr_task *task)
     op->call = id;
     op->owner = task->owner;
     op->has_locks = command->has_others;
+    op->shares = command->shares && !command->local;
     task->state = QUEUED;
     task->blocked = false;
     set_timer(node, task);

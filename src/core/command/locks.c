@@ -55,10 +55,12 @@ static void check_later(struct gr_node *node, struct holder *holder)
             gr_instant_after(node->now, node->config.failover_timeout));
 }
 
-void gr_locks_grant(
-    struct gr_node *node, struct gr_latch *latch, const struct gr_lock_owner *owner, bool exclusive)
+void gr_locks_grant(struct gr_node *node, struct gr_latch *latch, const struct gr_lock_owner *owner,
+    bool exclusive, bool is_shared)
 {
-    gr_assert(latch->holder != NULL && latch->lock == NULL && owner->transaction != 0);
+    gr_assert(latch->holder != NULL && owner->transaction != 0);
+    if (latch->lock != NULL)
+        gr_probe(&node->probes, GR_PROBE_LOCK_SHARED);
     struct holder *holder = find(node, owner);
     if (holder == NULL) {
         holder = gr_call_new(node, GR_CALL_LOCK_HOLDER, sizeof *holder, &(struct gr_asker){0},
@@ -68,12 +70,14 @@ void gr_locks_grant(
         gr_reach_watch(node, owner->member, true);
         check_later(node, holder);
     }
-    struct gr_lock *lock = latch->lock = gr_hook_memory(NULL, sizeof *lock);
+    struct gr_lock *lock = gr_hook_memory(NULL, sizeof *lock);
     *lock = (struct gr_lock){.owner = *owner,
         .exclusive = exclusive,
+        .is_shared = is_shared,
         .latch = latch,
         .actor = node->config.actor,
         .damages = partition_of(node, &latch->key)->damages};
+    gr_lock_attach(node, lock);
     gr_list_append(&holder->locks, &lock->link);
     node->memory += bytes_of(lock);
     node->stats.locks++;
@@ -83,6 +87,7 @@ void gr_locks_grant(
 // Takes the lock from its holder. The holder is freed with its last lock.
 static void detach(struct gr_node *node, struct holder *holder, struct gr_lock *lock)
 {
+    gr_lock_detach(node, lock);
     gr_list_remove(&holder->locks, &lock->link);
     node->memory -= bytes_of(lock);
     node->stats.locks--;
@@ -102,7 +107,6 @@ static void detach(struct gr_node *node, struct holder *holder, struct gr_lock *
 static void release(struct gr_node *node, struct gr_lock *lock)
 {
     detach(node, find(node, &lock->owner), lock);
-    lock->latch->lock = NULL;
     gr_replica_run(node, lock->latch);
     gr_hook_memory(lock, 0);
 }
@@ -111,7 +115,7 @@ static struct gr_lock *owned(
     struct gr_node *node, const struct gr_key *key, const struct gr_lock_owner *owner)
 {
     const struct gr_latch *latch = gr_latch_find(node, key);
-    return latch != NULL && gr_lock_is_owned(latch->lock, owner) ? latch->lock : NULL;
+    return latch != NULL ? gr_lock_of(node, latch, owner) : NULL;
 }
 
 struct gr_lock *gr_locks_find(
@@ -163,10 +167,10 @@ void gr_locks_deinit(struct gr_node *node)
             struct holder *holder = GR_CONTAINER(holders->bucket[i], struct holder, by_owner);
             struct gr_lock *lock = GR_CONTAINER(holder->locks.first, struct gr_lock, link);
             detach(node, holder, lock);
-            lock->latch->lock = NULL;
             gr_hook_memory(lock, 0);
         }
     }
     gr_assert(node->stats.locks == 0);
     gr_map_deinit(holders);
+    gr_map_deinit(&node->shared_locks);
 }

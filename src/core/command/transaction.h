@@ -86,6 +86,7 @@ struct gr_used_key {
     size_t weight;            // its part of the transaction's
     uint8_t r, pr, w, pw, dw; // of its first step
     bool locked, loading;
+    bool is_shared; // transaction-9
     // From the grant.
     uint16_t coordinator;
     bool local;
@@ -120,7 +121,8 @@ struct gr_transaction {
     struct gr_transaction_tag tag;
     uint8_t w; // the cluster's
     bool ended;
-    bool wrote; // something was written, or may have been
+    bool wrote;  // something was written, or may have been
+    bool shares; // transaction-9: a lock
     // degraded-6. A step has used a degraded read; and one that does not fall under degraded-1.
     bool is_degraded, has_stale_reply;
     struct gr_result failure; // `err` is GR_OK until the transaction has failed as a whole
@@ -177,6 +179,24 @@ void gr_transaction_change(struct gr_node *node, struct gr_transaction *tx, stru
 // A request to the key's coordinator, and the requester for its result.
 struct gr_command gr_transaction_command(
     const struct gr_transaction *tx, const struct gr_used_key *key, enum gr_command_kind kind);
+
+// ---- usage.c ----------------------------------------------------------------------------------
+
+struct gr_key_usage {
+    uint64_t hash; // of the key
+    struct gr_instant shares_from;
+    uint32_t heat;
+    uint8_t reads; // commits in a row that have not written the key
+};
+
+// These return NULL if the key has no slot. The pointer is valid until another key is counted.
+struct gr_key_usage *gr_usage_find(const struct gr_node *node, const struct gr_key *key);
+struct gr_key_usage *gr_usage_count(struct gr_node *node, const struct gr_key *key);
+void gr_usage_note_commit(struct gr_node *node, const struct gr_key *key, bool writes);
+// A transaction has tried to change the key under a shared lock.
+void gr_usage_note_misprediction(struct gr_node *node, const struct gr_key *key);
+// True if a read of the key should ask for a shared lock. `usage` may be NULL.
+bool gr_usage_shares(const struct gr_node *node, const struct gr_key_usage *usage);
 
 // ---- transaction_limits.c -------------------------------------------------------------------
 

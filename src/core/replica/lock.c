@@ -8,20 +8,63 @@
 //       has a copy of this node's share. Expiry skips a locked key. Replicated writes, repair, reads,
 //       requests for an idempotency token and a peer's request for a plain dot never wait.
 //   lock-2  Wait-die prevents deadlock. A transaction that has locks waits only if it is older than
-//       the owner of the lock and than every transaction that waits for it. Otherwise it is told to
+//       every owner of the lock and than every transaction that waits for it. Otherwise it is told to
 //       restart.
 //   lock-3  A writer whose requester has stopped waiting is dropped when the queue grows.
 //   lock-4  A command replies only after the writes of its key that this node executed earlier have
 //       been answered. A quorum read that follows the reply then sees what the command saw.
+//   lock-5  Any number of transactions can share a lock. A request for a shared lock does not overtake
+//       a waiting writer, so readers cannot starve writers.
 //
 // Owns: latch->pending, which lists the key's commands in the order in which they ran. replica.c keeps
 // the queue. Limits: those of key operations (replica.c).
 #include "core/replica/replica.h"
 
-bool gr_lock_is_owned(const struct gr_lock *lock, const struct gr_lock_owner *by)
+static bool is_owned(const struct gr_lock *lock, const struct gr_lock_owner *by)
 {
-    return lock != NULL && lock->owner.transaction == by->transaction &&
-           lock->owner.member == by->member;
+    return lock->owner.transaction == by->transaction && lock->owner.member == by->member;
+}
+
+static uint64_t hash_of(const struct gr_latch *latch, const struct gr_lock_owner *owner)
+{
+    return latch->key.hash + owner->transaction;
+}
+
+void gr_lock_attach(struct gr_node *node, struct gr_lock *lock)
+{
+    struct gr_lock *other = lock->latch->lock;
+    gr_assert(other == NULL || (other->is_shared && lock->is_shared)); // lock-5
+    lock->next = other != NULL ? other : lock;
+    lock->previous = other != NULL ? other->previous : lock;
+    lock->previous->next = lock;
+    lock->next->previous = lock;
+    lock->latch->lock = lock->next;
+    if (lock->is_shared)
+        gr_map_insert(&node->shared_locks, &lock->by_owner, hash_of(lock->latch, &lock->owner));
+}
+
+void gr_lock_detach(struct gr_node *node, struct gr_lock *lock)
+{
+    lock->previous->next = lock->next;
+    lock->next->previous = lock->previous;
+    if (lock->latch->lock == lock)
+        lock->latch->lock = lock->next != lock ? lock->next : NULL;
+    if (lock->is_shared)
+        gr_map_remove(&node->shared_locks, &lock->by_owner);
+}
+
+struct gr_lock *gr_lock_of(
+    const struct gr_node *node, const struct gr_latch *latch, const struct gr_lock_owner *owner)
+{
+    if (latch->lock == NULL || is_owned(latch->lock, owner))
+        return latch->lock;
+    for (struct gr_map_node *link = gr_map_first(&node->shared_locks, hash_of(latch, owner));
+         link != NULL; link = gr_map_again(link)) {
+        struct gr_lock *lock = GR_CONTAINER(link, struct gr_lock, by_owner);
+        if (lock->latch == latch && is_owned(lock, owner))
+            return lock;
+    }
+    return NULL;
 }
 
 static struct gr_keyop *keyop_of(struct gr_list_node *link)
@@ -31,7 +74,9 @@ static struct gr_keyop *keyop_of(struct gr_list_node *link)
 
 struct gr_keyop *gr_lock_next(struct gr_latch *latch)
 {
-    bool unlocked = latch->lock == NULL && latch->blocked.count > 0;
+    bool unlocked =
+        latch->blocked.count > 0 &&
+        (latch->lock == NULL || (latch->lock->is_shared && keyop_of(latch->blocked.first)->shares));
     return keyop_of(gr_list_take(unlocked ? &latch->blocked : &latch->queue));
 }
 
@@ -39,8 +84,11 @@ struct gr_keyop *gr_lock_next(struct gr_latch *latch)
 static bool must_wait(const struct gr_node *node, const struct gr_keyop *op)
 {
     const struct gr_lock *lock = op->latch->lock;
+    if (lock->is_shared && op->shares) // lock-5
+        return op->latch->blocked.count > 0 && !op->has_waited &&
+               gr_lock_of(node, op->latch, &op->owner) == NULL && GR_RULE(node, READERS_OVERTAKE);
     if (op->to != NULL && op->to->turn != NULL)
-        return !gr_lock_is_owned(lock, &op->owner) &&
+        return (lock->is_shared || !is_owned(lock, &op->owner)) &&
                (op->owner.transaction != 0 || GR_RULE(node, LOCK_IGNORED));
     const struct gr_increment *count = op->draw.count;
     bool writes_here =
@@ -61,6 +109,9 @@ static bool may_wait(const struct gr_node *node, const struct gr_keyop *op)
     if (!op->has_locks || !GR_RULE(node, ALWAYS_WAIT))
         return true;
     bool oldest = is_older(&op->owner, &latch->lock->owner);
+    for (const struct gr_lock *lock = latch->lock->next;
+         lock != latch->lock && oldest && GR_RULE(node, SHARERS_IGNORED); lock = lock->next)
+        oldest = is_older(&op->owner, &lock->owner);
     for (struct gr_list_node *at = latch->blocked.first;
          at != NULL && oldest && GR_RULE(node, WAITERS_IGNORED); at = at->after)
         oldest = keyop_of(at)->owner.transaction == 0 || is_older(&op->owner, &keyop_of(at)->owner);
@@ -103,6 +154,7 @@ bool gr_lock_blocks(struct gr_node *node, struct gr_keyop *op)
         return verdict == REFUSE;
     node->stats.lock_waits++;
     purge(node, op->latch);
+    op->has_waited = true;
     gr_list_append(&op->latch->blocked, &op->link);
     if (op->to->blocked != NULL)
         op->to->blocked(node, op);

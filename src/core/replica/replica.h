@@ -48,11 +48,14 @@ struct gr_lock_owner {
 // Allocated and freed by command/locks.c.
 struct gr_lock {
     struct gr_lock_owner owner;
-    bool exclusive;           // all writes that get their dot here wait, not only commands
-    struct gr_latch *latch;   // of the locked key
-    struct gr_list_node link; // among the locks of its owner
-    struct gr_actor actor;    // of this node when the lock was granted,
-    uint32_t damages;         // and of the partition
+    bool exclusive;                  // all writes that get their dot here wait, not only commands
+    bool is_shared;                  // lock-5. Then these link it:
+    struct gr_lock *next, *previous; // in the ring of its key's locks,
+    struct gr_map_node by_owner;     // and in node->shared_locks
+    struct gr_latch *latch;          // of the locked key
+    struct gr_list_node link;        // among the locks of its owner
+    struct gr_actor actor;           // of this node when the lock was granted,
+    uint32_t damages;                // and of the partition
 };
 
 // A write that has not reached W yet, or a reply that must follow such writes (lock-4).
@@ -63,7 +66,12 @@ struct gr_pending {
     void (*reply)(struct gr_node *node, struct gr_pending *pending);
 };
 
-bool gr_lock_is_owned(const struct gr_lock *lock, const struct gr_lock_owner *by);
+// Makes the lock one of lock->latch, or takes it from there.
+void gr_lock_attach(struct gr_node *node, struct gr_lock *lock);
+void gr_lock_detach(struct gr_node *node, struct gr_lock *lock);
+// Returns the lock that this transaction has on the latch's key, or NULL.
+struct gr_lock *gr_lock_of(
+    const struct gr_node *node, const struct gr_latch *latch, const struct gr_lock_owner *owner);
 // The next writer of the latch, removed from its list, or NULL.
 struct gr_keyop *gr_lock_next(struct gr_latch *latch);
 // For a writer that holds the latch of a locked key.
@@ -190,6 +198,7 @@ struct gr_keyop {
     struct gr_draw draw;   // PUT; what it points to is borrowed as long as it is wanted
     struct gr_lock_owner owner; // of a command,
     bool has_locks;             // and whether that transaction has locks on other keys
+    bool shares, has_waited;    // lock-5: it asks for a shared lock; it has been in latch->blocked
     uint64_t call;              // id of the call here that wants it, or 0:
     uint16_t peer;              // the node that does,
     uint64_t peer_call;         // and its call

@@ -27,7 +27,8 @@ enum {
     HAS_OTHERS = 1 << 2,
     ANYHOW = 1 << 3,
     COUNTED = 1 << 4,
-    BARE = 1 << 5, // since peer protocol 7
+    BARE = 1 << 5,   // since peer protocol 7
+    SHARES = 1 << 6, // likewise
     // RESULT
     EXISTED = 1 << 0,
     WRITTEN = 1 << 1,
@@ -256,7 +257,8 @@ GR_FRAME_WRITE(command)
         gr_write_u64(w, command->age);
         gr_write_u8(w, bit(has_scope(request), HAS_SCOPE) | bit(command->has_lock, HAS_LOCK) |
                            bit(command->has_others, HAS_OTHERS) | bit(command->anyhow, ANYHOW) |
-                           bit(command->counted, COUNTED) | bit(command->bare, BARE));
+                           bit(command->counted, COUNTED) | bit(command->bare, BARE) |
+                           bit(command->shares, SHARES));
         if (has_scope(request))
             gr_field_write_scope(out, &request->scope);
         write_replica(out, command->replica);
@@ -278,7 +280,8 @@ GR_FRAME_WRITE(command)
 static void read_lock(struct gr_field_in *in, struct gr_command *command)
 {
     command->age = gr_read_u64(&in->reader);
-    uint8_t flags = gr_field_read_u8(in, 2 * BARE - 1);
+    uint8_t flags = gr_field_read_u8(in, 2 * SHARES - 1);
+    command->shares = flags & SHARES;
     command->bare = flags & BARE;
     command->has_lock = flags & HAS_LOCK;
     command->has_others = flags & HAS_OTHERS;

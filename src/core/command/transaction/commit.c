@@ -90,6 +90,7 @@ static void send_key(struct gr_node *node, struct gr_transaction *tx, struct gr_
     command.request.id = key->id;
     command.request.ticket = key->write = key->in_dirty.in ? gr_commit_add_write(node, tx) : 0;
     key->write_bytes = gr_command_bytes(&command);
+    gr_usage_note_commit(node, &key->key, key->write != 0);
     struct gr_shared *shared = gr_node_is_wide(node, &command.draft)
                                    ? gr_wide_write_share(&key->copy.arena, &command.draft)
                                    : NULL;

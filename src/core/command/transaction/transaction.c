@@ -25,6 +25,9 @@
 //   transaction-8  Repair and replicated writes ignore locks. A transaction therefore clears a key that it
 //       has read only if every later load shows the same elements. Otherwise it restarts, or the step is
 //       refused.
+//   transaction-9  A read takes a shared lock if the key is rarely written (usage.c). A transaction that
+//       then changes that key restarts, and runs alone: it shares nothing. It also does so before it
+//       would commit early, because it could not restart afterwards.
 //
 // Owns: the waiting steps. Limits: transaction_limits.c, memory_max.
 #include "core/command/transaction.h"
@@ -96,6 +99,14 @@ static void fail(struct gr_transaction *tx, const struct gr_result *refusal)
     tx->failure = *refusal; // only its numbers are used
     if (tx->wrote)
         tx->failure = (struct gr_result){.outcome = GR_INDETERMINATE, .err = GR_ERR_PARTIAL_COMMIT};
+}
+
+// transaction-9.
+static void restart_alone(struct gr_node *node, struct gr_transaction *tx)
+{
+    gr_assert(!tx->wrote && !tx->tag.is_alone);
+    gr_probe(&node->probes, GR_PROBE_RESTART_ALONE);
+    fail(tx, &(struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_RESTART, .alone = true});
 }
 
 // degraded-6.
@@ -313,6 +324,12 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
         restart_strictly(tx);
         return WAITS;
     }
+    if (key->is_shared && (decision.result.written || clears(&decision)) &&
+        GR_RULE(node, SHARED_WRITTEN)) {
+        gr_usage_note_misprediction(node, &key->key);
+        restart_alone(node, tx);
+        return WAITS;
+    }
     bool has_scans = asker->kind == GR_ASKER_HERE ||
                      (gr_node_has_large_keys(node) && GR_RULE(node, CLEAR_UNLOCKS));
     if (decision.result.err == GR_ERR_PAGED && !has_scans) { // transaction-7
@@ -515,7 +532,11 @@ static void go_on(struct gr_node *node, struct gr_transaction *tx)
         struct step *barrier = first_step(&tx->barriers);
         if (tx->loading > 0)
             return;
-        if (tx->wanted != GR_ROUND_NONE && !failed) {
+        bool is_early =
+            tx->wanted != GR_ROUND_NONE || (barrier != NULL && barrier->request.op != GR_OP_COMMIT);
+        if (is_early && tx->shares && !failed) {
+            restart_alone(node, tx);
+        } else if (tx->wanted != GR_ROUND_NONE && !failed) {
             begin_round(node, tx, tx->wanted);
             tx->wanted = GR_ROUND_NONE;
         } else if (barrier == NULL) {
@@ -639,4 +660,5 @@ void gr_transactions_deinit(struct gr_node *node)
         while (all->bucket[i] != NULL)
             free_state(node, GR_CONTAINER(all->bucket[i], struct gr_transaction, by_number));
     gr_map_deinit(all);
+    gr_hook_memory(node->usage, 0);
 }

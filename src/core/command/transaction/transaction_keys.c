@@ -58,6 +58,10 @@ struct gr_used_key *gr_transaction_add_key(
         tx->key = gr_hook_memory(tx->key, tx->key_capacity * sizeof(struct gr_used_key *));
     }
     tx->key[tx->key_count++] = used;
+    used->is_shared = (first->op == GR_OP_GET || first->verb == GR_VERB_LOAD) &&
+                      !tx->tag.is_alone && !tx->wrote &&
+                      gr_usage_shares(node, gr_usage_find(node, key));
+    tx->shares |= used->is_shared;
     gr_map_insert(&tx->keys, &used->by_key, key->hash);
     gr_transaction_account(node, tx, used);
     return used;
@@ -103,6 +107,7 @@ struct gr_command gr_transaction_command(
             .dw = key->dw},
         .transaction = tx->call.id,
         .age = tx->tag.age,
+        .shares = key->is_shared && kind == GR_COMMAND_LOCK,
         .local = key->locked && key->local,
         .refusal = key->locked ? key->refusal : GR_OK};
 }
