@@ -198,6 +198,7 @@ static const struct gr_metric stats[] = {
         "without a context, such as `SET`, replaces it although a later sibling was hiding it."),
     GAUGE("gramme_locked_keys", "gramme_locked_keys", NONE, node.locks,
         "Keys that transactions have locked on this node."),
+    COUNTER("gramme_grouped_transactions_total", "gramme_grouped_transactions_total", NONE, node.grouped, "Blocks, scripts and commands of this node's clients that shared a commit with others."),
     COUNTER("gramme_lock_waits_total", "gramme_lock_waits_total", NONE, node.lock_waits,
         "Requests that waited for a key's lock on this node."),
     COUNTER("gramme_transactions_total", "gramme_transactions_total", NONE, node.commits,

@@ -115,6 +115,9 @@
     X(COMMAND_SOLO, "a single command ran as a transaction")                                       \
     X(LOCK_SHARED, "two transactions shared a lock")                                               \
     X(RESTART_ALONE, "a transaction restarted to run alone")                                       \
+    X(GROUP_JOINED, "a transaction joined a group")                                                \
+    X(GROUP_CONFLICT, "a group released its locks to wait for another")                            \
+    X(GROUP_PARTIAL, "the units of a group had different outcomes")                                \
     X(WRITE_FULL, "a transaction committed a key that had reached the write size")                 \
     X(RANKS_JUMPED, "a read passed counted blocks of a rank index")                                \
     X(WRITE_IN_PIECES, "a wide write was sent in pieces")                                          \

@@ -54,6 +54,8 @@ enum gr_call_flag {
     X(PIECES, GR_CALL_TRACKS, 0, NULL, gr_pieces_on_link_down, ignore, gr_pieces_timer)            \
     /* A single command that runs as a transaction. */                                             \
     X(SOLO, GR_CALL_TRACKS, 0, NULL, ignore, ignore, gr_solo_timer)                                \
+    /* Transactions that share their locks and their commit. */ \
+    X(GROUP, GR_CALL_TRACKS | GR_CALL_LISTENS, 0, NULL, ignore, ignore, gr_group_timer) \
     /* A transaction that has locks here. */                                                       \
     X(LOCK_HOLDER, GR_CALL_TRACKS, 0, NULL,                                                        \
         gr_locks_on_unreachable, gr_locks_on_unreachable, gr_locks_timer)                          \

@@ -225,6 +225,7 @@ struct gr_node {
     struct gr_map transactions, lock_holders; // command/transaction/transaction.c, command/locks.c
     struct gr_map shared_locks;               // replica/lock.c
     struct gr_key_usage *usage;               // command/transaction/usage.c
+    struct gr_map grouped;                    // attempts, by number (command/transaction/group.c)
     struct gr_list unsent;                    // commands that wait for a ping (command/route.c)
     struct gr_list open_batches;    // reads that wait for the next tick (request/read/get_batch.c)
     struct gr_list open_increments; // likewise (command/increments.c)

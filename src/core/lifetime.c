@@ -113,6 +113,7 @@ void gr_node_free(struct gr_node *node)
 {
     gr_assert(node->sink == NULL);
     gr_transactions_deinit(node);
+    gr_groups_deinit(node);
     gr_locks_deinit(node);
     gr_ownerless_deinit(node);
     for (uint32_t i = 0; i < node->calls.bucket_count; i++)

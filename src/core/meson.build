@@ -1,6 +1,7 @@
 # The paper: pure state machines.
 gr_core_sources = files(
     'command/transaction/acks.c',
+    'command/transaction/attempts.c',
     'command/claim.c',
     'command/transaction/commit.c',
     'command/decide.c',
@@ -10,6 +11,8 @@ gr_core_sources = files(
     'command/edit.c',
     'command/edit_ordered.c',
     'command/transaction/exceptions.c',
+    'command/transaction/group.c',
+    'command/transaction/group_keys.c',
     'command/execute.c',
     'command/execute_state.c',
     'command/increments.c',

@@ -67,7 +67,13 @@ static void on_request(struct gr_node *node, const struct gr_request *asked)
     if (node->config.pr > request.pr && GR_RULE(node, PR_IGNORED))
         request.pr = node->config.pr;
     gr_assert(request.r > 0 && request.w > 0); // or nobody would have to answer
-    gr_request_start(node, &request);
+    if (request.transaction.number == 0) {
+        gr_request_start(node, &request);
+        return;
+    }
+    struct gr_asker asker = gr_asker_client(node, &request);
+    gr_request_count(node, &asker);
+    gr_group_request(node, &asker, &request);
 }
 
 static void on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)

@@ -378,6 +378,8 @@ bool gr_node_held(const struct gr_node *node, uint32_t partition);
 bool gr_node_has(const struct gr_node *node, uint32_t partition);
 // It holds the partition, and has not stopped serving it as a former owner (holder-6).
 bool gr_node_shows(const struct gr_node *node, uint32_t partition);
+// Identifies the group in which that attempt of a transaction runs; 0: it is in none.
+uint64_t gr_node_group_of(const struct gr_node *node, uint64_t attempt);
 // As far as it knows, of each partition R and W are held, where this node's clients ask for them;
 // somebody holds anything at all. In a cluster that has just been made nobody does: there all must
 // have said so first.
@@ -450,6 +452,7 @@ struct gr_node_stats {
     uint32_t tracked; // transactions, lock holders and routed commands; not included in `calls`
     uint32_t locks;   // keys that are locked here
     uint64_t commits, restarts, lock_waits; // of transactions that began here; of any request here
+    uint64_t grouped; // blocks, scripts and commands that have shared a commit
     // Bounded reads: answered by one replica; by more; with GR_ERR_STALE.
     uint64_t reads_alone, reads_widened, reads_stale;
     uint64_t reads_degraded, writes_on_few_hosts;

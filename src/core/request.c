@@ -12,6 +12,18 @@ static const struct gr_origin *copy_origins(
     return origin;
 }
 
+static const struct gr_declaration *copy_declaration(
+    struct gr_arena *arena, const struct gr_declaration *declared)
+{
+    struct gr_declaration *copy = gr_arena_array(arena, struct gr_declaration, 1);
+    struct gr_declared_key *key = gr_arena_array(arena, struct gr_declared_key, declared->count);
+    for (uint32_t i = 0; i < declared->count; i++)
+        key[i] = (struct gr_declared_key){gr_key_copy(arena, &declared->key[i].key),
+            gr_scope_copy(arena, &declared->key[i].scope)};
+    *copy = (struct gr_declaration){key, declared->count, declared->units};
+    return copy;
+}
+
 struct gr_request gr_request_copy(struct gr_arena *arena, const struct gr_request *request)
 {
     struct gr_request copy = *request;
@@ -21,6 +33,8 @@ struct gr_request gr_request_copy(struct gr_arena *arena, const struct gr_reques
     copy.scope = gr_scope_copy(arena, &request->scope);
     if (request->verb == GR_VERB_RESTORE)
         copy.restore.origin = copy_origins(arena, &request->restore);
+    if (request->transaction.declared != NULL)
+        copy.transaction.declared = copy_declaration(arena, request->transaction.declared);
     if (request->values == NULL)
         return copy;
     struct gr_bytes *values = gr_arena_array(arena, struct gr_bytes, request->scope.count);

@@ -91,6 +91,26 @@ enum gr_freshness {
     GR_FRESH_ANY,     // only `context` says how recent
 };
 
+enum { GR_GROUP_UNITS_MAX = 64 };
+
+struct gr_declared_key {
+    struct gr_key key;
+    struct gr_scope scope; // the elements that are known to be needed; only names
+};
+
+// What an attempt expects to use. It may use other keys too (command/transaction/group.c).
+struct gr_declaration {
+    const struct gr_declared_key *key; // a key may be repeated
+    uint32_t count;
+    uint8_t units; // its blocks, scripts and commands, which the host evaluates one after the other
+};
+
+// The units of an attempt that have a certain outcome although its commit has none, a bit each.
+struct gr_unit_outcomes {
+    uint64_t done, rejected;
+    uint8_t acks, durable; // the lowest counts among the writes of those that are done
+};
+
 // Identifies one attempt at a transaction. The first request with a new number begins the attempt.
 // The host must end it with GR_OP_COMMIT or GR_OP_ABORT. It must not have two requests for one key
 // in flight if either of them writes.
@@ -101,6 +121,8 @@ struct gr_transaction_tag {
     bool continues;      // the attempt has had a result, so it may hold locks that others wait for
     bool is_strict;      // no read may be degraded: set after a restart that says `degraded`
     bool is_alone;       // it shares no lock and no commit: set after a restart that says `alone`
+    uint8_t unit;        // to which the request belongs, from 0
+    const struct gr_declaration *declared; // or NULL; only the first request's counts
 };
 
 // One sibling of a string, or one part of a collection (command/restore.c).
@@ -267,8 +289,9 @@ struct gr_result {
     uint16_t unheard; // FLUSH: members that did not answer
 
     union {
-        const struct gr_replica_view *view; // EXPLAIN, in preference-list order
-        const struct gr_dump *dump;         // DUMP, which also has `cursor`
+        const struct gr_replica_view *view;      // EXPLAIN, in preference-list order
+        const struct gr_dump *dump;              // DUMP, which also has `cursor`
+        const struct gr_unit_outcomes *outcomes; // an indeterminate COMMIT, or NULL
     };
     uint32_t view_count;
 };

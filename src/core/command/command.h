@@ -17,7 +17,15 @@
 
 // ---- dispatch.c -----------------------------------------------------------------------------
 
-// Starts a client request whose R and W are filled in.
+static inline void gr_request_count(struct gr_node *node, const struct gr_asker *asker)
+{
+    node->requested = node->now;
+    node->stats.load++;
+    if (!asker->timed)
+        node->counted = node->now; // node-5
+}
+
+// Starts a client request that names no transaction. Its R and W are filled in.
 void gr_request_start(struct gr_node *node, const struct gr_request *request);
 void gr_command_on_command(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 // Also releases the peer's locks of a transaction that has ended here.
@@ -192,6 +200,14 @@ void gr_locks_release_all(struct gr_node *node, const struct gr_lock_owner *owne
 void gr_locks_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_locks_timer(struct gr_node *node, struct gr_call *call);
 void gr_locks_deinit(struct gr_node *node);
+
+// ---- group.c ----------------------------------------------------------------------------------
+
+// A client's request that names a transaction. It goes to a group, or to gr_transaction_request.
+void gr_group_request(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request);
+void gr_group_timer(struct gr_node *node, struct gr_call *call);
+void gr_groups_deinit(struct gr_node *node);
 
 // ---- transaction.c, commit.c ----------------------------------------------------------------
 

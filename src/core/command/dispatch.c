@@ -81,14 +81,7 @@ static void start_get(
 void gr_request_start(struct gr_node *node, const struct gr_request *request)
 {
     struct gr_asker asker = gr_asker_client(node, request);
-    node->requested = node->now;
-    node->stats.load++;
-    if (!asker.timed)
-        node->counted = node->now; // node-5
-    if (request->transaction.number != 0) {
-        gr_transaction_request(node, &asker, request);
-        return;
-    }
+    gr_request_count(node, &asker);
     switch (request->op) {
     case GR_OP_GET:
         if (request->freshness != GR_FRESH_QUORUM || !gr_get_batch_add(node, request))

@@ -101,6 +101,8 @@ struct gr_used_key {
     struct gr_request_id id;        // of its last change
     uint32_t write; // number of its commit in flight, from 1; 0: that writes nothing
     size_t write_bytes;
+    uint64_t units;          // commit-8: those that have used it, a bit each,
+    enum gr_outcome outcome; // and what became of its write
     uint8_t bytes[];
 };
 
@@ -121,8 +123,10 @@ struct gr_transaction {
     struct gr_transaction_tag tag;
     uint8_t w; // the cluster's
     bool ended;
-    bool wrote;  // something was written, or may have been
-    bool shares; // transaction-9: a lock
+    bool wrote;        // something was written, or may have been
+    bool shares;       // transaction-9: a lock or its commit
+    uint8_t units;     // of its group; 0: it is no group's
+    uint64_t conflict; // the hash of the key for which it has lost a conflict
     // degraded-6. A step has used a degraded read; and one that does not fall under degraded-1.
     bool is_degraded, has_stale_reply;
     struct gr_result failure; // `err` is GR_OK until the transaction has failed as a whole
@@ -156,6 +160,13 @@ static inline size_t gr_used_key_bytes(const struct gr_key *key)
     return sizeof(struct gr_used_key) + key->key.size + key->bucket.size;
 }
 
+// Returns the transaction of that attempt, or NULL.
+struct gr_transaction *gr_transaction_find(const struct gr_node *node, uint64_t number);
+// Begins an attempt that has had no request.
+struct gr_transaction *gr_transaction_begin(
+    struct gr_node *node, const struct gr_transaction_tag *tag);
+// transaction-9. Makes the attempt fail, unless it has failed already.
+void gr_transaction_restart_alone(struct gr_node *node, struct gr_transaction *tx);
 // NULL if the transaction has not used the key.
 struct gr_used_key *gr_transaction_find_key(
     const struct gr_transaction *tx, const struct gr_key *key);
@@ -185,6 +196,7 @@ struct gr_command gr_transaction_command(
 struct gr_key_usage {
     uint64_t hash; // of the key
     struct gr_instant shares_from;
+    uint64_t attempt; // group-1: the latest one that has not joined a group
     uint32_t heat;
     uint8_t reads; // commits in a row that have not written the key
 };
@@ -251,6 +263,9 @@ void gr_exceptions_free(struct gr_used_key *key);
 void gr_commit_begin(struct gr_node *node, struct gr_transaction *tx, enum gr_round round);
 // True: the round has ended. If it failed, tx->failure says how.
 bool gr_commit_go_on(struct gr_node *node, struct gr_transaction *tx);
+// commit-8. The commit is indeterminate.
+struct gr_unit_outcomes gr_commit_outcomes(
+    const struct gr_node *node, const struct gr_transaction *tx);
 
 // ---- acks.c ---------------------------------------------------------------------------------
 

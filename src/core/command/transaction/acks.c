@@ -60,7 +60,11 @@ void gr_commit_acked(
     struct gr_acks after = gr_commit_acks(tx);
     if (!tx->ended || (after.acks == before.acks && after.durable == before.durable))
         return;
-    gr_command_acked(node, 0, tx->call.asker.ticket, after.acks, after.durable);
+    const struct gr_asker *asker = &tx->call.asker;
+    if (asker->later != NULL)
+        asker->later(node, asker, after.acks, after.durable, gr_commit_is_settled(node, tx));
+    else
+        gr_command_acked(node, 0, asker->ticket, after.acks, after.durable);
     if (gr_commit_is_settled(node, tx))
         gr_call_free(node, &tx->call);
 }

@@ -17,6 +17,8 @@
 //       failed commit can then leave the data under both keys, but never under neither.
 //   commit-7  A large commit of a script yields to other clients. After FIRST_BURST keys it sends
 //       BURST keys per PACE_NS, until no request has arrived at this node for IDLE_NS.
+//   commit-8  In a group, a unit is done if all changed keys that it has used are written. It is rejected
+//       if none of them can be, and if the same holds for every other unit that has used them.
 //
 // Owns: nothing. Limits: WINDOW keys and WINDOW_BYTES in flight.
 #include "core/command/transaction.h"
@@ -36,7 +38,7 @@ void gr_commit_begin(struct gr_node *node, struct gr_transaction *tx, enum gr_ro
     tx->round = round;
     tx->next_clean = 0;
     tx->sends_last = false;
-    tx->burst = FIRST_BURST;
+    tx->burst = FIRST_BURST * GR_MAX(tx->units, 1U);
     struct gr_list_node *link = tx->ordered ? NULL : tx->dirty.first;
     for (uint32_t left = tx->dirty.count; link != NULL && left > 0; left--) { // commit-6
         struct gr_used_key *key = GR_CONTAINER(link, struct gr_used_key, in_dirty);
@@ -66,6 +68,7 @@ static void on_committed(struct gr_node *node, const struct gr_asker *asker,
         tx->lost |= result->err != GR_OK;
     } else {
         tx->wrote |= result->outcome != GR_REJECTED;
+        key->outcome = result->outcome;
         tx->primaries = GR_MIN(tx->primaries, result->primaries);
         gr_commit_acked(node, tx->call.id, key->write, result->acks, result->durable);
         if (result->err != GR_OK && tx->error.err == GR_OK)
@@ -178,4 +181,35 @@ bool gr_commit_go_on(struct gr_node *node, struct gr_transaction *tx)
     tx->round = GR_ROUND_NONE;
     node->executing--;
     return true;
+}
+
+static bool is_unwritten(const struct gr_used_key *key)
+{
+    return key->in_dirty.in || (key->write != 0 && key->outcome == GR_REJECTED);
+}
+
+struct gr_unit_outcomes gr_commit_outcomes(
+    const struct gr_node *node, const struct gr_transaction *tx)
+{
+    gr_assert(tx->units > 0 && tx->in_flight == 0 && tx->wrote); // commit-8
+    uint64_t failed = 0, visible = 0;
+    struct gr_acks least = {node->ring->n, node->ring->n};
+    for (uint32_t i = 0; i < tx->key_count; i++) {
+        const struct gr_used_key *key = tx->key[i];
+        if (is_unwritten(key) || key->outcome != GR_DONE) {
+            failed |= key->units;
+        } else if (key->write != 0) {
+            least.acks = GR_MIN(least.acks, tx->write[key->write - 1].acks);
+            least.durable = GR_MIN(least.durable, tx->write[key->write - 1].durable);
+        }
+        if (key->write != 0 && !is_unwritten(key))
+            visible |= key->units;
+    }
+    for (uint64_t known = 0; known != visible && GR_RULE(node, GROUP_LEAKS);) {
+        known = visible;
+        for (uint32_t i = 0; i < tx->key_count; i++)
+            if (is_unwritten(tx->key[i]) && (tx->key[i]->units & visible) != 0)
+                visible |= tx->key[i]->units;
+    }
+    return (struct gr_unit_outcomes){~failed, failed & ~visible, least.acks, least.durable};
 }

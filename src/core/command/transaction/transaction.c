@@ -101,14 +101,6 @@ static void fail(struct gr_transaction *tx, const struct gr_result *refusal)
         tx->failure = (struct gr_result){.outcome = GR_INDETERMINATE, .err = GR_ERR_PARTIAL_COMMIT};
 }
 
-// transaction-9.
-static void restart_alone(struct gr_node *node, struct gr_transaction *tx)
-{
-    gr_assert(!tx->wrote && !tx->tag.is_alone);
-    gr_probe(&node->probes, GR_PROBE_RESTART_ALONE);
-    fail(tx, &(struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_RESTART, .alone = true});
-}
-
 // degraded-6.
 static void restart_strictly(struct gr_transaction *tx)
 {
@@ -179,8 +171,13 @@ static void on_locked(struct gr_node *node, const struct gr_asker *asker,
         if (!key->in_dirty.in) // the draft may have shares of the earlier pen
             key->pen = grant->pen;
         take_state(node, tx, key, step, &grant->state);
+        if (tx->units > 0 && (grant->local || grant->refusal != GR_OK)) // group-4
+            gr_transaction_restart_alone(node, tx);
     } else if (result->err == GR_ERR_RESTART) {
+        tx->conflict = key->key.hash;
         give_way(node, tx);
+    } else if (tx->units > 0) { // group-4
+        gr_transaction_restart_alone(node, tx);
     } else { // transaction-6
         gr_exceptions_free(key);
         key->scans = 0;
@@ -200,7 +197,8 @@ static void load(struct gr_node *node, struct gr_transaction *tx, struct gr_used
     node->memory -= step->arena.bytes;
     step->scope = gr_scope_copy(&step->arena, scope);
     node->memory += step->arena.bytes;
-    key->anyhow = gr_decide_only_adds(&step->request) || (key->anyhow && key->in_dirty.in);
+    key->anyhow = tx->units == 0 &&
+                  (gr_decide_only_adds(&step->request) || (key->anyhow && key->in_dirty.in));
     struct gr_command command = gr_transaction_command(tx, key, GR_COMMAND_LOCK);
     command.request.scope = step->scope;
     command.has_lock = key->locked;
@@ -265,6 +263,19 @@ static bool clears(const struct gr_decision *decision)
            (decision->seen->folder != NULL && !gr_context_empty(&decision->delta.context));
 }
 
+// transaction-9, group-4.
+static bool may_share(struct gr_node *node, const struct gr_transaction *tx,
+    const struct gr_used_key *key, const struct gr_decision *decision)
+{
+    if (key->is_shared && (decision->result.written || clears(decision)) &&
+        GR_RULE(node, SHARED_WRITTEN)) {
+        gr_usage_note_misprediction(node, &key->key);
+        return false;
+    }
+    return tx->units == 0 || (decision->excess == GR_OK && decision->result.err != GR_ERR_PAGED &&
+                                 !decision->request->last);
+}
+
 static void finish_step(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key,
     struct gr_decision *decision, const struct gr_asker *asker)
 {
@@ -272,7 +283,9 @@ static void finish_step(struct gr_node *node, struct gr_transaction *tx, struct 
     bool changes =
         decision->result.written && may_change(node, key, decision, asker, &decision->result);
     key->was_read |= request->op == GR_OP_GET || request->verb == GR_VERB_MARK;
-    if (asker->kind == GR_ASKER_HERE)
+    if (asker->kind == GR_ASKER_CLIENT)
+        key->units |= (uint64_t)1 << request->transaction.unit;
+    else if (tx->units == 0)
         gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_SAW,
                                .ticket = request->ticket,
                                .result = &decision->read,
@@ -324,10 +337,8 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
         restart_strictly(tx);
         return WAITS;
     }
-    if (key->is_shared && (decision.result.written || clears(&decision)) &&
-        GR_RULE(node, SHARED_WRITTEN)) {
-        gr_usage_note_misprediction(node, &key->key);
-        restart_alone(node, tx);
+    if (!may_share(node, tx, key, &decision)) {
+        gr_transaction_restart_alone(node, tx);
         return WAITS;
     }
     bool has_scans = asker->kind == GR_ASKER_HERE ||
@@ -423,6 +434,11 @@ static void end(struct gr_node *node, struct gr_transaction *tx, const struct st
         result.acks = least.acks;
         result.primaries = tx->primaries;
         result.durable = least.durable;
+    }
+    struct gr_unit_outcomes outcomes;
+    if (tx->units > 0 && result.outcome == GR_INDETERMINATE && GR_RULE(node, GROUP_ONE_OUTCOME)) {
+        outcomes = gr_commit_outcomes(node, tx);
+        result.outcomes = &outcomes;
     }
     node->stats.commits += commits && !result.aborted;
     node->stats.restarts += tx->failure.err == GR_ERR_RESTART;
@@ -535,7 +551,7 @@ static void go_on(struct gr_node *node, struct gr_transaction *tx)
         bool is_early =
             tx->wanted != GR_ROUND_NONE || (barrier != NULL && barrier->request.op != GR_OP_COMMIT);
         if (is_early && tx->shares && !failed) {
-            restart_alone(node, tx);
+            gr_transaction_restart_alone(node, tx);
         } else if (tx->wanted != GR_ROUND_NONE && !failed) {
             begin_round(node, tx, tx->wanted);
             tx->wanted = GR_ROUND_NONE;
@@ -559,23 +575,6 @@ static void go_on(struct gr_node *node, struct gr_transaction *tx)
 }
 
 // ---- events ----------------------------------------------------------------------------------
-
-static struct gr_transaction *find(struct gr_node *node, uint64_t number)
-{
-    struct gr_map_node *link = gr_map_first(&node->transactions, number);
-    return link == NULL ? NULL : GR_CONTAINER(link, struct gr_transaction, by_number);
-}
-
-static struct gr_transaction *begin(struct gr_node *node, const struct gr_transaction_tag *tag)
-{
-    struct gr_transaction *tx = gr_call_new(
-        node, GR_CALL_TRANSACTION, sizeof *tx, &(struct gr_asker){0}, node->config.write_timeout);
-    tx->tag = *tag;
-    tx->w = node->config.w;
-    tx->primaries = GR_REPLICAS_MAX;
-    gr_map_insert(&node->transactions, &tx->by_number, tag->number);
-    return tx;
-}
 
 static void add_key_step(struct gr_node *node, struct gr_transaction *tx,
     const struct gr_request *request, const struct gr_asker *asker)
@@ -606,8 +605,10 @@ void gr_transaction_request(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_request *asked)
 {
     struct gr_request request = *asked;
-    struct gr_transaction *tx = find(node, request.transaction.number);
-    tx = tx != NULL ? tx : begin(node, &request.transaction);
+    struct gr_transaction *tx = gr_transaction_find(node, request.transaction.number);
+    tx = tx != NULL ? tx : gr_transaction_begin(node, &request.transaction);
+    request.transaction.declared = NULL;
+    tx->tag.time = request.transaction.time; // each attempt of a group has its own
     tx->ordered |= request.ordered;
     tx->paced |= request.paced;
     request.id = gr_node_request_id(node, request.id);
@@ -618,17 +619,6 @@ void gr_transaction_request(
     else
         add_key_step(node, tx, &request, asker);
     go_on(node, tx);
-}
-
-bool gr_transaction_has_begun(struct gr_node *node, const struct gr_request *request)
-{
-    return request->transaction.number != 0 && find(node, request->transaction.number) != NULL;
-}
-
-bool gr_transaction_is_open(struct gr_node *node, uint64_t id)
-{
-    const struct gr_transaction *tx = gr_call_find(node, GR_CALL_TRANSACTION, id);
-    return tx != NULL && !tx->ended;
 }
 
 // transaction-4. A restart now is better than a commit that fails for some keys.
