@@ -42,7 +42,8 @@ sim_sources = files(
 # What unit tests may use without a world.
 sim_plan_lib = static_library(
     'sim_plan',
-    files('known.c', 'minimise.c', 'plan.c', 'pool.c'),
+    files('known.c', 'minimise.c', 'pipelines.c',
+    'plan.c', 'pool.c'),
     include_directories: [inc, inc_top],
     dependencies: gr_base_dep,
     build_by_default: false,

@@ -2,7 +2,7 @@
 //
 // A depth-first search looks for an order of all commands and transactions that respects real time,
 // and in which a single Redis server would have given the same replies. The reads at the end of the
-// run are part of that history.
+// run are part of that history. The order also keeps that of each client's pipelined transactions.
 //
 // Quorum reads are not ordered among themselves, so each one is added to the history on its own. A
 // read is left out if it overlaps a transaction on several keys or one that commits early, because

@@ -1,6 +1,6 @@
 // Simulated clients for commands, MULTI/EXEC blocks and scripts.
 //
-// Each client has one operation in progress, and does for it what the Redis interface does: it sends
+// Each client has one operation or pipeline in progress, and does for it what the Redis interface does: it sends
 // the steps, commits, and restarts the transaction with its original age. All values are numbers.
 // Each run uses a random subset of the kinds of operations, and has one hot key.
 #include <stdio.h>
@@ -47,6 +47,7 @@ void sim_transactions_init(struct sim *sim)
     all->paged = sim->node[0].config.page_rows <= SIM_TX_NAMES;
     all->sorted = all->paged || sim->plan.seed / 32 % 2 == 1;
     all->hot = below(all, 900);
+    all->client_nodes = 1 + below(all, (uint32_t)sim->node_count);
     all->hot_reads = below(all, 2) == 0 ? 7 : 2;
     all->hot_key = below(all, SIM_TX_LIMITER);
     all->pace_us = paces[below(all, GR_COUNT(paces))];
@@ -184,8 +185,10 @@ static unsigned keys_in_use(const struct sim *sim, bool exclusively)
 {
     unsigned keys = 0;
     for (int c = 0; c < sim->plan.clients; c++) {
-        const struct sim_tx_op *op = sim->transactions.client[c].op;
-        keys |= op != NULL && op->ended == 0 && (op->exclusive || !exclusively) ? op->keys : 0;
+        struct sim_tx_op *op = sim->transactions.client[c].op;
+        for (op = op != NULL ? sim_pipeline_first(op) : NULL; op != NULL;
+             op = sim_pipeline_next(op))
+            keys |= op->ended == 0 && (op->exclusive || !exclusively) ? op->keys : 0;
     }
     return keys;
 }
@@ -250,8 +253,12 @@ static void submit(struct sim *sim, struct sim_tx_op *op, int step, struct gr_re
     request->ticket = TRANSACTION_TICKET + number;
     request->id = (struct gr_request_id){TRANSACTION_TICKET, number};
     request->transaction = op->tag;
+    struct gr_arena arena = {0};
+    if (step == 0 && op->declares && !op->tag.is_alone && op->tag.unit == 0)
+        request->transaction.declared = sim_pipeline_declare(sim, op, &arena);
     op->in_flight++;
     (void)sim_submit(sim, op->node, request);
+    gr_arena_deinit(&arena);
 }
 
 static void send_step(struct sim *sim, struct sim_tx_op *op, int index)
@@ -330,6 +337,8 @@ static bool is_running(const struct sim *sim, const struct sim_tx_op *op)
     return sim->node[op->node].node != NULL && sim->node[op->node].life == op->life;
 }
 
+static void begin_attempt(struct sim *sim, struct sim_tx_op *op);
+
 static void go_on(struct sim *sim, struct sim_tx_op *op)
 {
     unsigned busy = 0;
@@ -348,6 +357,11 @@ static void go_on(struct sim *sim, struct sim_tx_op *op)
     }
     if (!done || !op->block || op->ending || !is_running(sim, op))
         return;
+    if (op->is_combined && !op->failed && sim_pipeline_next(op) != NULL) {
+        begin_attempt(sim, op + 1);
+        go_on(sim, op + 1);
+        return;
+    }
     op->ending = true;
     bool aborts = op->failed || (op->discards && !op->early);
     submit(sim, op, SIM_TX_STEPS_MAX,
@@ -358,8 +372,16 @@ static void begin_attempt(struct sim *sim, struct sim_tx_op *op)
 {
     op->now = sim_clocks_time(sim, op->node).ms;
     op->failed = op->ending = op->answered = false;
+    op->group = 0;
+    sim->transactions.client[op->client].op = op;
     for (int i = 0; i < op->count; i++)
         op->step[i].state = SIM_UNSENT;
+    if (op != sim_pipeline_first(op)) {
+        op->tag = op[-1].tag;
+        op->tag.unit++;
+        op->now = op[-1].now;
+        return;
+    }
     if (op->block)
         op->tag = (struct gr_transaction_tag){.number = ++sim->transactions.attempts,
             .age = (uint64_t)(op - sim->transactions.op) + 1,
@@ -370,11 +392,12 @@ static void begin_attempt(struct sim *sim, struct sim_tx_op *op)
 
 static void begin(struct sim *sim, struct sim_tx_op *op)
 {
-    op->life = sim->node[op->node].life;
-    op->began = sim_order(sim);
-    op->began_ns = sim->now;
-    sim->transactions.client[op->client].op = op;
-    sim->transactions.count++;
+    for (struct sim_tx_op *each = op; each != NULL; each = sim_pipeline_next(each)) {
+        each->life = sim->node[op->node].life;
+        each->began = sim_order(sim);
+        each->began_ns = sim->now;
+        sim->transactions.count++;
+    }
     begin_attempt(sim, op);
     go_on(sim, op);
 }
@@ -385,11 +408,32 @@ static bool has_incremented(const struct sim_tx_op *op)
            op->step[0].type == GR_TYPE_STRING && op->step[0].key < SIM_TX_LIMITER;
 }
 
+// Appends more blocks to the one that is about to begin.
+static void draw_pipeline(struct sim *sim, struct sim_tx_op *first)
+{
+    struct sim_transactions *all = &sim->transactions;
+    int count = 1;
+    for (int i = 1; i < SIM_TX_PIPELINE_MAX && all->count + count < SIM_TX_OPS_MAX; i++) {
+        struct sim_tx_op op = {.client = first->client, .node = first->node, .must = first->must};
+        draw(sim, &op);
+        if (op.block && op.count > 0 && !(op.keys & keys_in_use(sim, true)))
+            first[count++] = op;
+    }
+    for (int i = 0; i < count; i++) {
+        first[i].pipelined = count;
+        first[i].position = i;
+        first[i].is_combined = first[i].declares = true;
+        first[i].ordered = first[i].discards = false;
+    }
+}
+
 static void begin_next(struct sim *sim, int c)
 {
     struct sim_transactions *all = &sim->transactions;
     struct sim_tx_client *client = &all->client[c];
-    struct sim_tx_op op = {.client = c, .node = (int)below(all, (uint32_t)sim->node_count)};
+    bool is_anywhere = below(all, 4) == 0 || sim->scenario == SIM_SCENARIO_OWNERLESS;
+    struct sim_tx_op op = {.client = c,
+        .node = (int)below(all, is_anywhere ? (uint32_t)sim->node_count : all->client_nodes)};
     if (!sim_node_up(sim, op.node) || !sim_clocks_know(sim, op.node) ||
         !sim_scenario_admits(sim, op.node, &op.must))
         return;
@@ -401,8 +445,11 @@ static void begin_next(struct sim *sim, int c)
         draw(sim, &op);
     if (op.count == 0 || (op.keys & keys_in_use(sim, true)))
         return;
+    op.declares = op.block && client->watch == NULL && below(all, 4) > 0;
     client->watch = NULL;
     all->op[all->count] = op;
+    if (op.declares && below(all, 4) == 0)
+        draw_pipeline(sim, &all->op[all->count]);
     begin(sim, &all->op[all->count]);
 }
 
@@ -413,8 +460,11 @@ void sim_transactions_act(struct sim *sim, int c)
     if (all->client[c].due_ns != sim->now)
         return; // a later call of wake has replaced this turn
     if (op != NULL && op->ended == 0 && !is_running(sim, op)) {
-        op->outcome = GR_INDETERMINATE;
-        op->ended = sim_order(sim);
+        for (struct sim_tx_op *each = sim_pipeline_first(op); each != NULL;
+             each = sim_pipeline_next(each)) {
+            each->outcome = GR_INDETERMINATE;
+            each->ended = sim_order(sim);
+        }
     }
     if (op == NULL || op->ended != 0) {
         if (sim->quiet || all->count >= SIM_TX_OPS_MAX)
@@ -484,15 +534,9 @@ static void keep_reply(struct sim *sim, struct sim_tx_step *step, const struct g
     step->shown = result->err == GR_OK ? shown_by(sim, result) : (struct sim_tx_value){0};
 }
 
-static void end_attempt(struct sim *sim, struct sim_tx_op *op)
+static void end_operation(struct sim *sim, struct sim_tx_op *op)
 {
     struct sim_transactions *all = &sim->transactions;
-    op->answered = true;
-    sim_transactions_check_end(sim, op);
-    if (op->block && op->err == GR_ERR_RESTART) {
-        wake(sim, op->client, sim_within(&all->random, 100, 10000));
-        return;
-    }
     op->ended = sim_order(sim);
     for (int key = 0; key < SIM_TX_KEYS; key++)
         all->used_ns[key] = op->keys >> key & 1 ? sim->now : all->used_ns[key];
@@ -504,6 +548,29 @@ static void end_attempt(struct sim *sim, struct sim_tx_op *op)
         all->client[op->client].watch = op;
     int64_t pause = sim_within(&all->random, 1, all->pace_us);
     wake(sim, op->client, has_incremented(op) ? IDLE_MS * MS : pause);
+}
+
+static void end_attempt(struct sim *sim, struct sim_tx_op *last)
+{
+    struct sim_tx_op *first = sim_pipeline_first(last), *next = sim_pipeline_next(last);
+    bool restarts = last->block && last->err == GR_ERR_RESTART;
+    for (struct sim_tx_op *op = first; op <= last; op++) {
+        op->answered = true;
+        sim_transactions_check_end(sim, op);
+        if (!restarts)
+            end_operation(sim, op);
+    }
+    if (restarts) {
+        next = first;
+        first->tag = last->tag;
+    }
+    if (next == NULL)
+        return;
+    for (struct sim_tx_op *op = first; op != NULL; op = sim_pipeline_next(op))
+        op->is_combined &= restarts && !last->tag.is_alone;
+    next->answered = true; // its next turn begins an attempt
+    sim->transactions.client[next->client].op = next;
+    wake(sim, next->client, sim_within(&sim->transactions.random, 100, 10000));
 }
 
 // The time between two steps. Under faults some scripts are slow, so that they lose their locks.
@@ -546,8 +613,10 @@ void sim_transactions_result(struct sim *sim, const struct gr_result *result)
         return;
     }
     sim->lost_any |= result->outcome == GR_INDETERMINATE; // its dot may be a gap
-    if (!ends)
+    if (!ends) {
         keep_reply(sim, &op->step[index], result);
+        op->group = gr_node_group_of(sim->node[op->node].node, op->tag.number);
+    }
     if (!ends && op->block)
         op->step[index].follows = sim->transactions.written[op->step[index].key];
     sim_transactions_check_step(sim, op, ends ? NULL : &op->step[index], result);
@@ -559,6 +628,8 @@ void sim_transactions_result(struct sim *sim, const struct gr_result *result)
     op->failed |= result->aborted;
     op->tag.is_strict |= result->aborted && result->degraded;
     op->tag.is_alone |= result->aborted && result->alone;
+    if (ends)
+        sim_pipeline_settle(op, result);
     if (ends || !op->block)
         end_attempt(sim, op);
     else

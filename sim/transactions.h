@@ -33,6 +33,7 @@ enum sim_tx_key {
 enum {
     SIM_TX_OPS_MAX = 256,
     SIM_TX_STEPS_MAX = 8, // the ticket of a commit or abort has this step number
+    SIM_TX_PIPELINE_MAX = 4,
     SIM_TX_NAMES = 3,
     SIM_TX_DIGITS = 31,
 };
@@ -83,8 +84,13 @@ struct sim_tx_op {
     bool exclusive; // a plain SET away from the coordinator: nothing else uses the key meanwhile
     bool must;      // succeed
     bool final;     // a read of all replicas at the end
+    bool declares;  // its keys, so that it can run in a group
+    // It is one of `pipelined` consecutive operations that its client has sent together; 0: it is not.
+    int pipelined, position;
+    bool is_combined; // those are the units of one attempt
     struct gr_transaction_tag tag;
     int64_t now, mark; // the time that it used for expiry; the reply to its WATCH
+    uint64_t group;    // in which its latest step ran, or 0
     int in_flight;
     bool failed, ending, answered;
     enum gr_outcome outcome;
@@ -113,10 +119,11 @@ struct sim_transactions {
     struct sim_tx_client client[SIM_CLIENTS_MAX];
     uint32_t kinds, hot, pace_us; // bits of the kinds of operations in use; share of the hot key
     enum sim_tx_key hot_key;
-    uint32_t hot_reads; // of 8 steps of blocks on the hot key
-    bool sorted;        // the set is a sorted set
-    bool paged;         // the collections are, so they are read as sections
-    bool exceeds_write; // one write cannot have all names of a key
+    uint32_t client_nodes; // clients prefer the first so many nodes
+    uint32_t hot_reads;    // of 8 steps of blocks on the hot key
+    bool sorted;           // the set is a sorted set
+    bool paged;            // the collections are, so they are read as sections
+    bool exceeds_write;    // one write cannot have all names of a key
     uint64_t attempts;
     int digits[1 + SIM_TX_NAMES];
     int64_t used_ns[SIM_TX_KEYS];       // when an operation on the key last ended
@@ -151,6 +158,19 @@ void sim_transactions_saw(
 // Waits for the operations that are open. Then reads
 // every key from all its replicas. These reads are the last SIM_TX_KEYS operations.
 void sim_transactions_read_all(struct sim *sim);
+
+// pipelines.c
+// Describes the keys of the attempt that begins with `op`. The result is in the arena.
+const struct gr_declaration *sim_pipeline_declare(
+    const struct sim *sim, const struct sim_tx_op *op, struct gr_arena *arena);
+// The operation that its client has sent next in the same pipeline, or NULL.
+struct sim_tx_op *sim_pipeline_next(struct sim_tx_op *op);
+// The first unit of the operation's attempt.
+struct sim_tx_op *sim_pipeline_first(struct sim_tx_op *op);
+// The attempt has ended with this result during unit `last`. Gives each unit so far its outcome.
+void sim_pipeline_settle(struct sim_tx_op *last, const struct gr_result *result);
+// The two operations are being committed by one group.
+bool sim_pipeline_shares_commit(const struct sim_tx_op *a, const struct sim_tx_op *b);
 
 // scenario.c
 // Chooses the seed's scenario, and adapts the plan to it.

@@ -55,15 +55,10 @@ static void check_register(
     *latest = (struct sim_tx_write){write->dot, number_of(sim, op)};
 }
 
-static void check_write(struct sim *sim, int node, struct sim_tx_op *op, struct sim_tx_step *step,
-    const struct gr_named *write)
+static void count_write(struct sim *sim, const struct sim_tx_op *op, struct sim_tx_step *step)
 {
     int number = number_of(sim, op);
-    sim_tell(sim, "node %d writes %s for operation %d", node,
-        (const char *)sim->transactions.key[step->key].key.data, number);
     step->writes++;
-    if (!sim_tx_is_plain_set(op))
-        sim->transactions.written[step->key] = write->dot;
     bool in_steps =
         sim->transactions.exceeds_write && (step->key == SIM_TX_HASH || step->key == SIM_TX_MIXED);
     if (!in_steps && (step->writes > 1 || (!op->early && writes_of(op, 1u << step->key) > 1)))
@@ -72,14 +67,42 @@ static void check_write(struct sim *sim, int node, struct sim_tx_op *op, struct 
         sim_oracle_fail(&sim->oracle, "operation %d writes after it was rejected", number);
     if (step->last && writes_of(op, ~(1u << step->key)) == 0)
         sim_oracle_fail(&sim->oracle, "operation %d deletes the source of a move first", number);
+}
+
+static void check_write(struct sim *sim, int node, struct sim_tx_op *op, struct sim_tx_step *step,
+    const struct gr_named *write)
+{
+    int number = number_of(sim, op);
+    sim_tell(sim, "node %d writes %s for operation %d", node,
+        (const char *)sim->transactions.key[step->key].key.data, number);
+    count_write(sim, op, step);
+    if (!sim_tx_is_plain_set(op))
+        sim->transactions.written[step->key] = write->dot;
     if (step->key == SIM_TX_REGISTER)
         check_register(sim, node, op, write);
+}
+
+// A write has the request id of the key's last change. It also has the changes of the earlier units of its group.
+static void credit_group(struct sim *sim, const struct sim_tx_op *last, enum sim_tx_key key)
+{
+    struct sim_transactions *all = &sim->transactions;
+    for (struct sim_tx_op *op = all->op; op < all->op + all->count && last->group != 0; op++) {
+        struct sim_tx_step *change = NULL;
+        if (op == last || !sim_pipeline_shares_commit(op, last))
+            continue;
+        for (struct sim_tx_step *step = op->step; step < op->step + op->count; step++)
+            change =
+                step->key == key && step->state == SIM_ANSWERED && step->written ? step : change;
+        if (change != NULL)
+            count_write(sim, op, change);
+    }
 }
 
 void sim_transactions_named(struct sim *sim, int node, const struct gr_named *write)
 {
     struct sim_tx_op *op = &sim->transactions.op[write->id.number / (SIM_TX_STEPS_MAX + 1)];
     check_write(sim, node, op, &op->step[write->id.number % (SIM_TX_STEPS_MAX + 1)], write);
+    credit_group(sim, op, op->step[write->id.number % (SIM_TX_STEPS_MAX + 1)].key);
     while ((op = op->combined) != NULL)
         check_write(sim, node, op, &op->step[0], write);
 }
