@@ -194,6 +194,13 @@ struct gr_request {
     uint32_t limit; // SCAN: about how many keys a page has: it may have more, or none
 };
 
+// A SET without options, which needs no coordinator.
+static inline bool gr_update_is_plain(const struct gr_request *request)
+{
+    return request->verb == GR_VERB_SET &&
+           !(request->nx || request->xx || request->keep_ttl || request->want_old);
+}
+
 // `partitions` as in a COUNT.
 static inline bool gr_partitions_have(struct gr_bytes partitions, uint32_t partition)
 {

@@ -370,6 +370,16 @@ static void consume(struct gr_redis *session, size_t size)
     }
 }
 
+struct gr_bytes gr_redis_peek(const struct gr_redis *session)
+{
+    return unread(session);
+}
+
+void gr_redis_consume(struct gr_redis *session, size_t size)
+{
+    consume(session, size);
+}
+
 // A web page can make a browser send bytes to any port: a line of HTTP ends the connection before
 // the body of the request is taken for commands.
 static bool is_http(const struct gr_redis_command *cmd)
@@ -461,6 +471,10 @@ void gr_redis_pump(struct gr_redis *session)
             cmd = read_command(session);
             if (cmd == NULL)
                 break;
+            bool stalls = cmd->barrier || (gr_redis_is_combinable_write(cmd) &&
+                                              (session->may_combine || in_conflict(session, cmd)));
+            if (stalls && gr_redis_combine(session, cmd))
+                continue;
         }
         bool starts = may_start(session, cmd);
         if (starts) {

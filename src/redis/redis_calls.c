@@ -551,8 +551,8 @@ void gr_redis_result(struct gr_redis *session, const struct gr_result *result)
     cmd->unsure |= unsure;
     cmd->wrote |= unsure;
     session->transaction.tag.continues |= cmd->inner;
-    if (result->aborted || (cmd->essential && result->err != GR_OK))
-        gr_redis_transaction_failed(session, result);
+    if (result->err != GR_OK && cmd->inner)
+        gr_redis_transaction_failed(session, call, result);
     if (call->sets_ttl)
         gr_map_remove(&session->calls, &call->link);
     if (result->err == GR_OK && !call->sets_ttl) {

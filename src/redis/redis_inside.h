@@ -229,6 +229,10 @@ struct gr_redis_transaction {
     struct gr_key *key; // locked first, and
     uint64_t *mark;     // compared with these, unless NULL
     uint32_t key_count;
+    struct gr_declaration declared; // `units` 0: nothing is declared
+    struct gr_redis_combined
+        *combined; // in the arena; NULL: the client has sent it as one transaction
+
     // The current part.
     const struct gr_list_node *first; // its first command
     uint32_t left;                    // commands from there on
@@ -358,6 +362,10 @@ struct gr_redis {
     struct gr_redis_script_wait script_wait;
     struct gr_redis_transaction transaction;
     bool rests; // the transaction continues when the timer fires
+    // redis_combine.c
+    bool may_combine;  // the next write may be a first unit although it conflicts with nothing
+    uint8_t units_max; // 0: GR_GROUP_UNITS_MAX
+    uint64_t combines_after; // that many commands
     struct gr_subscriber subscriber;
 };
 
@@ -365,6 +373,10 @@ struct gr_redis {
 
 // Starts all commands that may start now.
 void gr_redis_pump(struct gr_redis *session);
+// The input that no command has taken. It begins with the command that is being started, if any.
+struct gr_bytes gr_redis_peek(const struct gr_redis *session);
+// Drops that many bytes of it, and resets the parser.
+void gr_redis_consume(struct gr_redis *session, size_t size);
 // Something came behind the newest command that was read.
 bool gr_redis_has_more(const struct gr_redis *session);
 
@@ -474,8 +486,50 @@ void gr_redis_transaction_of_one(struct gr_redis *session, struct gr_redis_comma
 bool gr_redis_transaction_go_on(struct gr_redis *session);
 // The request is about to be submitted.
 void gr_redis_transaction_tag(struct gr_redis *session, struct gr_request *request);
-void gr_redis_transaction_failed(struct gr_redis *session, const struct gr_result *result);
+// A request of one of its commands has failed.
+void gr_redis_transaction_failed(
+    struct gr_redis *session, struct gr_redis_call *call, const struct gr_result *result);
 void gr_redis_transaction_end(struct gr_redis *session);
+
+// ---- redis_gather.c, redis_combine.c ---------------------------------------------------------
+
+// A pipelined block, script or command that shares a transaction with others.
+struct gr_redis_unit {
+    struct gr_list commands; // struct gr_redis_queued
+    struct gr_redis_sample sample;
+    bool is_block, is_counted; // the latter: its error reply is in the statistics
+    size_t input_end, reply_begin, reply_end, published_end;
+};
+
+struct gr_redis_combined {
+    struct gr_redis_unit *unit[GR_GROUP_UNITS_MAX];
+    uint8_t count;
+    struct gr_instant closes; // redis_combine-3
+    struct gr_unit_outcomes outcomes;
+};
+
+// It writes, and is no plain SET.
+static inline bool gr_redis_is_combinable_write(const struct gr_redis_command *cmd)
+{
+    return cmd->writes && !gr_update_is_plain(&cmd->ask);
+}
+
+// Declares the keys of the transaction that `cmd` begins, if that can run in a group.
+void gr_redis_declare(struct gr_redis *session, const struct gr_redis_command *cmd);
+// Reads units from the input without consuming it. No transaction is running. False: there are fewer than two.
+// True: the transaction has `combined` and `declared`. The caller releases its arena in either case.
+bool gr_redis_gather_units(struct gr_redis *session, uint8_t units_max);
+// `cmd` has just been read. True: it is freed and stays in the input, as the first of several units. Their
+// transaction has begun, or a command that waits for the queue is parked.
+bool gr_redis_combine(struct gr_redis *session, struct gr_redis_command *cmd);
+// Makes that unit the source of the transaction's commands.
+void gr_redis_combine_enter(struct gr_redis *session, uint8_t unit);
+// The current unit has no further command. False: the transaction ends here.
+bool gr_redis_combine_advance(struct gr_redis *session);
+// redis_combine-2. Makes the transaction fail, if it is a combined one.
+void gr_redis_combine_cancel(struct gr_redis *session);
+// The core has ended the transaction. Sends the replies, and consumes the input that they answer.
+void gr_redis_combine_conclude(struct gr_redis *session);
 
 // ---- redis_batch.c, redis_script.c -----------------------------------------------------------
 

@@ -23,6 +23,8 @@
 #include "redis/pubsub/channels.h"
 
 enum { PATIENCE_MS = 10000, ATTEMPTS_MIN = 3, BACKOFF_US_MIN = 500, BACKOFF_DOUBLINGS = 6 };
+// A group has the age of its first transaction, so later attempts use their own.
+enum { GROUPED_ATTEMPTS = 4 };
 
 // ---- beginning and ending --------------------------------------------------------------------
 
@@ -40,7 +42,9 @@ static void begin_attempt(struct gr_redis *session)
     tx->attempts++;
     tx->published.size = 0; // publish-2
     gr_writer_clear(&tx->reply);
-    if (tx->block && !tx->answered)
+    if (tx->combined != NULL)
+        gr_redis_combine_enter(session, 0);
+    else if (tx->block && !tx->answered)
         gr_resp_array(&(struct gr_resp){&tx->reply, session->resp3}, tx->left);
 }
 
@@ -69,6 +73,7 @@ void gr_redis_transaction_begin(
     tx->ordered = session->host.agreed(session->host.host, GR_AGREED_WRITE_ORDER) != 0;
     tx->first = commands->first;
     tx->left = commands->count;
+    gr_redis_declare(session, cmd);
     gr_writer_init(&tx->reply, session->output.size_max);
     begin_part(session);
 }
@@ -111,16 +116,30 @@ void gr_redis_transaction_tag(struct gr_redis *session, struct gr_request *reque
 {
     struct gr_redis_transaction *tx = &session->transaction;
     request->transaction = tx->tag;
+    // The host may reorder the requests that precede the first result.
+    if (tx->declared.units > 0 && !tx->tag.continues && !tx->tag.is_alone &&
+        tx->attempts <= GROUPED_ATTEMPTS)
+        request->transaction.declared = &tx->declared;
     request->ordered = tx->ordered;
     request->paced = tx->paced;
     tx->open = request->op != GR_OP_COMMIT && request->op != GR_OP_ABORT;
 }
 
-void gr_redis_transaction_failed(struct gr_redis *session, const struct gr_result *result)
+void gr_redis_transaction_failed(
+    struct gr_redis *session, struct gr_redis_call *call, const struct gr_result *result)
 {
+    struct gr_redis_transaction *tx = &session->transaction;
     gr_assert(result->err != GR_OK);
-    if (session->transaction.failure.err == GR_OK)
-        session->transaction.failure = *result; // only its numbers are used
+    if (tx->failure.err == GR_OK && (result->aborted || call->cmd->essential))
+        tx->failure = *result; // only its numbers are used
+    if (gr_err_info(result->err)->class != GR_CLASS_CALLER)
+        gr_redis_combine_cancel(session);
+    if (tx->combined == NULL || result->op != GR_OP_COMMIT || result->outcomes == NULL)
+        return;
+    tx->combined->outcomes = *result->outcomes;
+    call->wrote = result->outcomes->done != 0; // for WAIT
+    call->acks = result->outcomes->acks;
+    call->durable = result->outcomes->durable;
 }
 
 static void take_mark(struct gr_redis *session, struct gr_redis_command *cmd, uint32_t index,
@@ -205,6 +224,11 @@ static void count(struct gr_redis *session)
 static void conclude(struct gr_redis *session)
 {
     struct gr_redis_transaction *tx = &session->transaction;
+    if (tx->combined != NULL) {
+        gr_redis_combine_conclude(session);
+        gr_redis_transaction_end(session);
+        return;
+    }
     bool failed = tx->failure.err != GR_OK;
     if (failed && tx->failure.outcome == GR_REJECTED) {
         session->database = tx->database;
@@ -286,6 +310,9 @@ static bool run(struct gr_redis *session)
     session->parked = next_queued(session);
     if (session->parked != NULL || first != NULL)
         return session->parked != NULL;
+    if (tx->combined != NULL && gr_redis_combine_advance(session))
+        return true;
+    failed = tx->failure.err != GR_OK;
     tx->state = GR_REDIS_ENDING;
     if (tx->open)
         session->parked =

@@ -326,8 +326,6 @@ void gr_hint_reads_deinit(struct gr_node *node);
 struct gr_write gr_update_write(struct gr_node *node, const struct gr_request *request);
 // The increment that a GR_VERB_ADD asks for. It borrows from the request.
 struct gr_increment gr_update_increment(const struct gr_request *request);
-// A SET without options that depend on the current value.
-bool gr_update_is_plain(const struct gr_request *request);
 // A plain SET, or an increment that the first owner executes when it assigns the dot.
 void gr_update_start(struct gr_node *node, const struct gr_asker *asker,
     const struct gr_request *request, gr_as_command as_command);

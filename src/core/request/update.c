@@ -46,12 +46,6 @@ struct gr_increment gr_update_increment(const struct gr_request *request)
         .field = request->scope.count == 1 ? request->scope.name[0] : gr_bytes(NULL, 0)};
 }
 
-bool gr_update_is_plain(const struct gr_request *request)
-{
-    return request->verb == GR_VERB_SET &&
-           !(request->nx || request->xx || request->keep_ttl || request->want_old);
-}
-
 static void put(struct gr_node *node, const struct gr_asker *asker,
     const struct gr_request *request, const struct gr_write *write)
 {

@@ -277,3 +277,14 @@ void gr_slots_redirect(struct gr_redis *session, struct gr_redis_command *cmd)
     shared->traffic.counters.cluster_moved++;
     gr_redis_fail(cmd, "MOVED %u %s:%u", slot, to.host, to.port);
 }
+
+bool gr_slots_is_direct(const struct gr_redis *session, const struct gr_redis_command *cmd)
+{
+    const struct gr_redis_host *host = &session->host;
+    struct gr_redis_places places;
+    if (session->moved != NULL || !gr_redis_places(cmd->spec, cmd->arg, cmd->arg_count, &places))
+        return false;
+    uint16_t slot = places.count > 0 ? gr_key_slot(cmd->arg[places.first]) : 0;
+    return places.count == 0 || gr_slots_member(host, gr_ring_partition(host->ring(host->host),
+                                                          slot)) == host->self(host->host);
+}

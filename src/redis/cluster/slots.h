@@ -27,5 +27,7 @@ struct gr_bytes gr_slots_own(const struct gr_redis *session, struct gr_redis_com
 void gr_slots_refresh(struct gr_redis *session, bool fetches);
 // Before a command of the Redis Cluster port starts. It may fail with MOVED or CLUSTERDOWN.
 void gr_slots_redirect(struct gr_redis *session, struct gr_redis_command *cmd);
+// True if this node has the slot of the command's first key, and no pipelined command has been redirected.
+bool gr_slots_is_direct(const struct gr_redis *session, const struct gr_redis_command *cmd);
 
 #endif

@@ -34,6 +34,7 @@ static bool keep(struct gr_redis *session, struct gr_redis_command *cmd,
             "ERR the messages of this transaction exceed the limit of %d MiB; publish them outside "
             "of MULTI/EXEC blocks and scripts",
             KEPT_BYTES_MAX >> 20);
+        gr_redis_combine_cancel(session);
         return false;
     }
     if (kept->data == NULL)

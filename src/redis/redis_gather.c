@@ -1,0 +1,198 @@
+// Finds the commands that can run in a group of transactions, and declares their keys to the core.
+//
+//   redis_gather-1  Only scripts and Redis commands on a few keys qualify, and PUBLISH in a block. None of
+//       them changes the state of the connection, and none would be refused or redirected.
+//   redis_gather-2  A unit stalls if it would have to wait for the commit of an earlier one: a block, a
+//       script, or a command that writes an earlier unit's key. Gathering ends with the last such unit, or
+//       after GAP_MAX others in a row. Those are cheaper without a lock.
+//   redis_gather-3  A plain SET never counts as stalling. An increment under `w local` is no unit, because
+//       another node executes it (dispatch-1).
+//
+// Owns: nothing. Everything is in the transaction's arena. Limits: the constants below.
+#include "redis/cluster/slots.h"
+
+enum {
+    UNIT_KEYS_MAX = 15,
+    BLOCK_COMMANDS_MAX = 32,
+    NAMES_MAX = 16,
+    KEYS_MAX = 256,
+    INPUT_BYTES_MAX = 256 << 10,
+    GAP_MAX = 4
+};
+
+static bool is_script(const struct gr_redis_command *cmd)
+{
+    return cmd->spec->run == gr_redis_run_eval;
+}
+
+// redis_gather-1.
+static bool qualifies(const struct gr_redis_command *cmd, bool is_queued)
+{
+    if (cmd->failed || cmd->key_count > UNIT_KEYS_MAX)
+        return false;
+    if (is_script(cmd) || (is_queued && cmd->spec->run == gr_redis_run_publish))
+        return true;
+    return cmd->key_count > 0 && !cmd->barrier &&
+           (cmd->spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE)) &&
+           strncmp(cmd->spec->name, "gr.", 3) != 0;
+}
+
+// The array doubles whenever its count is a power of two.
+static void declare_keys(struct gr_redis_transaction *tx, const struct gr_redis_command *cmd)
+{
+    struct gr_declaration *declared = &tx->declared;
+    const struct gr_scope *scope = &cmd->ask.scope;
+    struct gr_scope names = {.name = scope->name,
+        .count = scope->count <= NAMES_MAX ? scope->count : 0,
+        .type = scope->type};
+    for (uint32_t i = 0; i < cmd->key_count; i++) {
+        struct gr_declared_key *key = (struct gr_declared_key *)declared->key;
+        if ((declared->count & (declared->count - 1)) == 0) {
+            key =
+                gr_arena_array(&tx->arena, struct gr_declared_key, GR_MAX(2 * declared->count, 1U));
+            for (uint32_t k = 0; k < declared->count; k++)
+                key[k] = declared->key[k];
+            declared->key = key;
+        }
+        key[declared->count++] = (struct gr_declared_key){
+            gr_key_copy(&tx->arena, &cmd->key[i]), gr_scope_copy(&tx->arena, &names)};
+    }
+}
+
+void gr_redis_declare(struct gr_redis *session, const struct gr_redis_command *cmd)
+{
+    struct gr_redis_transaction *tx = &session->transaction;
+    if (tx->ordered || tx->key_count > 0 || session->caller.active)
+        return;
+    bool fits =
+        tx->block ? tx->left <= BLOCK_COMMANDS_MAX && session->batch.arena.bytes <= INPUT_BYTES_MAX
+                  : qualifies(cmd, false);
+    if (fits && !tx->block)
+        declare_keys(tx, cmd);
+    for (const struct gr_list_node *at = tx->first; at != NULL && fits && tx->block;
+         at = at->after) {
+        const struct gr_redis_queued *queued = (const struct gr_redis_queued *)at;
+        struct gr_redis_command *inner =
+            gr_redis_command_of(session, queued->word, queued->count, true);
+        fits = qualifies(inner, true);
+        if (fits)
+            declare_keys(tx, inner);
+        gr_redis_command_free(session, inner);
+    }
+    tx->declared.units = fits;
+}
+
+// ---- reading ahead -----------------------------------------------------------------------------
+
+struct reader {
+    struct gr_redis *session;
+    struct gr_resp_parser parser;
+    struct gr_bytes input;
+    size_t at;
+    struct gr_redis_queued *words; // of the latest command,
+    struct gr_redis_command *cmd;  // and the command, prepared
+};
+
+// False: no whole command follows, or it would be refused.
+static bool read_command(struct reader *reader)
+{
+    struct gr_redis *session = reader->session;
+    struct gr_resp_parser *parser = &reader->parser;
+    struct gr_bytes rest =
+        gr_bytes(reader->input.data + reader->at, reader->input.size - reader->at);
+    if (gr_resp_parse(parser, rest) != GR_RESP_COMMAND || parser->count == 0)
+        return false;
+    struct gr_arena *arena = &session->transaction.arena;
+    struct gr_redis_queued *words = reader->words =
+        gr_arena_take_zero(arena, sizeof *words + parser->count * sizeof *words->word);
+    for (; words->count < parser->count; words->count++)
+        words->word[words->count] =
+            gr_arena_copy(arena, gr_resp_argument(parser, rest, words->count));
+    reader->at += parser->at;
+    gr_resp_parser_next(parser);
+    if (reader->cmd != NULL)
+        gr_redis_command_free(session, reader->cmd);
+    reader->cmd = gr_redis_command_of(session, words->word, words->count, true);
+    return !reader->cmd->failed && (!session->cluster || gr_slots_is_direct(session, reader->cmd));
+}
+
+static bool add_command(struct reader *reader, struct gr_redis_unit *unit)
+{
+    if (!qualifies(reader->cmd, unit->is_block) || unit->commands.count == BLOCK_COMMANDS_MAX)
+        return false;
+    gr_list_append(&unit->commands, &reader->words->link);
+    declare_keys(&reader->session->transaction, reader->cmd);
+    return true;
+}
+
+static bool read_block(struct reader *reader, struct gr_redis_unit *unit)
+{
+    while (read_command(reader)) {
+        if (reader->cmd->spec->run == gr_redis_run_exec)
+            return true;
+        if (!add_command(reader, unit))
+            break;
+    }
+    return false;
+}
+
+// NULL: the next commands are no unit.
+static struct gr_redis_unit *read_unit(struct reader *reader)
+{
+    const struct gr_redis_host *host = &reader->session->host;
+    if (!read_command(reader) ||
+        (reader->cmd->ask.verb == GR_VERB_ADD &&
+            host->agreed(host->host, GR_AGREED_W) == GR_QUORUM_LOCAL)) // redis_gather-3
+        return NULL;
+    struct gr_redis_unit *unit =
+        gr_arena_new(&reader->session->transaction.arena, struct gr_redis_unit);
+    unit->is_block = reader->cmd->spec->run == gr_redis_run_multi;
+    if (!(unit->is_block ? read_block(reader, unit) : add_command(reader, unit)))
+        return NULL;
+    const struct gr_redis_command *cmd = reader->cmd;
+    unit->input_end = reader->at;
+    unit->sample = (struct gr_redis_sample){
+        .spec = cmd->spec, .top = cmd->top, .began = host->shared->now, .words = cmd->arg_count};
+    if (!unit->is_block && cmd->spec == cmd->top) { // redis_stats-3
+        unit->sample.first = reader->words->word[1].data;
+        unit->sample.first_size = (uint32_t)reader->words->word[1].size;
+    }
+    return unit;
+}
+
+// redis_gather-2, redis_gather-3. `cmd` is the last command of its unit.
+static bool stalls(const struct gr_declaration *declared, const struct gr_redis_command *cmd)
+{
+    if (cmd->barrier || !gr_redis_is_combinable_write(cmd))
+        return cmd->barrier;
+    for (uint32_t i = declared->count - cmd->key_count; i-- > 0;)
+        if (declared->key[i].key.hash == cmd->key[0].hash)
+            return true;
+    return false;
+}
+
+bool gr_redis_gather_units(struct gr_redis *session, uint8_t units_max)
+{
+    struct gr_redis_transaction *tx = &session->transaction;
+    struct gr_redis_combined *all = tx->combined =
+        gr_arena_new(&tx->arena, struct gr_redis_combined);
+    struct reader reader = {.session = session, .input = gr_redis_peek(session)};
+    reader.input.size = GR_MIN(reader.input.size, (size_t)INPUT_BYTES_MAX);
+    gr_resp_parser_init(&reader.parser, session->parser.command_max, session->parser.bulk_max);
+    uint32_t keys = 0;
+    for (uint8_t count = 0;
+         count < units_max && count <= all->count + GAP_MAX && keys < KEYS_MAX;) {
+        if ((all->unit[count++] = read_unit(&reader)) == NULL)
+            break;
+        if (!stalls(&tx->declared, reader.cmd))
+            continue;
+        all->count = count;
+        keys = tx->declared.count;
+    }
+    if (reader.cmd != NULL)
+        gr_redis_command_free(session, reader.cmd);
+    gr_resp_parser_deinit(&reader.parser);
+    tx->declared.count = keys;
+    tx->declared.units = all->count;
+    return all->count > 1;
+}
