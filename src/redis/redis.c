@@ -600,7 +600,8 @@ struct gr_redis *gr_redis_new(
     gr_slots_refresh(session, false);
     session->connected = host->now(host->host);
     session->born = session->active = host->wall(host->host);
-    gr_random_init(&session->random, config->id ^ (uint64_t)session->born.ms << 20);
+    gr_random_init(&session->random,
+        config->id ^ (uint64_t)session->born.ms << 20 ^ (uint64_t)session->connected.ns << 32);
     session->output_max = config->output_max > 0 ? config->output_max : OUTPUT_BYTES_MAX;
     size_t command_max = config->command_max > 0 ? config->command_max : COMMAND_BYTES_MAX;
     gr_resp_parser_init(

@@ -86,6 +86,7 @@ script_names = [
     'late',
     'limits',
     'lock_lost',
+    'lock_equal_age',
     'lock_shared',
     'lock_wait_die',
     'lock_writers',

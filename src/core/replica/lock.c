@@ -99,7 +99,7 @@ static bool must_wait(const struct gr_node *node, const struct gr_keyop *op)
 
 static bool is_older(const struct gr_lock_owner *a, const struct gr_lock_owner *b)
 {
-    return a->age < b->age || (a->age == b->age && a->member < b->member);
+    return a->age < b->age; // member numbers differ between nodes, so they cannot break a tie
 }
 
 // lock-2.
