@@ -24,7 +24,7 @@
 
 enum { PATIENCE_MS = 10000, ATTEMPTS_MIN = 3, BACKOFF_US_MIN = 500, BACKOFF_DOUBLINGS = 6 };
 // A group has the age of its first transaction, so later attempts use their own.
-enum { GROUPED_ATTEMPTS = 4 };
+enum { GROUPED_ATTEMPTS = 16 };
 
 // ---- beginning and ending --------------------------------------------------------------------
 

@@ -196,7 +196,8 @@ struct gr_command gr_transaction_command(
 struct gr_key_usage {
     uint64_t hash; // of the key
     struct gr_instant shares_from;
-    uint64_t attempt; // group-1: the latest one that has not joined a group
+    struct gr_instant contended_until; // group-1
+    uint64_t attempt;                  // group-1: the latest one that has not joined a group
     uint32_t heat;
     uint8_t reads; // commits in a row that have not written the key
 };
@@ -207,6 +208,8 @@ struct gr_key_usage *gr_usage_count(struct gr_node *node, const struct gr_key *k
 void gr_usage_note_commit(struct gr_node *node, const struct gr_key *key, bool writes);
 // A transaction has tried to change the key under a shared lock.
 void gr_usage_note_misprediction(struct gr_node *node, const struct gr_key *key);
+// Two transactions have wanted the key at the same time. `usage` may be NULL.
+void gr_usage_note_contention(const struct gr_node *node, struct gr_key_usage *usage);
 // True if a read of the key should ask for a shared lock. `usage` may be NULL.
 bool gr_usage_shares(const struct gr_node *node, const struct gr_key_usage *usage);
 

@@ -5,8 +5,8 @@
 // so wait-die covers groups too. An attempt that waits for its turn has no lock of its own.
 //
 //   group-1  An attempt that declares its keys joins the group that waits for the hottest of them. It
-//       starts a group if another attempt uses that key, or if it has several units. Keys with shared
-//       locks do not count.
+//       starts a group if attempts have recently competed for that key, or if it has several units. Keys
+//       with shared locks do not count.
 //   group-2  An attempt's steps run after the attempts before it have asked to commit. That is the serial order.
 //   group-3  No commit is answered before the group's. Each unit gets its own outcome (commit-8), and all
 //       get the later acknowledgements.
@@ -74,7 +74,7 @@ static void dissolve(struct gr_node *node, struct gr_tx_group *group)
     struct gr_transaction *tx = gr_transaction_find(node, group->tag.number);
     gr_transaction_restart_alone(node, tx);
     bool has_run = group->stage == GR_GROUP_EVALUATES;
-    enum fate fate = has_run && !tx->failure.alone ? RESTARTS : RESTARTS_ALONE;
+    enum fate fate = tx->failure.alone ? RESTARTS_ALONE : RESTARTS;
     gr_group_abort(node, group);
     for (struct attempt *attempt; (attempt = (struct attempt *)group->attempts.first) != NULL;)
         release(node, attempt, has_run && !attempt->has_run ? REGROUPS : fate);
@@ -273,6 +273,7 @@ static void join(struct gr_node *node, struct gr_tx_group *group, const struct g
         .first_unit = group->units,
         .units = first->transaction.declared->units};
     group->units += attempt->units;
+    group->tag.age = GR_MIN(group->tag.age, attempt->tag.age); // from its next conflict on
     gr_assert(attempt->units > 0 && group->units <= GR_GROUP_UNITS_MAX && !attempt->tag.is_alone);
     gr_list_append(&group->attempts, &attempt->link);
     gr_map_insert(&node->grouped, &attempt->by_number, attempt->tag.number);
@@ -296,14 +297,15 @@ static bool place(
     const struct gr_transaction_tag *tag = &first->transaction;
     struct gr_key_usage *hottest = find_hottest(node, first);
     const struct attempt *rival = hottest != NULL ? find(node, hottest->attempt) : NULL;
+    if (rival != NULL || (hottest != NULL && gr_transaction_find(node, hottest->attempt) != NULL))
+        gr_usage_note_contention(node, hottest);
     if (rival != NULL && rival->group->stage == GR_GROUP_GATHERS &&
         rival->group->units + tag->declared->units <= GR_GROUP_UNITS_MAX) {
         gr_probe(&node->probes, GR_PROBE_GROUP_JOINED);
         join(node, rival->group, asker, first);
         return true;
     }
-    bool is_contended =
-        rival != NULL || (hottest != NULL && gr_transaction_find(node, hottest->attempt) != NULL);
+    bool is_contended = hottest != NULL && !gr_instant_reached(node->now, hottest->contended_until);
     if (hottest != NULL)
         hottest->attempt = tag->number;
     if (!is_contended && tag->declared->units == 1)
@@ -311,6 +313,7 @@ static bool place(
     struct gr_tx_group *group = gr_call_new(
         node, GR_CALL_GROUP, sizeof *group, &(struct gr_asker){0}, node->config.read_timeout);
     group->call.deadline = GR_NEVER;
+    group->contended = is_contended ? hottest->hash : 0;
     group->tag = (struct gr_transaction_tag){.age = tag->age, .time = tag->time, .is_strict = true};
     join(node, group, asker, first);
     gr_group_lock_first(node, group, hottest != NULL ? hottest->hash : first->key.hash);

@@ -28,6 +28,7 @@ struct gr_tx_group {
     struct gr_list keys;
     struct gr_list_node *next_key;
     uint32_t loading;
+    uint64_t contended; // the hash of the key for which it has formed, or 0
     uint8_t conflicts;
 };
 

@@ -2,8 +2,8 @@
 //
 //   group_keys-1  The group first waits for its hottest key, without another lock. Groups that compete
 //       for that key therefore queue, instead of restarting. The other keys follow in parallel.
-//   group_keys-2  If it loses a conflict (lock-2), it releases all locks and begins again with that key.
-//       Nothing has been evaluated yet, so no client is involved. It gives up after CONFLICTS_MAX.
+//   group_keys-2  If it loses a conflict (lock-2), it releases all locks and begins again, CONFLICTS_MAX times.
+//       It then waits for the key of the conflict, unless its hottest key is contended.
 //   group_keys-3  A script does not declare elements. A small collection is therefore read whole,
 //       which saves each unit a round trip.
 //   group_keys-4  Fewer keys are read at a time if they are large. After WEIGHT_MAX, the remaining keys are
@@ -161,7 +161,7 @@ bool gr_group_lock_rest(struct gr_node *node, struct gr_tx_group *group)
         struct gr_transaction *tx = gr_transaction_find(node, group->tag.number);
         gr_assert(tx != NULL && tx->dirty.count == 0); // group_keys-2
         if (tx->failure.err != GR_OK) {
-            uint64_t hash = tx->conflict;
+            uint64_t hash = group->contended != 0 ? group->contended : tx->conflict;
             if (tx->failure.alone || group->conflicts++ == CONFLICTS_MAX)
                 return false;
             gr_probe(&node->probes, GR_PROBE_GROUP_CONFLICT);

@@ -175,6 +175,7 @@ static void on_locked(struct gr_node *node, const struct gr_asker *asker,
             gr_transaction_restart_alone(node, tx);
     } else if (result->err == GR_ERR_RESTART) {
         tx->conflict = key->key.hash;
+        gr_usage_note_contention(node, gr_usage_find(node, &key->key));
         give_way(node, tx);
     } else if (tx->units > 0) { // group-4
         gr_transaction_restart_alone(node, tx);

@@ -58,3 +58,9 @@ bool gr_usage_shares(const struct gr_node *node, const struct gr_key_usage *usag
            gr_instant_reached(node->now, usage->shares_from) &&
            node->config.spoken >= GR_SPOKEN_SHARED_LOCKS;
 }
+
+void gr_usage_note_contention(const struct gr_node *node, struct gr_key_usage *usage)
+{
+    if (usage != NULL)
+        usage->contended_until = gr_instant_after(node->now, node->config.failover_timeout);
+}
