@@ -69,10 +69,11 @@ fuzz: ## run every fuzzer for SECONDS
 	@ninja -C build/fuzz
 	@tools/fuzz-all $(SECONDS)
 
-bench: build ## measure application workloads beside Valkey or Redis, and plot the result
+bench: build ## measure application workloads beside Valkey or Redis, and transaction patterns
 	@tools/install-deps bench
 	@tools/install-deps figure
 	@bench/workloads --picture $(RELEASE)/workloads.svg
+	@bench/transactions
 
 sessions: build ## benchmark a session store on three sites with a network partition; SMALL=1
 	@tools/install-deps bench
