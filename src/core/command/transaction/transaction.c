@@ -547,6 +547,10 @@ static void go_on(struct gr_node *node, struct gr_transaction *tx)
             fail_steps(node, tx);
         failed = tx->failure.err != GR_OK;
         struct step *barrier = first_step(&tx->barriers);
+        if (tx->loading > 0 && failed && tx->units > 0 && tx->locked > 0) { // group-5
+            unlock_all(node, tx);
+            tx->locked = 0;
+        }
         if (tx->loading > 0)
             return;
         bool is_early =
