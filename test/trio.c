@@ -16,13 +16,16 @@
 
 enum { PARTITIONS = 4, MEND_MS = 90000, RINGS_MAX = 4 };
 
+struct client {
+    struct gr_redis *session; // its id is its index plus 1
+    struct gr_instant timer;  // 0: not set
+};
+
 struct host {
     struct gr_node *node;
     struct gr_node_config config;
-    struct gr_redis *session;
     struct gr_redis_shared shared;
     struct sim_disk disk;
-    struct gr_instant timer;      // of the session; 0: not set
     struct gr_instant slow_until; // scrub pages are delayed
     bool delays;                  // so are messages to it
     bool uninformed;              // reports of holders do not reach it
@@ -39,6 +42,7 @@ struct waiting {
 
 static struct {
     struct host host[TRIO];
+    struct client client[TRIO_CLIENTS];
     struct gr_ring ring, later_ring[RINGS_MAX];
     int later_rings;
     uint32_t agreed[GR_AGREED_KEYS];
@@ -101,6 +105,11 @@ static void carry(int from, int to, const struct gr_message *message)
         delay(next);
 }
 
+static struct gr_redis *session_of(uint64_t ticket)
+{
+    return ticket >> 32 == 0 ? NULL : trio.client[(ticket >> 32) - 1].session;
+}
+
 static void report(int from, const struct gr_holds *holds)
 {
     for (int n = 0; n < TRIO; n++) {
@@ -142,10 +151,10 @@ static void emit(void *arg, const struct gr_effect *effect)
             delay(next);
     } else if (effect->type == GR_EFFECT_HOLDS) {
         report(n, effect->holds);
-    } else if (effect->type == GR_EFFECT_REPLY && host->session != NULL) {
-        gr_redis_result(host->session, effect->result);
-    } else if (effect->type == GR_EFFECT_ACKED && host->session != NULL) {
-        gr_redis_acked(host->session, effect->ticket, effect->acks, effect->durable);
+    } else if (effect->type == GR_EFFECT_REPLY && session_of(effect->result->ticket) != NULL) {
+        gr_redis_result(session_of(effect->result->ticket), effect->result);
+    } else if (effect->type == GR_EFFECT_ACKED && session_of(effect->ticket) != NULL) {
+        gr_redis_acked(session_of(effect->ticket), effect->ticket, effect->acks, effect->durable);
     }
     for (int i = 1; i < TRIO && effect->type == GR_EFFECT_WORD; i++) {
         next = push((n + i) % TRIO, (struct gr_event){.type = GR_EVENT_WORD, .peer = (uint16_t)n});
@@ -174,17 +183,18 @@ void trio_pass(int64_t ms)
         int64_t next = GR_MIN(end, delayed_until());
         for (int n = 0; n < TRIO; n++)
             next = GR_MIN(next, gr_node_deadline(trio.host[n].node).ns);
-        for (int n = 0; n < TRIO; n++)
-            next = trio.host[n].timer.ns > 0 ? GR_MIN(next, trio.host[n].timer.ns) : next;
+        for (int n = 0; n < TRIO_CLIENTS; n++)
+            next = trio.client[n].timer.ns > 0 ? GR_MIN(next, trio.client[n].timer.ns) : next;
         trio.now.ns = GR_MAX(next, trio.now.ns + 1);
         while (delayed_until() <= trio.now.ns)
             gr_list_append(&trio.queue, gr_list_take(&trio.delayed));
         for (int n = 0; n < TRIO; n++)
             push(n, (struct gr_event){.type = GR_EVENT_TICK});
-        for (struct host *host = trio.host; host < trio.host + TRIO; host++) {
-            if (host->timer.ns > 0 && host->timer.ns <= trio.now.ns) {
-                host->timer.ns = 0;
-                gr_redis_timer(host->session);
+        for (struct client *client = trio.client; client < trio.client + TRIO_CLIENTS; client++) {
+            if (client->session != NULL && client->timer.ns > 0 &&
+                client->timer.ns <= trio.now.ns) {
+                client->timer.ns = 0;
+                gr_redis_timer(client->session);
             }
         }
         settle();
@@ -354,11 +364,11 @@ void trio_horizon(void)
 
 static void submit(void *host, struct gr_redis *session, const struct gr_request *request)
 {
-    (void)session;
     struct waiting *next =
         push((int)((struct host *)host - trio.host), (struct gr_event){.type = GR_EVENT_REQUEST});
     struct gr_request *copy = gr_arena_new(&next->arena, struct gr_request);
     *copy = gr_request_copy(&next->arena, request);
+    copy->ticket |= gr_redis_id(session) << 32;
     next->event.request = copy;
 }
 
@@ -372,8 +382,8 @@ static uint32_t agreed(void *host, enum gr_agreed_key key)
 
 static void set_timer(void *host, struct gr_redis *session, struct gr_span span)
 {
-    (void)session;
-    ((struct host *)host)->timer.ns = span.ns == 0 ? 0 : trio.now.ns + span.ns;
+    (void)host;
+    trio.client[gr_redis_id(session) - 1].timer.ns = span.ns == 0 ? 0 : trio.now.ns + span.ns;
 }
 
 static const struct gr_node *node_of(void *host)
@@ -407,8 +417,8 @@ static const struct gr_token_key *token_key(void *host)
 
 void trio_begin(int node, const char *command)
 {
-    gr_redis_input(trio.host[node].session, gr_bytes_text(command));
-    gr_redis_input(trio.host[node].session, gr_bytes_text("\r\n"));
+    gr_redis_input(trio.client[node].session, gr_bytes_text(command));
+    gr_redis_input(trio.client[node].session, gr_bytes_text("\r\n"));
 }
 
 // The reply is followed by a zero byte.
@@ -425,6 +435,18 @@ static struct gr_bytes await_reply(struct gr_redis *session)
     return gr_bytes(reply.data, reply.size - 1);
 }
 
+const char *trio_replies(int client, int count)
+{
+    struct gr_writer text;
+    gr_writer_init(&text, 1 << 20);
+    for (const char *at = ""; count-- > 0; gr_write_u8(&text, count > 0 ? ' ' : 0))
+        at = shorten(
+            *at != 0 ? at : (const char *)await_reply(trio.client[client].session).data, &text);
+    const char *replies = (const char *)gr_arena_copy(&trio.arena, gr_writer_bytes(&text)).data;
+    gr_writer_deinit(&text);
+    return replies;
+}
+
 const char *trio_ask(int node, const char *format, ...)
 {
     char command[512];
@@ -432,14 +454,8 @@ const char *trio_ask(int node, const char *format, ...)
     va_start(args, format);
     vsnprintf(command, sizeof command, format, args);
     va_end(args);
-    struct gr_writer text;
     trio_begin(node, command);
-    gr_writer_init(&text, 1 << 20);
-    (void)shorten((const char *)await_reply(trio.host[node].session).data, &text);
-    gr_write_u8(&text, 0);
-    const char *reply = (const char *)gr_arena_copy(&trio.arena, gr_writer_bytes(&text)).data;
-    gr_writer_deinit(&text);
-    return reply;
+    return trio_replies(node, 1);
 }
 
 struct gr_bytes trio_ask_raw(int node, const struct gr_bytes *word, size_t count)
@@ -450,9 +466,9 @@ struct gr_bytes trio_ask_raw(int node, const struct gr_bytes *word, size_t count
     gr_resp_array(&resp, count);
     for (size_t i = 0; i < count; i++)
         gr_resp_bulk(&resp, word[i]);
-    gr_redis_input(trio.host[node].session, gr_writer_bytes(&command));
+    gr_redis_input(trio.client[node].session, gr_writer_bytes(&command));
     gr_writer_deinit(&command);
-    return await_reply(trio.host[node].session);
+    return await_reply(trio.client[node].session);
 }
 
 void trio_check(bool good, const char *what)
@@ -560,8 +576,9 @@ int64_t trio_ms(void)
 
 // ---- stories -----------------------------------------------------------------------------------
 
-static void open_session(struct host *host)
+static void open_session(int client)
 {
+    struct host *host = &trio.host[client % TRIO];
     struct gr_redis_host face = {.host = host,
         .shared = &host->shared,
         .agreed = agreed,
@@ -574,8 +591,8 @@ static void open_session(struct host *host)
         .now = instant,
         .ring = ring,
         .token_key = token_key};
-    host->session =
-        gr_redis_new(&face, &(struct gr_redis_config){.id = 1, .address = "", .local = ""});
+    trio.client[client].session = gr_redis_new(
+        &face, &(struct gr_redis_config){.id = (uint64_t)client + 1, .address = "", .local = ""});
 }
 
 static void begin(uint8_t owners, uint8_t quorum, enum gr_canary canary)
@@ -597,8 +614,9 @@ static void begin(uint8_t owners, uint8_t quorum, enum gr_canary canary)
         host->config.canary = canary;
         sim_disk_init(&host->disk);
         start(host);
-        open_session(host);
     }
+    for (int client = 0; client < TRIO_CLIENTS; client++)
+        open_session(client);
     trio_mend();
 }
 
@@ -611,7 +629,8 @@ static void end(void)
     for (int n = 0; n < TRIO; n++) {
         trio_check(gr_node_stats(trio.host[n].node).damaged == 0, "nothing is damaged");
         trio_check(gr_node_stats(trio.host[n].node).locks == 0, "no lock is left");
-        gr_redis_free(trio.host[n].session);
+        for (int client = n; client < TRIO_CLIENTS; client += TRIO)
+            gr_redis_free(trio.client[client].session);
         gr_redis_shared_deinit(&trio.host[n].shared);
         gr_node_free(trio.host[n].node);
         sim_disk_deinit(&trio.host[n].disk);
@@ -631,10 +650,10 @@ void trio_anew_with(uint8_t owners)
 
 void trio_reconnect(int node)
 {
-    gr_redis_free(trio.host[node].session);
-    trio.host[node].session = NULL;
+    gr_redis_free(trio.client[node].session);
+    trio.client[node].session = NULL;
     trio_pass(1);
-    open_session(&trio.host[node]);
+    open_session(node);
 }
 
 int trio_tell(const struct trio_story *story, size_t count)

@@ -10,6 +10,8 @@
 #include "wire/disk/disk.h"
 
 enum { A, B, C, TRIO };
+// Further clients of node B. Wherever a client is meant, one of these can stand for a node.
+enum { B2 = B + TRIO, B3 = B + 2 * TRIO, TRIO_CLIENTS = 3 * TRIO };
 
 // The reply, until the story ends, in short: "OK", "12", "nil", "[a 1 b 2]", "-WRONGTYPE".
 __attribute__((format(printf, 2, 3))) const char *trio_ask(int node, const char *format, ...);
@@ -19,7 +21,8 @@ void trio_expect(int node, const char *command, const char *reply);
 void trio_everywhere(const char *command, const char *reply);
 // It runs beside what is asked next. Ask "" for its reply.
 void trio_begin(int node, const char *command);
-void trio_nothing_is_left(const char *key); // on any disk, when they have mended
+const char *trio_replies(int client, int count); // of a pipeline, separated by spaces
+void trio_nothing_is_left(const char *key);      // on any disk, when they have mended
 void trio_check(bool good, const char *what);
 
 void trio_link(int a, int b, bool up);

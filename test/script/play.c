@@ -245,9 +245,9 @@ static void on_client(struct player *player, const struct line *line)
         .cursor = words_cursor(words, words_option(line, "from", "p0")),
         .until = words_cursor(words, words_option(line, "until", "p0")),
         .limit = (uint32_t)words_number(words, words_option(line, "limit", "10")),
-        .transaction = {(uint64_t)number_of(player, line, "tx"),
-            (uint64_t)number_of(player, line, "age"),
-            words_wall(words, words_option(line, "began", "0")), false, false},
+        .transaction = {.number = (uint64_t)number_of(player, line, "tx"),
+            .age = (uint64_t)number_of(player, line, "age"),
+            .time = words_wall(words, words_option(line, "began", "0"))},
     };
     if (is(op, "commit") || is(op, "abort")) {
         request.op = is(op, "commit") ? GR_OP_COMMIT : GR_OP_ABORT;

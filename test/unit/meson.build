@@ -88,6 +88,7 @@ unit_tests = [
     ['flush', trio_dep],
     ['bucket', trio_dep],
     ['transaction', trio_dep],
+    ['group', trio_dep],
     ['unverified', trio_dep],
     ['backup', trio_dep],
     ['reserve', trio_dep],
