@@ -142,6 +142,16 @@ static void slow_lock(void)
     expect_all(B, 6, "OK QUEUED [2] OK QUEUED [1]");
 }
 
+// group-5. The scripts do not use the locked key.
+static void read_of_locked_key(void)
+{
+    hold("slow", true);
+    int64_t began = trio_ms();
+    pipeline(B, "EVAL INCR 1 a;GET slow;GET slow;EVAL INCR 1 b", "1 nil nil 1");
+    trio_check(trio_ms() - began <= 510, "the reads wait for read_timeout at most");
+    hold("slow", false);
+}
+
 // commit-8. The coordinator revokes the lock of `lost` while the commit is on its way.
 static void lose_lock(const char *commands, const char *replies)
 {
@@ -195,6 +205,7 @@ int main(void)
             {GR_CANARY_GROUP_INTERLEAVES}},
         {"a closed session leaves its group", waiting_client_leaves, 2, {GR_CANARY_NONE}},
         {"a slow lock dissolves its group", slow_lock, 2, {GR_CANARY_GROUP_WAITS}},
+        {"a pipelined read gets past a lock", read_of_locked_key, 2, {GR_CANARY_GROUP_WAITS}},
         {"each unit has its own outcome", own_outcomes, 2, {GR_CANARY_GROUP_ONE_OUTCOME}},
         {"a change that a written unit has seen is indeterminate", seen_change_is_not_rejected, 2,
             {GR_CANARY_GROUP_LEAKS}},

@@ -14,6 +14,7 @@
 //       must commit early or in order, or exceeds a size limit, and if a key lacks its read quorum or a
 //       fit coordinator. Attempts that have had their turn restart alone.
 //   group-5  Once it has had a lock, it is also dissolved if its other locks or one unit take read_timeout.
+//       The same applies to the first lock of pipelined units, because those can be plain reads and writes.
 //   group-6  No turn begins after a share of that time. The remaining attempts form the next group.
 //
 // Owns: the attempts and their waiting requests, in the call's arena. Limits: GR_GROUP_UNITS_MAX, memory_max.
@@ -68,13 +69,15 @@ static void release(struct gr_node *node, struct attempt *attempt, enum fate fat
             node, &next->asker, &next->request);
 }
 
-// group-4. After a lost conflict the attempts may try another group.
+// group-4. After a lost conflict or a long queue, the attempts may try another group.
 static void dissolve(struct gr_node *node, struct gr_tx_group *group)
 {
     struct gr_transaction *tx = gr_transaction_find(node, group->tag.number);
+    bool is_queued =
+        group->stage == GR_GROUP_GATHERS && group->conflicts == 0 && tx->failure.err == GR_OK;
     gr_transaction_restart_alone(node, tx);
     bool has_run = group->stage == GR_GROUP_EVALUATES;
-    enum fate fate = tx->failure.alone ? RESTARTS_ALONE : RESTARTS;
+    enum fate fate = tx->failure.alone && !is_queued ? RESTARTS_ALONE : RESTARTS;
     gr_group_abort(node, group);
     for (struct attempt *attempt; (attempt = (struct attempt *)group->attempts.first) != NULL;)
         release(node, attempt, has_run && !attempt->has_run ? REGROUPS : fate);
@@ -278,6 +281,11 @@ static void join(struct gr_node *node, struct gr_tx_group *group, const struct g
     gr_list_append(&group->attempts, &attempt->link);
     gr_map_insert(&node->grouped, &attempt->by_number, attempt->tag.number);
     gr_group_declare(node, group, first);
+    if (attempt->units > 1 && group->call.timer.place == 0 &&
+        GR_RULE(node, GROUP_WAITS)) { // group-5
+        group->call.deadline = gr_instant_after(node->now, group->call.timeout);
+        gr_timer_set(&node->timers, &group->call.timer, group->call.deadline);
+    }
     add_request(node, attempt, asker, first);
 }
 
