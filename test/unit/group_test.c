@@ -193,6 +193,15 @@ static void wrong_prediction(void)
     trio_check(gr_node_stats(trio_node(B)).restarts == 1, "only the first writer restarts");
 }
 
+// transaction-9. The read arrives while the commit that GR.GET has caused is in flight.
+static void no_shared_lock_after_commit(void)
+{
+    for (int i = 0; i < 8; i++)
+        trio_expect(B, "EVAL GET 1 k", "1");
+    (void)trio_replies(B, send_all(B, "MULTI;INCR a;INCR a;GR.GET b;GET k;INCR k;EXEC"));
+    trio_everywhere("MGET a k", "[2 1]");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -210,6 +219,8 @@ int main(void)
         {"a change that a written unit has seen is indeterminate", seen_change_is_not_rejected, 2,
             {GR_CANARY_GROUP_LEAKS}},
         {"a write under a shared lock restarts", wrong_prediction, 2, {GR_CANARY_SHARED_WRITTEN}},
+        {"a block that has begun to commit takes no shared lock", no_shared_lock_after_commit, 2,
+            {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

@@ -59,7 +59,7 @@ struct gr_used_key *gr_transaction_add_key(
     }
     tx->key[tx->key_count++] = used;
     used->is_shared = (first->op == GR_OP_GET || first->verb == GR_VERB_LOAD) &&
-                      !tx->tag.is_alone && !tx->wrote &&
+                      !tx->tag.is_alone && !tx->wrote && tx->round == GR_ROUND_NONE &&
                       gr_usage_shares(node, gr_usage_find(node, key));
     tx->shares |= used->is_shared;
     gr_map_insert(&tx->keys, &used->by_key, key->hash);
