@@ -379,7 +379,7 @@ static void begin_attempt(struct sim *sim, struct sim_tx_op *op)
     if (op != sim_pipeline_first(op)) {
         op->tag = op[-1].tag;
         op->tag.unit++;
-        op->now = op[-1].now;
+        op->tag.time.ms = op->now;
         return;
     }
     if (op->block)

@@ -202,6 +202,16 @@ static void no_shared_lock_after_commit(void)
     trio_everywhere("MGET a k", "[2 1]");
 }
 
+static void ttl_counts_from_its_unit(void)
+{
+    hold("slow", true);
+    int count = send_all(B, "EVAL INCR 1 slow;SET lease b NX PX 50;EVAL INCR 1 a");
+    trio_pass(100);
+    hold("slow", false);
+    expect_all(B, count, "1 OK 1");
+    trio_expect(C, "SET lease c NX", "nil");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -221,6 +231,7 @@ int main(void)
         {"a write under a shared lock restarts", wrong_prediction, 2, {GR_CANARY_SHARED_WRITTEN}},
         {"a block that has begun to commit takes no shared lock", no_shared_lock_after_commit, 2,
             {GR_CANARY_NONE}},
+        {"a TTL counts from its own unit", ttl_counts_from_its_unit, 2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

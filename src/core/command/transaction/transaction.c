@@ -613,7 +613,7 @@ void gr_transaction_request(
     struct gr_transaction *tx = gr_transaction_find(node, request.transaction.number);
     tx = tx != NULL ? tx : gr_transaction_begin(node, &request.transaction);
     request.transaction.declared = NULL;
-    tx->tag.time = request.transaction.time; // each attempt of a group has its own
+    tx->tag.time = request.transaction.time; // each unit of a group has its own
     tx->ordered |= request.ordered;
     tx->paced |= request.paced;
     request.id = gr_node_request_id(node, request.id);
