@@ -164,7 +164,8 @@ static void send_replies(struct gr_redis *session, uint8_t units)
     for (uint8_t i = 0; i < units; i++) {
         struct gr_redis_unit *unit = tx->combined->unit[i];
         if (tx->failure.err != GR_OK && !(outcomes->done >> i & 1)) {
-            replace_reply(session, unit, outcomes->rejected >> i & 1);
+            bool only_reads = !(unit->sample.spec->flags & (GR_REDIS_WRITE | GR_REDIS_BARRIER));
+            replace_reply(session, unit, only_reads || (outcomes->rejected >> i & 1));
         } else if (unit->published_end > from) {
             memmove(
                 tx->published.data + kept, tx->published.data + from, unit->published_end - from);

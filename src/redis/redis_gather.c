@@ -3,10 +3,10 @@
 //   redis_gather-1  Only scripts and Redis commands on a few keys qualify, and PUBLISH in a block. None of
 //       them changes the state of the connection, and none would be refused or redirected.
 //   redis_gather-2  A unit stalls if it would have to wait for the commit of an earlier one: a block, a
-//       script, or a command that writes an earlier unit's key. Gathering ends with the last such unit, or
+//       script, or a command that writes the key of the unit before. Gathering ends with the last such unit, or
 //       after GAP_MAX others in a row. Those are cheaper without a lock.
-//   redis_gather-3  A plain SET never counts as stalling. An increment under `w local` is no unit, because
-//       another node executes it (dispatch-1).
+//   redis_gather-3  A plain SET is no unit, because it must not fail with the key's coordinator. Neither
+//       is an increment under `w local`, which another node executes (dispatch-1).
 //
 // Owns: nothing. Everything is in the transaction's arena. Limits: the constants below.
 #include "redis/cluster/slots.h"
@@ -141,6 +141,7 @@ static struct gr_redis_unit *read_unit(struct reader *reader)
 {
     const struct gr_redis_host *host = &reader->session->host;
     if (!read_command(reader) ||
+        (reader->cmd->writes && !gr_redis_is_combinable_write(reader->cmd)) ||
         (reader->cmd->ask.verb == GR_VERB_ADD &&
             host->agreed(host->host, GR_AGREED_W) == GR_QUORUM_LOCAL)) // redis_gather-3
         return NULL;
@@ -160,15 +161,12 @@ static struct gr_redis_unit *read_unit(struct reader *reader)
     return unit;
 }
 
-// redis_gather-2, redis_gather-3. `cmd` is the last command of its unit.
+// redis_gather-2. `cmd` is the last command of its unit.
 static bool stalls(const struct gr_declaration *declared, const struct gr_redis_command *cmd)
 {
-    if (cmd->barrier || !gr_redis_is_combinable_write(cmd))
-        return cmd->barrier;
-    for (uint32_t i = declared->count - cmd->key_count; i-- > 0;)
-        if (declared->key[i].key.hash == cmd->key[0].hash)
-            return true;
-    return false;
+    uint32_t earlier = declared->count - cmd->key_count;
+    return cmd->barrier ||
+           (cmd->writes && earlier > 0 && declared->key[earlier - 1].key.hash == cmd->key[0].hash);
 }
 
 bool gr_redis_gather_units(struct gr_redis *session, uint8_t units_max)

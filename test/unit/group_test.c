@@ -62,7 +62,7 @@ static void writes_of_one_key(void)
 static void blocks_and_scripts(void)
 {
     pipeline(B,
-        "EVAL INCR 1 a;MULTI;INCR a;INCR b;EXEC;GET b;MULTI;EXEC;SET c 5;EVAL INCR 2 b c;GET c",
+        "EVAL INCR 1 a;MULTI;INCR a;INCR b;EXEC;GET b;MULTI;EXEC;SET c 5 NX;EVAL INCR 2 b c;GET c",
         "1 OK QUEUED QUEUED [2 1] 1 OK [] OK 2 6");
     trio_check(grouped() == 6, "the last read is no unit");
 }
@@ -84,6 +84,7 @@ static void what_keeps_its_path(void)
     pipeline(B, "WATCH k;INCR k;INCR k;INCR k;MULTI;INCR k;EXEC", "OK 4 5 6 OK QUEUED nil");
     pipeline(B, "EVAL INCR 1 k;SELECT 1;EVAL INCR 1 k;MULTI;INCR k;NOSUCH;EXEC;GET k",
         "1 OK 1 OK QUEUED -ERR -EXECABORT 1");
+    pipeline(B, "EVAL INCR 1 a;MSET s 1;EVAL INCR 1 b", "1 OK 1");
     trio_set(GR_AGREED_WRITE_ORDER, 1);
     pipeline(B, "EVAL INCR 1 a;EVAL INCR 1 b", "1 1");
     trio_check(grouped() == 0, "nothing is combined");
@@ -178,7 +179,8 @@ static void own_outcomes(void)
 
 static void seen_change_is_not_rejected(void)
 {
-    lose_lock("EVAL INCR 1 a;EVAL INCR 1 lost;EVAL INCR 2 lost b", "1 -INCOMPLETE -INCOMPLETE");
+    lose_lock("EVAL INCR 1 a;EVAL INCR 1 lost;GET lost;EVAL INCR 2 lost b",
+        "1 -INCOMPLETE -NOTDONE -INCOMPLETE");
 }
 
 // transaction-9, usage-2, usage-3.
