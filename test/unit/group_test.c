@@ -214,6 +214,18 @@ static void ttl_counts_from_its_unit(void)
     trio_expect(C, "SET lease c NX", "nil");
 }
 
+// usage-4.
+static void groups_that_always_dissolve(void)
+{
+    queue_up("MULTI;INCR hot;EXEC", "MULTI;INCR hot;EXEC");
+    hold("hot", false);
+    expect_all(B, 3, "OK QUEUED [1]");
+    trio_cut(B);
+    for (int i = 0; i < 10; i++)
+        trio_expect(B, "EVAL GET 1 hot", "1");
+    trio_check(gr_node_stats(trio_node(B)).restarts == 6, "three groups and their scripts restart");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -234,6 +246,8 @@ int main(void)
         {"a block that has begun to commit takes no shared lock", no_shared_lock_after_commit, 2,
             {GR_CANARY_NONE}},
         {"a TTL counts from its own unit", ttl_counts_from_its_unit, 2, {GR_CANARY_NONE}},
+        {"a key whose groups dissolve gets no more of them", groups_that_always_dissolve, 2,
+            {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

@@ -197,9 +197,11 @@ struct gr_key_usage {
     uint64_t hash; // of the key
     struct gr_instant shares_from;
     struct gr_instant contended_until; // group-1
-    uint64_t attempt;                  // group-1: the latest one that has not joined a group
+    struct gr_instant groups_from;
+    uint64_t attempt; // group-1: the latest one that has not joined a group
     uint32_t heat;
-    uint8_t reads; // commits in a row that have not written the key
+    uint8_t dissolved; // usage-4
+    uint8_t reads;     // commits in a row that have not written the key
 };
 
 // These return NULL if the key has no slot. The pointer is valid until another key is counted.
@@ -210,6 +212,8 @@ void gr_usage_note_commit(struct gr_node *node, const struct gr_key *key, bool w
 void gr_usage_note_misprediction(struct gr_node *node, const struct gr_key *key);
 // Two transactions have wanted the key at the same time. `usage` may be NULL.
 void gr_usage_note_contention(const struct gr_node *node, struct gr_key_usage *usage);
+// usage-4. A group that has formed for the key with this hash has ended.
+void gr_usage_note_group(struct gr_node *node, uint64_t hash, bool is_dissolved);
 // True if a read of the key should ask for a shared lock. `usage` may be NULL.
 bool gr_usage_shares(const struct gr_node *node, const struct gr_key_usage *usage);
 

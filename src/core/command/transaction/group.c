@@ -78,6 +78,8 @@ static void dissolve(struct gr_node *node, struct gr_tx_group *group)
     gr_transaction_restart_alone(node, tx);
     bool has_run = group->stage == GR_GROUP_EVALUATES;
     enum fate fate = tx->failure.alone && !is_queued ? RESTARTS_ALONE : RESTARTS;
+    if (fate == RESTARTS_ALONE)
+        gr_usage_note_group(node, group->contended, true);
     gr_group_abort(node, group);
     for (struct attempt *attempt; (attempt = (struct attempt *)group->attempts.first) != NULL;)
         release(node, attempt, has_run && !attempt->has_run ? REGROUPS : fate);
@@ -147,6 +149,7 @@ static void on_acked(
 static void commit(struct gr_node *node, struct gr_tx_group *group)
 {
     group->stage = GR_GROUP_COMMITS;
+    gr_usage_note_group(node, group->contended, false);
     gr_timer_stop(&node->timers, &group->call.timer);
     while (group->current != NULL) { // group-6
         struct attempt *late = (struct attempt *)group->current;
@@ -304,6 +307,8 @@ static bool place(
 {
     const struct gr_transaction_tag *tag = &first->transaction;
     struct gr_key_usage *hottest = find_hottest(node, first);
+    if (hottest != NULL && !gr_instant_reached(node->now, hottest->groups_from)) // usage-4
+        return false;
     const struct attempt *rival = hottest != NULL ? find(node, hottest->attempt) : NULL;
     if (rival != NULL || (hottest != NULL && gr_transaction_find(node, hottest->attempt) != NULL))
         gr_usage_note_contention(node, hottest);

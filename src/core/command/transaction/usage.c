@@ -7,13 +7,14 @@
 //       slot's key, which is replaced when it has none. A hot key therefore stays among many cold ones.
 //   usage-2  A key is locked for sharing after READS_TO_SHARE transactions in a row have only read it.
 //   usage-3  After a wrong prediction, the key is not shared for failover_timeout.
+//   usage-4  After DISSOLVED_MAX of its groups in a row were dissolved, a key gets none for as long.
 //
 // Owns: node->usage. Limits: SLOTS keys.
 #include <string.h>
 
 #include "core/command/transaction.h"
 
-enum { SLOTS = 1024, READS_TO_SHARE = 8, HEAT_MAX = 1 << 20 };
+enum { SLOTS = 1024, READS_TO_SHARE = 8, DISSOLVED_MAX = 3, HEAT_MAX = 1 << 20 };
 
 struct gr_key_usage *gr_usage_find(const struct gr_node *node, const struct gr_key *key)
 {
@@ -63,4 +64,14 @@ void gr_usage_note_contention(const struct gr_node *node, struct gr_key_usage *u
 {
     if (usage != NULL)
         usage->contended_until = gr_instant_after(node->now, node->config.failover_timeout);
+}
+
+void gr_usage_note_group(struct gr_node *node, uint64_t hash, bool is_dissolved)
+{
+    struct gr_key_usage *usage = gr_usage_find(node, &(struct gr_key){.hash = hash});
+    if (usage == NULL)
+        return;
+    usage->dissolved = is_dissolved ? (uint8_t)GR_MIN(usage->dissolved + 1, DISSOLVED_MAX) : 0;
+    if (usage->dissolved == DISSOLVED_MAX)
+        usage->groups_from = gr_instant_after(node->now, node->config.failover_timeout);
 }
