@@ -1,6 +1,8 @@
 // Hashes that are written to disk and sent to peers; see hash.h.
 #include "base/hash.h"
 
+#include "base/bytes.h"
+
 #define XXH_INLINE_ALL
 #define XXH_NO_STREAM
 #include <xxhash.h>
@@ -18,15 +20,24 @@ struct gr_hash128 gr_hash128(struct gr_bytes bytes)
 
 uint16_t gr_crc16(struct gr_bytes bytes)
 {
-    // What a byte adds is the sum of what its halves add: two tables of 16 entries instead of one of 256.
-    static const uint16_t low[16] = {0x0000, 0x1021, 0x2042, 0x3063, 0x4084, 0x50a5, 0x60c6, 0x70e7,
-        0x8108, 0x9129, 0xa14a, 0xb16b, 0xc18c, 0xd1ad, 0xe1ce, 0xf1ef};
-    static const uint16_t high[16] = {0x0000, 0x1231, 0x2462, 0x3653, 0x48c4, 0x5af5, 0x6ca6,
-        0x7e97, 0x9188, 0x83b9, 0xb5ea, 0xa7db, 0xd94c, 0xcb7d, 0xfd2e, 0xef1f};
-    uint16_t crc = 0;
-    for (size_t i = 0; i < bytes.size; i++) {
-        unsigned byte = crc >> 8 ^ bytes.data[i];
-        crc = (uint16_t)(crc << 8 ^ low[byte & 15] ^ high[byte >> 4]);
+    // The polynomial x^16 + x^12 + x^5 + 1 is sparse, so shifts divide 64 bits at a time. The first loop
+    // multiplies by its inverse, squaring the lower terms at each step.
+    uint64_t crc = 0;
+    size_t i = 0;
+    for (; i + sizeof crc <= bytes.size; i += sizeof crc) {
+        uint64_t quotient;
+        memcpy(&quotient, bytes.data + i, sizeof quotient);
+        quotient = be64toh(quotient) ^ crc << 48;
+        quotient ^= quotient >> 4 ^ quotient >> 11 ^ quotient >> 16;
+        quotient ^= quotient >> 8 ^ quotient >> 22 ^ quotient >> 32;
+        quotient ^= quotient >> 16 ^ quotient >> 44;
+        quotient ^= quotient >> 32;
+        crc = quotient << 12 ^ quotient << 5 ^ quotient;
     }
-    return crc;
+    for (; i < bytes.size; i++) {
+        uint64_t quotient = (uint8_t)(crc >> 8 ^ bytes.data[i]);
+        quotient ^= quotient >> 4;
+        crc = crc << 8 ^ quotient << 12 ^ quotient << 5 ^ quotient;
+    }
+    return (uint16_t)crc;
 }
