@@ -1,7 +1,8 @@
 // A hash table whose links live inside its members; see map.h.
 #include "base/map.h"
 
-enum { BUCKETS_MIN = 16 };
+// Each member of a chain is a cache miss. A map has two buckets for each member while they take little memory.
+enum { BUCKETS_MIN = 16, SPARSE_BUCKETS_MAX = 1 << 19 };
 
 static struct gr_map_node **home_of(const struct gr_map *map, uint64_t hash)
 {
@@ -49,7 +50,8 @@ void gr_map_deinit(struct gr_map *map)
 
 void gr_map_insert(struct gr_map *map, struct gr_map_node *link, uint64_t hash)
 {
-    if (map->count >= map->bucket_count)
+    while (2 * (uint64_t)map->count >= map->bucket_count &&
+           map->bucket_count <= GR_MAX(map->count, SPARSE_BUCKETS_MAX - 1U))
         add_bucket(map);
     link->hash = hash;
     put(home_of(map, hash), link);

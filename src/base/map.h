@@ -1,7 +1,7 @@
 // A hash table whose links live inside its members; the caller compares keys.
 //
 // Deterministic: the order of members depends only on the order of insertions and removals, never
-// on addresses. It grows by a bucket with each member over its buckets (linear hashing, Litwin 1980),
+// on addresses. It grows by one or two buckets per insertion (linear hashing, Litwin 1980),
 // so that nobody waits until all members have moved.
 #ifndef GR_BASE_MAP_H
 #define GR_BASE_MAP_H
