@@ -43,42 +43,44 @@ struct gr_coordination {
 };
 
 struct gr_partition {
+    // Every read uses these, so they share a cache line.
+    struct gr_sum *leaf;      // its tree; NULL until it was passed over once in this run
+    struct gr_damage *damage; // what is stored was not what was written: damage.c. NULL: it is
+    enum gr_cached cached;
+    bool unsure;   // it may name a write of any key that this node does not know (dots-3)
+    bool held;     // all that its owners are to hold is here (holder.c)
+    bool leaving;  // others vote, and this node is no owner: it takes no writes
+    bool dropping; // its records are going (drop.c)
+    bool doubtful; // so it was here once, or where its records came from: absence-1
+    bool unswept;  // some row may be below one
+
     struct gr_clock clock;
-    uint64_t counter;       // of this run's last dot here
-    bool unsure;            // it may name a write of any key that this node does not know (dots-3)
-    int64_t count;          // keys with siblings
-    struct gr_sum sum;      // of the leaf hashes of all records
-    struct gr_list ranges;  // open over it: every write is told to them,
-    struct gr_list watches; // and to these
-    struct gr_sum *leaf;    // its tree; NULL until it was passed over once in this run
+    uint64_t counter;            // of this run's last dot here
+    int64_t count;               // keys with siblings
+    struct gr_sum sum;           // of the leaf hashes of all records
+    struct gr_list ranges;       // open over it: every write is told to them,
+    struct gr_list watches;      // and to these
     struct gr_keyspace keyspace; // valid while it has a tree
     bool urgent;                 // its first scrub is (unverified-3)
     bool is_behind;              // a peer has shown a newer clock before that scrub (scrub-4)
-    struct gr_damage *damage;    // what is stored was not what was written: damage.c. NULL: it is
     uint32_t damages;            // how often its clock began anew in this run
-    bool held;                   // all that its owners are to hold is here (holder.c)
-    bool leaving;                // others vote, and this node is no owner: it takes no writes
     bool passed;                 // it may have missed writes so
     bool slept;                  // it was so when the last run ended, and is owned again (holder-5)
-    bool dropping;               // its records are going (drop.c)
     uint16_t *given;             // who gave all that they hold, while it was not held (source.c)
     uint16_t given_count;
     uint32_t ownership;         // changes whenever finished transfers stop counting (source-3)
     bool given_passed;          // by one whom writes may have gone past: other owners give too
     struct gr_instant tried_at; // an exchange for that began
-    bool doubtful;              // so it was here once, or where its records came from: absence-1
     bool hashed;                // clock_hash is that of the clock
     uint64_t clock_hash;
     // What left-over contexts wait for: of each actor the least counter that the clock's base must
     // reach before one of them can go (sweep.c).
     struct gr_dot *awaited;
     uint32_t awaited_count, awaited_capacity;
-    struct gr_floors floors;   // owned; whether this node has the partition or not
-    uint64_t floor_hash;       // gr_floor_hash of them
-    bool unswept;              // some row may be below one
-    struct gr_clock unlearned; // floors-4
-    struct gr_clock tray;      // dots of the hints that were kept since there last was none
-    enum gr_cached cached;
+    struct gr_floors floors;        // owned; whether this node has the partition or not
+    uint64_t floor_hash;            // gr_floor_hash of them
+    struct gr_clock unlearned;      // floors-4
+    struct gr_clock tray;           // dots of the hints that were kept since there last was none
     bool strippable;                // it has, or what is awaited is not known
     struct gr_instant complete;     // repair/lag.c; 0: unknown
     uint32_t dumped_leaf;           // dump_page-2: it counts as verified
