@@ -31,6 +31,8 @@ add_project_arguments(
         '-fstack-clash-protection',
         '-fcf-protection',
         '-fvisibility=hidden',
+        '-fno-plt',
+        '-mstringop-strategy=libcall', # gcc would clear each request with `rep stos`, which starts slowly
     ),
     language: 'c',
 )
