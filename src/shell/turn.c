@@ -10,7 +10,7 @@
 //      |                           no: flush all, tell the sessions -> any new step? yes: again
 //
 //   turn-1  Nothing leaves for a peer or a client before the writes of every step so far are
-//       applied.
+//       committed (writes-6).
 //   turn-2  A step is never begun inside a step: a request that a session submits while it takes a
 //       result in is copied and stepped afterwards.
 //   turn-3  No request is refused because many wait. They begin in the order in which they came,

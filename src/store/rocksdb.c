@@ -402,9 +402,11 @@ static enum gr_err write_batch(struct gr_rocks *rocks, rocksdb_writebatch_t *bat
     size_t bytes = 0;
     rocksdb_writebatch_data(batch, &bytes);
     // What is stopped is not waited for here: that might last, and could not be ended.
-    for (int i = 0; patient && i < STOPS_MAX && is_stopped(rocks); i++)
-        usleep(STOP_LOOK_US);
     bool delays = patient && !is_stopped(rocks);
+    for (int i = 0; patient && !delays && i < STOPS_MAX; i++) {
+        usleep(STOP_LOOK_US);
+        delays = !is_stopped(rocks);
+    }
     if (!lock_log(rocks, patient))
         return GR_ERR_STALLED;
     enum gr_err err = (enum gr_err)atomic_load(&rocks->broken);

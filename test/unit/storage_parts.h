@@ -18,7 +18,7 @@ static atomic_bool cold; // a cached read says WOULD_BLOCK
 static _Atomic(enum gr_err) apply_fault, sync_fault, look_fault;
 static atomic_bool slow;      // gr_store_look says so
 static atomic_bool sync_held; // a sync does not return
-static atomic_int syncs_waiting;
+static atomic_int syncs_waiting, thread_applies, loop_applies;
 static bool disk_stays;       // what was applied outlives a close
 static struct gr_store *disk; // meanwhile
 
@@ -70,6 +70,7 @@ static enum gr_err faulty_apply(
     struct gr_store *store, const struct gr_store_batch *batch, bool patient, uint64_t *ret_number)
 {
     enum gr_err fault = apply_fault;
+    atomic_fetch_add(patient ? &thread_applies : &loop_applies, 1);
     if (patient && fault == GR_ERR_STALLED)
         uv_sleep(1);
     return fault != GR_OK ? fault : gr_store_apply(inner_of(store), batch, ret_number);
@@ -161,6 +162,7 @@ static struct gr_arena arena;
 static uint64_t writes;
 static uint64_t counters[PARTITIONS];
 static size_t blocks;
+static bool put_urgent;
 
 static inline void open_storage(struct gr_span sync_interval)
 {
@@ -179,7 +181,8 @@ static inline void open_storage(struct gr_span sync_interval)
 static inline int set_up(void **state)
 {
     (void)state;
-    cold = slow = sync_held = disk_stays = false;
+    thread_applies = loop_applies = 0;
+    put_urgent = cold = slow = sync_held = disk_stays = false;
     apply_fault = sync_fault = look_fault = GR_OK;
     writes = 0;
     memset(counters, 0, sizeof(counters));
@@ -212,7 +215,6 @@ static inline uint32_t partition_of(const char *name)
 }
 
 // One sibling, its dot the partition's next, the clock without a gap.
-static bool put_urgent;
 static inline void put_due(const char *name, const char *value, int64_t due_ms)
 {
     struct gr_key key = key_of(name);

@@ -1,5 +1,6 @@
 // shell/storage/storage.h over the memory engine, and over an engine that stalls, fails and waits when
 // told.
+#include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -9,6 +10,7 @@
 #include <cmocka.h>
 
 #include "shell/os/log.h"
+#include "shell/storage/batch_index.h"
 #include "shell/storage/storage.h"
 #include "test/hooks.h"
 #include "test/unit/storage_parts.h"
@@ -342,7 +344,7 @@ static void test_the_interval(void **state)
     put("d", "1");
     put_urgent = false;
     gr_storage_commit(storage);
-    assert_true(wait_type(GR_EVENT_APPLIED).number == 4);
+    assert_true(turn_until(GR_EVENT_APPLIED).number == 4);
     assert_true(wait_type(GR_EVENT_SYNCED).number == 4);
     assert_int_equal(gr_storage_stats(storage).writes.syncs, 2);
     assert_true(gr_storage_quiet(storage));
@@ -417,6 +419,104 @@ static void test_refused_is_not_applied(void **state)
     expect_nothing();
 }
 
+// Leaves the store thread in the sync of write 1, which it has applied itself.
+static void hold_a_sync(void)
+{
+    open_again(gr_span_ms(3600000));
+    sync_held = put_urgent = true;
+    put("a", "1");
+    assert_int_equal(turn_until(GR_EVENT_APPLIED).number, 1);
+    while (syncs_waiting == 0)
+        assert_int_equal(sched_yield(), 0);
+    assert_int_equal(thread_applies, 1);
+    assert_int_equal(loop_applies, 0);
+}
+
+// writes-1, store_thread-1.
+static void test_writes_during_a_sync_form_one_batch(void **state)
+{
+    (void)state;
+    hold_a_sync();
+    put("a", "2");
+    read_key(1, "a");
+    gr_storage_commit(storage);
+    put("b", "1"); // withdraws the batch, which stays readable
+    expect_read(1, "2");
+    put("a", "3");
+    gr_storage_commit(storage);
+    sync_held = false;
+    while (turn_until(GR_EVENT_SYNCED).number < 4)
+        continue;
+    assert_int_equal(thread_applies + loop_applies, 2);
+    assert_int_equal(gr_storage_stats(storage).writes.syncs, 2);
+    assert_int_equal(gr_storage_stats(storage).writes.stalls, 0);
+}
+
+// writes-8.
+static void test_applies_do_not_wait_for_a_sync(void **state)
+{
+    (void)state;
+    hold_a_sync();
+    put("a", "2");
+    gr_storage_commit(storage);
+    assert_int_equal(loop_applies, 0);
+    ask_for_records(partition_of("a"));
+    gr_storage_commit(storage);
+    assert_int_equal(wait_type(GR_EVENT_APPLIED).number, 2);
+    assert_int_equal(wait_type(GR_EVENT_SCAN_DONE).number, 2);
+
+    put("a", "3"); // nothing needs it, but the sync is slow
+    assert_int_equal(turn_until(GR_EVENT_APPLIED).number, 3);
+
+    put_urgent = false;
+    for (int i = 0; i < 100; i++)
+        put("a", "4");
+    gr_storage_commit(storage);
+    assert_int_equal(wait_type(GR_EVENT_APPLIED).number, 103);
+    assert_int_equal(loop_applies, 3);
+}
+
+// writes-3, writes-4, store_thread-4.
+static void test_a_batch_behind_a_failed_sync_is_dropped(void **state)
+{
+    (void)state;
+    hold_a_sync();
+    put("b", "1");
+    gr_storage_commit(storage);
+    gr_log_level(GR_LOG_NOTHING);
+    sync_fault = GR_ERR_IO;
+    sync_held = false;
+    assert_int_equal(wait_type(GR_EVENT_STORE).status, GR_ERR_IO);
+    while (gr_storage_pending(storage) > 0)
+        gr_storage_commit(storage);
+    gr_log_level(GR_LOG_INFO);
+    read_key(1, "b");
+    gr_storage_commit(storage);
+    expect_no_read(1, GR_ERR_IO);
+    assert_int_equal(thread_applies + loop_applies, 1);
+}
+
+// batch_index-1, batch_index-2.
+static void test_the_index_follows_a_growing_batch(void **state)
+{
+    (void)state;
+    struct gr_store_batch *batch = gr_store_batch_new();
+    struct gr_batch_index index = {0};
+    struct gr_store_change change;
+    for (uint32_t i = 0; i < 1000; i++) {
+        uint32_t name = i % 300;
+        struct gr_bytes key = gr_bytes(&name, sizeof name), value = gr_bytes(&i, sizeof i);
+        assert_int_equal(gr_batch_index_find(&index, batch, key, &change), i >= 300);
+        assert_true(i < 300 || change.kind == GR_STORE_DELETE);
+        gr_store_batch_put(batch, key, value);
+        assert_true(gr_batch_index_find(&index, batch, key, &change));
+        assert_true(gr_bytes_equal(change.value, value));
+        gr_store_batch_delete(batch, key);
+    }
+    gr_batch_index_reset(&index);
+    gr_store_batch_free(batch);
+}
+
 static void test_a_damaged_row(void **state)
 {
     (void)state;
@@ -451,6 +551,12 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_synced_before_it_was_told, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_another_interval, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_refused_is_not_applied, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(
+            test_writes_during_a_sync_form_one_batch, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_applies_do_not_wait_for_a_sync, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(
+            test_a_batch_behind_a_failed_sync_is_dropped, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_the_index_follows_a_growing_batch, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_damaged_row, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -48,9 +48,9 @@ static const char *fragile_trouble(struct gr_store *store)
     return "the disk is gone";
 }
 
-static void on_wake(uv_async_t *wake)
+static void on_wake(void *loop)
 {
-    uv_stop(wake->loop);
+    uv_stop(loop);
 }
 
 // Commits so many writes, all but the first while the sync is failing. Returns the first event that
@@ -63,17 +63,17 @@ static struct gr_event fail_a_sync(uint64_t write_count)
         .trouble = fragile_trouble};
     struct fragile fragile = {.store = {&engine}};
     uv_loop_t loop;
-    uv_async_t wake;
     assert_int_equal(uv_sem_init(&fragile.has_broken, 0), 0);
     assert_int_equal(uv_sem_init(&fragile.may_return, 0), 0);
     assert_int_equal(uv_loop_init(&loop), 0);
-    assert_int_equal(uv_async_init(&loop, &wake, on_wake), 0);
-    struct gr_writes *writes = gr_writes_new(&fragile.store, &wake, (struct gr_span){0});
+    struct gr_wakeup *wakeup = gr_wakeup_new(&loop, on_wake, &loop);
+    assert_non_null(wakeup);
+    struct gr_writes *writes = gr_writes_new(&fragile.store, wakeup, (struct gr_span){0});
     gr_writes_begin(writes, (struct gr_actor){.store = 1});
 
     for (uint64_t number = 1; number <= write_count; number++) {
         gr_writes_add(writes, &(struct gr_store_write){.number = number});
-        gr_writes_commit(writes);
+        gr_writes_commit(writes, false);
         if (number == 1)
             uv_sem_wait(&fragile.has_broken);
     }
@@ -83,7 +83,7 @@ static struct gr_event fail_a_sync(uint64_t write_count)
     assert_true(gr_writes_next(writes, &event));
 
     gr_writes_free(writes);
-    uv_close((uv_handle_t *)&wake, NULL);
+    gr_wakeup_close(wakeup);
     uv_run(&loop, UV_RUN_DEFAULT);
     assert_int_equal(uv_loop_close(&loop), 0);
     uv_sem_destroy(&fragile.has_broken);

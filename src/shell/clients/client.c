@@ -5,7 +5,7 @@
 //
 //   client-1  A session is freed only when its socket is gone, so no call into a session can free
 //       it.
-//   client-2  Replies leave only in a flush of the turn, after the writes behind them were applied.
+//   client-2  Replies leave only in a flush of the turn, after the writes behind them were committed.
 //   client-3  While a session wants no input its socket is not read: the client's own send buffer
 //       fills up, and that is all the memory it can take. The exception is a session that waits for
 //       its client to read replies, because the client may send its whole pipeline first. That

@@ -1,10 +1,12 @@
-// The memory available to this process; see machine.h.
+// The memory and cores available to this process; see machine.h.
 //
 // A cgroup limit applies to its group and all descendants, so the effective limit is the smallest
 // one on the path to the root. Debian's libuv 1.44 reads only the root of cgroup v1.
 #include "shell/os/machine.h"
 
 #include <inttypes.h>
+#include <pthread.h>
+#include <sched.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -98,6 +100,15 @@ uint64_t gr_machine_share(uint64_t usual, uint64_t memory)
 uint64_t gr_machine_memtables(uint64_t memory)
 {
     return GR_MIN(gr_machine_share(MEMTABLE_BYTES, memory), (uint64_t)MEMTABLE_BYTES_MAX);
+}
+
+// With all cores busy, a thread that preempts the loop gets its work in small batches. A failure here
+// costs only CPU time.
+void gr_machine_helper_thread(const char *name)
+{
+    (void)pthread_setname_np(pthread_self(), name);
+    if (sched_getscheduler(0) == SCHED_OTHER)
+        (void)sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
 }
 
 struct gr_instant gr_machine_now(void)

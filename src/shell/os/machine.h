@@ -1,4 +1,4 @@
-// The memory available to this process, and the machine's monotonic clock.
+// The memory and cores available to this process, and the machine's monotonic clock.
 #ifndef GR_SHELL_MACHINE_H
 #define GR_SHELL_MACHINE_H
 
@@ -13,6 +13,9 @@ uint64_t gr_machine_budget(uint64_t usual, uint64_t memory);
 uint64_t gr_machine_share(uint64_t usual, uint64_t memory);
 // The memory of the storage engine's memtables.
 uint64_t gr_machine_memtables(uint64_t memory);
+
+// Names the calling thread, and keeps it from preempting the event loop that wakes it.
+void gr_machine_helper_thread(const char *name);
 
 // Unlike the event loop's clock, it continues while the machine is suspended (lag-4).
 struct gr_instant gr_machine_now(void);

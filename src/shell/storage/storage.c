@@ -23,6 +23,7 @@
 // Limits: one job per read or scan that the node has in flight, which the node's calls_max bounds.
 #include "shell/storage/storage.h"
 
+#include <errno.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
@@ -79,14 +80,14 @@ struct crew {
 struct gr_storage {
     struct gr_store *store;
     uint32_t partitions;
-    uv_async_t async;
+    struct gr_wakeup *wakeup;
     uv_timer_t timer;
-    int open_handles;
 
     struct gr_writes *writes;
 
     struct gr_list waiting, ready, spare;
-    uint32_t out; // jobs with a crew, or finished and not delivered
+    bool needs_apply; // a waiting job cannot start before the pending writes are applied
+    uint32_t out;     // jobs with a crew, or finished and not delivered
     struct job *delivered;
     uint32_t failed_tries; // recent ones, less two for each success (storage-5)
 
@@ -261,7 +262,7 @@ static void crew_main(void *arg)
         gr_list_append(&storage->finished, link);
         uv_mutex_unlock(&storage->finished_lock);
         atomic_store(&storage->finished_news, true);
-        uv_async_send(&storage->async);
+        gr_wakeup_send(storage->wakeup);
         uv_mutex_lock(&crew->lock);
     }
     uv_mutex_unlock(&crew->lock);
@@ -291,17 +292,12 @@ static void crew_give(struct crew *crew, struct job *job)
 {
     uv_mutex_lock(&crew->lock);
     gr_list_append(&crew->queue, &job->link);
-    uv_cond_signal(&crew->ready);
     uv_mutex_unlock(&crew->lock);
+    uv_cond_signal(&crew->ready);
     crew->storage->out++;
 }
 
 // ---- opening and closing ---------------------------------------------------------------------
-
-static void on_wake(uv_async_t *async)
-{
-    (void)async; // That the loop turns is all that is wanted.
-}
 
 static void on_timer(uv_timer_t *timer)
 {
@@ -320,15 +316,21 @@ enum gr_err gr_storage_open(const struct gr_storage_config *config, struct gr_st
         gr_store_open(config->engine, config->dir, &options, &store, ret_why, why_size);
     if (err != GR_OK)
         return err;
+    struct gr_wakeup *wakeup = gr_wakeup_new(config->loop, NULL, NULL);
+    if (wakeup == NULL) {
+        snprintf(
+            ret_why, why_size, "Cannot open the store in %s: %s.", config->dir, strerror(errno));
+        gr_store_close(store);
+        return GR_ERR_IO;
+    }
     struct gr_storage *storage = gr_hook_memory(NULL, sizeof(*storage));
     memset(storage, 0, sizeof(*storage));
     storage->store = store;
     storage->partitions = config->partitions;
     storage->reclaim = config->reclaim;
-    gr_assert(uv_async_init(config->loop, &storage->async, on_wake) == 0);
+    storage->wakeup = wakeup;
     gr_assert(uv_timer_init(config->loop, &storage->timer) == 0);
-    storage->open_handles = 2;
-    storage->writes = gr_writes_new(store, &storage->async, config->sync_interval);
+    storage->writes = gr_writes_new(store, wakeup, config->sync_interval);
     gr_assert(uv_mutex_init(&storage->finished_lock) == 0);
     crew_start(&storage->readers, storage, READERS);
     crew_start(&storage->scanner, storage, 1);
@@ -369,9 +371,7 @@ static void end_all(struct gr_storage *storage, struct gr_list *list)
 
 static void on_closed(uv_handle_t *handle)
 {
-    struct gr_storage *storage = handle->data;
-    if (--storage->open_handles == 0)
-        gr_hook_memory(storage, 0);
+    gr_hook_memory(handle->data, 0);
 }
 
 void gr_storage_close(struct gr_storage *storage)
@@ -391,8 +391,8 @@ void gr_storage_close(struct gr_storage *storage)
     }
     gr_store_close(storage->store);
     uv_mutex_destroy(&storage->finished_lock);
-    storage->async.data = storage->timer.data = storage;
-    uv_close((uv_handle_t *)&storage->async, on_closed);
+    storage->timer.data = storage;
+    gr_wakeup_close(storage->wakeup);
     uv_close((uv_handle_t *)&storage->timer, on_closed);
 }
 
@@ -425,6 +425,7 @@ void gr_storage_scan(struct gr_storage *storage, const struct gr_effect *effect)
 {
     struct job *job = job_new(storage, effect->ticket);
     job->is_scan = true;
+    storage->needs_apply = true;
     job->page = (struct gr_scan_page){
         .kind = effect->scan,
         .partition = effect->partition,
@@ -458,7 +459,7 @@ static bool settles_clock(struct gr_storage *storage, struct job *job)
 
 void gr_storage_commit(struct gr_storage *storage)
 {
-    gr_writes_commit(storage->writes);
+    gr_writes_commit(storage->writes, storage->needs_apply);
     bool waits = gr_writes_waiting(storage->writes);
     if (waits && !uv_is_active((uv_handle_t *)&storage->timer))
         uv_timer_start(&storage->timer, on_timer, TURN_MS, TURN_MS);
@@ -483,6 +484,7 @@ void gr_storage_commit(struct gr_storage *storage)
         crew_give(&storage->scanner, job);
     }
     storage->waiting = later;
+    storage->needs_apply = later.count > 0 || (storage->needs_apply && !all_applied);
 }
 
 // ---- delivering ------------------------------------------------------------------------------
@@ -544,6 +546,16 @@ static enum gr_err read_waiting(const struct gr_storage *storage, struct job *jo
     return gr_disk_read_record(job->row_key, value, job->bare, &job->arena, &job->record);
 }
 
+// storage-4. False if they are still pending.
+static bool apply_writes_to(struct gr_storage *storage, uint16_t slot)
+{
+    if (gr_writes_pending_in(storage->writes, slot))
+        gr_writes_commit(storage->writes, true);
+    bool pending = gr_writes_pending_in(storage->writes, slot);
+    storage->needs_apply |= pending;
+    return !pending;
+}
+
 // storage-5.
 static enum gr_err try_from_memory(struct gr_storage *storage, struct job *job)
 {
@@ -564,12 +576,13 @@ static struct job *next_cached(struct gr_storage *storage)
     for (struct gr_list_node *link; (link = gr_list_take(&storage->ready)) != NULL;) {
         struct job *job = GR_CONTAINER(link, struct job, link);
         job->status = read_waiting(storage, job);
-        bool needs_rows = job->status == GR_OK
-                              ? gr_record_is_part(&job->record)
-                              : job->status == GR_ERR_NOT_FOUND && looks_for_remains(job);
-        if (needs_rows) { // storage-4
-            gr_list_append(&storage->waiting, link);
-            continue;
+        bool needs_rows = job->status == GR_OK && gr_record_is_part(&job->record);
+        if (needs_rows || looks_for_remains(job)) {
+            if (!apply_writes_to(storage, job->key.slot)) {
+                gr_list_append(&storage->waiting, link);
+                continue;
+            }
+            job->status = GR_ERR_WOULD_BLOCK;
         }
         if (job->status == GR_ERR_WOULD_BLOCK)
             job->status = try_from_memory(storage, job);

@@ -5,8 +5,8 @@
 //     then:   gr_storage_next until it has no more                  APPLIED, SYNCED, READ_DONE,
 //                                                                   SCAN_DONE, STORE
 //
-// All calls are made on the loop's thread. When something becomes ready elsewhere the loop is woken
-// (a uv_async without a callback that matters): the caller looks with gr_storage_next whenever its
+// All calls are made on the loop's thread. When something becomes ready elsewhere the loop is woken.
+// The caller commits, and looks with gr_storage_next whenever its
 // loop turns.
 #ifndef GR_SHELL_STORAGE_H
 #define GR_SHELL_STORAGE_H
@@ -62,8 +62,8 @@ void gr_storage_read(struct gr_storage *storage, uint64_t ticket, const struct g
     const struct gr_scope *scope, bool bare);
 void gr_storage_scan(struct gr_storage *storage, const struct gr_effect *effect);
 
-// Applies all writes since the last commit as one batch, or has a thread do it while the engine is
-// slow, hands them to the sync thread, and lets the reads and scans that were emitted so far begin.
+// Passes on all writes since the last commit (writes.h), and lets the reads and scans that were
+// emitted so far begin.
 void gr_storage_commit(struct gr_storage *storage);
 
 // The next event for the node, if there is one; `now` and `wall` are the caller's to fill in. What

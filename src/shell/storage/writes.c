@@ -1,16 +1,14 @@
 // The write path from one incarnation of the node to its store.
 //
-// All writes of one event loop turn form one batch (commit), so a hundred puts that arrive together
-// cost one apply. A thread syncs repeatedly for as long as applied writes are not yet durable. The
-// next group accumulates while a sync is in flight (group commit, §4.1 of DeWitt et al. 1984).
+// A commit offers the open batch to the store thread, which applies and syncs it. While that thread
+// is busy with a sync, the next write withdraws the batch and extends it. All writes that arrive
+// during one sync thus cost one apply and one sync (group commit, §4.1 of DeWitt et al. 1984).
 //
-// The engine throttles writes when its background work exceeds the disk's capacity. The sync thread
-// then takes over the batch between two syncs and waits until the engine accepts it. The event loop
-// continues, and the writes that arrive meanwhile form the next batch.
+// The engine throttles writes when its background work exceeds the disk's capacity. The thread then
+// keeps its batch until the engine accepts it, and new writes form the next batch.
 //
-//      open --commit--> applied                    the engine accepts the batch immediately
-//       |                  ^
-//       '--> handed -------' on the thread         it does not; one batch at a time, in order
+//      open <--> handed --> applied        on the store thread; one batch at a time, in order
+//        '---------------------^           on the event loop (writes-8)
 //
 //   writes-1  A pending batch can be read (gr_writes_find). A caller that needs a snapshot waits
 //       until the batch is applied.
@@ -29,21 +27,26 @@
 //   writes-7  If a batch is pending for longer than TELL_NS, the node is told that its store is
 //       stalled, until the batch is applied and the engine accepts writes again. Meanwhile the node
 //       writes nothing and other nodes take its writes, which bounds the backlog behind the batch.
+//   writes-8  What waits only for an apply does not wait for a sync, unless the engine is stalled.
+//       The loop applies a batch itself if a read or scan needs it. It also does so if a write lacks
+//       `sync`, unless the batch is large and the thread is free. After SLOW_SYNC_NS it applies any
+//       batch, so that a slow sync is not taken for a stall.
 //
 // Limits: at most GROUPS_MAX commits wait for a sync under their own number; later ones share the
 // last.
 #include "shell/storage/writes.h"
 
-#include <sched.h>
-#include <stdatomic.h>
 #include <string.h>
 
-#include "base/histogram.h"
 #include "shell/os/log.h"
+#include "shell/storage/batch_index.h"
+#include "shell/storage/store_thread.h"
 #include "wire/disk/disk.h"
 
 enum {
     GROUPS_MAX = 1024,
+    LARGE_BATCH_WRITES = 32, // applying fewer costs less than two wakeups
+    SLOW_SYNC_NS = 50 * 1000000,
     TELL_NS = 1500 * 1000000,      // a batch may wait so long before the node is told
     LOOK_NS = 10 * 1000000,        // between two looks at an engine that is written to,
     LOOK_IDLE_NS = 1000 * 1000000, // or is not
@@ -57,22 +60,23 @@ struct group {
 // Writes on their way into the store.
 struct load {
     struct gr_store_batch *batch;
-    uint64_t last; // the node's number of the last of them; 0: there is none
-    bool urgent;
+    uint64_t last;         // the node's number of the last of them; 0: there is none
+    uint64_t committed_ns; // uv_hrtime of its first commit; 0: none yet
+    bool urgent, awaited;  // it has a write with `sync`; without
+    bool throttled;        // by the engine, so it stays with the thread
+    struct gr_batch_index index;
     uint8_t slots[GR_SLOTS / 8]; // of their keys
 };
 
 struct gr_writes {
     struct gr_store *store;
-    uv_async_t *wake;
-    uint64_t interval_ns; // of syncs; 0: at once. Written by the loop alone, under sync_lock
+    struct gr_store_thread *thread;
+    bool has_interval;
     struct gr_actor self;
     struct gr_disk_scratch scratch;
 
     struct load load[2];
     struct load *open, *handed; // handed: NULL if none waits
-    uint64_t handed_bytes;
-    uint64_t handed_at;         // uv_hrtime
     uint64_t last;              // node's number of the last write collected
     uint64_t last_applied;      // of the last one that is in the store
     bool applied_news;          // APPLIED is to be told
@@ -88,21 +92,7 @@ struct gr_writes {
     struct group group[GROUPS_MAX]; // a ring: group_first, group_count
     uint32_t group_first, group_count;
 
-    uv_thread_t syncer;
-    uv_mutex_t sync_lock;
-    uv_cond_t sync_wanted;
-    uint64_t applied, synced;            // under sync_lock
-    uint64_t urgent;                     // under sync_lock: the last batch that does not wait
-    uint64_t sync_began;                 // uv_hrtime; 0: never yet
-    struct gr_histogram sync_us;         // under sync_lock
-    enum gr_err sync_failed;             // under sync_lock
-    const struct gr_store_batch *wanted; // under sync_lock: to be applied by the thread, or NULL
-    enum gr_err wanted_err;              // under sync_lock: what came of the last one,
-    uint64_t wanted_number;              // and its number
-    bool sync_stop;
-    atomic_bool sync_news;
     struct gr_writes_stats stats; // but for the syncs
-    atomic_uint_fast64_t syncs;
 };
 
 static bool bit_of(const uint8_t *bits, uint32_t at)
@@ -110,158 +100,43 @@ static bool bit_of(const uint8_t *bits, uint32_t at)
     return (bits[at / 8] >> (at % 8) & 1) != 0;
 }
 
-static void log_failure(struct gr_store *store, enum gr_err err, const char *what)
-{
-    gr_log(GR_LOG_ERROR, "store: %s failed: %s (%s)", what, gr_err_info(err)->text,
-        gr_store_trouble(store));
-}
-
-// ---- the sync thread -------------------------------------------------------------------------
-
-// Under sync_lock. How long the next sync may still wait, in nanoseconds.
-static uint64_t sync_wait(const struct gr_writes *writes)
-{
-    uint64_t passed = uv_hrtime() - writes->sync_began;
-    bool due =
-        writes->urgent > writes->synced || writes->sync_began == 0 || passed >= writes->interval_ns;
-    return due ? 0 : writes->interval_ns - passed;
-}
-
-// Under sync_lock, which is let go meanwhile.
-static void sync_all(struct gr_writes *writes)
-{
-    writes->sync_began = uv_hrtime();
-    uv_mutex_unlock(&writes->sync_lock);
-    uint64_t number = 0;
-    enum gr_err err = gr_store_sync(writes->store, &number);
-    atomic_fetch_add(&writes->syncs, 1);
-    // The loop may meet the broken store before it hears of this, and cannot tell what broke it.
-    if (err != GR_OK)
-        log_failure(writes->store, err, "a sync");
-    uv_mutex_lock(&writes->sync_lock);
-    gr_histogram_add(&writes->sync_us, (uv_hrtime() - writes->sync_began) / 1000);
-    if (err == GR_OK)
-        writes->synced = number;
-    else
-        writes->sync_failed = err;
-}
-
-// The same. False: the engine lets nothing pass as yet.
-static bool apply_wanted(struct gr_writes *writes)
-{
-    const struct gr_store_batch *batch = writes->wanted;
-    enum gr_err err = writes->sync_failed;
-    uint64_t number = 0;
-    if (err == GR_OK) {
-        uv_mutex_unlock(&writes->sync_lock);
-        err = gr_store_apply_patiently(writes->store, batch, &number);
-        uv_mutex_lock(&writes->sync_lock);
-    }
-    if (err == GR_ERR_STALLED)
-        return false;
-    writes->wanted = NULL;
-    writes->wanted_err = err;
-    writes->wanted_number = number;
-    return true;
-}
-
-// Under the default policy, waking this thread preempts the event loop that woke it. With all cores
-// busy, each sync then covers only a few writes. Failing to set the policy costs only CPU time.
-static void stop_preempting(void)
-{
-    if (sched_getscheduler(0) == SCHED_OTHER)
-        (void)sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
-}
-
-static void sync_main(void *arg)
-{
-    struct gr_writes *writes = arg;
-    stop_preempting();
-    uv_mutex_lock(&writes->sync_lock);
-    while (!writes->sync_stop) {
-        bool behind = writes->applied != writes->synced && writes->sync_failed == GR_OK;
-        uint64_t wait = behind ? sync_wait(writes) : 0;
-        if (behind && wait == 0) {
-            sync_all(writes);
-        } else if (writes->wanted != NULL) {
-            if (!apply_wanted(writes))
-                continue;
-        } else {
-            if (behind)
-                (void)uv_cond_timedwait(&writes->sync_wanted, &writes->sync_lock, wait);
-            else
-                uv_cond_wait(&writes->sync_wanted, &writes->sync_lock);
-            continue;
-        }
-        atomic_store(&writes->sync_news, true);
-        uv_async_send(writes->wake);
-    }
-    uv_mutex_unlock(&writes->sync_lock);
-}
-
-// While the thread waits for the interval to end it is left alone, unless a batch does not wait: to
-// wake it for every batch costs as much as some of them.
-static void sync_want(struct gr_writes *writes, uint64_t store_number, bool urgent)
-{
-    uv_mutex_lock(&writes->sync_lock);
-    bool idle = writes->applied == writes->synced;
-    writes->applied = store_number;
-    if (urgent)
-        writes->urgent = store_number;
-    uv_mutex_unlock(&writes->sync_lock);
-    if (idle || urgent)
-        uv_cond_signal(&writes->sync_wanted);
-}
-
 // ---- beginning and ending --------------------------------------------------------------------
 
-struct gr_writes *gr_writes_new(struct gr_store *store, uv_async_t *wake, struct gr_span interval)
+struct gr_writes *gr_writes_new(
+    struct gr_store *store, struct gr_wakeup *wakeup, struct gr_span interval)
 {
     struct gr_writes *writes = gr_hook_memory(NULL, sizeof(*writes));
     memset(writes, 0, sizeof(*writes));
     writes->store = store;
-    writes->wake = wake;
-    writes->interval_ns = (uint64_t)interval.ns;
+    writes->thread = gr_store_thread_start(store, wakeup, interval);
+    writes->has_interval = interval.ns > 0;
     for (size_t i = 0; i < GR_COUNT(writes->load); i++)
         writes->load[i].batch = gr_store_batch_new();
     writes->open = &writes->load[0];
-    gr_assert(uv_mutex_init(&writes->sync_lock) == 0);
-    gr_assert(uv_cond_init(&writes->sync_wanted) == 0);
     return writes;
 }
 
 void gr_writes_free(struct gr_writes *writes)
 {
-    if (writes->self.store != 0) {
-        uv_mutex_lock(&writes->sync_lock);
-        writes->sync_stop = true;
-        uv_cond_signal(&writes->sync_wanted);
-        uv_mutex_unlock(&writes->sync_lock);
-        uv_thread_join(&writes->syncer);
-    }
-    for (size_t i = 0; i < GR_COUNT(writes->load); i++)
+    gr_store_thread_stop(writes->thread);
+    for (size_t i = 0; i < GR_COUNT(writes->load); i++) {
         gr_store_batch_free(writes->load[i].batch);
+        gr_batch_index_reset(&writes->load[i].index);
+    }
     gr_disk_scratch_deinit(&writes->scratch);
-    uv_cond_destroy(&writes->sync_wanted);
-    uv_mutex_destroy(&writes->sync_lock);
     gr_hook_memory(writes, 0);
 }
 
 void gr_writes_set_interval(struct gr_writes *writes, struct gr_span interval)
 {
-    gr_assert(interval.ns > 0 && writes->interval_ns > 0);
-    uv_mutex_lock(&writes->sync_lock);
-    writes->interval_ns = (uint64_t)interval.ns;
-    uv_cond_signal(&writes->sync_wanted);
-    uv_mutex_unlock(&writes->sync_lock);
+    gr_assert(interval.ns > 0 && writes->has_interval);
+    gr_store_thread_set_interval(writes->thread, interval);
 }
 
 void gr_writes_begin(struct gr_writes *writes, struct gr_actor self)
 {
     gr_assert(writes->self.store == 0 && writes->last == 0);
     writes->self = self;
-    // Whatever was applied before this run's first write is durable: the run row itself.
-    gr_assert(uv_thread_create(&writes->syncer, sync_main, writes) == 0);
 }
 
 void gr_writes_sign(struct gr_writes *writes, struct gr_actor self)
@@ -292,15 +167,27 @@ static void add_slot(struct load *load, uint16_t slot)
     load->slots[slot / 8] |= (uint8_t)(1u << (slot % 8));
 }
 
+// Makes the handed batch the open one again, unless the thread has taken it.
+static void withdraw(struct gr_writes *writes)
+{
+    if (writes->handed == NULL || writes->handed->throttled || writes->open->last > 0 ||
+        !gr_store_thread_withdraw(writes->thread))
+        return;
+    writes->open = writes->handed;
+    writes->handed = NULL;
+}
+
 void gr_writes_add(struct gr_writes *writes, const struct gr_store_write *write)
 {
     gr_assert(write->number == writes->last + 1);
+    withdraw(writes);
     struct load *load = writes->open;
     struct gr_disk_sink sink = {
         batch_put, batch_remove, load->batch, &writes->scratch, batch_clear};
     gr_disk_write(write, writes->self, &sink);
     writes->last = load->last = write->number;
     load->urgent |= write->sync;
+    load->awaited |= !write->sync;
     if (write->key.key.size > 0)
         add_slot(load, write->key.slot);
     for (uint32_t i = 0; i < write->copy_count; i++)
@@ -321,7 +208,9 @@ void gr_writes_fail(struct gr_writes *writes, enum gr_err err, const char *what)
     if (writes->failed != GR_OK)
         return;
     writes->failed = err;
-    log_failure(writes->store, err, what);
+    withdraw(writes); // writes-3
+    gr_log(GR_LOG_ERROR, "store: %s failed: %s (%s)", what, gr_err_info(err)->text,
+        gr_store_trouble(writes->store));
 }
 
 // What became of a batch: it is applied, or never will be (writes-3, writes-4).
@@ -331,8 +220,7 @@ static void end_load(
     if (err == GR_OK) {
         remember_group(writes, store_number, load->last);
         writes->last_applied = load->last;
-        sync_want(writes, store_number, load->urgent);
-        writes->applied_news = writes->interval_ns > 0;
+        writes->applied_news = writes->has_interval;
     } else {
         gr_writes_fail(writes, err, "a write");
         for (size_t i = 0; i < sizeof(writes->mute); i++)
@@ -341,65 +229,79 @@ static void end_load(
     }
     writes->stats.bytes += gr_store_batch_size(load->batch);
     gr_store_batch_clear(load->batch);
-    memset(load->slots, 0, sizeof(load->slots));
-    load->last = 0;
-    load->urgent = false;
+    gr_batch_index_reset(&load->index);
+    *load = (struct load){.batch = load->batch};
 }
 
-static void hand_over(struct gr_writes *writes)
+static bool hand_over(struct gr_writes *writes)
 {
     struct load *load = writes->open;
-    writes->stats.stalls++;
+    struct gr_store_offer offer = {.batch = load->batch,
+        .urgent = load->urgent,
+        .awaited = load->awaited || load->throttled,
+        .unless_syncing = load->awaited && !load->throttled};
+    if (!gr_store_thread_offer(writes->thread, offer))
+        return false;
     writes->handed = load;
     writes->open = &writes->load[load == &writes->load[0]];
-    writes->handed_at = uv_hrtime();
-    writes->handed_bytes = gr_store_batch_size(load->batch);
-    uv_mutex_lock(&writes->sync_lock);
-    writes->wanted = load->batch;
-    uv_mutex_unlock(&writes->sync_lock);
-    uv_cond_signal(&writes->sync_wanted);
+    return true;
 }
 
 // Takes back what the thread is done with.
-static void take_back(struct gr_writes *writes)
+static void take_back(struct gr_writes *writes, bool awaited)
 {
     struct load *load = writes->handed;
-    if (load == NULL)
-        return;
-    uv_mutex_lock(&writes->sync_lock);
-    bool done = writes->wanted == NULL;
-    enum gr_err err = writes->wanted_err;
-    uint64_t number = writes->wanted_number;
-    uv_mutex_unlock(&writes->sync_lock);
-    if (!done)
+    uint64_t number = 0;
+    enum gr_err err = gr_store_thread_collect(writes->thread, awaited, &number);
+    if (err == GR_ERR_WOULD_BLOCK)
         return;
     writes->handed = NULL;
     end_load(writes, load, err, number);
-    // A sync may have covered it already, and been told of before it was known here.
-    atomic_store(&writes->sync_news, true);
 }
 
-static void apply_open(struct gr_writes *writes)
+static bool has_waited(const struct load *load, uint64_t now, uint64_t span_ns)
 {
+    return load != NULL && now - load->committed_ns >= span_ns;
+}
+
+// writes-8.
+static bool suits_thread(const struct gr_writes *writes, uint64_t now)
+{
+    const struct load *load = writes->open;
+    return !has_waited(load, now, SLOW_SYNC_NS) &&
+           (!load->awaited || load->last - writes->last_applied >= LARGE_BATCH_WRITES);
+}
+
+static void apply_open(struct gr_writes *writes, bool needed, uint64_t now)
+{
+    struct load *load = writes->open;
     uint64_t number = 0;
     enum gr_err err = writes->failed;
+    if (load->committed_ns == 0)
+        load->committed_ns = now;
     // What is refused and comes again would find the engine slower each time.
     if (err == GR_OK && writes->slow)
         err = GR_ERR_STALLED;
+    if (err == GR_OK && !needed && suits_thread(writes, now) && hand_over(writes))
+        return;
     if (err == GR_OK)
-        err = gr_store_apply(writes->store, writes->open->batch, &number);
-    if (err == GR_ERR_STALLED)
-        hand_over(writes);
-    else
-        end_load(writes, writes->open, err, number);
+        err = gr_store_apply(writes->store, load->batch, &number);
+    if (err == GR_ERR_STALLED) {
+        writes->stats.stalls++;
+        load->throttled = true;
+        gr_assert(hand_over(writes));
+        return;
+    }
+    if (err == GR_OK)
+        gr_store_thread_applied(writes->thread, number, load->urgent);
+    end_load(writes, load, err, number);
 }
 
 // Is the engine slow, has it met trouble of its own, does a batch wait for long?
-static void look(struct gr_writes *writes, bool wrote)
+static void look(struct gr_writes *writes, bool wrote, uint64_t now)
 {
     if (writes->failed != GR_OK)
         return;
-    uint64_t now = uv_hrtime();
     bool busy = wrote || writes->slow || writes->handed != NULL;
     if (now - writes->looked >= (busy ? LOOK_NS : LOOK_IDLE_NS)) {
         writes->looked = now;
@@ -409,17 +311,21 @@ static void look(struct gr_writes *writes, bool wrote)
         if (err != GR_OK && !writes->slow)
             gr_writes_fail(writes, err, "the storage engine");
     }
-    bool lasts = writes->handed != NULL && now - writes->handed_at >= TELL_NS;
+    bool lasts = has_waited(writes->handed, now, TELL_NS);
     writes->stalled = lasts || (writes->stalled && writes->stopped);
 }
 
-void gr_writes_commit(struct gr_writes *writes)
+void gr_writes_commit(struct gr_writes *writes, bool needed)
 {
-    take_back(writes);
+    uint64_t now = uv_hrtime();
+    if (needed || has_waited(writes->handed, now, SLOW_SYNC_NS))
+        withdraw(writes);
+    if (writes->handed != NULL)
+        take_back(writes, needed || writes->open->awaited);
     bool wrote = writes->open->last > 0;
     if (wrote && writes->handed == NULL)
-        apply_open(writes);
-    look(writes, wrote);
+        apply_open(writes, needed, now);
+    look(writes, wrote, now);
 }
 
 // ---- while a batch waits -----------------------------------------------------------------------
@@ -442,24 +348,27 @@ bool gr_writes_mute(const struct gr_writes *writes, uint16_t slot)
 
 // The row's last change there. GR_ERR_WOULD_BLOCK: it has none.
 static enum gr_err find_in(
-    const struct load *load, uint16_t slot, struct gr_bytes row_key, struct gr_bytes *ret_value)
+    struct load *load, uint16_t slot, struct gr_bytes row_key, struct gr_bytes *ret_value)
 {
-    enum gr_err err = GR_ERR_WOULD_BLOCK;
-    if (!bit_of(load->slots, slot))
-        return err;
     struct gr_store_change change;
-    for (size_t offset = 0; gr_store_batch_next(load->batch, &offset, &change);)
-        if (gr_bytes_equal(change.key, row_key)) {
-            err = change.kind == GR_STORE_PUT ? GR_OK : GR_ERR_NOT_FOUND;
-            *ret_value = change.value;
-        }
-    return err;
+    if (load == NULL || !bit_of(load->slots, slot) ||
+        !gr_batch_index_find(&load->index, load->batch, row_key, &change))
+        return GR_ERR_WOULD_BLOCK;
+    *ret_value = change.value;
+    return change.kind == GR_STORE_PUT ? GR_OK : GR_ERR_NOT_FOUND;
 }
 
-enum gr_err gr_writes_find(const struct gr_writes *writes, uint16_t slot, struct gr_bytes row_key,
-    struct gr_bytes *ret_value)
+bool gr_writes_pending_in(const struct gr_writes *writes, uint16_t slot)
 {
     if (writes->handed == NULL)
+        return writes->open->committed_ns != 0 && bit_of(writes->open->slots, slot);
+    return bit_of(writes->handed->slots, slot) || bit_of(writes->open->slots, slot);
+}
+
+enum gr_err gr_writes_find(
+    struct gr_writes *writes, uint16_t slot, struct gr_bytes row_key, struct gr_bytes *ret_value)
+{
+    if (!gr_writes_pending_in(writes, slot))
         return GR_ERR_WOULD_BLOCK;
     enum gr_err err = find_in(writes->open, slot, row_key, ret_value);
     return err != GR_ERR_WOULD_BLOCK ? err : find_in(writes->handed, slot, row_key, ret_value);
@@ -470,14 +379,9 @@ enum gr_err gr_writes_find(const struct gr_writes *writes, uint16_t slot, struct
 // The highest write that has become durable since the last call, or 0.
 static uint64_t take_synced(struct gr_writes *writes)
 {
-    if (!atomic_exchange(&writes->sync_news, false))
-        return 0;
-    uv_mutex_lock(&writes->sync_lock);
-    uint64_t synced = writes->synced;
-    enum gr_err err = writes->sync_failed;
-    uv_mutex_unlock(&writes->sync_lock);
     if (writes->failed == GR_OK)
-        writes->failed = err;
+        writes->failed = gr_store_thread_failure(writes->thread);
+    uint64_t synced = gr_store_thread_synced(writes->thread);
     uint64_t number = 0;
     while (writes->group_count > 0 && writes->group[writes->group_first].store_number <= synced) {
         number = writes->group[writes->group_first].node_number;
@@ -544,19 +448,17 @@ bool gr_writes_quiet(const struct gr_writes *writes)
 uint64_t gr_writes_pending_bytes(const struct gr_writes *writes)
 {
     return gr_store_batch_size(writes->open->batch) +
-           (writes->handed == NULL ? 0 : writes->handed_bytes);
+           (writes->handed == NULL ? 0 : gr_store_batch_size(writes->handed->batch));
 }
 
 void gr_writes_syncs(struct gr_writes *writes, struct gr_histogram *ret_us)
 {
-    uv_mutex_lock(&writes->sync_lock);
-    *ret_us = writes->sync_us;
-    uv_mutex_unlock(&writes->sync_lock);
+    gr_store_thread_sync_times(writes->thread, ret_us);
 }
 
 struct gr_writes_stats gr_writes_stats(const struct gr_writes *writes)
 {
     struct gr_writes_stats stats = writes->stats;
-    stats.syncs = atomic_load(&writes->syncs);
+    stats.syncs = gr_store_thread_sync_count(writes->thread);
     return stats;
 }

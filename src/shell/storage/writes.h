@@ -4,35 +4,38 @@
 #ifndef GR_SHELL_WRITES_H
 #define GR_SHELL_WRITES_H
 
-#include <uv.h>
-
 #include "core/node.h"
+#include "shell/os/wakeup.h"
 #include "store/store.h"
 
 struct gr_writes;
 
-// `wake` is sent when there is news from the thread; both outlive the writes. An interval of 0:
+// `wakeup` is sent when there is news from the thread; both outlive the writes. An interval of 0:
 // every commit is synced at once, and APPLIED is not told.
-struct gr_writes *gr_writes_new(struct gr_store *store, uv_async_t *wake, struct gr_span interval);
+struct gr_writes *gr_writes_new(
+    struct gr_store *store, struct gr_wakeup *wakeup, struct gr_span interval);
 // Waits for what the thread is doing. What was not applied is lost.
 void gr_writes_free(struct gr_writes *writes);
 void gr_writes_set_interval(struct gr_writes *writes, struct gr_span interval);
-// Starts the thread: `self` is the actor that the node writes as.
+// `self` is the actor that the node writes as.
 void gr_writes_begin(struct gr_writes *writes, struct gr_actor self);
 void gr_writes_sign(struct gr_writes *writes, struct gr_actor self); // from now on it is this one
 
 void gr_writes_add(struct gr_writes *writes, const struct gr_store_write *write);
-// All since the last commit become one batch, which is applied, or waits.
-void gr_writes_commit(struct gr_writes *writes);
+// Passes on the writes since the last commit. `needed`: a read or scan waits until they are applied.
+// If they are still pending on return, the loop is then woken as soon as another commit can proceed.
+void gr_writes_commit(struct gr_writes *writes, bool needed);
 
 // The number of the last write, if all are applied; else 0, and a snapshot would miss some.
 bool gr_writes_all_applied(const struct gr_writes *writes, uint64_t *ret_number);
-// The engine is slow: time passes for it even when nothing happens, so commit again within 50 ms.
+// A batch is pending or the engine is slow: commit again within 50 ms.
 bool gr_writes_waiting(const struct gr_writes *writes);
+// False if all committed writes to keys of this slot are applied.
+bool gr_writes_pending_in(const struct gr_writes *writes, uint16_t slot);
 // What a batch that waits holds of a row: GR_OK and its value until the next call;
 // GR_ERR_NOT_FOUND: the row is removed; GR_ERR_WOULD_BLOCK: nothing, so the store knows.
-enum gr_err gr_writes_find(const struct gr_writes *writes, uint16_t slot, struct gr_bytes row_key,
-    struct gr_bytes *ret_value);
+enum gr_err gr_writes_find(
+    struct gr_writes *writes, uint16_t slot, struct gr_bytes row_key, struct gr_bytes *ret_value);
 // A write of this slot was lost: what the store knows of its keys is not to be told.
 bool gr_writes_mute(const struct gr_writes *writes, uint16_t slot);
 
