@@ -302,6 +302,10 @@ static const struct gr_metric cpu[] = {
         "CPU time of the process in the kernel."),
     COUNTER("used_cpu_user", "gramme_cpu_user_seconds_total", CPU, cpu_user_us,
         "CPU time of the process in user space."),
+    COUNTER("used_cpu_sys_main_thread", "gramme_loop_cpu_system_seconds_total", CPU, loop_system_us,
+        "CPU time of the event loop in the kernel."),
+    COUNTER("used_cpu_user_main_thread", "gramme_loop_cpu_user_seconds_total", CPU, loop_user_us,
+        "CPU time of the event loop in user space."),
 };
 #undef BASE
 

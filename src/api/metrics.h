@@ -113,7 +113,7 @@ struct gr_metrics {
     uint64_t connections_total, connections_refused;
     uint64_t commands_total;
     uint64_t bytes_in_total, bytes_out_total;
-    uint64_t cpu_user_us, cpu_system_us;
+    uint64_t cpu_user_us, cpu_system_us, loop_user_us, loop_system_us;
     uint64_t run_id;
     uint32_t scripts;          // that it knows
     uint64_t memory_bytes;     // resident

@@ -45,6 +45,7 @@
 #include "shell/config/config.h"
 #include "shell/config/datadir.h"
 #include "shell/lua/script.h"
+#include "shell/os/io_threads.h"
 #include "shell/os/listen.h"
 #include "shell/os/machine.h"
 #include "shell/os/stream.h"
@@ -424,6 +425,7 @@ struct gr_clients {
     struct gr_redis_shared shared;
     struct gr_scripts scripts;
     struct gr_client_listener redis, cluster, http;
+    struct gr_io_threads io;
     char http_host[GR_ADDRESS_HOST_BYTES]; // the name by which that listener was configured
     struct gr_reports reports;
     struct gr_list demo_calls;
@@ -614,6 +616,7 @@ GR_MUST_USE enum gr_err gr_prepare_reach(
 int gr_prepare_join(const struct gr_server *server);
 // Raises the limit of open files as far as needed; serves fewer clients where that is not allowed.
 int gr_prepare_files(struct gr_server *server);
+int gr_prepare_io_threads(struct gr_server *server);
 
 // listeners.c. Returns an exit code, having said why.
 int gr_server_listen(struct gr_server *server);

@@ -37,6 +37,8 @@ gr_shell_sources = files(
     'membership/talk_scripts.c',
     'os/address.c',
     'os/file.c',
+    'os/io_threads.c',
+    'os/io_worker.c',
     'os/lines.c',
     'os/listen.c',
     'os/log.c',

@@ -178,7 +178,9 @@ int gr_prepare_files(struct gr_server *server)
     server->clients.held_max = (size_t)gr_config_number(server->config, GR_SETTING_CLIENT_MEMORY);
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
         return GR_SERVER_OK;
-    rlim_t reserved = FILES_RESERVED + (rlim_t)2 * server->roster.ring.member_count;
+    rlim_t reserved =
+        FILES_RESERVED + (rlim_t)2 * server->roster.ring.member_count +
+        GR_IO_THREAD_FILES * (rlim_t)gr_config_number(server->config, GR_SETTING_IO_THREADS);
     rlim_t need = wanted + reserved;
     if (limit.rlim_cur < need) {
         limit.rlim_cur = GR_MIN(need, limit.rlim_max);
@@ -200,4 +202,17 @@ int gr_prepare_files(struct gr_server *server)
         "limit (ulimit -n %llu)",
         (unsigned long long)limit.rlim_cur, server->clients.max, wanted, (unsigned long long)need);
     return GR_SERVER_OK;
+}
+
+int gr_prepare_io_threads(struct gr_server *server)
+{
+    uint32_t count = (uint32_t)gr_config_number(server->config, GR_SETTING_IO_THREADS);
+    const char *reason = gr_io_threads_start(&server->clients.io, &server->loop, count);
+    if (reason == NULL)
+        return GR_SERVER_OK;
+    char why[GR_WHY_BYTES];
+    snprintf(why, sizeof(why),
+        "Cannot start the I/O threads: %s. Lower io_threads, or raise the limits of the process.",
+        reason);
+    return gr_prepare_complain(GR_SERVER_FAILED, why);
 }

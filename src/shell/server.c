@@ -574,6 +574,8 @@ static int start(struct gr_server *server)
     if (code == GR_SERVER_OK)
         code = gr_prepare_files(server);
     if (code == GR_SERVER_OK)
+        code = gr_prepare_io_threads(server);
+    if (code == GR_SERVER_OK)
         code = gr_server_listen(server);
     if (code != GR_SERVER_OK)
         return code;

@@ -1,5 +1,6 @@
-// Tests the detection of the memory limit of a container or service.
+// Tests the detection of the memory and CPU limits of a container or service.
 #include <ftw.h>
+#include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -57,6 +58,27 @@ static void test_least_limit_counts(void **state)
     assert_true(gr_machine_memory(root) == 4 << 20);
 }
 
+static void test_cpu_quotas(void **state)
+{
+    (void)state;
+    cpu_set_t allowed;
+    assert_int_equal(sched_getaffinity(0, sizeof allowed, &allowed), 0);
+    uint32_t all = (uint32_t)CPU_COUNT(&allowed);
+    put("/proc/self/cgroup", "0::/a.slice/b.service\n");
+    put("/sys/fs/cgroup/a.slice/b.service/cpu.max", "max 100000\n");
+    assert_int_equal(gr_machine_cores(root), all);
+    put("/sys/fs/cgroup/a.slice/cpu.max", "100000 50000\n");
+    assert_int_equal(gr_machine_cores(root), GR_MIN(all, 2U));
+    put("/sys/fs/cgroup/a.slice/cpu.max", "50000 100000\n");
+    assert_int_equal(gr_machine_cores(root), 1);
+    put("/proc/self/cgroup", "4:cpu,cpuacct:/pod\n0::/\n"); // cgroup v1
+    put("/sys/fs/cgroup/cpu/pod/cpu.cfs_period_us", "100000\n");
+    put("/sys/fs/cgroup/cpu/pod/cpu.cfs_quota_us", "-1\n");
+    assert_int_equal(gr_machine_cores(root), all);
+    put("/sys/fs/cgroup/cpu/pod/cpu.cfs_quota_us", "150000\n");
+    assert_int_equal(gr_machine_cores(root), 1);
+}
+
 static void test_memtables(void **state)
 {
     (void)state;
@@ -77,8 +99,8 @@ int main(void)
 {
     if (mkdtemp(root) == NULL)
         return 1;
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_least_limit_counts), cmocka_unit_test(test_memtables)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_least_limit_counts),
+        cmocka_unit_test(test_cpu_quotas), cmocka_unit_test(test_memtables)};
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return nftw(root, drop, 8, FTW_DEPTH | FTW_PHYS) != 0 || failed != 0;
 }

@@ -67,6 +67,7 @@ unit_tests = [
     ['facts_file', gr_shell_dep],
     ['config', gr_shell_dep],
     ['machine', gr_shell_dep],
+    ['io_threads', gr_shell_dep],
     ['cluster', gr_shell_dep],
     ['security', gr_shell_dep],
     ['datadir', gr_shell_dep],

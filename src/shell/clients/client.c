@@ -236,7 +236,7 @@ static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
         note_stranger(client);
     touch(client);
     struct gr_session_state state = state_of(client);
-    account(client, state.held, state.unread);
+    account(client, state.held + gr_stream_held(stream), state.unread);
     gr_clients_press(client->server);
     if (!may_read(client, &state))
         gr_stream_read(stream, false);
@@ -268,8 +268,11 @@ static void on_drained(struct gr_stream *stream)
     touch((struct gr_client *)stream);
 }
 
-static const struct gr_stream_calls stream_calls = {
-    on_opened, on_bytes, on_end, on_drained, on_closed};
+static const struct gr_stream_calls stream_calls = {.opened = on_opened,
+    .bytes = on_bytes,
+    .end = on_end,
+    .drained = on_drained,
+    .closed = on_closed};
 
 static void on_timer(uv_timer_t *timer)
 {
@@ -367,7 +370,7 @@ static void client_begin(struct gr_client *client, const struct gr_client_listen
     client->session = listener->port->open(
         client->server, client->commands, client->stream.loopback, client->spare);
     note_stranger(client);
-    gr_stream_answer(&client->stream, &client->server->trust.clients);
+    gr_io_threads_answer(&clients->io, &client->stream, &client->server->trust.clients);
 }
 
 static void client_refuse(struct gr_client *client)
@@ -502,6 +505,7 @@ void gr_clients_close(struct gr_server *server)
     gr_clients_stop_listening(server);
     gr_reports_close(server);
     gr_demo_close(server);
+    gr_io_threads_stop(&server->clients.io);
 }
 
 void gr_clients_drain(struct gr_server *server)
@@ -564,10 +568,10 @@ static void settle(struct gr_client *client)
     }
     note_stranger(client);
     struct gr_session_state state = state_of(client);
-    account(client, state.held, state.unread);
+    account(client, state.held + gr_stream_held(stream), state.unread);
     if (out->size > 0 && !stream->writing)
         touch(client); // Answers that needed no step: the next round sends them.
-    if (state.closing && (client->lost || gr_stream_unsent(stream, out) == 0))
+    if (state.closing && (client->lost || gr_stream_await_sent(stream, out)))
         client_close(client);
     else
         gr_stream_read(stream, may_read(client, &state));
@@ -597,6 +601,7 @@ bool gr_clients_flush(struct gr_server *server)
         else
             gr_stream_flush(&client->stream, out);
     }
+    gr_io_threads_flush(&clients->io);
     if (clients->flushed.count > 0)
         read_clock(server);
     // Only when all have been sent: from here on sessions may step the node again (turn-1).
@@ -607,6 +612,7 @@ bool gr_clients_flush(struct gr_server *server)
     }
     gr_clients_press(server);
     gr_redis_budget_resume(&clients->shared.budget, resume);
+    gr_io_threads_flush(&clients->io);
     return clients->dirty.count > 0;
 }
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "shell/clients/clients.h"
@@ -210,12 +211,19 @@ static enum gr_err store_state(const struct gr_server *server)
                                                                             : state;
 }
 
-static void add_cpu_time(struct gr_metrics *info)
+static void get_cpu_time(int who, uint64_t *ret_user_us, uint64_t *ret_system_us)
 {
-    uv_rusage_t used = {0};
-    (void)uv_getrusage(&used);
-    info->cpu_user_us = (uint64_t)(used.ru_utime.tv_sec * 1000000 + used.ru_utime.tv_usec);
-    info->cpu_system_us = (uint64_t)(used.ru_stime.tv_sec * 1000000 + used.ru_stime.tv_usec);
+    struct rusage used = {0};
+    (void)getrusage(who, &used);
+    *ret_user_us = (uint64_t)(used.ru_utime.tv_sec * 1000000 + used.ru_utime.tv_usec);
+    *ret_system_us = (uint64_t)(used.ru_stime.tv_sec * 1000000 + used.ru_stime.tv_usec);
+}
+
+static void add_threads(const struct gr_server *server, struct gr_metrics *info)
+{
+    get_cpu_time(RUSAGE_THREAD, &info->loop_user_us, &info->loop_system_us);
+    get_cpu_time(RUSAGE_SELF, &info->cpu_user_us, &info->cpu_system_us);
+    gr_io_threads_add_traffic(&server->clients.io, &info->bytes_in_total, &info->bytes_out_total);
 }
 
 static void info(void *host, struct gr_metrics *ret_info)
@@ -286,7 +294,7 @@ static void info(void *host, struct gr_metrics *ret_info)
         .background_target_us = (uint64_t)(stats.background_target.ns / 1000),
         .node = stats,
     };
-    add_cpu_time(ret_info);
+    add_threads(server, ret_info);
     gr_guard_info(server, ret_info);
 }
 

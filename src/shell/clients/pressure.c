@@ -34,7 +34,8 @@ static void read_who_may(const struct gr_clients *clients)
 void gr_clients_press(struct gr_server *server)
 {
     struct gr_clients *clients = &server->clients;
-    size_t max = clients->held_max, held = clients->held + server->turn.deferred_bytes;
+    size_t max = clients->held_max;
+    size_t held = clients->held + clients->io.parked_bytes + server->turn.deferred_bytes;
     int pressure = clients->pressure;
     size_t input = clients->input + server->turn.deferred_bytes;
     if (input >= max + max / 4)

@@ -18,6 +18,7 @@
 #include "shell/config/datadir.h"
 #include "shell/os/address.h"
 #include "shell/os/file.h"
+#include "shell/os/io_threads.h"
 #include "shell/os/lines.h"
 #include "shell/os/machine.h"
 #include "wire/peer/frame.h"
@@ -27,6 +28,7 @@ enum {
     FILE_BYTES_MAX = 64 << 10,
     NAME_BYTES_MAX = 64,
     FRAME_VERSION_RELEASED = 3, // the lowest frame_version that any release took
+    IO_THREAD_CORES_MIN = 4,    // with fewer cores, io_threads defaults to 0
     HEADER_CACHE_SHARE = 8,     // of the memory, by default
     RESERVE_MEMTABLES = 8, // the storage engine limits its memtables to an eighth of the reserve
 };
@@ -344,6 +346,11 @@ static void fit_memory(struct gr_config *config, uint64_t memory)
 void gr_config_init(struct gr_config *config)
 {
     gr_config_init_for(config, gr_machine_memory(""));
+    if (gr_machine_cores("") < IO_THREAD_CORES_MIN) {
+        struct gr_config_value *threads = &config->value[GR_SETTING_IO_THREADS];
+        threads->number = 0;
+        snprintf(threads->text, sizeof threads->text, "0");
+    }
 }
 
 void gr_config_init_for(struct gr_config *config, uint64_t memory)

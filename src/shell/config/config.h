@@ -99,6 +99,8 @@ enum gr_config_kind {
         "free disk space below which the node stores no new data")                                 \
     X(CLIENT_MEMORY, "client_memory", SIZE, "256mb", 64 << 20, (int64_t)1 << 40, "",               \
         "memory limit for the command and reply buffers of all clients")                           \
+    X(IO_THREADS, "io_threads", COUNT, "1", 0, GR_IO_THREADS_MAX, "",                              \
+        "number of threads for client sockets and their TLS")                                      \
     X(QUEUE_WAIT_MAX, "queue_wait_max", SPAN, "5s", 1, 60000, "",                                  \
         "maximum queueing time before a request fails with BUSY")                                  \
     X(BACKGROUND_TARGET, "background_target", SPAN, "50ms", 1, 60000, "",                          \

@@ -439,6 +439,15 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
                     "concurrently.",
             .page = "deployment.md",
         },
+    [GR_SETTING_IO_THREADS] =
+        {
+            .initial = "or 0 with fewer than four available cores",
+            .effect =
+                "The number of threads that read, write and encrypt client connections. With 0, the event loop does this itself. Commands and connections between nodes always run on the event loop. The default takes the CPU affinity and cgroup CPU quotas into account.",
+            .when =
+                "Raise it if a thread named `gramme-io` uses a whole core, which is most likely with TLS. Set it to 0 if other programs keep the cores busy.",
+            .page = "deployment.md",
+        },
     [GR_SETTING_QUEUE_WAIT_MAX] =
         {
             .effect = "How long a request may wait before it starts. A request that has waited "

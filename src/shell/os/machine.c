@@ -22,13 +22,22 @@ enum {
     MEMTABLE_BYTES_MAX = 256 << 20,
 };
 
-static const struct limit_file {
+struct limit_file {
     const char *controller; // as /proc/self/cgroup names it, between two colons
     const char *mount, *name;
-} limit_files[] = {
-    {"::", "/sys/fs/cgroup", "memory.max"},
-    {"::", "/sys/fs/cgroup", "memory.high"}, // above it, the kernel throttles the process
-    {":memory:", "/sys/fs/cgroup/memory", "memory.limit_in_bytes"},
+    const char *period; // the file with the divisor of a quota, if that is a separate file
+};
+
+static const struct limit_file memory_files[] = {
+    {"::", "/sys/fs/cgroup", "memory.max", NULL},
+    {"::", "/sys/fs/cgroup", "memory.high", NULL}, // above it, the kernel throttles the process
+    {":memory:", "/sys/fs/cgroup/memory", "memory.limit_in_bytes", NULL},
+};
+
+static const struct limit_file cpu_files[] = {
+    {"::", "/sys/fs/cgroup", "cpu.max", NULL},
+    {":cpu:", "/sys/fs/cgroup/cpu", "cpu.cfs_quota_us", "cpu.cfs_period_us"},
+    {":cpu,cpuacct:", "/sys/fs/cgroup/cpu", "cpu.cfs_quota_us", "cpu.cfs_period_us"},
 };
 
 // The group of this process; "" if it has none.
@@ -50,20 +59,42 @@ static void group_of_self(const char *root, const char *controller, char ret[PAT
     fclose(file);
 }
 
-// UINT64_MAX: the group has none.
-static uint64_t limit_of(const char *root, const struct limit_file *kind, const char *group)
+// The number in a file, divided by the second one if there are two. UINT64_MAX: there is no limit.
+static uint64_t read_limit(const char *root, const char *mount, const char *group, const char *name)
 {
     char path[2 * PATH_BYTES];
-    uint64_t limit = UINT64_MAX;
-    snprintf(path, sizeof path, "%s%s%s/%s", root, kind->mount, group, kind->name);
+    uint64_t limit = UINT64_MAX, period = 1;
+    snprintf(path, sizeof path, "%s%s%s/%s", root, mount, group, name);
     FILE *file = fopen(path, "r");
     if (file == NULL)
         return UINT64_MAX;
-    // NOLINTNEXTLINE(cert-err34-c): the kernel writes it, or "max"
-    if (fscanf(file, "%" SCNu64, &limit) != 1)
+    // NOLINTNEXTLINE(cert-err34-c): the kernel writes numbers, "max" or -1
+    if (fscanf(file, "%" SCNu64 " %" SCNu64, &limit, &period) < 1)
         limit = UINT64_MAX;
     fclose(file);
-    return limit;
+    return limit / GR_MAX(period, 1U);
+}
+
+static uint64_t lowest_limit(
+    const char *root, const struct limit_file *files, size_t count, uint64_t lowest)
+{
+    for (const struct limit_file *kind = files; kind < files + count; kind++) {
+        char group[PATH_BYTES];
+        group_of_self(root, kind->controller, group);
+        for (;;) {
+            uint64_t limit = read_limit(root, kind->mount, group, kind->name);
+            if (limit != UINT64_MAX && kind->period != NULL) {
+                uint64_t period = read_limit(root, kind->mount, group, kind->period);
+                limit /= GR_MAX(period, 1U);
+            }
+            lowest = GR_MIN(lowest, limit);
+            char *last = strrchr(group, '/');
+            if (last == NULL)
+                break;
+            *last = '\0';
+        }
+    }
+    return lowest;
 }
 
 uint64_t gr_machine_memory(const char *root)
@@ -71,19 +102,17 @@ uint64_t gr_machine_memory(const char *root)
     uint64_t memory = uv_get_total_memory(), allowed = uv_get_constrained_memory();
     if (allowed > 0)
         memory = GR_MIN(memory, allowed);
-    for (size_t i = 0; i < GR_COUNT(limit_files); i++) {
-        char group[PATH_BYTES];
-        group_of_self(root, limit_files[i].controller, group);
-        for (;;) {
-            uint64_t limit = limit_of(root, &limit_files[i], group);
-            memory = GR_MIN(memory, limit);
-            char *last = strrchr(group, '/');
-            if (last == NULL)
-                break;
-            *last = '\0';
-        }
-    }
-    return memory;
+    return lowest_limit(root, memory_files, GR_COUNT(memory_files), memory);
+}
+
+uint32_t gr_machine_cores(const char *root)
+{
+    cpu_set_t allowed;
+    // It fails on a machine with more cores than the set can hold.
+    int count =
+        sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : CPU_SETSIZE;
+    uint64_t cores = lowest_limit(root, cpu_files, GR_COUNT(cpu_files), (uint64_t)count);
+    return (uint32_t)GR_MAX(cores, 1U);
 }
 
 uint64_t gr_machine_budget(uint64_t usual, uint64_t memory)

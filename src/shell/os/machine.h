@@ -7,6 +7,8 @@
 // Bytes of memory: the machine's, or less where a container or a service may have less. `root` is "",
 // or what /proc and /sys stand under.
 uint64_t gr_machine_memory(const char *root);
+// Whole cores that the CPU affinity and the cgroup quotas allow, and at least 1.
+uint32_t gr_machine_cores(const char *root);
 // A default memory budget: `usual` bytes with at least 1 GiB of `memory`, and proportionally less below.
 uint64_t gr_machine_budget(uint64_t usual, uint64_t memory);
 // A budget that also grows: a 64th of `memory`, but at least gr_machine_budget(usual, memory).

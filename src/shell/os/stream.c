@@ -2,7 +2,7 @@
 //
 //   stream-1  Bytes are sent in the order in which they were written: a flush does nothing while an
 //       earlier buffer is in flight.
-//   stream-2  uv_close is called once, and the owner's memory stays valid until `closed`.
+//   stream-2  `closed` is called once, and the owner's memory stays valid until then.
 //   stream-3  Unsent bytes stay in the owner's buffer, except for one piece of PIECE_BYTES that
 //       libuv holds until the socket is writable. The owner's own limit therefore bounds the queued
 //       data.
@@ -14,6 +14,7 @@
 // is freed when it becomes empty, so one large reply does not pin memory.
 #include "shell/os/stream.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 
@@ -36,14 +37,21 @@ void gr_stream_init(struct gr_stream *stream, uv_loop_t *loop, struct gr_stream_
     stream->progress_ms = uv_now(loop);
 }
 
+static bool get_socket(const struct gr_stream *stream, uv_os_fd_t *ret)
+{
+    if (stream->delegate == NULL)
+        return uv_fileno((const uv_handle_t *)&stream->tcp, ret) == 0;
+    *ret = stream->delegate->socket;
+    return true;
+}
+
 // getpeername fails once the peer has reset the connection, although its bytes can still be read.
 // SO_PEERNAME does not, but it needs the exact size of the address. QEMU's user mode lacks it.
 static bool get_address(const struct gr_stream *stream, bool peer, struct sockaddr_storage *ret)
 {
     uv_os_fd_t socket;
     socklen_t size = sizeof *ret;
-    return uv_fileno((const uv_handle_t *)&stream->tcp, &socket) == 0 &&
-           getsockname(socket, (struct sockaddr *)ret, &size) == 0 &&
+    return get_socket(stream, &socket) && getsockname(socket, (struct sockaddr *)ret, &size) == 0 &&
            (!peer || getpeername(socket, (struct sockaddr *)ret, &size) == 0 ||
                getsockopt(socket, SOL_SOCKET, SO_PEERNAME, ret, &size) == 0);
 }
@@ -64,7 +72,9 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret_buffer
 {
     (void)suggested;
     struct gr_stream *stream = handle->data;
-    *ret_buffer = uv_buf_init((char *)stream->pool->buffer, sizeof(stream->pool->buffer));
+    size_t size = stream->calls->read_limit != NULL ? stream->calls->read_limit(stream)
+                                                    : sizeof(stream->pool->buffer);
+    *ret_buffer = uv_buf_init((char *)stream->pool->buffer, (unsigned)size);
 }
 
 static bool send_sealed(struct gr_stream *stream);
@@ -112,7 +122,9 @@ static void take(struct gr_stream *stream, struct gr_bytes bytes)
         stream->first = bytes.data[0];
         if (stream->first == GR_TLS_FIRST_BYTE && *stream->offered != NULL)
             stream->tls = gr_tls_new(*stream->offered, false);
-        else
+        if (stream->calls->began != NULL)
+            stream->calls->began(stream);
+        if (stream->tls == NULL)
             say_open(stream);
     }
     if (stream->tls != NULL)
@@ -148,7 +160,10 @@ static void on_read(uv_stream_t *handle, ssize_t size, const uv_buf_t *buffer)
         take(stream, gr_bytes(buffer->base, (size_t)size));
         return;
     }
-    end_input(stream, size == UV_EOF ? NULL : uv_strerror((int)size));
+    if (size == UV_ENOBUFS && buffer->len == 0) // read_limit
+        gr_stream_read(stream, false);
+    else
+        end_input(stream, size == UV_EOF ? NULL : uv_strerror((int)size));
 }
 
 void gr_stream_read(struct gr_stream *stream, bool wanted)
@@ -156,6 +171,10 @@ void gr_stream_read(struct gr_stream *stream, bool wanted)
     if (stream->closing || stream->reading == wanted)
         return;
     stream->reading = wanted;
+    if (stream->delegate != NULL) {
+        stream->delegate->operations->set_reading(stream);
+        return;
+    }
     if (!wanted) {
         uv_read_stop((uv_stream_t *)&stream->tcp);
         return;
@@ -171,7 +190,7 @@ void gr_stream_read(struct gr_stream *stream, bool wanted)
 bool gr_stream_peer_closed(const struct gr_stream *stream)
 {
     struct pollfd socket = {.events = POLLRDHUP};
-    return uv_fileno((const uv_handle_t *)&stream->tcp, &socket.fd) == 0 && poll(&socket, 1, 0) > 0;
+    return get_socket(stream, &socket.fd) && poll(&socket, 1, 0) > 0;
 }
 
 // ---- out -------------------------------------------------------------------------------------
@@ -180,7 +199,7 @@ bool gr_stream_peer_closed(const struct gr_stream *stream)
 static void fail_write(struct gr_stream *stream, int error)
 {
     uv_os_fd_t socket;
-    if (uv_fileno((const uv_handle_t *)&stream->tcp, &socket) == 0)
+    if (get_socket(stream, &socket))
         (void)shutdown(socket, SHUT_RDWR); // Fails if the connection is already reset.
     stream->calls->end(stream, uv_strerror(error));
 }
@@ -291,7 +310,11 @@ void gr_stream_flush(struct gr_stream *stream, struct gr_writer *out)
     gr_assert(stream->taken <= out->size);
     if (stream->closing || stream->writing)
         return;
-    if (stream->tls != NULL) {
+    if (stream->delegate != NULL) {
+        if (out->size > 0)
+            stream->taken += stream->delegate->operations->write(
+                stream, gr_bytes(out->data + stream->taken, out->size - stream->taken));
+    } else if (stream->tls != NULL) {
         seal(stream, out);
     } else if (out->size > 0) {
         int written = write_now(stream, out->data + stream->taken, out->size - stream->taken);
@@ -307,9 +330,28 @@ void gr_stream_flush(struct gr_stream *stream, struct gr_writer *out)
 
 size_t gr_stream_unsent(const struct gr_stream *stream, const struct gr_writer *out)
 {
-    size_t under_way =
-        stream->writing ? uv_stream_get_write_queue_size((const uv_stream_t *)&stream->tcp) : 0;
+    size_t under_way = 0;
+    if (stream->delegate != NULL)
+        under_way = stream->delegate->operations->unsent(stream);
+    else if (stream->writing)
+        under_way = uv_stream_get_write_queue_size((const uv_stream_t *)&stream->tcp);
     return under_way + out->size - stream->taken;
+}
+
+bool gr_stream_await_sent(struct gr_stream *stream, const struct gr_writer *out)
+{
+    if (gr_stream_unsent(stream, out) == 0)
+        return true;
+    if (stream->delegate != NULL && !stream->writing)
+        stream->delegate->operations->await_drain(stream);
+    return false;
+}
+
+size_t gr_stream_held(const struct gr_stream *stream)
+{
+    return stream->delegate != NULL && stream->writing
+               ? stream->delegate->operations->unsent(stream)
+               : 0;
 }
 
 // ---- the end ---------------------------------------------------------------------------------
@@ -323,12 +365,46 @@ static void on_closed(uv_handle_t *handle)
     stream->calls->closed(stream);
 }
 
+static void on_released(uv_handle_t *handle)
+{
+    struct gr_stream *stream = handle->data;
+    stream->tcp_closed = true;
+    if (stream->closing)
+        stream->calls->closed(stream);
+}
+
+// libuv cannot detach a descriptor from its handle, so the caller gets a duplicate.
+int gr_stream_release_socket(struct gr_stream *stream)
+{
+    uv_os_fd_t own;
+    int socket = get_socket(stream, &own) ? fcntl(own, F_DUPFD_CLOEXEC, 0) : -1;
+    if (socket >= 0)
+        uv_close((uv_handle_t *)&stream->tcp, on_released);
+    return socket;
+}
+
+// Closing an empty handle makes `closed` come at the same point of the loop as for any stream.
+static void close_delegated(struct gr_stream *stream)
+{
+    stream->delegate->operations->close(stream);
+    stream->delegate = NULL;
+    if (!stream->tcp_closed)
+        return;
+    gr_assert(uv_tcp_init(stream->tcp.loop, &stream->tcp) == 0);
+    stream->tcp.data = stream;
+    uv_close((uv_handle_t *)&stream->tcp, on_released);
+}
+
 void gr_stream_close(struct gr_stream *stream)
 {
     if (stream->closing)
         return;
     stream->closing = true;
     stream->reading = false;
+    if (stream->delegate != NULL) {
+        close_delegated(stream);
+        return;
+    }
     if (stream->tls != NULL) { // its last words, if the socket takes them
         gr_tls_end(stream->tls);
         (void)send_sealed(stream);

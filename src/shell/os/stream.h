@@ -31,6 +31,26 @@ struct gr_stream_calls {
     void (*drained)(struct gr_stream *stream);
     // The socket is gone; free the stream.
     void (*closed)(struct gr_stream *stream);
+    // Optional. The first byte of an accepted connection has set `first` and `tls`.
+    void (*began)(struct gr_stream *stream);
+    // Optional. The size of the next read, up to GR_STREAM_READ_BYTES. 0 stops reading.
+    size_t (*read_limit)(struct gr_stream *stream);
+};
+
+struct gr_stream_operations {
+    void (*set_reading)(struct gr_stream *stream);
+    // Returns the number of bytes taken. Sets `writing` if that is not all of them.
+    size_t (*write)(struct gr_stream *stream, struct gr_bytes bytes);
+    size_t (*unsent)(const struct gr_stream *stream);
+    void (*await_drain)(struct gr_stream *stream); // sets `writing`
+    void (*close)(struct gr_stream *stream);
+};
+
+// Performs the I/O of a stream that has released its socket (io_threads.h). It also owns `tls`, which
+// the stream's owner may then compare but not dereference.
+struct gr_stream_delegate {
+    const struct gr_stream_operations *operations;
+    int socket;
 };
 
 struct gr_stream {
@@ -38,10 +58,12 @@ struct gr_stream {
     uv_write_t write;
     struct gr_stream_pool *pool;
     const struct gr_stream_calls *calls;
-    size_t taken;             // of the owner's buffer: sent, or in `sending`
-    struct gr_writer sending; // the piece that waits for the socket to take more
-    SSL_CTX *const *offered;  // to one that was accepted; may point to NULL
-    struct gr_tls *tls;       // NULL: plain text, or not known yet
+    size_t taken;                        // of the owner's buffer: sent, or in `sending`
+    struct gr_writer sending;            // the piece that waits for the socket to take more
+    SSL_CTX *const *offered;             // to one that was accepted; may point to NULL
+    struct gr_tls *tls;                  // NULL: plain text, or not known yet
+    struct gr_stream_delegate *delegate; // or NULL
+    bool tcp_closed;                     // by gr_stream_release_socket
     uint8_t first;
     bool open, loopback;
     bool writing, reading, closing, input_ended;
@@ -56,6 +78,8 @@ void gr_stream_tune(struct gr_stream *stream);
 // Then one of these, which begin to read. The first byte tells whether the other side speaks TLS; *context is looked at then.
 void gr_stream_answer(struct gr_stream *stream, SSL_CTX *const *context);
 void gr_stream_call(struct gr_stream *stream, SSL_CTX *context); // NULL: in plain text
+// Or this, and the caller sets `delegate`. Returns the socket, or -1 without any effect.
+int gr_stream_release_socket(struct gr_stream *stream);
 // Starts or stops reading; nothing happens when it is so already or the stream is closing.
 void gr_stream_read(struct gr_stream *stream, bool wanted);
 // Sends what `out` holds, always the same writer. What the socket takes at once is dropped from it;
@@ -64,6 +88,10 @@ void gr_stream_read(struct gr_stream *stream, bool wanted);
 void gr_stream_flush(struct gr_stream *stream, struct gr_writer *out);
 // Bytes of `out` that have not left.
 size_t gr_stream_unsent(const struct gr_stream *stream, const struct gr_writer *out);
+// True if all of `out` has left. Otherwise `drained` comes, provided that `out` has been flushed.
+bool gr_stream_await_sent(struct gr_stream *stream, const struct gr_writer *out);
+// Output that a delegate holds while the stream is `writing`.
+size_t gr_stream_held(const struct gr_stream *stream);
 // True if the peer has closed or reset the connection, even if unread bytes precede that.
 bool gr_stream_peer_closed(const struct gr_stream *stream);
 // Closes; `closed` comes later. Nothing happens when it is closing already.

@@ -416,8 +416,11 @@ static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
         gr_writer_deinit(&conn->in);
 }
 
-static const struct gr_stream_calls stream_calls = {
-    on_opened, on_bytes, on_end, on_drained, on_closed};
+static const struct gr_stream_calls stream_calls = {.opened = on_opened,
+    .bytes = on_bytes,
+    .end = on_end,
+    .drained = on_drained,
+    .closed = on_closed};
 
 // ---- new connections -------------------------------------------------------------------------
 
