@@ -361,17 +361,25 @@ static bool is_stopped(struct gr_rocks *rocks)
     return number_of(rocks, "rocksdb.is-write-stopped") != 0;
 }
 
+#ifdef GR_THREAD_SANITIZER // In clang 14, it does not know pthread_mutex_clocklock.
+enum { LOCK_CLOCK = CLOCK_REALTIME };
+#else
+enum { LOCK_CLOCK = CLOCK_MONOTONIC };
+#endif
+
 // False: whoever writes the log's buffer out has it, and its disk takes long.
 static bool lock_log(struct gr_rocks *rocks, bool patient)
 {
     if (patient)
         return pthread_mutex_lock(&rocks->log_lock) == 0;
     struct timespec until;
-    clock_gettime(CLOCK_MONOTONIC, &until);
+    clock_gettime(LOCK_CLOCK, &until);
     until.tv_nsec += LOCK_WAIT_NS;
     until.tv_sec += until.tv_nsec / SECOND_NS;
     until.tv_nsec %= SECOND_NS;
-    return pthread_mutex_clocklock(&rocks->log_lock, CLOCK_MONOTONIC, &until) == 0;
+    if (LOCK_CLOCK == CLOCK_REALTIME)
+        return pthread_mutex_timedlock(&rocks->log_lock, &until) == 0;
+    return pthread_mutex_clocklock(&rocks->log_lock, LOCK_CLOCK, &until) == 0;
 }
 
 // Classifies the result of a flush or a sync of the log. Any failure breaks the store.
@@ -435,6 +443,8 @@ static enum gr_err rocks_apply(
 {
     struct gr_rocks *rocks = (struct gr_rocks *)store;
     enum gr_err err = (enum gr_err)atomic_load(&rocks->broken);
+    if (patient) // Each thread counts every key comparison unless it opts out.
+        rocksdb_set_perf_level(rocksdb_disable);
     if (err == GR_OK)
         err = gr_rocks_batch_fill(rocks, batch);
     if (err == GR_OK && gr_store_batch_count(batch) > 0)

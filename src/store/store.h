@@ -217,7 +217,8 @@ struct gr_store_scan *gr_store_range_open(struct gr_store *store,
 GR_MUST_USE enum gr_err gr_store_scan_next(
     struct gr_store_scan *scan, struct gr_bytes *ret_key, struct gr_bytes *ret_value);
 // How many tombstones the scan has stepped over. The count is exact if one thread has made all calls
-// of the scan, and has run no other scan meanwhile. On the thread that opened the store it is 0.
+// of the scan, and has run no other scan meanwhile. It is 0 on a thread that has opened the store or
+// has called gr_store_apply_patiently.
 uint64_t gr_store_scan_skipped(struct gr_store_scan *scan);
 void gr_store_scan_close(struct gr_store_scan *scan);
 

@@ -182,7 +182,7 @@ static inline int set_up(void **state)
 {
     (void)state;
     thread_applies = loop_applies = 0;
-    put_urgent = cold = slow = sync_held = disk_stays = false;
+    cold = slow = sync_held = disk_stays = put_urgent = false;
     apply_fault = sync_fault = look_fault = GR_OK;
     writes = 0;
     memset(counters, 0, sizeof(counters));

@@ -460,19 +460,21 @@ static void test_applies_do_not_wait_for_a_sync(void **state)
     put("a", "2");
     gr_storage_commit(storage);
     assert_int_equal(loop_applies, 0);
-    ask_for_records(partition_of("a"));
-    gr_storage_commit(storage);
-    assert_int_equal(wait_type(GR_EVENT_APPLIED).number, 2);
-    assert_int_equal(wait_type(GR_EVENT_SCAN_DONE).number, 2);
-
-    put("a", "3"); // nothing needs it, but the sync is slow
-    assert_int_equal(turn_until(GR_EVENT_APPLIED).number, 3);
+    assert_int_equal(turn_until(GR_EVENT_APPLIED).number, 2); // the sync is slow
 
     put_urgent = false;
     for (int i = 0; i < 100; i++)
-        put("a", "4");
+        put("a", "3");
+    gr_storage_commit(storage);
+    assert_int_equal(wait_type(GR_EVENT_APPLIED).number, 102);
+
+    put_urgent = true;
+    put("a", "4");
+    gr_storage_commit(storage);
+    ask_for_records(partition_of("a"));
     gr_storage_commit(storage);
     assert_int_equal(wait_type(GR_EVENT_APPLIED).number, 103);
+    assert_int_equal(wait_type(GR_EVENT_SCAN_DONE).number, 103);
     assert_int_equal(loop_applies, 3);
 }
 

@@ -284,7 +284,7 @@ static void info(void *host, struct gr_metrics *ret_info)
         .requests_waiting =
             server->turn.deferred.count + server->turn.urgent.count + server->turn.bulk.count,
         .request_bytes = stats.memory + server->turn.deferred_bytes,
-        .client_bytes = clients->held,
+        .client_bytes = clients->held + clients->io.parked_bytes,
         .client_bytes_max = clients->held_max,
         .busy_total = stats.busy,
         .late_total = stats.late,

@@ -28,9 +28,9 @@
 //       stalled, until the batch is applied and the engine accepts writes again. Meanwhile the node
 //       writes nothing and other nodes take its writes, which bounds the backlog behind the batch.
 //   writes-8  What waits only for an apply does not wait for a sync, unless the engine is stalled.
-//       The loop applies a batch itself if a read or scan needs it. It also does so if a write lacks
-//       `sync`, unless the batch is large and the thread is free. After SLOW_SYNC_NS it applies any
-//       batch, so that a slow sync is not taken for a stall.
+//       The loop itself applies a batch that a read or scan needs, and the next few. It also does so
+//       if a write lacks `sync`, unless the batch is large and the thread is free. After SLOW_SYNC_NS
+//       it applies any batch, so that a slow sync is not taken for a stall.
 //
 // Limits: at most GROUPS_MAX commits wait for a sync under their own number; later ones share the
 // last.
@@ -46,6 +46,7 @@
 enum {
     GROUPS_MAX = 1024,
     LARGE_BATCH_WRITES = 32, // applying fewer costs less than two wakeups
+    NEEDED_BATCHES = 4,      // A hot key with element rows is read again after each of its writes.
     SLOW_SYNC_NS = 50 * 1000000,
     TELL_NS = 1500 * 1000000,      // a batch may wait so long before the node is told
     LOOK_NS = 10 * 1000000,        // between two looks at an engine that is written to,
@@ -77,6 +78,7 @@ struct gr_writes {
 
     struct load load[2];
     struct load *open, *handed; // handed: NULL if none waits
+    uint32_t loop_batches;      // the next ones, which are not offered (writes-8)
     uint64_t last;              // node's number of the last write collected
     uint64_t last_applied;      // of the last one that is in the store
     bool applied_news;          // APPLIED is to be told
@@ -268,11 +270,11 @@ static bool has_waited(const struct load *load, uint64_t now, uint64_t span_ns)
 static bool suits_thread(const struct gr_writes *writes, uint64_t now)
 {
     const struct load *load = writes->open;
-    return !has_waited(load, now, SLOW_SYNC_NS) &&
+    return writes->loop_batches == 0 && !has_waited(load, now, SLOW_SYNC_NS) &&
            (!load->awaited || load->last - writes->last_applied >= LARGE_BATCH_WRITES);
 }
 
-static void apply_open(struct gr_writes *writes, bool needed, uint64_t now)
+static void apply_open(struct gr_writes *writes, uint64_t now)
 {
     struct load *load = writes->open;
     uint64_t number = 0;
@@ -282,8 +284,9 @@ static void apply_open(struct gr_writes *writes, bool needed, uint64_t now)
     // What is refused and comes again would find the engine slower each time.
     if (err == GR_OK && writes->slow)
         err = GR_ERR_STALLED;
-    if (err == GR_OK && !needed && suits_thread(writes, now) && hand_over(writes))
+    if (err == GR_OK && suits_thread(writes, now) && hand_over(writes))
         return;
+    writes->loop_batches -= writes->loop_batches > 0;
     if (err == GR_OK)
         err = gr_store_apply(writes->store, load->batch, &number);
     if (err == GR_ERR_STALLED) {
@@ -318,13 +321,15 @@ static void look(struct gr_writes *writes, bool wrote, uint64_t now)
 void gr_writes_commit(struct gr_writes *writes, bool needed)
 {
     uint64_t now = uv_hrtime();
+    if (needed && (writes->handed != NULL || writes->open->last > 0))
+        writes->loop_batches = NEEDED_BATCHES;
     if (needed || has_waited(writes->handed, now, SLOW_SYNC_NS))
         withdraw(writes);
     if (writes->handed != NULL)
         take_back(writes, needed || writes->open->awaited);
     bool wrote = writes->open->last > 0;
     if (wrote && writes->handed == NULL)
-        apply_open(writes, needed, now);
+        apply_open(writes, now);
     look(writes, wrote, now);
 }
 
