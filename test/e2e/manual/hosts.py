@@ -2,6 +2,7 @@
 
 Host K of the manual has the address 10.0.0.K and runs the node nK. Here each host has its own loopback address and its
 own directory, which stands for /etc/gramme, /var/lib/gramme and /backup. All hosts share one credentials file.
+The second node of host K, nK-b, is the server SECOND + K.
 """
 from __future__ import annotations
 
@@ -15,6 +16,7 @@ from machines import credentials
 from server import Server
 
 GIVE_UP_S = 180  # only a failing run waits this long
+SECOND = 10
 # These commands do not connect to a node.
 OFFLINE = r"gramme (tls init|verify|config show|help|--version)"
 # On a busy machine, a password hash can take longer than the default timeout of the commands that contact a node.
@@ -77,18 +79,19 @@ class Hosts:
 
     def connect(self, host: int = 1) -> Resp:
         """As admin. The login fails harmlessly on a node that has no users yet."""
-        client = Resp(7379, timeout=GIVE_UP_S, host=f"{self.net}{host}")
+        client = Resp(7479 if host > SECOND else 7379, timeout=GIVE_UP_S, host=f"{self.net}{host % SECOND}")
         if os.path.exists(self.credentials):
             client.ask("AUTH", "admin", self.password())
         return client
 
     def start(self, host: int, command: str = "gramme server --config /etc/gramme/node.conf") -> None:
         """Does not wait: the initial members of a cluster become ready together."""
-        if host in self.servers:
-            raise ValueError(f"n{host} is already running")
-        self.servers[host] = Server(["bash", "-uc", "exec " + self.localize(command, host)], f"{self.home(host)}/log",
+        node = SECOND + host if "/b.conf" in command else host
+        if node in self.servers:
+            raise ValueError(f"server {node} is already running")
+        self.servers[node] = Server(["bash", "-uc", "exec " + self.localize(command, host)], f"{self.home(node)}/log",
                                     self.variables, keep_log=True)
-        self.starting.add(host)
+        self.starting.add(node)
 
     def wait_ready(self) -> None:
         while self.starting:

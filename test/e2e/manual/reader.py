@@ -6,7 +6,7 @@ A command must exit with status 0. A comment after it can ask for more:
 - `fails`: it exits with another status.
 - `repeat until it prints "TEXT"`, `repeat until it succeeds`: it is polled.
 
-NAME, ADDRESS and TOKEN stand for the node's name, the host's address and a new join token.
+NAME, HOST, ADDRESS and TOKEN stand for the node's name, the host's label and address, and a new join token.
 """
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from collections.abc import Callable
 
 import lib
 from lib import Cases
-from manual.hosts import GIVE_UP_S, Hosts
+from manual.hosts import GIVE_UP_S, SECOND, Hosts
 from manual.pages import Procedure, Step, steps_of
 
 POLL_S = 0.3  # each attempt starts a program, which makes a TLS connection and logs in
@@ -48,7 +48,7 @@ class Reader:
                 members = client.ask("INFO", "members")
         except OSError:  # a node closes its connections when it reopens its store
             return set()
-        return {int(number) for number in re.findall(rb"name=n(\d),.*state=up", members)}
+        return {int(host) + SECOND * bool(b) for host, b in re.findall(rb"name=n(\d)(-b)?,.*state=up", members)}
 
     def wait_seen(self, host: int, nodes: set[int]) -> None:
         if not poll(lambda: self.seen_by(host) == nodes):
@@ -75,6 +75,7 @@ class Reader:
 
     def run(self, step: Step) -> None:
         command = step.command.replace("NAME", f"n{step.host}").replace("ADDRESS", f"10.0.0.{step.host}")
+        command = command.replace("= HOST", f"= host{step.host}")
         for shown, used in SMALLER.items():
             command = command.replace(shown, used)
         if command.startswith("gramme token create"):

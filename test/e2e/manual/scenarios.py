@@ -12,7 +12,7 @@ import shutil
 
 from keyspace import Redis
 from lib import Resp, RespError
-from manual.hosts import GIVE_UP_S
+from manual.hosts import GIVE_UP_S, SECOND
 from manual.pages import steps_of
 from manual.reader import Reader, poll
 
@@ -225,6 +225,21 @@ def migration(reader: Reader) -> None:
 
 def single_node(reader: Reader) -> None:
     reader.follow("deployment.md: Starting a single node and growing it")
+
+
+def shared_hosts(reader: Reader) -> None:
+    start(reader)
+    reader.follow("deployment.md: Running several nodes on a host")
+    with reader.hosts.connect() as client:
+        placements = [owners(client, key) for key in KEYS]
+    reader.cases.equal(len({name for names in placements for name in names}), 6, "all six nodes own keys")
+    reader.cases.equal({tuple(sorted(name[:2] for name in names)) for names in placements}, {(b"n1", b"n2", b"n3")},
+                       "every key has one owner on each host")
+    reader.hosts.kill(SECOND + 3)
+    kill(reader, 3)
+    with reader.hosts.connect() as client:
+        reader.cases.equal(set(client.read_all([("GET", key) for key in KEYS])), {b"first"},
+                           "all keys are readable after the loss of a host with two nodes")
 
 
 def sites(reader: Reader) -> None:
