@@ -198,8 +198,10 @@ def settle(port: int, seconds: int) -> None:
 class Gramme(lib.Demo):
     """A demo cluster with room for one more node. Its data is deleted after a successful `with` block."""
 
-    def __init__(self, nodes: int = 3, options: Sequence[str] = (), settings: dict[str, str] | None = None) -> None:
-        super().__init__(nodes, port_base=lib.free_port_base(nodes + 1), options=options, settings=settings)
+    def __init__(self, nodes: int = 3, options: Sequence[str] = (), settings: dict[str, str] | None = None,
+                 program: str = lib.GRAMME) -> None:
+        super().__init__(nodes, port_base=lib.free_port_base(nodes + 1), options=options, settings=settings,
+                         program=program)
         self.ports: list[int] = [self.port(node + 1) for node in range(nodes)]
 
     def __exit__(self, failure: object, *_: object) -> None:

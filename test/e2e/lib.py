@@ -24,6 +24,7 @@ import traceback
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 GRAMME = os.environ.get("GRAMME") or os.path.join(ROOT, "build/release/src/bin/gramme")
+LIBRARY_DIR = os.path.abspath(os.environ.get("E2E_LIBRARY_DIR") or os.path.join(os.path.dirname(GRAMME), "../client"))
 READY_S_MAX = 90
 LOOK_S, LOOK_S_MAX = 0.02, 0.4  # between two polls
 PORT_FIRST, PORT_BLOCK, PORT_BLOCKS = 20000, 1400, 9  # all below the ephemeral ports
@@ -53,8 +54,10 @@ def config_home():
 
 def environment():
     """The environment without GRAMME_ variables, which are settings of the server, and without the
-    credentials of whoever runs the tests."""
+    credentials of whoever runs the tests. E2E_IO_THREADS sets io_threads for all nodes."""
     kept = {name: value for name, value in os.environ.items() if not name.startswith("GRAMME")}
+    if "E2E_IO_THREADS" in kept:
+        kept["GRAMME_IO_THREADS"] = kept["E2E_IO_THREADS"]
     return {**kept, "XDG_CONFIG_HOME": config_home(), "XDG_STATE_HOME": config_home()}
 
 
@@ -208,9 +211,9 @@ def run(*command, stdin=None, timeout=120, env=None):
     )
 
 
-def release_binary(cases, version):
+def release_binary(cases, version, *options):
     """The path of a release's binary. None, with a skipped or failed case, if it cannot be built."""
-    build = run(os.path.join(ROOT, "tools/release"), version, timeout=500)
+    build = run(os.path.join(ROOT, "tools/release"), version, *options, timeout=500)
     if build.returncode == 77:
         cases.skip(f"tests with release {version}", build.stderr.strip())
         return None
@@ -311,9 +314,9 @@ class Lines:
 class Demo:
     """A running `gramme demo`; use it with `with`."""
 
-    def __init__(self, nodes=3, dir=None, port_base=None, options=(), settings=None, partitions=None):
+    def __init__(self, nodes=3, dir=None, port_base=None, options=(), settings=None, partitions=None, program=GRAMME):
         """`settings` are the nodes' own, as GRAMME_ variables: {"WRITE_TIMEOUT": "30s"}."""
-        self.nodes = nodes
+        self.nodes, self.program = nodes, program
         self.settings = {f"GRAMME_{name}": value for name, value in (settings or {}).items()}
         self.dir = dir or temporary_dir()
         self.base = port_base or free_port_base(nodes)
@@ -334,7 +337,7 @@ class Demo:
     def start(self):
         """Returns when the demo has said that it is ready; raises if it ends before."""
         self.process = subprocess.Popen(
-            [GRAMME, "demo", "--dir", self.dir, "--nodes", str(self.nodes)]
+            [self.program, "demo", "--dir", self.dir, "--nodes", str(self.nodes)]
             + ["--port-base", str(self.base), *self.options],
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
