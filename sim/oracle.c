@@ -608,6 +608,9 @@ void sim_oracle_result(struct sim_oracle *oracle, int number, const struct gr_re
         check_acknowledgement(oracle, number, result);
     if (op->kind != SIM_GET && op->by_site != 0 && result->outcome == GR_DONE && result->written)
         sim_sites_written(oracle, number);
+    if (op->kind != SIM_GET && op->dot.counter != 0 && result->outcome == GR_DONE &&
+        result->written)
+        sim_progress_check_hosts(oracle->sim, op, number);
     if ((result->err == GR_OK) != (result->outcome == GR_DONE))
         sim_oracle_fail(oracle, "request %d: outcome and error disagree", number);
     if (result->outcome == GR_REJECTED && op->kind != SIM_GET && op->dot.counter != 0)

@@ -103,6 +103,8 @@ static void build(struct sim *sim)
         snprintf(member[i].name, sizeof member[i].name, "n%d", i);
         if (plan->sites > 1)
             snprintf(member[i].site, sizeof member[i].site, "site%d", plan->site[i]);
+        if (sim_shares_hosts(sim))
+            snprintf(member[i].host, sizeof member[i].host, "host%d", i / 2);
     }
     sim_rings_init(sim, member);
     sim_clients_init(&sim->clients, sim, &sim->oracle);

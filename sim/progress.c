@@ -25,6 +25,8 @@
 //       An owner at another site can replace the fallback node (get_degraded-6). A command may be refused if the
 //       read finds nothing, unless the cluster has conditional = available (degraded-2).
 //   progress-9  No other request is degraded, and none that has a quorum without it.
+//   progress-10  A write that is acknowledged before failover_timeout is on W hosts, if its reachable
+//       owners and fallback nodes are on that many (put_spread-1).
 #include "sim/world.h"
 
 // A replica that has lost something casts no vote until it was told everything again. Nor does
@@ -92,6 +94,17 @@ static void note_draw(struct sim *sim, int from, int to, const struct gr_key *ke
             op->request.drawers |= 1u << to;
 }
 
+static void note_receiver(struct sim *sim, int to, const struct gr_message *write)
+{
+    for (int c = 0; c < sim->clients.count; c++) {
+        int number = sim->clients.client[c].waits_for;
+        struct sim_op *op = number < 0 ? NULL : &sim->oracle.op[number];
+        if (op != NULL && gr_key_equal(&write->key, &sim->clients.key[op->key]) &&
+            gr_dot_compare(&op->dot, &write->dot) == 0)
+            op->receivers |= 1u << to;
+    }
+}
+
 // A former owner may stop voting for a moment when it adopts a ring (holder-6).
 static void note_voter(struct sim *sim, int node)
 {
@@ -118,6 +131,8 @@ void sim_progress_sent(struct sim *sim, int from, int to, const struct gr_messag
         note_voter(sim, from);
     if (message->type == GR_MSG_DRAW)
         note_draw(sim, from, to, &message->key);
+    if (message->type == GR_MSG_DELTA)
+        note_receiver(sim, to, message);
     struct sim_op *op =
         message->type == GR_MSG_COMMAND ? find_op(sim, message->command->request.id) : NULL;
     if (op != NULL)
@@ -386,6 +401,37 @@ static bool is_wrongly_degraded(
            (sim_was_calm(sim, op) &&
                has_enough_voters(
                    sim, op, voters_among(sim, op, reachable(sim, &earlier, op->node))));
+}
+
+static int count_hosts(const struct sim *sim, unsigned nodes)
+{
+    int count = __builtin_popcount(nodes);
+    for (int n = 0; n + 1 < sim->node_count; n += 2)
+        count -= (nodes >> n & 3) == 3 && sim->plan.site[n] == sim->plan.site[n + 1];
+    return count;
+}
+
+// progress-10. A node that was silent counts as unreachable until it answers the next ping (reach-1).
+void sim_progress_check_hosts(struct sim *sim, const struct sim_op *op, int number)
+{
+    int64_t failover_ns = sim->node[op->node].config.failover_timeout.ns;
+    if (!sim_shares_hosts(sim) || op->by_site != 0 || !sim_was_calm(sim, op) ||
+        sim->now - op->issued_ns >= failover_ns)
+        return;
+    struct sim_op earlier = *op;
+    earlier.issued_ns -= 2 * failover_ns;
+    unsigned nodes = reachable(sim, &earlier, op->node);
+    if (op->coordinator != 0)
+        nodes &= reachable(sim, &earlier, __builtin_ctz(op->coordinator));
+    unsigned able = voters_among(sim, op, nodes);
+    for (int n = 0; n < sim->node_count; n++)
+        if (sim->node[n].hints_full_at < op->issued_ns)
+            able |= nodes & op->receivers & ~owners_of(sim, op) & 1u << n;
+    int hosts = count_hosts(sim, op->held);
+    if (hosts < GR_MIN(op->w, count_hosts(sim, op->held | able)))
+        sim_oracle_fail(&sim->oracle,
+            "write %d (W=%d) was acknowledged with copies on %d hosts, although nodes %x were reachable",
+            number, op->w, hosts, able);
 }
 
 void sim_progress_end(struct sim *sim, const struct sim_op *op, const char *name, int number,

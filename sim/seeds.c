@@ -247,6 +247,8 @@ static uint32_t stirred_by(enum gr_canary canary)
 // The scheduling of background work needs a load (test/unit/throttle_test.c, recovery_test.c).
 static bool is_hunted(enum gr_canary canary)
 {
+    if (canary == GR_CANARY_ONE_HOST)
+        return true;
     if (canary == GR_CANARY_UNVERIFIED_BELIEVED || canary == GR_CANARY_RESERVE_IGNORED ||
         (canary >= GR_CANARY_SILENT_KEPT && canary <= GR_CANARY_LEAVER_UNUSED) ||
         (canary >= GR_CANARY_BUCKET_SPLITS && canary <= GR_CANARY_KEYSPACE_STALE) ||

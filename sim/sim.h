@@ -98,6 +98,7 @@ struct sim_op {
     unsigned listed;  // as voters by its node then, likewise
     unsigned coordinator;   // the last node that it was sent to as a command, likewise
     unsigned drawers;       // the owners that were asked for its dot
+    unsigned receivers;     // the nodes that were sent its write
     bool lost_copy;         // a disk that had it was lost, rolled back or corrupt,
     bool false_vote;        // and its node may have answered gets without it
     bool unmet;             // a disk lost it that nobody known to hold it gives it back to
@@ -291,6 +292,12 @@ static inline bool sim_is_available(const struct sim *sim)
     return sim_plan_of(sim)->seed % 5 == 0;
 }
 
+// Nodes 2k and 2k + 1 of one site have the same host label.
+static inline bool sim_shares_hosts(const struct sim *sim)
+{
+    return sim_plan_of(sim)->seed % 7 == 3;
+}
+
 // ---- staleness: replication lag and bounded reads --------------------------------------------
 
 struct gr_span sim_staleness_interval(const struct sim *sim); // between polls
@@ -317,6 +324,8 @@ void sim_progress_sent(struct sim *sim, int from, int to, const struct gr_messag
 void sim_progress_saw(
     struct sim *sim, const struct gr_request *request, const struct gr_result *read);
 void sim_progress_step(struct sim *sim, int node);
+// The write of a string was acknowledged.
+void sim_progress_check_hosts(struct sim *sim, const struct sim_op *op, int number);
 // It was answered: what had to succeed did. `name` and `number` identify it in the story.
 void sim_progress_end(struct sim *sim, const struct sim_op *op, const char *name, int number,
     const struct gr_result *result);
