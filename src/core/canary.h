@@ -117,6 +117,7 @@
     X(OWN_TTL_RENEWED, "own-ttl-renewed", "a write renews a TTL that a client has set")            \
     X(FLUSHALL_NAMED, "flushall-named", "FLUSHALL also clears named buckets")                      \
     X(READERS_OVERTAKE, "readers-overtake", "a shared lock is granted while a writer waits")       \
+    X(SHARERS_IGNORED, "sharers-ignored", "wait-die considers only one owner of a shared lock")    \
     X(GROUP_WAITS, "group-waits", "a group waits for a slow transaction without a limit")          \
     X(GROUP_ONE_OUTCOME, "group-one-outcome",                                                      \
         "a failed write makes its whole group indeterminate")                                      \
@@ -125,7 +126,6 @@
     X(MANY_TIMES, "many-times", "each command of a transaction reads the clock")                   \
     X(ALWAYS_WAIT, "always-wait", "a transaction with locks waits for an older one")               \
     X(WAITERS_IGNORED, "waiters-ignored", "a transaction with locks waits behind an older waiter") \
-    X(SHARERS_IGNORED, "sharers-ignored", "wait-die considers only one owner of a shared lock")    \
     X(SHARED_WRITTEN, "shared-written", "a transaction changes a key under a shared lock")         \
     X(GROUP_INTERLEAVES, "group-interleaves", "the transactions of a group run at the same time")  \
     X(GROUP_KEEPS_ABORTED, "group-keeps-aborted",                                                  \

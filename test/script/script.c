@@ -141,7 +141,8 @@ static bool all_named(void)
         // test/unit/bounded_test.c and lost_message_test.c
         bool of_losses = c >= GR_CANARY_STRICT_KEEPS && c <= GR_CANARY_TOKEN_WAITS;
         // sim/canaries.txt
-        bool simulated = c == GR_CANARY_UNCLAIMED || c == GR_CANARY_REMOTE_UNASKED;
+        bool simulated = c == GR_CANARY_UNCLAIMED || c == GR_CANARY_REMOTE_UNASKED ||
+                         (c >= GR_CANARY_SHARED_WRITTEN && c <= GR_CANARY_GROUP_KEEPS_ABORTED);
         // sim/oracles_test
         bool planted = c == GR_CANARY_ELEMENT_LOST || c == GR_CANARY_NEEDLESS_REFUSAL;
         if (!named[c] && !planted && !simulated && !of_recovery && !of_backups && !of_pages &&
