@@ -662,6 +662,9 @@ void gr_clients_look(struct gr_server *server)
             touch(client);
         }
         size_t unsent = gr_stream_unsent(&client->stream, output_of(client));
+        if (unsent != client->unsent_last && gr_stream_held(&client->stream) > 0)
+            touch(
+                client); // An I/O thread does not report partial progress, so count its bytes again.
         if (unsent != client->unsent_last || unsent == 0)
             client->unsent_since_ms = now;
         client->unsent_last = unsent;

@@ -21,6 +21,7 @@
 #include "shell/os/io_worker.h"
 
 enum {
+    OUTPUT_BYTES_MIN = 128 << 10,
     OUTPUT_BYTES_MAX = 1 << 20,
     UNCONFIRMED_BYTES_MAX = 32 << 10,
 };
@@ -72,7 +73,9 @@ static void await_drain(struct gr_stream *stream)
 static size_t write_some(struct gr_stream *stream, struct gr_bytes bytes)
 {
     struct gr_io_channel *channel = channel_of(stream);
-    bytes.size = GR_MIN(bytes.size, (size_t)OUTPUT_BYTES_MAX);
+    // Most of a backlog stays with the owner, whose limits apply to it.
+    size_t piece = GR_MAX(bytes.size / 4, (size_t)OUTPUT_BYTES_MIN);
+    bytes.size = GR_MIN(bytes.size, GR_MIN(piece, (size_t)OUTPUT_BYTES_MAX));
     (void)gr_io_post(&channel->worker->to_thread, channel, GR_IO_OUTPUT, bytes);
     channel->loop.output_bytes += bytes.size;
     if (unsent(stream) > UNCONFIRMED_BYTES_MAX)
