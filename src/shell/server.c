@@ -437,6 +437,7 @@ void gr_server_finish(struct gr_server *server)
     server->unsynced = server->run_ending;
     if (server->node != NULL && gr_storage_failed(server->storage) == GR_OK) {
         uint64_t number = 0;
+        // This can leave a batch unapplied. None of its writes has been acknowledged.
         gr_storage_commit(server->storage);
         server->unsynced = gr_store_sync(gr_storage_store(server->storage), &number) != GR_OK;
         if (server->unsynced)

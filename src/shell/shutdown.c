@@ -44,6 +44,7 @@ bool gr_server_drain(struct gr_server *server, uint64_t limit_ms)
 static void on_stop_look(uv_timer_t *timer)
 {
     struct gr_server *server = timer->data;
+    gr_clients_drain(server); // again, for clients on I/O threads that keep sending
     uint64_t waited = uv_now(&server->loop) - server->stop_ms;
     if (waited > STOP_MS)
         gr_clients_end(server); // discards their transactions, unless these are committing

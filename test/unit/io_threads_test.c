@@ -212,6 +212,21 @@ static void test_a_close_follows_the_output(void **state)
     assert_int_equal(t.peer_received, 10);
 }
 
+// shutdown-1.
+static void test_an_end_follows_the_input_that_has_arrived(void **state)
+{
+    (void)state;
+    peer_send(10);
+    assert_true(gr_stream_end_after_input(&t.stream));
+    while (!t.stream.input_ended)
+        turn();
+    assert_int_equal(t.received, 10);
+    reply(10);
+    while (t.peer_received < 10 && peer_receive())
+        turn();
+    assert_int_equal(t.peer_received, 10);
+}
+
 // io_threads-4.
 static void test_a_close_drops_parked_input(void **state)
 {
@@ -255,6 +270,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             test_short_output_is_confirmed_on_request, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_close_follows_the_output, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(
+            test_an_end_follows_the_input_that_has_arrived, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_close_drops_parked_input, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_input_survives_a_failed_write, set_up, tear_down),
     };

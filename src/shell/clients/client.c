@@ -512,7 +512,7 @@ void gr_clients_drain(struct gr_server *server)
 {
     for (struct gr_list_node *at = server->clients.all.first; at != NULL; at = at->after) {
         struct gr_client *client = GR_CONTAINER(at, struct gr_client, in_all);
-        if (client->stream.closing || client->ended)
+        if (client->stream.closing || client->ended || gr_stream_end_after_input(&client->stream))
             continue;
         gr_stream_read(&client->stream, false);
         client->ended = true;

@@ -395,6 +395,13 @@ static void close_delegated(struct gr_stream *stream)
     uv_close((uv_handle_t *)&stream->tcp, on_released);
 }
 
+// After SHUT_RD, Linux returns the buffered input and then the end of the file.
+bool gr_stream_end_after_input(struct gr_stream *stream)
+{
+    return stream->delegate != NULL && stream->reading && (stream->open || stream->tls == NULL) &&
+           shutdown(stream->delegate->socket, SHUT_RD) == 0;
+}
+
 void gr_stream_close(struct gr_stream *stream)
 {
     if (stream->closing)

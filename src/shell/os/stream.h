@@ -82,6 +82,9 @@ void gr_stream_call(struct gr_stream *stream, SSL_CTX *context); // NULL: in pla
 int gr_stream_release_socket(struct gr_stream *stream);
 // Starts or stops reading; nothing happens when it is so already or the stream is closing.
 void gr_stream_read(struct gr_stream *stream, bool wanted);
+// If another thread is reading the stream, makes `end` follow the input that has arrived. Otherwise
+// returns false, without any effect.
+bool gr_stream_end_after_input(struct gr_stream *stream);
 // Sends what `out` holds, always the same writer. What the socket takes at once is dropped from it;
 // when it takes no more, the rest stays in `out` and `drained` comes when it is worth trying again;
 // until then nothing happens. The owner may append to `out` at any time, but not remove.
