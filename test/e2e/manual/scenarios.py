@@ -254,6 +254,8 @@ def sites(reader: Reader) -> None:
     reader.hosts.start(3)
     reader.wait_connected()
     fill(reader, "first")
+    # An owner that has missed the first value would store the second as its sibling.
+    reader.hosts.shell("gramme wait settled").check_returncode()
     for host in (2, 4, 6, 8):
         reader.hosts.kill(host)
     reader.wait_connected()
