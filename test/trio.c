@@ -147,7 +147,7 @@ static void emit(void *arg, const struct gr_effect *effect)
     } else if (effect->type == GR_EFFECT_SCAN) {
         next = push(n, (struct gr_event){.type = GR_EVENT_SCAN_DONE, .ticket = effect->ticket});
         sim_disk_scan(&host->disk, PARTITIONS, effect, &next->arena, &next->event);
-        if (effect->lenient && trio.now.ns < host->slow_until.ns)
+        if (effect->lenient ? trio.now.ns < host->slow_until.ns : trio.holds_syncs)
             delay(next);
     } else if (effect->type == GR_EFFECT_HOLDS) {
         report(n, effect->holds);

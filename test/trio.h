@@ -40,7 +40,7 @@ enum { TRIO_SCRUB_PAGE_MS = 100 };
 void trio_restart_without(int node, const char *key);
 enum { TRIO_DELAY_MS = TRIO_SCRUB_PAGE_MS };
 void trio_delay(int node, bool delays);  // messages that are sent to it from now on take so long
-void trio_hold_syncs(bool holds);        // likewise the syncs of all disks
+void trio_hold_syncs(bool holds);        // likewise all syncs, and scans that list keys
 void trio_low_space(int node, bool low); // its disk is below the reserve, or not any more
 void trio_event(int node, struct gr_event event); // it takes that step now
 void trio_anew_with(uint8_t owners); // all begin again, and only the first so many own keys

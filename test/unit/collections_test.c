@@ -365,6 +365,24 @@ static void flushes(void)
     expect_stored("z", 1);
 }
 
+// keys-5. The purge ends between the snapshot of a scan and its result.
+static void scans_beside_a_purge(void)
+{
+    fill();
+    static const char *const commands[] = {"SELECT 1", "FLUSHDB", "SELECT 0", "FLUSHDB"};
+    for (size_t i = 0; i < GR_COUNT(commands); i++) {
+        trio_expect(A, commands[i], "OK");
+        trio_pass(1);
+    }
+    trio_check(
+        gr_node_stats(trio_node(A)).cleared == 0, "the second flush delays the purge (clear-3)");
+    trio_hold_syncs(true);
+    struct gr_key key = gr_key_make(gr_bytes_text(GR_BUCKET_FIRST), gr_bytes_text("z"));
+    const char *reply =
+        trio_ask(A, "SCAN %llu", (unsigned long long)gr_cursor_of(key.slot, key.hash));
+    trio_check(strstr(reply, " []]") != NULL, reply);
+}
+
 // working-5, transaction-7.
 static void transacts(void)
 {
@@ -403,6 +421,7 @@ int main(void)
         {"an increment during a DEL", keeps_a_concurrent_increment, 1, {0}},
         {"a paged key expires", expires, 2, {0}},
         {"a late purge", purges_only_expired_keys, 2, {GR_CANARY_PURGE_UNEXPIRED}},
+        {"a scan omits a key that is purged meanwhile", scans_beside_a_purge, 2, {GR_CANARY_NONE}},
         {"a paged key is flushed", flushes, 2, {GR_CANARY_STALE_TOTALS}},
         {"transactions on a paged key", transacts, 2, {0}},
     };

@@ -296,6 +296,9 @@ static inline bool gr_replica_lacks_space(
 // steps-3.
 bool gr_steps_is_stale(const struct gr_node *node, uint32_t partition, const struct gr_key *key,
     const struct gr_record *stored);
+// The same for a record that was read before its partition was purged.
+bool gr_steps_predates_flush(const struct gr_node *node, uint32_t partition,
+    const struct gr_key *key, const struct gr_record *stored);
 // For housekeeping that has read its key. True: it needs steps, and must read again for the first.
 bool gr_steps_begin(struct gr_node *node, struct gr_keyop *op, const struct gr_record *read);
 // What a write reads first, in `arena`. It borrows names from the write.
@@ -586,6 +589,7 @@ struct gr_page {
     uint32_t partition;
     uint64_t call;
     uint16_t peer;
+    bool before_purge; // A flush had not been purged when the page was requested.
     uint64_t peer_call;
 };
 

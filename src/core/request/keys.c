@@ -69,7 +69,7 @@ static const struct gr_entry *without_flushed(
     struct gr_entry *entry = gr_arena_array(&node->scratch, struct gr_entry, event->entry_count);
     for (uint32_t i = 0; i < event->entry_count; i++) {
         entry[i] = event->entry[i];
-        if (gr_steps_is_stale(node, partition, &entry[i].key, &entry[i].record))
+        if (gr_steps_predates_flush(node, partition, &entry[i].key, &entry[i].record))
             entry[i].record = gr_folder_with_rest(
                 &node->scratch, &entry[i].record, &(struct gr_census){.rows = 1, .paged = true});
     }
@@ -91,7 +91,7 @@ static void on_read(struct gr_node *node, const struct gr_page *read, const stru
         .cursor = event->cursor,
         .floors = node->partition[read->partition].floors,
     };
-    if (node->partition[read->partition].unswept)
+    if (read->before_purge || node->partition[read->partition].unswept)
         page.entry = without_flushed(node, read->partition, event);
     if (read->call == 0) {
         (void)gr_node_send(node, read->peer, &page);
@@ -108,6 +108,7 @@ static void read_page(
     gr_assert(partition < node->ring->partitions);
     want.on_read = on_read;
     want.partition = partition;
+    want.before_purge = node->partition[partition].unswept;
     (void)gr_page_ask(
         node, &want, &(struct gr_effect){.partition = partition, .cursor = cursor, .limit = limit});
 }

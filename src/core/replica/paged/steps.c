@@ -25,13 +25,20 @@
 #include "core/data/row_layout.h"
 #include "core/replica/replica.h"
 
+bool gr_steps_predates_flush(const struct gr_node *node, uint32_t partition,
+    const struct gr_key *key, const struct gr_record *stored)
+{
+    const struct gr_partition *p = &node->partition[partition];
+    return gr_record_is_paged(stored) && stored->folder->pages != NULL &&
+           stored->folder->pages->floors != gr_floor_key_hash(&p->floors, key->bucket) &&
+           GR_RULE(node, STALE_TOTALS);
+}
+
 bool gr_steps_is_stale(const struct gr_node *node, uint32_t partition, const struct gr_key *key,
     const struct gr_record *stored)
 {
-    const struct gr_partition *p = &node->partition[partition];
-    return gr_record_is_paged(stored) && p->unswept && stored->folder->pages != NULL &&
-           stored->folder->pages->floors != gr_floor_key_hash(&p->floors, key->bucket) &&
-           GR_RULE(node, STALE_TOTALS);
+    return node->partition[partition].unswept &&
+           gr_steps_predates_flush(node, partition, key, stored);
 }
 
 bool gr_steps_drops_rows(
