@@ -10,10 +10,13 @@
 //       awaited. A durable batch therefore costs one wakeup.
 //   store_thread-4  After a failed sync, nothing is applied or synced.
 //   store_thread-5  No thread is woken while the lock is held, because it would block on it.
+//   store_thread-6  The thread yields its core between two batches. If all cores are busy, the next
+//       batch grows meanwhile and more writes share its sync. On a free core there is no delay.
 //
 // Owns: the thread; batches are borrowed. Limits: one batch at a time.
 #include "shell/storage/store_thread.h"
 
+#include <sched.h>
 #include <stdatomic.h>
 
 #include "shell/os/log.h"
@@ -43,8 +46,11 @@ struct gr_store_thread {
 
 static void wake_loop(struct gr_store_thread *thread)
 {
+    bool has_sync_due = thread->syncing;
     uv_mutex_unlock(&thread->lock);
     gr_wakeup_send(thread->wakeup);
+    if (!has_sync_due) // store_thread-6
+        (void)sched_yield();
     uv_mutex_lock(&thread->lock);
 }
 
