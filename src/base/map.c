@@ -81,18 +81,30 @@ struct gr_map_node *gr_map_first(const struct gr_map *map, uint64_t hash)
     return link;
 }
 
-void gr_map_fetch(const struct gr_map *map, uint64_t hash, bool member)
+static void fetch_member(const struct gr_map_node *link)
 {
     enum { LINE = 64 };
+    __builtin_prefetch(link);
+    __builtin_prefetch((const uint8_t *)link + LINE);
+    __builtin_prefetch((const uint8_t *)link + 2 * LINE);
+}
+
+void gr_map_fetch_second(const struct gr_map *map, uint64_t hash)
+{
+    const struct gr_map_node *first = map->bucket_count == 0 ? NULL : *home_of(map, hash);
+    if (first != NULL && first->hash != hash && first->next != NULL)
+        fetch_member(first->next);
+}
+
+void gr_map_fetch(const struct gr_map *map, uint64_t hash, bool member)
+{
     if (map->bucket_count == 0)
         return;
     struct gr_map_node **home = home_of(map, hash);
     if (!member) {
         __builtin_prefetch(home);
     } else if (*home != NULL) {
-        __builtin_prefetch(*home);
-        __builtin_prefetch((const uint8_t *)*home + LINE);
-        __builtin_prefetch((const uint8_t *)*home + 2 * LINE);
+        fetch_member(*home);
     }
 }
 

@@ -31,5 +31,7 @@ struct gr_map_node *gr_map_again(const struct gr_map_node *link);
 // A member with that hash is wanted soon. The first call fetches where it hangs from memory, a second
 // one, some time later, the member.
 void gr_map_fetch(const struct gr_map *map, uint64_t hash, bool member);
+// A third call, which prefetches the next member of the chain if the first has another hash.
+void gr_map_fetch_second(const struct gr_map *map, uint64_t hash);
 
 #endif

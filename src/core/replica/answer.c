@@ -293,12 +293,7 @@ void gr_replica_on_match(struct gr_node *node, uint16_t peer, const struct gr_me
         gr_probe(&node->probes, GR_PROBE_MESSAGE_LATE);
         return;
     }
-    for (int pass = 0; pass < 2; pass++)
-        for (uint32_t i = 0; i < message->hash_count; i++) {
-            gr_map_fetch(&node->cache.map, message->key_list[i].hash, pass == 1);
-            __builtin_prefetch(
-                &node->partition[gr_ring_partition(node->ring, message->key_list[i].slot)]);
-        }
+    gr_cache_prefetch(node, message->key_list, message->hash_count);
     struct gr_message reply = {.type = GR_MSG_MATCHED, .id = message->id};
     for (uint32_t i = 0; i < message->hash_count; i++) {
         uint64_t own = gr_replica_fingerprint(node, &message->key_list[i], GR_CACHE_BARE, NULL);

@@ -144,6 +144,18 @@ bool gr_cache_find(struct gr_node *node, const struct gr_key *key, enum gr_cache
     return true;
 }
 
+void gr_cache_prefetch(const struct gr_node *node, const struct gr_key *key, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        gr_map_fetch(&node->cache.map, key[i].hash, false);
+        __builtin_prefetch(&node->partition[gr_ring_partition(node->ring, key[i].slot)]);
+    }
+    for (uint32_t i = 0; i < count; i++)
+        gr_map_fetch(&node->cache.map, key[i].hash, true);
+    for (uint32_t i = 0; i < count; i++)
+        gr_map_fetch_second(&node->cache.map, key[i].hash);
+}
+
 uint64_t gr_cache_fingerprint(struct gr_node *node, const struct gr_key *key,
     enum gr_cache_values values, struct gr_record *ret)
 {

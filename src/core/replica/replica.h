@@ -96,6 +96,8 @@ bool gr_cache_find(struct gr_node *node, const struct gr_key *key, enum gr_cache
 // The same, but it returns the record's gr_merkle_fingerprint or 0, and `ret` may be NULL.
 uint64_t gr_cache_fingerprint(struct gr_node *node, const struct gr_key *key,
     enum gr_cache_values values, struct gr_record *ret);
+// Loads the entries of these keys into the CPU cache, so that their cache misses overlap.
+void gr_cache_prefetch(const struct gr_node *node, const struct gr_key *key, uint32_t count);
 // This is the stored record now. If it cannot be cached, the key is forgotten.
 void gr_cache_remember(
     struct gr_node *node, const struct gr_key *key, const struct gr_record *stored);

@@ -82,8 +82,7 @@ static void dissolve(struct gr_node *node, struct batch *batch, bool sent)
 static void take_fingerprints(struct gr_node *node, struct batch *batch)
 {
     uint32_t kept = 0;
-    for (uint32_t i = 0; i < batch->count; i++)
-        gr_map_fetch(&node->cache.map, batch->key[i].hash, true);
+    gr_cache_prefetch(node, batch->key, batch->count);
     for (uint32_t i = 0; i < batch->count; i++) {
         uint64_t fingerprint = gr_replica_fingerprint(node, &batch->key[i], GR_CACHE_WHOLE, NULL);
         if (fingerprint == 0 || gr_latch_find(node, &batch->key[i]) != NULL) {
@@ -162,7 +161,6 @@ bool gr_get_batch_add(struct gr_node *node, const struct gr_request *request)
         return false;
     struct batch *batch = open_batch(node, list.voter[position]);
     struct gr_arena *arena = &batch->call.arena;
-    gr_map_fetch(&node->cache.map, request->key.hash, false);
     batch->read[batch->count] =
         (struct read){request->ticket, node->arrived, gr_scope_copy(arena, &request->scope)};
     batch->key[batch->count++] = gr_key_copy(arena, &request->key);
@@ -224,6 +222,7 @@ void gr_get_batch_on_matched(struct gr_node *node, uint16_t peer, const struct g
     struct batch *batch = gr_call_find(node, GR_CALL_BATCH, message->id);
     uint64_t matched = message->hash;
     if (batch != NULL && batch->peer == peer && !batch->link.in) {
+        gr_cache_prefetch(node, batch->key, batch->count);
         for (uint32_t i = 0; i < batch->count; i++) {
             if ((matched >> i & 1) && answer(node, batch, i))
                 matched &= ~(UINT64_C(1) << i);
