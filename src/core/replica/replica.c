@@ -623,6 +623,8 @@ void gr_replica_on_read(struct gr_node *node, const struct gr_event *event)
         status = GR_OK;
         stored = GR_RECORD_NOTHING;
         op->unreadable = true;
+    } else if (replaced) {
+        status = GR_ERR_CORRUPT; // also if the page is readable after other rows were discarded
     }
     if (status == GR_OK && gr_write_wants_conversion(node, &stored))
         convert_soon(node, op, GR_KEYOP_CONVERT);
