@@ -218,6 +218,7 @@ void gr_transaction_request(
 bool gr_transaction_has_begun(struct gr_node *node, const struct gr_request *request);
 // The transaction with this id has not ended.
 bool gr_transaction_is_open(struct gr_node *node, uint64_t id);
+bool gr_transaction_has_failed(struct gr_node *node, uint64_t id);
 void gr_transaction_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_transaction_timer(struct gr_node *node, struct gr_call *call);
 void gr_transactions_deinit(struct gr_node *node);

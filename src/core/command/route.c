@@ -405,6 +405,13 @@ void gr_route_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_
         next_target(node, route);
 }
 
+// A transaction that has failed gains nothing from waiting longer for a lock. locks-1 covers a late grant.
+static bool is_needed(struct gr_node *node, const struct route *route)
+{
+    return route->command.kind != GR_COMMAND_LOCK ||
+           !gr_transaction_has_failed(node, route->command.transaction);
+}
+
 void gr_route_timer(struct gr_node *node, struct gr_call *call)
 {
     struct route *route = (struct route *)call;
@@ -419,7 +426,8 @@ void gr_route_timer(struct gr_node *node, struct gr_call *call)
         if (route->state == SENT && (is_first || gr_hedge_take(node)))
             (void)send_command(node, route);
         set_timer(node, route);
-    } else if (gr_call_goes_on(node, call, node->peer[route->target].heard)) {
+    } else if (is_needed(node, route) &&
+               gr_call_goes_on(node, call, node->peer[route->target].heard)) {
         set_timer(node, route);
     } else if (may_have_written(route)) {
         fail(node, route, GR_INDETERMINATE, GR_ERR_NO_REPLY);

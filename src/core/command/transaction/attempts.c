@@ -29,6 +29,12 @@ bool gr_transaction_has_begun(struct gr_node *node, const struct gr_request *req
                               gr_map_first(&node->grouped, number) != NULL);
 }
 
+bool gr_transaction_has_failed(struct gr_node *node, uint64_t id)
+{
+    const struct gr_transaction *tx = gr_call_find(node, GR_CALL_TRANSACTION, id);
+    return tx == NULL || tx->failure.err != GR_OK;
+}
+
 bool gr_transaction_is_open(struct gr_node *node, uint64_t id)
 {
     const struct gr_transaction *tx = gr_call_find(node, GR_CALL_TRANSACTION, id);
