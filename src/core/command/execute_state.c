@@ -56,8 +56,6 @@ static struct gr_record prove(struct gr_node *node, const struct gr_task *task,
         rest.bound = seen.folder->rest.bound;
         seen = gr_folder_with_rest(&node->scratch, &seen, &rest);
     }
-    if (task->combined != GR_COMBINED_OTHER && gr_node_has_large_keys(node))
-        seen.context = gr_dots_with_own(node, op, &seen.context);
     struct gr_pen pen = gr_count_pen(node, op->partition);
     return gr_change_prove(&node->scratch, &seen, &pen, node->config.canary);
 }
@@ -113,6 +111,11 @@ struct gr_record gr_task_state(struct gr_node *node, const struct gr_task *task,
                                 ? gr_record_merge(&node->scratch, own, read) // execute-1
                                 : combine(node, task, &op->scope, own, read);
     gr_floors_cut(node, op->partition, &op->key, &seen);
+    // exceptions-2. A read of some pages needs the same context, even if those are the whole key.
+    bool reads_pages = op->scope.section != NULL && op->scope.type == GR_TYPE_NONE;
+    if ((gr_record_is_paged(&seen) || reads_pages) && task->combined != GR_COMBINED_OTHER &&
+        gr_node_has_large_keys(node))
+        seen.context = gr_dots_with_own(node, op, &seen.context);
     if (gr_record_is_paged(&seen))
         seen = prove(node, task, op, own, seen);
     else if (gr_task_skips_values(node, task) && !gr_record_is_part(&seen) &&
