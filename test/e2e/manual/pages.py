@@ -1,7 +1,7 @@
 """Reads the pages of the manual and the procedures in them.
 
-A procedure is a heading whose section has the four labelled parts in PARTS. Its commands are the lines of the `sh`
-blocks in the parts Commands and Check.
+A procedure is a heading whose section has the labelled parts in PARTS, of which the sample output is optional. Its
+commands are the lines of the `sh` blocks in the parts Commands and Check.
 """
 from __future__ import annotations
 
@@ -72,11 +72,13 @@ class Procedure:
     parts: dict[str, str]
 
     def is_complete(self) -> bool:
-        return (self.labels == PARTS and all(text.strip() for text in self.parts.values())
-                and bool(steps_of(self.parts["Commands"])) and bool(self.sample()))
+        has_sample = bool(self.sample())
+        expected = [label for label in PARTS if has_sample or label != "Sample output"]
+        return (self.labels == expected and all(text.strip() for text in self.parts.values())
+                and bool(steps_of(self.parts["Commands"])))
 
     def sample(self) -> list[str]:
-        return "".join(blocks(self.parts["Sample output"], "text")).splitlines()
+        return "".join(blocks(self.parts.get("Sample output", ""), "text")).splitlines()
 
 
 def procedures(page: str) -> list[Procedure]:
