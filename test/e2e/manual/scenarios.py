@@ -13,10 +13,11 @@ import shutil
 from keyspace import Redis
 from lib import Resp, RespError
 from manual.hosts import GIVE_UP_S, SECOND
-from manual.pages import steps_of
+from manual.pages import Step, steps_of
 from manual.reader import Reader, poll
 
 START = "deployment.md: Starting a cluster"
+SERVER = "gramme server --config /etc/gramme/node.conf"
 KEYS = [f"key:{number}" for number in range(100)]
 # Procedures that no scenario follows, with the reason.
 NOT_RUN = {
@@ -109,6 +110,12 @@ def start(reader: Reader) -> None:
     fill(reader, "first")
 
 
+def run_on(reader: Reader, host: int, *commands: str) -> None:
+    """For steps that the manual describes in prose."""
+    for command in commands:
+        reader.run(Step(host, command, ""))
+
+
 def write_configuration(reader: Reader) -> None:
     """The files of START, without its other commands."""
     for step in steps_of(reader.procedures[START].parts["Commands"]):
@@ -147,7 +154,10 @@ def membership(reader: Reader) -> None:
     expect_replica(reader, 4, "first", "the added node has its keys")
     reader.follow("membership.md: Changing the replication factor")
     reader.follow("membership.md: Lowering the replication factor")
-    reader.follow("troubleshooting.md: Recovery from a lost disk", lambda: lose_disk(reader, 4))
+    lose_disk(reader, 4)
+    replacing = reader.procedures["membership.md: Replacing a node"].parts
+    for step in steps_of((replacing["Commands"] + replacing["Check"]).replace("n3", "n4")):
+        reader.run(step)
     expect_replica(reader, 4, "first", "a node that is not in the cluster file has its keys again after a lost disk")
     reader.follow("membership.md: Decommissioning a node")
     expect_members(reader, 3, "the decommissioned node is not listed")
@@ -192,11 +202,19 @@ def recovery(reader: Reader) -> None:
 def directory_copies(reader: Reader) -> None:
     deleted, kept = KEYS[:50], KEYS[50:]
     start(reader)
-    reader.follow("directory-copies.md: Back up one node at a time")
+    for host in (1, 2, 3):
+        run_on(reader, host, 'kill -TERM "$PID"', "cp -a /var/lib/gramme /backup/rolling", SERVER,
+               "gramme wait settled")
+        reader.run(Step(host, "gramme verify --data /backup/rolling", 'prints "sound"'))
     reader.follow("directory-copies.md: Back up the whole cluster")
     fill(reader, "second")
     write(reader, *(("DEL", key) for key in deleted))
-    reader.follow("directory-copies.md: Restore one node", lambda: reader.hosts.stop(2))
+    run_on(reader, 2, 'kill -TERM "$PID"', "rm -r /var/lib/gramme", "cp -a /backup/rolling /var/lib/gramme", SERVER)
+    reader.run(Step(1, "gramme repair run n2", "repeat until it succeeds"))
+    reader.run(Step(1, "gramme repair status n2", 'repeat until it prints "100 %"'))
+    reader.run(Step(1, "gramme status", 'repeat until it prints "restored"'))
+    reader.cases.ok(poll(lambda: "older than the cluster's record of it" in reader.hosts.log(2)),
+                    "the restored node logs that its data directory is outdated")
     expect_data(reader, None, "restoring one node does not undo DEL", deleted, host=2)
     expect_data(reader, "second", "restoring one node does not undo SET", kept, host=2)
     write(reader, ("FLUSHALL",))
@@ -224,7 +242,20 @@ def migration(reader: Reader) -> None:
 
 
 def single_node(reader: Reader) -> None:
-    reader.follow("deployment.md: Starting a single node and growing it")
+    """Starts the nodes without systemd, and then grows the ring as the procedure for the package does."""
+    settings = "name = NAME\ndata = /var/lib/gramme\npeer = ADDRESS:7390\nresp = ADDRESS:7379"
+    for host in (1, 2, 3):
+        run_on(reader, host, f"echo '{settings}' >/etc/gramme/node.conf")
+    run_on(reader, 1, "gramme tls init --config /etc/gramme/node.conf", SERVER, "gramme put greeting hello",
+           "gramme token create")
+    for host in (2, 3):
+        run_on(reader, host, f"{SERVER} --join TOKEN")
+    growing = reader.procedures["installation.md: Growing the installed node into a cluster"].parts
+    for step in steps_of(growing["Commands"] + growing["Check"]):
+        if step.command.startswith(("gramme cluster ", "gramme wait ", "gramme get ")):
+            reader.run(step)
+    reader.run(Step(1, "gramme cluster show", 'prints "N=3"'))
+    expect_data(reader, "hello", "a single node keeps its key when it grows to three replicas", ["greeting"])
 
 
 def shared_hosts(reader: Reader) -> None:
