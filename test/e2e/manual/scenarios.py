@@ -274,7 +274,12 @@ def shared_hosts(reader: Reader) -> None:
 
 
 def sites(reader: Reader) -> None:
-    reader.follow("data-centers.md: Setting up several sites")
+    def start_nodes() -> None:
+        commands = reader.procedures[START].parts["Commands"].replace(" and n3:", ", n3, n4, n5, n6, n7 and n8:")
+        for step in steps_of(commands)[1:]:  # the first step would replace the cluster file
+            reader.run(step)
+
+    reader.follow("data-centers.md: Setting up several sites", before_check=start_nodes)
     with reader.hosts.connect() as client:
         placements = {tuple(sorted(int(name[1:]) % 2 for name in owners(client, key))) for key in KEYS}
     reader.cases.equal(placements, {(0, 0, 0, 1, 1, 1)}, "every key has three owners in each site")
