@@ -489,7 +489,7 @@ const struct gr_metric_section gr_metric_sections[] = {
     {"persistence", "Persistence", METRICS(persistence),
         .notes = "These are the usual errors in `gramme_store`. [Troubleshooting and "
             "recovery](../troubleshooting.md) has the remedies.\n\n- `NO_SPACE`: the free space "
-            "is below the [reserve](../deployment.md#the-disk-reserve), or the disk is completely"
+            "is below the [reserve](../sizing.md#the-disk-reserve), or the disk is completely"
             " full.\n- `STALLED`: the storage engine has paused writes until the disk catches "
             "up.\n- `IO`: a read, write or sync failed.\n- `CORRUPT`: the node has detected "
             "corruption in its store."},
@@ -553,7 +553,7 @@ const struct gr_metric_section gr_metric_sections[] = {
         .notes = "There is one line for each Redis database that has keys on this node. The keys of "
             "all named buckets are in one more line, `gramme_named_buckets`, whose Prometheus "
             "label is `named`.\n\nEach key counts on all N of its owners. For the number of keys "
-            "in one database of the whole cluster, use [`DBSIZE`](../transactions.md#databases). "
+            "in one database of the whole cluster, use [`DBSIZE`](../buckets.md#databases). "
             "Expired keys count until they are "
             "[removed](../expiry.md#how-expired-keys-are-removed), and flushed keys until "
             "`partitions_uncleared` is 0. After a restart, the node learns the database and the "

@@ -36,9 +36,9 @@ static const struct gr_redis_group differences[] = {
         " scan "},
     {"Scans all keys. Fails if more than 100,000 keys match.", " keys "},
     {"The distribution is not uniform.", " randomkey "},
-    {"[May scan all keys](../transactions.md#databases).", " dbsize "},
+    {"[May scan all keys](../buckets.md#databases).", " dbsize "},
     {"Writes that no responding node has seen [survive the "
-     "flush](../transactions.md#flushdb-and-flushall).",
+     "flush](../buckets.md#flushdb-and-flushall).",
         " flushall flushdb "},
     {"After a failed `SELECT`, commands on keys are rejected until a `SELECT` succeeds or "
      "the connection is reset.",
@@ -69,7 +69,7 @@ static const struct gr_redis_group differences[] = {
      "were given.",
         " acl|getuser acl|list "},
     {"Covers supported commands only.", " acl|cat acl|dryrun "},
-    {"Only on the [Redis Cluster port](../cluster-clients.md).",
+    {"Only on the [Redis Cluster port](../clients.md#redis-cluster-clients).",
         " cluster|info cluster|keyslot cluster|myid cluster|nodes cluster|shards cluster|slots "},
     {"Has no effect: a node never replies with `ASK`.", " asking "},
     {"On the Redis Cluster port, covers only the node's slots.", " scan keys randomkey dbsize "},

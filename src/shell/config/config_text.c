@@ -62,7 +62,7 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
                       "or if an address of any member has it. An address that is set must be "
                       "available, or the node does not start.",
             .when = "Set it when several nodes share a host.",
-            .page = "cluster-clients.md",
+            .page = "clients.md",
         },
     [GR_SETTING_PEER] =
         {
@@ -164,7 +164,7 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
                 "at most 63 bytes and cannot be a wildcard address.",
             .when = "Set it if Redis Cluster clients reach the node through address translation "
                     "(NAT or container port mapping).",
-            .page = "cluster-clients.md",
+            .page = "clients.md",
         },
     [GR_SETTING_ENGINE] =
         {

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from lib import ROOT
 
 OPERATIONS = [f"docs/{name}.md" for name in ("installation", "containers", "deployment", "security", "membership",
-                                             "data-centers", "backup", "redis-migration", "directory-copies", "upgrade",
+                                             "data-centers", "backup", "redis-migration", "sizing", "upgrade",
                                              "troubleshooting")]
 PARTS = ["Preconditions", "Commands", "Sample output", "Check"]
 LABEL = rf"^\*\*({'|'.join(PARTS)})\.\*\*"

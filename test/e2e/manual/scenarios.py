@@ -206,7 +206,7 @@ def directory_copies(reader: Reader) -> None:
         run_on(reader, host, 'kill -TERM "$PID"', "cp -a /var/lib/gramme /backup/rolling", SERVER,
                "gramme wait settled")
         reader.run(Step(host, "gramme verify --data /backup/rolling", 'prints "sound"'))
-    reader.follow("directory-copies.md: Back up the whole cluster")
+    reader.follow("backup.md: Back up the whole cluster")
     fill(reader, "second")
     write(reader, *(("DEL", key) for key in deleted))
     run_on(reader, 2, 'kill -TERM "$PID"', "rm -r /var/lib/gramme", "cp -a /backup/rolling /var/lib/gramme", SERVER)
@@ -220,7 +220,7 @@ def directory_copies(reader: Reader) -> None:
     write(reader, ("FLUSHALL",))
     write(reader, ("SET", "later", "value"))
     expect_data(reader, None, "FLUSHALL deletes the rest")
-    reader.follow("directory-copies.md: Restore the whole cluster")
+    reader.follow("backup.md: Restore the whole cluster")
     expect_data(reader, "first", "restoring the whole cluster undoes SET, DEL and FLUSHALL")
     expect_data(reader, None, "it discards later writes", ["later"])
 
