@@ -296,7 +296,7 @@ def sites(reader: Reader) -> None:
         reader.hosts.kill(host)
     reader.wait_connected()
     fill(reader, "second")
-    reader.follow("data-centers.md: Recovering from the loss of a data center")
+    reader.follow("data-centers.md: Disaster recovery after the loss of a data center")
     expect_data(reader, "second", "the remaining site has all its writes")
 
 
