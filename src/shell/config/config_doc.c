@@ -265,7 +265,7 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
             .effect = "The number of databases that `SELECT` accepts, numbered from 0. If you "
                       "lower it, the keys in the higher databases remain stored until `FLUSHALL`.",
             .when = "Raise it if applications use higher database numbers.",
-            .page = "transactions.md",
+            .page = "buckets.md",
         },
     [GR_AGREED_WRITE_ORDER] =
         {
@@ -450,7 +450,7 @@ static const struct gr_config_text file_texts[KEY_COUNT] = {
                       "`gramme demo` use 1024.",
             .when = "Choose it when you create the cluster; it cannot be changed later. More "
                     "partitions per node spread the data more evenly.",
-            .page = "deployment.md",
+            .page = "sizing.md",
         },
     [KEY_MEMBER] =
         {

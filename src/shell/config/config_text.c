@@ -297,7 +297,7 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
             .effect = "The size of the storage engine's block cache, which holds data recently "
                       "read from disk.",
             .when = "Raise it if frequently used values are read from disk.",
-            .page = "deployment.md",
+            .page = "sizing.md",
         },
     [GR_SETTING_HEADER_CACHE] =
         {
@@ -308,7 +308,7 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
                       "the CPU.",
             .when = "Raise it if the keys in active use do not fit. Lower it if several nodes "
                     "share a machine, because each computes its default from the whole memory.",
-            .page = "deployment.md",
+            .page = "sizing.md",
         },
     [GR_SETTING_READ_TIMEOUT] =
         {
@@ -402,7 +402,7 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
                       "stored data or the total memory of the process.",
             .when = "Raise it, together with `client_memory`, if many large requests run "
                     "concurrently.",
-            .page = "deployment.md",
+            .page = "sizing.md",
         },
     [GR_SETTING_HINT_BYTES_MAX] =
         {
@@ -424,7 +424,7 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
                 "returns. A reserve below 2 GiB also limits the storage engine's memtables and "
                 "files. `0b` turns the reserve off; a full disk then also stops deletes.",
             .when = "Raise it if other programs write to the same volume.",
-            .page = "deployment.md",
+            .page = "sizing.md",
         },
     [GR_SETTING_CLIENT_MEMORY] =
         {
@@ -437,7 +437,7 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
                       "5 seconds is disconnected.",
             .when = "Raise it, together with `memory_max`, if many large requests run "
                     "concurrently.",
-            .page = "deployment.md",
+            .page = "sizing.md",
         },
     [GR_SETTING_IO_THREADS] =
         {
@@ -446,7 +446,7 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
                 "The number of threads that read, write and encrypt client connections. With 0, the event loop does this itself. Commands and connections between nodes always run on the event loop. The default takes the CPU affinity and cgroup CPU quotas into account.",
             .when =
                 "Raise it if a thread named `gramme-io` uses a whole core, which is most likely with TLS. Set it to 0 if other programs keep the cores busy.",
-            .page = "deployment.md",
+            .page = "sizing.md",
         },
     [GR_SETTING_QUEUE_WAIT_MAX] =
         {
