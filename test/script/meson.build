@@ -42,6 +42,7 @@ script_names = [
     'exchange_vanished',
     'exchange_in_sync',
     'exchange_late',
+    'exchange_late_once',
     'exchange_leftover',
     'exchange_marker',
     'exchange_one_key_behind',

@@ -497,6 +497,14 @@ static void take(struct gr_node *node, struct gr_served *served, const struct gr
     enqueue(node, served);
 }
 
+static bool is_named(const struct gr_message *page, const struct gr_key *key)
+{
+    for (uint32_t i = page->entry_count; i > 0; i--)
+        if (gr_key_equal(&page->entry[i - 1].key, key))
+            return true;
+    return false;
+}
+
 // exchange-6: names keys that the peer must offer before it asks again. False: there are
 // none.
 static bool names_late(
@@ -510,7 +518,8 @@ static bool names_late(
     const struct gr_key *key = NULL;
     while (page.entry_count < LATE_MAX &&
            (key = gr_watch_late(node, &served->watch, &message->clock_list[0])) != NULL)
-        entry[page.entry_count++] = (struct gr_entry){.key = *key};
+        if (!is_named(&page, key))
+            entry[page.entry_count++] = (struct gr_entry){.key = *key};
     if (page.entry_count > 0)
         (void)gr_node_send(node, peer, &page);
     return page.entry_count > 0;
