@@ -319,6 +319,13 @@ static void places(void **state)
     assert_non_null(memmem(output->data, output->size, "coordinator", 11));
     assert_non_null(memmem(output->data, output->size, "down", 4));
     gr_writer_clear(output);
+    host.peer_down = false;
+    say("GR.WHERE a\r\n"); // This node is the last owner, and the first owner coordinates.
+    const char *coordinator = memmem(output->data, output->size, "coordinator", 11);
+    const char *owner = memmem(output->data, output->size, "owner", 5);
+    assert_true(coordinator != NULL && owner != NULL && coordinator < owner);
+    gr_writer_clear(output);
+    host.peer_down = true;
     ask("SET a v", "+OK\r\n");
     say("HELLO 3\r\nGR.EXPLAIN a TIMEOUT 5\r\n");
     host_answer_all(&host);
