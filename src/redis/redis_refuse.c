@@ -27,7 +27,8 @@ const struct gr_redis_group gr_redis_refused[] = {
         " script|kill script|debug "},
     {"lists change only at their ends, because concurrent changes at an index cannot be merged; use "
      "LRANGE, LREM and RPUSH in a MULTI/EXEC block",
-        " lset linsert lpos "},
+        " lset linsert "},
+    {"read the list with LRANGE, and search it in the application or in a script", " lpos "},
     {"Gramme is not a job queue: both sides of a network partition could move the same element; use a "
      "message broker",
         " lmove lmpop rpoplpush "},
@@ -42,7 +43,9 @@ const struct gr_redis_group gr_redis_refused[] = {
         " xadd xread xreadgroup xrange xrevrange xlen xdel xtrim xack xclaim xautoclaim xgroup xinfo xpending xsetid "},
     {"concurrent changes to the bits of a string cannot be merged; use a set, or counters "
      "in a hash",
-        " getbit setbit bitcount bitpos bitop bitfield bitfield_ro pfadd pfcount pfmerge pfdebug pfselftest "},
+        " setbit bitop bitfield pfadd pfmerge "},
+    {"Gramme has no bitmaps or HyperLogLogs; read the string with GET or GETRANGE",
+        " getbit bitcount bitpos bitfield_ro pfcount pfdebug pfselftest "},
     {"use COPY with DB and then DEL, in a MULTI/EXEC block", " move "},
     {"read the keys with GET or MGET, and process them in the application", " migrate lcs "},
     {"databases are spread over all nodes and cannot be swapped atomically; have clients "
