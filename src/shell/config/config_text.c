@@ -478,7 +478,7 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
                 "releases without that version can no longer open the data. The values 3 to 5 are "
                 "accepted with a warning and treated as 6.",
             .when = "During a rolling upgrade, set the previous version on one upgraded node to "
-                    "keep a downgrade possible: release 0.3.0 uses version 6. Remove the setting "
+                    "keep a downgrade possible. Remove the setting "
                     "to complete the upgrade.",
             .page = "upgrade.md",
         },
