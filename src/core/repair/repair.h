@@ -10,7 +10,7 @@ struct gr_scrub {
     struct gr_timer timer;
     struct gr_range range;
     uint32_t partition; // the last one begun
-    bool building;      // some partition was not yet passed over
+    bool building;      // Some partition has not been scrubbed yet.
     bool asked_for;     // the range began after an operator asked for it
     struct gr_instant asked;
 };
@@ -18,9 +18,9 @@ struct gr_scrub {
 void gr_scrub_init(struct gr_node *node);
 void gr_scrub_deinit(struct gr_node *node);
 void gr_scrub_timer(struct gr_node *node);
-// Some partition wants a scrub before its turn.
+// Schedules a scrub for a partition that cannot wait for its regular turn.
 void gr_scrub_soon(struct gr_node *node);
-// An operator wants partitions read again. What was begun before does not count.
+// Schedules the scrubs that an operator has requested. A scrub in progress does not count.
 void gr_scrub_asked(struct gr_node *node);
 
 // ---- compare.c ------------------------------------------------------------------------------
@@ -33,19 +33,19 @@ enum gr_compare_state {
     GR_COMPARE_WORK
 };
 
-// The round with one peer.
+// Tracks one round of comparing partition clocks with a peer.
 struct gr_compare {
     enum gr_compare_state state;
     struct gr_timer timer;
     uint64_t id;
     uint16_t peer;
     struct gr_instant began;
-    // Partitions that differ, with the clocks as they were when that was found; in COVER those
-    // that have been asked about go, and those that are behind stay.
+    // These are the partitions that differ, with copies of their clocks from that moment. The COVER
+    // phase keeps only those that are behind.
     uint16_t *partition;
     struct gr_clock *clock;
     uint32_t count, at, kept, asked;
-    uint64_t view, done;  // when they were copied: up to where all were done (horizon.c)
+    uint64_t view, done;  // The pruning progress when the clocks were copied (horizon.c).
     uint32_t behind;      // found by the last round, and not repaired since
     uint32_t open;        // partitions that this round has not found in sync,
     uint32_t was_open;    // and the previous one
@@ -56,19 +56,20 @@ struct gr_compare {
 
 struct gr_exchange;
 void gr_compare_timer(struct gr_node *node, struct gr_compare *round);
-// compare-4. The replicas of that peer, or of all peers, probably differ from this node's.
+// These schedule an early comparison with one peer or with all peers, because their replicas
+// probably differ from this node's (compare-4).
 void gr_compare_hurry(struct gr_node *node, uint16_t peer);
 void gr_compare_soon(struct gr_node *node);
-// The link to the peer has come up or gone down.
+// Handles a link to the peer that has come up or gone down.
 void gr_compare_on_link(struct gr_node *node, uint16_t peer);
 // Ends the round with the peer, and starts no other.
 void gr_compare_stop(struct gr_node *node, uint16_t peer);
-// Who shares what has changed: what was being compared is compared anew.
+// Restarts the comparisons after a ring change.
 void gr_compare_on_ring(struct gr_node *node);
-// A gr_exchange_source: partitions in which a peer is behind.
+// Finds the next partition in which a peer is behind. This is a gr_exchange_source.
 bool gr_compare_next(struct gr_node *node, uint16_t *ret_peer, uint32_t *ret_partition);
 void gr_compare_on_exchange(struct gr_node *node, const struct gr_exchange *x, enum gr_err err);
-// PROBE, COVER: answered. PROBED, COVERED: taken if they are of the round under way.
+// Answers a PROBE or COVER. Accepts a PROBED or COVERED if it belongs to the current round.
 void gr_compare_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 
 // ---- exchange.c -----------------------------------------------------------------------------
@@ -82,7 +83,7 @@ enum gr_exchange_state {
     GR_EXCHANGE_JOIN,
 };
 
-// A page of one side, being compared.
+// Holds the page of one replica that is being compared.
 struct gr_exchange_page {
     bool here;
     struct gr_arena arena;
@@ -102,8 +103,8 @@ enum gr_item_state {
 
 struct gr_exchange_item {
     struct gr_key key;
-    const struct gr_record *there; // what the peer's page showed, bare; NULL: that is not known
-    bool had_values;               // this node's own page showed some
+    const struct gr_record *there; // The peer's record without values, or NULL if unknown.
+    bool had_values;               // This node's record had values.
     bool has_seen_all;             // of the values in `there` (offer-4)
     enum gr_item_state state;
     bool again;                   // it was refused once, as unverified maybe (absence-6)
@@ -112,10 +113,10 @@ struct gr_exchange_item {
     struct gr_instant began;
 };
 
-// GR_OK: clocks were joined. Else why not.
+// Receives the result of an exchange. GR_OK means that the partition clocks were joined.
 typedef void (*gr_exchange_ended)(
     struct gr_node *node, const struct gr_exchange *x, enum gr_err err);
-// What the peer said of itself when the exchange began: BEGIN, BEGUN.
+// Holds the state that the peer reported in BEGIN or BEGUN.
 struct gr_past {
     uint32_t ownership; // of the partition here, at that time (source-3)
     bool lacking, passed;
@@ -141,9 +142,9 @@ struct gr_exchange {
     bool is_served;              // the peer may keep state for it
     bool has_joined;             // exchange-11
     bool paused;                 // it waits for flow control
-    bool busy;                   // offer_more is at work: it will see what ends meanwhile
+    bool busy;                   // gr_offer_more is running, and will notice finished items.
     uint32_t damages;            // of the partition here, when it began
-    bool failed; // some key was not done, or not all were compared: nothing is joined
+    bool failed;                 // A key failed or was not compared, so the clocks are not joined.
     struct gr_past past;
     uint64_t id;
     uint16_t peer;
@@ -154,9 +155,9 @@ struct gr_exchange {
     bool differs[GR_MERKLE_LEAVES_MAX];
     uint32_t branches;     // whose leaves were asked for
     bool asked;            // for the peer's next page
-    bool copies;           // what this node has nothing of is written as the peer has it
+    bool copies;           // Keys that this node lacks are copied from the peer.
     uint32_t noted;        // notes of the watch when the page here was asked for
-    struct gr_entry *copy; // these: written with the join
+    struct gr_entry *copy; // The records that are written when the clocks are joined.
     uint32_t copy_count, copy_capacity;
     struct gr_arena copy_arena;
     uint32_t run_from, run_end; // leaves being compared
@@ -166,55 +167,61 @@ struct gr_exchange {
     struct gr_exchange_page here, there;
     struct gr_arena arena; // of the items
     struct gr_exchange_item *item;
-    struct gr_map unknown; // those of which nothing is known there, by the hash of their key
+    struct gr_map unknown; // The items whose record at the peer is unknown, by key hash.
     uint32_t item_count, item_capacity, item_next, item_active;
 };
 
-// Begins one; `ended` is told its end, later or at once. gr_flow_may_start must have allowed it.
+// Starts an exchange that gr_flow_may_start has allowed. `ended` may be called before this returns.
 void gr_exchange_start(
     struct gr_node *node, uint16_t peer, uint32_t partition, gr_exchange_ended ended);
 void gr_exchange_timer(struct gr_node *node, struct gr_exchange *x);
 // Continues a paused exchange, as far as flow control allows.
 void gr_exchange_resume(struct gr_node *node, struct gr_exchange *x);
 void gr_exchange_on_link(struct gr_node *node, uint16_t peer, bool up);
-// BEGUN, LEAVES, OFFERED, PARTED, JOINED, PAGE. Dropped unless they belong to an open exchange.
+// Handles BEGUN, LEAVES, OFFERED, PARTED, JOINED and PAGE. Drops a message that belongs to no open
+// exchange.
 void gr_exchange_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
-// exchange-1: this side has all that the peer had seen.
+// Joins the peer's clock `seen` into the partition clock, once this replica has all those writes
+// (exchange-1).
 void gr_exchange_learn(struct gr_node *node, uint32_t partition, uint16_t peer,
     const struct gr_clock *seen, const struct gr_past *past);
-// To the peer of the exchange. False: it has ended.
+// Sends the message to the peer. If that fails, it ends the exchange and returns false.
 bool gr_exchange_tell(struct gr_node *node, struct gr_exchange *x, struct gr_message *message);
-// copy.c: a record that the peer's page has may be written as it is there.
+// Returns true if a record from the peer's page may be stored without a merge (copy.c).
 bool gr_copy_may(struct gr_node *node, struct gr_exchange *x, const struct gr_entry *there);
 void gr_copy_keep(struct gr_exchange *x, const struct gr_entry *there);
-// True if the key is among the copies. Valid until gr_copy_overtaken reorders them.
+// Returns true if the key is among the copies. It must not be used after gr_copy_overtaken has
+// reordered them.
 bool gr_copy_has(const struct gr_exchange *x, const struct gr_key *key);
-// How many copies are none any more, for their keys were written here since: they stand behind the others.
+// Moves the copies that are no longer valid, such as those of keys written meanwhile, behind
+// x->copy_count. Returns their number.
 uint32_t gr_copy_overtaken(struct gr_node *node, struct gr_exchange *x);
-// The write that joins the clock brings them.
+// Adds the copies to the store write that joins the clocks.
 void gr_copy_bring(struct gr_node *node, struct gr_exchange *x, struct gr_store_write *write);
 void gr_copy_forget(struct gr_exchange *x);
-// copy-2. The exchange has the peer's clock.
+// Returns true if copying records is worthwhile (copy-2). The exchange must have the peer's clock.
 bool gr_copy_pays(const struct gr_node *node, const struct gr_exchange *x);
-// All keys of a run of leaves are done: the next run of leaves that differ, or the end.
+// Continues with the next range of Merkle leaves that differ, or finishes the exchange.
 void gr_exchange_next_run(struct gr_node *node, struct gr_exchange *x);
 void gr_exchange_deinit(struct gr_node *node);
 
 // ---- offer.c --------------------------------------------------------------------------------
 
-// A key that may differ. `there`: what the peer's page showed of it, or NULL: that is not known.
+// Adds a key that may differ. `there` is its record in the peer's page, or NULL if that is unknown.
 void gr_offer_add(struct gr_exchange *x, const struct gr_key *key, const struct gr_record *there,
     bool had_values);
-void gr_offer_forget(struct gr_exchange *exchange); // all of them
-// Goes on until all are done, as the throttle admits it; then to the next run of leaves.
+// Discards all items of the exchange.
+void gr_offer_forget(struct gr_exchange *exchange);
+// Repairs the items as the throttle allows, and then continues with the next range of leaves.
 void gr_offer_more(struct gr_node *node, struct gr_exchange *x);
-// exchange-10. The two records of a key are equal, or will be once their contexts are swept.
+// Returns true if the two records are equal, or will be once their leftover contexts are removed
+// (exchange-10).
 bool gr_offer_is_needless(struct gr_node *node, const struct gr_exchange *x,
     const struct gr_record *here, const struct gr_record *there);
 void gr_offer_on_offered(
     struct gr_node *node, struct gr_exchange *x, const struct gr_message *message);
-void gr_offer_again(
-    struct gr_node *node, struct gr_exchange *x); // what was not answered (a canary does)
+// Repeats the unanswered offers. Only a mutation test does this.
+void gr_offer_again(struct gr_node *node, struct gr_exchange *x);
 
 // ---- offer_pages.c --------------------------------------------------------------------------
 
@@ -228,27 +235,28 @@ void gr_offer_pages_on_parted(
 
 // ---- serve.c --------------------------------------------------------------------------------
 
-// What a peer's exchange needs of this node.
+// Holds this node's state for an exchange that a peer has started.
 struct gr_served {
     struct gr_list_node of_peer, of_partition, waiting;
     struct gr_list offers; // key operations that wait for the throttle
-    uint32_t page_limit;   // of a page that does; 0: none
+    uint32_t page_limit;   // The size of a page that waits for the throttle, or 0.
     enum gr_work work;
     uint16_t peer;
     bool differs; // leaves were asked for
     struct gr_past past;
-    struct gr_instant heard; // a message of it
+    struct gr_instant heard; // The time of the peer's latest message.
     uint64_t id;
     uint32_t partition;
-    uint32_t damages;      // of it here, when it began
+    uint32_t damages;      // The partition's corruption count when the exchange began.
     struct gr_watch watch; // since its clock was shown
     struct gr_range range;
-    gr_cursor page_from; // of the page under way
+    gr_cursor page_from; // The start of the page in flight.
 };
 
 void gr_serve_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 void gr_serve_timer(struct gr_node *node);
-// Another than that peer gives this node what it lacks of the partition, in an exchange it began.
+// Returns true if a different peer is repairing the partition here, in an exchange that it started.
+// Always returns false for a corrupt partition.
 bool gr_serve_gives(const struct gr_node *node, uint16_t peer, uint32_t partition);
 // Forgets all exchanges that the peer has started.
 void gr_serve_close_all(struct gr_node *node, uint16_t peer);
@@ -257,7 +265,7 @@ void gr_serve_close_all(struct gr_node *node, uint16_t peer);
 
 enum { GR_EXCHANGES_MAX = 192, GR_PEER_EXCHANGES_MAX = 64 };
 
-// The exchanges that this node has started with one peer.
+// Holds the flow control state of the exchanges that this node has started with one peer.
 struct gr_flow {
     uint32_t exchanges;
     uint32_t item_bytes;       // that the next key is expected to take
@@ -267,35 +275,38 @@ struct gr_flow {
     struct gr_span round_trip; // the shortest on this link; 0: unknown
 };
 
-// The open exchange with this id, or NULL.
+// Returns the open exchange with this id, or NULL.
 struct gr_exchange *gr_exchange_find(const struct gr_node *node, uint64_t id);
-// The class of an exchange of the partition.
+// Returns the class of background work for an exchange of the partition.
 enum gr_work gr_flow_work(const struct gr_node *node, uint32_t partition);
-// flow-5. When a page is requested, and when it has arrived.
+// These charge the throttle when a page is requested, and when it has arrived (flow-5).
 void gr_flow_prepay_page(struct gr_node *node, struct gr_exchange *x);
 void gr_flow_pay_page(
     struct gr_node *node, const struct gr_exchange *x, const struct gr_message *page);
 // Charges the class for the records of a message that is sent or received, and returns their bytes.
 size_t gr_flow_pay(struct gr_node *node, enum gr_work work, const struct gr_message *message);
 void gr_flow_on_link(struct gr_flow *flow);
-// The peer has answered a question that needs no disk access.
+// Measures the round trip of a request that needed no disk access.
 void gr_flow_on_answer(struct gr_node *node, uint16_t peer, struct gr_instant asked);
 // Updates the exchange's part of the memory budget.
 void gr_flow_account(struct gr_node *node, struct gr_exchange *x);
-// Reserves room for a page or a key. If there is none, the exchange is paused and resumes later.
+// Reserves window space for a page or a key. Returns false if there is none, and pauses the
+// exchange until there is.
 GR_MUST_USE bool gr_flow_reserve(struct gr_node *node, struct gr_exchange *x, size_t bytes);
-// Returns the room of a request that has been answered, or of all requests.
+// These release the window space of one answered request, or of all requests.
 void gr_flow_release(
     struct gr_node *node, struct gr_exchange *x, size_t bytes, struct gr_instant asked);
 void gr_flow_release_all(struct gr_node *node, struct gr_exchange *x);
-// True if the peer is up and may be in one more exchange.
+// Returns true if the peer is up and may take part in one more exchange.
 bool gr_flow_has_slot(const struct gr_node *node, uint16_t peer);
-// True if this exchange may start now. Otherwise the sources are asked again when that may have changed.
+// Returns true if this exchange may start now. Otherwise the sources are asked again when that may
+// have changed.
 bool gr_flow_may_start(struct gr_node *node, uint16_t peer, uint32_t partition);
 
 // ---- schedule.c -----------------------------------------------------------------------------
 
-// Returns an exchange that gr_flow_may_start allows, which then starts. False if there is none.
+// Finds an exchange that gr_flow_may_start allows, which then starts. Returns false if there is
+// none.
 typedef bool (*gr_exchange_source)(
     struct gr_node *node, uint16_t *ret_peer, uint32_t *ret_partition);
 
@@ -313,14 +324,14 @@ void gr_schedule_resume(struct gr_node *node);
 // ---- job.c ----------------------------------------------------------------------------------
 
 void gr_job_on_ask(struct gr_node *node, const struct gr_repair_ask *ask);
-// What could not begin at once is looked at again.
+// Retries the requested exchanges that could not start yet.
 void gr_job_timer(struct gr_node *node);
-// The next exchange that was asked for and can begin now; false if there is none.
+// Finds the next requested exchange that can start now. Returns false if there is none.
 bool gr_job_next(struct gr_node *node, uint16_t *ret_peer, uint32_t *ret_partition);
 bool gr_job_wants_read(const struct gr_node *node, uint32_t partition);
-// A partition was read that was wanted: exchanges follow.
+// Records a finished scrub. If an operator requested it, this schedules the partition's exchanges.
 void gr_job_read(struct gr_node *node, uint32_t partition);
-// An exchange that began here has ended.
+// Records the result of an exchange that this node started.
 void gr_job_ended(struct gr_node *node, uint16_t peer, uint32_t partition, enum gr_err err);
 
 // ---- sweep.c --------------------------------------------------------------------------------
@@ -347,7 +358,7 @@ struct gr_expire_scan {
 
 void gr_expire_scan_init(struct gr_node *node);
 void gr_expire_scan_timer(struct gr_node *node);
-// How long the oldest row of the index has been due.
+// Returns how long the oldest row of the expiry index has been overdue.
 struct gr_span gr_expire_scan_lag(const struct gr_node *node);
 
 // ---- expire.c -------------------------------------------------------------------------------
@@ -383,26 +394,26 @@ struct gr_lag {
 };
 
 void gr_lag_timer(struct gr_node *node);
-// POLL or POLLED.
+// Handles a POLL or a POLLED.
 void gr_lag_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 // Polls now, at most twice per interval.
 void gr_lag_soon(struct gr_node *node);
 void gr_lag_on_holds(struct gr_node *node);
-// The ring has changed, or all members have come to support polls.
+// Restarts the measurement after a ring change, or once all members support polls.
 void gr_lag_restart(struct gr_node *node);
 void gr_lag_init(struct gr_node *node);
 void gr_lag_deinit(struct gr_node *node);
 
 // ---- all of it ------------------------------------------------------------------------------
 
-// The repair work with one peer.
+// Holds the state of anti-entropy with one peer.
 struct gr_partner {
     struct gr_compare round;
     struct gr_flow flow;
     struct gr_list served; // the least recently active first
 };
 
-// The open exchanges of one partition.
+// Lists the open exchanges of one partition.
 struct gr_exchanged {
     struct gr_exchange *own; // or NULL
     struct gr_list served;
@@ -424,7 +435,7 @@ struct gr_repair {
     struct gr_timer resume_timer;
     struct gr_list waiting; // served exchanges that wait for the throttle
     struct gr_timer serve_timer;
-    struct gr_clock kept; // canary two-sources: of exchanges of a partition that were abandoned
+    struct gr_clock kept; // The clocks of abandoned exchanges (mutation test two-sources).
     uint32_t kept_of;
 };
 
@@ -433,13 +444,13 @@ static inline struct gr_flow *gr_flow_of(const struct gr_node *node, uint16_t pe
     return &node->repair->partner[peer]->flow;
 }
 
-// The exchange of the partition that this node has started, or NULL.
+// Returns the exchange of the partition that this node has started, or NULL.
 static inline struct gr_exchange *gr_exchange_of(const struct gr_node *node, uint32_t partition)
 {
     return node->repair->partition[partition].own;
 }
 
-// The records in a page of a scrub or an exchange.
+// Returns the number of records in a page of a scrub or an exchange.
 static inline uint32_t gr_repair_page_keys(const struct gr_node *node)
 {
     return GR_MAX(node->config.index_page_rows / 4, GR_RANGE_PAGE_KEYS);
@@ -457,7 +468,7 @@ static inline void gr_schedule_add_source(struct gr_node *node, gr_exchange_sour
     schedule->source[schedule->source_count++] = source;
 }
 
-// The sources are asked for exchanges at that time, or earlier.
+// Ensures that the sources are asked for exchanges no later than `at`.
 static inline void gr_schedule_at(struct gr_node *node, struct gr_instant at)
 {
     struct gr_timer *timer = &node->repair->schedule.timer;
@@ -465,7 +476,7 @@ static inline void gr_schedule_at(struct gr_node *node, struct gr_instant at)
         gr_timer_set(&node->timers, timer, at);
 }
 
-// Room for members from..to-1.
+// Allocates the repair state of the members from..to-1.
 void gr_repair_members(struct gr_node *node, uint16_t from, uint16_t to);
 void gr_repair_on_link(struct gr_node *node, uint16_t peer, bool up);
 void gr_repair_init(struct gr_node *node);
@@ -473,7 +484,7 @@ void gr_repair_deinit(struct gr_node *node);
 
 // ---- tidy.c ---------------------------------------------------------------------------------
 
-// More is on the disk.
+// Removes the fully reset shares whose reset has become durable.
 void gr_tidy(struct gr_node *node);
 
 // ---- clear.c --------------------------------------------------------------------------------
@@ -482,11 +493,11 @@ void gr_clear_timer(struct gr_node *node);
 
 // ---- garbage.c ------------------------------------------------------------------------------
 
-// The store has an old generation.
+// Schedules the removal of the element rows of earlier generations.
 void gr_garbage_soon(struct gr_node *node);
 void gr_garbage_timer(struct gr_node *node);
 
-// The peer of the exchange was asked, or has answered. Its next message must arrive in time.
+// Restarts the timeout for the peer's next message in the exchange.
 static inline void gr_exchange_expect(struct gr_node *node, struct gr_exchange *x)
 {
     enum { ANSWER_TIMEOUTS = 5, QUEUED_BYTES = 64 << 20 };

@@ -9,13 +9,13 @@
 
 // ---- latch.c --------------------------------------------------------------------------------
 
-// One key with something under way.
+// Orders the operations in flight on one key.
 struct gr_latch {
     struct gr_map_node link;
     struct gr_key key;              // in `bytes`
     struct gr_keyop *holder;        // the one writer between its read and its write
     struct gr_list queue;           // writers that wait
-    uint32_t readers;               // reads under way
+    uint32_t readers;               // reads in flight
     bool converts;                  // a GR_KEYOP_CONVERT has been submitted
     const struct gr_keyop *bounder; // the pass that may complete the bound (write-5), or NULL
     bool is_hidden;                 // the holder applies a write in steps (pending_write-1),
@@ -27,25 +27,26 @@ struct gr_latch {
     uint8_t bytes[];
 };
 
-struct gr_latch *gr_latch_find(struct gr_node *node, const struct gr_key *key); // or NULL
-// The key's latch; made if there is none.
+// Returns the key's latch, or NULL.
+struct gr_latch *gr_latch_find(struct gr_node *node, const struct gr_key *key);
+// Returns the key's latch, and creates it if there is none.
 struct gr_latch *gr_latch_of(struct gr_node *node, const struct gr_key *key);
-// If nothing is under way the latch goes.
+// Frees the latch if nothing uses it.
 void gr_latch_rest(struct gr_node *node, struct gr_latch *latch);
 void gr_latch_free(struct gr_node *node, struct gr_latch *latch);
-// Its requester still waits for it.
+// Returns true if the requester still waits for the operation.
 bool gr_keyop_is_wanted(struct gr_node *node, const struct gr_keyop *op);
 
 // ---- lock.c ---------------------------------------------------------------------------------
 
-// A transaction, identified by its node and its id there.
+// Identifies a transaction by its node and its id on that node.
 struct gr_lock_owner {
     uint64_t transaction; // 0: a single command
     uint64_t age;
     uint16_t member;
 };
 
-// Allocated and freed by command/locks.c.
+// Represents a transaction's lock on one key. command/locks.c allocates and frees it.
 struct gr_lock {
     struct gr_lock_owner owner;
     bool exclusive;                  // all writes that get their dot here wait, not only commands
@@ -54,32 +55,33 @@ struct gr_lock {
     struct gr_map_node by_owner;     // and in node->shared_locks
     struct gr_latch *latch;          // of the locked key
     struct gr_list_node link;        // among the locks of its owner
-    struct gr_actor actor;           // of this node when the lock was granted,
-    uint32_t damages;                // and of the partition
+    struct gr_actor actor;           // This node's actor when the lock was granted.
+    uint32_t damages;                // The partition's corruption count at that time.
 };
 
-// A write that has not reached W yet, or a reply that must follow such writes (lock-4).
+// Represents a write that has not reached W yet, or a reply that must follow such writes (lock-4).
 struct gr_pending {
     struct gr_list_node link;
     struct gr_latch *latch;
-    // Called when all earlier entries are gone; this one has been removed. NULL: not ready.
+    // This is called after all earlier entries and this one have been removed. It is NULL until the
+    // reply is ready.
     void (*reply)(struct gr_node *node, struct gr_pending *pending);
 };
 
-// Makes the lock one of lock->latch, or takes it from there.
+// These add the lock to lock->latch, and remove it from there.
 void gr_lock_attach(struct gr_node *node, struct gr_lock *lock);
 void gr_lock_detach(struct gr_node *node, struct gr_lock *lock);
 // Returns the lock that this transaction has on the latch's key, or NULL.
 struct gr_lock *gr_lock_of(
     const struct gr_node *node, const struct gr_latch *latch, const struct gr_lock_owner *owner);
-// The next writer of the latch, removed from its list, or NULL.
+// Removes the latch's next writer from its list and returns it, or returns NULL.
 struct gr_keyop *gr_lock_next(struct gr_latch *latch);
-// For a writer that holds the latch of a locked key.
-// True: `op` now waits for the key's lock, or it has been ended with an error.
+// Checks a writer that holds the latch of a locked key. Returns true if `op` now waits for the
+// lock, or has been ended with an error.
 bool gr_lock_blocks(struct gr_node *node, struct gr_keyop *op);
 
 void gr_pending_add(struct gr_latch *latch, struct gr_pending *pending);
-// Does nothing if it was not added.
+// Removes the entry. Does nothing if it was not added.
 void gr_pending_remove(struct gr_node *node, struct gr_pending *pending);
 // Sets `reply`, which may be called before this returns.
 void gr_pending_reply(struct gr_node *node, struct gr_pending *pending,
@@ -87,35 +89,36 @@ void gr_pending_reply(struct gr_node *node, struct gr_pending *pending,
 
 // ---- cache.c --------------------------------------------------------------------------------
 
-// Which values a lookup needs: none, all, or those that the cache has. Elements always have theirs.
+// Says which values a lookup needs: none, all, or those that are cached. Elements always have
+// theirs.
 enum gr_cache_values { GR_CACHE_BARE, GR_CACHE_WHOLE, GR_CACHE_ANY };
-// The stored record after all writes emitted so far, in node->scratch. It is never partial. False:
-// the key is not cached.
+// Sets *ret to the stored record after all writes emitted so far, in node->scratch. The record is
+// never partial. Returns false if the key is not cached.
 bool gr_cache_find(struct gr_node *node, const struct gr_key *key, enum gr_cache_values values,
     struct gr_record *ret);
-// The same, but it returns the record's gr_merkle_fingerprint or 0, and `ret` may be NULL.
+// Works like gr_cache_find, but returns the record's gr_merkle_fingerprint or 0. `ret` may be NULL.
 uint64_t gr_cache_fingerprint(struct gr_node *node, const struct gr_key *key,
     enum gr_cache_values values, struct gr_record *ret);
 // Loads the entries of these keys into the CPU cache, so that their cache misses overlap.
 void gr_cache_prefetch(const struct gr_node *node, const struct gr_key *key, uint32_t count);
-// This is the stored record now. If it cannot be cached, the key is forgotten.
+// Caches the key's stored record. If the record cannot be cached, the key is forgotten.
 void gr_cache_remember(
     struct gr_node *node, const struct gr_key *key, const struct gr_record *stored);
-// The key may be stored, and its record is not known any more.
+// Discards the cached record of a key that may still be stored.
 void gr_cache_forget(struct gr_node *node, const struct gr_key *key);
-// A scrub has found the key in the store (cache-3).
+// Notes that a scrub has found the key in the store (cache-3).
 void gr_cache_note(struct gr_node *node, const struct gr_key *key);
-// For a store that has failed, and may not hold what was last written.
+// Empties the cache, because the store may not contain what was last written.
 void gr_cache_clear(struct gr_node *node);
 
 // ---- replica.c ------------------------------------------------------------------------------
 
 enum gr_keyop_kind {
     GR_KEYOP_READ,    // answer with the filled state
-    GR_KEYOP_PUT,     // draw a dot; and write, if the put's client is here
+    GR_KEYOP_PUT,     // assign a dot, and write if this is the receiving node
     GR_KEYOP_DELTA,   // a write that has its dot
     GR_KEYOP_REPAIR,  // a state from read repair
-    GR_KEYOP_EXPIRE,  // delete what was due wherever it is (expire.c)
+    GR_KEYOP_EXPIRE,  // delete expired values on all replicas (expire.c)
     GR_KEYOP_REINDEX, // check a row of the expiry index, and move it if it is early (write-2)
     GR_KEYOP_CONVERT, // rewrite a collection in another row layout (write-3)
     GR_KEYOP_RESTRIP, // strip left-over context again
@@ -123,26 +126,26 @@ enum gr_keyop_kind {
     GR_KEYOP_OFFER,   // merge a state that a peer's exchange offers, and answer with the outcome
     GR_KEYOP_OFFERED, // merge that answer
     GR_KEYOP_COPY,    // write a record as a peer's exchange has shown it (exchange-7)
-    GR_KEYOP_DROP,    // remove the record: the partition goes (drop.c)
-    GR_KEYOP_TIDY,    // take away a share that nobody needs any more (spent.c)
-    GR_KEYOP_CLEAR,   // take away what is below a floor (repair/clear.c)
+    GR_KEYOP_DROP,    // remove a record of a released partition (drop.c)
+    GR_KEYOP_TIDY,    // remove fully reset shares (spent.c)
+    GR_KEYOP_CLEAR,   // purge data below a flush watermark (repair/clear.c)
     GR_KEYOP_LOCK,    // only wait until the key is unlocked; the replica is not used
-    GR_KEYOP_COVERED, // of no key: tell a peer, once all that was written until now is durable
-    // Without a latch, because a hint never changes: hint.c
+    GR_KEYOP_COVERED, // answer a peer once all earlier writes are durable; it has no key
+    // A hint never changes, so this kind needs no latch (hint.c).
     GR_KEYOP_HINT, // keep a write for an owner that does not answer
 };
 
-// A dot that was drawn, and what goes with it.
+// Holds an assigned dot, and the state from which its write is composed.
 struct gr_drawn {
     struct gr_dot dot;
-    struct gr_context seen;   // what a plain write replaces
-    gr_hybrid above;          // its time has to exceed
-    struct gr_record shares;  // that it replaces, unless its client has said (counter-4)
-    struct gr_record written; // of an increment: the write,
-    struct gr_bytes shown;    // and the sum
+    struct gr_context seen;  // what a plain write replaces
+    gr_hybrid above;         // The write's timestamp must exceed this.
+    struct gr_record shares; // The shares that it resets, unless the client named them (counter-4).
+    struct gr_record written; // The write of an increment.
+    struct gr_bytes shown;    // The sum after an increment.
 };
 
-// How much of its key a writer works on (steps.c).
+// Says which part of its key a writer works on (steps.c).
 enum gr_step {
     GR_STEP_NONE,      // what its scope says
     GR_STEP_KEPT,      // likewise, after it has found out what its write needs
@@ -156,42 +159,47 @@ enum gr_step {
 enum gr_turn { GR_TURN_WRITES, GR_TURN_DONE, GR_TURN_NEEDS_VALUES };
 
 struct gr_keyop;
-// What whoever submits a keyop is asked and told. NULL: it has nothing to say.
+// Holds the callbacks of a key operation. A callback that is not needed is NULL.
 struct gr_keyop_to {
-    // PUT, LOCK of a command: it has the latch, and the key is not locked by another transaction.
-    // `filled` is NULL for LOCK. GR_TURN_WRITES: the keyop has been turned into that of a put.
+    // Runs when the PUT or LOCK of a command has the latch, and no other transaction has locked the
+    // key. `filled` is NULL for LOCK. It returns GR_TURN_WRITES if a put has taken the operation
+    // over.
     enum gr_turn (*turn)(struct gr_node *node, struct gr_keyop *op, const struct gr_record *filled);
-    // It begins to wait for the key's lock.
+    // Runs when the operation begins to wait for the key's lock.
     void (*blocked)(struct gr_node *node, const struct gr_keyop *op);
-    // PUT: the dot is drawn. GR_OK: *ret is the write, to be merged here in the same step. False: it
-    // is written elsewhere, or *ret_err says why it is not written.
+    // Runs when a PUT has its dot. If it returns true, *ret is the write, which is merged in the
+    // same step. Otherwise the write is made elsewhere, or *ret_err says why it is refused.
     bool (*drawn)(struct gr_node *node, struct gr_keyop *op, const struct gr_drawn *drawn,
         struct gr_record *ret, enum gr_err *ret_err);
-    // READ, SHOW: the answer; and of these when the key has changed meanwhile, and of PUT when its
-    // turn has come, whether it is still wanted (NULL: until its deadline).
+    // Receives the result of a READ or SHOW.
     void (*shown)(struct gr_node *node, const struct gr_keyop *op, enum gr_err err,
         const struct gr_record *filled);
+    // Returns true if the operation is still needed. It is called for a reader whose key has
+    // changed, and for a PUT that gets the latch. If it is NULL, the deadline decides.
     bool (*is_wanted)(struct gr_node *node, const struct gr_keyop *op);
-    // The write was emitted. OFFER: with that outcome; else what was merged into the record.
+    // Runs when the write has been emitted. `record` is the result of an OFFER, or else the merged
+    // change.
     void (*written)(
         struct gr_node *node, const struct gr_keyop *op, const struct gr_record *record);
-    // It is applied, or durable (told twice if it was not durable at first); or why not.
+    // Runs when the write is applied or durable, or has failed. If the write was not durable at
+    // first, it runs again when it is.
     void (*stored)(struct gr_node *node, const struct gr_keyop *op, enum gr_err err, bool durable);
 };
 
-// One piece of work on one key at this holder. Owned by replica.c from submit to end.
+// Represents one operation on one key of this replica. replica.c owns it from submission to its
+// end.
 struct gr_keyop {
     enum gr_keyop_kind kind;
-    const struct gr_keyop_to *to; // NULL: nobody waits for it
+    const struct gr_keyop_to *to; // This is NULL if no requester waits.
     struct gr_map_node by_ticket;
-    uint64_t ticket;          // of its READ effect, 0 = none under way
+    uint64_t ticket;          // of its READ effect, 0 = none in flight
     struct gr_list_node link; // in latch->queue, in node->unsynced, or (OFFER) in served->offers
     struct gr_arena arena;
     struct gr_key key;
     uint32_t partition;
     struct gr_latch *latch;
     uint64_t version;      // of the latch when the read was emitted
-    struct gr_scope scope; // what it reads of the key: all, unless who makes it says less
+    struct gr_scope scope; // The part of the key that it reads. The default is the whole key.
     bool bare;             // READ: values are not wanted
     bool bounded;          // READ: the peer wants to know how recent the state is
     bool repairs;          // READ: for read repair or expiry, not for a client
@@ -201,17 +209,17 @@ struct gr_keyop {
     struct gr_lock_owner owner; // of a command,
     bool has_locks;             // and whether that transaction has locks on other keys
     bool shares, has_waited;    // lock-5: it asks for a shared lock; it has been in latch->blocked
-    uint64_t call;              // id of the call here that wants it, or 0:
-    uint16_t peer;              // the node that does,
-    uint64_t peer_call;         // and its call
-    struct gr_instant since;    // when what it is for arrived here
+    uint64_t call;              // The id of the local call that requested it, or 0.
+    uint16_t peer;              // Otherwise, the peer that requested it.
+    uint64_t peer_call;         // The id of that peer's call.
+    struct gr_instant since;    // The arrival time of the request.
     struct gr_wall due;         // REINDEX: the minute of the index row,
     bool expired;               // and whether a value has expired by then
     bool again;                 // its READ has failed once
-    bool unreadable;            // there is a row that says nothing: it is replaced, or goes
-    bool verified;              // REPAIR, OFFER, TAKEN: may refuse what it is shown (absence.c)
-    bool unverified;            // a state that no witness has sent: it takes nothing (absence-6)
-    struct gr_record stored;    // what was read, while it waits for that
+    bool unreadable;            // The stored row is corrupt, and is replaced or removed.
+    bool verified;              // The key's Merkle leaf has been verified (absence.c).
+    bool unverified;            // The incoming state may remove no value (absence-6).
+    struct gr_record stored;    // The record that was read, kept during verification.
     struct gr_instant deadline;
     struct gr_record incoming; // DELTA, REPAIR
     struct gr_dot dot;         // PUT, DELTA: of the write
@@ -238,19 +246,21 @@ struct gr_keyop {
     };
 };
 
-// A new keyop with a copy of the key, or NULL if there is no room for `bytes` more (BUSY).
+// Returns a new key operation with a copy of the key, or NULL (BUSY) if `bytes` more would exceed
+// the node's limits.
 struct gr_keyop *gr_keyop_new(
     struct gr_node *node, enum gr_keyop_kind kind, const struct gr_key *key, size_t bytes);
-// The same whatever the limits are.
+// Works like gr_keyop_new, but ignores the limits.
 struct gr_keyop *gr_keyop_force(
     struct gr_node *node, enum gr_keyop_kind kind, const struct gr_key *key, size_t bytes);
-// Takes the keyop over. GR_ERR_BUSY: the key's queue is full, the keyop is freed, nobody is told.
+// Takes ownership of the operation. If the key's queue is full, it frees the operation without a
+// callback and returns GR_ERR_BUSY.
 GR_MUST_USE enum gr_err gr_replica_submit(struct gr_node *node, struct gr_keyop *op);
-// The same at once, without a keyop, in node->scratch: what a reader is shown of a key that is
-// remembered. False: submit one.
+// Reads a key from the record cache into node->scratch. Returns false if the caller must submit a
+// key operation instead.
 bool gr_replica_glance(struct gr_node *node, const struct gr_key *key, const struct gr_scope *scope,
     bool bare, struct gr_record *ret);
-// gr_cache_fingerprint, if a reader would be shown exactly the cached siblings; else 0.
+// Returns gr_cache_fingerprint if a reader would get exactly the cached siblings, and 0 otherwise.
 uint64_t gr_replica_fingerprint(struct gr_node *node, const struct gr_key *key,
     enum gr_cache_values values, struct gr_record *ret);
 static inline bool gr_keyop_is_reader(const struct gr_keyop *op)
@@ -260,7 +270,7 @@ static inline bool gr_keyop_is_reader(const struct gr_keyop *op)
 
 // Reads the key from the store. A reader of a hidden key waits (pending_write-1).
 void gr_replica_read(struct gr_node *node, struct gr_keyop *op);
-// The part of a stored record that the scope names.
+// Returns the part of a stored record that the scope names.
 struct gr_record gr_replica_part(struct gr_node *node, uint32_t partition,
     const struct gr_record *stored, const struct gr_scope *scope);
 // Completes a stored record with the partition clock.
@@ -273,14 +283,14 @@ void gr_replica_show(
 // Runs the writers that can run, and frees the latch if nothing needs it.
 void gr_replica_run(struct gr_node *node, struct gr_latch *latch);
 void gr_replica_on_read(struct gr_node *node, const struct gr_event *event);
-// There is a row of that key, and it is not what was written: the partition is damaged, the row
-// goes.
+// Handles a corrupt row: marks the partition as corrupt, and removes the key's record.
 void gr_replica_unreadable(struct gr_node *node, const struct gr_key *key);
 void gr_replica_deinit(struct gr_node *node);
-// One that was not submitted goes.
+// Frees an operation that was not submitted.
 void gr_keyop_free(struct gr_node *node, struct gr_keyop *op);
 
-// replica-9. True: the change must be refused. `filled` as for gr_change_adds.
+// Returns true if the change must be refused for lack of disk space (replica-9). `filled` has the
+// same meaning as in gr_change_adds.
 static inline bool gr_replica_lacks_space(
     struct gr_node *node, const struct gr_record *change, const struct gr_record *filled)
 {
@@ -295,40 +305,42 @@ static inline bool gr_replica_lacks_space(
 
 // ---- steps.c --------------------------------------------------------------------------------
 
-// steps-3.
+// Returns true if the totals of a paged key may still count flushed elements (steps-3).
 bool gr_steps_is_stale(const struct gr_node *node, uint32_t partition, const struct gr_key *key,
     const struct gr_record *stored);
-// The same for a record that was read before its partition was purged.
+// Works like gr_steps_is_stale, for a record that was read before its partition was purged.
 bool gr_steps_predates_flush(const struct gr_node *node, uint32_t partition,
     const struct gr_key *key, const struct gr_record *stored);
-// For housekeeping that has read its key. True: it needs steps, and must read again for the first.
+// Returns true if a housekeeping operation that has read its key needs steps. It must then read
+// again for the first step.
 bool gr_steps_begin(struct gr_node *node, struct gr_keyop *op, const struct gr_record *read);
-// What a write reads first, in `arena`. It borrows names from the write.
+// Returns the scope of a write's first read, in `arena`. It borrows names from the write.
 struct gr_scope gr_steps_scope(
     const struct gr_node *node, struct gr_arena *arena, const struct gr_record *write);
-// steps-5. The key's elements go without being read, whatever the operation brings.
+// Returns true if the key's elements are dropped unread, whatever the operation merges (steps-5).
 bool gr_steps_drops_rows(
     const struct gr_node *node, const struct gr_keyop *op, const struct gr_record *read);
-// For a write whose operation has read `read`, and works on its part `filled`. False: it is merged now,
-// and op->switches is set. True: the operation keeps the write, and must read again.
+// Plans a write whose operation has read `read` and works on its part `filled`. Returns true if the
+// operation keeps the write and must read again. Otherwise the write is merged now, as op->switches
+// says.
 bool gr_steps_plan(struct gr_node *node, struct gr_keyop *op, const struct gr_record *read,
     const struct gr_record *filled, const struct gr_record *write);
-// A page or a slice is done. The operation must read again for its next step.
+// Advances past a finished page or slice. The operation must then read again.
 void gr_steps_next(struct gr_node *node, struct gr_keyop *op, const struct gr_record *read);
-// steps-2.
+// Returns true if the operation lets other writers pass between its steps (steps-2).
 bool gr_steps_yields(const struct gr_keyop *op);
-// What the current step merges of `incoming`.
+// Returns the part of `incoming` that the current step merges.
 struct gr_record gr_steps_change(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, const struct gr_record *incoming);
-// What the current step of a DROP leaves.
+// Returns the record that remains after the current step of a DROP.
 struct gr_record gr_steps_dropped(
     struct gr_node *node, const struct gr_keyop *op, const struct gr_record *filled);
-// steps-4. `until`: gr_event.remains.
+// Removes one batch of the rows of an unreadable key (steps-4). `until` is gr_event.remains.
 void gr_steps_discard(struct gr_node *node, struct gr_keyop *op, struct gr_bytes until);
-// The OFFER or OFFERED merges only that page, or GR_PART_HEAD.
+// Restricts an OFFER or OFFERED to one page, or to GR_PART_HEAD.
 void gr_keyop_limit_to(struct gr_keyop *op, uint32_t part);
 
-// pages-4, steps-1.
+// Returns true if the current step adds its dots to the partition clock (pages-4, steps-1).
 static inline bool gr_step_learns(const struct gr_node *node, const struct gr_keyop *op)
 {
     return op->step <= GR_STEP_KEPT || op->step == GR_STEP_HEAD ||
@@ -337,15 +349,16 @@ static inline bool gr_step_learns(const struct gr_node *node, const struct gr_ke
 
 // ---- ranks.c --------------------------------------------------------------------------------
 
-// The scope's section for a read that is emitted now: with a jump in node->scratch, if one helps.
+// Returns the scope's section for a read that is emitted now. If a jump shortens the read, the
+// section has one and is in node->scratch.
 const struct gr_section *gr_ranks_plan(
     struct gr_node *node, const struct gr_key *key, const struct gr_scope *scope);
 typedef enum gr_err gr_keyop_submitter(struct gr_node *node, struct gr_keyop *op);
-// ranks-2. The operation has read that part, and the key has not been written since. The reads that
-// divide its blocks go to `submit`.
+// Refines the key's rank blocks after a read (ranks-2). The key must not have been written since.
+// The reads that divide the blocks go to `submit`.
 void gr_ranks_on_read(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *stored, gr_keyop_submitter *submit);
-// ranks-1. A write changes those elements.
+// Adjusts the key's rank blocks for the elements that a write changes (ranks-1).
 void gr_ranks_written(struct gr_node *node, const struct gr_key *key,
     const struct gr_record *before, const struct gr_record *after);
 void gr_ranks_forget(struct gr_node *node, const struct gr_key *key);
@@ -353,27 +366,29 @@ void gr_ranks_deinit(struct gr_node *node);
 
 // ---- large_read.c ---------------------------------------------------------------------------
 
-// large_read-1. Its next read may leave values out.
+// Returns true if the operation's next read may omit values (large_read-1).
 bool gr_large_read_is_capped(const struct gr_node *node, const struct gr_keyop *op);
-// large_read-1. Of a read that asked for values.
+// Returns true if a read that asked for values has omitted some (large_read-1).
 static inline bool gr_large_read_lacks_values(const struct gr_record *record)
 {
     return record->folder != NULL &&
            !gr_record_complete(&(struct gr_record){.folder = record->folder});
 }
-// large_read-2. That read has left values out. False: there is no room for them.
+// Reserves memory for the values that a read has omitted. Returns false if they do not fit
+// (large_read-2).
 bool gr_large_read_reserve(
     struct gr_node *node, struct gr_keyop *op, const struct gr_record *stored);
 
 // ---- pending_write.c ------------------------------------------------------------------------
 
-// The operation is about to apply op->incoming in steps. False: it has stored a slice, and there are more.
+// Stores op->incoming before it is applied in steps. Returns false if further slices must be
+// stored.
 bool gr_pending_write_store(struct gr_node *node, struct gr_keyop *op);
-// wide_write-2. Its next step follows after a pause.
+// Schedules the operation's next step after a pause (wide_write-2).
 void gr_pending_write_pause(struct gr_node *node, struct gr_keyop *op);
-// Its steps have ended with `err`. False: it continues later.
+// Ends the operation's steps with `err`. Returns false if the write continues later.
 bool gr_pending_write_end(struct gr_node *node, struct gr_keyop *op, enum gr_err err);
-// `after` as it is stored by one of its steps.
+// Returns `after` in the form in which the current step stores it.
 struct gr_record gr_pending_write_strip(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *stored, const struct gr_record *after);
 void gr_pending_write_load(struct gr_node *node, const struct gr_pending_row *row);
@@ -390,98 +405,103 @@ static inline bool gr_key_is_hidden(struct gr_node *node, const struct gr_key *k
 
 // ---- write.c --------------------------------------------------------------------------------
 
-// The clock learns the dots of what the keyop brings (replica-2). False: it knew them.
+// Adds the operation's dots to the partition clock (replica-2). Returns false if none was added.
 bool gr_write_learn(
     struct gr_node *node, const struct gr_keyop *op, const struct gr_record *incoming);
-// One WRITE: the record, and what follows from it for clock, sums and indices. `before` is the part
-// of `stored` that the write has changed into `after`, or all of it.
+// Emits one WRITE with the record and the resulting changes to the clock, checksums and indexes.
+// `before` is the part of `stored`, or all of it, that the write has changed into `after`.
 void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_record *stored,
     const struct gr_record *before, const struct gr_record *after,
     const struct gr_record *incoming);
-// write-2, for a GR_KEYOP_REINDEX.
+// Checks the expiry index row of a GR_KEYOP_REINDEX. Moves or removes it unless a value has expired
+// (write-2).
 void gr_write_reindex(struct gr_node *node, struct gr_keyop *op, const struct gr_record *stored);
-// write-3. The row layout in which `whole`, a complete collection, replaces `stored`.
+// Returns the row layout in which the complete collection `whole` replaces `stored` (write-3).
 enum gr_row_layout gr_write_layout(
     const struct gr_node *node, const struct gr_record *stored, const struct gr_record *whole);
-// write-3.
+// Returns true if the record's row layout is outdated and there is disk space to convert it
+// (write-3).
 bool gr_write_wants_conversion(const struct gr_node *node, const struct gr_record *stored);
-// bound-3.
+// Returns true if the bound of a paged key must still be computed (bound-3).
 bool gr_write_wants_bound(const struct gr_node *node, const struct gr_record *stored);
-// write-4.
+// Returns true if the key must gain or lose its page table (write-4).
 bool gr_write_repages(const struct gr_node *node, const struct gr_record *stored);
-// write-3. `whole` as it is stored in place of `stored`, in node->scratch.
+// Returns `whole` as it is stored in place of `stored`, in node->scratch (write-3).
 struct gr_record gr_write_lay_out(struct gr_node *node, const struct gr_key *key,
     const struct gr_record *stored, const struct gr_record *whole);
 
 // ---- answer.c -------------------------------------------------------------------------------
 
-// A peer's DELTA, READ, REPAIR or DRAW.
+// Handles a peer's DELTA, READ, REPAIR or DRAW.
 void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 void gr_replica_on_match(struct gr_node *node, uint16_t peer, const struct gr_message *message);
-// A write that this node sends itself: `to` is told with `call`. Not GR_OK: it certainly is not taken.
+// Submits one of this node's own writes to its replica. The callbacks in `to` receive the result,
+// with `call`. An error means that the write is certainly not stored.
 GR_MUST_USE enum gr_err gr_replica_take(struct gr_node *node, const struct gr_message *delta,
     const struct gr_keyop_to *to, uint64_t call);
-// A get found that `member` (-1: one that is not known here) shows what this replica says is gone:
-// if that is so, it is told.
+// Rereads a key after a get has found that `member` has a value which this replica has deleted, and
+// repairs the member if that is confirmed. `member` is -1 for an unknown node.
 void gr_replica_look_again(struct gr_node *node, const struct gr_key *key, int member);
 
-// The write of this keyop, which nobody waits for, goes to all others that have its partition. Whoever
-// misses it has a clock that shows it.
+// Sends the write of a background operation to the partition's other replicas. The partition clock
+// of a replica that misses it reveals the loss.
 void gr_replica_tell(
     struct gr_node *node, const struct gr_keyop *op, const struct gr_record *written);
 
 // ---- count.c --------------------------------------------------------------------------------
 
-// The turn of an increment has come: draws its dot, and makes the write.
+// Assigns the dot of an increment that has the latch, and composes its write.
 GR_MUST_USE enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, struct gr_drawn *ret);
-// The number after the increment, given the key's state and the client's view of it.
+// Computes the number after the increment, from the key's state and the client's view of it.
 GR_MUST_USE enum gr_err gr_count_sum(struct gr_node *node, const struct gr_increment *count,
     const struct gr_record *seen, const struct gr_value *value, gr_number *ret);
-// GR_OK if the key may grow by so many elements of that type and so many bytes.
+// Returns GR_OK if the key may grow by `elements` elements of that type and by `bytes` bytes.
 GR_MUST_USE enum gr_err gr_count_has_room(const struct gr_node *node, const struct gr_record *seen,
     const struct gr_value *value, enum gr_type type, uint64_t elements, int64_t bytes);
-// This run, as one who counts in that partition.
+// Returns the actor under which this node adds to shares in the partition.
 struct gr_pen gr_count_pen(const struct gr_node *node, uint32_t partition);
-// A deep copy; NULL of NULL.
+// Returns a deep copy of `count`, or NULL if it is NULL.
 const struct gr_increment *gr_count_copy(struct gr_arena *arena, const struct gr_increment *count);
 
 // ---- spent.c --------------------------------------------------------------------------------
 
-// That is stored of the key now.
+// Queues the removable shares of a record that is now stored.
 void gr_spent_look(struct gr_node *node, const struct gr_key *key, const struct gr_record *record);
-// The next key to be cleared up and its shares that go, if what replaced their counters is on the disk;
-// in node->scratch.
+// Takes the next queued key and its removable shares, in node->scratch. Returns false if there is
+// none whose reset is durable.
 bool gr_spent_next(struct gr_node *node, struct gr_key *ret, struct gr_record *ret_shares);
-// The turn of a TIDY that has such shares has come: the write, or nothing.
+// Returns the write that removes the shares of a TIDY that has the latch, or an empty record.
 struct gr_record gr_spent_end(
     struct gr_node *node, struct gr_keyop *op, const struct gr_record *filled);
 void gr_spent_deinit(struct gr_node *node);
 
 // ---- durability.c ---------------------------------------------------------------------------
 
-void gr_replica_on_applied(struct gr_node *node, uint64_t number); // durability.c
-// `op` has emitted its last write: it is acknowledged when that is durable, or sooner, and ends then.
+void gr_replica_on_applied(struct gr_node *node, uint64_t number);
+// Takes an operation that has emitted its last write. Acknowledges it as the durability mode
+// requires, and then ends it.
 void gr_keyop_wait(struct gr_node *node, struct gr_keyop *op);
-// Tells whoever waits how it ended, and frees it.
+// Reports the result to the requester, and frees the operation.
 void gr_keyop_end(struct gr_node *node, struct gr_keyop *op, enum gr_err err);
 void gr_replica_on_synced(struct gr_node *node, uint64_t number);
-// Whether the op is acknowledged only once its write is durable.
+// Returns true if the operation is acknowledged only once its write is durable.
 bool gr_keyop_waits_for_sync(const struct gr_node *node, const struct gr_keyop *op);
-// Whether its write is not to wait for the interval.
-bool gr_keyop_waits(const struct gr_keyop *op); // for the store, once it has written
+// Returns true if the operation waits for the store after it has emitted its write.
+bool gr_keyop_waits(const struct gr_keyop *op);
+// Returns true if the operation's write must be synced without waiting for the sync interval.
 bool gr_keyop_wants_sync(const struct gr_node *node, const struct gr_keyop *op);
 void gr_keyop_tell_ack(
     struct gr_node *node, const struct gr_keyop *op, enum gr_err status, bool durable);
-// Behind those whose writes were emitted before: node->unapplied or node->unsynced.
+// Inserts the operation into node->unapplied or node->unsynced, in the order of the writes.
 void gr_keyop_queue(struct gr_list *list, struct gr_keyop *op);
-// Takes the op over, whose write is applied in a mode that is not COMMIT, until it is durable. It
-// is told now unless it waits for that; what is remembered of it then is small: whom to tell again.
+// Keeps an operation whose write is applied until that write is durable. Unless the operation waits
+// for the sync, this acknowledges it now and frees its arena.
 void gr_keyop_applied(struct gr_node *node, struct gr_keyop *op);
 
 // ---- dots.c ---------------------------------------------------------------------------------
 
-// A dot of a write whose node has the client, until the write is here.
+// Records a dot that was assigned for another coordinator, until its write arrives.
 struct gr_given {
     struct gr_map_node by_key; // in node->given, by the hash of the key
     struct gr_list_node link;  // in node->givens, oldest first
@@ -492,47 +512,52 @@ struct gr_given {
     struct gr_instant since;
 };
 
-// The next dot of this run in that partition.
+// Assigns the next dot of this node's actor in the partition.
 struct gr_dot gr_dot_draw(struct gr_node *node, uint32_t partition);
-// The same for a write whose key is not looked at here.
+// Works like gr_dot_draw, for a write whose key this node does not read.
 struct gr_dot gr_dot_sign(struct gr_node *node, uint32_t partition);
-// The turn of a PUT has come. `filled`: what is here of its key. *ret_lacks: the values are needed.
+// Assigns the dot of a PUT that has the latch. `filled` is this replica's state of the key. Sets
+// *ret_lacks if the key must be read again with its values.
 GR_MUST_USE enum gr_err gr_dots_name(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, bool *ret_lacks, struct gr_drawn *ret);
-// What has to be read for that, in `arena`.
+// Returns the scope that gr_dots_name needs, in `arena`.
 struct gr_scope gr_dots_scope(struct gr_arena *arena, const struct gr_draw *draw);
-// It is a peer's: remembered until that write comes.
+// Remembers a dot that was assigned for a peer, until its write arrives.
 void gr_dots_give(struct gr_node *node, const struct gr_keyop *op, const struct gr_drawn *drawn);
-// That dot was given for this key, and its write has not come; else NULL.
+// Returns the entry of a dot that was assigned for this key and whose write has not arrived, or
+// NULL.
 struct gr_given *gr_dots_given(
     struct gr_node *node, const struct gr_key *key, const struct gr_dot *dot);
-// A write of that key and dot was taken here.
-// dots-3. For a state that includes this replica's: its context with the range of this incarnation's
-// dots, unless the write of one of them to this key has yet to arrive.
+// Returns `context` extended by the range of this incarnation's dots, unless a write to this key
+// with one of them may still arrive (dots-3). The context must belong to a state that includes this
+// replica's.
 struct gr_context gr_dots_with_own(
     struct gr_node *node, const struct gr_keyop *op, const struct gr_context *context);
+// Notes that the write with this key and dot has arrived.
 void gr_dots_came(struct gr_node *node, const struct gr_key *key, const struct gr_dot *dot);
-// Writes that were given their dots so long ago and have not come: each is a gap in the clocks of its
-// partition.
+// Returns the number of dots that were assigned at least `age` ago and whose writes have not
+// arrived. Each is a gap in the clocks of its partition.
 uint32_t gr_dots_missing(const struct gr_node *node, struct gr_span age);
-// This run signs otherwise from now on.
+// Forgets the dots that were assigned for peers, because this node's actor changes.
 void gr_dots_forget(struct gr_node *node);
 void gr_dots_deinit(struct gr_node *node);
 
 // ---- floors.c --------------------------------------------------------------------------------
 
-// This node's floors rise to these. `sync`: somebody waits for the disk.
+// Raises this node's flush watermarks to `floors`. `sync` means that a requester waits until they
+// are durable.
 void gr_floors_raise(struct gr_node *node, const struct gr_floors *floors, bool sync);
-// No row of the partition is below its floors any more.
+// Records that all rows below the partition's flush watermarks have been purged.
 void gr_floors_swept(struct gr_node *node, uint32_t partition);
-// A hint is kept; none is any more.
+// Records the dots of a stored hint, so that a flush covers them.
 void gr_floors_tray(struct gr_node *node, const struct gr_hint *hint);
-// floors-4.
+// Records the dots of stored elements that the partition clock lacks (floors-4).
 void gr_floors_note_unlearned(struct gr_partition *p, const struct gr_record *stored);
+// Forgets the dots of hints, once no hint is stored.
 void gr_floors_tray_empty(struct gr_node *node);
 void gr_floors_deinit(struct gr_node *node);
 
-// floors-1. What is left is in node->scratch.
+// Removes flushed versions from *record (floors-1). The remainder is in node->scratch.
 static inline void gr_floors_cut(
     struct gr_node *node, uint32_t partition, const struct gr_key *key, struct gr_record *record)
 {
@@ -543,27 +568,30 @@ static inline void gr_floors_cut(
 
 // ---- horizon.c -------------------------------------------------------------------------------
 
-// The ring, a life, or what is kept here has changed.
+// Updates the pruning state after a change of the ring, a store epoch or this node's data.
 void gr_horizon_look(struct gr_node *node);
-// All are done, and this node has yet to be compared with.
+// Returns true if all members are done, but this node has not completed its comparisons yet.
 bool gr_horizon_waits(const struct gr_node *node);
-struct gr_horizon_view gr_horizon_see(const struct gr_node *node); // but for `names`
-// A peer compares, and says up to where all were done before; returns the same of this node, which
-// takes it that far too.
+// Returns the progress of pruning. It does not set `names`.
+struct gr_horizon_view gr_horizon_see(const struct gr_node *node);
+// Accepts a comparing peer's report that all members are done up to `done`, if the views match.
+// Returns this node's own such number.
 uint64_t gr_horizon_shut(struct gr_node *node, uint64_t view, uint64_t done);
-// This node has seen all that the peer had when that was so.
+// Records that this replica has everything that the peer had when all members were done up to
+// `done`.
 void gr_horizon_met(
     struct gr_node *node, uint32_t partition, uint16_t peer, uint64_t view, uint64_t done);
-// False: a message brings that too late (horizon-4).
+// Returns false if a write or read repair brings a dot of a retired actor too late (horizon-4).
 bool gr_horizon_admits(
     const struct gr_node *node, const struct gr_keyop *op, const struct gr_record *incoming);
-// False: a dot that is drawn now would be taken for one that is gone, by whoever has seen that.
+// Returns false if `seen` already covers this actor's future dots, so a new write would count as
+// deleted.
 bool gr_horizon_signs(const struct gr_node *node, const struct gr_context *seen);
-// True: a write of that actor may be kept for others.
+// Returns true if a write of the actor may be stored as a hint.
 bool gr_horizon_takes(const struct gr_node *node, struct gr_actor actor);
-// One is, or was when this run began; `oldest`: the least number of an actor that it names.
+// Registers a new hint, or one found at startup. `oldest` is the lowest actor number that it names.
 void gr_horizon_kept(struct gr_node *node, uint64_t oldest);
-// Something of the store was lost.
+// Starts a new store epoch, for example after data was lost.
 void gr_horizon_lost(struct gr_node *node);
 void gr_horizon_on_word(struct gr_node *node, uint16_t peer, const struct gr_word *word);
 void gr_horizon_on_called(struct gr_node *node, uint64_t number, struct gr_actor actor);
@@ -571,23 +599,23 @@ void gr_horizon_init(struct gr_node *node);
 
 // ---- leftover.c -----------------------------------------------------------------------------
 
-// What was written to the partition may keep a context.
+// Notes the dots that the partition clock needs before the record's leftover contexts can be
+// removed.
 void gr_leftover_await(struct gr_partition *partition, const struct gr_record *stored);
-// Left-over contexts of the partition may go, all at once.
+// Schedules an immediate removal of the partition's leftover contexts.
 void gr_leftover_soon(struct gr_node *node, struct gr_partition *partition);
-// Left-over contexts of the partition are being looked through, or will be soon.
+// Returns true if the partition's leftover contexts are being removed, or will be soon.
 bool gr_leftover_strips(const struct gr_node *node, uint32_t partition);
-// The base of that actor's dots may have moved.
+// Checks whether the actor's gap-free prefix has grown enough to remove leftover contexts.
 void gr_leftover_moved(struct gr_partition *partition, struct gr_actor actor);
 
 // ---- range.c --------------------------------------------------------------------------------
 
-// A page of the store that was asked for, until it is answered: for a range, or for whoever asks
-// for keys (request/keys.c).
+// Represents a store scan in flight, for a range or for a key listing (request/keys.c).
 struct gr_page {
     struct gr_map_node by_ticket;
     void (*on_read)(struct gr_node *node, const struct gr_page *page, const struct gr_event *event);
-    struct gr_range *range; // NULL: it was closed, the page is for nobody
+    struct gr_range *range; // This is NULL if the range has been closed.
     uint32_t partition;
     uint64_t call;
     uint16_t peer;
@@ -595,14 +623,14 @@ struct gr_page {
     uint64_t peer_call;
 };
 
-// `what`: partition, cursor, limit and so on of the SCAN.
+// Requests a page from the store. `what` has the parameters of the SCAN.
 struct gr_page *gr_page_ask(
     struct gr_node *node, const struct gr_page *want, const struct gr_effect *what);
-// The host answers a SCAN; false if the ticket is not of this file.
+// Handles the result of a SCAN. Returns false if the ticket belongs to another module.
 bool gr_page_on_done(struct gr_node *node, const struct gr_event *event);
 void gr_pages_deinit(struct gr_node *node);
 enum { GR_RANGE_NOTES_MAX = 4096, GR_RANGE_PAGE_KEYS = 128 };
-// A write at a place that a page under way may or may not show.
+// Records a write that the page in flight may or may not include.
 struct gr_range_note {
     uint64_t number;
     gr_cursor cursor;
@@ -610,13 +638,14 @@ struct gr_range_note {
     struct gr_key_count counted;
 };
 
-// Told of each page that was added, or could not be read.
+// Runs for each page that was added to the range or could not be read.
 typedef void (*gr_range_on_page)(
     struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err);
-// Everything from `first` to below `frontier` is in the sums, as it is now.
+// Tracks a scan. Its checksums cover the current records from `first` up to, but excluding,
+// `frontier`.
 struct gr_range {
     struct gr_list_node link; // in the partition's list while it is open
-    struct gr_page *page;     // under way, or NULL
+    struct gr_page *page;     // in flight, or NULL
     gr_range_on_page on_page;
     uint32_t partition, limit;
     bool whole;      // its pages have values
@@ -634,35 +663,35 @@ struct gr_range {
 // Opens a range over the cursors first..end-1 of a partition. The range is the caller's memory.
 void gr_range_open(struct gr_node *node, struct gr_range *range, gr_range_on_page on_page,
     uint32_t partition, gr_cursor first, gr_cursor end, bool leaves);
-// Nothing happens if it is not open.
+// Closes the range. Does nothing if it is not open.
 void gr_range_close(struct gr_node *node, struct gr_range *range);
-// Asks for the page at the frontier; its owner is told when it is there.
+// Requests the page at the frontier. range->on_page receives it.
 void gr_range_ask(struct gr_node *node, struct gr_range *range, uint32_t limit);
 
 // ---- tally.c --------------------------------------------------------------------------------
 
-// Something came (`before` nothing), went or changed in what the range has read.
+// Updates the range's count and checksums for a record that was added, changed or removed.
 void gr_tally_add(struct gr_node *node, struct gr_range *range, gr_cursor cursor,
     struct gr_sum before, struct gr_sum after, const struct gr_key_count *counted);
-// That is among the keys that this node counts.
+// Notes in node->mixture whether the key is outside database 0 or has a TTL.
 void gr_tally_mix(struct gr_node *node, const struct gr_key *key, const struct gr_record *stored);
-// The leaf hash of a record as it is stored here.
+// Returns the hash that a stored record contributes to its Merkle leaf.
 struct gr_sum gr_tally_hash(
     struct gr_node *node, const struct gr_key *key, const struct gr_record *stored);
-// A write was emitted, after which the store holds `record`: for every range over its partition,
-// its count, sum and tree.
+// Updates the key count, checksum and Merkle tree of the partition and its open ranges, after a
+// write that stores `record`.
 void gr_tally_written(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *record, struct gr_sum before, struct gr_sum after,
     const struct gr_key_count *counted);
 enum { GR_WATCH_BYTES_MAX = 4 << 20 };
-// A partition as it was when its clock was copied, and the keys that were written since. A clock
-// may be joined only for states that it is the clock of: what is compared later may have lost a
-// value to a write that the copy does not know.
+// Holds a snapshot of a partition's clock and Merkle tree, and the keys written since. A clock may
+// be joined only for the states that it describes: a record that is compared later may have lost a
+// value to a write that the snapshot lacks.
 struct gr_watch {
     struct gr_list_node link;         // in the partition's list while it is open
-    uint64_t exchange;                // that it is for
-    struct gr_clock clock;            // owned: the clock as it was,
-    struct gr_sum *leaf;              // owned: and the tree
+    uint64_t exchange;                // The id of the exchange that uses it.
+    struct gr_clock clock;            // The snapshot of the clock. It is owned.
+    struct gr_sum *leaf;              // The snapshot of the Merkle tree. It is owned.
     struct gr_arena arena;            // of the keys
     const struct gr_watch_note *note; // of every write since, but for those of the exchange
     uint32_t count, capacity;
@@ -676,64 +705,67 @@ struct gr_watch_note {
     bool covered;      // by the peer's head of a paged key
 };
 
-// The key counts as written.
+// Marks the key as written since the snapshot.
 void gr_watch_note(struct gr_watch *watch, const struct gr_key *key);
-// exchange-8. The keyop has merged the head of a paged key.
+// Notes that the operation has merged the head of a paged key (exchange-8).
 void gr_watch_on_head(struct gr_node *node, const struct gr_keyop *op);
 void gr_watch_open(
     struct gr_node *node, struct gr_watch *watch, uint32_t partition, uint64_t exchange);
-// Nothing happens if it is not open.
+// Closes the watch. Does nothing if it is not open.
 void gr_watch_close(struct gr_node *node, struct gr_watch *watch, uint32_t partition);
-// The next key to which a value came that the peer had seen when `theirs` was copied, and that this
-// node had not; NULL: there is none (exchange-6).
+// Returns the next key that has received a value since the snapshot which the peer's clock `theirs`
+// already covers, or NULL (exchange-6).
 const struct gr_key *gr_watch_late(
     struct gr_node *node, struct gr_watch *watch, const struct gr_clock *theirs);
 
 // ---- absence.c ------------------------------------------------------------------------------
 
-// True if one who shows `shown` would lose a value by merging `said`.
+// Returns true if a replica with the state `shown` would lose a value by merging `said`.
 bool gr_absence_takes(const struct gr_record *shown, const struct gr_record *said);
-// Sends a message that takes something away, once the leaf of its key adds up; what it says was
-// read before. If the leaf does not, nothing is sent. False: it cannot be looked at now, and
-// nothing is sent. Copies the message.
+// Sends a message that removes a value, after verifying the checksum of the key's Merkle leaf. Its
+// state must have been read before. A mismatch sends nothing. Returns false, and sends nothing, if
+// the verification cannot start. Copies the message.
 GR_MUST_USE bool gr_absence_say(
     struct gr_node *node, uint16_t member, const struct gr_message *message);
-// The writer with that ticket is told whether the leaf of its key adds up. False: it cannot be
-// looked at now.
+// Tells the writer with that ticket whether the checksum of its key's Merkle leaf matches.
 typedef void (*gr_absence_told)(struct gr_node *node, uint64_t ticket, bool sound);
+// Verifies the key's Merkle leaf, and then calls `told`. Returns false if the verification cannot
+// start.
 GR_MUST_USE bool gr_absence_wait(
     struct gr_node *node, const struct gr_key *key, gr_absence_told told, uint64_t ticket);
-// What a keyop brings, before it is merged: GR_ERR_CORRUPT if it shows that this replica has lost a
-// record (the partition is damaged then), GR_ERR_INVALID if a sibling came without its value and is
-// neither here nor replaced here. What must not be believed is taken out of *incoming.
+// Validates *incoming before a merge, and removes the claims that cannot be trusted. Returns
+// GR_ERR_CORRUPT, and marks the partition as corrupt, if this replica has lost a record. Returns
+// GR_ERR_INVALID if a sibling came without its value and is neither stored nor replaced here.
 GR_MUST_USE enum gr_err gr_absence_admit(struct gr_node *node, struct gr_keyop *op,
     const struct gr_record *filled, struct gr_record *incoming);
-// True if merging changes nothing that is stored, nor the clock: then no value need be read.
+// Returns true if the merge changes neither the record nor the clock, so no value needs to be read.
 bool gr_absence_is_known(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *stored, const struct gr_record *merged);
 void gr_absence_deinit(struct gr_node *node);
 
 // ---- unverified.c ---------------------------------------------------------------------------
 
-// The partition's records have not been compared with its checksum since this node started.
+// Returns true if the partition's records have not been compared with its checksum since this node
+// started.
 static inline bool gr_unverified(const struct gr_node *node, uint32_t partition)
 {
     return node->partition[partition].leaf == NULL && node->config.exchange_interval.ns > 0;
 }
 
-// `state` is that of an unverified replica, and `other` that of another replica. Both are filled.
+// Returns true if another replica's state `other` disputes the `state` of an unverified replica.
+// Both must be filled.
 bool gr_unverified_is_disputed(
     const struct gr_node *node, const struct gr_record *state, const struct gr_record *other);
 // Tells the member, which may be this node, that its state of the key is disputed.
 void gr_unverified_report(struct gr_node *node, uint16_t member, const struct gr_key *key);
 void gr_unverified_hurry(struct gr_node *node, uint32_t partition);
-// For a writer that has its turn. True: a quorum read disputes this replica's state.
+// Returns true if a quorum read disputes this replica's state. The writer must hold the latch.
 bool gr_unverified_refuses(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, const struct gr_record *read);
 
 // ---- replication lag, which repair/lag.c measures --------------------------------------------
 
-// This node holds the partition, and its records are what its clock says (lag-4).
+// Returns true if this node holds the partition and its records match its clock (lag-4).
 static inline bool gr_replica_is_sound(const struct gr_node *node, uint32_t partition)
 {
     const struct gr_partition *p = &node->partition[partition];
@@ -742,7 +774,7 @@ static inline bool gr_replica_is_sound(const struct gr_node *node, uint32_t part
            (!gr_unverified(node, partition) || !GR_RULE(node, LAG_UNSCRUBBED));
 }
 
-// See gr_node_complete.
+// Returns the time up to which this replica is known to be complete, or 0. See gr_node_complete.
 static inline struct gr_instant gr_replica_complete(const struct gr_node *node, uint32_t partition)
 {
     return gr_replica_is_sound(node, partition) ? node->partition[partition].complete
@@ -759,15 +791,15 @@ static inline struct gr_recency gr_replica_recency(const struct gr_node *node, u
 
 // ---- damage.c -------------------------------------------------------------------------------
 
-// What a partition owes since its store was found to be not what was written.
+// Tracks the writes that a corrupt partition must recover.
 struct gr_damage {
-    struct gr_clock owed;                // what its clock had seen
-    uint64_t heard[GR_MEMBERS_MAX / 64]; // members, a bit each, that have given since, in this run
+    struct gr_clock owed;                // The partition clock before the corruption.
+    uint64_t heard[GR_MEMBERS_MAX / 64]; // A bit for each member that has completed an exchange.
     uint64_t given[GR_MEMBERS_MAX / 64]; // those of them that lacked nothing (damage-3)
-    bool unsummed; // since it was found, no scrub has counted and summed what is there
+    bool unsummed;                       // No scrub has recomputed the count and checksum yet.
 };
 
-// How corruption was detected.
+// Says how corruption was detected.
 enum gr_damage_cause {
     GR_DAMAGE_RECORD_UNREADABLE,
     GR_DAMAGE_PARTITION_UNREADABLE,
@@ -777,40 +809,42 @@ enum gr_damage_cause {
     GR_DAMAGE_VALUE_LOST,
 };
 
-// The store of a partition is not what was written there: it is no party to any exchange from now
-// on.
+// Marks the partition as corrupt and resets its clock. It takes part in no exchange until it has
+// been scrubbed.
 void gr_damage_partition(struct gr_node *node, uint32_t partition, enum gr_damage_cause cause);
-// The same, found by a range over it: rows are not there, or are others than were written. Not to
-// be called while a key is being worked on.
+// Works like gr_damage_partition, for a scan that has found missing or altered rows. It also
+// empties the record cache, so it must not be called during a key operation.
 void gr_damage_unsummed(struct gr_node *node, uint32_t partition, enum gr_damage_cause cause);
-// Some other one has yet to give what it holds, or it is damaged and some other owner has not given
-// what it has: whoever is given this may be given less than the owners have together (damage-3).
+// Returns true if this replica may have less than the owners have together: a transfer is pending,
+// or it is corrupt and has not completed an exchange with every other owner (damage-3).
 bool gr_damage_lacks(const struct gr_node *node, uint32_t partition);
-// It is damaged, and that peer has not given yet what it has.
+// Returns true if the partition is corrupt and still needs the peer's data.
 bool gr_damage_wants(const struct gr_node *node, uint32_t partition, uint16_t peer);
-// An exchange with that peer is complete; `lacking`: as the peer said when it began.
+// Records a completed exchange with the peer. `lacking` is the flag that the peer sent when it
+// began.
 void gr_damage_gave(struct gr_node *node, uint32_t partition, uint16_t peer, bool lacking);
-// Others hold otherwise than before: what was waited for may not come any more (damage-3).
+// Rechecks the corrupt partitions after the holders have changed, because an awaited source may be
+// gone (damage-3).
 void gr_damage_on_holds(struct gr_node *node);
-// A scrub has made count, sum and tree those of what is stored.
+// Records that a scrub has recomputed the key count, checksum and Merkle tree from the store.
 void gr_damage_summed(struct gr_node *node, uint32_t partition);
 void gr_damage_load(struct gr_node *node, uint32_t partition, const struct gr_clock *owed);
-// Two sums that must be equal.
+// Returns true if the two checksums match.
 bool gr_damage_agrees(const struct gr_node *node, struct gr_sum a, struct gr_sum b);
 void gr_damage_deinit(struct gr_node *node);
 
 // ---- board.c --------------------------------------------------------------------------------
 
-// Another owner of a partition, and what comparing with it showed last.
+// Holds the result of the latest comparison with another owner of a partition.
 struct gr_pair {
-    struct gr_instant here_at, there_at; // WHOLE: looked at last; BEHIND: found first
-    struct gr_instant tried_at;          // an exchange that began here ended
+    struct gr_instant here_at, there_at; // WHOLE: the latest check; BEHIND: the first detection
+    struct gr_instant tried_at;          // The end of the last exchange that this node started.
     uint64_t lacked;                     // here BEHIND: hash of the clock that was not covered
     uint64_t view,
-        done; // what was here compared with all that he had, when all were done up to that
+        done;            // The pruning progress at the last comparison (gr_horizon_met).
     uint8_t here, there; // enum gr_repair_state
     uint8_t wish;        // enum gr_wish
-    uint8_t tries;       // that an exchange which was asked for has left
+    uint8_t tries;       // The attempts that a requested exchange has left.
     bool tried;
     enum gr_err err; // of the exchange that ended
 };
@@ -818,22 +852,24 @@ struct gr_pair {
 enum gr_wish { GR_WISH_NONE, GR_WISH_WAITS, GR_WISH_DONE, GR_WISH_FAILED };
 
 struct gr_board_note {
-    const char *how; // what was found last in this run, or NULL
+    const char *how; // The latest corruption found in this incarnation, or NULL.
     struct gr_wall at;
     uint32_t job;
     uint8_t state; // enum gr_repair_state
-    bool wanted;   // it is to be read again
-    bool before;   // it was damaged when this run began
+    bool wanted;   // An operator has requested a scrub.
+    bool before;   // The partition was already corrupt at startup.
 };
 
-enum { GR_PACE_MENDED = 4 }; // beside GR_REPAIR_KEYS_IN ...: partitions behind that became whole
+// This rate follows GR_REPAIR_KEYS_IN and the others. It counts partitions that stopped being
+// behind.
+enum { GR_PACE_MENDED = 4 };
 struct gr_board {
     struct gr_pair *pair;       // [partition * n + position]; the own ones are not used
     struct gr_board_note *note; // [partition]
     uint32_t whole, behind;     // partitions in that state
     struct gr_instant behind_since;
     uint64_t behind_total[GR_PACE_KINDS]; // of node->pace then
-    // What was asked for.
+    // The remaining fields track the repair that an operator has requested.
     struct gr_timer timer;
     uint64_t asks;
     uint32_t job, job_rounds, job_joined, job_failed, job_reads, job_read, job_found;
@@ -845,33 +881,34 @@ struct gr_board {
     uint32_t at;      // the pair that was looked at last
 };
 
-// The pair of a partition held here and one of its other owners, or NULL.
+// Returns the pair for the partition and the peer, or NULL unless both nodes own the partition.
 struct gr_pair *gr_board_pair(struct gr_node *node, uint32_t partition, uint16_t peer);
-// How far from it the owner at this position is to have everything: 0 when that was seen, 2 when it was
-// seen to lack something; between them it has just begun.
+// Returns 0 if the owner at this position is in sync, 2 if it is behind, and 1 if that is unknown.
 int gr_board_lag(const struct gr_node *node, uint32_t partition, uint32_t position);
-// A run of that peer has begun: what it has may be less than what the one before had.
+// Marks the peer's replicas as unknown, because its new incarnation may have lost data.
 void gr_board_anew(struct gr_node *node, uint16_t peer);
-// The hash that clocks are compared by (compare.c).
+// Returns the hash by which partition clocks are compared (compare.c).
 uint64_t gr_board_hash(struct gr_node *node, uint32_t partition);
-// Comparing clocks with a peer showed that this node has all that the peer had, or the other way
-// round; or that it lacks some of the clock with that hash.
+// Records whether this replica has everything that the peer had. If not, `hash_of_peer` identifies
+// the clock that it does not cover.
 void gr_board_here(
     struct gr_node *node, uint32_t partition, uint16_t peer, bool whole, uint64_t hash_of_peer);
+// Records whether the peer has everything that this replica had.
 void gr_board_there(struct gr_node *node, uint32_t partition, uint16_t peer, bool whole);
 void gr_board_equal(struct gr_node *node, uint32_t partition, uint16_t peer);
-// Their clocks are not equal, and the peer's has that hash.
+// Records that the two clocks differ. A replica with an empty clock is then known to be behind.
 void gr_board_differs(
     struct gr_node *node, uint32_t partition, uint16_t peer, uint64_t hash_of_peer);
-// The clock of a partition was joined with a peer's: it may be equal to another's now.
+// Records that the partition clock was joined with the peer's. It may now equal a third owner's
+// too.
 void gr_board_joined(struct gr_node *node, uint32_t partition, uint16_t peer);
-// The partition was read, or is whole again.
+// Recomputes the partition's repair state, for example after a scrub or a repair.
 void gr_board_judge(struct gr_node *node, uint32_t partition);
-// What was asked for has ended if nothing of it is left.
+// Ends the operator's repair if none of its scrubs and exchanges is left.
 void gr_board_end_job(struct gr_node *node);
-// `how` NULL: that was found in an earlier run.
+// Records that the partition is corrupt. `how` is NULL if an earlier incarnation detected that.
 void gr_board_damaged(struct gr_node *node, uint32_t partition, const char *how);
-// The ring took the place of `before`: what is known is carried over.
+// Carries the repair state over from the ring `before` to the current ring.
 void gr_board_on_ring(struct gr_node *node, const struct gr_ring *before);
 void gr_board_init(struct gr_node *node);
 void gr_board_deinit(struct gr_node *node);

@@ -6,7 +6,7 @@
 
 // ---- get.c ----------------------------------------------------------------------------------
 
-// A question that a batch has already sent (get_batch-2).
+// Describes a replica read that a batch has already sent (get_batch-2).
 struct gr_get_sent {
     uint64_t id; // 0: there is none
     uint64_t fingerprint;
@@ -14,20 +14,20 @@ struct gr_get_sent {
     uint16_t member;
 };
 
-// What a bounded read demands of its answer (get_bounded.c).
+// Holds the requirements of a bounded read (get_bounded.c).
 struct gr_get_bound {
     enum gr_freshness freshness;
     uint16_t source;          // or GR_NO_SOURCE
-    struct gr_instant oldest; // up to when the answer must be complete
-    struct gr_instant stamp;  // beyond when one replica must be, to answer alone
+    struct gr_instant oldest; // The answer must be complete up to this time.
+    struct gr_instant stamp;  // A replica that is complete beyond this time may answer alone.
     struct gr_context after;
 };
 
 struct gr_get_options {
     uint8_t r, pr;
-    bool explain;   // ask all, answer with what each holds
-    bool counted;   // how many elements there are must be exact (get-4)
-    bool anyhow;    // where R cannot be had, what has come will do, and be it nothing
+    bool explain;   // The get asks all replicas and returns the state of each.
+    bool counted;   // The number of elements must be exact (get-4).
+    bool anyhow;    // If R is not reached, the get succeeds with any answers, or none.
     bool is_strict; // it is never degraded (get_degraded.c)
     bool compares;  // the result says whether the replicas differ
     struct gr_scope scope;
@@ -48,7 +48,7 @@ struct gr_get_options {
     struct gr_window window;          // of the last round
 };
 
-// What a get has made of the answers (get_combine.c).
+// Says how a get has combined the replicas' answers (get_combine.c).
 enum gr_combined {
     GR_COMBINED_MERGED, // their ordinary merge
     GR_COMBINED_OWN,    // this node's replica includes them all
@@ -66,15 +66,15 @@ void gr_get_start(struct gr_node *node, const struct gr_asker *asker, const stru
     const struct gr_get_options *options);
 // Fills in the client's view of `merged` at result->now, in node->scratch.
 void gr_get_show(struct gr_node *node, const struct gr_record *merged, struct gr_result *result);
-// After that, reduces the items to those that the scope selects, and says how to go on.
+// Reduces the items of gr_get_show to those that the scope selects, and sets the continuation.
 void gr_get_select(struct gr_node *node, const struct gr_scope *scope, struct gr_result *result);
 void gr_get_timer(struct gr_node *node, struct gr_call *call);
 void gr_get_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_get_on_silence(struct gr_node *node, struct gr_call *call, uint16_t peer);
-// A peer's STATE.
+// Handles a peer's STATE.
 void gr_get_on_message(
     struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_message *message);
-// A replica's answer; `member` may be this node.
+// Handles a replica's answer. `member` may be this node.
 void gr_get_on_state(struct gr_node *node, struct gr_call *call, uint16_t member,
     enum gr_err status, bool unverified, const struct gr_record *record);
 
@@ -86,7 +86,7 @@ void gr_get_bounded_start(struct gr_node *node, const struct gr_asker *asker,
 
 // ---- get_batch.c ----------------------------------------------------------------------------
 
-// Takes a client's GET. False: it does not qualify, and needs a get of its own.
+// Adds a client's GET to a batch. Returns false if the request needs a get of its own.
 bool gr_get_batch_add(struct gr_node *node, const struct gr_request *request);
 // Sends all open batches.
 void gr_get_batches_send(struct gr_node *node);
@@ -97,35 +97,35 @@ void gr_get_batch_timer(struct gr_node *node, struct gr_call *call);
 // ---- put.c ----------------------------------------------------------------------------------
 
 enum gr_put_state {
-    GR_PUT_WAITING, // for its dot
-    GR_PUT_SENT,    // to all who are to have it
+    GR_PUT_WAITING, // The put waits for its dot.
+    GR_PUT_SENT,    // The write has been sent to the replicas.
 };
 
-// Someone who was sent the write, and the position of the preference list that it may vote for.
+// Describes a node that was sent the write, and the preference-list position that it may vote for.
 struct gr_asked {
     uint16_t member;
-    uint16_t via; // who passes it on to it; itself: it was sent it from here
+    uint16_t via; // The node that relays the write, or `member` if it was sent directly.
     struct gr_instant asked_at;
     uint8_t position;
     bool answered;
     bool applied;    // it has acknowledged, and its link has not gone down since
     bool is_stalled; // sloppy_quorum-15
-    bool durable;    // it has the write on its disk, and nothing more to say
+    bool durable;    // it has synced the write, and sends no further answer
 };
 
 enum { GR_ASKED_MAX = 32 };
-// One position of the preference list.
+// Tracks one preference-list position of a put.
 struct gr_seat {
-    int asked;                       // index of the one asked last; -1: nobody
-    bool doubtful;                   // someone who was asked may have stored it, and will not say
+    int asked;                       // The index of the node that was asked last, or -1.
+    bool doubtful;                   // A node may have stored the write without answering.
     bool has_spare;                  // a node was moved here from another seat (sloppy_quorum-12)
     bool voter_left;                 // its voter is asked as a fallback node (sloppy_quorum-13)
-    bool late;                       // its voter was not there, refused, or is slow
-    struct gr_fallbacks walk;        // over those who may stand in
-    bool newcomer, newcomer_durable; // its owner, who does not hold yet, has stored it
-    bool closed;                     // nobody is left who could stand in
+    bool late;                       // The voter is unreachable or slow, or has refused.
+    struct gr_fallbacks walk;        // This iterates over the fallback nodes.
+    bool newcomer, newcomer_durable; // The owner, not yet a holder, has stored the write.
+    bool closed;                     // No fallback node is left.
     bool lacks_keeper;               // it waits for a spare node first (sloppy_quorum-14)
-    uint16_t keeper; // then one who stands in elsewhere keeps a hint for its owner too
+    uint16_t keeper; // Another position's fallback node that also stores this owner's hint.
 };
 
 struct gr_put {
@@ -134,17 +134,17 @@ struct gr_put {
     struct gr_write write;
     uint32_t partition;
     struct gr_preference list;
-    struct gr_need need; // what W comes to
+    struct gr_need need; // The votes that W requires.
     enum gr_put_state state;
     bool answered;
-    uint8_t acks_told, durable_told; // in the answer and after it
+    uint8_t acks_told, durable_told; // The counts last reported to the requester.
     struct gr_span timeout;
-    struct gr_span work;        // that a replica may need for a wide write (wide_write-3)
-    struct gr_instant sent_at;  // WAITING: when the last of those who may draw its dot was asked
-    struct gr_instant retry_at; // sloppy_quorum-15; 0: no peer is stalled
+    struct gr_span work;            // that a replica may need for a wide write (wide_write-3)
+    struct gr_instant sent_at;      // WAITING: when an owner was last asked for the dot
+    struct gr_instant retry_at;     // sloppy_quorum-15; 0: no peer is stalled
     struct gr_instant spread_until; // put_spread-3; 0: it has not waited
-    uint16_t target;                // who that is
-    uint8_t tried, awaited;         // positions that were asked for it, and that may still answer
+    uint16_t target;                // the owner that was last asked for the dot
+    uint8_t tried, awaited;         // positions that were asked for the dot, and may still answer
     bool adopted;                   // its dot is assigned here or not at all (gr_put_adopt)
     bool blocked;              // WAITING: this node was asked for the dot, and the key is locked
     bool watches;              // WAITING: `target` is watched (reach.c)
@@ -155,146 +155,150 @@ struct gr_put {
     struct gr_bytes shown;     // of an increment: the sum
     enum gr_add add;           // of `write.count`
     bool disk_full;            // a node has refused it for that reason
-    bool doubted;              // its ticket may have been counted
+    bool doubted;              // its idempotency token may have been counted
     uint8_t own; // SENT: the position whose copy was written with the dot; `n` of the list: none
-    struct gr_dot dot;      // of this write,
-    struct gr_record delta; // and what travels; borrows from the arena
-    bool released;          // the arena was given back: nobody else can be asked
+    struct gr_dot dot;      // The dot of this write.
+    struct gr_record delta; // The record that replicas receive. It borrows from the arena.
+    bool released;          // The arena was freed, so no further node can be asked.
     bool filling;           // seats are being filled, so none is given up yet (sloppy_quorum-10)
-    bool inside;            // this node is being asked like others:
-    enum gr_err refused;    // it does not take it
+    bool inside;            // The write is being submitted to this node.
+    enum gr_err refused;    // The error with which this node refused it meanwhile.
     struct gr_asked asked[GR_ASKED_MAX];
     int asked_count;
     struct gr_seat seat[GR_REPLICAS_MAX];
 };
 
-// Gets a dot for the write, and the write to its owners. Copies key and write.
+// Obtains a dot for the write and sends the write to the key's owners. Copies `key` and `write`.
 void gr_put_start(struct gr_node *node, const struct gr_asker *asker, const struct gr_key *key,
     const struct gr_write *write, struct gr_span timeout);
-// The same for a keyop that has its turn (gr_keyop_to.turn), which goes on as the put's own. False:
-// the put was rejected, and the keyop is unchanged.
+// Starts a put from a key operation that holds its latch (gr_keyop_to.turn). The put takes the
+// operation over. Returns false, and leaves the operation unchanged, if the put is rejected.
 bool gr_put_adopt(struct gr_node *node, const struct gr_asker *asker, struct gr_keyop *op,
     const struct gr_write *write, struct gr_span timeout);
-// True if enough nodes are up for the write's quorums. Otherwise *ret is the rejection.
+// Returns true if enough nodes are up for the write's quorums. Otherwise *ret is the rejection.
 bool gr_put_is_possible(struct gr_node *node, const struct gr_asker *asker,
     const struct gr_key *key, const struct gr_write *write, struct gr_result *ret);
-// This node may assign dots as an owner in this preference list.
+// Returns true if this node may assign dots as an owner in the preference list.
 bool gr_put_may_draw(const struct gr_node *node, const struct gr_preference *list);
 void gr_put_on_silence(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_put_timer(struct gr_node *node, struct gr_call *call);
 void gr_put_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_put_on_drawn(struct gr_node *node, uint16_t peer, const struct gr_message *message);
-// After a vote: answers when the result is certain, frees when nobody is left to hear.
+// Counts the votes, replies once the result is certain, and frees the put once no answer is
+// outstanding.
 void gr_put_count_votes(struct gr_node *node, struct gr_put *put);
 
 // ---- put_spread.c ------------------------------------------------------------------------------
 
-// The put has its quorum. True: its reply waits for a further copy, and its timer is set.
+// Returns true, and sets the timer, if a put that has its quorum must wait for a further copy.
 bool gr_spread_waits(struct gr_node *node, struct gr_put *put);
-// No owner is left to ask for a dot. True: one may still answer, and the put's timer is set.
+// Returns true, and sets the timer, if an owner may still assign the dot although none is left to
+// ask.
 bool gr_spread_waits_for_dot(struct gr_node *node, struct gr_put *put);
 
 // ---- compose.c ------------------------------------------------------------------------------
 
-// A copy that shares nothing with `write`.
+// Returns a deep copy of `write` in `arena`.
 struct gr_write gr_compose_copy(struct gr_arena *arena, const struct gr_write *write);
-// What an owner is asked; it borrows from the put.
+// Returns the request for a dot that is sent to an owner. It borrows from the put.
 struct gr_draw gr_compose_draw(struct gr_put *put);
-// What this node reads of the key to draw the dot of an increment or a draft, and to write it; in
-// `arena`.
+// Returns the part of the key that this node must read to assign a dot to an increment or a draft
+// and to write it. The scope is in `arena`.
 struct gr_scope gr_compose_scope(const struct gr_node *node, struct gr_arena *arena,
     const struct gr_put *put, const struct gr_draw *draw);
-// What is sent to every owner, in node->scratch. Assigns the dots of new shares.
+// Returns the record that every owner receives, in node->scratch. Assigns the dots of new shares.
 struct gr_record gr_compose(struct gr_node *node, struct gr_put *put, const struct gr_drawn *drawn);
-// put-4. Sends the empty write for that dot. If it is lost there is a gap (dots-1). `put` may be NULL.
+// Sends an empty write for an unused dot (put-4). Losing it leaves a gap in the partition clock
+// (dots-1). `put` may be NULL.
 void gr_compose_send_unused(struct gr_node *node, const struct gr_put *put,
     const struct gr_key *key, const struct gr_dot *dot);
 
 // ---- reset.c --------------------------------------------------------------------------------
 
-// A replica has stored the put's value, and reports shares that the put has not reset. The put may
-// be freed.
+// Handles a replica's report of shares that the put has not reset. This may free the put.
 void gr_reset_on_report(struct gr_node *node, struct gr_put *put, const struct gr_record *reported);
 
 // ---- ownerless.c ----------------------------------------------------------------------------
 
-// The pen for increments of the key without an owner. *ret_own: what this node has recently written
-// and read of the key, borrowed until the next call into this file; empty if it remembers none.
+// Returns the actor for increments of a key without a reachable owner. *ret_own is this node's
+// recent state of the key, or empty. It is valid until the next call into this file.
 struct gr_pen gr_ownerless_pen(
     struct gr_node *node, const struct gr_key *key, struct gr_record *ret_own);
-// This node has assigned the dot of a put itself.
+// Records a put whose dot this node has assigned itself.
 void gr_ownerless_note(struct gr_node *node, const struct gr_put *put, const struct gr_dot *dot,
     const struct gr_record *delta);
-// A read for a command without an owner has returned this state.
+// Records the state that was read for a command without a reachable owner.
 void gr_ownerless_note_read(
     struct gr_node *node, const struct gr_key *key, const struct gr_record *read);
-// ownerless-4. What this node remembers of the key is sufficient for a command that only adds.
+// Returns true if the remembered state of the key suffices for a command that only adds
+// (ownerless-4).
 bool gr_ownerless_skips_read(struct gr_node *node, const struct gr_key *key);
-// The member is reachable again.
+// Forgets the keys that the member owns, because it is reachable again.
 void gr_ownerless_on_return(struct gr_node *node, uint16_t member);
 void gr_ownerless_deinit(struct gr_node *node);
 
 // ---- sloppy quorum.c ------------------------------------------------------------------------
 
-// The write has its dot: sends it to the owners, and to nodes that stand in for those that cannot be
-// reached. `own`: the position whose copy is in this node's store by now.
+// Sends a write that has its dot to the owners, and to fallback nodes for unreachable owners. `own`
+// is the position whose copy this node has already written.
 void gr_sloppy_start(struct gr_node *node, struct gr_put *put, uint8_t own,
     const struct gr_dot *dot, const struct gr_record *delta);
 void gr_sloppy_on_ack(
     struct gr_node *node, struct gr_put *put, uint16_t peer, const struct gr_message *message);
-// This node's own copy has voted. May free the put.
+// Handles the vote of this node's own replica. This may free the put.
 void gr_sloppy_on_own_vote(struct gr_node *node, struct gr_put *put);
 void gr_sloppy_on_link_down(struct gr_node *node, struct gr_put *put, uint16_t peer);
-// Asks nodes to stand in for owners that are slow, and sets the timer to when to look again.
+// Asks fallback nodes in place of slow owners, and sets the timer for the next check.
 void gr_sloppy_timer(struct gr_node *node, struct gr_put *put);
-// True while someone may still be asked to stand in: key and value are needed.
+// Returns true while a fallback node may still be asked, so the key and value must be kept.
 bool gr_sloppy_open(const struct gr_put *put);
 
 // ---- hint.c ---------------------------------------------------------------------------------
 
-// What is owed to one member: its hints, and where their delivery is.
+// Tracks the pending hints for one owner, and the progress of their handoff.
 struct gr_owed {
-    uint64_t owner; // id
-    int place;      // of that member here, or -1
+    uint64_t owner; // The owner's member id.
+    int place;      // The owner's index in the member table, or -1.
     uint64_t count, bytes;
-    struct gr_wall oldest; // not later than it is, and exact after a quiet walk over all of them
-    struct gr_wall walked; // the oldest that the walk under way has left or not met, 0: none
-    struct gr_timer timer; // of the next page
-    uint64_t ticket;       // of the page's SCAN under way, or 0
-    gr_cursor cursor;      // where the next page begins
-    gr_cursor from;        // where the page under way began
-    uint32_t sent, failed; // of this page: under way, and answered otherwise than "stored"
-    uint32_t window;       // hint-10: the most hints in a page
+    struct gr_wall oldest;     // No hint is older. It is exact after an undisturbed full scan.
+    struct gr_wall walked;     // The oldest hint that the current scan has left or missed, or 0.
+    struct gr_timer timer;     // of the next page
+    uint64_t ticket;           // The ticket of the SCAN in flight, or 0.
+    gr_cursor cursor;          // where the next page begins
+    gr_cursor from;            // where the current page began
+    uint32_t sent, failed;     // The hints of this page that are in flight, and that failed.
+    uint32_t window;           // hint-10: the most hints in a page
     struct gr_instant sent_at; // of this page
     struct gr_span fastest;    // of the pages on this link; 0: there was none
-    bool stored;               // of this page, one at least was answered so
-    bool fresh;                // one was kept since that SCAN was asked for
+    bool stored;               // The owner has stored at least one hint of this page.
+    bool fresh;                // A hint was added since the SCAN was requested.
     bool unreadable;           // the last SCAN failed, and that was logged
-    bool misaddressed;         // the ring has changed since all of them were looked at:
-    bool whole;                // that is what the walk under way does
+    bool misaddressed;         // The ring has changed since the last full scan.
+    bool whole;                // The current scan checks all hints against the new ring.
 };
 
-// The bytes that a hint counts for.
+// Returns the size with which a hint is accounted, in bytes.
 size_t gr_hint_bytes(const struct gr_hint *hint);
-// A write that this node sends itself, kept for the owner that it names: `to` is told with `call`.
+// Stores one of this node's own writes as a hint for the owner that it names. The callbacks in `to`
+// receive the result, with `call`.
 GR_MUST_USE enum gr_err gr_hint_keep(struct gr_node *node, const struct gr_message *delta,
     const struct gr_keyop_to *to, uint64_t call);
-// A peer's DELTA or READ that names whom this node stands in for.
+// Handles a DELTA or READ that addresses this node as a fallback node.
 void gr_hint_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
-// What is owed to the member of that id; made if there is none.
+// Returns the pending hints for the member with that id. Creates the entry if there is none.
 struct gr_owed *gr_hint_owed(struct gr_node *node, uint64_t owner);
-// One is kept, or was there when this run began.
+// Registers the dots of a new hint, or of one found at startup, for pruning and flushes.
 void gr_hint_loaded(struct gr_node *node, const struct gr_hint *hint);
-// False if the ticket is not of this file.
+// Handles a store completion. Returns false if the ticket belongs to another module.
 bool gr_hint_on_done(struct gr_node *node, const struct gr_event *event);
-// The ring has changed: what is owed to one who is no owner any more is owed to those who are.
+// Redirects the hints for former owners to the current owners after a ring change.
 void gr_hint_on_ring(struct gr_node *node);
-// A hint of a partition of this node may still be on its way to it.
+// Returns true if this node may store hints that it must still deliver to itself.
 bool gr_hint_own_pending(const struct gr_node *node);
-// A link to the peer was made: what it is owed can go.
+// Starts hinted handoff to a peer whose link has come up.
 void gr_hint_on_link(struct gr_node *node, uint16_t peer);
 void gr_hint_on_ack(struct gr_node *node, struct gr_call *call, const struct gr_message *message);
-// The hint was not acknowledged: it stays.
+// Ends a delivery that was not acknowledged. The hint stays stored.
 void gr_hint_failed(struct gr_node *node, struct gr_call *call);
 void gr_hint_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_hint_timer(struct gr_node *node, struct gr_timer *timer);
@@ -302,34 +306,36 @@ void gr_hint_deinit(struct gr_node *node);
 
 // ---- hint_read.c ----------------------------------------------------------------------------
 
-// `shown` is told what this node keeps of a key for `owner`, as the state of this node. False if it
-// cannot be asked.
+// Receives the result of gr_hint_read.
 typedef void (*gr_hint_shown)(struct gr_node *node, uint64_t call, enum gr_err err,
     const struct gr_record *record, const struct gr_clock *dots);
+// Reads this node's hints of the key for `owner`, and passes them to `shown` as one state. Returns
+// false if the read cannot start.
 bool gr_hint_read(struct gr_node *node, uint64_t owner, const struct gr_key *key, bool bare,
     gr_hint_shown shown, uint64_t call);
-// hint-4. The answer of a fallback node has hints. With GR_ERR_NOT_FOUND they do not vote.
+// Returns true if a fallback node's answer has hints. With GR_ERR_NOT_FOUND they do not vote
+// (hint-4).
 static inline bool gr_hint_is_shown(enum gr_err status, const struct gr_record *record)
 {
     return status == GR_OK || (status == GR_ERR_NOT_FOUND && !gr_record_empty(record));
 }
-// A peer's READ, likewise. GR_OK: it is answered later, or nobody waits for it any more.
+// Reads hints for a peer's READ. GR_OK means that the answer follows later or is no longer awaited.
 GR_MUST_USE enum gr_err gr_hint_show(
     struct gr_node *node, uint16_t peer, const struct gr_message *message);
-// False if the ticket is not of this file.
+// Handles a store completion. Returns false if the ticket belongs to another module.
 bool gr_hint_read_on_done(struct gr_node *node, const struct gr_event *event);
 void gr_hint_reads_deinit(struct gr_node *node);
 
 // ---- update.c -------------------------------------------------------------------------------
 
-// The identity, origin id and quorums of the request's write.
+// Returns a write with the identity, origin id and quorums of the request.
 struct gr_write gr_update_write(struct gr_node *node, const struct gr_request *request);
-// The increment that a GR_VERB_ADD asks for. It borrows from the request.
+// Returns the increment of a GR_VERB_ADD. It borrows from the request.
 struct gr_increment gr_update_increment(const struct gr_request *request);
-// A plain SET, or an increment that the first owner executes when it assigns the dot.
+// Starts a plain SET, or an increment that the first owner executes when it assigns the dot.
 void gr_update_start(struct gr_node *node, const struct gr_asker *asker,
     const struct gr_request *request, gr_as_command as_command);
-// The request of a plain SET or an increment. It borrows from the put.
+// Reconstructs the request of a plain SET or an increment. It borrows from the put.
 struct gr_request gr_update_request(const struct gr_node *node, const struct gr_put *put);
 
 // ---- flush.c --------------------------------------------------------------------------------
@@ -337,10 +343,10 @@ struct gr_request gr_update_request(const struct gr_node *node, const struct gr_
 void gr_flush_start(struct gr_node *node, const struct gr_request *request);
 void gr_flush_timer(struct gr_node *node, struct gr_call *call);
 void gr_flush_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
-// BOOKED, or ACK.
+// Handles a BOOKED or an ACK.
 void gr_flush_on_answer(
     struct gr_node *node, struct gr_call *call, uint16_t member, const struct gr_message *message);
-// A peer's BOOKS; or FLOOR, whose floors were raised.
+// Answers a peer's BOOKS, or a FLOOR whose flush watermarks have already been applied.
 void gr_flush_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 
 // ---- keys.c ---------------------------------------------------------------------------------
@@ -350,7 +356,7 @@ void gr_keys_timer(struct gr_node *node, struct gr_call *call);
 void gr_keys_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_keys_on_page(
     struct gr_node *node, struct gr_call *call, uint16_t member, const struct gr_message *page);
-// A peer asks for a page, or for counts.
+// Answers a peer's request for a page of keys or for key counts.
 void gr_keys_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 void gr_count_start(struct gr_node *node, const struct gr_request *request);
 void gr_count_timer(struct gr_node *node, struct gr_call *call);
@@ -365,7 +371,8 @@ void gr_dump_timer(struct gr_node *node, struct gr_call *call);
 void gr_dump_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_dump_on_page(
     struct gr_node *node, struct gr_call *call, uint16_t member, const struct gr_message *page);
-// A DUMP from that member, which may be this node. It is never answered within the call.
+// Starts to serve a DUMP from the member, which may be this node. The answer is always
+// asynchronous.
 void gr_dump_page_start(struct gr_node *node, uint16_t member, const struct gr_message *question);
 void gr_dump_page_timer(struct gr_node *node, struct gr_call *call);
 // Frees the call without an answer.
