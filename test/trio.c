@@ -247,7 +247,8 @@ void trio_lose(int node, const char *lost)
                 batch, gr_disk_element_key(&trio.arena, &key, stored.folder, at->type, at->name));
     }
     uint64_t number;
-    trio_check(gr_store_apply(host->disk.store, batch, &number) == GR_OK, "its rows are removed");
+    trio_check(gr_store_apply(host->disk.store, batch, &number) == GR_OK,
+        "the rows of the lost key are removed");
     gr_store_batch_free(batch);
 }
 
@@ -520,7 +521,7 @@ struct gr_record trio_stored(int node, const char *key)
     struct gr_key named = gr_key_make(gr_bytes_text("default"), gr_bytes_text(key));
     struct gr_record stored = GR_RECORD_NOTHING;
     trio_check(sim_disk_read(&trio.host[node].disk, &named, &trio.arena, &stored) != GR_ERR_CORRUPT,
-        "it can be read");
+        "the stored record is readable");
     return stored;
 }
 

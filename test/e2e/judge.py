@@ -23,7 +23,7 @@ def judge(cases: Cases, history: list[dict[str, Any]]) -> None:
     checker = Checker(history)
     violations = checker.check()
     cases.note(f"{len(checker.ops)} operations on {len(checker.keys)} keys; {checker.judged} acknowledged values")
-    cases.ok(checker.judged > 200, "there was load")
+    cases.ok(checker.judged > 200, "the load had more than 200 acknowledged values")
     story = "\n".join(f"{each.rule} {each.key}: {each.text}" for each in violations[:10])
     cases.ok(not violations, "nothing is lost, nothing is back, no value is from nowhere", story)
     # A connection that ends, and LOADING, say that this node is being restarted: ask another.

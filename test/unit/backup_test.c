@@ -215,7 +215,8 @@ static void ttl_comes_first(void)
     first.expires.ms = 4000000000000;
     uint64_t writes = trio_sent(GR_MSG_DELTA);
     load(A, "NEW", &first, "restored");
-    trio_check(trio_sent(GR_MSG_DELTA) - writes == TRIO - 1, "it is one write");
+    trio_check(
+        trio_sent(GR_MSG_DELTA) - writes == TRIO - 1, "the values and the TTL are one write");
     trio_everywhere("PEXPIRETIME k", "4000000000000");
 }
 
@@ -283,7 +284,7 @@ static void limits_do_not_apply(void)
 int main(void)
 {
     static const struct trio_story stories[] = {
-        {"round trips", round_trips, 2, {GR_CANARY_NONE}},
+        {"a restored dump has the same contents", round_trips, 2, {GR_CANARY_NONE}},
         {"pages are bounded and throttled", pages_are_bounded_and_throttled, 2,
             {GR_CANARY_DUMP_UNTHROTTLED}},
         {"all holders are merged", all_holders_are_merged, 2, {GR_CANARY_DUMP_QUORUM_ONLY}},

@@ -59,7 +59,8 @@ static void uncached_key(void)
     begin_bounded();
     uint64_t asked = questions(), before = alone(B);
     trio_expect(B, "GET k", "old");
-    trio_check(questions() == asked && alone(B) == before + 1, "its own store answers");
+    trio_check(questions() == asked && alone(B) == before + 1,
+        "the receiving node answers from its own store");
 }
 
 static void other_source(void)
@@ -79,7 +80,7 @@ static void slow_source(void)
     int64_t began = trio_ms();
     trio_expect(C, "GET k", "old");
     trio_check(trio_ms() - began < TRIO_DELAY_MS, "the other owner answers first");
-    trio_check(alone(C) == 0, "it was read at R");
+    trio_check(alone(C) == 0, "the bounded read falls back to a quorum read");
 }
 
 // get_bounded-3.
@@ -317,25 +318,31 @@ int main(void)
 {
     static const struct trio_story story[] = {
         {"one replica answers alone", one_replica_answers, 2, {0}},
-        {"a key that is not cached", uncached_key, 2, {0}},
+        {"one replica answers for an uncached key", uncached_key, 2, {0}},
         {"a node that is no owner asks one", other_source, 2, {0}},
         {"a slow source is hedged", slow_source, 1, {0}},
         {"a strict read waits for its source", slow_source_of_a_strict_read, 1, {0}},
         {"a widened read needs its quorum", slow_value_after_the_source, 2,
             {GR_CANARY_NEED_LOWERED}},
-        {"a strict read loses a replica", lost_value_of_a_strict_read, 2, {GR_CANARY_STRICT_KEEPS}},
-        {"which reads are bounded", who_asks_for_it, 2, {0}},
-        {"the bound", the_bound, 2, {GR_CANARY_AGE_IGNORED, GR_CANARY_STRICT_AT_QUORUM}},
+        {"a strict read survives the loss of a replica", lost_value_of_a_strict_read, 2,
+            {GR_CANARY_STRICT_KEEPS}},
+        {"a read is bounded only on request", who_asks_for_it, 2, {0}},
+        {"no replica answers alone beyond the bound", the_bound, 2,
+            {GR_CANARY_AGE_IGNORED, GR_CANARY_STRICT_AT_QUORUM}},
         {"a client reads its write", own_write, 2, {GR_CANARY_WRITES_UNSTAMPED}},
         {"a client reads its transaction", own_transaction, 2, {GR_CANARY_COMMIT_UNSTAMPED}},
         {"a client reads its flush", own_flush, 1, {GR_CANARY_FLUSH_UNSTAMPED}},
         {"reads are monotonic", monotonic_reads, 2, {GR_CANARY_READS_UNSTAMPED}},
-        {"the source changes", change_of_source, 2, {GR_CANARY_SOURCE_UNSTAMPED}},
-        {"a node's first bounded read", first_bounded_read, 2, {GR_CANARY_STAMPS_BEGIN_EMPTY}},
-        {"a new connection", new_connection, 2, {GR_CANARY_CONNECTION_UNSTAMPED}},
+        {"a new source returns no older value", change_of_source, 2, {GR_CANARY_SOURCE_UNSTAMPED}},
+        {"a node's first bounded read sees its earlier writes", first_bounded_read, 2,
+            {GR_CANARY_STAMPS_BEGIN_EMPTY}},
+        {"a new connection reads no older value", new_connection, 2,
+            {GR_CANARY_CONNECTION_UNSTAMPED}},
         {"a poll is brought forward", early_poll, 2, {0}},
-        {"a read after a context", after_a_context, 2, {GR_CANARY_AFTER_IGNORED}},
-        {"the cluster's pw", owners_must_acknowledge, 1, {GR_CANARY_PW_IGNORED}},
+        {"a read with AFTER returns the write or STALE", after_a_context, 2,
+            {GR_CANARY_AFTER_IGNORED}},
+        {"the cluster's pw applies to every write", owners_must_acknowledge, 1,
+            {GR_CANARY_PW_IGNORED}},
     };
     return trio_tell(story, GR_COUNT(story));
 }

@@ -8,7 +8,8 @@
 static void use(const char *bucket)
 {
     for (int n = A; n < TRIO; n++)
-        trio_check(strcmp(trio_ask(n, "GR.BUCKET USE %s", bucket), "OK") == 0, "it is selected");
+        trio_check(
+            strcmp(trio_ask(n, "GR.BUCKET USE %s", bucket), "OK") == 0, "the bucket is selected");
 }
 
 static void separate_keys(void)
@@ -38,7 +39,7 @@ static void quorums(void)
     trio_props("default", "w", "all");
     trio_cut(C);
     trio_check(trio_ask(A, "SET k 1")[0] == '-', "a write needs the bucket's W");
-    trio_check(trio_ask(A, "HSET h f 1")[0] == '-', "so does a write to a hash");
+    trio_check(trio_ask(A, "HSET h f 1")[0] == '-', "a write to a hash needs the bucket's W");
     trio_check(trio_ask(A, "GR.PUT p \"\" 1 W 2")[0] != '-', "the request's W has precedence");
     trio_expect(B, "SELECT 1", "OK");
     trio_expect(B, "SET k 1", "OK");
@@ -144,7 +145,8 @@ static void metadata(void)
     trio_mend();
     trio_everywhere("GET j", "one");
     trio_everywhere("STRLEN j", "3");
-    trio_check(strstr(trio_ask(B, "GR.GET j WITHHEADERS"), "text/plain") != NULL, "it is returned");
+    trio_check(strstr(trio_ask(B, "GR.GET j WITHHEADERS"), "text/plain") != NULL,
+        "GR.GET returns the metadata");
     trio_expect(B, "EXPIRE j 100", "1");
     trio_expect(C, "COPY j i", "1");
     trio_expect(A, "MULTI", "OK");
@@ -153,8 +155,8 @@ static void metadata(void)
     trio_ask(A, "GET g");
     trio_expect(A, "EXEC", "[OK OK one]");
     trio_mend();
-    trio_check(
-        strstr(trio_ask(B, "GR.GET g WITHHEADERS"), "text/plain") != NULL, "it is moved along");
+    trio_check(strstr(trio_ask(B, "GR.GET g WITHHEADERS"), "text/plain") != NULL,
+        "COPY and RENAME keep the metadata");
     trio_expect(B, "APPEND j !", "4");
     trio_everywhere("GET j", "one!");
 }
@@ -240,9 +242,10 @@ static void under_replicated(void)
     uint32_t partitions = trio_config(A)->ring->partitions;
     trio_check(gr_node_under_replicated(trio_node(A)) == 0, "all replicas are reachable");
     trio_cut(C);
-    trio_check(gr_node_under_replicated(trio_node(A)) == partitions, "each partition lacks one");
+    trio_check(
+        gr_node_under_replicated(trio_node(A)) == partitions, "each partition lacks one replica");
     trio_mend();
-    trio_check(gr_node_under_replicated(trio_node(A)) == 0, "all are reachable again");
+    trio_check(gr_node_under_replicated(trio_node(A)) == 0, "all replicas are reachable again");
 }
 
 int main(void)
@@ -250,16 +253,17 @@ int main(void)
     static const struct trio_story stories[] = {
         {"buckets have separate keys, and FLUSHALL spares named ones", separate_keys, 2,
             {GR_CANARY_FLUSHALL_NAMED}},
-        {"quorums", quorums, 2, {GR_CANARY_NONE}},
-        {"a scan with a quorum by site", scan_by_site, 2, {GR_CANARY_NONE}},
+        {"requests use the bucket's quorums", quorums, 2, {GR_CANARY_NONE}},
+        {"a scan honors a quorum by site", scan_by_site, 2, {GR_CANARY_NONE}},
         {"a transaction commits with the bucket's quorums", transaction, 2,
             {GR_CANARY_BUCKET_SPLITS}},
-        {"default TTL", default_ttl, 2, {GR_CANARY_NONE}},
+        {"keys expire after the default TTL", default_ttl, 2, {GR_CANARY_NONE}},
         {"last write wins", last_write_wins, 1, {GR_CANARY_NONE}},
-        {"metadata", metadata, 1, {GR_CANARY_NONE}},
-        {"key counts", key_counts, 1, {GR_CANARY_KEYSPACE_STALE}},
-        {"key counts with type conflicts", key_counts_with_type_conflicts, 1, {GR_CANARY_NONE}},
-        {"under-replicated partitions", under_replicated, 2, {GR_CANARY_NONE}},
+        {"a value keeps its metadata", metadata, 1, {GR_CANARY_NONE}},
+        {"key counts stay exact under random commands", key_counts, 1, {GR_CANARY_KEYSPACE_STALE}},
+        {"key counts stay exact with type conflicts", key_counts_with_type_conflicts, 1,
+            {GR_CANARY_NONE}},
+        {"under-replicated partitions are counted", under_replicated, 2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

@@ -37,7 +37,7 @@ static void value_limit(void)
     trio_expect(A, "STRLEN large", "4097");
     trio_check(store_reads() == 1, "a larger value is read from the store");
     trio_expect(A, "SET large small", "OK");
-    trio_check(store_reads() == 1, "its metadata is enough to replace it");
+    trio_check(store_reads() == 1, "replacing a large value needs no store read");
 }
 
 // cache-2.
@@ -77,16 +77,17 @@ static void evicted_keys(void)
         trio_check(strcmp(trio_ask(A, "STRLEN k%d", i), "1000") == 0, "an evicted key is found");
     restart_with(SMALL_CACHE_BYTES / 10);
     for (int i = 0; i < KEYS; i++)
-        trio_check(strcmp(trio_ask(A, "STRLEN k%d", i), "1000") == 0, "so is one that did not fit");
+        trio_check(strcmp(trio_ask(A, "STRLEN k%d", i), "1000") == 0,
+            "a key that did not fit into the cache at startup is found");
 }
 
 int main(void)
 {
     static const struct trio_story stories[] = {
-        {"the limit for values", value_limit, 2, {0}},
+        {"values over the limit are not cached", value_limit, 2, {0}},
         {"values are evicted before metadata", values_leave_first, 2, {0}},
-        {"absent keys", absent_keys, 2, {0}},
-        {"evicted keys", evicted_keys, 1, {GR_CANARY_EVICTED_ABSENT}},
+        {"absent keys cost no memory and no read", absent_keys, 2, {0}},
+        {"evicted keys are read from the store", evicted_keys, 1, {GR_CANARY_EVICTED_ABSENT}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

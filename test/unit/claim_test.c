@@ -54,8 +54,9 @@ static void claims_do_not_deadlock(void)
     int64_t begun = trio_ms();
     trio_begin(A, "EXEC");
     trio_begin(B, "EXEC");
-    trio_check(trio_ask(A, "%s", "")[0] == '[' && trio_ask(B, "%s", "")[0] == '[', "both commit");
-    trio_check(trio_ms() - begun < TRIO_DELAY_MS, "neither waits for a timeout");
+    trio_check(
+        trio_ask(A, "%s", "")[0] == '[' && trio_ask(B, "%s", "")[0] == '[', "both blocks commit");
+    trio_check(trio_ms() - begun < TRIO_DELAY_MS, "neither block waits for a timeout");
     trio_expect(C, "STRLEN x", "2");
 }
 
@@ -86,15 +87,16 @@ static void a_write_waits_for_two_hosts(void)
     int64_t begun = trio_ms();
     trio_expect(A, "SET k w", "OK");
     trio_check(trio_ms() - begun < TRIO_DELAY_MS, "an unreachable host is not awaited");
-    trio_check(gr_node_stats(trio_node(A)).writes_on_few_hosts == 1, "that write is counted");
+    trio_check(gr_node_stats(trio_node(A)).writes_on_few_hosts == 1,
+        "a write on too few hosts is counted");
 }
 
 int main(void)
 {
     static const struct trio_story stories[] = {
-        {"the rings differ", rings_differ, 2, {GR_CANARY_UNCLAIMED}},
+        {"SETNX has one winner while the rings differ", rings_differ, 2, {GR_CANARY_UNCLAIMED}},
         {"the steady state needs no claim", the_steady_state_needs_no_claim, 2, {0}},
-        {"a rival returns", a_rival_returns, 2, {GR_CANARY_CLAIM_KEPT}},
+        {"SETNX has one winner after a rival returns", a_rival_returns, 2, {GR_CANARY_CLAIM_KEPT}},
         {"claims do not deadlock", claims_do_not_deadlock, 2, {GR_CANARY_CLAIM_WAITS}},
         {"a former owner commits", a_former_owner_commits, 1, {GR_CANARY_LEAVER_ABORTS}},
         {"a write waits for two hosts", a_write_waits_for_two_hosts, 2, {GR_CANARY_ONE_HOST}},

@@ -218,7 +218,8 @@ static void counts_beside_spent_pages(void)
     trio_delay(B, true);
     trio_begin(A, "INCRBY k 100");
     trio_begin(B, "INCRBY k 1000");
-    trio_check(trio_ask(A, "%s", "")[0] != '-' && trio_ask(B, "%s", "")[0] != '-', "both succeed");
+    trio_check(trio_ask(A, "%s", "")[0] != '-' && trio_ask(B, "%s", "")[0] != '-',
+        "both increments succeed");
     trio_delay(B, false);
     trio_mend();
     trio_everywhere("GET k", "1111");
@@ -235,7 +236,7 @@ static void deletes_page_by_page(void)
     trio_expect(A, "DEL z", "1");
     trio_check(trio_reached(C, GR_PROBE_PAGE_STEP) > 0, "the paged replica takes steps");
     struct gr_record stored = trio_stored(C, "z");
-    trio_check(gr_record_empty(&stored), "it has removed every page");
+    trio_check(gr_record_empty(&stored), "the paged replica has removed every page");
 }
 
 // ---- reads -----------------------------------------------------------------------------------
@@ -402,28 +403,29 @@ static void transacts(void)
 int main(void)
 {
     static const struct trio_story stories[] = {
-        {"concurrent commands on a member", concurrent_members, 1, {0}},
-        {"the same in a paged key", concurrent_paged_members, 1, {0}},
-        {"concurrent commands on a list", concurrent_lists, 1, {0}},
+        {"concurrent commands on a member merge", concurrent_members, 1, {0}},
+        {"concurrent commands on a member of a paged key merge", concurrent_paged_members, 1, {0}},
+        {"concurrent commands on a list merge", concurrent_lists, 1, {0}},
         {"repair sends single pages", repairs_pages, 2,
             {GR_CANARY_PAGE_RAISES, GR_CANARY_PAGE_LEARNS, GR_CANARY_HEAD_FIRST}},
         {"half a write is passed on", passes_on_half_a_write, 1, {GR_CANARY_STATE_LEARNS}},
-        {"repair between layouts", repairs_other_layouts, 2, {0}},
-        {"repair beside flushes", repairs_beside_flushes, 2, {GR_CANARY_HEAD_REMOVES}},
-        {"pushes beside the cache", pushes_beside_the_cache, 1, {0}},
+        {"replicas with different layouts are repaired", repairs_other_layouts, 2, {0}},
+        {"repair completes during flushes", repairs_beside_flushes, 2, {GR_CANARY_HEAD_REMOVES}},
+        {"a cached coordinator that is behind loses no push", pushes_beside_the_cache, 1, {0}},
         {"a cached key becomes paged", grows_beside_the_cache, 1, {GR_CANARY_PAGED_CACHED}},
-        {"a counter in a paged key", counts_beside_spent_pages, 1, {0}},
+        {"a counter in a paged key loses no increment", counts_beside_spent_pages, 1, {0}},
         {"a key context is applied in steps", deletes_page_by_page, 2, {GR_CANARY_PAGES_SKIPPED}},
         {"the newer replica answers", reads_from_the_newer_replica, 2, {GR_CANARY_ANY_LEADER}},
         {"the newer cached record answers", reads_from_the_newer_cache, 2, {0}},
         {"diverged replicas answer together", reads_from_diverged_replicas, 2, {0}},
-        {"DEL and SET of a paged key", deletes_and_overwrites, 2, {0}},
-        {"an increment during a DEL", keeps_a_concurrent_increment, 1, {0}},
+        {"DEL and SET remove all rows of a paged key", deletes_and_overwrites, 2, {0}},
+        {"an increment survives a concurrent DEL", keeps_a_concurrent_increment, 1, {0}},
         {"a paged key expires", expires, 2, {0}},
-        {"a late purge", purges_only_expired_keys, 2, {GR_CANARY_PURGE_UNEXPIRED}},
+        {"a late purge keeps a new member", purges_only_expired_keys, 2,
+            {GR_CANARY_PURGE_UNEXPIRED}},
         {"a scan omits a key that is purged meanwhile", scans_beside_a_purge, 2, {GR_CANARY_NONE}},
         {"a paged key is flushed", flushes, 2, {GR_CANARY_STALE_TOTALS}},
-        {"transactions on a paged key", transacts, 2, {0}},
+        {"a transaction reads its own changes of a paged key", transacts, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

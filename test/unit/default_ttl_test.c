@@ -125,7 +125,8 @@ int main(void)
         {"a command and its default TTL are one write", takes_one_write, 2,
             {GR_CANARY_TTL_SEPARATE}},
         {"a rate limit with EXPIRE NX ends", ends_a_rate_limit, 2, {GR_CANARY_OWN_TTL_RENEWED}},
-        {"random commands", follows_the_model, 2, {GR_CANARY_OWN_TTL_RENEWED}},
+        {"the TTL follows a model under random commands", follows_the_model, 2,
+            {GR_CANARY_OWN_TTL_RENEWED}},
         {"increments renew the TTL of a SET", renews_a_value_that_was_set, 2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));

@@ -61,16 +61,16 @@ static void unused_rows(void)
     trio_expect(A, "PERSIST kept", "1");
     expect_rows(2, "early rows stay until their minute");
     trio_pass(5 * MINUTE_MS);
-    expect_rows(0, "then they are deleted");
+    expect_rows(0, "unused index rows are deleted after their minute");
     trio_everywhere("GET kept", "v");
 }
 
 int main(void)
 {
     static const struct trio_story stories[] = {
-        {"a longer TTL", longer_ttl, 2, {GR_CANARY_EXPIRY_ROW_DROPPED}},
-        {"a shorter TTL", shorter_ttl, 2, {GR_CANARY_SHORTER_TTL_UNINDEXED}},
-        {"rows that no key needs", unused_rows, 2, {0}},
+        {"a longer TTL keeps one index row", longer_ttl, 2, {GR_CANARY_EXPIRY_ROW_DROPPED}},
+        {"a shorter TTL replaces the index row", shorter_ttl, 2, {GR_CANARY_SHORTER_TTL_UNINDEXED}},
+        {"unused index rows are deleted", unused_rows, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

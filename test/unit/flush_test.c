@@ -51,7 +51,8 @@ static void only_a_hint_has_it(void)
 {
     trio_anew_with(2);
     trio_cut(B);
-    trio_check(trio_ask(A, "GR.PUT k '' v W 2")[0] != '-', "C stands in");
+    trio_check(
+        trio_ask(A, "GR.PUT k '' v W 2")[0] != '-', "C accepts the write as a fallback node");
     trio_cut(A);
     trio_link(B, C, true);
     trio_expect(B, "FLUSHALL", "OK");
@@ -83,7 +84,7 @@ static void late(void)
     trio_pass(100);
     trio_link(A, C, true);
     trio_expect(A, "EXPIRE k 1000", "1");
-    trio_check(trio_stored(C, "k").count == 0, "it is not stored");
+    trio_check(trio_stored(C, "k").count == 0, "a flushed value that arrives late is not stored");
     trio_nothing_is_left("k");
 }
 
@@ -101,9 +102,9 @@ static void at_once(void)
         trio_ask(A, "HSET h%d a 1 b 2", i);
     trio_expect(A, "FLUSHALL", "OK");
     for (int i = 0; i < 8; i++) {
-        trio_check(trio_ask(B, "HLEN h%d", i)[0] == '0', "it is empty");
+        trio_check(trio_ask(B, "HLEN h%d", i)[0] == '0', "a flushed hash is empty");
         trio_check(trio_ask(B, "HSET h%d a 3", i)[0] == '1', "the field is new");
-        trio_check(trio_ask(C, "HLEN h%d", i)[0] == '1', "it is the only one");
+        trio_check(trio_ask(C, "HLEN h%d", i)[0] == '1', "the hash has only the new field");
     }
     trio_check(gr_node_stats(trio_node(A)).uncleared > 0, "rows are left");
     trio_everywhere("DBSIZE", "8");
@@ -131,7 +132,8 @@ static void series(void)
     }
     trio_pass(500);
     for (int n = A; n < TRIO; n++)
-        trio_check(gr_node_stats(trio_node(n)).cleared == KEYS, "it then resumes at full rate");
+        trio_check(gr_node_stats(trio_node(n)).cleared == KEYS,
+            "the purge resumes at full rate after the last flush");
 }
 
 static void both_succeed(void)
@@ -142,8 +144,8 @@ static void both_succeed(void)
     trio_expect(C, "SETNX lock c", "0");
     trio_mend();
     trio_everywhere("GET lock", "b");
-    trio_check(trio_stored(C, "lock").count == 2, "both are kept");
-    trio_check(gr_node_stats(trio_node(C)).conditional_conflicts == 1, "it is counted");
+    trio_check(trio_stored(C, "lock").count == 2, "both conditional writes are kept as siblings");
+    trio_check(gr_node_stats(trio_node(C)).conditional_conflicts == 1, "the conflict is counted");
 }
 
 static void both_watch(void)
@@ -161,23 +163,28 @@ static void both_watch(void)
     trio_expect(B, "EXEC", "[nil OK]");
     trio_expect(A, "", "[OK]");
     trio_expect(C, "EXEC", "nil");
-    trio_check(trio_stored(C, "k").count == 2, "both are kept");
-    trio_check(gr_node_stats(trio_node(C)).conditional_conflicts == 1, "it is counted");
+    trio_check(trio_stored(C, "k").count == 2, "the writes of both blocks are kept as siblings");
+    trio_check(gr_node_stats(trio_node(C)).conditional_conflicts == 1, "the conflict is counted");
 }
 
 int main(void)
 {
     static const struct trio_story stories[] = {
-        {"databases", databases, 2, {GR_CANARY_FLOOR_UNSWEPT}},
-        {"through one who has missed it", through_one_who_has_missed_it, 2, {GR_CANARY_ONE_BOOK}},
-        {"one is away", one_is_away, 2, {GR_CANARY_FLOOR_ONE_OWNER, GR_CANARY_FLOOR_SILENT}},
-        {"only a hint has it", only_a_hint_has_it, 1, {GR_CANARY_NO_TRAYS}},
-        {"gaps", gaps, 1, {GR_CANARY_FLOOR_BASES, GR_CANARY_FLOOR_HIGHEST}},
-        {"late", late, 1, {GR_CANARY_FLOOR_LEAKS}},
-        {"at once", at_once, 2, {GR_CANARY_FLOOR_PARTS}},
-        {"a series of flushes", series, 2, {GR_CANARY_PURGE_UNPAUSED, GR_CANARY_PURGE_STARVED}},
-        {"both succeed", both_succeed, 1, {GR_CANARY_NONE}},
-        {"both watch", both_watch, 2, {GR_CANARY_NONE}},
+        {"FLUSHDB clears one database, and FLUSHALL all", databases, 2, {GR_CANARY_FLOOR_UNSWEPT}},
+        {"a flush deletes a write that its node has missed", through_one_who_has_missed_it, 2,
+            {GR_CANARY_ONE_BOOK}},
+        {"a flush reaches a node that was unreachable", one_is_away, 2,
+            {GR_CANARY_FLOOR_ONE_OWNER, GR_CANARY_FLOOR_SILENT}},
+        {"a flush deletes a write that only a hint has", only_a_hint_has_it, 1,
+            {GR_CANARY_NO_TRAYS}},
+        {"a write in a gap of the clock survives a flush", gaps, 1,
+            {GR_CANARY_FLOOR_BASES, GR_CANARY_FLOOR_HIGHEST}},
+        {"a late write does not undo a flush", late, 1, {GR_CANARY_FLOOR_LEAKS}},
+        {"a flush takes effect before its purge", at_once, 2, {GR_CANARY_FLOOR_PARTS}},
+        {"a series of flushes slows the purge without stopping it", series, 2,
+            {GR_CANARY_PURGE_UNPAUSED, GR_CANARY_PURGE_STARVED}},
+        {"SETNX succeeds on both sides of a network partition", both_succeed, 1, {GR_CANARY_NONE}},
+        {"watched blocks commit at two coordinators", both_watch, 2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

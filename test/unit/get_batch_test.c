@@ -90,11 +90,11 @@ static void written_while_the_batch_is_out(void)
 int main(void)
 {
     static const struct trio_story stories[] = {
-        {"one message for many keys", one_message_for_many_keys, 2, {0}},
-        {"more keys than a batch holds", more_keys_than_a_batch_holds, 2, {0}},
-        {"a stale replica", stale_replica, 2, {GR_CANARY_BATCH_BLIND}},
-        {"a late peer", late_peer, 2, {0}},
-        {"the link is lost", link_is_lost, 2, {0}},
+        {"many keys share one message", one_message_for_many_keys, 2, {0}},
+        {"keys beyond one batch are still batched", more_keys_than_a_batch_holds, 2, {0}},
+        {"a stale replica returns no old value", stale_replica, 2, {GR_CANARY_BATCH_BLIND}},
+        {"a batch to a slow peer is hedged", late_peer, 2, {0}},
+        {"a read goes to another owner when its link is lost", link_is_lost, 2, {0}},
         {"a key is written while its batch is out", written_while_the_batch_is_out, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));

@@ -118,7 +118,7 @@ static void queued_blocks(void)
     expect_all(B, 3, "OK QUEUED [1]");
     expect_all(B2, 5, "OK QUEUED QUEUED [2 3] 2");
     expect_all(B3, 5, "OK QUEUED QUEUED [4 1] 2");
-    trio_check(grouped() == 2, "they share a commit");
+    trio_check(grouped() == 2, "the queued blocks share a commit");
 }
 
 static void waiting_client_leaves(void)

@@ -74,7 +74,8 @@ static void total_overflows(void)
     trio_expect(A, "", "9223372036854775803");
     trio_expect(B, "", "9223372036854775806");
     trio_expect(C, "", "-ERR");
-    trio_check(trio_reached(A, GR_PROBE_INCREMENTS_COMBINED) == 1, "they were tried together");
+    trio_check(
+        trio_reached(A, GR_PROBE_INCREMENTS_COMBINED) == 1, "the increments were first combined");
     trio_everywhere("GET n", "9223372036854775806");
 }
 

@@ -39,7 +39,7 @@ static void dead_holder(void)
     trio_check(lag_of(A).lag.ns >= gr_span_ms(10000).ns && lag_of(A).awaits == C, "A waits for C");
     trio_heal();
     trio_pass(POLL_MS);
-    trio_check(is_normal(A) && is_normal(C), "it is normal again");
+    trio_check(is_normal(A) && is_normal(C), "the lag is normal after the links return");
 }
 
 static void single_owner(void)
@@ -125,9 +125,10 @@ static void restart(void)
     trio_config(B)->lag_interval = gr_span_ms(TRIO_SCRUB_PAGE_MS / 10);
     trio_restart_without(B, NULL);
     trio_pass(TRIO_SCRUB_PAGE_MS / 2);
-    trio_check(lag_of(B).known == 0 && lag_of(B).awaits == B, "it waits for its first scrub");
+    trio_check(lag_of(B).known == 0 && lag_of(B).awaits == B,
+        "a restarted node's lag is unknown until its first scrub");
     trio_pass(TRANSFER_MS);
-    trio_check(is_normal(B), "it is known afterwards");
+    trio_check(is_normal(B), "the lag is known after the first scrub");
 }
 
 // lag-5.
@@ -142,7 +143,7 @@ static void peer_loses_a_write(void)
     trio_drop(GR_MSG_PROBE, false);
     trio_restart_without(A, "k");
     trio_mend();
-    trio_check(is_normal(B), "it has stopped waiting");
+    trio_check(is_normal(B), "B stops waiting for the lost write");
 }
 
 // lag-5. Ordinary anti-entropy waits ten seconds.
@@ -160,17 +161,20 @@ static void missed_write_is_fetched(void)
 int main(void)
 {
     static const struct trio_story story[] = {
-        {"a healthy cluster", healthy, 2, {0}},
-        {"an unreachable holder", dead_holder, 2, {GR_CANARY_LAG_QUORUM}},
-        {"a replication factor of 1", single_owner, 1, {0}},
-        {"a missed flush", missed_flush, 2, {GR_CANARY_LAG_NO_FLOORS}},
-        {"a holder that has not reported", unreported_holder, 1, {GR_CANARY_LAG_ANY_REPORT}},
-        {"a peer under another ring", peer_under_another_ring, 1,
+        {"a healthy cluster lags by about a second", healthy, 2, {0}},
+        {"an unreachable holder increases the lag", dead_holder, 2, {GR_CANARY_LAG_QUORUM}},
+        {"a single holder is always complete", single_owner, 1, {0}},
+        {"a missed flush counts as lag", missed_flush, 2, {GR_CANARY_LAG_NO_FLOORS}},
+        {"the lag is unknown until all holders report", unreported_holder, 1,
+            {GR_CANARY_LAG_ANY_REPORT}},
+        {"a peer under another ring causes no stale read", peer_under_another_ring, 1,
             {GR_CANARY_LAG_ANY_RING, GR_CANARY_STRICT_ANY_RING}},
-        {"a source under another ring", source_under_another_ring, 1, {GR_CANARY_SOURCE_ANY_RING}},
-        {"after rebalancing", after_rebalancing, 2, {0}},
-        {"after a restart", restart, 2, {GR_CANARY_LAG_UNSCRUBBED}},
-        {"a peer loses a write", peer_loses_a_write, 1, {GR_CANARY_LAG_WAITS_FOREVER}},
+        {"a source under another ring serves no stale read", source_under_another_ring, 1,
+            {GR_CANARY_SOURCE_ANY_RING}},
+        {"the lag is known again after rebalancing", after_rebalancing, 2, {0}},
+        {"the lag is known again after a restart", restart, 2, {GR_CANARY_LAG_UNSCRUBBED}},
+        {"the lag recovers when a peer loses a write", peer_loses_a_write, 1,
+            {GR_CANARY_LAG_WAITS_FOREVER}},
         {"a missed write is fetched", missed_write_is_fetched, 2, {GR_CANARY_LAG_UNFETCHED}},
     };
     return trio_tell(story, GR_COUNT(story));

@@ -95,7 +95,7 @@ static void replaces_with_one_batch(void)
     queue(B, "DEL z");
     queue(B, "ZADD z 1 a 2 b 3 c 4 d 5 e");
     trio_expect(B, "EXEC", "[1 5]");
-    trio_check(trio_reached(A, GR_PROBE_WRITE_IN_PIECES) == 2, "it is one write");
+    trio_check(trio_reached(A, GR_PROBE_WRITE_IN_PIECES) == 2, "DEL and ZADD are one write");
     trio_check(
         trio_reached(C, GR_PROBE_GENERATION_SWITCHED) == 1, "a replica drops its rows at once");
     trio_pass(10000);
@@ -113,7 +113,7 @@ static void spares_a_repaired_member(void)
     trio_link(A, C, true);
     trio_expect(A, "DEL z", "1");
     trio_pass(10);
-    trio_check(stored_count(C, "z") == 1, "that member stays");
+    trio_check(stored_count(C, "z") == 1, "the member that DEL has not seen stays");
 }
 
 // bound-1. C knows that a member was removed, although it never had that member.
@@ -209,7 +209,7 @@ static void removes_many_exceptions_in_steps(void)
     increment_at_c(MEMBERS);
     trio_expect(A, "EXPIRE z 1000", "1");
     trio_expect(B, "SET z text XX KEEPTTL", "OK");
-    trio_check(trio_reached(B, GR_PROBE_CLEAR_IN_STEPS) == 1, "it takes several writes");
+    trio_check(trio_reached(B, GR_PROBE_CLEAR_IN_STEPS) == 1, "the clear takes several writes");
     trio_pass(100);
     trio_everywhere("GET z", "text");
     trio_check(atoi(trio_ask(C, "TTL z")) > 900, "the TTL stays");
@@ -246,7 +246,7 @@ static void pops_with_one_write(void)
     push_one_batch();
     trio_expect(B, "LTRIM l 0 9", "OK");
     trio_expect(B, "LLEN l", "10");
-    trio_check(trio_reached(A, GR_PROBE_WRITE_IN_PIECES) == 2, "it is one write");
+    trio_check(trio_reached(A, GR_PROBE_WRITE_IN_PIECES) == 2, "LTRIM is one write");
 }
 
 // ---- transactions ----------------------------------------------------------------------------
@@ -416,7 +416,7 @@ static void begin_wide_write(void)
     fill();
     trio_expect(B, "MULTI", "OK");
     for (int i = 0; i < MEMBERS; i += 2)
-        trio_check(trio_ask(B, "ZADD z 50 n%d 50 n%d", i, i + 1)[0] == 'Q', "it is queued");
+        trio_check(trio_ask(B, "ZADD z 50 n%d 50 n%d", i, i + 1)[0] == 'Q', "ZADD is queued");
     trio_begin(B, "EXEC");
 }
 
@@ -429,8 +429,8 @@ static void shows_a_wide_write_at_once(void)
         trio_pass(1);
         count = atoi(trio_ask(C, "ZCARD z"));
     }
-    trio_check(count == 2 * MEMBERS, "no reader sees a part of it");
-    trio_check(trio_reached(A, GR_PROBE_WRITE_IN_PIECES) == 2, "it is sent in pieces");
+    trio_check(count == 2 * MEMBERS, "no reader sees a part of the wide write");
+    trio_check(trio_reached(A, GR_PROBE_WRITE_IN_PIECES) == 2, "the wide write is sent in pieces");
 }
 
 // pending_write-2.
@@ -439,7 +439,7 @@ static void finishes_a_wide_write_after_a_restart(void)
     begin_wide_write();
     for (int ms = 0; ms < 5000 && stored_count(C, "z") == MEMBERS; ms++)
         trio_pass(1);
-    trio_check(stored_count(C, "z") < 2 * MEMBERS, "C has a part of it");
+    trio_check(stored_count(C, "z") < 2 * MEMBERS, "C has a part of the wide write");
     trio_cut(C);
     trio_restart(C);
     trio_cut(C);
@@ -529,15 +529,17 @@ static void ranks_match_a_model(void)
         int rank = rank_in_model(score, member);
         char name[16];
         (void)snprintf(name, sizeof name, "[m%d]", member);
-        trio_check(atoi(trio_ask(node, "ZRANK z m%d", member)) == rank, "ZRANK");
-        trio_check(atoi(trio_ask(node, "ZREVRANK z m%d", member)) == count - 1 - rank, "ZREVRANK");
-        trio_check(
-            atoi(trio_ask(node, "ZCOUNT z %d +inf", score[member])) == count - rank, "ZCOUNT");
-        trio_check(strcmp(trio_ask(node, "ZRANGE z %d %d", rank, rank), name) == 0, "an index");
+        trio_check(atoi(trio_ask(node, "ZRANK z m%d", member)) == rank, "ZRANK matches the model");
+        trio_check(atoi(trio_ask(node, "ZREVRANK z m%d", member)) == count - 1 - rank,
+            "ZREVRANK matches the model");
+        trio_check(atoi(trio_ask(node, "ZCOUNT z %d +inf", score[member])) == count - rank,
+            "ZCOUNT matches the model");
+        trio_check(strcmp(trio_ask(node, "ZRANGE z %d %d", rank, rank), name) == 0,
+            "ZRANGE by index matches the model");
         trio_check(strcmp(trio_ask(node, "ZRANGE z %d %d", rank - count, rank - count), name) == 0,
-            "a negative index");
-        trio_check(
-            strcmp(trio_ask(node, "ZRANGE z 0 +inf BYSCORE LIMIT %d 1", rank), name) == 0, "LIMIT");
+            "ZRANGE by negative index matches the model");
+        trio_check(strcmp(trio_ask(node, "ZRANGE z 0 +inf BYSCORE LIMIT %d 1", rank), name) == 0,
+            "ZRANGE with LIMIT matches the model");
     }
     trio_check(trio_reached(A, GR_PROBE_RANKS_JUMPED) > 100, "the reads use the blocks");
 }
@@ -547,42 +549,51 @@ int main(void)
     static const struct trio_story stories[] = {
         {"a trim by rank is repeated", trims_twice, 2, {GR_CANARY_LARGER_TOTAL}},
         {"a hint is counted", counts_hints, 1, {GR_CANARY_HINTS_INCLUDED}},
-        {"a coordinator is behind", pushes_at_a_coordinator_that_is_behind, 2,
-            {GR_CANARY_BEHIND_UNLOCKED}},
+        {"a coordinator that is behind orders its pushes", pushes_at_a_coordinator_that_is_behind,
+            2, {GR_CANARY_BEHIND_UNLOCKED}},
         {"a key is replaced", replaces_with_one_batch, 2,
             {GR_CANARY_GENERATION_REUSED, GR_CANARY_GARBAGE_KEPT}},
-        {"an unseen member", spares_a_repaired_member, 1,
+        {"DEL keeps a member that it has not seen", spares_a_repaired_member, 1,
             {GR_CANARY_BOUND_REPAIR, GR_CANARY_ALWAYS_SWITCH}},
-        {"an unseen removal", keeps_an_unseen_removal, 1, {GR_CANARY_BOUND_VALUES}},
+        {"DEL keeps a removal that it has not seen", keeps_an_unseen_removal, 1,
+            {GR_CANARY_BOUND_VALUES}},
         {"a repaired member is deleted", deletes_a_repaired_member, 1, {GR_CANARY_CLEAR_UNPROVEN}},
         {"a repaired member is flushed", flushes_a_repaired_member, 1, {GR_CANARY_UNLEARNED_KEPT}},
-        {"a foreign share", keeps_a_foreign_increment, 1,
+        {"DEL keeps another node's concurrent increment", keeps_a_foreign_increment, 1,
             {GR_CANARY_BOUND_HOLDERS, GR_CANARY_FOREIGN_SHARES}},
-        {"a named member", merges_a_named_member, 1, {GR_CANARY_NAMED_UNMERGED}},
-        {"a key of release 0.3.0", learns_the_bound_of_an_old_key, 1, {GR_CANARY_BOUND_UNKNOWN}},
-        {"too many exceptions", removes_many_exceptions_in_steps, 1, {0}},
-        {"an outstanding dot", spares_an_outstanding_write, 2, {GR_CANARY_OUTSTANDING_DOT}},
-        {"a pop in several steps", pops_with_one_write, 2,
+        {"a wide write merges a member that it names", merges_a_named_member, 1,
+            {GR_CANARY_NAMED_UNMERGED}},
+        {"a key of release 0.3.0 gets a bound", learns_the_bound_of_an_old_key, 1,
+            {GR_CANARY_BOUND_UNKNOWN}},
+        {"a clear with many exceptions takes steps", removes_many_exceptions_in_steps, 1, {0}},
+        {"DEL does not cover an outstanding dot", spares_an_outstanding_write, 2,
+            {GR_CANARY_OUTSTANDING_DOT}},
+        {"a pop in several steps is one write", pops_with_one_write, 2,
             {GR_CANARY_POP_SPLIT, GR_CANARY_LIST_UNPAGED}},
         {"a scan keeps the lock", keeps_its_lock_for_a_scan, 1, {GR_CANARY_CLEAR_UNLOCKS}},
         {"several writes keep the locks", keeps_its_locks_beyond_one_write, 1,
             {GR_CANARY_SIZE_UNLOCKS}},
-        {"a repair during a block", notices_a_repair, 1, {GR_CANARY_CHANGE_UNNOTICED}},
-        {"a revived key", spares_a_revived_key, 1, {GR_CANARY_EXPIRY_UNWATCHED}},
-        {"a command of another type", counts_after_a_wrong_type, 2, {GR_CANARY_WRONG_TYPE_LOADS}},
-        {"a size limit", limits_the_result, 2,
+        {"a repair during a block restarts the block", notices_a_repair, 1,
+            {GR_CANARY_CHANGE_UNNOTICED}},
+        {"a scan of an expired key keeps a member that revives it", spares_a_revived_key, 1,
+            {GR_CANARY_EXPIRY_UNWATCHED}},
+        {"a command of another type leaves the count exact", counts_after_a_wrong_type, 2,
+            {GR_CANARY_WRONG_TYPE_LOADS}},
+        {"the size limit applies to the result of a block", limits_the_result, 2,
             {GR_CANARY_STEP_LIMITED, GR_CANARY_RESULT_UNLIMITED}},
-        {"a size limit beyond one write", commits_nothing_before_an_excess, 2,
+        {"a wide block over the size limit commits nothing", commits_nothing_before_an_excess, 2,
             {GR_CANARY_EXCESS_COMMITS}},
         {"an excess is trimmed", trims_an_excess, 2, {0}},
-        {"a wide write", shows_a_wide_write_at_once, 1,
+        {"a wide write becomes visible at once", shows_a_wide_write_at_once, 1,
             {GR_CANARY_PENDING_VISIBLE, GR_CANARY_WRITE_SPLIT}},
-        {"a restart during a wide write", finishes_a_wide_write_after_a_restart, 1,
+        {"a wide write completes after a restart", finishes_a_wide_write_after_a_restart, 1,
             {GR_CANARY_PENDING_VOLATILE}},
-        {"a restart before its last row", discards_a_torn_write, 1, {0}},
-        {"a move", moves_with_one_write, 2, {GR_CANARY_WRITE_SPLIT}},
-        {"large fields", counts_values_before_it_loads_them, 2, {GR_CANARY_VALUES_UNCOUNTED}},
-        {"ranks", ranks_match_a_model, 2, {GR_CANARY_RANKS_UNADJUSTED, GR_CANARY_RANKS_UNUSED}},
+        {"a partly stored wide write is discarded at a restart", discards_a_torn_write, 1, {0}},
+        {"RENAME writes each key once", moves_with_one_write, 2, {GR_CANARY_WRITE_SPLIT}},
+        {"fields that are too large to read can be deleted", counts_values_before_it_loads_them, 2,
+            {GR_CANARY_VALUES_UNCOUNTED}},
+        {"queries by rank match a model", ranks_match_a_model, 2,
+            {GR_CANARY_RANKS_UNADJUSTED, GR_CANARY_RANKS_UNUSED}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

@@ -124,7 +124,8 @@ static void counts_in_an_expired_old_key(void)
     trio_expect(A, "PEXPIRE z 10", "1");
     trio_pass(20);
     const char *token = trio_ask(B, "GR.TICKET z");
-    trio_check(strcmp(trio_ask(B, "GR.INCR z BY 5 ID %s", token), "5") == 0, "it is counted");
+    trio_check(strcmp(trio_ask(B, "GR.INCR z BY 5 ID %s", token), "5") == 0,
+        "the increment of the expired key starts from zero");
     trio_everywhere("GET z", "5");
 }
 
@@ -141,7 +142,7 @@ static void begin_with_removals(int node)
     trio_expect(node, "MULTI", "OK");
     for (int i = 0; i < MEMBERS; i += 2)
         trio_check(
-            strcmp(trio_ask(node, "ZREM z m%d m%d", i, i + 1), "QUEUED") == 0, "it is queued");
+            strcmp(trio_ask(node, "ZREM z m%d m%d", i, i + 1), "QUEUED") == 0, "ZREM is queued");
 }
 
 // Each block finds z filled, and ends with what z has become.
@@ -240,12 +241,15 @@ int main(void)
         {"a SET at an owner that is behind", overwrites_at_an_owner_that_is_behind, 2,
             {GR_CANARY_SET_HIDDEN}},
         {"a string expires beside members", expires_with_the_string, 1, {GR_CANARY_SET_HIDDEN}},
-        {"a removed member", forgets_a_removed_member, 1, {GR_CANARY_REMOVED_DATES}},
-        {"a scan by type", scans_for_the_string, 2, {0}},
-        {"an earlier string", hide_a_string, 1, {0}},
-        {"an earlier string of release 0.3.0", hide_a_string_of_an_old_key, 1, {0}},
-        {"a token for an expired key of release 0.3.0", counts_in_an_expired_old_key, 2, {0}},
-        {"blocks that change the type", replies_as_for_a_small_key, 2, {GR_CANARY_EMPTIED_REFILLS}},
+        {"a removed member does not hide a string", forgets_a_removed_member, 1,
+            {GR_CANARY_REMOVED_DATES}},
+        {"a scan by type finds a string that hides members", scans_for_the_string, 2, {0}},
+        {"later members hide an earlier string", hide_a_string, 1, {0}},
+        {"members of release 0.3.0 hide an earlier string", hide_a_string_of_an_old_key, 1, {0}},
+        {"a token increments an expired key of release 0.3.0", counts_in_an_expired_old_key, 2,
+            {0}},
+        {"blocks that change the type reply as for a small key", replies_as_for_a_small_key, 2,
+            {GR_CANARY_EMPTIED_REFILLS}},
         {"a whole key is sorted", whole_key_is_sorted, 2, {0}},
         {"pops share their reads", pops_share_reads, 2, {GR_CANARY_POPS_RELOAD}},
     };

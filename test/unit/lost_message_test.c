@@ -67,9 +67,11 @@ static void asks_another_owner_for_a_token(void)
 int main(void)
 {
     static const struct trio_story stories[] = {
-        {"a lost read", repeats_a_read, 2, {GR_CANARY_READ_ONCE}},
-        {"a lost read under a lock", repeats_a_read_under_a_lock, 2, {GR_CANARY_LOAD_ONCE}},
-        {"a lost request for a token", asks_another_owner_for_a_token, 2, {GR_CANARY_TOKEN_WAITS}},
+        {"a lost read is repeated", repeats_a_read, 2, {GR_CANARY_READ_ONCE}},
+        {"a lost read under a lock is repeated", repeats_a_read_under_a_lock, 2,
+            {GR_CANARY_LOAD_ONCE}},
+        {"a lost request for a token goes to another owner", asks_another_owner_for_a_token, 2,
+            {GR_CANARY_TOKEN_WAITS}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

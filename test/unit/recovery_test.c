@@ -79,7 +79,7 @@ static void check_shares(int node, enum gr_work busy, unsigned others)
         trio_check(!(others >> work & 1) || slices >= 4, "each class makes progress");
         trio_check(work != (int)busy || slices >= 15 * SLOW_SLICES / 4, "the busy class is busy");
     }
-    trio_check(!is_complete(C), "its work has not ended");
+    trio_check(!is_complete(C), "C is still being repaired");
 }
 
 static void cleanup_beside_repair(void)
@@ -139,7 +139,7 @@ static void backup_beside_rebalancing(void)
     for (int page = 0; page < 10; page++)
         trio_check(trio_ask_raw(A, word, GR_COUNT(word)).data[0] == '*', "a page is dumped");
     trio_check(stats(B).work_slices[GR_WORK_BACKUP] >= 80, "the source serves the backup");
-    trio_check(stats(B).work_slices[GR_WORK_REBALANCE] >= 80, "it serves the transfer");
+    trio_check(stats(B).work_slices[GR_WORK_REBALANCE] >= 80, "the source serves the transfer");
     trio_check(gr_node_transfers(trio_node(C)).wanted == PARTITIONS, "the transfer has not ended");
 }
 
@@ -182,7 +182,7 @@ static void waiting_rows_are_skipped(void)
     trio_check(stats(A).work_slices[GR_WORK_EXPIRY] - before < KEYS * GR_SCAN_COST / GR_SLICE_BYTES,
         "six passes cost less than reading the rows once");
     trio_mend();
-    trio_check(keys_of(A) == 0, "they are removed when it returns");
+    trio_check(keys_of(A) == 0, "expired keys are removed when the owner returns");
 }
 
 // ---- exchanges -------------------------------------------------------------------------------
@@ -210,7 +210,8 @@ static void failing_repair_backs_off(void)
     trio_pass(60000);
     uint64_t begins = trio_sent(GR_MSG_BEGIN);
     trio_pass(60000);
-    trio_check(trio_sent(GR_MSG_BEGIN) - begins <= 56, "it is tried once per interval");
+    trio_check(
+        trio_sent(GR_MSG_BEGIN) - begins <= 56, "a failing repair is tried once per interval");
     trio_low_space(C, false);
     (void)recover(C, A);
 }
@@ -238,7 +239,7 @@ static void scrub_yields_to_hints(void)
     trio_pass(30);
     trio_check(stats(B).passes - passes == 2, "the scrub pauses between pages");
     trio_pass(50);
-    trio_check(stats(B).passes - passes == PARTITIONS, "it does not wait for all hints");
+    trio_check(stats(B).passes - passes == PARTITIONS, "the scrub does not wait for all hints");
 }
 
 // compare-6.
@@ -271,7 +272,7 @@ static void updates_are_no_hints(void)
         uint64_t probes = trio_sent(GR_MSG_PROBE);
         trio_drop(GR_MSG_PROBED, true);
         for (int i = 0; i < KEYS; i++, trio_pass(STEP_MS))
-            trio_check(trio_ask(A, command[kind][1], i)[0] != '-', "it is updated");
+            trio_check(trio_ask(A, command[kind][1], i)[0] != '-', "the key is updated");
         trio_check(trio_sent(GR_MSG_PROBE) - probes == 2, "both nodes compare at once");
         trio_drop(GR_MSG_PROBED, false);
     }
@@ -480,13 +481,16 @@ static void pages_are_spaced(void)
 int main(void)
 {
     static const struct trio_story stories[] = {
-        {"expiry, purge and scrub beside repair", cleanup_beside_repair, 2,
+        {"expiry, purge and scrub progress during repair", cleanup_beside_repair, 2,
             {GR_CANARY_STRICT_PRIORITY}},
-        {"stripping beside repair", stripping_beside_repair, 2, {GR_CANARY_STRIP_STARVED}},
+        {"leftover contexts are removed during repair", stripping_beside_repair, 2,
+            {GR_CANARY_STRIP_STARVED}},
         {"a partition that has begun is finished first", begun_goes_first, 2,
             {GR_CANARY_TRANSFER_IN_ORDER}},
-        {"hints beside a transfer", hints_beside_transfer, 2, {GR_CANARY_STRICT_PRIORITY}},
-        {"a backup beside rebalancing", backup_beside_rebalancing, 2, {GR_CANARY_STRICT_PRIORITY}},
+        {"hints are delivered during a transfer", hints_beside_transfer, 2,
+            {GR_CANARY_STRICT_PRIORITY}},
+        {"a backup progresses during rebalancing", backup_beside_rebalancing, 2,
+            {GR_CANARY_STRICT_PRIORITY}},
         {"expiry keeps pace with writes", expiry_keeps_pace, 2, {GR_CANARY_NO_CREDIT}},
         {"expiry ignores other members", expiry_ignores_other_members, 2,
             {GR_CANARY_EXPIRY_AWAITS_ALL}},

@@ -32,9 +32,9 @@ static void grows_and_shrinks(void)
     expect_layout(GR_ROWS_BY_HASH, LARGE, "a large set has a row for each member");
     trio_everywhere("SMISMEMBER s m0 m119 m120", "[1 1 0]");
     resize(LARGE, BETWEEN);
-    expect_layout(GR_ROWS_BY_HASH, BETWEEN, "it keeps them above half of the limit");
+    expect_layout(GR_ROWS_BY_HASH, BETWEEN, "a set keeps its element rows above half of the limit");
     resize(BETWEEN, SMALL);
-    expect_layout(GR_ROWS_INLINE, SMALL, "it returns to one row");
+    expect_layout(GR_ROWS_INLINE, SMALL, "a small set returns to one row");
     trio_everywhere("SCARD s", "20");
     trio_expect(A, "DEL s", "1");
     trio_nothing_is_left("s");
@@ -128,10 +128,10 @@ int main(void)
 {
     static const struct trio_story stories[] = {
         {"a set grows and shrinks", grows_and_shrinks, 2, {0}},
-        {"a small set of 0.2.0", upgrade_small, 2, {0}},
-        {"a large set of 0.2.0", upgrade_large, 2, {0}},
-        {"below the disk reserve", below_the_reserve, 2, {0}},
-        {"replicas with different layouts", replicas_differ, 2, {0}},
+        {"a small set of 0.2.0 is converted to one row", upgrade_small, 2, {0}},
+        {"a large set of 0.2.0 is converted to rows by hash", upgrade_large, 2, {0}},
+        {"no layout changes below the disk reserve", below_the_reserve, 2, {0}},
+        {"replicas with different layouts have equal checksums", replicas_differ, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

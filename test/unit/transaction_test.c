@@ -50,7 +50,7 @@ static void deadlock(void)
     trio_check(strcmp(b, "[1 1]") == 0 || strcmp(b, "[2 2]") == 0, b);
     trio_expect(C, "", strcmp(b, "[1 1]") == 0 ? "[2 2]" : "[1 1]");
     uint64_t restarts = gr_node_stats(trio_node(B)).restarts + gr_node_stats(trio_node(C)).restarts;
-    trio_check(restarts > 0, "one of them restarts");
+    trio_check(restarts > 0, "one of the two blocks restarts");
     trio_everywhere("MGET a b", "[2 2]");
 }
 
@@ -96,7 +96,8 @@ static void large_commit_yields(void)
     uint64_t written = gr_node_stats(trio_node(A)).replica_writes;
     trio_check(written > 50 && written < 100, "the commit is slow while other requests arrive");
     trio_pass(3);
-    trio_check(gr_node_stats(trio_node(A)).replica_writes == 200, "it is fast on an idle node");
+    trio_check(
+        gr_node_stats(trio_node(A)).replica_writes == 200, "the commit is fast on an idle node");
     trio_everywhere("MGET k0 k100 k199", "[1 1 1]");
 }
 
@@ -166,12 +167,13 @@ static void repeated_removal_keeps_the_ttl(void)
 int main(void)
 {
     static const struct trio_story stories[] = {
-        {"one winner", one_winner, 2, {GR_CANARY_ANY_COORDINATOR, GR_CANARY_OWN_REPLICA_IGNORED}},
-        {"watch", watch, 2, {GR_CANARY_ANY_COORDINATOR}},
-        {"deadlock", deadlock, 2, {GR_CANARY_ALWAYS_WAIT}},
-        {"disconnect", disconnect, 2, {GR_CANARY_NONE}},
+        {"concurrent SETNX has one winner", one_winner, 2,
+            {GR_CANARY_ANY_COORDINATOR, GR_CANARY_OWN_REPLICA_IGNORED}},
+        {"only one of two watched blocks commits", watch, 2, {GR_CANARY_ANY_COORDINATOR}},
+        {"blocks with opposite lock orders both commit", deadlock, 2, {GR_CANARY_ALWAYS_WAIT}},
+        {"a disconnect aborts a block and releases its locks", disconnect, 2, {GR_CANARY_NONE}},
         {"a scan sees earlier writes", scan_sees_earlier_writes, 2, {GR_CANARY_NONE}},
-        {"moves", moves, 2, {GR_CANARY_NONE}},
+        {"commands on several sets move members and TTLs", moves, 2, {GR_CANARY_NONE}},
         {"a removal is repeated", repeated_removals, 2, {GR_CANARY_REMOVAL_UNREPEATED}},
         {"a repeated removal keeps the TTL", repeated_removal_keeps_the_ttl, 1,
             {GR_CANARY_TTL_DELETED}},

@@ -71,7 +71,7 @@ static void two_types(void)
     trio_expect(A, "SET k text", "OK");
     trio_expect(B, "SADD k m", "1");
     trio_mend();
-    trio_check(gr_node_stats(trio_node(C)).type_conflicts == 1, "it is counted");
+    trio_check(gr_node_stats(trio_node(C)).type_conflicts == 1, "the type conflict is counted");
     trio_expect(A, "SADD k n", "1");
     trio_check(trio_stored(C, "k").count == 0, "the text is gone");
     trio_everywhere("SMEMBERS k", "[m n]");
@@ -232,22 +232,30 @@ static void contexts(void)
 int main(void)
 {
     static const struct trio_story stories[] = {
-        {"both sides", both_sides, 1, {GR_CANARY_REMOVE_WINS, GR_CANARY_SHARES_TAKEN}},
-        {"no tombstones", no_tombstones, 2, {GR_CANARY_END_STAYS, GR_CANARY_KEPT_SHARE}},
-        {"after the end", after_the_end, 2, {GR_CANARY_LEFT_BEHIND}},
-        {"two types", two_types, 1, {GR_CANARY_HIDDEN_STAY}},
-        {"two types behind a gap", two_types_behind_a_gap, 2, {GR_CANARY_NONE}},
-        {"one is behind", one_is_behind, 2, {GR_CANARY_COMMAND_UNREAD}},
-        {"one is behind without a cache", one_is_behind_without_a_cache, 2,
-            {GR_CANARY_PART_BELIEVED}},
-        {"a share without its write", share_without_its_write, 2, {GR_CANARY_SHARE_NAMED}},
-        {"restarts", restarts, 2, {GR_CANARY_NEVER_FOLDED}},
-        {"moved and deleted", moved_and_deleted, 1,
+        {"the writes of both sides of a network partition merge", both_sides, 1,
+            {GR_CANARY_REMOVE_WINS, GR_CANARY_SHARES_TAKEN}},
+        {"an emptied or expired hash leaves no row", no_tombstones, 2,
+            {GR_CANARY_END_STAYS, GR_CANARY_KEPT_SHARE}},
+        {"a write to an expired hash starts a new key", after_the_end, 2, {GR_CANARY_LEFT_BEHIND}},
+        {"a write resolves a type conflict", two_types, 1, {GR_CANARY_HIDDEN_STAY}},
+        {"a write resolves a type conflict despite a clock gap", two_types_behind_a_gap, 2,
+            {GR_CANARY_NONE}},
+        {"a node that is behind sees acknowledged writes", one_is_behind, 2,
+            {GR_CANARY_COMMAND_UNREAD}},
+        {"a node that is behind sees acknowledged writes without a cache",
+            one_is_behind_without_a_cache, 2, {GR_CANARY_PART_BELIEVED}},
+        {"a later share does not hide a missed write from repair", share_without_its_write, 2,
+            {GR_CANARY_SHARE_NAMED}},
+        {"the shares of earlier incarnations are consolidated", restarts, 2,
+            {GR_CANARY_NEVER_FOLDED}},
+        {"DEL resets a share that is being consolidated", moved_and_deleted, 1,
             {GR_CANARY_FOLD_KILLS, GR_CANARY_FOLD_UNMET, GR_CANARY_ANYONE_REMOVES}},
-        {"tickets", tickets, 1, {GR_CANARY_TICKET_AGAIN, GR_CANARY_TICKET_ANYWHERE}},
-        {"a ticket for a hash", ticket_for_a_hash, 1, {GR_CANARY_REFUSAL_DOUBTED}},
+        {"an idempotency token counts once", tickets, 1,
+            {GR_CANARY_TICKET_AGAIN, GR_CANARY_TICKET_ANYWHERE}},
+        {"an increment of a hash with a token gets WRONGTYPE", ticket_for_a_hash, 1,
+            {GR_CANARY_REFUSAL_DOUBTED}},
         {"an increment under w local reads again", counts_after_a_second_read, 1, {GR_CANARY_NONE}},
-        {"contexts", contexts, 2, {GR_CANARY_NONE}},
+        {"a hash has no context and refuses GR.PUT", contexts, 2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

@@ -52,7 +52,7 @@ def check_map(cases: Cases, demo: Demo, ports: list[int]) -> None:
     with Resp(ports[0]) as node, Resp(demo.port(1)) as plain:
         cases.equal(len(slots), SLOTS, "the map has every slot once")
         cases.ok(all(slots[node.ask("CLUSTER", "KEYSLOT", f"k{i}")] == owners_of(plain, f"k{i}")[0]
-                     for i in range(500)), "it sends each key to its first owner")
+                     for i in range(500)), "the slot map sends each key to its first owner")
         cases.equal([node.ask("CLUSTER", "KEYSLOT", key) for key in ("foo", "x{foo}y", "")], [12182, 12182, 0],
                     "slots are those of Redis")
         lines = [line.split() for line in node.ask("CLUSTER", "NODES").decode().splitlines()]
@@ -68,11 +68,13 @@ def check_map(cases: Cases, demo: Demo, ports: list[int]) -> None:
                  and fields(node.ask("HELLO", 2))[b"mode"] == b"cluster", "the port says that it is a cluster")
         cases.ok("gramme cluster" in str(node.ask("CLUSTER", "MEET", "127.0.0.1", 1)), "CLUSTER MEET says what to use")
     done = run("redis-cli", "--cluster", "check", f"127.0.0.1:{ports[0]}")
-    cases.ok(done.returncode == 0 and "All 16384 slots covered" in done.stdout, "redis-cli --cluster check", done)
+    cases.ok(done.returncode == 0 and "All 16384 slots covered" in done.stdout,
+             "redis-cli --cluster check finds all slots covered", done)
     with Resp(demo.port(1)) as plain:
         cases.ok(str(plain.ask("CLUSTER", "NODES")).startswith("ERR CLUSTER is not supported")
                  and b"cluster_enabled:0" in plain.ask("INFO"), "the Redis port stays standalone")
-        cases.equal(set(plain.ask_all([("SET", f"k{i}", i) for i in range(300)])), {b"OK"}, "it never redirects")
+        cases.equal(set(plain.ask_all([("SET", f"k{i}", i) for i in range(300)])), {b"OK"},
+                    "the Redis port never redirects")
 
 
 def check_moved(cases: Cases, ports: list[int]) -> None:
@@ -92,11 +94,12 @@ def check_moved(cases: Cases, ports: list[int]) -> None:
         replies = node.ask_all([("SET", other, 1), ("MULTI",), ("SET", other, 2), ("EXEC",), ("MULTI",), ("GET", own),
                                 ("EXEC",)])
         cases.equal((str(replies[2]), str(replies[3]).split()[0], replies[6]), (moved, "EXECABORT", [own[1:].encode()]),
-                    "unless it would overtake a redirected command")
+                    "a command in a block is redirected if it would overtake a redirected command")
         node.ask_all([("SET", other, 1), ("MULTI",)])
         third = next(key for key, slot in slot_of.items() if slots[slot] != ports[0] and slot != slot_of[other])
         cases.equal([str(node.ask("MSET", own, 2, other, 2)), node.ask("GET", third), node.ask("DISCARD")],
-                    [moved, b"QUEUED", b"OK"], "that depends on all keys of a command, and on no other slot")
+                    [moved, b"QUEUED", b"OK"],
+                    "a redirect in a block depends on all keys of the command, and on no other slot")
 
 
 def check_scans(cases: Cases, demo: Demo, ports: list[int]) -> None:
@@ -158,7 +161,8 @@ def check_listener(cases: Cases) -> None:
     with cluster:
         cases.ok(set(slot_map(port)) == {port} and b"gramme_cluster_port" not in Resp(cluster.port(2)).ask("INFO"),
                  "a node whose port is off is in no map")
-        cases.equal(Resp(port).ask_all([("SET", f"k{i}", i) for i in range(50)]), [b"OK"] * 50, "the others serve")
+        cases.equal(Resp(port).ask_all([("SET", f"k{i}", i) for i in range(50)]), [b"OK"] * 50,
+                    "a cluster port serves all keys while another node's port is off")
         cluster.end(2)
         start = [GRAMME, "server", "--name", "n2", "--data", cluster.data[2], "--cluster", cluster.path(2, "cluster"),
                  *cluster.places(2), "--http", "off"]

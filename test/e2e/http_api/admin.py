@@ -44,15 +44,16 @@ def same_as_the_cli(cases: Cases, demo: Demo) -> None:
 def changes(cases: Cases, demo: Demo) -> None:
     web = Web(demo.http_port(1))
     expect(cases, web.put("/v1/settings/siblings_max", {"value": 50}), 200, "a setting is changed")
-    cases.ok("50" in gramme("cluster", "settings", "--at", demo.at()).stdout.split(), "and the cluster has it")
+    cases.ok("50" in gramme("cluster", "settings", "--at", demo.at()).stdout.split(),
+             "gramme cluster settings shows a setting that was changed over HTTP")
     expect(cases, web.put("/v1/settings/nothing", {"value": 1}), 400, "an unknown setting", "valid settings are")
     expect(cases, web.ask("POST", "/v1/repair/run"), 200, "a repair is started")
-    expect(cases, web.get("/v1/plan"), 404, "no plan", "nothing is staged")
-    expect(cases, web.ask("POST", "/v1/plan/commit"), 409, "nothing to commit")
+    expect(cases, web.get("/v1/plan"), 404, "GET of the plan while nothing is staged", "nothing is staged")
+    expect(cases, web.ask("POST", "/v1/plan/commit"), 409, "a commit while nothing is staged")
     demo.tell("add")
     wait_until(lambda: web.ask("POST", "/v1/plan", {"change": "join", "node": "n4"}).status == 200, 30, "n4 is known")
     expect(cases, web.delete("/v1/plan"), 200, "a plan is cancelled")
-    expect(cases, web.get("/v1/plan"), 404, "and is gone")
+    expect(cases, web.get("/v1/plan"), 404, "a cancelled plan is not found")
     plan = web.ask("POST", "/v1/plan", {"change": "join", "node": "n4"}).json()["plan"]
     expect(cases, web.ask("POST", "/v1/plan/commit", {"plan": "0" * len(plan)}), 400, "another plan is not committed")
     expect(cases, web.ask("POST", "/v1/plan/commit", {"plan": plan}), 200, "the plan is committed", "n4")

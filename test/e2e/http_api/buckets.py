@@ -39,18 +39,21 @@ def listings(cases: Cases, demo: Demo) -> None:
     stream = web.get(f"/types/default{path}?keys=stream")
     parts = documents(stream.text)
     cases.ok(stream.headers["Transfer-Encoding"] == "chunked" and len(parts) > 1
-             and sorted(key for part in parts for key in part["keys"]) == keys, "keys=stream returns several")
+             and sorted(key for part in parts for key in part["keys"]) == keys,
+             "keys=stream returns all keys in several chunks")
     pages = paged(web, path, "keys", 700)
     cases.ok([len(page) for page in pages] == [700] * 4 + [201] and sorted(sum(pages, [])) == keys,
              "pages return each key once", [len(page) for page in pages])
-    cases.equal(web.get("/buckets/none/keys?keys=true").json(), {"keys": []}, "an empty bucket")
+    cases.equal(web.get("/buckets/none/keys?keys=true").json(), {"keys": []}, "an empty bucket lists no keys")
     expect(cases, web.get(path), 400, "a key listing without the parameter", "keys")
     expect(cases, web.get(f"{path}?keys=true&continuation=x"), 400, "a malformed continuation", "continuation")
     expect(cases, web.get(f"{path}?keys=true&limit=0"), 400, "a limit of 0", "limit")
     names = ["db3", "default", "many/ü", "things"]
-    cases.equal(web.get("/buckets?buckets=true").json(), {"buckets": names}, "buckets=true")
-    cases.equal(documents(web.get("/types/default/buckets?buckets=stream").text), [{"buckets": names}], "and stream")
-    cases.equal(paged(web, "/buckets", "buckets", 3), [names[:3], names[3:]], "buckets in pages")
+    cases.equal(web.get("/buckets?buckets=true").json(), {"buckets": names}, "buckets=true lists all buckets")
+    cases.equal(documents(web.get("/types/default/buckets?buckets=stream").text), [{"buckets": names}],
+                "buckets=stream lists all buckets")
+    cases.equal(paged(web, "/buckets", "buckets", 3), [names[:3], names[3:]],
+                "a paged listing returns each bucket once")
     expect(cases, web.get("/buckets"), 404, "a bucket listing without the parameter")
 
 
@@ -86,17 +89,20 @@ def properties(cases: Cases, demo: Demo) -> None:
     with Resp(demo.port(2)) as redis:
         replies = redis.ask_all([("SET", "k", 1), ("GR.BUCKET", "USE", "tuned"), ("SET", "k", 1)])
     cases.ok(replies[:2] == [b"OK"] * 2 and isinstance(replies[2], Exception), "pw binds a Redis client", replies)
-    expect(cases, web.put("/buckets/tuned/keys/j", "v"), 503, "and an HTTP client")
-    expect(cases, web.put("/buckets/tuned/keys/j?pw=2", "v"), 204, "unless its request says otherwise")
-    cases.equal(gramme("bucket", "set", "late", "ttl", "500", "--at", demo.at()).stdout, "OK\n", "gramme bucket set")
+    expect(cases, web.put("/buckets/tuned/keys/j", "v"), 503, "the bucket's pw applies to an HTTP client")
+    expect(cases, web.put("/buckets/tuned/keys/j?pw=2", "v"), 204, "the pw of a request overrides that of the bucket")
+    cases.equal(gramme("bucket", "set", "late", "ttl", "500", "--at", demo.at()).stdout, "OK\n",
+                "gramme bucket set succeeds")
     demo.tell("start", "3")
     third = Web(demo.http_port(3))
     wait_until(lambda: third.get("/buckets/late/props").json()["props"]["ttl"] == 500, 30, "n3 learns the change")
     cases.equal(third.get(path).json()["props"], tuned, "a restarted node has all properties")
     third.put("/buckets/late/keys/k", "v")
-    cases.ok(400 < int(web.get("/buckets/late/keys/k").headers["X-Gramme-Expires-In"]) <= 500, "its TTL applies")
+    cases.ok(400 < int(web.get("/buckets/late/keys/k").headers["X-Gramme-Expires-In"]) <= 500,
+             "a restarted node applies a default TTL that was set while it was down")
     expect(cases, web.delete(path), 204, "DELETE of the properties")
-    cases.equal(web.get(path).json()["props"], {**defaults, "name": "tuned"}, "it resets them")
+    cases.equal(web.get(path).json()["props"], {**defaults, "name": "tuned"},
+                "DELETE resets the properties to their defaults")
 
 
 def without_siblings(cases: Cases, demo: Demo) -> None:
@@ -116,7 +122,8 @@ def drops(cases: Cases, demo: Demo) -> None:
     with Resp(demo.port(1)) as redis:
         cases.equal(redis.ask("FLUSHALL"), b"OK", "FLUSHALL")
     names = web.get("/buckets?buckets=true").json()["buckets"]
-    cases.ok("things" in names and not {"default", "db3"} & set(names), "it clears only the Redis databases", names)
+    cases.ok("things" in names and not {"default", "db3"} & set(names),
+             "FLUSHALL clears only the Redis databases", names)
     web.put("/buckets/late/keys/kept", "v")
     for path in ("/buckets/late/", "/buckets/late//", "/types/default/buckets/late/", "/buckets/late/?rw=2"):
         response = web.delete(path)
@@ -129,10 +136,10 @@ def drops(cases: Cases, demo: Demo) -> None:
                     [204, 204, 200], f"the key {key} is an ordinary key if the client sends its path unchanged")
     expect(cases, web.delete("/buckets/late"), 204, "DELETE of a bucket")
     cases.equal((web.get("/buckets/late/keys/k").status, web.get("/buckets/late/props").json()["props"]["ttl"]),
-                (404, 0), "its keys and properties are gone")
+                (404, 0), "a deleted bucket has no keys or properties")
     gramme("bucket", "drop", "many/ü", "--at", demo.at(3))
     cases.equal(gramme("bucket", "list", "--at", demo.at()).stdout.split(),
-                [name for name in names if name not in ("late", "many/ü")], "the other buckets remain")
+                [name for name in names if name not in ("late", "many/ü")], "dropping a bucket keeps the other buckets")
     web.put("/buckets/late/keys/k", "again")
     expect(cases, web.get("/buckets/late/keys/k"), 200, "a dropped bucket can be used again", "again")
 
@@ -147,20 +154,25 @@ def confined_users(cases: Cases, demo: Demo) -> None:
         for method, path in (("GET", "/buckets/things/keys/a"), ("PUT", "/buckets/default/keys/k"),
                              ("GET", "/buckets/things/props"), ("DELETE", "/buckets/shop-eu"),
                              ("DELETE", "/buckets/shop-eu/props")):
-            expect(cases, shop.ask(method, path, "v" if method == "PUT" else None), 403, f"but not {method} {path}")
+            expect(cases, shop.ask(method, path, "v" if method == "PUT" else None), 403,
+                   f"a confined user is denied {method} {path}")
         listing = shop.get("/buckets/things/keys?keys=true")
-        cases.ok(listing.status == 403 or listing.json() == {"keys": []}, "it lists no keys of another bucket", listing)
-        cases.equal(shop.get("/buckets?buckets=true").json(), {"buckets": ["shop-eu"]}, "and only its own buckets")
+        cases.ok(listing.status == 403 or listing.json() == {"keys": []},
+                 "a confined user lists no keys of another bucket", listing)
+        cases.equal(shop.get("/buckets?buckets=true").json(), {"buckets": ["shop-eu"]},
+                    "a confined user lists only its own buckets")
         denied = redis.ask_all([("GET", "secret"), ("FLUSHALL",), ("EVAL", "return redis.call('GET', 'secret')", 0)])
-        cases.ok(all(isinstance(reply, Exception) for reply in denied), "the Redis port confines it too", denied)
+        cases.ok(all(isinstance(reply, Exception) for reply in denied),
+                 "the Redis port denies a confined user other buckets", denied)
         cases.equal(redis.ask_all([("GR.BUCKET", "USE", "shop-eu"), ("GET", "k")]), [b"OK", b"v"], "to the same bucket")
         escapes = redis.ask_all([("COPY", "k", "stolen", "DB", 0), ("EVAL", "redis.call('SELECT', 0) "
                                                                     "return redis.call('GET', 'secret')", 0)])
         cases.ok(all(isinstance(reply, Exception) for reply in escapes), "COPY and scripts cannot leave it", escapes)
-        cases.ok(b"db0:" not in redis.ask("INFO"), "INFO does not count the keys of others for it")
+        cases.ok(b"db0:" not in redis.ask("INFO"), "INFO shows a confined user no key counts of other buckets")
     expect(cases, carts.put("/buckets/things/keys/cart:1", "v"), 204, "key patterns apply in every bucket")
-    expect(cases, carts.get("/buckets/things/keys/a"), 403, "and deny other keys there")
-    cases.equal(carts.get("/buckets/things/keys?keys=true").json(), {"keys": ["cart:1"]}, "also in a listing")
+    expect(cases, carts.get("/buckets/things/keys/a"), 403, "a key outside the user's patterns is denied")
+    cases.equal(carts.get("/buckets/things/keys?keys=true").json(), {"keys": ["cart:1"]},
+                "a listing has only the keys that match the user's patterns")
 
 
 def key_commands(cases: Cases, demo: Demo) -> None:
@@ -173,10 +185,13 @@ def key_commands(cases: Cases, demo: Demo) -> None:
                      tool("get", "saw", *place).stdout, tool("keys", *place).stdout, tool("get", "saw").returncode],
                     ["ok\n", "sharp", "sharp\n", "saw\n", 3], f"put, get and keys use {place[0]}")
         web.put(f"/buckets/{bucket}/keys/saw?w=all", "blunt")
-        cases.equal(tool("get", "saw", *place).stderr.count(f"VALUE {place[0]} "), 2, "so does the advice on siblings")
+        cases.equal(tool("get", "saw", *place).stderr.count(f"VALUE {place[0]} "), 2,
+                    "the advice on siblings repeats the bucket option")
         cases.equal(json.loads(tool("key", "explain", "saw", "-o", "json", *place).stdout),
-                    web.get(f"/v1/key/explain?bucket={bucket}&key=saw").json(), "and key explain")
-        cases.equal((tool("del", "saw", *place).stdout, tool("keys", *place).stdout), ("deleted\n", ""), "and del")
+                    web.get(f"/v1/key/explain?bucket={bucket}&key=saw").json(),
+                    "gramme key explain uses the selected bucket")
+        cases.equal((tool("del", "saw", *place).stdout, tool("keys", *place).stdout), ("deleted\n", ""),
+                    "gramme del deletes from the selected bucket")
     cases.equal([tool("put", "saw", "1", *place).returncode for place in (
         ("--db", "x"), ("--db", "1", "--bucket", "b"), ("--bucket", ""), ("--bucket", "b" * 256))]
         + [tool("get", "saw").returncode], [2, 2, 2, 1, 3], "a wrong selection writes nothing to database 0")

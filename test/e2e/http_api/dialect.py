@@ -32,13 +32,15 @@ def riak_dialect(cases: Cases, demo: Demo) -> None:
     cases.eventually(lambda: web.put("/v1/settings/http_dialect", {"value": "riak"}).status < 300
                      and web.get("/stats").json().get("riak_kv_version") == "2.2.3", "with http_dialect = riak it does")
     names = ["a b", "{zürich}", "東京", "\U0001f600\U0010ffff"]
-    cases.equal([web.put(f"{keys}/{quote_plus(name)}?w=all", "new").status for name in names], [204] * 4, "four writes")
+    cases.equal([web.put(f"{keys}/{quote_plus(name)}?w=all", "new").status for name in names], [204] * 4,
+                "keys with spaces, braces and non-ASCII characters are written")
     cases.equal([web.get(f"{keys}/{name}").text for name in ("a%20b", "a%2Bb")], ["new", "old"],
                 "a plus sign is then a space, and an older key with one is still readable")
     listing = web.get(f"{keys}?keys=true")
     cases.ok(listing.body.isascii() and sorted(listing.json()["keys"]) == sorted([*names, "a+b"]),
              "a listing is ASCII", listing)
-    cases.equal(listing.text.count("}"), 1, "and no name has a closing brace, at which the client would split it")
+    cases.equal(listing.text.count("}"), 1,
+                "a listing escapes closing braces in names, at which the client would split it")
     others = [pid for name, pid in demo.pids().items() if name != "n1"]
     try:
         for pid in others:

@@ -70,7 +70,7 @@ def both_protocols(cases: Cases, demo: Demo) -> None:
         cases.equal(web.get(path).text, gramme("get", key, "-o", "json", "--at", demo.at()).stdout,
                     f"GET of the collection {key} returns the JSON of `gramme get`")
         expect(cases, web.put(path, "x"), 409, f"PUT to the collection {key}", "a counter or a collection")
-    expect(cases, web.get("/buckets/default/keys/n"), 200, "a counter", "7")
+    expect(cases, web.get("/buckets/default/keys/n"), 200, "GET of a counter returns its value", "7")
     expect(cases, web.delete("/buckets/default/keys/h"), 204, "DELETE of a hash")
 
 
@@ -121,7 +121,8 @@ def conditions(cases: Cases, demo: Demo) -> None:
     expect(cases, web.put(path, "3", If_Match=tag), 412, "PUT with an old ETag")
     expect(cases, web.delete(path, If_Match=tag), 412, "DELETE with an old ETag")
     expect(cases, web.put(path, "3", X_Riak_If_Not_Modified=old.context), 409, "X-Riak-If-Not-Modified, old context")
-    expect(cases, web.put(path, "0", X_Riak_If_Not_Modified=web.get(path).context), 204, "and the current one")
+    expect(cases, web.put(path, "0", X_Riak_If_Not_Modified=web.get(path).context), 204,
+           "X-Riak-If-Not-Modified with the current context")
 
     def increment(node: int) -> int:
         own, done = Web(demo.http_port(node)), 0
@@ -157,7 +158,8 @@ def bad_requests(cases: Cases, demo: Demo) -> None:
     expect(cases, web.get("/nothing"), 404, "an unknown path", "/v1")
     expect(cases, web.get(path), 404, "none of the refused writes was stored")
     wrong = web.ask("PATCH", path)
-    cases.equal((wrong.status, wrong.headers["Allow"]), (405, "GET, HEAD, PUT, POST, DELETE"), "an unknown method")
+    cases.equal((wrong.status, wrong.headers["Allow"]), (405, "GET, HEAD, PUT, POST, DELETE"),
+                "an unknown method gets 405 and the allowed methods")
     cases.equal(web.get(path, Accept="application/json").json(), {"status": 404, "error": "not found"},
                 "an error is JSON if Accept asks for it")
     for refused, reason in ((f"{path}/_,_,_", "link walking"), ("/mapred", "MapReduce"), ("/riak/b/k", "old URLs"),

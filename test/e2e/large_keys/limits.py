@@ -44,7 +44,7 @@ def full_list(cases: Cases, cluster: Any) -> None:
             cases.ok(isinstance(reply, Exception) and LIST_ERROR in str(reply),
                      f"{what} that exceeds the list limit returns the limit's error", reply)
             cases.equal(clients[1].pipeline([("LLEN", "queue"), ("LRANGE", "delayed", 0, -1)]),
-                        [LIST_MAX, names(range(3))], "and commits nothing")
+                        [LIST_MAX, names(range(3))], "a transaction that exceeds the list limit commits nothing")
         push_and_trim(cases, clients, "queue", LIST_MAX)
 
 
@@ -62,6 +62,7 @@ def large_fields(cases: Cases, cluster: Any) -> None:
                  f"HMGET of {FIELDS} MiB is refused", repr(reply)[:200])
         cases.equal(client.ask("HDEL", "reports", *range(2, FIELDS), "absent"), FIELDS - 2,
                     f"HDEL of {FIELDS - 2} MiB succeeds")
-        cases.ok(client.call("HMGET", "reports", 0, 1, 2) == [value, value, None], "the other fields are intact")
+        cases.ok(client.call("HMGET", "reports", 0, 1, 2) == [value, value, None],
+                 "a large HDEL keeps the fields that it does not name")
         cases.equal(broken_links(cluster.logs(10**6)), links, "no link has gone down")
         client.call("DEL", "reports")

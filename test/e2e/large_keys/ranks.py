@@ -66,7 +66,7 @@ def ranks_beside_writes(cases: Cases, cluster: Any) -> None:
                 wrong.append(f"round {turn}, {command}: {got}, not {wanted}")
         cases.ok(not wrong, f"{ROUNDS} queries by rank agree with a model while scores change", "\n".join(wrong))
         cases.ok(clients[1].call("ZRANGE", "board", MOVERS, -1) == [member for _, member in board.rows[MOVERS:]],
-                 "so does the whole leaderboard")
+                 "the whole leaderboard agrees with the model")
 
 
 def trim_with_stale_replica(cases: Cases, cluster: Any) -> None:

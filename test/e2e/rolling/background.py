@@ -25,7 +25,8 @@ def settings_are_refused(cases: Cases, cluster: Cluster, node: int, what: str) -
         cases.ok("until all members use peer protocol version 7" in error,
                  f"{what}: {name} {value} is refused with the reason", error)
     error = gramme("bucket", "set", "db7", "ttl_renew", "true", "--at", cluster.at(node)).stderr
-    cases.ok("until all members use peer protocol version 7" in error, f"{what}: so is ttl_renew", error)
+    cases.ok("until all members use peer protocol version 7" in error,
+             f"{what}: ttl_renew is refused with the reason", error)
     with Resp(cluster.port(node)) as client:
         writes = [("HSET", f"{what} {i}", "f", 1) if i % 2 else ("SET", f"{what} {i}", 1) for i in range(20)]
         client.write_all([("GR.BUCKET", "SET", "db7", "ttl", 900), ("SELECT", 7), *writes])

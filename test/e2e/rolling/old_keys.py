@@ -64,4 +64,4 @@ def get_new_guarantees(cases: Cases, cluster: Any, expires: int) -> None:
             deleted, counts = beside(lambda: job.call("DEL", key), [lambda _: reader.call(COUNT[kind], key)])
             cases.equal((deleted, set(counts)), (1, {SIZE, 0}), f"DEL removes the release's {kind} at once")
             cases.equal((int(other.call(*increment)), reader.call(*listing(kind, key))[:5], reader.call("TTL", key)),
-                        (1, [name(500)], -1), "and no element, increment or TTL outlives it")
+                        (1, [name(500)], -1), "no element, increment or TTL of the release's key survives DEL")

@@ -92,7 +92,7 @@ def logs(cases: Cases, node: Node) -> None:
     refused = gramme("server", *node.settings, "--log-format", "json", "--resp", f"0.0.0.0:{node.port}",
                      "--announce-resp", node.at)
     cases.ok(refused.returncode == 2 and "tls init" in refused.stderr
-             and all(json.loads(line) for line in refused.stderr.splitlines()), "a refusal to start is JSON too",
+             and all(json.loads(line) for line in refused.stderr.splitlines()), "a refusal to start is logged as JSON",
              refused.stderr)
 
 
@@ -124,7 +124,7 @@ def drain(cases: Cases, node: Node) -> None:
                     "after SIGTERM the node is not ready, finishes a write that waits for the disk, and exits with 0")
     node.start(FAIL_SYNC_WITH=str(errno.EIO), **disk)
     with Resp(node.port) as client:
-        cases.equal(client.ask("GET", "late"), b"value", "that write is there after a restart")
+        cases.equal(client.ask("GET", "late"), b"value", "the last write before a stop survives the restart")
         flag.touch()
         client.send(encode("SET", "late", "unsynced"))
         wait_until(lambda: "a sync failed" in node.log.read_text(), WAIT_S, "the store fails")

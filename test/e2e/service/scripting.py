@@ -93,11 +93,12 @@ def bundle(cases: Cases, demo: Demo) -> None:
     first, second, third = sorted(json.loads(text)["nodes"], key=lambda node: str(node["name"]))
     cases.equal((['"error":' in json.dumps(node) for node in (first, second, third)], first["info"]["loading"],
                  first["settings"]["log_level"], any("n3" in line["message"] for line in first["log"])),
-                ([False, False, True], "0", "debug", True), "it has the metrics, settings and log of the others")
+                ([False, False, True], "0", "debug", True),
+                "the debug bundle has the metrics, settings and log of the reachable nodes")
     secret, = re.findall(r"secret = (\w+)", Path(demo.dir, "cluster").read_text())
     leaks = [line for line in text.splitlines() if MARK in line.lower() or secret[:16] in line]
     cases.ok(MARK in Path(demo.dir, "n1/log").read_text() and not leaks,
-             "it has no key, value, password or secret, although the node's own log does (bundle-1)", leaks)
+             "the debug bundle has no key, value, password or secret, although the node's log does (bundle-1)", leaks)
     cases.equal(path.stat().st_mode & 0o777, 0o600, "only its owner can read it")
     expect_exit(cases, gramme("debug", "bundle", "/dev/full", "--at", demo.at(1)), 1, "No space left",
                 "a full disk is an error")
@@ -123,7 +124,8 @@ def daily_backup(cases: Cases, demo: Demo) -> None:
                 "a daily backup that fails deletes no older one")
     code, (kept, new, manual) = backup("2")
     cases.equal((code, kept, manual, gramme("backup", "verify", str(folder / new)).returncode),
-                (0, older[-1], "manual.gramme", 0), "one that succeeds keeps the newest daily backups and other files")
+                (0, older[-1], "manual.gramme", 0),
+                "a successful daily backup keeps the newest backups and unrelated files")
 
 
 def play(cases: Cases) -> None:

@@ -86,7 +86,8 @@ def completions(cases: Cases, share: Path) -> None:
         cases.equal(type_into(shell, setup, folder, env), COMPLETIONS, f"{shell[0]} completes")
     offered = {typed: run("fish", "-c", "cd $argv[1]; complete -C $argv[2] | cut -f1", folder, typed, env=env).stdout
                for typed in COMPLETIONS}
-    cases.equal(offered, {typed: f"{line.split()[-1]}\n" for typed, line in COMPLETIONS.items()}, "fish completes")
+    cases.equal(offered, {typed: f"{line.split()[-1]}\n" for typed, line in COMPLETIONS.items()},
+                "fish offers the expected completions")
 
 
 def play(cases: Cases) -> None:
