@@ -95,7 +95,8 @@ int main(void)
         {"a stale replica returns no old value", stale_replica, 2, {GR_CANARY_BATCH_BLIND}},
         {"a batch to a slow peer is hedged", late_peer, 2, {0}},
         {"a read goes to another owner when its link is lost", link_is_lost, 2, {0}},
-        {"a key is written while its batch is out", written_while_the_batch_is_out, 2, {0}},
+        {"a read sees a write made while its batch is in flight", written_while_the_batch_is_out, 2,
+            {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

@@ -120,7 +120,7 @@ def without_siblings(cases: Cases, demo: Demo) -> None:
 def drops(cases: Cases, demo: Demo) -> None:
     web = Web(demo.http_port(2))
     with Resp(demo.port(1)) as redis:
-        cases.equal(redis.ask("FLUSHALL"), b"OK", "FLUSHALL")
+        cases.equal(redis.ask("FLUSHALL"), b"OK", "FLUSHALL succeeds")
     names = web.get("/buckets?buckets=true").json()["buckets"]
     cases.ok("things" in names and not {"default", "db3"} & set(names),
              "FLUSHALL clears only the Redis databases", names)
@@ -164,10 +164,12 @@ def confined_users(cases: Cases, demo: Demo) -> None:
         denied = redis.ask_all([("GET", "secret"), ("FLUSHALL",), ("EVAL", "return redis.call('GET', 'secret')", 0)])
         cases.ok(all(isinstance(reply, Exception) for reply in denied),
                  "the Redis port denies a confined user other buckets", denied)
-        cases.equal(redis.ask_all([("GR.BUCKET", "USE", "shop-eu"), ("GET", "k")]), [b"OK", b"v"], "to the same bucket")
+        cases.equal(redis.ask_all([("GR.BUCKET", "USE", "shop-eu"), ("GET", "k")]), [b"OK", b"v"],
+                    "a confined user reads its own bucket on the Redis port")
         escapes = redis.ask_all([("COPY", "k", "stolen", "DB", 0), ("EVAL", "redis.call('SELECT', 0) "
                                                                     "return redis.call('GET', 'secret')", 0)])
-        cases.ok(all(isinstance(reply, Exception) for reply in escapes), "COPY and scripts cannot leave it", escapes)
+        cases.ok(all(isinstance(reply, Exception) for reply in escapes),
+                 "COPY and scripts cannot leave a confined user's bucket", escapes)
         cases.ok(b"db0:" not in redis.ask("INFO"), "INFO shows a confined user no key counts of other buckets")
     expect(cases, carts.put("/buckets/things/keys/cart:1", "v"), 204, "key patterns apply in every bucket")
     expect(cases, carts.get("/buckets/things/keys/a"), 403, "a key outside the user's patterns is denied")

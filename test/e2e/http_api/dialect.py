@@ -30,7 +30,8 @@ def riak_dialect(cases: Cases, demo: Demo) -> None:
     cases.equal((web.put(f"{keys}/a+b", "old").status, web.get("/stats").json().get("riak_kv_version")), (204, None),
                 "by default, a node reports no version of Riak")
     cases.eventually(lambda: web.put("/v1/settings/http_dialect", {"value": "riak"}).status < 300
-                     and web.get("/stats").json().get("riak_kv_version") == "2.2.3", "with http_dialect = riak it does")
+                     and web.get("/stats").json().get("riak_kv_version") == "2.2.3",
+                     "with http_dialect = riak, a node reports a version of Riak")
     names = ["a b", "{zürich}", "東京", "\U0001f600\U0010ffff"]
     cases.equal([web.put(f"{keys}/{quote_plus(name)}?w=all", "new").status for name in names], [204] * 4,
                 "keys with spaces, braces and non-ASCII characters are written")

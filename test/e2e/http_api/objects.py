@@ -51,7 +51,7 @@ def round_trip(cases: Cases, demo: Demo) -> None:
     expect(cases, two.get(path), 200, "a chunked body", "in chunks")
     large = bytes(range(256)) * 4096
     one.put(f"{KEYS}/large", large)
-    cases.ok(two.get(f"{KEYS}/large").body == large, "a binary value of 1 MiB")
+    cases.ok(two.get(f"{KEYS}/large").body == large, "a binary value of 1 MiB is returned unchanged")
 
 
 def both_protocols(cases: Cases, demo: Demo) -> None:

@@ -60,7 +60,7 @@ def create(cases: Cases, node: Node) -> None:
     cases.equal((waiting.communicate()[0], waiting.returncode), (b"ready\n", 0),
                 "`wait ready` waits for a node that is not running yet")
     cases.equal((node.stop(), node.notification()), (0, ["STOPPING=1", "STATUS=Draining"]),
-                "on SIGTERM it sends STOPPING=1 and exits with status 0")
+                "on SIGTERM the node sends STOPPING=1 and exits with status 0")
 
 
 def logs(cases: Cases, node: Node) -> None:

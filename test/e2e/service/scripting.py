@@ -99,7 +99,7 @@ def bundle(cases: Cases, demo: Demo) -> None:
     leaks = [line for line in text.splitlines() if MARK in line.lower() or secret[:16] in line]
     cases.ok(MARK in Path(demo.dir, "n1/log").read_text() and not leaks,
              "the debug bundle has no key, value, password or secret, although the node's log does (bundle-1)", leaks)
-    cases.equal(path.stat().st_mode & 0o777, 0o600, "only its owner can read it")
+    cases.equal(path.stat().st_mode & 0o777, 0o600, "only its owner can read the debug bundle")
     expect_exit(cases, gramme("debug", "bundle", "/dev/full", "--at", demo.at(1)), 1, "No space left",
                 "a full disk is an error")
     demo.tell("start", "3")
