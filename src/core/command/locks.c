@@ -92,8 +92,8 @@ static void detach(struct gr_node *node, struct holder *holder, struct gr_lock *
     node->memory -= bytes_of(lock);
     node->stats.locks--;
     partition_of(node, &lock->latch->key)->coordination.locks--;
-    if (gr_actor_compare(lock->actor, node->config.actor) != 0) { // locks-3
-        gr_assert(node->horizon.locks > 0);
+    if (gr_actor_compare(lock->actor, node->config.actor) != 0) {
+        gr_assert(node->horizon.locks > 0); // locks-3
         node->horizon.locks--;
         node->horizon.called_at = node->now;
     }

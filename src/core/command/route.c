@@ -244,6 +244,7 @@ static void set_timer(struct gr_node *node, struct route *route)
 
 static void send_to_target(struct gr_node *node, struct route *route)
 {
+    gr_assert(!route->pinned || route->tried_count == 0); // route-5
     if (route->target == node->config.self) {
         set_state(node, route, SENT);
         gr_timer_stop(&node->timers, &route->call.timer);

@@ -32,6 +32,7 @@ struct solo {
 
 static void begin_attempt(struct gr_node *node, struct solo *solo)
 {
+    gr_assert(solo->attempts < ATTEMPTS_MAX); // solo-2
     const struct gr_request *command = &solo->command;
     solo->next = *command;
     if (solo->clears_first)

@@ -85,6 +85,8 @@ static void on_committed(struct gr_node *node, const struct gr_asker *asker,
 
 static void send_key(struct gr_node *node, struct gr_transaction *tx, struct gr_used_key *key)
 {
+    gr_assert(tx->error.err == GR_OK || (tx->wrote && !tx->ordered));              // commit-3
+    gr_assert(key->in_dirty.in || (key->locked && tx->round == GR_ROUND_RELEASE)); // commit-4
     struct gr_command command = gr_transaction_command(tx, key, GR_COMMAND_COMMIT);
     command.draft = key->copy.draft.record;
     command.counts = key->counts;
