@@ -191,6 +191,7 @@ static void lost_rows_are_noticed(void)
 
 // ---- restores --------------------------------------------------------------------------------
 
+// restore-1.
 static void present_keys_stay(void)
 {
     struct gr_backup_entry string = string_of("5"), hash = hash_of("ab", false, false);
@@ -209,6 +210,7 @@ static void present_keys_stay(void)
     trio_everywhere("HLEN k", "2");
 }
 
+// restore-2.
 static void ttl_comes_first(void)
 {
     struct gr_backup_entry first = hash_of("ab", false, true);
@@ -220,6 +222,7 @@ static void ttl_comes_first(void)
     trio_everywhere("PEXPIRETIME k", "4000000000000");
 }
 
+// restore-5.
 static void parts_are_completed(void)
 {
     struct gr_backup_entry first = hash_of("ab", false, true), second = hash_of("cd", true, true),
@@ -245,6 +248,7 @@ static void parts_are_completed(void)
     trio_everywhere("EXISTS k", "0");
 }
 
+// restore-3.
 static void siblings_are_completed(void)
 {
     struct gr_backup_entry some = string_of("b"), all = string_of("abc"), other = string_of("abx");
@@ -258,6 +262,7 @@ static void siblings_are_completed(void)
     expect_siblings("[a b c]");
 }
 
+// restore-4.
 static void concurrent_writes_win(void)
 {
     struct gr_backup_entry old = string_of("a");
@@ -269,6 +274,7 @@ static void concurrent_writes_win(void)
     trio_everywhere("GET k", "client");
 }
 
+// restore-6.
 static void limits_do_not_apply(void)
 {
     struct gr_backup_entry many = string_of("abcde");

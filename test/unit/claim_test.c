@@ -20,12 +20,14 @@ static void expect_one_winner(void)
     trio_check(winners == 1, "one client wins");
 }
 
+// claim-1, claim-2.
 static void rings_differ(void)
 {
     trio_ring("BCA", "B");
     expect_one_winner();
 }
 
+// claim-3.
 static void the_steady_state_needs_no_claim(void)
 {
     trio_expect(B, "APPEND k a", "1");
@@ -35,6 +37,7 @@ static void the_steady_state_needs_no_claim(void)
     trio_check(claims == 2 && trio_sent(GR_MSG_CLAIM) == claims, "the partition is claimed once");
 }
 
+// claim-6.
 static void a_rival_returns(void)
 {
     trio_ring("BCA", "B");
@@ -45,6 +48,7 @@ static void a_rival_returns(void)
     expect_one_winner();
 }
 
+// claim-4.
 static void claims_do_not_deadlock(void)
 {
     trio_ring("BCA", "B");

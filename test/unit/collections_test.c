@@ -52,6 +52,7 @@ static void apart(const char *at_a, const char *reply_a, const char *at_c, const
     trio_mend();
 }
 
+// edit_ordered-1.
 static void concurrent_members(void)
 {
     trio_expect(A, "ZADD z 4.5 m", "1");
@@ -78,6 +79,7 @@ static void concurrent_paged_members(void)
     concurrent_members();
 }
 
+// edit_ordered-2.
 static void concurrent_lists(void)
 {
     trio_expect(A, "RPUSH l a b", "2");
@@ -291,7 +293,7 @@ static void reads_from_diverged_replicas(void)
 
 // ---- deletion --------------------------------------------------------------------------------
 
-// purge-1, purge-3.
+// dispatch-2, purge-1, purge-3.
 static void deletes_and_overwrites(void)
 {
     fill();

@@ -23,6 +23,7 @@ static void write_number(int node, const char *write, int number)
     trio_check(trio_ask(node, "%s %d", write, number)[0] != '-', write);
 }
 
+// default_ttl-1.
 static void takes_one_write(void)
 {
     set_defaults(false);
@@ -63,6 +64,7 @@ static void random_step(struct gr_random *random, const char *write, bool renews
     }
 }
 
+// default_ttl-2.
 static void follows_the_model(void)
 {
     struct gr_random random;

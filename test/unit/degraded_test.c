@@ -78,6 +78,7 @@ static void a_flush_is_not_undone(void)
 
 // ---- commands ----------------------------------------------------------------------------------
 
+// degraded-1.
 static void removals_and_ttl_updates_work(void)
 {
     lose_an_owner();
@@ -100,6 +101,7 @@ static void a_miss_is_refused(void)
     trio_expect(C, "HLEN hash", "2");
 }
 
+// degraded-1.
 static void a_newer_version_survives(void)
 {
     lose_an_owner();
@@ -109,6 +111,7 @@ static void a_newer_version_survives(void)
     trio_everywhere("GET k", "newer");
 }
 
+// degraded-5.
 static void conditions_stay_strict(void)
 {
     static const char *const commands[] = {"SET other v NX", "GETDEL k", "APPEND k w", "WATCH k",
@@ -119,6 +122,7 @@ static void conditions_stay_strict(void)
         trio_expect(C, commands[i], "-TRYAGAIN");
 }
 
+// degraded-3.
 static void conditions_can_be_available(void)
 {
     lose_an_owner();
@@ -130,6 +134,7 @@ static void conditions_can_be_available(void)
     trio_expect(C, "ZREMRANGEBYRANK ranks 0 0", "-TRYAGAIN");
 }
 
+// degraded-6, transaction-6.
 static void transactions_do_not_write_what_is_stale(void)
 {
     lose_an_owner();
@@ -138,6 +143,7 @@ static void transactions_do_not_write_what_is_stale(void)
     expect_block("EXPIRE hash 1000", "DEL k", "[1 1]");
 }
 
+// degraded-4.
 static void a_delete_needs_an_owner(void)
 {
     trio_anew_with(1);

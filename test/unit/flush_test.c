@@ -136,6 +136,7 @@ static void series(void)
             "the purge resumes at full rate after the last flush");
 }
 
+// decide-5.
 static void both_succeed(void)
 {
     trio_cut(A);

@@ -111,6 +111,7 @@ static void queue_up(const char *second, const char *third)
     trio_check(trio_reached(B, GR_PROBE_GROUP_JOINED) == 1, "the third block joins the second");
 }
 
+// group-2.
 static void queued_blocks(void)
 {
     queue_up("MULTI;INCR hot;INCR hot;EXEC;WAIT 2 0", "MULTI;INCR hot;INCR own;EXEC;WAIT 2 0");

@@ -25,16 +25,17 @@ static void warm_up(const char *command)
     (void)trio_ask(C, "%s", command);
 }
 
-// increments-1, increments-3.
+// increments-1, increments-2, increments-3.
 static void one_write(void)
 {
     warm_up("INCR n");
-    uint64_t before = writes();
+    uint64_t before = writes(), reads = trio_sent(GR_MSG_READ);
     queue_behind("INCRBY n 100", "INCRBY n 10", "INCRBY n 1000");
     trio_expect(A, "", "102");
     trio_expect(B, "", "112");
     trio_expect(C, "", "1112");
     trio_check(writes() == before + 2, "two increments share a write");
+    trio_check(trio_sent(GR_MSG_READ) == reads + 2, "the group makes its own quorum read");
     trio_expect(B, "WAIT 2 1000", "2");
     trio_expect(C, "WAIT 2 1000", "2");
     trio_everywhere("GET n", "1112");

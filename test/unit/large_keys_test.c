@@ -313,7 +313,7 @@ static void end_delays(void)
     trio_mend();
 }
 
-// transaction-8. Repair brings a member after the block has read the key, and before its scan ends.
+// exceptions-3, transaction-8. Repair brings a member after the block has read the key, and before its scan ends.
 static void notices_a_repair(void)
 {
     trio_skip_claims(A);

@@ -116,7 +116,7 @@ static void hide_a_string_of_an_old_key(void)
     trio_check(stored.count == 1, "the string is still stored");
 }
 
-// update-3. The increment has a token, so an owner executes it and not the key's coordinator.
+// solo-3, update-3. The increment has a token, so an owner executes it and not the key's coordinator.
 static void counts_in_an_expired_old_key(void)
 {
     use_protocol(GR_SPOKEN_OLDEST);
@@ -238,8 +238,8 @@ static void whole_key_is_sorted(void)
 int main(void)
 {
     static const struct trio_story stories[] = {
-        {"a SET at an owner that is behind", overwrites_at_an_owner_that_is_behind, 2,
-            {GR_CANARY_SET_HIDDEN}},
+        {"a SET at an owner that is behind replaces a paged key",
+            overwrites_at_an_owner_that_is_behind, 2, {GR_CANARY_SET_HIDDEN}},
         {"a string expires beside members", expires_with_the_string, 1, {GR_CANARY_SET_HIDDEN}},
         {"a removed member does not hide a string", forgets_a_removed_member, 1,
             {GR_CANARY_REMOVED_DATES}},

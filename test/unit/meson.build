@@ -81,6 +81,7 @@ unit_tests = [
     ['minimise', sim_plan_dep],
     ['pool', sim_plan_dep],
     ['claim', trio_dep],
+    ['command', trio_dep],
     ['default_ttl', trio_dep],
     ['degraded', trio_dep],
     ['folder', trio_dep],

@@ -91,6 +91,7 @@ static void ttl_updates_work(void)
     trio_expect(B, "DEL login", "1");
 }
 
+// route-9.
 static void a_token_has_one_winner(void)
 {
     trio_expect(A, "SET token v", "OK");

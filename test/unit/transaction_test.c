@@ -63,6 +63,7 @@ static void disconnect(void)
     trio_expect(C, "INCR a", "1");
 }
 
+// transaction-5.
 static void scan_sees_earlier_writes(void)
 {
     queue(B, "SET a 1;KEYS *;INCR a;WAIT 0 0;GET a");
@@ -86,6 +87,7 @@ static void moves(void)
     trio_everywhere("EXISTS t u", "0");
 }
 
+// commit-7.
 static void large_commit_yields(void)
 {
     trio_begin(B, stub_eval("INCR", 200));

@@ -42,6 +42,7 @@ static void both_sides(void)
     }
 }
 
+// edit-2.
 static void no_tombstones(void)
 {
     trio_expect(A, "HINCRBY k f 1", "1");
