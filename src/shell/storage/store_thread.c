@@ -11,7 +11,8 @@
 //   store_thread-4  After a failed sync, nothing is applied or synced.
 //   store_thread-5  No thread is woken while the lock is held, because it would block on it.
 //   store_thread-6  The thread yields its core between two batches. If all cores are busy, the next
-//       batch grows meanwhile and more writes share its sync. On a free core there is no delay.
+//       batch grows meanwhile and more writes share its sync. On a free core there is no delay. A slow
+//       yield means that another program has the core, so the next ones are skipped.
 //
 // Owns: the thread; batches are borrowed. Limits: one batch at a time.
 #include "shell/storage/store_thread.h"
@@ -23,6 +24,7 @@
 #include "shell/os/machine.h"
 
 enum offer_state { NONE, OFFERED, TAKEN, DONE };
+enum { SLOW_YIELD_NS = 2000000, YIELD_BACKOFF = 20 };
 
 struct gr_store_thread {
     struct gr_store *store;
@@ -35,7 +37,7 @@ struct gr_store_thread {
     struct gr_store_offer offer;
     enum gr_err result;
     uint64_t applied, urgent; // the last batch, and the last that does not wait for the interval
-    uint64_t interval_ns, sync_began_ns;
+    uint64_t interval_ns, sync_began_ns, next_yield_ns;
     bool syncing, stopping;
     struct gr_histogram sync_us;
     _Atomic uint64_t synced, sync_count;
@@ -46,11 +48,8 @@ struct gr_store_thread {
 
 static void wake_loop(struct gr_store_thread *thread)
 {
-    bool has_sync_due = thread->syncing;
     uv_mutex_unlock(&thread->lock);
     gr_wakeup_send(thread->wakeup);
-    if (!has_sync_due) // store_thread-6
-        (void)sched_yield();
     uv_mutex_lock(&thread->lock);
 }
 
@@ -115,6 +114,20 @@ static void sync_store(struct gr_store_thread *thread)
         thread->failure = err;
 }
 
+// store_thread-6.
+static void yield_core(struct gr_store_thread *thread)
+{
+    uint64_t began_ns = uv_hrtime();
+    if (!has_batch(thread) || began_ns < thread->next_yield_ns)
+        return;
+    uv_mutex_unlock(&thread->lock);
+    (void)sched_yield();
+    uv_mutex_lock(&thread->lock);
+    uint64_t took_ns = uv_hrtime() - began_ns;
+    if (took_ns > SLOW_YIELD_NS)
+        thread->next_yield_ns = began_ns + YIELD_BACKOFF * took_ns;
+}
+
 static void run(void *arg)
 {
     struct gr_store_thread *thread = arg;
@@ -131,6 +144,7 @@ static void run(void *arg)
         if (thread->syncing) {
             sync_store(thread);
             wake_loop(thread);
+            yield_core(thread);
         } else if (!applies && delay == UINT64_MAX) {
             uv_cond_wait(&thread->work, &thread->lock);
         } else if (!applies) {
