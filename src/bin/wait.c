@@ -4,6 +4,8 @@
 //   wait-1  A condition counts only if the node has reported it. A user who cannot read the metrics
 //       gets an error, never success.
 //   wait-2  An error that waiting cannot cure, such as a wrong password, ends the wait immediately.
+//   wait-3  Under load, a slow reply creates a hint at any time. Hints therefore do not count if they are
+//       NEW_HINT_MS newer than the moment since which everything else has been settled.
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,6 +15,7 @@
 #include "bin/output.h"
 
 enum { POLL_MS = 200, REPLY_MS = 5000, PROGRESS_MS = 5000, REPEAT_MS = 30000, REASON_BYTES = 400 };
+enum { NEW_HINT_MS = 3000 };
 
 struct waiting {
     struct gr_options options; // with the timeout of one reply
@@ -22,6 +25,9 @@ struct waiting {
     struct gr_arena arena;     // for the replies of one poll
     const char *node;          // the member that is not settled, or NULL; in the arena
     struct gr_bytes info;      // its INFO
+    int64_t settled_ms;        // wait-3; 0: more than hints is pending
+    const char *hint_node;     // a member with hints that count, or NULL; in the arena
+    struct gr_bytes hint_info;
 };
 
 static int64_t now_ms(void)
@@ -85,7 +91,6 @@ static bool has_no_backlog(struct waiting *waiting, const char *node, struct gr_
     static const struct {
         const char *field, *what;
     } backlogs[] = {
-        {"hints", "pending hints"},
         {"partitions_damaged", "corrupt partitions"},
         {"partitions_lacking", "partitions that are behind another replica"},
         {"partitions_unknown", "partitions that have not been compared yet"},
@@ -131,6 +136,12 @@ static bool is_member_settled(
                         gr_info_number(info, "gramme_transfers_outgoing");
     if (transfers > 0)
         return pending(waiting, "%s has partitions to transfer: %lld", node, (long long)transfers);
+    int64_t oldest_ms = now_ms() - 1000 * gr_info_number(info, "hint_oldest_seconds");
+    bool are_new = waiting->settled_ms != 0 && oldest_ms >= waiting->settled_ms + NEW_HINT_MS;
+    if (gr_info_number(info, "hints") > 0 && !are_new && waiting->hint_node == NULL) {
+        waiting->hint_node = waiting->node;
+        waiting->hint_info = info;
+    }
     return has_no_backlog(waiting, node, info);
 }
 
@@ -152,12 +163,12 @@ static bool is_settled(struct waiting *waiting, struct gr_bytes info)
 
 // ---- polling ---------------------------------------------------------------------------------
 
-static bool holds(struct waiting *waiting, bool settled)
+static bool holds_apart_from_hints(struct waiting *waiting, bool settled)
 {
     const char *at = waiting->options.at;
     struct gr_bytes info = {0};
     gr_arena_clear(&waiting->arena);
-    waiting->node = NULL;
+    waiting->node = waiting->hint_node = NULL;
     waiting->unreachable = !fetch_info(waiting, at, &info);
     if (waiting->unreachable)
         return false;
@@ -167,6 +178,21 @@ static bool holds(struct waiting *waiting, bool settled)
         return false;
     }
     return is_ready(waiting, at, info) && (!settled || is_settled(waiting, info));
+}
+
+// wait-3.
+static bool holds(struct waiting *waiting, bool settled)
+{
+    if (!holds_apart_from_hints(waiting, settled)) {
+        waiting->settled_ms = 0;
+        return false;
+    }
+    if (waiting->settled_ms == 0)
+        waiting->settled_ms = now_ms();
+    waiting->node = waiting->hint_node;
+    waiting->info = waiting->hint_info;
+    return waiting->node == NULL || pending(waiting, "%s has pending hints: %lld", waiting->node,
+                                        (long long)gr_info_number(waiting->info, "hints"));
 }
 
 static void print_backlogs(const struct waiting *waiting)

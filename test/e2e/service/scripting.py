@@ -4,6 +4,7 @@ from __future__ import annotations
 import json
 import os
 import re
+import socketserver
 import threading
 from pathlib import Path
 from typing import Any
@@ -61,6 +62,31 @@ def wait(cases: Cases, demo: Demo) -> None:
                 "a user who cannot see hints gets an error (wait-1)")
     expect_exit(cases, settled("1h", "--user", "watcher", GRAMME_PASSWORD="wrong"), 1, "password",
                 "a wrong password ends the wait (wait-2)")
+
+
+def wait_with_hints(cases: Cases, demo: Demo) -> None:
+    """wait-3. A mock stands for all nodes. It replies with the INFO of a settled node that always has a hint."""
+    class Handler(socketserver.StreamRequestHandler):
+        def handle(self) -> None:
+            for line in self.rfile:
+                if line == b"INFO\r\n":
+                    text = "".join(f"{name}:{value}\r\n" for name, value in fields.items())
+                    reply = re.sub(r"127\.0\.0\.1:\d+", at, text).encode()
+                    self.wfile.write(b"$%d\r\n%s\r\n" % (len(reply), reply))
+                elif line == b"HELLO\r\n":
+                    self.wfile.write(b"%0\r\n")
+
+    fields = info(demo.port(1)) | {"hints": "1", "partitions_lacking": "0", "partitions_unknown": "0"}
+    with socketserver.TCPServer(("127.0.0.1", 0), Handler) as mock:
+        at = f"127.0.0.1:{mock.server_address[1]}"
+        threading.Thread(target=mock.serve_forever, daemon=True).start()
+        fields["hint_oldest_seconds"] = "0"
+        expect_exit(cases, gramme("wait", "settled", "--at", at, "--timeout", "30s"), 0, "settled",
+                    "a cluster settles although new hints keep appearing")
+        fields["hint_oldest_seconds"] = "600"
+        expect_exit(cases, gramme("wait", "settled", "--at", at, "--timeout", "4s"), 1, "pending hints",
+                    "an older hint keeps the cluster from settling")
+        mock.shutdown()
 
 
 def leave_traces(demo: Demo) -> None:
@@ -130,5 +156,5 @@ def daily_backup(cases: Cases, demo: Demo) -> None:
 
 def play(cases: Cases) -> None:
     with Demo(settings=SETTINGS, partitions=FEW_PARTITIONS) as demo:
-        for scene in (wait, bundle, daily_backup):
+        for scene in (wait, wait_with_hints, bundle, daily_backup):
             scene(cases, demo)
