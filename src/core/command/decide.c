@@ -270,12 +270,15 @@ static enum gr_err increment(struct gr_node *node, struct gr_decision *d, gr_hyb
     gr_assert(
         count.once.counter == 0 && (count.add == GR_ADD_WHOLE || count.add == GR_ADD_DECIMAL));
     enum gr_type type = count.of_field ? d->request->scope.type : GR_TYPE_STRING;
+    // The read has already added up the shares of a string.
+    const struct gr_record *source =
+        count.of_field || d->read.record.count == 0 ? d->seen : &d->read.record;
     gr_number sum = 0;
     bool allowed = true;
     enum gr_err err =
         type == GR_TYPE_ZSET
             ? gr_edit_score_increment(node, d, &allowed)
-            : gr_decide_limit(d, gr_count_sum(node, &count, d->seen, &d->read.value, &sum));
+            : gr_decide_limit(d, gr_count_sum(node, &count, source, &d->read.value, &sum));
     if (err != GR_OK || !allowed)
         return err;
     if (d->read.value.due && !gr_change_can_clear(d->seen))
