@@ -311,6 +311,7 @@ struct gr_redis {
     uint64_t members_lost;    // of the shared state, at the connection's start or last MOVED
     uint64_t map_version;     // likewise, at its start or when it last learned of the map
     struct gr_instant mapped; // when it was opened, or last fetched the map
+    struct gr_instant unredirected_until; // slots-10
     bool has_fetched_map;
     struct gr_instant connected; // or its latest READONLY (redis_bounded-2)
     bool stateless;              // as in struct gr_redis_config

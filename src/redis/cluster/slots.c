@@ -23,6 +23,9 @@
 //       slots that this node has had since the connection was opened, or fetched the map. SCAN may repeat keys, so
 //       it goes back MAP_AGE_MS further for a connection that has not fetched it.
 //   slots-9  KEYS and DBSIZE should count each key once. A connection that is older than the return of a node gets one CLUSTERDOWN for them.
+//   slots-10  A program that scans one node expects to use the keys on the same connection. After a scan
+//       has covered slots of other nodes, that connection is therefore not redirected for SCANNED_MS.
+//
 // Owns: shared->served.
 #include "redis/cluster/slots.h"
 
@@ -32,7 +35,7 @@
 
 #include "base/hash.h"
 
-enum { SETTLE_MS = 1000, START_MS = 5000, MAP_AGE_MS = 3600 * 1000 };
+enum { SETTLE_MS = 1000, START_MS = 5000, SCANNED_MS = 10000, MAP_AGE_MS = 3600 * 1000 };
 
 static bool accepts(const struct gr_redis_host *host, uint16_t member)
 {
@@ -151,7 +154,7 @@ static int64_t covers_since_ns(const struct gr_redis *session, const struct gr_r
         session->mapped.ns, GR_MAX(session->mapped.ns - gr_span_ms(MAP_AGE_MS).ns, first_ns));
 }
 
-struct gr_bytes gr_slots_own(const struct gr_redis *session, struct gr_redis_command *cmd)
+struct gr_bytes gr_slots_own(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     const struct gr_redis_host *host = &session->host;
     if (!has_map(session))
@@ -160,10 +163,15 @@ struct gr_bytes gr_slots_own(const struct gr_redis *session, struct gr_redis_com
     const struct gr_instant *served = host->shared->served;
     int64_t since_ns = covers_since_ns(session, cmd->spec);
     uint8_t *bits = gr_arena_take_zero(&cmd->arena, (partitions + 7) / 8);
-    for (uint32_t p = 0; p < partitions; p++)
-        if (gr_slots_member(host, p) == host->self(host->host) ||
-            (served != NULL && served[p].ns >= since_ns))
-            bits[p / 8] |= (uint8_t)(1U << p % 8);
+    for (uint32_t p = 0; p < partitions; p++) {
+        if (gr_slots_member(host, p) != host->self(host->host)) {
+            if (served == NULL || served[p].ns < since_ns)
+                continue;
+            session->unredirected_until =
+                gr_instant_after(host->now(host->host), gr_span_ms(SCANNED_MS));
+        }
+        bits[p / 8] |= (uint8_t)(1U << p % 8);
+    }
     return gr_bytes(bits, (partitions + 7) / 8);
 }
 
@@ -245,6 +253,14 @@ static void note_moved(struct gr_redis *session, uint16_t slot)
     session->moved[slot / 8] |= 1U << slot % 8;
 }
 
+// slots-10. slots-4, slots-5 and slots-7 take precedence.
+static bool uses_scanned_keys(const struct gr_redis *session)
+{
+    const struct gr_redis_shared *shared = session->host.shared;
+    return shared->now.ns < session->unredirected_until.ns && session->moved == NULL &&
+           !may_notify(session) && !shared->is_leaving;
+}
+
 void gr_slots_redirect(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     const struct gr_redis_host *host = &session->host;
@@ -263,7 +279,7 @@ void gr_slots_redirect(struct gr_redis *session, struct gr_redis_command *cmd)
     uint16_t member = gr_slots_member(host, gr_ring_partition(host->ring(host->host), slot));
     uint16_t self = host->self(host->host);
     bool here = member == self || gr_slots_kept(session, self) == slot;
-    bool stays = (cmd->spec->flags & GR_REDIS_BATCH) ||
+    bool stays = (cmd->spec->flags & GR_REDIS_BATCH) || uses_scanned_keys(session) ||
                  (session->batch.watched.count > 0 && moved < 0) || // slots-4
                  cmd->mute || shared->now.ns - shared->ring_changed.ns < gr_span_ms(SETTLE_MS).ns;
     if (stays || (here && !may_notify(session))) {

@@ -22,7 +22,7 @@ bool gr_slots_is_down(const struct gr_redis_host *host, uint16_t member);
 struct gr_endpoint gr_slots_endpoint(const struct gr_redis_host *host, uint16_t member);
 // The partitions that the map gives to this node, a bit each. Empty if the session is
 // not of the Redis Cluster port, where every node answers for all keys.
-struct gr_bytes gr_slots_own(const struct gr_redis *session, struct gr_redis_command *cmd);
+struct gr_bytes gr_slots_own(struct gr_redis *session, struct gr_redis_command *cmd);
 // slots-8. The session has been opened, or fetches the map.
 void gr_slots_refresh(struct gr_redis *session, bool fetches);
 // Before a command of the Redis Cluster port starts. It may fail with MOVED or CLUSTERDOWN.
