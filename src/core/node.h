@@ -398,6 +398,8 @@ struct gr_transfer_view {
 struct gr_transfer_view gr_node_transfers(const struct gr_node *node);
 // The preference list of the partition, with its voters as this node knows them.
 struct gr_preference gr_node_voters(const struct gr_node *node, uint32_t partition);
+// The key's coordinator as this node sees it; -1 (GR_ROUTE_ANY) if no voter is reachable.
+int gr_route_coordinator(const struct gr_node *node, const struct gr_key *key);
 // The run of a peer that is reachable and not draining; else 0.
 uint64_t gr_node_serving_run(const struct gr_node *node, uint16_t peer);
 // The peer is stopping, and still reachable.

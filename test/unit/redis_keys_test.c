@@ -316,16 +316,9 @@ static void places(void **state)
         "*6\r\n$4\r\nslot\r\n:15495\r\n$9\r\npartition\r\n:7\r\n$5\r\nnodes\r\n*3\r\n"
         "*8\r\n$4\r\nnode\r\n";
     assert_memory_equal(output->data, start, strlen(start));
-    assert_non_null(memmem(output->data, output->size, "coordinator", 11));
+    assert_null(memmem(output->data, output->size, "coordinator", 11)); // this host has no node
     assert_non_null(memmem(output->data, output->size, "down", 4));
     gr_writer_clear(output);
-    host.peer_down = false;
-    say("GR.WHERE a\r\n"); // This node is the last owner, and the first owner coordinates.
-    const char *coordinator = memmem(output->data, output->size, "coordinator", 11);
-    const char *owner = memmem(output->data, output->size, "owner", 5);
-    assert_true(coordinator != NULL && owner != NULL && coordinator < owner);
-    gr_writer_clear(output);
-    host.peer_down = true;
     ask("SET a v", "+OK\r\n");
     say("HELLO 3\r\nGR.EXPLAIN a TIMEOUT 5\r\n");
     host_answer_all(&host);

@@ -142,8 +142,6 @@ enum { GR_ROUTE_ANY = -1 };
 typedef void gr_request_starter(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_request *request);
 
-// The key's coordinator as this node sees it; GR_ROUTE_ANY if no owner is reachable.
-int gr_route_coordinator(const struct gr_node *node, const struct gr_key *key);
 // Copies the command and has it executed: by member `at`, or by the key's coordinator.
 // `if_paged`, which may be NULL, takes over a request that must clear a paged key.
 void gr_route_start(struct gr_node *node, const struct gr_asker *asker,

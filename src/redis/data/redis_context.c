@@ -448,22 +448,6 @@ static void reply_node(const struct gr_redis *session, const struct gr_resp *res
     gr_resp_text(resp, session->host.peer_up(session->host.host, member) ? "up" : "down");
 }
 
-// route-1. The first owner that is up, or -1. With `w local`, the owners at this site come first.
-static int find_coordinator(const struct gr_redis_host *host, const uint16_t *owner)
-{
-    const struct gr_ring *ring = host->ring(host->host);
-    bool is_local = host->agreed(host->host, GR_AGREED_W) == GR_QUORUM_LOCAL;
-    int first = -1;
-    for (uint32_t i = 0; i < ring->n; i++) {
-        if (!host->peer_up(host->host, owner[i]))
-            continue;
-        if (!is_local || gr_ring_same_site(ring, owner[i], host->self(host->host)))
-            return owner[i];
-        first = first < 0 ? owner[i] : first;
-    }
-    return first;
-}
-
 // GR.WHERE key
 GR_REDIS_RUN(gr_where)
 {
@@ -474,7 +458,8 @@ GR_REDIS_RUN(gr_where)
     uint16_t slot = cmd->key[0].slot;
     uint32_t partition = gr_ring_partition(ring, slot);
     const uint16_t *owner = gr_ring_owners(ring, partition);
-    int coordinator = find_coordinator(&session->host, owner);
+    const struct gr_node *node = session->host.node(session->host.host);
+    int coordinator = node == NULL ? -1 : gr_route_coordinator(node, &cmd->key[0]);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_map(&resp, 3);
     gr_resp_text(&resp, "slot");
