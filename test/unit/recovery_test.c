@@ -256,6 +256,26 @@ static void hints_go_first(void)
     (void)recover(B, B);
 }
 
+// lag-5.
+static void hints_go_before_fetches(void)
+{
+    trio_anew_with(2);
+    (void)trio_ask(B, "GR.GET other MAXAGE 5000");
+    trio_config(C)->index_page_rows = 128;
+    slow_down(C, SLOW_SLICES);
+    trio_cut(B);
+    fill("k", 900, 1, NULL);
+    trio_pass(3000);
+    trio_drop(GR_MSG_PROBE, true);
+    uint64_t begins = trio_sent(GR_MSG_BEGIN);
+    trio_heal();
+    trio_pass(4500);
+    trio_check(trio_sent(GR_MSG_BEGIN) == begins, "no exchange fetches what the hints bring");
+    trio_check(keys_of(B) > 0 && keys_of(B) < 900, "the hints are being delivered");
+    trio_drop(GR_MSG_PROBE, false);
+    (void)recover(B, B);
+}
+
 // compare-6. These writes carry the timestamps of older values.
 static void updates_are_no_hints(void)
 {
@@ -500,6 +520,7 @@ int main(void)
         {"pages of hints follow the delay", hint_pages_adapt, 2, {GR_CANARY_NO_WINDOW}},
         {"pages of copies are evenly spaced", pages_are_spaced, 2, {GR_CANARY_NO_WINDOW}},
         {"a scrub yields to hints", scrub_yields_to_hints, 2, {GR_CANARY_HINTS_RACED}},
+        {"hints go before fetches", hints_go_before_fetches, 2, {GR_CANARY_HINTS_RACED}},
         {"hints go before comparisons", hints_go_first, 2, {GR_CANARY_HINTS_RACED}},
         {"updates of old keys are no hints", updates_are_no_hints, 2, {0}},
         {"a repair that fails backs off", failing_repair_backs_off, 2, {0}},

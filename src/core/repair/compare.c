@@ -222,7 +222,7 @@ void gr_compare_on_exchange(struct gr_node *node, const struct gr_exchange *x, e
 }
 
 // compare-6. A few hints are not worth the wait.
-static bool awaits_hints(const struct gr_node *node, const struct gr_compare *round)
+bool gr_compare_awaits_hints(const struct gr_node *node, struct gr_span waited)
 {
     bool has_hints = node->now.ns < node->hints_arrive_until.ns;
     for (uint32_t i = 0; i < node->owed_count; i++) {
@@ -231,14 +231,14 @@ static bool awaits_hints(const struct gr_node *node, const struct gr_compare *ro
                      gr_node_peer_up(node, (uint16_t)owed->place);
     }
     return has_hints && node->stats.damaged == 0 && GR_RULE(node, HINTS_RACED) &&
-           gr_span_ms(round->waited_ms).ns < HINT_INTERVALS * node->config.exchange_interval.ns;
+           waited.ns < HINT_INTERVALS * node->config.exchange_interval.ns;
 }
 
 void gr_compare_timer(struct gr_node *node, struct gr_compare *round)
 {
     gr_assert(round->state != GR_COMPARE_WORK);
     bool is_idle = round->state == GR_COMPARE_REST || round->state == GR_COMPARE_GRACE;
-    if (is_idle && awaits_hints(node, round)) {
+    if (is_idle && gr_compare_awaits_hints(node, gr_span_ms(round->waited_ms))) {
         round->waited_ms += PAUSE_MS_MIN;
         wait(node, round, round->state, gr_span_ms(PAUSE_MS_MIN));
     } else if (round->state == GR_COMPARE_REST)

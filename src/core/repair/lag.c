@@ -16,7 +16,8 @@
 //       confirmed (damage-3). The host's clock must continue while the machine is suspended.
 //   lag-5  A clock that is not included yet is kept, until it is or the peer has lost part of it.
 //       After two intervals an anti-entropy exchange fetches what is missing, if this node has
-//       served a bounded read.
+//       served a bounded read. It waits for hints as a comparison does (compare-6). A new link
+//       restarts the two intervals, because its hints have not begun to arrive.
 //
 //   POLL -equal hash, or included clock-> confirmed
 //     '-other clock-> pending -included-> confirmed
@@ -38,7 +39,7 @@ struct gr_lag_pair {
     uint16_t partition, peer;
     struct gr_instant confirmed; // 0: never
     struct gr_instant polled;    // when the pending clock was asked for; 0: there is none
-    struct gr_instant fetched;   // when an exchange for it began
+    struct gr_instant fetched;   // when an exchange for it began, or the link changed
     struct gr_clock clock;       // owned
     uint64_t floor_hash;
 };
@@ -334,14 +335,17 @@ static bool next_exchange(struct gr_node *node, uint16_t *ret_peer, uint32_t *re
     for (uint32_t i = 0; i < lag->pair_count && lag->overdue && node->store == GR_OK; i++) {
         lag->next = (lag->next + 1) % lag->pair_count;
         struct gr_lag_pair *pair = &lag->pair[lag->next];
-        if (is_overdue(node, pair))
-            look_at_pending(node, pair);
         if (!is_overdue(node, pair))
             continue;
-        if (!gr_flow_may_start(node, pair->peer, pair->partition)) {
+        if (gr_exchange_of(node, pair->partition) != NULL || !gr_flow_has_slot(node, pair->peer)) {
             waits = true;
             continue;
         }
+        if (!gr_flow_may_start(node, pair->peer, pair->partition))
+            return false; // Most pairs have the same class. The next search continues from here.
+        look_at_pending(node, pair);
+        if (pair->polled.ns == 0)
+            continue;
         pair->fetched = node->now;
         gr_probe(&node->probes, GR_PROBE_LAG_FETCHED);
         *ret_peer = pair->peer;
@@ -357,13 +361,16 @@ static bool next_exchange(struct gr_node *node, uint16_t *ret_peer, uint32_t *re
 void gr_lag_timer(struct gr_node *node)
 {
     struct gr_lag *lag = lag_of(node);
-    struct gr_span interval = node->config.lag_interval;
+    struct gr_span interval = node->config.lag_interval, rest = {interval.ns / LOOKS};
     if (!is_tracked(node))
         return;
+    bool is_any_overdue = false;
     for (struct gr_lag_pair *pair = lag->pair; pair != end_of(lag); pair++) {
         look_at_pending(node, pair);
-        lag->overdue |= is_overdue(node, pair);
+        is_any_overdue |= is_overdue(node, pair);
     }
+    lag->waited.ns = is_any_overdue ? lag->waited.ns + rest.ns : 0;
+    lag->overdue = is_any_overdue && !gr_compare_awaits_hints(node, lag->waited);
     if (lag->overdue && node->config.exchange_interval.ns > 0)
         gr_schedule_at(node, node->now);
     if (gr_instant_reached(node->now, lag->poll_at) &&
@@ -372,7 +379,6 @@ void gr_lag_timer(struct gr_node *node)
         poll_peers(node);
     }
     advance(node);
-    struct gr_span rest = {interval.ns / LOOKS};
     gr_timer_set(&node->timers, &lag->timer, gr_instant_after(node->now, rest));
 }
 
@@ -384,6 +390,17 @@ void gr_lag_soon(struct gr_node *node)
     lag->hurry_at = gr_instant_after(node->now, (struct gr_span){node->config.lag_interval.ns / 2});
     lag->poll_at = node->now;
     gr_timer_set(&node->timers, &lag->timer, node->now);
+}
+
+void gr_lag_on_link(struct gr_node *node, uint16_t peer)
+{
+    struct gr_lag *lag = lag_of(node);
+    for (struct gr_lag_pair *pair = lag->pair; pair != end_of(lag); pair++)
+        if (pair->peer == peer)
+            pair->fetched = node->now;
+    // Owners that begin with the same partitions would refuse each other (serve-4).
+    if (node->serves_bounded)
+        lag->next = (uint32_t)gr_random_below(&node->random, (uint64_t)lag->pair_count + 1);
 }
 
 void gr_lag_on_holds(struct gr_node *node)

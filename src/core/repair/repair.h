@@ -59,6 +59,8 @@ void gr_compare_timer(struct gr_node *node, struct gr_compare *round);
 // These schedule an early comparison with one peer or with all peers, because their replicas
 // probably differ from this node's (compare-4).
 void gr_compare_hurry(struct gr_node *node, uint16_t peer);
+// compare-6. True if exchanges that have waited so long should still leave the work to hints.
+bool gr_compare_awaits_hints(const struct gr_node *node, struct gr_span waited);
 void gr_compare_soon(struct gr_node *node);
 // Handles a link to the peer that has come up or gone down.
 void gr_compare_on_link(struct gr_node *node, uint16_t peer);
@@ -386,6 +388,7 @@ struct gr_lag {
     bool holders_changed;       // since the pairs were made
     bool overdue;               // a pair may need an exchange,
     uint32_t next;              // and the search for it continues behind this one
+    struct gr_span waited;      // for hints, since no pair was overdue
     struct gr_instant since;    // polls until then were made under another ring
     struct gr_instant polled;   // when the latest poll began; 0: none has under this ring
     struct gr_instant poll_at;  // when the next one is due
@@ -402,6 +405,7 @@ void gr_lag_on_holds(struct gr_node *node);
 // Restarts the measurement after a ring change, or once all members support polls.
 void gr_lag_restart(struct gr_node *node);
 void gr_lag_init(struct gr_node *node);
+void gr_lag_on_link(struct gr_node *node, uint16_t peer);
 void gr_lag_deinit(struct gr_node *node);
 
 // ---- all of it ------------------------------------------------------------------------------

@@ -87,6 +87,7 @@ void gr_repair_on_link(struct gr_node *node, uint16_t peer, bool up)
     gr_serve_close_all(node, peer);
     gr_flow_on_link(gr_flow_of(node, peer));
     gr_compare_on_link(node, peer);
+    gr_lag_on_link(node, peer);
 }
 
 void gr_repair_init(struct gr_node *node)
