@@ -383,6 +383,20 @@ static int nothing_is_left(void **state)
     return gr_test_blocks() == 0 ? 0 : -1;
 }
 
+static void test_trailer_fits_behind_large_value(void **state)
+{
+    (void)state;
+    static const uint8_t value[1 << 20];
+    struct gr_writer writer;
+    gr_writer_init(&writer, 4 * sizeof value);
+    gr_write_bytes(&writer, gr_bytes(value, sizeof value));
+    size_t capacity = writer.capacity;
+    gr_write_bytes(&writer, gr_bytes(value, 1000));
+    assert_false(writer.bad);
+    assert_int_equal(writer.capacity, capacity);
+    gr_writer_deinit(&writer);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -393,6 +407,7 @@ int main(void)
         cmocka_unit_test(test_block_limit),
         cmocka_unit_test(test_empty),
         cmocka_unit_test(test_writer_limit),
+        cmocka_unit_test(test_trailer_fits_behind_large_value),
         cmocka_unit_test(test_consume),
         cmocka_unit_test(test_big_endian_sorts),
         cmocka_unit_test(test_compare),
