@@ -80,7 +80,9 @@ static void watch_write(
                                          op->call == watch->exchange)
         return;
     const struct gr_dot *noted = &none;
-    for (struct gr_siblings all = {.of = record}; gr_siblings_next(&all);) {
+    // Stripping a context brings no sibling. Those of a large key would overflow the watch.
+    for (struct gr_siblings all = {.of = record};
+         op->kind != GR_KEYOP_RESTRIP && gr_siblings_next(&all);) {
         if (gr_dot_equal(noted, &all.at->dot) || gr_clock_has(&watch->clock, &all.at->dot))
             continue;
         noted = &all.at->dot;
