@@ -294,6 +294,7 @@
     X(UNHURRIED, "unhurried", "a peer that returns waits for the next regular comparison")         \
     X(SCRUB_IN_ORDER, "scrub-in-order",                                                            \
         "a partition that is behind waits for its turn to be scrubbed")                            \
+    X(SCRUB_EARLY, "scrub-early", "each change of the partitions starts a periodic scrub")         \
     X(LOOKUP_EACH, "lookup-each", "a leaf is verified separately for each of its keys")            \
     X(LOOKUP_EARLY, "lookup-early", "a key is verified by a scan that began before it was read")   \
     X(RUNS_UNBOUNDED, "runs-unbounded", "all keys of a run must fit into memory")                  \

@@ -82,6 +82,7 @@ gr_core_sources = files(
     'repair/progress.c',
     'repair/schedule.c',
     'repair/scrub.c',
+    'repair/scrub_pages.c',
     'repair/serve.c',
     'repair/sweep.c',
     'repair/tidy.c',

@@ -106,6 +106,7 @@ unit_tests = [
     ['collections', trio_dep],
     ['large_keys', trio_dep],
     ['large_types', trio_dep],
+    ['scrub', trio_dep],
     ['lost_message', trio_dep],
     ['known', sim_plan_dep],
     ['scan', gr_shell_dep],

@@ -13,8 +13,14 @@ struct gr_scrub {
     bool building;      // Some partition has not been scrubbed yet.
     bool asked_for;     // the range began after an operator asked for it
     struct gr_instant asked;
+    struct gr_instant periodic_at; // scrub-7
+    struct gr_list paged_keys;     // scrub_pages.c
+    bool is_reading_page, is_submitting;
 };
 
+// Queues a paged key, whose pages are then read and checked.
+void gr_scrub_pages_add(struct gr_node *node, const struct gr_key *key);
+void gr_scrub_pages_deinit(struct gr_node *node);
 void gr_scrub_init(struct gr_node *node);
 void gr_scrub_deinit(struct gr_node *node);
 void gr_scrub_timer(struct gr_node *node);

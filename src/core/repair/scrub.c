@@ -16,10 +16,12 @@
 //   scrub-4  A first scrub, and one that an operator has requested, have the priority of repair,
 //       because exchanges wait for them. A periodic scrub has the lowest priority. Partitions that
 //       are known to be behind get their first scrub before the others.
-//   scrub-5  A scan reads only the row of a paged key. The pages are then read one by one, which checks
-//       them (pages-1). The scrub does not wait for that.
+//   scrub-5  A scan reads only the row of a paged key. scrub_pages.c reads its pages afterwards.
+//       Only the next periodic scrub waits for that.
 //   scrub-6  While a backlog of hints arrives, a scrub that is not urgent reads one page in HINT_PAUSE_MS.
 //       Comparisons wait for the hints anyway (compare-6), and both at once would overload a cold node.
+//   scrub-7  A periodic scrub never starts early. A node that hands its partitions over would
+//       otherwise read the remaining ones again after each of them.
 //
 //   idle -timer-> range open -page-> pause -timer-> page ... -end-> compared, next partition
 //
@@ -60,7 +62,10 @@ static bool choose(struct gr_node *node)
     struct gr_scrub *scrub = &node->repair->scrub;
     gr_assert(!scrub->range.link.in); // scrub-2
     uint32_t partitions = node->ring->partitions;
-    for (int first = scrub->building ? 3 : 1; first >= 0; first--) {
+    bool is_due =
+        (gr_instant_reached(node->now, scrub->periodic_at) && scrub->paged_keys.count == 0) ||
+        !GR_RULE(node, SCRUB_EARLY); // scrub-5, scrub-7
+    for (int first = scrub->building ? 3 : 1; first >= (is_due ? 0 : 1); first--) {
         for (uint32_t i = 1; i <= partitions; i++) {
             uint32_t at = (scrub->partition + i) % partitions;
             const struct gr_partition *p = &node->partition[at];
@@ -83,6 +88,7 @@ static void rest(struct gr_node *node)
     gr_assert(scrub->asked.ns <= node->now.ns);
     struct gr_span span = {
         node->config.scrub_interval.ns / GR_MAX((int64_t)node->stats.partitions, 1)};
+    scrub->periodic_at = gr_instant_after(node->now, span);
     scrub->building &= node->stats.unread > 0;
     node->scrub_urgent &= node->stats.unread > 0;
     if (scrub->building || node->board->reading > 0)
@@ -127,7 +133,8 @@ void gr_scrub_timer(struct gr_node *node)
     }
     if (!scrub->range.link.in) {
         if (!choose_urgent(node) && !choose(node)) {
-            wake(node, gr_span_ms(REST_MS_MAX));
+            int64_t left_ns = scrub->periodic_at.ns - node->now.ns;
+            wake(node, left_ns > 0 ? (struct gr_span){left_ns} : gr_span_ms(REST_MS_MAX));
             return;
         }
         uint32_t p = scrub->partition;
@@ -145,37 +152,6 @@ void gr_scrub_timer(struct gr_node *node)
 static bool is_being_summed(const struct gr_node *node, const struct gr_partition *p)
 {
     return p->damage != NULL && (p->damage->unsummed || !GR_RULE(node, DAMAGE_ONCE));
-}
-
-static void check_page(
-    struct gr_node *node, const struct gr_key *key, const struct gr_pages *pages, uint32_t page);
-
-static void on_checked(struct gr_node *node, const struct gr_keyop *op, enum gr_err err,
-    const struct gr_record *filled)
-{
-    if (err != GR_OK || !gr_record_is_paged(filled))
-        return;
-    gr_spent_look(node, &op->key, filled);
-    check_page(node, &op->key, op->pages, op->index + 1);
-}
-
-// scrub-5. Reads the first page from `page` on that has elements.
-static void check_page(
-    struct gr_node *node, const struct gr_key *key, const struct gr_pages *pages, uint32_t page)
-{
-    static const struct gr_keyop_to to_check = {.shown = on_checked};
-    while (page < GR_PAGES && pages->digest[page] == 0)
-        page++;
-    struct gr_keyop *op = page < GR_PAGES ? gr_keyop_new(node, GR_KEYOP_SHOW, key, 0) : NULL;
-    if (op == NULL)
-        return;
-    op->to = &to_check;
-    op->index = page;
-    op->wants_pages = true;
-    op->scope = gr_page_scope(&op->arena, page);
-    op->scope.flags = GR_SCOPE_INDEX;
-    if (gr_replica_submit(node, op) != GR_OK)
-        gr_unreachable("a reader does not wait in the queue");
 }
 
 // The whole partition was read: is it what was written?
@@ -231,7 +207,7 @@ static void on_page(
         gr_tally_mix(node, &event->entry[i].key, &event->entry[i].record);
         gr_cache_note(node, &event->entry[i].key);
         if (gr_record_is_part(&event->entry[i].record))
-            check_page(node, &event->entry[i].key, event->entry[i].record.folder->pages, 0);
+            gr_scrub_pages_add(node, &event->entry[i].key);
     }
     if (err == GR_OK && at_end && p->cached == GR_CACHED_FILLING)
         p->cached = GR_CACHED_ALL; // cache-3
@@ -281,4 +257,5 @@ void gr_scrub_deinit(struct gr_node *node)
 {
     gr_timer_stop(&node->timers, &node->repair->scrub.timer);
     gr_range_close(node, &node->repair->scrub.range);
+    gr_scrub_pages_deinit(node);
 }

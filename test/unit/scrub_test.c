@@ -1,0 +1,99 @@
+// Tests the pace of the scrub, and background work on paged keys, on three nodes.
+#include "core/replica/replica.h"
+#include "store/store.h"
+#include "test/unit/large_keys.h"
+
+static uint64_t scrubs_of(int node)
+{
+    return gr_node_stats(trio_node(node)).passes;
+}
+
+static struct gr_key key_named(const char *name)
+{
+    return gr_key_make(gr_bytes_text("default"), gr_bytes_text(name));
+}
+
+// scrub-7.
+static void leaving_starts_no_scrub(void)
+{
+    trio_anew_with(2);
+    trio_expect(A, "MSET a 1 b 2 c 3 d 4", "OK");
+    trio_pass(1000);
+    uint64_t scrubs = scrubs_of(A);
+    trio_ring("BC", "ABC");
+    trio_pass(20000);
+    trio_check(trio_rows(A, GR_DISK_RECORD) == 0, "the partitions are handed over");
+    trio_check(scrubs_of(A) == scrubs, "none of them is scrubbed again");
+}
+
+// scrub-7.
+static void periodic_scrubs_continue(void)
+{
+    trio_config(A)->scrub_interval = gr_span_ms(8000);
+    fill();
+    uint64_t scrubs = scrubs_of(A);
+    trio_pass(8000);
+    trio_check(scrubs_of(A) - scrubs == gr_node_stats(trio_node(A)).partitions,
+        "each partition is scrubbed once per interval");
+}
+
+static void lose_member(int node, const char *name, const char *member)
+{
+    struct gr_arena arena = {0};
+    struct gr_key key = key_named(name);
+    struct gr_store_batch *batch = gr_store_batch_new();
+    gr_store_batch_delete(batch, gr_disk_element_key(&arena, &key, trio_stored(node, name).folder,
+                                     GR_TYPE_SET, gr_bytes_text(member)));
+    uint64_t number;
+    trio_check(gr_store_apply(trio_store(node), batch, &number) == GR_OK, "the row is removed");
+    gr_store_batch_free(batch);
+    gr_arena_deinit(&arena);
+}
+
+// scrub_pages-1. A scan reads the elements of small keys itself, so these are larger.
+static void all_paged_keys_are_checked(void)
+{
+    static const char *const name[] = {"{k}1", "{k}2", "{k}3"};
+    use_tiny_sizes(GR_WRITE_ELEMENTS);
+    for (int i = 0; i < 450; i++)
+        trio_check(trio_ask(A, "SADD %s m%d", name[i % 3], i / 3)[0] == '1', "a member is added");
+    uint32_t rows = trio_rows(C, GR_DISK_RECORD);
+    for (size_t i = 0; i < GR_COUNT(name); i++)
+        lose_member(C, name[i], "m7");
+    trio_mend();
+    trio_check(trio_rows(C, GR_DISK_RECORD) == rows - 3, "comparisons do not find the loss");
+    trio_event(
+        C, (struct gr_event){.type = GR_EVENT_REPAIR, .repair = {GR_REPAIR_SCRUB, GR_REPAIR_ALL}});
+    trio_mend();
+    trio_check(trio_rows(C, GR_DISK_RECORD) == rows, "the scrub has all three keys repaired");
+}
+
+// The members are newer than the watch, like those that its exchange brings.
+static void stripping_takes_one_note(void)
+{
+    use_tiny_sizes(GR_WRITE_ELEMENTS);
+    struct gr_node *node = (struct gr_node *)trio_node(A);
+    struct gr_keyop strip = {.kind = GR_KEYOP_RESTRIP, .key = key_named("z")};
+    strip.partition = gr_ring_partition(node->ring, strip.key.slot);
+    struct gr_watch watch = {0};
+    gr_watch_open(node, &watch, strip.partition, 1);
+    add_members();
+    uint32_t notes = watch.count;
+    struct gr_record stored = trio_stored(A, "z");
+    gr_tally_written(
+        node, &strip, &stored, (struct gr_sum){0}, (struct gr_sum){0}, &(struct gr_key_count){0});
+    trio_check(gr_record_elements(&stored) == MEMBERS && watch.count == notes + 1,
+        "the key is noted, and none of its members");
+    gr_watch_close(node, &watch, strip.partition);
+}
+
+int main(void)
+{
+    static const struct trio_story story[] = {
+        {"leaving starts no scrub", leaving_starts_no_scrub, 2, {GR_CANARY_SCRUB_EARLY}},
+        {"periodic scrubs continue", periodic_scrubs_continue, 2, {0}},
+        {"all paged keys are checked", all_paged_keys_are_checked, 2, {0}},
+        {"stripping contexts does not fill a watch", stripping_takes_one_note, 2, {0}},
+    };
+    return trio_tell(story, GR_COUNT(story));
+}
