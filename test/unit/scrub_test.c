@@ -68,6 +68,23 @@ static void all_paged_keys_are_checked(void)
     trio_check(trio_rows(C, GR_DISK_RECORD) == rows, "the scrub has all three keys repaired");
 }
 
+// scrub-5. With one owner, the job ends when the last page has been read.
+static void job_checks_pages(void)
+{
+    trio_anew_with(1);
+    use_tiny_sizes(GR_WRITE_ELEMENTS);
+    for (int i = 0; i < 150; i++)
+        trio_check(trio_ask(A, "SADD s m%d", i)[0] == '1', "a member is added");
+    lose_member(A, "s", "m7");
+    const struct gr_node *node = trio_node(A);
+    uint32_t partition = gr_ring_partition(node->ring, key_named("s").slot);
+    trio_event(
+        A, (struct gr_event){.type = GR_EVENT_REPAIR, .repair = {GR_REPAIR_SCRUB, partition}});
+    trio_pass(5000);
+    trio_check(
+        !node->board->job_open && node->board->job_found > 0, "the job reports the corruption");
+}
+
 // The members are newer than the watch, like those that its exchange brings.
 static void stripping_takes_one_note(void)
 {
@@ -93,6 +110,7 @@ int main(void)
         {"leaving starts no scrub", leaving_starts_no_scrub, 2, {GR_CANARY_SCRUB_EARLY}},
         {"periodic scrubs continue", periodic_scrubs_continue, 2, {0}},
         {"all paged keys are checked", all_paged_keys_are_checked, 2, {0}},
+        {"a requested scrub checks the pages, and ends", job_checks_pages, 1, {0}},
         {"stripping contexts does not fill a watch", stripping_takes_one_note, 2, {0}},
     };
     return trio_tell(story, GR_COUNT(story));

@@ -15,11 +15,14 @@ struct gr_scrub {
     struct gr_instant asked;
     struct gr_instant periodic_at; // scrub-7
     struct gr_list paged_keys;     // scrub_pages.c
+    int32_t unreported;            // The requested partition that waits for those keys, or -1.
     bool is_reading_page, is_submitting;
 };
 
 // Queues a paged key, whose pages are then read and checked.
 void gr_scrub_pages_add(struct gr_node *node, const struct gr_key *key);
+// Tells the scrub that no paged key is left in the queue.
+void gr_scrub_on_pages_read(struct gr_node *node);
 void gr_scrub_pages_deinit(struct gr_node *node);
 void gr_scrub_init(struct gr_node *node);
 void gr_scrub_deinit(struct gr_node *node);

@@ -17,7 +17,8 @@
 //       because exchanges wait for them. A periodic scrub has the lowest priority. Partitions that
 //       are known to be behind get their first scrub before the others.
 //   scrub-5  A scan reads only the row of a paged key. scrub_pages.c reads its pages afterwards.
-//       Only the next periodic scrub waits for that.
+//       A first scrub does not wait for that. Others begin only when no pages are left, and a
+//       requested one is complete only then.
 //   scrub-6  While a backlog of hints arrives, a scrub that is not urgent reads one page in HINT_PAUSE_MS.
 //       Comparisons wait for the hints anyway (compare-6), and both at once would overload a cold node.
 //   scrub-7  A periodic scrub never starts early. A node that hands its partitions over would
@@ -62,10 +63,9 @@ static bool choose(struct gr_node *node)
     struct gr_scrub *scrub = &node->repair->scrub;
     gr_assert(!scrub->range.link.in); // scrub-2
     uint32_t partitions = node->ring->partitions;
-    bool is_due =
-        (gr_instant_reached(node->now, scrub->periodic_at) && scrub->paged_keys.count == 0) ||
-        !GR_RULE(node, SCRUB_EARLY); // scrub-5, scrub-7
-    for (int first = scrub->building ? 3 : 1; first >= (is_due ? 0 : 1); first--) {
+    bool is_due = gr_instant_reached(node->now, scrub->periodic_at) || !GR_RULE(node, SCRUB_EARLY);
+    int last = scrub->paged_keys.count > 0 ? 2 : is_due ? 0 : 1; // scrub-5, scrub-7
+    for (int first = scrub->building ? 3 : 1; first >= last; first--) {
         for (uint32_t i = 1; i <= partitions; i++) {
             uint32_t at = (scrub->partition + i) % partitions;
             const struct gr_partition *p = &node->partition[at];
@@ -166,7 +166,10 @@ static void compare(struct gr_node *node, struct gr_partition *p, struct gr_rang
             same = gr_damage_agrees(node, range->leaf[i], p->leaf[i]);
     if (!same && !is_being_summed(node, p))
         gr_damage_unsummed(node, range->partition, GR_DAMAGE_SCRUB_CHECKSUM);
-    if (node->repair->scrub.asked_for)
+    struct gr_scrub *scrub = &node->repair->scrub;
+    if (scrub->asked_for && scrub->paged_keys.count > 0) // scrub-5
+        scrub->unreported = (int32_t)range->partition;
+    else if (scrub->asked_for)
         gr_job_read(node, range->partition);
     if (p->leaf != NULL)
         return;
@@ -227,6 +230,17 @@ static void on_page(
         wake(node, gr_span_ms(REST_MS_MAX));
 }
 
+void gr_scrub_on_pages_read(struct gr_node *node)
+{
+    struct gr_scrub *scrub = &node->repair->scrub;
+    gr_assert(scrub->paged_keys.count == 0); // scrub-5
+    if (scrub->unreported >= 0)
+        gr_job_read(node, (uint32_t)scrub->unreported);
+    scrub->unreported = -1;
+    if (!scrub->range.link.in)
+        wake(node, (struct gr_span){0});
+}
+
 void gr_scrub_soon(struct gr_node *node)
 {
     struct gr_scrub *scrub = &node->repair->scrub;
@@ -239,6 +253,7 @@ void gr_scrub_soon(struct gr_node *node)
 void gr_scrub_asked(struct gr_node *node)
 {
     node->repair->scrub.asked_for = false;
+    node->repair->scrub.unreported = -1; // job-3
     gr_scrub_soon(node);
 }
 
@@ -246,6 +261,7 @@ void gr_scrub_init(struct gr_node *node)
 {
     struct gr_scrub *scrub = &node->repair->scrub;
     scrub->timer.kind = GR_TIMER_SCRUB;
+    scrub->unreported = -1;
     scrub->building = true;
     scrub->partition = node->ring->partitions - 1;
     gr_holder_count(node);

@@ -57,11 +57,7 @@ static void read_next(struct gr_node *node)
             remove_first(scrub);
             continue;
         }
-        struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_SHOW, &first->key, 0);
-        if (op == NULL) { // The node is overloaded. The next scrub checks the key.
-            remove_first(scrub);
-            continue;
-        }
+        struct gr_keyop *op = gr_keyop_force(node, GR_KEYOP_SHOW, &first->key, 0);
         op->to = &to_check;
         op->wants_pages = true;
         op->scope = gr_page_scope(&op->arena, first->page);
@@ -71,6 +67,8 @@ static void read_next(struct gr_node *node)
             gr_unreachable("a reader does not wait in the queue");
         scrub->is_submitting = false;
     }
+    if (!scrub->is_submitting && scrub->paged_keys.count == 0)
+        gr_scrub_on_pages_read(node);
 }
 
 void gr_scrub_pages_add(struct gr_node *node, const struct gr_key *key)
