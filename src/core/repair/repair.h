@@ -9,12 +9,12 @@
 struct gr_scrub {
     struct gr_timer timer;
     struct gr_range range;
-    uint32_t partition; // the last one begun
+    uint32_t partition; // The latest scrub began on this partition.
     bool building;      // Some partition has not been scrubbed yet.
-    bool asked_for;     // the range began after an operator asked for it
+    bool asked_for;     // The scrub began after an operator requested it.
     struct gr_instant asked;
-    struct gr_instant periodic_at; // scrub-7
-    struct gr_list paged_keys;     // scrub_pages.c
+    struct gr_instant periodic_at; // No periodic scrub starts before this time (scrub-7).
+    struct gr_list paged_keys;     // These paged keys wait to be checked (scrub_pages.c).
     int32_t unreported;            // The requested partition that waits for those keys, or -1.
     bool is_reading_page, is_submitting;
 };
@@ -55,12 +55,12 @@ struct gr_compare {
     struct gr_clock *clock;
     uint32_t count, at, kept, asked;
     uint64_t view, done;  // The pruning progress when the clocks were copied (horizon.c).
-    uint32_t behind;      // found by the last round, and not repaired since
-    uint32_t open;        // partitions that this round has not found in sync,
-    uint32_t was_open;    // and the previous one
-    struct gr_span pause; // compare-4; 0: the rounds are regular
-    uint32_t waited_ms;   // compare-6
-    bool repeats;         // something has changed since this round began
+    uint32_t behind;      // The last round found this many partitions behind, less those repaired.
+    uint32_t open;        // This round has not found this many partitions in sync.
+    uint32_t was_open;    // A round makes progress if `open` ends below this earlier count.
+    struct gr_span pause; // This shortens the wait between rounds, unless it is 0 (compare-4).
+    uint32_t waited_ms;   // The round has waited this long for hinted handoff (compare-6).
+    bool repeats;         // Something has changed since this round began.
 };
 
 struct gr_exchange;
@@ -116,11 +116,11 @@ struct gr_exchange_item {
     struct gr_key key;
     const struct gr_record *there; // The peer's record without values, or NULL if unknown.
     bool had_values;               // This node's record had values.
-    bool has_seen_all;             // of the values in `there` (offer-4)
+    bool has_seen_all;             // This node has seen all values in `there` (offer-4).
     enum gr_item_state state;
-    bool again;                   // it was refused once, as unverified maybe (absence-6)
-    struct gr_offer_pages *pages; // GR_ITEM_PAGES
-    uint32_t reserved, bytes;     // of the peer's window; sent and received
+    bool again;                   // The key was refused once, perhaps as unverified (absence-6).
+    struct gr_offer_pages *pages; // This tracks the item in GR_ITEM_PAGES.
+    uint32_t reserved, bytes;     // These count the bytes reserved in the window, and transferred.
     struct gr_instant began;
 };
 
@@ -129,7 +129,7 @@ typedef void (*gr_exchange_ended)(
     struct gr_node *node, const struct gr_exchange *x, enum gr_err err);
 // Holds the state that the peer reported in BEGIN or BEGUN.
 struct gr_past {
-    uint32_t ownership; // of the partition here, at that time (source-3)
+    uint32_t ownership; // This was the local partition's `ownership` at the start (source-3).
     bool lacking, passed;
     uint64_t view, done;
 };
@@ -143,40 +143,40 @@ static inline struct gr_past gr_past_of(const struct gr_message *message, uint32
 struct gr_exchange {
     enum gr_exchange_state state;
     struct gr_timer timer;
-    struct gr_list_node link; // in repair->exchanges, or in repair->spare
+    struct gr_list_node link; // The exchange is in repair->exchanges or repair->spare.
     struct gr_map_node by_id;
     enum gr_work work;
-    struct gr_instant asked_at;  // when BEGIN or the latest RANGE was sent
-    uint32_t prepaid;            // flow-5: of the requested page
-    size_t in_flight, accounted; // bytes of the peer's window, and of the memory budget
-    uint32_t requests;           // pages and keys in flight
-    bool is_served;              // the peer may keep state for it
-    bool has_joined;             // exchange-11
-    bool paused;                 // it waits for flow control
+    struct gr_instant asked_at;  // BEGIN or the latest RANGE was sent at this time.
+    uint32_t prepaid;            // This many bytes were charged for the requested page (flow-5).
+    size_t in_flight, accounted; // These count its bytes in the window, and in the memory budget.
+    uint32_t requests;           // This many pages and keys are in flight.
+    bool is_served;              // The peer may keep state for the exchange.
+    bool has_joined;             // This node has already joined the peer's clock (exchange-11).
+    bool paused;                 // The exchange waits for flow control.
     bool busy;                   // gr_offer_more is running, and will notice finished items.
-    uint32_t damages;            // of the partition here, when it began
+    uint32_t damages;            // The partition had this corruption count at the start.
     bool failed;                 // A key failed or was not compared, so the clocks are not joined.
     struct gr_past past;
     uint64_t id;
     uint16_t peer;
     uint32_t partition;
     gr_exchange_ended ended;
-    struct gr_clock theirs, both; // the peer's copy, and its join with the one of the watch
-    struct gr_watch watch;        // since it began: its clock is what the peer may join
+    struct gr_clock theirs, both; // These are the peer's clock, and its join with watch.clock.
+    struct gr_watch watch;        // The peer may join the clock of this snapshot from the start.
     bool differs[GR_MERKLE_LEAVES_MAX];
-    uint32_t branches;     // whose leaves were asked for
-    bool asked;            // for the peer's next page
+    uint32_t branches;     // Each bit marks a branch whose leaves were requested.
+    bool asked;            // The peer's next page has been requested.
     bool copies;           // Keys that this node lacks are copied from the peer.
-    uint32_t noted;        // notes of the watch when the page here was asked for
+    uint32_t noted;        // The watch had this many notes when the local page was requested.
     struct gr_entry *copy; // The records that are written when the clocks are joined.
     uint32_t copy_count, copy_capacity;
     struct gr_arena copy_arena;
-    uint32_t run_from, run_end; // leaves being compared
-    uint32_t run_leaves;        // at most (exchange-9)
-    size_t bytes_max;           // of the copies, and of the items
+    uint32_t run_from, run_end; // The leaves run_from..run_end-1 are being compared.
+    uint32_t run_leaves;        // At most this many leaves are compared at once (exchange-9).
+    size_t bytes_max;           // The copies and the items may each use this much memory.
     struct gr_range range;
     struct gr_exchange_page here, there;
-    struct gr_arena arena; // of the items
+    struct gr_arena arena; // This holds the memory of the items.
     struct gr_exchange_item *item;
     struct gr_map unknown; // The items whose record at the peer is unknown, by key hash.
     uint32_t item_count, item_capacity, item_next, item_active;
@@ -249,17 +249,17 @@ void gr_offer_pages_on_parted(
 // Holds this node's state for an exchange that a peer has started.
 struct gr_served {
     struct gr_list_node of_peer, of_partition, waiting;
-    struct gr_list offers; // key operations that wait for the throttle
+    struct gr_list offers; // These key operations wait for the throttle.
     uint32_t page_limit;   // The size of a page that waits for the throttle, or 0.
     enum gr_work work;
     uint16_t peer;
-    bool differs; // leaves were asked for
+    bool differs; // The peer has requested Merkle leaves.
     struct gr_past past;
     struct gr_instant heard; // The time of the peer's latest message.
     uint64_t id;
     uint32_t partition;
     uint32_t damages;      // The partition's corruption count when the exchange began.
-    struct gr_watch watch; // since its clock was shown
+    struct gr_watch watch; // This tracks the writes since the partition clock was sent.
     struct gr_range range;
     gr_cursor page_from; // The start of the page in flight.
 };
@@ -279,11 +279,11 @@ enum { GR_EXCHANGES_MAX = 192, GR_PEER_EXCHANGES_MAX = 64 };
 // Holds the flow control state of the exchanges that this node has started with one peer.
 struct gr_flow {
     uint32_t exchanges;
-    uint32_t item_bytes;       // that the next key is expected to take
-    uint32_t page_bytes;       // likewise the next page of copies
-    size_t window, in_flight;  // in bytes
-    struct gr_instant filled;  // when the window last refused a request
-    struct gr_span round_trip; // the shortest on this link; 0: unknown
+    uint32_t item_bytes;       // The next key is expected to have this size.
+    uint32_t page_bytes;       // The next page of copies is expected to have this size.
+    size_t window, in_flight;  // Both are in bytes.
+    struct gr_instant filled;  // The window last refused a request at this time.
+    struct gr_span round_trip; // This is the shortest round trip on the link, or 0 if unknown.
 };
 
 // Returns the open exchange with this id, or NULL.
@@ -325,8 +325,8 @@ struct gr_schedule {
     struct gr_timer timer;
     gr_exchange_source source[5];
     uint32_t source_count, turn;
-    uint32_t pair;                 // schedule-3: the next partition and position,
-    struct gr_instant periodic_at; // and its time
+    uint32_t pair;                 // This partition and position are exchanged next (schedule-3).
+    struct gr_instant periodic_at; // The next periodic exchange is due at this time.
 };
 
 void gr_schedule_timer(struct gr_node *node);
@@ -357,14 +357,14 @@ void gr_index_page_keep(struct gr_index_page *page, const struct gr_entry *entry
 struct gr_expire_scan {
     struct gr_timer timer;
     struct gr_index_page page;
-    uint32_t next;          // entry of the page
-    uint32_t in_flight;     // rows in the batches of expire.c
-    struct gr_wall until;   // where this pass ends
-    struct gr_wall visited; // where the previous one ended
-    struct gr_wall oldest;  // of the rows that are left, as far as is known; 0: unknown
-    uint64_t expired;       // stats.expired at the previous page
+    uint32_t next;          // This is the index of the page's next entry.
+    uint32_t in_flight;     // This many rows are in the batches of expire.c.
+    struct gr_wall until;   // The current pass ends at this expiry time.
+    struct gr_wall visited; // The previous pass ended at this expiry time.
+    struct gr_wall oldest;  // This is the oldest known time of a remaining row, or 0 if unknown.
+    uint64_t expired;       // This was stats.expired at the previous page.
     bool is_open, is_reading, has_more;
-    bool has_waiting; // this pass has met a row that waits for an owner
+    bool has_waiting; // This pass has met a row that waits for an owner.
 };
 
 void gr_expire_scan_init(struct gr_node *node);
@@ -374,8 +374,8 @@ struct gr_span gr_expire_scan_lag(const struct gr_node *node);
 
 // ---- expire.c -------------------------------------------------------------------------------
 
-// Deletes the keys of these index rows if all owners agree. The rows belong to one partition, and are
-// copied. The timer of the scan fires when the batch has ended.
+// Deletes the keys of these index rows if all owners agree. The rows belong to one partition, and
+// are copied. The timer of the scan fires when the batch has ended.
 void gr_expire_start(struct gr_node *node, const struct gr_entry *row, uint32_t count);
 // Takes a MATCHED or a STATE. Returns false if its id belongs to no batch.
 bool gr_expire_on_answer(struct gr_node *node, uint16_t peer, const struct gr_message *message);
@@ -390,18 +390,18 @@ static inline struct gr_wall gr_wall_ago(const struct gr_node *node, struct gr_s
 // ---- lag.c ----------------------------------------------------------------------------------
 
 struct gr_lag {
-    uint16_t *partition; // owned or held here, in order; NULL: not listed under this ring yet
+    uint16_t *partition; // These are owned or held here, in order. A new ring resets this to NULL.
     uint32_t partition_count;
     struct gr_lag_pair *pair;
     uint32_t pair_count;
-    bool holders_changed;       // since the pairs were made
-    bool overdue;               // a pair may need an exchange,
-    uint32_t next;              // and the search for it continues behind this one
-    struct gr_span waited;      // for hints, since no pair was overdue
-    struct gr_instant since;    // polls until then were made under another ring
-    struct gr_instant polled;   // when the latest poll began; 0: none has under this ring
-    struct gr_instant poll_at;  // when the next one is due
-    struct gr_instant hurry_at; // from when on gr_lag_soon has an effect again
+    bool holders_changed;       // The holders have changed since the pairs were made.
+    bool overdue;               // A pair may need an exchange.
+    uint32_t next;              // The search for an overdue pair continues after this index.
+    struct gr_span waited;      // Overdue pairs have waited this long for hinted handoff.
+    struct gr_instant since;    // Polls up to this time were made under another ring.
+    struct gr_instant polled;   // The latest poll under this ring began then. It is 0 if none has.
+    struct gr_instant poll_at;  // The next poll is due at this time.
+    struct gr_instant hurry_at; // gr_lag_soon has no effect before this time.
     struct gr_timer timer;
 };
 
@@ -423,12 +423,12 @@ void gr_lag_deinit(struct gr_node *node);
 struct gr_partner {
     struct gr_compare round;
     struct gr_flow flow;
-    struct gr_list served; // the least recently active first
+    struct gr_list served; // The peer started these exchanges. The least recently active is first.
 };
 
 // Lists the open exchanges of one partition.
 struct gr_exchanged {
-    struct gr_exchange *own; // or NULL
+    struct gr_exchange *own; // This is the exchange that this node has started, or NULL.
     struct gr_list served;
 };
 
@@ -437,16 +437,16 @@ struct gr_repair {
     struct gr_schedule schedule;
     struct gr_lag lag;
     struct gr_expire_scan expiry;
-    struct gr_partner **partner; // by member, each owned
+    struct gr_partner **partner; // Each member has one entry, which this struct owns.
     struct gr_exchanged *partition;
-    uint16_t compared; // the peer whose round has started an exchange last
+    uint16_t compared; // This peer's round was the last to start an exchange.
     // An exchange that has ended stays allocated, because its callers still look at it.
     struct gr_list exchanges, spare;
     struct gr_map exchange_by_id;
-    uint32_t requests; // of all exchanges
-    bool awaits_room;  // some exchange is paused until a request is answered
+    uint32_t requests; // This many requests are in flight in all exchanges.
+    bool awaits_room;  // Some exchange is paused until a request is answered.
     struct gr_timer resume_timer;
-    struct gr_list waiting; // served exchanges that wait for the throttle
+    struct gr_list waiting; // These served exchanges wait for the throttle.
     struct gr_timer serve_timer;
     struct gr_clock kept; // The clocks of abandoned exchanges (mutation test two-sources).
     uint32_t kept_of;

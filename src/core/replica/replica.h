@@ -12,18 +12,18 @@
 // Orders the operations in flight on one key.
 struct gr_latch {
     struct gr_map_node link;
-    struct gr_key key;              // in `bytes`
-    struct gr_keyop *holder;        // the one writer between its read and its write
-    struct gr_list queue;           // writers that wait
-    uint32_t readers;               // reads in flight
-    bool converts;                  // a GR_KEYOP_CONVERT has been submitted
-    const struct gr_keyop *bounder; // the pass that may complete the bound (write-5), or NULL
-    bool is_hidden;                 // the holder applies a write in steps (pending_write-1),
-    struct gr_list waiting;         // and these readers wait for its end
-    uint64_t version;               // counts writes, to tell a read that its key has changed
-    struct gr_lock *lock;           // NULL: the key is not locked
-    struct gr_list blocked;         // writers that wait for the lock
-    struct gr_list pending;         // struct gr_pending, in the order of execution
+    struct gr_key key;              // The key points into `bytes`.
+    struct gr_keyop *holder;        // This writer is between its read and its write.
+    struct gr_list queue;           // These writers wait for the latch.
+    uint32_t readers;               // This many reads are in flight.
+    bool converts;                  // A GR_KEYOP_CONVERT has been submitted.
+    const struct gr_keyop *bounder; // This pass, if any, may complete the bound (write-5).
+    bool is_hidden;                 // A write is being applied in steps (pending_write-1).
+    struct gr_list waiting;         // These readers wait while the key is hidden.
+    uint64_t version;               // This counts writes, so a read can tell that its key changed.
+    struct gr_lock *lock;           // This is NULL if the key is not locked.
+    struct gr_list blocked;         // These writers wait for the lock.
+    struct gr_list pending;         // This lists each gr_pending in the order of execution.
     uint8_t bytes[];
 };
 
@@ -41,7 +41,7 @@ bool gr_keyop_is_wanted(struct gr_node *node, const struct gr_keyop *op);
 
 // Identifies a transaction by its node and its id on that node.
 struct gr_lock_owner {
-    uint64_t transaction; // 0: a single command
+    uint64_t transaction; // This is 0 for a single command.
     uint64_t age;
     uint16_t member;
 };
@@ -49,14 +49,14 @@ struct gr_lock_owner {
 // Represents a transaction's lock on one key. command/locks.c allocates and frees it.
 struct gr_lock {
     struct gr_lock_owner owner;
-    bool exclusive;                  // all writes that get their dot here wait, not only commands
-    bool is_shared;                  // lock-5. Then these link it:
-    struct gr_lock *next, *previous; // in the ring of its key's locks,
-    struct gr_map_node by_owner;     // and in node->shared_locks
-    struct gr_latch *latch;          // of the locked key
-    struct gr_list_node link;        // among the locks of its owner
-    struct gr_actor actor;           // This node's actor when the lock was granted.
-    uint32_t damages;                // The partition's corruption count at that time.
+    bool exclusive;                  // Puts and share cleanup wait too, not only commands (lock-1).
+    bool is_shared;                  // Other transactions may share the lock (lock-5).
+    struct gr_lock *next, *previous; // The shared locks of a key form a circular list.
+    struct gr_map_node by_owner;     // A shared lock is in node->shared_locks.
+    struct gr_latch *latch;
+    struct gr_list_node link; // The lock is in its transaction's list.
+    struct gr_actor actor;    // This node's actor when the lock was granted.
+    uint32_t damages;         // The partition's corruption count at that time.
 };
 
 // Represents a write that has not reached W yet, or a reply that must follow such writes (lock-4).
@@ -114,31 +114,31 @@ void gr_cache_clear(struct gr_node *node);
 // ---- replica.c ------------------------------------------------------------------------------
 
 enum gr_keyop_kind {
-    GR_KEYOP_READ,    // answer with the filled state
-    GR_KEYOP_PUT,     // assign a dot, and write if this is the receiving node
-    GR_KEYOP_DELTA,   // a write that has its dot
-    GR_KEYOP_REPAIR,  // a state from read repair
-    GR_KEYOP_EXPIRE,  // delete expired values on all replicas (expire.c)
-    GR_KEYOP_REINDEX, // check a row of the expiry index, and move it if it is early (write-2)
-    GR_KEYOP_CONVERT, // rewrite a collection in another row layout (write-3)
-    GR_KEYOP_RESTRIP, // strip left-over context again
-    GR_KEYOP_SHOW,    // read the filled state for an exchange that began here
-    GR_KEYOP_OFFER,   // merge a state that a peer's exchange offers, and answer with the outcome
-    GR_KEYOP_OFFERED, // merge that answer
-    GR_KEYOP_COPY,    // write a record as a peer's exchange has shown it (exchange-7)
-    GR_KEYOP_DROP,    // remove a record of a released partition (drop.c)
-    GR_KEYOP_TIDY,    // remove fully reset shares (spent.c)
-    GR_KEYOP_CLEAR,   // purge data below a flush watermark (repair/clear.c)
-    GR_KEYOP_LOCK,    // only wait until the key is unlocked; the replica is not used
-    GR_KEYOP_COVERED, // answer a peer once all earlier writes are durable; it has no key
+    GR_KEYOP_READ,    // It answers with the filled state.
+    GR_KEYOP_PUT,     // It assigns a dot, and writes if this is the receiving node.
+    GR_KEYOP_DELTA,   // It merges a write that has its dot.
+    GR_KEYOP_REPAIR,  // It merges a state from read repair.
+    GR_KEYOP_EXPIRE,  // It deletes expired values on all replicas (expire.c).
+    GR_KEYOP_REINDEX, // It checks an expiry index row, and moves an early one (write-2).
+    GR_KEYOP_CONVERT, // It rewrites a collection in another row layout (write-3).
+    GR_KEYOP_RESTRIP, // It removes leftover contexts.
+    GR_KEYOP_SHOW,    // It reads the filled state for an exchange that began here.
+    GR_KEYOP_OFFER,   // It merges a state from a peer's exchange, and answers with the outcome.
+    GR_KEYOP_OFFERED, // It merges the peer's answer to an offer.
+    GR_KEYOP_COPY,    // It writes a record as a peer has shown it in an exchange (exchange-7).
+    GR_KEYOP_DROP,    // It removes a record of a released partition (drop.c).
+    GR_KEYOP_TIDY,    // It removes fully reset shares (spent.c).
+    GR_KEYOP_CLEAR,   // It purges data below a flush watermark (repair/clear.c).
+    GR_KEYOP_LOCK,    // It only waits until the key is unlocked, and does not use the replica.
+    GR_KEYOP_COVERED, // It has no key, and answers a peer once all earlier writes are durable.
     // A hint never changes, so this kind needs no latch (hint.c).
-    GR_KEYOP_HINT, // keep a write for an owner that does not answer
+    GR_KEYOP_HINT, // It stores a hint for an owner.
 };
 
 // Holds an assigned dot, and the state from which its write is composed.
 struct gr_drawn {
     struct gr_dot dot;
-    struct gr_context seen;  // what a plain write replaces
+    struct gr_context seen;  // A plain write replaces these versions.
     gr_hybrid above;         // The write's timestamp must exceed this.
     struct gr_record shares; // The shares that it resets, unless the client named them (counter-4).
     struct gr_record written; // The write of an increment.
@@ -147,13 +147,13 @@ struct gr_drawn {
 
 // Says which part of its key a writer works on (steps.c).
 enum gr_step {
-    GR_STEP_NONE,      // what its scope says
-    GR_STEP_KEPT,      // likewise, after it has found out what its write needs
-    GR_STEP_PAGES,     // `page`, and then further pages,
-    GR_STEP_SLICES,    // the next elements that its write names, from `index` on,
-    GR_STEP_HEAD,      // and last the head, or all of a key that is not paged any more
-    GR_STEP_ONE_PAGE,  // OFFER, OFFERED: only `page`
-    GR_STEP_ONLY_HEAD, // OFFER, OFFERED
+    GR_STEP_NONE,      // The writer works on its scope.
+    GR_STEP_KEPT,      // The writer has kept its write, and reads the scope that the write needs.
+    GR_STEP_PAGES,     // The writer works on `page`, and then on further pages.
+    GR_STEP_SLICES,    // The writer works on the elements of its write from `index` on.
+    GR_STEP_HEAD,      // The writer ends with the head, or all of a key that is no longer paged.
+    GR_STEP_ONE_PAGE,  // An OFFER or OFFERED works only on `page`.
+    GR_STEP_ONLY_HEAD, // An OFFER or OFFERED works only on the head.
 };
 
 enum gr_turn { GR_TURN_WRITES, GR_TURN_DONE, GR_TURN_NEEDS_VALUES };
@@ -192,57 +192,57 @@ struct gr_keyop {
     enum gr_keyop_kind kind;
     const struct gr_keyop_to *to; // This is NULL if no requester waits.
     struct gr_map_node by_ticket;
-    uint64_t ticket;          // of its READ effect, 0 = none in flight
-    struct gr_list_node link; // in latch->queue, in node->unsynced, or (OFFER) in served->offers
+    uint64_t ticket;          // This identifies the READ effect in flight, or is 0.
+    struct gr_list_node link; // The operation waits in one list of a latch, node or exchange.
     struct gr_arena arena;
     struct gr_key key;
     uint32_t partition;
     struct gr_latch *latch;
-    uint64_t version;      // of the latch when the read was emitted
-    struct gr_scope scope; // The part of the key that it reads. The default is the whole key.
-    bool bare;             // READ: values are not wanted
-    bool bounded;          // READ: the peer wants to know how recent the state is
-    bool repairs;          // READ: for read repair or expiry, not for a client
-    bool durable;          // PUT, DELTA, HINT: acknowledged once it is durable, whatever the mode
-    bool told;             // it was acknowledged when it was applied; its arena is empty
-    struct gr_draw draw;   // PUT; what it points to is borrowed as long as it is wanted
-    struct gr_lock_owner owner; // of a command,
-    bool has_locks;             // and whether that transaction has locks on other keys
-    bool shares, has_waited;    // lock-5: it asks for a shared lock; it has been in latch->blocked
+    uint64_t version;           // The latch had this version when the read was emitted.
+    struct gr_scope scope;      // The part of the key that it reads. The default is the whole key.
+    bool bare;                  // The operation needs no values.
+    bool bounded;               // The peer that sent a READ wants to know the replication lag.
+    bool repairs;               // A READ serves background work such as read repair, not a client.
+    bool durable;               // The acknowledgement waits for the sync in every durability mode.
+    bool told;                  // The write was acknowledged when applied, and the arena is empty.
+    struct gr_draw draw;        // A PUT borrows what this points to for as long as it is wanted.
+    struct gr_lock_owner owner; // A command belongs to this transaction.
+    bool has_locks;             // The command's transaction has locks on other keys.
+    bool shares, has_waited;    // It wants a shared lock; it has been in latch->blocked (lock-5).
     uint64_t call;              // The id of the local call that requested it, or 0.
     uint16_t peer;              // Otherwise, the peer that requested it.
     uint64_t peer_call;         // The id of that peer's call.
     struct gr_instant since;    // The arrival time of the request.
-    struct gr_wall due;         // REINDEX: the minute of the index row,
-    bool expired;               // and whether a value has expired by then
-    bool again;                 // its READ has failed once
+    struct gr_wall due;         // A REINDEX checks the index row of this minute.
+    bool expired;               // A REINDEX has found a value that expires by `due`.
+    bool again;                 // The store read has failed once.
     bool unreadable;            // The stored row is corrupt, and is replaced or removed.
     bool verified;              // The key's Merkle leaf has been verified (absence.c).
     bool unverified;            // The incoming state may remove no value (absence-6).
     struct gr_record stored;    // The record that was read, kept during verification.
     struct gr_instant deadline;
-    struct gr_record incoming; // DELTA, REPAIR
-    struct gr_dot dot;         // PUT, DELTA: of the write
-    uint32_t index;            // SHOW, OFFER, TAKEN: of the key in its exchange
-    uint64_t write_number;     // of the WRITE that must be durable before it is acknowledged
-    uint8_t step;              // enum gr_step
+    struct gr_record incoming; // The operation merges this write or state.
+    struct gr_dot dot;         // This identifies the operation's write.
+    uint32_t index;            // This is a position in an exchange, expiry batch or sliced write.
+    uint64_t write_number;     // The acknowledgement waits for this WRITE.
+    uint8_t step;              // This is an enum gr_step.
     uint16_t page;
-    bool repages;          // it reads the whole key, to add or remove the page table
-    bool waited;           // for the purge of flushed elements (steps-3)
-    size_t reserved;       // large_read-2
-    bool discards;         // steps-4
-    bool switches;         // steps-5: its next batch drops the elements that it has not read
-    bool bounds;           // RESTRIP: it also completes the bound (bound-3)
-    bool uncovers;         // its write has made the bound partial (write-5)
-    bool hides;            // it has hidden its key,
-    bool is_torn;          // it was loaded, and rows are missing
-    uint16_t pending_rows; // that it has stored,
-    uint32_t pending_next; // and the first element that they lack
-    bool is_pending;       // and its write has a pending row
-    bool wants_pages;      // a reader: `pages` is set while it is told the state
+    bool repages;          // The whole key is read, to add or remove the page table.
+    bool waited;           // The operation has waited for the purge of flushed elements (steps-3).
+    size_t reserved;       // This many bytes are reserved for values (large_read-2).
+    bool discards;         // The rows of an unreadable key are being removed (steps-4).
+    bool switches;         // The next batch drops the elements that were not read (steps-5).
+    bool bounds;           // A RESTRIP also completes the bound (bound-3).
+    bool uncovers;         // The write has made the bound partial (write-5).
+    bool hides;            // The operation has hidden its key.
+    bool is_torn;          // The pending write was loaded with rows missing.
+    uint16_t pending_rows; // This many pending rows have been stored.
+    uint32_t pending_next; // This is the first element that the pending rows lack.
+    bool is_pending;       // The write has a pending row.
+    bool wants_pages;      // A reader needs `pages` to be set while it receives the state.
     union {
         const struct gr_pages *pages;
-        uint64_t floors; // CLEAR: gr_floor_key_hash when its steps began
+        uint64_t floors; // A CLEAR began its steps with this gr_floor_key_hash.
     };
 };
 
@@ -503,12 +503,12 @@ void gr_keyop_applied(struct gr_node *node, struct gr_keyop *op);
 
 // Records a dot that was assigned for another coordinator, until its write arrives.
 struct gr_given {
-    struct gr_map_node by_key; // in node->given, by the hash of the key
-    struct gr_list_node link;  // in node->givens, oldest first
-    struct gr_arena arena;     // of `seen`
+    struct gr_map_node by_key; // The entry is in node->given, under the hash of the key.
+    struct gr_list_node link;  // The entry is in node->givens, which has the oldest first.
+    struct gr_arena arena;     // This holds the memory of `seen`.
     uint32_t partition;
     struct gr_dot dot;
-    struct gr_record seen; // what that write replaces, and the shares that go with it
+    struct gr_record seen; // The write replaces these versions and resets these shares.
     struct gr_instant since;
 };
 
@@ -644,20 +644,20 @@ typedef void (*gr_range_on_page)(
 // Tracks a scan. Its checksums cover the current records from `first` up to, but excluding,
 // `frontier`.
 struct gr_range {
-    struct gr_list_node link; // in the partition's list while it is open
-    struct gr_page *page;     // in flight, or NULL
+    struct gr_list_node link; // An open range is in its partition's list.
+    struct gr_page *page;     // This is the page in flight, or NULL.
     gr_range_on_page on_page;
     uint32_t partition, limit;
-    bool whole;      // its pages have values
-    bool needs_fill; // and the context of the clock
+    bool whole;      // The pages include values.
+    bool needs_fill; // The records' contexts are filled from the partition clock.
     gr_cursor first, frontier, end;
-    struct gr_sum *leaf; // owned; one for each leaf of the partition, or NULL: not wanted
+    struct gr_sum *leaf; // The range owns these checksums, one per Merkle leaf. This may be NULL.
     struct gr_sum sum;
     int64_t count;
-    struct gr_keyspace keyspace; // only with `leaf`
-    struct gr_range_note *note;  // owned
+    struct gr_keyspace keyspace; // This is counted only if `leaf` is set.
+    struct gr_range_note *note;  // The range owns this array.
     uint32_t note_count, note_capacity;
-    bool overflow; // more notes than GR_RANGE_NOTES_MAX: the page is asked for again
+    bool overflow; // The notes exceeded GR_RANGE_NOTES_MAX, so the page is requested again.
 };
 
 // Opens a range over the cursors first..end-1 of a partition. The range is the caller's memory.
@@ -688,21 +688,21 @@ enum { GR_WATCH_BYTES_MAX = 4 << 20 };
 // be joined only for the states that it describes: a record that is compared later may have lost a
 // value to a write that the snapshot lacks.
 struct gr_watch {
-    struct gr_list_node link;         // in the partition's list while it is open
+    struct gr_list_node link;         // An open watch is in its partition's list.
     uint64_t exchange;                // The id of the exchange that uses it.
     struct gr_clock clock;            // The snapshot of the clock. It is owned.
     struct gr_sum *leaf;              // The snapshot of the Merkle tree. It is owned.
-    struct gr_arena arena;            // of the keys
-    const struct gr_watch_note *note; // of every write since, but for those of the exchange
+    struct gr_arena arena;            // This holds the keys of the notes.
+    const struct gr_watch_note *note; // These record later writes, except the exchange's own.
     uint32_t count, capacity;
-    uint32_t late; // notes that gr_watch_late has been over
-    bool overflow; // more than GR_WATCH_BYTES_MAX: not all are noted
+    uint32_t late; // gr_watch_late has checked this many notes.
+    bool overflow; // The notes exceeded GR_WATCH_BYTES_MAX, so some writes are missing.
 };
 
 struct gr_watch_note {
     struct gr_key key;
-    struct gr_dot dot; // of a sibling that came since, and not by the exchange; counter 0: none
-    bool covered;      // by the peer's head of a paged key
+    struct gr_dot dot; // This names a new sibling from outside the exchange, or has counter 0.
+    bool covered;      // The peer's head of a paged key covers `dot`.
 };
 
 // Marks the key as written since the snapshot.
@@ -795,7 +795,7 @@ static inline struct gr_recency gr_replica_recency(const struct gr_node *node, u
 struct gr_damage {
     struct gr_clock owed;                // The partition clock before the corruption.
     uint64_t heard[GR_MEMBERS_MAX / 64]; // A bit for each member that has completed an exchange.
-    uint64_t given[GR_MEMBERS_MAX / 64]; // those of them that lacked nothing (damage-3)
+    uint64_t given[GR_MEMBERS_MAX / 64]; // These members lacked nothing in an exchange (damage-3).
     bool unsummed;                       // No scrub has recomputed the count and checksum yet.
 };
 
@@ -837,16 +837,16 @@ void gr_damage_deinit(struct gr_node *node);
 
 // Holds the result of the latest comparison with another owner of a partition.
 struct gr_pair {
-    struct gr_instant here_at, there_at; // WHOLE: the latest check; BEHIND: the first detection
+    struct gr_instant here_at, there_at; // Each side was last found in sync, or first behind, then.
     struct gr_instant tried_at;          // The end of the last exchange that this node started.
-    uint64_t lacked;                     // here BEHIND: hash of the clock that was not covered
+    uint64_t lacked;                     // If behind, this replica lacks the clock with this hash.
     uint64_t view,
         done;            // The pruning progress at the last comparison (gr_horizon_met).
-    uint8_t here, there; // enum gr_repair_state
-    uint8_t wish;        // enum gr_wish
+    uint8_t here, there; // Each is an enum gr_repair_state.
+    uint8_t wish;        // This is an enum gr_wish.
     uint8_t tries;       // The attempts that a requested exchange has left.
     bool tried;
-    enum gr_err err; // of the exchange that ended
+    enum gr_err err; // The last exchange ended with this result.
 };
 
 enum gr_wish { GR_WISH_NONE, GR_WISH_WAITS, GR_WISH_DONE, GR_WISH_FAILED };
@@ -855,7 +855,7 @@ struct gr_board_note {
     const char *how; // The latest corruption found in this incarnation, or NULL.
     struct gr_wall at;
     uint32_t job;
-    uint8_t state; // enum gr_repair_state
+    uint8_t state; // This is an enum gr_repair_state.
     bool wanted;   // An operator has requested a scrub.
     bool before;   // The partition was already corrupt at startup.
 };
@@ -864,21 +864,21 @@ struct gr_board_note {
 // behind.
 enum { GR_PACE_MENDED = 4 };
 struct gr_board {
-    struct gr_pair *pair;       // [partition * n + position]; the own ones are not used
-    struct gr_board_note *note; // [partition]
-    uint32_t whole, behind;     // partitions in that state
+    struct gr_pair *pair;       // The index is partition * n + position. Own positions are unused.
+    struct gr_board_note *note; // Each partition has one note.
+    uint32_t whole, behind;     // These count the partitions that are in sync, and behind.
     struct gr_instant behind_since;
-    uint64_t behind_total[GR_PACE_KINDS]; // of node->pace then
+    uint64_t behind_total[GR_PACE_KINDS]; // These were the totals of node->pace at `behind_since`.
     // The remaining fields track the repair that an operator has requested.
     struct gr_timer timer;
     uint64_t asks;
     uint32_t job, job_rounds, job_joined, job_failed, job_reads, job_read, job_found;
     uint64_t job_keys;
     struct gr_instant job_since, job_ended;
-    bool job_open;    // begun, and not ended
-    uint32_t waiting; // pairs in GR_WISH_WAITS
-    uint32_t reading; // partitions with note->wanted
-    uint32_t at;      // the pair that was looked at last
+    bool job_open;    // The repair has begun and has not ended.
+    uint32_t waiting; // This many pairs are in GR_WISH_WAITS.
+    uint32_t reading; // This many partitions await a requested scrub.
+    uint32_t at;      // This is the index of the pair that was checked last.
 };
 
 // Returns the pair for the partition and the peer, or NULL unless both nodes own the partition.

@@ -8,7 +8,7 @@
 
 // Describes a replica read that a batch has already sent (get_batch-2).
 struct gr_get_sent {
-    uint64_t id; // 0: there is none
+    uint64_t id; // This is 0 if no read was sent.
     uint64_t fingerprint;
     struct gr_instant at;
     uint16_t member;
@@ -17,7 +17,7 @@ struct gr_get_sent {
 // Holds the requirements of a bounded read (get_bounded.c).
 struct gr_get_bound {
     enum gr_freshness freshness;
-    uint16_t source;          // or GR_NO_SOURCE
+    uint16_t source;          // This member is asked first, unless it is GR_NO_SOURCE.
     struct gr_instant oldest; // The answer must be complete up to this time.
     struct gr_instant stamp;  // A replica that is complete beyond this time may answer alone.
     struct gr_context after;
@@ -28,33 +28,33 @@ struct gr_get_options {
     bool explain;   // The get asks all replicas and returns the state of each.
     bool counted;   // The number of elements must be exact (get-4).
     bool anyhow;    // If R is not reached, the get succeeds with any answers, or none.
-    bool is_strict; // it is never degraded (get_degraded.c)
-    bool compares;  // the result says whether the replicas differ
+    bool is_strict; // The get never becomes a degraded read (get_degraded.c).
+    bool compares;  // The result says whether the replicas differ.
     struct gr_scope scope;
-    bool background; // no client waits for it: it is not counted
+    bool background; // The get is not counted as a client request.
     struct gr_span timeout;
     struct gr_get_sent sent;
-    const struct gr_get_bound *bound; // NULL: an ordinary get
-    // get_combine.c
-    bool coordinates; // for a command that will read this node's replica under the key's latch
-    bool is_large;    // that replica is known to be paged
-    bool is_behind;   // it has missed writes, and the command has the key's lock (get_combine-4)
-    bool totals;      // the result depends on the number of elements of a paged key
-    bool bare;        // no replica is asked for values, and the result may lack them
-    uint8_t round;    // enum gr_get_round
-    uint8_t awaits;   // positions whose owners must answer, a bit each
-    const struct gr_clock *required;  // an answer with this clock includes all others; or NULL
-    const struct gr_section *selects; // the client's section, if a later round reads something else
-    struct gr_window window;          // of the last round
+    const struct gr_get_bound *bound; // This is NULL unless the get is a bounded read.
+    // The remaining fields control how answers are combined (get_combine.c).
+    bool coordinates; // A command will read this node's replica under the key's latch.
+    bool is_large;    // This node's replica of the key is known to be paged.
+    bool is_behind;   // This replica is behind, and the command has the key's lock (get_combine-4).
+    bool totals;      // The result depends on the number of elements of a paged key.
+    bool bare;        // No replica is asked for values, and the result may lack them.
+    uint8_t round;    // This is an enum gr_get_round.
+    uint8_t awaits;   // Each bit marks a position whose owner must answer.
+    const struct gr_clock *required;  // If set, an answer with this clock includes all others.
+    const struct gr_section *selects; // This keeps the client's section for later rounds.
+    struct gr_window window;          // The previous round collected names in this window.
 };
 
 // Says how a get has combined the replicas' answers (get_combine.c).
 enum gr_combined {
-    GR_COMBINED_MERGED, // their ordinary merge
-    GR_COMBINED_OWN,    // this node's replica includes them all
-    GR_COMBINED_OTHER,  // a state that must not be merged with a part that has other names
-    GR_COMBINED_BEHIND, // no state: the coordinator must lock the key and read again
-    // The get begins again:
+    GR_COMBINED_MERGED, // The result is the ordinary merge of the answers.
+    GR_COMBINED_OWN,    // This node's replica includes all answers.
+    GR_COMBINED_OTHER,  // The result must not be merged with a part that has other names.
+    GR_COMBINED_BEHIND, // There is no state. The coordinator must lock the key and read again.
+    // With the remaining values, the get begins again.
     GR_COMBINED_WHOLE,
     GR_COMBINED_AGAIN,
     GR_COMBINED_COLLECT,
@@ -108,9 +108,9 @@ struct gr_asked {
     struct gr_instant asked_at;
     uint8_t position;
     bool answered;
-    bool applied;    // it has acknowledged, and its link has not gone down since
-    bool is_stalled; // sloppy_quorum-15
-    bool durable;    // it has synced the write, and sends no further answer
+    bool applied;    // The node has acknowledged, and its link has not gone down since.
+    bool is_stalled; // The node's storage engine has stalled (sloppy_quorum-15).
+    bool durable;    // The node has synced the write, and sends no further answer.
 };
 
 enum { GR_ASKED_MAX = 32 };
@@ -118,13 +118,13 @@ enum { GR_ASKED_MAX = 32 };
 struct gr_seat {
     int asked;                       // The index of the node that was asked last, or -1.
     bool doubtful;                   // A node may have stored the write without answering.
-    bool has_spare;                  // a node was moved here from another seat (sloppy_quorum-12)
-    bool voter_left;                 // its voter is asked as a fallback node (sloppy_quorum-13)
+    bool has_spare;                  // A node was moved from another position (sloppy_quorum-12).
+    bool voter_left;                 // The voter is asked as a fallback node (sloppy_quorum-13).
     bool late;                       // The voter is unreachable or slow, or has refused.
     struct gr_fallbacks walk;        // This iterates over the fallback nodes.
     bool newcomer, newcomer_durable; // The owner, not yet a holder, has stored the write.
     bool closed;                     // No fallback node is left.
-    bool lacks_keeper;               // it waits for a spare node first (sloppy_quorum-14)
+    bool lacks_keeper;               // The hint waits for a spare node first (sloppy_quorum-14).
     uint16_t keeper; // Another position's fallback node that also stores this owner's hint.
 };
 
@@ -139,28 +139,28 @@ struct gr_put {
     bool answered;
     uint8_t acks_told, durable_told; // The counts last reported to the requester.
     struct gr_span timeout;
-    struct gr_span work;            // that a replica may need for a wide write (wide_write-3)
-    struct gr_instant sent_at;      // WAITING: when an owner was last asked for the dot
-    struct gr_instant retry_at;     // sloppy_quorum-15; 0: no peer is stalled
-    struct gr_instant spread_until; // put_spread-3; 0: it has not waited
-    uint16_t target;                // the owner that was last asked for the dot
-    uint8_t tried, awaited;         // positions that were asked for the dot, and may still answer
-    bool adopted;                   // its dot is assigned here or not at all (gr_put_adopt)
-    bool blocked;              // WAITING: this node was asked for the dot, and the key is locked
-    bool watches;              // WAITING: `target` is watched (reach.c)
-    uint32_t resets;           // SENT: second writes that the reply waits for (reset-2)
-    struct gr_pending pending; // while its own copy is written and it is not answered
+    struct gr_span work;            // A replica may need this long for the write (wide_write-3).
+    struct gr_instant sent_at;      // An owner was last asked for the dot at this time.
+    struct gr_instant retry_at;     // If not 0, stalled peers are retried then (sloppy_quorum-15).
+    struct gr_instant spread_until; // If not 0, the wait for more copies ends then (put_spread-3).
+    uint16_t target;                // This owner was last asked for the dot.
+    uint8_t tried, awaited;         // These positions were asked for the dot; these may yet answer.
+    bool adopted;                   // Only this node may assign the dot (gr_put_adopt).
+    bool blocked;                   // This node was asked for the dot, and the key is locked.
+    bool watches;                   // The put watches `target` while it awaits the dot (reach.c).
+    uint32_t resets;                // The reply waits for this many second writes (reset-2).
+    struct gr_pending pending;      // This delays later commands' replies until the put's (lock-4).
     struct gr_quorum quorum;
-    struct gr_context context; // what the client gets back: what it saw, and the new dot
-    struct gr_bytes shown;     // of an increment: the sum
-    enum gr_add add;           // of `write.count`
-    bool disk_full;            // a node has refused it for that reason
-    bool doubted;              // its idempotency token may have been counted
-    uint8_t own; // SENT: the position whose copy was written with the dot; `n` of the list: none
-    struct gr_dot dot;      // The dot of this write.
+    struct gr_context context; // The client gets back this context: what it saw, and the new dot.
+    struct gr_bytes shown;     // This is the sum after an increment.
+    enum gr_add add;           // This is write.count->add, or GR_ADD_NOTHING.
+    bool disk_full;            // A node has refused the write for lack of disk space.
+    bool doubted;              // The idempotency token may have been counted.
+    uint8_t own;       // This position's copy was written with the dot. It is list.n if none was.
+    struct gr_dot dot; // The dot of this write.
     struct gr_record delta; // The record that replicas receive. It borrows from the arena.
     bool released;          // The arena was freed, so no further node can be asked.
-    bool filling;           // seats are being filled, so none is given up yet (sloppy_quorum-10)
+    bool filling;           // Positions are being filled, so none is given up (sloppy_quorum-10).
     bool inside;            // The write is being submitted to this node.
     enum gr_err refused;    // The error with which this node refused it meanwhile.
     struct gr_asked asked[GR_ASKED_MAX];
@@ -237,7 +237,7 @@ bool gr_ownerless_skips_read(struct gr_node *node, const struct gr_key *key);
 void gr_ownerless_on_return(struct gr_node *node, uint16_t member);
 void gr_ownerless_deinit(struct gr_node *node);
 
-// ---- sloppy quorum.c ------------------------------------------------------------------------
+// ---- sloppy_quorum.c ------------------------------------------------------------------------
 
 // Sends a write that has its dot to the owners, and to fallback nodes for unreachable owners. `own`
 // is the position whose copy this node has already written.
@@ -262,17 +262,17 @@ struct gr_owed {
     uint64_t count, bytes;
     struct gr_wall oldest;     // No hint is older. It is exact after an undisturbed full scan.
     struct gr_wall walked;     // The oldest hint that the current scan has left or missed, or 0.
-    struct gr_timer timer;     // of the next page
+    struct gr_timer timer;     // This starts the next page.
     uint64_t ticket;           // The ticket of the SCAN in flight, or 0.
-    gr_cursor cursor;          // where the next page begins
-    gr_cursor from;            // where the current page began
+    gr_cursor cursor;          // The next page begins here.
+    gr_cursor from;            // The current page began here.
     uint32_t sent, failed;     // The hints of this page that are in flight, and that failed.
-    uint32_t window;           // hint-10: the most hints in a page
-    struct gr_instant sent_at; // of this page
-    struct gr_span fastest;    // of the pages on this link; 0: there was none
+    uint32_t window;           // This limits the number of hints in a page (hint-10).
+    struct gr_instant sent_at; // The current page was sent at this time.
+    struct gr_span fastest;    // The fastest page on this link took this long. It is 0 at first.
     bool stored;               // The owner has stored at least one hint of this page.
     bool fresh;                // A hint was added since the SCAN was requested.
-    bool unreadable;           // the last SCAN failed, and that was logged
+    bool unreadable;           // The last SCAN failed, and that was logged.
     bool misaddressed;         // The ring has changed since the last full scan.
     bool whole;                // The current scan checks all hints against the new ring.
 };
@@ -381,8 +381,8 @@ void gr_dump_page_cancel(struct gr_node *node, struct gr_call *call);
 // ---- attendance.c ---------------------------------------------------------------------------
 
 struct gr_attendance {
-    uint8_t up;  // nodes that could acknowledge; if W is by site, those that count
-    bool enough; // for the write to begin
+    uint8_t up;  // This many nodes could acknowledge. If W is by site, only those sites count.
+    bool enough; // Enough nodes are up for the write to begin.
 };
 struct gr_attendance gr_put_attendance(struct gr_node *node, uint32_t partition,
     const struct gr_preference *list, const struct gr_write *write, const struct gr_need *need);
