@@ -304,8 +304,7 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
             .initial = "for each GiB of memory of the machine, container or service",
             .effect = "The memory of the record cache. It holds the metadata of keys, and values "
                       "and collections of up to 4 KiB. When it is full, values are evicted before "
-                      "metadata. A hit avoids a read from the store, which takes several times "
-                      "the CPU.",
+                      "metadata. A hit avoids a read from the store.",
             .when = "Raise it if the keys in active use do not fit. Lower it if several nodes "
                     "share a machine, because each computes its default from the whole memory.",
             .page = "sizing.md",
