@@ -10,6 +10,10 @@ enum { GR_MAC_BYTES = 32, GR_MAC_SECRET_BYTES = 32 };
 // another that is used with the same secret.
 void gr_mac(const uint8_t secret[GR_MAC_SECRET_BYTES], const char *label, struct gr_bytes message,
     uint8_t ret_mac[GR_MAC_BYTES]);
+// The same result, faster for repeated calls. The calling thread keeps an OpenSSL context with the
+// last secret. The context is never freed, so call it only from the main thread.
+void gr_mac_cached(const uint8_t secret[GR_MAC_SECRET_BYTES], const char *label,
+    struct gr_bytes message, uint8_t ret_mac[GR_MAC_BYTES]);
 // Compares in a time that does not depend on where the difference is.
 bool gr_mac_equal(const uint8_t *a, const uint8_t *b, size_t size);
 

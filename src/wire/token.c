@@ -33,7 +33,7 @@ static void make_tag(const struct gr_token_key *token_key, const struct gr_key *
     gr_write_block(&input, key->bucket);
     gr_write_block(&input, key->key);
     gr_write_bytes(&input, sealed);
-    gr_mac(token_key->secret, "gramme context token", gr_writer_bytes(&input), ret_tag);
+    gr_mac_cached(token_key->secret, "gramme context token", gr_writer_bytes(&input), ret_tag);
     gr_writer_deinit(&input);
 }
 

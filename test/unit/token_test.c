@@ -7,6 +7,7 @@
 
 #include "test/hooks.h"
 #include "test/unit/wire_parts.h"
+#include "wire/mac.h"
 #include "wire/token.h"
 
 static const struct gr_token_key secret = {
@@ -268,9 +269,24 @@ static void test_known_text(void **state)
     gr_writer_deinit(&out);
 }
 
+// Each secret is used three times in a row. The first is all zeros, and they differ in the last byte.
+static void test_cached_mac(void **state)
+{
+    (void)state;
+    uint8_t key[GR_MAC_SECRET_BYTES] = {0}, message[200] = {1, 2, 3};
+    for (size_t size = 0; size < sizeof message; size++) {
+        uint8_t fresh[GR_MAC_BYTES], cached[GR_MAC_BYTES];
+        key[sizeof key - 1] = size / 3 % 2;
+        gr_mac(key, "label", gr_bytes(message, size), fresh);
+        gr_mac_cached(key, "label", gr_bytes(message, size), cached);
+        assert_memory_equal(fresh, cached, sizeof fresh);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_cached_mac),
         cmocka_unit_test(test_round_trip),
         cmocka_unit_test(test_two_secrets),
         cmocka_unit_test(test_nothing),
