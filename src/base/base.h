@@ -53,7 +53,10 @@ static inline struct gr_bytes gr_bytes(const void *data, size_t size)
 }
 
 // The bytes of a C string without its end.
-struct gr_bytes gr_bytes_text(const char *text);
+static inline struct gr_bytes gr_bytes_text(const char *text)
+{
+    return gr_bytes(text, __builtin_strlen(text));
+}
 
 static inline bool gr_bytes_equal(struct gr_bytes a, struct gr_bytes b)
 {

@@ -3,14 +3,6 @@
 
 #include <string.h>
 
-struct gr_bytes gr_bytes_text(const char *text)
-{
-    size_t size = 0;
-    while (text[size] != 0)
-        size++;
-    return gr_bytes(text, size);
-}
-
 int gr_bytes_compare(struct gr_bytes a, struct gr_bytes b)
 {
     size_t common = GR_MIN(a.size, b.size);
