@@ -19,7 +19,8 @@
 #include "core/data/score.h"
 #include "wire/disk/disk_inside.h"
 
-enum { PASSED_MAX = 100000 };
+// A replica is silent while it reads, so one read must take far less than read_timeout.
+enum { PASSED_MAX = 25000 };
 
 struct reading {
     const struct gr_disk_source *source;

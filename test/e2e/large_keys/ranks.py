@@ -8,6 +8,7 @@ from paged import SIZE, WAIT_S, addition, name, names, read
 from racing import Client, Command, clients_of, race
 
 MOVERS, ROUNDS, BEST = 600, 150, 100
+STEP = 25_000  # the rows that one read of a replica passes
 
 
 class Board:
@@ -67,6 +68,25 @@ def ranks_beside_writes(cases: Cases, cluster: Any) -> None:
         cases.ok(not wrong, f"{ROUNDS} queries by rank agree with a model while scores change", "\n".join(wrong))
         cases.ok(clients[1].call("ZRANGE", "board", MOVERS, -1) == [member for _, member in board.rows[MOVERS:]],
                  "the whole leaderboard agrees with the model")
+
+
+def first_lookups(cases: Cases, cluster: Any) -> None:
+    """Each command gets a new key, which has no block counts yet, and has to pass more rows than one step."""
+    size, far = 2 * STEP + 100, STEP + 10
+    stories: list[tuple[str, list[Command], list[Any]]] = [
+        ("zset", [("ZRANK", "cold", name(2 * STEP))], [2 * STEP]),
+        ("zset", [("ZREVRANGE", "cold", STEP - 1, STEP)], [names([size - STEP, size - STEP - 1])]),
+        ("zset", [("EVAL", "return redis.call('ZCOUNT', KEYS[1], 1, ARGV[1])", 1, "cold", far)], [far]),
+        ("zset", [("ZREMRANGEBYRANK", "cold", far, far + 1), ("ZRANGE", "cold", far - 1, far)],
+         [2, names([far - 1, far + 2])]),
+        ("list", [("LINDEX", "cold", STEP)], [name(STEP)]),
+        ("list", [("LTRIM", "cold", 0, far), ("LRANGE", "cold", -2, -1)], [b"OK", names([far - 1, far])])]
+    with Client(cluster.port(1)) as client:
+        for kind, commands, wanted in stories:
+            client.pipeline([addition(kind, "cold", range(size)), ("WAIT", 2, WAIT_S * 1000)])
+            cases.equal([client.ask(*command) for command in commands], wanted,
+                        f"the first {commands[0][0]} is exact among {size} elements")
+            client.call("DEL", "cold")
 
 
 def trim_with_stale_replica(cases: Cases, cluster: Any) -> None:
