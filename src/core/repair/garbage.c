@@ -8,14 +8,14 @@
 //   garbage-3  A pause precedes each page. The clear itself is answered first, and requests that take several
 //       turns do not wait for a page in each of them.
 //
-// Owns: node->collector. Limits: a page has an eighth of batch_elements rows.
+// Owns: node->collector. Limits: a page has a 32nd of batch_elements rows.
 #include "core/repair/repair.h"
 
 enum { RETRY_MS = 1000, ROWS_PER_MS = 100 };
 
 static uint32_t page_rows(const struct gr_node *node)
 {
-    return node->config.batch_elements / 8 + 1;
+    return node->config.batch_elements / 32 + 1;
 }
 
 static void wake(struct gr_node *node, int64_t ms)
