@@ -29,6 +29,7 @@ struct gr_peer {
     struct gr_instant alive;   // `heard`, a PONG or a new link, whichever was last
     struct gr_instant pinged;  // when the oldest unanswered ping was sent, if `pinging`
     struct gr_instant ping_at; // when the next ping is due, if `pinging`
+    struct gr_instant tell_at; // when it may get the next progress report
     uint32_t watchers;         // calls that depend on it
     bool pinging, silent;
     bool returned;        // it was silent, and has answered since the last gr_reach_look
@@ -65,6 +66,9 @@ bool gr_reach_is_fresh(struct gr_node *node, uint16_t member);
 void gr_reach_watch(struct gr_node *node, uint16_t member, bool watches);
 // Finds out whether a peer that is late has failed.
 void gr_reach_suspect(struct gr_node *node, uint16_t member);
+// Tells a peer that its call waits for work that is advancing, at most once per interval (reach-6).
+void gr_reach_report_progress(
+    struct gr_node *node, uint16_t member, uint64_t call, struct gr_span interval);
 // The peer has answered something.
 void gr_reach_alive(struct gr_node *node, uint16_t member);
 // reach-5. When a fallback node may be asked in place of an owner whose hedge delay ends at `hedge`.

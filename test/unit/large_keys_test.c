@@ -433,6 +433,22 @@ static void shows_a_wide_write_at_once(void)
     trio_check(trio_reached(A, GR_PROBE_WRITE_IN_PIECES) == 2, "the wide write is sent in pieces");
 }
 
+// pending_write-5. The replicas apply a wide write for several read timeouts.
+static void reads_wait_for_a_wide_write(void)
+{
+    for (int timeout_ms = 20; timeout_ms <= 50; timeout_ms += 10) {
+        trio_anew_with(TRIO);
+        for (int node = A; node < TRIO; node++)
+            trio_config(node)->read_timeout = gr_span_ms(timeout_ms);
+        begin_wide_write();
+        for (int ms = 0; ms < 5000 && stored_count(C, "z") == MEMBERS; ms++)
+            trio_pass(1);
+        int64_t began_ms = trio_ms();
+        trio_expect(A, "ZCARD z", "80");
+        trio_check(trio_ms() - began_ms > 2 * (int64_t)timeout_ms, "the read outlasts its timeout");
+    }
+}
+
 // pending_write-2.
 static void finishes_a_wide_write_after_a_restart(void)
 {
@@ -586,6 +602,8 @@ int main(void)
         {"an excess is trimmed", trims_an_excess, 2, {0}},
         {"a wide write becomes visible at once", shows_a_wide_write_at_once, 1,
             {GR_CANARY_PENDING_VISIBLE, GR_CANARY_WRITE_SPLIT}},
+        {"a read waits for a wide write", reads_wait_for_a_wide_write, 2,
+            {GR_CANARY_PENDING_SILENT}},
         {"a wide write completes after a restart", finishes_a_wide_write_after_a_restart, 1,
             {GR_CANARY_PENDING_VOLATILE}},
         {"a partly stored wide write is discarded at a restart", discards_a_torn_write, 1, {0}},

@@ -453,6 +453,8 @@ static void writer_done(
         gr_replica_run(node, latch);
         return;
     }
+    if (done == NEXT_STEP && latch->is_hidden)
+        gr_pending_write_report(node, latch);
     if (done == NEXT_STEP && op->hides && op->step != GR_STEP_PAGES &&
         gr_node_is_wide(node, &op->incoming)) {
         gr_pending_write_pause(node, op);

@@ -386,6 +386,8 @@ bool gr_large_read_reserve(
 bool gr_pending_write_store(struct gr_node *node, struct gr_keyop *op);
 // Schedules the operation's next step after a pause (wide_write-2).
 void gr_pending_write_pause(struct gr_node *node, struct gr_keyop *op);
+// The write that hides the key has finished a step (pending_write-5).
+void gr_pending_write_report(struct gr_node *node, const struct gr_latch *latch);
 // Ends the operation's steps with `err`. Returns false if the write continues later.
 bool gr_pending_write_end(struct gr_node *node, struct gr_keyop *op, enum gr_err err);
 // Returns `after` in the form in which the current step stores it.

@@ -9,6 +9,8 @@
 //       removal of its partition ends it.
 //   pending_write-4  An element is stored without the write's own dot in its context, as if the clock
 //       had that dot already. Otherwise every row would be written a second time to strip it.
+//   pending_write-5  A peer whose read waits for the key is told that the write makes progress, so that
+//       the read continues after its timeout (call-1).
 //
 // Before the switchover to data format 5 there is no pending row, and a failure leaves a part of the
 // write, which repair completes.
@@ -16,7 +18,7 @@
 // Owns: node->paused.
 #include "core/replica/replica.h"
 
-enum { RETRY_MS = 100 };
+enum { RETRY_MS = 100, REPORTS_PER_TIMEOUT = 4 };
 
 static void hide(struct gr_node *node, struct gr_keyop *op)
 {
@@ -91,6 +93,18 @@ static void pause_for(struct gr_node *node, struct gr_keyop *op, int64_t ms)
 void gr_pending_write_pause(struct gr_node *node, struct gr_keyop *op)
 {
     pause_for(node, op, GR_WIDE_WRITE_PAUSE_MS);
+}
+
+void gr_pending_write_report(struct gr_node *node, const struct gr_latch *latch)
+{
+    gr_assert(latch->is_hidden);
+    struct gr_span interval = {node->config.read_timeout.ns / REPORTS_PER_TIMEOUT};
+    for (struct gr_list_node *link = latch->waiting.first; link != NULL; link = link->after) {
+        const struct gr_keyop *reader = GR_CONTAINER(link, struct gr_keyop, link);
+        if (reader->peer_call != 0 && node->now.ns - reader->since.ns >= interval.ns &&
+            GR_RULE(node, PENDING_SILENT))
+            gr_reach_report_progress(node, reader->peer, reader->peer_call, interval);
+    }
 }
 
 bool gr_pending_write_end(struct gr_node *node, struct gr_keyop *op, enum gr_err err)
