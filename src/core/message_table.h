@@ -92,7 +92,7 @@
     X(FLOOR, 31, "floor", 6, gr_flush_on_message, nothing, NONE)                                   \
     /* draining. `id` is 0, or a transaction of the receiver that has locks at the sender. */      \
     X(PING, 32, "ping", 6, gr_command_on_ping, ping, NONE)                                         \
-    /* draining: the PING had that flag, and `id` is its sequence. Otherwise see reach-6. */                              \
+    /* draining: the PING had that flag, and `id` is its sequence. Otherwise see reach-6. */       \
     X(PONG, 33, "pong", 6, gr_reach_on_message, ping, NONE)                                        \
     /* The sender's transaction `id` has ended. Not answered. */                                   \
     X(UNLOCK, 34, "unlock", 6, on_unlock, nothing, NONE)                                           \

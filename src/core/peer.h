@@ -67,8 +67,7 @@ void gr_reach_watch(struct gr_node *node, uint16_t member, bool watches);
 // Finds out whether a peer that is late has failed.
 void gr_reach_suspect(struct gr_node *node, uint16_t member);
 // Tells a peer that its call waits for work that is advancing, at most once per interval (reach-6).
-void gr_reach_report_progress(
-    struct gr_node *node, uint16_t member, uint64_t call, struct gr_span interval);
+void gr_reach_report_progress(struct gr_node *node, uint16_t member, struct gr_span interval);
 // The peer has answered something.
 void gr_reach_alive(struct gr_node *node, uint16_t member);
 // reach-5. When a fallback node may be asked in place of an owner whose hedge delay ends at `hedge`.

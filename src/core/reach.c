@@ -16,13 +16,13 @@
 //       unreachable, has refused, or has not answered for failover_timeout. Otherwise a read quorum
 //       and a write quorum could miss each other in a cluster that is merely busy. Quorums by site
 //       keep the hedge delay, because a site may have no spare owner.
-//   reach-6  A PONG that names a call is a progress report, and counts as activity (call-1). Other PONGs
+//   reach-6  A PONG with PROGRESS_ID is a progress report, and counts as activity (call-1). Other PONGs
 //       do not, because a node with a stalled store still answers pings.
 //
 // Owns: node->reach_timer, and the fields of struct gr_peer that name this file.
 #include "core/inside.h"
 
-enum { QUIET_PARTS = 10 };
+enum { QUIET_PARTS = 10, PROGRESS_ID = 1 };
 
 static struct gr_span quiet_span(const struct gr_node *node)
 {
@@ -133,7 +133,7 @@ void gr_reach_on_message(struct gr_node *node, uint16_t member, const struct gr_
     struct gr_peer *peer = &node->peer[member];
     if (message->type == GR_MSG_PONG) {
         peer->told |= message->draining && (message->id == 0 || message->id > peer->last_result);
-        if (!message->draining && message->id != 0) // reach-6
+        if (!message->draining && message->id == PROGRESS_ID) // reach-6
             peer->heard = node->now;
         gr_reach_alive(node, member);
         return;
@@ -146,15 +146,13 @@ void gr_reach_on_message(struct gr_node *node, uint16_t member, const struct gr_
     (void)gr_node_send(node, member, &pong);
 }
 
-void gr_reach_report_progress(
-    struct gr_node *node, uint16_t member, uint64_t call, struct gr_span interval)
+void gr_reach_report_progress(struct gr_node *node, uint16_t member, struct gr_span interval)
 {
-    gr_assert(call != 0);
     struct gr_peer *peer = &node->peer[member];
     if (member == node->config.self || !gr_instant_reached(node->now, peer->tell_at))
         return;
     peer->tell_at = gr_instant_after(node->now, interval);
-    (void)gr_node_send(node, member, &(struct gr_message){.type = GR_MSG_PONG, .id = call});
+    (void)gr_node_send(node, member, &(struct gr_message){.type = GR_MSG_PONG, .id = PROGRESS_ID});
 }
 
 void gr_reach_on_result_sent(struct gr_node *node, uint16_t member)

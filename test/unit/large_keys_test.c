@@ -411,13 +411,18 @@ static void trims_an_excess(void)
 
 // ---- wide writes -----------------------------------------------------------------------------
 
-static void begin_wide_write(void)
+static void send_wide_write(void)
 {
-    fill();
     trio_expect(B, "MULTI", "OK");
     for (int i = 0; i < MEMBERS; i += 2)
         trio_check(trio_ask(B, "ZADD z 50 n%d 50 n%d", i, i + 1)[0] == 'Q', "ZADD is queued");
     trio_begin(B, "EXEC");
+}
+
+static void begin_wide_write(void)
+{
+    fill();
+    send_wide_write();
 }
 
 // transaction_limits-1, pending_write-1.
@@ -447,6 +452,21 @@ static void reads_wait_for_a_wide_write(void)
         trio_expect(A, "ZCARD z", "80");
         trio_check(trio_ms() - began_ms > 2 * (int64_t)timeout_ms, "the read outlasts its timeout");
     }
+}
+
+// pending_write-5. B forwards the write to A, and C forwards a command that queues behind it.
+static void commands_wait_for_a_wide_write(void)
+{
+    for (int node = A; node < TRIO; node++) {
+        struct gr_node_config *config = trio_config(node);
+        config->read_timeout = config->write_timeout = gr_span_ms(100);
+        config->failover_timeout = gr_span_ms(20);
+    }
+    begin_wide_write();
+    for (int ms = 0; ms < 5000 && stored_count(A, "z") == MEMBERS; ms++)
+        trio_pass(1);
+    trio_expect(C, "ZINCRBY z 1 n0", "51");
+    trio_expect(B, "", "[2 2 2 2 2 2 2 2 2 2 2 2 2 2 2 2 2 2 2 2]");
 }
 
 // pending_write-2.
@@ -603,6 +623,8 @@ int main(void)
         {"a wide write becomes visible at once", shows_a_wide_write_at_once, 1,
             {GR_CANARY_PENDING_VISIBLE, GR_CANARY_WRITE_SPLIT}},
         {"a read waits for a wide write", reads_wait_for_a_wide_write, 2,
+            {GR_CANARY_PENDING_SILENT}},
+        {"commands wait for a wide write", commands_wait_for_a_wide_write, 2,
             {GR_CANARY_PENDING_SILENT}},
         {"a wide write completes after a restart", finishes_a_wide_write_after_a_restart, 1,
             {GR_CANARY_PENDING_VOLATILE}},

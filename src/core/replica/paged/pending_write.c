@@ -9,8 +9,8 @@
 //       removal of its partition ends it.
 //   pending_write-4  An element is stored without the write's own dot in its context, as if the clock
 //       had that dot already. Otherwise every row would be written a second time to strip it.
-//   pending_write-5  A peer whose read waits for the key is told that the write makes progress, so that
-//       the read continues after its timeout (call-1).
+//   pending_write-5  A peer whose request waits for the key is told that the write makes progress, so that
+//       the request continues after its timeout (call-1).
 //
 // Before the switchover to data format 5 there is no pending row, and a failure leaves a part of the
 // write, which repair completes.
@@ -95,16 +95,28 @@ void gr_pending_write_pause(struct gr_node *node, struct gr_keyop *op)
     pause_for(node, op, GR_WIDE_WRITE_PAUSE_MS);
 }
 
+// A peer has requested the operation itself, or has forwarded the command that it belongs to.
+static void report_to_requester(struct gr_node *node, const struct gr_keyop *op)
+{
+    struct gr_span interval = {node->config.read_timeout.ns / REPORTS_PER_TIMEOUT};
+    if (!GR_RULE(node, PENDING_SILENT))
+        return;
+    struct gr_map_node *link = gr_map_first(&node->calls, op->call);
+    const struct gr_call *call = link == NULL ? NULL : GR_CONTAINER(link, struct gr_call, by_id);
+    if (op->peer_call != 0)
+        gr_reach_report_progress(node, op->peer, interval);
+    else if (call != NULL)
+        gr_reach_report_progress(node, gr_asker_member(node, &call->asker), interval);
+}
+
 void gr_pending_write_report(struct gr_node *node, const struct gr_latch *latch)
 {
-    gr_assert(latch->is_hidden);
-    struct gr_span interval = {node->config.read_timeout.ns / REPORTS_PER_TIMEOUT};
-    for (struct gr_list_node *link = latch->waiting.first; link != NULL; link = link->after) {
-        const struct gr_keyop *reader = GR_CONTAINER(link, struct gr_keyop, link);
-        if (reader->peer_call != 0 && node->now.ns - reader->since.ns >= interval.ns &&
-            GR_RULE(node, PENDING_SILENT))
-            gr_reach_report_progress(node, reader->peer, reader->peer_call, interval);
-    }
+    gr_assert(latch->is_hidden && latch->holder != NULL);
+    report_to_requester(node, latch->holder);
+    const struct gr_list *lists[] = {&latch->waiting, &latch->queue, &latch->blocked};
+    for (size_t i = 0; i < GR_COUNT(lists); i++)
+        for (struct gr_list_node *link = lists[i]->first; link != NULL; link = link->after)
+            report_to_requester(node, GR_CONTAINER(link, struct gr_keyop, link));
 }
 
 bool gr_pending_write_end(struct gr_node *node, struct gr_keyop *op, enum gr_err err)
