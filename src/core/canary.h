@@ -241,6 +241,7 @@
     X(PENDING_VOLATILE, "pending-volatile", "a crash forgets a pending write")                     \
     X(PENDING_VISIBLE, "pending-visible", "readers see the steps of a pending write")              \
     X(PENDING_SILENT, "pending-silent", "a pending write reports no progress to its peers")        \
+    X(HINTS_ALONE, "hints-alone", "hints answer for a collection whose owners are only slow")      \
     X(CLEAR_UNPROVEN, "clear-unproven", "a clear ignores elements beyond its context")             \
     X(FOREIGN_SHARES, "foreign-shares", "a clear removes another holder's share by its context")   \
     X(OUTSTANDING_DOT, "outstanding-dot", "a clear covers an own dot whose write has not arrived") \

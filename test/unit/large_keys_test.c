@@ -469,6 +469,23 @@ static void commands_wait_for_a_wide_write(void)
     trio_expect(B, "", "[2 2 2 2 2 2 2 2 2 2 2 2 2 2 2 2 2 2 2 2]");
 }
 
+// get-9. The only owner applies a wide write, and a fallback node has a hint with one member.
+static void prefers_a_slow_owner_to_hints(void)
+{
+    trio_anew_with(1);
+    for (int node = A; node < TRIO; node++)
+        trio_config(node)->read_timeout = gr_span_ms(60);
+    fill();
+    trio_cut(A);
+    trio_expect(B, "ZADD z 50 hinted", "1");
+    trio_drop(GR_MSG_DELTA, true);
+    trio_heal();
+    send_wide_write();
+    for (int ms = 0; ms < 5000 && stored_count(A, "z") == MEMBERS; ms++)
+        trio_pass(1);
+    trio_expect(C, "ZSCORE z m7", "7");
+}
+
 // pending_write-2.
 static void finishes_a_wide_write_after_a_restart(void)
 {
@@ -626,6 +643,8 @@ int main(void)
             {GR_CANARY_PENDING_SILENT}},
         {"commands wait for a wide write", commands_wait_for_a_wide_write, 2,
             {GR_CANARY_PENDING_SILENT}},
+        {"hints do not answer for a slow owner", prefers_a_slow_owner_to_hints, 1,
+            {GR_CANARY_HINTS_ALONE}},
         {"a wide write completes after a restart", finishes_a_wide_write_after_a_restart, 1,
             {GR_CANARY_PENDING_VOLATILE}},
         {"a partly stored wide write is discarded at a restart", discards_a_torn_write, 1, {0}},

@@ -26,6 +26,8 @@
 //       votes instead. Several positions can be handed over during one get.
 //   get-8  A get that continues after its timeout (call-1) repeats its open questions, because one may
 //       be lost. Each repetition counts as a hedge (peer-3).
+//   get-9  A hint for a collection has only the elements of one write. Such hints make no quorum without
+//       an owner, while an owner is known to be merely slow or busy.
 //
 //   start -> ASKING --R answered--> (COMPLETING -> ) answered -> late: repairs -> freed
 //              | a replica is slow: ask one more     | all asked have answered, or the deadline
@@ -413,7 +415,8 @@ static void progress(struct gr_node *node, struct gr_get *get)
         gr_get_check_unverified(node, get);
     if (get->bounded != NULL && waits_for_source(node, get))
         return;
-    if (is_met(get) || (!GR_RULE(node, ONE_READ) && gr_get_answers(get) > 0))
+    bool is_enough = is_met(get) && (get->stood_in == 0 || !gr_get_needs_owner(node, get));
+    if (is_enough || (!GR_RULE(node, ONE_READ) && gr_get_answers(get) > 0))
         conclude(node, get);
     else
         ask_enough(node, get);

@@ -153,6 +153,8 @@ bool gr_get_source_has(const struct gr_node *node, const struct gr_get *get);
 
 // Those that count toward R now, a bit each; and once everyone who was asked has answered.
 uint8_t gr_get_counted(const struct gr_get *get);
+// True if only hints have answered, and they do not suffice (get-9).
+bool gr_get_needs_owner(const struct gr_node *node, const struct gr_get *get);
 // When the voter of the position is late.
 struct gr_instant gr_get_hedge_at(
     const struct gr_node *node, const struct gr_get *get, uint8_t position);

@@ -123,6 +123,22 @@ static bool drop_remote_owner(const struct gr_node *node, struct gr_get *get, ui
     return true;
 }
 
+bool gr_get_needs_owner(const struct gr_node *node, const struct gr_get *get)
+{
+    gr_assert(get->stood_in != 0);
+    bool has_elements = false, is_slow = false;
+    for (uint8_t i = 0; i < get->list.n; i++) {
+        uint16_t voter = get->list.voter[i];
+        has_elements |= get->hints[i].folder != NULL;
+        is_slow |= get->state[i] == GR_GET_FAILED && get->error[i] == GR_ERR_BUSY;
+        is_slow |= get->state[i] == GR_GET_ASKED && gr_reach_is_reachable(node, voter) &&
+                   (voter == node->config.self ? node->stored : node->peer[voter].alive).ns >
+                       get->asked_at[i].ns;
+    }
+    return has_elements && is_slow && gr_get_positions(get, GR_GET_ANSWERED) == 0 &&
+           !get->options.anyhow && GR_RULE(node, HINTS_ALONE);
+}
+
 bool gr_get_degrade(struct gr_node *node, struct gr_get *get)
 {
     if (get->substitute_count == 0 && !get->need.by_site)
