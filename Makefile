@@ -84,11 +84,11 @@ recovery: build ## measure repair, rebalancing and expiry under load (one hour) 
 	@tools/install-deps figure
 	@bench/recovery --check --picture docs/recovery.svg $(subst $(COMMA), ,$(ONLY))
 
-scale: build ## measure operations with up to ten million keys (one hour) and draw docs/scale.svg
+scale: build ## measure operations with up to ten million keys (one hour)
 	@tools/install-deps bench
 	@tools/install-deps figure
 	@bench/workloads --scaling --keys 50000,300000,1000000,10000000 --engine rocksdb,memory \
-		--connections 64 --seconds 3 --picture docs/scale.svg
+		--connections 64 --seconds 3 --picture $(RELEASE)/scale.svg
 
 figure8: build ## compare the paper's partitioning strategies and draw docs/figure8.svg
 	@tools/install-deps figure
