@@ -172,6 +172,7 @@ static enum gr_err read_index(struct reading *in, struct gr_position from, struc
     enum gr_err err = seek(in, GR_DISK_BY_RANK, in->scope->type, from, to, section->reverse);
     while (err == GR_OK && (err = next(in, &row)) == GR_OK) {
         if (jumps(in, &row.at)) {
+            gr_assert(section->jump != NULL);
             from = section->reverse ? from : section->jump->to;
             to = section->reverse ? section->jump->from : to;
             err = gr_position_compare(&from, &to) < 0

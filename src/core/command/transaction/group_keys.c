@@ -119,6 +119,7 @@ void gr_group_lock_first(struct gr_node *node, struct gr_tx_group *group, uint64
     gr_assert(group->loading == 0); // group_keys-1
     const struct declared *key = find(group, hash);
     key = key != NULL ? key : (struct declared *)group->keys.first;
+    gr_assert(key != NULL);
     group->stage = GR_GROUP_GATHERS;
     group->tag.number = gr_node_id(node) | (uint64_t)1
                                                << 63; // the host numbers its attempts from 1
