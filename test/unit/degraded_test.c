@@ -223,12 +223,32 @@ static void hidden_siblings_are_deleted(void)
     trio_nothing_is_left("k");
 }
 
+// get-9. The hint has only the last increment. The owner answers an earlier read meanwhile.
+static void a_hint_is_not_the_whole_counter(void)
+{
+    trio_anew_with(1);
+    // Fallback nodes are asked after half of the timeout, which is before the delayed answer.
+    trio_config(B)->read_timeout = gr_span_ms(TRIO_DELAY_MS * 3 / 2);
+    trio_restart(B);
+    trio_expect(B, "INCRBY n 100", "100");
+    trio_cut(A);
+    trio_expect(B, "INCRBY n 5", "5");
+    trio_drop(GR_MSG_DELTA, true);
+    trio_heal();
+    trio_delay(A, true);
+    trio_begin(B2, "GET other");
+    trio_pass(TRIO_DELAY_MS - 1);
+    trio_expect(B, "GET n", "105");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
         {"one owner suffices", one_owner_suffices, 2,
             {GR_CANARY_NEVER_DEGRADED, GR_CANARY_STRICT_DEGRADED, GR_CANARY_PR_IGNORED}},
         {"a slow owner is awaited", a_slow_owner_is_awaited, 2, {GR_CANARY_SLOW_REPLACED}},
+        {"a hint is not the whole counter", a_hint_is_not_the_whole_counter, 1,
+            {GR_CANARY_HINTS_ALONE}},
         {"a lone replica is verified", a_lone_replica_is_verified, 2, {GR_CANARY_LONE_BELIEVED}},
         {"a flush is not undone", a_flush_is_not_undone, 1, {GR_CANARY_FLUSH_UNSHARED}},
         {"removals and TTL updates work", removals_and_ttl_updates_work, 2, {0}},

@@ -26,8 +26,8 @@
 //       votes instead. Several positions can be handed over during one get.
 //   get-8  A get that continues after its timeout (call-1) repeats its open questions, because one may
 //       be lost. Each repetition counts as a hedge (peer-3).
-//   get-9  A hint for a collection has only the elements of one write. Such hints make no quorum without
-//       an owner, while an owner is known to be merely slow or busy.
+//   get-9  A hint for a collection or a counter has only a part of the value. Such hints make no quorum
+//       without an owner, while an owner is known to be merely slow or busy.
 //
 //   start -> ASKING --R answered--> (COMPLETING -> ) answered -> late: repairs -> freed
 //              | a replica is slow: ask one more     | all asked have answered, or the deadline

@@ -123,19 +123,27 @@ static bool drop_remote_owner(const struct gr_node *node, struct gr_get *get, ui
     return true;
 }
 
+static bool is_partial_value(const struct gr_record *hint)
+{
+    for (uint32_t i = 0; i < hint->count; i++)
+        if (hint->sibling[i].share)
+            return true;
+    return hint->folder != NULL;
+}
+
 bool gr_get_needs_owner(const struct gr_node *node, const struct gr_get *get)
 {
     gr_assert(get->stood_in != 0);
-    bool has_elements = false, is_slow = false;
+    bool is_partial = false, is_slow = false;
     for (uint8_t i = 0; i < get->list.n; i++) {
         uint16_t voter = get->list.voter[i];
-        has_elements |= get->hints[i].folder != NULL;
+        is_partial |= is_partial_value(&get->hints[i]);
         is_slow |= get->state[i] == GR_GET_FAILED && get->error[i] == GR_ERR_BUSY;
         is_slow |= get->state[i] == GR_GET_ASKED && gr_reach_is_reachable(node, voter) &&
                    (voter == node->config.self ? node->stored : node->peer[voter].alive).ns >
                        get->asked_at[i].ns;
     }
-    return has_elements && is_slow && gr_get_positions(get, GR_GET_ANSWERED) == 0 &&
+    return is_partial && is_slow && gr_get_positions(get, GR_GET_ANSWERED) == 0 &&
            !get->options.anyhow && GR_RULE(node, HINTS_ALONE);
 }
 
