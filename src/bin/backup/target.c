@@ -23,6 +23,9 @@ static void use_node(struct gr_target *target, const char *address)
         gr_pipe_deinit(&target->lane[i]);
         gr_pipe_init(&target->lane[i], gr_ask_open_at(&options, address));
     }
+    gr_pipe_deinit(&target->pages);
+    gr_pipe_init(&target->pages, gr_ask_open_at(&options, address));
+    target->requested = GR_CURSOR_END;
 }
 
 // The reply, if the node is ready and belongs to the cluster. The first node defines the cluster.
@@ -67,6 +70,7 @@ void gr_target_close(struct gr_target *target)
 {
     for (int i = 0; i < GR_TARGET_LANES; i++)
         gr_pipe_deinit(&target->lane[i]);
+    gr_pipe_deinit(&target->pages);
     target->member = gr_hook_memory(target->member, 0);
 }
 

@@ -62,6 +62,8 @@ enum { GR_TARGET_LANES = 4 };
 struct gr_target {
     const struct gr_options *options;
     struct gr_pipe lane[GR_TARGET_LANES]; // connections to one node
+    struct gr_pipe pages;                 // one more, for the pages of a walk
+    gr_cursor requested;                  // the page whose reply is unread, or GR_CURSOR_END
     struct gr_status_member *member;
     int member_count, next_member;
     char id[33];

@@ -2,6 +2,7 @@
 //
 // A page names its large keys, which are then read from as many replicas as answered for the page. If a
 // read fails, the page at that key is requested again, to learn which replicas are left.
+// While a page without large keys is visited, the cluster already reads the next page.
 //
 // The walk keeps to `background_bandwidth`. The node that it asks has the most traffic: it receives the
 // other replicas' data and sends the result. A node's throttle sees neither that nor the large keys.
@@ -41,14 +42,41 @@ static void count_traffic(const struct step *step, const struct gr_reply *data)
             (int64_t)data->text.size * step->replicas * 1000000 / step->bandwidth;
 }
 
+// It ends the previous reply. A failure is reported when the page is received.
+static void request_page(struct gr_target *target, gr_cursor cursor)
+{
+    char digits[GR_DECIMAL_BYTES];
+    struct gr_bytes text = gr_bytes(digits, gr_decimal((int64_t)cursor, digits));
+    if (target->requested != GR_CURSOR_END) // by a walk that has stopped early
+        gr_pipe_disconnect(&target->pages);
+    wait_for_bandwidth(target);
+    (void)gr_pipe_connect(&target->pages);
+    gr_pipe_add(&target->pages, GR_WORDS(GR_WORD("GR.DUMP"), GR_WORD("PAGE"), text));
+    (void)gr_pipe_flush(&target->pages);
+    target->requested = cursor;
+}
+
+static int receive_page(struct gr_target *target, gr_cursor cursor, const struct gr_reply **ret)
+{
+    for (;;) {
+        if (target->requested != cursor)
+            request_page(target, cursor);
+        target->requested = GR_CURSOR_END;
+        *ret = gr_pipe_reply(&target->pages);
+        if (*ret != NULL && (*ret)->type != GR_REPLY_ERROR)
+            break;
+        int code = gr_target_recover(target, &target->pages);
+        if (code != GR_EXIT_OK)
+            return code;
+    }
+    target->failing_since_ms = 0;
+    return GR_EXIT_OK;
+}
+
 static int ask_page(struct step *step, gr_cursor cursor, const struct gr_reply **ret)
 {
     struct gr_walk *walk = step->walk;
-    char digits[GR_DECIMAL_BYTES];
-    struct gr_bytes text = gr_bytes(digits, gr_decimal((int64_t)cursor, digits));
-    wait_for_bandwidth(walk->target);
-    int code =
-        gr_target_call(walk->target, GR_WORDS(GR_WORD("GR.DUMP"), GR_WORD("PAGE"), text), ret);
+    int code = receive_page(walk->target, cursor, ret);
     if (code != GR_EXIT_OK)
         return code;
     const struct gr_reply *absent = gr_reply_field(*ret, "absent");
@@ -134,7 +162,7 @@ static int read_large(struct step *step, const struct gr_key *key)
     return code != GR_EXIT_OK ? code : gr_parts_end(&step->parts);
 }
 
-static int read_page(struct step *step, const struct gr_reply *page)
+static int read_page(struct step *step, const struct gr_reply *page, gr_cursor next)
 {
     const struct gr_filter *filter = step->walk->filter;
     const struct gr_reply *large = gr_reply_field(page, "large");
@@ -145,7 +173,10 @@ static int read_page(struct step *step, const struct gr_reply *page)
         if (gr_filter_accepts(filter, named.bucket, named.key))
             key[count++] = gr_key_copy(&step->arena, &named);
     }
-    struct gr_reader in = gr_reader_of(gr_reply_field(page, "entries")->text);
+    struct gr_reader in =
+        gr_reader_of(gr_arena_copy(&step->arena, gr_reply_field(page, "entries")->text));
+    if (count == 0 && next != GR_CURSOR_END)
+        request_page(step->walk->target, next);
     int code = GR_EXIT_OK;
     while (code == GR_EXIT_OK && gr_reader_left(&in) > 0) {
         struct gr_backup_entry entry;
@@ -169,7 +200,8 @@ int gr_walk_page(struct gr_walk *walk)
         return code;
     gr_cursor next = (gr_cursor)gr_reply_number(page, "cursor");
     next = next == 0 ? GR_CURSOR_END : next;
-    code = next > walk->cursor && next <= GR_CURSOR_END ? read_page(&step, page) : malformed();
+    code =
+        next > walk->cursor && next <= GR_CURSOR_END ? read_page(&step, page, next) : malformed();
     if (code == GR_EXIT_OK)
         walk->cursor = next;
     gr_parts_deinit(&step.parts);
