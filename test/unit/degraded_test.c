@@ -223,22 +223,55 @@ static void hidden_siblings_are_deleted(void)
     trio_nothing_is_left("k");
 }
 
-// get-9. The hint has only the last increment. The owner answers an earlier read meanwhile.
-static void a_hint_is_not_the_whole_counter(void)
+// ---- hints with a part of the value (get-9) ----------------------------------------------------
+
+// A is the only owner. It has counted 100, and a hint has 5 more.
+static void hint_an_increment(int64_t read_timeout_ms)
 {
     trio_anew_with(1);
-    // Fallback nodes are asked after half of the timeout, which is before the delayed answer.
-    trio_config(B)->read_timeout = gr_span_ms(TRIO_DELAY_MS * 3 / 2);
+    trio_config(B)->read_timeout = gr_span_ms(read_timeout_ms);
     trio_restart(B);
     trio_expect(B, "INCRBY n 100", "100");
     trio_cut(A);
     trio_expect(B, "INCRBY n 5", "5");
     trio_drop(GR_MSG_DELTA, true);
     trio_heal();
+}
+
+// Fallback nodes are asked after half of the timeout, which is before the delayed answer.
+static void a_hint_is_not_the_whole_counter(void)
+{
+    hint_an_increment(TRIO_DELAY_MS * 3 / 2);
     trio_delay(A, true);
-    trio_begin(B2, "GET other");
-    trio_pass(TRIO_DELAY_MS - 1);
     trio_expect(B, "GET n", "105");
+}
+
+static void hints_answer_once_the_owner_is_silent(void)
+{
+    hint_an_increment(2000);
+    trio_drop(GR_MSG_READ, true); // A answers pings, but not this read
+    trio_begin(B, "GET n");
+    trio_pass(1);
+    trio_drop(GR_MSG_READ, false);
+    trio_pass(1000);
+    trio_drop(GR_MSG_PING, true);
+    trio_expect(B, "", "5");
+    trio_check(trio_reached(B, GR_PROBE_PEER_SILENT) > 0, "the read has waited for the owner");
+}
+
+static void a_busy_owner_is_not_replaced(void)
+{
+    hint_an_increment(2000);
+    trio_config(A)->memory_max = 1;
+    trio_restart(A);
+    trio_hold_syncs(true);
+    trio_begin(A, "SCAN 0"); // It waits for the store, and uses up the memory.
+    trio_pass(1);
+    int64_t began_ms = trio_ms();
+    trio_expect(B, "GET n", "-TRYAGAIN");
+    trio_check(trio_ms() - began_ms < 1000, "the refusal does not wait for the timeout");
+    trio_hold_syncs(false);
+    trio_pass(1000);
 }
 
 int main(void)
@@ -249,6 +282,9 @@ int main(void)
         {"a slow owner is awaited", a_slow_owner_is_awaited, 2, {GR_CANARY_SLOW_REPLACED}},
         {"a hint is not the whole counter", a_hint_is_not_the_whole_counter, 1,
             {GR_CANARY_HINTS_ALONE}},
+        {"hints answer once the owner is silent", hints_answer_once_the_owner_is_silent, 1,
+            {GR_CANARY_HINTS_ALONE}},
+        {"a busy owner is not replaced", a_busy_owner_is_not_replaced, 1, {GR_CANARY_HINTS_ALONE}},
         {"a lone replica is verified", a_lone_replica_is_verified, 2, {GR_CANARY_LONE_BELIEVED}},
         {"a flush is not undone", a_flush_is_not_undone, 1, {GR_CANARY_FLUSH_UNSHARED}},
         {"removals and TTL updates work", removals_and_ttl_updates_work, 2, {0}},

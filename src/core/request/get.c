@@ -27,7 +27,7 @@
 //   get-8  A get that continues after its timeout (call-1) repeats its open questions, because one may
 //       be lost. Each repetition counts as a hedge (peer-3).
 //   get-9  A hint for a collection or a counter has only a part of the value. Such hints make no quorum
-//       without an owner, while an owner is known to be merely slow or busy.
+//       without an owner, while a reachable owner is slow or busy.
 //
 //   start -> ASKING --R answered--> (COMPLETING -> ) answered -> late: repairs -> freed
 //              | a replica is slow: ask one more     | all asked have answered, or the deadline
@@ -321,7 +321,7 @@ static bool may_be_met(const struct gr_get *get)
     return gr_need_met(&get->need, gr_get_may_count(get)) && owners >= get->options.pr;
 }
 
-static void retry_disputed(struct gr_node *node, struct gr_get *get)
+static void retry(struct gr_node *node, struct gr_get *get)
 {
     for (uint8_t i = 0; i < GR_REPLICAS_MAX; i++) {
         gr_assert(!(get->disputed >> i & 1) || get->state[i] == GR_GET_FAILED);
@@ -400,6 +400,20 @@ static void conclude(struct gr_node *node, struct gr_get *get)
     gr_get_set_timer(node, get);
 }
 
+// get-9. Only repeated pings show that a slow owner has become unreachable.
+static void await_owner(struct gr_node *node, struct gr_get *get)
+{
+    enum { CHECKS_PER_TIMEOUT = 10 };
+    if (gr_get_count(get, GR_GET_ASKED) == 0) { // The owners have refused.
+        answer(node, get, GR_ERR_READ_QUORUM);
+        gr_call_free(node, &get->call);
+        return;
+    }
+    get->retry_at = gr_instant_after(
+        node->now, (struct gr_span){node->config.failover_timeout.ns / CHECKS_PER_TIMEOUT + 1});
+    gr_get_set_timer(node, get);
+}
+
 static void progress(struct gr_node *node, struct gr_get *get)
 {
     if (get->options.explain) {
@@ -415,8 +429,11 @@ static void progress(struct gr_node *node, struct gr_get *get)
         gr_get_check_unverified(node, get);
     if (get->bounded != NULL && waits_for_source(node, get))
         return;
-    bool is_enough = is_met(get) && (get->stood_in == 0 || !gr_get_needs_owner(node, get));
-    if (is_enough || (!GR_RULE(node, ONE_READ) && gr_get_answers(get) > 0))
+    bool is_enough = is_met(get);
+    get->needs_owner = is_enough && get->stood_in != 0 && gr_get_needs_owner(node, get);
+    if (get->needs_owner)
+        await_owner(node, get);
+    else if (is_enough || (!GR_RULE(node, ONE_READ) && gr_get_answers(get) > 0))
         conclude(node, get);
     else
         ask_enough(node, get);
@@ -542,22 +559,6 @@ void gr_get_on_silence(struct gr_node *node, struct gr_call *call, uint16_t peer
         progress(node, get);
 }
 
-// When one of those that are waited for was heard last.
-static struct gr_instant heard(const struct gr_node *node, const struct gr_get *get)
-{
-    struct gr_instant last = {0};
-    for (uint8_t i = 0; i < get->list.n; i++) {
-        uint16_t member = get->list.voter[i];
-        bool self = member == node->config.self;
-        if (get->state[i] == GR_GET_ASKED || ((get->fetching | get->disputed) >> i & 1))
-            last.ns = GR_MAX(last.ns, self ? node->stored.ns : node->peer[member].heard.ns);
-    }
-    for (int i = 0; i < get->substitute_count; i++)
-        if (get->substitute[i].open)
-            last.ns = GR_MAX(last.ns, node->peer[get->substitute[i].member].heard.ns);
-    return last;
-}
-
 static void check_answers(const struct gr_get *get)
 {
     gr_assert(get->substitute_count <= GR_GET_SUBSTITUTES_MAX);
@@ -587,8 +588,8 @@ void gr_get_timer(struct gr_node *node, struct gr_call *call)
             return;
     }
     if (!gr_instant_reached(node->now, call->deadline)) {
-        if (get->disputed != 0 && !get->answered && gr_instant_reached(node->now, get->retry_at)) {
-            retry_disputed(node, get);
+        if (gr_get_will_retry(get) && gr_instant_reached(node->now, get->retry_at)) {
+            retry(node, get);
         } else if (gr_get_late(node, get)) {
             gr_probe(&node->probes, GR_PROBE_GET_HEDGED);
             if (get->fetching != 0)
@@ -604,7 +605,8 @@ void gr_get_timer(struct gr_node *node, struct gr_call *call)
             gr_get_set_timer(node, get);
         return;
     }
-    if (!get->answered && !get->options.explain && gr_call_goes_on(node, call, heard(node, get))) {
+    if (!get->answered && !get->options.explain &&
+        gr_call_goes_on(node, call, gr_get_last_heard(node, get))) {
         gr_get_ask_again(node, get);
         gr_get_set_timer(node, get);
         return;

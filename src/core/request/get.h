@@ -87,6 +87,7 @@ struct gr_get {
     // get_degraded.c
     uint8_t replaced; // positions for which an empty fallback node counts, a bit each
     bool is_degraded;
+    bool needs_owner; // get-9; checked again at retry_at
 };
 
 // ---- get_steady.c ----------------------------------------------------------------------------
@@ -153,8 +154,15 @@ bool gr_get_source_has(const struct gr_node *node, const struct gr_get *get);
 
 // Those that count toward R now, a bit each; and once everyone who was asked has answered.
 uint8_t gr_get_counted(const struct gr_get *get);
-// True if only hints have answered, and they do not suffice (get-9).
-bool gr_get_needs_owner(const struct gr_node *node, const struct gr_get *get);
+// True if only hints have answered, and they do not suffice (get-9). Pings the slow owners.
+bool gr_get_needs_owner(struct gr_node *node, const struct gr_get *get);
+// get-5, get-9.
+static inline bool gr_get_will_retry(const struct gr_get *get)
+{
+    return (get->disputed != 0 || get->needs_owner) && !get->answered;
+}
+// The last activity of any node that the get waits for.
+struct gr_instant gr_get_last_heard(const struct gr_node *node, const struct gr_get *get);
 // When the voter of the position is late.
 struct gr_instant gr_get_hedge_at(
     const struct gr_node *node, const struct gr_get *get, uint8_t position);

@@ -335,6 +335,21 @@ bool gr_get_ask_next(struct gr_node *node, struct gr_get *get)
     }
 }
 
+struct gr_instant gr_get_last_heard(const struct gr_node *node, const struct gr_get *get)
+{
+    struct gr_instant last = {0};
+    for (uint8_t i = 0; i < get->list.n; i++) {
+        uint16_t member = get->list.voter[i];
+        bool self = member == node->config.self;
+        if (get->state[i] == GR_GET_ASKED || ((get->fetching | get->disputed) >> i & 1))
+            last.ns = GR_MAX(last.ns, self ? node->stored.ns : node->peer[member].heard.ns);
+    }
+    for (int i = 0; i < get->substitute_count; i++)
+        if (get->substitute[i].open)
+            last.ns = GR_MAX(last.ns, node->peer[get->substitute[i].member].heard.ns);
+    return last;
+}
+
 // When the first of those asked is due for a hedge, or the deadline.
 void gr_get_set_timer(struct gr_node *node, struct gr_get *get)
 {
@@ -354,7 +369,7 @@ void gr_get_set_timer(struct gr_node *node, struct gr_get *get)
         if (substitute->open && hedge.ns > node->now.ns && hedge.ns < at.ns)
             at = hedge;
     }
-    if (get->disputed != 0 && !get->answered && get->retry_at.ns < at.ns) // get-5
+    if (gr_get_will_retry(get) && get->retry_at.ns < at.ns)
         at = get->retry_at;
     gr_timer_set(&node->timers, &get->call.timer, at);
 }

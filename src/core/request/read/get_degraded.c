@@ -131,20 +131,22 @@ static bool is_partial_value(const struct gr_record *hint)
     return hint->folder != NULL;
 }
 
-bool gr_get_needs_owner(const struct gr_node *node, const struct gr_get *get)
+bool gr_get_needs_owner(struct gr_node *node, const struct gr_get *get)
 {
     gr_assert(get->stood_in != 0);
     bool is_partial = false, is_slow = false;
-    for (uint8_t i = 0; i < get->list.n; i++) {
-        uint16_t voter = get->list.voter[i];
+    for (uint8_t i = 0; i < get->list.n; i++)
         is_partial |= is_partial_value(&get->hints[i]);
+    if (!is_partial || gr_get_positions(get, GR_GET_ANSWERED) != 0 || !GR_RULE(node, HINTS_ALONE))
+        return false;
+    for (uint8_t i = 0; i < get->list.n; i++) {
         is_slow |= get->state[i] == GR_GET_FAILED && get->error[i] == GR_ERR_BUSY;
-        is_slow |= get->state[i] == GR_GET_ASKED && gr_reach_is_reachable(node, voter) &&
-                   (voter == node->config.self ? node->stored : node->peer[voter].alive).ns >
-                       get->asked_at[i].ns;
+        if (get->state[i] == GR_GET_ASKED && gr_reach_is_reachable(node, get->list.voter[i])) {
+            gr_reach_suspect(node, get->list.voter[i]);
+            is_slow = true;
+        }
     }
-    return is_partial && is_slow && gr_get_positions(get, GR_GET_ANSWERED) == 0 &&
-           !get->options.anyhow && GR_RULE(node, HINTS_ALONE);
+    return is_slow;
 }
 
 bool gr_get_degrade(struct gr_node *node, struct gr_get *get)
