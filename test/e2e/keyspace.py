@@ -67,9 +67,9 @@ def replica_of(primary: Redis) -> Redis:
 class Running:
     """A gramme command in the background, whose standard error can be awaited; use it with `with`."""
 
-    def __init__(self, *words: str, stdin: Any = subprocess.DEVNULL) -> None:
+    def __init__(self, *words: str, stdin: Any = subprocess.DEVNULL, env: dict[str, str] | None = None) -> None:
         self.process = subprocess.Popen([GRAMME, *words], stdin=stdin, stdout=subprocess.PIPE,
-                                        stderr=subprocess.PIPE, env=environment())
+                                        stderr=subprocess.PIPE, env=env or environment())
         self.input: Any = self.process.stdin
         self.output: Any = self.process.stdout
         self.lines = Lines(self.process.stderr)

@@ -88,7 +88,7 @@ static bool is_among(const char *word, const char *list)
 
 int gr_target_recover(struct gr_target *target, const struct gr_pipe *lane)
 {
-    char error[GR_CLIENT_ERROR_BYTES];
+    char error[GR_CLIENT_ERROR_BYTES], denial[GR_CLIENT_ERROR_BYTES] = "";
     const char *word = gramme_error_word(lane->client);
     bool is_gone = is_among(word, " LOST UNREACHABLE "), is_busy = is_among(word, " BUSY ");
     if (!is_gone && !is_among(word, " BUSY LOADING TRYAGAIN NOTDONE INCOMPLETE NOREPLICAS "))
@@ -109,7 +109,11 @@ int gr_target_recover(struct gr_target *target, const struct gr_pipe *lane)
             next < target->member_count ? target->member[next].address : target->options->at);
         if (identify(target) != NULL)
             return GR_EXIT_OK;
+        if (is_among(gramme_error_word(target->lane[0].client), " WRONGPASS NOAUTH NOPERM "))
+            snprintf(denial, sizeof denial, "%s", gramme_error(target->lane[0].client));
     }
+    if (denial[0] != 0)
+        return gr_report(GR_EXIT_ERROR, "%s\n  A new connection was refused: %s", error, denial);
     return gr_report(is_gone ? GR_EXIT_UNREACHABLE : GR_EXIT_QUORUM,
         "%s\n  Gave up after %lld s. `gramme status` shows which nodes are down.", error,
         (long long)target->patience_ms / 1000);
