@@ -18,6 +18,8 @@ enum { OPEN_S_MAX = 45 };
 // Timestamps order a plain SET after the writes that ended this long before it.
 enum { IDLE_MS = 2 };
 
+enum { SLOW_BLOCK_MS = 800 };
+
 static const struct gr_bytes names[SIM_TX_NAMES] = {
     {(const uint8_t *)"a", 1}, {(const uint8_t *)"b", 1}, {(const uint8_t *)"c", 1}};
 
@@ -30,6 +32,12 @@ static void wake(struct sim *sim, int c, int64_t delay)
 {
     sim->transactions.client[c].due_ns = sim->now + delay;
     sim_push(sim, TRANSACT, -1, delay)->peer = c;
+}
+
+// In the other runs, faults rarely meet a lock on the register (transactions_oracle-5).
+static bool has_slow_blocks(const struct sim *sim)
+{
+    return sim->scenario == SIM_SCENARIO_FAULTS && sim->plan.seed % 16 == 3;
 }
 
 void sim_transactions_init(struct sim *sim)
@@ -56,6 +64,11 @@ void sim_transactions_init(struct sim *sim)
     if (sim->scenario == SIM_SCENARIO_OWNERLESS) {
         all->kinds = 1u << COUNT;
         all->pace_us *= 2; // the ledgers have fewer digits than there are operations
+    }
+    if (has_slow_blocks(sim)) {
+        all->kinds |= 1u << BLOCK | 1u << COMMAND;
+        all->hot_key = SIM_TX_REGISTER;
+        all->hot = 900;
     }
     for (int c = 0; c < sim->plan.clients; c++)
         wake(sim, c, 100 * MS);
@@ -339,6 +352,13 @@ static bool is_running(const struct sim *sim, const struct sim_tx_op *op)
 
 static void begin_attempt(struct sim *sim, struct sim_tx_op *op);
 
+// Like a long script, it delays its commit.
+static bool keeps_its_locks(const struct sim *sim, const struct sim_tx_op *op)
+{
+    return has_slow_blocks(sim) && (op - sim->transactions.op) % 3 == 0 &&
+           sim->now - op->began_ns < SLOW_BLOCK_MS * (int64_t)MS;
+}
+
 static void go_on(struct sim *sim, struct sim_tx_op *op)
 {
     unsigned busy = 0;
@@ -355,7 +375,7 @@ static void go_on(struct sim *sim, struct sim_tx_op *op)
             done = false;
         }
     }
-    if (!done || !op->block || op->ending || !is_running(sim, op))
+    if (!done || !op->block || op->ending || !is_running(sim, op) || keeps_its_locks(sim, op))
         return;
     if (op->is_combined && !op->failed && sim_pipeline_next(op) != NULL) {
         begin_attempt(sim, op + 1);
