@@ -70,6 +70,7 @@ class Walk:
 
     def race(self) -> None:
         """A client of each node adds an element, and removes one in the same block. Any order gives these replies."""
+        self.used += 1  # A random command may have added the next element already.
         removals: dict[str, Command] = {"zset": ("ZPOPMIN", self.key), "list": ("LPOP", self.key)}
         blocks = [[("MULTI",), self.add(1), (COUNT[self.kind], self.key),
                    removals.get(self.kind, ("SREM" if self.kind == "set" else "HDEL", self.key, name(self.used - 1))),
