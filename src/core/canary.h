@@ -311,6 +311,7 @@
     X(PR_IGNORED, "pr-ignored", "the cluster's pr does not apply to reads")                        \
     X(SLOW_REPLACED, "slow-replaced",                                                              \
         "an empty fallback node replaces an owner that is only slow")                              \
+    X(HEDGE_ONCE, "hedge-once", "a get replaces only one of two replicas that are late at once")   \
     X(HINTS_UNSOUGHT, "hints-unsought", "a degraded read does not look for hints first")           \
     X(LONE_BELIEVED, "lone-believed", "the absence at a lone unverified replica is believed")      \
     X(FLUSH_UNSHARED, "flush-unshared", "a fallback node does not send its flush watermarks")      \

@@ -73,6 +73,7 @@ script_names = [
     'get_sites',
     'get_steady',
     'get_substitute',
+    'get_two_late',
     'get_witness',
     'hint_delivered',
     'hint_kept',

@@ -28,6 +28,8 @@
 //       be lost. Each repetition counts as a hedge (peer-3).
 //   get-9  A hint for a collection or a counter has only a part of the value. Such hints make no quorum
 //       without an owner, while a reachable owner is slow or busy.
+//   get-10  Several replicas can be late at once, and one timer event hedges only one of them. After
+//       each answer, a get therefore asks further nodes until it does not depend on a late one.
 //
 //   start -> ASKING --R answered--> (COMPLETING -> ) answered -> late: repairs -> freed
 //              | a replica is slow: ask one more     | all asked have answered, or the deadline
@@ -347,6 +349,8 @@ static void ask_enough(struct gr_node *node, struct gr_get *get)
         if (get == NULL || get->answered)
             return;
     }
+    if (owners && !gr_get_replace_late(node, get))
+        return;
     if (gr_get_degrade(node, get)) {
         progress(node, get);
     } else if (may_be_met(get) || (owners && gr_get_outstanding(get) > 0) || get->disputed != 0) {
@@ -484,7 +488,6 @@ void gr_get_on_state(struct gr_node *node, struct gr_call *call, uint16_t member
         on_substitute(node, get, member, status, record);
         return;
     }
-    uint64_t id = call->id;
     bool fetched = get->fetching >> position & 1;
     if (get->state[position] != GR_GET_ASKED && !fetched)
         return;
@@ -519,11 +522,6 @@ void gr_get_on_state(struct gr_node *node, struct gr_call *call, uint16_t member
         }
         // If it was the one asked for the data, whoever is asked next brings them.
         get->asked_values = false;
-        // It may have been the hedge for a replica that is still late.
-        if (!get->answered && !get->options.explain && may_be_met(get) && gr_get_late(node, get))
-            (void)gr_get_ask_next(node, get);
-        if (gr_call_find(node, GR_CALL_GET, id) == NULL)
-            return;
     }
     progress(node, get);
 }

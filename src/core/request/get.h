@@ -170,6 +170,8 @@ struct gr_instant gr_get_hedge_at(
 bool gr_get_awaits_fallback(const struct gr_node *node, const struct gr_get *get, uint8_t position);
 // Somebody who was asked is due for a hedge.
 bool gr_get_late(const struct gr_node *node, const struct gr_get *get);
+// R cannot be met without a node that is late. Likewise PR, if another owner can be asked.
+bool gr_get_depends_on_late(const struct gr_node *node, const struct gr_get *get);
 struct gr_instant gr_get_fallback_hedge_at(const struct gr_node *node, const struct gr_get *get,
     const struct gr_get_substitute *substitute);
 bool gr_get_fallback_is_late(const struct gr_node *node, const struct gr_get *get,
@@ -214,6 +216,8 @@ void gr_get_ask_again(struct gr_node *node, const struct gr_get *get);
 bool gr_get_ask_first(struct gr_node *node, struct gr_get *get, uint8_t position);
 // Asks one more; false if nobody is left. Likewise.
 bool gr_get_ask_next(struct gr_node *node, struct gr_get *get);
+// get-10. False: the get has been answered meanwhile, and may be gone.
+bool gr_get_replace_late(struct gr_node *node, struct gr_get *get);
 // Asks one who may stand in for an owner that does not answer; false if there is none.
 bool gr_get_ask_substitute(struct gr_node *node, struct gr_get *get);
 // That one, if it was asked and has not answered, or NULL.

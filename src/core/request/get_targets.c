@@ -227,17 +227,13 @@ static struct gr_instant fallback_at(
 }
 
 // True if the position's owner will not answer, or not soon, and someone else might.
-static bool wants_substitute(struct gr_node *node, const struct gr_get *get, uint8_t i)
+static bool wants_substitute(const struct gr_node *node, const struct gr_get *get, uint8_t i)
 {
     if (get->options.explain || !(wanted(get) >> i & 1) || get->walk[i].ended ||
         is_answered(get, i))
         return false;
-    if (get->state[i] == GR_GET_ASKED &&
-        !gr_instant_reached(node->now, fallback_at(node, get, i))) {
-        if (gr_instant_reached(node->now, gr_get_hedge_at(node, get, i)))
-            gr_reach_suspect(node, get->list.voter[i]);
+    if (get->state[i] == GR_GET_ASKED && !gr_instant_reached(node->now, fallback_at(node, get, i)))
         return false;
-    }
     return !gr_get_awaits_fallback(node, get, i);
 }
 
@@ -300,6 +296,11 @@ static bool ask_for(struct gr_node *node, struct gr_get *get, uint8_t i)
 bool gr_get_ask_substitute(struct gr_node *node, struct gr_get *get)
 {
     gr_assert(!get->answered);
+    // A late owner must be found silent before the deadline (reach-1), so each is pinged now.
+    for (uint8_t i = 0; i < get->list.n; i++)
+        if (get->state[i] == GR_GET_ASKED &&
+            gr_instant_reached(node->now, gr_get_hedge_at(node, get, i)))
+            gr_reach_suspect(node, get->list.voter[i]);
     for (uint8_t i = 0; i < get->list.n; i++)
         if (wants_substitute(node, get, i) && ask_for(node, get, i))
             return true;
@@ -333,6 +334,19 @@ bool gr_get_ask_next(struct gr_node *node, struct gr_get *get)
         if (gr_get_ask_first(node, get, (uint8_t)position))
             return true;
     }
+}
+
+bool gr_get_replace_late(struct gr_node *node, struct gr_get *get)
+{
+    uint64_t id = get->call.id;
+    while (gr_get_depends_on_late(node, get) && GR_RULE(node, HEDGE_ONCE) &&
+           gr_get_ask_next(node, get)) {
+        gr_hedge_spend(node);
+        get = gr_call_find(node, GR_CALL_GET, id);
+        if (get == NULL || get->answered)
+            return false;
+    }
+    return true;
 }
 
 struct gr_instant gr_get_last_heard(const struct gr_node *node, const struct gr_get *get)

@@ -54,3 +54,23 @@ bool gr_get_late(const struct gr_node *node, const struct gr_get *get)
             return true;
     return false;
 }
+
+bool gr_get_depends_on_late(const struct gr_node *node, const struct gr_get *get)
+{
+    gr_assert(!get->answered); // get-10
+    if (!gr_get_late(node, get))
+        return false;
+    uint8_t owners = gr_get_positions(get, GR_GET_ANSWERED), others = gr_get_counted(get);
+    bool has_spare_owner = false;
+    for (uint8_t i = 0; i < get->list.n; i++) {
+        if (get->state[i] == GR_GET_ASKED &&
+            !gr_instant_reached(node->now, gr_get_hedge_at(node, get, i)))
+            owners |= (uint8_t)(1U << i);
+        if (gr_get_awaits_fallback(node, get, i))
+            others |= (uint8_t)(1U << i);
+        has_spare_owner |=
+            get->state[i] == GR_GET_UNASKED && gr_node_peer_up(node, get->list.voter[i]);
+    }
+    return !gr_need_met(&get->need, owners | others) ||
+           (has_spare_owner && gr_need_bits(owners) < get->options.pr);
+}
