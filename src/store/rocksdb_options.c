@@ -114,15 +114,15 @@ static void start_compactor(rocksdb_env_t *env)
     gr_assert(pthread_join(maker, NULL) == 0);
 }
 
-// The log, a flush and one compaction must fit into the reserve together. The smallest compaction
-// merges one table with about ten of the next level. Returns the limit for the
-// memtables.
+// The log, a flush and one compaction must fit into the reserve together. A manual compaction adds
+// tables until it exceeds max_compaction_bytes, so it can reach twice that size. Returns the limit for
+// the memtables.
 static uint64_t fit_reserve(rocksdb_options_t *options, uint64_t reserve)
 {
     reserve = GR_MAX(reserve, RESERVE_BYTES_MIN);
     rocksdb_options_set_target_file_size_base(options, GR_MIN(reserve / 32, TABLE_BYTES_MAX));
     rocksdb_options_set_max_bytes_for_level_base(options, GR_MIN(reserve / 4, LEVEL_BYTES_MAX));
-    rocksdb_options_set_max_compaction_bytes(options, reserve / 3);
+    rocksdb_options_set_max_compaction_bytes(options, reserve / 6);
     return reserve / 8;
 }
 
