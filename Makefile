@@ -21,7 +21,7 @@ quick: ## run the fast tests; ONLY=name selects any test, REPEAT=n repeats it, L
 	@tools/test-all quick $(SELECT)
 
 test: ## run all tests that CI runs; takes ONLY, REPEAT and LIST
-	@tools/install-deps test
+	@tools/install-deps build
 	@tools/test-all test $(SELECT)
 
 proof: ## run the long and timed checks and the benchmarks; takes ONLY, REPEAT and LIST
