@@ -74,6 +74,7 @@ script_names = [
     'get_steady',
     'get_substitute',
     'get_two_late',
+    'get_two_late_pr',
     'get_witness',
     'hint_delivered',
     'hint_kept',
