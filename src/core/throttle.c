@@ -21,6 +21,9 @@
 //       starves. They share the bandwidth limit in the same way.
 //   throttle-8  Writes earn credit for the work that they cause. A class with credit is admitted at
 //       any rate, so that work keeps pace with the clients. The bandwidth limit still applies.
+//   throttle-9  A new ring starts transfers on all nodes at once, before any look has measured their
+//       effect. Unless the node is idle, rebalancing therefore has a second limit. It starts at
+//       SLOW_START_RATE and doubles about every three seconds. It affects no other class.
 //
 // Limits: a sample costs O(1), and a look O(buckets).
 #include "core/throttle.h"
@@ -34,10 +37,13 @@ enum {
     LOOK_MS_MAX = 3 * GR_THROTTLE_LOOK_MS,
     GROWTH_MAX = 4,
     FIRST_RATE = 8192,
+    SLOW_START_RATE = 1024,
+    SLOW_START_GROWTH = 16, // each look adds one such part of the rate
     BURSTS = 128,
     BURST_SLICES_MAX = 32,
     IDLE_MS = 2500,
     BASELINE_LOOKS = 4,
+    JITTER_NS = 1000,
     EARNED_S_MAX = 100, // at once, so that the product cannot overflow
     SUB_BITS = 3,       // eight buckets for each doubling
     LATENCY_US_MAX = (1 << 26) - 1,
@@ -69,6 +75,7 @@ void gr_throttle_init(
     throttle->config = *config;
     throttle->canary = canary;
     set_rate(throttle, FIRST_RATE);
+    throttle->slow_start.rate = GR_THROTTLE_RATE_MAX;
     for (int work = 0; work < GR_WORK_CLASSES; work++)
         throttle->allowance[work] = throttle->traffic[work] = SLICE;
 }
@@ -182,6 +189,35 @@ static void earn(struct gr_throttle *throttle, struct gr_instant now)
         distribute(throttle, throttle->traffic, throttle->config.bandwidth, us);
 }
 
+static bool is_idle(const struct gr_throttle *throttle, struct gr_instant now)
+{
+    return now.ns - throttle->sampled.ns >= IDLE_MS * MILLION;
+}
+
+// ---- the slow start of rebalancing (throttle-9) ----------------------------------------------
+
+void gr_throttle_on_ring(struct gr_throttle *throttle)
+{
+    if (GR_RULE_OF(throttle->canary, NO_SLOW_START))
+        throttle->slow_start.rate = SLOW_START_RATE;
+}
+
+static bool starts_slowly(
+    const struct gr_throttle *throttle, struct gr_instant now, enum gr_work work)
+{
+    return work == GR_WORK_REBALANCE && throttle->slow_start.rate < GR_THROTTLE_RATE_MAX &&
+           !is_idle(throttle, now);
+}
+
+// The class saves up as much time as in throttle-2.
+static void pay_slow_start(struct gr_slow_start *start, struct gr_instant now, uint64_t cost)
+{
+    const int64_t second_ns = 1000 * MILLION;
+    gr_assert(start->rate >= SLOW_START_RATE);
+    start->resumes.ns = GR_MAX(start->resumes.ns, now.ns - second_ns / BURSTS) +
+                        (int64_t)cost * second_ns / GR_SLICE_BYTES / start->rate;
+}
+
 // ---- looks -----------------------------------------------------------------------------------
 
 struct gr_span gr_throttle_target(const struct gr_throttle *throttle)
@@ -224,7 +260,9 @@ __attribute__((noinline)) static void end_look(struct gr_throttle *throttle, str
     earn(throttle, now);
     look->ends = gr_instant_after(now, gr_span_ms(GR_THROTTLE_LOOK_MS));
     int64_t lasted_ms = (now.ns - look->began.ns) / MILLION;
-    if (now.ns - throttle->sampled.ns >= IDLE_MS * MILLION) { // throttle-3
+    if (throttle->slow_start.rate < GR_THROTTLE_RATE_MAX) // throttle-9
+        throttle->slow_start.rate += throttle->slow_start.rate / SLOW_START_GROWTH;
+    if (is_idle(throttle, now)) { // throttle-3
         throttle->p99.ns = throttle->baseline.ns = 0;
         throttle->slice_rate = throttle->config.slice_rate_max;
     } else if (look->samples >= LOOK_SAMPLES || (look->samples > 0 && lasted_ms >= LOOK_MS_MAX)) {
@@ -271,6 +309,8 @@ bool gr_throttle_admits(struct gr_throttle *throttle, struct gr_instant now, enu
     gr_assert(throttle->allowance[work] <= BURST_SLICES_MAX * SLICE); // throttle-2
     if (!GR_RULE_OF(throttle->canary, STRIP_STARVED) && work == GR_WORK_STRIP)
         return false;
+    if (starts_slowly(throttle, now, work) && now.ns < throttle->slow_start.resumes.ns)
+        return false;
     return (throttle->allowance[work] > 0 || throttle->credit[work] > 0) &&
            (!is_capped(throttle) || throttle->traffic[work] > 0);
 }
@@ -286,6 +326,8 @@ void gr_throttle_pay(struct gr_throttle *throttle, struct gr_instant now, enum g
     throttle->look.cost += cost - credited;
     throttle->cost[work] += cost;
     throttle->bytes += traffic;
+    if (starts_slowly(throttle, now, work))
+        pay_slow_start(&throttle->slow_start, now, cost);
     if (is_capped(throttle))
         throttle->traffic[work] -= (int64_t)traffic * MILLION;
 }
@@ -309,6 +351,8 @@ struct gr_instant gr_throttle_next(
         us = GR_MIN(us, CREDIT_US);
     if (is_capped(throttle))
         us = GR_MAX(us, wait_us(throttle, throttle->traffic, throttle->config.bandwidth, work));
+    if (starts_slowly(throttle, now, work)) // rounded up, with room for the jitter of the timer
+        us = GR_MAX(us, (throttle->slow_start.resumes.ns - now.ns + JITTER_NS) / 1000 + 1);
     us = GR_MIN(GR_MAX(us, 1), GR_THROTTLE_LOOK_MS * INT64_C(1000));
     return (struct gr_instant){now.ns + us * 1000};
 }
@@ -324,7 +368,6 @@ uint32_t gr_throttle_slices(uint64_t records, uint64_t bytes)
 
 bool gr_work_admits(struct gr_node *node, enum gr_work work, struct gr_timer *retry)
 {
-    enum { JITTER_NS = 1000 };
     if (gr_throttle_admits(&node->throttle, node->now, work) || !GR_RULE(node, BACKGROUND_FREE))
         return true;
     gr_probe(&node->probes, GR_PROBE_BACKGROUND_WAITED);

@@ -54,6 +54,12 @@ struct gr_look {
     struct gr_instant began, ends;
 };
 
+// throttle-9.
+struct gr_slow_start {
+    uint32_t rate;             // slices per second; no limit from GR_THROTTLE_RATE_MAX on
+    struct gr_instant resumes; // rebalancing waits until then
+};
+
 // About 1 KB; owns no other memory.
 struct gr_throttle {
     struct gr_throttle_config config;
@@ -65,6 +71,7 @@ struct gr_throttle {
     uint64_t credit[GR_WORK_CLASSES]; // throttle-8, in cost units
     struct gr_instant sampled;        // the last sample, or the first call
     struct gr_look look;
+    struct gr_slow_start slow_start;
     struct gr_span p99;             // of the last look, or 0
     struct gr_span baseline;        // throttle-5, or 0
     uint32_t slow_looks;            // in a row at slice_rate_min
@@ -79,6 +86,8 @@ void gr_throttle_sample(
     struct gr_throttle *throttle, struct gr_instant now, struct gr_span latency);
 // Foreground work was refused for want of room: background work is at its floor at once.
 void gr_throttle_refused(struct gr_throttle *throttle, struct gr_instant now);
+// Begins the slow start of rebalancing (throttle-9).
+void gr_throttle_on_ring(struct gr_throttle *throttle);
 // True if the class may start a piece of work. Asking costs nothing.
 bool gr_throttle_admits(struct gr_throttle *throttle, struct gr_instant now, enum gr_work work);
 // Charges the class for work, and for bytes that it has sent to or received from peers. The unit of

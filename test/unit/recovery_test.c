@@ -143,6 +143,17 @@ static void backup_beside_rebalancing(void)
     trio_check(gr_node_transfers(trio_node(C)).wanted == PARTITIONS, "the transfer has not ended");
 }
 
+// throttle-9. The 25 MiB take about two seconds.
+static void rebalancing_starts_slowly(void)
+{
+    trio_anew_with(2);
+    fill("old:", 1600, 16 << 10, NULL);
+    trio_ring("AC", "ABC");
+    trio_pass(1000);
+    trio_check(stats(B).work_slices[GR_WORK_REBALANCE] <= 1400, "the source keeps to the limit");
+    trio_check(recover(C, C).ms <= 3000, "the transfer ends soon");
+}
+
 // throttle-8. The node's own allowance covers a tenth of this load.
 static void expiry_keeps_pace(void)
 {
@@ -511,6 +522,7 @@ int main(void)
             {GR_CANARY_STRICT_PRIORITY}},
         {"a backup progresses during rebalancing", backup_beside_rebalancing, 2,
             {GR_CANARY_STRICT_PRIORITY}},
+        {"rebalancing starts slowly", rebalancing_starts_slowly, 2, {GR_CANARY_NO_SLOW_START}},
         {"expiry keeps pace with writes", expiry_keeps_pace, 2, {GR_CANARY_NO_CREDIT}},
         {"expiry ignores other members", expiry_ignores_other_members, 2,
             {GR_CANARY_EXPIRY_AWAITS_ALL}},

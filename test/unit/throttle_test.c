@@ -11,7 +11,8 @@
 #include "test/hooks.h"
 
 enum { MS = 1000000, MIN = 128, ALL_CLASSES = (1 << GR_WORK_CLASSES) - 1 };
-enum { REPAIR = 1 << GR_WORK_REPAIR, MACHINE_SLICES = 20 }; // that a class can do per millisecond
+enum { REPAIR = 1 << GR_WORK_REPAIR, REBALANCE = 1 << GR_WORK_REBALANCE };
+enum { MACHINE_SLICES = 20 }; // that a class can do per millisecond
 
 static struct gr_throttle throttle;
 static struct gr_instant now;
@@ -190,6 +191,56 @@ static bool keeps_to_bandwidth(void)
     return good && run(100, all) > 2000;
 }
 
+// throttle-9.
+static bool rebalancing_starts_slowly(void)
+{
+    const struct load both = {5, .classes = REPAIR | REBALANCE};
+    run(5000, both);
+    gr_throttle_on_ring(&throttle);
+    bool good = true;
+    for (uint64_t rate = 1024; rate <= 8192; rate *= 2) {
+        run(1000, both);
+        good &= done[GR_WORK_REBALANCE] >= rate && done[GR_WORK_REBALANCE] <= rate * 3 / 2;
+        assert_int_equal(done[GR_WORK_REPAIR], 1000 * MACHINE_SLICES);
+        run(2000, both);
+    }
+    run(1000, both);
+    assert_int_equal(run(1000, both), 2000 * MACHINE_SLICES);
+    return good;
+}
+
+// throttle-9.
+static void test_slow_start_needs_clients(void **state)
+{
+    (void)state;
+    begin(GR_CANARY_NONE);
+    run(3000, (struct load){.classes = REPAIR});
+    gr_throttle_on_ring(&throttle);
+    assert_int_equal(run(100, (struct load){.classes = REBALANCE}), 100 * MACHINE_SLICES);
+    // A joining node gets its first requests after the ring has changed.
+    assert_in_range(run(100, (struct load){5, .classes = REBALANCE}), 100, 130);
+}
+
+// throttle-9. Pieces of any size keep to the limit, and a job that waits is admitted when it wakes.
+static void test_slow_start_with_random_pieces(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 20; seed++) {
+        struct gr_random random;
+        gr_random_init(&random, seed);
+        begin(GR_CANARY_NONE);
+        run(2000, (struct load){.latency_ms = 1});
+        gr_throttle_on_ring(&throttle);
+        for (int64_t end_ns = now.ns + gr_span_ms(1000).ns; now.ns < end_ns;) {
+            assert_true(gr_throttle_admits(&throttle, now, GR_WORK_REBALANCE));
+            gr_throttle_pay(&throttle, now, GR_WORK_REBALANCE,
+                1 + gr_random_below(&random, 2 * seed * GR_SLICE_BYTES), 0);
+            now = gr_throttle_next(&throttle, now, GR_WORK_REBALANCE);
+        }
+        assert_in_range(throttle.cost[GR_WORK_REBALANCE] / GR_SLICE_BYTES, 1024, 1300);
+    }
+}
+
 static void test_rules_and_their_mutations(void **state)
 {
     (void)state;
@@ -198,7 +249,8 @@ static void test_rules_and_their_mutations(void **state)
         enum gr_canary canary;
     } rules[] = {{survives_slow_quorums, GR_CANARY_NO_BASELINE},
         {shares_by_risk, GR_CANARY_EQUAL_WEIGHTS}, {shares_by_risk, GR_CANARY_STRICT_PRIORITY},
-        {keeps_pace, GR_CANARY_NO_CREDIT}, {keeps_to_bandwidth, GR_CANARY_BANDWIDTH_FREE}};
+        {keeps_pace, GR_CANARY_NO_CREDIT}, {keeps_to_bandwidth, GR_CANARY_BANDWIDTH_FREE},
+        {rebalancing_starts_slowly, GR_CANARY_NO_SLOW_START}};
     for (size_t i = 0; i < GR_COUNT(rules); i++) {
         begin(GR_CANARY_NONE);
         if (!rules[i].holds())
@@ -262,6 +314,8 @@ int main(void)
         cmocka_unit_test(test_percentile),
         cmocka_unit_test(test_burst_and_debt),
         cmocka_unit_test(test_rules_and_their_mutations),
+        cmocka_unit_test(test_slow_start_needs_clients),
+        cmocka_unit_test(test_slow_start_with_random_pieces),
         cmocka_unit_test(test_random),
         cmocka_unit_test(test_slices),
     };
