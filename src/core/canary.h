@@ -288,6 +288,7 @@
     X(TRANSFER_IN_ORDER, "transfer-in-order", "no partition is transferred before its turn")       \
     X(NO_BASELINE, "no-baseline", "latency with another cause keeps the throttle at its minimum")  \
     X(NO_SLOW_START, "no-slow-start", "rebalancing starts at full speed under client load")        \
+    X(NO_PROBATION, "no-probation", "a peer with a slow link is declared silent again and again")  \
     X(EXPIRY_UNBATCHED, "expiry-unbatched",                                                        \
         "the owners are asked about each expired key separately")                                  \
     X(RISK_IGNORED, "risk-ignored", "a partition with one copy has no priority")                   \

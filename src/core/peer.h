@@ -28,9 +28,9 @@ struct gr_peer {
     // reach.c
     struct gr_instant alive;   // `heard`, a PONG or a new link, whichever was last
     struct gr_instant pinged;  // when the oldest unanswered ping was sent, if `pinging`
-    struct gr_instant ping_at; // when the next ping is due, if `pinging`
     struct gr_instant tell_at; // when it may get the next progress report
     uint32_t watchers;         // calls that depend on it
+    struct gr_instant last_ping, probation_ends;
     bool pinging, silent;
     bool returned;        // it was silent, and has answered since the last gr_reach_look
     bool draining;        // it coordinates no new commands in this run

@@ -1,7 +1,7 @@
 // Detects peers that have a link but do not answer, so that commands avoid them (§4.5, §4.8.3).
 //
-// A node pings a peer only while something depends on that peer and it has been quiet for a tenth
-// of failover_timeout. An idle cluster therefore sends no pings, and a busy one sends few.
+// A node pings a healthy peer only while something depends on it and it has been quiet for a tenth
+// of failover_timeout. An idle, healthy cluster therefore sends no pings, and a busy one sends few.
 //
 //   reach-1  A peer is silent once it has answered nothing for failover_timeout after a ping, or
 //       twice as long if it is at another site. Time during which this node did not run does not
@@ -18,11 +18,15 @@
 //       keep the hedge delay, because a site may have no spare owner.
 //   reach-6  A PONG with PROGRESS_ID is a progress report, and counts as activity (call-1). Other PONGs
 //       do not, because a node with a stalled store still answers pings.
+//   reach-7  A peer that has been silent is pinged twice per failover_timeout even while it answers.
+//       On a link with a longer round trip, each pause in the pings would return as another silence
+//       and interrupt the commands in flight. This probation ends with the link, or when the peer has
+//       been neither silent nor needed for PROBATION_TIMEOUTS times failover_timeout.
 //
 // Owns: node->reach_timer, and the fields of struct gr_peer that name this file.
 #include "core/inside.h"
 
-enum { QUIET_PARTS = 10, PROGRESS_ID = 1 };
+enum { QUIET_PARTS = 10, PROBATION_TIMEOUTS = 20, PROGRESS_ID = 1 };
 
 static struct gr_span quiet_span(const struct gr_node *node)
 {
@@ -45,6 +49,29 @@ bool gr_reach_is_reachable(const struct gr_node *node, uint16_t member)
     return gr_node_peer_up(node, member) && !node->peer[member].silent;
 }
 
+// reach-7.
+static bool is_on_probation(const struct gr_node *node, const struct gr_peer *peer)
+{
+    return node->now.ns < peer->probation_ends.ns && GR_RULE(node, NO_PROBATION);
+}
+
+static void renew_probation(const struct gr_node *node, struct gr_peer *peer)
+{
+    gr_assert(peer->silent || is_on_probation(node, peer)); // only a silence begins it
+    peer->probation_ends.ns = node->now.ns + PROBATION_TIMEOUTS * node->config.failover_timeout.ns;
+}
+
+static struct gr_instant next_ping(const struct gr_node *node, const struct gr_peer *peer)
+{
+    struct gr_instant regular = {peer->last_ping.ns + node->config.failover_timeout.ns / 2 + 1};
+    if (peer->pinging) // a ping can be lost, so it is repeated
+        return peer->silent ? regular : gr_instant_after(peer->last_ping, quiet_span(node));
+    struct gr_instant at = is_on_probation(node, peer) ? regular : GR_NEVER;
+    if (peer->watchers > 0)
+        at.ns = GR_MIN(at.ns, peer->alive.ns + quiet_span(node).ns);
+    return at;
+}
+
 static void ping(struct gr_node *node, uint16_t member)
 {
     struct gr_peer *peer = &node->peer[member];
@@ -55,10 +82,8 @@ static void ping(struct gr_node *node, uint16_t member)
     if (!peer->pinging)
         peer->pinged = node->now;
     peer->pinging = true;
-    // A ping can be lost, so it is repeated.
-    peer->ping_at = gr_instant_after(
-        node->now, peer->silent ? node->config.failover_timeout : quiet_span(node));
-    look_by(node, peer->ping_at);
+    peer->last_ping = node->now;
+    look_by(node, next_ping(node, peer));
 }
 
 static bool is_quiet(const struct gr_node *node, const struct gr_peer *peer)
@@ -92,6 +117,8 @@ void gr_reach_watch(struct gr_node *node, uint16_t member, bool watches)
         return;
     gr_assert(watches || peer->watchers > 0);
     peer->watchers = watches ? peer->watchers + 1 : peer->watchers - 1;
+    if (is_on_probation(node, peer))
+        renew_probation(node, peer);
     if (watches)
         look_by(node, gr_instant_after(node->now, quiet_span(node)));
 }
@@ -102,6 +129,8 @@ void gr_reach_alive(struct gr_node *node, uint16_t member)
     peer->alive = node->now;
     if (!peer->pinging)
         return;
+    if (peer->silent || (peer->watchers > 0 && is_on_probation(node, peer)))
+        renew_probation(node, peer);
     peer->returned |= peer->silent;
     peer->pinging = peer->silent = false;
     gr_reach_soon(node); // commands may wait for this peer
@@ -121,7 +150,7 @@ void gr_reach_on_link(struct gr_node *node, uint16_t member, bool up, uint64_t r
 {
     struct gr_peer *peer = &node->peer[member];
     peer->pinging = peer->silent = false;
-    peer->alive = node->now;
+    peer->alive = peer->probation_ends = node->now;
     if (up && run != peer->run)
         peer->draining = peer->told = false;
     if (peer->watchers > 0 || node->unsent.count > 0 || node->config.service == GR_SERVICE_DRAINING)
@@ -200,14 +229,10 @@ enum gr_reach_change gr_reach_look(struct gr_node *node, uint16_t member)
         peer->silent = true;
         change = GR_REACH_SILENT;
     }
-    bool due = peer->pinging
-                   ? gr_instant_reached(node->now, peer->ping_at)
-                   : is_untold(node, member) || (peer->watchers > 0 && is_quiet(node, peer));
-    if (due)
+    struct gr_instant due = next_ping(node, peer);
+    if (gr_instant_reached(node->now, due) || (!peer->pinging && is_untold(node, member)))
         ping(node, member);
-    else if (peer->pinging)
-        look_by(node, peer->ping_at);
-    else if (peer->watchers > 0)
-        look_by(node, gr_instant_after(peer->alive, quiet_span(node)));
+    else if (due.ns != GR_NEVER.ns)
+        look_by(node, due);
     return change;
 }

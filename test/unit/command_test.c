@@ -82,6 +82,31 @@ static void only_commands_are_routed(void)
     trio_check(trio_sent(GR_MSG_COMMAND) == 1, "APPEND goes to the coordinator");
 }
 
+// reach-7. The round trip between B and the coordinator is 2.5 times failover_timeout.
+static void slow_link_is_silent_once(void)
+{
+    enum { TIMEOUT_MS = TRIO_DELAY_MS * 2 / 5, COMMANDS = 60 };
+    trio_config(B)->failover_timeout = gr_span_ms(TIMEOUT_MS);
+    trio_restart(B);
+    trio_pass(10000);
+    trio_delay(B, true);
+    (void)trio_ask(B, "APPEND first a");
+    trio_pass(2 * TRIO_DELAY_MS);
+    uint64_t silences = trio_reached(B, GR_PROBE_PEER_SILENT);
+    trio_check(silences > 0, "the delay is first taken for a failure");
+    struct gr_random random;
+    gr_random_init(&random, 1);
+    for (int i = 0; i < COMMANDS; i++) {
+        trio_check(trio_ask(B, "APPEND k a")[0] != '-', "no later command is interrupted");
+        trio_pass((int64_t)gr_random_below(&random, UINT64_C(10) * TIMEOUT_MS));
+    }
+    trio_check(trio_reached(B, GR_PROBE_PEER_SILENT) == silences, "the coordinator keeps its role");
+    trio_pass(10000);
+    uint64_t pings = trio_sent(GR_MSG_PING);
+    trio_pass(10000);
+    trio_check(trio_sent(GR_MSG_PING) == pings, "an idle cluster sends no pings");
+}
+
 // claim-5.
 static void failover_needs_no_claim(void)
 {
@@ -401,6 +426,7 @@ int main(void)
 {
     static const struct trio_story stories[] = {
         {"only commands go to the coordinator", only_commands_are_routed, 2, {0}},
+        {"a slow peer stays reachable", slow_link_is_silent_once, 2, {GR_CANARY_NO_PROBATION}},
         {"a failover needs no claim", failover_needs_no_claim, 2, {0}},
         {"a clock reset voids a lock", clock_reset_voids_a_lock, 2, {0}},
         {"a lock delays the pruning of its actor", lock_delays_pruning, 2, {0}},
