@@ -21,7 +21,8 @@
 //   reach-7  A peer that has been silent is pinged twice per failover_timeout even while it answers.
 //       On a link with a longer round trip, each pause in the pings would return as another silence
 //       and interrupt the commands in flight. This probation ends with the link, or when the peer has
-//       been neither silent nor needed for PROBATION_TIMEOUTS times failover_timeout.
+//       been neither silent nor needed for PROBATION_TIMEOUTS times failover_timeout. These pings do
+//       not count for reach-1, so they cause no additional failovers.
 //
 // Owns: node->reach_timer, and the fields of struct gr_peer that name this file.
 #include "core/inside.h"
@@ -72,7 +73,7 @@ static struct gr_instant next_ping(const struct gr_node *node, const struct gr_p
     return at;
 }
 
-static void ping(struct gr_node *node, uint16_t member)
+static void send_ping(struct gr_node *node, uint16_t member, bool needs_answer)
 {
     struct gr_peer *peer = &node->peer[member];
     struct gr_message message = {
@@ -81,9 +82,14 @@ static void ping(struct gr_node *node, uint16_t member)
         return;
     if (!peer->pinging)
         peer->pinged = node->now;
-    peer->pinging = true;
+    peer->pinging |= needs_answer;
     peer->last_ping = node->now;
     look_by(node, next_ping(node, peer));
+}
+
+static void ping(struct gr_node *node, uint16_t member)
+{
+    send_ping(node, member, true);
 }
 
 static bool is_quiet(const struct gr_node *node, const struct gr_peer *peer)
@@ -127,10 +133,10 @@ void gr_reach_alive(struct gr_node *node, uint16_t member)
 {
     struct gr_peer *peer = &node->peer[member];
     peer->alive = node->now;
-    if (!peer->pinging)
-        return;
     if (peer->silent || (peer->watchers > 0 && is_on_probation(node, peer)))
         renew_probation(node, peer);
+    if (!peer->pinging)
+        return;
     peer->returned |= peer->silent;
     peer->pinging = peer->silent = false;
     gr_reach_soon(node); // commands may wait for this peer
@@ -230,8 +236,10 @@ enum gr_reach_change gr_reach_look(struct gr_node *node, uint16_t member)
         change = GR_REACH_SILENT;
     }
     struct gr_instant due = next_ping(node, peer);
-    if (gr_instant_reached(node->now, due) || (!peer->pinging && is_untold(node, member)))
+    if (!peer->pinging && is_untold(node, member))
         ping(node, member);
+    else if (gr_instant_reached(node->now, due))
+        send_ping(node, member, peer->watchers > 0 && is_quiet(node, peer));
     else if (due.ns != GR_NEVER.ns)
         look_by(node, due);
     return change;
