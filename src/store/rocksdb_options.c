@@ -5,6 +5,7 @@
 // reserve_bytes lowers the sizes of memtables, tables and compactions.
 #include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -30,7 +31,9 @@ enum {
     RESERVE_BYTES_MIN = 16 << 20,
     TABLE_BYTES_MAX = 64 << 20, // RocksDB's defaults
     LEVEL_BYTES_MAX = 256 << 20,
-    COMPACTOR_NICE = 5, // a third of the share of others
+    LEVEL0_TABLES = 4,     // start a compaction
+    LEVEL0_TABLES_MAX = 6, // start one even during a restart
+    COMPACTOR_NICE = 5,    // a third of the share of others
 };
 
 static const double buffer_filter_share = 0.05; // of a memtable, in addition
@@ -137,24 +140,39 @@ static void set_memtables(rocksdb_options_t *options, uint64_t buffer_bytes)
     rocksdb_options_set_max_write_buffer_number(options, BUFFER_PARTS * count);
 }
 
-// Replaying the log writes a table for each memtable. So many small tables would start a compaction just when
-// the node has to catch up. The replay therefore uses memtables of the size of a whole part.
+// The number of tables in level 0 that starts a compaction until the store is closed.
+static long trigger_after_replay(rocksdb_t *db)
+{
+    char *text = rocksdb_property_value(db, "rocksdb.num-files-at-level0");
+    gr_assert(text != NULL);
+    long tables = strtol(text, NULL, 10);
+    rocksdb_free(text);
+    bool compacts = tables >= LEVEL0_TABLES_MAX;
+    return compacts ? LEVEL0_TABLES : GR_MAX(tables + 1, (long)LEVEL0_TABLES);
+}
+
+// Replaying the log writes a table for each memtable. These tables would start a compaction just when the node
+// has to catch up. The replay therefore uses memtables of the size of a whole part, and tolerates more tables.
 rocksdb_t *gr_rocks_open_writable(const struct gr_rocks *rocks, const char *dir, char **ret_status)
 {
     rocksdb_options_t *options = rocks->options;
     size_t bytes = rocksdb_options_get_write_buffer_size(options);
     size_t count = (size_t)rocksdb_options_get_min_write_buffer_number_to_merge(options);
-    if (!gr_store_dir_has(
-            dir, rocks->slack_bytes)) // the next log preallocates the size of a memtable
-        count = 1;
+    // Both need spare disk space. The next log preallocates the size of a memtable.
+    if (count == 1 || !gr_store_dir_has(dir, rocks->slack_bytes))
+        return rocksdb_open(options, dir, ret_status);
     rocksdb_options_set_write_buffer_size(options, bytes * count);
+    rocksdb_options_set_level0_file_num_compaction_trigger(options, LEVEL0_TABLES_MAX);
     rocksdb_t *db = rocksdb_open(options, dir, ret_status);
     rocksdb_options_set_write_buffer_size(options, bytes);
-    char text[24];
-    (void)snprintf(text, sizeof text, "%zu", bytes);
-    if (db != NULL && count > 1)
-        rocksdb_set_options(
-            db, 1, (const char *[]){"write_buffer_size"}, (const char *[]){text}, ret_status);
+    rocksdb_options_set_level0_file_num_compaction_trigger(options, LEVEL0_TABLES);
+    if (db == NULL)
+        return NULL;
+    char size[24], trigger[24];
+    (void)snprintf(size, sizeof size, "%zu", bytes);
+    (void)snprintf(trigger, sizeof trigger, "%ld", trigger_after_replay(db));
+    const char *names[] = {"write_buffer_size", "level0_file_num_compaction_trigger"};
+    rocksdb_set_options(db, 2, names, (const char *[]){size, trigger}, ret_status);
     return db;
 }
 

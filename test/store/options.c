@@ -1,4 +1,5 @@
 // Tests the options of the rocksdb engine that change while a store is open.
+#include <stdlib.h>
 #include <string.h>
 
 #include "store/rocks.h"
@@ -75,9 +76,73 @@ static void test_log_becomes_one_table(void **state)
     test_dir_remove();
 }
 
+static bool property_is(struct gr_store *store, const char *name, unsigned long number)
+{
+    char *text = rocksdb_property_value(((struct gr_rocks *)store)->db, name);
+    assert_non_null(text);
+    char *end = NULL;
+    unsigned long found = strtoul(text, &end, 10);
+    assert_true(end != text && *end == '\0');
+    rocksdb_free(text);
+    return found == number;
+}
+
+// A compaction is pending, then runs, and then has removed the tables. Reading in that order cannot miss it.
+static bool keeps_tables(struct gr_store *store, unsigned tables)
+{
+    return property_is(store, "rocksdb.compaction-pending", 0) &&
+           property_is(store, "rocksdb.num-running-compactions", 0) &&
+           property_is(store, "rocksdb.num-files-at-level0", tables);
+}
+
+// Each restart adds one table.
+static struct gr_store *open_after_restarts(unsigned restarts)
+{
+    struct gr_store *store = test_open(&gr_store_rocksdb, test_dir("restarts"), 0);
+    for (unsigned tables = 0; tables < restarts; tables++) {
+        assert_true(keeps_tables(store, tables));
+        write_rows(store);
+        (void)test_sync(store);
+        gr_store_close(store);
+        store = test_open(&gr_store_rocksdb, test_dir("restarts"), 0);
+    }
+    return store;
+}
+
+static void test_compaction_waits_for_a_flush(void **state)
+{
+    (void)state;
+    rocksdb_flushoptions_t *flush = rocksdb_flushoptions_create();
+    for (unsigned tables = 2; tables <= 5; tables++) {
+        test_dir_make();
+        struct gr_store *store = open_after_restarts(tables);
+        assert_true(keeps_tables(store, tables));
+        write_rows(store);
+        char *status = NULL;
+        rocksdb_flush(((struct gr_rocks *)store)->db, flush, &status);
+        assert_null(status);
+        assert_int_equal(keeps_tables(store, tables + 1), tables + 1 < 4);
+        gr_store_close(store);
+        test_dir_remove();
+    }
+    rocksdb_flushoptions_destroy(flush);
+}
+
+static void test_restarts_cannot_accumulate_tables(void **state)
+{
+    (void)state;
+    test_dir_make();
+    struct gr_store *store = open_after_restarts(6);
+    assert_false(keeps_tables(store, 6));
+    gr_store_close(store);
+    test_dir_remove();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_cache_grows_with_reads),
-        cmocka_unit_test(test_log_becomes_one_table)};
+        cmocka_unit_test(test_log_becomes_one_table),
+        cmocka_unit_test(test_compaction_waits_for_a_flush),
+        cmocka_unit_test(test_restarts_cannot_accumulate_tables)};
     return cmocka_run_group_tests_name("options", tests, NULL, NULL);
 }
