@@ -244,12 +244,16 @@ static void attach(struct gr_conn *conn, struct gr_peer_link *peer)
         gr_conn_close(peer->conn, NULL);
     if (peer->told)
         tell(peer, false);
+    bool calls_back = conn->visit && !conn->dialled && other->run != 0 && server->this_run != 0;
+    // An attempt that is still connecting may go to the peer's previous address, where nothing answers.
+    if (calls_back && peer->dialled != NULL && peer->dialled->from[0] == '\0')
+        gr_conn_close(peer->dialled, NULL);
     peer->conn = conn;
     peer->secret = other->secret;
     peer->is_absent = false;
     if (!conn->visit || peer->dialled == conn)
         peer->dialled = NULL;
-    if (conn->visit && !conn->dialled && other->run != 0 && server->this_run != 0)
+    if (calls_back)
         gr_dial_now(peer);
     if (!conn->visit) {
         peer->said[0] = '\0';

@@ -242,6 +242,28 @@ def replace(cases: Cases, pods: StatefulSet, ordinal: int, new_disk: bool, appli
                  f"new disk: pod {ordinal} becomes ready only with its data", metrics["gramme_keys"])
 
 
+def replace_while_dialed(cases: Cases, pods: StatefulSet) -> None:
+    """The name of a deleted pod still resolves for a moment, and nothing answers at its address."""
+    def timeouts(others: list[Container]) -> int:
+        return sum(pod.log.read_text().count("handshake timed out") for pod in others)
+
+    def is_connecting(pod: Container) -> bool:
+        syn_sent = "02"
+        return any(row.split()[3] == syn_sent for row in Path(f"/proc/{pod.pid}/net/tcp").read_text().splitlines())
+
+    for ordinal in (0, 1, 2):  # which side opens a link depends on the member IDs
+        old = pods.pods.pop(ordinal)
+        pods.endpoints.remove(old.address)
+        others = list(pods.pods.values())
+        before = timeouts(others)
+        old.stop()
+        wait_until(lambda: any(map(is_connecting, others)), WAIT_S, "a pod connects to the old address")
+        pods.create(ordinal)
+        pods.wait_ready(ordinal)
+        pods.gramme("wait", "settled")
+        cases.equal(timeouts(others), before, f"the links to pod {ordinal} do not wait for its old address to time out")
+
+
 def roll(cases: Cases, pods: StatefulSet, new_disk: bool, application: Application) -> None:
     for ordinal in (2, 1, 0):
         replace(cases, pods, ordinal, new_disk, application)
@@ -326,6 +348,7 @@ def play(cases: Cases, image: Image) -> None:
     check_manifest(cases, pods)
     keys = first_start(cases, pods)
     check_tools(cases, pods)
+    replace_while_dialed(cases, pods)
     move_all(cases, pods, keys)
     application = Application(pods)
     application.start()
