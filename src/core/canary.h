@@ -330,6 +330,8 @@
     X(RESTART_SLOPPY, "restart-sloppy", "a hint replaces an owner during an orderly restart")      \
     X(CLAIM_WAITS, "claim-waits", "a transaction that has locks waits for a claim")                \
     X(CLAIM_KEPT, "claim-kept", "a claim outlasts the return of a rival")                          \
+    X(SLOW_RIVAL, "slow-rival", "a claim waits for a rival with a slow link")                      \
+    X(CLAIM_FORCED, "claim-forced", "a rival that refuses a claim is treated as slow")             \
     X(LEAVER_ABORTS, "leaver-aborts", "a former owner refuses the commits of its locks")           \
     X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
