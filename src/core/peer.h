@@ -25,6 +25,7 @@ struct gr_peer {
     uint64_t window[GR_PEER_WINDOW / 64]; // which of the last GR_PEER_WINDOW were seen
     struct gr_latency latency[GR_ASKS];
     struct gr_instant heard; // when it last answered, or a part of a message moved
+    bool was_slow;           // gr_reach_is_slow held for its latest answer
     // reach.c
     struct gr_instant alive;   // `heard`, a PONG or a new link, whichever was last
     struct gr_instant pinged;  // when the oldest unanswered ping was sent, if `pinging`
