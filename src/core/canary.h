@@ -289,7 +289,6 @@
     X(NO_BASELINE, "no-baseline", "latency with another cause keeps the throttle at its minimum")  \
     X(NO_SLOW_START, "no-slow-start", "rebalancing starts at full speed under client load")        \
     X(NO_PROBATION, "no-probation", "a peer with a slow link is declared silent again and again")  \
-    X(SLOW_FETCH, "slow-fetch", "a coordinator reads twice from a slow replica")                   \
     X(EXPIRY_UNBATCHED, "expiry-unbatched",                                                        \
         "the owners are asked about each expired key separately")                                  \
     X(RISK_IGNORED, "risk-ignored", "a partition with one copy has no priority")                   \
@@ -331,8 +330,6 @@
     X(RESTART_SLOPPY, "restart-sloppy", "a hint replaces an owner during an orderly restart")      \
     X(CLAIM_WAITS, "claim-waits", "a transaction that has locks waits for a claim")                \
     X(CLAIM_KEPT, "claim-kept", "a claim outlasts the return of a rival")                          \
-    X(SLOW_RIVAL, "slow-rival", "a claim waits for a rival with a slow link")                      \
-    X(CLAIM_FORCED, "claim-forced", "a rival that refuses a claim is treated as slow")             \
     X(LEAVER_ABORTS, "leaver-aborts", "a former owner refuses the commits of its locks")           \
     X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \

@@ -64,53 +64,6 @@ static void claims_do_not_deadlock(void)
     trio_expect(C, "STRLEN x", "2");
 }
 
-// Node A finds B silent, which puts B on probation. B then takes the partition's claim from A.
-static void begin_probation(int64_t timeout_ms)
-{
-    trio_config(A)->failover_timeout = gr_span_ms(timeout_ms);
-    trio_restart(A);
-    trio_pass(10000);
-    trio_ring("BCA", "B");
-    trio_delay(B, true);
-    trio_expect(A, "DEL k", "0");
-    trio_check(trio_reached(A, GR_PROBE_PEER_SILENT) == 1, "the slow rival is silent once");
-    trio_expect(B, "DEL k", "0");
-}
-
-// claim-7. The pings of its probation keep B reachable.
-static void a_slow_rival_is_not_awaited(void)
-{
-    for (int64_t timeout_ms = 20; timeout_ms < TRIO_DELAY_MS / 2; timeout_ms += 7) {
-        trio_anew_with(TRIO);
-        begin_probation(timeout_ms);
-        trio_pass(TRIO_DELAY_MS);
-        int64_t begun = trio_ms();
-        trio_expect(A, "APPEND k a", "1");
-        int64_t took = trio_ms() - begun;
-        trio_check(trio_reached(A, GR_PROBE_PEER_SILENT) == 1, "the slow rival stays reachable");
-        trio_check(took >= timeout_ms, "the rival gets failover_timeout to answer");
-        trio_check(took < TRIO_DELAY_MS, "the command does not wait for the slow link");
-    }
-}
-
-// claim-7. B coordinates a command, whose write is synced slowly.
-static void a_refusing_rival_is_awaited(void)
-{
-    begin_probation(TRIO_DELAY_MS / 4);
-    trio_delay(B, false);
-    trio_pass(TRIO_DELAY_MS);
-    trio_hold_syncs(true);
-    trio_begin(B, "APPEND k b");
-    trio_pass(1);
-    trio_begin(A, "APPEND k a");
-    trio_pass(TRIO_DELAY_MS * 3 / 5);
-    uint64_t refusals = trio_reached(A, GR_PROBE_CLAIM_REFUSED);
-    trio_pass(TRIO_DELAY_MS * 3 / 10);
-    trio_check(trio_reached(A, GR_PROBE_CLAIM_REFUSED) > refusals, "the claim is still repeated");
-    trio_expect(B, "", "1");
-    trio_expect(A, "", "2");
-}
-
 // A hands its partitions to B while C has locks there.
 static void a_former_owner_commits(void)
 {
@@ -149,8 +102,6 @@ int main(void)
         {"the steady state needs no claim", the_steady_state_needs_no_claim, 2, {0}},
         {"SETNX has one winner after a rival returns", a_rival_returns, 2, {GR_CANARY_CLAIM_KEPT}},
         {"claims do not deadlock", claims_do_not_deadlock, 2, {GR_CANARY_CLAIM_WAITS}},
-        {"a slow rival is not awaited", a_slow_rival_is_not_awaited, 2, {GR_CANARY_SLOW_RIVAL}},
-        {"a refusing rival is awaited", a_refusing_rival_is_awaited, 2, {GR_CANARY_CLAIM_FORCED}},
         {"a former owner commits", a_former_owner_commits, 1, {GR_CANARY_LEAVER_ABORTS}},
         {"a write waits for two hosts", a_write_waits_for_two_hosts, 2, {GR_CANARY_ONE_HOST}},
     };

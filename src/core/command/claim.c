@@ -15,8 +15,6 @@
 //   claim-5  A failure does not delay a command twice. It needs no claim if its sender has already waited for
 //       a failed owner. A command that is stuck for half of write_timeout refuses no claim.
 //   claim-6  The claim of a partition ends when a rival that was unreachable may have returned.
-//   claim-7  A rival on probation (reach-7) counts as unreachable once the claim is overdue, unless the claim has
-//       been refused. Its answers to older messages would otherwise make the command wait for its slow link.
 //
 // Owns: the claims, in the arenas of their tasks, and struct gr_coordination. Limits: RIVALS_MAX.
 #include "core/command/execute.h"
@@ -25,11 +23,9 @@ enum { RIVALS_MAX = 3 * GR_REPLICAS_MAX + 1, RETRY_MS_MIN = 2, RETRY_MS_MAX = 50
 
 struct gr_claim {
     gr_hybrid ticket; // smaller is older
-    struct gr_instant begun;
     uint16_t awaited[RIVALS_MAX];
     uint8_t count;
     bool is_contested; // a rival is active in the partition
-    bool was_refused;
 };
 
 static bool is_recent(const struct gr_node *node, struct gr_instant at)
@@ -60,7 +56,6 @@ static void begin(struct gr_node *node, struct gr_task *task)
     struct gr_claim *claim = task->claim = gr_arena_new(&task->call.arena, struct gr_claim);
     gr_call_account(node, &task->call);
     claim->ticket = gr_node_hybrid(node, 0);
-    claim->begun = node->now;
     for (uint8_t i = 0; i < list.n; i++) {
         add_rival(node, claim, list.member[i]);
         add_rival(node, claim, list.voter[i]);
@@ -72,21 +67,12 @@ static void begin(struct gr_node *node, struct gr_task *task)
     task->state = CLAIMING;
 }
 
-// claim-1, claim-7.
-static bool is_awaited(const struct gr_node *node, const struct gr_claim *claim, uint16_t rival)
-{
-    gr_assert(rival != node->config.self && claim->begun.ns <= node->now.ns);
-    bool is_slow = !claim->was_refused && gr_reach_is_slow(node, rival, claim->begun) &&
-                   GR_RULE(node, SLOW_RIVAL);
-    return gr_reach_is_reachable(node, rival) && !is_slow;
-}
-
-// claim-3.
+// claim-1, claim-3.
 static bool is_granted(struct gr_node *node, struct gr_task *task)
 {
     struct gr_claim *claim = task->claim;
     for (uint8_t i = 0; i < claim->count; i++)
-        if (is_awaited(node, claim, claim->awaited[i]))
+        if (gr_reach_is_reachable(node, claim->awaited[i]))
             return false;
     for (uint8_t i = 0; i < claim->count; i++) {
         const struct gr_peer *peer = &node->peer[claim->awaited[i]];
@@ -137,7 +123,6 @@ enum gr_claim_verdict gr_claim_on_answer(
         return is_granted(node, task) ? GR_CLAIM_GRANTED : GR_CLAIM_WAITS;
     }
     gr_probe(&node->probes, GR_PROBE_CLAIM_REFUSED);
-    claim->was_refused = GR_RULE(node, CLAIM_FORCED);
     if (task->command.has_others && GR_RULE(node, CLAIM_WAITS)) // claim-4
         return GR_CLAIM_RESTARTS;
     int64_t pause_ns = gr_span_ms(RETRY_MS_MIN).ns + (node->now.ns - task->call.begun.ns) / 4;
