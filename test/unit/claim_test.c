@@ -64,6 +64,24 @@ static void claims_do_not_deadlock(void)
     trio_expect(C, "STRLEN x", "2");
 }
 
+// claim-1. B was silent once, and its answers now take longer than failover_timeout.
+static void a_slow_rival_is_awaited(void)
+{
+    trio_config(A)->failover_timeout = gr_span_ms(TRIO_DELAY_MS / 4);
+    trio_restart(A);
+    trio_pass(10000);
+    trio_ring("BCA", "B");
+    trio_delay(B, true);
+    trio_expect(A, "DEL k", "0");
+    trio_pass(TRIO_DELAY_MS);
+    trio_expect(B, "DEL k", "0");
+    trio_pass(TRIO_DELAY_MS);
+    int64_t begun = trio_ms();
+    trio_expect(A, "APPEND k a", "1");
+    trio_check(trio_ms() - begun >= TRIO_DELAY_MS, "the command waits for the rival's answer");
+    trio_check(trio_reached(A, GR_PROBE_PEER_SILENT) == 1, "the rival is silent only once");
+}
+
 // A hands its partitions to B while C has locks there.
 static void a_former_owner_commits(void)
 {
@@ -102,6 +120,7 @@ int main(void)
         {"the steady state needs no claim", the_steady_state_needs_no_claim, 2, {0}},
         {"SETNX has one winner after a rival returns", a_rival_returns, 2, {GR_CANARY_CLAIM_KEPT}},
         {"claims do not deadlock", claims_do_not_deadlock, 2, {GR_CANARY_CLAIM_WAITS}},
+        {"a slow rival is awaited", a_slow_rival_is_awaited, 2, {GR_CANARY_UNCLAIMED}},
         {"a former owner commits", a_former_owner_commits, 1, {GR_CANARY_LEAVER_ABORTS}},
         {"a write waits for two hosts", a_write_waits_for_two_hosts, 2, {GR_CANARY_ONE_HOST}},
     };
