@@ -331,6 +331,7 @@
     X(CLAIM_WAITS, "claim-waits", "a transaction that has locks waits for a claim")                \
     X(CLAIM_KEPT, "claim-kept", "a claim outlasts the return of a rival")                          \
     X(LEAVER_ABORTS, "leaver-aborts", "a former owner refuses the commits of its locks")           \
+    X(SCRUB_UNPAUSED, "scrub-unpaused", "a requested scrub does not pause for clients")            \
     X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \
     X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
     X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \

@@ -10,7 +10,7 @@
 //       source for other replicas, and does not count as covering a peer's clock. Only a newly
 //       created store needs no first scrub, because it is empty.
 //   scrub-2  One page is read at a time. A periodic scrub pauses between pages for as long as the
-//       last page took. Others do not pause. An urgent one (unverified-3) is not throttled either.
+//       last page took. A first scrub does not pause. An urgent one (unverified-3) is not throttled either.
 //   scrub-3  A mismatch is corruption (damage.c). A page that could not be read for lack of time or
 //       memory proves nothing, and is read again later.
 //   scrub-4  A first scrub, and one that an operator has requested, have the priority of repair,
@@ -23,13 +23,15 @@
 //       Comparisons wait for the hints anyway (compare-6), and both at once would overload a cold node.
 //   scrub-7  A periodic scrub never starts early. A node that hands its partitions over would
 //       otherwise read the remaining ones again after each of them.
+//   scrub-8  While the node serves requests, a requested scrub reads for a quarter of the time. Continuous reads
+//       halve the event loop's capacity, yet delay each request too little for the throttle to react.
 //
 //   idle -timer-> range open -page-> pause -timer-> page ... -end-> compared, next partition
 //
 // Source: §4.7. Owns: one range. Limits: one page of keys.
 #include "core/repair/repair.h"
 
-enum { REST_MS_MAX = 1000, HINT_PAUSE_MS = 20 };
+enum { REST_MS_MAX = 1000, HINT_PAUSE_MS = 20, PAUSE_PAGES = 3 };
 
 static void on_page(
     struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err);
@@ -80,6 +82,17 @@ static bool choose(struct gr_node *node)
     return false;
 }
 
+// scrub-8. The pause after the page that has just been read.
+static struct gr_span pause_for_clients(const struct gr_node *node)
+{
+    const struct gr_scrub *scrub = &node->repair->scrub;
+    gr_assert(scrub->asked.ns <= node->now.ns);
+    bool pauses = node->stats.unread == 0 && gr_throttle_p99(&node->throttle).ns > 0 &&
+                  GR_RULE(node, SCRUB_UNPAUSED);
+    int64_t pause_ns = pauses ? PAUSE_PAGES * (node->now.ns - scrub->asked.ns) : 0;
+    return (struct gr_span){GR_MIN(pause_ns, gr_span_ms(REST_MS_MAX).ns)};
+}
+
 // The scrub spreads its walks over the interval; first passes follow each other.
 static void rest(struct gr_node *node)
 {
@@ -92,7 +105,7 @@ static void rest(struct gr_node *node)
     scrub->building &= node->stats.unread > 0;
     node->scrub_urgent &= node->stats.unread > 0;
     if (scrub->building || node->board->reading > 0)
-        span.ns = 0;
+        span = pause_for_clients(node);
     wake(node, span);
 }
 
@@ -222,7 +235,7 @@ static void on_page(
         gr_range_close(node, range);
     if (err == GR_OK && !at_end)
         wake(node, (struct gr_span){node->scrub_urgent || work_of(node) != GR_WORK_SCRUB
-                                        ? 0
+                                        ? pause_for_clients(node).ns
                                         : node->now.ns - scrub->asked.ns});
     else if (err == GR_OK)
         rest(node);
