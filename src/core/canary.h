@@ -289,6 +289,7 @@
     X(NO_BASELINE, "no-baseline", "latency with another cause keeps the throttle at its minimum")  \
     X(NO_SLOW_START, "no-slow-start", "rebalancing starts at full speed under client load")        \
     X(NO_PROBATION, "no-probation", "a peer with a slow link is declared silent again and again")  \
+    X(SLOW_FETCH, "slow-fetch", "a coordinator reads twice from a slow replica")                   \
     X(EXPIRY_UNBATCHED, "expiry-unbatched",                                                        \
         "the owners are asked about each expired key separately")                                  \
     X(RISK_IGNORED, "risk-ignored", "a partition with one copy has no priority")                   \

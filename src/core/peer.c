@@ -69,6 +69,7 @@ void gr_peer_answered(
     gr_peer_sample(peer, ask, (struct gr_span){node->now.ns - since.ns});
     peer->heard = node->now;
     gr_reach_alive(node, member);
+    peer->was_slow = gr_reach_is_slow(node, member, since);
     node->hedge_credit = GR_MIN(node->hedge_credit + 1, HEDGES_SAVED * HEDGE_ANSWERS);
 }
 

@@ -25,6 +25,7 @@ struct gr_peer {
     uint64_t window[GR_PEER_WINDOW / 64]; // which of the last GR_PEER_WINDOW were seen
     struct gr_latency latency[GR_ASKS];
     struct gr_instant heard; // when it last answered, or a part of a message moved
+    bool was_slow;           // gr_reach_is_slow held for its latest answer
     // reach.c
     struct gr_instant alive;   // `heard`, a PONG or a new link, whichever was last
     struct gr_instant pinged;  // when the oldest unanswered ping was sent, if `pinging`
@@ -62,6 +63,8 @@ bool gr_peer_accept(struct gr_peer *peer, uint64_t run, uint64_t sequence);
 bool gr_reach_is_reachable(const struct gr_node *node, uint16_t member);
 // False: a command for this peer waits until it has answered a ping, which this call sends.
 bool gr_reach_is_fresh(struct gr_node *node, uint16_t member);
+// The peer is on probation, and a request from that time is as overdue as the ping of reach-1.
+bool gr_reach_is_slow(const struct gr_node *node, uint16_t member, struct gr_instant asked);
 // A call begins or ends to depend on the member, which may be this node.
 void gr_reach_watch(struct gr_node *node, uint16_t member, bool watches);
 // Finds out whether a peer that is late has failed.

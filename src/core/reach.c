@@ -215,11 +215,17 @@ bool gr_reach_all_told(const struct gr_node *node)
 }
 
 // reach-1.
-static bool is_overdue(const struct gr_node *node, const struct gr_peer *peer)
+static bool is_overdue(
+    const struct gr_node *node, const struct gr_peer *peer, struct gr_instant asked)
 {
-    int64_t since = GR_MAX(peer->pinged.ns, node->back.ns);
-    return peer->pinging &&
-           node->now.ns - since >= (peer->far ? 2 : 1) * node->config.failover_timeout.ns;
+    int64_t since = GR_MAX(asked.ns, node->back.ns);
+    return node->now.ns - since >= (peer->far ? 2 : 1) * node->config.failover_timeout.ns;
+}
+
+bool gr_reach_is_slow(const struct gr_node *node, uint16_t member, struct gr_instant asked)
+{
+    const struct gr_peer *peer = &node->peer[member];
+    return is_on_probation(node, peer) && is_overdue(node, peer, asked);
 }
 
 enum gr_reach_change gr_reach_look(struct gr_node *node, uint16_t member)
@@ -230,7 +236,7 @@ enum gr_reach_change gr_reach_look(struct gr_node *node, uint16_t member)
     gr_assert(peer->pinging || !peer->silent);
     enum gr_reach_change change = peer->returned ? GR_REACH_BACK : GR_REACH_SAME;
     peer->returned = false;
-    if (!peer->silent && is_overdue(node, peer)) {
+    if (!peer->silent && peer->pinging && is_overdue(node, peer, peer->pinged)) {
         gr_probe(&node->probes, GR_PROBE_PEER_SILENT);
         peer->silent = true;
         change = GR_REACH_SILENT;

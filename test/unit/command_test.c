@@ -107,6 +107,27 @@ static void slow_link_is_silent_once(void)
     trio_check(trio_sent(GR_MSG_PING) == pings, "an idle cluster sends no pings");
 }
 
+// get_targets-4. Only the other owners have the value.
+static void slow_replica_is_read_once(void)
+{
+    trio_config(A)->failover_timeout = gr_span_ms(TRIO_DELAY_MS * 2 / 5);
+    trio_restart(A);
+    trio_pass(10000);
+    trio_delay(B, true);
+    trio_delay(C, true);
+    (void)trio_ask(A, "APPEND {k}first a");
+    trio_pass(TRIO_DELAY_MS);
+    trio_expect(A, "SET k a", "OK");
+    trio_drop(GR_MSG_DELTA, true);
+    trio_begin(B, "SET k bb");
+    trio_begin(C, "SET k cc");
+    trio_pass(1);
+    trio_drop(GR_MSG_DELTA, false);
+    uint64_t fetches = trio_reached(A, GR_PROBE_GET_COMPLETED);
+    trio_expect(A, "APPEND k a", "3");
+    trio_check(trio_reached(A, GR_PROBE_GET_COMPLETED) == fetches, "no value is fetched later");
+}
+
 // claim-5.
 static void failover_needs_no_claim(void)
 {
@@ -427,6 +448,7 @@ int main(void)
     static const struct trio_story stories[] = {
         {"only commands go to the coordinator", only_commands_are_routed, 2, {0}},
         {"a slow peer stays reachable", slow_link_is_silent_once, 2, {GR_CANARY_NO_PROBATION}},
+        {"a slow replica is read once", slow_replica_is_read_once, 2, {GR_CANARY_SLOW_FETCH}},
         {"a failover needs no claim", failover_needs_no_claim, 2, {0}},
         {"a clock reset voids a lock", clock_reset_voids_a_lock, 2, {0}},
         {"a lock delays the pruning of its actor", lock_delays_pruning, 2, {0}},

@@ -9,6 +9,8 @@
 //       has everything before who may not, and the fast before the slow.
 //   get_targets-3  Who stands in is asked for one position at a time, those at the position's site
 //       first (site-4), and speaks for one at most (get-1).
+//   get_targets-4  A coordinator asks a slow replica for its values at once. Its own replica may lag
+//       behind that link, and fetching a missing value would take another round trip.
 //
 // Owns: nothing; the get is get.c's. Bounds: GR_GET_SUBSTITUTES_MAX nodes that may stand in.
 #include "core/request/get.h"
@@ -125,6 +127,10 @@ bool gr_get_ask(struct gr_node *node, struct gr_get *get, uint8_t position, bool
     uint16_t member = get->list.voter[position];
     gr_assert(get->list.held >> position & 1); // holder-1
     get->asked_at[position] = node->now;
+    if (get->options.coordinates && node->peer[member].was_slow && GR_RULE(node, SLOW_FETCH)) {
+        gr_assert(member != node->config.self); // get_targets-4
+        bare = bare && get->options.bare;
+    }
     if (member != node->config.self)
         return send_read(node, get, member, bare);
     struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_READ, &get->key, 0);
