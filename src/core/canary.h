@@ -331,6 +331,8 @@
     X(RESTART_SLOPPY, "restart-sloppy", "a hint replaces an owner during an orderly restart")      \
     X(CLAIM_WAITS, "claim-waits", "a transaction that has locks waits for a claim")                \
     X(CLAIM_KEPT, "claim-kept", "a claim outlasts the return of a rival")                          \
+    X(NO_EARLY_READ, "no-early-read", "a command reads only after its slow claim is granted")      \
+    X(EARLY_READ_STALE, "early-read-stale", "a command uses a read from before a rival's write")   \
     X(LEAVER_ABORTS, "leaver-aborts", "a former owner refuses the commits of its locks")           \
     X(SCRUB_UNPAUSED, "scrub-unpaused", "a requested scrub does not pause for clients")            \
     X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \

@@ -167,6 +167,7 @@ struct gr_message {
         const struct gr_command *command;
         const struct gr_result *result;
         uint64_t ticket;
+        uint32_t idle_ms; // claim-7
         struct gr_draw draw;
         struct gr_scope scope;
         const struct gr_key *key_list; // hash_count of them

@@ -27,6 +27,7 @@ struct gr_peer {
     struct gr_instant heard; // when it last answered, or a part of a message moved
     bool was_slow;           // gr_reach_is_slow held for its latest answer
     // reach.c
+    struct gr_instant linked;  // when its link last went up or down
     struct gr_instant alive;   // `heard`, a PONG or a new link, whichever was last
     struct gr_instant pinged;  // when the oldest unanswered ping was sent, if `pinging`
     struct gr_instant tell_at; // when it may get the next progress report

@@ -156,7 +156,7 @@ void gr_reach_on_link(struct gr_node *node, uint16_t member, bool up, uint64_t r
 {
     struct gr_peer *peer = &node->peer[member];
     peer->pinging = peer->silent = false;
-    peer->alive = peer->probation_ends = node->now;
+    peer->linked = peer->alive = peer->probation_ends = node->now;
     if (up && run != peer->run)
         peer->draining = peer->told = false;
     if (peer->watchers > 0 || node->unsent.count > 0 || node->config.service == GR_SERVICE_DRAINING)

@@ -82,6 +82,88 @@ static void a_slow_rival_is_awaited(void)
     trio_check(trio_reached(A, GR_PROBE_PEER_SILENT) == 1, "the rival is silent only once");
 }
 
+// early_read-1. The claim, the read and the write each take TRIO_DELAY_MS.
+static void a_slow_claim_overlaps_the_read(void)
+{
+    trio_pass(1000);
+    trio_delay(A, true);
+    int64_t begun = trio_ms();
+    trio_expect(A, "APPEND k a", "1");
+    trio_check((trio_ms() - begun) / TRIO_DELAY_MS == 2, "less than three round trips are needed");
+}
+
+static void begin_early_read(void)
+{
+    uint64_t reads = trio_sent(GR_MSG_READ);
+    trio_begin(A, "SETNX k a");
+    trio_pass(1);
+    trio_check(trio_sent(GR_MSG_READ) == reads, "the read waits until the claim is late");
+    trio_pass(TRIO_DELAY_MS);
+    trio_check(trio_sent(GR_MSG_READ) > reads, "the read has begun");
+}
+
+// A reads early while its claims are lost. B then wins the key, and A's replica misses that write.
+static void lose_after_early_read(void)
+{
+    trio_anew_with(TRIO);
+    trio_ring("BCA", "B");
+    trio_expect(B, "DEL k", "0");
+    trio_pass(1000);
+    trio_drop(GR_MSG_CLAIM, true);
+    begin_early_read();
+    trio_low_space(A, true);
+    trio_expect(B, "SETNX k b", "1");
+}
+
+static void expect_loss(void)
+{
+    trio_low_space(A, false);
+    trio_drop(GR_MSG_CLAIM, false);
+    trio_expect(A, "", "0");
+}
+
+// early_read-2, on both sides of failover_timeout.
+static void a_rival_writes_after_the_early_read(void)
+{
+    for (int64_t idle_ms = 0; idle_ms < 600; idle_ms += 37) {
+        lose_after_early_read();
+        trio_pass(idle_ms);
+        expect_loss();
+    }
+}
+
+// claim-7.
+static void a_rival_writes_and_restarts(void)
+{
+    lose_after_early_read();
+    trio_restart(B);
+    expect_loss();
+}
+
+// early_read-2.
+static void a_rival_writes_and_fails(void)
+{
+    lose_after_early_read();
+    trio_cut(B);
+    expect_loss();
+}
+
+// early_read-3. The read times out before or after the grant.
+static void a_failed_early_read_is_repeated(void)
+{
+    for (int64_t claim_ms = 100; claim_ms < 1500; claim_ms += 130) {
+        trio_anew_with(TRIO);
+        trio_expect(B, "SET k b", "OK");
+        trio_pass(1000);
+        trio_drop(GR_MSG_CLAIM, true);
+        trio_drop(GR_MSG_STATE, true);
+        begin_early_read();
+        trio_pass(claim_ms);
+        trio_drop(GR_MSG_STATE, false);
+        expect_loss();
+    }
+}
+
 // A hands its partitions to B while C has locks there.
 static void a_former_owner_commits(void)
 {
@@ -121,6 +203,14 @@ int main(void)
         {"SETNX has one winner after a rival returns", a_rival_returns, 2, {GR_CANARY_CLAIM_KEPT}},
         {"claims do not deadlock", claims_do_not_deadlock, 2, {GR_CANARY_CLAIM_WAITS}},
         {"a slow rival is awaited", a_slow_rival_is_awaited, 2, {GR_CANARY_UNCLAIMED}},
+        {"a slow claim overlaps the read", a_slow_claim_overlaps_the_read, 2,
+            {GR_CANARY_NO_EARLY_READ}},
+        {"a rival writes after the early read", a_rival_writes_after_the_early_read, 2,
+            {GR_CANARY_EARLY_READ_STALE}},
+        {"a rival writes and restarts", a_rival_writes_and_restarts, 2,
+            {GR_CANARY_EARLY_READ_STALE}},
+        {"a rival writes and fails", a_rival_writes_and_fails, 2, {GR_CANARY_EARLY_READ_STALE}},
+        {"a failed early read is repeated", a_failed_early_read_is_repeated, 2, {0}},
         {"a former owner commits", a_former_owner_commits, 1, {GR_CANARY_LEAVER_ABORTS}},
         {"a write waits for two hosts", a_write_waits_for_two_hosts, 2, {GR_CANARY_ONE_HOST}},
     };

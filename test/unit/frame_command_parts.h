@@ -210,6 +210,8 @@ static inline void add_command(
         m->key_list = key;
         m->hash_list = fingerprint;
     }
+    if (m->type == GR_MSG_CLAIMED)
+        m->idle_ms = (uint32_t)gr_random_below(random, UINT32_MAX);
     if (m->type == GR_MSG_CLAIM)
         m->ticket = gr_random_next(random);
     m->degraded = m->type == GR_MSG_DELTA && some_flag(random);

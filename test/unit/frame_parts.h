@@ -330,6 +330,8 @@ static inline bool same_union(const struct gr_message *a, const struct gr_messag
     case GR_MSG_ACKED:
     case GR_MSG_CLAIM:
         return a->ticket == b->ticket;
+    case GR_MSG_CLAIMED:
+        return a->idle_ms == b->idle_ms;
     case GR_MSG_MATCH:
         for (uint32_t i = 0; i < GR_MIN(a->hash_count, b->hash_count); i++)
             if (!same_key(&a->key_list[i], &b->key_list[i]))

@@ -500,7 +500,8 @@ static void test_known_commands(void **state)
     check_fields(&(struct gr_message){.type = GR_MSG_POLLED, .bare = true}, 38, "01");
     m = (struct gr_message){.type = GR_MSG_CLAIM, .key = key, .ticket = 7};
     check_fields(&m, 44, "0162016b0700000000000000");
-    check_fields(&(struct gr_message){.type = GR_MSG_CLAIMED, .bare = true}, 45, "0001");
+    m = (struct gr_message){.type = GR_MSG_CLAIMED, .bare = true, .idle_ms = 300};
+    check_fields(&m, 45, "00012c010000");
 }
 
 // What an exchange begins and ends with: clocks as rows of bases and distances, sums, a partition.

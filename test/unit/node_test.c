@@ -99,6 +99,7 @@ static bool answer_entropy(struct world *world, struct pending *p, struct gr_mes
         break;
     case GR_MSG_CLAIM:
         answer.type = GR_MSG_CLAIMED;
+        answer.idle_ms = (uint32_t)below(world, 1000);
         answer.bare = chance(world, 500);
         break;
     case GR_MSG_JOIN:

@@ -15,6 +15,8 @@
 //   claim-5  A failure does not delay a command twice. It needs no claim if its sender has already waited for
 //       a failed owner. A command that is stuck for half of write_timeout refuses no claim.
 //   claim-6  The claim of a partition ends when a rival that was unreachable may have returned.
+//   claim-7  A grant says how long the rival has been idle in the partition. That is at most the age of the
+//       link, because the rival may have restarted. No clocks are compared.
 //
 // Owns: the claims, in the arenas of their tasks, and struct gr_coordination. Limits: RIVALS_MAX.
 #include "core/command/execute.h"
@@ -25,7 +27,8 @@ struct gr_claim {
     gr_hybrid ticket; // smaller is older
     uint16_t awaited[RIVALS_MAX];
     uint8_t count;
-    bool is_contested; // a rival is active in the partition
+    bool is_contested;            // a rival is active in the partition
+    struct gr_instant idle_since; // claim-7: the latest among the grants
 };
 
 static bool is_recent(const struct gr_node *node, struct gr_instant at)
@@ -119,6 +122,8 @@ enum gr_claim_verdict gr_claim_on_answer(
         return GR_CLAIM_WAITS;
     claim->is_contested |= !message->bare;
     if (message->status == GR_OK) {
+        claim->idle_since.ns =
+            GR_MAX(claim->idle_since.ns, node->now.ns - gr_span_ms(message->idle_ms).ns);
         claim->awaited[at] = claim->awaited[--claim->count];
         return is_granted(node, task) ? GR_CLAIM_GRANTED : GR_CLAIM_WAITS;
     }
@@ -129,6 +134,16 @@ enum gr_claim_verdict gr_claim_on_answer(
     gr_timer_set(&node->timers, &task->call.timer,
         (struct gr_instant){GR_MIN(node->now.ns + pause_ns, task->call.timer.at.ns)});
     return GR_CLAIM_WAITS;
+}
+
+bool gr_claim_is_contested(const struct gr_task *task)
+{
+    return task->claim->is_contested;
+}
+
+bool gr_claim_was_idle_since(const struct gr_task *task, struct gr_instant since)
+{
+    return task->claim->count == 0 && task->claim->idle_since.ns < since.ns;
 }
 
 void gr_claim_on_return(struct gr_node *node)
@@ -166,9 +181,13 @@ void gr_claim_on_message(struct gr_node *node, uint16_t peer, const struct gr_me
         is_taken = is_taken || (gr_key_equal(&task->command.request.key, &message->key) &&
                                    goes_first(node, task, peer, message->ticket));
     }
+    bool is_idle = own->tasks.count == 0 && own->locks == 0;
+    int64_t idle_ns = node->now.ns - GR_MAX(own->ended.ns, node->peer[peer].linked.ns); // claim-7
+    gr_assert(idle_ns >= 0);
     struct gr_message answer = {.type = GR_MSG_CLAIMED,
         .id = message->id,
         .status = is_taken ? GR_ERR_KEY_LOCKED : GR_OK,
-        .bare = own->tasks.count == 0 && own->locks == 0 && !is_recent(node, own->ended)};
+        .bare = is_idle && !is_recent(node, own->ended),
+        .idle_ms = is_idle ? (uint32_t)GR_MIN(idle_ns / gr_span_ms(1).ns, UINT32_MAX) : 0};
     (void)gr_node_send(node, peer, &answer);
 }

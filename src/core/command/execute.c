@@ -238,12 +238,6 @@ static void send_grant(struct gr_node *node, struct gr_task *task, const struct 
             .now = node->wall});
 }
 
-// decide-7. Any step of a transaction may be a removal.
-static bool may_remove(const struct gr_command *command)
-{
-    return command->kind == GR_COMMAND_LOCK || gr_decide_removes(&command->request);
-}
-
 // execute-3.
 static enum gr_err check_replica(const struct gr_node *node, const struct gr_key *key)
 {
@@ -342,7 +336,7 @@ static enum gr_turn on_turn(
         return commit(node, task, op) ? GR_TURN_WRITES : GR_TURN_DONE;
     const struct gr_record *read = GR_RULE(node, COMMAND_UNREAD) ? &task->read : filled;
     const struct gr_record *own = GR_RULE(node, OWN_REPLICA_IGNORED) ? filled : read;
-    if (task->was_carried && may_remove(&task->command))
+    if (task->was_carried && gr_task_may_remove(task))
         task->replicas_differ |= gr_folder_differs(own, read);
     struct gr_record seen = gr_task_state(node, task, op, own, read);
     bool complete = gr_task_has_values(node, task, &seen);
@@ -398,13 +392,6 @@ static void on_local_read(struct gr_node *node, struct gr_task *task, const stru
 
 // ---- reading and queueing --------------------------------------------------------------------
 
-// decide-4.
-static bool only_adds(const struct gr_command *command)
-{
-    return command->kind == GR_COMMAND_LOCK ? command->anyhow
-                                            : gr_decide_only_adds(&command->request);
-}
-
 static void enqueue_with(struct gr_node *node, struct gr_task *task, const struct gr_record *read)
 {
     task->read = gr_record_copy(&task->call.arena, read, false);
@@ -412,15 +399,11 @@ static void enqueue_with(struct gr_node *node, struct gr_task *task, const struc
     enqueue(node, task);
 }
 
-static void on_read(
-    struct gr_node *node, const struct gr_asker *asker, const struct gr_result *read, bool settled)
+static void use_read(struct gr_node *node, struct gr_task *task, const struct gr_result *read)
 {
-    (void)settled;
-    struct gr_task *task = find(node, asker->call);
-    gr_assert(task != NULL && task->state == READING);
     struct gr_result failed = *read;
     task->replicas_differ |= read->replicas_differ;
-    task->is_degraded = read->degraded && !only_adds(&task->command);
+    task->is_degraded = read->degraded && !gr_task_only_adds(task);
     task->is_ownerless = task->command.local && read->primaries == 0;
     if (read->err != GR_OK) {
         finish(node, task, &failed);
@@ -436,35 +419,33 @@ static void on_read(
     }
 }
 
-static void start_read(struct gr_node *node, struct gr_task *task, enum extent extent)
+static void on_read(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_result *read, bool settled)
 {
-    const struct gr_command *command = &task->command;
-    const struct gr_request *request = &command->request;
-    struct gr_asker asker = asker_of(task);
-    asker.told = on_read;
-    struct gr_get_options options = {.r = request->r,
-        .pr = request->pr,
-        .scope = gr_command_scope(command),
-        .coordinates = !command->local,
+    (void)settled;
+    struct gr_task *task = find(node, asker->call);
+    gr_assert(task != NULL && task->state == READING);
+    use_read(node, task, read);
+}
 
-        .compares = may_remove(command),
-        .is_large = extent == LARGE,
-        .is_behind = task->is_behind,
-        .bare = gr_task_skips_values(node, task) && !task->needs_values,
-        .counted = gr_task_is_counted(task),
-        .totals = command->kind == GR_COMMAND_LOCK || gr_decide_needs_total(request),
-        .anyhow = only_adds(command),
-        .background = extent != AS_NAMED,
-        .timeout = asker.timed ? request->timeout : node->config.read_timeout};
-    options.is_strict =
-        !options.anyhow &&
-        !(command->kind == GR_COMMAND_LOCK ? command->degraded : gr_degraded_admits(node, request));
-    options.scope.all |= extent == WHOLE;
+static void await_read(struct gr_node *node, struct gr_task *task)
+{
     task->state = READING;
     task->advanced = node->now;
-    task->reads_whole = extent == WHOLE;
     gr_timer_stop(&node->timers, &task->call.timer); // the get has its own
-    if (command->local && options.anyhow && gr_ownerless_skips_read(node, key_of(task)))
+}
+
+static void start_read(struct gr_node *node, struct gr_task *task, enum extent extent)
+{
+    struct gr_asker asker = asker_of(task);
+    asker.told = on_read;
+    struct gr_get_options options = gr_task_read_options(node, task);
+    options.is_large = extent == LARGE;
+    options.background = extent != AS_NAMED;
+    options.scope.all |= extent == WHOLE;
+    task->reads_whole = extent == WHOLE;
+    await_read(node, task);
+    if (task->command.local && options.anyhow && gr_ownerless_skips_read(node, key_of(task)))
         on_local_read(node, task, &GR_RECORD_NOTHING);
     else
         gr_get_start(node, &asker, key_of(task), &options);
@@ -525,12 +506,22 @@ static void enqueue(struct gr_node *node, struct gr_task *task)
         refuse(node, find(node, id), GR_ERR_BUSY);
 }
 
+static void resume(struct gr_node *node, struct gr_task *task, const struct gr_result *read)
+{
+    if (read == NULL)
+        start_read(node, task, AS_NAMED);
+    else
+        use_read(node, task, read);
+}
+
 static void follow_claim(struct gr_node *node, struct gr_task *task, enum gr_claim_verdict verdict)
 {
-    if (verdict == GR_CLAIM_GRANTED)
-        start_read(node, task, AS_NAMED);
-    else if (verdict != GR_CLAIM_WAITS)
+    if (verdict == GR_CLAIM_GRANTED) {
+        await_read(node, task);
+        gr_early_read_on_grant(node, task, resume);
+    } else if (verdict != GR_CLAIM_WAITS) {
         refuse(node, task, verdict == GR_CLAIM_RESTARTS ? GR_ERR_RESTART : GR_ERR_KEY_LOCKED);
+    }
 }
 
 void gr_execute_on_claimed(
@@ -545,7 +536,10 @@ void gr_execute_timer(struct gr_node *node, struct gr_call *call)
 {
     struct gr_task *task = (struct gr_task *)call;
     if (task->state == CLAIMING) {
-        follow_claim(node, task, gr_claim_ask(node, task));
+        enum gr_claim_verdict verdict = gr_claim_ask(node, task);
+        if (verdict == GR_CLAIM_WAITS)
+            gr_early_read_start(node, task, asker_of(task));
+        follow_claim(node, task, verdict);
         return;
     }
     gr_assert(task->state == QUEUED || task->state == REPLYING);

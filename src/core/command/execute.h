@@ -1,4 +1,4 @@
-// A command at its coordinator. Shared by execute.c, execute_state.c and claim.c.
+// A command at its coordinator. Shared by execute.c, execute_state.c, claim.c and early_read.c.
 #ifndef GR_CORE_COMMAND_EXECUTE_H
 #define GR_CORE_COMMAND_EXECUTE_H
 
@@ -23,6 +23,7 @@ struct gr_task {
     struct gr_coordination *coordination; // of its partition
     struct gr_list_node link;             // among those tasks
     struct gr_claim *claim;               // in the arena, once it is CLAIMING
+    struct gr_early_read *early_read;     // likewise, or NULL
     struct gr_instant advanced;           // when it began, or last began to read or to write
 };
 
@@ -34,9 +35,29 @@ enum gr_claim_verdict { GR_CLAIM_GRANTED, GR_CLAIM_WAITS, GR_CLAIM_RESTARTS, GR_
 enum gr_claim_verdict gr_claim_ask(struct gr_node *node, struct gr_task *task);
 enum gr_claim_verdict gr_claim_on_answer(
     struct gr_node *node, struct gr_task *task, uint16_t peer, const struct gr_message *message);
+bool gr_claim_is_contested(const struct gr_task *task);
+// claim-7. Every rival has granted the claim, and had coordinated nothing in the partition after `since`.
+bool gr_claim_was_idle_since(const struct gr_task *task, struct gr_instant since);
+
+// ---- early_read.c -------------------------------------------------------------------------------
+
+// Continues a task whose claim is granted. Without a quorum `read`, it starts one.
+typedef void gr_task_resumer(
+    struct gr_node *node, struct gr_task *task, const struct gr_result *read);
+
+// The task's claim is late. The task stays CLAIMING.
+void gr_early_read_start(struct gr_node *node, struct gr_task *task, struct gr_asker asker);
+// Calls `resume`, now or when the early read ends.
+void gr_early_read_on_grant(struct gr_node *node, struct gr_task *task, gr_task_resumer *resume);
 
 // ---- execute_state.c ---------------------------------------------------------------------------
 
+// decide-7. Any step of a transaction may be a removal.
+bool gr_task_may_remove(const struct gr_task *task);
+// decide-4.
+bool gr_task_only_adds(const struct gr_task *task);
+// For a quorum read of what the command names.
+struct gr_get_options gr_task_read_options(struct gr_node *node, const struct gr_task *task);
 // It needs the exact number of elements.
 bool gr_task_is_counted(const struct gr_task *task);
 // decide-6. It needs no stored values of a paged hash.

@@ -82,6 +82,39 @@ bool gr_task_has_values(
                                             : gr_record_complete(seen);
 }
 
+bool gr_task_may_remove(const struct gr_task *task)
+{
+    return task->command.kind == GR_COMMAND_LOCK || gr_decide_removes(&task->command.request);
+}
+
+bool gr_task_only_adds(const struct gr_task *task)
+{
+    const struct gr_command *command = &task->command;
+    return command->kind == GR_COMMAND_LOCK ? command->anyhow
+                                            : gr_decide_only_adds(&command->request);
+}
+
+struct gr_get_options gr_task_read_options(struct gr_node *node, const struct gr_task *task)
+{
+    const struct gr_command *command = &task->command;
+    const struct gr_request *request = &command->request;
+    struct gr_get_options options = {.r = request->r,
+        .pr = request->pr,
+        .scope = gr_command_scope(command),
+        .coordinates = !command->local,
+        .compares = gr_task_may_remove(task),
+        .is_behind = task->is_behind,
+        .bare = gr_task_skips_values(node, task) && !task->needs_values,
+        .counted = gr_task_is_counted(task),
+        .totals = command->kind == GR_COMMAND_LOCK || gr_decide_needs_total(request),
+        .anyhow = gr_task_only_adds(task),
+        .timeout = request->timeout.ns > 0 ? request->timeout : node->config.read_timeout};
+    options.is_strict =
+        !options.anyhow &&
+        !(command->kind == GR_COMMAND_LOCK ? command->degraded : gr_degraded_admits(node, request));
+    return options;
+}
+
 struct gr_scope gr_task_own_scope(struct gr_node *node, const struct gr_task *task)
 {
     struct gr_arena *arena = &node->scratch;

@@ -500,9 +500,11 @@ GR_FRAME_READ(claim)
 GR_FRAME_WRITE(claimed)
 {
     gr_write_u8(out->writer, m->bare);
+    gr_write_u32(out->writer, m->idle_ms);
 }
 
 GR_FRAME_READ(claimed)
 {
     m->bare = gr_field_read_u8(in, 1);
+    m->idle_ms = gr_read_u32(&in->reader);
 }
