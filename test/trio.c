@@ -52,7 +52,6 @@ static struct {
     bool up[TRIO][TRIO], holds_syncs, drops[GR_MSG_TYPE_COUNT];
     uint64_t number; // of the latest actor
     uint64_t sent[GR_MSG_TYPE_COUNT], expiry_changes;
-    char wrong[1024];
 } trio;
 
 static struct gr_wall wall(void *host)
@@ -260,7 +259,8 @@ struct gr_store *trio_store(int node)
 static void restart(int node, const char *lost)
 {
     struct host *host = &trio.host[node];
-    gr_assert(trio.delayed.count == 0);
+    for (struct gr_list_node *at = trio.delayed.first; at != NULL; at = at->after)
+        gr_assert(GR_CONTAINER(at, struct waiting, link)->node != node);
     trio_cut(node);
     gr_node_free(host->node);
     sim_disk_crash(&host->disk, host->disk.applied);
@@ -472,20 +472,6 @@ struct gr_bytes trio_ask_raw(int node, const struct gr_bytes *word, size_t count
     return await_reply(trio.client[node].session);
 }
 
-void trio_check(bool good, const char *what)
-{
-    if (!good && trio.wrong[0] == 0)
-        snprintf(trio.wrong, sizeof trio.wrong, ": not so: %s", what);
-}
-
-void trio_expect(int node, const char *command, const char *reply)
-{
-    const char *came = trio_ask(node, "%s", command);
-    if (strcmp(came, reply) != 0 && trio.wrong[0] == 0)
-        snprintf(trio.wrong, sizeof trio.wrong, ": %c answers %s with %s, not %s", 'A' + node,
-            command, came, reply);
-}
-
 static void set_props(
     const char *bucket, struct gr_props props, const char *name, const char *value)
 {
@@ -666,11 +652,11 @@ int trio_tell(const struct trio_story *story, size_t count)
             begin(TRIO, at->quorum, i == 0 ? GR_CANARY_NONE : at->notices[i - 1]);
             at->tell();
             end();
-            bool good = (trio.wrong[0] == 0) == (i == 0);
+            const char *wrong = trio_take_failure();
+            bool good = (wrong[0] == 0) == (i == 0);
             failed += !good;
             printf("%s %d - %s%s%s%s\n", good ? "ok" : "not ok", ++cases, at->name,
-                i == 0 ? "" : " notices ", i == 0 ? "" : gr_canary_name(at->notices[i - 1]),
-                trio.wrong);
+                i == 0 ? "" : " notices ", i == 0 ? "" : gr_canary_name(at->notices[i - 1]), wrong);
         }
     }
     printf("1..%d\n", cases);

@@ -24,6 +24,7 @@ void trio_begin(int node, const char *command);
 const char *trio_replies(int client, int count); // of a pipeline, separated by spaces
 void trio_nothing_is_left(const char *key);      // on any disk, when they have mended
 void trio_check(bool good, const char *what);
+const char *trio_take_failure(void); // the first one since the previous call, or ""
 
 void trio_link(int a, int b, bool up);
 void trio_cut(int node); // off from both others

@@ -1,5 +1,32 @@
-// Steps of a scenario that are built from the other functions of trio.h.
+// Steps and checks of a scenario that are built from the other functions of trio.h.
+#include <stdio.h>
+#include <string.h>
+
 #include "test/trio.h"
+
+static char wrong[1024]; // the first failure of the story, which outlasts trio_anew_with
+
+void trio_check(bool good, const char *what)
+{
+    if (!good && wrong[0] == 0)
+        (void)snprintf(wrong, sizeof wrong, ": not so: %s", what);
+}
+
+void trio_expect(int node, const char *command, const char *reply)
+{
+    const char *came = trio_ask(node, "%s", command);
+    if (strcmp(came, reply) != 0 && wrong[0] == 0)
+        (void)snprintf(wrong, sizeof wrong, ": %c answers %s with %s, not %s", 'A' + node, command,
+            came, reply);
+}
+
+const char *trio_take_failure(void)
+{
+    static char taken[sizeof wrong];
+    memcpy(taken, wrong, sizeof wrong);
+    wrong[0] = 0;
+    return taken;
+}
 
 void trio_cut(int node)
 {
