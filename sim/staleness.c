@@ -62,10 +62,13 @@ void sim_staleness_lost(struct sim *sim, struct sim_op *op, int node)
 }
 
 // A crash can take a dot out of a clock although a later write, which covers it, was durable.
+// A node that clears a stored `held` flag while it starts (holder-5) has never been a holder in this run.
 void sim_staleness_started(struct sim *sim, int node)
 {
     for (int i = 0; i < sim->oracle.write_count; i++) {
         struct sim_op *op = &sim->oracle.op[sim->oracle.write[i].op];
+        if (op->held_ns[node] == sim->now && !gr_node_held(sim->node[node].node, op->partition))
+            op->held_ns[node] = 0;
         if (op->held_ns[node] != 0 && !sim_has_seen(sim, node, op->partition, &op->dot))
             sim_staleness_lost(sim, op, node);
     }
