@@ -8,7 +8,6 @@ gr_core_sources = files(
     'command/default_ttl.c',
     'command/degraded.c',
     'command/dispatch.c',
-    'command/early_read.c',
     'command/edit.c',
     'command/edit_ordered.c',
     'command/transaction/exceptions.c',

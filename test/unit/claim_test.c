@@ -82,7 +82,7 @@ static void a_slow_rival_is_awaited(void)
     trio_check(trio_reached(A, GR_PROBE_PEER_SILENT) == 1, "the rival is silent only once");
 }
 
-// early_read-1. The claim, the read and the write each take TRIO_DELAY_MS.
+// execute-8. The claim, the read and the write each take TRIO_DELAY_MS.
 static void a_slow_claim_overlaps_the_read(void)
 {
     trio_pass(1000);
@@ -98,19 +98,22 @@ static void begin_early_read(void)
     trio_begin(A, "SETNX k a");
     trio_pass(1);
     trio_check(trio_sent(GR_MSG_READ) == reads, "the read waits until the claim is late");
-    trio_pass(TRIO_DELAY_MS);
+    trio_pass(TRIO_DELAY_MS * 3 / 4);
     trio_check(trio_sent(GR_MSG_READ) > reads, "the read has begun");
 }
 
 // A reads early while its claims are lost. B then wins the key, and A's replica misses that write.
-static void lose_after_early_read(void)
+static void lose_after_early_read(int64_t pause_ms)
 {
     trio_anew_with(TRIO);
     trio_ring("BCA", "B");
     trio_expect(B, "DEL k", "0");
     trio_pass(1000);
     trio_drop(GR_MSG_CLAIM, true);
+    trio_delay(A, true);
     begin_early_read();
+    trio_delay(A, false);
+    trio_pass(pause_ms);
     trio_low_space(A, true);
     trio_expect(B, "SETNX k b", "1");
 }
@@ -122,12 +125,11 @@ static void expect_loss(void)
     trio_expect(A, "", "0");
 }
 
-// early_read-2, on both sides of failover_timeout.
+// execute-8. The grants arrive before or after the delayed answers to the read.
 static void a_rival_writes_after_the_early_read(void)
 {
-    for (int64_t idle_ms = 0; idle_ms < 600; idle_ms += 37) {
-        lose_after_early_read();
-        trio_pass(idle_ms);
+    for (int64_t pause_ms = 0; pause_ms < TRIO_DELAY_MS; pause_ms += 7) {
+        lose_after_early_read(pause_ms);
         expect_loss();
     }
 }
@@ -135,20 +137,31 @@ static void a_rival_writes_after_the_early_read(void)
 // claim-7.
 static void a_rival_writes_and_restarts(void)
 {
-    lose_after_early_read();
+    lose_after_early_read(0);
     trio_restart(B);
     expect_loss();
 }
 
-// early_read-2.
+// execute-8.
 static void a_rival_writes_and_fails(void)
 {
-    lose_after_early_read();
+    lose_after_early_read(0);
     trio_cut(B);
     expect_loss();
 }
 
-// early_read-3. The read times out before or after the grant.
+// execute-8. The early read ends long before the grants, and A's replica misses the plain write.
+static void a_finished_early_read_is_repeated(void)
+{
+    trio_pass(1000);
+    trio_drop(GR_MSG_CLAIM, true);
+    begin_early_read();
+    trio_low_space(A, true);
+    trio_expect(B, "SET k b", "OK");
+    expect_loss();
+}
+
+// execute-8. The read times out before or after the grant.
 static void a_failed_early_read_is_repeated(void)
 {
     for (int64_t claim_ms = 100; claim_ms < 1500; claim_ms += 130) {
@@ -210,6 +223,7 @@ int main(void)
         {"a rival writes and restarts", a_rival_writes_and_restarts, 2,
             {GR_CANARY_EARLY_READ_STALE}},
         {"a rival writes and fails", a_rival_writes_and_fails, 2, {GR_CANARY_EARLY_READ_STALE}},
+        {"a finished early read is repeated", a_finished_early_read_is_repeated, 2, {0}},
         {"a failed early read is repeated", a_failed_early_read_is_repeated, 2, {0}},
         {"a former owner commits", a_former_owner_commits, 1, {GR_CANARY_LEAVER_ABORTS}},
         {"a write waits for two hosts", a_write_waits_for_two_hosts, 2, {GR_CANARY_ONE_HOST}},

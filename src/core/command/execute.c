@@ -19,6 +19,9 @@
 //       That state is merged with this replica's state of the same names and of the key's string value.
 //   execute-7  A command that must scan a paged key, or pop in several steps, is refused with GR_ERR_PAGED.
 //       The receiving node then runs it as a transaction (solo.c).
+//   execute-8  When an uncontested claim is first repeated, the read begins early, to save a slow round trip.
+//       It is used only if no rival coordinated between its start and that rival's grant (claim-7).
+//       It must also end after the last grant, because a result that waits would miss plain writes.
 //
 //   with a replica:  (CLAIMING ->) READING -> QUEUED -> (WRITING ->) REPLYING
 //   if it is behind: READING -> QUEUED -> READING -> QUEUED -> (WRITING ->) REPLYING
@@ -399,8 +402,12 @@ static void enqueue_with(struct gr_node *node, struct gr_task *task, const struc
     enqueue(node, task);
 }
 
-static void use_read(struct gr_node *node, struct gr_task *task, const struct gr_result *read)
+static void on_read(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_result *read, bool settled)
 {
+    (void)settled;
+    struct gr_task *task = find(node, asker->call);
+    gr_assert(task != NULL && task->state == READING);
     struct gr_result failed = *read;
     task->replicas_differ |= read->replicas_differ;
     task->is_degraded = read->degraded && !gr_task_only_adds(task);
@@ -417,15 +424,6 @@ static void use_read(struct gr_node *node, struct gr_task *task, const struct gr
         task->combined = read->combined;
         enqueue_with(node, task, read->merged);
     }
-}
-
-static void on_read(
-    struct gr_node *node, const struct gr_asker *asker, const struct gr_result *read, bool settled)
-{
-    (void)settled;
-    struct gr_task *task = find(node, asker->call);
-    gr_assert(task != NULL && task->state == READING);
-    use_read(node, task, read);
 }
 
 static void await_read(struct gr_node *node, struct gr_task *task)
@@ -506,22 +504,55 @@ static void enqueue(struct gr_node *node, struct gr_task *task)
         refuse(node, find(node, id), GR_ERR_BUSY);
 }
 
-static void resume(struct gr_node *node, struct gr_task *task, const struct gr_result *read)
+// execute-8. The task may be gone by now.
+static void on_early_read(
+    struct gr_node *node, const struct gr_asker *asker, const struct gr_result *read, bool settled)
 {
-    if (read == NULL)
-        start_read(node, task, AS_NAMED);
+    struct gr_task *task = find(node, asker->call);
+    if (task == NULL || !task->awaits_early_read)
+        return;
+    gr_assert(task->state == CLAIMING || task->state == READING);
+    task->awaits_early_read = false;
+    if (task->state == CLAIMING)
+        return;
+    if (read->err == GR_OK && !read->degraded)
+        on_read(node, asker, read, settled);
     else
-        use_read(node, task, read);
+        start_read(node, task, AS_NAMED);
+}
+
+// execute-8.
+static void start_early_read(struct gr_node *node, struct gr_task *task)
+{
+    gr_assert(task->state == CLAIMING && !task->command.local);
+    struct gr_asker asker = asker_of(task);
+    if (task->early_read.ns != 0 || asker.timed || gr_claim_is_contested(task) ||
+        !GR_RULE(node, NO_EARLY_READ))
+        return;
+    task->early_read = node->now;
+    task->awaits_early_read = true;
+    asker.told = on_early_read;
+    struct gr_get_options options = gr_task_read_options(node, task);
+    options.timeout.ns *= 2; // it spans the claim and the read that it replaces
+    gr_get_start(node, &asker, key_of(task), &options);
+}
+
+static void on_granted(struct gr_node *node, struct gr_task *task)
+{
+    if (!gr_claim_was_idle_since(task, task->early_read) && GR_RULE(node, EARLY_READ_STALE))
+        task->awaits_early_read = false; // execute-8
+    if (task->awaits_early_read)
+        await_read(node, task);
+    else
+        start_read(node, task, AS_NAMED);
 }
 
 static void follow_claim(struct gr_node *node, struct gr_task *task, enum gr_claim_verdict verdict)
 {
-    if (verdict == GR_CLAIM_GRANTED) {
-        await_read(node, task);
-        gr_early_read_on_grant(node, task, resume);
-    } else if (verdict != GR_CLAIM_WAITS) {
+    if (verdict == GR_CLAIM_GRANTED)
+        on_granted(node, task);
+    else if (verdict != GR_CLAIM_WAITS)
         refuse(node, task, verdict == GR_CLAIM_RESTARTS ? GR_ERR_RESTART : GR_ERR_KEY_LOCKED);
-    }
 }
 
 void gr_execute_on_claimed(
@@ -538,7 +569,7 @@ void gr_execute_timer(struct gr_node *node, struct gr_call *call)
     if (task->state == CLAIMING) {
         enum gr_claim_verdict verdict = gr_claim_ask(node, task);
         if (verdict == GR_CLAIM_WAITS)
-            gr_early_read_start(node, task, asker_of(task));
+            start_early_read(node, task);
         follow_claim(node, task, verdict);
         return;
     }

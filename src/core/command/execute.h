@@ -1,4 +1,4 @@
-// A command at its coordinator. Shared by execute.c, execute_state.c, claim.c and early_read.c.
+// A command at its coordinator. Shared by execute.c, execute_state.c and claim.c.
 #ifndef GR_CORE_COMMAND_EXECUTE_H
 #define GR_CORE_COMMAND_EXECUTE_H
 
@@ -23,8 +23,9 @@ struct gr_task {
     struct gr_coordination *coordination; // of its partition
     struct gr_list_node link;             // among those tasks
     struct gr_claim *claim;               // in the arena, once it is CLAIMING
-    struct gr_early_read *early_read;     // likewise, or NULL
-    struct gr_instant advanced;           // when it began, or last began to read or to write
+    struct gr_instant early_read;         // execute-8: when it began; 0: there was none
+    bool awaits_early_read;
+    struct gr_instant advanced; // when it began, or last began to read or to write
 };
 
 // ---- claim.c -----------------------------------------------------------------------------------
@@ -38,17 +39,6 @@ enum gr_claim_verdict gr_claim_on_answer(
 bool gr_claim_is_contested(const struct gr_task *task);
 // claim-7. Every rival has granted the claim, and had coordinated nothing in the partition after `since`.
 bool gr_claim_was_idle_since(const struct gr_task *task, struct gr_instant since);
-
-// ---- early_read.c -------------------------------------------------------------------------------
-
-// Continues a task whose claim is granted. Without a quorum `read`, it starts one.
-typedef void gr_task_resumer(
-    struct gr_node *node, struct gr_task *task, const struct gr_result *read);
-
-// The task's claim is late. The task stays CLAIMING.
-void gr_early_read_start(struct gr_node *node, struct gr_task *task, struct gr_asker asker);
-// Calls `resume`, now or when the early read ends.
-void gr_early_read_on_grant(struct gr_node *node, struct gr_task *task, gr_task_resumer *resume);
 
 // ---- execute_state.c ---------------------------------------------------------------------------
 
