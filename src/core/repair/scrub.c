@@ -24,7 +24,7 @@
 //   scrub-7  A periodic scrub never starts early. A node that hands its partitions over would
 //       otherwise read the remaining ones again after each of them.
 //   scrub-8  While the node serves requests, a requested scrub scans for a quarter of the time. Continuous reads
-//       halve the event loop's capacity, yet delay each request too little for the throttle to react.
+//       reduce the event loop's capacity, yet delay each request too little for the throttle to react.
 //
 //   idle -timer-> range open -page-> pause -timer-> page ... -end-> compared, next partition
 //
