@@ -326,6 +326,7 @@
         "a delete leaves the siblings behind an expired value")                                    \
     X(FULL_UNORDERED, "full-unordered",                                                            \
         "every node coordinates its own commands while all disks are full")                        \
+    X(RETURN_UNUSED, "return-unused", "a write in flight is not sent to an owner that returns")    \
     X(STALL_FINAL, "stall-final", "a write is not repeated for a replica that had stalled")        \
     X(ONE_HOST, "one-host", "two nodes of one host count as two copies")                           \
     X(RESTART_SLOPPY, "restart-sloppy", "a hint replaces an owner during an orderly restart")      \

@@ -98,6 +98,12 @@ static void on_message(struct gr_node *node, uint16_t peer, const struct gr_mess
         gr_message_handlers[message->type](node, peer, message);
 }
 
+static void call_link_up(struct gr_node *node, struct gr_call *call, uint16_t peer)
+{
+    if (call->kind == GR_CALL_PUT)
+        gr_sloppy_on_link_up(node, (struct gr_put *)call, peer);
+}
+
 static void call_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer)
 {
     gr_assert(!node->peer[peer].up); // or the call would ask it again
@@ -156,6 +162,7 @@ static void on_link(struct gr_node *node, uint16_t peer, bool up, uint64_t run)
         gr_peer_link(&node->peer[peer], run);
     gr_repair_on_link(node, peer, up);
     if (up) {
+        tell_calls(node, peer, call_link_up);
         gr_hint_on_link(node, peer);
         on_return(node, peer);
         gr_transfer_soon(node);

@@ -247,6 +247,7 @@ void gr_sloppy_on_ack(
     struct gr_node *node, struct gr_put *put, uint16_t peer, const struct gr_message *message);
 // Handles the vote of this node's own replica. This may free the put.
 void gr_sloppy_on_own_vote(struct gr_node *node, struct gr_put *put);
+void gr_sloppy_on_link_up(struct gr_node *node, struct gr_put *put, uint16_t peer);
 void gr_sloppy_on_link_down(struct gr_node *node, struct gr_put *put, uint16_t peer);
 // Asks fallback nodes in place of slow owners, and sets the timer for the next check.
 void gr_sloppy_timer(struct gr_node *node, struct gr_put *put);
