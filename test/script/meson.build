@@ -116,6 +116,7 @@ script_names = [
     'put_link_lost',
     'put_next_owner',
     'put_owner_reconnects',
+    'put_owner_reconnects_twice',
     'put_owner_returns',
     'put_owner_returns_fallback',
     'put_owners_slow',
