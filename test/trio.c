@@ -326,9 +326,9 @@ void trio_ring(const char *owners, const char *known_to)
     struct gr_ring *ring = &trio.later_ring[trio.later_rings];
     const struct gr_ring *before = trio.later_rings++ == 0 ? &trio.ring : ring - 1;
     uint16_t owner[PARTITIONS * TRIO];
-    size_t count = strlen(owners);
+    size_t count = strcspn(owners, " "), lists = (strlen(owners) + 1) / (count + 1);
     for (size_t i = 0; i < PARTITIONS * count; i++)
-        owner[i] = (uint16_t)(owners[i % count] - 'A');
+        owner[i] = (uint16_t)(owners[i / count % lists * (count + 1) + i % count] - 'A');
     gr_ring_follow(ring, before, before->member, TRIO, (uint8_t)count, owner);
     for (; *known_to != 0; known_to++)
         push(*known_to - 'A', (struct gr_event){.type = GR_EVENT_RING, .ring = ring});

@@ -53,6 +53,7 @@ void trio_add_prop(const char *bucket, const char *name, const char *value);
 // On all nodes: pr, pw, conditional, max_age or reads.
 void trio_set(enum gr_agreed_key key, uint32_t value);
 // Makes the next ring, in which these nodes own all keys, such as "BC". The nodes in `known_to` adopt it.
+// The partitions take turns among several lists, such as "AB BA".
 void trio_ring(const char *owners, const char *known_to);
 void trio_withhold_reports(int node); // it does not learn any more what the others hold
 void trio_horizon(void);              // it comes to stand for all actors so far

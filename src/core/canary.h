@@ -307,6 +307,7 @@
     X(COPIES_ALWAYS, "copies-always", "a transfer fetches the values of keys that it has")         \
     X(EXPIRY_AWAITS_ALL, "expiry-awaits-all", "expiry waits for members that are not owners")      \
     X(EXPIRY_REREADS, "expiry-rereads", "each pass reads all rows that wait for an owner")         \
+    X(EXPIRY_DUPLICATED, "expiry-duplicated", "all owners delete the same overdue keys")           \
     X(REPLACED_AS_LOST, "replaced-as-lost", "a concurrent delete fails an exchange")               \
     X(HINTS_RACED, "hints-raced", "exchanges repeat the work of hint delivery")                    \
     X(CONTEXTS_OFFERED, "contexts-offered",                                                        \

@@ -168,6 +168,22 @@ static void expiry_keeps_pace(void)
     trio_check(stats(A).expired > UINT64_C(80) * PER_S, "the first owner keeps pace");
 }
 
+// expire_scan-6. Each of the two owners needs over four minutes for its half of the keys.
+static void expiry_backlog_is_divided(void)
+{
+    enum { KEYS = 4000 };
+    trio_anew_with(2);
+    fill("k", KEYS, 1, "120");
+    slow_down(A, 1);
+    slow_down(B, 1);
+    trio_ring("AB BA", "ABC");
+    for (int s = 0; s < 1200 && keys_of(A) + keys_of(B) > 0; s++)
+        trio_pass(1000);
+    trio_check(keys_of(A) + keys_of(B) == 0, "the keys are removed");
+    uint64_t slices = stats(A).work_slices[GR_WORK_EXPIRY] + stats(B).work_slices[GR_WORK_EXPIRY];
+    trio_check(slices * GR_SLICE_RECORDS < KEYS * 5 / 4, "few keys are handled by both owners");
+}
+
 // expire_scan-5.
 static void expiry_ignores_other_members(void)
 {
@@ -553,6 +569,8 @@ int main(void)
             {GR_CANARY_STRICT_PRIORITY}},
         {"rebalancing starts slowly", rebalancing_starts_slowly, 2, {GR_CANARY_NO_SLOW_START}},
         {"expiry keeps pace with writes", expiry_keeps_pace, 2, {GR_CANARY_NO_CREDIT}},
+        {"the owners divide an expiry backlog", expiry_backlog_is_divided, 2,
+            {GR_CANARY_EXPIRY_DUPLICATED}},
         {"expiry ignores other members", expiry_ignores_other_members, 2,
             {GR_CANARY_EXPIRY_AWAITS_ALL}},
         {"rows that wait are skipped", waiting_rows_are_skipped, 2, {GR_CANARY_EXPIRY_REREADS}},

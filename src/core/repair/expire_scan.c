@@ -11,6 +11,9 @@
 //   expire_scan-5  A row waits for `expire_patience` only if one of its own key's owners is down. A pass
 //       that meets such rows continues shortly before the end of the previous pass, so its cost does
 //       not grow with the outage.
+//   expire_scan-6  A further owner takes a row only if the row was due in its previous pass, so it finishes
+//       its own rows first. Otherwise all owners would repeat each other's work once they are a minute
+//       behind. The credit of throttle-8 does not cover that, and the backlog would grow.
 //
 // Owns: one page of keys. Limits: index_page_rows keys in a page.
 #include "core/repair/repair.h"
@@ -49,8 +52,11 @@ static bool is_own_turn(const struct gr_node *node, const struct gr_entry *entry
     for (; i < list.n && list.voter[i] != node->config.self; i++)
         rank += gr_node_peer_up(node, list.voter[i]);
     rank = i == list.n ? list.n : rank;
-    return rank == 0 ||
-           entry->due.ms + rank * MINUTE_MS <= gr_wall_ago(node, node->config.expire_rest).ms;
+    if (rank == 0)
+        return true;
+    if (entry->due.ms > scan_of(node)->visited.ms && GR_RULE(node, EXPIRY_DUPLICATED))
+        return false; // expire_scan-6
+    return entry->due.ms + rank * MINUTE_MS <= gr_wall_ago(node, node->config.expire_rest).ms;
 }
 
 static void on_page(struct gr_node *node, const struct gr_page *page, const struct gr_event *event)
