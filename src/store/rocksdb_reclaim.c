@@ -41,6 +41,8 @@ void gr_rocks_reclaim(struct gr_store *store, struct gr_bytes from, struct gr_by
 void gr_rocks_reclaim_stop(struct gr_rocks *rocks)
 {
     if (rocks->reclaims) {
+        // A manual compaction first waits until level 0 has room. Only a shutdown ends that wait.
+        rocksdb_cancel_all_background_work(rocks->db, 0);
         rocksdb_disable_manual_compaction(rocks->db);
         pthread_join(rocks->reclaimer, NULL);
     }
