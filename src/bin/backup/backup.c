@@ -321,7 +321,8 @@ static int run(struct backup *backup)
         if (code == GR_EXIT_OK &&
             (is_full || !backup->archive.is_resumable || walk->cursor == GR_CURSOR_END))
             code = write_chunk(backup, true);
-        gr_progress(gr_cursor_share(walk->cursor), backup->archive.keys + backup->keys);
+        if (code == GR_EXIT_OK)
+            gr_progress(gr_cursor_share(walk->cursor), backup->archive.keys + backup->keys);
     }
     if (code != GR_EXIT_OK && backup->out.part[0] != 0)
         gr_report(0, "the backup is not finished; --resume continues %s", backup->out.part);

@@ -233,7 +233,8 @@ static int read_cluster(struct export *export)
     while (code == GR_EXIT_OK && walk.cursor < GR_CURSOR_END) {
         code = gr_walk_page(&walk);
         code = code != GR_EXIT_OK ? code : save(export, walk.cursor);
-        gr_progress(gr_cursor_share(walk.cursor), export->state.number[KEYS]);
+        if (code == GR_EXIT_OK)
+            gr_progress(gr_cursor_share(walk.cursor), export->state.number[KEYS]);
     }
     return code;
 }
@@ -249,7 +250,8 @@ static int read_backup(struct export *export)
         code = gr_backup_reader_next(&export->reader, &export->filter, is_new ? &to : NULL);
         if (code == GR_EXIT_OK && is_new && archive->is_resumable)
             code = save(export, archive->cursor);
-        gr_progress(gr_cursor_share(archive->cursor), export->state.number[KEYS]);
+        if (code == GR_EXIT_OK)
+            gr_progress(gr_cursor_share(archive->cursor), export->state.number[KEYS]);
     }
     return code;
 }

@@ -63,7 +63,8 @@ static int check(struct restore *restore)
     while (code == GR_EXIT_OK && !reader->has_ended) {
         code = gr_backup_reader_next(
             reader, &restore->filter, &(struct gr_visitor){check_entry, restore});
-        gr_progress(gr_cursor_share(reader->archive.cursor), restore->keys);
+        if (code == GR_EXIT_OK)
+            gr_progress(gr_cursor_share(reader->archive.cursor), restore->keys);
     }
     return code;
 }

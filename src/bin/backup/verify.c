@@ -104,7 +104,8 @@ static int run(struct verify *verify)
             judge_below(verify, GR_MIN(verify->walk.cursor, archive->cursor));
         if (code == GR_EXIT_OK && compares)
             judge_below(verify, archive->cursor);
-        gr_progress(gr_cursor_share(archive->cursor), archive->keys);
+        if (code == GR_EXIT_OK)
+            gr_progress(gr_cursor_share(archive->cursor), archive->keys);
     }
     if (code != GR_EXIT_OK)
         return code;
