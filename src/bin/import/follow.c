@@ -124,7 +124,8 @@ static int compare(struct follow *follow)
             if (follow->batch[i].order.count > 0)
                 code = gr_copy_keys(source, &source->shard[i], &follow->batch[i]);
         code = code != GR_EXIT_OK ? code : copy_dirty(source);
-        gr_progress(gr_cursor_share(walk.cursor), source->importer->keys - first);
+        if (code == GR_EXIT_OK)
+            gr_progress(gr_cursor_share(walk.cursor), source->importer->keys - first);
     }
     gr_progress_begin("scan", 0, 0);
     code = code != GR_EXIT_OK ? code : gr_copy_all(source, GR_COPY_IF_ABSENT, copy_dirty);

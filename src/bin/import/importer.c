@@ -137,7 +137,7 @@ static bool on_begin(void *host, const struct gr_rdb_key *key)
         exceed(importer, "its database is beyond the cluster setting `databases`");
     if (gr_type_is_collection(key->type) && importer->obstacle == GR_OBSTACLE_NONE)
         gr_parts_begin(&importer->parts, &importer->head);
-    if (importer->in != NULL)
+    if (importer->in != NULL && importer->code == GR_EXIT_OK)
         gr_progress(gr_infile_share(importer->in), GR_MAX(importer->keys, importer->resumed));
     return importer->code == GR_EXIT_OK;
 }

@@ -30,8 +30,10 @@ static int scan_database(struct gr_source *source, const struct gr_source_scan *
         progress->seen += page->value[1].count;
         code = scan->visit(scan->host, shard, &keys);
         gr_keyset_clear(&keys);
-        gr_progress((double)progress->seen / (double)GR_MAX(progress->total, progress->seen + 1),
-            progress->seen);
+        if (code == GR_EXIT_OK)
+            gr_progress(
+                (double)progress->seen / (double)GR_MAX(progress->total, progress->seen + 1),
+                progress->seen);
     } while (code == GR_EXIT_OK && strcmp(cursor, "0") != 0 && progress->seen < end);
     return code;
 }

@@ -330,7 +330,8 @@ static int receive_snapshot(struct gr_source *source, struct gr_pipe *pipe, stru
         pipe->taken += input.size + (end != NULL ? MARK_BYTES : 0);
         has_ended = has_mark ? end != NULL : file->size == (uint64_t)size;
         gr_stream_poll(source);
-        gr_progress_text("receiving the snapshot: %" PRIu64 " MiB", file->size >> 20);
+        if (code == GR_EXIT_OK)
+            gr_progress_text("receiving the snapshot: %" PRIu64 " MiB", file->size >> 20);
         if (code == GR_EXIT_OK && !has_ended && !gr_pipe_receive(pipe, true))
             code = gr_source_failed(pipe);
     }

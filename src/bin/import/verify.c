@@ -172,7 +172,8 @@ int gr_verify_all(struct gr_comparison *comparison)
         code = gr_walk_page(&walk);
         gr_compare_send(comparison);
         gr_stream_poll(comparison->source);
-        gr_progress(gr_cursor_share(walk.cursor), comparison->keys);
+        if (code == GR_EXIT_OK)
+            gr_progress(gr_cursor_share(walk.cursor), comparison->keys);
     }
     code = gr_compare_end(comparison, code);
     if (verify.seen.size > 0)
