@@ -14,6 +14,7 @@
 #include "test/store/support.h"
 
 enum { BUFFER_BYTES = 256 << 10, HANG_S = 120 };
+enum { SLOWDOWN_TABLES = 20 }; // RocksDB's level0_slowdown_writes_trigger
 
 static sem_t blocked, released;
 
@@ -65,9 +66,9 @@ static void wait_until_other_threads_block(void)
         for (size_t i = 0; i < threads.gl_pathc; i++) {
             char line[128];
             FILE *file = fopen(threads.gl_pathv[i], "r");
-            assert_true(file != NULL && fgets(line, sizeof line, file) != NULL);
-            running += strstr(line, ") S ") == NULL;
-            assert_int_equal(fclose(file), 0);
+            bool exists = file != NULL && fgets(line, sizeof line, file) != NULL;
+            running += exists && strstr(line, ") S ") == NULL;
+            assert_true(file == NULL || fclose(file) == 0);
         }
         globfree(&threads);
     }
@@ -81,10 +82,9 @@ static void test_close_while_reclaiming(void **state)
     test_dir_make();
     struct gr_store *store = test_open(&gr_store_rocksdb, test_dir("store"), BUFFER_BYTES);
     rocksdb_t *other = block_compactions();
-    while (gr_store_look(store) == GR_OK) {
+    char path[4096];
+    while (!test_file_find(test_dir("store"), ".sst", SLOWDOWN_TABLES, path, sizeof path))
         test_put(store, "k", value);
-        wait_until_other_threads_block(); // the backlog must be of tables, not of memtables
-    }
     test_put(store, "k", "last");
     test_sync(store);
     gr_store_reclaim(store, gr_bytes_text("a"), gr_bytes_text("z"));

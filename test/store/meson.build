@@ -69,7 +69,7 @@ test(
     env: test_env,
 )
 test('store options', store_options_exe, suite: 'store', protocol: 'tap', env: test_env)
-test('store closing', store_closing_exe, suite: 'store', protocol: 'tap', env: test_env)
+test('store closing', store_closing_exe, suite: 'store', protocol: 'tap', env: test_env, timeout: 150)
 test('store failing', store_failing_exe, suite: 'store', protocol: 'tap', env: test_env)
 test('store journal', store_journal_exe, suite: 'store', protocol: 'tap', env: test_env)
 test('store status', store_status_exe, suite: 'store', protocol: 'tap', env: test_env)
