@@ -404,7 +404,8 @@ bool sim_disk_indexes(struct sim_disk *disk, const struct gr_key *key, struct gr
 {
     struct gr_arena arena = {0};
     struct gr_wall minute = {gr_wall_minute(by) * 60000};
-    sim_disk_walk(disk, gr_disk_range_due(&arena, minute, minute, NULL), &arena, is_not_of, &key);
+    sim_disk_walk(disk, gr_disk_range_due(&arena, minute, (struct gr_wall){0}, NULL), &arena,
+        is_not_of, &key);
     gr_arena_deinit(&arena);
     return key == NULL;
 }

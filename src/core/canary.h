@@ -308,6 +308,8 @@
     X(EXPIRY_AWAITS_ALL, "expiry-awaits-all", "expiry waits for members that are not owners")      \
     X(EXPIRY_REREADS, "expiry-rereads", "each pass reads all rows that wait for an owner")         \
     X(EXPIRY_DUPLICATED, "expiry-duplicated", "all owners delete the same overdue keys")           \
+    X(EXPIRY_FROM_ZERO, "expiry-from-zero", "each pass steps over all deleted index rows")         \
+    X(LATE_ROW_MISSED, "late-row-missed", "an index row for a past minute is never read")          \
     X(REPLACED_AS_LOST, "replaced-as-lost", "a concurrent delete fails an exchange")               \
     X(HINTS_RACED, "hints-raced", "exchanges repeat the work of hint delivery")                    \
     X(CONTEXTS_OFFERED, "contexts-offered",                                                        \

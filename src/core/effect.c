@@ -19,6 +19,18 @@ struct gr_request_id gr_node_request_id(struct gr_node *node, struct gr_request_
     return none ? (struct gr_request_id){node->run, ++node->requests} : given;
 }
 
+// expire_scan-7. The store derives the index rows of copies from their records.
+static void note_expiry_rows(struct gr_node *node, const struct gr_store_write *write)
+{
+    for (uint32_t i = 0; i < write->due_add_count; i++)
+        node->expiry_from.ms = GR_MIN(node->expiry_from.ms, write->due_add[i].ms);
+    for (uint32_t i = 0; i < write->copy_count; i++) {
+        struct gr_wall end = gr_record_first_end(&write->copy[i].record);
+        if (end.ms != 0)
+            node->expiry_from.ms = GR_MIN(node->expiry_from.ms, end.ms);
+    }
+}
+
 void gr_node_emit(struct gr_node *node, const struct gr_effect *effect)
 {
     gr_assert(node->sink != NULL); // a step is under way
@@ -30,6 +42,8 @@ void gr_node_emit(struct gr_node *node, const struct gr_effect *effect)
     gr_assert(write == NULL || write->record == NULL || !gr_record_empty(write->record));
     gr_assert(write == NULL || write->key.bucket.size == 0 ||
               gr_ring_partition(node->ring, write->key.slot) == write->partition);
+    if (write != NULL && GR_RULE(node, LATE_ROW_MISSED))
+        note_expiry_rows(node, write);
     node->sink->emit(node->sink->host, effect);
 }
 

@@ -269,9 +269,10 @@ struct gr_node {
     bool begun;      // what was loaded has been looked at
     struct gr_throttle throttle;
     struct gr_sweep sweep;
-    struct gr_pace pace;      // of what exchanges give and take
-    struct gr_stamps *stamps; // NULL until a client asks for a bounded read
-    bool serves_bounded;      // a client or a peer has
+    struct gr_wall expiry_from; // expire_scan-7
+    struct gr_pace pace;        // of what exchanges give and take
+    struct gr_stamps *stamps;   // NULL until a client asks for a bounded read
+    bool serves_bounded;        // a client or a peer has
     struct gr_board *board;
     struct gr_repair *repair;
     struct gr_handover *handover;

@@ -274,7 +274,7 @@ enum gr_scan_kind {
     GR_SCAN_RECORDS,  // a page of one partition: at least `limit` keys if there are, then on to the
                       // end of the last one's cursor value; records without values
     GR_SCAN_DUE,      // keys in the expiry index up to `wall`, at most `limit`, after the row of
-                      // `key` and `due` if there is a key; entries have keys only
+                      // `key` and `due` or else from `due` on; entries have keys only
     GR_SCAN_LEFTOVER, // likewise of the index of left-over contexts of `partition`
     GR_SCAN_HINTS, // hints owed to member `owner`, with values: of `key`, or if that is empty from
                    // `cursor` on; at most `limit`, and no further one once there are

@@ -510,10 +510,15 @@ static void test_due_minutes(void **state)
         struct gr_wall wall = {table[i].wall}, minute;
         struct gr_bytes row = find(&rows, GR_DISK_DUE, 0)->key;
         assert_int_equal(
-            within(gr_disk_range_due(&rows.arena, wall, wall, NULL), row), table[i].shown);
+            within(gr_disk_range_due(&rows.arena, wall, (struct gr_wall){0}, NULL), row),
+            table[i].shown);
         // The next page begins behind the last row of the one before.
         assert_int_equal(gr_disk_read_due(row, &minute, &w.key), GR_OK);
         assert_false(within(gr_disk_range_due(&rows.arena, wall, minute, &w.key), row));
+        assert_int_equal(
+            within(gr_disk_range_due(&rows.arena, wall, minute, NULL), row), table[i].shown);
+        minute.ms++;
+        assert_false(within(gr_disk_range_due(&rows.arena, wall, minute, NULL), row));
     }
     gr_arena_deinit(&rows.arena);
 }

@@ -2,6 +2,7 @@
 // of it starves.
 #include <stdio.h>
 
+#include "core/inside.h"
 #include "test/trio.h"
 
 enum { PARTITIONS = 4, SLOW_SLICES = 16, STEP_MS = 50, WAIT_MS_MAX = 120000 };
@@ -182,6 +183,39 @@ static void expiry_backlog_is_divided(void)
     trio_check(keys_of(A) + keys_of(B) == 0, "the keys are removed");
     uint64_t slices = stats(A).work_slices[GR_WORK_EXPIRY] + stats(B).work_slices[GR_WORK_EXPIRY];
     trio_check(slices * GR_SLICE_RECORDS < KEYS * 5 / 4, "few keys are handled by both owners");
+}
+
+// expire_scan-7. Only A expires keys. It receives the key long after its TTL.
+static void expiry_skips_finished_minutes(void)
+{
+    for (int node = B; node < TRIO; node++) {
+        trio_config(node)->expire_rest = gr_span_ms(3600000);
+        trio_restart(node);
+    }
+    trio_cut(A);
+    trio_expect(B, "SET late v EX 1", "OK");
+    trio_pass(300000);
+    trio_check(trio_node(A)->expiry_from.ms > trio_node(A)->wall.ms - 60000,
+        "a pass starts in the last minute");
+    trio_heal();
+    trio_pass(60000);
+    trio_check(stats(A).expired == 1 && keys_of(B) == 0, "a row of an earlier minute is found");
+}
+
+// expire_scan-7. Only C expires keys. It receives them in a transfer.
+static void copied_keys_expire(void)
+{
+    trio_anew_with(2);
+    for (int node = A; node <= B; node++) {
+        trio_config(node)->expire_rest = gr_span_ms(3600000);
+        trio_restart(node);
+    }
+    fill("k", 400, 1, "1");
+    trio_pass(300000);
+    trio_ring("CB", "ABC");
+    trio_pass(60000);
+    trio_check(trio_reached(C, GR_PROBE_EXCHANGE_COPIED) > 0, "the keys are copied");
+    trio_check(stats(C).expired == 400, "the new owner removes them");
 }
 
 // expire_scan-5.
@@ -571,6 +605,9 @@ int main(void)
         {"expiry keeps pace with writes", expiry_keeps_pace, 2, {GR_CANARY_NO_CREDIT}},
         {"the owners divide an expiry backlog", expiry_backlog_is_divided, 2,
             {GR_CANARY_EXPIRY_DUPLICATED}},
+        {"expiry skips finished minutes", expiry_skips_finished_minutes, 2,
+            {GR_CANARY_EXPIRY_FROM_ZERO, GR_CANARY_LATE_ROW_MISSED}},
+        {"copied keys expire", copied_keys_expire, 2, {GR_CANARY_LATE_ROW_MISSED}},
         {"expiry ignores other members", expiry_ignores_other_members, 2,
             {GR_CANARY_EXPIRY_AWAITS_ALL}},
         {"rows that wait are skipped", waiting_rows_are_skipped, 2, {GR_CANARY_EXPIRY_REREADS}},

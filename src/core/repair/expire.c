@@ -11,7 +11,8 @@
 //       expiry, and the key must have been expired for `expire_patience`. A node that is not
 //       certain of the time (time-6) deletes nothing.
 //   expire-2  The first owner that is up performs the delete. Each further owner waits one minute
-//       longer than the one before, because one delete is enough.
+//       longer than the one before, because one delete is enough. It also waits for its next pass
+//       (expire_scan-6).
 //   expire-3  No hint is stored for the delete, and no acknowledgement is awaited. A replica that
 //       misses it has its own expiry index row, and its partition clock shows the missing dot.
 //   expire-4  A paged key is cleared by a command, because only its coordinator can remove its shares

@@ -14,6 +14,9 @@
 //   expire_scan-6  A further owner takes a row only if the row was due in its previous pass, so it finishes
 //       its own rows first. Otherwise all owners would repeat each other's work once they are a minute
 //       behind. The credit of throttle-8 does not cover that, and the backlog would grow.
+//   expire_scan-7  A pass starts at the first row that the previous pass found, or at an earlier row that
+//       was written since. Deleted rows lie before it, and the store would step over each of them until
+//       it has compacted them.
 //
 // Owns: one page of keys. Limits: index_page_rows keys in a page.
 #include "core/repair/repair.h"
@@ -65,6 +68,11 @@ static void on_page(struct gr_node *node, const struct gr_page *page, const stru
     struct gr_expire_scan *scan = scan_of(node);
     gr_assert(scan->is_reading && scan->next == scan->page.count);
     uint32_t count = event->status == GR_OK ? event->entry_count : 0;
+    if (scan->page.count == 0) { // expire_scan-7
+        int64_t first_ms = count > 0 ? event->entry[0].due.ms : scan->until.ms;
+        bool is_known = event->status == GR_OK && GR_RULE(node, EXPIRY_FROM_ZERO);
+        node->expiry_from.ms = is_known ? GR_MIN(node->expiry_from.ms, first_ms) : 0;
+    }
     if (scan->page.count == 0 && event->status == GR_OK) // the first page
         scan->oldest.ms =
             count > 0 ? event->entry[0].due.ms : GR_MAX(scan->oldest.ms, scan->until.ms);
@@ -90,6 +98,9 @@ static void read_page(struct gr_node *node)
         effect.due = last->due;
         if (awaits_owner(node, last) && GR_RULE(node, EXPIRY_REREADS)) // expire_scan-5
             effect.due.ms = GR_MAX(effect.due.ms, (scan->visited.ms / MINUTE_MS - 1) * MINUTE_MS);
+    } else { // expire_scan-7. Until the page arrives, only writes lower the start of the next pass.
+        effect.due = node->expiry_from;
+        node->expiry_from.ms = INT64_MAX;
     }
     scan->is_reading = true;
     (void)gr_page_ask(node, &(struct gr_page){.on_read = on_page}, &effect);

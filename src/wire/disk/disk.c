@@ -252,7 +252,7 @@ struct gr_disk_range gr_disk_range_due(
     uint32_t end = wall.ms < 0 ? 0 : clamp_minute(wall.ms / MINUTE_MS + 1);
     struct gr_writer from = key_begin(arena, GR_DISK_DUE, 4);
     struct gr_writer to = key_begin(arena, GR_DISK_DUE, 4);
-    gr_write_u32_big(&from, 0);
+    gr_write_u32_big(&from, GR_MIN(clamp_minute(gr_wall_minute(due)), end));
     gr_write_u32_big(&to, end);
     struct gr_disk_range range = {key_end(&from), key_end(&to)};
     if (after != NULL)

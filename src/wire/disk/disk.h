@@ -104,7 +104,7 @@ struct gr_disk_range gr_disk_range_leftover(
 // The hints owed to a member, from a cursor on: 0 means all of them.
 struct gr_disk_range gr_disk_range_hints(struct gr_arena *arena, uint64_t owner, gr_cursor cursor);
 // The due rows of every minute that is over at `wall`: all that they name is due then.
-// `after`, with the minute `due`, as above.
+// `after`, with the minute `due`, as above. Without `after`, the range starts at that minute.
 struct gr_disk_range gr_disk_range_due(
     struct gr_arena *arena, struct gr_wall wall, struct gr_wall due, const struct gr_key *after);
 
