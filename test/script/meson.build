@@ -79,6 +79,7 @@ script_names = [
     'hint_delivered',
     'hint_kept',
     'hint_other_ring',
+    'hint_stored_twice',
     'hint_waits',
     'horizon',
     'horizon_closed',

@@ -544,6 +544,7 @@ static void on_page(struct gr_node *node, struct gr_owed *owed, const struct gr_
         *owed = (struct gr_owed){.owner = owed->owner,
             .place = owed->place,
             .timer.kind = GR_TIMER_HINTS}; // none misaddressed
+        note_gone(node);                   // a hint that was stored twice was counted twice
         return;
     }
     owed->sent_at = node->now;
