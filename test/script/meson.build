@@ -116,6 +116,7 @@ script_names = [
     'put_voter_left',
     'put_link_lost',
     'put_next_owner',
+    'put_fallback_reconnects',
     'put_owner_reconnects',
     'put_owner_reconnects_twice',
     'put_owner_returns',

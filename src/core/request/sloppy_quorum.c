@@ -44,7 +44,8 @@
 //   sloppy_quorum-15  A peer whose storage engine has stalled counts as slow. While the client waits, it is sent
 //       the write again every STALL_MS until the timeout. A nearly full disk stalls for each compaction.
 //   sloppy_quorum-16  While the client waits, a voter whose link comes up is sent the write, unless it has synced
-//       it. The other nodes may still fail, although W nodes are reachable all the time.
+//       it. So is any node that was asked before. The other nodes may still fail, although W nodes are reachable all
+//       the time.
 //
 //   seat: owner asked --ack--> voted
 //           | passed on by another (sloppy_quorum-7), hedge delay over: asked from here
@@ -644,24 +645,26 @@ void gr_sloppy_on_ack(
 // sloppy_quorum-16.
 void gr_sloppy_on_link_up(struct gr_node *node, struct gr_put *put, uint16_t peer)
 {
-    int position = put->state == GR_PUT_SENT ? gr_preference_voted(&put->list, peer) : -1;
-    if (position < 0 || put->answered || !GR_RULE(node, RETURN_UNUSED))
+    if (put->state != GR_PUT_SENT || put->answered)
         return;
-    gr_assert(position != put->own); // sloppy_quorum-4
     struct gr_asked *asked = find_asked(put, peer);
+    int position = asked != NULL ? asked->position : gr_preference_voted(&put->list, peer);
+    if (position < 0 || !GR_RULE(node, RETURN_UNUSED))
+        return;
+    gr_assert(position != put->own || asked != NULL); // sloppy_quorum-4
     if (asked == NULL) {
         if (!ask(node, put, peer, (uint8_t)position))
             return;
     } else {
-        if (asked->durable || asked->position != position ||
-            !send_delta(node, put, peer, asked->position, NULL, 0))
+        if (asked->durable || !send_delta(node, put, peer, asked->position, NULL, 0))
             return;
         *asked = (struct gr_asked){
             .member = peer, .via = peer, .position = asked->position, .asked_at = node->now};
     }
     // A seat that was given up has already asked for its keeper (sloppy_quorum-14).
     put->seat[position].lacks_keeper &= !is_voted(put, (uint8_t)position);
-    gr_quorum_reopen(&put->quorum, (uint8_t)position);
+    if (position != put->own)
+        gr_quorum_reopen(&put->quorum, (uint8_t)position);
 }
 
 void gr_sloppy_on_link_down(struct gr_node *node, struct gr_put *put, uint16_t peer)
