@@ -33,7 +33,7 @@ enum {
     LEVEL_BYTES_MAX = 256 << 20,
     LEVEL0_TABLES = 4,     // start a compaction
     LEVEL0_TABLES_MAX = 6, // start one even during a restart
-    COMPACTOR_NICE = 5,    // a third of the share of others
+    COMPACTOR_NICE = 2,    // two thirds of another thread's share of a busy CPU
 };
 
 static const double buffer_filter_share = 0.05; // of a memtable, in addition
