@@ -135,6 +135,7 @@ gr_core_sources = files(
     'request/put_spread.c',
     'request/reset.c',
     'request/sloppy_quorum.c',
+    'request/sloppy_send.c',
     'request/update.c',
     'asker.c',
     'call.c',

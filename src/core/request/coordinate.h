@@ -108,9 +108,10 @@ struct gr_asked {
     struct gr_instant asked_at;
     uint8_t position;
     bool answered;
-    bool applied;    // The node has acknowledged, and its link has not gone down since.
-    bool is_stalled; // The node's storage engine has stalled (sloppy_quorum-15).
-    bool durable;    // The node has synced the write, and sends no further answer.
+    bool applied;     // The node has acknowledged, and its link has not gone down since.
+    bool is_stalled;  // The node's storage engine has stalled (sloppy_quorum-15).
+    bool is_repeated; // The write was sent again on a new link (sloppy_quorum-16).
+    bool durable;     // The node has synced the write, and sends no further answer.
 };
 
 enum { GR_ASKED_MAX = 32 };

@@ -43,9 +43,9 @@
 //       that the quorum needs gets such a keeper only when it is given up.
 //   sloppy_quorum-15  A peer whose storage engine has stalled counts as slow. While the client waits, it is sent
 //       the write again every STALL_MS until the timeout. A nearly full disk stalls for each compaction.
-//   sloppy_quorum-16  While the client waits, a voter whose link comes up is sent the write, unless it has synced
-//       it. So is any node that was asked before. The other nodes may still fail, although W nodes are reachable all
-//       the time.
+//   sloppy_quorum-16  While the client waits, a node whose link comes up is sent the write if a seat can use it,
+//       unless it has synced the write. The other nodes may still fail, although W nodes are reachable all the time.
+//       A fallback node that was asked twice can answer twice, so it is never spare.
 //
 //   seat: owner asked --ack--> voted
 //           | passed on by another (sloppy_quorum-7), hedge delay over: asked from here
@@ -55,32 +55,14 @@
 //
 // Owns: nothing; the put's arena holds key, value and context until no seat is open. Bounds:
 // GR_ASKED_MAX nodes are asked for one put.
-#include "core/request/coordinate.h"
+#include "core/request/sloppy_send.h"
 
 enum { STALL_MS = 10 };
-
-static void on_answer(
-    struct gr_node *node, struct gr_put *put, uint16_t peer, enum gr_err status, bool durable);
-
-// The owners count as asked; the rest are substitutes.
-static struct gr_asked *find_asked(struct gr_put *put, uint16_t member)
-{
-    for (int i = 0; i < put->asked_count; i++)
-        if (put->asked[i].member == member)
-            return &put->asked[i];
-    return NULL;
-}
 
 static bool is_voted(const struct gr_put *put, uint8_t position)
 {
     gr_assert(position < put->quorum.n);
     return put->quorum.vote[position] != GR_VOTE_NONE;
-}
-
-// This node's vote is that of the copy that it wrote with the dot (sloppy_quorum-1).
-static bool has_own(const struct gr_put *put)
-{
-    return put->own < put->list.n;
 }
 
 // sloppy_quorum-4.
@@ -105,145 +87,6 @@ static bool is_newcomer(const struct gr_put *put, const struct gr_asked *asked)
     gr_assert(asked->position < list->n);
     return asked->member == list->member[asked->position] &&
            asked->member != list->voter[asked->position];
-}
-
-static void on_kept_here(
-    struct gr_node *node, const struct gr_keyop *op, enum gr_err err, bool durable)
-{
-    struct gr_put *put = gr_call_find(node, GR_CALL_PUT, op->call);
-    if (put == NULL)
-        return;
-    if (put->inside)
-        put->refused = err;
-    else
-        on_answer(node, put, node->config.self, err, durable);
-}
-
-static const struct gr_keyop_to to_here = {.stored = on_kept_here};
-
-// False: this node certainly does not take it.
-static bool give(
-    struct gr_node *node, struct gr_put *put, uint16_t member, struct gr_message *delta)
-{
-    if (member != node->config.self)
-        return gr_node_send(node, member, delta);
-    put->inside = true;
-    put->refused = GR_OK;
-    enum gr_err err = delta->owed_to != 0 ? gr_hint_keep(node, delta, &to_here, delta->id)
-                                          : gr_replica_take(node, delta, &to_here, delta->id);
-    put->inside = false;
-    return err == GR_OK && put->refused == GR_OK;
-}
-
-// Sends the write to one node for one seat, who is to pass it on to those of the list; false if it
-// certainly did not leave.
-static bool send_delta(struct gr_node *node, struct gr_put *put, uint16_t member, uint8_t position,
-    const uint64_t *relay, uint32_t relay_count)
-{
-    gr_assert(!put->released);
-    gr_assert(put->dot.counter > 0);
-    gr_assert(position < put->list.n);
-    uint16_t owner = put->list.member[position];
-    bool of_list =
-        member == owner || (member == put->list.voter[position] && !put->seat[position].voter_left);
-    bool commit = node->config.durability == GR_DURABILITY_COMMIT; // durability-4
-    bool buffered = node->config.durability == GR_DURABILITY_BUFFERED;
-    struct gr_message message = {
-        .type = GR_MSG_DELTA,
-        .id = put->call.id,
-        .deadline_ms = gr_node_remaining_ms(node, put->call.deadline),
-        .key = put->key,
-        .record = put->delta,
-        .dot = put->dot,
-        // One of the N is synced first: this node's own, or the first, whoever answers for it.
-        .durable =
-            put->write.dw > 0 || commit ||
-            (buffered && position == (has_own(put) ? put->own : 0) && GR_RULE(node, NOBODY_SYNCS)),
-        .doubtful = gr_node_doubts(node, put->partition),
-        .owed_to = of_list ? 0 : node->ring->member[owner].id,
-        .degraded = put->write.degraded,
-        .relay_list = relay,
-        .relay_count = relay_count,
-    };
-    return give(node, put, member, &message);
-}
-
-static void note_asked(
-    struct gr_node *node, struct gr_put *put, uint16_t member, uint8_t position, uint16_t via)
-{
-    gr_assert(put->asked_count < GR_ASKED_MAX);
-    gr_assert(find_asked(put, member) == NULL);               // sloppy_quorum-1
-    gr_assert(via == member || find_asked(put, via) != NULL); // sloppy_quorum-7
-    put->seat[position].asked = put->asked_count;
-    put->asked[put->asked_count++] = (struct gr_asked){
-        .member = member, .via = via, .position = position, .asked_at = node->now};
-}
-
-static bool ask(struct gr_node *node, struct gr_put *put, uint16_t member, uint8_t position)
-{
-    if (put->asked_count == GR_ASKED_MAX || find_asked(put, member) != NULL ||
-        !send_delta(node, put, member, position, NULL, 0))
-        return false;
-    note_asked(node, put, member, position, member);
-    return true;
-}
-
-// ---- other sites ---------------------------------------------------------------------------
-
-// The voter of the seat may be given the write by that one of its own, other, site
-// (sloppy_quorum-7).
-static bool may_relay(struct gr_node *node, struct gr_put *put, uint16_t relay, uint8_t position)
-{
-    uint16_t voter = put->list.voter[position];
-    return position != put->own && voter == put->list.member[position] &&
-           voter != node->config.self && gr_node_peer_up(node, voter) &&
-           find_asked(put, voter) == NULL && gr_ring_same_site(node->ring, voter, relay) &&
-           !gr_ring_same_site(node->ring, voter, node->config.self);
-}
-
-// Asks the voter of the seat, and through it those of later seats that are at its site. False: it
-// certainly did not leave.
-static bool ask_voters(struct gr_node *node, struct gr_put *put, uint8_t first)
-{
-    uint16_t relay = put->list.voter[first];
-    uint64_t *passed = gr_arena_array(&node->scratch, uint64_t, put->list.n);
-    uint32_t count = 0;
-    uint8_t seat[GR_REPLICAS_MAX];
-    for (uint8_t i = first + 1; i < put->list.n && may_relay(node, put, relay, first); i++) {
-        if (!may_relay(node, put, relay, i))
-            continue;
-        seat[count] = i;
-        passed[count++] = node->ring->member[put->list.voter[i]].id;
-    }
-    gr_assert(
-        count == 0 || !gr_ring_same_site(node->ring, relay, node->config.self)); // sloppy_quorum-7
-    if (!send_delta(node, put, relay, first, passed, count))
-        return false;
-    note_asked(node, put, relay, first, relay);
-    for (uint32_t i = 0; i < count; i++)
-        note_asked(node, put, put->list.voter[seat[i]], seat[i], relay);
-    if (count > 0)
-        gr_probe(&node->probes, GR_PROBE_PUT_RELAYED);
-    return true;
-}
-
-// Whoever was to pass the write on has not, or not in time: it is sent from here. False: it was
-// before, or cannot be.
-static bool bypass(struct gr_node *node, struct gr_put *put, uint8_t position)
-{
-    struct gr_seat *seat = &put->seat[position];
-    gr_assert(seat->asked >= 0 && seat->asked < put->asked_count);
-    struct gr_asked *asked = &put->asked[seat->asked];
-    gr_assert(asked->position == position);
-    bool relayed = asked->via != asked->member && !asked->answered && !put->released;
-    asked->via = asked->member;
-    seat->doubtful |= relayed; // what was passed on may still come, whatever it says to this one
-    if (!relayed || !GR_RULE(node, RELAY_NOT_BYPASSED) ||
-        !send_delta(node, put, asked->member, position, NULL, 0))
-        return false;
-    gr_probe(&node->probes, GR_PROBE_PUT_RELAY_BYPASSED);
-    asked->asked_at = node->now;
-    return true;
 }
 
 // Canary relay-acks-for-all: one of a site speaks for those that it passed the write on to.
@@ -327,7 +170,7 @@ static void keep_too(struct gr_node *node, struct gr_put *put, uint8_t position)
         .degraded = put->write.degraded,
         .owed_to = node->ring->member[put->list.member[position]].id,
     };
-    if (!give(node, put, keeper->member, &message))
+    if (!gr_sloppy_give(node, put, keeper->member, &message))
         return;
     gr_probe(&node->probes, GR_PROBE_PUT_KEPT_TOO);
     put->seat[position].keeper = keeper->member;
@@ -363,10 +206,10 @@ static bool move_spare(
 {
     gr_assert(spare->durable && put->quorum.is_durable[spare->position]); // sloppy_quorum-1
     bool has_copy = is_newcomer(put, spare);
-    if (!has_copy && !send_delta(node, put, spare->member, position, NULL, 0))
+    if (!has_copy && !gr_sloppy_send(node, put, spare->member, position, NULL, 0))
         return false;
     gr_probe(&node->probes, GR_PROBE_PUT_SPARE);
-    const struct gr_asked *voter = find_asked(put, put->list.voter[spare->position]);
+    const struct gr_asked *voter = gr_sloppy_find(put, put->list.voter[spare->position]);
     bool has_voter = voter != NULL && voter->position == spare->position;
     put->seat[spare->position].asked = has_voter ? (int)(voter - put->asked) : -1;
     put->seat[position].asked = (int)(spare - put->asked);
@@ -391,7 +234,7 @@ static bool ask_spare(struct gr_node *node, struct gr_put *put, uint8_t position
     for (int i = 0; i < put->asked_count && !put->answered; i++) {
         struct gr_asked *asked = &put->asked[i];
         if (asked->position == position || asked->member == put->list.voter[asked->position] ||
-            (is_newcomer(put, asked) && !GR_RULE(node, NEWCOMER_UNUSED)) ||
+            (is_newcomer(put, asked) ? !GR_RULE(node, NEWCOMER_UNUSED) : asked->is_repeated) ||
             asked->member == put->seat[position].keeper) // whose hint would be the same
             continue;
         // Both have said all that they will: what comes from now on is for the other seat.
@@ -434,7 +277,7 @@ static void stand_in(struct gr_node *node, struct gr_put *put, uint8_t position)
         return;
     while (!seat->closed && !put->released) {
         int next = gr_site_next_fallback(
-            node, put->partition, put->list.voter[position], &seat->walk, !has_own(put));
+            node, put->partition, put->list.voter[position], &seat->walk, !gr_sloppy_has_own(put));
         if (next < 0 || put->asked_count == GR_ASKED_MAX) {
             seat->closed = true;
             seat->lacks_keeper = needs_closed_seat(node, put, position);
@@ -442,7 +285,7 @@ static void stand_in(struct gr_node *node, struct gr_put *put, uint8_t position)
                 keep_too(node, put, position);
             break;
         }
-        if (ask(node, put, (uint16_t)next, position)) {
+        if (gr_sloppy_ask(node, put, (uint16_t)next, position)) {
             gr_probe(&node->probes, GR_PROBE_PUT_SUBSTITUTE);
             return;
         }
@@ -526,12 +369,13 @@ static bool demote_voter(struct gr_node *node, struct gr_put *put, uint8_t posit
 static void fill_seat(struct gr_node *node, struct gr_put *put, uint8_t position)
 {
     uint16_t owner = put->list.member[position], voter = put->list.voter[position];
-    if (owner != voter && (owner != node->config.self || !has_own(put)))
-        (void)ask(node, put, owner, position);
+    if (owner != voter && (owner != node->config.self || !gr_sloppy_has_own(put)))
+        (void)gr_sloppy_ask(node, put, owner, position);
     if (voter == node->config.self && position != put->own &&
         !gr_holder_takes(node, put->partition))
         (void)demote_voter(node, put, position);
-    if (position != put->own && find_asked(put, voter) == NULL && !ask_voters(node, put, position))
+    if (position != put->own && gr_sloppy_find(put, voter) == NULL &&
+        !gr_sloppy_ask_voters(node, put, position))
         stand_in(node, put, position);
 }
 
@@ -585,8 +429,8 @@ static void retry_stalled(struct gr_node *node, struct gr_put *put)
     put->retry_at.ns = 0;
     for (struct gr_asked *asked = put->asked; asked < put->asked + put->asked_count; asked++) {
         if (asked->is_stalled && !asked->answered)
-            asked->answered =
-                put->answered || !send_delta(node, put, asked->member, asked->position, NULL, 0);
+            asked->answered = put->answered ||
+                              !gr_sloppy_send(node, put, asked->member, asked->position, NULL, 0);
         asked->is_stalled = false;
     }
     look_for_spares(node, put);
@@ -595,7 +439,7 @@ static void retry_stalled(struct gr_node *node, struct gr_put *put)
 static void on_answer(
     struct gr_node *node, struct gr_put *put, uint16_t peer, enum gr_err status, bool durable)
 {
-    struct gr_asked *asked = find_asked(put, peer);
+    struct gr_asked *asked = gr_sloppy_find(put, peer);
     if (asked == NULL || put->state != GR_PUT_SENT)
         return;
     uint8_t position = asked->position;
@@ -606,7 +450,7 @@ static void on_answer(
         gr_peer_answered(node, peer, GR_ASK_WRITE, asked->asked_at);
     if (first && status == GR_ERR_NOT_OWNER && peer == put->list.voter[position] &&
         !is_voted(put, position) && demote_voter(node, put, position) &&
-        send_delta(node, put, peer, position, NULL, 0)) {
+        gr_sloppy_send(node, put, peer, position, NULL, 0)) {
         asked->asked_at = node->now;
         return;
     }
@@ -631,7 +475,7 @@ static void on_answer(
 
 void gr_sloppy_on_own_vote(struct gr_node *node, struct gr_put *put)
 {
-    gr_assert(has_own(put) && is_voted(put, put->own));
+    gr_assert(gr_sloppy_has_own(put) && is_voted(put, put->own));
     look_for_spares(node, put); // sloppy_quorum-10
     gr_put_count_votes(node, put);
 }
@@ -642,27 +486,46 @@ void gr_sloppy_on_ack(
     on_answer(node, put, peer, message->status, message->durable);
 }
 
+// The seat for a peer that has not been asked, or -1. A fallback node prefers a seat of its site.
+static int seat_for(const struct gr_node *node, const struct gr_put *put, uint16_t peer)
+{
+    int position = gr_preference_voted(&put->list, peer);
+    position = position >= 0 ? position : gr_preference_position(&put->list, peer);
+    if (position >= 0 || node->ring->member[peer].out)
+        return position;
+    for (uint8_t i = 0; i < put->list.n; i++)
+        if (put->seat[i].closed && put->quorum.vote[i] != GR_VOTE_YES &&
+            (position < 0 || gr_ring_same_site(node->ring, put->list.voter[i], peer)))
+            position = i;
+    return position;
+}
+
 // sloppy_quorum-16.
 void gr_sloppy_on_link_up(struct gr_node *node, struct gr_put *put, uint16_t peer)
 {
     if (put->state != GR_PUT_SENT || put->answered)
         return;
-    struct gr_asked *asked = find_asked(put, peer);
-    int position = asked != NULL ? asked->position : gr_preference_voted(&put->list, peer);
+    struct gr_asked *asked = gr_sloppy_find(put, peer);
+    int position = asked != NULL ? asked->position : seat_for(node, put, peer);
     if (position < 0 || !GR_RULE(node, RETURN_UNUSED))
         return;
-    gr_assert(position != put->own || asked != NULL); // sloppy_quorum-4
+    gr_assert(position != put->own || peer == put->list.member[position]); // sloppy_quorum-4
+    struct gr_seat *seat = &put->seat[position];
     if (asked == NULL) {
-        if (!ask(node, put, peer, (uint8_t)position))
+        int timed = seat->asked;
+        if (!gr_sloppy_ask(node, put, peer, (uint8_t)position))
             return;
+        if (!seat->late) // sloppy_quorum-6: the seat still waits for its voter
+            seat->asked = timed;
     } else {
-        if (asked->durable || !send_delta(node, put, peer, asked->position, NULL, 0))
+        if (asked->durable || !gr_sloppy_send(node, put, peer, asked->position, NULL, 0))
             return;
         *asked = (struct gr_asked){
             .member = peer, .via = peer, .position = asked->position, .asked_at = node->now};
+        asked->is_repeated = true;
     }
     // A seat that was given up has already asked for its keeper (sloppy_quorum-14).
-    put->seat[position].lacks_keeper &= !is_voted(put, (uint8_t)position);
+    seat->lacks_keeper &= !is_voted(put, (uint8_t)position);
     if (position != put->own)
         gr_quorum_reopen(&put->quorum, (uint8_t)position);
 }
@@ -670,7 +533,7 @@ void gr_sloppy_on_link_up(struct gr_node *node, struct gr_put *put, uint16_t pee
 void gr_sloppy_on_link_down(struct gr_node *node, struct gr_put *put, uint16_t peer)
 {
     gr_assert(put->state == GR_PUT_SENT);
-    struct gr_asked *asked = find_asked(put, peer);
+    struct gr_asked *asked = gr_sloppy_find(put, peer);
     if (asked != NULL)
         asked->applied = false; // sloppy_quorum-11
     if (asked != NULL && !asked->answered) {
@@ -684,7 +547,7 @@ void gr_sloppy_on_link_down(struct gr_node *node, struct gr_put *put, uint16_t p
     for (int i = 0; i < put->asked_count; i++) {
         const struct gr_asked *behind = &put->asked[i];
         if (behind->via == peer && behind->member != peer && !behind->answered &&
-            !is_voted(put, behind->position) && !bypass(node, put, behind->position))
+            !is_voted(put, behind->position) && !gr_sloppy_bypass(node, put, behind->position))
             stand_in(node, put, behind->position);
     }
     look_for_spares(node, put);
@@ -722,7 +585,7 @@ void gr_sloppy_timer(struct gr_node *node, struct gr_put *put)
         }
         if (!put->answered)
             gr_hedge_spend(node);
-        if (!bypass(node, put, i))
+        if (!gr_sloppy_bypass(node, put, i))
             stand_in(node, put, i);
     }
     set_timer(node, put);
