@@ -202,6 +202,42 @@ static void expiry_skips_finished_minutes(void)
     trio_check(stats(A).expired == 1 && keys_of(B) == 0, "a row of an earlier minute is found");
 }
 
+// expire_scan-6, expire_scan-7. Whichever owner is the only one that expires keys, it removes all of them,
+// after any sequence of writes, network partitions and restarts.
+static void any_owner_expires_all(void)
+{
+    enum { SEEDS = 12, STEPS = 4 };
+    for (int seed = 0; seed < SEEDS; seed++) {
+        struct gr_random random;
+        int owner = seed % TRIO, writer = (seed + 1) % TRIO;
+        gr_random_init(&random, (uint64_t)seed);
+        trio_anew_with(TRIO);
+        struct gr_span rest = trio_config(owner)->expire_rest;
+        for (int node = A; node < TRIO; node++) {
+            trio_config(node)->expire_rest = node == owner ? rest : gr_span_ms(36000000);
+            trio_restart(node);
+        }
+        for (int step = 0; step < STEPS; step++) {
+            if (gr_random_chance(&random, 100))
+                trio_restart(owner);
+            if (gr_random_chance(&random, 600))
+                trio_cut(owner);
+            else
+                trio_heal();
+            int key = (int)gr_random_below(&random, STEPS);
+            int ttl_s = 1 + (int)gr_random_below(&random, 90);
+            trio_check(
+                trio_ask(writer, "SET k%d v EX %d", key, ttl_s)[0] == 'O', "a key is written");
+            trio_pass((int64_t)gr_random_below(&random, 300000));
+        }
+        trio_heal();
+        trio_pass(360000);
+        trio_check(keys_of(A) + keys_of(B) + keys_of(C) == 0, "all keys are removed");
+        for (int node = A; node < TRIO; node++)
+            trio_config(node)->expire_rest = rest;
+    }
+}
+
 // expire_scan-7. Only C expires keys. It receives them in a transfer.
 static void copied_keys_expire(void)
 {
@@ -607,6 +643,7 @@ int main(void)
             {GR_CANARY_EXPIRY_DUPLICATED}},
         {"expiry skips finished minutes", expiry_skips_finished_minutes, 2,
             {GR_CANARY_EXPIRY_FROM_ZERO, GR_CANARY_LATE_ROW_MISSED}},
+        {"any owner expires all keys", any_owner_expires_all, 2, {GR_CANARY_LATE_ROW_MISSED}},
         {"copied keys expire", copied_keys_expire, 2, {GR_CANARY_LATE_ROW_MISSED}},
         {"expiry ignores other members", expiry_ignores_other_members, 2,
             {GR_CANARY_EXPIRY_AWAITS_ALL}},
