@@ -158,8 +158,10 @@ rocksdb_t *gr_rocks_open_writable(const struct gr_rocks *rocks, const char *dir,
     rocksdb_options_t *options = rocks->options;
     size_t bytes = rocksdb_options_get_write_buffer_size(options);
     size_t count = (size_t)rocksdb_options_get_min_write_buffer_number_to_merge(options);
-    // Both need spare disk space. The next log preallocates the size of a memtable.
-    if (count == 1 || !gr_store_dir_has(dir, rocks->slack_bytes))
+    // Both need spare disk space. The next log preallocates the size of a memtable. A new store has no log to
+    // replay. It skips the check for that space, which can make the file system discard a gigabyte.
+    bool is_new = gr_store_dir_look(dir, NULL, 0) == GR_ERR_NOT_FOUND;
+    if (count == 1 || is_new || !gr_store_dir_has(dir, rocks->slack_bytes))
         return rocksdb_open(options, dir, ret_status);
     rocksdb_options_set_write_buffer_size(options, bytes * count);
     rocksdb_options_set_level0_file_num_compaction_trigger(options, LEVEL0_TABLES_MAX);
