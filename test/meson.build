@@ -9,8 +9,9 @@ test_hooks_lib = static_library(
 test_hooks_dep = declare_dependency(
     include_directories: [inc, inc_top, include_directories('.')],
     link_with: test_hooks_lib,
-    # There are well over a hundred test programs, and lld links one in a quarter of the time.
-    link_args: cc.get_supported_link_arguments('-fuse-ld=lld'),
+    # There are well over a hundred test programs, and lld links one in a quarter of the time. Its threads only add
+    # CPU time, because Ninja keeps the cores busy.
+    link_args: cc.has_link_argument('-fuse-ld=lld') ? ['-fuse-ld=lld', '-Wl,--threads=1'] : [],
     dependencies: gr_base_dep,
 )
 
