@@ -16,6 +16,7 @@ enum {
     QUIET_MS = 8000,
     QUIET_SLOW_MS = 40000, // four slices of background work a second
     DRAIN_MS = 60000,      // at most: into a small queue hints go one by one, a retry apart
+    DELIVERY_MS = 2000,    // for one new hint
     FIRST_MS = 30,         // the nodes' first links
     SMALL_HINT_BYTES = 2000,
 };
@@ -163,9 +164,15 @@ static void quiet(struct sim *sim)
             sim_speak(sim);
     }
     sim_typed_go_on(sim);
-    sim_run_until(sim, sim->now + (int64_t)(sim->plan.slow ? QUIET_SLOW_MS : QUIET_MS) * MS);
-    bool slow = sim->plan.small_queues || sim->plan.slow;
-    for (int ms = 0; ms < DRAIN_MS && slow && hints_left(sim); ms += 1000)
+    int64_t end = sim->now + (int64_t)(sim->plan.slow ? QUIET_SLOW_MS : QUIET_MS) * MS;
+    // Expiry writes without a client, so it can store a hint at the very end. That hint gets time
+    // for its delivery, but only if all earlier hints were delivered before the deadline.
+    sim_run_until(sim, end - (int64_t)DELIVERY_MS * MS);
+    int drain_ms = hints_left(sim) ? 0 : DELIVERY_MS;
+    sim_run_until(sim, end);
+    if (sim->plan.small_queues || sim->plan.slow)
+        drain_ms = DRAIN_MS;
+    for (int ms = 0; ms < drain_ms && hints_left(sim); ms += 1000)
         sim_run_until(sim, sim->now + 1000 * (int64_t)MS);
 }
 
