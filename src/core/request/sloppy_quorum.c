@@ -503,11 +503,14 @@ static int seat_for(const struct gr_node *node, const struct gr_put *put, uint16
 // sloppy_quorum-16.
 void gr_sloppy_on_link_up(struct gr_node *node, struct gr_put *put, uint16_t peer)
 {
-    if (put->state != GR_PUT_SENT || put->answered)
+    if (put->state != GR_PUT_SENT || put->answered || !GR_RULE(node, RETURN_UNUSED))
         return;
     struct gr_asked *asked = gr_sloppy_find(put, peer);
+    // A walk may have skipped this peer. Restarting it asks no node twice.
+    for (uint8_t i = 0; asked == NULL && i < put->list.n; i++)
+        put->seat[i].walk = (struct gr_fallbacks){0};
     int position = asked != NULL ? asked->position : seat_for(node, put, peer);
-    if (position < 0 || !GR_RULE(node, RETURN_UNUSED))
+    if (position < 0)
         return;
     gr_assert(position != put->own || peer == put->list.member[position]); // sloppy_quorum-4
     struct gr_seat *seat = &put->seat[position];
