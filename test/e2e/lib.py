@@ -29,7 +29,8 @@ READY_S_MAX = 90
 LOOK_S, LOOK_S_MAX = 0.02, 0.4  # between two polls
 PORT_FIRST, PORT_BLOCK, PORT_BLOCKS = 20000, 1400, 9  # all below the ephemeral ports
 BUSY_MACHINE = "E2E_BUSY_MACHINE" in os.environ  # set by `make quick` and `make test`, which run parts in parallel
-PROOF = "E2E_PROOF" in os.environ  # set by `make proof`
+PROOF = "E2E_PROOF" in os.environ  # set by `make proof` and `make bench`: suites run at their full size
+TIMED = "E2E_TIMED" in os.environ  # set by `make bench CHECK=1`
 # Partitions are repaired and transferred one by one, so suites that do much of that use fewer than the default.
 FEW_PARTITIONS = 1024 if PROOF else 64
 LOG_BYTES_MAX = 64 << 20  # of one file that a failed suite keeps
@@ -101,8 +102,8 @@ class Cases:
         return self.ok(good, what, "" if good else f"still false after {seconds} s\n{detail()}")
 
     def timed(self, good, what, detail=""):
-        """An upper bound on wall-clock time. Only `make proof` asserts it, because it needs an idle machine."""
-        if PROOF:
+        """A bound on throughput or latency. Only `make bench CHECK=1` asserts it, because it needs an idle machine."""
+        if TIMED:
             self.ok(good, what, detail)
         else:
             self.note(f"timed, {'met' if good else 'not met'}: {what} ({detail})")
