@@ -1,6 +1,6 @@
 # The Gramme image. Build it in the top directory of the source tree:
 #
-#   docker build -f packaging/container/Dockerfile -t gramme:0.4.0 .
+#   docker build -f packaging/container/Dockerfile -t gramme:0.5.0 .
 FROM debian:12-slim AS build
 COPY . /src
 RUN /src/tools/install-deps deb && /src/tools/deb
