@@ -233,6 +233,7 @@ static inline void host_info(void *arg, struct gr_metrics *ret)
 {
     (void)arg;
     *ret = (struct gr_metrics){.version = "0.1.0",
+        .commit = "unknown",
         .config_file = "",
         .process_id = 42,
         .port = 7379,

@@ -2,6 +2,8 @@
 #
 #   docker build -f packaging/container/Dockerfile -t gramme:0.5.0 .
 FROM debian:12-slim AS build
+# The build context has no git history. --build-arg SOURCE_COMMIT="$(tools/source-commit)" names the commit.
+ARG SOURCE_COMMIT
 COPY . /src
 RUN /src/tools/install-deps deb && /src/tools/deb
 

@@ -15,6 +15,8 @@ static const struct gr_metric server[] = {
         "The Redis version whose commands Gramme follows. Libraries choose features by it."),
     TEXT("gramme_version", "version", NONE, version,
         "The Gramme release."),
+    TEXT("gramme_commit", NULL, NONE, commit,
+        "The commit that the binary was built from, or `unknown`. Uncommitted changes add `-modified`."),
     TEXT("redis_mode", NULL, NONE, mode,
         "`cluster` on the Redis Cluster port, and otherwise `standalone`."),
     GAUGE("arch_bits", NULL, NONE, arch_bits,

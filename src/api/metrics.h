@@ -105,6 +105,7 @@ struct gr_metrics {
     uint64_t horizon_s;             // since when what was called last waits for `horizon.awaits`
     bool horizon_twice;             // for good, while that member has its present store
     const char *version;            // of Gramme
+    const char *commit;             // of its source
     const char *config_file;        // "" if none
     uint64_t process_id;
     uint16_t port; // for Redis clients

@@ -61,6 +61,14 @@ gramme_sources = [gr_shell_hooks] + files(
     'wait.c',
 )
 
+# Only server.c includes it, so a new commit rebuilds no library and no test.
+gramme_sources += vcs_tag(
+    command: ['sh', meson.project_source_root() / 'tools/source-commit'],
+    input: 'commit.h.in',
+    output: 'commit.h',
+    fallback: 'unknown',
+)
+
 allocator_dep = []
 if get_option('b_sanitize') == 'none'
     allocator_dep = declare_dependency(sources: files('allocator.c'), dependencies: dependency('jemalloc'))

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "bin/commit.h"
 #include "bin/output.h"
 #include "bin/verb.h"
 #include "shell/server.h"
@@ -30,7 +31,7 @@ int gr_verb_server(const struct gr_options *options, int argc, char **argv)
 {
     (void)options;
     int code = gr_verb_settings(&config, argc, argv);
-    return code != GR_EXIT_OK ? code : gr_server_run(&config);
+    return code != GR_EXIT_OK ? code : gr_server_run(&config, GRAMME_COMMIT);
 }
 
 int gr_verb_config_show(const struct gr_options *options, int argc, char **argv)

@@ -538,6 +538,7 @@ void gr_space_check(struct gr_server *server);
 
 struct gr_server {
     const struct gr_config *config;
+    const char *commit;
     struct gr_cluster cluster; // the file
     struct gr_datadir datadir;
     struct gr_secrets_state secrets;

@@ -547,6 +547,7 @@ static int open_data(struct gr_server *server)
         &server->datadir, why, sizeof(why));
     if (err != GR_OK)
         return gr_prepare_complain(GR_SERVER_FAILED, why);
+    gr_log(GR_LOG_INFO, "starting version " GRAMME_VERSION ", commit %s", server->commit);
     if (!gr_salvage_last(&server->datadir, &server->salvaged))
         server->salvaged.aside[0] = '\0';
     return GR_SERVER_OK;
@@ -614,7 +615,7 @@ static int serve(struct gr_server *server)
     return server->removed ? GR_SERVER_REMOVED : server->unsynced ? GR_SERVER_FAILED : code;
 }
 
-int gr_server_run(struct gr_config *config)
+int gr_server_run(struct gr_config *config, const char *commit)
 {
     gr_log_open(gr_config_is(config, GR_SETTING_LOG_FORMAT, "json"),
         gr_config_text(config, GR_SETTING_NAME));
@@ -625,6 +626,7 @@ int gr_server_run(struct gr_config *config)
     struct gr_server *server = gr_hook_memory(NULL, sizeof(*server));
     memset(server, 0, sizeof(*server));
     server->config = config;
+    server->commit = commit;
     server->datadir.lock = -1;
     code = gr_prepare_cluster(server);
     if (code == GR_SERVER_OK) {

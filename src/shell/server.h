@@ -2,7 +2,7 @@
 //
 //     static struct gr_config config;
 //     if (gr_config_load(&config, argc, argv, environ, why, sizeof(why)) != GR_OK) ...
-//     return gr_server_run(&config);
+//     return gr_server_run(&config, commit);
 #ifndef GR_SHELL_SERVER_H
 #define GR_SHELL_SERVER_H
 
@@ -30,6 +30,8 @@ enum gr_server_exit {
 //
 // With `demo = yes` the command GR.LINK of the Redis face closes and refuses the links to the
 // members that it names (redis/redis.h), until it heals them or the process ends. Cut both ends.
-int gr_server_run(struct gr_config *config);
+//
+// `commit` names the source of the binary, for INFO and the log. It must stay valid.
+int gr_server_run(struct gr_config *config, const char *commit);
 
 #endif

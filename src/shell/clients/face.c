@@ -250,6 +250,7 @@ static void info(void *host, struct gr_metrics *ret_info)
         .horizon_twice =
             horizon.awaits != GR_AWAITS_NOBODY && gr_called_is_twice(server, horizon.awaits),
         .version = GRAMME_VERSION,
+        .commit = server->commit,
         .config_file = server->config->file,
         .process_id = (uint64_t)getpid(),
         .port = port_of(clients->redis.local),

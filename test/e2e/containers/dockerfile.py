@@ -35,6 +35,6 @@ def stages() -> list[Stage]:
             found[-1].user = rest
         elif instruction in ("ENTRYPOINT", "CMD", "HEALTHCHECK"):
             setattr(found[-1], instruction.lower(), json.loads(rest[rest.index("["):]))
-        elif instruction not in ("VOLUME", "EXPOSE"):
+        elif instruction not in ("VOLUME", "EXPOSE") and (instruction != "ARG" or "=" in rest):
             raise ValueError(f"this reader does not support {instruction} {rest}")
     return found
