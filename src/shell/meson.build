@@ -36,6 +36,7 @@ gr_shell_sources = files(
     'membership/talk.c',
     'membership/talk_scripts.c',
     'os/address.c',
+    'os/crash.c',
     'os/file.c',
     'os/io_threads.c',
     'os/io_worker.c',

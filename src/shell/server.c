@@ -37,6 +37,7 @@
 #include "shell/inside.h"
 #include "shell/membership/switch.h"
 #include "shell/os/address.h"
+#include "shell/os/crash.h"
 #include "shell/os/log.h"
 #include "shell/os/machine.h"
 #include "store/dir.h"
@@ -620,6 +621,7 @@ int gr_server_run(struct gr_config *config, const char *commit)
     gr_log_open(gr_config_is(config, GR_SETTING_LOG_FORMAT, "json"),
         gr_config_text(config, GR_SETTING_NAME));
     gr_log_level(gr_log_level_named(gr_config_text(config, GR_SETTING_LOG_LEVEL)));
+    gr_crash_install(commit);
     int code = gr_prepare_settings(config);
     if (code != GR_SERVER_OK)
         return code;

@@ -170,16 +170,10 @@ size_t gr_log_recent(struct gr_log_entry *ret, size_t max)
 
 // ---- a line ----------------------------------------------------------------------------------
 
-__attribute__((format(printf, 3, 0))) static void write_line(
-    enum gr_log_level level, bool is_private, const char *format, va_list arguments)
+static void write_message(enum gr_log_level level, bool is_private, char *message)
 {
-    char message[GR_LOG_MESSAGE_BYTES], line[GR_LOG_LINE_BYTES];
+    char line[GR_LOG_LINE_BYTES];
     struct timespec now;
-    if ((int)level > shown)
-        return;
-    vsnprintf(message, TEXT_BYTES_MAX, format, arguments);
-    if (!bound_line(message, sizeof message))
-        return;
     gr_log_sanitize(message);
     clock_gettime(CLOCK_REALTIME, &now);
     int64_t time_ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
@@ -189,6 +183,17 @@ __attribute__((format(printf, 3, 0))) static void write_line(
     ssize_t written =
         write(STDERR_FILENO, line, gr_log_line(&style, time_ms, level, message, line));
     (void)written;
+}
+
+__attribute__((format(printf, 3, 0))) static void write_line(
+    enum gr_log_level level, bool is_private, const char *format, va_list arguments)
+{
+    char message[GR_LOG_MESSAGE_BYTES];
+    if ((int)level > shown)
+        return;
+    vsnprintf(message, TEXT_BYTES_MAX, format, arguments);
+    if (bound_line(message, sizeof message))
+        write_message(level, is_private, message);
 }
 
 void gr_log(enum gr_log_level level, const char *format, ...)
@@ -205,6 +210,16 @@ void gr_log_private(enum gr_log_level level, const char *format, ...)
     va_start(arguments, format);
     write_line(level, true, format, arguments);
     va_end(arguments);
+}
+
+void gr_log_crash(const char *format, ...)
+{
+    char message[TEXT_BYTES_MAX];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(message, sizeof message, format, arguments);
+    va_end(arguments);
+    write_message(GR_LOG_ERROR, true, message);
 }
 
 void gr_log_fatal(const char *text)

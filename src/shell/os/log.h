@@ -32,6 +32,8 @@ void gr_log(enum gr_log_level level, const char *format, ...) __attribute__((for
 // The same for a message that can contain a key, a value or a secret. gr_log_recent omits it.
 void gr_log_private(enum gr_log_level level, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+// An error line from a signal handler. It takes no lock of the log, and is never suppressed.
+void gr_log_crash(const char *format, ...) __attribute__((format(printf, 1, 2)));
 // The reason why the server does not start. It can have several lines.
 void gr_log_fatal(const char *text);
 
