@@ -549,6 +549,9 @@ static int open_data(struct gr_server *server)
     if (err != GR_OK)
         return gr_prepare_complain(GR_SERVER_FAILED, why);
     gr_log(GR_LOG_INFO, "starting version " GRAMME_VERSION ", commit %s", server->commit);
+    if (gr_datadir_set_in_use(&server->datadir, true))
+        gr_log(GR_LOG_WARN, "the previous shutdown was unclean: the node crashed, was killed, lost "
+                            "power or could not sync its store");
     if (!gr_salvage_last(&server->datadir, &server->salvaged))
         server->salvaged.aside[0] = '\0';
     return GR_SERVER_OK;
@@ -602,6 +605,8 @@ static int serve(struct gr_server *server)
     if (code != GR_SERVER_OK)
         gr_server_finish(server);
     uv_run(&server->loop, UV_RUN_DEFAULT);
+    if (server->datadir.lock >= 0 && !server->unsynced)
+        (void)gr_datadir_set_in_use(&server->datadir, false);
     gr_datadir_close(&server->datadir);
     if (code == GR_SERVER_OK)
         gr_log(GR_LOG_INFO, "stopped");

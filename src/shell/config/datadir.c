@@ -75,6 +75,15 @@ static enum gr_err take_lock(
     return GR_ERR_LOCKED;
 }
 
+// The state is the size of LOCK, which needs no disk space and which older releases ignore.
+bool gr_datadir_set_in_use(const struct gr_datadir *datadir, bool in_use)
+{
+    bool was_in_use = lseek(datadir->lock, 0, SEEK_END) > 0;
+    if (ftruncate(datadir->lock, in_use ? 1 : 0) == 0)
+        (void)fsync(datadir->lock);
+    return was_in_use;
+}
+
 // ---- IDENTITY --------------------------------------------------------------------------------
 
 static bool is_known(uint64_t format)

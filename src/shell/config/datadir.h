@@ -1,7 +1,7 @@
 // The data directory: whose it is, and that only one process uses it.
 //
 //     IDENTITY   flat text: format, cluster, name, store, engine, partitions
-//     LOCK       held with flock while the process lives
+//     LOCK       held with flock while the process lives; empty after a clean shutdown
 //     store/     the engine's files
 //     FACTS      what this node knew of the cluster when it last ran; see facts.h
 //     ACCESS     users and the CA, until the node has taken them into FACTS; see guard.c
@@ -68,6 +68,9 @@ struct gr_datadir_about {
 // as of gr_datadir_open.
 GR_MUST_USE enum gr_err gr_datadir_inspect(const char *path, struct gr_datadir *ret,
     struct gr_datadir_about *ret_about, char *ret_why, size_t why_size);
+// Records that a node uses the open directory, or that it has shut down cleanly. Returns the previous
+// state. The record is only for the log, so a failure to write it is ignored.
+bool gr_datadir_set_in_use(const struct gr_datadir *datadir, bool in_use);
 // Lets the directory go; the store must be closed.
 void gr_datadir_close(struct gr_datadir *datadir);
 
