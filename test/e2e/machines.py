@@ -1,6 +1,7 @@
 """Test hosts with non-loopback addresses: network namespaces on one isolated bridge.
 
 Where namespaces are unavailable, the hosts are 127.0.0.2 and up, and `tls = required` applies the same rules there.
+A single command that is given a non-loopback address or a host name runs through `run_isolated`.
 """
 from __future__ import annotations
 
@@ -12,10 +13,11 @@ import sys
 import time
 from typing import Any
 
-from lib import GRAMME, Lines, Resp, environment, free_port_base, poll, run, temporary_dir
+from lib import GRAMME, Cases, Lines, Resp, environment, free_port_base, poll, run, temporary_dir
 from server import Server
 
 WAIT_S = 60
+UNSHARE = ["unshare", "-n" if os.geteuid() == 0 else "-rn"]
 os.environ["PATH"] += ":/usr/sbin:/sbin"
 
 
@@ -25,15 +27,29 @@ def has_network() -> bool:
 
 def own_network() -> None:
     """Goes on in a network namespace that ends with this process; to be called before anything else."""
-    unshare = ["unshare", "-n" if os.geteuid() == 0 else "-rn"]
     # Without a MAC address of its own, the bridge changes it whenever a host comes or goes.
     bridge = ("ip link add name wire address 02:00:00:00:00:01 type bridge && ip address add 10.0.0.100/24 dev wire "
               "&& ip link set wire up")
     if has_network():
         subprocess.run(["sh", "-c", f"{bridge} && ip link set lo up"], check=True)
-    elif subprocess.run([*unshare, "sh", "-c", f"{bridge} && ip link add type veth"],
+    elif subprocess.run([*UNSHARE, "sh", "-c", f"{bridge} && ip link add type veth"],
                         capture_output=True).returncode == 0:
-        os.execvpe("unshare", [*unshare, sys.executable, *sys.argv], {**os.environ, "E2E_OWN_NETWORK": "yes"})
+        os.execvpe("unshare", [*UNSHARE, sys.executable, *sys.argv], {**os.environ, "E2E_OWN_NETWORK": "yes"})
+
+
+def run_isolated(cases: Cases, what: str, *command: str, hosts: str = "") -> subprocess.CompletedProcess[str] | None:
+    """Runs a command in a network namespace that has only a loopback interface. `hosts` has lines for its /etc/hosts.
+
+    Where no namespace can be created, it skips the case `what` and returns None."""
+    path = f"{temporary_dir()}/hosts"
+    with open(path, "w") as file:
+        file.write(f"127.0.0.1 localhost\n{hosts}\n")
+    isolated = [*UNSHARE, "-m", "sh", "-c", 'ip link set lo up && mount --bind "$0" /etc/hosts && exec "$@"', path]
+    if (probe := run(*isolated, "true")).returncode != 0:
+        cases.skip(what, f"no network namespace can be created: {' '.join(probe.stderr.split())}")
+        return None
+    done: subprocess.CompletedProcess[str] = run(*isolated, *command)
+    return done
 
 
 def connect(host: str, port: int, ca: str | ssl.SSLContext, *login: str, **more: Any) -> Resp:

@@ -14,7 +14,7 @@ from typing import Any
 
 from cluster import wait_until
 from lib import GRAMME, ROOT, Cases, Resp, encode, environment, free_port_base, gramme, temporary_dir
-from machines import credentials
+from machines import credentials, run_isolated
 from preload import preloadable
 from server import Server
 from web import Web
@@ -89,11 +89,11 @@ def logs(cases: Cases, node: Node) -> None:
                 "each JSON line has the same four fields")
     cases.equal([line["level"] for line in lines if '{"level":"error' in line["message"]], ["warn"],
                 "a client's text stays inside the message")
-    refused = gramme("server", *node.settings, "--log-format", "json", "--resp", f"0.0.0.0:{node.port}",
-                     "--announce-resp", node.at)
-    cases.ok(refused.returncode == 2 and "tls init" in refused.stderr
-             and all(json.loads(line) for line in refused.stderr.splitlines()), "a refusal to start is logged as JSON",
-             refused.stderr)
+    what = "a refusal to start is logged as JSON"
+    if refused := run_isolated(cases, what, GRAMME, "server", *node.settings, "--log-format", "json",
+                               "--resp", f"0.0.0.0:{node.port}", "--announce-resp", node.at):
+        cases.ok(refused.returncode == 2 and "tls init" in refused.stderr
+                 and all(json.loads(line) for line in refused.stderr.splitlines()), what, refused.stderr)
 
 
 def refuses_connections(port: int) -> bool:
