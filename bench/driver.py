@@ -1,4 +1,4 @@
-"""What the benchmarks share: servers, the load generator, CPU time, rounds and tables.
+"""What the benchmarks share: servers, CPU time, rounds and tables.
 
 Servers listen on loopback, keep their data under build/, and end with the benchmark. Importing this module puts
 test/e2e and test/proof on the module path.
@@ -6,9 +6,7 @@ test/e2e and test/proof on the module path.
 from __future__ import annotations
 
 import argparse
-import atexit
 import contextlib
-import json
 import os
 import platform
 import re
@@ -29,9 +27,8 @@ import proof  # noqa: E402
 
 MIB = 1 << 20
 READY_S_MAX, IDLE_S_MAX = 60, 900
-LOAD_S_MAX = 3600  # the longest run that bench/load accepts
 LIMITER = "local n=redis.call('INCR',KEYS[1]) if n==1 then redis.call('EXPIRE',KEYS[1],60) end return n"
-Result = dict[str, Any]  # the JSON output of bench/load
+Result = dict[str, Any]  # the figures of one measurement, by name
 T = TypeVar("T")
 
 
@@ -128,47 +125,6 @@ def alternate(rounds: int, subjects: Iterable[T], measure: Callable[[T, int], Re
     return {subject: {name: statistics.median(result[name] for result in each)
                       for name, value in each[0].items() if isinstance(value, (int, float))}
             for subject, each in results.items()}
-
-
-# ---- load --------------------------------------------------------------------------------------------
-
-
-class Load(contextlib.AbstractContextManager["Load"]):
-    """A run of bench/load. The constructor returns when its connections are open."""
-
-    def __init__(self, ports: Iterable[int], *options: object) -> None:
-        ready, tell = os.pipe()
-        endless = () if "--fill" in options else ("--operations", 10**11)
-        command = [proof.LOAD, "--at", ",".join(f"127.0.0.1:{port}" for port in ports), "-o", "json",
-                   "--ready-fd", tell, "--seconds-max", LOAD_S_MAX, *endless, *options]  # the last value counts
-        self.process = subprocess.Popen(list(map(str, command)), pass_fds=[tell], text=True,
-                                        stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-        atexit.register(self.process.kill)
-        os.close(tell)
-        with open(ready) as pipe:
-            if not pipe.readline():
-                self.wait()
-
-    def wait(self) -> Result:
-        output, error = self.process.communicate()
-        if not output:
-            raise RuntimeError(f"the load generator has failed: {error.strip()}")
-        return dict(json.loads(output))
-
-    def stop(self) -> Result:
-        self.process.terminate()
-        return self.wait()
-
-    def __exit__(self, *_: object) -> None:
-        self.process.kill()
-        self.process.wait()
-
-
-def fill(ports: Iterable[int], keys: int, *options: object) -> None:
-    """Writes each key once."""
-    result = Load(ports, "--fill", "--keys", keys, "--connections", 48, "--pipeline", 16, *options).wait()
-    if result["done"] != keys:
-        raise RuntimeError(f"only {result['done']} of {keys} keys were written: {result['said']}")
 
 
 # ---- servers -----------------------------------------------------------------------------------------

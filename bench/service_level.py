@@ -21,6 +21,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import driver
 import lib
+import loadgen
 
 PHASES = ("healthy", "frozen", "partition", "restart", "return", "rebuild", "join", "leave")
 LATE_S, TIMEOUT_S = 0.3, 2.0
@@ -66,7 +67,7 @@ class RedisCluster(driver.Redis):
         driver.wait_for(self.is_formed, "the cluster has formed")
         self.settle(driver.READY_S_MAX)
         # Each primary gets all keys, and refuses those of the others.
-        loads = [driver.Load([self.port(node)], "--fill", "--keys", keys, "--pipeline", 16, *options)
+        loads = [loadgen.Load([self.port(node)], "--fill", "--keys", keys, "--pipeline", 16, *options)
                  for node in set(self.replicas().values())]
         results = [load.wait() for load in loads]
         if sum(result["done"] for result in results) != keys:
@@ -339,7 +340,7 @@ def service(args: argparse.Namespace) -> Bounds:
             if isinstance(system, RedisCluster):
                 system.create(args.keys, *options)
             else:
-                driver.fill(system.ports, args.keys, *options)
+                loadgen.fill(system.ports, args.keys, *options)
             system.settle(args.timeout)
             return observe(name, system, args, timelines[turn].append)
 

@@ -1,5 +1,4 @@
-"""What the long proofs share: demos at full size, filled by the load generator of bench/, and the
-question whether a cluster is quiet.
+"""What the long proofs share: demos at full size, and the question whether a cluster is quiet.
 
 A proof is a program like those of test/e2e: cases, `N passed, N failed`, an end of its own. It takes
 minutes and a gigabyte under build/proof, and `make proof` runs it; settings are the product's own
@@ -12,7 +11,6 @@ import glob
 import json
 import os
 import shutil
-import subprocess
 import sys
 import tempfile
 import threading
@@ -23,7 +21,6 @@ import lib  # noqa: E402
 from lib import ROOT, Demo, Resp, RespError, gramme, run  # noqa: E402
 
 BUILD = os.environ.get("BUILD_DIR") or os.path.join(ROOT, "build", "release")
-LOAD = os.path.join(BUILD, "bench", "load")
 LOOK_S = 0.1  # between two looks at INFO
 PIECE = 500  # keys of one MGET or DEL
 TICKS_PER_S = os.sysconf("SC_CLK_TCK")
@@ -63,6 +60,10 @@ def demo_of(nodes=3):
     return Demo(nodes=nodes, dir=os.path.join(folder(), "demo"))
 
 
+def ports_of(demo):
+    return [demo.port(node) for node in range(1, demo.nodes + 1)]
+
+
 # ---- keys and values, as bench/load.c makes them -----------------------------------------------------
 
 
@@ -73,43 +74,6 @@ def name_of(number):
 def pieces(keys):
     for begin in range(0, keys, PIECE):
         yield [name_of(i) for i in range(begin, min(begin + PIECE, keys))]
-
-
-# ---- load --------------------------------------------------------------------------------------------
-
-
-class Load:
-    """The load generator in a process of its own; `end` asks it to stop and returns what it says."""
-
-    def __init__(self, demo, nodes, op, keys, *words):
-        at = ",".join(demo.at(node) for node in nodes)
-        endless = () if "--fill" in words else ("--operations", str(10**11))
-        self.process = subprocess.Popen(
-            [LOAD, "--at", at, "--op", op, "--keys", str(keys), "-o", "json", *endless, *map(str, words)],
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        atexit.register(self.kill)
-
-    def kill(self):
-        if self.process.poll() is None:
-            self.process.kill()
-            self.process.wait()
-
-    def end(self, now=True):
-        if now:
-            self.process.terminate()
-        out, error = self.process.communicate(timeout=3600)
-        if not out:
-            raise RuntimeError(f"the load generator did not run: {error.strip()}")
-        return json.loads(out)
-
-
-def fill(demo, keys, nodes=(1, 2, 3), value_bytes=100):
-    """Writes every key once; the seconds it took. Raises if one was refused for more than a moment."""
-    said = Load(demo, nodes, "set", keys, "--fill", "--connections", 24, "--pipeline", 8, "--seconds-max", 1800,
-                "--value-bytes", value_bytes).end(now=False)
-    if said["done"] != keys:
-        raise RuntimeError(f"{keys} keys were not filled: {said}{demo.logs()}")
-    return said["seconds"]
 
 
 # ---- what nodes say ------------------------------------------------------------------------------------
