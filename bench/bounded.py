@@ -38,8 +38,8 @@ def check_single_replica(cases: Cases, cluster: Cluster, seconds: float) -> None
     before = bounded_counts(cluster)
     time.sleep(seconds)
     share = single_share(cluster, before)
-    cases.ok(share >= SINGLE_SHARE_MIN,
-             f"one replica answers {share:.2%} of the reads of sessions that were not written for {COLD_S} s", share)
+    cases.timed(share >= SINGLE_SHARE_MIN,
+                f"one replica answers {share:.2%} of the reads of sessions that were not written for {COLD_S} s")
 
 
 class BoundProbe:

@@ -106,7 +106,7 @@ class Cases:
         if TIMED:
             self.ok(good, what, detail)
         else:
-            self.note(f"timed, {'met' if good else 'not met'}: {what} ({detail})")
+            self.note(f"timed, {'met' if good else 'not met'}: {what}" + (f" ({detail})" if detail != "" else ""))
 
     def skip(self, what, why):
         self.skipped += 1

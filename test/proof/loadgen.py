@@ -13,6 +13,9 @@ from proof import BUILD
 
 PROGRAM = os.path.join(BUILD, "bench", "load")
 LOAD_S_MAX = 3600  # the longest run that bench/load accepts
+# A slow processor alone can cause these errors, so their absence is a bound on speed.
+OVERLOAD_ERRORS = ("BUSY", "UNANSWERED")
+LATE_ERRORS = (*OVERLOAD_ERRORS, "TRYAGAIN", "NOTDONE", "INCOMPLETE")
 
 
 class Load(contextlib.AbstractContextManager["Load"]):
@@ -52,3 +55,8 @@ def fill(ports: Iterable[int], keys: int, *options: object) -> float:
     if result["done"] != keys:
         raise RuntimeError(f"only {result['done']} of {keys} keys were written: {result['said']}")
     return float(result["seconds"])
+
+
+def errors_except(result: dict[str, Any], prefixes: tuple[str, ...]) -> int:
+    """The number of operations that have failed with any other error, such as a wrong value."""
+    return sum(count for prefix, count in result["errors"].items() if prefix not in prefixes)
