@@ -116,15 +116,23 @@ def elapsed_s(action: Callable[[], object]) -> float:
     return time.monotonic() - began
 
 
-def alternate(rounds: int, subjects: Iterable[T], measure: Callable[[T, int], Result]) -> dict[T, Result]:
-    """Calls measure(subject, round) in turns, so that noise affects all alike. Returns the median of each number."""
+def take_turns(rounds: int, subjects: Iterable[T], measure: Callable[[T, int], Result]) -> dict[T, list[Result]]:
+    """Calls measure(subject, round) in turns, so that noise affects all alike."""
     results: dict[T, list[Result]] = {subject: [] for subject in subjects}
     for turn in range(rounds):
         for subject, each in results.items():
             each.append(measure(subject, turn))
-    return {subject: {name: statistics.median(result[name] for result in each)
-                      for name, value in each[0].items() if isinstance(value, (int, float))}
-            for subject, each in results.items()}
+    return results
+
+
+def medians(results: list[Result]) -> Result:
+    return {name: statistics.median(result[name] for result in results)
+            for name, value in results[0].items() if isinstance(value, (int, float))}
+
+
+def alternate(rounds: int, subjects: Iterable[T], measure: Callable[[T, int], Result]) -> dict[T, Result]:
+    """Like take_turns, but returns the median of each number."""
+    return {subject: medians(each) for subject, each in take_turns(rounds, subjects, measure).items()}
 
 
 # ---- servers -----------------------------------------------------------------------------------------
