@@ -16,6 +16,10 @@ MAX_AGE_S, COLD_S, PAUSE_S, SINGLE_SHARE_MIN = 5, 2, 0.02, 0.99
 def bound_reads(cluster: Cluster) -> None:
     for name, value in (("reads", "bounded"), ("max_age", f"{MAX_AGE_S}s")):
         gramme("cluster", "set", name, value, "--at", cluster.at(1)).check_returncode()
+    wait_for_low_lag(cluster)
+
+
+def wait_for_low_lag(cluster: Cluster) -> None:
     wait_until(lambda: all("gramme_max_age_ms" in fields and "gramme_lag_awaits" not in fields
                            for fields in (info(cluster, node) for node in cluster.nodes)), 120, "the lag is low")
 
