@@ -7,7 +7,7 @@ executable(
     build_by_default: false,
 )
 
-# The links between sites that bench/sessions measures across.
+# The relay between nodes, for the end-to-end suites and the benchmarks.
 executable(
     'widelink',
     [gr_shell_hooks] + files('widelink.c'),

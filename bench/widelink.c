@@ -1,26 +1,28 @@
-// The wide links between sites: a relay on loopback that lets bytes through after a delay, or not.
+// The relay of the tests and benchmarks: it forwards TCP on loopback, with delays and faults.
 //
-// Picture canals between towns: what is put in at one end comes out at the other in its order, so
-// many milliseconds later, and each direction has a length of its own. A lock can be shut: boats
-// wait in it and go on when it opens (`hold`, a network that drops packets, as TCP sees it), or the
-// canal is drained with all that is on it (`cut`, connections are reset).
+//     accept --> recv --> pieces, each with its time of arrival --> send
 //
-//     accept --> recv --> pieces, each with the time it is due --> send
+// Commands are lines of stdin. Each is answered by "ok N" on stdout when it is done, or by an
+// error. A and B number the endpoints, which are nodes or sites. Each direction has its own mode
+// and delay, whichever side has dialed. The relay exits at the end of stdin.
 //
-// Commands are lines of stdin, each answered by one line of stdout when it is done; towns are
-// numbers from 0. At the end of stdin it ends, and with it everything that it held open.
-//
-//     lane A B HERE THERE   whoever of A dials port HERE reaches port THERE, of B
-//     delay A B MS          from A to B; from B to A is another
-//     pass A B, hold A B, cut A B   both directions, of all their lanes
-//     count A B             "ok N": bytes that came out at B
+//     lane A B HERE THERE   A dials port HERE to reach port THERE of B
+//     delay A B US          microseconds from A to B, also for bytes that are already waiting
+//     pass A B              bytes from A to B are delivered
+//     hold A B              they wait, as TCP sees a network that drops packets
+//     swallow A B           they are discarded, like the end of the stream: a half-open connection
+//     cut A B               connections between A and B are reset, and so are new ones
+//     delivered A B, swallowed A B   N counts those bytes from A to B
+//     connections A B       N counts the open connections between A and B
 //
 //   widelink-1  Bytes of a direction come out in their order, none before its delay is over, and at
 //       most about a millisecond later while the other side reads.
 //   widelink-2  What waits is bounded: RING_BYTES and PIECES for each direction of each connection;
 //       then the sender is not read any more, and TCP's own windows fill.
 //   widelink-3  The end of a stream waits behind its bytes; once it comes out the connection is
-//       closed. While held, nothing is accepted either: a dialler waits as for a lost SYN.
+//       closed. While both directions are held, nothing is accepted: a dialer waits as for a lost
+//       SYN.
+//   widelink-4  A stream never has a gap: `pass` resets the connections that have lost data.
 //
 // Everything is bounded by the counts below; more is refused, or a bug of the caller's.
 #include <arpa/inet.h>
@@ -36,22 +38,22 @@
 #include "base/base.h"
 
 enum {
-    SITES_MAX = 8,
+    SITES_MAX = 16,
     LANES_MAX = 512,
     CONNECTIONS_MAX = 512,
     RING_BYTES = 1 << 20,
     PIECES = 4096,
-    LINE_BYTES = 256,
+    LINE_BYTES = 1 << 16, // commands that are written together take effect together
     EVENTS = 64,
     BACKLOG = 64,
 };
 
-enum mode { PASS, HOLD, CUT };
+enum mode { PASS, HOLD, SWALLOW, CUT };
 
 struct way {
     enum mode mode;
     int64_t delay_ns;
-    uint64_t bytes;
+    uint64_t bytes, swallowed;
 };
 
 struct lane {
@@ -61,7 +63,7 @@ struct lane {
 };
 
 struct piece {
-    int64_t due_ns;
+    int64_t arrived_ns;
     uint32_t size; // 0 = the end
 };
 
@@ -79,6 +81,7 @@ struct stream {
 // stream[i] is read from fd[i] and written to fd[1 - i]; 0 is the dialler.
 struct connection {
     bool is_open;
+    bool has_lost_data; // widelink-4
     uint8_t from, to;
     int fd[2];
     bool is_gone[2]; // epoll has nothing more to say of it
@@ -147,7 +150,7 @@ static void set_full(struct connection *at, int side)
 static void add_piece(struct stream *stream, uint32_t size)
 {
     uint32_t last = (stream->piece_first + stream->pieces++) % PIECES;
-    stream->piece[last] = (struct piece){.due_ns = now_ns() + stream->way->delay_ns, .size = size};
+    stream->piece[last] = (struct piece){.arrived_ns = now_ns(), .size = size};
     stream->size += size;
 }
 
@@ -176,15 +179,40 @@ static void take(struct connection *at, int side, uint32_t events)
     set_full(at, side);
 }
 
+// When the first piece leaves the stream. INT64_MAX if there is none, or if it is held.
+static int64_t due_ns(const struct stream *stream)
+{
+    if (stream->pieces == 0 || stream->way->mode == HOLD)
+        return INT64_MAX;
+    return stream->piece[stream->piece_first].arrived_ns + stream->way->delay_ns;
+}
+
+// Removes bytes from the first piece, and the piece once it is empty.
+static void consume(struct stream *stream, uint32_t size)
+{
+    struct piece *piece = &stream->piece[stream->piece_first];
+    stream->first = (stream->first + size) % RING_BYTES;
+    stream->size -= size;
+    piece->size -= size;
+    if (piece->size == 0) {
+        stream->piece_first = (stream->piece_first + 1) % PIECES;
+        stream->pieces--;
+    }
+}
+
 // Lets out what is due (widelink-1). False when the connection is over (widelink-3).
 static bool give(struct connection *at, int side, int64_t at_ns)
 {
     struct stream *stream = &at->stream[side];
     bool is_stuck = false;
-    while (stream->way->mode == PASS && stream->pieces > 0 && !is_stuck) {
-        struct piece *piece = &stream->piece[stream->piece_first];
-        if (piece->due_ns > at_ns)
-            break;
+    while (due_ns(stream) <= at_ns && !is_stuck) {
+        const struct piece *piece = &stream->piece[stream->piece_first];
+        if (stream->way->mode == SWALLOW) {
+            at->has_lost_data = true;
+            stream->way->swallowed += piece->size;
+            consume(stream, piece->size);
+            continue;
+        }
         if (piece->size == 0)
             return false;
         uint32_t size = GR_MIN(piece->size, RING_BYTES - stream->first);
@@ -193,14 +221,8 @@ static bool give(struct connection *at, int side, int64_t at_ns)
             return false;
         is_stuck = sent < 0 && errno == EAGAIN;
         sent = GR_MAX(sent, 0);
-        stream->first = (stream->first + (uint32_t)sent) % RING_BYTES;
-        stream->size -= (uint32_t)sent;
         stream->way->bytes += (uint64_t)sent;
-        piece->size -= (uint32_t)sent;
-        if (piece->size == 0) {
-            stream->piece_first = (stream->piece_first + 1) % PIECES;
-            stream->pieces--;
-        }
+        consume(stream, (uint32_t)sent);
     }
     if (is_stuck != stream->is_stuck) {
         stream->is_stuck = is_stuck;
@@ -224,8 +246,8 @@ static int give_all(void)
         }
         for (int side = 0; side < 2; side++) {
             const struct stream *stream = &at->stream[side];
-            if (stream->pieces > 0 && stream->way->mode == PASS && !stream->is_stuck)
-                next_ns = GR_MIN(next_ns, stream->piece[stream->piece_first].due_ns);
+            if (!stream->is_stuck)
+                next_ns = GR_MIN(next_ns, due_ns(stream));
         }
     }
     return next_ns == INT64_MAX ? -1 : (int)((GR_MAX(next_ns - at_ns, 0) + 999999) / 1000000);
@@ -257,7 +279,7 @@ static void accept_one(const struct lane *from)
     gr_assert(i < CONNECTIONS_MAX && far >= 0);
     struct connection *at = &connection[i];
     at->fd[0] = near, at->fd[1] = far;
-    if (way[from->from][from->to].mode == CUT ||
+    if (way[from->from][from->to].mode == CUT || way[from->to][from->from].mode == CUT ||
         (connect(far, (const struct sockaddr *)&from->there, sizeof(from->there)) != 0 &&
             errno != EINPROGRESS)) {
         close_connection(at, true);
@@ -265,6 +287,7 @@ static void accept_one(const struct lane *from)
     }
     connections = GR_MAX(connections, i + 1);
     at->is_open = true;
+    at->has_lost_data = false;
     at->from = from->from, at->to = from->to;
     at->is_gone[0] = at->is_gone[1] = false;
     set_stream(&at->stream[0], &way[from->from][from->to]);
@@ -291,16 +314,30 @@ static bool add_lane(uint8_t from, uint8_t to, int here, int there)
     return true;
 }
 
+static bool connects(const struct connection *at, unsigned a, unsigned b)
+{
+    return at->is_open && ((at->from == a && at->to == b) || (at->from == b && at->to == a));
+}
+
+static uint64_t count_connections(unsigned a, unsigned b)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < connections; i++)
+        count += connects(&connection[i], a, b);
+    return count;
+}
+
 static void set_mode(uint8_t a, uint8_t b, enum mode mode)
 {
-    way[a][b].mode = way[b][a].mode = mode;
+    way[a][b].mode = mode;
+    bool is_held = mode == HOLD && way[b][a].mode == HOLD;
     for (uint32_t i = 0; i < lanes; i++) {
         if ((lane[i].from == a && lane[i].to == b) || (lane[i].from == b && lane[i].to == a))
-            watch(EPOLL_CTL_MOD, lane[i].fd, mode == HOLD ? 0 : EPOLLIN, LANE, i, 0);
+            watch(EPOLL_CTL_MOD, lane[i].fd, is_held ? 0 : EPOLLIN, LANE, i, 0);
     }
-    for (uint32_t i = 0; mode == CUT && i < connections; i++) {
+    for (uint32_t i = 0; i < connections; i++) {
         struct connection *at = &connection[i];
-        if (at->is_open && ((at->from == a && at->to == b) || (at->from == b && at->to == a)))
+        if (connects(at, a, b) && (mode == CUT || (mode == PASS && at->has_lost_data)))
             close_connection(at, true);
     }
 }
@@ -309,23 +346,29 @@ static void set_mode(uint8_t a, uint8_t b, enum mode mode)
 
 static bool obey(const char *line, uint64_t *ret_number)
 {
-    char word[8];
+    char word[16];
     unsigned a, b, one = 0, two = 0;
-    int count = sscanf(line, "%7s %u %u %u %u", word, &a, &b, &one, &two);
-    if (count < 3 || a >= SITES_MAX || b >= SITES_MAX || a == b || one > 65535 || two > 65535)
+    int count = sscanf(line, "%15s %u %u %u %u", word, &a, &b, &one, &two);
+    if (count < 3 || a >= SITES_MAX || b >= SITES_MAX || a == b)
         return false;
-    if (strcmp(word, "lane") == 0 && count == 5)
+    if (strcmp(word, "lane") == 0 && count == 5 && one <= 65535 && two <= 65535)
         return add_lane((uint8_t)a, (uint8_t)b, (int)one, (int)two);
     if (strcmp(word, "delay") == 0 && count == 4)
-        way[a][b].delay_ns = (int64_t)one * 1000000;
+        way[a][b].delay_ns = (int64_t)one * 1000;
     else if (strcmp(word, "pass") == 0 && count == 3)
         set_mode((uint8_t)a, (uint8_t)b, PASS);
     else if (strcmp(word, "hold") == 0 && count == 3)
         set_mode((uint8_t)a, (uint8_t)b, HOLD);
+    else if (strcmp(word, "swallow") == 0 && count == 3)
+        set_mode((uint8_t)a, (uint8_t)b, SWALLOW);
     else if (strcmp(word, "cut") == 0 && count == 3)
         set_mode((uint8_t)a, (uint8_t)b, CUT);
-    else if (strcmp(word, "count") == 0 && count == 3)
+    else if (strcmp(word, "delivered") == 0 && count == 3)
         *ret_number = way[a][b].bytes;
+    else if (strcmp(word, "swallowed") == 0 && count == 3)
+        *ret_number = way[a][b].swallowed;
+    else if (strcmp(word, "connections") == 0 && count == 3)
+        *ret_number = count_connections(a, b);
     else
         return false;
     return true;

@@ -1,5 +1,5 @@
 """Real nodes that real things happen to: `gramme server` processes on loopback, with a relay between
-each two of them (relay/relay.py), and every fault that a process, a network or a disk has.
+each two of them (bench/widelink.c), and every fault that a process, a network or a disk has.
 
 Each node has a cluster file of its own, in which the others' peer addresses are ports of the relay:
 the handshake proves names and the cluster's secret, never addresses, so the nodes do not notice. What
@@ -15,7 +15,6 @@ so whatever was sent while the timeline says "live" was sent to a live node.
 """
 import atexit
 import itertools
-import json
 import os
 import secrets
 import shutil
@@ -24,10 +23,9 @@ import subprocess
 import sys
 import time
 
-from lib import (GRAMME, LONG_TIMEOUTS, Lines, Resp, RespError, data_format, environment, free_port_base, poll,
+from lib import (GRAMME, LONG_TIMEOUTS, Lines, Resp, RespError, built, data_format, environment, free_port_base, poll,
                  temporary_dir)
 
-RELAY = os.path.join(os.path.dirname(os.path.abspath(__file__)), "relay", "relay.py")
 READY_S_MAX = 60
 NOTICE_S_MAX = 5
 PORT_PEER, PORT_LANES = 11, 21
@@ -42,26 +40,42 @@ def wait_until(is_so, seconds, what):
 
 
 class Relay:
-    """The relay process; its methods return when the relay has done it."""
+    """The relay process; its methods return when the relay has done it. `ways` are directions (from, to)."""
 
     def __init__(self):
         self.process = subprocess.Popen(
-            [sys.executable, "-B", RELAY],
+            [built("bench/widelink")],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=False, env=environment(),
         )
         atexit.register(self.close)
         self.lines = Lines(self.process.stdout)
 
-    def tell(self, **words):
-        self.process.stdin.write(json.dumps(words).encode() + b"\n")
+    def tell(self, commands):
+        """Sends commands of bench/widelink.c in one write, and returns the number in each answer."""
+        self.process.stdin.write("".join(f"{command}\n" for command in commands).encode())
         self.process.stdin.flush()
-        line = self.lines.next(time.monotonic() + 30)
-        if line is None:
-            raise RuntimeError("the relay ended")
-        answer = json.loads(line)
-        if "error" in answer:
-            raise RuntimeError(f"the relay: {answer['error']}")
-        return answer
+        answers = [self.lines.next(time.monotonic() + 30) or "it has exited" for _ in commands]
+        for answer in answers:
+            if not answer.startswith("ok "):
+                raise RuntimeError(f"the relay: {answer}")
+        return [int(answer[3:]) for answer in answers]
+
+    def add_lane(self, origin, target, port, target_port):
+        self.tell([f"lane {origin} {target} {port} {target_port}"])
+
+    def set(self, ways, mode=None, delay_ms=None):
+        """`mode` is pass, hold, swallow or cut. A value that is left out stays as it is."""
+        commands = []
+        for a, b in ways:
+            if mode is not None:
+                commands.append(f"{mode} {a} {b}")
+            if delay_ms is not None:
+                commands.append(f"delay {a} {b} {round(delay_ms * 1000)}")
+        self.tell(commands)
+
+    def count(self, what, ways):
+        """The total of "delivered" bytes, "swallowed" bytes or open "connections"."""
+        return sum(self.tell([f"{what} {a} {b}" for a, b in ways]))
 
     def close(self):
         if self.process.poll() is None:
@@ -162,8 +176,7 @@ class Cluster:
 
     def set_lanes(self, mode):
         """Of all lanes of the relay; pass, or cut."""
-        ways = itertools.permutations(self.nodes, 2)
-        self.relay.tell(set=[[str(a), str(b), {"mode": mode}] for a, b in ways])
+        self.relay.set(itertools.permutations(self.nodes, 2), mode)
 
     def beside(self, node):
         """Whom a node reaches without the relay, itself included."""
@@ -172,8 +185,8 @@ class Cluster:
     def open_relay(self):
         self.relay = Relay()
         # Which of two dials is the program's business: there are lanes for both.
-        self.relay.tell(lanes=[[str(a), str(b), self.lane_port(a, b), self.peer_port(b)]
-                               for a, b in itertools.permutations(self.nodes, 2)])
+        for a, b in itertools.permutations(self.nodes, 2):
+            self.relay.add_lane(a, b, self.lane_port(a, b), self.peer_port(b))
 
     def close(self):
         for process in self.process.values():
@@ -347,13 +360,13 @@ class Cluster:
 
     # ---- faults of the network -----------------------------------------------------------------------
 
-    def break_ways(self, what, ways, **how):
+    def break_ways(self, what, ways, mode="pass", delay_ms=0):
         """Makes each direction (from, to) so: mode hold, swallow or cut, or delay_ms."""
         ways = list(ways)
         self.lose(what, pairs=ways)
         for way in ways:
-            self.broken[way] = how
-        self.relay.tell(set=[[str(a), str(b), how] for a, b in ways])
+            self.broken[way] = mode
+        self.relay.set(ways, mode, delay_ms)
 
     def both_ways(self, node, others=None):
         others = [other for other in others or self.nodes if other != node]
@@ -361,7 +374,7 @@ class Cluster:
 
     def heal(self, settle=True):
         ways, self.broken = list(self.broken), {}
-        self.relay.tell(set=[[str(a), str(b), {"mode": "pass"}] for a, b in ways])
+        self.relay.set(ways, "pass", delay_ms=0)
         return self.settle("the network is whole") if settle else 0
 
 

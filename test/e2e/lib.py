@@ -24,6 +24,7 @@ import traceback
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 GRAMME = os.environ.get("GRAMME") or os.path.join(ROOT, "build/release/src/bin/gramme")
+BUILD_DIR = os.environ.get("BUILD_DIR") or os.path.join(ROOT, "build/release")
 LIBRARY_DIR = os.path.abspath(os.environ.get("E2E_LIBRARY_DIR") or os.path.join(os.path.dirname(GRAMME), "../client"))
 READY_S_MAX = 90
 LOOK_S, LOOK_S_MAX = 0.02, 0.4  # between two polls
@@ -210,6 +211,19 @@ def run(*command, stdin=None, timeout=120, env=None):
         timeout=timeout,
         env={**environment(), **(env or {})},
     )
+
+
+@functools.cache
+def built(target):
+    """The path of a ninja target in BUILD_DIR. A suite that was started by hand builds it first.
+
+    The runner, which sets E2E_FAILED_LOGS, has built it already and may still be running ninja in that directory."""
+    if "E2E_FAILED_LOGS" not in os.environ:
+        done = run("flock", os.path.join(BUILD_DIR, "e2e.lock"), "ninja", "-C", BUILD_DIR, target, timeout=600)
+        if done.returncode != 0:
+            raise RuntimeError(f"{target} does not build in {BUILD_DIR}; run `make build` or set BUILD_DIR:\n"
+                               f"{done.stdout}{done.stderr}")
+    return os.path.join(BUILD_DIR, target)
 
 
 def release_binary(cases, version, *options):

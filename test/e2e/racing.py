@@ -29,8 +29,8 @@ class DirectCluster(Cluster):
 
 def delay_links(cluster: Any, chance: random.Random, most_ms: float = 5) -> None:
     """Gives each direction of each link a delay of its own, so that messages on different links overtake each other."""
-    cluster.relay.tell(set=[[str(a), str(b), {"delay_ms": chance.choice((0, chance.uniform(0, most_ms), most_ms))}]
-                            for a, b in itertools.permutations(cluster.nodes, 2)])
+    for way in itertools.permutations(cluster.nodes, 2):
+        cluster.relay.set([way], "pass", chance.choice((0, chance.uniform(0, most_ms), most_ms)))
 
 
 def errors_in(reply: Any) -> list[RespError]:
