@@ -1,7 +1,6 @@
-// Three nodes in one process; see trio.h. They use real sessions, frames and rows on simulated disks.
+// Nodes in one process; see trio.h. They use real sessions, frames and rows on simulated disks.
 #include "test/trio.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,6 +28,7 @@ struct host {
     struct gr_instant slow_until; // scrub pages are delayed
     bool delays;                  // so are messages to it
     bool uninformed;              // reports of holders do not reach it
+    bool up[GR_MEMBERS_MAX];      // its links
 };
 
 // An event that waits for its step.
@@ -41,7 +41,9 @@ struct waiting {
 };
 
 static struct {
-    struct host host[TRIO];
+    struct host *host;
+    uint16_t nodes;
+    trio_watcher *watcher;
     struct client client[TRIO_CLIENTS];
     struct gr_ring ring, later_ring[RINGS_MAX];
     int later_rings;
@@ -49,7 +51,7 @@ static struct {
     struct gr_list queue, delayed;
     struct gr_instant now;
     struct gr_arena arena; // of what was handed out
-    bool up[TRIO][TRIO], holds_syncs, drops[GR_MSG_TYPE_COUNT];
+    bool holds_syncs, drops[GR_MSG_TYPE_COUNT];
     uint64_t number; // of the latest actor
     uint64_t sent[GR_MSG_TYPE_COUNT], expiry_changes;
 } trio;
@@ -100,7 +102,7 @@ static void carry(int from, int to, const struct gr_message *message)
         gr_unreachable("a frame is read as it was written");
     next->event.message = came;
     trio.sent[message->type]++;
-    if (trio.host[to].delays)
+    if ((trio.watcher != NULL && trio.watcher(from, to, message, size)) || trio.host[to].delays)
         delay(next);
 }
 
@@ -111,16 +113,16 @@ static struct gr_redis *session_of(uint64_t ticket)
 
 static void report(int from, const struct gr_holds *holds)
 {
-    for (int n = 0; n < TRIO; n++) {
+    for (int n = 0; n < trio.nodes; n++) {
         if (n == from || trio.host[n].uninformed)
             continue;
         struct waiting *next = push(n,
             (struct gr_event){
                 .type = GR_EVENT_HOLDS, .peer = (uint16_t)from, .run = trio.host[from].config.run});
         struct gr_holds *copy = gr_arena_new(&next->arena, struct gr_holds);
-        uint64_t *held = gr_arena_new(&next->arena, uint64_t);
-        *held = holds->held[0];
-        *copy = (struct gr_holds){.ring = holds->ring, .words = 1, .held = held};
+        uint64_t *held = gr_arena_array(&next->arena, uint64_t, holds->words);
+        memcpy(held, holds->held, holds->words * sizeof *held);
+        *copy = (struct gr_holds){.ring = holds->ring, .words = holds->words, .held = held};
         next->event.holds = copy;
     }
 }
@@ -145,7 +147,7 @@ static void emit(void *arg, const struct gr_effect *effect)
         sim_disk_answer(&host->disk, effect, &next->arena, &next->event);
     } else if (effect->type == GR_EFFECT_SCAN) {
         next = push(n, (struct gr_event){.type = GR_EVENT_SCAN_DONE, .ticket = effect->ticket});
-        sim_disk_scan(&host->disk, PARTITIONS, effect, &next->arena, &next->event);
+        sim_disk_scan(&host->disk, trio.ring.partitions, effect, &next->arena, &next->event);
         if (effect->lenient ? trio.now.ns < host->slow_until.ns : trio.holds_syncs)
             delay(next);
     } else if (effect->type == GR_EFFECT_HOLDS) {
@@ -155,8 +157,9 @@ static void emit(void *arg, const struct gr_effect *effect)
     } else if (effect->type == GR_EFFECT_ACKED && session_of(effect->ticket) != NULL) {
         gr_redis_acked(session_of(effect->ticket), effect->ticket, effect->acks, effect->durable);
     }
-    for (int i = 1; i < TRIO && effect->type == GR_EFFECT_WORD; i++) {
-        next = push((n + i) % TRIO, (struct gr_event){.type = GR_EVENT_WORD, .peer = (uint16_t)n});
+    for (int i = 1; i < trio.nodes && effect->type == GR_EFFECT_WORD; i++) {
+        next = push(
+            (n + i) % trio.nodes, (struct gr_event){.type = GR_EVENT_WORD, .peer = (uint16_t)n});
         next->event.word =
             memcpy(gr_arena_new(&next->arena, struct gr_word), effect->word, sizeof *effect->word);
     }
@@ -169,34 +172,50 @@ static void settle(void)
         struct gr_sink sink = {emit, &trio.host[next->node]};
         next->event.now = trio.now;
         next->event.wall = wall(NULL);
-        if (next->event.type != GR_EVENT_MESSAGE || trio.up[next->node][next->event.peer])
+        if (next->event.type != GR_EVENT_MESSAGE || trio.host[next->node].up[next->event.peer])
             gr_node_step(trio.host[next->node].node, &next->event, &sink);
         gr_arena_deinit(&next->arena);
         gr_hook_memory(next, 0);
     }
 }
 
+static void advance_to(int64_t ns)
+{
+    trio.now.ns = ns;
+    while (delayed_until() <= trio.now.ns)
+        gr_list_append(&trio.queue, gr_list_take(&trio.delayed));
+    for (int n = 0; n < trio.nodes; n++)
+        push(n, (struct gr_event){.type = GR_EVENT_TICK});
+    for (struct client *client = trio.client; client < trio.client + TRIO_CLIENTS; client++) {
+        if (client->session != NULL && client->timer.ns > 0 && client->timer.ns <= trio.now.ns) {
+            client->timer.ns = 0;
+            gr_redis_timer(client->session);
+        }
+    }
+    settle();
+}
+
+void trio_jump(int64_t ms)
+{
+    advance_to(trio.now.ns + ms * 1000000);
+}
+
+void trio_deliver_delayed(void)
+{
+    while (trio.delayed.count > 0)
+        gr_list_append(&trio.queue, gr_list_take(&trio.delayed));
+    settle();
+}
+
 void trio_pass(int64_t ms)
 {
     for (int64_t end = trio.now.ns + ms * 1000000; trio.now.ns < end;) {
         int64_t next = GR_MIN(end, delayed_until());
-        for (int n = 0; n < TRIO; n++)
+        for (int n = 0; n < trio.nodes; n++)
             next = GR_MIN(next, gr_node_deadline(trio.host[n].node).ns);
         for (int n = 0; n < TRIO_CLIENTS; n++)
             next = trio.client[n].timer.ns > 0 ? GR_MIN(next, trio.client[n].timer.ns) : next;
-        trio.now.ns = GR_MAX(next, trio.now.ns + 1);
-        while (delayed_until() <= trio.now.ns)
-            gr_list_append(&trio.queue, gr_list_take(&trio.delayed));
-        for (int n = 0; n < TRIO; n++)
-            push(n, (struct gr_event){.type = GR_EVENT_TICK});
-        for (struct client *client = trio.client; client < trio.client + TRIO_CLIENTS; client++) {
-            if (client->session != NULL && client->timer.ns > 0 &&
-                client->timer.ns <= trio.now.ns) {
-                client->timer.ns = 0;
-                gr_redis_timer(client->session);
-            }
-        }
-        settle();
+        advance_to(GR_MAX(next, trio.now.ns + 1));
     }
 }
 
@@ -206,12 +225,12 @@ void trio_link(int a, int b, bool up)
 {
     for (int i = 0; i < 2; i++) {
         int self = i == 0 ? a : b, peer = a + b - self;
-        if (trio.up[self][peer] != up)
+        if (trio.host[self].up[peer] != up)
             push(self, (struct gr_event){.type = GR_EVENT_LINK,
                            .peer = (uint16_t)peer,
                            .up = up,
                            .run = trio.host[peer].config.run});
-        trio.up[self][peer] = up;
+        trio.host[self].up[peer] = up;
     }
     settle();
 }
@@ -305,7 +324,7 @@ void trio_event(int node, struct gr_event event)
 void trio_set(enum gr_agreed_key key, uint32_t value)
 {
     trio.agreed[key] = value;
-    for (int n = 0; n < TRIO; n++) {
+    for (int n = 0; n < trio.nodes; n++) {
         const struct gr_node_config *config = &trio.host[n].config;
         push(n, (struct gr_event){.type = GR_EVENT_AGREED,
                     .r = config->r,
@@ -322,7 +341,7 @@ void trio_set(enum gr_agreed_key key, uint32_t value)
 
 void trio_ring(const char *owners, const char *known_to)
 {
-    gr_assert(trio.later_rings < RINGS_MAX);
+    gr_assert(trio.nodes == TRIO && trio.later_rings < RINGS_MAX);
     struct gr_ring *ring = &trio.later_ring[trio.later_rings];
     const struct gr_ring *before = trio.later_rings++ == 0 ? &trio.ring : ring - 1;
     uint16_t owner[PARTITIONS * TRIO];
@@ -349,7 +368,7 @@ void trio_withhold_reports(int node)
 void trio_horizon(void)
 {
     uint64_t called = trio.number++;
-    for (int n = 0; n < TRIO; n++) {
+    for (int n = 0; n < trio.nodes; n++) {
         struct gr_node_config *config = &trio.host[n].config;
         config->called = called;
         config->actor.run = trio.number << 32;
@@ -448,17 +467,6 @@ const char *trio_replies(int client, int count)
     return replies;
 }
 
-const char *trio_ask(int node, const char *format, ...)
-{
-    char command[512];
-    va_list args;
-    va_start(args, format);
-    vsnprintf(command, sizeof command, format, args);
-    va_end(args);
-    trio_begin(node, command);
-    return trio_replies(node, 1);
-}
-
 struct gr_bytes trio_ask_raw(int node, const struct gr_bytes *word, size_t count)
 {
     struct gr_writer command;
@@ -480,7 +488,7 @@ static void set_props(
               NULL);
     gr_writer_init(&fact, GR_BUCKET_FACT_BYTES);
     gr_bucket_encode(&fact, gr_bytes_text(bucket), &props);
-    for (int n = 0; n < TRIO; n++)
+    for (int n = 0; n < trio.nodes; n++)
         gr_buckets_take(&trio.host[n].shared.buckets, gr_bucket_id(gr_bytes_text(bucket)),
             gr_writer_bytes(&fact));
     gr_writer_deinit(&fact);
@@ -531,29 +539,17 @@ uint64_t trio_expiry_changes(void)
     return trio.expiry_changes;
 }
 
-uint32_t trio_rows(int node, enum gr_disk_kind kind)
-{
-    struct gr_store *store = trio.host[node].disk.store;
-    struct gr_disk_range range = gr_disk_range_kind(&trio.arena, kind);
-    struct gr_store_snapshot *snapshot = gr_store_snapshot_open(store);
-    struct gr_store_scan *scan = gr_store_scan_open(store, snapshot, range.from, range.to);
-    struct gr_bytes key, value;
-    uint32_t count = 0;
-    enum gr_err err;
-    while ((err = gr_store_scan_next(scan, &key, &value)) == GR_OK)
-        count++;
-    trio_check(err == GR_ERR_NOT_FOUND, "the rows can be read");
-    gr_store_scan_close(scan);
-    gr_store_snapshot_close(store, snapshot);
-    return count;
-}
-
 struct gr_sum trio_sum(int node)
 {
     struct gr_sum sum = {0};
-    for (uint32_t p = 0; p < PARTITIONS; p++)
+    for (uint32_t p = 0; p < trio.ring.partitions; p++)
         sum = gr_sum_add(sum, gr_node_sum(trio.host[node].node, p));
     return sum;
+}
+
+int trio_nodes(void)
+{
+    return trio.nodes;
 }
 
 int64_t trio_ms(void)
@@ -582,46 +578,60 @@ static void open_session(int client)
         &face, &(struct gr_redis_config){.id = (uint64_t)client + 1, .address = "", .local = ""});
 }
 
-static void begin(uint8_t owners, uint8_t quorum, enum gr_canary canary)
+void trio_open(struct gr_ring first_ring, struct gr_node_config config, trio_watcher *watcher)
 {
+    gr_assert(first_ring.member_count >= TRIO);
     memset(&trio, 0, sizeof trio);
     trio.now.ns = 1;
-    gr_ring_init(&trio.ring, PARTITIONS, owners,
-        (struct gr_member[TRIO]){{.name = "a"}, {.name = "b"}, {.name = "c"}}, TRIO);
-    for (uint16_t i = 0; i < PARTITIONS * owners; i++)
-        trio.ring.owner[i] = i % owners;
-    for (uint16_t n = 0; n < TRIO; n++) {
+    trio.ring = first_ring;
+    trio.nodes = first_ring.member_count;
+    trio.watcher = watcher;
+    trio.host = gr_hook_memory(NULL, trio.nodes * sizeof *trio.host);
+    for (uint16_t n = 0; n < trio.nodes; n++) {
         struct host *host = &trio.host[n];
-        host->config = gr_node_config_default();
+        *host = (struct host){.config = config};
         host->config.self = n;
         host->config.seed = host->config.actor.store = n + 1U;
         host->config.ring = &trio.ring;
         host->config.blank = true;
-        host->config.r = host->config.w = quorum;
-        host->config.canary = canary;
         sim_disk_init(&host->disk);
         start(host);
     }
     for (int client = 0; client < TRIO_CLIENTS; client++)
         open_session(client);
-    trio_mend();
+    trio_heal();
 }
 
-static void end(void)
+static void begin(uint8_t owners, uint8_t quorum, enum gr_canary canary)
 {
-    for (int n = 0; n < TRIO; n++)
+    struct gr_ring first_ring;
+    gr_ring_init(&first_ring, PARTITIONS, owners,
+        (struct gr_member[TRIO]){{.name = "a"}, {.name = "b"}, {.name = "c"}}, TRIO);
+    for (uint16_t i = 0; i < PARTITIONS * owners; i++)
+        first_ring.owner[i] = i % owners;
+    struct gr_node_config config = gr_node_config_default();
+    config.r = config.w = quorum;
+    config.canary = canary;
+    trio_open(first_ring, config, NULL);
+    trio_pass(MEND_MS);
+}
+
+void trio_close(void)
+{
+    for (int n = 0; n < trio.nodes; n++)
         trio_delay(n, false);
     if (trio.delayed.count > 0)
         trio_mend();
-    for (int n = 0; n < TRIO; n++) {
+    for (int n = 0; n < trio.nodes; n++) {
         trio_check(gr_node_stats(trio.host[n].node).damaged == 0, "nothing is damaged");
         trio_check(gr_node_stats(trio.host[n].node).locks == 0, "no lock is left");
-        for (int client = n; client < TRIO_CLIENTS; client += TRIO)
+        for (int client = n; n < TRIO && client < TRIO_CLIENTS; client += TRIO)
             gr_redis_free(trio.client[client].session);
         gr_redis_shared_deinit(&trio.host[n].shared);
         gr_node_free(trio.host[n].node);
         sim_disk_deinit(&trio.host[n].disk);
     }
+    gr_hook_memory(trio.host, 0);
     gr_ring_deinit(&trio.ring);
     for (int i = 0; i < trio.later_rings; i++)
         gr_ring_deinit(&trio.later_ring[i]);
@@ -631,7 +641,7 @@ static void end(void)
 void trio_anew_with(uint8_t owners)
 {
     struct gr_node_config config = trio.host[A].config;
-    end();
+    trio_close();
     begin(owners, config.r, config.canary);
 }
 
@@ -651,7 +661,7 @@ int trio_tell(const struct trio_story *story, size_t count)
              i == 0 || (i <= GR_COUNT(at->notices) && at->notices[i - 1] != GR_CANARY_NONE); i++) {
             begin(TRIO, at->quorum, i == 0 ? GR_CANARY_NONE : at->notices[i - 1]);
             at->tell();
-            end();
+            trio_close();
             const char *wrong = trio_take_failure();
             bool good = (wrong[0] == 0) == (i == 0);
             failed += !good;

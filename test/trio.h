@@ -1,7 +1,7 @@
 // Three nodes in one process, each with a Redis client, for test scenarios that are written as commands.
 //
 // All three nodes own every key, and node A is the first owner. Messages are lost or delayed only where the
-// test says so. Time advances only when the test advances it.
+// test says so. Time advances only when the test advances it. trio_open starts any larger number of nodes.
 #ifndef GR_TEST_TRIO_H
 #define GR_TEST_TRIO_H
 
@@ -30,7 +30,9 @@ void trio_link(int a, int b, bool up);
 void trio_cut(int node); // off from both others
 void trio_heal(void);    // all links are up, and nothing is compared yet
 void trio_pass(int64_t ms);
-void trio_mend(void); // heals, and lets time pass until all have compared
+void trio_jump(int64_t ms);      // in one step: all timers that expire meanwhile fire at its end
+void trio_deliver_delayed(void); // without advancing the time
+void trio_mend(void);            // heals, and lets time pass until all have compared
 void trio_restart(int node);
 void trio_skip_claims(int node);    // it restarts, and its commands do not wait for delayed rivals
 void trio_share_host(int a, int b); // those nodes get the same host label
@@ -66,6 +68,7 @@ uint64_t trio_sent(enum gr_message_type type); // by all nodes
 uint64_t trio_expiry_changes(void); // rows that all nodes have added to or removed from that index
 uint32_t trio_rows(int node, enum gr_disk_kind kind);
 struct gr_sum trio_sum(int node); // of the Merkle trees of all partitions
+int trio_nodes(void);
 int64_t trio_ms(void);
 // What its disk has of a key; likewise.
 struct gr_record trio_stored(int node, const char *key);
@@ -79,5 +82,12 @@ struct trio_story {
 };
 // Prints TAP; the exit code.
 int trio_tell(const struct trio_story *story, size_t count);
+
+// Sees each message that is sent, with the size of its frame. True delays it by TRIO_DELAY_MS.
+typedef bool trio_watcher(int from, int to, const struct gr_message *message, size_t frame_bytes);
+// Instead of trio_tell: starts and links one node for each member of the ring. Only the first three
+// have clients. `watcher` can be NULL. trio_close frees the ring.
+void trio_open(struct gr_ring first_ring, struct gr_node_config config, trio_watcher *watcher);
+void trio_close(void);
 
 #endif

@@ -1,7 +1,9 @@
 // Steps and checks of a scenario that are built from the other functions of trio.h.
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "store/store.h"
 #include "test/trio.h"
 
 static char wrong[1024]; // the first failure of the story, which outlasts trio_anew_with
@@ -30,14 +32,15 @@ const char *trio_take_failure(void)
 
 void trio_cut(int node)
 {
-    trio_link(node, (node + 1) % TRIO, false);
-    trio_link(node, (node + 2) % TRIO, false);
+    for (int i = 1; i < trio_nodes(); i++)
+        trio_link(node, (node + i) % trio_nodes(), false);
 }
 
 void trio_heal(void)
 {
-    for (int n = 0; n < TRIO; n++)
-        trio_link(n, (n + 1) % TRIO, true);
+    for (int distance = 1; distance <= trio_nodes() / 2; distance++)
+        for (int n = 0; n < trio_nodes(); n++)
+            trio_link(n, (n + distance) % trio_nodes(), true);
 }
 
 void trio_repair(int node)
@@ -61,7 +64,7 @@ void trio_everywhere(const char *command, const char *reply)
 void trio_nothing_is_left(const char *key)
 {
     trio_mend();
-    for (int n = A; n < TRIO; n++) {
+    for (int n = A; n < trio_nodes(); n++) {
         struct gr_record stored = trio_stored(n, key);
         trio_check(gr_record_empty(&stored), "nothing is left");
     }
@@ -72,4 +75,34 @@ void trio_skip_claims(int node)
     trio_config(node)->skips_claims = true;
     trio_restart(node);
     trio_mend();
+}
+
+const char *trio_ask(int node, const char *format, ...)
+{
+    char command[512];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(command, sizeof command, format, args);
+    va_end(args);
+    trio_begin(node, command);
+    return trio_replies(node, 1);
+}
+
+uint32_t trio_rows(int node, enum gr_disk_kind kind)
+{
+    struct gr_store *store = trio_store(node);
+    struct gr_arena arena = {0};
+    struct gr_disk_range range = gr_disk_range_kind(&arena, kind);
+    struct gr_store_snapshot *snapshot = gr_store_snapshot_open(store);
+    struct gr_store_scan *scan = gr_store_scan_open(store, snapshot, range.from, range.to);
+    struct gr_bytes key, value;
+    uint32_t count = 0;
+    enum gr_err err;
+    while ((err = gr_store_scan_next(scan, &key, &value)) == GR_OK)
+        count++;
+    trio_check(err == GR_ERR_NOT_FOUND, "the rows can be read");
+    gr_store_scan_close(scan);
+    gr_store_snapshot_close(store, snapshot);
+    gr_arena_deinit(&arena);
+    return count;
 }
