@@ -36,10 +36,8 @@ T = TypeVar("T")
 
 
 def prepare() -> None:
-    """Builds the tools, and moves temporary directories under build/: /tmp may be memory, where a sync is free."""
-    done = lib.run("ninja", "--quiet", "-C", proof.BUILD, "bench/load", "bench/widelink", timeout=600)
-    if done.returncode != 0:
-        raise RuntimeError(f"the load generator does not build; run `make build` first:\n{done.stdout}{done.stderr}")
+    """Builds bench/load, and moves temporary directories under build/: /tmp may be memory, where a sync is free."""
+    lib.built("bench/load")
     tempfile.tempdir = proof.folder()
 
 

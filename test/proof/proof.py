@@ -20,7 +20,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import lib  # noqa: E402
 from lib import ROOT, Demo, Resp, RespError, gramme, run  # noqa: E402
 
-BUILD = os.environ.get("BUILD_DIR") or os.path.join(ROOT, "build", "release")
+BUILD = lib.BUILD_DIR
 LOOK_S = 0.1  # between two looks at INFO
 PIECE = 500  # keys of one MGET or DEL
 TICKS_PER_S = os.sysconf("SC_CLK_TCK")
@@ -54,9 +54,7 @@ def folder():
 
 
 def demo_of(nodes=3):
-    done = run("ninja", "--quiet", "-C", BUILD, "bench/load", timeout=600)
-    if done.returncode != 0:
-        raise RuntimeError(f"the load generator does not build; `make build` first:\n{done.stdout}{done.stderr}")
+    lib.built("bench/load")
     return Demo(nodes=nodes, dir=os.path.join(folder(), "demo"))
 
 
