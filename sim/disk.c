@@ -621,3 +621,48 @@ uint64_t sim_disk_hints(struct sim_disk *disk, uint64_t owner)
     gr_arena_deinit(&arena);
     return count;
 }
+
+// ---- keys of release 0.3.0 -----------------------------------------------------------------------
+
+static bool note_row(void *found, struct gr_bytes key, struct gr_bytes value)
+{
+    (void)key;
+    (void)value;
+    *(bool *)found = true;
+    return false;
+}
+
+// The partition's totals do not depend on a key's generation or bound, so their row stays.
+static void put_unless_totals(void *host, struct gr_bytes key, struct gr_bytes value)
+{
+    if (key.data[0] != GR_DISK_PARTITION)
+        put(host, key, value);
+}
+
+bool sim_disk_make_key_old(struct sim_disk *disk, const struct gr_key *key)
+{
+    gr_assert(disk->undo_count == 0 && disk->applied == 0);
+    struct gr_arena arena = {0};
+    struct gr_record stored;
+    bool is_newer = false;
+    sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_GARBAGE), &arena, note_row, &is_newer);
+    sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_PENDING), &arena, note_row, &is_newer);
+    bool rewrites = !is_newer && sim_disk_read(disk, key, &arena, &stored) == GR_OK &&
+                    stored.folder != NULL && stored.folder->layout == GR_ROWS_PAGED;
+    if (rewrites) {
+        struct gr_folder folder = *stored.folder;
+        folder.generation = 0;
+        folder.rest.bound = NULL;
+        folder.rest.is_dated = false;
+        struct gr_record old = stored;
+        old.folder = &folder;
+        struct gr_store_write write = {.key = *key, .before = &stored, .record = &old};
+        struct gr_disk_sink sink = {.put = put_unless_totals, .remove = take, .host = disk};
+        disk->number = 0;
+        gr_disk_write(&write, (struct gr_actor){0, 0}, &sink);
+        apply(disk);
+        sim_disk_synced(disk, 0);
+    }
+    gr_arena_deinit(&arena);
+    return rewrites;
+}

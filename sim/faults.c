@@ -230,6 +230,14 @@ static void end_node(
         sim_crash(sim, going->node);
 }
 
+// bound-3. Keys that this run does not use have no name.
+static void make_keys_old(struct sim *sim, int n, const struct gr_key *key, int count)
+{
+    for (int i = 0; i < count && sim->node[n].store != 0; i++)
+        if (key[i].key.size > 0 && sim_disk_make_key_old(&sim->node[n].disk, &key[i]))
+            sim_tell(sim, "node %d: a paged key loses its bound", n);
+}
+
 // Its program is replaced by a later one, or one before, and started again. In the end only by
 // later ones; and when all have the latest they are told so.
 static bool replace(struct sim *sim, const struct sim_action *action)
@@ -250,6 +258,8 @@ static bool replace(struct sim *sim, const struct sim_action *action)
     host->version = GR_FRAME_VERSION + GR_FRAME_VERSION_MIN - host->version;
     sim_tell(sim, "node %d: its next program speaks version %u", n, host->version);
     sim_crash(sim, n);
+    make_keys_old(sim, n, sim->typed.key, SIM_TYPED_KEYS);
+    make_keys_old(sim, n, sim->transactions.key, SIM_TX_KEYS);
     return true;
 }
 

@@ -47,6 +47,9 @@ void sim_image_deinit(struct sim_image *image);
 void sim_disk_replace(struct sim_disk *disk, const struct sim_image *image);
 // What a store of a new cluster begins with.
 void sim_disk_found(struct sim_disk *disk, const struct gr_holds *holds);
+// bound-3. Rewrites a paged key of a stopped node as release 0.3.0 stored it: in generation 0, without a
+// bound. False: the key is not paged, or the disk has rows that this release could not have left.
+bool sim_disk_make_key_old(struct sim_disk *disk, const struct gr_key *key);
 // The record row of a key vanishes, or gets a wrong byte, behind the node's back. False if there is
 // none.
 bool sim_disk_lose(struct sim_disk *disk, const struct gr_key *key, uint64_t draw);

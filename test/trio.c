@@ -275,7 +275,7 @@ struct gr_store *trio_store(int node)
     return trio.host[node].disk.store;
 }
 
-static void restart(int node, const char *lost)
+static void restart(int node, void (*change)(int node, const char *key), const char *key)
 {
     struct host *host = &trio.host[node];
     for (struct gr_list_node *at = trio.delayed.first; at != NULL; at = at->after)
@@ -283,21 +283,32 @@ static void restart(int node, const char *lost)
     trio_cut(node);
     gr_node_free(host->node);
     sim_disk_crash(&host->disk, host->disk.applied);
-    if (lost != NULL)
-        trio_lose(node, lost);
+    if (key != NULL)
+        change(node, key);
     start(host);
     trio_heal();
 }
 
 void trio_restart(int node)
 {
-    restart(node, NULL);
+    restart(node, NULL, NULL);
 }
 
 void trio_restart_without(int node, const char *key)
 {
     trio.host[node].slow_until = gr_instant_after(trio.now, gr_span_ms(MEND_MS / 10));
-    restart(node, key);
+    restart(node, trio_lose, key);
+}
+
+static void make_old(int node, const char *name)
+{
+    struct gr_key key = gr_key_make(gr_bytes_text("default"), gr_bytes_text(name));
+    trio_check(sim_disk_make_key_old(&trio.host[node].disk, &key), "the paged key is rewritten");
+}
+
+void trio_restart_with_old_key(int node, const char *key)
+{
+    restart(node, make_old, key);
 }
 
 void trio_delay(int node, bool delays)

@@ -41,6 +41,7 @@ void trio_lose(int node, const char *key); // its disk loses that record silentl
 // is slow: a page takes TRIO_SCRUB_PAGE_MS.
 enum { TRIO_SCRUB_PAGE_MS = 100 };
 void trio_restart_without(int node, const char *key);
+void trio_restart_with_old_key(int node, const char *key); // paged as by release 0.3.0 (bound-3)
 enum { TRIO_DELAY_MS = TRIO_SCRUB_PAGE_MS };
 void trio_delay(int node, bool delays);  // messages that are sent to it from now on take so long
 void trio_hold_syncs(bool holds);        // likewise all syncs, and scans that list keys
