@@ -66,10 +66,6 @@ void sim_progress_begin(struct sim *sim, struct sim_op *op)
     struct gr_preference list = gr_node_voters(sim->node[op->node].node, op->partition);
     for (int i = 0; i < list.n; i++)
         op->listed |= (list.held >> i & 1u) << list.voter[i];
-    for (int n = 0; n < sim->node_count; n++)
-        if (sim->node[n].node != NULL &&
-            gr_node_config(sim->node[n].node)->spoken >= GR_SPOKEN_DEGRADED)
-            op->upgraded |= 1u << n;
     op->reported = sim_has_all_reports(sim, op->node);
 }
 
@@ -254,7 +250,7 @@ static bool has_degraded_quorum(
     const struct sim *sim, const struct sim_op *op, int node, unsigned nodes)
 {
     unsigned owners = owners_of(sim, op), voters = voters_among(sim, op, nodes);
-    if (!may_degrade(op) || (nodes & ~op->upgraded) != 0 || !sim_was_calm(sim, op))
+    if (!may_degrade(op) || !sim_was_calm(sim, op))
         return false;
     struct sim_group group =
         op->by_site != 0 ? sim_site_need(sim, op).group[0] : (struct sim_group){owners, ~0u, op->r};

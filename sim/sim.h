@@ -89,7 +89,6 @@ struct sim_op {
     bool only_adds;             // a command that needs no read quorum (decide-4)
     bool has_token;             // an idempotent increment, or the request for its token
     bool may_degrade;           // a command that may use a degraded read
-    unsigned upgraded;          // the nodes that used peer protocol 7 when it began, a bit each
     bool missed;      // a coordinator's read lacked the key, or an element that the command names
     bool overlaps;    // with another request for the same increment
     bool increments;  // a counter, a field or a score

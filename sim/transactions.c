@@ -314,7 +314,7 @@ static void send_step(struct sim *sim, struct sim_tx_op *op, int index)
         section = gr_section_first(1, false);
     if (pops && step->trims) { // the core continues a single command by itself
         section.stop = -2;
-        section.limit = !op->block && sim->spoken ? 1 : section.limit;
+        section.limit = !op->block ? 1 : section.limit;
     }
     if (pops)
         request.scope.section = &section;

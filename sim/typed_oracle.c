@@ -155,8 +155,7 @@ void sim_typed_saw(struct sim *sim, const struct gr_request *request, const stru
     struct sim_typed *typed = &sim->typed;
     if (request->verb == GR_VERB_PURGE && read->value.due)
         sim_typed_expires(sim, &request->key);
-    if (request->ticket < TYPED_TICKET ||
-        (request->verb == GR_VERB_PURGE && request->scope.section == NULL))
+    if (request->ticket < TYPED_TICKET || request->verb == GR_VERB_PURGE)
         return;
     int number = (int)(request->ticket - TYPED_TICKET);
     struct sim_typed_op *op = &typed->op[number];
@@ -176,11 +175,8 @@ void sim_typed_saw(struct sim *sim, const struct gr_request *request, const stru
         return; // it replaces nothing
     op->read = true;
     op->last = saw;
-    for (int i = 0; i < typed->count && request->verb == GR_VERB_PURGE; i++)
-        if (typed->op[i].type == GR_TYPE_STRING) // a step names only elements (purge.c)
-            op->last.names[i] = 0;
-    bool keeps_hidden = gr_record_is_paged(&state) && !clears && request->verb != GR_VERB_PURGE &&
-                        read->value.type != GR_TYPE_NONE; // value-4
+    bool keeps_hidden =
+        gr_record_is_paged(&state) && !clears && read->value.type != GR_TYPE_NONE; // value-4
     for (int i = 0; i < typed->count && keeps_hidden; i++)
         if (typed->op[i].type != GR_TYPE_STRING)
             op->last.names[i] = 0;

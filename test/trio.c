@@ -250,26 +250,6 @@ static void start(struct host *host)
     host->config.blank = false;
 }
 
-void trio_lose(int node, const char *lost)
-{
-    struct host *host = &trio.host[node];
-    struct gr_key key = gr_key_make(gr_bytes_text("default"), gr_bytes_text(lost));
-    struct gr_record stored = trio_stored(node, lost);
-    trio_check(!gr_record_empty(&stored), "the record was there");
-    struct gr_store_batch *batch = gr_store_batch_new();
-    gr_store_batch_delete(batch, gr_disk_record_key(&trio.arena, &key));
-    for (uint32_t i = 0; i < gr_record_elements(&stored); i++) {
-        const struct gr_element *at = &stored.folder->element[i];
-        if (stored.folder->layout != GR_ROWS_INLINE)
-            gr_store_batch_delete(
-                batch, gr_disk_element_key(&trio.arena, &key, stored.folder, at->type, at->name));
-    }
-    uint64_t number;
-    trio_check(gr_store_apply(host->disk.store, batch, &number) == GR_OK,
-        "the rows of the lost key are removed");
-    gr_store_batch_free(batch);
-}
-
 struct gr_store *trio_store(int node)
 {
     return trio.host[node].disk.store;
@@ -355,9 +335,9 @@ void trio_ring(const char *owners, const char *known_to)
     gr_assert(trio.nodes == TRIO && trio.later_rings < RINGS_MAX);
     struct gr_ring *ring = &trio.later_ring[trio.later_rings];
     const struct gr_ring *before = trio.later_rings++ == 0 ? &trio.ring : ring - 1;
-    uint16_t owner[PARTITIONS * TRIO];
+    uint16_t *owner = gr_arena_array(&trio.arena, uint16_t, (size_t)before->partitions * TRIO);
     size_t count = strcspn(owners, " "), lists = (strlen(owners) + 1) / (count + 1);
-    for (size_t i = 0; i < PARTITIONS * count; i++)
+    for (size_t i = 0; i < before->partitions * count; i++)
         owner[i] = (uint16_t)(owners[i / count % lists * (count + 1) + i % count] - 'A');
     gr_ring_follow(ring, before, before->member, TRIO, (uint8_t)count, owner);
     for (; *known_to != 0; known_to++)
@@ -613,13 +593,13 @@ void trio_open(struct gr_ring first_ring, struct gr_node_config config, trio_wat
     trio_heal();
 }
 
-static void begin(uint8_t owners, uint8_t quorum, enum gr_canary canary)
+static void begin(uint32_t partitions, uint8_t owners, uint8_t quorum, enum gr_canary canary)
 {
     struct gr_ring first_ring;
-    gr_ring_init(&first_ring, PARTITIONS, owners,
+    gr_ring_init(&first_ring, partitions, owners,
         (struct gr_member[TRIO]){{.name = "a"}, {.name = "b"}, {.name = "c"}}, TRIO);
-    for (uint16_t i = 0; i < PARTITIONS * owners; i++)
-        first_ring.owner[i] = i % owners;
+    for (uint32_t i = 0; i < partitions * owners; i++)
+        first_ring.owner[i] = (uint16_t)(i % owners);
     struct gr_node_config config = gr_node_config_default();
     config.r = config.w = quorum;
     config.canary = canary;
@@ -649,11 +629,16 @@ void trio_close(void)
     gr_arena_deinit(&trio.arena);
 }
 
-void trio_anew_with(uint8_t owners)
+void trio_anew_with_partitions(uint32_t partitions, uint8_t owners)
 {
     struct gr_node_config config = trio.host[A].config;
     trio_close();
-    begin(owners, config.r, config.canary);
+    begin(partitions, owners, config.r, config.canary);
+}
+
+void trio_anew_with(uint8_t owners)
+{
+    trio_anew_with_partitions(PARTITIONS, owners);
 }
 
 void trio_reconnect(int node)
@@ -670,7 +655,7 @@ int trio_tell(const struct trio_story *story, size_t count)
     for (const struct trio_story *at = story; at < story + count; at++) {
         for (size_t i = 0;
              i == 0 || (i <= GR_COUNT(at->notices) && at->notices[i - 1] != GR_CANARY_NONE); i++) {
-            begin(TRIO, at->quorum, i == 0 ? GR_CANARY_NONE : at->notices[i - 1]);
+            begin(PARTITIONS, TRIO, at->quorum, i == 0 ? GR_CANARY_NONE : at->notices[i - 1]);
             at->tell();
             trio_close();
             const char *wrong = trio_take_failure();

@@ -48,7 +48,8 @@ void trio_hold_syncs(bool holds);        // likewise all syncs, and scans that l
 void trio_low_space(int node, bool low); // its disk is below the reserve, or not any more
 void trio_event(int node, struct gr_event event); // it takes that step now
 void trio_anew_with(uint8_t owners); // all begin again, and only the first so many own keys
-void trio_reconnect(int node);       // its client's session is freed, and a new one begins
+void trio_anew_with_partitions(uint32_t partitions, uint8_t owners); // instead of four
+void trio_reconnect(int node); // its client's session is freed, and a new one begins
 void trio_drop(enum gr_message_type type, bool drops); // all such messages are lost
 void trio_repair(int node); // an operator asks it to exchange all partitions
 void trio_props(const char *bucket, const char *name, const char *value); // its only property

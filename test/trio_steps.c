@@ -106,3 +106,24 @@ uint32_t trio_rows(int node, enum gr_disk_kind kind)
     gr_arena_deinit(&arena);
     return count;
 }
+
+void trio_lose(int node, const char *lost)
+{
+    struct gr_arena arena = {0};
+    struct gr_key key = gr_key_make(gr_bytes_text("default"), gr_bytes_text(lost));
+    struct gr_record stored = trio_stored(node, lost);
+    trio_check(!gr_record_empty(&stored), "the record was there");
+    struct gr_store_batch *batch = gr_store_batch_new();
+    gr_store_batch_delete(batch, gr_disk_record_key(&arena, &key));
+    for (uint32_t i = 0; i < gr_record_elements(&stored); i++) {
+        const struct gr_element *at = &stored.folder->element[i];
+        if (stored.folder->layout != GR_ROWS_INLINE)
+            gr_store_batch_delete(
+                batch, gr_disk_element_key(&arena, &key, stored.folder, at->type, at->name));
+    }
+    uint64_t number;
+    trio_check(gr_store_apply(trio_store(node), batch, &number) == GR_OK,
+        "the rows of the lost key are removed");
+    gr_store_batch_free(batch);
+    gr_arena_deinit(&arena);
+}

@@ -49,7 +49,7 @@ enum gr_err {
     GR_ERR_PARTIAL_COMMIT = 40,   // the transaction may have written some of its keys
     GR_ERR_STALE = 41,            // a read cannot be shown to be as recent as was asked for
     GR_ERR_PAGED = 42,            // the operation needs all of a key that is never read whole
-    GR_ERR_LIMIT_SHORT_LIST = 43, // a list, before the switchover to peer protocol 7
+    GR_ERR_LIMIT_SHORT_LIST = 43, // not used since peer protocol 7; the number stays reserved
     GR_ERR_LIMIT_PAGED = 44,      // a collection over 1,200,000 elements or 256 MiB
     GR_ERR_PARTIAL_DELETE = 45,   // some elements of a large key were deleted
     GR_ERR_DIVERGED = 46,         // the replicas of a paged key differ too much, or keep changing

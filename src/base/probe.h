@@ -127,7 +127,6 @@
     X(PAGE_RECOUNTED, "a page that differed between replicas was merged for a count")              \
     X(COORDINATOR_BEHIND, "a coordinator that was behind read a paged key again under its lock")   \
     X(SECTION_RESOLVED, "the names of a section were read in a second round")                      \
-    X(KEY_PURGED, "a command waited for the deletion of a paged key")                              \
     X(BACKGROUND_WAITED, "a slice of background work waited for its turn")
 
 enum gr_probe {

@@ -257,7 +257,6 @@
     X(EMPTIED_REFILLS, "emptied-refills", "a transaction counts the elements that it has removed") \
     X(POPS_RELOAD, "pops-reload", "each pop of a transaction reads the key again")                 \
     X(WRONG_TYPE_LOADS, "wrong-type-loads", "a command of another type reloads a changed key")     \
-    X(LIST_UNPAGED, "list-unpaged", "a list is limited to one batch after the switchover")         \
     X(SET_HIDDEN, "set-hidden", "a paged collection hides a later string")                         \
     X(REMOVED_DATES, "removed-dates", "a removed element of a paged key hides an earlier string")  \
     X(MARKER_LOST, "marker-lost", "a TTL update removes the marker of a restore")                  \

@@ -278,22 +278,9 @@ struct gr_node {
     struct gr_handover *handover;
 };
 
-// absence-10. The flag for a DELTA or DRAWN of that partition.
-static inline bool gr_node_doubts(const struct gr_node *node, uint32_t partition)
-{
-    return node->partition[partition].doubtful && node->config.spoken >= GR_SPOKEN_DOUBTFUL_WRITES;
-}
-
-// The cluster has switched over to the formats that GR_SPOKEN_LARGE_KEYS names.
-static inline bool gr_node_has_large_keys(const struct gr_node *node)
-{
-    return node->config.spoken >= GR_SPOKEN_LARGE_KEYS;
-}
-
-// Release 0.3.0 sends and applies any write in one piece.
 static inline bool gr_node_is_wide(const struct gr_node *node, const struct gr_record *write)
 {
-    return write->folder != NULL && gr_node_has_large_keys(node) &&
+    return write->folder != NULL &&
            (write->folder->shared != NULL || gr_wide_write_is(write, node->config.batch_elements));
 }
 

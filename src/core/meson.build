@@ -17,7 +17,6 @@ gr_core_sources = files(
     'command/execute_state.c',
     'command/increments.c',
     'command/locks.c',
-    'command/purge.c',
     'command/restore.c',
     'command/route.c',
     'command/solo.c',

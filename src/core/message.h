@@ -7,18 +7,6 @@
 #include "core/message_table.h"
 #include "core/request.h"
 
-// The oldest and newest version of frames. What is said, or kept on disk, in a way that older
-// programs cannot read begins only when gr_node_config.spoken is the version that brought it.
-enum { GR_SPOKEN_OLDEST = 6, GR_SPOKEN_NEWEST = 7 };
-enum { GR_SPOKEN_LARGE_KEYS = 7 };      // page tables in reads, bounds, generations and wide writes
-enum { GR_SPOKEN_DOUBTFUL_WRITES = 7 }; // DELTA and DRAWN have `doubtful`
-enum { GR_SPOKEN_PARALLEL_EXCHANGES = 7 }; // several with one peer, and END
-enum { GR_SPOKEN_HANDOVER = 7 }; // claims, and the flags that say why a command has failed over
-enum { GR_SPOKEN_SIBLING_DRAFTS = 7 }; // a draft has several new siblings of a string
-enum { GR_SPOKEN_DEFAULT_TTL = 7 };    // in requests and siblings
-enum { GR_SPOKEN_DEGRADED = 7 };       // degraded reads, and their flags
-enum { GR_SPOKEN_SHARED_LOCKS = 7 };
-
 enum { GR_MATCH_KEYS_MAX = 64 };
 
 struct gr_node;

@@ -8,6 +8,8 @@
 
 #include <stdint.h>
 
+#include "core/data/spoken.h"
+
 // X(symbol, number, name, first protocol version, handler, codec, prefix)
 //
 // Numbers are sent, so rows are only appended. Their order has no other meaning. A message is neither
@@ -16,112 +18,112 @@
 // clang-format off
 #define GR_MESSAGE_TABLE(X)                                                                        \
     /* Execute `command` as the key's coordinator. */                                              \
-    X(COMMAND, 1, "command", 6, gr_command_on_command, command, NONE)                              \
+    X(COMMAND, 1, "command", GR_SPOKEN_OLDEST, gr_command_on_command, command, NONE)               \
     /* The outcome of a COMMAND: result. */                                                        \
-    X(RESULT, 2, "result", 6, on_answer, result, NONE)                                             \
+    X(RESULT, 2, "result", GR_SPOKEN_OLDEST, on_answer, result, NONE)                              \
     /* Store this write: key, record (the new sibling and its context), dot, owed_to, relay        \
        list, asked_by. With `durable`, sync before the acknowledgement in every durability         \
        mode. */                                                                                    \
-    X(DELTA, 3, "delta", 6, on_replica_request, delta, KEY)                                        \
+    X(DELTA, 3, "delta", GR_SPOKEN_OLDEST, on_replica_request, delta, KEY)                         \
     /* The write was stored: status, durable. An ACK that is not durable is followed by one        \
        that is. */                                                                                 \
-    X(ACK, 4, "ack", 6, on_answer, ack, STATUS)                                                    \
+    X(ACK, 4, "ack", GR_SPOKEN_OLDEST, on_answer, ack, STATUS)                                     \
     /* Asks for the state of a key: key, bare, owed_to, scope, bounded. */                         \
-    X(READ, 5, "read", 6, on_replica_request, read, KEY)                                           \
+    X(READ, 5, "read", GR_SPOKEN_OLDEST, on_replica_request, read, KEY)                            \
     /* status, unverified, record (filled); recency if `bounded`; one clock, or the checksums of   \
        the pages in hash_list, if the scope asked for that. */                                     \
-    X(STATE, 6, "state", 6, on_answer, state, STATUS)                                              \
+    X(STATE, 6, "state", GR_SPOKEN_OLDEST, on_answer, state, STATUS)                               \
     /* Read repair, not answered: key, record (filled, with values). The id of a witness is 0      \
        (absence-6). */                                                                             \
-    X(REPAIR, 7, "repair", 6, on_replica_request, repair, KEY)                                     \
+    X(REPAIR, 7, "repair", GR_SPOKEN_OLDEST, on_replica_request, repair, KEY)                      \
     /* Asks for one page of a partition: partition, cursor, limit. */                              \
-    X(SCAN, 8, "scan", 6, gr_keys_on_message, scan, NONE)                                          \
+    X(SCAN, 8, "scan", GR_SPOKEN_OLDEST, gr_keys_on_message, scan, NONE)                           \
     /* status, unverified, context (the clock's fill), entry list, cursor (the page's end). */     \
-    X(PAGE, 9, "page", 6, on_answer, page, STATUS)                                                 \
+    X(PAGE, 9, "page", GR_SPOKEN_OLDEST, on_answer, page, STATUS)                                  \
     /* Asks for the number of keys: partition list. */                                             \
-    X(COUNT, 10, "count", 6, gr_keys_on_message, partitions, NONE)                                 \
+    X(COUNT, 10, "count", GR_SPOKEN_OLDEST, gr_keys_on_message, partitions, NONE)                  \
     /* status, count, mixture. */                                                                  \
-    X(COUNTED, 11, "counted", 6, on_answer, counted, STATUS)                                       \
+    X(COUNTED, 11, "counted", GR_SPOKEN_OLDEST, on_answer, counted, STATUS)                        \
     /* A command's write has more acknowledgements: ticket, acks, durable_acks. `id` is its        \
        transaction, or 0. */                                                                       \
-    X(ACKED, 12, "acked", 6, on_acked, acked, NONE)                                                \
+    X(ACKED, 12, "acked", GR_SPOKEN_OLDEST, on_acked, acked, NONE)                                 \
     /* Anti-entropy (§4.7) uses the id of its round or exchange. PROBE asks whether the clocks     \
        are equal: hash, over the partitions that both nodes own. */                                \
-    X(PROBE, 13, "probe", 6, gr_compare_on_message, probe, NONE)                                   \
+    X(PROBE, 13, "probe", GR_SPOKEN_OLDEST, gr_compare_on_message, probe, NONE)                    \
     /* partition list, hash_list: empty if the clocks are equal, else each of those partitions. */ \
-    X(PROBED, 14, "probed", 6, gr_compare_on_message, probed, NONE)                                \
+    X(PROBED, 14, "probed", GR_SPOKEN_OLDEST, gr_compare_on_message, probed, NONE)                 \
     /* Asks whether the receiver's clocks include these: partition list, clock list. With          \
        `durable`, it must also hold the data permanently (core/handover/leave.c). */               \
-    X(COVER, 15, "cover", 6, gr_compare_on_message, cover, NONE)                                   \
+    X(COVER, 15, "cover", GR_SPOKEN_OLDEST, gr_compare_on_message, cover, NONE)                    \
     /* partition list: those for which they do not. */                                             \
-    X(COVERED, 16, "covered", 6, on_covered, partitions, NONE)                                     \
+    X(COVERED, 16, "covered", GR_SPOKEN_OLDEST, on_covered, partitions, NONE)                      \
     /* Begins an exchange: partition, doubtful, lacking, passed. */                                \
-    X(BEGIN, 17, "begin", 6, gr_serve_on_message, begin, NONE)                                     \
+    X(BEGIN, 17, "begin", GR_SPOKEN_OLDEST, gr_serve_on_message, begin, NONE)                      \
     /* status, doubtful, lacking, passed, one clock, sum list (the branches). */                   \
-    X(BEGUN, 18, "begun", 6, gr_exchange_on_message, begun, STATUS)                                \
+    X(BEGUN, 18, "begun", GR_SPOKEN_OLDEST, gr_exchange_on_message, begun, STATUS)                 \
     /* Asks for the leaves of some branches: branches. */                                          \
-    X(BRANCH, 19, "branch", 6, gr_serve_on_message, branch, NONE)                                  \
+    X(BRANCH, 19, "branch", GR_SPOKEN_OLDEST, gr_serve_on_message, branch, NONE)                   \
     /* status, sum list: the leaves of those branches, in order. */                                \
-    X(LEAVES, 20, "leaves", 6, gr_exchange_on_message, leaves, STATUS)                             \
+    X(LEAVES, 20, "leaves", GR_SPOKEN_OLDEST, gr_exchange_on_message, leaves, STATUS)              \
     /* Asks for one page of some leaves: cursor, cursor_end, limit. Answered with PAGE. */         \
-    X(RANGE, 21, "range", 6, gr_serve_on_message, range, NONE)                                     \
+    X(RANGE, 21, "range", GR_SPOKEN_OLDEST, gr_serve_on_message, range, NONE)                      \
     /* The sender's state of a key: index, verified, key, record (filled, with values). */         \
-    X(OFFER, 22, "offer", 6, gr_serve_on_message, offer, KEY)                                      \
+    X(OFFER, 22, "offer", GR_SPOKEN_OLDEST, gr_serve_on_message, offer, KEY)                       \
     /* status, index, verified, record (filled). The siblings that the offer brought are bare. */  \
-    X(OFFERED, 23, "offered", 6, gr_exchange_on_message, offer, STATUS)                            \
+    X(OFFERED, 23, "offered", GR_SPOKEN_OLDEST, gr_exchange_on_message, offer, STATUS)             \
     /* The receiver has all that the sender had seen: partition, one clock. Answered with          \
        JOINED, or with a PAGE of keys that must be offered before JOIN is repeated. */             \
-    X(JOIN, 24, "join", 6, gr_serve_on_message, join, NONE)                                        \
+    X(JOIN, 24, "join", GR_SPOKEN_OLDEST, gr_serve_on_message, join, NONE)                         \
     /* status. */                                                                                  \
-    X(JOINED, 25, "joined", 6, gr_exchange_on_message, nothing, STATUS)                            \
+    X(JOINED, 25, "joined", GR_SPOKEN_OLDEST, gr_exchange_on_message, nothing, STATUS)             \
     /* key, member; not answered. That member has a value that the receiver lacks. The receiver    \
        verifies its store, and sends REPAIR to the member if the value was deleted. If the         \
        member is the receiver, its state of the key is disputed (unverified-3). */                 \
-    X(VERIFY, 26, "verify", 6, on_verify, verify, KEY)                                             \
+    X(VERIFY, 26, "verify", GR_SPOKEN_OLDEST, on_verify, verify, KEY)                              \
     /* Asks an owner to assign the dot of a write: key, draw. */                                   \
-    X(DRAW, 27, "draw", 6, on_replica_request, draw, KEY)                                          \
+    X(DRAW, 27, "draw", GR_SPOKEN_OLDEST, on_replica_request, draw, KEY)                           \
     /* status, key, dot, context (the past of a plain write), above, record (the shares that       \
        the write replaces). For an increment, record is the write and shown is the sum. */         \
-    X(DRAWN, 28, "drawn", 6, gr_put_on_drawn, drawn, STATUS_KEY)                                   \
+    X(DRAWN, 28, "drawn", GR_SPOKEN_OLDEST, gr_put_on_drawn, drawn, STATUS_KEY)                    \
     /* A flush asks for the receiver's dots: with `bare` those of its hints, else those of its     \
        replicas. */                                                                                \
-    X(BOOKS, 29, "books", 6, gr_flush_on_message, books, NONE)                                     \
+    X(BOOKS, 29, "books", GR_SPOKEN_OLDEST, gr_flush_on_message, books, NONE)                      \
     /* bare, partition list, clock list. */                                                        \
-    X(BOOKED, 30, "booked", 6, on_answer, booked, NONE)                                            \
+    X(BOOKED, 30, "booked", GR_SPOKEN_OLDEST, on_answer, booked, NONE)                             \
     /* floors. Answered with ACK when they are durable. */                                         \
-    X(FLOOR, 31, "floor", 6, gr_flush_on_message, nothing, NONE)                                   \
+    X(FLOOR, 31, "floor", GR_SPOKEN_OLDEST, gr_flush_on_message, nothing, NONE)                    \
     /* draining. `id` is 0, or a transaction of the receiver that has locks at the sender. */      \
-    X(PING, 32, "ping", 6, gr_command_on_ping, ping, NONE)                                         \
+    X(PING, 32, "ping", GR_SPOKEN_OLDEST, gr_command_on_ping, ping, NONE)                          \
     /* draining: the PING had that flag, and `id` is its sequence. Otherwise see reach-6. */       \
-    X(PONG, 33, "pong", 6, gr_reach_on_message, ping, NONE)                                        \
+    X(PONG, 33, "pong", GR_SPOKEN_OLDEST, gr_reach_on_message, ping, NONE)                         \
     /* The sender's transaction `id` has ended. Not answered. */                                   \
-    X(UNLOCK, 34, "unlock", 6, on_unlock, nothing, NONE)                                           \
+    X(UNLOCK, 34, "unlock", GR_SPOKEN_OLDEST, on_unlock, nothing, NONE)                            \
     /* Asks whether keys have these fingerprints: key_list, hash_list. If key i does not, it       \
        counts as a READ without values, with the id `id` + 1 + i. */                               \
-    X(MATCH, 35, "match", 6, gr_replica_on_match, match, NONE)                                     \
+    X(MATCH, 35, "match", GR_SPOKEN_OLDEST, gr_replica_on_match, match, NONE)                      \
     /* hash: bit i is set if key i has its fingerprint. */                                         \
-    X(MATCHED, 36, "matched", 6, on_matched, matched, NONE)                                        \
+    X(MATCHED, 36, "matched", GR_SPOKEN_OLDEST, on_matched, matched, NONE)                         \
     /* Asks for the clocks of the sender's partitions: ring, hash (of its own). `id` is the        \
        time of the poll. */                                                                        \
-    X(POLL, 37, "poll", 6, gr_lag_on_message, poll, NONE)                                          \
+    X(POLL, 37, "poll", GR_SPOKEN_OLDEST, gr_lag_on_message, poll, NONE)                           \
     /* With `bare`, the clocks are equal. Otherwise partition list, clock list, hash_list (of      \
        the flush watermarks). */                                                                   \
-    X(POLLED, 38, "polled", 6, gr_lag_on_message, polled, NONE)                                    \
+    X(POLLED, 38, "polled", GR_SPOKEN_OLDEST, gr_lag_on_message, polled, NONE)                     \
     /* Like OFFER, for `part` of a paged key. That of the page table has no record. */             \
-    X(PART, 39, "part", 6, gr_serve_on_message, part, KEY)                                         \
+    X(PART, 39, "part", GR_SPOKEN_OLDEST, gr_serve_on_message, part, KEY)                          \
     /* Like OFFERED. For the page table it has the head and hash_list, and for the head no         \
        record. */                                                                                  \
-    X(PARTED, 40, "parted", 6, gr_exchange_on_message, part, STATUS)                               \
+    X(PARTED, 40, "parted", GR_SPOKEN_OLDEST, gr_exchange_on_message, part, STATUS)                \
     /* Asks for one verified page with values, for a backup: partition, cursor. */                 \
-    X(DUMP, 41, "dump", 6, gr_dump_page_start, scan, NONE)                                         \
+    X(DUMP, 41, "dump", GR_SPOKEN_OLDEST, gr_dump_page_start, scan, NONE)                          \
     /* Like PAGE. */                                                                               \
-    X(DUMPED, 42, "dumped", 6, on_answer, page, STATUS)                                            \
+    X(DUMPED, 42, "dumped", GR_SPOKEN_OLDEST, on_answer, page, STATUS)                             \
     /* The sender's exchange has ended without a JOINED. Not answered. */                          \
-    X(END, 43, "end", 7, gr_serve_on_message, nothing, NONE)                                       \
+    X(END, 43, "end", GR_SPOKEN_OLDEST, gr_serve_on_message, nothing, NONE)                        \
     /* The sender is about to coordinate a command: key, ticket. */                                \
-    X(CLAIM, 44, "claim", 7, gr_claim_on_message, claim, KEY)                                      \
+    X(CLAIM, 44, "claim", GR_SPOKEN_OLDEST, gr_claim_on_message, claim, KEY)                       \
     /* status: GR_OK, or GR_ERR_KEY_LOCKED. With `bare`, the whole partition is idle. */           \
-    X(CLAIMED, 45, "claimed", 7, on_answer, claimed, STATUS)
+    X(CLAIMED, 45, "claimed", GR_SPOKEN_OLDEST, on_answer, claimed, STATUS)
 // clang-format on
 
 #define GR_MESSAGE_TYPE(symbol, number, ...) GR_MSG_##symbol = (number),

@@ -11,7 +11,7 @@
 //       the answer to a ping, so that it can still go to another node. A peer at another site is
 //       trusted until a ping is overdue, because a round trip to it is expensive.
 //   reach-4  A draining node pings each peer until that peer confirms the notice. Messages arrive
-//       in order, so no new command follows the confirmation. A result needs a further confirmation, so that it has arrived before this node stops. A PONG names its PING; one of release 0.3.0 names none.
+//       in order, so no new command follows the confirmation. A result needs a further confirmation, so that it has arrived before this node stops. A PONG names its PING.
 //   reach-5  While a client waits, a fallback node replaces an owner only if that owner is
 //       unreachable, has refused, or has not answered for failover_timeout. Otherwise a read quorum
 //       and a write quorum could miss each other in a cluster that is merely busy. Quorums by site
@@ -167,7 +167,7 @@ void gr_reach_on_message(struct gr_node *node, uint16_t member, const struct gr_
 {
     struct gr_peer *peer = &node->peer[member];
     if (message->type == GR_MSG_PONG) {
-        peer->told |= message->draining && (message->id == 0 || message->id > peer->last_result);
+        peer->told |= message->draining && message->id > peer->last_result;
         if (!message->draining && message->id == PROGRESS_ID) // reach-6
             peer->heard = node->now;
         gr_reach_alive(node, member);

@@ -45,7 +45,7 @@ enum gr_verb {
     GR_VERB_REMOVE, // its names; integer = how many were there
     GR_VERB_POP, // what its section selects, which with want_old are the result's items; integer =
                  // how many. `limit`, unless 0: at most so many, chosen at random if by place
-    GR_VERB_PURGE,   // inside the core only: clears an expired paged key (command/purge.c)
+    GR_VERB_PURGE,   // inside the core only: clears an expired paged key (decide-8)
     GR_VERB_RESTORE, // `restore`, with the fields of a SET or an INSERT; integer = enum gr_restored
     // These write nothing:
     GR_VERB_MARK, // integer = a digest that changes with every write of the key; 0: no such key

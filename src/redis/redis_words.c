@@ -278,8 +278,7 @@ static void print_replicas(struct gr_writer *to, const struct gr_result *result,
 
 static bool reports_oom(const struct gr_redis *session, enum gr_err err)
 {
-    bool is_full = err == GR_ERR_NO_SPACE || err == GR_ERR_LIMIT_LIST ||
-                   err == GR_ERR_LIMIT_SHORT_LIST || err == GR_ERR_LIMIT_PAGED;
+    bool is_full = err == GR_ERR_NO_SPACE || err == GR_ERR_LIMIT_LIST || err == GR_ERR_LIMIT_PAGED;
     return is_full && session->host.agreed(session->host.host, GR_AGREED_FULL_ERROR) != 0;
 }
 

@@ -43,13 +43,13 @@
 //                                        `waited=`: in the host
 //          probe .. joined               of anti-entropy: see entropy.c
 //          command .. unlock             of commands and transactions: see commands.c
-//   ring ... spoken=6                    what every member reads for good; else the newest
+//   ring ... spoken=7                    what every member reads for good; else the newest
 //   ring ... probes=12                   probes to members 1 and 2 are shown; others are lost
 //   ring ... newcomer                    nothing is held but what is loaded
 //   load holds p0 [p1] [parting=p0] [dropping=p2]
 //                                        before the first event
 //   adopt [n=4] p0=3,1,2 [p1=..] [out=4] the ring that follows, with that N and those lists
-//   agreed [r=2 w=2 durability= value_max= siblings_max=], agreed spoken=7
+//   agreed [r=2 w=2 durability= value_max= siblings_max=], agreed spoken=8
 //                                        what the cluster goes by from now on
 //   says 3 p0 p1 [run=1003] [bare-in=1]  member 3 says that it holds these, and in which ring it
 //                                        last held nothing

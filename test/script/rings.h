@@ -16,7 +16,7 @@ void rings_read_holds(struct words *words, const struct line *line, int at, uint
     uint64_t *ret_dropping);
 enum gr_durability rings_durability(const struct line *line, enum gr_durability otherwise);
 // "agreed [r= w= durability= value_max= siblings_max=]": what is not said stays as it is; or
-// "agreed spoken=7".
+// "agreed spoken=8".
 struct gr_event rings_read_agreed(
     struct words *words, const struct line *line, const struct gr_node_config *now);
 // "called 5", "word 1 done=5 [has=5] [life=2]".

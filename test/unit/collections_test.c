@@ -13,13 +13,6 @@ static void use_pages(int node, uint32_t rows)
     trio_mend();
 }
 
-// Paged keys behave as in release 0.3.0.
-static void stay_before_the_switchover(void)
-{
-    for (int node = A; node < TRIO; node++)
-        trio_config(node)->spoken = GR_SPOKEN_OLDEST;
-}
-
 // The sorted set z has the members m0, m1, ... with the scores 0, 1, ...
 static void fill(void)
 {
@@ -227,18 +220,20 @@ static void counts_beside_spent_pages(void)
     trio_everywhere("GET k", "1111");
 }
 
-// steps-1. The coordinator has no pages, so its DEL is one write with a key context.
+// steps-1. The coordinator has no pages, so its DEL is one write with a key context. That context does not cover the bound of C, which has a further member.
 static void deletes_page_by_page(void)
 {
-    stay_before_the_switchover();
     fill();
     use_pages(A, 1000);
     use_pages(B, 1000);
     trio_expect(A, "ZREM z m0", "1");
+    trio_cut(C);
+    trio_expect(C, "ZADD z 50 late", "1");
+    trio_heal();
     trio_expect(A, "DEL z", "1");
     trio_check(trio_reached(C, GR_PROBE_PAGE_STEP) > 0, "the paged replica takes steps");
     struct gr_record stored = trio_stored(C, "z");
-    trio_check(gr_record_empty(&stored), "the paged replica has removed every page");
+    trio_check(gr_record_elements(&stored) == 1, "the paged replica has removed all other members");
 }
 
 // ---- reads -----------------------------------------------------------------------------------
@@ -293,7 +288,7 @@ static void reads_from_diverged_replicas(void)
 
 // ---- deletion --------------------------------------------------------------------------------
 
-// dispatch-2, purge-1, purge-3.
+// dispatch-2.
 static void deletes_and_overwrites(void)
 {
     fill();
@@ -337,11 +332,13 @@ static void expires(void)
     trio_nothing_is_left("z");
 }
 
-// purge-2. Both commands find the key expired. The second is slower, and spares the member of the first.
-static void purges_only_expired_keys(void)
+// Both commands find the key expired. The second is slower, and spares the member of the first.
+static void clears_only_expired_keys(void)
 {
-    stay_before_the_switchover();
     fill();
+    trio_cut(B); // its share makes a clear at A scan the key
+    trio_expect(B, "ZINCRBY z 1 m0", "1");
+    trio_mend();
     trio_expect(A, "PEXPIRE z 10", "1");
     trio_pass(20);
     trio_delay(C, true);
@@ -349,9 +346,9 @@ static void purges_only_expired_keys(void)
     for (uint64_t results = trio_sent(GR_MSG_RESULT); trio_sent(GR_MSG_RESULT) == results;)
         trio_pass(1);
     trio_expect(A, "ZADD z 1 c19", "1");
-    trio_check(trio_reached(C, GR_PROBE_KEY_PURGED) == 0, "the refusal has not reached C yet");
+    trio_check(trio_reached(C, GR_PROBE_COMMAND_SOLO) == 0, "the refusal has not reached C yet");
     trio_expect(C, "", "1");
-    trio_check(trio_reached(C, GR_PROBE_KEY_PURGED) == 1, "C has sent a step");
+    trio_check(trio_reached(C, GR_PROBE_COMMAND_SOLO) == 1, "C has repeated its command");
     trio_delay(C, false);
     trio_everywhere("ZRANGE z 0 -1", "[c19 second]");
 }
@@ -416,15 +413,14 @@ int main(void)
         {"a cached coordinator that is behind loses no push", pushes_beside_the_cache, 1, {0}},
         {"a cached key becomes paged", grows_beside_the_cache, 1, {GR_CANARY_PAGED_CACHED}},
         {"a counter in a paged key loses no increment", counts_beside_spent_pages, 1, {0}},
-        {"a key context is applied in steps", deletes_page_by_page, 2, {GR_CANARY_PAGES_SKIPPED}},
+        {"a key context is applied in steps", deletes_page_by_page, 1, {GR_CANARY_PAGES_SKIPPED}},
         {"the newer replica answers", reads_from_the_newer_replica, 2, {GR_CANARY_ANY_LEADER}},
         {"the newer cached record answers", reads_from_the_newer_cache, 2, {0}},
         {"diverged replicas answer together", reads_from_diverged_replicas, 2, {0}},
         {"DEL and SET remove all rows of a paged key", deletes_and_overwrites, 2, {0}},
         {"an increment survives a concurrent DEL", keeps_a_concurrent_increment, 1, {0}},
         {"a paged key expires", expires, 2, {0}},
-        {"a late purge keeps a new member", purges_only_expired_keys, 2,
-            {GR_CANARY_PURGE_UNEXPIRED}},
+        {"a late clear keeps a new member", clears_only_expired_keys, 1, {0}},
         {"a scan omits a key that is purged meanwhile", scans_beside_a_purge, 2, {GR_CANARY_NONE}},
         {"a paged key is flushed", flushes, 2, {GR_CANARY_STALE_TOTALS}},
         {"a transaction reads its own changes of a paged key", transacts, 2, {0}},

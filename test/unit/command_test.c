@@ -252,21 +252,31 @@ static void solo_is_repeated(void)
     trio_everywhere("ZCARD z", "0");
 }
 
-// purge-4.
-static void failed_purge_is_indeterminate(void)
+static struct gr_result decide_purge(const struct gr_section *step)
 {
-    for (int wrote = 0; wrote < 2; wrote++) {
-        struct gr_purge purge = {0};
-        struct gr_request request = {.op = GR_OP_UPDATE, .verb = GR_VERB_DELETE};
-        struct gr_result paged = {.outcome = GR_REJECTED, .err = GR_ERR_PAGED};
-        struct gr_result step = {.outcome = GR_DONE, .written = wrote};
-        struct gr_result last = {.outcome = GR_REJECTED, .err = GR_ERR_BUSY};
-        trio_check(gr_purge_goes_on(&purge, &request, &paged), "a step follows the refusal");
-        trio_check(gr_purge_goes_on(&purge, &request, &step), "the command follows the step");
-        trio_check(!gr_purge_goes_on(&purge, &request, &last), "a failure ends the purge");
-        trio_check(last.outcome == (wrote ? GR_INDETERMINATE : GR_REJECTED),
-            "the failure is indeterminate only after a write");
-    }
+    struct gr_record stored = trio_stored(A, "s");
+    struct gr_node *node = (struct gr_node *)trio_node(A);
+    struct gr_key key = gr_key_make(gr_bytes_text("default"), gr_bytes_text("s"));
+    stored = gr_record_fill(
+        &node->scratch, &stored, gr_node_clock(node, gr_ring_partition(node->ring, key.slot)));
+    struct gr_request request = {.op = GR_OP_UPDATE, .verb = GR_VERB_PURGE, .scope.section = step};
+    struct gr_decision decision = {
+        .request = &request, .seen = &stored, .now = node->wall, .dot = gr_draft_dot(1)};
+    gr_decide(node, &decision);
+    return decision.result;
+}
+
+// decide-8.
+static void purges_only_expired_keys(void)
+{
+    trio_expect(A, "SADD s a b", "2");
+    trio_expect(A, "PEXPIRE s 10", "1");
+    trio_check(!decide_purge(NULL).written, "a key that has not expired stays");
+    trio_pass(20);
+    trio_check(decide_purge(NULL).written, "an expired key is cleared");
+    struct gr_section step = gr_section_all(GR_ORDER_ROWS);
+    struct gr_result result = decide_purge(&step);
+    trio_check(result.err == GR_ERR_PAGED && !result.written, "a step of protocol 6 is refused");
 }
 
 // ---- working copies ----------------------------------------------------------------------------
@@ -459,8 +469,8 @@ int main(void)
             {GR_CANARY_SIZE_UNLOCKS}},
         {"a scanning DEL reports its failed commit", solo_reports_its_commit, 2, {0}},
         {"a scanning DEL is repeated after a lost lock", solo_is_repeated, 2, {0}},
-        {"a purge that fails after a write is indeterminate", failed_purge_is_indeterminate, 2,
-            {0}},
+        {"a purge clears only an expired key", purges_only_expired_keys, 2,
+            {GR_CANARY_PURGE_UNEXPIRED}},
         {"a change replaces earlier ones of its block", changes_replace_earlier_ones, 2, {0}},
         {"a working copy loads names on demand", names_are_loaded_on_demand, 2, {0}},
         {"a command on one field views only that field", view_is_a_part, 2, {0}},

@@ -25,11 +25,17 @@ static inline void use_tiny_sizes(uint32_t write_elements)
     restart_all();
 }
 
-static inline void use_protocol(uint8_t version)
+// bound-3. All nodes store the sorted set z as release 0.3.0 did.
+static inline void make_old(void)
 {
     for (int node = A; node < TRIO; node++)
-        trio_config(node)->spoken = version;
-    restart_all();
+        trio_restart_with_old_key(node, "z");
+    trio_mend();
+    for (int node = A; node < TRIO; node++) {
+        const struct gr_folder *stored = trio_stored(node, "z").folder;
+        trio_check(stored != NULL && stored->generation == 0 && stored->rest.bound == NULL,
+            "the key has generation 0 and no bound");
+    }
 }
 
 // The sorted set z gets the members m0, m1, ... with the scores 0, 1, ...

@@ -185,13 +185,12 @@ static void merges_a_named_member(void)
     trio_everywhere("ZRANGE z 0 -1", "[m0 a b c d e]");
 }
 
-// bound-3. The key is written before the switchover, and so has no bound at first.
+// bound-3.
 static void learns_the_bound_of_an_old_key(void)
 {
-    use_protocol(GR_SPOKEN_OLDEST);
     fill();
     increment_at_c(1);
-    use_protocol(GR_SPOKEN_NEWEST);
+    make_old();
     trio_everywhere("ZCARD z", "40");
     trio_mend();
     trio_horizon();
@@ -360,34 +359,47 @@ static void counts_after_a_wrong_type(void)
     }
 }
 
-// transaction_limits-3. The limit is that of release 0.3.0, which needs fewer elements.
+static const char large_value[1 << 20];
+// A list of such values exceeds its limit with this one, because the elements' names count too.
+enum { TOO_MANY_VALUES = GR_WRITE_BYTES / sizeof large_value };
+
+// `mark` is the first byte of the expected reply.
+static void push_large_value(int node, char mark)
+{
+    struct gr_bytes word[] = {
+        gr_bytes_text("RPUSH"), gr_bytes_text("l"), gr_bytes(large_value, sizeof large_value)};
+    trio_check(
+        trio_ask_raw(node, word, GR_COUNT(word)).data[0] == mark, "a large push has its reply");
+}
+
+// transaction_limits-3.
 static void limits_the_result(void)
 {
-    use_protocol(GR_SPOKEN_OLDEST);
-    push_one_batch();
+    trio_expect(A, "RPUSH l first", "1");
+    for (int i = 1; i < TOO_MANY_VALUES; i++)
+        push_large_value(A, ':');
     trio_expect(B, "MULTI", "OK");
+    push_large_value(B, '+');
     queue(B, "LPUSH l new");
-    queue(B, "LTRIM l 0 9999");
-    trio_expect(B, "EXEC", "[10001 OK]");
+    queue(B, "LTRIM l 0 -2");
+    trio_expect(B, "EXEC", "[33 34 OK]");
     trio_expect(B, "SET source item", "OK");
     trio_expect(B, "MULTI", "OK");
     queue(B, "DEL source");
-    queue(B, "LPUSH l item");
+    push_large_value(B, '+');
     trio_expect(B, "EXEC", "-ERR");
     trio_expect(C, "GET source", "item");
     trio_expect(C, "LINDEX l 0", "new");
+    trio_expect(C, "LLEN l", "33");
 }
 
 // The same push exceeds both one write and the limit of a list.
 static void queue_too_long_a_list(void)
 {
-    static const char value[1 << 20];
-    struct gr_bytes word[] = {
-        gr_bytes_text("RPUSH"), gr_bytes_text("l"), gr_bytes(value, sizeof value)};
     trio_expect(A, "MULTI", "OK");
     queue(A, "DEL source");
-    for (size_t i = 0; i <= GR_WRITE_BYTES / sizeof value; i++)
-        trio_check(trio_ask_raw(A, word, GR_COUNT(word)).data[0] == '+', "a push is queued");
+    for (int i = 0; i <= TOO_MANY_VALUES; i++)
+        push_large_value(A, '+');
 }
 
 // transaction_limits-4.
@@ -621,8 +633,7 @@ int main(void)
         {"a clear with many exceptions takes steps", removes_many_exceptions_in_steps, 1, {0}},
         {"DEL does not cover an outstanding dot", spares_an_outstanding_write, 2,
             {GR_CANARY_OUTSTANDING_DOT}},
-        {"a pop in several steps is one write", pops_with_one_write, 2,
-            {GR_CANARY_POP_SPLIT, GR_CANARY_LIST_UNPAGED}},
+        {"a pop in several steps is one write", pops_with_one_write, 2, {GR_CANARY_POP_SPLIT}},
         {"a scan keeps the lock", keeps_its_lock_for_a_scan, 1, {GR_CANARY_CLEAR_UNLOCKS}},
         {"several writes keep the locks", keeps_its_locks_beyond_one_write, 1,
             {GR_CANARY_SIZE_UNLOCKS}},

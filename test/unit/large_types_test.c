@@ -106,9 +106,8 @@ static void scans_for_the_string(void)
 // value-5. While the key gets its bound, the latest timestamp is that of some members only.
 static void hide_a_string_of_an_old_key(void)
 {
-    use_protocol(GR_SPOKEN_OLDEST);
     hide_a_string();
-    use_protocol(GR_SPOKEN_NEWEST);
+    make_old();
     trio_everywhere("ZCARD z", "40");
     trio_mend();
     trio_everywhere("ZCARD z", "40");
@@ -116,11 +115,11 @@ static void hide_a_string_of_an_old_key(void)
     trio_check(stored.count == 1, "the string is still stored");
 }
 
-// solo-3, update-3. The increment has a token, so an owner executes it and not the key's coordinator.
+// update-3. The increment has a token, so an owner executes it and not the key's coordinator.
 static void counts_in_an_expired_old_key(void)
 {
-    use_protocol(GR_SPOKEN_OLDEST);
     fill();
+    make_old();
     trio_expect(A, "PEXPIRE z 10", "1");
     trio_pass(20);
     const char *token = trio_ask(B, "GR.TICKET z");

@@ -559,10 +559,10 @@ static struct world world;
 static enum gr_probe first_unreached(const struct gr_probes *reached)
 {
     int p = 0;
-    while (
-        p < GR_PROBE_COUNT &&
-        (reached->reached[p] > 0 || (p >= GR_PROBE_RING_ADOPTED && p <= GR_PROBE_HINT_OWN) ||
-            (p >= GR_PROBE_PAGE_STEP && p <= GR_PROBE_KEY_PURGED))) // this world has only strings
+    while (p < GR_PROBE_COUNT &&
+           (reached->reached[p] > 0 || (p >= GR_PROBE_RING_ADOPTED && p <= GR_PROBE_HINT_OWN) ||
+               (p >= GR_PROBE_PAGE_STEP &&
+                   p <= GR_PROBE_SECTION_RESOLVED))) // this world has only strings
         p++;
     return (enum gr_probe)p;
 }

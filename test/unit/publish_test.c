@@ -19,11 +19,11 @@ static void frame_bytes(void **state)
     struct gr_bytes body, contents;
     size_t used;
     gr_writer_init(&out, 64);
-    gr_frame_publish(&out, 6, &publish);
+    gr_frame_publish(&out, 7, &publish);
     assert_int_equal(gr_frame_split(gr_writer_bytes(&out), 64, &body, &used), GR_OK);
-    assert_true(gr_bytes_equal(body, BYTES("\6\376\254\2\2\4news\3x\0y")));
-    assert_false(gr_frame_is_talk(body, 6, &contents));
-    assert_true(gr_frame_is_publish(body, 6, &contents));
+    assert_true(gr_bytes_equal(body, BYTES("\7\376\254\2\2\4news\3x\0y")));
+    assert_false(gr_frame_is_talk(body, 7, &contents));
+    assert_true(gr_frame_is_publish(body, 7, &contents));
     assert_int_equal(gr_publish_decode(contents, &read), GR_OK);
     assert_true(read.number == 300 && read.publication.kind == GR_PUBLICATION_SHARDED);
     assert_true(gr_bytes_equal(read.publication.channel, BYTES("news")));
@@ -35,9 +35,9 @@ static void frames_have_the_version_of_their_link(void **state)
 {
     (void)state;
     struct gr_bytes contents;
-    assert_true(gr_frame_is_publish(BYTES("\6\376\1\0"), 6, &contents));
     assert_true(gr_frame_is_publish(BYTES("\7\376\1\0"), 7, &contents));
-    assert_false(gr_frame_is_publish(BYTES("\7\376\1\0"), 6, &contents));
+    assert_true(gr_frame_is_publish(BYTES("\10\376\1\0"), 8, &contents));
+    assert_false(gr_frame_is_publish(BYTES("\10\376\1\0"), 7, &contents));
 }
 
 static void malformed(void **state)

@@ -15,7 +15,7 @@ static struct gr_node_stats stats(int node)
 static int64_t keys_of(int node)
 {
     int64_t keys = 0;
-    for (uint32_t p = 0; p < PARTITIONS; p++)
+    for (uint32_t p = 0; p < trio_config(node)->ring->partitions; p++)
         keys += gr_node_count(trio_node(node), p);
     return keys;
 }
@@ -458,24 +458,6 @@ static void exchanges_overlap(void)
     trio_check(seen.ms <= INT64_C(14) * TRIO_DELAY_MS, "26 pages take far fewer round trips");
 }
 
-static void begin_with_protocol_6(void)
-{
-    trio_anew_with(2);
-    for (int node = A; node < TRIO; node++) {
-        trio_config(node)->spoken = 6;
-        trio_restart(node);
-    }
-}
-
-// flow-3.
-static void protocol_6_has_one_exchange(void)
-{
-    begin_with_protocol_6();
-    begin_transfer(40, 1);
-    trio_check(recover(C, C).exchanges == 1, "the source serves one at a time");
-    trio_check(trio_sent(GR_MSG_END) == 0, "no message of protocol 7 is sent");
-}
-
 // flow-2. A partition has 1.6 MiB, and the budget is 1 MiB.
 static void memory_is_shared(void)
 {
@@ -572,7 +554,7 @@ static void known_values_stay(void)
 static void begun_goes_first(void)
 {
     enum { KEYS = 400 };
-    begin_with_protocol_6(); // two exchanges run at once
+    trio_anew_with_partitions(64, 2); // more than can be exchanged at once
     fill("k", KEYS, 4 << 10, NULL);
     slow_down(C, SLOW_SLICES);
     trio_ring("ABC", "ABC");
@@ -662,7 +644,6 @@ int main(void)
         {"a partition that is behind is scrubbed first", behind_is_scrubbed_first, 2,
             {GR_CANARY_SCRUB_IN_ORDER}},
         {"exchanges overlap", exchanges_overlap, 2, {GR_CANARY_ONE_EXCHANGE, GR_CANARY_NO_WINDOW}},
-        {"protocol 6 has one exchange per peer", protocol_6_has_one_exchange, 2, {0}},
         {"exchanges share their memory", memory_is_shared, 2, {GR_CANARY_EXCHANGES_UNBOUNDED}},
         {"the last copy is critical", last_copy_is_critical, 2, {GR_CANARY_RISK_IGNORED}},
         {"the bandwidth is limited", bandwidth_is_limited, 2, {GR_CANARY_BANDWIDTH_FREE}},

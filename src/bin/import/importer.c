@@ -150,7 +150,7 @@ static void check_item(struct gr_importer *importer, const struct gr_item *item)
     importer->bytes +=
         item->name.size + item->value.size + (gr_collections[type].is_ordered ? GR_RANK_BYTES : 0);
     if (type != GR_TYPE_STRING)
-        err = gr_collection_fits(type, importer->count, importer->bytes, true);
+        err = gr_collection_fits(type, importer->count, importer->bytes);
     if ((int64_t)item->value.size > importer->target.value_max)
         exceed(importer, "a value exceeds the cluster setting `value_max`");
     else if (item->name.size > GR_ELEMENT_NAME_BYTES_MAX)

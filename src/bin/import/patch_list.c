@@ -20,7 +20,7 @@ static bool read_list(
 {
     const struct gr_reply *reply = gr_patch_call(pipe, GR_WORDS(GR_WORD("LLEN"), patch->key.name));
     int64_t length = reply != NULL ? reply->integer : 0;
-    if (length <= 0 || gr_collection_fits(GR_TYPE_LIST, (uint64_t)length, 0, true) != GR_OK)
+    if (length <= 0 || gr_collection_fits(GR_TYPE_LIST, (uint64_t)length, 0) != GR_OK)
         return false;
     list->value = gr_arena_array(&list->arena, struct gr_bytes, (size_t)length);
     for (int64_t first = 0; first < length; first += page_items) {

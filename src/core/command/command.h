@@ -62,7 +62,7 @@ bool gr_decide_needs_total(const struct gr_request *request);
 // decide-4. It proceeds without a read quorum.
 bool gr_decide_only_adds(const struct gr_request *request);
 // decide-6. It names many fields of a hash, and needs none of their values.
-bool gr_decide_skips_values(const struct gr_node *node, const struct gr_request *request);
+bool gr_decide_skips_values(const struct gr_request *request);
 // decide-7. It deletes the key, or elements that it names.
 bool gr_decide_removes(const struct gr_request *request);
 // For edit.c: the error of a command whose check of the collection's size has that result.
@@ -101,23 +101,6 @@ struct gr_request gr_edit_pushes(struct gr_node *node, struct gr_decision *decis
 // Checks an ADD to a sorted set, and sets result.old_value. *ret_allowed: its conditions hold.
 GR_MUST_USE enum gr_err gr_edit_score_increment(
     struct gr_node *node, struct gr_decision *decision, bool *ret_allowed);
-
-// ---- purge.c --------------------------------------------------------------------------------
-
-// A command that waits for the deletion of its key. Zeroed at first.
-struct gr_purge {
-    struct gr_request command;
-    struct gr_section step;
-    uint32_t passes;
-    bool existed, wrote;
-};
-
-// A PURGE without a section clears the key if it has expired, or asks for the steps.
-GR_MUST_USE enum gr_err gr_purge_decide(
-    struct gr_node *node, struct gr_decision *decision, gr_hybrid time);
-// *request has had that result. True: *request is what must be sent next. False: *result is the
-// client's.
-bool gr_purge_goes_on(struct gr_purge *purge, struct gr_request *request, struct gr_result *result);
 
 // ---- solo.c ---------------------------------------------------------------------------------
 

@@ -18,6 +18,8 @@
 //   decide-6  A write to a paged hash needs no stored value, unless it increments that value.
 //   decide-7  A removal that finds nothing still writes if the replicas that it has read differ. An
 //       earlier attempt may have reached only one of them, and the reply promises W.
+//   decide-8  A PURGE clears a collection only if the coordinator finds it expired. The key may have been
+//       written again since the sender saw it.
 //
 // Owns: nothing.
 #include <string.h>
@@ -44,16 +46,14 @@ bool gr_decide_only_adds(const struct gr_request *request)
     enum gr_verb verb = request->verb;
     return request->op == GR_OP_UPDATE &&
            (verb == GR_VERB_ADD || verb == GR_VERB_LOCK || gr_update_is_plain(request) ||
-               (verb == GR_VERB_INSERT && !request->nx) ||
-               (verb == GR_VERB_PURGE &&
-                   (request->scope.section == NULL || request->nx || request->xx))); // purge-5
+               (verb == GR_VERB_INSERT && !request->nx) || verb == GR_VERB_PURGE);
 }
 
-bool gr_decide_skips_values(const struct gr_node *node, const struct gr_request *request)
+bool gr_decide_skips_values(const struct gr_request *request)
 {
     enum gr_verb verb = request->verb;
     return request->scope.type == GR_TYPE_HASH && request->scope.count > 1 &&
-           request->op == GR_OP_UPDATE && gr_node_has_large_keys(node) &&
+           request->op == GR_OP_UPDATE &&
            (verb == GR_VERB_INSERT || verb == GR_VERB_REMOVE || verb == GR_VERB_RESTORE);
 }
 
@@ -305,6 +305,22 @@ static enum gr_err increment(struct gr_node *node, struct gr_decision *d, gr_hyb
     return GR_OK;
 }
 
+// ---- expiry ----------------------------------------------------------------------------------
+
+// decide-8. A section marks one step of a deletion that a 0.4.0 node began before its switchover.
+static enum gr_err purge(struct gr_node *node, struct gr_decision *d, gr_hybrid time)
+{
+    if (d->request->scope.section != NULL)
+        return GR_ERR_PAGED;
+    if (d->seen->folder == NULL || (!d->read.value.due && GR_RULE(node, PURGE_UNEXPIRED)))
+        return GR_OK;
+    if (gr_record_is_paged(d->seen) && !gr_change_can_clear(d->seen))
+        return GR_ERR_PAGED;
+    struct gr_record clear = gr_change_clear(&node->scratch, d->seen, time);
+    d->delta = gr_change_sign(&node->scratch, &clear, &GR_RECORD_NOTHING, &d->dot);
+    return GR_OK;
+}
+
 // ---- all verbs -------------------------------------------------------------------------------
 
 static uint64_t mark_of(const struct gr_result *read)
@@ -336,7 +352,7 @@ static enum gr_err update(struct gr_node *node, struct gr_decision *d)
     case GR_VERB_ADD:
         return increment(node, d, origin.time);
     case GR_VERB_PURGE:
-        return gr_purge_decide(node, d, origin.time);
+        return purge(node, d, origin.time);
     case GR_VERB_RESTORE:
         return gr_restore_decide(node, d);
     case GR_VERB_INSERT:

@@ -34,8 +34,6 @@ static bool removes_by_rank(const struct gr_request *request)
 
 bool gr_degraded_admits(const struct gr_node *node, const struct gr_request *request)
 {
-    if (node->config.spoken < GR_SPOKEN_DEGRADED)
-        return false;
     if (request->op == GR_OP_GET || request->verb == GR_VERB_LOAD || gr_degraded_is_safe(request))
         return true;
     return node->config.is_available &&

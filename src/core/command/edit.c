@@ -53,8 +53,8 @@ static enum gr_err check_limits(const struct gr_node *node, const struct gr_deci
         bytes += (int64_t)(insert->scope.name[i].size + size);
     }
     uint64_t added = insert->scope.count - found->names.count;
-    return gr_count_has_room(node, d->seen, &d->read.value, insert->scope.type,
-        added > 0 ? added + request->limit : 0, bytes);
+    return gr_count_has_room(
+        d->seen, &d->read.value, insert->scope.type, added > 0 ? added + request->limit : 0, bytes);
 }
 
 // The elements of the section that a POP removes. By place each is as likely as the others (Knuth's

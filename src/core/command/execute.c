@@ -55,8 +55,6 @@ static void finish(struct gr_node *node, struct gr_task *task, struct gr_result 
     bool unlocks = command->kind == GR_COMMAND_LOCK ? result->err != GR_OK && !command->has_lock
                                                     : !command->keeps_lock;
     gr_pending_remove(node, &task->pending);
-    if (result->err == GR_ERR_DIVERGED && !gr_node_has_large_keys(node))
-        result->err = GR_ERR_READ_FIRST; // release 0.3.0 does not know that number
     gr_asker_tell(node, &task->call.asker, result, true);
     bool resent = command->kind == GR_COMMAND_COMMIT && result->err == GR_ERR_BUSY; // route-3
     if ((command->local || task->is_behind) && unlocks && !resent)
@@ -84,12 +82,10 @@ static void set_timer(struct gr_node *node, struct gr_task *task)
     gr_timer_set(&node->timers, &task->call.timer, gr_instant_after(node->now, task->call.timeout));
 }
 
-// Sends task->result when lock-4 allows it. No client sees the result of a purge step.
+// Sends task->result when lock-4 allows it.
 static void reply(struct gr_node *node, struct gr_task *task)
 {
     task->state = REPLYING;
-    if (task->command.request.verb == GR_VERB_PURGE && !gr_node_has_large_keys(node))
-        gr_pending_remove(node, &task->pending);
     if (task->pending.link.before != NULL)
         set_timer(node, task);
     gr_pending_reply(node, &task->pending, on_reply_due);
@@ -206,8 +202,8 @@ static bool run(struct gr_node *node, struct gr_task *task, struct gr_keyop *op,
     gr_decide(node, &decision);
     if (task->is_degraded || task->is_ownerless)
         gr_degraded_check(node, &decision, task->is_ownerless);
-    bool has_steps = request->verb == GR_VERB_POP && decision.result.more != NULL &&
-                     gr_node_has_large_keys(node) && GR_RULE(node, POP_SPLIT);
+    bool has_steps =
+        request->verb == GR_VERB_POP && decision.result.more != NULL && GR_RULE(node, POP_SPLIT);
     if (has_steps || decision.result.err == GR_ERR_PAGED) { // execute-7
         refuse(node, task, GR_ERR_PAGED);
         return false;
@@ -233,10 +229,9 @@ static void send_grant(struct gr_node *node, struct gr_task *task, const struct 
     const struct gr_pen *pen)
 {
     struct gr_lock_grant grant = {.state = *seen, .pen = *pen, .is_ownerless = task->is_ownerless};
-    bool differ = task->replicas_differ && gr_node_has_large_keys(node); // 0.3.0 lacks the flag
     finish(node, task,
         &(struct gr_result){.grant = &grant,
-            .replicas_differ = differ,
+            .replicas_differ = task->replicas_differ,
             .degraded = task->is_degraded,
             .now = node->wall});
 }
@@ -342,8 +337,8 @@ static enum gr_turn on_turn(
     if (task->was_carried && gr_task_may_remove(task))
         task->replicas_differ |= gr_folder_differs(own, read);
     struct gr_record seen = gr_task_state(node, task, op, own, read);
-    bool complete = gr_task_has_values(node, task, &seen);
-    if (!complete && !gr_task_has_values(node, task, filled))
+    bool complete = gr_task_has_values(task, &seen);
+    if (!complete && !gr_task_has_values(task, filled))
         return GR_TURN_NEEDS_VALUES;
     task->needs_values |= !complete;
     struct gr_pen pen = gr_count_pen(node, op->partition);
@@ -377,8 +372,8 @@ static void on_local_read(struct gr_node *node, struct gr_task *task, const stru
 {
     struct gr_record own;
     struct gr_pen pen = gr_ownerless_pen(node, key_of(task), &own);
-    task->needs_values |= !gr_task_has_values(node, task, read);
-    if (!gr_task_has_values(node, task, read) ||
+    task->needs_values |= !gr_task_has_values(task, read);
+    if (!gr_task_has_values(task, read) ||
         (!gr_record_empty(&own) && gr_record_is_part(read) && !gr_record_is_paged(read))) {
         start_read(node, task, WHOLE);
         return;
@@ -647,8 +642,8 @@ static bool is_quorum_with(const struct gr_node *node, const struct gr_task *tas
 static bool needs_claim(const struct gr_node *node, const struct gr_task *task)
 {
     return !task->coordination->is_claimed && !task->command.has_lock &&
-           !task->command.fails_over && node->config.spoken >= GR_SPOKEN_HANDOVER &&
-           !node->config.skips_claims && GR_RULE(node, UNCLAIMED) && GR_RULE(node, ANY_COORDINATOR);
+           !task->command.fails_over && !node->config.skips_claims && GR_RULE(node, UNCLAIMED) &&
+           GR_RULE(node, ANY_COORDINATOR);
 }
 
 // `sent` is the state of the sender's replica, or NULL.

@@ -51,10 +51,9 @@ struct gr_get_options gr_task_read_options(struct gr_node *node, const struct gr
 // It needs the exact number of elements.
 bool gr_task_is_counted(const struct gr_task *task);
 // decide-6. It needs no stored values of a paged hash.
-bool gr_task_skips_values(const struct gr_node *node, const struct gr_task *task);
+bool gr_task_skips_values(const struct gr_task *task);
 // `seen` has the values that the task needs.
-bool gr_task_has_values(
-    const struct gr_node *node, const struct gr_task *task, const struct gr_record *seen);
+bool gr_task_has_values(const struct gr_task *task, const struct gr_record *seen);
 // What the coordinator reads of its own replica.
 struct gr_scope gr_task_own_scope(struct gr_node *node, const struct gr_task *task);
 // The state to decide on. `op` has the key's latch, and has read `own`.

@@ -68,18 +68,17 @@ static struct gr_record as_paged(struct gr_arena *arena, const struct gr_record 
     return gr_change_with_proof(arena, &part, true);
 }
 
-bool gr_task_skips_values(const struct gr_node *node, const struct gr_task *task)
+bool gr_task_skips_values(const struct gr_task *task)
 {
     const struct gr_command *command = &task->command;
     return command->kind == GR_COMMAND_LOCK ? command->bare
-                                            : gr_decide_skips_values(node, &command->request);
+                                            : gr_decide_skips_values(&command->request);
 }
 
-bool gr_task_has_values(
-    const struct gr_node *node, const struct gr_task *task, const struct gr_record *seen)
+bool gr_task_has_values(const struct gr_task *task, const struct gr_record *seen)
 {
-    return gr_task_skips_values(node, task) ? gr_record_has_needed_values(seen)
-                                            : gr_record_complete(seen);
+    return gr_task_skips_values(task) ? gr_record_has_needed_values(seen)
+                                      : gr_record_complete(seen);
 }
 
 bool gr_task_may_remove(const struct gr_task *task)
@@ -104,7 +103,7 @@ struct gr_get_options gr_task_read_options(struct gr_node *node, const struct gr
         .coordinates = !command->local,
         .compares = gr_task_may_remove(task),
         .is_behind = task->is_behind,
-        .bare = gr_task_skips_values(node, task) && !task->needs_values,
+        .bare = gr_task_skips_values(task) && !task->needs_values,
         .counted = gr_task_is_counted(task),
         .totals = command->kind == GR_COMMAND_LOCK || gr_decide_needs_total(request),
         .anyhow = gr_task_only_adds(task),
@@ -146,12 +145,11 @@ struct gr_record gr_task_state(struct gr_node *node, const struct gr_task *task,
     gr_floors_cut(node, op->partition, &op->key, &seen);
     // exceptions-2. A read of some pages needs the same context, even if those are the whole key.
     bool reads_pages = op->scope.section != NULL && op->scope.type == GR_TYPE_NONE;
-    if ((gr_record_is_paged(&seen) || reads_pages) && task->combined != GR_COMBINED_OTHER &&
-        gr_node_has_large_keys(node))
+    if ((gr_record_is_paged(&seen) || reads_pages) && task->combined != GR_COMBINED_OTHER)
         seen.context = gr_dots_with_own(node, op, &seen.context);
     if (gr_record_is_paged(&seen))
         seen = prove(node, task, op, own, seen);
-    else if (gr_task_skips_values(node, task) && !gr_record_is_part(&seen) &&
+    else if (gr_task_skips_values(task) && !gr_record_is_part(&seen) &&
              gr_large_read_lacks_values(own))
         seen = as_paged(&node->scratch, &seen);
     return seen;

@@ -44,18 +44,11 @@ struct route {
     uint16_t tried[GR_REPLICAS_MAX];
     uint8_t tried_count;
     gr_request_starter *if_paged;
-    struct gr_purge *purge; // NULL unless the key has turned out to be paged (purge.c)
 };
 
 static void send_to_target(struct gr_node *node, struct route *route);
 
 // ---- choosing --------------------------------------------------------------------------------
-
-// claim-5.
-static void note_failure(const struct gr_node *node, struct route *route)
-{
-    route->command.fails_over = node->config.spoken >= GR_SPOKEN_HANDOVER;
-}
 
 static bool is_candidate(const struct gr_node *node, const struct route *route, uint16_t member)
 {
@@ -111,37 +104,15 @@ static void set_state(struct gr_node *node, struct route *route, unsigned state)
     route->state = state;
 }
 
-// True: the next step of a purge, or the command itself, is sent when the timer fires.
-static bool purges(struct gr_node *node, struct route *route, struct gr_result *result)
-{
-    struct gr_call *call = &route->call;
-    if (route->purge == NULL) {
-        gr_probe(&node->probes, GR_PROBE_KEY_PURGED);
-        route->purge = gr_arena_new(&call->arena, struct gr_purge);
-        gr_call_account(node, call);
-    }
-    if (!gr_purge_goes_on(route->purge, &route->command.request, result))
-        return false;
-    set_state(node, route, IDLE);
-    route->chosen = call->begun = node->now;
-    call->deadline = gr_instant_after(node->now, call->timeout);
-    gr_timer_set(&node->timers, &call->timer, node->now);
-    return true;
-}
-
 static void finish(struct gr_node *node, struct route *route, const struct gr_result *result)
 {
     struct gr_result answer = *result;
-    if (answer.err == GR_ERR_PAGED && route->if_paged != NULL && route->purge == NULL &&
-        gr_node_has_large_keys(node)) {
+    if (answer.err == GR_ERR_PAGED && route->if_paged != NULL) {
         set_state(node, route, IDLE);
         route->if_paged(node, &route->call.asker, &route->command.request);
         gr_call_free(node, &route->call);
         return;
     }
-    if ((route->purge != NULL || answer.err == GR_ERR_PAGED) &&
-        route->command.kind == GR_COMMAND_RUN && purges(node, route, &answer))
-        return;
     struct gr_lock_grant grant;
     answer.now = node->wall; // a RESULT message has no time
     if (result->grant != NULL) {
@@ -168,7 +139,7 @@ static void fail(
 // route-9.
 static bool suits_full_owner(const struct gr_node *node, const struct gr_command *command)
 {
-    return command->refusal == GR_ERR_NO_SPACE && node->config.spoken >= GR_SPOKEN_HANDOVER &&
+    return command->refusal == GR_ERR_NO_SPACE &&
            (command->kind == GR_COMMAND_LOCK ? node->low_space
                                              : !gr_decide_only_adds(&command->request)) &&
            GR_RULE(node, FULL_UNORDERED);
@@ -377,7 +348,7 @@ void gr_route_on_result(
         if (is_too_slow(node, route, result))
             extend(node, route);
         if (result->err == GR_ERR_STALLED || is_too_slow(node, route, result))
-            note_failure(node, route);
+            route->command.fails_over = true; // claim-5
         next_target(node, route);
     } else {
         finish(node, route, result);
@@ -399,7 +370,7 @@ void gr_route_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_
     if (route->target != peer)
         return;
     if (node->peer[peer].silent)
-        note_failure(node, route);
+        route->command.fails_over = true; // claim-5
     if (may_have_written(route) && GR_RULE(node, COMMAND_RESENT))
         fail(node, route, GR_INDETERMINATE, GR_ERR_NO_REPLY);
     else

@@ -5,8 +5,6 @@
 //
 //   solo-1  The result is sent after the commit. If the commit fails, its outcome is the command's.
 //   solo-2  An attempt that has lost its lock has written nothing, and is repeated ATTEMPTS_MAX times.
-//   solo-3  Before the switchover to peer protocol 7 only an increment gets here (update-3). Its expired
-//       key is then purged without a transaction (purge.c).
 //
 //   STEPS -a pop has more-> STEPS -> ENDS -> answered, or the increment starts (update-3)
 //     ^-------------restart-----------'
@@ -45,11 +43,10 @@ static void begin_attempt(struct gr_node *node, struct solo *solo)
             .pw = command->pw,
             .dw = command->dw};
     // The host numbers its own transactions from 1.
-    if (gr_node_has_large_keys(node))
-        solo->next.transaction =
-            (struct gr_transaction_tag){.number = gr_node_id(node) | (uint64_t)1 << 63,
-                .age = gr_hybrid_from(node->wall),
-                .time = node->wall};
+    solo->next.transaction =
+        (struct gr_transaction_tag){.number = gr_node_id(node) | (uint64_t)1 << 63,
+            .age = gr_hybrid_from(node->wall),
+            .time = node->wall};
     solo->has_result = false;
     solo->attempts++;
     gr_timer_set(&node->timers, &solo->call.timer, node->now);
@@ -130,7 +127,7 @@ static void on_result(struct gr_node *node, const struct gr_asker *asker,
     (void)settled;
     struct solo *solo = gr_call_find(node, GR_CALL_SOLO, asker->call);
     gr_assert(solo != NULL);
-    if (solo->next.op == GR_OP_UPDATE && solo->next.transaction.number != 0)
+    if (solo->next.op == GR_OP_UPDATE)
         on_step(node, solo, result);
     else
         on_end(node, solo, result);
@@ -138,15 +135,9 @@ static void on_result(struct gr_node *node, const struct gr_asker *asker,
 
 void gr_solo_timer(struct gr_node *node, struct gr_call *call)
 {
-    struct gr_command command = {.kind = GR_COMMAND_RUN, .request = ((struct solo *)call)->next};
     struct gr_asker asker = {
         .kind = GR_ASKER_HERE, .told = on_result, .call = call->id, .ticket = call->asker.ticket};
-    if (command.request.transaction.number != 0) {
-        gr_transaction_request(node, &asker, &command.request);
-        return;
-    }
-    command.request.id = gr_node_request_id(node, command.request.id);
-    gr_route_start(node, &asker, &command, GR_ROUTE_ANY, NULL); // solo-3
+    gr_transaction_request(node, &asker, &((struct solo *)call)->next);
 }
 
 static void start(struct gr_node *node, const struct gr_asker *asker,

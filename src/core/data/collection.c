@@ -20,14 +20,10 @@ const struct gr_collection gr_collections[GR_TYPE_COUNT] = {
         .is_ordered = true},
 };
 
-enum gr_err gr_collection_fits(
-    enum gr_type type, uint64_t elements, uint64_t bytes, bool pages_lists)
+enum gr_err gr_collection_fits(enum gr_type type, uint64_t elements, uint64_t bytes)
 {
     const struct gr_collection *kind = &gr_collections[type];
     gr_assert(kind->elements_max > 0);
-    if (type == GR_TYPE_LIST && !pages_lists &&
-        (elements > GR_BATCH_ELEMENTS || bytes > GR_BATCH_BYTES))
-        return GR_ERR_LIMIT_SHORT_LIST;
     if (elements <= kind->elements_max && bytes <= kind->bytes_max)
         return GR_OK;
     return kind->elements_max == GR_ELEMENTS_MAX ? GR_ERR_LIMIT_PAGED : GR_ERR_LIMIT_LIST;

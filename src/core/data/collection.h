@@ -28,13 +28,11 @@ static inline bool gr_type_has_rows(unsigned type)
     return type == GR_TYPE_END || (type < GR_TYPE_COUNT && gr_type_is_collection(type));
 }
 
-// GR_OK if a key of the type may grow to that size. Before the switchover to peer protocol 7, a list
-// must fit one batch: `pages_lists` is false.
-GR_MUST_USE enum gr_err gr_collection_fits(
-    enum gr_type type, uint64_t elements, uint64_t bytes, bool pages_lists);
+// GR_OK if a key of the type may grow to that size.
+GR_MUST_USE enum gr_err gr_collection_fits(enum gr_type type, uint64_t elements, uint64_t bytes);
 static inline bool gr_collection_is_limit(enum gr_err err)
 {
-    return err == GR_ERR_LIMIT_PAGED || err == GR_ERR_LIMIT_LIST || err == GR_ERR_LIMIT_SHORT_LIST;
+    return err == GR_ERR_LIMIT_PAGED || err == GR_ERR_LIMIT_LIST;
 }
 
 #endif

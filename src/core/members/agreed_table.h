@@ -8,6 +8,7 @@
 #include "core/data/bucket.h"
 #include "core/data/record.h"
 #include "core/data/ring.h"
+#include "core/data/spoken.h"
 
 enum gr_agreed_kind {
     GR_AGREED_QUORUM,   // a number of replicas, GR_QUORUM_LOCAL or GR_QUORUM_EACH
@@ -29,35 +30,37 @@ enum { GR_DATABASES_DEFAULT = 16, GR_MAX_AGE_MS_MAX = 24 * 3600 * 1000 };
 // OFF_OR(least, most) or CHOICES(words). The cluster file overrides the defaults of r, w, durability and
 // sync_interval. A setting cannot be changed until all members use its protocol version.
 #define GR_AGREED_TABLE(X)                                                                         \
-    X(R, 1, "r", QUORUM, RANGE(1, GR_REPLICAS_MAX), 1, 6, "Default read quorum")                   \
-    X(W, 2, "w", QUORUM, RANGE(1, GR_REPLICAS_MAX), 1, 6, "Default write quorum")                  \
+    X(R, 1, "r", QUORUM, RANGE(1, GR_REPLICAS_MAX), 1, GR_SPOKEN_OLDEST, "Default read quorum")    \
+    X(W, 2, "w", QUORUM, RANGE(1, GR_REPLICAS_MAX), 1, GR_SPOKEN_OLDEST, "Default write quorum")   \
     X(DURABILITY, 3, "durability", CHOICE, CHOICES("commit", "interval", "buffered"),              \
-        GR_DURABILITY_COMMIT, 6, "Whether a write is synced to disk before it is acknowledged")    \
+        GR_DURABILITY_COMMIT, GR_SPOKEN_OLDEST,                                                    \
+        "Whether a write is synced to disk before it is acknowledged")                             \
     X(SYNC_INTERVAL, 4, "sync_interval", DURATION, RANGE(1, GR_SYNC_INTERVAL_MS_MAX),              \
-        GR_SYNC_INTERVAL_MS_DEFAULT, 6, "Time between syncs when durability is not commit")        \
-    X(VALUE_MAX, 5, "value_max", SIZE, RANGE(1, GR_VALUE_BYTES_MAX), GR_VALUE_BYTES_MAX, 6,        \
-        "Maximum size of a value")                                                                 \
-    X(SIBLINGS_MAX, 6, "siblings_max", INTEGER, RANGE(1, GR_SIBLINGS_MAX), GR_SIBLINGS_MAX, 6,     \
-        "Maximum number of siblings that a write may leave")                                       \
-    X(CONDITIONAL, 7, "conditional", CHOICE, CHOICES("best-effort", "refuse", "available"), 0, 6,  \
-        "Whether SET NX, WATCH and scripts are run or refused")                                    \
-    X(DATABASES, 8, "databases", INTEGER, RANGE(1, GR_DATABASES_MAX), GR_DATABASES_DEFAULT, 6,     \
-        "Number of databases available to SELECT")                                                 \
-    X(WRITE_ORDER, 9, "write_order", CHOICE, CHOICES("key", "connection"), 0, 6,                   \
+        GR_SYNC_INTERVAL_MS_DEFAULT, GR_SPOKEN_OLDEST,                                             \
+        "Time between syncs when durability is not commit")                                        \
+    X(VALUE_MAX, 5, "value_max", SIZE, RANGE(1, GR_VALUE_BYTES_MAX), GR_VALUE_BYTES_MAX,           \
+        GR_SPOKEN_OLDEST, "Maximum size of a value")                                               \
+    X(SIBLINGS_MAX, 6, "siblings_max", INTEGER, RANGE(1, GR_SIBLINGS_MAX), GR_SIBLINGS_MAX,        \
+        GR_SPOKEN_OLDEST, "Maximum number of siblings that a write may leave")                     \
+    X(CONDITIONAL, 7, "conditional", CHOICE, CHOICES("best-effort", "refuse", "available"), 0,     \
+        GR_SPOKEN_OLDEST, "Whether SET NX, WATCH and scripts are run or refused")                  \
+    X(DATABASES, 8, "databases", INTEGER, RANGE(1, GR_DATABASES_MAX), GR_DATABASES_DEFAULT,        \
+        GR_SPOKEN_OLDEST, "Number of databases available to SELECT")                               \
+    X(WRITE_ORDER, 9, "write_order", CHOICE, CHOICES("key", "connection"), 0, GR_SPOKEN_OLDEST,    \
         "Whether writes are ordered per key or per connection")                                    \
-    X(PW, 10, "pw", OWNERS, RANGE(0, GR_REPLICAS_MAX), 0, 6,                                       \
+    X(PW, 10, "pw", OWNERS, RANGE(0, GR_REPLICAS_MAX), 0, GR_SPOKEN_OLDEST,                        \
         "Number of owners that must acknowledge every write")                                      \
-    X(MAX_AGE, 11, "max_age", DURATION, RANGE(0, GR_MAX_AGE_MS_MAX), 0, 6,                         \
+    X(MAX_AGE, 11, "max_age", DURATION, RANGE(0, GR_MAX_AGE_MS_MAX), 0, GR_SPOKEN_OLDEST,          \
         "Staleness that a bounded read accepts, or off")                                           \
-    X(READS, 12, "reads", CHOICE, CHOICES("quorum", "bounded"), 0, 6,                              \
+    X(READS, 12, "reads", CHOICE, CHOICES("quorum", "bounded"), 0, GR_SPOKEN_OLDEST,               \
         "Whether all reads are bounded, or those after READONLY")                                  \
-    X(BACKGROUND_BANDWIDTH, 13, "background_bandwidth", SIZE, OFF_OR(64 << 10, 2000 << 20), 0, 7,  \
-        "Bytes per second of background traffic per node, or off")                                 \
-    X(PR, 14, "pr", OWNERS, RANGE(0, GR_REPLICAS_MAX), 0, 7,                                       \
+    X(BACKGROUND_BANDWIDTH, 13, "background_bandwidth", SIZE, OFF_OR(64 << 10, 2000 << 20), 0,     \
+        GR_SPOKEN_OLDEST, "Bytes per second of background traffic per node, or off")               \
+    X(PR, 14, "pr", OWNERS, RANGE(0, GR_REPLICAS_MAX), 0, GR_SPOKEN_OLDEST,                        \
         "Number of owners that must answer every read")                                            \
-    X(HTTP_DIALECT, 15, "http_dialect", CHOICE, CHOICES("gramme", "riak"), 0, 7,                   \
+    X(HTTP_DIALECT, 15, "http_dialect", CHOICE, CHOICES("gramme", "riak"), 0, GR_SPOKEN_OLDEST,    \
         "Whether the HTTP port imitates Riak more closely")                                        \
-    X(FULL_ERROR, 16, "full_error", CHOICE, CHOICES("err", "oom"), 0, 7,                           \
+    X(FULL_ERROR, 16, "full_error", CHOICE, CHOICES("err", "oom"), 0, GR_SPOKEN_OLDEST,            \
         "Error prefix of a write to a full disk or collection")
 
 #endif

@@ -97,7 +97,7 @@ static void end(struct gr_node *node, struct gr_exchange *x, enum gr_err err)
         gr_clock_join(&node->repair->kept, &x->theirs);
         node->repair->kept_of = x->partition;
     }
-    if (x->is_served && gr_node_has_parallel_exchanges(node))
+    if (x->is_served)
         (void)gr_node_send(node, x->peer, &(struct gr_message){.type = GR_MSG_END, .id = x->id});
     close_exchange(node, x);
     node->stats.exchanges++;

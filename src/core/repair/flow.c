@@ -8,8 +8,8 @@
 //       longer delay it halves.
 //   flow-2  All exchanges share a quarter of memory_max. Beyond it only the oldest one reads further
 //       pages, so one of them always ends and frees its memory.
-//   flow-3  A partition is in one exchange of this node at a time. A peer is in one exchange at a
-//       time until all members use protocol 7. After that it is in more, the longer the round trip is.
+//   flow-3  A partition is in one exchange of this node at a time. A peer is in several. Their
+//       number grows with the round trip time.
 //   flow-4  The throttle admits each exchange, page and key. Their class follows the number of copies
 //       that the partition has left.
 //   flow-5  A page of copies is charged when it is requested, with the size of the peer's last one.
@@ -184,7 +184,7 @@ bool gr_flow_has_slot(const struct gr_node *node, uint16_t peer)
     const struct gr_flow *flow = gr_flow_of(node, peer);
     int64_t most =
         GR_MIN(NEAR_EXCHANGES + flow->round_trip.ns / NS_PER_EXCHANGE, GR_PEER_EXCHANGES_MAX);
-    if (!gr_node_has_parallel_exchanges(node) || !GR_RULE(node, ONE_EXCHANGE))
+    if (!GR_RULE(node, ONE_EXCHANGE))
         most = 1;
     return node->peer[peer].up && flow->exchanges < most &&
            node->repair->exchanges.count < GR_EXCHANGES_MAX && has_memory(node, 8);

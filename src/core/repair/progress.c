@@ -101,7 +101,7 @@ static void look_at_exchanges(
         for (struct gr_list_node *link = node->repair->partner[m]->served.first; link != NULL;
              link = link->after) {
             const struct gr_served *served = GR_CONTAINER(link, struct gr_served, of_peer);
-            // Protocol 6 does not announce the end of an exchange that had nothing to join.
+            // The END of an exchange can be lost.
             bool silent = since(now, served->heard).ns > node->config.write_timeout.ns;
             if (silent || ret->exchange_count == GR_REPAIR_EXCHANGES_MAX)
                 continue;

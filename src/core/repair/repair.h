@@ -469,11 +469,6 @@ static inline uint32_t gr_repair_page_keys(const struct gr_node *node)
     return GR_MAX(node->config.index_page_rows / 4, GR_RANGE_PAGE_KEYS);
 }
 
-static inline bool gr_node_has_parallel_exchanges(const struct gr_node *node)
-{
-    return node->config.spoken >= GR_SPOKEN_PARALLEL_EXCHANGES;
-}
-
 static inline void gr_schedule_add_source(struct gr_node *node, gr_exchange_source source)
 {
     struct gr_schedule *schedule = &node->repair->schedule;

@@ -67,11 +67,10 @@ static void close_served(struct gr_node *node, struct gr_served *served)
 static void close_ended(struct gr_node *node, uint16_t peer, uint32_t partition)
 {
     struct gr_list *list = &node->repair->partner[peer]->served;
-    uint32_t most = gr_node_has_parallel_exchanges(node) ? GR_PEER_EXCHANGES_MAX : 1;
     for (struct gr_list_node *link = list->first, *after; link != NULL; link = after) {
         struct gr_served *served = GR_CONTAINER(link, struct gr_served, of_peer);
         after = link->after;
-        if (list->count >= most || served->partition == partition)
+        if (list->count >= GR_PEER_EXCHANGES_MAX || served->partition == partition)
             close_served(node, served);
     }
 }

@@ -39,8 +39,8 @@
 //       has lost an element is unreadable as a whole (disk_folder-1, pages-1).
 //   absence-9  Keys that are read while their leaf is being checksummed share the next scan of it. The
 //       cost of repair then follows the leaves that differ, not their keys times their size.
-//   absence-10  A new write can have the context of a doubtful replica. After the switchover to peer
-//       protocol 7, its DRAWN and DELTA therefore make the receiver's partition doubtful too.
+//   absence-10  A new write can have the context of a doubtful replica. Its DRAWN and DELTA
+//       therefore make the receiver's partition doubtful too.
 //
 //   key read -> state held back -> leaf read page by page -> checksum matches: sent, or merged
 //                                                        '-> mismatch: corruption

@@ -96,7 +96,7 @@ static bool on_drawn(struct gr_node *node, struct gr_keyop *op, const struct gr_
         .dot = drawn->dot,
         .context = op->draw.plain ? drawn->seen : GR_CONTEXT_NOTHING,
         .above = drawn->above,
-        .doubtful = gr_node_doubts(node, op->partition),
+        .doubtful = node->partition[op->partition].doubtful, // absence-10
         .record = adds ? drawn->written : drawn->shares,
         .shown = drawn->shown};
     if (!adds)

@@ -47,13 +47,12 @@ static enum gr_type type_of(const struct gr_increment *count)
     return count->of_field ? GR_TYPE_HASH : GR_TYPE_STRING;
 }
 
-enum gr_err gr_count_has_room(const struct gr_node *node, const struct gr_record *seen,
-    const struct gr_value *value, enum gr_type type, uint64_t elements, int64_t bytes)
+enum gr_err gr_count_has_room(const struct gr_record *seen, const struct gr_value *value,
+    enum gr_type type, uint64_t elements, int64_t bytes)
 {
     uint64_t had = value->type == GR_TYPE_NONE || bytes <= 0 ? 0 : gr_folder_census(seen).bytes;
-    return gr_collection_fits(type, elements > 0 ? value->count + elements : 0,
-        bytes > 0 ? had + (uint64_t)bytes : 0,
-        gr_node_has_large_keys(node) && GR_RULE(node, LIST_UNPAGED));
+    return gr_collection_fits(
+        type, elements > 0 ? value->count + elements : 0, bytes > 0 ? had + (uint64_t)bytes : 0);
 }
 
 // The number that an increment finds: 0 if it is not there.
@@ -66,7 +65,7 @@ static enum gr_err find_number(struct gr_node *node, const struct gr_increment *
     const struct gr_sibling *shown =
         gr_value_shown(&node->scratch, gr_folder_find(seen, value->type, count->field));
     if (shown == NULL)
-        return gr_count_has_room(node, seen, value, value->type, 1, (int64_t)count->field.size);
+        return gr_count_has_room(seen, value, value->type, 1, (int64_t)count->field.size);
     if (count->add == GR_ADD_WHOLE)
         return gr_number_read_whole(shown->value, ret) ? GR_OK : GR_ERR_NO_INTEGER;
     return gr_number_read(shown->value, ret) ? GR_OK : GR_ERR_NO_FLOAT;
@@ -139,7 +138,7 @@ static struct gr_record combine(
 {
     const struct gr_record *read = &op->draw.shares;
     bool is_paged = gr_record_is_paged(own) || gr_record_is_paged(read);
-    if (!is_paged || gr_record_empty(read) || !gr_node_has_large_keys(node))
+    if (!is_paged || gr_record_empty(read))
         return gr_record_merge(&node->scratch, own, read);
     const struct gr_record *base = gr_record_is_paged(own) == gr_record_is_paged(read) ||
                                            !gr_context_includes(&own->context, &read->context)

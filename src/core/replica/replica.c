@@ -630,7 +630,7 @@ void gr_replica_on_read(struct gr_node *node, const struct gr_event *event)
     }
     if (status == GR_OK && gr_write_wants_conversion(node, &stored))
         convert_soon(node, op, GR_KEYOP_CONVERT);
-    else if (status == GR_OK && gr_write_wants_bound(node, &stored) && op->kind != GR_KEYOP_RESTRIP)
+    else if (status == GR_OK && gr_write_wants_bound(&stored) && op->kind != GR_KEYOP_RESTRIP)
         convert_soon(node, op, GR_KEYOP_RESTRIP);
     if (status == GR_OK && gr_record_is_part(&stored) && op->latch->version == op->version)
         gr_ranks_on_read(node, op, &stored, gr_replica_submit);

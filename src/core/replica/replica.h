@@ -425,7 +425,7 @@ enum gr_row_layout gr_write_layout(
 // (write-3).
 bool gr_write_wants_conversion(const struct gr_node *node, const struct gr_record *stored);
 // Returns true if the bound of a paged key must still be computed (bound-3).
-bool gr_write_wants_bound(const struct gr_node *node, const struct gr_record *stored);
+bool gr_write_wants_bound(const struct gr_record *stored);
 // Returns true if the key must gain or lose its page table (write-4).
 bool gr_write_repages(const struct gr_node *node, const struct gr_record *stored);
 // Returns `whole` as it is stored in place of `stored`, in node->scratch (write-3).
@@ -459,7 +459,7 @@ GR_MUST_USE enum gr_err gr_count_add(struct gr_node *node, const struct gr_keyop
 GR_MUST_USE enum gr_err gr_count_sum(struct gr_node *node, const struct gr_increment *count,
     const struct gr_record *seen, const struct gr_value *value, gr_number *ret);
 // Returns GR_OK if the key may grow by `elements` elements of that type and by `bytes` bytes.
-GR_MUST_USE enum gr_err gr_count_has_room(const struct gr_node *node, const struct gr_record *seen,
+GR_MUST_USE enum gr_err gr_count_has_room(const struct gr_record *seen,
     const struct gr_value *value, enum gr_type type, uint64_t elements, int64_t bytes);
 // Returns the actor under which this node adds to shares in the partition.
 struct gr_pen gr_count_pen(const struct gr_node *node, uint32_t partition);

@@ -81,10 +81,9 @@ bool gr_write_wants_conversion(const struct gr_node *node, const struct gr_recor
     return !node->low_space && gr_row_layout_is_outdated(stored, limits_of(node));
 }
 
-bool gr_write_wants_bound(const struct gr_node *node, const struct gr_record *stored)
+bool gr_write_wants_bound(const struct gr_record *stored)
 {
-    return gr_record_is_paged(stored) && gr_node_has_large_keys(node) &&
-           !gr_bound_is_known(stored->folder->rest.bound);
+    return gr_record_is_paged(stored) && !gr_bound_is_known(stored->folder->rest.bound);
 }
 
 bool gr_write_repages(const struct gr_node *node, const struct gr_record *stored)
@@ -104,8 +103,7 @@ static struct gr_record with_rows(struct gr_node *node, const struct gr_record *
     enum gr_row_layout was = stored->folder == NULL ? GR_ROWS_INLINE : stored->folder->layout;
     if (was == GR_ROWS_BY_HASH || was == GR_ROWS_PAGED) {
         folder->generation = stored->folder->generation;
-    } else if (layout != GR_ROWS_BY_NAME && gr_node_has_large_keys(node) &&
-               GR_RULE(node, GENERATION_REUSED)) {
+    } else if (layout != GR_ROWS_BY_NAME && GR_RULE(node, GENERATION_REUSED)) {
         uint64_t number = ++node->generations;
         folder->generation = gr_hash64(gr_bytes(&number, sizeof number), node->config.run) | 1;
     }
@@ -138,7 +136,7 @@ struct gr_record gr_write_lay_out(struct gr_node *node, const struct gr_key *key
     struct gr_record paged =
         gr_pages_make(&node->scratch, key, whole, gr_floor_key_hash(&p->floors, key->bucket));
     paged = with_rows(node, stored, &paged, layout);
-    raise_bound(node, p, gr_node_has_large_keys(node) ? &(struct gr_bound){0} : NULL, &paged);
+    raise_bound(node, p, &(struct gr_bound){0}, &paged);
     return paged;
 }
 

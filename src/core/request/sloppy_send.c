@@ -53,7 +53,7 @@ bool gr_sloppy_send(struct gr_node *node, struct gr_put *put, uint16_t member, u
         .durable = put->write.dw > 0 || commit ||
                    (buffered && position == (gr_sloppy_has_own(put) ? put->own : 0) &&
                        GR_RULE(node, NOBODY_SYNCS)),
-        .doubtful = gr_node_doubts(node, put->partition),
+        .doubtful = node->partition[put->partition].doubtful, // absence-10
         .owed_to = of_list ? 0 : node->ring->member[owner].id,
         .degraded = put->write.degraded,
         .relay_list = relay,

@@ -3,8 +3,8 @@
 //   redis_bucket-1  The name of a session's bucket cannot change during a transaction.
 //   redis_bucket-2  In a bucket with a default TTL, no write leaves its key without a TTL, except
 //       PERSIST. The request carries that TTL (core/command/default_ttl.c). A write whose result shows
-//       none is followed by a TTL update, and the command is acknowledged after both. That happens before
-//       peer protocol 7, and for the increments of core/request/update.c.
+//       none is followed by a TTL update, and the command is acknowledged after both. That happens for
+//       the increments of core/request/update.c.
 //   redis_bucket-3  A drop resets the properties and flushes the bucket. Each name that was ever
 //       dropped has a watermark in every partition, so it counts toward GR_BUCKETS_MAX. FLUSHDB
 //       is allowed only in a named bucket that already counts, because it has properties.
@@ -52,21 +52,10 @@ struct gr_props gr_redis_props(const struct gr_redis *session, struct gr_bytes b
         gr_buckets_find(&session->host.shared->buckets, bucket), &session->caller.props);
 }
 
-static bool requests_carry_ttl(const struct gr_redis *session)
+static void carry_ttl(const struct gr_props *props, struct gr_request *request)
 {
-    const struct gr_node *node = session->host.node(session->host.host);
-    return node != NULL && gr_node_config(node)->spoken >= GR_SPOKEN_DEFAULT_TTL;
-}
-
-// False: the cluster cannot do that yet.
-static bool carry_ttl(
-    const struct gr_redis *session, const struct gr_props *props, struct gr_request *request)
-{
-    if (!requests_carry_ttl(session))
-        return false;
     request->default_ttl_s = gr_props_get(props, GR_PROP_TTL, 0);
     request->renews_ttl = gr_props_get(props, GR_PROP_TTL_RENEW, false);
-    return true;
 }
 
 bool gr_redis_apply_props(struct gr_redis *session, struct gr_request *request)
@@ -81,8 +70,8 @@ bool gr_redis_apply_props(struct gr_redis *session, struct gr_request *request)
     bool may_lack_ttl =
         gr_props_apply(&props, session->host.ring(session->host.host)->n, now, request);
     if (may_lack_ttl || request->expires.ms != own.ms)
-        (void)carry_ttl(session, &props, request);
-    else if (request->condition == GR_EXPIRE_NX && requests_carry_ttl(session)) // default_ttl-3
+        carry_ttl(&props, request);
+    else if (request->condition == GR_EXPIRE_NX) // default_ttl-3
         request->renews_ttl = gr_props_get(&props, GR_PROP_TTL_RENEW, false);
     if (request->timeout.ns == 0)
         request->timeout = session->caller.timeout;
@@ -99,8 +88,7 @@ bool gr_redis_default_ttl(
         .verb = GR_VERB_EXPIRE,
         .key = *key,
         .expires.ms = session->host.wall(session->host.host).ms + 1000 * ttl_s};
-    if (!carry_ttl(session, &props, ret))
-        ret->condition = GR_EXPIRE_NX;
+    carry_ttl(&props, ret);
     return ttl_s > 0;
 }
 
@@ -216,10 +204,6 @@ GR_REDIS_RUN(gr_bucket_set)
                            "last-write-wins keeps no siblings");
     if (!gr_props_get(&props, GR_PROP_TTL_RENEW, false)) // 0.3.0 could not restore it from a backup
         props.set &= ~(1u << GR_PROP_TTL_RENEW);
-    else if (!cmd->failed && !requests_carry_ttl(session))
-        gr_redis_fail(cmd,
-            "ERR ttl_renew cannot be set until all members use peer protocol version %d",
-            GR_SPOKEN_DEFAULT_TTL);
     if (!cmd->failed && keep(session, cmd, &props))
         gr_redis_run_ok(session, cmd);
 }

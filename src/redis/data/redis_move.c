@@ -10,7 +10,7 @@
 //   redis_move-2  The source of a move is changed last and committed last (commit-6), so a failure
 //       loses no data. If any write after the first is refused, the transaction fails.
 //   redis_move-3  The TTL follows the first batch of elements, so it is in the destination's first write.
-//   redis_move-4  A string keeps its siblings, with their timestamps and TTLs. Each is a step (restore-3), and all are one write. A coordinator of release 0.3.0 would refuse that.
+//   redis_move-4  A string keeps its siblings, with their timestamps and TTLs. Each is a step (restore-3), and all are one write.
 //
 // Owns: the value that was read and the list of writes, in the command's arena.
 #include <string.h>
@@ -60,7 +60,7 @@ static enum gr_err check_limits(const struct gr_redis *session, const struct gr_
     }
     return content->scope.count == 0 || gr_redis_limits_result(session, cmd)
                ? GR_OK
-               : gr_collection_fits(content->scope.type, content->scope.count, bytes, true);
+               : gr_collection_fits(content->scope.type, content->scope.count, bytes);
 }
 
 // The key gets move->content and move->expires.
@@ -213,8 +213,7 @@ static bool keep_siblings(struct gr_redis_command *cmd, const struct gr_result *
     const struct gr_sibling **live =
         gr_arena_array(&cmd->arena, const struct gr_sibling *, read->record.count);
     uint16_t count = (uint16_t)gr_record_values(&read->record, read->now, live);
-    const struct gr_redis_host *host = &cmd->session->host;
-    if (count < 2 || gr_node_config(host->node(host->host))->spoken < GR_SPOKEN_SIBLING_DRAFTS)
+    if (count < 2)
         return false;
     struct gr_origin *origin = gr_arena_array(&cmd->arena, struct gr_origin, count);
     move->sibling = gr_arena_array(&cmd->arena, struct gr_request, count);

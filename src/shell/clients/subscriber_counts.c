@@ -7,7 +7,7 @@
 #include "shell/clients/clients.h"
 #include "shell/peer/link.h"
 
-enum { FIRST_VERSION = 7, QUEUED_BYTES_MAX = 256 << 10 };
+enum { QUEUED_BYTES_MAX = 256 << 10 };
 
 static struct gr_pubsub *pubsub_of(struct gr_server *server)
 {
@@ -16,7 +16,7 @@ static struct gr_pubsub *pubsub_of(struct gr_server *server)
 
 static void on_link_up(struct gr_conn *conn)
 {
-    if (!conn->stream.closing && gr_conn_version(conn) >= FIRST_VERSION)
+    if (!conn->stream.closing)
         gr_pubsub_add_peer(pubsub_of(conn->server), &conn->subscriptions);
 }
 

@@ -105,7 +105,7 @@ enum gr_config_kind {
         "maximum queueing time before a request fails with BUSY")                                  \
     X(BACKGROUND_TARGET, "background_target", SPAN, "50ms", 1, 60000, "",                          \
         "p99 request latency above which background work is throttled")                            \
-    X(FRAME_VERSION, "frame_version", COUNT, "7", GR_FRAME_VERSION_MIN, GR_FRAME_VERSION, "",      \
+    X(FRAME_VERSION, "frame_version", COUNT, "8", GR_FRAME_VERSION_MIN, GR_FRAME_VERSION, "",      \
         "highest peer protocol version that this node uses")                                       \
     X(LOG_LEVEL, "log_level", CHOICE, "info", 0, 0, "error warn info debug",                       \
         "minimum severity of log messages")                                                        \

@@ -475,8 +475,8 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
             .effect =
                 "The highest peer protocol version that this node offers. When all members "
                 "support a newer version, the cluster switches to it permanently, and "
-                "releases without that version can no longer open the data. The values 3 to 5 are "
-                "accepted with a warning and treated as 6.",
+                "releases without that version can no longer open the data. The values 3 to 6 are "
+                "accepted with a warning and treated as 7.",
             .when = "During a rolling upgrade, set the previous version on one upgraded node to "
                     "keep a downgrade possible. Remove the setting "
                     "to complete the upgrade.",

@@ -17,8 +17,8 @@
 #include "store/store.h"
 
 enum {
-    GR_DATADIR_FORMAT = 5,          // the newest: begins when the cluster switches over (switch.c)
-    GR_DATADIR_FORMAT_PREVIOUS = 4, // of a new directory; release 0.3.0 reads it
+    GR_DATADIR_FORMAT = 6,          // the newest: begins when the cluster switches over (switch.c)
+    GR_DATADIR_FORMAT_PREVIOUS = 5, // of a new directory; release 0.4.0 reads it
     GR_DATADIR_FORMAT_EARLY_ROWS = 4, // the first whose expiry rows may be early (write-1)
     GR_DATADIR_FORMAT_MIN = 2,        // the oldest that opens; it is raised before the first write
     GR_DATADIR_PATH_BYTES = 1200,

@@ -3,14 +3,13 @@
 // Ring 1 depends only on the order of the members, because a member with an empty disk computes it alone.
 //
 //   founding-1  If the labels call for it (gr_layout_improve), ring 2 is committed once every member has reported
-//       that it has no data, and all use peer protocol 7. No node serves requests before that.
+//       that it has no data. No node serves requests before that.
 //   founding-2  Every member computes the same bytes for ring 2, so concurrent commits do not conflict.
 //   founding-3  Data is never moved without an operator. Any other cluster keeps ring 1, and reports it as
 //       unplanned.
 //
 // Owns: nothing.
 #include "shell/inside.h"
-#include "wire/peer/frame.h"
 #include "wire/peer/layout.h"
 
 enum age { NEW, UNKNOWN, OLD };
@@ -20,13 +19,12 @@ static enum age age_of(const struct gr_server *server, uint16_t member)
 {
     struct gr_arena arena = {0};
     struct gr_holdings holdings = {0};
-    uint8_t version = gr_links_version(server, member);
     uint64_t run = member == 0 ? server->this_run : gr_node_serving_run(server->node, member);
     bool is_known = gr_roster_holdings(server, member, &arena, &holdings), has_data = false;
     for (uint32_t word = 0; is_known && word < (holdings.partitions + 63) / 64; word++)
         has_data |= holdings.bits[word] != 0 && holdings.bare_in != 1;
     gr_arena_deinit(&arena);
-    if (has_data || (version != 0 && version < GR_FRAME_VERSION))
+    if (has_data)
         return OLD;
     return is_known && holdings.run == run ? NEW : UNKNOWN;
 }

@@ -565,13 +565,12 @@ static const char *set(struct gr_server *server, const struct gr_stage_ask *ask,
             gr_agreed_name(ask->key), gr_agreed_possible(ask->key).text);
         return why;
     }
-    bool is_available = ask->key == GR_AGREED_CONDITIONAL && ask->value == GR_CONDITIONAL_AVAILABLE;
-    uint8_t since = is_available ? GR_SPOKEN_DEGRADED : gr_agreed_info(ask->key)->since;
+    uint8_t since = gr_agreed_info(ask->key)->since;
     if (gr_switch_spoken(server) < since) {
         snprintf(why, GR_PLAN_WHY_BYTES,
             "%s cannot be set until all members use peer protocol version %u. Finish "
             "the rolling upgrade; `gramme status` lists the members that it waits for",
-            is_available ? "conditional = available" : gr_agreed_name(ask->key), since);
+            gr_agreed_name(ask->key), since);
         return why;
     }
     memcpy(agreed.by, server->roster.card.name, sizeof agreed.by);

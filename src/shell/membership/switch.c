@@ -27,7 +27,7 @@
 //       unless a staged plan includes it.
 //   switch-6  This release always uses the formats of the previous switchover. It therefore raises
 //       a directory of an older format before it writes to the store. Its HELLO excludes peer protocol
-//       version 5, which makes a 0.3.0 peer record that switchover before the first message.
+//       version 6, which makes a 0.4.0 peer record that switchover before the first message.
 //
 // The switchover is irreversible. Before it, any node can be downgraded to the previous release.
 #include "shell/membership/switch.h"
@@ -139,7 +139,7 @@ static enum gr_err raise_older(struct gr_datadir *datadir, char *ret_why, size_t
     enum gr_err err = gr_datadir_raise(datadir, GR_DATADIR_FORMAT_PREVIOUS, ret_why, why_size);
     if (err == GR_OK)
         gr_log(GR_LOG_WARN,
-            "the data directory was upgraded from format %d to %d: releases before 0.3.0 cannot open "
+            "the data directory was upgraded from format %d to %d: releases before 0.4.0 cannot open "
             "it, and members that run them are refused",
             format, GR_DATADIR_FORMAT_PREVIOUS);
     return err;

@@ -50,7 +50,7 @@ void gr_identity_fill(
 static const char *const advice[GR_REFUSAL_COUNT] = {
     [GR_REFUSAL_NOT_A_PEER] = "check the addresses in the cluster file",
     [GR_REFUSAL_VERSION] =
-        ("upgrade the older node (from 0.2.0 or earlier, through 0.3.0 and its switchover), or "
+        ("upgrade the older node (from 0.3.0 or earlier, through 0.4.0 and its switchover), or "
          "remove its frame_version setting"),
     [GR_REFUSAL_CLUSTER] = "use the same cluster file on both nodes",
     [GR_REFUSAL_PARTITIONS] = "use the same cluster file on both nodes",

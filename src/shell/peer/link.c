@@ -650,7 +650,6 @@ void gr_links_flush(struct gr_server *server)
 void gr_links_look(struct gr_server *server)
 {
     uint64_t now = uv_now(&server->loop);
-    bool renewed = false;
     for (struct gr_list_node *at = server->links.conns.first, *after; at != NULL; at = after) {
         after = at->after;
         struct gr_conn *conn = GR_CONTAINER(at, struct gr_conn, in_all);
@@ -663,10 +662,6 @@ void gr_links_look(struct gr_server *server)
         }
         if (now - conn->heard_ms > SILENCE_MS) {
             gr_conn_close(conn, "timed out: no data received for 5 s");
-        } else if (conn->outdated && !renewed) { // renewal-4
-            renewed = true;
-            conn->peer->backoff_ms = 0;
-            gr_conn_close(conn, NULL);
         } else if (now - conn->sent_ms > KEEPALIVE_MS && conn->out.size == 0 &&
                    !conn->stream.writing) {
             gr_frame_keepalive(&conn->out);

@@ -15,7 +15,6 @@ struct gr_conn {
     bool ended;           // by the other side
     bool joins, answered; // it asks to join: admit.c
     bool may_join;        // it has presented a certificate, and its first bytes are still to come
-    bool outdated;        // this node has gained a secret that it has not proven on this link
     bool visit;           // link-4
     struct gr_handshake handshake;
     uint8_t renewal[GR_RENEWAL_BYTES]; // the peer's latest proof (renewal-1)

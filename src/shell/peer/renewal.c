@@ -4,12 +4,9 @@
 //       secret. The other side keeps the latest proof, because it may load that secret later.
 //   renewal-2  A link rests on this node's newest secret once the peer's proof of it is verified.
 //   renewal-3  A link is closed if it rests on a secret that either side has removed or replaced.
-//   renewal-4  Peer protocol 6 has no such proof. Those links reconnect, one in each second.
 #include <string.h>
 
 #include "shell/peer/link.h"
-
-enum { RENEWAL_SINCE = 7 };
 
 static void make_proof(const struct gr_conn *conn, bool own, uint8_t ret[GR_RENEWAL_BYTES])
 {
@@ -35,14 +32,11 @@ static bool verify(struct gr_conn *conn)
 
 void gr_renewal_send(struct gr_conn *conn)
 {
-    if (gr_conn_version(conn) < RENEWAL_SINCE)
-        return;
     uint8_t proof[GR_RENEWAL_BYTES];
     make_proof(conn, true, proof);
     gr_frame_close(&conn->out, &conn->frame);
     gr_frame_renewal(&conn->out, gr_conn_version(conn), gr_bytes(proof, sizeof proof));
     gr_conn_mark_dirty(conn);
-    conn->outdated = false;
 }
 
 void gr_renewal_take(struct gr_conn *conn, struct gr_bytes proof)
@@ -61,7 +55,6 @@ void gr_links_on_secrets(struct gr_server *server, struct gr_secrets_change chan
 {
     for (struct gr_list_node *at = server->links.conns.first; at != NULL; at = at->after) {
         struct gr_conn *conn = GR_CONTAINER(at, struct gr_conn, in_all);
-        conn->outdated |= change.added;
         if (!conn->done && change.removed_count > 0) {
             gr_conn_close(conn, NULL);
         } else if (memchr(change.removed, conn->handshake.peer.secret, change.removed_count)) {

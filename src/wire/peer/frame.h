@@ -7,7 +7,7 @@
 //
 // A cluster is upgraded node by node, so for a while its nodes are of two versions. A link speaks
 // the highest version that both sides know (wire/peer/handshake.h), and every frame of it is of that
-// version. Version 7 says all that 6 says. What it adds is used only when every member speaks 7
+// version. Version 8 says all that 7 says. What it adds is used only when every member speaks 8
 // for good (gr_node_config.spoken).
 //
 // A new version: GR_FRAME_VERSION goes up by one and GR_FRAME_VERSION_MIN with it; what only the

@@ -20,8 +20,7 @@
 //   transaction-6  A step that is refused changes nothing, and the transaction continues. A step that
 //       needs a read quorum is refused without one, unless the transaction has changed the key.
 //   transaction-7  A step that clears a paged key keeps the lock. If the key must be scanned for that
-//       (exceptions.c), the step waits for the scan. Before the switchover to peer protocol 7 it becomes a
-//       barrier instead, and runs alone (purge.c).
+//       (exceptions.c), the step waits for the scan.
 //   transaction-8  Repair and replicated writes ignore locks. A transaction therefore clears a key that it
 //       has read only if every later load shows the same elements. Otherwise it restarts, or the step is
 //       refused.
@@ -125,7 +124,7 @@ static void tell(struct gr_node *node, struct gr_transaction *tx, const struct g
 static void note_digest(
     struct gr_node *node, struct gr_used_key *key, const struct gr_record *state)
 {
-    if (!gr_node_has_large_keys(node) || !(gr_record_is_part(state) || key->has_digest))
+    if (!gr_record_is_part(state) && !key->has_digest)
         return;
     uint64_t digest = gr_folder_census(state).digest;
     key->has_changed |= key->was_read && key->has_digest && digest != key->digest &&
@@ -342,8 +341,7 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
         gr_transaction_restart_alone(node, tx);
         return WAITS;
     }
-    bool has_scans = asker->kind == GR_ASKER_HERE ||
-                     (gr_node_has_large_keys(node) && GR_RULE(node, CLEAR_UNLOCKS));
+    bool has_scans = asker->kind == GR_ASKER_HERE || GR_RULE(node, CLEAR_UNLOCKS);
     if (decision.result.err == GR_ERR_PAGED && !has_scans) { // transaction-7
         add_step(node, &tx->barriers, asker, request);
         return ANSWERED;

@@ -2,13 +2,12 @@
 //
 //   transaction_limits-1  The changes of a key are one write up to write_elements elements and
 //       GR_WRITE_BYTES. Before a step would exceed that, all changes so far are committed, and the locks
-//       are kept. Until the switchover to peer protocol 7 a write has at most one batch. Both
-//       sizes shrink with a memory_max below its default.
+//       are kept. Both sizes shrink with a memory_max below its default.
 //   transaction_limits-2  At WEIGHT_MAX of working copies the changes are committed likewise, and the other
 //       copies are dropped. Locks are released only if the locked keys alone take half of memory_max.
 //   transaction_limits-3  A step may exceed the size limit of a collection. The limit applies to what is
 //       about to be committed. If that exceeds it, and is larger than before, the transaction fails.
-//   transaction_limits-4  After the switchover, transaction_limits-1 does not apply to a step that exceeds
+//   transaction_limits-4  transaction_limits-1 does not apply to a step that exceeds
 //       that limit, or finds it exceeded. The transaction may yet fail, and must then have written nothing.
 //       If it trims the key instead, only transaction_limits-2 bounds that write.
 //
@@ -20,11 +19,10 @@ enum { WEIGHT_MAX = 64 << 20, COPY_BYTES = 640, ELEMENT_BYTES = 96 };
 uint32_t gr_node_write_elements(const struct gr_node *node)
 {
     enum { ELEMENT_MEMORY = 2048 }; // of memory_max, so that a write takes a fraction of it
-    bool is_wide = gr_node_has_large_keys(node) && GR_RULE(node, WRITE_SPLIT);
     size_t fit =
         GR_MAX(node->config.memory_max / ELEMENT_MEMORY, (size_t)node->config.batch_elements);
-    return is_wide ? (uint32_t)GR_MIN(node->config.write_elements, fit)
-                   : node->config.batch_elements;
+    return GR_RULE(node, WRITE_SPLIT) ? (uint32_t)GR_MIN(node->config.write_elements, fit)
+                                      : node->config.batch_elements;
 }
 
 static size_t write_bytes(const struct gr_node *node)
@@ -99,7 +97,7 @@ void gr_transaction_note_excess(struct gr_used_key *key, const struct gr_decisio
     key->excess.bytes = before->count == 0 ? 0 : key->copy.census.bytes;
 }
 
-static enum gr_err check_size(const struct gr_node *node, const struct gr_used_key *key)
+static enum gr_err check_size(const struct gr_used_key *key)
 {
     const struct gr_excess *excess = &key->excess;
     const struct gr_census *result = &key->copy.census;
@@ -107,20 +105,19 @@ static enum gr_err check_size(const struct gr_node *node, const struct gr_used_k
         return GR_OK;
     uint64_t count = (uint64_t)result->count[excess->type] + excess->ahead;
     return gr_collection_fits(excess->type, count > excess->count ? count : 0,
-        result->bytes > excess->bytes ? result->bytes : 0, gr_node_has_large_keys(node));
+        result->bytes > excess->bytes ? result->bytes : 0);
 }
 
 bool gr_transaction_defers_write(
     const struct gr_node *node, const struct gr_used_key *key, const struct gr_decision *decision)
 {
-    return gr_node_has_large_keys(node) && GR_RULE(node, EXCESS_COMMITS) &&
-           (decision->excess != GR_OK || check_size(node, key) != GR_OK);
+    return GR_RULE(node, EXCESS_COMMITS) && (decision->excess != GR_OK || check_size(key) != GR_OK);
 }
 
 enum gr_err gr_transaction_check_sizes(struct gr_node *node, const struct gr_transaction *tx)
 {
     enum gr_err err = GR_OK;
     for (struct gr_list_node *at = tx->dirty.first; at != NULL && err == GR_OK; at = at->after)
-        err = check_size(node, GR_CONTAINER(at, struct gr_used_key, in_dirty));
+        err = check_size(GR_CONTAINER(at, struct gr_used_key, in_dirty));
     return GR_RULE(node, RESULT_UNLIMITED) ? err : GR_OK;
 }

@@ -56,8 +56,7 @@ bool gr_usage_shares(const struct gr_node *node, const struct gr_key_usage *usag
 {
     uint8_t reads = node->config.reads_to_share != 0 ? node->config.reads_to_share : READS_TO_SHARE;
     return usage != NULL && usage->reads >= reads && // usage-2
-           gr_instant_reached(node->now, usage->shares_from) &&
-           node->config.spoken >= GR_SPOKEN_SHARED_LOCKS;
+           gr_instant_reached(node->now, usage->shares_from);
 }
 
 void gr_usage_note_contention(const struct gr_node *node, struct gr_key_usage *usage)

@@ -173,9 +173,8 @@ static struct gr_scope missing(
 // working-5. The draft's names of a paged key are too many, or too large, to be read with each section.
 static bool is_heavy(const struct gr_node *node, const struct gr_working *copy)
 {
-    return copy->census.paged && gr_node_has_large_keys(node) &&
-           (copy->has_bare ||
-               gr_record_elements(&copy->draft.record) > node->config.batch_elements / 2);
+    return copy->census.paged && (copy->has_bare || gr_record_elements(&copy->draft.record) >
+                                                        node->config.batch_elements / 2);
 }
 
 // working-5. What a heavy copy loads for a section or a count.
@@ -183,7 +182,7 @@ static struct gr_scope heavy_scope(struct gr_node *node, struct gr_working *copy
     const struct gr_scope *needed, struct gr_wall now)
 {
     if (!copy->counted) {
-        copy->skips_values = gr_node_has_large_keys(node);
+        copy->skips_values = true;
         return with_changed(node, copy, &(struct gr_scope){.type = needed->type}, now);
     }
     struct gr_section section = *needed->section;
@@ -266,7 +265,7 @@ bool gr_working_view(struct gr_node *node, struct gr_working *copy,
         gr_record_elements(&copy->draft.record) > 0)
         needed = *ret_scope = scope_of_changed(node, copy, request, now);
     copy->extends = false;
-    copy->skips_values = gr_decide_skips_values(node, request);
+    copy->skips_values = gr_decide_skips_values(request);
     if (copy->is_outdated) {
         *ret_scope = with_changed(node, copy, &needed, now);
         ret_scope->all = true;

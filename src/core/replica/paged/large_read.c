@@ -14,7 +14,7 @@ enum { BYTES_MAX = 64 << 20, COPIES = 3 };
 bool gr_large_read_is_capped(const struct gr_node *node, const struct gr_keyop *op)
 {
     return op->scope.count > 1 && op->scope.type == GR_TYPE_HASH && op->reserved == 0 &&
-           gr_node_has_large_keys(node) && GR_RULE(node, VALUES_UNCOUNTED);
+           GR_RULE(node, VALUES_UNCOUNTED);
 }
 
 bool gr_large_read_reserve(

@@ -12,9 +12,6 @@
 //   pending_write-5  A peer whose request waits for the key is told that the write makes progress, so that
 //       the request continues after its timeout (call-1).
 //
-// Before the switchover to data format 5 there is no pending row, and a failure leaves a part of the
-// write, which repair completes.
-//
 // Owns: node->paused.
 #include "core/replica/replica.h"
 
@@ -60,8 +57,7 @@ bool gr_pending_write_store(struct gr_node *node, struct gr_keyop *op)
 {
     uint32_t total = gr_record_elements(&op->incoming);
     bool has_rows = op->hides ? op->is_pending && op->pending_next < total
-                              : gr_node_has_large_keys(node) && op->dot.counter != 0 &&
-                                    GR_RULE(node, PENDING_VOLATILE);
+                              : op->dot.counter != 0 && GR_RULE(node, PENDING_VOLATILE);
     if (!op->hides)
         hide(node, op);
     if (!has_rows)

@@ -44,7 +44,7 @@ bool gr_steps_is_stale(const struct gr_node *node, uint32_t partition, const str
 bool gr_steps_drops_rows(
     const struct gr_node *node, const struct gr_keyop *op, const struct gr_record *read)
 {
-    if (!gr_record_is_paged(read) || !gr_node_has_large_keys(node))
+    if (!gr_record_is_paged(read))
         return false;
     const struct gr_bound *bound = read->folder->rest.bound;
     return op->kind == GR_KEYOP_DROP ||
@@ -129,7 +129,7 @@ bool gr_steps_begin(struct gr_node *node, struct gr_keyop *op, const struct gr_r
         gr_steps_drops_rows(node, op, read))
         return false;
     op->bare = false;
-    op->bounds = op->kind == GR_KEYOP_RESTRIP && gr_write_wants_bound(node, read);
+    op->bounds = op->kind == GR_KEYOP_RESTRIP && gr_write_wants_bound(read);
     if (op->bounds)
         op->latch->bounder = op;
     op->floors = gr_floor_key_hash(&node->partition[op->partition].floors, op->key.bucket);
@@ -228,7 +228,7 @@ bool gr_steps_plan(struct gr_node *node, struct gr_keyop *op, const struct gr_re
     if (op->unreadable || (!wide && !gr_record_is_part(filled) && !may_read_again))
         return false;
     bool clears = !gr_context_empty(&write->context);
-    bool switches = clears && paged && gr_node_has_large_keys(node) &&
+    bool switches = clears && paged &&
                     (gr_bound_is_within(read->folder->rest.bound, &write->context) ||
                         !GR_RULE(node, ALWAYS_SWITCH));
     bool is_one_batch = !wide && (switches || !clears);

@@ -226,9 +226,7 @@ static void begin_attempt(struct gr_node *node, struct recount *recount)
     bool has_type = asked->count > 0 || asked->section != NULL;
     recount->now = (struct attempt){.stage = TABLES, .type = has_type ? asked->type : GR_TYPE_NONE};
     recount->attempts++;
-    start_read(node, recount,
-        &(struct gr_scope){
-            .all = true, .flags = gr_node_has_large_keys(node) ? GR_SCOPE_PAGES : 0});
+    start_read(node, recount, &(struct gr_scope){.all = true, .flags = GR_SCOPE_PAGES});
 }
 
 static void start_last_read(struct gr_node *node, struct recount *recount)

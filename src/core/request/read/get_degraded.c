@@ -25,7 +25,7 @@ static bool may_degrade(const struct gr_node *node, const struct gr_get *get)
     if (get->answered || options->explain)
         return false;
     return (!is_strict || !GR_RULE(node, STRICT_DEGRADED)) && get->need.count == 1 &&
-           node->config.spoken >= GR_SPOKEN_DEGRADED && GR_RULE(node, NEVER_DEGRADED);
+           GR_RULE(node, NEVER_DEGRADED);
 }
 
 // get_degraded-2. Of those positions, the ones whose owner is unreachable. None, if another may answer.

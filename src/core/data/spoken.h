@@ -1,0 +1,11 @@
+// The peer protocol versions that this release supports.
+//
+// A feature that the previous release cannot read gets a constant here, with the value of the newest
+// version. The feature is neither sent nor stored until gr_node_config.spoken has reached that constant.
+// A constant that equals GR_SPOKEN_OLDEST is deleted, together with the code for the version before it.
+#ifndef GR_CORE_DATA_SPOKEN_H
+#define GR_CORE_DATA_SPOKEN_H
+
+enum { GR_SPOKEN_OLDEST = 7, GR_SPOKEN_NEWEST = 8 };
+
+#endif
