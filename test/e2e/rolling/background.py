@@ -1,4 +1,4 @@
-"""Repair between the releases, and the newer cluster settings before and after the switchover."""
+"""Repair between the releases, and the cluster settings before and after the switchover."""
 from __future__ import annotations
 
 import json
@@ -18,15 +18,15 @@ def set_limit(cluster: Cluster, node: int, value: str) -> str:
     return str(gramme("cluster", "set", "background_bandwidth", value, "--at", cluster.at(node)).stderr)
 
 
-def settings_are_refused(cases: Cases, cluster: Cluster, node: int, what: str) -> None:
-    for name, value in (("background_bandwidth", "1mb"), ("pr", "1"), ("conditional", "available"),
-                        ("http_dialect", "riak"), ("full_error", "oom")):
-        error = gramme("cluster", "set", name, value, "--at", cluster.at(node)).stderr
-        cases.ok("until all members use peer protocol version 7" in error,
-                 f"{what}: {name} {value} is refused with the reason", error)
-    error = gramme("bucket", "set", "db7", "ttl_renew", "true", "--at", cluster.at(node)).stderr
-    cases.ok("until all members use peer protocol version 7" in error,
-             f"{what}: ttl_renew is refused with the reason", error)
+def check_settings(cases: Cases, cluster: Cluster, node: int, what: str) -> None:
+    """No setting of the release waits for the switchover."""
+    at = ("--at", cluster.at(node))
+    for name, *values in (("background_bandwidth", "1mb", "off"), ("pr", "1", "0"), ("full_error", "oom", "err"),
+                          ("conditional", "available", "best-effort"), ("http_dialect", "riak", "gramme")):
+        runs = [gramme("cluster", "set", name, value, *at) for value in values]
+        cases.ok(all(done.returncode == 0 for done in runs), f"{what}: {name} is set and reset", runs)
+    done = gramme("bucket", "set", "db7", "ttl_renew", "true", *at)
+    cases.ok(done.returncode == 0, f"{what}: ttl_renew is set", done)
     with Resp(cluster.port(node)) as client:
         writes = [("HSET", f"{what} {i}", "f", 1) if i % 2 else ("SET", f"{what} {i}", 1) for i in range(20)]
         client.write_all([("GR.BUCKET", "SET", "db7", "ttl", 900), ("SELECT", 7), *writes])

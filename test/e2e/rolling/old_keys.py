@@ -1,4 +1,4 @@
-"""Paged keys that the release has written: in a mixed cluster, and with the new guarantees after the switchover."""
+"""Paged keys that the release has written without a bound: in a mixed cluster, and after the switchover."""
 from typing import Any
 
 from lib import Cases
@@ -31,16 +31,6 @@ def are_whole(cases: Cases, cluster: Any, prefix: str, expires: int, what: str) 
     with clients_of(cluster, cluster.nodes) as clients:
         cases.equal([read(client, *questions) for client in clients], [wanted] * len(clients),
                     f"{what}: the release's paged keys have their counts, increments and TTLs through every node")
-
-
-def long_list_is_refused(cases: Cases, cluster: Any, upgraded: list[int], what: str) -> None:
-    """The error comes from the node that evaluates the command, and an upgraded node gives the reason."""
-    with clients_of(cluster, cluster.nodes) as clients:
-        replies = [str(client.ask(*LONG_LIST)) for client in clients]
-        cases.ok(all("limited to 10,000 elements" in reply for reply in replies)
-                 and all("when all nodes run release 0.4.0" in replies[node - 1] for node in upgraded)
-                 and clients[0].call("EXISTS", "old:list") == 0,
-                 f"{what}: a long list is refused, and upgraded nodes say until when", replies)
 
 
 def get_new_guarantees(cases: Cases, cluster: Any, expires: int) -> None:
