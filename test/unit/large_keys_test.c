@@ -364,7 +364,7 @@ static const char large_value[1 << 20];
 enum { TOO_MANY_VALUES = GR_WRITE_BYTES / sizeof large_value };
 
 // `mark` is the first byte of the expected reply.
-static void push_large_value(int node, char mark)
+static void push_large_value(int node, uint8_t mark)
 {
     struct gr_bytes word[] = {
         gr_bytes_text("RPUSH"), gr_bytes_text("l"), gr_bytes(large_value, sizeof large_value)};
