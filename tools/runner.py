@@ -1,6 +1,7 @@
-"""Runs the parts of a test plan in parallel and counts their cases. tools/test-all defines the plans.
+"""Runs the parts of a test plan in parallel and counts their cases. tools/parts.py lists the tests.
 
 A part is one command. It fails if it reports a failed case, crashes, times out or reports no case.
+A sanitized part also fails if any of its processes writes a sanitizer report.
 It runs in its own process group, which is killed when the part ends, so no process outlives it.
 Its CPU time includes the processes that it did not wait for, such as nodes that it killed on exit.
 A failed part is never retried. Its output and the logs of its nodes stay under build/log/failed.
@@ -14,10 +15,12 @@ import re
 import shutil
 import signal
 import subprocess
+import tempfile
 import threading
 import time
 from dataclasses import dataclass, field
-from typing import Callable, NamedTuple
+from pathlib import Path
+from typing import Callable, Iterable, NamedTuple
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 CLOSING = re.compile(r"^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$", re.M)
@@ -35,6 +38,10 @@ class Counts(NamedTuple):
 
     def __str__(self) -> str:
         return f"{self.passed} passed, {self.failed} failed" + (f", {self.skipped} skipped" if self.skipped else "")
+
+
+def total_of(counts: Iterable[Counts]) -> Counts:
+    return Counts(*map(sum, zip(*counts)))
 
 
 def count_exit_code(code: int, _output: str) -> Counts:
@@ -70,6 +77,8 @@ class Part:
     env: dict[str, str] = field(default_factory=dict)
     cwd: str = ROOT
     low_priority: bool = False
+    alone: bool = False  # no other part runs at the same time
+    sanitized: bool = False
     category: str = "other"  # the summary adds up CPU time by category
 
 
@@ -84,6 +93,14 @@ def abridge(case: str) -> str:
     """The first and the last lines of a failed case. A traceback ends with its cause."""
     lines = case.splitlines()
     return case if len(lines) <= 13 else "\n".join([*lines[:8], "    ...", *lines[-4:]])
+
+
+def sanitizer_options(folder: str) -> dict[str, str]:
+    """The reports go to files, because a suite can pass although one of its nodes has died."""
+    options = f"log_path={folder}/report:handle_abort=1"
+    if not shutil.which("llvm-symbolizer-14") and not shutil.which("llvm-symbolizer"):
+        options += ":external_symbolizer_path=/usr/bin/addr2line"
+    return {"ASAN_OPTIONS": options, "UBSAN_OPTIONS": f"{options}:print_stacktrace=1"}
 
 
 def kill_group(group: int) -> None:
@@ -116,14 +133,19 @@ def wait_group(leader: int) -> tuple[int, float]:
 class Runner:
     """Starts parts in the order given, as their queues have free slots and their prerequisites have passed."""
 
-    def __init__(self, slots: dict[str, int], log_dir: str) -> None:
-        self.free, self.log_dir = dict(slots), log_dir
+    def __init__(self, slots: dict[str, int], log_dir: str,
+                 record: Callable[[Part, Counts], None] = lambda _part, _counts: None) -> None:
+        """`record` gets the result of each part as soon as it ends."""
+        self.slots, self.log_dir, self.record = slots, log_dir, record
+        self.running: set[Part] = set()
+        self.aborting = False
         self.results: dict[Part, Result] = {}
         self.failures: list[str] = []
         self.groups: set[int] = set()
         self.changed = threading.Condition()
 
     def abort(self, number: int, _frame: object = None) -> None:
+        self.aborting = True  # The parts that are killed now have not failed.
         for group in list(self.groups):
             kill_group(group)
         try:
@@ -131,8 +153,8 @@ class Runner:
         finally:
             os._exit(128 + number)
 
-    def run(self, parts: list[Part]) -> int:
-        """Returns the exit status, after the summary and the closing line."""
+    def run(self, parts: list[Part], recorded: Counts = Counts(), remark: str = "") -> int:
+        """Returns the exit status, after the summary, the remark and the closing line, which includes `recorded`."""
         shutil.rmtree(os.path.join(self.log_dir, "failed"), ignore_errors=True)
         os.makedirs(self.log_dir, exist_ok=True)
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
@@ -146,20 +168,27 @@ class Runner:
                     self.changed.wait()
                     continue
                 waiting.remove(part)
-                self.free[part.queue] -= 1
+                self.running.add(part)
                 threading.Thread(target=self.work, args=(part,), daemon=True).start()
-        return self.summarize(time.monotonic() - began)
+        return self.summarize(time.monotonic() - began, recorded, remark)
 
     def can_start(self, part: Part) -> bool:
-        return self.free[part.queue] > 0 and all(need in self.results for need in part.needs)
+        return (sum(other.queue == part.queue for other in self.running) < self.slots[part.queue]
+                and not any(part.alone or other.alone for other in self.running)
+                and all(need in self.results for need in part.needs))
 
     def work(self, part: Part) -> None:
         stem = re.sub(r"\W+", "-", part.name).strip("-")
         log, kept = os.path.join(self.log_dir, f"{stem}.txt"), os.path.join(self.log_dir, "failed", stem)
         broken = [need.name for need in part.needs if self.results[need].counts.failed]
         try:
-            result = Result(Counts(failed=1), output=f"not run, because {broken[0]} failed") if broken \
-                else self.execute(part, log, kept)
+            with tempfile.TemporaryDirectory(prefix="gramme-reports-") as reports:
+                result = Result(Counts(failed=1), output=f"not run, because {broken[0]} failed") if broken \
+                    else self.execute(part, log, kept, reports)
+            if self.aborting:
+                return
+            with self.changed:
+                self.record(part, result.counts)
             if result.counts.failed and not broken:
                 os.makedirs(kept, exist_ok=True)
                 shutil.copy(log, os.path.join(kept, "output.txt"))
@@ -172,15 +201,16 @@ class Runner:
             except BrokenPipeError:  # as in `make test | head`
                 self.abort(signal.SIGPIPE)
             self.results[part] = result
-            self.free[part.queue] += 1
+            self.running.remove(part)
             self.changed.notify()
 
-    def execute(self, part: Part, log: str, kept: str) -> Result:
+    def execute(self, part: Part, log: str, kept: str, reports: str) -> Result:
         began = time.monotonic()
         with open(log, "wb") as file:
             process = subprocess.Popen(
                 LOW_PRIORITY * part.low_priority + part.command, cwd=part.cwd, start_new_session=True,
-                env={**os.environ, **part.env, "E2E_FAILED_LOGS": kept},
+                env={**os.environ, **part.env, "E2E_FAILED_LOGS": kept,
+                     **(sanitizer_options(reports) if part.sanitized else {})},
                 stdin=subprocess.DEVNULL, stdout=file, stderr=subprocess.STDOUT)
         self.groups.add(process.pid)
         timed_out = threading.Event()
@@ -195,10 +225,14 @@ class Runner:
         timer.cancel()
         self.groups.remove(process.pid)
         process.returncode = code
-        with open(log, errors="replace") as text:
-            output = text.read()
+        findings = b"".join(path.read_bytes() for path in Path(reports).iterdir())
+        with open(log, "ab") as file:
+            file.write(findings)
+        output = Path(log).read_text(errors="replace")
         counts, problem = part.count(code, output), ""
-        if timed_out.is_set():
+        if findings:
+            problem = "a sanitizer reported an error"
+        elif timed_out.is_set():
             problem = f"timed out after {part.limit_s:g} s"
         elif code != 0 and not counts.failed:
             problem = f"killed by {signal.Signals(-code).name}" if code < 0 else f"exited with status {code}"
@@ -220,7 +254,7 @@ class Runner:
         if mark != "ok" and not quiet:
             print(result.output[-OUTPUT_SHOWN_MAX:].rstrip() + "\n", flush=True)
 
-    def summarize(self, seconds: float) -> int:
+    def summarize(self, seconds: float, recorded: Counts, remark: str) -> int:
         cpu_seconds: dict[str, float] = collections.defaultdict(float)
         for part, result in self.results.items():
             cpu_seconds[part.category] += result.cpu_seconds
@@ -230,6 +264,6 @@ class Runner:
         print("The slowest parts:")
         for part, result in sorted(self.results.items(), key=lambda item: -item[1].seconds)[:SLOWEST_SHOWN]:
             print(f"      {part.name:<36} {result.seconds:6.1f} s, {result.cpu_seconds:6.1f} s CPU")
-        total = Counts(*map(sum, zip(*(result.counts for result in self.results.values()))))
-        print("".join(f"{failure}\n" for failure in self.failures) + str(total))
+        total = total_of([recorded, *(result.counts for result in self.results.values())])
+        print("".join(f"{line}\n" for line in [*self.failures, remark] if line) + str(total))
         return 1 if total.failed or not total.passed else 0

@@ -80,6 +80,19 @@ def test(cases: Cases) -> None:
     cases.equal(run(shell("reads", f"cat {place}/fifo"), shell("writes", f"echo >{place}/fifo"))[0], 0,
                 "parts run in parallel")
 
+    exclusive = Part("alone", ["true"], 300, count_exit_code, alone=True)
+    company: list[set[str]] = []
+    watched: Runner = Runner({"cpu": 3}, temporary_dir(),
+                             lambda *_: company.append({part.name for part in watched.running}))
+    with contextlib.redirect_stdout(io.StringIO()):
+        watched.run([shell("before", "true"), exclusive, shell("after", "true")])
+    cases.equal([names for names in company if "alone" in names], [{"alone"}], "a part can run alone")
+
+    reporting = 'path=${ASAN_OPTIONS#log_path=}; echo heap-use-after-free >"${path%%:*}.1"; echo 1 passed, 0 failed'
+    output = run(Part("sanitized", ["sh", "-c", reporting], 300, sanitized=True))[2]
+    cases.ok("heap-use-after-free" in output and output.endswith("1 passed, 1 failed\n"),
+             "a sanitizer report fails a part whose cases pass", output)
+
     run(shell("forgets", f"sleep 300 & echo $! >{place}/pid"))
     cases.ok(wait_gone([int((place / "pid").read_text())], 60), "a process that a part leaves behind is killed")
 
