@@ -45,6 +45,14 @@ def minimal(name: str, suite: str = "bookworm") -> Path:
     return copy(base, name)
 
 
+def copy_source(root: Path) -> None:
+    """Copies the working tree to /checkout, without the git history and without ignored files."""
+    for name in check(run("git", "-C", ROOT, "ls-files", "-zco", "--exclude-standard")).split("\0"):
+        if Path(ROOT, name).is_file():
+            (root / "checkout" / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(Path(ROOT, name), root / "checkout" / name)
+
+
 def chroot(root: Path, script: str) -> str:
     """Runs a shell script with this host's network. Its mounts and processes end with it."""
     return check(run("unshare", "-mp", "--kill-child", "sh", "-ec",
