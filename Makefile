@@ -5,7 +5,8 @@ FIRST   = 1
 SECONDS = 60
 RELEASE = build/release
 COMMA   = ,
-SELECT  = $(if $(ONLY),--only '$(ONLY)') $(if $(REPEAT),--repeat '$(REPEAT)') $(if $(LIST),--list)
+IS_SET  = $(filter-out 0 no false,$1)
+SELECT  = $(if $(ONLY),--only '$(ONLY)') $(if $(REPEAT),--repeat '$(REPEAT)') $(if $(call IS_SET,$(LIST)),--list)
 C_FILES = $(shell find src include sim test bench -name "*.[ch]" 2>/dev/null)
 
 build: ## compile a release into build/release (this is what plain `make` does)
@@ -16,22 +17,20 @@ build: ## compile a release into build/release (this is what plain `make` does)
 run: build ## start a cluster of three nodes on this machine
 	@exec $(RELEASE)/src/bin/gramme demo
 
-quick: ## run the fast tests; ONLY=name selects any test, REPEAT=n repeats it, LIST=1 lists them
-	@tools/install-deps quick
+test: ## run the fast tests; FULL=1 runs all that CI runs, ONLY=name selects any test, REPEAT=n repeats, LIST=1 lists
+	@tools/install-deps short >&2
+	@tools/test-all $(if $(call IS_SET,$(FULL)),full,short) $(SELECT)
+
+quick: ## run the fast tests, and the linters on changed files; takes ONLY, REPEAT and LIST
+	@tools/install-deps short >&2
 	@tools/test-all quick $(SELECT)
 
-test: ## run all tests that CI runs; takes ONLY, REPEAT and LIST
-	@tools/install-deps build
-	@tools/test-all test $(SELECT)
-
-proof: ## run the long and timed checks and the benchmarks; takes ONLY, REPEAT and LIST
-	@tools/install-deps test
-	@tools/install-deps bench
-	@tools/install-deps proof
-	@tools/test-all proof --seeds $(SEEDS) --first $(FIRST) $(SELECT)
+proof: ## run or resume the long checks of correctness; STATUS=1 prints their state; takes ONLY, REPEAT and LIST
+	@tools/install-deps short >&2
+	@tools/test-all proof $(SELECT) $(if $(call IS_SET,$(STATUS)),--status)
 
 check: build ## check the style and the dependency rules
-	@tools/install-deps quick
+	@tools/install-deps lint
 	@tools/check
 
 docs: build ## update the reference pages that the program generates
@@ -41,7 +40,7 @@ docs: build ## update the reference pages that the program generates
 	@$(RELEASE)/src/bin/gramme help redis >docs/reference/redis-compatibility.md
 
 fmt: ## format every C file
-	@tools/install-deps quick
+	@tools/install-deps lint
 	@clang-format -i $(C_FILES)
 # Comments that it has just broken are aligned by a second pass only.
 	@clang-format -i $(C_FILES)
@@ -64,29 +63,33 @@ sim-overload: build ## simulate half to three times the load that a cluster can 
 	@$(RELEASE)/sim/gramme-sim --overload --seed $(or $(SEED),1)
 
 fuzz: ## run every fuzzer for SECONDS
-	@tools/install-deps test
+	@tools/install-deps asan
 	@tools/configure fuzz
 	@ninja -C build/fuzz
 	@tools/fuzz-all $(SECONDS)
 
-bench: build ## measure application workloads beside Valkey or Redis, and transaction patterns
-	@tools/install-deps bench
-	@tools/install-deps figure
+bench: ## measure workloads beside Valkey or Redis; CHECK=1 checks every speed bound, and takes ONLY, REPEAT and LIST
+ifneq ($(call IS_SET,$(CHECK)),)
+	@tools/install-deps short >&2
+	@tools/test-all bench $(SELECT)
+else
+	$(if $(strip $(SELECT)),$(error `make bench` takes ONLY, REPEAT and LIST only with CHECK=1))
+	@$(MAKE) --no-print-directory build
+	@tools/install-deps bench figure
 	@bench/workloads --picture $(RELEASE)/workloads.svg
 	@bench/transactions
+endif
 
 sessions: build ## benchmark a session store on three sites with a network partition; SMALL=1
 	@tools/install-deps bench
-	@bench/sessions $(if $(SMALL),--small)
+	@E2E_TIMED=yes bench/sessions $(if $(SMALL),--small)
 
 recovery: build ## measure repair, rebalancing and expiry under load (one hour) and draw docs/recovery.svg; ONLY=scenario
-	@tools/install-deps bench
-	@tools/install-deps figure
-	@bench/recovery --check --picture docs/recovery.svg $(subst $(COMMA), ,$(ONLY))
+	@tools/install-deps bench figure
+	@E2E_TIMED=yes bench/recovery --picture docs/recovery.svg $(subst $(COMMA), ,$(ONLY))
 
 scale: build ## measure operations with up to ten million keys (one hour)
-	@tools/install-deps bench
-	@tools/install-deps figure
+	@tools/install-deps bench figure
 	@bench/workloads --scaling --keys 50000,300000,1000000,10000000 --engine rocksdb,memory \
 		--connections 64 --seconds 3 --picture $(RELEASE)/scale.svg
 

@@ -47,7 +47,7 @@ if get_option('b_sanitize') == 'none' and get_option('optimization') not in ['0'
 endif
 
 # Stack traces and profiles need only line tables. Tracking the variables of code that is optimized this much would
-# slow the compiler down. build/quick has full debug information.
+# slow the compiler down. `tools/configure quick -Ddebug=true` gives full debug information.
 if get_option('optimization') == '3' and get_option('debug')
     add_project_arguments('-g1', language: 'c')
 endif

@@ -40,7 +40,7 @@ lean_exe = executable(
     dependencies: [gr_core_dep, gr_redis_dep, gr_store_dep, gr_shell_dep],
     build_by_default: false,
 )
-if get_option('b_sanitize') == 'none' and get_option('optimization') != '0' and not get_option('fuzz')
+if get_option('b_sanitize') == 'none'
     test(
         'lean',
         files('lean_test'),
