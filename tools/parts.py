@@ -54,7 +54,7 @@ TABLE = [
         "e2e/confined e2e/counts e2e/crash e2e/examples e2e/guarantees e2e/logout e2e/migration e2e/pipelines "
         "e2e/program e2e/secret e2e/unread", "full", SUITE, "e2e"),
     Row("e2e/rolling", "full scale", SUITE, "e2e", releases="0.4.0"),
-    Row("e2e/switch", "full scale", SUITE, "e2e", releases="0.4.0", long="--long"),
+    Row("e2e/switch", "full scale", SUITE, "e2e", releases="0.4.0 0.3.0", long="--long"),
     Row("e2e/upgrade e2e/tls_upgrade e2e/join_trust", "full", SUITE, "e2e", releases="0.4.0"),
     Row("e2e/released", "full", "test/released/run"),
     Row("e2e/backup", "full asan", SUITE, "e2e"),
@@ -72,6 +72,7 @@ TABLE = [
     Row("e2e/cart e2e/hints e2e/first_minute", "short full", SUITE),
     Row("e2e/latest-release", "short", "test/released/run latest"),
     Row("e2e/fixed-commands", "short", "test/e2e/like_redis/run --fixed"),
+    Row("e2e/faults/older_after_expiry e2e/faults/replaced_and_still_there", "scale", "test/e2e/faults/{name}"),
     Row("e2e/words/faults", "scale", "test/e2e/words/run --faults", "e2e"),
 
     # The simulator. A batch of 1,000 seeds also checks its own coverage. Smaller batches let a proof resume.

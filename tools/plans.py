@@ -13,7 +13,7 @@ PREFIXES = {"short": "", "quick": "", "full": "", "asan": "asan/", "logic": "pro
             "platforms": "proof/platforms/", "bench": "bench/"}
 PLANS = {"short": ["short"], "quick": ["short", "quick"], "full": ["full", "asan"],
          "proof": ["logic", "scale", "platforms"], "bench": ["bench"]}
-PROGRAMS = ["test/e2e/*/run", "test/released/run", "test/tools/*_test.py", "test/proof/*", "bench/*"]
+PROGRAMS = ["test/e2e/*/*", "test/released/run", "test/tools/*_test.py", "test/proof/*", "bench/*"]
 
 
 class PlanError(Exception):
@@ -35,9 +35,9 @@ class Test(NamedTuple):
 
 
 def programs(root: str) -> list[str]:
-    """The test programs that no meson.build file names."""
+    """The test programs, except those that a meson.build file runs and the history checker, which is a tool."""
     return sorted(str(path.relative_to(root)) for pattern in PROGRAMS for path in Path(root).glob(pattern)
-                  if path.is_file() and os.access(path, os.X_OK) and not path.name.endswith("_test"))
+                  if path.is_file() and os.access(path, os.X_OK) and not path.name.endswith(("_test", "checker.py")))
 
 
 def all_tests(table: list[Row], meson_names: list[str], program_paths: list[str]) -> list[Test]:
