@@ -43,5 +43,18 @@ subdir('unit')
     subdir('script')
     subdir('model')
     subdir('store')
+
+    # The detectors themselves already run with sanitizers.
+    if get_option('b_sanitize') == 'none'
+        test(
+            'detectors',
+            files('mutations_test'),
+            args: meson.project_build_root(),
+            depends: [unit_detectors, script_exe, time_replay, types_replay],
+            suite: 'mutations',
+            protocol: 'tap',
+            timeout: 300,
+        )
+    endif
 endif
 subdir('fuzz')

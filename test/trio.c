@@ -2,7 +2,6 @@
 #include "test/trio.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/list.h"
@@ -655,7 +654,10 @@ int trio_tell(const struct trio_story *story, size_t count)
     for (const struct trio_story *at = story; at < story + count; at++) {
         for (size_t i = 0;
              i == 0 || (i <= GR_COUNT(at->notices) && at->notices[i - 1] != GR_CANARY_NONE); i++) {
-            begin(PARTITIONS, TRIO, at->quorum, i == 0 ? GR_CANARY_NONE : at->notices[i - 1]);
+            enum gr_canary canary = i == 0 ? GR_CANARY_NONE : at->notices[i - 1];
+            if (!trio_selects(canary))
+                continue;
+            begin(PARTITIONS, TRIO, at->quorum, canary);
             at->tell();
             trio_close();
             const char *wrong = trio_take_failure();

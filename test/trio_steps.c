@@ -1,6 +1,7 @@
 // Steps and checks of a scenario that are built from the other functions of trio.h.
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "store/store.h"
@@ -28,6 +29,17 @@ const char *trio_take_failure(void)
     memcpy(taken, wrong, sizeof wrong);
     wrong[0] = 0;
     return taken;
+}
+
+bool trio_selects(enum gr_canary canary)
+{
+    static bool has_run[GR_CANARY_COUNT];
+    const char *selected = getenv("TRIO_MUTATIONS");
+    char word[64];
+    (void)snprintf(word, sizeof word, " %s ", gr_canary_name(canary));
+    bool runs = selected == NULL || (strstr(selected, word) != NULL && !has_run[canary]);
+    has_run[canary] = true;
+    return runs;
 }
 
 void trio_cut(int node)

@@ -84,6 +84,7 @@ TABLE = [
     Row("sim/lag-traffic", "logic", "{build}/test/unit/lag_traffic_test 500 1024", tap=True),
     Row("asan/sim/random", "logic", f"{SIMULATOR} --seeds 60", build="asan"),
     Row("sim/random", "short full asan"),
+    Row("mutations/detectors", "full"),
     Row("sim/crowd", "full asan"),
     Row("sim/canaries sim/seeds sim/rare-probes sim/overload sim/minimise sim/oracles sim/known-failures", "full"),
 

@@ -4,12 +4,12 @@
 #include "base/base.h"
 
 static const char *const canary_name[GR_CANARY_COUNT] = {
-#define X(symbol, name, text) name,
+#define X(symbol, name, tests, text) name,
     GR_CANARIES(X)
 #undef X
 };
 static const char *const canary_text[GR_CANARY_COUNT] = {
-#define X(symbol, name, text) text,
+#define X(symbol, name, tests, text) text,
     GR_CANARIES(X)
 #undef X
 };

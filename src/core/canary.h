@@ -3,354 +3,335 @@
 #ifndef GR_CORE_CANARY_H
 #define GR_CORE_CANARY_H
 
-// One rule left out, for the simulator to notice. A release is always GR_CANARY_NONE.
-#define GR_CANARIES(X)                                                                             \
-    X(NONE, "none", "no rule is left out")                                                         \
-    X(FILL_NOW, "fill-now", "a read is filled although the key changed under way")                 \
-    X(NO_LATCH, "no-latch", "two writes of one key work from the same read")                       \
-    X(EARLY_DOT, "early-dot", "the clock learns a dot before its record is written")               \
-    X(SAME_ACTOR, "same-actor", "a crashed node goes on with its old actor and reissues dots")     \
-    X(BARE_DELETE, "bare-delete", "a delete leaves nothing although its past has a gap")           \
-    X(NO_FILL, "no-fill", "a replica answers without its clock's base")                            \
-    X(ACK_BEFORE_SYNC, "ack-before-sync", "a replica acknowledges before its disk has it")         \
-    X(RENAMED, "renamed",                                                                          \
-        "a write that was sent and is not answered is sent again by another name")                 \
-    X(FILLED_DELTA, "filled-delta", "a put travels with the coordinator's fill")                   \
-    X(EARLY_OK, "early-ok", "a put is called done one acknowledgement before W")                   \
-    X(ONE_READ, "one-read", "a get answers after one replica whatever R says")                     \
-    X(STEADY_BLIND, "steady-blind", "a get shows what this node has, whatever the other shows")    \
-    X(STEADY_PAST, "steady-past", "a get of two equal values knows the past of one")               \
-    X(REJECT_LATE, "reject-late", "a write that was sent is called rejected")                      \
-    X(OLD_CACHE, "old-cache", "the record cache is not changed by a write")                        \
-    X(NO_DEDUPE, "no-dedupe", "a frame that comes twice is taken twice")                           \
-    X(ELEMENT_LOST, "element-lost", "a command that adds several elements omits the last")         \
-    X(NEEDLESS_REFUSAL, "needless-refusal", "a get is refused unless all owners are reachable")    \
-    X(SILENT_KEPT, "silent-kept", "a get waits for a value although R others have answered")       \
-    X(NEWCOMER_UNUSED, "newcomer-unused", "a new owner never serves as a fallback node")           \
-    X(SPARE_UNAWAITED, "spare-unawaited", "a seat does not wait for a spare node's sync")          \
-    X(SPARE_WITHHELD, "spare-withheld", "a seat whose owner is silent takes no spare node")        \
-    X(LEAVER_REFUSES, "leaver-refuses", "a former owner refuses a put that no owner can take")     \
-    X(HINT_RING_BOUND, "hint-ring-bound", "a fallback node with another ring refuses a hint")      \
-    X(SUCCESSOR_UNASKED, "successor-unasked", "a get does not follow a handover")                  \
-    X(STRICT_KEEPS, "strict-keeps", "a strict read relies on a replica whose link is down")        \
-    X(READ_ONCE, "read-once", "a get does not repeat a question that may be lost")                 \
-    X(LOAD_ONCE, "load-once", "a transaction does not repeat a read that may be lost")             \
-    X(TOKEN_WAITS, "token-waits", "only one owner is asked for an idempotency token")              \
-    X(KEEPER_EARLY, "keeper-early", "a node that could vote for a seat only keeps its hint")       \
-    X(RESET_REFUSED, "reset-refused",                                                              \
-        "a write that resets a retired actor's share comes too late")                              \
-    X(DOUBT_UNSHARED, "doubt-unshared", "a write from a doubtful replica casts no doubt")          \
-    X(LEAVER_UNUSED, "leaver-unused", "a voter that has left is not asked to store a hint")        \
-    X(HINT_EARLY, "hint-deleted-early", "a hint goes when it is sent, not when its owner has it")  \
-    X(HINT_FOLD, "fold", "a fallback folds its own dots into a range")                             \
-    X(NEVER_DEGRADED, "never-degraded", "an empty fallback node never counts toward R")            \
-    X(STRICT_DEGRADED, "strict-degraded",                                                          \
-        "strict reads and conditional commands are degraded too")                                  \
-    X(TOUCH_DISCARDS, "touch-discards", "a TTL update keeps only the latest sibling")              \
-    X(HINT_SILENT, "hint-silent", "a fallback without a hint for the key counts toward R")         \
-    X(ANY_RUN, "any-run", "a frame that was meant for an earlier run is taken")                    \
-    X(ABSENT_ON_ERROR, "absent-on-error", "a record that cannot be read is called absent")         \
-    X(EARLY_JOIN, "early-join", "clocks are joined before the states are sent")                    \
-    X(JOIN_ACROSS_RESTART, "join-across-restart", "an exchange goes on with a peer that crashed")  \
-    X(LATE_COPY, "late-copy", "the clock that is joined is copied when the exchange ends")         \
-    X(LATE_UNOFFERED, "late-unoffered", "what came late is not offered before clocks are joined")  \
-    X(LATE_COMPARE, "late-compare", "states are compared as they are, not as when copied")         \
-    X(UNWITNESSED, "unwitnessed",                                                                  \
-        "a repair takes away on the word of a replica that has not looked")                        \
-    X(UNUSED_UNTOLD, "unused-untold", "owners are not told of a dot that nobody needs any more")   \
-    X(GIVEN_FORGOTTEN, "given-forgotten",                                                          \
-        "who draws dots for others does not know what those writes replace")                       \
-    X(LEAF_WITHOUT_CONTEXT, "leaf-without-context", "leaf hashes leave out left-over context")     \
-    X(LEAF_WITHOUT_END, "leaf-without-end", "leaf hashes leave out when a touched value ends")     \
-    X(TOUCH_WRITES, "touch-writes", "a touch is a value of its own, and escapes a delete")         \
-    X(THIN_TOUCH, "thin-touch", "a touch says nothing of what its value had replaced")             \
-    X(COUNT_AGAIN, "count-again",                                                                  \
-        "an increment that may have been counted is asked of another owner")                       \
-    X(SHARES_TAKEN, "shares-taken", "who replaces a counter takes away what others are counting")  \
-    X(THIN_WRITE, "thin-write", "a write to a name says only which dots it replaced")              \
-    X(REMOVE_WINS, "remove-wins", "a member that is there is not written again")                   \
-    X(LEFT_BEHIND, "left-behind",                                                                  \
-        "the first write to a key that is not there leaves what is left")                          \
-    X(HIDDEN_STAY, "hidden-stay", "a write leaves the hidden types that it has seen")              \
-    X(END_STAYS, "end-stays", "the end of a hash outlives its last field")                         \
-    X(PART_BELIEVED, "part-believed", "parts of a key that differ are taken for all of it")        \
-    X(SHARE_NAMED, "share-named", "a share has the dot of a write that does more")                 \
-    X(FOLD_AT_ONCE, "fold-at-once", "old shares are emptied before the horizon stands for them")   \
-    X(FOLD_KILLS, "fold-kills", "a share goes with the write that empties it")                     \
-    X(FOLD_UNMET, "fold-unmet", "an emptied share goes with the next increment")                   \
-    X(NEVER_FOLDED, "never-folded", "the shares of earlier runs stay")                             \
-    X(ANYONE_REMOVES, "anyone-removes", "any owner takes away a share that was seen whole")        \
-    X(KEPT_SHARE, "kept-share", "nobody takes away a share that was seen whole")                   \
-    X(REFUSAL_DOUBTED, "refusal-doubted", "the refusal of a ticket's issuer is indeterminate")     \
-    X(TICKET_AGAIN, "ticket-again", "who has counted a ticket counts it again")                    \
-    X(TICKET_ANYWHERE, "ticket-anywhere", "any owner counts a ticket that it has not seen")        \
-    X(ONE_BOOK, "one-book", "a flush goes by what its own node has")                               \
-    X(NO_TRAYS, "no-trays", "a flush asks nobody for his hints")                                   \
-    X(FLOOR_BASES, "floor-bases", "owners tell a flush what they have seen without a gap")         \
-    X(FLOOR_HIGHEST, "floor-highest", "the highest dot of an actor stands for all below it")       \
-    X(FLOOR_ONE_OWNER, "floor-one-owner", "a flush is done with fewer than R and W owners")        \
-    X(FLOOR_SILENT, "floor-silent", "what a replica says comes without its floors")                \
-    X(FLOOR_LEAKS, "floor-leaks", "what comes late is stored below a floor")                       \
-    X(FLOOR_UNSWEPT, "floor-unswept", "what is below a floor stays on the disk")                   \
-    X(PURGE_UNPAUSED, "purge-unpaused", "the purge runs at full rate between flushes")             \
-    X(PURGE_STARVED, "purge-starved", "a series of flushes stops the purge")                       \
-    X(FLOOR_PARTS, "floor-parts", "a part of a hash is believed that has elements below a floor")  \
-    X(ANY_COORDINATOR, "any-coordinator", "every owner executes the commands that it receives")    \
-    X(COMMAND_RESENT, "command-resent", "a command that may have run is sent to the next owner")   \
-    X(SLOW_COORDINATOR, "slow-coordinator",                                                        \
-        "a coordinator whose read times out keeps the command")                                    \
-    X(COMMAND_UNREAD, "command-unread", "a coordinator decides on its own replica alone")          \
-    X(OWN_REPLICA_IGNORED, "own-replica-ignored",                                                  \
-        "a coordinator decides on its quorum read alone")                                          \
-    X(FALLBACK_EARLY, "fallback-early", "a fallback node replaces an owner that is merely slow")   \
-    X(REPLY_EARLY, "reply-early", "a reply does not wait for the earlier writes of its key")       \
-    X(TTL_DELETED, "ttl-deleted", "an increment that survives a DEL loses the counter's TTL")      \
-    X(OWNERLESS_STALE, "ownerless-stale",                                                          \
-        "a node without owners continues a share that it has read")                                \
-    X(OWNERLESS_FORGETS, "ownerless-forgets", "every increment without an owner opens a share")    \
-    X(SET_MISSES, "set-misses", "a plain SET resets only the increments that one owner has")       \
-    X(LOCK_IGNORED, "lock-ignored", "commands do not wait for a transaction's lock")               \
-    X(WRITE_UNLOCKED, "write-unlocked", "plain writes and share cleanup do not wait for a lock")   \
-    X(COMMIT_EACH, "commit-each", "a transaction writes a key after every command")                \
-    X(BUCKET_SPLITS, "bucket-splits", "a write with its bucket's quorums commits the transaction") \
-    X(TTL_SEPARATE, "ttl-separate", "a default TTL needs a second write")                          \
-    X(OWN_TTL_RENEWED, "own-ttl-renewed", "a write renews a TTL that a client has set")            \
-    X(FLUSHALL_NAMED, "flushall-named", "FLUSHALL also clears named buckets")                      \
-    X(READERS_OVERTAKE, "readers-overtake", "a shared lock is granted while a writer waits")       \
-    X(SHARERS_IGNORED, "sharers-ignored", "wait-die considers only one owner of a shared lock")    \
-    X(GROUP_WAITS, "group-waits", "a group waits for a slow transaction without a limit")          \
-    X(GROUP_ONE_OUTCOME, "group-one-outcome",                                                      \
-        "a failed write makes its whole group indeterminate")                                      \
-    X(GROUP_LEAKS, "group-leaks", "a unit is rejected although a written one has seen its change") \
-    X(KEYSPACE_STALE, "keyspace-stale", "only a scrub updates the key counts of a database")       \
-    X(MANY_TIMES, "many-times", "each command of a transaction reads the clock")                   \
-    X(ALWAYS_WAIT, "always-wait", "a transaction with locks waits for an older one")               \
-    X(WAITERS_IGNORED, "waiters-ignored", "a transaction with locks waits behind an older waiter") \
-    X(SHARED_WRITTEN, "shared-written", "a transaction changes a key under a shared lock")         \
-    X(GROUP_INTERLEAVES, "group-interleaves", "the transactions of a group run at the same time")  \
-    X(GROUP_KEEPS_ABORTED, "group-keeps-aborted",                                                  \
-        "a group commits the changes of an aborted attempt")                                       \
-    X(LOCK_KEPT, "lock-kept", "a lock outlives its holder")                                        \
-    X(LOST_LOCK_USED, "lost-lock-used", "a transaction commits a key whose lock it has lost")      \
-    X(RESTART_WRITTEN, "restart-written", "a transaction restarts after it has written a key")     \
-    X(SOURCE_FIRST, "source-first", "the source of a move is written with its destination")        \
-    X(UNCLAIMED, "unclaimed", "a new coordinator does not wait for the previous one")              \
-    X(DRAIN_UNTOLD, "drain-untold", "a draining node does not wait until its peers know")          \
-    X(SHARE_EARLY, "share-early", "a share goes before what replaced its counter is on the disk")  \
-    X(REAP_ALONE, "reap-alone", "who deletes a due value has not asked the other owners")          \
-    X(REAP_SOON, "reap-soon", "most owners are enough at once to delete a due value")              \
-    X(REAP_SILENT, "reap-silent", "a due value goes without a dot that says so")                   \
-    X(SUM_IGNORED, "sum-ignored", "a store that is not what was written is believed")              \
-    X(DOUBT_IGNORED, "doubt-ignored", "what was lost once makes others damaged later")             \
-    X(LOSS_BELIEVED, "loss-believed", "an absence is believed from one that has seen no more")     \
-    X(DAMAGE_CLOCK_KEPT, "damage-clock-kept", "a partition that lost a record keeps its clock")    \
-    X(DAMAGE_ONE_PEER, "damage-one-peer", "one peer's state makes a damaged partition whole")      \
-    X(DAMAGE_LACKING, "damage-lacking", "who lacks what others have counts as having given all")   \
-    X(DAMAGE_ONCE, "damage-once", "a partition that owes is not checked again")                    \
-    X(DAMAGE_VOTES, "damage-votes", "a damaged partition votes in gets")                           \
-    X(PASS_SKIPPED, "pass-skipped", "a partition is exchanged before its first scrub")             \
-    X(CLOCK_SALVAGED, "clock-salvaged",                                                            \
-        "a salvaged store keeps the clock of records that it lost")                                \
-    X(EARLY_DURABLE, "early-durable", "an acknowledgement before the sync says durable")           \
-    X(NOBODY_SYNCS, "nobody-syncs", "no replica syncs first although the mode is buffered")        \
-    X(LATE_REQUEST, "late-request", "a request is begun however long it has waited")               \
-    X(IMPATIENT, "impatient", "a call ends at its timeout though answers are on their way")        \
-    X(BACKGROUND_FREE, "background-free", "background work does not ask the throttle")             \
-    X(RELAY_ACKS_FOR_ALL, "relay-acks-for-all",                                                    \
-        "who passes a write on acknowledges for those it passes it on to")                         \
-    X(RELAY_NOT_BYPASSED, "relay-not-bypassed",                                                    \
-        "who was passed a write on and is silent is not asked again")                              \
-    X(HEDGE_UNBOUNDED, "hedge-unbounded", "whoever is late is asked otherwise, however many are")  \
-    X(UNKEPT, "unkept", "an owner that nobody is left to stand in for is forgotten")               \
-    X(REMOTE_UNASKED, "remote-unasked", "a local read never asks an owner at another site")        \
-    X(AWAY_COUNTS, "away-counts",                                                                  \
-        "one who stands in at another site counts toward a quorum of the site")                    \
-    X(SERVE_EARLY, "serve-early", "an owner shows a partition before it holds it")                 \
-    X(SHOWN_GONE, "shown-gone", "what is dropped while it is read is shown")                       \
-    X(HOLD_ON, "hold-on", "who has missed writes of a partition holds it still")                   \
-    X(WRITE_NEW_ONLY, "write-new-only",                                                            \
-        "who holds a partition until its owner does gets no writes")                               \
-    X(ANY_SOURCE, "any-source", "an owner holds after an exchange with whomever")                  \
-    X(OWNERS_GIVE, "owners-give", "what nobody holds is given by its owners alone")                \
-    X(COPY_OVER, "copy-over", "what a peer has is written over what came here meanwhile")          \
-    X(TWO_SOURCES, "two-sources", "a transfer goes on with another source")                        \
-    X(FOUND_GIVEN, "found-given", "what others were given is taken for what was nobody's")         \
-    X(FOUND_WRITTEN, "found-written",                                                              \
-        "what others have written to is taken for what was nobody's")                              \
-    X(DROP_UNCOVERED, "drop-uncovered", "a former holder drops what nobody else may have")         \
-    X(COUNTER_FORGOTTEN, "counter-forgotten", "with a partition goes its counter of dots")         \
-    X(HINT_ASTRAY, "hint-astray",                                                                  \
-        "a hint for one who is no owner any more is delivered to nobody")                          \
-    X(HORIZON_ANY_VIEW, "horizon-any-view", "words count that were said of another ring or life")  \
-    X(HORIZON_ALONE, "horizon-alone", "an owner's horizon rises though it compared with nobody")   \
-    X(HORIZON_LATE, "horizon-late", "a late message brings a write of an actor that is over")      \
-    X(HORIZON_DATA_KEPT, "horizon-data-kept", "who has others' partitions says that he is done")   \
-    X(HORIZON_HINT_KEPT, "horizon-hint-kept", "who keeps hints of actors that are over is done")   \
-    X(HORIZON_HINT_TAKEN, "horizon-hint-taken", "who is done keeps a write of such an actor")      \
-    X(UNVERIFIED_BELIEVED, "unverified-believed", "an unverified replica's absence wins a read")   \
-    X(RESERVE_IGNORED, "reserve-ignored", "a node below its disk reserve stores new data")         \
-    X(BATCH_BLIND, "batch-blind", "a peer confirms a batched read without comparing")              \
-    X(EXPIRY_ROW_DROPPED, "expiry-row-dropped", "an early expiry row is deleted and not replaced") \
-    X(SHORTER_TTL_UNINDEXED, "shorter-ttl-unindexed", "a shortened TTL gets no expiry row")        \
-    X(EVICTED_ABSENT, "evicted-absent", "a key that was evicted from the cache counts as absent")  \
-    X(LAG_QUORUM, "lag-quorum", "one other replica is enough to measure the lag")                  \
-    X(LAG_OWNERS_ONLY, "lag-owners-only", "former holders are not polled")                         \
-    X(LAG_FROM_REPLY, "lag-from-reply", "the lag counts from the reply, not from the poll")        \
-    X(LAG_LATE_REPLY, "lag-late-reply", "a late reply counts for the latest poll")                 \
-    X(LAG_OVER_GAPS, "lag-over-gaps", "a clock with gaps counts as including a peer's")            \
-    X(LAG_WHILE_DAMAGED, "lag-while-damaged", "the lag of a corrupt partition stays known")        \
-    X(AGE_IGNORED, "age-ignored", "one replica answers whatever its lag")                          \
-    X(WRITES_UNSTAMPED, "writes-unstamped", "an acknowledged write stamps no key")                 \
-    X(CONNECTION_UNSTAMPED, "connection-unstamped", "a new connection has no stamp")               \
-    X(STRICT_AT_QUORUM, "strict-at-quorum", "a strict read settles for R replicas")                \
-    X(LAG_ANY_REPORT, "lag-any-report", "holders' reports of other rings are good enough")         \
-    X(LAG_ANY_RING, "lag-any-ring", "a poll is answered under another ring")                       \
-    X(SOURCE_EARLY, "source-early", "an exchange from before a ring change counts as a transfer")  \
-    X(SOURCE_ANY_RING, "source-any-ring", "an owner holds before any holder knows its ring")       \
-    X(READS_UNSTAMPED, "reads-unstamped", "a read that its source lacks stamps no key")            \
-    X(STRICT_ANY_RING, "strict-any-ring", "a strict read trusts owners under another ring")        \
-    X(LAG_NO_FLOORS, "lag-no-floors", "flush watermarks do not count for the lag")                 \
-    X(LAG_UNSCRUBBED, "lag-unscrubbed", "the lag is known before the first scrub")                 \
-    X(LAG_WAITS_FOREVER, "lag-waits-forever", "a polled clock is never given up")                  \
-    X(LAG_UNFETCHED, "lag-unfetched", "no exchange fetches what a polled clock has")               \
-    X(SOURCE_UNSTAMPED, "source-unstamped", "a change of source stamps nothing")                   \
-    X(FLUSH_UNSTAMPED, "flush-unstamped", "a flush stamps nothing")                                \
-    X(COMMIT_UNSTAMPED, "commit-unstamped", "the commit of a transaction stamps nothing")          \
-    X(STAMPS_BEGIN_EMPTY, "stamps-begin-empty", "the first bounded read stamps nothing")           \
-    X(AFTER_IGNORED, "after-ignored", "a read ignores the context that it is to follow")           \
-    X(NEED_LOWERED, "need-lowered", "a bounded read that is widened still needs one answer")       \
-    X(PW_IGNORED, "pw-ignored", "the cluster's PW does not apply to writes")                       \
-    X(PAGE_RAISES, "page-raises", "a page raises the context of its whole key")                    \
-    X(PAGE_LEARNS, "page-learns", "a clock learns the dots of a repaired page")                    \
-    X(STATE_LEARNS, "state-learns", "a clock learns the dot of every element of a state")          \
-    X(HEAD_FIRST, "head-first", "the head of a paged key is merged without its pages")             \
-    X(PAGES_SKIPPED, "pages-skipped", "a write with a key context changes only the head")          \
-    X(STALE_TOTALS, "stale-totals", "the totals of a paged key are used after a flush")            \
-    X(ANY_LEADER, "any-leader", "any replica answers for a paged key")                             \
-    X(LARGER_TOTAL, "larger-total", "of diverged replicas, the larger total stands for all")       \
-    X(HINTS_INCLUDED, "hints-included", "any replica of a paged key includes the hints")           \
-    X(BEHIND_UNLOCKED, "behind-unlocked", "a coordinator that is behind reads without the lock")   \
-    X(BOUND_VALUES, "bound-values", "a bound omits the contexts of elements")                      \
-    X(BOUND_REPAIR, "bound-repair", "repair does not raise the bound")                             \
-    X(BOUND_HOLDERS, "bound-holders", "a bound omits the holders of shares")                       \
-    X(BOUND_UNKNOWN, "bound-unknown", "a key of release 0.3.0 gets a bound without being read")    \
-    X(ALWAYS_SWITCH, "always-switch", "a replica drops its rows for any clear")                    \
-    X(NAMED_UNMERGED, "named-unmerged", "a clear drops the old rows of the elements it names")     \
-    X(GENERATION_REUSED, "generation-reused", "a new key begins at generation 0")                  \
-    X(GARBAGE_KEPT, "garbage-kept", "the rows of an old generation are never deleted")             \
-    X(PENDING_VOLATILE, "pending-volatile", "a crash forgets a pending write")                     \
-    X(PENDING_VISIBLE, "pending-visible", "readers see the steps of a pending write")              \
-    X(PENDING_SILENT, "pending-silent", "a pending write reports no progress to its peers")        \
-    X(HINTS_ALONE, "hints-alone", "hints answer for a collection whose owners are only slow")      \
-    X(CLEAR_UNPROVEN, "clear-unproven", "a clear ignores elements beyond its context")             \
-    X(FOREIGN_SHARES, "foreign-shares", "a clear removes another holder's share by its context")   \
-    X(OUTSTANDING_DOT, "outstanding-dot", "a clear covers an own dot whose write has not arrived") \
-    X(CHANGE_UNNOTICED, "change-unnoticed", "a transaction clears what it has not read")           \
-    X(EXPIRY_UNWATCHED, "expiry-unwatched", "a scan goes on although the key is alive again")      \
-    X(CLEAR_UNLOCKS, "clear-unlocks", "a transaction releases its locks for a clear")              \
-    X(SIZE_UNLOCKS, "size-unlocks", "a transaction releases its locks at its write size")          \
-    X(WRITE_SPLIT, "write-split", "a write is committed in batches although it fits")              \
-    X(POP_SPLIT, "pop-split", "each step of a single pop is a write of its own")                   \
-    X(STEP_LIMITED, "step-limited", "a size limit applies to each step of a transaction")          \
-    X(RESULT_UNLIMITED, "result-unlimited", "no size limit applies to a transaction")              \
-    X(EXCESS_COMMITS, "excess-commits", "a full write is committed at a size limit")               \
-    X(EMPTIED_REFILLS, "emptied-refills", "a transaction counts the elements that it has removed") \
-    X(POPS_RELOAD, "pops-reload", "each pop of a transaction reads the key again")                 \
-    X(WRONG_TYPE_LOADS, "wrong-type-loads", "a command of another type reloads a changed key")     \
-    X(SET_HIDDEN, "set-hidden", "a paged collection hides a later string")                         \
-    X(REMOVED_DATES, "removed-dates", "a removed element of a paged key hides an earlier string")  \
-    X(MARKER_LOST, "marker-lost", "a TTL update removes the marker of a restore")                  \
-    X(REMOVAL_UNREPEATED, "removal-unrepeated", "a removal that finds nothing never writes")       \
-    X(VALUES_UNCOUNTED, "values-uncounted", "a read loads values without reserving memory")        \
-    X(UNLEARNED_KEPT, "unlearned-kept", "a flush spares the elements whose dots no clock has")     \
-    X(RANKS_UNADJUSTED, "ranks-unadjusted", "a write does not adjust the counted blocks")          \
-    X(RANKS_UNUSED, "ranks-unused", "every rank walks the index from its beginning")               \
-    X(HEAD_REMOVES, "head-removes", "a repaired head removes the elements of an unpaged key")      \
-    X(OWN_STRING_UNREAD, "own-string-unread", "only one replica's string of a paged key is read")  \
-    X(PAGED_CACHED, "paged-cached", "a paged key is cached without its page table")                \
-    X(PURGE_UNEXPIRED, "purge-unexpired", "a purge for expiry does not check the expiry time")     \
-    X(DUMP_QUORUM_ONLY, "dump-quorum-only", "a dump asks only R holders")                          \
-    X(DUMP_UNVERIFIED, "dump-unverified", "a page of a dump is not compared with the Merkle tree") \
-    X(DUMP_UNTHROTTLED, "dump-unthrottled", "a dump ignores the throttle")                         \
-    X(RESTORE_OVERWRITES, "restore-overwrites", "a restore always replaces the key")               \
-    X(RESTORE_TTL_LAST, "restore-ttl-last", "a large collection gets its TTL with the last part")  \
-    X(RESTORE_ONE_SIBLING, "restore-one-sibling",                                                  \
-        "a key that has some of its siblings is not completed")                                    \
-    X(RESTORE_NEW_TIME, "restore-new-time", "a restored value gets the current time")              \
-    X(RESTORE_ONE_PART, "restore-one-part",                                                        \
-        "a collection that has some of its parts is not completed")                                \
-    X(RESTORE_LIMITED, "restore-limited", "the limit for siblings applies to a restore")           \
-    X(NO_CREDIT, "no-credit", "writes earn no allowance for the work that they cause")             \
-    X(EQUAL_WEIGHTS, "equal-weights", "all classes of background work have the same priority")     \
-    X(STRICT_PRIORITY, "strict-priority", "the most urgent class takes the whole allowance")       \
-    X(STRIP_STARVED, "strip-starved", "the throttle never admits stripping")                       \
-    X(TRANSFER_IN_ORDER, "transfer-in-order", "no partition is transferred before its turn")       \
-    X(NO_BASELINE, "no-baseline", "latency with another cause keeps the throttle at its minimum")  \
-    X(NO_SLOW_START, "no-slow-start", "rebalancing starts at full speed under client load")        \
-    X(NO_PROBATION, "no-probation", "a peer with a slow link is declared silent again and again")  \
-    X(SLOW_FETCH, "slow-fetch", "a coordinator reads twice from a slow replica")                   \
-    X(EXPIRY_UNBATCHED, "expiry-unbatched",                                                        \
-        "the owners are asked about each expired key separately")                                  \
-    X(RISK_IGNORED, "risk-ignored", "a partition with one copy has no priority")                   \
-    X(EXCHANGES_UNBOUNDED, "exchanges-unbounded", "exchanges have no memory budget")               \
-    X(NO_WINDOW, "no-window", "any amount of bulk data may be in flight on a link")                \
-    X(ONE_EXCHANGE, "one-exchange", "a peer is in one exchange at a time")                         \
-    X(UNHURRIED, "unhurried", "a peer that returns waits for the next regular comparison")         \
-    X(SCRUB_IN_ORDER, "scrub-in-order",                                                            \
-        "a partition that is behind waits for its turn to be scrubbed")                            \
-    X(SCRUB_EARLY, "scrub-early", "each change of the partitions starts a periodic scrub")         \
-    X(LOOKUP_EACH, "lookup-each", "a leaf is verified separately for each of its keys")            \
-    X(LOOKUP_EARLY, "lookup-early", "a key is verified by a scan that began before it was read")   \
-    X(RUNS_UNBOUNDED, "runs-unbounded", "all keys of a run must fit into memory")                  \
-    X(COPIES_WAIT, "copies-wait", "copied records are stored only after the peer has joined")      \
-    X(COPIES_ALWAYS, "copies-always", "a transfer fetches the values of keys that it has")         \
-    X(EXPIRY_AWAITS_ALL, "expiry-awaits-all", "expiry waits for members that are not owners")      \
-    X(EXPIRY_REREADS, "expiry-rereads", "each pass reads all rows that wait for an owner")         \
-    X(EXPIRY_DUPLICATED, "expiry-duplicated", "all owners delete the same overdue keys")           \
-    X(EXPIRY_FROM_ZERO, "expiry-from-zero", "each pass steps over all deleted index rows")         \
-    X(LATE_ROW_MISSED, "late-row-missed", "an index row for a past minute is never read")          \
-    X(REPLACED_AS_LOST, "replaced-as-lost", "a concurrent delete fails an exchange")               \
-    X(HINTS_RACED, "hints-raced", "exchanges repeat the work of hint delivery")                    \
-    X(CONTEXTS_OFFERED, "contexts-offered",                                                        \
-        "a key is offered although only its leftover context differs")                             \
-    X(PR_IGNORED, "pr-ignored", "the cluster's pr does not apply to reads")                        \
-    X(SLOW_REPLACED, "slow-replaced",                                                              \
-        "an empty fallback node replaces an owner that is only slow")                              \
-    X(HEDGE_ONCE, "hedge-once", "a get replaces only one of two replicas that are late at once")   \
-    X(HINTS_UNSOUGHT, "hints-unsought", "a degraded read does not look for hints first")           \
-    X(LONE_BELIEVED, "lone-believed", "the absence at a lone unverified replica is believed")      \
-    X(FLUSH_UNSHARED, "flush-unshared", "a fallback node does not send its flush watermarks")      \
-    X(DEGRADED_VOTES, "degraded-votes", "a hint that follows from a degraded read votes")          \
-    X(HINTS_DELETED, "hints-deleted", "a delete succeeds without an owner")                        \
-    X(MISS_ACCEPTED, "miss-accepted", "a delete succeeds although a degraded read found nothing")  \
-    X(DEGRADED_WRITES, "degraded-writes", "a transaction writes after a degraded read")            \
-    X(HIDDEN_UNDELETED, "hidden-undeleted",                                                        \
-        "a delete leaves the siblings behind an expired value")                                    \
-    X(FULL_UNORDERED, "full-unordered",                                                            \
-        "every node coordinates its own commands while all disks are full")                        \
-    X(RETURN_UNUSED, "return-unused", "a write in flight is not sent to an owner that returns")    \
-    X(STALL_FINAL, "stall-final", "a write is not repeated for a replica that had stalled")        \
-    X(ONE_HOST, "one-host", "two nodes of one host count as two copies")                           \
-    X(RESTART_SLOPPY, "restart-sloppy", "a hint replaces an owner during an orderly restart")      \
-    X(CLAIM_WAITS, "claim-waits", "a transaction that has locks waits for a claim")                \
-    X(CLAIM_KEPT, "claim-kept", "a claim outlasts the return of a rival")                          \
-    X(NO_EARLY_READ, "no-early-read", "a command reads only after its slow claim is granted")      \
-    X(EARLY_READ_STALE, "early-read-stale", "a command uses a read from before a rival's write")   \
-    X(LEAVER_ABORTS, "leaver-aborts", "a former owner refuses the commits of its locks")           \
-    X(SCRUB_UNPAUSED, "scrub-unpaused", "a requested scrub does not pause for clients")            \
-    X(BANDWIDTH_FREE, "bandwidth-free", "background work ignores the bandwidth limit")             \
-    X(UNCOMPARED, "uncompared", "two members who know different things do not find out what")      \
-    X(UNREFUTED, "unrefuted", "a member that is called down does not say that it is alive")        \
-    X(DOWN_UNCALLED, "down-uncalled", "nobody ever calls a member that is down")                   \
-    X(FORGET_A_BAN, "forget-a-ban", "who is restarted forgets which stores were removed")          \
-    X(OWN_CLOCK, "own-clock", "every node goes by its own machine's clock")                        \
-    X(HEARD_LAST, "heard-last", "of other machines only the one heard last votes on the time")     \
-    X(MIDDLE_LOW, "middle-low", "of two middle clocks the earlier counts")                         \
-    X(JUMP_AT_ONCE, "jump-at-once", "a lone machine's jump is followed at once")                   \
-    X(OWN_START, "own-start", "a node that starts goes by its own machine's clock")
+// A release is always GR_CANARY_NONE. Each row has a symbol, a name, the tests that must detect the
+// mutation, and its effect. The tests are separated by spaces:
+//
+//   script/NAME, unit/NAME, model/NAME   checked by test/mutations_test
+//   sim/WORKLOAD                         at most one, and last; its seed is in sim/seeds.txt
+//
+// WORKLOAD is keys, transactions, crowd or overload. A fault class stands for keys with that fault.
+// clang-format off
+#define GR_CANARIES(X) \
+    X(NONE, "none", "", "no rule is left out") \
+    X(FILL_NOW, "fill-now", "script/get_reads_again sim/keys", "a read is filled although the key changed under way") \
+    X(NO_LATCH, "no-latch", "script/latch sim/keys", "two writes of one key work from the same read") \
+    X(EARLY_DOT, "early-dot", "script/draw sim/keys", "the clock learns a dot before its record is written") \
+    X(SAME_ACTOR, "same-actor", "sim/keys", "a crashed node goes on with its old actor and reissues dots") \
+    X(BARE_DELETE, "bare-delete", "script/delete_marker sim/keys", "a delete leaves nothing although its past has a gap") \
+    X(NO_FILL, "no-fill", "script/delta sim/keys", "a replica answers without its clock's base") \
+    X(ACK_BEFORE_SYNC, "ack-before-sync", "script/hint_kept sim/keys", "a replica acknowledges before its disk has it") \
+    X(RENAMED, "renamed", "script/put_next_owner sim/keys", "a write that was sent and is not answered is sent again by another name") \
+    X(FILLED_DELTA, "filled-delta", "script/delta sim/keys", "a put travels with the coordinator's fill") \
+    X(EARLY_OK, "early-ok", "script/put_at_an_owner sim/keys", "a put is called done one acknowledgement before W") \
+    X(ONE_READ, "one-read", "script/get_merges sim/keys", "a get answers after one replica whatever R says") \
+    X(STEADY_BLIND, "steady-blind", "script/get_steady sim/keys", "a get shows what this node has, whatever the other shows") \
+    X(STEADY_PAST, "steady-past", "script/get_steady sim/keys", "a get of two equal values knows the past of one") \
+    X(REJECT_LATE, "reject-late", "script/put_indeterminate sim/keys", "a write that was sent is called rejected") \
+    X(OLD_CACHE, "old-cache", "script/put_cached sim/keys", "the record cache is not changed by a write") \
+    X(NO_DEDUPE, "no-dedupe", "script/delta_relayed sim/keys", "a frame that comes twice is taken twice") \
+    X(ELEMENT_LOST, "element-lost", "sim/keys", "a command that adds several elements omits the last") \
+    X(NEEDLESS_REFUSAL, "needless-refusal", "sim/keys", "a get is refused unless all owners are reachable") \
+    X(SILENT_KEPT, "silent-kept", "script/get_leaves_out", "a get waits for a value although R others have answered") \
+    X(NEWCOMER_UNUSED, "newcomer-unused", "script/put_spare_newcomer", "a new owner never serves as a fallback node") \
+    X(SPARE_UNAWAITED, "spare-unawaited", "script/put_spare_interval", "a seat does not wait for a spare node's sync") \
+    X(SPARE_WITHHELD, "spare-withheld", "script/put_spare_silent", "a seat whose owner is silent takes no spare node") \
+    X(LEAVER_REFUSES, "leaver-refuses", "script/put_after_leaving", "a former owner refuses a put that no owner can take") \
+    X(HINT_RING_BOUND, "hint-ring-bound", "script/hint_other_ring", "a fallback node with another ring refuses a hint") \
+    X(SUCCESSOR_UNASKED, "successor-unasked", "script/get_handed_over", "a get does not follow a handover") \
+    X(STRICT_KEEPS, "strict-keeps", "unit/bounded", "a strict read relies on a replica whose link is down") \
+    X(READ_ONCE, "read-once", "unit/lost_message", "a get does not repeat a question that may be lost") \
+    X(LOAD_ONCE, "load-once", "unit/lost_message", "a transaction does not repeat a read that may be lost") \
+    X(TOKEN_WAITS, "token-waits", "unit/lost_message", "only one owner is asked for an idempotency token") \
+    X(KEEPER_EARLY, "keeper-early", "script/put_spare_keeper", "a node that could vote for a seat only keeps its hint") \
+    X(RESET_REFUSED, "reset-refused", "script/horizon_reset", "a write that resets a retired actor's share comes too late") \
+    X(DOUBT_UNSHARED, "doubt-unshared", "script/exchange_doubtful_write", "a write from a doubtful replica casts no doubt") \
+    X(LEAVER_UNUSED, "leaver-unused", "script/put_voter_left", "a voter that has left is not asked to store a hint") \
+    X(HINT_EARLY, "hint-deleted-early", "script/hint_delivered sim/keys", "a hint goes when it is sent, not when its owner has it") \
+    X(HINT_FOLD, "fold", "script/put_stands_in sim/keys", "a fallback folds its own dots into a range") \
+    X(NEVER_DEGRADED, "never-degraded", "script/get_substitute sim/keys", "an empty fallback node never counts toward R") \
+    X(STRICT_DEGRADED, "strict-degraded", "script/get_hedges sim/keys", "strict reads and conditional commands are degraded too") \
+    X(TOUCH_DISCARDS, "touch-discards", "script/limits sim/keys", "a TTL update keeps only the latest sibling") \
+    X(HINT_SILENT, "hint-silent", "script/get_substitute sim/keys", "a fallback without a hint for the key counts toward R") \
+    X(ANY_RUN, "any-run", "script/other_run sim/keys", "a frame that was meant for an earlier run is taken") \
+    X(ABSENT_ON_ERROR, "absent-on-error", "script/get_damaged sim/keys", "a record that cannot be read is called absent") \
+    X(EARLY_JOIN, "early-join", "script/exchange_one_key_behind sim/keys", "clocks are joined before the states are sent") \
+    X(JOIN_ACROSS_RESTART, "join-across-restart", "script/exchange_abandoned sim/keys", "an exchange goes on with a peer that crashed") \
+    X(LATE_COPY, "late-copy", "script/exchange_one_key_behind sim/keys", "the clock that is joined is copied when the exchange ends") \
+    X(LATE_UNOFFERED, "late-unoffered", "script/exchange_late", "what came late is not offered before clocks are joined") \
+    X(LATE_COMPARE, "late-compare", "script/exchange_delete_spreads", "states are compared as they are, not as when copied") \
+    X(UNWITNESSED, "unwitnessed", "script/exchange_unverified sim/lost-record", "a repair takes away on the word of a replica that has not looked") \
+    X(UNUSED_UNTOLD, "unused-untold", "script/put_next_owner", "owners are not told of a dot that nobody needs any more") \
+    X(GIVEN_FORGOTTEN, "given-forgotten", "script/draw sim/keys", "who draws dots for others does not know what those writes replace") \
+    X(LEAF_WITHOUT_CONTEXT, "leaf-without-context", "script/exchange_marker sim/keys", "leaf hashes leave out left-over context") \
+    X(LEAF_WITHOUT_END, "leaf-without-end", "script/exchange_touched sim/keys", "leaf hashes leave out when a touched value ends") \
+    X(TOUCH_WRITES, "touch-writes", "script/touch_late", "a touch is a value of its own, and escapes a delete") \
+    X(THIN_TOUCH, "thin-touch", "script/update_touch sim/keys", "a touch says nothing of what its value had replaced") \
+    X(COUNT_AGAIN, "count-again", "script/count_asks", "an increment that may have been counted is asked of another owner") \
+    X(SHARES_TAKEN, "shares-taken", "script/count_own sim/keys", "who replaces a counter takes away what others are counting") \
+    X(THIN_WRITE, "thin-write", "model/types", "a write to a name says only which dots it replaced") \
+    X(REMOVE_WINS, "remove-wins", "unit/types sim/keys", "a member that is there is not written again") \
+    X(LEFT_BEHIND, "left-behind", "unit/types", "the first write to a key that is not there leaves what is left") \
+    X(HIDDEN_STAY, "hidden-stay", "unit/types sim/keys", "a write leaves the hidden types that it has seen") \
+    X(END_STAYS, "end-stays", "unit/types", "the end of a hash outlives its last field") \
+    X(PART_BELIEVED, "part-believed", "unit/types", "parts of a key that differ are taken for all of it") \
+    X(SHARE_NAMED, "share-named", "unit/types", "a share has the dot of a write that does more") \
+    X(FOLD_AT_ONCE, "fold-at-once", "model/types", "old shares are emptied before the horizon stands for them") \
+    X(FOLD_KILLS, "fold-kills", "unit/types", "a share goes with the write that empties it") \
+    X(FOLD_UNMET, "fold-unmet", "unit/types", "an emptied share goes with the next increment") \
+    X(NEVER_FOLDED, "never-folded", "unit/types", "the shares of earlier runs stay") \
+    X(ANYONE_REMOVES, "anyone-removes", "unit/types", "any owner takes away a share that was seen whole") \
+    X(KEPT_SHARE, "kept-share", "script/count_scrubbed sim/keys", "nobody takes away a share that was seen whole") \
+    X(REFUSAL_DOUBTED, "refusal-doubted", "unit/types", "the refusal of a ticket's issuer is indeterminate") \
+    X(TICKET_AGAIN, "ticket-again", "unit/types sim/keys", "who has counted a ticket counts it again") \
+    X(TICKET_ANYWHERE, "ticket-anywhere", "unit/types sim/keys", "any owner counts a ticket that it has not seen") \
+    X(ONE_BOOK, "one-book", "unit/flush sim/keys", "a flush goes by what its own node has") \
+    X(NO_TRAYS, "no-trays", "unit/flush", "a flush asks nobody for his hints") \
+    X(FLOOR_BASES, "floor-bases", "unit/flush", "owners tell a flush what they have seen without a gap") \
+    X(FLOOR_HIGHEST, "floor-highest", "unit/flush", "the highest dot of an actor stands for all below it") \
+    X(FLOOR_ONE_OWNER, "floor-one-owner", "unit/flush", "a flush is done with fewer than R and W owners") \
+    X(FLOOR_SILENT, "floor-silent", "unit/flush", "what a replica says comes without its floors") \
+    X(FLOOR_LEAKS, "floor-leaks", "unit/flush", "what comes late is stored below a floor") \
+    X(FLOOR_UNSWEPT, "floor-unswept", "unit/flush sim/keys", "what is below a floor stays on the disk") \
+    X(PURGE_UNPAUSED, "purge-unpaused", "unit/flush", "the purge runs at full rate between flushes") \
+    X(PURGE_STARVED, "purge-starved", "unit/flush", "a series of flushes stops the purge") \
+    X(FLOOR_PARTS, "floor-parts", "unit/flush", "a part of a hash is believed that has elements below a floor") \
+    X(ANY_COORDINATOR, "any-coordinator", "script/command_routed sim/transactions", "every owner executes the commands that it receives") \
+    X(COMMAND_RESENT, "command-resent", "script/command_sent_once sim/transactions", "a command that may have run is sent to the next owner") \
+    X(SLOW_COORDINATOR, "slow-coordinator", "script/command_slow_coordinator", "a coordinator whose read times out keeps the command") \
+    X(COMMAND_UNREAD, "command-unread", "script/command_carried sim/transactions", "a coordinator decides on its own replica alone") \
+    X(OWN_REPLICA_IGNORED, "own-replica-ignored", "script/command_executed sim/transactions", "a coordinator decides on its quorum read alone") \
+    X(FALLBACK_EARLY, "fallback-early", "script/fallback_late sim/transactions", "a fallback node replaces an owner that is merely slow") \
+    X(REPLY_EARLY, "reply-early", "script/command_executed sim/transactions", "a reply does not wait for the earlier writes of its key") \
+    X(TTL_DELETED, "ttl-deleted", "script/command_counter sim/transactions", "an increment that survives a DEL loses the counter's TTL") \
+    X(OWNERLESS_STALE, "ownerless-stale", "script/command_ownerless sim/transactions", "a node without owners continues a share that it has read") \
+    X(OWNERLESS_FORGETS, "ownerless-forgets", "script/command_ownerless sim/transactions", "every increment without an owner opens a share") \
+    X(SET_MISSES, "set-misses", "script/put_reset sim/transactions", "a plain SET resets only the increments that one owner has") \
+    X(LOCK_IGNORED, "lock-ignored", "script/lock_writers sim/transactions", "commands do not wait for a transaction's lock") \
+    X(WRITE_UNLOCKED, "write-unlocked", "script/lock_writers sim/transactions", "plain writes and share cleanup do not wait for a lock") \
+    X(COMMIT_EACH, "commit-each", "script/transaction_two_keys sim/transactions", "a transaction writes a key after every command") \
+    X(BUCKET_SPLITS, "bucket-splits", "unit/bucket", "a write with its bucket's quorums commits the transaction") \
+    X(TTL_SEPARATE, "ttl-separate", "unit/default_ttl", "a default TTL needs a second write") \
+    X(OWN_TTL_RENEWED, "own-ttl-renewed", "unit/default_ttl", "a write renews a TTL that a client has set") \
+    X(FLUSHALL_NAMED, "flushall-named", "unit/bucket", "FLUSHALL also clears named buckets") \
+    X(READERS_OVERTAKE, "readers-overtake", "script/lock_shared", "a shared lock is granted while a writer waits") \
+    X(SHARERS_IGNORED, "sharers-ignored", "script/lock_shared", "wait-die considers only one owner of a shared lock") \
+    X(GROUP_WAITS, "group-waits", "unit/group", "a group waits for a slow transaction without a limit") \
+    X(GROUP_ONE_OUTCOME, "group-one-outcome", "unit/group", "a failed write makes its whole group indeterminate") \
+    X(GROUP_LEAKS, "group-leaks", "unit/group", "a unit is rejected although a written one has seen its change") \
+    X(KEYSPACE_STALE, "keyspace-stale", "unit/bucket", "only a scrub updates the key counts of a database") \
+    X(MANY_TIMES, "many-times", "script/transaction_two_keys sim/transactions", "each command of a transaction reads the clock") \
+    X(ALWAYS_WAIT, "always-wait", "script/lock_wait_die sim/transactions", "a transaction with locks waits for an older one") \
+    X(WAITERS_IGNORED, "waiters-ignored", "script/lock_wait_die sim/transactions", "a transaction with locks waits behind an older waiter") \
+    X(SHARED_WRITTEN, "shared-written", "unit/group sim/transactions", "a transaction changes a key under a shared lock") \
+    X(GROUP_INTERLEAVES, "group-interleaves", "unit/group sim/transactions", "the transactions of a group run at the same time") \
+    X(GROUP_KEEPS_ABORTED, "group-keeps-aborted", "sim/transactions", "a group commits the changes of an aborted attempt") \
+    X(LOCK_KEPT, "lock-kept", "script/lock_lost sim/transactions", "a lock outlives its holder") \
+    X(LOST_LOCK_USED, "lost-lock-used", "script/lock_lost sim/transactions", "a transaction commits a key whose lock it has lost") \
+    X(RESTART_WRITTEN, "restart-written", "script/transaction_partial sim/transactions", "a transaction restarts after it has written a key") \
+    X(SOURCE_FIRST, "source-first", "script/transaction_partial sim/transactions", "the source of a move is written with its destination") \
+    X(UNCLAIMED, "unclaimed", "unit/claim sim/transactions", "a new coordinator does not wait for the previous one") \
+    X(DRAIN_UNTOLD, "drain-untold", "script/command_drain sim/transactions", "a draining node does not wait until its peers know") \
+    X(SHARE_EARLY, "share-early", "script/count_own", "a share goes before what replaced its counter is on the disk") \
+    X(REAP_ALONE, "reap-alone", "script/expiry", "who deletes a due value has not asked the other owners") \
+    X(REAP_SOON, "reap-soon", "script/expiry_waits", "most owners are enough at once to delete a due value") \
+    X(REAP_SILENT, "reap-silent", "script/expiry sim/keys", "a due value goes without a dot that says so") \
+    X(SUM_IGNORED, "sum-ignored", "script/exchange_refused sim/keys", "a store that is not what was written is believed") \
+    X(DOUBT_IGNORED, "doubt-ignored", "script/exchange_doubtful", "what was lost once makes others damaged later") \
+    X(LOSS_BELIEVED, "loss-believed", "script/exchange_served sim/keys", "an absence is believed from one that has seen no more") \
+    X(DAMAGE_CLOCK_KEPT, "damage-clock-kept", "script/damage_heals sim/keys", "a partition that lost a record keeps its clock") \
+    X(DAMAGE_ONE_PEER, "damage-one-peer", "script/damage_heals sim/keys", "one peer's state makes a damaged partition whole") \
+    X(DAMAGE_LACKING, "damage-lacking", "script/damage_lacking", "who lacks what others have counts as having given all") \
+    X(DAMAGE_ONCE, "damage-once", "script/damage_again", "a partition that owes is not checked again") \
+    X(DAMAGE_VOTES, "damage-votes", "script/damage_heals sim/keys", "a damaged partition votes in gets") \
+    X(PASS_SKIPPED, "pass-skipped", "script/exchange_refused sim/keys", "a partition is exchanged before its first scrub") \
+    X(CLOCK_SALVAGED, "clock-salvaged", "sim/keys", "a salvaged store keeps the clock of records that it lost") \
+    X(EARLY_DURABLE, "early-durable", "script/durability_interval sim/keys", "an acknowledgement before the sync says durable") \
+    X(NOBODY_SYNCS, "nobody-syncs", "script/durability_buffered sim/keys", "no replica syncs first although the mode is buffered") \
+    X(LATE_REQUEST, "late-request", "script/late sim/overload", "a request is begun however long it has waited") \
+    X(IMPATIENT, "impatient", "script/call_goes_on", "a call ends at its timeout though answers are on their way") \
+    X(BACKGROUND_FREE, "background-free", "script/hint_waits sim/overload", "background work does not ask the throttle") \
+    X(RELAY_ACKS_FOR_ALL, "relay-acks-for-all", "script/put_relayed sim/site-cut", "who passes a write on acknowledges for those it passes it on to") \
+    X(RELAY_NOT_BYPASSED, "relay-not-bypassed", "script/put_relayed", "who was passed a write on and is silent is not asked again") \
+    X(HEDGE_UNBOUNDED, "hedge-unbounded", "script/put_hedges_few sim/overload", "whoever is late is asked otherwise, however many are") \
+    X(UNKEPT, "unkept", "script/put_kept_too", "an owner that nobody is left to stand in for is forgotten") \
+    X(REMOTE_UNASKED, "remote-unasked", "sim/site-cut", "a local read never asks an owner at another site") \
+    X(AWAY_COUNTS, "away-counts", "script/put_sites sim/site-cut", "one who stands in at another site counts toward a quorum of the site") \
+    X(SERVE_EARLY, "serve-early", "script/transfer sim/members", "an owner shows a partition before it holds it") \
+    X(SHOWN_GONE, "shown-gone", "script/transfer_leave_read", "what is dropped while it is read is shown") \
+    X(HOLD_ON, "hold-on", "script/transfer_again", "who has missed writes of a partition holds it still") \
+    X(WRITE_NEW_ONLY, "write-new-only", "script/transfer_votes sim/members", "who holds a partition until its owner does gets no writes") \
+    X(ANY_SOURCE, "any-source", "script/transfer", "an owner holds after an exchange with whomever") \
+    X(OWNERS_GIVE, "owners-give", "script/transfer_nobody", "what nobody holds is given by its owners alone") \
+    X(COPY_OVER, "copy-over", "script/exchange_copies", "what a peer has is written over what came here meanwhile") \
+    X(TWO_SOURCES, "two-sources", "script/transfer sim/members", "a transfer goes on with another source") \
+    X(FOUND_GIVEN, "found-given", "script/transfer_given sim/members", "what others were given is taken for what was nobody's") \
+    X(FOUND_WRITTEN, "found-written", "script/transfer_founded", "what others have written to is taken for what was nobody's") \
+    X(DROP_UNCOVERED, "drop-uncovered", "script/transfer_leave sim/members", "a former holder drops what nobody else may have") \
+    X(COUNTER_FORGOTTEN, "counter-forgotten", "script/transfer_leave sim/members", "with a partition goes its counter of dots") \
+    X(HINT_ASTRAY, "hint-astray", "script/transfer_hints sim/members", "a hint for one who is no owner any more is delivered to nobody") \
+    X(HORIZON_ANY_VIEW, "horizon-any-view", "script/horizon", "words count that were said of another ring or life") \
+    X(HORIZON_ALONE, "horizon-alone", "script/horizon sim/keys", "an owner's horizon rises though it compared with nobody") \
+    X(HORIZON_LATE, "horizon-late", "script/horizon", "a late message brings a write of an actor that is over") \
+    X(HORIZON_DATA_KEPT, "horizon-data-kept", "script/horizon_waits", "who has others' partitions says that he is done") \
+    X(HORIZON_HINT_KEPT, "horizon-hint-kept", "script/horizon_hints sim/keys", "who keeps hints of actors that are over is done") \
+    X(HORIZON_HINT_TAKEN, "horizon-hint-taken", "script/horizon_closed", "who is done keeps a write of such an actor") \
+    X(UNVERIFIED_BELIEVED, "unverified-believed", "unit/unverified", "an unverified replica's absence wins a read") \
+    X(RESERVE_IGNORED, "reserve-ignored", "unit/reserve", "a node below its disk reserve stores new data") \
+    X(BATCH_BLIND, "batch-blind", "unit/get_batch sim/keys", "a peer confirms a batched read without comparing") \
+    X(EXPIRY_ROW_DROPPED, "expiry-row-dropped", "unit/expiry_index sim/keys", "an early expiry row is deleted and not replaced") \
+    X(SHORTER_TTL_UNINDEXED, "shorter-ttl-unindexed", "unit/expiry_index sim/keys", "a shortened TTL gets no expiry row") \
+    X(EVICTED_ABSENT, "evicted-absent", "unit/cache sim/keys", "a key that was evicted from the cache counts as absent") \
+    X(LAG_QUORUM, "lag-quorum", "unit/lag sim/keys", "one other replica is enough to measure the lag") \
+    X(LAG_OWNERS_ONLY, "lag-owners-only", "sim/members", "former holders are not polled") \
+    X(LAG_FROM_REPLY, "lag-from-reply", "sim/keys", "the lag counts from the reply, not from the poll") \
+    X(LAG_LATE_REPLY, "lag-late-reply", "sim/keys", "a late reply counts for the latest poll") \
+    X(LAG_OVER_GAPS, "lag-over-gaps", "sim/keys", "a clock with gaps counts as including a peer's") \
+    X(LAG_WHILE_DAMAGED, "lag-while-damaged", "sim/keys", "the lag of a corrupt partition stays known") \
+    X(AGE_IGNORED, "age-ignored", "unit/bounded sim/keys", "one replica answers whatever its lag") \
+    X(WRITES_UNSTAMPED, "writes-unstamped", "unit/bounded sim/keys", "an acknowledged write stamps no key") \
+    X(CONNECTION_UNSTAMPED, "connection-unstamped", "unit/bounded sim/keys", "a new connection has no stamp") \
+    X(STRICT_AT_QUORUM, "strict-at-quorum", "unit/bounded sim/keys", "a strict read settles for R replicas") \
+    X(LAG_ANY_REPORT, "lag-any-report", "unit/lag", "holders' reports of other rings are good enough") \
+    X(LAG_ANY_RING, "lag-any-ring", "unit/lag", "a poll is answered under another ring") \
+    X(SOURCE_EARLY, "source-early", "script/transfer_regained", "an exchange from before a ring change counts as a transfer") \
+    X(SOURCE_ANY_RING, "source-any-ring", "unit/lag", "an owner holds before any holder knows its ring") \
+    X(READS_UNSTAMPED, "reads-unstamped", "unit/bounded", "a read that its source lacks stamps no key") \
+    X(STRICT_ANY_RING, "strict-any-ring", "unit/lag", "a strict read trusts owners under another ring") \
+    X(LAG_NO_FLOORS, "lag-no-floors", "unit/lag", "flush watermarks do not count for the lag") \
+    X(LAG_UNSCRUBBED, "lag-unscrubbed", "unit/lag", "the lag is known before the first scrub") \
+    X(LAG_WAITS_FOREVER, "lag-waits-forever", "unit/lag", "a polled clock is never given up") \
+    X(LAG_UNFETCHED, "lag-unfetched", "unit/lag", "no exchange fetches what a polled clock has") \
+    X(SOURCE_UNSTAMPED, "source-unstamped", "unit/bounded", "a change of source stamps nothing") \
+    X(FLUSH_UNSTAMPED, "flush-unstamped", "unit/bounded", "a flush stamps nothing") \
+    X(COMMIT_UNSTAMPED, "commit-unstamped", "unit/bounded", "the commit of a transaction stamps nothing") \
+    X(STAMPS_BEGIN_EMPTY, "stamps-begin-empty", "unit/bounded", "the first bounded read stamps nothing") \
+    X(AFTER_IGNORED, "after-ignored", "unit/bounded", "a read ignores the context that it is to follow") \
+    X(NEED_LOWERED, "need-lowered", "unit/bounded", "a bounded read that is widened still needs one answer") \
+    X(PW_IGNORED, "pw-ignored", "unit/bounded", "the cluster's PW does not apply to writes") \
+    X(PAGE_RAISES, "page-raises", "unit/collections", "a page raises the context of its whole key") \
+    X(PAGE_LEARNS, "page-learns", "unit/collections", "a clock learns the dots of a repaired page") \
+    X(STATE_LEARNS, "state-learns", "unit/collections", "a clock learns the dot of every element of a state") \
+    X(HEAD_FIRST, "head-first", "unit/collections", "the head of a paged key is merged without its pages") \
+    X(PAGES_SKIPPED, "pages-skipped", "unit/collections", "a write with a key context changes only the head") \
+    X(STALE_TOTALS, "stale-totals", "unit/collections", "the totals of a paged key are used after a flush") \
+    X(ANY_LEADER, "any-leader", "unit/collections", "any replica answers for a paged key") \
+    X(LARGER_TOTAL, "larger-total", "unit/large_keys", "of diverged replicas, the larger total stands for all") \
+    X(HINTS_INCLUDED, "hints-included", "unit/large_keys", "any replica of a paged key includes the hints") \
+    X(BEHIND_UNLOCKED, "behind-unlocked", "unit/large_keys", "a coordinator that is behind reads without the lock") \
+    X(BOUND_VALUES, "bound-values", "unit/large_keys", "a bound omits the contexts of elements") \
+    X(BOUND_REPAIR, "bound-repair", "unit/large_keys", "repair does not raise the bound") \
+    X(BOUND_HOLDERS, "bound-holders", "unit/large_keys", "a bound omits the holders of shares") \
+    X(BOUND_UNKNOWN, "bound-unknown", "unit/large_keys", "a key of release 0.3.0 gets a bound without being read") \
+    X(ALWAYS_SWITCH, "always-switch", "unit/large_keys", "a replica drops its rows for any clear") \
+    X(NAMED_UNMERGED, "named-unmerged", "unit/large_keys", "a clear drops the old rows of the elements it names") \
+    X(GENERATION_REUSED, "generation-reused", "unit/large_keys", "a new key begins at generation 0") \
+    X(GARBAGE_KEPT, "garbage-kept", "unit/large_keys", "the rows of an old generation are never deleted") \
+    X(PENDING_VOLATILE, "pending-volatile", "unit/large_keys", "a crash forgets a pending write") \
+    X(PENDING_VISIBLE, "pending-visible", "unit/large_keys", "readers see the steps of a pending write") \
+    X(PENDING_SILENT, "pending-silent", "unit/large_keys", "a pending write reports no progress to its peers") \
+    X(HINTS_ALONE, "hints-alone", "unit/degraded", "hints answer for a collection whose owners are only slow") \
+    X(CLEAR_UNPROVEN, "clear-unproven", "unit/large_keys", "a clear ignores elements beyond its context") \
+    X(FOREIGN_SHARES, "foreign-shares", "unit/large_keys", "a clear removes another holder's share by its context") \
+    X(OUTSTANDING_DOT, "outstanding-dot", "unit/large_keys", "a clear covers an own dot whose write has not arrived") \
+    X(CHANGE_UNNOTICED, "change-unnoticed", "unit/large_keys", "a transaction clears what it has not read") \
+    X(EXPIRY_UNWATCHED, "expiry-unwatched", "unit/large_keys", "a scan goes on although the key is alive again") \
+    X(CLEAR_UNLOCKS, "clear-unlocks", "unit/large_keys", "a transaction releases its locks for a clear") \
+    X(SIZE_UNLOCKS, "size-unlocks", "unit/large_keys", "a transaction releases its locks at its write size") \
+    X(WRITE_SPLIT, "write-split", "unit/large_keys", "a write is committed in batches although it fits") \
+    X(POP_SPLIT, "pop-split", "unit/large_keys", "each step of a single pop is a write of its own") \
+    X(STEP_LIMITED, "step-limited", "unit/large_keys", "a size limit applies to each step of a transaction") \
+    X(RESULT_UNLIMITED, "result-unlimited", "unit/large_keys", "no size limit applies to a transaction") \
+    X(EXCESS_COMMITS, "excess-commits", "unit/large_keys", "a full write is committed at a size limit") \
+    X(EMPTIED_REFILLS, "emptied-refills", "unit/large_types", "a transaction counts the elements that it has removed") \
+    X(POPS_RELOAD, "pops-reload", "unit/large_types", "each pop of a transaction reads the key again") \
+    X(WRONG_TYPE_LOADS, "wrong-type-loads", "unit/large_keys", "a command of another type reloads a changed key") \
+    X(SET_HIDDEN, "set-hidden", "unit/large_types", "a paged collection hides a later string") \
+    X(REMOVED_DATES, "removed-dates", "unit/large_types", "a removed element of a paged key hides an earlier string") \
+    X(MARKER_LOST, "marker-lost", "unit/backup", "a TTL update removes the marker of a restore") \
+    X(REMOVAL_UNREPEATED, "removal-unrepeated", "unit/transaction", "a removal that finds nothing never writes") \
+    X(VALUES_UNCOUNTED, "values-uncounted", "unit/large_keys", "a read loads values without reserving memory") \
+    X(UNLEARNED_KEPT, "unlearned-kept", "unit/large_keys", "a flush spares the elements whose dots no clock has") \
+    X(RANKS_UNADJUSTED, "ranks-unadjusted", "unit/large_keys", "a write does not adjust the counted blocks") \
+    X(RANKS_UNUSED, "ranks-unused", "unit/large_keys", "every rank walks the index from its beginning") \
+    X(HEAD_REMOVES, "head-removes", "unit/collections", "a repaired head removes the elements of an unpaged key") \
+    X(OWN_STRING_UNREAD, "own-string-unread", "unit/folder", "only one replica's string of a paged key is read") \
+    X(PAGED_CACHED, "paged-cached", "unit/collections", "a paged key is cached without its page table") \
+    X(PURGE_UNEXPIRED, "purge-unexpired", "unit/command", "a purge for expiry does not check the expiry time") \
+    X(DUMP_QUORUM_ONLY, "dump-quorum-only", "unit/backup", "a dump asks only R holders") \
+    X(DUMP_UNVERIFIED, "dump-unverified", "unit/backup", "a page of a dump is not compared with the Merkle tree") \
+    X(DUMP_UNTHROTTLED, "dump-unthrottled", "unit/backup", "a dump ignores the throttle") \
+    X(RESTORE_OVERWRITES, "restore-overwrites", "unit/backup", "a restore always replaces the key") \
+    X(RESTORE_TTL_LAST, "restore-ttl-last", "unit/backup", "a large collection gets its TTL with the last part") \
+    X(RESTORE_ONE_SIBLING, "restore-one-sibling", "unit/backup", "a key that has some of its siblings is not completed") \
+    X(RESTORE_NEW_TIME, "restore-new-time", "unit/backup", "a restored value gets the current time") \
+    X(RESTORE_ONE_PART, "restore-one-part", "unit/backup", "a collection that has some of its parts is not completed") \
+    X(RESTORE_LIMITED, "restore-limited", "unit/backup", "the limit for siblings applies to a restore") \
+    X(NO_CREDIT, "no-credit", "unit/throttle", "writes earn no allowance for the work that they cause") \
+    X(EQUAL_WEIGHTS, "equal-weights", "unit/throttle", "all classes of background work have the same priority") \
+    X(STRICT_PRIORITY, "strict-priority", "unit/throttle", "the most urgent class takes the whole allowance") \
+    X(STRIP_STARVED, "strip-starved", "unit/recovery", "the throttle never admits stripping") \
+    X(TRANSFER_IN_ORDER, "transfer-in-order", "unit/recovery", "no partition is transferred before its turn") \
+    X(NO_BASELINE, "no-baseline", "unit/throttle", "latency with another cause keeps the throttle at its minimum") \
+    X(NO_SLOW_START, "no-slow-start", "unit/throttle", "rebalancing starts at full speed under client load") \
+    X(NO_PROBATION, "no-probation", "unit/command", "a peer with a slow link is declared silent again and again") \
+    X(SLOW_FETCH, "slow-fetch", "unit/command", "a coordinator reads twice from a slow replica") \
+    X(EXPIRY_UNBATCHED, "expiry-unbatched", "script/expiry", "the owners are asked about each expired key separately") \
+    X(RISK_IGNORED, "risk-ignored", "unit/recovery", "a partition with one copy has no priority") \
+    X(EXCHANGES_UNBOUNDED, "exchanges-unbounded", "unit/recovery", "exchanges have no memory budget") \
+    X(NO_WINDOW, "no-window", "unit/recovery", "any amount of bulk data may be in flight on a link") \
+    X(ONE_EXCHANGE, "one-exchange", "unit/recovery", "a peer is in one exchange at a time") \
+    X(UNHURRIED, "unhurried", "unit/recovery", "a peer that returns waits for the next regular comparison") \
+    X(SCRUB_IN_ORDER, "scrub-in-order", "unit/recovery", "a partition that is behind waits for its turn to be scrubbed") \
+    X(SCRUB_EARLY, "scrub-early", "unit/scrub", "each change of the partitions starts a periodic scrub") \
+    X(LOOKUP_EACH, "lookup-each", "script/verify_shared", "a leaf is verified separately for each of its keys") \
+    X(LOOKUP_EARLY, "lookup-early", "script/verify_shared", "a key is verified by a scan that began before it was read") \
+    X(RUNS_UNBOUNDED, "runs-unbounded", "unit/recovery", "all keys of a run must fit into memory") \
+    X(COPIES_WAIT, "copies-wait", "unit/recovery", "copied records are stored only after the peer has joined") \
+    X(COPIES_ALWAYS, "copies-always", "unit/recovery", "a transfer fetches the values of keys that it has") \
+    X(EXPIRY_AWAITS_ALL, "expiry-awaits-all", "unit/recovery", "expiry waits for members that are not owners") \
+    X(EXPIRY_REREADS, "expiry-rereads", "unit/recovery", "each pass reads all rows that wait for an owner") \
+    X(EXPIRY_DUPLICATED, "expiry-duplicated", "unit/recovery", "all owners delete the same overdue keys") \
+    X(EXPIRY_FROM_ZERO, "expiry-from-zero", "unit/recovery", "each pass steps over all deleted index rows") \
+    X(LATE_ROW_MISSED, "late-row-missed", "unit/recovery", "an index row for a past minute is never read") \
+    X(REPLACED_AS_LOST, "replaced-as-lost", "unit/recovery", "a concurrent delete fails an exchange") \
+    X(HINTS_RACED, "hints-raced", "unit/recovery", "exchanges repeat the work of hint delivery") \
+    X(CONTEXTS_OFFERED, "contexts-offered", "unit/recovery", "a key is offered although only its leftover context differs") \
+    X(PR_IGNORED, "pr-ignored", "unit/degraded", "the cluster's pr does not apply to reads") \
+    X(SLOW_REPLACED, "slow-replaced", "unit/degraded", "an empty fallback node replaces an owner that is only slow") \
+    X(HEDGE_ONCE, "hedge-once", "script/get_two_late", "a get replaces only one of two replicas that are late at once") \
+    X(HINTS_UNSOUGHT, "hints-unsought", "script/get_substitute", "a degraded read does not look for hints first") \
+    X(LONE_BELIEVED, "lone-believed", "unit/degraded", "the absence at a lone unverified replica is believed") \
+    X(FLUSH_UNSHARED, "flush-unshared", "unit/degraded", "a fallback node does not send its flush watermarks") \
+    X(DEGRADED_VOTES, "degraded-votes", "unit/degraded", "a hint that follows from a degraded read votes") \
+    X(HINTS_DELETED, "hints-deleted", "unit/degraded", "a delete succeeds without an owner") \
+    X(MISS_ACCEPTED, "miss-accepted", "unit/degraded", "a delete succeeds although a degraded read found nothing") \
+    X(DEGRADED_WRITES, "degraded-writes", "unit/degraded", "a transaction writes after a degraded read") \
+    X(HIDDEN_UNDELETED, "hidden-undeleted", "unit/degraded", "a delete leaves the siblings behind an expired value") \
+    X(FULL_UNORDERED, "full-unordered", "unit/reserve", "every node coordinates its own commands while all disks are full") \
+    X(RETURN_UNUSED, "return-unused", "script/put_fallback_reconnects", "a write in flight is not sent to an owner that returns") \
+    X(STALL_FINAL, "stall-final", "unit/reserve", "a write is not repeated for a replica that had stalled") \
+    X(ONE_HOST, "one-host", "unit/claim sim/keys", "two nodes of one host count as two copies") \
+    X(RESTART_SLOPPY, "restart-sloppy", "script/put_restart", "a hint replaces an owner during an orderly restart") \
+    X(CLAIM_WAITS, "claim-waits", "unit/claim", "a transaction that has locks waits for a claim") \
+    X(CLAIM_KEPT, "claim-kept", "unit/claim", "a claim outlasts the return of a rival") \
+    X(NO_EARLY_READ, "no-early-read", "unit/claim", "a command reads only after its slow claim is granted") \
+    X(EARLY_READ_STALE, "early-read-stale", "unit/claim", "a command uses a read from before a rival's write") \
+    X(LEAVER_ABORTS, "leaver-aborts", "unit/claim", "a former owner refuses the commits of its locks") \
+    X(SCRUB_UNPAUSED, "scrub-unpaused", "unit/recovery", "a requested scrub does not pause for clients") \
+    X(BANDWIDTH_FREE, "bandwidth-free", "unit/throttle", "background work ignores the bandwidth limit") \
+    X(UNCOMPARED, "uncompared", "sim/crowd", "two members who know different things do not find out what") \
+    X(UNREFUTED, "unrefuted", "sim/crowd", "a member that is called down does not say that it is alive") \
+    X(DOWN_UNCALLED, "down-uncalled", "sim/crowd", "nobody ever calls a member that is down") \
+    X(FORGET_A_BAN, "forget-a-ban", "sim/crowd", "who is restarted forgets which stores were removed") \
+    X(OWN_CLOCK, "own-clock", "model/clocks sim/clock-jump", "every node goes by its own machine's clock") \
+    X(HEARD_LAST, "heard-last", "model/clocks sim/clock-jump", "of other machines only the one heard last votes on the time") \
+    X(MIDDLE_LOW, "middle-low", "model/clocks sim/clock-jump", "of two middle clocks the earlier counts") \
+    X(JUMP_AT_ONCE, "jump-at-once", "model/clocks", "a lone machine's jump is followed at once") \
+    X(OWN_START, "own-start", "model/clocks sim/clock-jump", "a node that starts goes by its own machine's clock")
+// clang-format on
 
 enum gr_canary {
-#define X(symbol, name, text) GR_CANARY_##symbol,
+#define X(symbol, name, tests, text) GR_CANARY_##symbol,
     GR_CANARIES(X)
 #undef X
         GR_CANARY_COUNT

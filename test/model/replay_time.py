@@ -82,7 +82,7 @@ def main(args: list[str]) -> int:
     for number, canary in enumerate(CANARIES, 2):
         status, said = replay(args[0], trace, canary)
         failed |= status != 1
-        print(f"{'ok' if status == 1 else 'not ok'} {number} - without its rule {canary} it shows: {said}")
+        print(f"{'ok' if status == 1 else 'not ok'} {number} - the replay notices {canary}: {said}")
     return int(failed)
 
 

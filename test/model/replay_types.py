@@ -104,7 +104,8 @@ def main(args: list[str]) -> int:
         done = subprocess.run([args[0], canary], input=steps, capture_output=True)
         good = done.returncode == 0 if canary == "none" else b"the model says" in done.stdout
         failed |= not good
-        print(f"{'ok' if good else 'not ok'} {number} - {runs} schedules, {canary} left out: "
+        verdict = "agrees" if canary == "none" else f"notices {canary}"
+        print(f"{'ok' if good else 'not ok'} {number} - the replay of {runs} schedules {verdict}: "
               f"{(done.stdout + done.stderr).decode().strip()}")
     return int(failed)
 

@@ -193,7 +193,7 @@ script_exe = executable(
 test(
     'script',
     script_exe,
-    args: ['--complete', scripts],
+    args: scripts,
     suite: 'script',
     protocol: 'tap',
     env: test_env,

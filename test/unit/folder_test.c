@@ -287,6 +287,7 @@ static void an_overlay_merges_the_string(void **state)
         assert_int_equal(both.count, !mutated);
         assert_int_equal(gr_context_covers(&both.context, &text.dot), !mutated);
     }
+    print_message("# notices %s\n", gr_canary_name(GR_CANARY_OWN_STRING_UNREAD));
     gr_arena_deinit(&arena);
 }
 

@@ -113,17 +113,23 @@ unit_tests = [
     ['storage_damage', gr_shell_dep],
 ]
 
+# The programs that can enable a mutation.
+unit_detectors = []
 foreach unit : unit_tests
+    unit_exe = executable(
+        unit[0] + '_test',
+        files(unit[0] + '_test.c'),
+        include_directories: [inc, inc_top, inc_public],
+        dependencies: [unit[1], test_hooks_dep, cmocka_dep],
+        override_options: test_options,
+        build_by_default: false,
+    )
+    if unit[1] in [trio_dep, gr_core_canaries_dep]
+        unit_detectors += unit_exe
+    endif
     test(
         unit[0],
-        executable(
-            unit[0] + '_test',
-            files(unit[0] + '_test.c'),
-            include_directories: [inc, inc_top, inc_public],
-            dependencies: [unit[1], test_hooks_dep, cmocka_dep],
-            override_options: test_options,
-            build_by_default: false,
-        ),
+        unit_exe,
         suite: 'unit',
         protocol: 'tap',
         env: test_env,

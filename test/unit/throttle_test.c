@@ -258,6 +258,7 @@ static void test_rules_and_their_mutations(void **state)
         begin(rules[i].canary);
         if (rules[i].holds())
             fail_msg("%s is not noticed", gr_canary_name(rules[i].canary));
+        print_message("# notices %s\n", gr_canary_name(rules[i].canary));
     }
 }
 
