@@ -50,9 +50,9 @@ sim: build ## run SEEDS simulator seeds starting at FIRST, or only SEED=N; MINIM
 	@$(RELEASE)/sim/gramme-sim $(if $(SEED),--seed $(SEED) $(if $(MINIMISE),--minimise), \
 		--first $(FIRST) --seeds $(SEEDS))
 
-sim-canaries: build ## run the mutation tests: the simulator must detect each disabled rule
+sim-canaries: build ## replace the stale seeds of the simulator's mutation tests and rare probes
 	@ninja --quiet -C $(RELEASE) sim/gramme-sim
-	@$(RELEASE)/sim/gramme-sim --canaries
+	@$(RELEASE)/sim/gramme-sim --record
 
 sim-crowd: build ## simulate gossip among 1,000 nodes for three node-months; SEED=N
 	@ninja --quiet -C $(RELEASE) sim/gramme-sim

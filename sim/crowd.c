@@ -546,12 +546,6 @@ int sim_crowd(uint64_t seed, uint16_t nodes, uint32_t minutes, bool tap)
     return passed == CLAIMS + 1 ? 0 : 1;
 }
 
-bool sim_crowd_shows(enum gr_canary canary)
-{
-    return canary == GR_CANARY_UNCOMPARED || canary == GR_CANARY_UNREFUTED ||
-           canary == GR_CANARY_DOWN_UNCALLED || canary == GR_CANARY_FORGET_A_BAN;
-}
-
 void sim_crowd_run(const struct sim_options *options, struct sim_report *ret_report)
 {
     static struct crowd crowd;

@@ -2,16 +2,16 @@
 //
 //   gramme-sim --first N --seeds N      runs seeds on all cores, each twice, and reports;
 //                                       --once leaves out the second run
-//   gramme-sim --file F                 the seeds that a file lists
 //   gramme-sim --known-failures         the seeds that are known to fail (known.c); --known F
 //                                       names another list, in any batch
 //   gramme-sim --seed N                 one seed; --verbose prints what happens
 //   gramme-sim --seed N --minimise      shrinks one that fails
 //   gramme-sim --canary NAME            leaves one rule out until it is noticed; with --seed, in
 //                                       that run
-//   gramme-sim --canaries               all of them; with --file FILE, lines of a name and a seed,
-//                                       those seeds are tried before the others
-//   gramme-sim --rare-probes            the seeds that reach rare probes (probes.c), as TAP
+//   gramme-sim --canaries               checks the recorded seeds of mutations (recorded.c)
+//   gramme-sim --rare-probes            checks those of rare probes, as TAP
+//   gramme-sim --record                 replaces the stale seeds of both; in these three modes,
+//                                       --file F names another file than seeds.txt
 //   gramme-sim --overload [--seed N]    more load than a cluster can carry (overload.c)
 //   gramme-sim --crowd [--seed N] [--members N] [--minutes N]   1,000 members that gossip (crowd.c)
 //
@@ -25,10 +25,10 @@
 #include "sim/crowd.h"
 #include "sim/overload.h"
 #include "sim/pool.h"
+#include "sim/recorded.h"
 #include "sim/seeds.h"
 
 enum {
-    FILE_SEEDS_MAX = 10000,
     CHECKED_SEEDS_MIN = 1000, // a run of so many seeds must have reached every probe
 };
 
@@ -36,7 +36,7 @@ struct command {
     struct sim_options run;
     uint64_t first, count;
     int jobs;
-    bool tap, once, one, minimise, canaries, rare_probes, overload, crowd, known_failures;
+    bool tap, once, one, minimise, canaries, rare_probes, record, overload, crowd, known_failures;
     int members, minutes; // of the crowd
     const char *canary, *file, *known_file;
     const struct sim_known *known;
@@ -47,11 +47,10 @@ static int usage(const char *wrong)
     fprintf(stderr,
         "gramme-sim: %s is not understood\n"
         "usage: gramme-sim [--first N] [--seeds N] [EDIT] [--jobs N] [--once] [--tap]\n"
-        "       gramme-sim --file FILE [EDIT] [--jobs N] [--once] [--tap]\n"
         "       gramme-sim --seed N [--canary NAME] [EDIT] [--verbose | --minimise]\n"
-        "       gramme-sim --canary NAME | --canaries [--file FILE] [--jobs N] [--tap]\n"
+        "       gramme-sim --canary NAME [EDIT] [--tap]\n"
+        "       gramme-sim --canaries | --rare-probes | --record [--file FILE] [--jobs N] [--tap]\n"
         "       gramme-sim --known-failures [--known FILE] [--jobs N] [--tap]\n"
-        "       gramme-sim --rare-probes\n"
         "       gramme-sim --overload [--seed N] [--tap]\n"
         "       gramme-sim --crowd [--seed N] [--members N] [--minutes N] [--tap]\n"
         "EDIT:  --without CLASS,... --with CLASS,... --nodes N --clients N --keys N --ops N\n"
@@ -96,6 +95,7 @@ static bool flag(struct command *command, const char *name)
         {"--minimise", &command->minimise},
         {"--canaries", &command->canaries},
         {"--rare-probes", &command->rare_probes},
+        {"--record", &command->record},
         {"--known-failures", &command->known_failures},
         {"--overload", &command->overload},
         {"--crowd", &command->crowd},
@@ -154,32 +154,13 @@ static bool option(struct command *command, const char *name, const char *word)
     return true;
 }
 
-// A number at the start of each line; the rest of the line is its story.
-static int play_file(const struct command *command)
+static int play_recorded(const struct command *command)
 {
-    FILE *file = fopen(command->file, "r");
-    if (file == NULL) {
-        fprintf(stderr, "gramme-sim: cannot read %s\n", command->file);
-        return 2;
-    }
-    static uint64_t seeds[FILE_SEEDS_MAX];
-    char line[512];
-    uint64_t count = 0;
-    while (fgets(line, sizeof line, file) != NULL && count < FILE_SEEDS_MAX) {
-        char *end;
-        uint64_t seed = strtoull(line, &end, 10);
-        if (end != line)
-            seeds[count++] = seed;
-    }
-    fclose(file);
-    struct sim_batch batch = {.count = count,
-        .seed = seeds,
-        .jobs = command->jobs,
-        .tap = command->tap,
-        .once = command->once,
-        .edit = command->run.edit,
-        .known = command->known};
-    return sim_play_batch(&batch);
+    enum sim_recorded_task task = command->record     ? SIM_RECORD
+                                  : command->canaries ? SIM_CHECK_MUTATIONS
+                                                      : SIM_CHECK_PROBES;
+    return sim_recorded_play(task, command->file != NULL ? command->file : SIM_SEEDS_FILE,
+        command->jobs, command->tap || command->rare_probes);
 }
 
 // False: the list cannot be read. An edit gives a seed another run, to which the list does not apply.
@@ -241,26 +222,26 @@ int main(int argc, char **argv)
             return usage(argv[i]);
         i++;
     }
-    if (command.rare_probes)
-        return sim_play_rare_probes();
+    if (command.record || command.canaries || command.rare_probes)
+        return play_recorded(&command);
+    if (command.file != NULL)
+        return usage("--file in this mode");
     if (command.overload)
         return sim_overload(command.first, command.tap);
     if (command.crowd)
         return sim_crowd(
             command.first, (uint16_t)command.members, (uint32_t)command.minutes, command.tap);
-    if (command.canaries || (command.canary != NULL && !command.one))
-        return sim_play_canaries(command.canary, command.file, command.jobs, command.tap);
     for (int c = GR_CANARY_NONE; c < GR_CANARY_COUNT && command.canary != NULL; c++)
         if (strcmp(command.canary, gr_canary_name((enum gr_canary)c)) == 0)
-            command.run.canary = (enum gr_canary)c;
+            (void)sim_mutate(&command.run, (enum gr_canary)c);
     if (command.canary != NULL && command.run.canary == GR_CANARY_NONE)
         return usage(command.canary);
+    if (command.canary != NULL && !command.one)
+        return sim_search(&command.run, command.tap);
     if (!read_known(&command))
         return 2;
     if (command.known_failures)
         return play_known(&command);
-    if (command.file != NULL)
-        return play_file(&command);
     if (command.one && (command.run.verbose || command.minimise || command.canary != NULL))
         return play_one(&command);
     struct sim_batch batch = {.count = command.one ? 1 : command.count,

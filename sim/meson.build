@@ -16,9 +16,9 @@ sim_sources = files(
     'oracle_losses.c',
     'overload.c',
     'phases.c',
-    'probes.c',
     'progress.c',
     'queue.c',
+    'recorded.c',
     'report.c',
     'replicas.c',
     'horizon.c',
@@ -54,7 +54,7 @@ sim_plan_dep = declare_dependency(
     dependencies: gr_base_dep,
 )
 
-# `make proof` runs more seeds and those of seeds.txt, each twice and under the sanitizers too.
+# `make proof` runs more seeds, each twice and under the sanitizers too.
 random_seeds = '20'
 seed_args = ['--tap']
 if get_option('optimization') == '0'
@@ -68,7 +68,10 @@ if sim_sources.length() > 0
     sim_exe = executable(
         'gramme-sim',
         sim_sources,
-        c_args: '-DSIM_KNOWN_FILE="@0@"'.format(meson.current_source_dir() / 'known_failures.txt'),
+        c_args: [
+            '-DSIM_KNOWN_FILE="@0@"'.format(meson.current_source_dir() / 'known_failures.txt'),
+            '-DSIM_SEEDS_FILE="@0@"'.format(meson.current_source_dir() / 'seeds.txt'),
+        ],
         include_directories: [inc, inc_top],
         dependencies: [gr_base_dep, gr_core_canaries_dep, gr_wire_dep, gr_store_dep, sim_plan_dep],
         build_by_default: false,
@@ -95,9 +98,7 @@ if sim_sources.length() > 0
     )
     # Without sanitizers only: each rule left out must be noticed, however fast the machine is.
     if get_option('b_sanitize') == 'none'
-        # The seeds that noticed them last come first; `make proof` looks from the first one on.
-        test('sim canaries', sim_exe, args: ['--canaries', '--file', files('canaries.txt'), '--tap'], suite: 'sim', protocol: 'tap', timeout: 600)
-        test('sim seeds', sim_exe, args: ['--tap', '--once', '--file', files('seeds.txt')], suite: 'sim', protocol: 'tap', timeout: 300)
+        test('sim canaries', sim_exe, args: ['--canaries', '--tap'], suite: 'sim', protocol: 'tap', timeout: 600)
         test('sim rare probes', sim_exe, args: '--rare-probes', suite: 'sim', protocol: 'tap', timeout: 600)
         test('sim known failures', sim_exe, args: ['--known-failures', '--tap'], suite: 'sim', protocol: 'tap', timeout: 300)
         test('sim oracles', files('oracles_test'), args: sim_exe, suite: 'sim', protocol: 'tap', timeout: 300)

@@ -121,12 +121,6 @@ int sim_overload(uint64_t seed, bool tap)
     return failed != 0;
 }
 
-bool sim_overload_shows(enum gr_canary canary)
-{
-    return canary == GR_CANARY_LATE_REQUEST || canary == GR_CANARY_BACKGROUND_FREE ||
-           canary == GR_CANARY_HEDGE_UNBOUNDED;
-}
-
 void sim_overload_run(const struct sim_options *options, struct sim_report *ret_report)
 {
     *ret_report = (struct sim_report){.digest = options->seed};

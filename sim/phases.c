@@ -245,11 +245,9 @@ static void run(const struct sim_options *options, bool transactions, struct sim
 void sim_run(const struct sim_options *options, struct sim_report *ret_report)
 {
     *ret_report = (struct sim_report){.digest = options->seed};
-    enum gr_canary canary = options->canary;
-    bool of_commands = canary >= GR_CANARY_ANY_COORDINATOR && canary <= GR_CANARY_DRAIN_UNTOLD;
-    if (!of_commands && !options->edit.transactions)
+    if (!options->edit.transactions)
         run(options, false, ret_report);
     if (!ret_report->failed &&
-        (of_commands || options->edit.transactions || canary == GR_CANARY_NONE))
+        (options->edit.transactions || options->workload == SIM_WORKLOAD_BOTH))
         run(options, true, ret_report);
 }

@@ -1,4 +1,4 @@
-// Runs of the simulator as a whole: one, many, canaries, the smallest that fails.
+// Runs of the simulator as a whole: one, many, the smallest that fails.
 #ifndef GR_SIM_SEEDS_H
 #define GR_SIM_SEEDS_H
 
@@ -6,6 +6,9 @@
 
 #include "sim/known.h"
 #include "sim/sim.h"
+
+// A seed takes less than two seconds of processor time; with sanitizers ten times that.
+enum { SIM_SEED_S_MAX = 60 };
 
 // One run in this process; an assertion that fails is a failure of that run, told like any other.
 void sim_play(const struct sim_options *options, struct sim_report *ret_report);
@@ -25,9 +28,6 @@ struct sim_batch {
 // These seeds, each twice (equal digests). Prints failures in the order of the seeds, the report,
 // and "N passed, N failed". Returns an exit code.
 int sim_play_batch(const struct sim_batch *batch);
-// Leaves out one rule (all: NULL) until it is noticed; with a file (canaries.txt) its seeds are
-// tried first. Returns an exit code.
-int sim_play_canaries(const char *only, const char *file, int jobs, bool tap);
 // Shrinks a failing run and tells how to replay it. Returns an exit code: 0 if it was shrunk.
 int sim_play_minimised(const struct sim_options *options);
 
@@ -52,12 +52,5 @@ void sim_total_check(struct sim_total *total);
 void sim_total_print(const struct sim_total *total, int64_t cpu_us);
 // The options that replay this run, behind the program's name.
 void sim_print_replay(FILE *out, const struct sim_options *options);
-
-// ---- probes.c ----------------------------------------------------------------------------------
-
-// Plays the seed of each rare probe that `total` has not reached, and counts the probe there.
-void sim_reach_rare_probes(struct sim_total *total);
-// Checks that every rare probe can be reached, and prints TAP. Returns an exit code.
-int sim_play_rare_probes(void);
 
 #endif

@@ -217,8 +217,16 @@ void sim_oracle_fail(struct sim_oracle *oracle, const char *format, ...)
 
 // ---- world -----------------------------------------------------------------------------------
 
+enum sim_workload {
+    SIM_WORKLOAD_BOTH, // requests for single keys, then a second cluster with transactions
+    SIM_WORKLOAD_KEYS, // only the first cluster
+    SIM_WORKLOAD_CROWD,
+    SIM_WORKLOAD_OVERLOAD,
+};
+
 struct sim_options {
     uint64_t seed;
+    enum sim_workload workload;
     enum gr_canary canary;
     bool verbose; // prints every event and effect
     struct sim_edit edit;

@@ -86,7 +86,7 @@ TABLE = [
     Row("sim/random", "short full asan"),
     Row("mutations/detectors", "full"),
     Row("sim/crowd", "full asan"),
-    Row("sim/canaries sim/seeds sim/rare-probes sim/overload sim/minimise sim/oracles sim/known-failures", "full"),
+    Row("sim/canaries sim/rare-probes sim/overload sim/minimise sim/oracles sim/known-failures", "full"),
 
     # Linters, and the tests of these tools.
     Row("lint", "full", "tools/lint --build {build} --no-analyzer", "lint"),
