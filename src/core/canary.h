@@ -319,6 +319,14 @@
     X(LEAVER_ABORTS, "leaver-aborts", "unit/claim", "a former owner refuses the commits of its locks") \
     X(SCRUB_UNPAUSED, "scrub-unpaused", "unit/recovery", "a requested scrub does not pause for clients") \
     X(BANDWIDTH_FREE, "bandwidth-free", "unit/throttle", "background work ignores the bandwidth limit") \
+    X(EMPTY_UNASKED, "empty-unasked", "script/transfer_unfinished", "a member that holds no partition is never a source") \
+    X(OWNERS_EXCLUDE, "owners-exclude", "script/transfer_mutual", "a new owner that waits for another serves no exchange") \
+    X(TRANSFER_KEPT, "transfer-kept", "script/transfer_forgotten", "a finished transfer outlasts the loss of ownership") \
+    X(HORIZONS_COMPARED, "horizons-compared", "script/exchange_horizons", "contexts with different pruning horizons prove a loss") \
+    X(VANISHED_OFFERED, "vanished-offered", "script/exchange_vanished_here", "the absence of a record that was just lost is offered unverified") \
+    X(DROP_UNNOTICED, "drop-unnoticed", "script/exchange_dropped", "an exchange continues after its partition was dropped") \
+    X(DAMAGE_UNTOLD, "damage-untold", "script/exchange_damaged_meanwhile", "an offer's outcome is sent after corruption was found") \
+    X(COPY_UNSPENT, "copy-unspent", "script/exchange_copies_spent", "reset shares in copied records stay until a scrub") \
     X(UNCOMPARED, "uncompared", "sim/crowd", "two members who know different things do not find out what") \
     X(UNREFUTED, "unrefuted", "sim/crowd", "a member that is called down does not say that it is alive") \
     X(DOWN_UNCALLED, "down-uncalled", "sim/crowd", "nobody ever calls a member that is down") \

@@ -398,7 +398,7 @@ void gr_holder_on_ring(struct gr_node *node, const struct gr_ring *before)
     uint32_t last = 0, parting = 0;
     for (uint32_t p = 0; p < node->ring->partitions; p++) {
         look_whether_leaving(node, p);
-        if (!gr_holder_owns(node, p) || !stayed(node, before, p))
+        if ((!gr_holder_owns(node, p) || !stayed(node, before, p)) && GR_RULE(node, TRANSFER_KEPT))
             gr_source_forget(&node->partition[p]); // source-3
         if (node->partition[p].held && !gr_holder_owns(node, p) &&
             gr_ring_position(before, p, node->config.self) >= 0) {

@@ -57,7 +57,8 @@ static bool is_bare(const struct gr_node *node, uint16_t member)
     for (uint32_t w = 0; holding->bits != NULL && w < (node->ring->partitions + 63) / 64; w++)
         any |= holding->bits[w] != 0;
     gr_assert(member != node->config.self);
-    return (!any && node->ring->version == 1) || holding->bare_in == node->ring->version;
+    return (!any && (node->ring->version == 1 || !GR_RULE(node, EMPTY_UNASKED))) ||
+           holding->bare_in == node->ring->version;
 }
 
 // A member behind `after` that has yet to give, among those who hold the partition, or among the
@@ -120,7 +121,8 @@ bool gr_source_is_anothers(const struct gr_node *node, uint32_t partition, uint1
          m = gr_source_next(node, partition, m)) {
         if (m == peer)
             return false;
-        up |= node->peer[m].up && gr_holder_says(node, (uint16_t)m, partition);
+        up |= node->peer[m].up &&
+              (gr_holder_says(node, (uint16_t)m, partition) || !GR_RULE(node, OWNERS_EXCLUDE));
     }
     return up;
 }

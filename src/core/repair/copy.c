@@ -110,7 +110,8 @@ void gr_copy_bring(struct gr_node *node, struct gr_exchange *x, struct gr_store_
     gr_assert(write->partition == x->partition && x->copy_count > 0);
     for (uint32_t i = 0; i < x->copy_count; i++) {
         struct gr_entry *copy = &x->copy[i];
-        gr_spent_look(node, &copy->key, &copy->record);
+        if (GR_RULE(node, COPY_UNSPENT))
+            gr_spent_look(node, &copy->key, &copy->record);
         if (copy->record.folder != NULL)
             copy->record = gr_write_lay_out(node, &copy->key, &GR_RECORD_NOTHING, &copy->record);
         struct gr_keyop op = {

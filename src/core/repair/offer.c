@@ -241,7 +241,8 @@ static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_er
     const struct gr_record *there = x->item[index].there;
     x->item[index].has_seen_all =
         there != NULL && has_seen_all(filled, there) && GR_RULE(node, REPLACED_AS_LOST);
-    bool vanished = x->item[index].had_values && !gr_value_exists(filled);
+    bool vanished =
+        x->item[index].had_values && !gr_value_exists(filled) && GR_RULE(node, VANISHED_OFFERED);
     if (there != NULL && !vanished && !gr_absence_takes(there, filled)) {
         (void)gr_exchange_tell(node, x, &offer);
         return;

@@ -424,7 +424,7 @@ static void tell_outcome(struct gr_node *node, const struct gr_keyop *op, enum g
     gr_assert(op->kind == GR_KEYOP_OFFER);
     // The peer does not know of corruption that was found meanwhile, and would trust this state (absence-1).
     const struct gr_served *served = find(node, op->peer, op->peer_call);
-    if (status == GR_OK && served != NULL)
+    if (status == GR_OK && served != NULL && GR_RULE(node, DAMAGE_UNTOLD))
         status = trouble(node, served);
     if (op->step != GR_STEP_NONE) {
         answer_part(node, op, status, merged);

@@ -74,7 +74,8 @@ static bool judge(struct gr_node *node, struct gr_keyop *op, const struct gr_rec
     const struct gr_record here = *filled;
     struct gr_record there = *incoming;
     // Whoever has the earlier horizon may have said this before the later one rose.
-    doubtful |= gr_context_horizon(&here.context) != gr_context_horizon(&there.context);
+    doubtful |= gr_context_horizon(&here.context) != gr_context_horizon(&there.context) &&
+                GR_RULE(node, HORIZONS_COMPARED);
     if (doubtful || !GR_RULE(node, LOSS_BELIEVED))
         return true;
     if (op->kind == GR_KEYOP_OFFER && shows_more(&there, &here)) {
