@@ -154,7 +154,7 @@
     X(RELAY_NOT_BYPASSED, "relay-not-bypassed", "script/put_relayed", "who was passed a write on and is silent is not asked again") \
     X(HEDGE_UNBOUNDED, "hedge-unbounded", "script/put_hedges_few sim/overload", "whoever is late is asked otherwise, however many are") \
     X(UNKEPT, "unkept", "script/put_kept_too", "an owner that nobody is left to stand in for is forgotten") \
-    X(REMOTE_UNASKED, "remote-unasked", "sim/site-cut", "a local read never asks an owner at another site") \
+    X(REMOTE_UNASKED, "remote-unasked", "script/get_local_fallback_late sim/site-cut", "a local read never asks an owner at another site") \
     X(AWAY_COUNTS, "away-counts", "script/put_sites sim/site-cut", "one who stands in at another site counts toward a quorum of the site") \
     X(SERVE_EARLY, "serve-early", "script/transfer sim/members", "an owner shows a partition before it holds it") \
     X(SHOWN_GONE, "shown-gone", "script/transfer_leave_read", "what is dropped while it is read is shown") \
@@ -327,6 +327,13 @@
     X(DROP_UNNOTICED, "drop-unnoticed", "script/exchange_dropped", "an exchange continues after its partition was dropped") \
     X(DAMAGE_UNTOLD, "damage-untold", "script/exchange_damaged_meanwhile", "an offer's outcome is sent after corruption was found") \
     X(COPY_UNSPENT, "copy-unspent", "script/exchange_copies_spent", "reset shares in copied records stay until a scrub") \
+    X(SIGNED_SEEN, "signed-seen", "script/put_before_holding", "a plain write replaces own dots whose writes this node has not seen") \
+    X(SELF_FALLBACK, "self-fallback", "script/put_own_copy_once", "a node that has voted is also a fallback node") \
+    X(VALUELESS_COUNTED, "valueless-counted", "script/get_keeps_late", "a get prefers a replica without its value to a late one") \
+    X(BATCH_CONTEXT, "batch-context", "script/get_batch_late", "a late batch returns this node's context as that of the quorum") \
+    X(REMOTE_AWAITED, "remote-awaited", "script/get_local_fallback_late", "a local read waits for a remote owner although it has its quorum") \
+    X(TOKEN_LOCKED, "token-locked", "script/lock_token", "a request for an idempotency token waits for a lock") \
+    X(FAILED_EXTENDED, "failed-extended", "script/transaction_abandoned", "the lock request of a failed transaction outlasts its timeout") \
     X(UNCOMPARED, "uncompared", "sim/crowd", "two members who know different things do not find out what") \
     X(UNREFUTED, "unrefuted", "sim/crowd", "a member that is called down does not say that it is alive") \
     X(DOWN_UNCALLED, "down-uncalled", "sim/crowd", "nobody ever calls a member that is down") \

@@ -36,7 +36,7 @@
 //   from 1 delta #7 foo 1:4 RECORD [durable] [doubtful] [for=2] [relay=2,3] [by=4],
 //          read #7 foo [bare] [for=2], repair #7 foo RECORD,
 //          scan, count, ack c1 ok [durable]|ERROR, state c1 RECORD|ERROR,
-//          draw #7 foo [plain delete bytes= context=]
+//          draw #7 foo [plain delete token bytes= context=]
 //          drawn c1 foo 1:2|ERROR [context= above=]
 //          page c1 ..., counted c1 5, matched c1 bits=5, state c1 RECORD nth=2 (key of a match)
 //                                        a peer says; `hybrid=`, `within=`, `to=`: of the frame;
@@ -45,6 +45,7 @@
 //          command .. unlock             of commands and transactions: see commands.c
 //   ring ... spoken=7                    what every member reads for good; else the newest
 //   ring ... probes=12                   probes to members 1 and 2 are shown; others are lost
+//   ring ... batch=2                     gets are batched, up to that many in one message
 //   ring ... newcomer                    nothing is held but what is loaded
 //   load holds p0 [p1] [parting=p0] [dropping=p2]
 //                                        before the first event
@@ -205,7 +206,7 @@ static void on_ring(struct player *player, const struct line *line, enum gr_cana
     config.cache_bytes_max = (size_t)number_or(player, line, "headers", "100000");
     config.cache_value_max = (size_t)number_or(player, line, "remembers", "0");
     config.cache_keys_percent = 0; // so that the script decides what a read finds
-    config.read_batch_max = 0;     // test/unit/get_batch_test.c has batches
+    config.read_batch_max = (uint8_t)number_of(player, line, "batch");
     config.index_page_rows = 128;
     config.exchange_interval = gr_span_ms(number_or(player, line, "exchange", "0"));
     config.exchange_grace = gr_span_ms(number_or(player, line, "grace", "1000"));

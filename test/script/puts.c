@@ -16,9 +16,9 @@ static void read_draw(struct words *words, const struct line *line, struct gr_me
         .bytes = (uint64_t)words_number(words, words_option(line, "bytes", "0")),
         .seen = words_context(words, words_option(line, "context", "{}"))};
     struct gr_increment *count = gr_arena_new(words->arena, struct gr_increment);
-    count->add = GR_ADD_WHOLE;
+    count->add = words_flag(line, "token") ? GR_ADD_TICKET : GR_ADD_WHOLE;
     count->amount = words_number(words, words_option(line, "add", "0")) * GR_NUMBER_ONE;
-    m->draw.count = count->amount != 0 ? count : NULL;
+    m->draw.count = count->amount != 0 || count->add == GR_ADD_TICKET ? count : NULL;
 }
 
 static void read_drawn(struct words *words, const struct line *line, struct gr_message *m)

@@ -381,7 +381,8 @@ void gr_route_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_
 static bool is_needed(struct gr_node *node, const struct route *route)
 {
     return route->command.kind != GR_COMMAND_LOCK ||
-           !gr_transaction_has_failed(node, route->command.transaction);
+           !gr_transaction_has_failed(node, route->command.transaction) ||
+           !GR_RULE(node, FAILED_EXTENDED);
 }
 
 void gr_route_timer(struct gr_node *node, struct gr_call *call)

@@ -39,7 +39,7 @@ struct gr_dot gr_dot_draw(struct gr_node *node, uint32_t partition)
 
 struct gr_dot gr_dot_sign(struct gr_node *node, uint32_t partition)
 {
-    node->partition[partition].unsure = true; // dots-3
+    node->partition[partition].unsure |= GR_RULE(node, SIGNED_SEEN); // dots-3
     return gr_dot_draw(node, partition);
 }
 

@@ -91,8 +91,9 @@ static bool must_wait(const struct gr_node *node, const struct gr_keyop *op)
         return (lock->is_shared || !is_owned(lock, &op->owner)) &&
                (op->owner.transaction != 0 || GR_RULE(node, LOCK_IGNORED));
     const struct gr_increment *count = op->draw.count;
-    bool writes_here =
-        op->kind == GR_KEYOP_PUT && (count != NULL ? count->add != GR_ADD_TICKET : op->call != 0);
+    bool writes_here = op->kind == GR_KEYOP_PUT &&
+                       (count != NULL ? count->add != GR_ADD_TICKET || !GR_RULE(node, TOKEN_LOCKED)
+                                      : op->call != 0);
     return lock->exclusive && GR_RULE(node, WRITE_UNLOCKED) &&
            (writes_here || op->kind == GR_KEYOP_TIDY || op->kind == GR_KEYOP_EXPIRE);
 }

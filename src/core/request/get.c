@@ -204,7 +204,7 @@ static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
     else if (err == GR_OK && !show(node, get, &result))
         return;
     node->stats.reads_degraded += result.degraded;
-    if (get->confirmed)
+    if (get->confirmed && GR_RULE(node, BATCH_CONTEXT))
         result.record.context = GR_CONTEXT_NOTHING;
     if (get->bounded != NULL)
         result.err = gr_get_bounded_end(node, get, err, &result.alone);

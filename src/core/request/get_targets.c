@@ -431,7 +431,8 @@ bool gr_get_leave_out_silent(struct gr_node *node, struct gr_get *get)
     others &= (uint8_t)~get->fetching;
     // So may one that has failed to send its value. The late one is then the better hope.
     for (uint8_t i = 0; i < get->list.n && (get->fetching & silent); i++)
-        if (get->failed_fetch[i] && !gr_record_complete(&get->record[i]))
+        if (get->failed_fetch[i] && !gr_record_complete(&get->record[i]) &&
+            GR_RULE(node, VALUELESS_COUNTED))
             others &= (uint8_t) ~(1U << i);
     // A strict read needs its source or all owners (get_bounded-3), so it waits for a value that may come.
     bool is_strict = get->bounded != NULL && get->bounded->bound.freshness == GR_FRESH_STRICT &&

@@ -276,8 +276,8 @@ static void stand_in(struct gr_node *node, struct gr_put *put, uint8_t position)
     if (first && on_newcomer(node, put, position))
         return;
     while (!seat->closed && !put->released) {
-        int next = gr_site_next_fallback(
-            node, put->partition, put->list.voter[position], &seat->walk, !gr_sloppy_has_own(put));
+        int next = gr_site_next_fallback(node, put->partition, put->list.voter[position],
+            &seat->walk, !gr_sloppy_has_own(put) || !GR_RULE(node, SELF_FALLBACK));
         if (next < 0 || put->asked_count == GR_ASKED_MAX) {
             seat->closed = true;
             seat->lacks_keeper = needs_closed_seat(node, put, position);

@@ -157,7 +157,8 @@ bool gr_get_degrade(struct gr_node *node, struct gr_get *get)
     uint8_t owners = gr_get_positions(get, GR_GET_ANSWERED) & group->positions;
     uint8_t counted = gr_get_counted(get) & group->positions;
     if (get->is_degraded && get->need.count > 1)
-        return !get->answered && drop_remote_owner(node, get, owners);
+        return !get->answered && GR_RULE(node, REMOTE_AWAITED) &&
+               drop_remote_owner(node, get, owners);
     if (owners == 0 || gr_need_bits(counted) >= group->least || !may_degrade(node, get))
         return false;
     uint8_t missing = group->least - gr_need_bits(counted);
