@@ -334,6 +334,10 @@
     X(REMOTE_AWAITED, "remote-awaited", "script/get_local_fallback_late", "a local read waits for a remote owner although it has its quorum") \
     X(TOKEN_LOCKED, "token-locked", "script/lock_token", "a request for an idempotency token waits for a lock") \
     X(FAILED_EXTENDED, "failed-extended", "script/transaction_abandoned", "the lock request of a failed transaction outlasts its timeout") \
+    X(STRICT_LEAVES, "strict-leaves", "unit/bounded", "a strict read leaves out a replica whose value is late") \
+    X(SOURCE_TIMER, "source-timer", "unit/bounded", "an answered bounded read never times out") \
+    X(LOAD_NEEDS_HEDGE, "load-needs-hedge", "unit/lost_message", "every repetition of a read under a lock needs a hedge") \
+    X(PAGES_GAP, "pages-gap", "unit/large_faults", "pages that are a whole key lack the own dots behind a gap") \
     X(UNCOMPARED, "uncompared", "sim/crowd", "two members who know different things do not find out what") \
     X(UNREFUTED, "unrefuted", "sim/crowd", "a member that is called down does not say that it is alive") \
     X(DOWN_UNCALLED, "down-uncalled", "sim/crowd", "nobody ever calls a member that is down") \

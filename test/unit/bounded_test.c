@@ -93,8 +93,8 @@ static void slow_source_of_a_strict_read(void)
     expect_values(C, "GR.GET k MAXAGE 60000", "[old]]");
 }
 
-// get-6. Only B has the newest value, and its link goes down before that value arrives.
-static void lost_value_of_a_strict_read(void)
+// A strict read at C has asked B for a value that only B has.
+static void begin_a_strict_fetch(void)
 {
     begin_bounded();
     trio_low_space(C, true);
@@ -107,8 +107,39 @@ static void lost_value_of_a_strict_read(void)
     trio_pass(1);
     trio_pass(TRIO_DELAY_MS + 10);
     trio_link(A, C, true);
+}
+
+// get-6. Only B has the newest value, and its link goes down before that value arrives.
+static void lost_value_of_a_strict_read(void)
+{
+    begin_a_strict_fetch();
     trio_link(B, C, false);
     expect_values(C, "", "[stamped]]");
+}
+
+// get-6. The only replica with the latest value is slow to send it, and the two others have answered.
+static void slow_value_of_a_strict_read(void)
+{
+    begin_a_strict_fetch();
+    trio_delay(C, false);
+    expect_values(C, "", "[new]]");
+}
+
+// get_bounded-3. The slow source answers after a hedge has gone to the other owner, which never answers.
+static void hedge_outlasts_a_strict_read(void)
+{
+    trio_anew_with(2);
+    begin_bounded();
+    trio_delay(A, true);
+    trio_begin(C, "GR.GET k MAXAGE 60000");
+    trio_pass(1);
+    uint64_t before = alone(C), hedges = trio_reached(C, GR_PROBE_GET_HEDGED);
+    trio_drop(GR_MSG_READ, true);
+    expect_values(C, "", "[old]]");
+    trio_check(alone(C) == before + 1, "the source suffices");
+    trio_check(trio_reached(C, GR_PROBE_GET_HEDGED) > hedges, "the read was hedged");
+    trio_pass(MAX_AGE_MS);
+    trio_check(gr_node_stats(trio_node(C)).memory == 0, "the call has ended");
 }
 
 // get_bounded-2. The slow source suffices, but the other owner has shown a newer value and is slow too.
@@ -324,6 +355,10 @@ int main(void)
         {"a strict read waits for its source", slow_source_of_a_strict_read, 1, {0}},
         {"a widened read needs its quorum", slow_value_after_the_source, 2,
             {GR_CANARY_NEED_LOWERED}},
+        {"a strict read waits for a slow value", slow_value_of_a_strict_read, 2,
+            {GR_CANARY_STRICT_LEAVES}},
+        {"an unanswered hedge ends at the timeout", hedge_outlasts_a_strict_read, 2,
+            {GR_CANARY_SOURCE_TIMER}},
         {"a strict read survives the loss of a replica", lost_value_of_a_strict_read, 2,
             {GR_CANARY_STRICT_KEEPS}},
         {"a read is bounded only on request", who_asks_for_it, 2, {0}},

@@ -209,9 +209,41 @@ static void test_end(void **state)
     gr_arena_deinit(&arena);
 }
 
+// counter-7. Incarnation 2 has emptied a share of incarnation 1, and a late reset has made it a debt.
+// Incarnation 3 takes over that debt only once the horizon lets it take the amount too.
+static void test_debt_moves_with_its_amount(void **state)
+{
+    (void)state;
+    enum { MEMBER = 9 };
+    struct gr_arena arena = {0};
+    struct gr_sibling sibling[] = {
+        {.dot = {{1, 1ULL << 32}, 1},
+            .share = true,
+            .origin = {20, {MEMBER, 2}},
+            .touch = 15,
+            .value = gr_share_write(
+                &arena, &(struct gr_share){.seen = 5 * GR_NUMBER_ONE, .seen_at = 10})},
+        {.dot = {{1, 2ULL << 32}, 1},
+            .share = true,
+            .origin = {20, {MEMBER, 2}},
+            .value = gr_share_write(&arena, &(struct gr_share){.sum = 7 * GR_NUMBER_ONE})},
+    };
+    struct gr_record record = {.sibling = sibling, .count = 2};
+    for (uint64_t horizon = 1; horizon <= 2; horizon++) {
+        struct gr_pen pen = {.actor = {1, 3ULL << 32}, .member = MEMBER, .over = horizon};
+        bool takes;
+        struct gr_record written = gr_counter_add(
+            &arena, &record, &pen, &(struct gr_dot){pen.actor, 1}, 30, GR_NUMBER_ONE, &takes);
+        const struct gr_sibling *own = gr_counter_own(&written, &pen);
+        assert_non_null(own);
+        assert_int_equal(gr_share_read(own).sum / GR_NUMBER_ONE, horizon == 1 ? 1 : 1 + 7 - 5);
+    }
+    gr_arena_deinit(&arena);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_against_truth), cmocka_unit_test(test_end)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_against_truth),
+        cmocka_unit_test(test_end), cmocka_unit_test(test_debt_moves_with_its_amount)};
     return cmocka_run_group_tests_name("counter", tests, NULL, NULL);
 }

@@ -28,7 +28,7 @@ static void repeats_a_read(void)
 }
 
 // route-8. The block has the lock of z when it asks for a second member.
-static void repeats_a_read_under_a_lock(void)
+static void lose_a_read_under_a_lock(bool has_hedges)
 {
     for (int node = A; node < TRIO; node++) {
         trio_config(node)->page_rows = 4;
@@ -38,7 +38,8 @@ static void repeats_a_read_under_a_lock(void)
     trio_mend();
     for (int i = 0; i < MEMBERS; i++)
         trio_check(trio_ask(A, "ZADD z %d m%d", i, i)[0] == '1', "a member is added");
-    earn_hedges(B);
+    if (has_hedges)
+        earn_hedges(B);
     trio_expect(B, "MULTI", "OK");
     trio_expect(B, "ZSCORE z m1", "QUEUED");
     trio_expect(B, "ZSCORE z m2", "QUEUED");
@@ -52,6 +53,16 @@ static void repeats_a_read_under_a_lock(void)
     trio_drop(GR_MSG_COMMAND, false);
     trio_expect(A, "ZADD z 50 late", "1");
     trio_expect(B, "", "[1 2]");
+}
+
+static void repeats_a_read_under_a_lock(void)
+{
+    lose_a_read_under_a_lock(true);
+}
+
+static void repeats_it_without_hedges(void)
+{
+    lose_a_read_under_a_lock(false);
 }
 
 // put-11.
@@ -70,6 +81,8 @@ int main(void)
         {"a lost read is repeated", repeats_a_read, 2, {GR_CANARY_READ_ONCE}},
         {"a lost read under a lock is repeated", repeats_a_read_under_a_lock, 2,
             {GR_CANARY_LOAD_ONCE}},
+        {"its first repetition needs no hedge", repeats_it_without_hedges, 2,
+            {GR_CANARY_LOAD_NEEDS_HEDGE}},
         {"a lost request for a token goes to another owner", asks_another_owner_for_a_token, 2,
             {GR_CANARY_TOKEN_WAITS}},
     };

@@ -105,6 +105,7 @@ unit_tests = [
     ['row_layout', trio_dep],
     ['collections', trio_dep],
     ['large_keys', trio_dep],
+    ['large_faults', trio_dep],
     ['large_types', trio_dep],
     ['scrub', trio_dep],
     ['lost_message', trio_dep],

@@ -144,7 +144,8 @@ struct gr_record gr_task_state(struct gr_node *node, const struct gr_task *task,
                                 : combine(node, task, &op->scope, own, read);
     gr_floors_cut(node, op->partition, &op->key, &seen);
     // exceptions-2. A read of some pages needs the same context, even if those are the whole key.
-    bool reads_pages = op->scope.section != NULL && op->scope.type == GR_TYPE_NONE;
+    bool reads_pages =
+        op->scope.section != NULL && op->scope.type == GR_TYPE_NONE && GR_RULE(node, PAGES_GAP);
     if ((gr_record_is_paged(&seen) || reads_pages) && task->combined != GR_COMBINED_OTHER)
         seen.context = gr_dots_with_own(node, op, &seen.context);
     if (gr_record_is_paged(&seen))

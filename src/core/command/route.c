@@ -396,7 +396,8 @@ void gr_route_timer(struct gr_node *node, struct gr_call *call)
     if (!gr_instant_reached(node->now, call->deadline)) { // route-8
         gr_assert(route->command.has_lock && !may_have_written(route));
         bool is_first = node->now.ns - call->begun.ns < 4 * node->config.read_timeout.ns;
-        if (route->state == SENT && (is_first || gr_hedge_take(node)))
+        if (route->state == SENT &&
+            ((is_first && GR_RULE(node, LOAD_NEEDS_HEDGE)) || gr_hedge_take(node)))
             (void)send_command(node, route);
         set_timer(node, route);
     } else if (is_needed(node, route) &&

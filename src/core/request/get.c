@@ -578,7 +578,8 @@ void gr_get_timer(struct gr_node *node, struct gr_call *call)
     check_answers(get);
     get->steady = false;
     uint64_t id = call->id;
-    if (get->bounded != NULL && get->bounded->stage == GR_GET_SOURCE && !get->answered) {
+    if (get->bounded != NULL && get->bounded->stage == GR_GET_SOURCE &&
+        (!get->answered || !GR_RULE(node, SOURCE_TIMER))) {
         gr_get_bounded_widen(node, get);
         progress(node, get);
         get = gr_call_find(node, GR_CALL_GET, id);

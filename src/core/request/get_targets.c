@@ -438,7 +438,8 @@ bool gr_get_leave_out_silent(struct gr_node *node, struct gr_get *get)
     bool is_strict = get->bounded != NULL && get->bounded->bound.freshness == GR_FRESH_STRICT &&
                      ((get->fetching & silent) || !GR_RULE(node, STRICT_KEEPS)) &&
                      GR_RULE(node, NEED_LOWERED);
-    if (silent == 0 || is_strict || get->replaced != 0 || !gr_need_met(&get->need, others) ||
+    if (silent == 0 || (is_strict && GR_RULE(node, STRICT_LEAVES)) || get->replaced != 0 ||
+        !gr_need_met(&get->need, others) ||
         gr_need_bits(owners) - gr_need_bits(silent) < get->options.pr ||
         !GR_RULE(node, SILENT_KEPT))
         return false;

@@ -1,0 +1,123 @@
+// Tests of faults and rare timing during operations on large keys, on three nodes with tiny pages and batches.
+#include "store/store.h"
+#include "test/unit/large_keys.h"
+
+// transaction_limits-1. The replicas differ, so the second command repeats a removal of the first.
+// Together they fill one write.
+static void names_a_removed_member_again(void)
+{
+    use_tiny_sizes(BATCH);
+    trio_expect(A, "SADD s a b c d e f", "6");
+    trio_cut(B);
+    trio_expect(A, "SADD s a-member-with-a-long-name", "1");
+    trio_cut(C);
+    trio_link(A, B, true);
+    uint64_t full = trio_reached(A, GR_PROBE_WRITE_FULL);
+    trio_expect(A, "MULTI", "OK");
+    queue(A, "SREM s a b c a-member-with-a-long-name");
+    queue(A, "SREM s d a-member-with-a-long-name");
+    trio_expect(A, "EXEC", "[4 1]");
+    trio_check(trio_reached(A, GR_PROBE_WRITE_FULL) == full, "the block is one write");
+}
+
+// exceptions-2. An unused token leaves a gap in A's clock. The share of C makes the DEL scan the key,
+// and one read of that scan has all its members.
+static void clears_few_pages_behind_a_gap(void)
+{
+    for (int node = A; node < TRIO; node++) {
+        trio_config(node)->page_rows = 1;
+        trio_config(node)->inline_bytes_max = trio_config(node)->cache_bytes_max = 0;
+    }
+    restart_all();
+    trio_expect(A, "ZADD z 1 a 2 b 3 c", "3");
+    alone(C, "ZINCRBY z 1 a", "2");
+    trio_mend();
+    trio_check(trio_ask(A, "GR.TICKET {z}other")[0] != '-', "a token is issued");
+    trio_expect(A, "DEL z", "1");
+    trio_check(trio_reached(A, GR_PROBE_CLEAR_SCANNED) == 1, "the key is scanned once");
+    trio_everywhere("EXISTS z", "0");
+}
+
+// get-6. B is ahead, shows the elements and fails before it sends their values. A and C have sent theirs.
+static void reads_without_a_lost_leader(void)
+{
+    use_tiny_sizes(GR_WRITE_ELEMENTS);
+    trio_expect(A, "RPUSH l 1 2 3 4 5 6", "6");
+    trio_mend();
+    alone(B, "RPUSH l 7", "7");
+    trio_cut(C);
+    trio_link(B, C, true);
+    trio_props("default", "r", "2");
+    trio_delay(B, true);
+    trio_begin(C, "LRANGE l 0 1");
+    for (int ms = 0; ms < 1000 && trio_reached(C, GR_PROBE_GET_COMPLETED) == 0; ms++)
+        trio_pass(1);
+    trio_link(A, C, true);
+    trio_link(B, C, false);
+    trio_expect(C, "", "[1 2]");
+    trio_check(trio_reached(C, GR_PROBE_GET_LEFT_OUT) > 0, "B is left out");
+}
+
+static void corrupt_member(int node, const char *member)
+{
+    struct gr_arena arena = {0};
+    struct gr_key key = gr_key_make(gr_bytes_text("default"), gr_bytes_text("z"));
+    struct gr_record stored = trio_stored(node, "z");
+    struct gr_store_batch *batch = gr_store_batch_new();
+    gr_store_batch_put(batch,
+        gr_disk_element_key(
+            &arena, &key, stored.folder, stored.folder->element[0].type, gr_bytes_text(member)),
+        gr_bytes_text("corrupt"));
+    uint64_t number;
+    trio_check(gr_store_apply(trio_store(node), batch, &number) == GR_OK, "the row is overwritten");
+    gr_store_batch_free(batch);
+    gr_arena_deinit(&arena);
+}
+
+// steps-4. The page that repair brings is unreadable at B, and readable once the corrupt row is discarded.
+static void repairs_a_corrupt_page(void)
+{
+    fill();
+    trio_mend();
+    alone(A, "ZADD z 50 late", "1");
+    corrupt_member(B, "late");
+    trio_link(A, B, true);
+    trio_repair(A);
+    trio_pass(1000);
+    trio_check(trio_reached(B, GR_PROBE_PAGES_DISCARDED) > 0, "rows are discarded");
+    trio_mend();
+    trio_everywhere("ZCARD z", "41");
+    trio_everywhere("ZSCORE z late", "50");
+}
+
+// horizon-1. The expiry resets a share of each field, which takes several steps. Pruning begins between them.
+static void expires_while_its_actor_retires(void)
+{
+    enum { EXPIRY_MS_MAX = 200000 };
+    for (int node = A; node < TRIO; node++)
+        trio_config(node)->batch_elements = BATCH;
+    restart_all();
+    for (int i = 0; i < MEMBERS; i++)
+        trio_check(trio_ask(A, "HINCRBY h f%d 1", i)[0] == '1', "a field is added");
+    trio_expect(A, "EXPIRE h 1", "1");
+    for (int ms = 0; ms < EXPIRY_MS_MAX && trio_reached(A, GR_PROBE_WRITE_PENDING) == 0; ms++)
+        trio_pass(1);
+    trio_check(trio_rows(A, GR_DISK_PENDING) > 0, "the write is pending");
+    trio_horizon();
+    trio_everywhere("EXISTS h", "0");
+    trio_check(trio_rows(A, GR_DISK_PENDING) == 0, "the write has finished");
+}
+
+int main(void)
+{
+    static const struct trio_story stories[] = {
+        {"a block names a removed member again", names_a_removed_member_again, 2, {0}},
+        {"a clear scans few pages behind a gap", clears_few_pages_behind_a_gap, 1,
+            {GR_CANARY_PAGES_GAP}},
+        {"a read survives the loss of the replica that is ahead", reads_without_a_lost_leader, 1,
+            {0}},
+        {"repair meets a corrupt page", repairs_a_corrupt_page, 1, {0}},
+        {"an expiry outlasts its actor", expires_while_its_actor_retires, 2, {0}},
+    };
+    return trio_tell(stories, GR_COUNT(stories));
+}
