@@ -12,6 +12,7 @@
 #include "api/text.h"
 #include "bin/ask.h"
 #include "bin/output.h"
+#include "core/data/spoken.h"
 #include "core/members/time.h"
 
 // ---- status ----------------------------------------------------------------------------------
@@ -35,6 +36,7 @@ struct asked {
     char secret[4], secret_next[4], secret_awaits[64];
     char lag_ms[24], lag_unknown[12], lag_awaits[64], lag_partition[12], hint_s[24];
     bool waits_known;        // an old program does not say
+    bool offers_newest;      // peer protocol version
     char waits[WAITS_BYTES]; // names, with a space between
 };
 
@@ -92,6 +94,7 @@ static void read_answer(const struct gr_status_node *node, struct asked *ret)
     copy_info(info, "gramme_horizon_awaits_s", ret->horizon_s, sizeof(ret->horizon_s));
     copy_info(
         info, "gramme_horizon_restored", ret->horizon_restored, sizeof(ret->horizon_restored));
+    ret->offers_newest = gr_info_number(info, "gramme_frame_version") >= GR_SPOKEN_NEWEST;
     ret->waits_known = gr_info_field(info, waits).data != NULL;
     copy_info(info, waits, ret->waits, sizeof(ret->waits));
     copy_disk(info, ret);
@@ -231,6 +234,8 @@ struct waits {
 
 static void add_waits(struct waits *waits, const struct asked *asked)
 {
+    if (!asked->offers_newest && asked->waits[0] == 0)
+        return; // An older release knows only of the previous switchover.
     if (asked->waits_known && (!waits->known || strlen(asked->waits) < strlen(waits->names)))
         memcpy(waits->names, asked->waits, sizeof(waits->names));
     waits->known |= asked->waits_known;
