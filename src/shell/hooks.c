@@ -5,10 +5,14 @@
 #include <stdlib.h>
 
 #include "base/base.h"
+#include "shell/os/crash.h"
+
+#pragma weak gr_crash_log_panic // The tools in bench/ use these hooks without the shell.
 
 void gr_hook_panic(const char *file, int line, const char *what)
 {
-    fprintf(stderr, "%s:%d: panic: %s\n", file, line, what);
+    if (gr_crash_log_panic == NULL || !gr_crash_log_panic(file, line, what))
+        fprintf(stderr, "%s:%d: panic: %s\n", file, line, what);
     abort();
 }
 

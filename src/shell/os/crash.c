@@ -1,6 +1,6 @@
 // Logs the version, the commit and a stack trace on a fatal signal; see crash.h.
 //
-// A failed assertion prints its condition and aborts, so it arrives here as SIGABRT. A frame is
+// A failed assertion logs its condition and aborts, so it arrives here as SIGABRT. A frame is
 // logged as a file and an offset, which addr2line resolves with the symbols of that file.
 //
 //   crash-1  The process ends with the original signal, so its exit status and core dump are those
@@ -18,6 +18,7 @@
 #include <signal.h>
 #include <stdatomic.h>
 #include <string.h>
+#include <ucontext.h>
 #include <unistd.h>
 #include <unwind.h>
 
@@ -57,10 +58,12 @@ static _Unwind_Reason_Code log_frame(struct _Unwind_Context *context, void *arg)
         return _URC_NO_REASON; // a frame of this report, or the end of the stack
     if (!is_interrupted)
         address--; // A return address can belong to the next line or function.
-    Dl_info place;
+    Dl_info place, own;
     // NOLINTNEXTLINE(performance-no-int-to-ptr)
     if (dladdr((void *)address, &place) == 0)
         place = (Dl_info){.dli_fname = "unknown"};
+    else if (dladdr(fatal_signals, &own) != 0 && own.dli_fbase == place.dli_fbase)
+        place.dli_fname = "gramme"; // also if the binary was renamed
     const char *slash = strrchr(place.dli_fname, '/');
     gr_log_crash("frame %d: %s+0x%" PRIxPTR "%s%s", (*count)++,
         slash != NULL ? slash + 1 : place.dli_fname, address - (uintptr_t)place.dli_fbase,
@@ -68,9 +71,27 @@ static _Unwind_Reason_Code log_frame(struct _Unwind_Context *context, void *arg)
     return *count < FRAMES_MAX ? _URC_NO_REASON : _URC_END_OF_STACK;
 }
 
+// After a call through an invalid pointer, there is no code to unwind from. This moves the saved
+// registers back into the calling instruction.
+static void undo_invalid_call(mcontext_t *saved, uintptr_t fault)
+{
+#if defined(__x86_64__)
+    if ((uintptr_t)saved->gregs[REG_RIP] == fault) {
+        // NOLINTNEXTLINE(performance-no-int-to-ptr)
+        saved->gregs[REG_RIP] = *(const greg_t *)saved->gregs[REG_RSP] - 1;
+        saved->gregs[REG_RSP] += (greg_t)sizeof(greg_t);
+    }
+#elif defined(__aarch64__)
+    if (saved->pc == fault)
+        saved->pc = saved->regs[30] - 4;
+#else
+    (void)saved;
+    (void)fault;
+#endif
+}
+
 static void on_fatal_signal(int number, siginfo_t *about, void *context)
 {
-    (void)context;
     int none = 0, frames = 0;
     if (!atomic_compare_exchange_strong(&first_signal, &none, number))
         for (;;)
@@ -84,8 +105,17 @@ static void on_fatal_signal(int number, siginfo_t *about, void *context)
         gr_log_crash("the fault was at address 0x%" PRIxPTR, (uintptr_t)about->si_addr);
     else if (about->si_pid != getpid())
         gr_log_crash("the signal was sent by process %d", (int)about->si_pid);
+    if (number == SIGSEGV && about->si_code > 0)
+        undo_invalid_call(&((ucontext_t *)context)->uc_mcontext, (uintptr_t)about->si_addr);
     _Unwind_Backtrace(log_frame, &frames);
     end_process();
+}
+
+bool gr_crash_log_panic(const char *file, int line, const char *what)
+{
+    if (source_commit != NULL)
+        gr_log_crash("%s:%d: panic: %s", file, line, what);
+    return source_commit != NULL;
 }
 
 void gr_crash_install(const char *commit)

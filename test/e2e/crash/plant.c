@@ -13,12 +13,15 @@ static int recurse(const volatile char *outer)
 ssize_t getrandom(void *buffer, size_t length, unsigned flags)
 {
     static int *volatile unmapped;
+    static int (*volatile callback)(void);
     const char *kind = getenv("PLANTED_CRASH");
     (void)buffer;
     (void)length;
     (void)flags;
     if (kind != NULL && strcmp(kind, "pointer") == 0)
         return unmapped[2]; // NOLINT(clang-analyzer-core.NullDereference)
+    if (kind != NULL && strcmp(kind, "call") == 0)
+        return callback(); // NOLINT(clang-analyzer-core.CallAndMessage)
     if (kind != NULL && strcmp(kind, "stack") == 0)
         return recurse(kind);
     return -1; // The node asserts that the call succeeds.
