@@ -18,6 +18,7 @@ import socket
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from typing import NamedTuple
 
 import driver
 import lib
@@ -29,6 +30,12 @@ TTL_S, COUNTERS = 7200, 5000
 MISSED_MAX = 0.001
 TIME_RATIO_MAX = {"return": 6, "rebuild": 6, "join": 1}  # to Valkey or Redis
 Bounds = Iterator[tuple[bool, str]]  # whether each bound is met, and its description
+
+
+class Invariant(NamedTuple):
+    """A bound that holds on a processor of any speed, and is therefore always asserted."""
+    met: bool
+    text: str
 
 
 class RedisCluster(driver.Redis):
@@ -329,9 +336,17 @@ def observe(name: str, system: System, args: argparse.Namespace,
     return result
 
 
+def lost_sessions(system: driver.Gramme, keys: int) -> int:
+    """No client deletes a session, and none expires during a run."""
+    with lib.Resp(system.ports[0]) as client:
+        replies = client.read_all([("EXISTS", f"key:{key:010}") for key in range(keys)])
+    return sum(reply != 1 for reply in replies)
+
+
 def service(args: argparse.Namespace) -> Bounds:
     names = ["Gramme"] if args.alone else ["Gramme", driver.redis_name()]
     timelines: dict[int, list[tuple[object, ...]]] = collections.defaultdict(list)
+    lost: list[int] = []
 
     def run(name: str, turn: int) -> driver.Result:
         system: System = driver.Gramme(6) if name == "Gramme" else RedisCluster("always")
@@ -342,7 +357,10 @@ def service(args: argparse.Namespace) -> Bounds:
             else:
                 loadgen.fill(system.ports, args.keys, *options)
             system.settle(args.timeout)
-            return observe(name, system, args, timelines[turn].append)
+            result = observe(name, system, args, timelines[turn].append)
+            if isinstance(system, driver.Gramme):
+                lost.append(lost_sessions(system, args.keys))
+            return result
 
     medians = driver.alternate(args.rounds, names, run)
     if args.picture:
@@ -354,6 +372,7 @@ def service(args: argparse.Namespace) -> Bounds:
         for phase in measured:
             table.row(phase, *(cell for each in medians.values() for cell in
                                ((each[phase], f"{each[f'{phase} missed']:.3%}") if phase in each else ("-", "-"))))
+    yield Invariant(sum(lost) == 0, f"{sum(lost)} sessions are missing after the last phase, at most 0")
     for phase in measured:
         missed = ours[f"{phase} missed"]
         yield missed <= MISSED_MAX, f"{phase}: {missed:.3%} of requests miss, at most {MISSED_MAX:.1%}"
