@@ -6,7 +6,8 @@ SECONDS = 60
 RELEASE = build/release
 COMMA   = ,
 IS_SET  = $(filter-out 0 no false,$1)
-SELECT  = $(if $(ONLY),--only '$(ONLY)') $(if $(REPEAT),--repeat '$(REPEAT)') $(if $(call IS_SET,$(LIST)),--list)
+SELECT  = $(if $(ONLY),--only '$(ONLY)') $(if $(REPEAT),--repeat '$(REPEAT)') $(if $(call IS_SET,$(LIST)),--list) \
+          $(if $(call IS_SET,$(STATUS)),--status)
 C_FILES = $(shell find src include sim test bench -name "*.[ch]" 2>/dev/null)
 
 build: ## compile a release into build/release (this is what plain `make` does)
@@ -26,8 +27,9 @@ quick: ## run the fast tests, and the linters on changed files; takes ONLY, REPE
 	@tools/test-all quick $(SELECT)
 
 proof: ## run or resume the long checks of correctness; STATUS=1 prints their state; takes ONLY, REPEAT and LIST
+	$(if $(findstring command,$(origin SEEDS) $(origin FIRST)),$(error The proof plays seeds 1 to 10000. `make sim` takes SEEDS and FIRST))
 	@tools/install-deps short >&2
-	@tools/test-all proof $(SELECT) $(if $(call IS_SET,$(STATUS)),--status)
+	@tools/test-all proof $(SELECT)
 
 check: build ## check the style and the dependency rules
 	@tools/install-deps lint

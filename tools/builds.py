@@ -25,7 +25,7 @@ class Build:
 
     def __init__(self, flavour: str) -> None:
         self.folder = f"{ROOT}/build/{flavour}"
-        ninja = ["ninja", "-C", self.folder]
+        ninja = ["ninja", "--quiet", "-C", self.folder]
         # The second command regenerates the list of tests if a meson.build file has changed.
         for command in (["tools/configure", flavour, "-Dtests=enabled", "-Dwerror=true"], [*ninja, "build.ninja"]):
             done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)

@@ -49,7 +49,10 @@ class Results:
     def record(self, name: str, counts: Counts) -> None:
         """Records nothing if the tree has changed since the start, or if a repetition of the part has failed."""
         tree = self.trees[self.reads[name]]
-        if name in self.failed or tree != self.tree(self.reads[name]):
+        if tree != self.tree(self.reads[name]):
+            print(f"The result of {name} is not recorded, because the sources or tests have changed.", flush=True)
+            return
+        if name in self.failed:
             return
         if counts.failed:
             self.failed.add(name)
@@ -62,8 +65,9 @@ class Results:
                      if (line["part"], line["tree"]) == (name, self.trees[self.reads[name]])), None)
 
     def state(self, name: str) -> str:
+        """A part that has skipped any case has not passed, because another user or machine can run that case."""
         counts = self.current(name)
-        return "pending" if counts is None else "failed" if counts.failed else "passed" if counts.passed else "skipped"
+        return "pending" if counts is None else "failed" if counts.failed else "skipped" if counts.skipped else "passed"
 
     def describe(self, name: str) -> str:
         last = next((f"on {line['time']} with {line['tree']}: {Counts(*line['counts'])}"

@@ -9,6 +9,7 @@ A failed part is never retried. Its output and the logs of its nodes stay under 
 from __future__ import annotations
 
 import collections
+import contextlib
 import ctypes
 import os
 import re
@@ -26,6 +27,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 CLOSING = re.compile(r"^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$", re.M)
 OUTPUT_SHOWN_MAX = 200_000  # characters of a failed part; the rest stays in its log
 SLOWEST_SHOWN = 8
+CLEANUP_S_MAX = 20  # for an interrupted part to remove its data
 PR_SET_CHILD_SUBREAPER = 36
 # With autogroups, Linux schedules whole sessions, so the session needs the nice value too.
 LOW_PRIORITY = ["sh", "-c", '{ echo 10 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 10 "$@"', "sh"]
@@ -103,9 +105,9 @@ def sanitizer_options(folder: str) -> dict[str, str]:
     return {"ASAN_OPTIONS": options, "UBSAN_OPTIONS": f"{options}:print_stacktrace=1"}
 
 
-def kill_group(group: int) -> None:
+def kill_group(group: int, number: int = signal.SIGKILL) -> None:
     try:
-        os.killpg(group, signal.SIGKILL)
+        os.killpg(group, number)
     except ProcessLookupError:
         pass
 
@@ -139,6 +141,7 @@ class Runner:
         self.slots, self.log_dir, self.record = slots, log_dir, record
         self.running: set[Part] = set()
         self.aborting = False
+        self.starting = threading.RLock()  # held until a new process is in `groups`
         self.results: dict[Part, Result] = {}
         self.failures: list[str] = []
         self.groups: set[int] = set()
@@ -146,6 +149,12 @@ class Runner:
 
     def abort(self, number: int, _frame: object = None) -> None:
         self.aborting = True  # The parts that are killed now have not failed.
+        self.starting.acquire()
+        deadline = time.monotonic() + CLEANUP_S_MAX
+        for group in list(self.groups):
+            kill_group(group, signal.SIGTERM)
+        while self.groups and time.monotonic() < deadline:
+            time.sleep(0.05)
         for group in list(self.groups):
             kill_group(group)
         try:
@@ -182,13 +191,12 @@ class Runner:
         log, kept = os.path.join(self.log_dir, f"{stem}.txt"), os.path.join(self.log_dir, "failed", stem)
         broken = [need.name for need in part.needs if self.results[need].counts.failed]
         try:
-            with tempfile.TemporaryDirectory(prefix="gramme-reports-") as reports:
+            with contextlib.ExitStack() as stack:
+                reports = stack.enter_context(tempfile.TemporaryDirectory()) if part.sanitized else ""
                 result = Result(Counts(failed=1), output=f"not run, because {broken[0]} failed") if broken \
                     else self.execute(part, log, kept, reports)
             if self.aborting:
                 return
-            with self.changed:
-                self.record(part, result.counts)
             if result.counts.failed and not broken:
                 os.makedirs(kept, exist_ok=True)
                 shutil.copy(log, os.path.join(kept, "output.txt"))
@@ -197,22 +205,26 @@ class Runner:
             result = Result(Counts(failed=1), output=f"{part.name}: {error}")
         with self.changed:
             try:
+                self.record(part, result.counts)
                 self.report(part, result, quiet=bool(broken))
             except BrokenPipeError:  # as in `make test | head`
                 self.abort(signal.SIGPIPE)
+            except OSError as error:
+                self.failures.append(f"{part.name}: its result could not be written: {error}")
+                result = Result(Counts(failed=1))
             self.results[part] = result
             self.running.remove(part)
             self.changed.notify()
 
     def execute(self, part: Part, log: str, kept: str, reports: str) -> Result:
         began = time.monotonic()
-        with open(log, "wb") as file:
+        with self.starting, open(log, "wb") as file:
             process = subprocess.Popen(
                 LOW_PRIORITY * part.low_priority + part.command, cwd=part.cwd, start_new_session=True,
                 env={**os.environ, **part.env, "E2E_FAILED_LOGS": kept,
                      **(sanitizer_options(reports) if part.sanitized else {})},
                 stdin=subprocess.DEVNULL, stdout=file, stderr=subprocess.STDOUT)
-        self.groups.add(process.pid)
+            self.groups.add(process.pid)
         timed_out = threading.Event()
 
         def stop() -> None:
@@ -225,7 +237,7 @@ class Runner:
         timer.cancel()
         self.groups.remove(process.pid)
         process.returncode = code
-        findings = b"".join(path.read_bytes() for path in Path(reports).iterdir())
+        findings = b"".join(path.read_bytes() for path in Path(reports).iterdir()) if reports else b""
         with open(log, "ab") as file:
             file.write(findings)
         output = Path(log).read_text(errors="replace")

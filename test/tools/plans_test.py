@@ -33,7 +33,8 @@ import sys
 from pathlib import Path
 from results import Results
 from runner import Part, Runner, count_exit_code
-scripts = {"a": "true", "b": "false", "c": "kill -INT $PPID; sleep 300", "d": "true"}
+interrupts = f"trap ': >{sys.argv[1]}/cleaned; exit' TERM; sleep 300 & kill -INT $PPID; wait"
+scripts = {"a": "true", "b": "false", "c": interrupts, "d": "true"}
 results = Results(Path(sys.argv[1]), dict.fromkeys(scripts, ""))
 Runner({"cpu": 1}, sys.argv[1] + "/build/log", lambda part, counts: results.record(part.name, counts)).run(
     [Part(name, ["sh", "-c", script], 300, count_exit_code) for name, script in scripts.items()])
@@ -83,10 +84,11 @@ def resuming(cases: Cases) -> None:
     done = subprocess.run([sys.executable, "-Bc", INTERRUPTED, root], cwd=f"{ROOT}/tools", capture_output=True)
     cases.equal((done.returncode, states()), (128 + signal.SIGINT, "passed failed pending pending"),
                 "an interrupted run keeps the results of its finished parts")
+    cases.ok((root / "cleaned").exists(), "an interrupted part can remove its data")
     results = load()
     with open(results.path, "a") as file:
         file.write('\n{"part": "c", "tr')
-    for name, counts in (("d", Counts(1)), ("c", Counts(skipped=1)), ("b", Counts(1, 1)), ("b", Counts(2))):
+    for name, counts in (("d", Counts(1)), ("c", Counts(2, 0, 1)), ("b", Counts(1, 1)), ("b", Counts(2))):
         results.record(name, counts)
     cases.equal(states(), "passed failed skipped passed",
                 "an incomplete line is ignored, a skip is no pass, and one failed repetition is a failure")
