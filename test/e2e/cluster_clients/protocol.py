@@ -6,6 +6,7 @@ from typing import Any
 
 from cluster import Cluster, wait_until
 from lib import GRAMME, Cases, Demo, Resp, RespError, run
+from machines import run_isolated
 
 SLOTS, WAIT_S = 16384, 60
 
@@ -166,10 +167,11 @@ def check_listener(cases: Cases) -> None:
         cluster.end(2)
         start = [GRAMME, "server", "--name", "n2", "--data", cluster.data[2], "--cluster", cluster.path(2, "cluster"),
                  *cluster.places(2), "--http", "off"]
-        for options, text in ((["--resp-cluster", f"127.0.0.1:{port}"], "set resp_cluster to"),
-                              (["--announce-resp-cluster", "0.0.0.0:7380"], "set announce_resp_cluster to")):
-            done = run(*start, *options)
-            cases.ok(done.returncode != 0 and text in done.stderr, f"{' '.join(options)} is refused", done)
+        done = run(*start, "--resp-cluster", f"127.0.0.1:{port}")
+        cases.ok(done.returncode != 0 and "set resp_cluster to" in done.stderr, "a port in use is refused", done)
+        what = "announcing a wildcard address is refused"
+        if done := run_isolated(cases, what, *start, "--announce-resp-cluster", "0.0.0.0:7380"):
+            cases.ok(done.returncode != 0 and "set announce_resp_cluster to" in done.stderr, what, done)
         with socket.socket() as taken:
             taken.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             taken.bind(("127.0.0.1", cluster.port(2) + 1))
