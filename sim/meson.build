@@ -54,7 +54,7 @@ sim_plan_dep = declare_dependency(
     dependencies: gr_base_dep,
 )
 
-# `make proof` runs more seeds, each twice and under the sanitizers too.
+# tools/parts.py has the larger batches.
 random_seeds = '20'
 seed_args = ['--tap']
 if get_option('optimization') == '0'

@@ -30,7 +30,7 @@ READY_S_MAX = 90
 LOOK_S, LOOK_S_MAX = 0.02, 0.4  # between two polls
 PORT_FIRST, PORT_BLOCK, PORT_BLOCKS = 20000, 1400, 9  # all below the ephemeral ports
 BUSY_MACHINE = "E2E_BUSY_MACHINE" in os.environ  # set by `make quick` and `make test`, which run parts in parallel
-PROOF = "E2E_PROOF" in os.environ  # set by `make proof` and `make bench`: suites run at their full size
+PROOF = "E2E_PROOF" in os.environ  # set for proof/scale and `make bench CHECK=1`: suites run at full size
 TIMED = "E2E_TIMED" in os.environ  # set by `make bench CHECK=1`
 # Partitions are repaired and transferred one by one, so suites that do much of that use fewer than the default.
 FEW_PARTITIONS = 1024 if PROOF else 64

@@ -35,7 +35,7 @@ def are_whole(cases: Cases, cluster: Any, prefix: str, expires: int, what: str) 
 
 def get_new_guarantees(cases: Cases, cluster: Any, expires: int) -> None:
     with clients_of(cluster, (1, 2, 3)) as (job, other, reader):
-        cases.equal(job.write_all([LONG_LIST]), [PAGED_ABOVE + 1], "after the switchover, a long list is accepted")
+        cases.equal(job.write_all([LONG_LIST]), [PAGED_ABOVE + 1], "a long list is accepted")
         job.pipeline(("COPY", f"old:{kind}", f"copy:{kind}") for kind in KINDS)
         are_whole(cases, cluster, "copy", expires, "copied")
 
