@@ -174,7 +174,7 @@ class Runner:
             while len(self.results) < len(parts):
                 part = next((part for part in waiting if self.can_start(part)), None)
                 if part is None:
-                    self.changed.wait()
+                    self.changed.wait(0.5)  # A signal that another thread has received does not end this wait.
                     continue
                 waiting.remove(part)
                 self.running.add(part)
