@@ -99,6 +99,7 @@ script_names = [
     'limits',
     'lock_lost',
     'lock_equal_age',
+    'lock_owner_works',
     'lock_shared',
     'lock_token',
     'lock_wait_die',

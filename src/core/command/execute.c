@@ -22,6 +22,8 @@
 //   execute-8  When an uncontested claim is first repeated, the read begins early, to save a slow round trip.
 //       It is used only if no rival coordinated between its start and that rival's grant (claim-7).
 //       It must also end after the last grant, because a result that waits would miss plain writes.
+//   execute-9  A queued command waits beyond its timeout while the lock's owner keeps working on the key, as a
+//       clear of a paged key does (call-1). It is refused before its sender gives up, so its outcome is known.
 //
 //   with a replica:  (CLAIMING ->) READING -> QUEUED -> (WRITING ->) REPLYING
 //   if it is behind: READING -> QUEUED -> READING -> QUEUED -> (WRITING ->) REPLYING
@@ -558,6 +560,17 @@ void gr_execute_on_claimed(
         follow_claim(node, task, gr_claim_on_answer(node, task, peer, message));
 }
 
+static bool keeps_waiting(struct gr_node *node, struct gr_task *task)
+{
+    struct gr_call *call = &task->call;
+    if (gr_key_is_hidden(node, key_of(task))) // a wide write of the key is being applied
+        return gr_call_goes_on(node, call, node->stored);
+    const struct gr_latch *latch = gr_latch_find(node, key_of(task)); // execute-9
+    return latch != NULL && latch->lock != NULL && latch->lock->used.ns != 0 &&
+           node->now.ns + 3 * call->timeout.ns < gr_call_end(call).ns &&
+           GR_RULE(node, BUSY_OWNER_TIMED) && gr_call_goes_on(node, call, latch->lock->used);
+}
+
 void gr_execute_timer(struct gr_node *node, struct gr_call *call)
 {
     struct gr_task *task = (struct gr_task *)call;
@@ -569,9 +582,8 @@ void gr_execute_timer(struct gr_node *node, struct gr_call *call)
         return;
     }
     gr_assert(task->state == QUEUED || task->state == REPLYING);
-    bool is_hidden = task->state == QUEUED && gr_key_is_hidden(node, key_of(task));
-    if (is_hidden && gr_instant_reached(node->now, call->deadline) &&
-        gr_call_goes_on(node, call, node->stored)) // a wide write of the key is being applied
+    if (task->state == QUEUED && gr_instant_reached(node->now, call->deadline) &&
+        keeps_waiting(node, task))
         gr_timer_set(&node->timers, &call->timer, call->deadline);
     else if (task->state == REPLYING) // an earlier write is stuck, so a node has failed
         finish(node, task, &task->result);
@@ -680,6 +692,10 @@ void gr_execute_start(
     task->owner = (struct gr_lock_owner){.transaction = command->transaction,
         .age = command->age,
         .member = gr_asker_member(node, asker)};
+    struct gr_lock *lock =
+        command->has_lock ? gr_locks_find(node, key_of(task), &task->owner) : NULL;
+    if (lock != NULL)
+        lock->used = node->now;
     if (has_lost_lock(node, task))
         refuse(node, task, GR_ERR_RESTART);
     else if (command->kind == GR_COMMAND_COMMIT)

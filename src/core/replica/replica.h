@@ -57,6 +57,7 @@ struct gr_lock {
     struct gr_list_node link; // The lock is in its transaction's list.
     struct gr_actor actor;    // This node's actor when the lock was granted.
     uint32_t damages;         // The partition's corruption count at that time.
+    struct gr_instant used;   // The owner's latest request under this lock, or 0 (execute-9).
 };
 
 // Represents a write that has not reached W yet, or a reply that must follow such writes (lock-4).
