@@ -80,8 +80,10 @@ bool sim_clocks_know(struct sim *sim, int n)
     if (host->time.knows || sim->now < host->told_at)
         return host->time.knows;
     if (!host->time.was_told) { // clocks-2
+        int64_t born_ms = host->time.born_ms;
         put_right(sim, n);
         begin(sim, n);
+        host->time.born_ms = born_ms; // time-4 compares uptimes, and the node has not restarted
     }
     host->time.knows = true;
     return true;
