@@ -296,6 +296,9 @@ void sim_typed_result(struct sim *sim, int node, const struct gr_result *result)
     op->open_ns[node] = op->latest_ns[node];
     if (!op->flush && !op->request.overlaps)
         sim_progress_end(sim, &op->request, "typed", number, result);
+    // A node with no link and a failed store keeps the watermarks in memory, and passes them on later.
+    if (op->flush && result->outcome == GR_INDETERMINATE)
+        sim_typed_arm_flush(sim, op);
     if (op->sent == 0) {
         op->once = result->err == GR_OK ? result->once : op->once;
         return;

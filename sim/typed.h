@@ -117,6 +117,8 @@ void sim_typed_expires(struct sim *sim, const struct gr_key *key);
 void sim_typed_writing(struct sim *sim, const struct gr_store_write *write);
 // With --verbose, prints which writes a node's disk has of that key, if it is a typed key.
 void sim_typed_trace(struct sim *sim, int node, const struct gr_key *key);
+// Checks the disks for the last time before that flush may remove writes.
+void sim_typed_arm_flush(struct sim *sim, struct sim_typed_op *flush);
 // The node is about to send or store flush watermarks.
 void sim_typed_spreads_floors(struct sim *sim, int node);
 // That command has read a section.

@@ -376,16 +376,19 @@ void sim_typed_begins(struct sim *sim, int number)
     }
 }
 
+void sim_typed_arm_flush(struct sim *sim, struct sim_typed_op *flush)
+{
+    for (enum sim_typed_key key = 0; key < SIM_TYPED_KEYS && !flush->armed; key++)
+        sim_typed_check(sim, key, true);
+    flush->armed = true;
+}
+
 void sim_typed_spreads_floors(struct sim *sim, int node)
 {
     struct sim_typed *typed = &sim->typed;
-    for (struct sim_typed_op *op = typed->op; op < typed->op + typed->count; op++) {
-        if (!op->flush || op->armed || op->over != 0 || op->request.node != node)
-            continue;
-        for (enum sim_typed_key key = 0; key < SIM_TYPED_KEYS; key++)
-            sim_typed_check(sim, key, true);
-        op->armed = true;
-    }
+    for (struct sim_typed_op *op = typed->op; op < typed->op + typed->count; op++)
+        if (op->flush && op->over == 0 && op->request.node == node)
+            sim_typed_arm_flush(sim, op);
 }
 
 void sim_typed_succeeds(struct sim *sim, int number)
