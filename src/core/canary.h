@@ -338,6 +338,7 @@
     X(SOURCE_TIMER, "source-timer", "unit/bounded", "an answered bounded read never times out") \
     X(LOAD_NEEDS_HEDGE, "load-needs-hedge", "unit/lost_message", "every repetition of a read under a lock needs a hedge") \
     X(BUSY_OWNER_TIMED, "busy-owner-timed", "script/lock_owner_works", "a command times out behind a lock whose owner works on the key") \
+    X(SWEPT_UNINDEXED, "swept-unindexed", "script/sweep_after_reset", "a sweep stores a new context without an index row") \
     X(PAGES_GAP, "pages-gap", "unit/large_faults", "pages that are a whole key lack the own dots behind a gap") \
     X(UNCOMPARED, "uncompared", "sim/crowd", "two members who know different things do not find out what") \
     X(UNREFUTED, "unrefuted", "sim/crowd", "a member that is called down does not say that it is alive") \

@@ -162,6 +162,7 @@ script_names = [
     'ring_of_other_n',
     'scan',
     'store_fails',
+    'sweep_after_reset',
     'sweep_meets_loss',
     'sweep_ripe',
     'sweep_tries_again',

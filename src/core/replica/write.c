@@ -328,9 +328,12 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
     bool gone = after->count == 0 && after->folder == NULL &&
                 (gr_context_empty(&after->context) || !GR_RULE(node, BARE_DELETE));
     gr_assert(gone || op->kind != GR_KEYOP_DROP || op->step == GR_STEP_PAGES);
-    // What is restripped stands in the index, whatever its row says: that may have been lost.
-    bool left_before = gr_folder_has_context(before) || op->kind == GR_KEYOP_RESTRIP;
     bool left_after = !gone && gr_folder_has_context(after);
+    // A swept key may or may not have an index row: its record can be lost, or another write can
+    // have removed the row since the scan. So the sweep removes the row, but never relies on it.
+    bool left_before =
+        gr_folder_has_context(before) ||
+        (op->kind == GR_KEYOP_RESTRIP && (!left_after || !GR_RULE(node, SWEPT_UNINDEXED)));
     gr_assert(op->kind != GR_KEYOP_PUT || op->dot.counter > 0);
     ++node->writes;
     struct gr_key_count counted = gr_keyspace_change(&node->scratch, op->key.bucket, before, after);
