@@ -33,6 +33,7 @@ NOT_RUN = {
     "deployment.md: Configuring HAProxy": "test/proof/proxies runs HAProxy; here only gramme commands run",
     "upgrade.md: Postponing the switchover": "it needs release 0.4.0; test/e2e/switch covers it",
     "upgrade.md: Rolling downgrade": "it needs an older release; test/e2e/rolling covers it",
+    "troubleshooting.md: Resolving a stack trace": "it needs systemd; test/proof/packages follows it",
     "troubleshooting.md: Recovery from a full disk": "it needs a file system to fill; test/e2e/reserve covers it",
     "troubleshooting.md: Recovery from clock skew": "it needs a host with a wrong clock; test/e2e/clocks covers it",
 }
