@@ -33,8 +33,8 @@
     X(NEEDLESS_REFUSAL, "needless-refusal", "sim/keys", "a get is refused unless all owners are reachable") \
     X(SILENT_KEPT, "silent-kept", "script/get_leaves_out", "a get waits for a value although R others have answered") \
     X(NEWCOMER_UNUSED, "newcomer-unused", "script/put_spare_newcomer", "a new owner never serves as a fallback node") \
-    X(SPARE_UNAWAITED, "spare-unawaited", "script/put_spare_interval", "a seat does not wait for a spare node's sync") \
-    X(SPARE_WITHHELD, "spare-withheld", "script/put_spare_silent", "a seat whose owner is silent takes no spare node") \
+    X(SPARE_UNAWAITED, "spare-unawaited", "script/put_spare_interval", "a seat does not wait for a copy that it could borrow") \
+    X(SPARE_WITHHELD, "spare-withheld", "script/put_spare_silent", "a seat without a fallback node borrows no copy") \
     X(LEAVER_REFUSES, "leaver-refuses", "script/put_after_leaving", "a former owner refuses a put that no owner can take") \
     X(HINT_RING_BOUND, "hint-ring-bound", "script/hint_other_ring", "a fallback node with another ring refuses a hint") \
     X(SUCCESSOR_UNASKED, "successor-unasked", "script/get_handed_over", "a get does not follow a handover") \
@@ -329,7 +329,7 @@
     X(COPY_UNSPENT, "copy-unspent", "script/exchange_copies_spent", "reset shares in copied records stay until a scrub") \
     X(SIGNED_SEEN, "signed-seen", "script/put_before_holding", "a plain write replaces own dots whose writes this node has not seen") \
     X(SELF_FALLBACK, "self-fallback", "script/put_own_copy_once", "a node that has voted is also a fallback node") \
-    X(VALUELESS_COUNTED, "valueless-counted", "script/get_keeps_late", "a get prefers a replica without its value to a late one") \
+    X(LATE_VALUE_DROPPED, "late-value-dropped", "script/get_keeps_late", "a get ignores the late value of a replica that it has left out") \
     X(BATCH_CONTEXT, "batch-context", "script/get_batch_late", "a late batch returns this node's context as that of the quorum") \
     X(REMOTE_AWAITED, "remote-awaited", "script/get_local_fallback_late", "a local read waits for a remote owner although it has its quorum") \
     X(TOKEN_LOCKED, "token-locked", "script/lock_token", "a request for an idempotency token waits for a lock") \

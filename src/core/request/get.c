@@ -21,7 +21,7 @@
 //       all of the key; only such a one repairs. get_combine.c handles paged keys and sections.
 //   get-5  A disputed answer counts as a failure, and its replica is asked again (get_unverified.c).
 //   get-6  A replica that showed a sibling, and is late or fails to bring its value, is left out once
-//       R others have answered. The get then is one that this replica never answered.
+//       R others have answered. A late value still counts as a new answer, because the others may fail.
 //   get-7  If a former holder refuses because it has handed the partition over, the owner of its position
 //       votes instead. Several positions can be handed over during one get.
 //   get-8  A get that continues after its timeout (call-1) repeats its open questions, because one may

@@ -427,13 +427,6 @@ bool gr_get_leave_out_silent(struct gr_node *node, struct gr_get *get)
     }
     // Hints do not replace an owner that may be merely slow (reach-5).
     uint8_t others = (get->fetching & silent ? owners : gr_get_counted(get)) & ~silent;
-    // Another replica whose value is overdue may be needed for it again.
-    others &= (uint8_t)~get->fetching;
-    // So may one that has failed to send its value. The late one is then the better hope.
-    for (uint8_t i = 0; i < get->list.n && (get->fetching & silent); i++)
-        if (get->failed_fetch[i] && !gr_record_complete(&get->record[i]) &&
-            GR_RULE(node, VALUELESS_COUNTED))
-            others &= (uint8_t) ~(1U << i);
     // A strict read needs its source or all owners (get_bounded-3), so it waits for a value that may come.
     bool is_strict = get->bounded != NULL && get->bounded->bound.freshness == GR_FRESH_STRICT &&
                      ((get->fetching & silent) || !GR_RULE(node, STRICT_KEEPS)) &&
@@ -448,7 +441,8 @@ bool gr_get_leave_out_silent(struct gr_node *node, struct gr_get *get)
         if (!(silent >> i & 1))
             continue;
         gr_assert(get->failed_fetch[i]); // it was asked for the value
-        get->state[i] = GR_GET_FAILED;
+        bool may_answer = (get->fetching >> i & 1) && GR_RULE(node, LATE_VALUE_DROPPED);
+        get->state[i] = may_answer ? GR_GET_ASKED : GR_GET_FAILED;
         get->error[i] = GR_ERR_TIMEOUT;
     }
     get->fetching &= (uint8_t)~silent;
