@@ -172,6 +172,8 @@
     X(HORIZON_ANY_VIEW, "horizon-any-view", "script/horizon", "words count that were said of another ring or life") \
     X(HORIZON_ALONE, "horizon-alone", "script/horizon sim/keys", "an owner's horizon rises though it compared with nobody") \
     X(HORIZON_LATE, "horizon-late", "script/horizon", "a late message brings a write of an actor that is over") \
+    X(OLD_VALUE_REFUSED, "old-value-refused", "script/horizon_old_value", "an owner that lacks an old value refuses its TTL update") \
+    X(OLD_VALUE_UNNOTED, "old-value-unnoted", "script/horizon_old_value", "comparisons stay valid although an owner has learned an old value") \
     X(HORIZON_DATA_KEPT, "horizon-data-kept", "script/horizon_waits", "who has others' partitions says that he is done") \
     X(HORIZON_HINT_KEPT, "horizon-hint-kept", "script/horizon_hints sim/keys", "who keeps hints of actors that are over is done") \
     X(HORIZON_HINT_TAKEN, "horizon-hint-taken", "script/horizon_closed", "who is done keeps a write of such an actor") \

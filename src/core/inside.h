@@ -118,12 +118,13 @@ struct gr_horizon {
     uint64_t called; // it signs with none numbered up to this,
     uint64_t closed; // and takes in no write of one up to this, to keep it for others
     struct gr_instant called_at;
-    uint64_t shut;   // all were done up to there once
-    uint64_t oldest; // the least number of an actor that a hint kept here names; UINT64_MAX: none
-    uint64_t lives;  // of the store, in this run
-    uint64_t view;   // the ring and all lives, as known here,
-    uint64_t done;   // and up to where all are done in it
-    uint64_t has;    // as the next word says, once the write `has_at` is durable; 0: nothing
+    uint64_t shut;     // all were done up to there once
+    uint64_t oldest;   // the least number of an actor that a hint kept here names; UINT64_MAX: none
+    uint64_t lives;    // of the store, in this run
+    uint64_t view;     // the ring and all lives, as known here,
+    uint64_t done;     // and up to where all are done in it
+    uint64_t compared; // likewise, as a peer may have assumed in a comparison
+    uint64_t has;      // as the next word says, once the write `has_at` is durable; 0: nothing
     uint64_t has_at;
     struct gr_timer timer;
 };

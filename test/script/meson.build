@@ -92,6 +92,7 @@ script_names = [
     'horizon',
     'horizon_closed',
     'horizon_hints',
+    'horizon_old_value',
     'horizon_reset',
     'horizon_waits',
     'latch',

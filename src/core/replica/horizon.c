@@ -25,14 +25,16 @@
 //       an actor up to that number only through anti-entropy. A write or read repair that arrives
 //       so late is rejected, because the other owners may never receive it. A share that is
 //       fully reset (counter-3) is accepted, because it counts nothing wherever it is missing.
+//       horizon-6 covers an old value in a new write.
 //   horizon-5  A member is complete (`has`) up to a number when three conditions hold in one view.
 //       All members were done up to that number. Since then, a comparison with every other owner of
 //       each of its partitions has shown that the member has everything that owner had. And that
 //       data is on the member's disk. When all members have reported this, each member raises its
 //       horizon to the number as soon as it has their reports.
-//   horizon-6  A hint can carry a value whose dot is older than the hint's own write, as a TTL
-//       update does. A node that stores such a hint after it has reported that it is done up to
-//       that value's actor starts a new epoch.
+//   horizon-6  A write can carry a value whose dot is older than its own, as a TTL update does. A node
+//       that stores such a hint after it has reported that it is done up to that value's actor starts
+//       a new epoch. So does an owner that lacks the value, if all members are done in its view. That
+//       voids the comparisons so far. An owner that is complete rejects it, because all copies were lost.
 //   horizon-7  A store may have been restored from an older copy, on a machine whose clock is
 //       behind. Its new actor could then be below the horizon, and its writes would count as
 //       already seen by all replicas. A node that does not know the current cutoff therefore adds
@@ -166,7 +168,7 @@ void gr_horizon_look(struct gr_node *node)
         return; // there is nothing to be said
     uint64_t view = view_of(node);
     if (view != horizon->view)
-        horizon->has = 0;
+        horizon->has = horizon->compared = 0;
     horizon->view = view;
     struct gr_word word = {life_of(node), view, done_here(node), 0};
     if (said->view == view && said->done == word.done)
@@ -182,7 +184,7 @@ void gr_horizon_look(struct gr_node *node)
     if (least.done > GR_MAX(horizon->done, horizon->has))
         gr_node_call_for(node, GR_TIMER_COMPARE);
     horizon->done = least.done;
-    horizon->shut = GR_MAX(horizon->shut, horizon->done);
+    (void)gr_horizon_shut(node, view, horizon->done);
     uint64_t has = has_here(node);
     if (has > horizon->has) {
         horizon->has = has;
@@ -212,8 +214,10 @@ void gr_horizon_met(
 
 uint64_t gr_horizon_shut(struct gr_node *node, uint64_t view, uint64_t done)
 {
-    if (view == node->horizon.view)
+    if (view == node->horizon.view) {
         node->horizon.shut = GR_MAX(node->horizon.shut, done);
+        node->horizon.compared = GR_MAX(node->horizon.compared, done);
+    }
     return node->horizon.done;
 }
 
@@ -230,15 +234,21 @@ static bool is_late(const struct gr_node *node, uint32_t partition, const struct
 }
 
 bool gr_horizon_admits(
-    const struct gr_node *node, const struct gr_keyop *op, const struct gr_record *incoming)
+    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *incoming)
 {
     if ((op->kind != GR_KEYOP_DELTA && op->kind != GR_KEYOP_REPAIR) || op->unreadable)
         return true;
-    bool late = is_late(node, op->partition, &op->dot);
+    bool is_write = op->kind == GR_KEYOP_DELTA && GR_RULE(node, OLD_VALUE_REFUSED);
+    bool late = is_late(node, op->partition, &op->dot), ends_epoch = false;
     for (struct gr_siblings all = {.of = incoming}; !late && gr_siblings_next(&all);) {
         bool is_reset = all.at->share && !gr_share_counts(all.at) && GR_RULE(node, RESET_REFUSED);
-        late = !is_reset && is_late(node, op->partition, &all.at->dot);
+        if (is_reset || !is_late(node, op->partition, &all.at->dot))
+            continue;
+        late = !is_write || is_over(all.at->dot.actor, node->horizon.has); // horizon-6
+        ends_epoch |= is_over(all.at->dot.actor, node->horizon.compared);
     }
+    if (!late && ends_epoch && GR_RULE(node, OLD_VALUE_UNNOTED))
+        gr_horizon_lost(node);
     return !late || !GR_RULE(node, HORIZON_LATE);
 }
 

@@ -586,7 +586,7 @@ void gr_horizon_met(
     struct gr_node *node, uint32_t partition, uint16_t peer, uint64_t view, uint64_t done);
 // Returns false if a write or read repair brings a dot of a retired actor too late (horizon-4).
 bool gr_horizon_admits(
-    const struct gr_node *node, const struct gr_keyop *op, const struct gr_record *incoming);
+    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *incoming);
 // Returns false if `seen` already covers this actor's future dots, so a new write would count as
 // deleted.
 bool gr_horizon_signs(const struct gr_node *node, const struct gr_context *seen);
