@@ -9,6 +9,7 @@ script_names = [
     'command_failover',
     'command_handed_over',
     'command_ownerless',
+    'command_owners_return',
     'command_routed',
     'command_sent_once',
     'command_slow_coordinator',

@@ -24,6 +24,9 @@
 //       It must also end after the last grant, because a result that waits would miss plain writes.
 //   execute-9  A queued command waits beyond its timeout while the lock's owner keeps working on the key, as a
 //       clear of a paged key does (call-1). It is refused before its sender gives up, so its outcome is known.
+//   execute-10  A coordinator without a replica is the last resort. Before it refuses a command because of a
+//       degraded read, it reads once more and gives silent owners failover_timeout to answer. They may
+//       have returned since their last ping.
 //
 //   with a replica:  (CLAIMING ->) READING -> QUEUED -> (WRITING ->) REPLYING
 //   if it is behind: READING -> QUEUED -> READING -> QUEUED -> (WRITING ->) REPLYING
@@ -190,6 +193,18 @@ static bool write_draft(
 
 // ---- with the key's state --------------------------------------------------------------------
 
+// execute-10.
+static bool may_await_owners(const struct gr_node *node, const struct gr_task *task)
+{
+    struct gr_preference list =
+        gr_holder_readers(node, gr_ring_partition(node->ring, key_of(task)->slot));
+    bool has_silent = false;
+    for (uint8_t i = 0; i < list.n; i++)
+        has_silent |= node->peer[list.voter[i]].silent;
+    return task->command.local && !task->awaits_owners && has_silent &&
+           GR_RULE(node, SILENT_UNAWAITED);
+}
+
 static bool run(struct gr_node *node, struct gr_task *task, struct gr_keyop *op,
     const struct gr_record *seen, const struct gr_pen *pen)
 {
@@ -222,6 +237,11 @@ static bool run(struct gr_node *node, struct gr_task *task, struct gr_keyop *op,
                            .result = &decision.read,
                            .command = &task->command});
     keep_result(node, task, &decision.result);
+    if (decision.result.err == GR_ERR_READ_QUORUM && may_await_owners(node, task)) {
+        task->awaits_owners = true;
+        start_read(node, task, AS_NAMED);
+        return false;
+    }
     if (op != NULL)
         gr_pending_add(op->latch, &task->pending);
     return write_draft(node, task, op, &decision.delta);
@@ -410,7 +430,7 @@ static void on_read(
     task->is_degraded = read->degraded && !gr_task_only_adds(task);
     task->is_ownerless = task->command.local && read->primaries == 0;
     if (read->err != GR_OK) {
-        finish(node, task, &failed);
+        finish(node, task, task->awaits_owners ? &task->result : &failed);
     } else if (task->command.local) {
         gr_ownerless_note_read(node, key_of(task), read->merged);
         on_local_read(node, task, read->merged);
@@ -438,6 +458,10 @@ static void start_read(struct gr_node *node, struct gr_task *task, enum extent e
     options.is_large = extent == LARGE;
     options.background = extent != AS_NAMED;
     options.scope.all |= extent == WHOLE;
+    if (task->awaits_owners) { // execute-10
+        options.pr = GR_MAX(options.pr, 1);
+        options.timeout.ns = GR_MIN(options.timeout.ns, node->config.failover_timeout.ns);
+    }
     task->reads_whole = extent == WHOLE;
     await_read(node, task);
     if (task->command.local && options.anyhow && gr_ownerless_skips_read(node, key_of(task)))
