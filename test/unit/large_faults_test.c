@@ -90,6 +90,54 @@ static void repairs_a_corrupt_page(void)
     trio_everywhere("ZSCORE z late", "50");
 }
 
+// offer_pages-3. B has merged all pages of a key, and the head is still on its way.
+static void repair_up_to_the_head(int initiator)
+{
+    use_tiny_sizes(GR_WRITE_ELEMENTS);
+    alone(A, "SADD z a b c d e f g", "7");
+    alone(A, "SREM z g", "1"); // only the head has this dot
+    trio_drop(GR_MSG_PROBE, true);
+    trio_delay(B, true);
+    trio_link(A, B, true);
+    trio_repair(initiator);
+    struct gr_record stored = GR_RECORD_NOTHING;
+    for (int ms = 0; ms < 10000 && gr_record_elements(&stored) < 6; ms += 10) {
+        trio_pass(10);
+        stored = trio_stored(B, "z");
+    }
+    trio_check(gr_record_elements(&stored) == 6, "the pages arrive");
+}
+
+static void expect_all_members(void)
+{
+    trio_pass(TRIO_DELAY_MS);
+    trio_delay(B, false);
+    trio_drop(GR_MSG_PROBE, false);
+    trio_mend();
+    trio_everywhere("SCARD z", "6");
+}
+
+static void finds_corruption_before_the_head(void)
+{
+    repair_up_to_the_head(B);
+    corrupt_member(B, "a");
+    trio_begin(B, "SISMEMBER z a");
+    trio_pass(1);
+    trio_check(trio_reached(B, GR_PROBE_DAMAGE_FOUND) == 1, "the corruption is detected");
+    trio_pass(TRIO_DELAY_MS / 4); // The second scrub sums the partition without the discarded rows.
+    trio_event(
+        B, (struct gr_event){.type = GR_EVENT_REPAIR, .repair = {GR_REPAIR_SCRUB, GR_REPAIR_ALL}});
+    trio_expect(B, "", "1");
+    expect_all_members();
+}
+
+static void loses_the_key_before_the_head(void)
+{
+    repair_up_to_the_head(A);
+    trio_lose(B, "z");
+    expect_all_members();
+}
+
 // horizon-1. The expiry resets a share of each field, which takes several steps. Pruning begins between them.
 static void expires_while_its_actor_retires(void)
 {
@@ -117,6 +165,10 @@ int main(void)
         {"a read survives the loss of the replica that is ahead", reads_without_a_lost_leader, 1,
             {0}},
         {"repair meets a corrupt page", repairs_a_corrupt_page, 1, {0}},
+        {"corruption during repair deletes nothing", finds_corruption_before_the_head, 1,
+            {GR_CANARY_HEAD_AFTER_CORRUPTION}},
+        {"a silent loss during repair deletes nothing", loses_the_key_before_the_head, 1,
+            {GR_CANARY_HEAD_UNVERIFIED}},
         {"an expiry outlasts its actor", expires_while_its_actor_retires, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));

@@ -8,8 +8,10 @@
 //       that time. It may then merge that copy of the head (pages-3).
 //   offer_pages-2  If many pages differ, each is first sent unverified, which saves reading the leaf.
 //       If it would remove an element, it is refused and sent again verified (absence-6).
-//   offer_pages-3  Both replicas verify the key's leaf after the last page and before the heads are
-//       merged. A replica that has lost the key meanwhile thus fails the exchange.
+//   offer_pages-3  Both replicas verify the key's leaf after the last page. A replica that has lost the
+//       key meanwhile thus fails the exchange. A head with new dots is merged only under the latch of such
+//       a check, and only if no corruption was found since the exchange began. Its context would
+//       otherwise claim that the lost elements were removed.
 //
 //   read the head -PART-> TABLE -PARTED-> for each page that differs: read it -PART-> -PARTED->
 //   merge the outcome -> HEAD -PART-> -PARTED-> merge the peer's head -> done
@@ -159,7 +161,7 @@ static void merge(struct gr_node *node, struct gr_exchange *x, uint32_t index,
         op->index = index;
         op->unverified = !is_verified;
         op->incoming = gr_record_copy(&op->arena, record, false);
-        gr_keyop_limit_to(op, item->part);
+        gr_keyop_limit_to(op, item->part, x->damages);
     }
     if (op == NULL || gr_replica_submit(node, op) != GR_OK)
         item->ended(node, x, index, false);

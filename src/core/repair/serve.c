@@ -487,7 +487,7 @@ static void take(struct gr_node *node, struct gr_served *served, const struct gr
         return;
     }
     if (message->type == GR_MSG_PART)
-        gr_keyop_limit_to(op, message->part);
+        gr_keyop_limit_to(op, message->part, served->damages);
     op->unverified = !message->verified;
     op->incoming = gr_record_copy(&op->arena, &message->record, false);
     node->stats.keys_taken += op->step != GR_STEP_ONE_PAGE;

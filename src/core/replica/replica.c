@@ -123,7 +123,16 @@ static bool brings_state(const struct gr_keyop *op)
 static bool waits_for_witness(struct gr_node *node, struct gr_keyop *op,
     const struct gr_record *stored, const struct gr_record *filled, enum gr_err *ret_err)
 {
-    if (!brings_state(op) || op->verified || !gr_absence_takes(&op->incoming, filled) ||
+    bool covers_pages = op->step == GR_STEP_ONLY_HEAD && // offer_pages-3
+                        !gr_context_includes(&filled->context, &op->incoming.context);
+    if (covers_pages && op->damages != node->partition[op->partition].damages &&
+        GR_RULE(node, HEAD_AFTER_CORRUPTION)) {
+        *ret_err = GR_ERR_CORRUPT;
+        return false;
+    }
+    covers_pages &= GR_RULE(node, HEAD_UNVERIFIED);
+    if (!brings_state(op) || op->verified ||
+        !(covers_pages || gr_absence_takes(&op->incoming, filled)) ||
         node->config.exchange_interval.ns == 0 || !GR_RULE(node, UNWITNESSED))
         return false;
     gr_assert(op->latch->holder == op || !GR_RULE(node, NO_LATCH)); // replica-6

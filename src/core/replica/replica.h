@@ -218,6 +218,7 @@ struct gr_keyop {
     bool expired;               // A REINDEX has found a value that expires by `due`.
     bool again;                 // The store read has failed once.
     bool unreadable;            // The stored row is corrupt, and is replaced or removed.
+    uint32_t damages;           // See gr_keyop_limit_to.
     bool verified;              // The key's Merkle leaf has been verified (absence.c).
     bool unverified;            // The incoming state may remove no value (absence-6).
     struct gr_record stored;    // The record that was read, kept during verification.
@@ -338,8 +339,9 @@ struct gr_record gr_steps_dropped(
     struct gr_node *node, const struct gr_keyop *op, const struct gr_record *filled);
 // Removes one batch of the rows of an unreadable key (steps-4). `until` is gr_event.remains.
 void gr_steps_discard(struct gr_node *node, struct gr_keyop *op, struct gr_bytes until);
-// Restricts an OFFER or OFFERED to one page, or to GR_PART_HEAD.
-void gr_keyop_limit_to(struct gr_keyop *op, uint32_t part);
+// Restricts an OFFER or OFFERED to one page, or to GR_PART_HEAD. `damages` is the partition's
+// corruption count at the start of the exchange.
+void gr_keyop_limit_to(struct gr_keyop *op, uint32_t part, uint32_t damages);
 
 // Returns true if the current step adds its dots to the partition clock (pages-4, steps-1).
 static inline bool gr_step_learns(const struct gr_node *node, const struct gr_keyop *op)

@@ -274,11 +274,12 @@ struct gr_record gr_steps_dropped(
     return gr_folder_with_rest(&node->scratch, &head, &filled->folder->rest);
 }
 
-void gr_keyop_limit_to(struct gr_keyop *op, uint32_t part)
+void gr_keyop_limit_to(struct gr_keyop *op, uint32_t part, uint32_t damages)
 {
     gr_assert(part < GR_PAGES || part == GR_PART_HEAD);
     op->step = part == GR_PART_HEAD ? GR_STEP_ONLY_HEAD : GR_STEP_ONE_PAGE;
     op->page = (uint16_t)part;
+    op->damages = damages;
     op->scope = part == GR_PART_HEAD ? (struct gr_scope){0} : gr_page_scope(&op->arena, part);
 }
 
