@@ -111,6 +111,7 @@ TABLE = [
     Row("tsan", "logic", "test/proof/threads tsan", "asan e2e node"),
 
     # Compiled tests.
+    Row("unit/votes", "full", build="release"),
     Row("unit/lean", "full", packages="valgrind", build="release"),
     Row("store/crash unit/node unit/plan unit/flush unit/recovery unit/large_keys unit/large_types", "full asan"),
     Row("store/* script/* unit/figure8", "short full asan"),

@@ -47,6 +47,7 @@ gr_core_sources = files(
     'data/score.c',
     'data/section.c',
     'data/value.c',
+    'data/votes.c',
     'data/paged/wide_write.c',
     'handover/adopt.c',
     'handover/drop.c',

@@ -24,6 +24,7 @@ unit_tests = [
     ['facts', gr_core_dep],
     ['members', gr_core_canaries_dep],
     ['quorum', gr_core_dep],
+    ['votes', gr_core_dep],
     ['merkle', gr_core_dep],
     ['peer', gr_core_dep],
     ['throttle', gr_core_canaries_dep],
