@@ -123,6 +123,7 @@ script_names = [
     'put_spare_silent',
     'put_spare_interval',
     'put_spare_keeper',
+    'put_spare_local',
     'put_spare_newcomer',
     'put_after_leaving',
     'put_before_holding',

@@ -130,24 +130,18 @@ static bool agrees(
         if (i == count)
             return true;
         const struct ballot *b = &ballot[i];
-        if (b->vote == GR_VOTE_NONE) {
-            gr_quorum_reopen(&quorum, b->position);
-            if (naive.vote[b->position] != GR_VOTE_YES)
-                naive.vote[b->position] = GR_VOTE_NONE;
-            continue;
-        }
         if (vote(&quorum, b->position, b->vote, b->by, b->durable) != naive_vote(&naive, b))
             return false;
     }
 }
 
-// Every vote that a position can cast: yes (six ways), no, mute. GR_VOTE_NONE reopens it.
-enum { VOTES = 9 };
+// Every vote that a position can cast: yes (six ways), no, mute.
+enum { VOTES = 8 };
 static struct ballot ballot_of(unsigned number, uint8_t n)
 {
     struct ballot b = {.position = (uint8_t)(number % n)};
     unsigned kind = number / n;
-    static const enum gr_vote others[] = {GR_VOTE_NO, GR_VOTE_MUTE, GR_VOTE_NONE};
+    static const enum gr_vote others[] = {GR_VOTE_NO, GR_VOTE_MUTE};
     b.vote = kind < 6 ? GR_VOTE_YES : others[kind - 6];
     b.by = kind < 6 ? (enum gr_voter)(kind % 3) : GR_VOTER_AWAY;
     b.durable = kind < 3;

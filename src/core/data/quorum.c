@@ -138,17 +138,6 @@ bool gr_quorum_vote(
     return true;
 }
 
-void gr_quorum_reopen(struct gr_quorum *quorum, uint8_t position)
-{
-    gr_assert(position < quorum->n);
-    uint8_t *cast = &quorum->vote[position];
-    quorum->no -= *cast == GR_VOTE_NO;
-    quorum->mute -= *cast == GR_VOTE_MUTE;
-    if (*cast != GR_VOTE_YES) // quorum-1
-        *cast = GR_VOTE_NONE;
-    check_counts(quorum);
-}
-
 // ---- the result ----------------------------------------------------------------------------
 
 uint8_t gr_quorum_counted(const struct gr_quorum *quorum)

@@ -62,8 +62,6 @@ void gr_quorum_init(struct gr_quorum *quorum, uint8_t n, const struct gr_need *n
 // one who is nearer to the position has it too. Returns true if anything changed.
 bool gr_quorum_vote(
     struct gr_quorum *quorum, uint8_t position, enum gr_vote vote, enum gr_voter by, bool durable);
-// Withdraws a NO or a MUTE, because another node is asked for the position. A YES stays.
-void gr_quorum_reopen(struct gr_quorum *quorum, uint8_t position);
 // Positions whose YES counts toward the need.
 uint8_t gr_quorum_counted(const struct gr_quorum *quorum);
 // Enough YES, of primaries and durable ones too.

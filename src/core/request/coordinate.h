@@ -2,6 +2,7 @@
 #ifndef GR_CORE_REQUEST_COORDINATE_H
 #define GR_CORE_REQUEST_COORDINATE_H
 
+#include "core/data/votes.h"
 #include "core/replica/replica.h"
 
 // ---- get.c ----------------------------------------------------------------------------------
@@ -108,25 +109,21 @@ struct gr_asked {
     struct gr_instant asked_at;
     uint8_t position;
     bool answered;
-    bool applied;     // The node has acknowledged, and its link has not gone down since.
-    bool is_stalled;  // The node's storage engine has stalled (sloppy_quorum-15).
-    bool is_repeated; // The write was sent again on a new link (sloppy_quorum-16).
-    bool durable;     // The node has synced the write, and sends no further answer.
+    bool applied;    // The node has acknowledged, and its link has not gone down since.
+    bool is_stalled; // The node's storage engine has stalled (sloppy_quorum-10).
+    bool stored;     // The node has acknowledged.
+    bool durable;    // The node has synced the write, and sends no further answer.
 };
 
 enum { GR_ASKED_MAX = 32 };
 // Tracks one preference-list position of a put.
 struct gr_seat {
-    int asked;                       // The index of the node that was asked last, or -1.
-    bool doubtful;                   // A node may have stored the write without answering.
-    bool has_spare;                  // A node was moved from another position (sloppy_quorum-12).
-    bool voter_left;                 // The voter is asked as a fallback node (sloppy_quorum-13).
-    bool late;                       // The voter is unreachable or slow, or has refused.
-    struct gr_fallbacks walk;        // This iterates over the fallback nodes.
-    bool newcomer, newcomer_durable; // The owner, not yet a holder, has stored the write.
-    bool closed;                     // No fallback node is left.
-    bool lacks_keeper;               // The hint waits for a spare node first (sloppy_quorum-14).
-    uint16_t keeper; // Another position's fallback node that also stores this owner's hint.
+    int asked;                // The index of the node that was asked last, or -1.
+    bool doubtful;            // A node may have stored the write without answering.
+    bool voter_left;          // The voter is asked as a fallback node (sloppy_quorum-9).
+    bool late;                // The voter is unreachable or slow, or has refused.
+    struct gr_fallbacks walk; // This iterates over the fallback nodes.
+    bool closed;              // No fallback node is left.
 };
 
 struct gr_put {
@@ -142,7 +139,7 @@ struct gr_put {
     struct gr_span timeout;
     struct gr_span work;            // A replica may need this long for the write (wide_write-3).
     struct gr_instant sent_at;      // An owner was last asked for the dot at this time.
-    struct gr_instant retry_at;     // If not 0, stalled peers are retried then (sloppy_quorum-15).
+    struct gr_instant retry_at;     // If not 0, stalled peers are retried then (sloppy_quorum-10).
     struct gr_instant spread_until; // If not 0, the wait for more copies ends then (put_spread-3).
     uint16_t target;                // This owner was last asked for the dot.
     uint8_t tried, awaited;         // These positions were asked for the dot; these may yet answer.
@@ -157,11 +154,11 @@ struct gr_put {
     enum gr_add add;           // This is write.count->add, or GR_ADD_NOTHING.
     bool disk_full;            // A node has refused the write for lack of disk space.
     bool doubted;              // The idempotency token may have been counted.
-    uint8_t own;       // This position's copy was written with the dot. It is list.n if none was.
-    struct gr_dot dot; // The dot of this write.
+    uint8_t own; // This position's copy was written with the dot. It is list.n if none was.
+    enum gr_copy_state own_copy;
+    struct gr_dot dot;      // The dot of this write.
     struct gr_record delta; // The record that replicas receive. It borrows from the arena.
     bool released;          // The arena was freed, so no further node can be asked.
-    bool filling;           // Positions are being filled, so none is given up (sloppy_quorum-10).
     bool inside;            // The write is being submitted to this node.
     enum gr_err refused;    // The error with which this node refused it meanwhile.
     struct gr_asked asked[GR_ASKED_MAX];
@@ -247,7 +244,7 @@ void gr_sloppy_start(struct gr_node *node, struct gr_put *put, uint8_t own,
 void gr_sloppy_on_ack(
     struct gr_node *node, struct gr_put *put, uint16_t peer, const struct gr_message *message);
 // Handles the vote of this node's own replica. This may free the put.
-void gr_sloppy_on_own_vote(struct gr_node *node, struct gr_put *put);
+void gr_sloppy_on_own_vote(struct gr_node *node, struct gr_put *put, bool durable);
 void gr_sloppy_on_link_up(struct gr_node *node, struct gr_put *put, uint16_t peer);
 void gr_sloppy_on_link_down(struct gr_node *node, struct gr_put *put, uint16_t peer);
 // Asks fallback nodes in place of slow owners, and sets the timer for the next check.

@@ -236,9 +236,7 @@ static void on_own_stored(
         return;
     }
     gr_assert(put->state == GR_PUT_SENT);
-    enum gr_voter by = gr_site_voter(node, &put->list, put->own, node->config.self);
-    (void)gr_quorum_vote(&put->quorum, put->own, GR_VOTE_YES, by, durable);
-    gr_sloppy_on_own_vote(node, put);
+    gr_sloppy_on_own_vote(node, put, durable);
 }
 
 // put-8.

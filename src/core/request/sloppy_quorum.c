@@ -6,7 +6,8 @@
 // first for a seat casts its vote. Nobody waits for a dead node's timeout. While the client
 // waits, an owner that is merely slow gets its substitute later (reach-5).
 //
-//   sloppy_quorum-1  A seat has one vote, and each node votes for at most one seat (quorum-1).
+//   sloppy_quorum-1  A seat has one vote, and each node votes for at most one seat. Once a seat is
+//       late, data/votes.c derives the votes from the copies.
 //   sloppy_quorum-2  A substitute's vote is never an owner's: it counts toward W and DW, never
 //       toward PW.
 //   sloppy_quorum-3  A seat says NO only when everyone who was asked for it certainly stored
@@ -22,30 +23,16 @@
 //       that is up passes it on to the others, who acknowledge to this node. Whoever has not after
 //       its hedge delay is sent it from here, and only then may somebody stand in. A newcomer
 //       (sloppy_quorum-6) is sent it from here at first.
-//   sloppy_quorum-8  A seat that nobody is left to stand in for has no vote (sloppy_quorum-1), and
+//   sloppy_quorum-8  A seat that nobody is left to stand in for can only borrow a copy (votes-3), and
 //       its owner is remembered: one who stands in for another seat is asked to keep a hint for it
 //       too. Nobody waits for the answer; if it is not kept, an exchange brings the write. A site
 //       that is cut off from all others has more owners to remember than nodes to spare.
-//   sloppy_quorum-9  One who stood in for an owner that has voted after all is spare: before another
-//       seat is given up, one that does not keep a hint for its owner yet does, and votes there. The seat
-//       waits while somebody may still come to be spare. Except in a per-site quorum, a fallback node
-//       is also spare if another fallback node of its seat has synced the write.
-//   sloppy_quorum-10  A new owner that does not hold the partition yet is spare too, once it and the
-//       voter of its seat have synced the write. Its copy then votes for the other seat, without a
-//       hint. Otherwise two nodes would have one vote, and a write could fail with W nodes reachable.
-//   sloppy_quorum-11  A node that has acknowledged before its sync may still come to be spare, because
-//       a durable acknowledgement follows (durability-1).
-//   sloppy_quorum-12  A seat that nobody is left for takes one spare node although it still waits for an
-//       answer, which may never come.
-//   sloppy_quorum-13  A former owner that is a voter in this node's list may take no more writes
+//   sloppy_quorum-9  A former owner that is a voter in this node's list may take no more writes
 //       (holder-6). It is then asked again, to store a hint for the owner, and votes as a fallback node.
-//   sloppy_quorum-14  A node that keeps a hint for a seat cannot vote for it (sloppy_quorum-9). So a seat
-//       that the quorum needs gets such a keeper only when it is given up.
-//   sloppy_quorum-15  A peer whose storage engine has stalled counts as slow. While the client waits, it is sent
+//   sloppy_quorum-10  A peer whose storage engine has stalled counts as slow. While the client waits, it is sent
 //       the write again every STALL_MS until the timeout. A nearly full disk stalls for each compaction.
-//   sloppy_quorum-16  While the client waits, a node whose link comes up is sent the write if a seat can use it,
+//   sloppy_quorum-11  While the client waits, a node whose link comes up is sent the write if a seat can use it,
 //       unless it has synced the write. The other nodes may still fail, although W nodes are reachable all the time.
-//       A fallback node that was asked twice can answer twice, so it is never spare.
 //
 //   seat: owner asked --ack--> voted
 //           | passed on by another (sloppy_quorum-7), hedge delay over: asked from here
@@ -72,14 +59,6 @@ static bool is_here(const struct gr_node *node, const struct gr_put *put, uint8_
     return position == put->own || (asked >= 0 && put->asked[asked].member == node->config.self);
 }
 
-static bool is_waiting(const struct gr_put *put, uint8_t position)
-{
-    for (int i = 0; i < put->asked_count; i++)
-        if (put->asked[i].position == position && !put->asked[i].answered)
-            return true;
-    return false;
-}
-
 // The owner of the seat, who does not hold yet: another votes.
 static bool is_newcomer(const struct gr_put *put, const struct gr_asked *asked)
 {
@@ -89,14 +68,77 @@ static bool is_newcomer(const struct gr_put *put, const struct gr_asked *asked)
            asked->member != list->voter[asked->position];
 }
 
+// ---- counting ------------------------------------------------------------------------------
+
+static struct gr_copy copy_of(
+    const struct gr_node *node, const struct gr_put *put, const struct gr_asked *asked)
+{
+    struct gr_copy copy = {.position = asked->position,
+        .role = is_newcomer(put, asked) ? GR_COPY_NEW_OWNER : GR_COPY_FALLBACK,
+        .state = asked->durable  ? GR_COPY_SYNCED
+                 : asked->stored ? GR_COPY_STORED
+                                 : GR_COPY_ABSENT,
+        .is_awaited =
+            (!asked->answered || asked->applied) && // durability-1
+            (asked->member == put->list.voter[asked->position] || GR_RULE(node, SPARE_UNAWAITED))};
+    if (gr_site_voter(node, &put->list, asked->position, asked->member) == GR_VOTER_OWNER)
+        copy.role = GR_COPY_OWNER;
+    for (uint8_t i = 0; i < put->list.n; i++)
+        copy.near |=
+            (uint8_t)(gr_ring_same_site(node->ring, put->list.voter[i], asked->member) << i);
+    return copy;
+}
+
+// sloppy_quorum-1, sloppy_quorum-3. False: no seat is late, so each acknowledgement is simply a vote.
+static bool derive_votes(struct gr_node *node, struct gr_put *put)
+{
+    struct gr_seats seats = {0};
+    for (uint8_t i = 0; i < put->list.n; i++)
+        seats.late |= (uint8_t)(put->seat[i].late << i);
+    if (seats.late == 0)
+        return false;
+    for (uint8_t i = 0; i < put->list.n; i++) {
+        const struct gr_seat *seat = &put->seat[i];
+        bool is_closed = seat->closed || (seat->late && put->released);
+        seats.closed |= (uint8_t)((is_closed && GR_RULE(node, SPARE_WITHHELD)) << i);
+        seats.doubtful |= (uint8_t)(seat->doubtful << i);
+    }
+    seats.must_sync = node->config.durability == GR_DURABILITY_BUFFERED && !gr_sloppy_has_own(put);
+    struct gr_copy copy[GR_ASKED_MAX + 1];
+    int count = 0;
+    for (; count < put->asked_count; count++)
+        copy[count] = copy_of(node, put, &put->asked[count]);
+    if (gr_sloppy_has_own(put)) {
+        gr_assert(gr_sloppy_find(put, node->config.self) == NULL || !GR_RULE(node, SELF_FALLBACK));
+        copy[count++] = (struct gr_copy){.position = put->own,
+            .role = GR_COPY_OWNER,
+            .state = put->own_copy,
+            .is_awaited = true};
+    }
+    if (gr_votes_derive(&put->quorum, &seats, copy, count) != 0)
+        gr_probe(&node->probes, GR_PROBE_PUT_SPARE);
+    return true;
+}
+
+static void note_stored(
+    struct gr_node *node, struct gr_put *put, struct gr_asked *asked, bool durable)
+{
+    enum gr_voter by = gr_site_voter(node, &put->list, asked->position, asked->member);
+    if (by == GR_VOTER_OWNER && !asked->stored && put->quorum.vote[asked->position] == GR_VOTE_YES)
+        gr_probe(&node->probes, GR_PROBE_PUT_OWNER_AFTER_ALL);
+    asked->stored = asked->applied = true;
+    asked->durable |= durable;
+    if (!derive_votes(node, put) && !is_newcomer(put, asked))
+        (void)gr_quorum_vote(&put->quorum, asked->position, GR_VOTE_YES, by, durable);
+}
+
 // Canary relay-acks-for-all: one of a site speaks for those that it passed the write on to.
 static void ack_for_all(struct gr_node *node, struct gr_put *put, uint16_t relay, bool durable)
 {
     for (int i = 0; i < put->asked_count; i++)
         if (put->asked[i].via == relay && put->asked[i].member != relay &&
             !GR_RULE(node, RELAY_ACKS_FOR_ALL))
-            (void)gr_quorum_vote(
-                &put->quorum, put->asked[i].position, GR_VOTE_YES, GR_VOTER_OWNER, durable);
+            note_stored(node, put, &put->asked[i], durable);
 }
 
 // ---- standing in ---------------------------------------------------------------------------
@@ -105,37 +147,13 @@ static void ack_for_all(struct gr_node *node, struct gr_put *put, uint16_t relay
 // may stand in. False: it has not been asked, or said no.
 static bool on_newcomer(struct gr_node *node, struct gr_put *put, uint8_t position)
 {
-    gr_assert(!is_voted(put, position)); // sloppy_quorum-1
-    struct gr_seat *seat = &put->seat[position];
-    for (int i = 0; i < put->asked_count; i++) {
-        const struct gr_asked *asked = &put->asked[i];
-        if (asked->position != position || !is_newcomer(put, asked) ||
-            (asked->answered && !seat->newcomer))
-            continue;
-        gr_probe(&node->probes, GR_PROBE_PUT_NEWCOMER);
-        if (seat->newcomer)
-            (void)gr_quorum_vote(&put->quorum, position, GR_VOTE_YES,
-                gr_site_voter(node, &put->list, position, asked->member), seat->newcomer_durable);
-        else
-            seat->asked = i; // it is given as long as anybody
-        return true;
-    }
-    return false;
-}
-
-static void on_newcomer_ack(struct gr_node *node, struct gr_put *put, const struct gr_asked *asked,
-    enum gr_err status, bool durable)
-{
-    gr_assert(is_newcomer(put, asked));
-    uint8_t position = asked->position;
-    struct gr_seat *seat = &put->seat[position];
-    if (status != GR_OK)
-        return;
-    seat->newcomer = true;
-    seat->newcomer_durable |= durable;
-    if (seat->late)
-        (void)gr_quorum_vote(&put->quorum, position, GR_VOTE_YES,
-            gr_site_voter(node, &put->list, position, asked->member), durable);
+    const struct gr_asked *owner = gr_sloppy_find(put, put->list.member[position]);
+    if (owner == NULL || owner->position != position || !is_newcomer(put, owner) ||
+        (owner->answered && !owner->stored))
+        return false;
+    gr_probe(&node->probes, GR_PROBE_PUT_NEWCOMER);
+    put->seat[position].asked = (int)(owner - put->asked); // it is given as long as anybody
+    return true;
 }
 
 // sloppy_quorum-8. The first that stands in for another seat: of this node's site if there is one,
@@ -170,103 +188,11 @@ static void keep_too(struct gr_node *node, struct gr_put *put, uint8_t position)
         .degraded = put->write.degraded,
         .owed_to = node->ring->member[put->list.member[position]].id,
     };
-    if (!gr_sloppy_give(node, put, keeper->member, &message))
-        return;
-    gr_probe(&node->probes, GR_PROBE_PUT_KEPT_TOO);
-    put->seat[position].keeper = keeper->member;
+    if (gr_sloppy_give(node, put, keeper->member, &message))
+        gr_probe(&node->probes, GR_PROBE_PUT_KEPT_TOO);
 }
 
-// sloppy_quorum-11.
-static bool may_be_durable(const struct gr_node *node, const struct gr_asked *asked)
-{
-    return asked->durable || !asked->answered || (asked->applied && GR_RULE(node, SPARE_UNAWAITED));
-}
-
-// sloppy_quorum-9. Another node has synced the write for that one's seat; `or_may`: or may still do so.
-static bool is_backed(
-    const struct gr_node *node, const struct gr_put *put, const struct gr_asked *asked, bool or_may)
-{
-    uint8_t seat = asked->position;
-    if (seat == put->own) // sloppy_quorum-4
-        return or_may || put->quorum.is_durable[seat];
-    for (const struct gr_asked *other = put->asked; other < put->asked + put->asked_count;
-         other++) {
-        bool counts = other->member == put->list.voter[seat] ||
-                      (!put->need.by_site && !is_newcomer(put, other));
-        if (other != asked && other->position == seat && counts &&
-            (or_may ? may_be_durable(node, other) : other->durable))
-            return true;
-    }
-    return false;
-}
-
-// False: the spare node cannot be asked.
-static bool move_spare(
-    struct gr_node *node, struct gr_put *put, struct gr_asked *spare, uint8_t position)
-{
-    gr_assert(spare->durable && put->quorum.is_durable[spare->position]); // sloppy_quorum-1
-    bool has_copy = is_newcomer(put, spare);
-    if (!has_copy && !gr_sloppy_send(node, put, spare->member, position, NULL, 0))
-        return false;
-    gr_probe(&node->probes, GR_PROBE_PUT_SPARE);
-    const struct gr_asked *voter = gr_sloppy_find(put, put->list.voter[spare->position]);
-    bool has_voter = voter != NULL && voter->position == spare->position;
-    put->seat[spare->position].asked = has_voter ? (int)(voter - put->asked) : -1;
-    put->seat[position].asked = (int)(spare - put->asked);
-    put->seat[position].has_spare = true;
-    *spare = (struct gr_asked){.member = spare->member,
-        .via = spare->member,
-        .position = position,
-        .asked_at = node->now,
-        .answered = has_copy,
-        .durable = has_copy};
-    if (has_copy) // sloppy_quorum-10
-        (void)gr_quorum_vote(&put->quorum, position, GR_VOTE_YES,
-            gr_site_voter(node, &put->list, position, spare->member), true);
-    return true;
-}
-
-// sloppy_quorum-9. False: nobody is spare, or may come to be.
-static bool ask_spare(struct gr_node *node, struct gr_put *put, uint8_t position)
-{
-    gr_assert(!is_voted(put, position) && put->seat[position].closed);
-    bool hope = false;
-    for (int i = 0; i < put->asked_count && !put->answered; i++) {
-        struct gr_asked *asked = &put->asked[i];
-        if (asked->position == position || asked->member == put->list.voter[asked->position] ||
-            (is_newcomer(put, asked) ? !GR_RULE(node, NEWCOMER_UNUSED) : asked->is_repeated) ||
-            asked->member == put->seat[position].keeper) // whose hint would be the same
-            continue;
-        // Both have said all that they will: what comes from now on is for the other seat.
-        bool spare = asked->durable && is_backed(node, put, asked, false);
-        hope |= !spare && may_be_durable(node, asked) && is_backed(node, put, asked, true);
-        if (spare && move_spare(node, put, asked, position))
-            return true;
-    }
-    return hope;
-}
-
-// sloppy_quorum-14. The quorum cannot be met without this seat, or without one of those that have no fallback node.
-static bool needs_closed_seat(
-    const struct gr_node *node, const struct gr_put *put, uint8_t position)
-{
-    struct gr_quorum without = put->quorum, alone = put->quorum;
-    (void)gr_quorum_vote(&alone, position, GR_VOTE_NO, GR_VOTER_AWAY, false);
-    for (uint8_t i = 0; i < without.n; i++) {
-        const struct gr_seat *seat = &put->seat[i];
-        // A fallback node at another site may be cut off together with the owner.
-        bool has_fallback = is_waiting(put, i) && seat->asked >= 0 &&
-                            put->asked[seat->asked].member != put->list.voter[i] &&
-                            !node->peer[put->asked[seat->asked].member].far;
-        if (seat->closed && !has_fallback)
-            (void)gr_quorum_vote(&without, i, GR_VOTE_NO, GR_VOTER_AWAY, false);
-    }
-    return !put->answered && (gr_quorum_lost(&without) || gr_quorum_lost(&alone)) &&
-           GR_RULE(node, KEEPER_EARLY);
-}
-
-// Asks the next healthy node of the walk to stand in. When nobody is left, and nobody who was asked
-// may still answer, the seat says so (sloppy_quorum-3).
+// Asks the next healthy node of the walk to stand in, or closes the seat. The caller derives the votes.
 static void stand_in(struct gr_node *node, struct gr_put *put, uint8_t position)
 {
     gr_assert(position != put->own);
@@ -280,9 +206,7 @@ static void stand_in(struct gr_node *node, struct gr_put *put, uint8_t position)
             &seat->walk, !gr_sloppy_has_own(put) || !GR_RULE(node, SELF_FALLBACK));
         if (next < 0 || put->asked_count == GR_ASKED_MAX) {
             seat->closed = true;
-            seat->lacks_keeper = needs_closed_seat(node, put, position);
-            if (!seat->lacks_keeper)
-                keep_too(node, put, position);
+            keep_too(node, put, position);
             break;
         }
         if (gr_sloppy_ask(node, put, (uint16_t)next, position)) {
@@ -290,26 +214,6 @@ static void stand_in(struct gr_node *node, struct gr_put *put, uint8_t position)
             return;
         }
     }
-    if (put->filling || is_voted(put, position))
-        return;
-    // sloppy_quorum-12.
-    bool waits = is_waiting(put, position);
-    if (waits && (seat->has_spare || !GR_RULE(node, SPARE_WITHHELD)))
-        return;
-    if ((seat->closed && ask_spare(node, put, position)) || waits)
-        return;
-    if (seat->lacks_keeper && !put->released)
-        keep_too(node, put, position);
-    (void)gr_quorum_vote(
-        &put->quorum, position, seat->doubtful ? GR_VOTE_MUTE : GR_VOTE_NO, GR_VOTER_AWAY, false);
-}
-
-// sloppy_quorum-9. Somebody has answered, or never will.
-static void look_for_spares(struct gr_node *node, struct gr_put *put)
-{
-    for (uint8_t i = 0; i < put->quorum.n; i++)
-        if (put->seat[i].closed && !is_voted(put, i))
-            stand_in(node, put, i);
 }
 
 bool gr_sloppy_open(const struct gr_put *put)
@@ -353,7 +257,7 @@ static void set_timer(struct gr_node *node, struct gr_put *put)
     gr_timer_set(&node->timers, &put->call.timer, at);
 }
 
-// sloppy_quorum-13. False: the seat has no such voter, or it is a fallback node already.
+// sloppy_quorum-9. False: the seat has no such voter, or it is a fallback node already.
 static bool demote_voter(struct gr_node *node, struct gr_put *put, uint8_t position)
 {
     struct gr_seat *seat = &put->seat[position];
@@ -396,8 +300,7 @@ void gr_sloppy_start(struct gr_node *node, struct gr_put *put, uint8_t own,
         for (uint8_t i = 0; i < put->list.n; i++)
             put->list.voter[i] = put->list.member[i];
     for (uint8_t i = 0; i < put->list.n; i++)
-        put->seat[i] = (struct gr_seat){.asked = -1, .keeper = GR_MEMBERS_MAX};
-    put->filling = true;
+        put->seat[i] = (struct gr_seat){.asked = -1};
     // Those of this site first: if this node stands in for one, it is for one of them.
     for (uint8_t i = 0; i < put->list.n; i++)
         if (gr_ring_same_site(node->ring, put->list.voter[i], node->config.self))
@@ -405,13 +308,12 @@ void gr_sloppy_start(struct gr_node *node, struct gr_put *put, uint8_t own,
     for (uint8_t i = 0; i < put->list.n; i++)
         if (!gr_ring_same_site(node->ring, put->list.voter[i], node->config.self))
             fill_seat(node, put, i);
-    put->filling = false;
-    look_for_spares(node, put);
+    (void)derive_votes(node, put);
     gr_call_account(node, &put->call);
     set_timer(node, put);
 }
 
-// sloppy_quorum-15. False: the refusal is final.
+// sloppy_quorum-10. False: the refusal is final.
 static bool awaits_stalled(struct gr_node *node, struct gr_put *put, struct gr_asked *asked)
 {
     struct gr_instant at = gr_instant_after(node->now, gr_span_ms(STALL_MS));
@@ -433,7 +335,7 @@ static void retry_stalled(struct gr_node *node, struct gr_put *put)
                               !gr_sloppy_send(node, put, asked->member, asked->position, NULL, 0);
         asked->is_stalled = false;
     }
-    look_for_spares(node, put);
+    (void)derive_votes(node, put);
 }
 
 static void on_answer(
@@ -443,8 +345,6 @@ static void on_answer(
     if (asked == NULL || put->state != GR_PUT_SENT)
         return;
     uint8_t position = asked->position;
-    enum gr_voter by = gr_site_voter(node, &put->list, position, peer);
-    gr_assert(by != GR_VOTER_OWNER || peer == put->list.voter[position]); // sloppy_quorum-2
     bool first = !asked->answered; // of what was passed on to it and of what was sent to it
     if (first && peer != node->config.self)
         gr_peer_answered(node, peer, GR_ASK_WRITE, asked->asked_at);
@@ -455,28 +355,24 @@ static void on_answer(
         return;
     }
     asked->answered = !(first && status == GR_ERR_STALLED && awaits_stalled(node, put, asked));
-    asked->applied |= status == GR_OK;
-    asked->durable |= status == GR_OK && durable;
     put->disk_full |= status == GR_ERR_NO_SPACE;
-    if (is_newcomer(put, asked)) {
-        on_newcomer_ack(node, put, asked, status, durable);
-    } else if (status == GR_OK) {
-        bool stood_in = put->quorum.vote[position] == GR_VOTE_YES;
-        if (gr_quorum_vote(&put->quorum, position, GR_VOTE_YES, by, durable) && stood_in &&
-            by == GR_VOTER_OWNER)
-            gr_probe(&node->probes, GR_PROBE_PUT_OWNER_AFTER_ALL);
+    if (status == GR_OK) {
+        note_stored(node, put, asked, durable);
         ack_for_all(node, put, peer, durable);
-    } else if (first && !is_voted(put, position) && position != put->own) {
-        stand_in(node, put, position);
+    } else {
+        if (first && !is_newcomer(put, asked) && !is_voted(put, position) && position != put->own)
+            stand_in(node, put, position);
+        (void)derive_votes(node, put);
     }
-    look_for_spares(node, put);
     gr_put_count_votes(node, put);
 }
 
-void gr_sloppy_on_own_vote(struct gr_node *node, struct gr_put *put)
+void gr_sloppy_on_own_vote(struct gr_node *node, struct gr_put *put, bool durable)
 {
-    gr_assert(gr_sloppy_has_own(put) && is_voted(put, put->own));
-    look_for_spares(node, put); // sloppy_quorum-10
+    gr_assert(gr_sloppy_has_own(put) && put->list.voter[put->own] == node->config.self);
+    put->own_copy = durable ? GR_COPY_SYNCED : GR_COPY_STORED;
+    if (!derive_votes(node, put))
+        (void)gr_quorum_vote(&put->quorum, put->own, GR_VOTE_YES, GR_VOTER_OWNER, durable);
     gr_put_count_votes(node, put);
 }
 
@@ -500,7 +396,7 @@ static int seat_for(const struct gr_node *node, const struct gr_put *put, uint16
     return position;
 }
 
-// sloppy_quorum-16.
+// sloppy_quorum-11.
 void gr_sloppy_on_link_up(struct gr_node *node, struct gr_put *put, uint16_t peer)
 {
     if (put->state != GR_PUT_SENT || put->answered || !GR_RULE(node, RETURN_UNUSED))
@@ -523,14 +419,13 @@ void gr_sloppy_on_link_up(struct gr_node *node, struct gr_put *put, uint16_t pee
     } else {
         if (asked->durable || !gr_sloppy_send(node, put, peer, asked->position, NULL, 0))
             return;
-        *asked = (struct gr_asked){
-            .member = peer, .via = peer, .position = asked->position, .asked_at = node->now};
-        asked->is_repeated = true;
+        *asked = (struct gr_asked){.member = peer,
+            .via = peer,
+            .position = asked->position,
+            .asked_at = node->now,
+            .stored = asked->stored};
     }
-    // A seat that was given up has already asked for its keeper (sloppy_quorum-14).
-    seat->lacks_keeper &= !is_voted(put, (uint8_t)position);
-    if (position != put->own)
-        gr_quorum_reopen(&put->quorum, (uint8_t)position);
+    (void)derive_votes(node, put);
 }
 
 void gr_sloppy_on_link_down(struct gr_node *node, struct gr_put *put, uint16_t peer)
@@ -538,7 +433,7 @@ void gr_sloppy_on_link_down(struct gr_node *node, struct gr_put *put, uint16_t p
     gr_assert(put->state == GR_PUT_SENT);
     struct gr_asked *asked = gr_sloppy_find(put, peer);
     if (asked != NULL)
-        asked->applied = false; // sloppy_quorum-11
+        asked->applied = false; // its sync will not be reported
     if (asked != NULL && !asked->answered) {
         // What was sent may have arrived, and its acknowledgement may not come.
         asked->answered = true;
@@ -553,7 +448,7 @@ void gr_sloppy_on_link_down(struct gr_node *node, struct gr_put *put, uint16_t p
             !is_voted(put, behind->position) && !gr_sloppy_bypass(node, put, behind->position))
             stand_in(node, put, behind->position);
     }
-    look_for_spares(node, put);
+    (void)derive_votes(node, put);
     gr_put_count_votes(node, put);
 }
 
@@ -591,6 +486,7 @@ void gr_sloppy_timer(struct gr_node *node, struct gr_put *put)
         if (!gr_sloppy_bypass(node, put, i))
             stand_in(node, put, i);
     }
+    (void)derive_votes(node, put);
     set_timer(node, put);
     // When the walk has ended everywhere, nobody needs the value of an answered put any more.
     gr_put_count_votes(node, put);
