@@ -313,6 +313,7 @@
     X(RETURN_UNUSED, "return-unused", "script/put_fallback_reconnects", "a write in flight is not sent to an owner that returns") \
     X(STALL_FINAL, "stall-final", "unit/reserve", "a write is not repeated for a replica that had stalled") \
     X(ONE_HOST, "one-host", "unit/claim sim/keys", "two nodes of one host count as two copies") \
+    X(FALLBACK_UNAWAITED, "fallback-unawaited", "script/put_second_host", "a write stays on one host although a fallback node is about to be asked") \
     X(RESTART_SLOPPY, "restart-sloppy", "script/put_restart", "a hint replaces an owner during an orderly restart") \
     X(CLAIM_WAITS, "claim-waits", "unit/claim", "a transaction that has locks waits for a claim") \
     X(CLAIM_KEPT, "claim-kept", "unit/claim", "a claim outlasts the return of a rival") \

@@ -150,6 +150,7 @@ script_names = [
     'put_relayed',
     'put_restart',
     'put_site_without_replicas',
+    'put_second_host',
     'put_sites',
     'put_spare_far',
     'put_spare_former_voter',

@@ -6,7 +6,7 @@
 //
 //   canaries early-ok no-dedupe          rules whose absence this script must notice (script.c)
 //   ring q=8 n=3 members=4 self=0 [r=2 w=2 calls= memory= queue= headers= hints= durability=
-//        rest= patience= slices= sweep exchange= grace= scrub= sites=aabb failover= pings]
+//        rest= patience= slices= sweep exchange= grace= scrub= sites=aabb hosts=0012 failover= pings]
 //                                        the first event; `sweep`: housekeeping's scans are shown
 //                                        too; `slices`: of it, that may begin in a second;
 //                                        `sites`: a letter for each member. R and W may be `local`
@@ -180,9 +180,10 @@ static void on_ring(struct player *player, const struct line *line, enum gr_cana
 {
     static struct gr_member member[GR_MEMBERS_MAX];
     int members = (int)number_of(player, line, "members");
-    const char *sites = words_option(line, "sites", "");
+    const char *sites = words_option(line, "sites", ""), *hosts = words_option(line, "hosts", "");
     for (int m = 0; m < members; m++) {
-        snprintf(member[m].host, sizeof member[m].host, "host%d", m);
+        snprintf(member[m].host, sizeof member[m].host, "host%d",
+            m < (int)strlen(hosts) ? hosts[m] - '0' : m);
         snprintf(member[m].site, sizeof member[m].site, "%.1s", sites);
         sites += *sites != 0;
     }

@@ -1,7 +1,7 @@
 // Delays a write that could proceed, while a better placed node may still answer (§4.6).
 //
-//   put_spread-1  A write waits for copies on W hosts, if the nodes that it was sent to can provide them. In a
-//       quorum by site it waits only for nodes at those sites.
+//   put_spread-1  A write waits for copies on W hosts, if the nodes that it was sent to can provide them, or
+//       the next fallback node of a seat without a vote. In a quorum by site it waits only for nodes at those sites.
 //   put_spread-2  While an owner restarts in an orderly way, a write waits for W of the other owners. Every
 //       read quorum then has the write, also before the hint is delivered.
 //   put_spread-3  The wait lasts for failover_timeout at most, and never causes a refusal.
@@ -10,7 +10,7 @@
 //       merely busy would otherwise create siblings.
 //
 // Owns: nothing. The put belongs to put.c.
-#include "core/request/coordinate.h"
+#include "core/request/sloppy_send.h"
 
 struct hosts {
     uint16_t head[GR_ASKED_MAX + 1];
@@ -26,13 +26,34 @@ static void add_host(const struct gr_node *node, struct hosts *hosts, uint16_t m
     hosts->head[hosts->count++] = head;
 }
 
+static bool can_serve(
+    const struct gr_node *node, const struct gr_put *put, uint16_t member, uint8_t position)
+{
+    return gr_reach_is_reachable(node, member) && (gr_need_positions(&put->need) >> position & 1) &&
+           (!put->need.by_site || gr_ring_same_site(node->ring, member, put->list.voter[position]));
+}
+
 static bool is_expected(
     const struct gr_node *node, const struct gr_put *put, const struct gr_asked *asked)
 {
-    return !asked->answered && !asked->is_stalled && gr_reach_is_reachable(node, asked->member) &&
-           (gr_need_positions(&put->need) >> asked->position & 1) &&
-           (!put->need.by_site ||
-               gr_ring_same_site(node->ring, asked->member, put->list.voter[asked->position]));
+    return !asked->answered && !asked->is_stalled &&
+           can_serve(node, put, asked->member, asked->position);
+}
+
+// The node that is asked next if the seat gets no vote in time, or -1.
+static int next_fallback(struct gr_node *node, struct gr_put *put, uint8_t position)
+{
+    struct gr_fallbacks walk = put->seat[position].walk;
+    if (put->quorum.vote[position] != GR_VOTE_NONE || put->seat[position].closed ||
+        position == put->own)
+        return -1;
+    for (;;) {
+        int next = gr_site_next_fallback(
+            node, put->partition, put->list.voter[position], &walk, !gr_sloppy_has_own(put));
+        if (next < 0 || (gr_sloppy_find(put, (uint16_t)next) == NULL &&
+                            can_serve(node, put, (uint16_t)next, position)))
+            return next;
+    }
 }
 
 static bool expects_own(const struct gr_put *put)
@@ -41,7 +62,7 @@ static bool expects_own(const struct gr_put *put)
 }
 
 // put_spread-1. The hosts that have a copy; with `or_will`, also those where one is expected.
-static uint8_t count_hosts(const struct gr_node *node, const struct gr_put *put, bool or_will)
+static uint8_t count_hosts(struct gr_node *node, struct gr_put *put, bool or_will)
 {
     struct hosts hosts = {.count = 0};
     if (put->own < put->list.n && (or_will || !expects_own(put)))
@@ -49,6 +70,11 @@ static uint8_t count_hosts(const struct gr_node *node, const struct gr_put *put,
     for (const struct gr_asked *asked = put->asked; asked < put->asked + put->asked_count; asked++)
         if (asked->applied || asked->durable || (or_will && is_expected(node, put, asked)))
             add_host(node, &hosts, asked->member);
+    for (uint8_t i = 0; i < put->list.n && or_will && GR_RULE(node, FALLBACK_UNAWAITED); i++) {
+        int next = next_fallback(node, put, i);
+        if (next >= 0)
+            add_host(node, &hosts, (uint16_t)next);
+    }
     return hosts.count;
 }
 
