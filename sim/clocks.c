@@ -10,6 +10,7 @@
 //       could work otherwise. The simulator corrects a clock just before it would violate this.
 //   clocks-3  A starting node uses time 0 until a node that knows the time has sent it, or until it
 //       has waited for some time without receiving it (shell/talk-2).
+//   clocks-4  Only a restart resets the uptime that a node reports.
 #include "sim/world.h"
 
 enum { ALONE_MS = 1000, TELL_MS = 1 };
@@ -51,6 +52,7 @@ void sim_clocks_greet(struct sim *sim, int n, int by)
         return;
     hear(sim, n, by);
     struct gr_time_told told = gr_time_tell(&sim->node[by].time, sim_now(sim), clock_of(sim, by));
+    gr_assert(told.ran_ms >= (sim->now - sim->node[by].clock_started_at) / MS); // clocks-4
     if (told.knows && !sim->node[n].time.was_told)
         sim->node[n].told_at = GR_MIN(sim->node[n].told_at, sim->now + TELL_MS * (int64_t)MS);
     gr_time_hear(&sim->node[n].time, &told, sim_now(sim), sim_now(sim));
@@ -70,6 +72,7 @@ static void begin(struct sim *sim, int n)
 void sim_clocks_start(struct sim *sim, int n)
 {
     begin(sim, n);
+    sim->node[n].clock_started_at = sim->now;
     sim->node[n].time.knows = sim->now == 0;
     sim->node[n].told_at = sim->now + ALONE_MS * (int64_t)MS;
 }

@@ -175,8 +175,9 @@ struct sim_node {
     int64_t skew_ms, wrong_ms; // of the machine's clock: what right ones differ by, and its error
     unsigned clocks, clocks_wrong; // that it heard in this run, bits; those that were wrong
     struct gr_time time;
-    int64_t told_at; // when it will know the time, after its start
-    bool knows;      // what was called, in this run; and with whom it was linked: horizon.c
+    int64_t told_at;          // when it will know the time, after its start
+    int64_t clock_started_at; // clocks-4
+    bool knows; // what was called, in this run; and with whom it was linked: horizon.c
     unsigned met;
     bool behind;         // its clock shows the beginning of time until it knows
     int64_t alone_until; // no link comes up before

@@ -29,6 +29,19 @@ static void through_one_who_has_missed_it(void)
     trio_everywhere("GET k", "nil");
 }
 
+// The simulator's oracle relies on this: such a flush has neither sent nor stored anything when it replies.
+static void indeterminate_flush_takes_effect_later(void)
+{
+    trio_expect(A, "SET k 1", "OK");
+    trio_cut(A);
+    trio_event(A, (struct gr_event){.type = GR_EVENT_STORE, .status = GR_ERR_STALLED});
+    trio_expect(A, "FLUSHDB", "-INCOMPLETE");
+    trio_expect(B, "GET k", "1");
+    trio_event(A, (struct gr_event){.type = GR_EVENT_STORE, .status = GR_OK});
+    trio_mend();
+    trio_everywhere("GET k", "nil");
+}
+
 static void one_is_away(void)
 {
     trio_expect(A, "SET k 1", "OK");
@@ -171,6 +184,8 @@ static void both_watch(void)
 int main(void)
 {
     static const struct trio_story stories[] = {
+        {"an indeterminate flush can take effect later", indeterminate_flush_takes_effect_later, 1,
+            {0}},
         {"FLUSHDB clears one database, and FLUSHALL all", databases, 2, {GR_CANARY_FLOOR_UNSWEPT}},
         {"a flush deletes a write that its node has missed", through_one_who_has_missed_it, 2,
             {GR_CANARY_ONE_BOOK}},
