@@ -225,7 +225,8 @@ static bool may_start(struct gr_redis *session, struct gr_redis_command *cmd)
         (!cmd->inner || session->queue.count > 0)) // redis_transaction-4
         return false;
     if (cmd->writes && session->writing > 0 && !cmd->inner &&
-        session->host.agreed(session->host.host, GR_AGREED_WRITE_ORDER) != 0) // redis-8
+        session->host.agreed(session->host.host, GR_AGREED_WRITE_ORDER) ==
+            GR_WRITE_ORDER_CONNECTION) // redis-8
         return false;
     if (cmd->takes && session->taking >= TAKING_MAX)
         return false;

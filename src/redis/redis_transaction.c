@@ -70,7 +70,8 @@ void gr_redis_transaction_begin(
         gr_bytes(cmd->sample.first, GR_MIN(cmd->sample.first_size, GR_REDIS_SLOW_WORD_BYTES)))
                            .data;
     cmd->sample.spec = NULL;
-    tx->ordered = session->host.agreed(session->host.host, GR_AGREED_WRITE_ORDER) != 0;
+    tx->ordered = session->host.agreed(session->host.host, GR_AGREED_WRITE_ORDER) ==
+                  GR_WRITE_ORDER_CONNECTION;
     tx->first = commands->first;
     tx->left = commands->count;
     gr_redis_declare(session, cmd);

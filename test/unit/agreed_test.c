@@ -150,6 +150,7 @@ static const struct {
     {GR_AGREED_PW, "local", -1, NULL},
     {GR_AGREED_WRITE_ORDER, "key", 0, NULL},
     {GR_AGREED_WRITE_ORDER, "Connection", 1, "connection"},
+    {GR_AGREED_WRITE_ORDER, "overlap", 2, NULL},
     {GR_AGREED_WRITE_ORDER, "1", -1, NULL},
     {GR_AGREED_WRITE_ORDER, "refuse", -1, NULL},
 };

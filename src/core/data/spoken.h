@@ -8,4 +8,8 @@
 
 enum { GR_SPOKEN_OLDEST = 7, GR_SPOKEN_NEWEST = 8 };
 
+enum {
+    GR_SPOKEN_OVERLAP = 8, // write_order = overlap
+};
+
 #endif

@@ -21,6 +21,8 @@ enum gr_agreed_kind {
 
 enum gr_conditional { GR_CONDITIONAL_BEST_EFFORT, GR_CONDITIONAL_REFUSE, GR_CONDITIONAL_AVAILABLE };
 
+enum gr_write_order { GR_WRITE_ORDER_KEY, GR_WRITE_ORDER_CONNECTION, GR_WRITE_ORDER_OVERLAP };
+
 enum { GR_SYNC_INTERVAL_MS_DEFAULT = 100, GR_SYNC_INTERVAL_MS_MAX = 1000 };
 enum { GR_DATABASES_DEFAULT = 16, GR_MAX_AGE_MS_MAX = 24 * 3600 * 1000 };
 
@@ -46,8 +48,8 @@ enum { GR_DATABASES_DEFAULT = 16, GR_MAX_AGE_MS_MAX = 24 * 3600 * 1000 };
         GR_SPOKEN_OLDEST, "Whether SET NX, WATCH and scripts are run or refused")                  \
     X(DATABASES, 8, "databases", INTEGER, RANGE(1, GR_DATABASES_MAX), GR_DATABASES_DEFAULT,        \
         GR_SPOKEN_OLDEST, "Number of databases available to SELECT")                               \
-    X(WRITE_ORDER, 9, "write_order", CHOICE, CHOICES("key", "connection"), 0, GR_SPOKEN_OLDEST,    \
-        "Whether writes are ordered per key or per connection")                                    \
+    X(WRITE_ORDER, 9, "write_order", CHOICE, CHOICES("key", "connection", "overlap"), 0,           \
+        GR_SPOKEN_OLDEST, "Whether writes are ordered per key or per connection")                  \
     X(PW, 10, "pw", OWNERS, RANGE(0, GR_REPLICAS_MAX), 0, GR_SPOKEN_OLDEST,                        \
         "Number of owners that must acknowledge every write")                                      \
     X(MAX_AGE, 11, "max_age", DURATION, RANGE(0, GR_MAX_AGE_MS_MAX), 0, GR_SPOKEN_OLDEST,          \

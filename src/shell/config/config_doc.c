@@ -270,15 +270,19 @@ static const struct gr_config_text cluster_texts[GR_AGREED_KEYS] = {
     [GR_AGREED_WRITE_ORDER] =
         {
             .effect = "The order in which the writes of one connection take effect.\n\n"
-                      "- `key`: commands on the same key run in order. Pipelined commands on "
-                      "different keys may overtake each other, and a transaction commits its keys "
-                      "in parallel.\n"
+                      "- `key`: commands on the same key run in order, and so do all blocks and "
+                      "scripts. Other pipelined commands on different keys may overtake each "
+                      "other. A transaction commits its keys in parallel.\n"
                       "- `connection`: a write starts only when the connection's earlier writes "
                       "are acknowledged. A transaction commits its keys one after the other, in "
-                      "the order of their last change.",
+                      "the order of their last change.\n"
+                      "- `overlap`: like `key`, but pipelined blocks and scripts on different keys "
+                      "may also become visible in any order.",
             .when = "Use `connection` if an application pipelines a value and then a reference to "
                     "it, and readers must not see the reference first. Pipelined writes are then "
-                    "slower, because each waits for the quorum of the previous one.",
+                    "slower, because each waits for the quorum of the previous one. Use `overlap` "
+                    "to speed up pipelines of independent scripts, such as rate limiters. It is "
+                    "unsafe if a pipelined script releases a lock.",
             .page = "transactions.md",
         },
     [GR_AGREED_PW] =

@@ -565,12 +565,13 @@ static const char *set(struct gr_server *server, const struct gr_stage_ask *ask,
             gr_agreed_name(ask->key), gr_agreed_possible(ask->key).text);
         return why;
     }
-    uint8_t since = gr_agreed_info(ask->key)->since;
+    bool overlaps = ask->key == GR_AGREED_WRITE_ORDER && ask->value == GR_WRITE_ORDER_OVERLAP;
+    uint8_t since = overlaps ? GR_SPOKEN_OVERLAP : gr_agreed_info(ask->key)->since;
     if (gr_switch_spoken(server) < since) {
         snprintf(why, GR_PLAN_WHY_BYTES,
             "%s cannot be set until all members use peer protocol version %u. Finish "
             "the rolling upgrade; `gramme status` lists the members that it waits for",
-            gr_agreed_name(ask->key), since);
+            overlaps ? "write_order = overlap" : gr_agreed_name(ask->key), since);
         return why;
     }
     memcpy(agreed.by, server->roster.card.name, sizeof agreed.by);
