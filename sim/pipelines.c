@@ -23,6 +23,7 @@ const struct gr_declaration *sim_pipeline_declare(
         arena, struct gr_declared_key, (size_t)SIM_TX_PIPELINE_MAX * SIM_TX_STEPS_MAX);
     declared->key = key;
     declared->units = op->is_combined ? (uint8_t)op->pipelined : 1;
+    declared->is_ordered = declared->units > 1 && !op->overlaps;
     for (const struct sim_tx_op *unit = op; unit < op + declared->units; unit++) {
         for (const struct sim_tx_step *step = unit->step; step < unit->step + unit->count; step++) {
             struct gr_bytes *name = gr_arena_new(arena, struct gr_bytes);

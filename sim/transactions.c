@@ -443,6 +443,7 @@ static void draw_pipeline(struct sim *sim, struct sim_tx_op *first)
         first[i].pipelined = count;
         first[i].position = i;
         first[i].is_combined = first[i].declares = true;
+        first[i].overlaps = !sim_scenario_is_serial(sim->scenario) && sim->plan.seed % 3 == 0;
         first[i].ordered = first[i].discards = false;
     }
 }

@@ -88,6 +88,7 @@ struct sim_tx_op {
     // It is one of `pipelined` consecutive operations that its client has sent together; 0: it is not.
     int pipelined, position;
     bool is_combined; // those are the units of one attempt
+    bool overlaps;    // they may become visible in any order, as with write_order = overlap
     struct gr_transaction_tag tag;
     int64_t now, mark; // the time that it used for expiry; the reply to its WATCH
     uint64_t group;    // in which its latest step ran, or 0

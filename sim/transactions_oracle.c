@@ -19,6 +19,8 @@
 //       An operation that is open when an owner's link comes up may open one more (ownerless-3).
 //   transactions_oracle-9  Without failures, an operation succeeds only after W owners have the
 //       writes that its coordinators executed before it.
+//   transactions_oracle-10  Without failures, a pipelined transaction writes only after the earlier ones of
+//       its client have written all their other keys.
 //
 // Rule 3 excuses an increment whose last copy a fault has destroyed (copies-1).
 #include "sim/world.h"
@@ -55,10 +57,24 @@ static void check_register(
     *latest = (struct sim_tx_write){write->dot, number_of(sim, op)};
 }
 
+// transactions_oracle-10.
+static void check_order(struct sim *sim, const struct sim_tx_op *op, enum sim_tx_key key)
+{
+    for (const struct sim_tx_op *earlier = op - op->position; earlier < op; earlier++)
+        for (const struct sim_tx_step *step = earlier->step; step < earlier->step + earlier->count;
+             step++)
+            if (step->state == SIM_ANSWERED && step->written && step->key != key &&
+                writes_of(earlier, 1u << step->key) == 0)
+                sim_oracle_fail(&sim->oracle, "operation %d overtakes operation %d of its pipeline",
+                    number_of(sim, op), number_of(sim, earlier));
+}
+
 static void count_write(struct sim *sim, const struct sim_tx_op *op, struct sim_tx_step *step)
 {
     int number = number_of(sim, op);
     step->writes++;
+    if (sim_scenario_is_serial(sim->scenario))
+        check_order(sim, op, step->key);
     bool in_steps =
         sim->transactions.exceeds_write && (step->key == SIM_TX_HASH || step->key == SIM_TX_MIXED);
     if (!in_steps && (step->writes > 1 || (!op->early && writes_of(op, 1u << step->key) > 1)))

@@ -117,6 +117,9 @@
     X(GROUP_WAITS, "group-waits", "unit/group", "a group waits for a slow transaction without a limit") \
     X(GROUP_ONE_OUTCOME, "group-one-outcome", "unit/group", "a failed write makes its whole group indeterminate") \
     X(GROUP_LEAKS, "group-leaks", "unit/group", "a unit is rejected although a written one has seen its change") \
+    X(UNITS_OVERLAP, "units-overlap", "unit/group sim/transactions", "the pipelined transactions of a connection are committed in parallel") \
+    X(UNITS_INTERLOCK, "units-interlock", "unit/group", "pipelined transactions that alternate between keys share a commit") \
+    X(READ_UNLOCKS_EARLY, "read-unlocks-early", "unit/group", "a pipelined read releases its lock before earlier writes are visible") \
     X(KEYSPACE_STALE, "keyspace-stale", "unit/bucket", "only a scrub updates the key counts of a database") \
     X(MANY_TIMES, "many-times", "script/transaction_two_keys sim/transactions", "each command of a transaction reads the clock") \
     X(ALWAYS_WAIT, "always-wait", "script/lock_wait_die sim/transactions", "a transaction with locks waits for an older one") \

@@ -10,6 +10,7 @@ gr_core_sources = files(
     'command/dispatch.c',
     'command/edit.c',
     'command/edit_ordered.c',
+    'command/transaction/commit_order.c',
     'command/transaction/exceptions.c',
     'command/transaction/group.c',
     'command/transaction/group_keys.c',

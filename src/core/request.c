@@ -20,7 +20,8 @@ static const struct gr_declaration *copy_declaration(
     for (uint32_t i = 0; i < declared->count; i++)
         key[i] = (struct gr_declared_key){gr_key_copy(arena, &declared->key[i].key),
             gr_scope_copy(arena, &declared->key[i].scope)};
-    *copy = (struct gr_declaration){key, declared->count, declared->units};
+    *copy = *declared;
+    copy->key = key;
     return copy;
 }
 

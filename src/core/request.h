@@ -103,6 +103,7 @@ struct gr_declaration {
     const struct gr_declared_key *key; // a key may be repeated
     uint32_t count;
     uint8_t units; // its blocks, scripts and commands, which the host evaluates one after the other
+    bool is_ordered; // it has several units, which must become visible in that order
 };
 
 // The units of an attempt that have a certain outcome although its commit has none, a bit each.

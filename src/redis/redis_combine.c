@@ -8,13 +8,17 @@
 //   redis_combine-2  Their input is consumed only after the commit. If the transaction fails without effect,
 //       the same commands are therefore read again. They then run singly, and later transactions have fewer
 //       units. Any temporary error and any limit on a whole transaction has that consequence.
+//       After a partial commit, the rejected units at the end are read again too.
 //   redis_combine-3  No unit begins after EVALUATION_MS, or after OUTPUT_BYTES of replies and messages.
 //   redis_combine-4  Nothing is combined under WATCH, or with `write_order = connection`.
+//   redis_combine-5  Ordered units keep their locks while the earlier ones commit (redis_gather-4). The number
+//       of commits in one transaction adapts, so that together they take about COMMITS_MS.
 //
 // Owns: session->transaction.combined.
 #include "redis/pubsub/channels.h"
 
 enum { EVALUATION_MS = 50, OUTPUT_BYTES = 1 << 20, PROBED_UNITS = 6 };
+enum { COMMITS_MS = 50, PAUSE_COMMANDS = 64 };
 
 // ---- beginning ---------------------------------------------------------------------------------
 
@@ -26,7 +30,8 @@ static bool is_allowed(const struct gr_redis *session)
            batch->watched.count == 0 && !gr_redis_is_stranger(session) && !session->replies_off &&
            !session->skip_next && session->unselected[0] == 0 &&
            !gr_pubsub_is_subscriber(session) && !host->shared->budget.pressed &&
-           host->ready(host->host) && host->agreed(host->host, GR_AGREED_WRITE_ORDER) == 0;
+           host->ready(host->host) &&
+           host->agreed(host->host, GR_AGREED_WRITE_ORDER) != GR_WRITE_ORDER_CONNECTION;
 }
 
 static void resume(struct gr_redis *session, struct gr_redis_command *cmd)
@@ -104,6 +109,7 @@ bool gr_redis_combine_advance(struct gr_redis *session)
     struct gr_instant now = session->host.shared->now;
     if (tx->next != NULL) // redis_transaction-3
         gr_redis_combine_cancel(session);
+    all->evaluated = now;
     unit->is_counted = tx->counted;
     unit->reply_end = tx->reply.size;
     unit->published_end = tx->published.size;
@@ -184,19 +190,35 @@ static void send_replies(struct gr_redis *session, uint8_t units)
         gr_pubsub_commit(session);
 }
 
+// redis_combine-5.
+static void adapt_commits(struct gr_redis *session)
+{
+    const struct gr_redis_combined *all = session->transaction.combined;
+    int64_t taken_ns = session->host.now(session->host.host).ns - all->evaluated.ns;
+    int64_t fit = all->commits * gr_span_ms(COMMITS_MS).ns / GR_MAX(taken_ns, 1);
+    session->commits_max = (uint8_t)GR_MAX(GR_MIN(fit, GR_GROUP_UNITS_MAX), 2);
+}
+
 void gr_redis_combine_conclude(struct gr_redis *session)
 {
     const struct gr_redis_transaction *tx = &session->transaction;
     const struct gr_redis_combined *all = tx->combined;
     if (tx->failure.outcome == GR_REJECTED) { // redis_combine-2
-        session->combines_after = session->commands;
+        // If even the smallest transactions fail, most further attempts would be wasted.
+        session->combines_after =
+            session->commands + (session->units_max == 2 ? PAUSE_COMMANDS : 0);
         for (uint8_t i = 0; i < all->count; i++)
             session->combines_after += all->unit[i]->commands.count + 2U * all->unit[i]->is_block;
         session->units_max = GR_MAX(all->count / 2, 2);
         return;
     }
-    send_replies(session, tx->tag.unit + 1);
-    gr_redis_consume(session, all->unit[tx->tag.unit]->input_end);
+    uint8_t last = tx->tag.unit;
+    while (last > 0 && (all->outcomes.rejected >> last & 1))
+        last--;
+    send_replies(session, last + 1);
+    gr_redis_consume(session, all->unit[last]->input_end);
+    if (tx->declared.is_ordered && last + 1 == all->count)
+        adapt_commits(session);
     session->may_combine = true;
     if (session->units_max != 0)
         session->units_max =

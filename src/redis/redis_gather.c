@@ -7,6 +7,9 @@
 //       after GAP_MAX others in a row. Those are cheaper without a lock.
 //   redis_gather-3  A plain SET is no unit, because it must not fail with the key's coordinator. Neither
 //       is an increment under `w local`, which another node executes (dispatch-1).
+//   redis_gather-4  Units that include a block or script become visible in their order, unless write_order is
+//       `overlap`. Each key has one write, so only consecutive units on that key alone can share it.
+//       Gathering ends before any other reuse of a key.
 //
 // Owns: nothing. Everything is in the transaction's arena. Limits: the constants below.
 #include "redis/cluster/slots.h"
@@ -17,7 +20,8 @@ enum {
     NAMES_MAX = 16,
     KEYS_MAX = 256,
     INPUT_BYTES_MAX = 256 << 10,
-    GAP_MAX = 4
+    GAP_MAX = 4,
+    FIRST_COMMITS = 4
 };
 
 static bool is_script(const struct gr_redis_command *cmd)
@@ -169,6 +173,39 @@ static bool stalls(const struct gr_declaration *declared, const struct gr_redis_
            (cmd->writes && earlier > 0 && declared->key[earlier - 1].key.hash == cmd->key[0].hash);
 }
 
+// redis_gather-4. The units so far.
+struct order {
+    uint32_t begin, end; // of the latest one's declared keys
+    uint8_t commits;
+    bool is_needed, reuses_key;
+};
+
+static bool declares_key(const struct gr_declaration *declared, uint32_t end, uint64_t hash)
+{
+    for (uint32_t i = 0; i < end; i++)
+        if (declared->key[i].key.hash == hash)
+            return true;
+    return false;
+}
+
+// Adds the unit that has just been read, and ends with `cmd`. False: it would break the order.
+static bool keeps_order(
+    const struct gr_redis *session, struct order *order, const struct gr_redis_command *cmd)
+{
+    const struct gr_declaration *declared = &session->transaction.declared;
+    bool shares_write = order->begin < order->end && order->end < declared->count;
+    for (uint32_t i = order->begin; i < declared->count && shares_write; i++)
+        shares_write = declared->key[i].key.hash == declared->key[order->begin].key.hash;
+    for (uint32_t i = order->end; i < declared->count && !shares_write; i++)
+        order->reuses_key |= declares_key(declared, order->end, declared->key[i].key.hash);
+    order->begin = order->end;
+    order->end = declared->count;
+    order->commits += !shares_write;
+    order->is_needed |= cmd->barrier;
+    uint8_t most = session->commits_max != 0 ? session->commits_max : FIRST_COMMITS;
+    return !order->is_needed || (!order->reuses_key && order->commits <= most);
+}
+
 bool gr_redis_gather_units(struct gr_redis *session, uint8_t units_max)
 {
     struct gr_redis_transaction *tx = &session->transaction;
@@ -178,13 +215,19 @@ bool gr_redis_gather_units(struct gr_redis *session, uint8_t units_max)
     reader.input.size = GR_MIN(reader.input.size, (size_t)INPUT_BYTES_MAX);
     gr_resp_parser_init(&reader.parser, session->parser.command_max, session->parser.bulk_max);
     uint32_t keys = 0;
+    struct order order = {0};
+    bool overlaps =
+        session->host.agreed(session->host.host, GR_AGREED_WRITE_ORDER) == GR_WRITE_ORDER_OVERLAP;
     for (uint8_t count = 0;
          count < units_max && count <= all->count + GAP_MAX && keys < KEYS_MAX;) {
-        if ((all->unit[count++] = read_unit(&reader)) == NULL)
+        if ((all->unit[count++] = read_unit(&reader)) == NULL ||
+            !(overlaps || keeps_order(session, &order, reader.cmd)))
             break;
         if (!stalls(&tx->declared, reader.cmd))
             continue;
         all->count = count;
+        all->commits = order.commits;
+        tx->declared.is_ordered = order.is_needed;
         keys = tx->declared.count;
     }
     if (reader.cmd != NULL)

@@ -364,8 +364,9 @@ struct gr_redis {
     struct gr_redis_transaction transaction;
     bool rests; // the transaction continues when the timer fires
     // redis_combine.c
-    bool may_combine;  // the next write may be a first unit although it conflicts with nothing
-    uint8_t units_max; // 0: GR_GROUP_UNITS_MAX
+    bool may_combine;    // the next write may be a first unit although it conflicts with nothing
+    uint8_t units_max;   // 0: GR_GROUP_UNITS_MAX
+    uint8_t commits_max; // redis_combine-5; 0: not measured yet
     uint64_t combines_after; // that many commands
     struct gr_subscriber subscriber;
 };
@@ -505,7 +506,9 @@ struct gr_redis_unit {
 struct gr_redis_combined {
     struct gr_redis_unit *unit[GR_GROUP_UNITS_MAX];
     uint8_t count;
-    struct gr_instant closes; // redis_combine-3
+    uint8_t commits;             // that they need one after the other, if they are ordered
+    struct gr_instant closes;    // redis_combine-3
+    struct gr_instant evaluated; // when the latest unit ended
     struct gr_unit_outcomes outcomes;
 };
 

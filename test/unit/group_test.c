@@ -61,6 +61,7 @@ static void writes_of_one_key(void)
 
 static void blocks_and_scripts(void)
 {
+    trio_set(GR_AGREED_WRITE_ORDER, GR_WRITE_ORDER_OVERLAP);
     pipeline(B,
         "EVAL INCR 1 a;MULTI;INCR a;INCR b;EXEC;GET b;MULTI;EXEC;SET c 5 NX;EVAL INCR 2 b c;GET c",
         "1 OK QUEUED QUEUED [2 1] 1 OK [] OK 2 6");
@@ -155,7 +156,7 @@ static void read_of_locked_key(void)
 }
 
 // commit-8. The coordinator revokes the lock of `lost` while the commit is on its way.
-static void lose_lock(const char *commands, const char *replies)
+static void lose_lock(const char *commands, const char *replies, const char *values)
 {
     struct gr_node *coordinator = (struct gr_node *)trio_node(A);
     struct gr_key key = key_of("lost");
@@ -170,18 +171,79 @@ static void lose_lock(const char *commands, const char *replies)
     trio_mend();
     trio_delay(A, false);
     trio_pass(TRIO_DELAY_MS);
-    trio_everywhere("MGET a b lost", "[1 1 nil]");
+    trio_everywhere("MGET a b lost", values);
 }
 
 static void own_outcomes(void)
 {
-    lose_lock("EVAL INCR 1 a;EVAL INCR 1 lost;EVAL INCR 1 b", "1 -NOTDONE 1");
+    trio_set(GR_AGREED_WRITE_ORDER, GR_WRITE_ORDER_OVERLAP);
+    lose_lock("EVAL INCR 1 a;EVAL INCR 1 lost;EVAL INCR 1 b", "1 -NOTDONE 1", "[1 1 nil]");
 }
 
 static void seen_change_is_not_rejected(void)
 {
+    trio_set(GR_AGREED_WRITE_ORDER, GR_WRITE_ORDER_OVERLAP);
     lose_lock("EVAL INCR 1 a;EVAL INCR 1 lost;GET lost;EVAL INCR 2 lost b",
-        "1 -INCOMPLETE -NOTDONE -INCOMPLETE");
+        "1 -INCOMPLETE -NOTDONE -INCOMPLETE", "[1 1 nil]");
+}
+
+// commit_order-3, redis_combine-2.
+static void rejected_units_run_again(void)
+{
+    lose_lock("EVAL INCR 1 a;EVAL INCR 1 lost;EVAL INCR 1 b", "1 1 1", "[1 1 1]");
+}
+
+// commit_order-1. The first write waits for its sync.
+static void expect_second_waits(const char *commands)
+{
+    trio_expect(B, "DEL a b", "0");
+    trio_hold_syncs(true);
+    int count = send_all(B, commands);
+    trio_pass(5);
+    trio_check(trio_stored(A, "a").count == 1, "the first script is being committed");
+    trio_check(trio_stored(A, "b").count == 0 && gr_node_stats(trio_node(A)).locks == 1,
+        "the second script's key is still locked and unchanged");
+    trio_hold_syncs(false);
+    expect_all(B, count, "1 1");
+    trio_check(grouped() == 2, "both scripts ran in one group");
+}
+
+static void writes_follow_each_other(void)
+{
+    expect_second_waits("EVAL INCR 1 a;EVAL INCR 1 b");
+}
+
+static void read_follows_write(void)
+{
+    expect_second_waits("EVAL INCR 1 a;EVAL GET 1 b");
+}
+
+// redis_gather-4.
+static void reused_key_ends_the_group(void)
+{
+    uint64_t before = gr_node_stats(trio_node(A)).replica_writes;
+    pipeline(B, "EVAL INCR 1 a;EVAL INCR 1 a;EVAL INCR 1 b;EVAL INCR 1 a;EVAL INCR 1 b;MGET a b",
+        "1 1 1 1 1 [3 2]");
+    trio_check(gr_node_stats(trio_node(A)).replica_writes == before + 4,
+        "only the first two share a write");
+    trio_check(
+        grouped() == 5 && gr_node_stats(trio_node(B)).restarts == 0, "no group is dissolved");
+}
+
+// commit_order-2. Scripts can use keys that they have not declared.
+static void undeclared_keys_alternate(void)
+{
+    const struct gr_declaration declared = {.units = 3, .is_ordered = true};
+    for (uint8_t unit = 0; unit <= declared.units; unit++) {
+        struct gr_request request = {.op = unit < declared.units ? GR_OP_UPDATE : GR_OP_COMMIT,
+            .key = key_of(unit == 1 ? "b" : "a"),
+            .transaction = {
+                .number = 1000, .time = {trio_ms()}, .unit = unit, .declared = &declared}};
+        trio_event(C, (struct gr_event){.type = GR_EVENT_REQUEST, .request = &request});
+        trio_pass(1);
+    }
+    trio_check(trio_reached(C, GR_PROBE_RESTART_ALONE) > 0, "the group is dissolved");
+    trio_expect(B, "EXISTS a b", "0");
 }
 
 // transaction-9, usage-2, usage-3.
@@ -243,6 +305,14 @@ int main(void)
         {"each unit has its own outcome", own_outcomes, 2, {GR_CANARY_GROUP_ONE_OUTCOME}},
         {"a change that a written unit has seen is indeterminate", seen_change_is_not_rejected, 2,
             {GR_CANARY_GROUP_LEAKS}},
+        {"rejected units at the end run again", rejected_units_run_again, 2, {GR_CANARY_NONE}},
+        {"a script is written after the one before", writes_follow_each_other, 2,
+            {GR_CANARY_UNITS_OVERLAP}},
+        {"a script that reads stays behind the one before", read_follows_write, 2,
+            {GR_CANARY_READ_UNLOCKS_EARLY}},
+        {"a reused key ends a group", reused_key_ends_the_group, 2, {GR_CANARY_NONE}},
+        {"alternating undeclared keys dissolve a group", undeclared_keys_alternate, 2,
+            {GR_CANARY_UNITS_INTERLOCK}},
         {"a write under a shared lock restarts", wrong_prediction, 2, {GR_CANARY_SHARED_WRITTEN}},
         {"a block that has begun to commit takes no shared lock", no_shared_lock_after_commit, 2,
             {GR_CANARY_NONE}},

@@ -101,7 +101,7 @@ struct gr_used_key {
     struct gr_request_id id;        // of its last change
     uint32_t write; // number of its commit in flight, from 1; 0: that writes nothing
     size_t write_bytes;
-    uint64_t units;          // commit-8: those that have used it, a bit each,
+    uint64_t units; // commit-8: those that have used it since its first change, a bit each,
     enum gr_outcome outcome; // and what became of its write
     uint8_t bytes[];
 };
@@ -153,6 +153,9 @@ struct gr_transaction {
     struct gr_acks *write;      // in the call's arena
     uint32_t write_count, write_capacity;
     uint32_t acked[GR_REPLICAS_MAX + 1], synced[GR_REPLICAS_MAX + 1]; // writes by their count
+    // commit_order.c
+    bool has_stages;
+    uint8_t stage, sent_unit; // of the latest key that was sent; the last unit that has used it
 };
 
 static inline size_t gr_used_key_bytes(const struct gr_key *key)
@@ -273,6 +276,13 @@ bool gr_commit_go_on(struct gr_node *node, struct gr_transaction *tx);
 // commit-8. The commit is indeterminate.
 struct gr_unit_outcomes gr_commit_outcomes(
     const struct gr_node *node, const struct gr_transaction *tx);
+
+// ---- commit_order.c -------------------------------------------------------------------------
+
+// Makes a group's commit follow the order of its units. False: that is impossible.
+GR_MUST_USE bool gr_commit_order_sort(struct gr_transaction *tx);
+// True: the next changed key is sent now. NULL stands for the unchanged keys.
+bool gr_commit_order_admits(struct gr_transaction *tx, const struct gr_used_key *key);
 
 // ---- acks.c ---------------------------------------------------------------------------------
 

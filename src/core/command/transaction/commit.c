@@ -17,7 +17,7 @@
 //       failed commit can then leave the data under both keys, but never under neither.
 //   commit-7  A large commit of a script yields to other clients. After FIRST_BURST keys it sends
 //       BURST keys per PACE_NS, until no request has arrived at this node for IDLE_NS.
-//   commit-8  In a group, a unit is done if all changed keys that it has used are written. It is rejected
+//   commit-8  In a group, a unit is done if all changes that it has made or seen are written. It is rejected
 //       if none of them can be, and if the same holds for every other unit that has used them.
 //
 // Owns: nothing. Limits: WINDOW keys and WINDOW_BYTES in flight.
@@ -126,8 +126,10 @@ static struct gr_used_key *next_key(const struct gr_node *node, struct gr_transa
         if ((tx->ordered || waits) && (tx->in_flight > 0 || failed))
             return NULL;
         tx->sends_last |= waits;
-        return key;
+        return !tx->has_stages || gr_commit_order_admits(tx, key) ? key : NULL;
     }
+    if (tx->has_stages && GR_RULE(node, READ_UNLOCKS_EARLY) && !gr_commit_order_admits(tx, NULL))
+        return NULL;
     while (tx->round == GR_ROUND_RELEASE && !failed && tx->next_clean < tx->key_count) { // commit-4
         struct gr_used_key *key = tx->key[tx->next_clean++];
         if (key->locked)
@@ -193,8 +195,9 @@ static bool is_unwritten(const struct gr_used_key *key)
 struct gr_unit_outcomes gr_commit_outcomes(
     const struct gr_node *node, const struct gr_transaction *tx)
 {
-    gr_assert(tx->units > 0 && tx->in_flight == 0 && tx->wrote); // commit-8
-    uint64_t failed = 0, visible = 0;
+    gr_assert(tx->units > 0 && tx->in_flight == 0 && tx->wrote);          // commit-8
+    uint64_t failed = tx->has_stages ? ~(uint64_t)1 << tx->sent_unit : 0; // commit_order-3
+    uint64_t visible = 0;
     struct gr_acks least = {node->ring->n, node->ring->n};
     for (uint32_t i = 0; i < tx->key_count; i++) {
         const struct gr_used_key *key = tx->key[i];

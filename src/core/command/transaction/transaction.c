@@ -284,7 +284,7 @@ static void finish_step(struct gr_node *node, struct gr_transaction *tx, struct 
         decision->result.written && may_change(node, key, decision, asker, &decision->result);
     key->was_read |= request->op == GR_OP_GET || request->verb == GR_VERB_MARK;
     if (asker->kind == GR_ASKER_CLIENT)
-        key->units |= (uint64_t)1 << request->transaction.unit;
+        key->units |= (uint64_t)(changes || key->in_dirty.in) << request->transaction.unit;
     else if (tx->units == 0)
         gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_SAW,
                                .ticket = request->ticket,

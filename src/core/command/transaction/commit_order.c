@@ -1,0 +1,61 @@
+// Orders the writes of a group, so that its units become visible one after the other (§4.5).
+//
+// A changed key has one write. That write spans the units from the key's first change to its last use.
+//
+//   commit_order-1  A key is written only after all other keys with changes of earlier units have reached W.
+//       Keys that span the same single unit are written together. Unchanged keys are released last.
+//   commit_order-2  If two keys would wait for each other, the group cannot commit.
+//   commit_order-3  After a failed write, only the units that have begun to commit are completed.
+//
+// Owns: nothing.
+#include "core/command/transaction.h"
+
+static uint8_t first_unit(const struct gr_used_key *key)
+{
+    gr_assert(key->units != 0);
+    return (uint8_t)__builtin_ctzll(key->units);
+}
+
+static uint8_t last_unit(const struct gr_used_key *key)
+{
+    return (uint8_t)(GR_GROUP_UNITS_MAX - 1 - __builtin_clzll(key->units));
+}
+
+// Spans that share at most an end are ordered by the sum of their ends.
+static uint8_t stage_of(const struct gr_used_key *key)
+{
+    return first_unit(key) + last_unit(key);
+}
+
+bool gr_commit_order_sort(struct gr_transaction *tx)
+{
+    gr_assert(tx->units > 1 && tx->round == GR_ROUND_NONE);
+    struct gr_list stages[2 * GR_GROUP_UNITS_MAX] = {0};
+    for (struct gr_list_node *link; (link = gr_list_take(&tx->dirty)) != NULL;)
+        gr_list_append(&stages[stage_of(GR_CONTAINER(link, struct gr_used_key, in_dirty))], link);
+    uint8_t reached = 0;
+    tx->has_stages = true;
+    for (size_t i = 0; i < GR_COUNT(stages); i++) {
+        for (struct gr_list_node *link; (link = gr_list_take(&stages[i])) != NULL;) {
+            const struct gr_used_key *key = GR_CONTAINER(link, struct gr_used_key, in_dirty);
+            tx->has_stages &= reached <= first_unit(key); // commit_order-2
+            reached = last_unit(key);
+            gr_list_append(&tx->dirty, link);
+        }
+    }
+    return tx->has_stages;
+}
+
+bool gr_commit_order_admits(struct gr_transaction *tx, const struct gr_used_key *key)
+{
+    uint8_t stage = key != NULL ? stage_of(key) : UINT8_MAX;
+    gr_assert(tx->has_stages && stage >= tx->stage);
+    if (stage != tx->stage && tx->in_flight > 0) // commit_order-1
+        return false;
+    if (tx->error.err != GR_OK && (key == NULL || first_unit(key) > tx->sent_unit))
+        return false; // commit_order-3
+    tx->stage = stage;
+    if (key != NULL)
+        tx->sent_unit = last_unit(key);
+    return true;
+}
