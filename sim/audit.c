@@ -212,6 +212,16 @@ static bool is_idle(const struct gr_node_stats *stats)
     return stats->calls == 0 && stats->tracked == 0 && stats->locks == 0 && stats->memory == 0;
 }
 
+// A node is not idle while a request whose message was lost is within its time (call-1).
+static bool has_open_request(const struct sim *sim, int node)
+{
+    for (const struct sim_typed_op *op = sim->typed.op; op < sim->typed.op + sim->typed.count; op++)
+        if (op->open[node] > 0 &&
+            sim->now - op->open_ns[node] < (int64_t)MS * 1000 * SIM_OPEN_S_MAX)
+            return true;
+    return false;
+}
+
 void sim_audit(struct sim *sim)
 {
     sim_audit_rings(sim);
@@ -243,6 +253,8 @@ void sim_audit(struct sim *sim)
         sim_audit_silent_loss(sim);
     for (int n = 0; n < sim->node_count && !sim->oracle.failed; n++) {
         sim_run_until(sim, sim->now + 3000 * (int64_t)MS); // late calls end
+        while (has_open_request(sim, n) && !sim->oracle.failed)
+            sim_run_until(sim, sim->now + 1000 * (int64_t)MS);
         struct gr_node_stats stats = gr_node_stats(sim->node[n].node);
         // Expiry may be clearing a paged key, which takes several round trips and two syncs.
         int most_ms = 500 + 2 * (int)sim->plan.sync_us_max / 1000;

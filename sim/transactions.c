@@ -12,9 +12,6 @@ enum kind { COMMAND, READ_KEY, PLAIN_SET, BLOCK, MOVE, LIMIT, WATCH, COUNT, BARR
 
 enum { POLL_MS = 100, LONG_TTL_MS = 1 << 30, TICKETS_PER_OP = SIM_TX_STEPS_MAX + 1 };
 
-// A request whose reply is lost may wait for ten of its timeouts (call-1).
-enum { OPEN_S_MAX = 45 };
-
 // Timestamps order a plain SET after the writes that ended this long before it.
 enum { IDLE_MS = 2 };
 
@@ -503,7 +500,7 @@ void sim_transactions_act(struct sim *sim, int c)
 void sim_transactions_read_all(struct sim *sim)
 {
     struct sim_transactions *all = &sim->transactions;
-    for (int s = 0; s < OPEN_S_MAX && keys_in_use(sim, false) != 0; s++)
+    for (int s = 0; s < SIM_OPEN_S_MAX && keys_in_use(sim, false) != 0; s++)
         sim_run_until(sim, sim->now + 1000 * MS);
     for (enum sim_tx_key key = 0; key < SIM_TX_KEYS; key++) {
         struct sim_tx_op *op = &all->op[all->count];

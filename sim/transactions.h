@@ -38,6 +38,9 @@ enum {
     SIM_TX_DIGITS = 31,
 };
 
+// A request whose reply is lost may wait for ten of its timeouts (call-1).
+enum { SIM_OPEN_S_MAX = 45 };
+
 // A key as clients see it. A string has its number under the first name.
 struct sim_tx_value {
     int64_t type, names, expires, number[SIM_TX_NAMES];
