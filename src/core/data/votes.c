@@ -42,7 +42,7 @@ static uint8_t assign(struct gr_quorum *quorum, const struct gr_seats *seats,
     const struct gr_copy *copy, int count, bool is_best_case)
 {
     uint64_t used = 0;
-    unsigned taken = 0, borrowed = 0;
+    unsigned taken = 0, borrowed = 0, copies = 0;
     for (enum pass pass = OWNERS; pass <= SURPLUS; pass++) {
         for (int i = 0; i < count; i++) {
             enum gr_copy_state state = state_of(&copy[i], is_best_case);
@@ -57,13 +57,14 @@ static uint8_t assign(struct gr_quorum *quorum, const struct gr_seats *seats,
                                : copy[i].near >> seat & 1 ? GR_VOTER_NEAR
                                                           : GR_VOTER_AWAY;
             (void)gr_quorum_vote(quorum, seat, GR_VOTE_YES, by, state == GR_COPY_SYNCED);
+            copies += !(used >> i & 1);
             used |= (uint64_t)1 << i;
             taken |= 1U << seat;
             borrowed |= (unsigned)(seat != copy[i].position) << seat;
         }
     }
-    gr_assert(quorum->yes <= __builtin_popcountll(used)); // votes-1
-    gr_assert((borrowed & ~seats->closed) == 0);          // votes-3
+    gr_assert(quorum->yes <= copies);            // votes-1
+    gr_assert((borrowed & ~seats->closed) == 0); // votes-3
     return (uint8_t)borrowed;
 }
 
