@@ -15,6 +15,7 @@ gr_core_sources = files(
     'command/transaction/group.c',
     'command/transaction/group_keys.c',
     'command/execute.c',
+    'command/execute_checks.c',
     'command/execute_state.c',
     'command/increments.c',
     'command/locks.c',

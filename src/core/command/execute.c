@@ -193,18 +193,6 @@ static bool write_draft(
 
 // ---- with the key's state --------------------------------------------------------------------
 
-// execute-10.
-static bool may_await_owners(const struct gr_node *node, const struct gr_task *task)
-{
-    struct gr_preference list =
-        gr_holder_readers(node, gr_ring_partition(node->ring, key_of(task)->slot));
-    bool has_silent = false;
-    for (uint8_t i = 0; i < list.n; i++)
-        has_silent |= node->peer[list.voter[i]].silent;
-    return task->command.local && !task->awaits_owners && has_silent &&
-           GR_RULE(node, SILENT_UNAWAITED);
-}
-
 static bool run(struct gr_node *node, struct gr_task *task, struct gr_keyop *op,
     const struct gr_record *seen, const struct gr_pen *pen)
 {
@@ -237,7 +225,7 @@ static bool run(struct gr_node *node, struct gr_task *task, struct gr_keyop *op,
                            .result = &decision.read,
                            .command = &task->command});
     keep_result(node, task, &decision.result);
-    if (decision.result.err == GR_ERR_READ_QUORUM && may_await_owners(node, task)) {
+    if (decision.result.err == GR_ERR_READ_QUORUM && gr_task_may_await_owners(node, task)) {
         task->awaits_owners = true;
         start_read(node, task, AS_NAMED);
         return false;
@@ -256,27 +244,6 @@ static void send_grant(struct gr_node *node, struct gr_task *task, const struct 
             .replicas_differ = task->replicas_differ,
             .degraded = task->is_degraded,
             .now = node->wall});
-}
-
-// execute-3.
-static enum gr_err check_replica(const struct gr_node *node, const struct gr_key *key)
-{
-    uint32_t partition = gr_ring_partition(node->ring, key->slot);
-    struct gr_preference list = gr_holder_list(node, partition);
-    if (node->store != GR_OK)
-        return node->store;
-    if (!gr_put_may_draw(node, &list) || !gr_holder_shows(node, partition))
-        return GR_ERR_NOT_OWNER;
-    return node->partition[partition].damage != NULL ? GR_ERR_LOADING : GR_OK; // count-4
-}
-
-// True if the task needs a lock that it should already have, and that lock is lost.
-static bool has_lost_lock(struct gr_node *node, const struct gr_task *task)
-{
-    bool needs = task->command.has_lock || task->command.kind == GR_COMMAND_COMMIT ||
-                 (task->is_behind && GR_RULE(node, BEHIND_UNLOCKED));
-    return needs && gr_locks_find(node, key_of(task), &task->owner) == NULL &&
-           GR_RULE(node, LOST_LOCK_USED);
 }
 
 // False: the task has been refused.
@@ -323,21 +290,13 @@ static void leave_replica(struct gr_node *node, struct gr_task *task, enum gr_er
 {
     struct gr_command *command = &task->command;
     if (err != GR_ERR_NOT_OWNER || command->kind != GR_COMMAND_COMMIT ||
-        has_lost_lock(node, task) || !GR_RULE(node, LEAVER_ABORTS)) {
+        gr_task_has_lost_lock(node, task) || !GR_RULE(node, LEAVER_ABORTS)) {
         refuse(node, task, err);
         return;
     }
     command->local = true;
     command->counts = gr_draft_shares(&command->draft) > 0;
     (void)write_draft(node, task, NULL, &command->draft);
-}
-
-// A single command has no transaction to restart, so it is sent again.
-static enum gr_err check_task(struct gr_node *node, const struct gr_task *task)
-{
-    if (!has_lost_lock(node, task))
-        return check_replica(node, key_of(task));
-    return task->command.kind == GR_COMMAND_RUN ? GR_ERR_BUSY : GR_ERR_RESTART;
 }
 
 static enum gr_turn on_turn(
@@ -347,7 +306,7 @@ static enum gr_turn on_turn(
     if (task == NULL)
         return GR_TURN_DONE;
     gr_assert(task->state == QUEUED);
-    enum gr_err err = check_task(node, task);
+    enum gr_err err = gr_task_check(node, task);
     if (err != GR_OK) {
         leave_replica(node, task, err);
         return GR_TURN_DONE;
@@ -634,46 +593,6 @@ static void start_commit(struct gr_node *node, struct gr_task *task)
     }
 }
 
-static bool quorums_fit(const struct gr_request *request, uint8_t n)
-{
-    return gr_quorum_fits(request->r, n) && gr_quorum_fits(request->w, n) && request->pr <= n &&
-           request->pw <= n && request->dw <= n;
-}
-
-// execute-3.
-static bool may_coordinate(struct gr_node *node, struct gr_task *task)
-{
-    const struct gr_request *request = &task->command.request;
-    bool serves = node->config.service == GR_SERVICE_READY && node->wall.ms > 0;
-    enum gr_err err = serves ? check_replica(node, &request->key) : GR_ERR_LOADING;
-    if (node->low_space && (err == GR_OK || err == GR_ERR_STALLED) && !task->command.accepts_full &&
-        GR_RULE(node, RESERVE_IGNORED))
-        err = GR_ERR_NO_SPACE;
-    if (err == GR_OK && task->call.asker.remote && !quorums_fit(request, node->ring->n))
-        err = GR_ERR_NOT_OWNER; // the sender's ring may have a larger N (adopt-3)
-    struct gr_write quorums = {.w = request->w, .pw = request->pw, .dw = request->dw};
-    struct gr_result refusal;
-    if (err != GR_OK)
-        refuse(node, task, err);
-    else if (!gr_put_is_possible(node, &task->call.asker, &request->key, &quorums, &refusal))
-        finish(node, task, &refusal);
-    else
-        return true;
-    return false;
-}
-
-// route-6. The sender and this node are two replicas that a quorum read would count.
-static bool is_quorum_with(const struct gr_node *node, const struct gr_task *task)
-{
-    const struct gr_request *request = &task->command.request;
-    struct gr_preference list =
-        gr_holder_readers(node, gr_ring_partition(node->ring, request->key.slot));
-    int own = gr_preference_voted(&list, node->config.self);
-    int other = gr_preference_voted(&list, task->owner.member);
-    return request->r == 2 && request->pr <= 2 && own >= 0 && other >= 0 && own != other &&
-           (list.held >> own & 1) && (list.held >> other & 1);
-}
-
 // claim-1, claim-3, claim-5.
 static bool needs_claim(const struct gr_node *node, const struct gr_task *task)
 {
@@ -687,7 +606,7 @@ static void start_reading(struct gr_node *node, struct gr_task *task, const stru
 {
     if (needs_claim(node, task)) {
         follow_claim(node, task, gr_claim_ask(node, task));
-    } else if (sent != NULL && is_quorum_with(node, task)) {
+    } else if (sent != NULL && gr_task_is_quorum_with_sender(node, task)) {
         gr_probe(&node->probes, GR_PROBE_COMMAND_CARRIED);
         task->was_carried = true;
         enqueue_with(node, task, sent);
@@ -720,12 +639,15 @@ void gr_execute_start(
         command->has_lock ? gr_locks_find(node, key_of(task), &task->owner) : NULL;
     if (lock != NULL)
         lock->used = node->now;
-    if (has_lost_lock(node, task))
+    struct gr_result refusal;
+    if (gr_task_has_lost_lock(node, task))
         refuse(node, task, GR_ERR_RESTART);
     else if (command->kind == GR_COMMAND_COMMIT)
         start_commit(node, task);
     else if (command->local && !command->has_lock) // execute-5
         enqueue(node, task);
-    else if (command->has_lock || may_coordinate(node, task))
+    else if (command->has_lock || gr_task_may_coordinate(node, task, &refusal))
         start_reading(node, task, command->replica);
+    else
+        finish(node, task, &refusal);
 }

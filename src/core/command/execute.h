@@ -1,4 +1,4 @@
-// A command at its coordinator. Shared by execute.c, execute_state.c and claim.c.
+// A command at its coordinator. Shared by the execute*.c files and claim.c.
 #ifndef GR_CORE_COMMAND_EXECUTE_H
 #define GR_CORE_COMMAND_EXECUTE_H
 
@@ -40,6 +40,20 @@ enum gr_claim_verdict gr_claim_on_answer(
 bool gr_claim_is_contested(const struct gr_task *task);
 // claim-7. Every rival has granted the claim, and had coordinated nothing in the partition after `since`.
 bool gr_claim_was_idle_since(const struct gr_task *task, struct gr_instant since);
+
+// ---- execute_checks.c --------------------------------------------------------------------------
+
+// execute-3. False: *ret_refusal says why not.
+bool gr_task_may_coordinate(
+    struct gr_node *node, const struct gr_task *task, struct gr_result *ret_refusal);
+// True if the task needs a lock that it should already have, and that lock is lost.
+bool gr_task_has_lost_lock(struct gr_node *node, const struct gr_task *task);
+// GR_OK if the task can use this node's replica now.
+GR_MUST_USE enum gr_err gr_task_check(struct gr_node *node, const struct gr_task *task);
+// route-6. The sender and this node are two replicas that a quorum read would count.
+bool gr_task_is_quorum_with_sender(const struct gr_node *node, const struct gr_task *task);
+// execute-10.
+bool gr_task_may_await_owners(const struct gr_node *node, const struct gr_task *task);
 
 // ---- execute_state.c ---------------------------------------------------------------------------
 

@@ -1,0 +1,79 @@
+// Decides whether a coordinator may begin or continue a task (§4.5). The rules are those of execute.c.
+//
+// Owns: nothing.
+#include "core/command/execute.h"
+
+bool gr_task_may_await_owners(const struct gr_node *node, const struct gr_task *task)
+{
+    struct gr_preference list =
+        gr_holder_readers(node, gr_ring_partition(node->ring, task->command.request.key.slot));
+    bool has_silent = false;
+    for (uint8_t i = 0; i < list.n; i++)
+        has_silent |= node->peer[list.voter[i]].silent;
+    return task->command.local && !task->awaits_owners && has_silent &&
+           GR_RULE(node, SILENT_UNAWAITED);
+}
+
+// execute-3.
+static enum gr_err check_replica(const struct gr_node *node, const struct gr_key *key)
+{
+    uint32_t partition = gr_ring_partition(node->ring, key->slot);
+    struct gr_preference list = gr_holder_list(node, partition);
+    if (node->store != GR_OK)
+        return node->store;
+    if (!gr_put_may_draw(node, &list) || !gr_holder_shows(node, partition))
+        return GR_ERR_NOT_OWNER;
+    return node->partition[partition].damage != NULL ? GR_ERR_LOADING : GR_OK; // count-4
+}
+
+bool gr_task_has_lost_lock(struct gr_node *node, const struct gr_task *task)
+{
+    bool needs = task->command.has_lock || task->command.kind == GR_COMMAND_COMMIT ||
+                 (task->is_behind && GR_RULE(node, BEHIND_UNLOCKED));
+    return needs && gr_locks_find(node, &task->command.request.key, &task->owner) == NULL &&
+           GR_RULE(node, LOST_LOCK_USED);
+}
+
+static bool quorums_fit(const struct gr_request *request, uint8_t n)
+{
+    return gr_quorum_fits(request->r, n) && gr_quorum_fits(request->w, n) && request->pr <= n &&
+           request->pw <= n && request->dw <= n;
+}
+
+bool gr_task_may_coordinate(
+    struct gr_node *node, const struct gr_task *task, struct gr_result *ret_refusal)
+{
+    const struct gr_request *request = &task->command.request;
+    bool serves = node->config.service == GR_SERVICE_READY && node->wall.ms > 0;
+    enum gr_err err = serves ? check_replica(node, &request->key) : GR_ERR_LOADING;
+    if (node->low_space && (err == GR_OK || err == GR_ERR_STALLED) && !task->command.accepts_full &&
+        GR_RULE(node, RESERVE_IGNORED))
+        err = GR_ERR_NO_SPACE;
+    if (err == GR_OK && task->call.asker.remote && !quorums_fit(request, node->ring->n))
+        err = GR_ERR_NOT_OWNER; // the sender's ring may have a larger N (adopt-3)
+    if (err != GR_OK) {
+        *ret_refusal = (struct gr_result){.outcome = GR_REJECTED, .err = err, .now = node->wall};
+        return false;
+    }
+    struct gr_write quorums = {.w = request->w, .pw = request->pw, .dw = request->dw};
+    return gr_put_is_possible(node, &task->call.asker, &request->key, &quorums, ret_refusal);
+}
+
+// A single command has no transaction to restart, so it is sent again.
+enum gr_err gr_task_check(struct gr_node *node, const struct gr_task *task)
+{
+    if (!gr_task_has_lost_lock(node, task))
+        return check_replica(node, &task->command.request.key);
+    return task->command.kind == GR_COMMAND_RUN ? GR_ERR_BUSY : GR_ERR_RESTART;
+}
+
+bool gr_task_is_quorum_with_sender(const struct gr_node *node, const struct gr_task *task)
+{
+    const struct gr_request *request = &task->command.request;
+    struct gr_preference list =
+        gr_holder_readers(node, gr_ring_partition(node->ring, request->key.slot));
+    int own = gr_preference_voted(&list, node->config.self);
+    int other = gr_preference_voted(&list, task->owner.member);
+    return request->r == 2 && request->pr <= 2 && own >= 0 && other >= 0 && own != other &&
+           (list.held >> own & 1) && (list.held >> other & 1);
+}
