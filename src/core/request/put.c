@@ -27,6 +27,8 @@
 //   put-10  A former owner that takes no more writes (holder-6) can still be a voter in its own list.
 //       It then assigns the dot like any other node that is no owner.
 //   put-11  Any owner can issue an idempotency token, so the next one is asked after failover_timeout.
+//   put-12  While all owners that were asked for the dot are silent, the other ways are tried again once per
+//       failover_timeout. Nodes may have become reachable since. After each timeout those owners are asked again.
 //
 //   start -> WAITING -- dot --> SENT -- W votes: OK; W impossible, or deadline: INDETERMINATE
 //              |                 |      (then late: until all votes, the deadline, or eviction)
@@ -534,7 +536,10 @@ static void draw_is_late(struct gr_node *node, struct gr_put *put)
     if (!gr_instant_reached(node->now, at))
         return;
     gr_hedge_spend(node);
-    gr_timer_set(&node->timers, &put->call.timer, put->call.deadline);
+    at = put->call.deadline;
+    if (GR_RULE(node, DOT_AWAITED)) // put-12
+        at.ns = GR_MIN(at.ns, node->now.ns + node->config.failover_timeout.ns);
+    gr_timer_set(&node->timers, &put->call.timer, at);
     next_owner(node, put, GR_ERR_UNREACHABLE);
 }
 
@@ -571,6 +576,10 @@ void gr_put_timer(struct gr_node *node, struct gr_call *call)
     }
     if (put->spread_until.ns == 0 && gr_call_goes_on(node, call, heard(node, put))) {
         gr_timer_set(&node->timers, &call->timer, call->deadline);
+        if (put->state == GR_PUT_WAITING && !adds(put) && GR_RULE(node, DOT_AWAITED)) { // put-12
+            put->tried &= (uint8_t)~put->awaited;
+            draw_is_late(node, put);
+        }
         return;
     }
     bool asked = adds(put) && put->add != GR_ADD_TICKET &&
