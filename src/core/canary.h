@@ -43,6 +43,7 @@
     X(LOAD_ONCE, "load-once", "unit/lost_message", "a transaction does not repeat a read that may be lost") \
     X(TOKEN_WAITS, "token-waits", "unit/lost_message", "only one owner is asked for an idempotency token") \
     X(DOT_AWAITED, "dot-awaited", "script/put_dot_retried", "a put keeps waiting for a silent owner after others have returned") \
+    X(CUT_COMMIT_KEPT, "cut-commit-kept", "unit/lost_message", "a commit that has lost its last pieces keeps its key locked") \
     X(RESET_REFUSED, "reset-refused", "script/horizon_reset", "a write that resets a retired actor's share comes too late") \
     X(DOUBT_UNSHARED, "doubt-unshared", "script/exchange_doubtful_write", "a write from a doubtful replica casts no doubt") \
     X(LEAVER_UNUSED, "leaver-unused", "script/put_voter_left", "a voter that has left is not asked to store a hint") \

@@ -6,6 +6,8 @@
 //   pieces-1  The receiver acts on the message only when all pieces have arrived in order. Otherwise it
 //       refuses the message with GR_ERR_BUSY when the last piece arrives.
 //   pieces-2  A receiver without room for the write keeps no piece, and refuses the message with GR_ERR_BUSY.
+//   pieces-3  If the pieces of a commit stop for write_timeout, its transaction is told to restart. Otherwise
+//       it would keep the key locked while it waits for a result.
 //
 // Owns: the message, in the call's arena. Limits: memory_max.
 #include "core/inside.h"
@@ -45,7 +47,7 @@ static struct pieces *begin(struct gr_node *node, uint16_t peer, const struct gr
     struct pieces *pieces = gr_call_new(node, GR_CALL_PIECES, sizeof *pieces, &(struct gr_asker){0},
         gr_span_ms(message->deadline_ms));
     pieces->peer = peer;
-    pieces->message = (struct gr_message){.id = message->id};
+    pieces->message = (struct gr_message){.type = message->type, .id = message->id};
     return pieces;
 }
 
@@ -102,37 +104,30 @@ bool gr_pieces_send(struct gr_node *node, uint16_t peer, const struct gr_message
     return true;
 }
 
-void gr_pieces_timer(struct gr_node *node, struct gr_call *call)
-{
-    struct pieces *pieces = (struct pieces *)call;
-    if (pieces->link.in) // pieces-1
-        end(node, pieces);
-    else
-        send_next(node, pieces);
-}
-
 // ---- receiving -------------------------------------------------------------------------------
 
+// Two transmissions of one DELTA can overlap. Those of a commit cannot.
 static struct pieces *find(
     const struct gr_node *node, uint16_t peer, const struct gr_message *piece)
 {
     for (struct gr_list_node *at = node->receiving.first; at != NULL; at = at->after) {
         struct pieces *pieces = GR_CONTAINER(at, struct pieces, link);
         if (pieces->peer == peer && pieces->message.id == piece->id &&
-            pieces->message.owed_to == piece->owed_to && pieces->next == piece->piece_first)
+            pieces->message.owed_to == piece->owed_to &&
+            (pieces->next == piece->piece_first || piece->type == GR_MSG_COMMAND))
             return pieces;
     }
     return NULL;
 }
 
-// pieces-2.
-static void refuse(struct gr_node *node, uint16_t peer, const struct gr_message *piece)
+static void refuse(
+    struct gr_node *node, uint16_t peer, const struct gr_message *piece, enum gr_err err)
 {
-    struct gr_message answer = {.type = GR_MSG_ACK, .id = piece->id, .status = GR_ERR_BUSY};
+    struct gr_message answer = {.type = GR_MSG_ACK, .id = piece->id, .status = err};
     if (piece->type == GR_MSG_COMMAND)
         answer = (struct gr_message){.type = GR_MSG_RESULT, .id = piece->id};
-    const struct gr_result busy = {.outcome = GR_REJECTED, .err = GR_ERR_BUSY};
-    answer.result = &busy;
+    const struct gr_result refusal = {.outcome = GR_REJECTED, .err = err};
+    answer.result = &refusal;
     if (piece->asked_by == 0) // otherwise the coordinator is another node, which times out
         (void)gr_node_send(node, peer, &answer);
 }
@@ -142,7 +137,8 @@ static bool keep(struct gr_node *node, struct pieces *pieces, const struct gr_me
 {
     const struct gr_record *slice = write_of(piece);
     struct gr_arena *arena = &pieces->call.arena;
-    pieces->next += gr_record_elements(slice);
+    pieces->is_refused |= pieces->next != piece->piece_first;
+    pieces->next = piece->piece_first + gr_record_elements(slice);
     if (!pieces->is_refused && !gr_wide_write_add(arena, &pieces->write, slice, piece->piece_total))
         return false;
     pieces->is_refused |=
@@ -160,7 +156,7 @@ void gr_pieces_on_message(struct gr_node *node, uint16_t peer, const struct gr_m
         piece->piece_first == 0 ? begin(node, peer, piece) : find(node, peer, piece);
     if (pieces == NULL) { // pieces-1
         if (piece->piece_first + gr_record_elements(write_of(piece)) == piece->piece_total)
-            refuse(node, peer, piece);
+            refuse(node, peer, piece, GR_ERR_BUSY);
         return;
     }
     if (!pieces->link.in)
@@ -174,7 +170,7 @@ void gr_pieces_on_message(struct gr_node *node, uint16_t peer, const struct gr_m
     if (!is_sound || pieces->is_refused) {
         end(node, pieces);
         if (is_sound)
-            refuse(node, peer, piece);
+            refuse(node, peer, piece, GR_ERR_BUSY);
         return;
     }
     struct gr_command command;
@@ -184,4 +180,16 @@ void gr_pieces_on_message(struct gr_node *node, uint16_t peer, const struct gr_m
     end(node, pieces);
     handle(node, peer, &whole);
     gr_shared_release(shared);
+}
+
+void gr_pieces_timer(struct gr_node *node, struct gr_call *call)
+{
+    struct pieces *pieces = (struct pieces *)call;
+    if (!pieces->link.in) {
+        send_next(node, pieces);
+        return;
+    }
+    if (pieces->message.type == GR_MSG_COMMAND && GR_RULE(node, CUT_COMMIT_KEPT)) // pieces-3
+        refuse(node, pieces->peer, &pieces->message, GR_ERR_RESTART);
+    end(node, pieces);
 }

@@ -75,6 +75,28 @@ static void asks_another_owner_for_a_token(void)
     trio_everywhere("GET k", "5");
 }
 
+// pieces-3.
+static void restarts_a_cut_commit(void)
+{
+    for (int node = A; node < TRIO; node++) {
+        trio_config(node)->batch_elements = 4;
+        trio_restart(node);
+    }
+    trio_mend();
+    trio_expect(B, "MULTI", "OK");
+    for (int i = 0; i < MEMBERS; i++)
+        trio_check(trio_ask(B, "SADD s m%d", i)[0] == 'Q', "SADD is queued");
+    trio_begin(B, "EXEC");
+    for (int ms = 0; ms < 1000 && trio_reached(B, GR_PROBE_WRITE_IN_PIECES) == 0; ms++)
+        trio_pass(1);
+    trio_drop(GR_MSG_COMMAND, true);
+    trio_pass(ACTIVITY_MS);
+    trio_drop(GR_MSG_COMMAND, false);
+    trio_expect(A, "SADD s late", "1");
+    trio_check(trio_ask(B, "%s", "")[0] == '[', "the block succeeds");
+    trio_everywhere("SCARD s", "13");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -85,6 +107,8 @@ int main(void)
             {GR_CANARY_LOAD_NEEDS_HEDGE}},
         {"a lost request for a token goes to another owner", asks_another_owner_for_a_token, 2,
             {GR_CANARY_TOKEN_WAITS}},
+        {"a commit without its last pieces restarts", restarts_a_cut_commit, 2,
+            {GR_CANARY_CUT_COMMIT_KEPT}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }
