@@ -42,6 +42,7 @@
     X(READ_ONCE, "read-once", "unit/lost_message", "a get does not repeat a question that may be lost") \
     X(LOAD_ONCE, "load-once", "unit/lost_message", "a transaction does not repeat a read that may be lost") \
     X(TOKEN_WAITS, "token-waits", "unit/lost_message", "only one owner is asked for an idempotency token") \
+    X(RECOUNT_ALL_SEATS, "recount-all-seats", "unit/recount", "a recount fails because a voter that it does not use has changed") \
     X(DOT_AWAITED, "dot-awaited", "script/put_dot_retried", "a put keeps waiting for a silent owner after others have returned") \
     X(CUT_COMMIT_KEPT, "cut-commit-kept", "unit/lost_message", "a commit that has lost its last pieces keeps its key locked") \
     X(RESET_REFUSED, "reset-refused", "script/horizon_reset", "a write that resets a retired actor's share comes too late") \

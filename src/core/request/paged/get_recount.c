@@ -5,7 +5,8 @@
 // names, has every acknowledged write. Its totals are those of one moment of the base.
 //
 //   get_recount-1  The owners that have sent their page checksums answer every later read too. A page
-//       with equal checksums and no hint needs no read, because the base only gains writes.
+//       with equal checksums and no hint needs no read, because the base only gains writes. The other
+//       voters may change meanwhile.
 //   get_recount-2  A scope names elements of one type. Differences in another type correct the totals
 //       instead, which is valid only if the base has not changed since the first read.
 //   get_recount-3  The base is the replica that lacks the fewest elements. If each lacks more than one
@@ -180,8 +181,10 @@ struct gr_record gr_recount_combine(struct gr_node *node, const struct gr_get *g
     struct attempt *now = &recount->now;
     if (now->stage == TABLES)
         compare_tables(now, get);
-    now->is_void |= get->list.n != now->list.n ||
-                    memcmp(get->list.voter, now->list.voter, get->list.n * sizeof(uint16_t)) != 0;
+    now->is_void |= get->list.n != now->list.n;
+    for (uint8_t i = 0; i < now->list.n && !now->is_void; i++) // get_recount-1
+        now->is_void = get->list.voter[i] != now->list.voter[i] &&
+                       ((now->owners >> i & 1) || !GR_RULE(node, RECOUNT_ALL_SEATS));
     if (now->is_void)
         return GR_RECORD_NOTHING;
     gr_assert((now->owners & ~gr_get_positions(get, GR_GET_ANSWERED)) == 0); // get_recount-1
