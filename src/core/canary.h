@@ -159,6 +159,7 @@
     X(RELAY_NOT_BYPASSED, "relay-not-bypassed", "script/put_relayed", "who was passed a write on and is silent is not asked again") \
     X(HEDGE_UNBOUNDED, "hedge-unbounded", "script/put_hedges_few sim/overload", "whoever is late is asked otherwise, however many are") \
     X(UNKEPT, "unkept", "script/put_kept_too", "an owner that nobody is left to stand in for is forgotten") \
+    X(LOAN_UNKEPT, "loan-unkept", "script/put_borrowed_copy", "a copy that votes for one owner is kept only for another") \
     X(REMOTE_UNASKED, "remote-unasked", "script/get_local_fallback_late sim/site-cut", "a local read never asks an owner at another site") \
     X(AWAY_COUNTS, "away-counts", "script/put_sites sim/site-cut", "one who stands in at another site counts toward a quorum of the site") \
     X(SERVE_EARLY, "serve-early", "script/transfer sim/members", "an owner shows a partition before it holds it") \

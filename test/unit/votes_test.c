@@ -18,7 +18,7 @@ struct write {
     uint8_t site[2]; // the seats of each
 };
 
-typedef uint8_t derive_function(
+typedef struct gr_loans derive_function(
     struct gr_quorum *quorum, const struct gr_seats *seats, const struct gr_copy *copy, int count);
 
 static unsigned take_digit(uint64_t *number, unsigned base)
@@ -48,6 +48,8 @@ static bool make_case(uint8_t n, uint64_t number, struct write *ret)
     if (take_digit(&number, 2) == 1)
         ret->copy[n].role = GR_COPY_NEW_OWNER;
     ret->seats.late = ret->seats.closed = (uint8_t)take_digit(&number, 1U << n);
+    if (take_digit(&number, 2) == 1) // the open seats are late too
+        ret->seats.late = all;
     return number == 0;
 }
 
@@ -92,7 +94,7 @@ static bool passes_all(derive_function *derive)
     return true;
 }
 
-static uint8_t count_last_twice(
+static struct gr_loans count_last_twice(
     struct gr_quorum *quorum, const struct gr_seats *seats, const struct gr_copy *copy, int count)
 {
     struct gr_copy more[SEATS_MAX + EXTRA + 1];
@@ -101,14 +103,14 @@ static uint8_t count_last_twice(
     return gr_votes_derive(quorum, seats, more, count + 1);
 }
 
-static uint8_t ignore_sites(
+static struct gr_loans ignore_sites(
     struct gr_quorum *quorum, const struct gr_seats *seats, const struct gr_copy *copy, int count)
 {
     bool by_site = quorum->need.by_site;
     quorum->need.by_site = false;
-    uint8_t borrowed = gr_votes_derive(quorum, seats, copy, count);
+    struct gr_loans loans = gr_votes_derive(quorum, seats, copy, count);
     quorum->need.by_site = by_site;
-    return borrowed;
+    return loans;
 }
 
 static void test_all_cases(void **state)
@@ -133,13 +135,13 @@ static void test_seat_that_must_sync(void **state)
     struct gr_seats seats = {.late = 3, .closed = 1, .must_sync = 1};
     struct gr_copy copy[] = {{1, 3, GR_COPY_OWNER, GR_COPY_STORED, true},
         {1, 3, GR_COPY_FALLBACK, GR_COPY_STORED, true}};
-    assert_int_equal(gr_votes_derive(&quorum, &seats, copy, 2), 0);
+    assert_int_equal(gr_votes_derive(&quorum, &seats, copy, 2).seats, 0);
     assert_false(gr_quorum_met(&quorum) || gr_quorum_lost(&quorum));
     copy[1].state = GR_COPY_SYNCED;
-    assert_int_equal(gr_votes_derive(&quorum, &seats, copy, 2), 1);
+    assert_int_equal(gr_votes_derive(&quorum, &seats, copy, 2).seats, 1);
     assert_true(gr_quorum_met(&quorum));
     quorum.need_durable = 2; // adopt-4
-    assert_int_equal(gr_votes_derive(&quorum, &seats, copy, 2), 1);
+    assert_int_equal(gr_votes_derive(&quorum, &seats, copy, 2).seats, 1);
     assert_false(gr_quorum_met(&quorum));
 }
 

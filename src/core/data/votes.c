@@ -37,12 +37,13 @@ static unsigned seats_for(const struct gr_quorum *quorum, const struct gr_seats 
     return fitting[pass];
 }
 
-// Casts the YES votes. Returns the seats that have borrowed a copy.
-static uint8_t assign(struct gr_quorum *quorum, const struct gr_seats *seats,
+// Casts the YES votes.
+static struct gr_loans assign(struct gr_quorum *quorum, const struct gr_seats *seats,
     const struct gr_copy *copy, int count, bool is_best_case)
 {
     uint64_t used = 0;
-    unsigned taken = 0, borrowed = 0, copies = 0;
+    unsigned taken = 0, copies = 0;
+    struct gr_loans loans = {0};
     for (enum pass pass = OWNERS; pass <= SURPLUS; pass++) {
         for (int i = 0; i < count; i++) {
             enum gr_copy_state state = state_of(&copy[i], is_best_case);
@@ -60,28 +61,31 @@ static uint8_t assign(struct gr_quorum *quorum, const struct gr_seats *seats,
             copies += !(used >> i & 1);
             used |= (uint64_t)1 << i;
             taken |= 1U << seat;
-            borrowed |= (unsigned)(seat != copy[i].position) << seat;
+            if (seat != copy[i].position) {
+                loans.seats |= (uint8_t)(1U << seat);
+                loans.copy[seat] = (uint8_t)i;
+            }
         }
     }
-    gr_assert(quorum->yes <= copies);            // votes-1
-    gr_assert((borrowed & ~seats->closed) == 0); // votes-3
-    return (uint8_t)borrowed;
+    gr_assert(quorum->yes <= copies);               // votes-1
+    gr_assert((loans.seats & ~seats->closed) == 0); // votes-3
+    return loans;
 }
 
-uint8_t gr_votes_derive(
+struct gr_loans gr_votes_derive(
     struct gr_quorum *quorum, const struct gr_seats *seats, const struct gr_copy *copy, int count)
 {
     gr_assert(count <= GR_COPIES_MAX && seats->closed >> quorum->n == 0);
     struct gr_quorum best;
     gr_quorum_init(&best, quorum->n, &quorum->need, quorum->need_primary, quorum->need_durable);
     *quorum = best;
-    uint8_t borrowed = assign(quorum, seats, copy, count, false);
+    struct gr_loans loans = assign(quorum, seats, copy, count, false);
     if (seats->closed == 0)
-        return borrowed;
+        return loans;
     (void)assign(&best, seats, copy, count, true);
     for (uint8_t i = 0; i < quorum->n; i++)
         if ((seats->closed >> i & 1) && best.vote[i] != GR_VOTE_YES) // votes-5
             (void)gr_quorum_vote(quorum, i, seats->doubtful >> i & 1 ? GR_VOTE_MUTE : GR_VOTE_NO,
                 GR_VOTER_AWAY, false);
-    return borrowed;
+    return loans;
 }

@@ -32,9 +32,14 @@ struct gr_seats {
     uint8_t must_sync; // Only a synced copy may be borrowed.
 };
 
+// The seats that have borrowed a copy, a bit each, and the index of that copy.
+struct gr_loans {
+    uint8_t seats;
+    uint8_t copy[GR_POSITIONS_MAX];
+};
+
 // Replaces the votes of `quorum`, and keeps its requirements. Each node is listed at most once.
-// Returns the seats that have borrowed a copy.
-uint8_t gr_votes_derive(
+struct gr_loans gr_votes_derive(
     struct gr_quorum *quorum, const struct gr_seats *seats, const struct gr_copy *copy, int count);
 
 #endif

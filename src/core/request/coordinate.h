@@ -112,6 +112,7 @@ struct gr_asked {
     bool applied;    // The node has acknowledged, and its link has not gone down since.
     bool is_stalled; // The node's storage engine has stalled (sloppy_quorum-10).
     bool stored;     // The node has acknowledged.
+    uint8_t keeps;   // The other seats for which it was sent a hint, a bit each (sloppy_quorum-8).
     bool durable;    // The node has synced the write, and sends no further answer.
 };
 

@@ -27,6 +27,8 @@
 //       its owner is remembered: one who stands in for another seat is asked to keep a hint for it
 //       too. Nobody waits for the answer; if it is not kept, an exchange brings the write. A site
 //       that is cut off from all others has more owners to remember than nodes to spare.
+//       A fallback node whose copy the seat borrows gets that hint too. It would otherwise deliver its
+//       only hint to an owner that has the write, and delete it.
 //   sloppy_quorum-9  A former owner that is a voter in this node's list may take no more writes
 //       (holder-6). It is then asked again, to store a hint for the owner, and votes as a fallback node.
 //   sloppy_quorum-10  A peer whose storage engine has stalled counts as slow. While the client waits, it is sent
@@ -66,6 +68,12 @@ static bool is_newcomer(const struct gr_put *put, const struct gr_asked *asked)
     gr_assert(asked->position < list->n);
     return asked->member == list->member[asked->position] &&
            asked->member != list->voter[asked->position];
+}
+
+static bool is_fallback(const struct gr_put *put, const struct gr_asked *asked)
+{
+    return asked->member != put->list.member[asked->position] &&
+           asked->member != put->list.voter[asked->position];
 }
 
 // ---- counting ------------------------------------------------------------------------------
@@ -115,8 +123,16 @@ static bool derive_votes(struct gr_node *node, struct gr_put *put)
             .state = put->own_copy,
             .is_awaited = true};
     }
-    if (gr_votes_derive(&put->quorum, &seats, copy, count) != 0)
+    struct gr_loans loans = gr_votes_derive(&put->quorum, &seats, copy, count);
+    for (uint8_t i = 0; i < put->list.n; i++) {
+        if (!(loans.seats >> i & 1))
+            continue;
         gr_probe(&node->probes, GR_PROBE_PUT_SPARE);
+        gr_assert(loans.copy[i] < put->asked_count); // this node's replica has its own seat
+        struct gr_asked *lender = &put->asked[loans.copy[i]];
+        if (!put->released && is_fallback(put, lender) && GR_RULE(node, LOAN_UNKEPT))
+            gr_sloppy_add_hint(node, put, lender, i); // sloppy_quorum-8
+    }
     return true;
 }
 
@@ -162,34 +178,21 @@ static void keep_too(struct gr_node *node, struct gr_put *put, uint8_t position)
 {
     gr_assert(!put->released && position != put->own);
     gr_assert(put->seat[position].closed); // sloppy_quorum-8
-    const struct gr_asked *keeper = NULL;
+    struct gr_asked *keeper = NULL;
     if (!GR_RULE(node, UNKEPT))
         return;
     for (int i = 0; i < put->asked_count; i++) {
-        const struct gr_asked *asked = &put->asked[i];
-        uint8_t seat = asked->position;
-        bool stands_in = seat != position && asked->member != put->list.member[seat] &&
-                         asked->member != put->list.voter[seat];
+        struct gr_asked *asked = &put->asked[i];
+        bool stands_in = asked->position != position && is_fallback(put, asked) &&
+                         (asked->stored || !asked->answered);
         bool near = gr_ring_same_site(node->ring, asked->member, node->config.self);
         if (stands_in && gr_node_peer_up(node, asked->member) && (keeper == NULL || near))
             keeper = asked;
         if (keeper == asked && near)
             break;
     }
-    if (keeper == NULL || keeper->member == put->list.member[position])
-        return;
-    struct gr_message message = {
-        .type = GR_MSG_DELTA,
-        .id = gr_node_id(node), // no call's: the acknowledgement is not waited for
-        .deadline_ms = gr_node_remaining_ms(node, put->call.deadline),
-        .key = put->key,
-        .record = put->delta,
-        .dot = put->dot,
-        .degraded = put->write.degraded,
-        .owed_to = node->ring->member[put->list.member[position]].id,
-    };
-    if (gr_sloppy_give(node, put, keeper->member, &message))
-        gr_probe(&node->probes, GR_PROBE_PUT_KEPT_TOO);
+    if (keeper != NULL)
+        gr_sloppy_add_hint(node, put, keeper, position);
 }
 
 // Asks the next healthy node of the walk to stand in, or closes the seat. The caller derives the votes.

@@ -132,3 +132,23 @@ bool gr_sloppy_bypass(struct gr_node *node, struct gr_put *put, uint8_t position
     asked->asked_at = node->now;
     return true;
 }
+
+void gr_sloppy_add_hint(
+    struct gr_node *node, struct gr_put *put, struct gr_asked *keeper, uint8_t position)
+{
+    if ((keeper->keeps >> position & 1) || keeper->member == put->list.member[position])
+        return;
+    keeper->keeps |= (uint8_t)(1U << position);
+    struct gr_message message = {
+        .type = GR_MSG_DELTA,
+        .id = gr_node_id(node), // no call's: the acknowledgement is not waited for
+        .deadline_ms = gr_node_remaining_ms(node, put->call.deadline),
+        .key = put->key,
+        .record = put->delta,
+        .dot = put->dot,
+        .degraded = put->write.degraded,
+        .owed_to = node->ring->member[put->list.member[position]].id,
+    };
+    if (gr_sloppy_give(node, put, keeper->member, &message))
+        gr_probe(&node->probes, GR_PROBE_PUT_KEPT_TOO);
+}

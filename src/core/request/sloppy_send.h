@@ -30,5 +30,8 @@ bool gr_sloppy_ask(struct gr_node *node, struct gr_put *put, uint16_t member, ui
 bool gr_sloppy_ask_voters(struct gr_node *node, struct gr_put *put, uint8_t first);
 // Sends the write directly to a node that was asked through a relay and has not answered.
 bool gr_sloppy_bypass(struct gr_node *node, struct gr_put *put, uint8_t position);
+// sloppy_quorum-8. Sends a fallback node a hint for the owner of another seat, once.
+void gr_sloppy_add_hint(
+    struct gr_node *node, struct gr_put *put, struct gr_asked *keeper, uint8_t position);
 
 #endif
