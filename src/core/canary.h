@@ -121,6 +121,8 @@
     X(GROUP_ONE_OUTCOME, "group-one-outcome", "unit/group", "a failed write makes its whole group indeterminate") \
     X(GROUP_LEAKS, "group-leaks", "unit/group", "a unit is rejected although a written one has seen its change") \
     X(UNITS_OVERLAP, "units-overlap", "unit/group sim/transactions", "the pipelined transactions of a connection are committed in parallel") \
+    X(STAGE_UNLOCKED, "stage-unlocked", "unit/group", "an ordered unit begins to commit after it has lost a lock") \
+    X(STAGES_UNBOUNDED, "stages-unbounded", "unit/group", "slow ordered commits keep the later keys locked") \
     X(UNITS_INTERLOCK, "units-interlock", "unit/group", "pipelined transactions that alternate between keys share a commit") \
     X(READ_UNLOCKS_EARLY, "read-unlocks-early", "unit/group", "a pipelined read releases its lock before earlier writes are visible") \
     X(KEYSPACE_STALE, "keyspace-stale", "unit/bucket", "only a scrub updates the key counts of a database") \

@@ -109,15 +109,17 @@ bool gr_redis_combine_advance(struct gr_redis *session)
     struct gr_instant now = session->host.shared->now;
     if (tx->next != NULL) // redis_transaction-3
         gr_redis_combine_cancel(session);
-    all->evaluated = now;
     unit->is_counted = tx->counted;
     unit->reply_end = tx->reply.size;
     unit->published_end = tx->published.size;
     if (tx->tag.unit == 0)
         all->closes = gr_instant_after(now, gr_span_ms(EVALUATION_MS));
     if (tx->failure.err != GR_OK || tx->tag.unit + 1 == all->count ||
-        gr_instant_reached(now, all->closes) || tx->reply.size + tx->published.size >= OUTPUT_BYTES)
+        gr_instant_reached(now, all->closes) ||
+        tx->reply.size + tx->published.size >= OUTPUT_BYTES) {
+        all->evaluated = session->host.now(session->host.host);
         return false;
+    }
     gr_redis_combine_enter(session, tx->tag.unit + 1);
     return true;
 }
@@ -191,11 +193,11 @@ static void send_replies(struct gr_redis *session, uint8_t units)
 }
 
 // redis_combine-5.
-static void adapt_commits(struct gr_redis *session)
+static void adapt_commits(struct gr_redis *session, uint8_t done)
 {
     const struct gr_redis_combined *all = session->transaction.combined;
     int64_t taken_ns = session->host.now(session->host.host).ns - all->evaluated.ns;
-    int64_t fit = all->commits * gr_span_ms(COMMITS_MS).ns / GR_MAX(taken_ns, 1);
+    int64_t fit = GR_MIN(all->commits, done) * gr_span_ms(COMMITS_MS).ns / GR_MAX(taken_ns, 1);
     session->commits_max = (uint8_t)GR_MAX(GR_MIN(fit, GR_GROUP_UNITS_MAX), 2);
 }
 
@@ -217,8 +219,8 @@ void gr_redis_combine_conclude(struct gr_redis *session)
         last--;
     send_replies(session, last + 1);
     gr_redis_consume(session, all->unit[last]->input_end);
-    if (tx->declared.is_ordered && last + 1 == all->count)
-        adapt_commits(session);
+    if (tx->declared.is_ordered)
+        adapt_commits(session, last + 1);
     session->may_combine = true;
     if (session->units_max != 0)
         session->units_max =

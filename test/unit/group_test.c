@@ -289,6 +289,57 @@ static void groups_that_always_dissolve(void)
     trio_check(gr_node_stats(trio_node(B)).restarts == 6, "three groups and their scripts restart");
 }
 
+// commit_order-4, redis_combine-5. Each commit takes TRIO_DELAY_MS.
+static void slow_commits_release_later_keys(void)
+{
+    enum { SCRIPTS = 40 };
+    char commands[2000] = "EVAL INCR 1 k0";
+    for (int i = 1; i < SCRIPTS; i++)
+        snprintf(commands + strlen(commands), 20, ";EVAL INCR 1 k%d", i);
+    (void)trio_replies(B, send_all(B, commands));
+    trio_delay(B, true);
+    (void)send_all(B, commands);
+    for (int ms = 0; ms < 1000 && gr_node_stats(trio_node(A)).locks <= SCRIPTS / 2; ms++)
+        trio_pass(1);
+    trio_check(
+        gr_node_stats(trio_node(A)).locks > SCRIPTS / 2, "fast commits have allowed a large group");
+    trio_expect(C, "INCR k39", "2");
+    trio_check(gr_node_stats(trio_node(A)).locks <= 2, "the next group is small");
+    trio_delay(B, false);
+    trio_check(strchr(trio_replies(B, SCRIPTS), '-') == NULL, "all scripts succeed");
+    trio_everywhere("MGET k0 k20 k39", "[2 2 3]");
+}
+
+// The next letter from `first` on whose key that node coordinates.
+static char letter_at(int node, char first)
+{
+    for (char name[2] = {first};; name[0]++) {
+        struct gr_key key = key_of(name);
+        gr_assert(name[0] <= 'z');
+        if (gr_route_coordinator(trio_node(B), &key) == node)
+            return name[0];
+    }
+}
+
+// commit_order-4. C fails while the first script waits for its sync.
+static void later_unit_loses_a_lock(void)
+{
+    trio_ring("ABC CAB", "ABC");
+    trio_mend();
+    char first = letter_at(A, 'a'), kept = letter_at(A, (char)(first + 1)),
+         lost = letter_at(C, 'a');
+    char commands[64];
+    snprintf(commands, sizeof commands, "EVAL INCR 1 %c;EVAL INCR 2 %c %c", first, kept, lost);
+    trio_hold_syncs(true);
+    int count = send_all(B, commands);
+    trio_pass(5);
+    trio_check(gr_node_stats(trio_node(C)).locks == 1, "the second script has its lock");
+    trio_cut(C);
+    trio_hold_syncs(false);
+    expect_all(B, count, "1 2");
+    trio_check(strcmp(trio_ask(B, "MGET %c %c", kept, lost), "[1 1]") == 0, "it changes both keys");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -319,6 +370,10 @@ int main(void)
         {"a TTL counts from its own unit", ttl_counts_from_its_unit, 2, {GR_CANARY_NONE}},
         {"a key whose groups dissolve gets no more of them", groups_that_always_dissolve, 2,
             {GR_CANARY_NONE}},
+        {"slow commits release the later keys", slow_commits_release_later_keys, 2,
+            {GR_CANARY_STAGES_UNBOUNDED}},
+        {"a later unit that has lost a lock runs again", later_unit_loses_a_lock, 2,
+            {GR_CANARY_STAGE_UNLOCKED}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

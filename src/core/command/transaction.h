@@ -155,7 +155,8 @@ struct gr_transaction {
     uint32_t acked[GR_REPLICAS_MAX + 1], synced[GR_REPLICAS_MAX + 1]; // writes by their count
     // commit_order.c
     bool has_stages;
-    uint8_t stage, sent_unit; // of the latest key that was sent; the last unit that has used it
+    struct gr_instant stages_end; // commit_order-4
+    uint8_t stage, sent_unit;     // of the latest key that was sent; the last unit that has used it
 };
 
 static inline size_t gr_used_key_bytes(const struct gr_key *key)
@@ -280,9 +281,10 @@ struct gr_unit_outcomes gr_commit_outcomes(
 // ---- commit_order.c -------------------------------------------------------------------------
 
 // Makes a group's commit follow the order of its units. False: that is impossible.
-GR_MUST_USE bool gr_commit_order_sort(struct gr_transaction *tx);
+GR_MUST_USE bool gr_commit_order_sort(const struct gr_node *node, struct gr_transaction *tx);
 // True: the next changed key is sent now. NULL stands for the unchanged keys.
-bool gr_commit_order_admits(struct gr_transaction *tx, const struct gr_used_key *key);
+bool gr_commit_order_admits(
+    const struct gr_node *node, struct gr_transaction *tx, const struct gr_used_key *key);
 
 // ---- acks.c ---------------------------------------------------------------------------------
 

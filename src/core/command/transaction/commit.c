@@ -126,9 +126,10 @@ static struct gr_used_key *next_key(const struct gr_node *node, struct gr_transa
         if ((tx->ordered || waits) && (tx->in_flight > 0 || failed))
             return NULL;
         tx->sends_last |= waits;
-        return !tx->has_stages || gr_commit_order_admits(tx, key) ? key : NULL;
+        return !tx->has_stages || gr_commit_order_admits(node, tx, key) ? key : NULL;
     }
-    if (tx->has_stages && GR_RULE(node, READ_UNLOCKS_EARLY) && !gr_commit_order_admits(tx, NULL))
+    if (tx->has_stages && GR_RULE(node, READ_UNLOCKS_EARLY) &&
+        !gr_commit_order_admits(node, tx, NULL))
         return NULL;
     while (tx->round == GR_ROUND_RELEASE && !failed && tx->next_clean < tx->key_count) { // commit-4
         struct gr_used_key *key = tx->key[tx->next_clean++];

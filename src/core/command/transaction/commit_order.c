@@ -6,6 +6,8 @@
 //       Keys that span the same single unit are written together. Unchanged keys are released last.
 //   commit_order-2  If two keys would wait for each other, the group cannot commit.
 //   commit_order-3  After a failed write, only the units that have begun to commit are completed.
+//   commit_order-4  No further unit begins after a lock was lost, or after half of read_timeout. The host
+//       runs those units again. Otherwise one could be partly committed, or keep other clients waiting.
 //
 // Owns: nothing.
 #include "core/command/transaction.h"
@@ -27,7 +29,7 @@ static uint8_t stage_of(const struct gr_used_key *key)
     return first_unit(key) + last_unit(key);
 }
 
-bool gr_commit_order_sort(struct gr_transaction *tx)
+bool gr_commit_order_sort(const struct gr_node *node, struct gr_transaction *tx)
 {
     gr_assert(tx->units > 1 && tx->round == GR_ROUND_NONE);
     struct gr_list stages[2 * GR_GROUP_UNITS_MAX] = {0};
@@ -35,6 +37,7 @@ bool gr_commit_order_sort(struct gr_transaction *tx)
         gr_list_append(&stages[stage_of(GR_CONTAINER(link, struct gr_used_key, in_dirty))], link);
     uint8_t reached = 0;
     tx->has_stages = true;
+    tx->stages_end.ns = node->now.ns + node->config.read_timeout.ns / 2;
     for (size_t i = 0; i < GR_COUNT(stages); i++) {
         for (struct gr_list_node *link; (link = gr_list_take(&stages[i])) != NULL;) {
             const struct gr_used_key *key = GR_CONTAINER(link, struct gr_used_key, in_dirty);
@@ -46,12 +49,17 @@ bool gr_commit_order_sort(struct gr_transaction *tx)
     return tx->has_stages;
 }
 
-bool gr_commit_order_admits(struct gr_transaction *tx, const struct gr_used_key *key)
+bool gr_commit_order_admits(
+    const struct gr_node *node, struct gr_transaction *tx, const struct gr_used_key *key)
 {
     uint8_t stage = key != NULL ? stage_of(key) : UINT8_MAX;
     gr_assert(tx->has_stages && stage >= tx->stage);
     if (stage != tx->stage && tx->in_flight > 0) // commit_order-1
         return false;
+    if (tx->error.err == GR_OK && key != NULL && first_unit(key) > tx->sent_unit &&
+        gr_instant_reached(node->now, tx->stages_end) &&
+        GR_RULE(node, STAGES_UNBOUNDED)) // commit_order-4
+        tx->error = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_RESTART};
     if (tx->error.err != GR_OK && (key == NULL || first_unit(key) > tx->sent_unit))
         return false; // commit_order-3
     tx->stage = stage;

@@ -154,7 +154,7 @@ static void on_acked(
 static void commit(struct gr_node *node, struct gr_tx_group *group)
 {
     struct gr_transaction *tx = gr_transaction_find(node, group->tag.number);
-    if (group->is_ordered && GR_RULE(node, UNITS_OVERLAP) && !gr_commit_order_sort(tx) &&
+    if (group->is_ordered && GR_RULE(node, UNITS_OVERLAP) && !gr_commit_order_sort(node, tx) &&
         GR_RULE(node, UNITS_INTERLOCK)) {
         dissolve(node, group); // group-7
         return;

@@ -631,6 +631,8 @@ void gr_transaction_on_unreachable(struct gr_node *node, struct gr_call *call, u
     bool lost = false;
     for (uint32_t i = 0; i < tx->key_count; i++)
         lost |= tx->key[i]->locked && tx->key[i]->coordinator == peer;
+    if (lost && GR_RULE(node, STAGE_UNLOCKED))
+        tx->stages_end = node->now; // commit_order-4
     if (lost && !tx->wrote && tx->round == GR_ROUND_NONE && GR_RULE(node, LOST_LOCK_USED)) {
         give_way(node, tx);
         gr_transaction_wake(node, tx);
