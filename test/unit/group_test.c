@@ -340,6 +340,22 @@ static void later_unit_loses_a_lock(void)
     trio_check(strcmp(trio_ask(B, "MGET %c %c", kept, lost), "[1 1]") == 0, "it changes both keys");
 }
 
+// group_keys-5. The SET is acknowledged by B and C, while the group's read waits at A.
+static void late_member_sees_plain_write(void)
+{
+    hold("hot", true);
+    (void)send_all(B, "MULTI;GET hot;EXEC");
+    (void)send_all(B2, "MULTI;GET hot;EXEC");
+    trio_pass(1);
+    trio_delay(A, true);
+    trio_expect(B3, "SET hot new", "OK");
+    trio_delay(A, false);
+    (void)send_all(B3, "MULTI;GET hot;EXEC");
+    hold("hot", false);
+    expect_all(B3, 3, "OK QUEUED [new]");
+    trio_check(grouped() == 2, "the block has joined the group");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -374,6 +390,8 @@ int main(void)
             {GR_CANARY_STAGES_UNBOUNDED}},
         {"a later unit that has lost a lock runs again", later_unit_loses_a_lock, 2,
             {GR_CANARY_STAGE_UNLOCKED}},
+        {"a block sees a SET that precedes its joining", late_member_sees_plain_write, 2,
+            {GR_CANARY_GROUP_READS_EARLY}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

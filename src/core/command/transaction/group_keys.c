@@ -8,6 +8,8 @@
 //       which saves each unit a round trip.
 //   group_keys-4  Fewer keys are read at a time if they are large. After WEIGHT_MAX, the remaining keys are
 //       left to the steps that use them.
+//   group_keys-5  If an attempt has joined during that first wait, the key is read again under its lock. Plain
+//       writes ignore locks, so the first read can lack one that was acknowledged before the attempt began.
 //
 // Owns: the declared keys, in the group's arena.
 #include "core/command/transaction/group.h"
@@ -169,6 +171,8 @@ bool gr_group_lock_rest(struct gr_node *node, struct gr_tx_group *group)
             gr_group_abort(node, group);
             gr_group_lock_first(node, group, hash);
         } else if (group->stage == GR_GROUP_GATHERS || group->next_key == NULL) {
+            if (tx->units < group->units && tx->key_count > 0 && GR_RULE(node, GROUP_READS_EARLY))
+                gr_transaction_drop_copy(node, tx, tx->key[0]); // group_keys-5
             tx->units = group->units;
             group->stage++;
             group->next_key = group->keys.first;
