@@ -670,3 +670,13 @@ int trio_tell(const struct trio_story *story, size_t count)
     printf("1..%d\n", cases);
     return failed != 0;
 }
+
+void trio_hold_lock(const char *key, bool holds)
+{
+    struct gr_request request = {.op = holds ? GR_OP_UPDATE : GR_OP_ABORT,
+        .verb = GR_VERB_LOCK,
+        .key = gr_key_make(gr_bytes_text(GR_BUCKET_FIRST), gr_bytes_text(key)),
+        .transaction = {.number = 1000, .age = UINT64_MAX, .time = {trio_ms()}}};
+    trio_event(C, (struct gr_event){.type = GR_EVENT_REQUEST, .request = &request});
+    trio_pass(1);
+}

@@ -49,6 +49,8 @@ void trio_low_space(int node, bool low); // its disk is below the reserve, or no
 void trio_event(int node, struct gr_event event); // it takes that step now
 void trio_anew_with(uint8_t owners); // all begin again, and only the first so many own keys
 void trio_anew_with_partitions(uint32_t partitions, uint8_t owners); // instead of four
+// A transaction of node C, which is younger than all others, takes or releases a lock.
+void trio_hold_lock(const char *key, bool holds);
 void trio_reconnect(int node); // its client's session is freed, and a new one begins
 void trio_drop(enum gr_message_type type, bool drops); // all such messages are lost
 void trio_repair(int node); // an operator asks it to exchange all partitions

@@ -48,8 +48,11 @@ static bool refuse_late(struct gr_node *node, const struct gr_request *request)
     gr_probe(&node->probes, GR_PROBE_REQUEST_LATE);
     node->stats.late++;
     struct gr_asker asker = gr_asker_client(node, request);
-    struct gr_result busy = {
-        .outcome = GR_REJECTED, .err = GR_ERR_BUSY, .timeout = timeout, .now = node->wall};
+    struct gr_result busy = {.outcome = GR_REJECTED,
+        .err = GR_ERR_BUSY,
+        .aborted = request->transaction.number != 0, // transaction-6
+        .timeout = timeout,
+        .now = node->wall};
     gr_asker_tell(node, &asker, &busy, true);
     return true;
 }

@@ -158,6 +158,7 @@ struct gr_request {
     bool for_context;  // GET: the result needs a context, so no working copy or batch can answer
     bool last;         // UPDATE: the source of a move; the transaction writes this key last
     bool essential;    // UPDATE: it continues a command, so its refusal fails the transaction
+    bool is_rewritten; // DELETE: a later command of its block writes the key again (degraded-7)
     uint8_t freshness; // GET outside a transaction: enum gr_freshness
 
     struct gr_scope scope; // GET, UPDATE: which elements; SCAN: only keys of its type

@@ -307,6 +307,8 @@ void gr_redis_finish_with_error(struct gr_redis *session, struct gr_redis_comman
         gr_writer_clear(&cmd->reply);
     if (session->caller.failure.err == GR_OK)
         session->caller.failure.err = cmd->err;
+    if (cmd->inner)
+        gr_redis_transaction_refused(session, cmd);
     gr_redis_batch_failed(session, cmd);
     gr_redis_finish(session, cmd);
 }

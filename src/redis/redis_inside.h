@@ -248,6 +248,7 @@ struct gr_redis_transaction {
     bool changed; // a watched key has
     bool splits;  // the part takes no further command
     struct gr_result failure;
+    struct gr_bytes refusal; // its text, unless it comes from the core
     struct gr_writer reply;
     struct gr_writer published; // publish-2
 };
@@ -491,6 +492,8 @@ void gr_redis_transaction_tag(struct gr_redis *session, struct gr_request *reque
 // A request of one of its commands has failed.
 void gr_redis_transaction_failed(
     struct gr_redis *session, struct gr_redis_call *call, const struct gr_result *result);
+// One of its commands ends with an error.
+void gr_redis_transaction_refused(struct gr_redis *session, const struct gr_redis_command *cmd);
 void gr_redis_transaction_end(struct gr_redis *session);
 
 // ---- redis_gather.c, redis_combine.c ---------------------------------------------------------

@@ -16,6 +16,8 @@
 //       fails, each remaining command gets that error.
 //   redis_transaction-4  A client that does not read its replies never keeps a lock. A part begins
 //       only when there is room for its output.
+//   redis_transaction-5  A data command that fails for a temporary reason fails the transaction, also if it
+//       ran outside the working copies or was refused here. A script cannot catch that error.
 //
 // Owns: session->transaction.
 #include <string.h>
@@ -25,6 +27,7 @@
 enum { PATIENCE_MS = 10000, ATTEMPTS_MIN = 3, BACKOFF_US_MIN = 500, BACKOFF_DOUBLINGS = 6 };
 // A group has the age of its first transaction, so later attempts use their own.
 enum { GROUPED_ATTEMPTS = 16 };
+enum { LOOKAHEAD_COMMANDS = 256 };
 
 // ---- beginning and ending --------------------------------------------------------------------
 
@@ -113,6 +116,24 @@ void gr_redis_transaction_end(struct gr_redis *session)
 
 // ---- requests and results --------------------------------------------------------------------
 
+// degraded-7.
+static bool is_written_later(const struct gr_redis_transaction *tx, struct gr_bytes key)
+{
+    const struct gr_list_node *at = tx->next;
+    for (int i = 0; at != NULL && i < LOOKAHEAD_COMMANDS; at = at->after, i++) {
+        const struct gr_redis_queued *later = (const struct gr_redis_queued *)at;
+        if (gr_redis_is(later->word[0], "select") || gr_redis_is(later->word[0], "gr.bucket"))
+            return false;
+        const struct gr_redis_spec *spec = later->count > 1 && gr_bytes_equal(later->word[1], key)
+                                               ? gr_redis_find(later->word[0])
+                                               : NULL;
+        if (spec != NULL && (spec->flags & GR_REDIS_WRITE) && spec->first == 1 &&
+            spec->key_use != 'd')
+            return true;
+    }
+    return false;
+}
+
 void gr_redis_transaction_tag(struct gr_redis *session, struct gr_request *request)
 {
     struct gr_redis_transaction *tx = &session->transaction;
@@ -123,6 +144,8 @@ void gr_redis_transaction_tag(struct gr_redis *session, struct gr_request *reque
         request->transaction.declared = &tx->declared;
     request->ordered = tx->ordered;
     request->paced = tx->paced;
+    request->is_rewritten = request->verb == GR_VERB_DELETE && session->run.script == NULL &&
+                            is_written_later(tx, request->key.key);
     tx->open = request->op != GR_OP_COMMIT && request->op != GR_OP_ABORT;
 }
 
@@ -131,9 +154,14 @@ void gr_redis_transaction_failed(
 {
     struct gr_redis_transaction *tx = &session->transaction;
     gr_assert(result->err != GR_OK);
-    if (tx->failure.err == GR_OK && (result->aborted || call->cmd->essential))
+    bool is_temporary = gr_err_info(result->err)->class != GR_CLASS_CALLER;
+    bool fails = result->aborted || call->cmd->essential ||
+                 (is_temporary && call->cmd->ask.verb != GR_VERB_LOAD); // redis_transaction-5
+    if (fails && result->outcome > tx->failure.outcome) {
         tx->failure = *result; // only its numbers are used
-    if (gr_err_info(result->err)->class != GR_CLASS_CALLER)
+        tx->refusal.size = 0;
+    }
+    if (is_temporary)
         gr_redis_combine_cancel(session);
     if (tx->combined == NULL || result->op != GR_OP_COMMIT || result->outcomes == NULL)
         return;
@@ -141,6 +169,19 @@ void gr_redis_transaction_failed(
     call->wrote = result->outcomes->done != 0; // for WAIT
     call->acks = result->outcomes->acks;
     call->durable = result->outcomes->durable;
+}
+
+// redis_transaction-5.
+void gr_redis_transaction_refused(struct gr_redis *session, const struct gr_redis_command *cmd)
+{
+    struct gr_redis_transaction *tx = &session->transaction;
+    if (tx->failure.err != GR_OK || cmd->spec == NULL ||
+        !(cmd->spec->flags & (GR_REDIS_READ | GR_REDIS_WRITE | GR_REDIS_SCRIPT)) ||
+        (cmd->prefix != GR_PREFIX_BUSY && cmd->prefix != GR_PREFIX_LOADING))
+        return;
+    tx->failure = (struct gr_result){.outcome = GR_REJECTED,
+        .err = cmd->prefix == GR_PREFIX_BUSY ? GR_ERR_BUSY : GR_ERR_LOADING};
+    tx->refusal = gr_arena_copy(&tx->arena, cmd->error);
 }
 
 static void take_mark(struct gr_redis *session, struct gr_redis_command *cmd, uint32_t index,
@@ -206,7 +247,8 @@ static void reply_with_failure(struct gr_redis *session)
     if (session->caller.active)
         gr_redis_call_failed(session, &tx->failure);
     for (uint32_t i = 0; i < (tx->answered ? tx->left : 1); i++)
-        gr_redis_send_error(session, prefix, gr_writer_bytes(&text));
+        gr_redis_send_error(
+            session, prefix, tx->refusal.size > 0 ? tx->refusal : gr_writer_bytes(&text));
     gr_writer_deinit(&text);
 }
 

@@ -139,7 +139,8 @@ static void transactions_do_not_write_what_is_stale(void)
 {
     lose_an_owner();
     expect_block("GET k", "HLEN hash", "[v 2]");
-    expect_block("GET k", "INCR count", "[-NOTDONE 1]");
+    expect_block("GET k", "INCR count", "-NOTDONE");
+    trio_expect(C, "GET count", "nil");
     expect_block("EXPIRE hash 1000", "DEL k", "[1 1]");
 }
 

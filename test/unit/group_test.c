@@ -38,17 +38,6 @@ static struct gr_key key_of(const char *name)
     return gr_key_make(gr_bytes_text(GR_BUCKET_FIRST), gr_bytes_text(name));
 }
 
-// A transaction of node C, which is younger than all others, takes or releases a lock.
-static void hold(const char *key, bool holds)
-{
-    struct gr_request request = {.op = holds ? GR_OP_UPDATE : GR_OP_ABORT,
-        .verb = GR_VERB_LOCK,
-        .key = key_of(key),
-        .transaction = {.number = 1000, .age = UINT64_MAX, .time = {trio_ms()}}};
-    trio_event(C, (struct gr_event){.type = GR_EVENT_REQUEST, .request = &request});
-    trio_pass(1);
-}
-
 static void writes_of_one_key(void)
 {
     uint64_t before = gr_node_stats(trio_node(A)).replica_writes;
@@ -104,7 +93,7 @@ static void barrier_dissolves(void)
 // B waits alone for the key `hot`. B2 and B3 wait in a group.
 static void queue_up(const char *second, const char *third)
 {
-    hold("hot", true);
+    trio_hold_lock("hot", true);
     (void)send_all(B, "MULTI;INCR hot;EXEC");
     (void)send_all(B2, second);
     (void)send_all(B3, third);
@@ -116,7 +105,7 @@ static void queue_up(const char *second, const char *third)
 static void queued_blocks(void)
 {
     queue_up("MULTI;INCR hot;INCR hot;EXEC;WAIT 2 0", "MULTI;INCR hot;INCR own;EXEC;WAIT 2 0");
-    hold("hot", false);
+    trio_hold_lock("hot", false);
     expect_all(B, 3, "OK QUEUED [1]");
     expect_all(B2, 5, "OK QUEUED QUEUED [2 3] 2");
     expect_all(B3, 5, "OK QUEUED QUEUED [4 1] 2");
@@ -127,7 +116,7 @@ static void waiting_client_leaves(void)
 {
     queue_up("MULTI;INCRBY hot 10;EXEC", "MULTI;INCR hot;EXEC");
     trio_reconnect(B2);
-    hold("hot", false);
+    trio_hold_lock("hot", false);
     expect_all(B3, 3, "OK QUEUED [2]");
 }
 
@@ -135,24 +124,24 @@ static void waiting_client_leaves(void)
 static void slow_lock(void)
 {
     trio_expect(B, "EVAL DEL 1 hot", "1");
-    hold("slow", true);
+    trio_hold_lock("slow", true);
     (void)send_all(B, "MULTI;INCR hot;EXEC;MULTI;INCR slow;EXEC");
     int64_t began = trio_ms();
     trio_pass(1);
     trio_check(
         trio_ask(C, "INCR hot")[0] != '-' && trio_ms() - began < 1000, "the other key is released");
-    hold("slow", false);
+    trio_hold_lock("slow", false);
     expect_all(B, 6, "OK QUEUED [2] OK QUEUED [1]");
 }
 
 // group-5. The scripts do not use the locked key.
 static void read_of_locked_key(void)
 {
-    hold("slow", true);
+    trio_hold_lock("slow", true);
     int64_t began = trio_ms();
     pipeline(B, "EVAL INCR 1 a;GET slow;GET slow;EVAL INCR 1 b", "1 nil nil 1");
     trio_check(trio_ms() - began <= 510, "the reads wait for read_timeout at most");
-    hold("slow", false);
+    trio_hold_lock("slow", false);
 }
 
 // commit-8. The coordinator revokes the lock of `lost` while the commit is on its way.
@@ -269,10 +258,10 @@ static void no_shared_lock_after_commit(void)
 
 static void ttl_counts_from_its_unit(void)
 {
-    hold("slow", true);
+    trio_hold_lock("slow", true);
     int count = send_all(B, "EVAL INCR 1 slow;SET lease b NX PX 50;EVAL INCR 1 a");
     trio_pass(100);
-    hold("slow", false);
+    trio_hold_lock("slow", false);
     expect_all(B, count, "1 OK 1");
     trio_expect(C, "SET lease c NX", "nil");
 }
@@ -281,11 +270,11 @@ static void ttl_counts_from_its_unit(void)
 static void groups_that_always_dissolve(void)
 {
     queue_up("MULTI;INCR hot;EXEC", "MULTI;INCR hot;EXEC");
-    hold("hot", false);
+    trio_hold_lock("hot", false);
     expect_all(B, 3, "OK QUEUED [1]");
     trio_cut(B);
     for (int i = 0; i < 10; i++)
-        trio_expect(B, "EVAL GET 1 hot", "1");
+        trio_expect(B, "EVAL GET 1 hot", "-TRYAGAIN");
     trio_check(gr_node_stats(trio_node(B)).restarts == 6, "three groups and their scripts restart");
 }
 
@@ -343,7 +332,7 @@ static void later_unit_loses_a_lock(void)
 // group_keys-5. The SET is acknowledged by B and C, while the group's read waits at A.
 static void late_member_sees_plain_write(void)
 {
-    hold("hot", true);
+    trio_hold_lock("hot", true);
     (void)send_all(B, "MULTI;GET hot;EXEC");
     (void)send_all(B2, "MULTI;GET hot;EXEC");
     trio_pass(1);
@@ -351,7 +340,7 @@ static void late_member_sees_plain_write(void)
     trio_expect(B3, "SET hot new", "OK");
     trio_delay(A, false);
     (void)send_all(B3, "MULTI;GET hot;EXEC");
-    hold("hot", false);
+    trio_hold_lock("hot", false);
     expect_all(B3, 3, "OK QUEUED [new]");
     trio_check(grouped() == 2, "the block has joined the group");
 }

@@ -107,14 +107,15 @@ static void first_words(void **state)
     refuse(host_take(&host), GR_ERR_BUSY, 0, 0);
     expect(
         "-BUSY the node is overloaded; nothing was done, try again; 1 of 2 keys were processed\r\n");
-    // The copy of a RENAME stays if its delete is rejected.
+    // A RENAME writes no copy if its delete is rejected.
     say("RENAME a c\r\n");
     host_answer(&host, host_take(&host));
     host_answer(&host, host_take(&host));
     refuse(host_take(&host), GR_ERR_QUORUM, 0, 0);
-    host_answer_all(&host); // the commit
-    expect("-INCOMPLETE the command was partly applied; another operation failed: "
-           "too few nodes are up; nothing was done\r\n");
+    const struct gr_request *end = host_take(&host);
+    assert_int_equal(end->op, GR_OP_ABORT);
+    host_answer(&host, end);
+    expect("-TRYAGAIN too few nodes are up; nothing was done\r\n");
     // Programs with the first libgramme know one word for it.
     say("GR.PUT a '' v\r\n");
     const struct gr_request *put = host_take(&host);

@@ -65,7 +65,10 @@ static void removals_work(void)
     trio_expect(C, "MULTI", "OK");
     trio_expect(C, "SET k v", "QUEUED");
     trio_expect(C, "SPOP s", "QUEUED");
-    trio_expect(C, "EXEC", "[-ERR y]");
+    trio_expect(C, "EXEC", "-ERR"); // transaction-6
+    trio_expect(C, "MULTI", "OK");
+    trio_expect(C, "SPOP s", "QUEUED");
+    trio_expect(C, "EXEC", "[y]");
     trio_pass(600000);
     trio_check(!stores(A, "c") && !stores(B, "h") && !stores(C, "n"), "expired keys are deleted");
     trio_everywhere("KEYS *", "[d]");

@@ -11,6 +11,8 @@
 //       give a GETDEL its quorum, and a used token could be taken again.
 //   degraded-6  A transaction may read degraded. After that it may write only if all those steps fall under
 //       degraded-1, or with degraded-3. Otherwise it restarts without degraded reads.
+//   degraded-7  In a block, the delete of a key that is then written again counts as an addition, if an owner
+//       has answered. Logins replace their session that way. A script could act on the delete's reply.
 //
 // Owns: nothing.
 #include "core/command/command.h"

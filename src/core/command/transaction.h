@@ -251,7 +251,7 @@ bool gr_transaction_bars_write(
     const struct gr_node *node, const struct gr_transaction *tx, const struct gr_request *request);
 // Applies the rules of degraded.c to a step's decision. False: the attempt cannot go on with it.
 bool gr_transaction_check_degraded(const struct gr_node *node, struct gr_transaction *tx,
-    const struct gr_used_key *key, struct gr_decision *decision);
+    struct gr_used_key *key, struct gr_decision *decision);
 
 // ---- exceptions.c ---------------------------------------------------------------------------
 

@@ -17,7 +17,8 @@
 //       executes. The changes so far are committed first. The locks are kept, unless the request
 //       writes a key and could wait for them. The quorums of a bucket make no barrier: its keys are
 //       read and committed with them.
-//   transaction-6  A step that is refused changes nothing, and the transaction continues. A step that
+//   transaction-6  A step that is refused for the caller's error changes nothing, and the transaction
+//       continues. Any other refusal fails the whole transaction, except that of a prefetch. A step that
 //       needs a read quorum is refused without one, unless the transaction has changed the key.
 //   transaction-7  A step that clears a paged key keeps the lock. If the key must be scanned for that
 //       (exceptions.c), the step waits for the scan.
@@ -110,7 +111,11 @@ static void restart_strictly(struct gr_transaction *tx)
 static void tell(struct gr_node *node, struct gr_transaction *tx, const struct gr_request *request,
     const struct gr_asker *asker, struct gr_result result)
 {
-    if (result.err != GR_OK && request->essential) {
+    bool is_temporary = result.err != GR_OK && gr_err_info(result.err)->class != GR_CLASS_CALLER &&
+                        request->verb != GR_VERB_LOAD && GR_RULE(node, STEP_FAILS_ALONE);
+    if (is_temporary && tx->units > 0) // group-4
+        gr_transaction_restart_alone(node, tx);
+    if (is_temporary || (result.err != GR_OK && request->essential)) {
         fail(tx, &result);
         result = tx->failure;
         result.aborted = true;
@@ -424,7 +429,9 @@ static void end(struct gr_node *node, struct gr_transaction *tx, const struct st
 {
     gr_assert(tx->barriers.count == 1); // the host sends nothing after the end
     bool commits = step->request.op == GR_OP_COMMIT;
-    struct gr_result result = commits ? tx->failure : (struct gr_result){0};
+    struct gr_result result = commits || tx->wrote ? tx->failure : (struct gr_result){0};
+    if (!commits && result.outcome == GR_REJECTED) // an abort does not undo the earlier rounds
+        result = (struct gr_result){.outcome = GR_INDETERMINATE, .err = GR_ERR_PARTIAL_COMMIT};
     result.aborted = result.err != GR_OK;
     result.now = node->wall;
     if (!result.aborted && commits && tx->write_count > 0) {

@@ -19,9 +19,14 @@ bool gr_transaction_bars_write(
 }
 
 bool gr_transaction_check_degraded(const struct gr_node *node, struct gr_transaction *tx,
-    const struct gr_used_key *key, struct gr_decision *decision)
+    struct gr_used_key *key, struct gr_decision *decision)
 {
     const struct gr_request *request = decision->request;
+    if (request->is_rewritten && key->is_degraded && !key->is_ownerless && !tx->is_degraded &&
+        GR_RULE(node, REWRITE_REFUSED)) { // degraded-7
+        key->is_degraded = false;
+        key->anyhow = true;
+    }
     if ((key->is_degraded || key->is_ownerless) && !key->in_dirty.in)
         gr_degraded_check(node, decision, key->is_ownerless);
     if (decision->result.written && gr_transaction_bars_write(node, tx, request))

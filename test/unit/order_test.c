@@ -1,0 +1,75 @@
+// Tests that transactions are whole and that one client's writes keep their order, on three nodes.
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/command/command.h"
+#include "test/unit/large_keys.h"
+
+// The commands are separated by line breaks. Ask "" for the reply of EXEC.
+static void begin_block(int client, const char *commands)
+{
+    int count = 0;
+    for (const char *at = commands; at != NULL; at = strchr(at + 1, '\n'))
+        count++;
+    trio_expect(client, "MULTI", "OK");
+    trio_begin(client, commands);
+    trio_check(strchr(trio_replies(client, count), '-') == NULL, "the commands are queued");
+    trio_begin(client, "EXEC");
+}
+
+static void expect_block(int client, const char *commands, const char *reply)
+{
+    begin_block(client, commands);
+    trio_expect(client, "", reply);
+}
+
+// transaction-6.
+static void lock_timeout_fails_the_block(void)
+{
+    trio_expect(B, "MSET from 100 to 100", "OK");
+    trio_hold_lock("from", true);
+    expect_block(B, "DECRBY from 10\nINCRBY to 10", "-NOTDONE");
+    expect_block(B, "INCRBY to 10\nDECRBY from 10", "-NOTDONE");
+    trio_everywhere("MGET from to", "[100 100]");
+    expect_block(B, "INCR to\nGR.GET to\nDECR from\nINCR to", "-INCOMPLETE");
+    trio_hold_lock("from", false);
+    trio_everywhere("MGET from to", "[100 101]");
+    expect_block(B, "LPOP from\nINCR to", "[-WRONGTYPE 102]");
+}
+
+// redis_transaction-5. GR.GET does not use a working copy.
+static void failed_barrier_fails_the_block(void)
+{
+    trio_cut(C);
+    expect_block(B, "GR.GET k R 3\nINCR n", "-NOTDONE");
+    trio_expect(B, "GET n", "nil");
+    expect_block(B, "INCR n\nGR.GET k R 3", "-INCOMPLETE");
+    trio_expect(B, "GET n", "1");
+}
+
+// degraded-7. One of the two owners is down, and C is the fallback node.
+static void login_without_read_quorum(void)
+{
+    trio_anew_with(2);
+    trio_expect(A, "HSET old stale 1", "1");
+    trio_cut(B);
+    expect_block(A, "DEL new\nHSET new user 1\nEXPIRE new 600", "[0 1 1]");
+    expect_block(A, "DEL old\nHSET old user 1", "[1 1]");
+    expect_block(A, "DEL token\nINCR paid", "-NOTDONE");
+    expect_block(A, "DEL token\nSELECT 1\nSET token 1", "-NOTDONE");
+    expect_block(A, "INCR limit\nEXPIRE limit 600", "[1 1]");
+    trio_mend();
+    trio_everywhere("HGETALL old", "[user 1]");
+    trio_everywhere("EXISTS new paid", "1");
+}
+
+int main(void)
+{
+    static const struct trio_story stories[] = {
+        {"a lock timeout fails the whole block", lock_timeout_fails_the_block, 2, {GR_CANARY_NONE}},
+        {"a failed barrier fails the whole block", failed_barrier_fails_the_block, 2,
+            {GR_CANARY_NONE}},
+        {"a login needs no read quorum", login_without_read_quorum, 2, {GR_CANARY_REWRITE_REFUSED}},
+    };
+    return trio_tell(stories, GR_COUNT(stories));
+}
