@@ -266,11 +266,40 @@ static void test_unsound(void **state)
     assert_false(gr_draft_is_sound(&draft, actor));
 }
 
+// working-10. The totals come from a replica that stores no context with its elements.
+static void test_element_with_a_context_counts_once(void **state)
+{
+    (void)state;
+    struct gr_arena arena = {0};
+    struct gr_sibling sibling = {.dot = {{1, 1}, 7}};
+    struct gr_element member = {.type = GR_TYPE_SET,
+        .name = gr_bytes_text("m"),
+        .record = {.sibling = &sibling,
+            .count = 1,
+            .context = gr_context_make(&arena, NULL, 0, &sibling.dot, 1)}};
+    struct gr_census totals = {
+        .rows = 100, .count[GR_TYPE_SET] = 100, .bytes = 1000, .paged = true};
+    struct gr_record head = {.folder = gr_folder_make(&arena, NULL, 0, &totals)};
+    struct gr_record read = {.folder = gr_folder_make(&arena, &member, 1, NULL)};
+    struct gr_working copy = {0};
+    gr_working_load(&copy, &arena, &head, &(struct gr_scope){0}, true);
+    gr_working_extend(&copy, &arena, &read, &read);
+    assert_int_equal(copy.census.count[GR_TYPE_SET], 100);
+    assert_true(copy.counted);
+    member.type = GR_TYPE_HASH; // the totals have no such element
+    read.folder = gr_folder_make(&arena, &member, 1, NULL);
+    gr_working_extend(&copy, &arena, &read, &read);
+    assert_false(copy.counted);
+    gr_working_drop(&copy);
+    gr_arena_deinit(&arena);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_one_write_equals_many),
         cmocka_unit_test(test_unsound),
+        cmocka_unit_test(test_element_with_a_context_counts_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -145,10 +145,13 @@ static void take_state(struct gr_node *node, struct gr_transaction *tx, struct g
         gr_exceptions_on_pages(node, tx, key, &step->request, state);
         return;
     }
-    if (!key->copy.extends || !gr_record_is_part(state))
+    bool extends = key->copy.extends && gr_record_is_part(state), was_counted = key->copy.counted;
+    if (!extends)
         note_digest(node, key, state);
     gr_working_load(
         &key->copy, &node->scratch, state, &step->scope, gr_decide_counts(&step->request));
+    if (extends && was_counted && !key->copy.counted && !tx->wrote) // working-10
+        give_way(node, tx); // a step has used the old totals
 }
 
 static void on_locked(struct gr_node *node, const struct gr_asker *asker,

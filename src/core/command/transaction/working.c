@@ -19,6 +19,8 @@
 //       replaces the state still names the removed elements. Sections only extend the state.
 //   working-9  The rows that were read at one end of a paged key serve further commands at that end. A read
 //       has more rows the more names have changed (section-1), so a loop of pops needs few reads.
+//   working-10  An element that extends a part leaves the totals of the rest. Whether it has a stored context
+//       differs between replicas, and is ignored. If it still does not fit, the totals become unknown.
 //
 // Owns: the copy's arena, which is rebuilt when it has doubled.
 #include <string.h>
@@ -405,19 +407,28 @@ void gr_working_apply(
 
 // ---- loading ---------------------------------------------------------------------------------
 
-// The totals count an element already, unless it was written since they were read. A part stays one, so
-// that its elements may lack their values.
+// working-10. A part stays one, so that its elements may lack their values.
 static void take_from_rest(struct gr_working *copy, const struct gr_element *stored)
 {
     struct gr_folder *folder = (struct gr_folder *)copy->state.record.folder;
-    struct gr_census rest = folder->rest;
-    rest.rows += rest.rows == 1;
-    if (gr_census_take(&rest, stored)) {
-        copy->census.rows += folder->rest.rows == 1;
-        folder->rest = rest;
-        bool taken = gr_census_take(&copy->census, stored);
-        gr_assert(taken);
+    struct gr_census rest = folder->rest, all = copy->census, own = {0};
+    gr_census_add(&own, stored);
+    if (rest.rows == 1) {
+        rest.rows++;
+        all.rows++;
     }
+    if (rest.contexts == 0) {
+        rest.contexts += own.contexts;
+        all.contexts += own.contexts;
+    }
+    if (!gr_census_take(&rest, stored)) {
+        copy->counted = false;
+        return;
+    }
+    bool taken = gr_census_take(&all, stored);
+    gr_assert(taken);
+    folder->rest = rest;
+    copy->census = all;
 }
 
 void gr_working_extend(struct gr_working *copy, struct gr_arena *scratch,
