@@ -121,6 +121,7 @@
     X(GROUP_ONE_OUTCOME, "group-one-outcome", "unit/group", "a failed write makes its whole group indeterminate") \
     X(GROUP_LEAKS, "group-leaks", "unit/group", "a unit is rejected although a written one has seen its change") \
     X(UNITS_OVERLAP, "units-overlap", "unit/group sim/transactions", "the pipelined transactions of a connection are committed in parallel") \
+    X(TIME_UNCARRIED, "time-uncarried", "unit/order", "TIME can fall between two transactions on one key") \
     X(REWRITE_REFUSED, "rewrite-refused", "unit/order", "a block that replaces a key needs a read quorum") \
     X(STEP_FAILS_ALONE, "step-fails-alone", "sim/transactions", "a transaction commits although one of its steps was refused") \
     X(GROUP_READS_EARLY, "group-reads-early", "unit/group", "a transaction uses a read that began before it joined its group") \

@@ -209,6 +209,7 @@ struct gr_node {
     struct gr_wall wall;
     bool unsure; // of that
     gr_hybrid hybrid;
+    int64_t time_us;                  // the latest value of TIME (transaction-10)
     uint64_t run;                     // random: names this run's requests
     enum gr_err store;                // GR_OK, or why the store takes no writes
     bool low_space;                   // the disk is below its reserve (replica-9)

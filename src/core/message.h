@@ -83,6 +83,7 @@ struct gr_command {
     bool fails_over;        // RUN, LOCK: the sender has skipped an owner that has failed (claim-5)
     bool accepts_full;      // RUN, LOCK: a coordinator below its disk reserve will do (route-9)
     bool degraded;          // LOCK: the read may be degraded; COMMIT: it was
+    int64_t time_us;        // COMMIT: the latest value of TIME, or 0 (transaction-10)
     struct gr_record draft; // COMMIT (data/draft.h)
     // RUN, LOCK: the sender's replica, filled and without values (route-6), or NULL. It is not copied.
     const struct gr_record *replica;

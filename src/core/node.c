@@ -76,6 +76,7 @@ static void on_request(struct gr_node *node, const struct gr_request *asked)
     }
     struct gr_asker asker = gr_asker_client(node, &request);
     gr_request_count(node, &asker);
+    gr_transaction_note_time(node, request.transaction.time_us);
     gr_group_request(node, &asker, &request);
 }
 

@@ -119,12 +119,22 @@ struct gr_transaction_tag {
     uint64_t number;     // unique on this node; 0: the request is not part of a transaction
     uint64_t age;        // smaller is older; a restarted transaction keeps its age
     struct gr_wall time; // of the attempt's start; all its commands use it for expiry
+    int64_t time_us;     // the latest value that TIME has returned to it, or 0 (transaction-10)
     bool continues;      // the attempt has had a result, so it may hold locks that others wait for
     bool is_strict;      // no read may be degraded: set after a restart that says `degraded`
     bool is_alone;       // it shares no lock and no commit: set after a restart that says `alone`
     uint8_t unit;        // to which the request belongs, from 0
     const struct gr_declaration *declared; // or NULL; only the first request's counts
 };
+
+enum { GR_TIME_SKEW_MS = 1000 };
+
+// That value of TIME, or 0 if it differs from the cluster time by more than GR_TIME_SKEW_MS.
+static inline int64_t gr_time_if_near(int64_t time_us, struct gr_wall now)
+{
+    int64_t ahead_ms = time_us / 1000 - now.ms;
+    return ahead_ms > GR_TIME_SKEW_MS || ahead_ms < -GR_TIME_SKEW_MS ? 0 : time_us;
+}
 
 // One sibling of a string, or one part of a collection (command/restore.c).
 struct gr_restore {
@@ -287,6 +297,7 @@ struct gr_result {
     struct gr_bytes old_value; // want_old, GETEX, GETDEL: the value before, if `existed`
     struct gr_wall expires;    // after the command
     struct gr_dot once;        // GR_ADD_TICKET
+    int64_t time_us; // LOAD, and a lock grant: the latest value of TIME, or 0 (transaction-10)
 
     // SCAN: keys of this page, and where to go on; GR_CURSOR_END when all were shown.
     const struct gr_key *key;

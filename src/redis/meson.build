@@ -51,6 +51,7 @@ gr_redis_sources = files(
     'redis_find.c',
     'redis_gather.c',
     'redis_table.c',
+    'redis_time.c',
     'redis_transaction.c',
     'redis_unsupported.c',
     'redis_wait.c',

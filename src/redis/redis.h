@@ -95,6 +95,7 @@ struct gr_cluster_view {
 struct gr_redis_shared {
     struct gr_redis_budget budget;
     uint64_t transactions; // attempts that have begun
+    int64_t time_us;       // redis_time-1
     // Set by the host.
     struct gr_instant now;          // recent, at each call into a session
     struct gr_instant ring_changed; // when that last happened

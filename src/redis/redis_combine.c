@@ -92,7 +92,7 @@ void gr_redis_combine_enter(struct gr_redis *session, uint8_t unit)
     gr_assert(unit < tx->combined->count && session->queue.count == 0);
     tx->tag.unit = unit;
     tx->tag.time = session->host.wall(session->host.host); // transaction-2
-    tx->next = entered->commands.first;
+    tx->next = tx->unlocked = entered->commands.first;
     tx->started = 0;
     tx->block = entered->is_block;
     tx->counted = false;

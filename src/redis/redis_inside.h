@@ -146,6 +146,7 @@ struct gr_redis_command {
     bool called;      // by a script, which is given the reply
     bool denied;      // it has failed for its condition
     bool has_batches; // it writes its key with several requests, so it needs a transaction
+    bool needs_locks; // a prefetch whose lock timeout fails its transaction (redis_time-3)
     bool essential;   // if it fails, its transaction fails
     uint32_t database;
     const struct gr_redis *session;
@@ -243,6 +244,7 @@ struct gr_redis_transaction {
     // The current attempt.
     struct gr_transaction_tag tag;
     const struct gr_list_node *next;
+    const struct gr_list_node *unlocked; // the commands whose keys TIME must lock first, or NULL
     uint32_t started;
     bool open;    // the core has it, and has not been told to end it
     bool changed; // a watched key has
@@ -492,6 +494,9 @@ void gr_redis_transaction_tag(struct gr_redis *session, struct gr_request *reque
 // A request of one of its commands has failed.
 void gr_redis_transaction_failed(
     struct gr_redis *session, struct gr_redis_call *call, const struct gr_result *result);
+// redis_time.c. The command that must precede `next` in its transaction, or NULL.
+struct gr_redis_command *gr_redis_time_locks(
+    struct gr_redis *session, const struct gr_redis_command *next);
 // One of its commands ends with an error.
 void gr_redis_transaction_refused(struct gr_redis *session, const struct gr_redis_command *cmd);
 void gr_redis_transaction_end(struct gr_redis *session);

@@ -120,6 +120,8 @@ static struct gr_redis_command *call_or_prefetch(
 {
     struct gr_redis_command *cmd = call(session, news), *batch = gr_redis_prefetch(session, cmd);
     if (batch == NULL)
+        batch = gr_redis_time_locks(session, cmd);
+    if (batch == NULL)
         return cmd;
     gr_redis_command_free(session, cmd);
     session->run.postponed = *news;

@@ -38,7 +38,7 @@ static void begin_attempt(struct gr_redis *session)
     tx->tag.continues = false;
     tx->tag.time = session->host.wall(session->host.host);
     tx->state = tx->key_count > 0 ? GR_REDIS_CHECKING : GR_REDIS_RUNNING;
-    tx->next = tx->first;
+    tx->next = tx->unlocked = tx->first;
     tx->started = 0;
     tx->open = tx->changed = tx->splits = tx->counted = false;
     tx->failure = (struct gr_result){0};
@@ -156,6 +156,7 @@ void gr_redis_transaction_failed(
     gr_assert(result->err != GR_OK);
     bool is_temporary = gr_err_info(result->err)->class != GR_CLASS_CALLER;
     bool fails = result->aborted || call->cmd->essential ||
+                 (call->cmd->needs_locks && result->err == GR_ERR_KEY_LOCKED) ||
                  (is_temporary && call->cmd->ask.verb != GR_VERB_LOAD); // redis_transaction-5
     if (fails && result->outcome > tx->failure.outcome) {
         tx->failure = *result; // only its numbers are used
@@ -327,9 +328,10 @@ static struct gr_redis_command *next_queued(struct gr_redis *session)
     const struct gr_redis_queued *queued = (const struct gr_redis_queued *)tx->next;
     struct gr_redis_command *cmd = gr_redis_command_of(session, queued->word, queued->count, true);
     tx->splits = runs_alone(cmd);
-    if (tx->splits && (tx->started > 0 || tx->open)) {
+    struct gr_redis_command *locks = gr_redis_time_locks(session, cmd);
+    if (locks != NULL || (tx->splits && (tx->started > 0 || tx->open))) {
         gr_redis_command_free(session, cmd);
-        return NULL;
+        return locks;
     }
     tx->next = tx->next->after;
     tx->started++;

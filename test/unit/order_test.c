@@ -63,6 +63,42 @@ static void login_without_read_quorum(void)
     trio_everywhere("EXISTS new paid", "1");
 }
 
+// Of a reply that begins with that of TIME.
+static int64_t time_us_of(const char *reply)
+{
+    char *end;
+    int64_t seconds = strtoll(reply + strspn(reply, "["), &end, 10);
+    trio_check(*end == ' ', reply);
+    return seconds * 1000000 + strtoll(end, NULL, 10);
+}
+
+// redis_time-1, transaction-10. B has returned a value from a clock that is half a second ahead.
+static void time_rises_on_one_key(void)
+{
+    struct gr_request earlier = {.op = GR_OP_ABORT,
+        .transaction = {.number = 1000, .time_us = time_us_of(trio_ask(B, "TIME")) + 500000}};
+    trio_event(B, (struct gr_event){.type = GR_EVENT_REQUEST, .request = &earlier});
+    int64_t latest = 0;
+    for (int i = 0; i < 3 * TRIO; i++) {
+        begin_block(i % TRIO, i % 2 == 0 ? "TIME\nINCR n" : "TIME\nGET n");
+        int64_t time = time_us_of(trio_ask(i % TRIO, "%s", ""));
+        trio_check(time > latest, "TIME is above that of the block before");
+        latest = time;
+    }
+}
+
+// redis_time-2, redis_time-3.
+static void time_follows_the_lock(void)
+{
+    trio_hold_lock("n", true);
+    expect_block(B, "TIME\nINCR n", "-NOTDONE");
+    begin_block(B, "TIME\nINCR n");
+    trio_pass(TRIO_DELAY_MS);
+    int64_t locked = time_us_of(trio_ask(B2, "TIME"));
+    trio_hold_lock("n", false);
+    trio_check(time_us_of(trio_ask(B, "%s", "")) > locked, "TIME is read after the wait");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -70,6 +106,8 @@ int main(void)
         {"a failed barrier fails the whole block", failed_barrier_fails_the_block, 2,
             {GR_CANARY_NONE}},
         {"a login needs no read quorum", login_without_read_quorum, 2, {GR_CANARY_REWRITE_REFUSED}},
+        {"TIME rises in the order of a key", time_rises_on_one_key, 2, {GR_CANARY_TIME_UNCARRIED}},
+        {"TIME waits for the locks", time_follows_the_lock, 2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

@@ -199,6 +199,9 @@ void gr_transaction_request(
 bool gr_transaction_has_begun(struct gr_node *node, const struct gr_request *request);
 // The transaction with this id has not ended.
 bool gr_transaction_is_open(struct gr_node *node, uint64_t id);
+// transaction-10. Takes a value of TIME, or 0; returns the one for a message.
+void gr_transaction_note_time(struct gr_node *node, int64_t time_us);
+int64_t gr_transaction_time(const struct gr_node *node);
 bool gr_transaction_has_failed(struct gr_node *node, uint64_t id);
 void gr_transaction_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_transaction_timer(struct gr_node *node, struct gr_call *call);

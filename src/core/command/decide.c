@@ -348,6 +348,7 @@ static enum gr_err update(struct gr_node *node, struct gr_decision *d)
         return GR_OK;
     case GR_VERB_LOCK:
     case GR_VERB_LOAD:
+        d->result.time_us = gr_time_if_near(node->time_us, node->wall); // transaction-10
         return GR_OK;
     case GR_VERB_ADD:
         return increment(node, d, origin.time);

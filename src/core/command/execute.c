@@ -243,6 +243,7 @@ static void send_grant(struct gr_node *node, struct gr_task *task, const struct 
         &(struct gr_result){.grant = &grant,
             .replicas_differ = task->replicas_differ,
             .degraded = task->is_degraded,
+            .time_us = gr_transaction_time(node),
             .now = node->wall});
 }
 
@@ -579,6 +580,7 @@ void gr_execute_timer(struct gr_node *node, struct gr_call *call)
 static void start_commit(struct gr_node *node, struct gr_task *task)
 {
     const struct gr_command *command = &task->command;
+    gr_transaction_note_time(node, command->time_us);
     if (command->local) {
         (void)write_draft(node, task, NULL, &command->draft);
     } else if (gr_record_empty(&command->draft)) {

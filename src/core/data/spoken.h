@@ -10,6 +10,7 @@ enum { GR_SPOKEN_OLDEST = 7, GR_SPOKEN_NEWEST = 8 };
 
 enum {
     GR_SPOKEN_OVERLAP = 8, // write_order = overlap
+    GR_SPOKEN_TIME = 8,    // lock grants and commits carry the latest value of TIME
 };
 
 #endif

@@ -48,17 +48,6 @@ GR_REDIS_RUN(echo)
     gr_resp_bulk(&resp, cmd->arg[1]);
 }
 
-// Seconds since 1970, and microseconds of the one that runs.
-GR_REDIS_RUN(time)
-{
-    int64_t ms = session->host.wall(session->host.host).ms;
-    char digits[GR_DECIMAL_BYTES];
-    struct gr_resp resp = gr_redis_reply(session, cmd);
-    gr_resp_array(&resp, 2);
-    gr_resp_bulk(&resp, gr_bytes(digits, gr_decimal(ms / 1000, digits)));
-    gr_resp_bulk(&resp, gr_bytes(digits, gr_decimal(ms % 1000 * 1000, digits)));
-}
-
 // ---- HELLO SELECT QUIT RESET ---------------------------------------------------------------
 
 static bool is_printable(struct gr_bytes text)

@@ -37,11 +37,13 @@ enum {
     MORE = 1 << 4,
     DIFFER = 1 << 5,
     DEGRADED = 1 << 6,
+    HAS_TIME = 1 << 7, // since peer protocol 8
     // Added to the kind of a COMMAND, since peer protocol 7
     KIND_MASK = 3,
     KIND_DEGRADED = 1 << 2,
     KIND_ACCEPTS_FULL = 1 << 3,
     KIND_FAILS_OVER = 1 << 4,
+    KIND_HAS_TIME = 1 << 5, // since peer protocol 8
     TIMEOUT_MS_MAX = 3600 * 1000,
 };
 
@@ -71,6 +73,14 @@ static struct gr_span read_span(struct gr_field_in *in)
 static struct gr_wall read_wall(struct gr_field_in *in)
 {
     return (struct gr_wall){(int64_t)gr_read_varint(&in->reader)};
+}
+
+// A time that a flag has announced is not 0.
+static uint64_t read_time(struct gr_field_in *in, bool is_present)
+{
+    uint64_t time = is_present ? gr_read_u64(&in->reader) : 0;
+    require(in, (time != 0) == is_present);
+    return time;
 }
 
 // ---- COMMAND ---------------------------------------------------------------------------------
@@ -246,7 +256,9 @@ GR_FRAME_WRITE(command)
     const struct gr_request *request = &command->request;
     gr_assert(!command->local && (command->replica == NULL || command->kind != GR_COMMAND_COMMIT));
     gr_field_write_key(out, &request->key);
-    uint8_t kind = (uint8_t)command->kind | bit(command->degraded, KIND_DEGRADED) |
+    uint64_t time = (uint64_t)command->time_us;
+    uint8_t kind = (uint8_t)command->kind | bit(time != 0, KIND_HAS_TIME) |
+                   bit(command->degraded, KIND_DEGRADED) |
                    bit(command->accepts_full, KIND_ACCEPTS_FULL) |
                    bit(command->fails_over, KIND_FAILS_OVER);
     const uint8_t head[] = {kind, request->r, request->pr, request->w, request->pw, request->dw};
@@ -264,6 +276,8 @@ GR_FRAME_WRITE(command)
         write_replica(out, command->replica);
         return;
     }
+    if (time != 0)
+        gr_write_u64(w, time);
     gr_write_varint(w, request->ticket);
     gr_write_u64(w, request->id.run);
     gr_write_varint(w, request->id.number);
@@ -298,7 +312,7 @@ GR_FRAME_READ(command)
     struct gr_request *request = &command->request;
     m->command = command;
     m->key = request->key = gr_field_read_key(in);
-    uint8_t kind = gr_field_read_u8(in, 2 * KIND_FAILS_OVER - 1);
+    uint8_t kind = gr_field_read_u8(in, 2 * KIND_HAS_TIME - 1);
     require(in, (kind & KIND_MASK) <= GR_COMMAND_COMMIT);
     command->kind = (enum gr_command_kind)(kind & KIND_MASK);
     command->degraded = kind & KIND_DEGRADED;
@@ -316,9 +330,11 @@ GR_FRAME_READ(command)
         require(in, command->transaction != 0);
     }
     if (command->kind == GR_COMMAND_LOCK) {
+        require(in, !(kind & KIND_HAS_TIME));
         read_lock(in, command);
         return;
     }
+    command->time_us = (int64_t)read_time(in, kind & KIND_HAS_TIME);
     request->ticket = gr_read_varint(&in->reader);
     request->id.run = gr_read_u64(&in->reader);
     request->id.number = gr_read_varint(&in->reader);
@@ -345,7 +361,9 @@ GR_FRAME_WRITE(result)
                        bit(result->disk_full, DISK_FULL) | bit(grant != NULL, GRANTED) |
                        bit(result->more != NULL, MORE) |
                        bit(grant != NULL && result->replicas_differ, DIFFER) |
-                       bit(result->degraded, DEGRADED));
+                       bit(result->degraded, DEGRADED) | bit(result->time_us != 0, HAS_TIME));
+    if (result->time_us != 0)
+        gr_write_u64(w, (uint64_t)result->time_us);
     if (grant != NULL) {
         gr_write_u64(w, grant->pen.actor.store);
         gr_write_u64(w, grant->pen.actor.run);
@@ -392,9 +410,10 @@ GR_FRAME_READ(result)
     result->err = (enum gr_err)gr_field_read_u8(in, GR_ERR_COUNT - 1);
     result->outcome = (enum gr_outcome)gr_field_read_u8(in, GR_INDETERMINATE);
     require(in, (result->err == GR_OK) == (result->outcome == GR_DONE));
-    uint8_t flags = gr_field_read_u8(in, 2 * DEGRADED - 1);
+    uint8_t flags = gr_read_u8(&in->reader);
+    result->time_us = (int64_t)read_time(in, flags & HAS_TIME);
     result->degraded = flags & DEGRADED;
-    require(in, (flags & GRANTED) || !(flags & DIFFER));
+    require(in, (flags & GRANTED) || !(flags & (DIFFER | HAS_TIME)));
     result->replicas_differ = flags & DIFFER;
     result->existed = flags & EXISTED;
     result->written = flags & WRITTEN;

@@ -49,3 +49,16 @@ void gr_transaction_restart_alone(struct gr_node *node, struct gr_transaction *t
         tx->failure =
             (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_RESTART, .alone = true};
 }
+
+void gr_transaction_note_time(struct gr_node *node, int64_t time_us)
+{
+    if (time_us != 0)
+        node->time_us = GR_MAX(
+            gr_time_if_near(node->time_us, node->wall), gr_time_if_near(time_us, node->wall));
+}
+
+int64_t gr_transaction_time(const struct gr_node *node)
+{
+    bool is_sent = node->config.spoken >= GR_SPOKEN_TIME && GR_RULE(node, TIME_UNCARRIED);
+    return is_sent ? gr_time_if_near(node->time_us, node->wall) : 0;
+}

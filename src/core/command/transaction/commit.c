@@ -90,6 +90,7 @@ static void send_key(struct gr_node *node, struct gr_transaction *tx, struct gr_
     struct gr_command command = gr_transaction_command(tx, key, GR_COMMAND_COMMIT);
     command.draft = key->copy.draft.record;
     command.counts = key->counts;
+    command.time_us = gr_transaction_time(node);
     command.degraded = key->is_degraded;
     command.keeps_lock = tx->round == GR_ROUND_KEEP;
     command.request.id = key->id;

@@ -28,6 +28,8 @@
 //   transaction-9  A read takes a shared lock if the key is rarely written (usage.c). A transaction that
 //       then changes that key restarts, and runs alone: it shares nothing. It also does so before it
 //       would commit early, because it could not restart afterwards.
+//   transaction-10  Commits and lock grants carry the latest value of TIME that their node knows. The host can
+//       therefore return values that rise in the serial order of a key.
 //
 // Owns: the waiting steps. Limits: transaction_limits.c, memory_max.
 #include "core/command/transaction.h"
@@ -167,6 +169,7 @@ static void on_locked(struct gr_node *node, const struct gr_asker *asker,
     key->loading = false;
     tx->loading--;
     if (grant != NULL) {
+        gr_transaction_note_time(node, result->time_us);
         tx->locked += !key->locked;
         key->locked = true;
         key->coordinator = grant->coordinator;
