@@ -121,6 +121,10 @@
     X(GROUP_ONE_OUTCOME, "group-one-outcome", "unit/group", "a failed write makes its whole group indeterminate") \
     X(GROUP_LEAKS, "group-leaks", "unit/group", "a unit is rejected although a written one has seen its change") \
     X(UNITS_OVERLAP, "units-overlap", "unit/group sim/transactions", "the pipelined transactions of a connection are committed in parallel") \
+    X(ABANDONED_EARLY, "abandoned-early", "script/command_gives_up", "a broken link ends a command at once") \
+    X(PAUSE_IGNORED, "pause-ignored", "unit/order", "a node runs the commands from before its pause") \
+    X(LATE_REPLACES, "late-replaces", "script/command_abandoned", "an abandoned command replaces a later write") \
+    X(LATE_TIMESTAMP, "late-timestamp", "script/command_abandoned", "an abandoned command gets a new timestamp") \
     X(TIME_UNCARRIED, "time-uncarried", "unit/order", "TIME can fall between two transactions on one key") \
     X(REWRITE_REFUSED, "rewrite-refused", "unit/order", "a block that replaces a key needs a read quorum") \
     X(STEP_FAILS_ALONE, "step-fails-alone", "sim/transactions", "a transaction commits although one of its steps was refused") \

@@ -210,6 +210,7 @@ struct gr_node {
     bool unsure; // of that
     gr_hybrid hybrid;
     int64_t time_us;                  // the latest value of TIME (transaction-10)
+    struct gr_wall resumed;           // from its latest pause of failover_timeout
     uint64_t run;                     // random: names this run's requests
     enum gr_err store;                // GR_OK, or why the store takes no writes
     bool low_space;                   // the disk is below its reserve (replica-9)

@@ -2,6 +2,7 @@
 gr_core_sources = files(
     'command/transaction/acks.c',
     'command/transaction/attempts.c',
+    'command/abandoned.c',
     'command/claim.c',
     'command/transaction/commit.c',
     'command/decide.c',

@@ -181,6 +181,7 @@ struct gr_request {
     bool remove; // PUT: a delete
     bool has_metadata; // PUT, and a SET without options: as in struct gr_sibling
     enum gr_verb verb; // UPDATE
+    gr_hybrid sent;    // inside the core: when a peer has sent the command, or 0 (abandoned.c)
     enum gr_expire_condition condition;
     bool nx, xx, keep_ttl, want_old, persist;
     uint8_t options; // enum gr_option

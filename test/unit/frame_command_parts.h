@@ -140,9 +140,11 @@ static inline const struct gr_command *some_command(
     request->ticket = some_u64(random);
     request->id = some_origin(random).id;
     if (command->kind == GR_COMMAND_RUN) {
+        request->sent = some_flag(random) ? some_u64(random) : 0;
         add_run(random, arena, request);
         return command;
     }
+    command->time_us = some_flag(random) ? (int64_t)some_u64(random) : 0;
     command->keeps_lock = some_flag(random);
     command->draft = some_record(random, arena, SOME_ALL);
     return command;
@@ -161,6 +163,7 @@ static inline const struct gr_result *some_result(struct gr_random *random, stru
         grant->pen.over = (uint32_t)some_u64(random);
         grant->state = some_record(random, arena, SOME_ALL);
         result->grant = grant;
+        result->time_us = some_flag(random) ? (int64_t)some_u64(random) : 0;
         return result;
     }
     result->outcome = (enum gr_outcome)gr_random_below(random, GR_INDETERMINATE + 1);
@@ -265,7 +268,8 @@ static inline bool same_command(const struct gr_command *a, const struct gr_comm
            a->has_others == b->has_others && a->shares == b->shares && a->anyhow == b->anyhow &&
            a->counted == b->counted && a->keeps_lock == b->keeps_lock &&
            a->degraded == b->degraded && a->accepts_full == b->accepts_full &&
-           a->fails_over == b->fails_over && same_record(&a->draft, &b->draft) &&
+           a->fails_over == b->fails_over && a->time_us == b->time_us &&
+           a->request.sent == b->request.sent && same_record(&a->draft, &b->draft) &&
            a->local == b->local && a->counts == b->counts && a->refusal == b->refusal;
 }
 
@@ -284,7 +288,7 @@ static inline bool same_result(const struct gr_result *a, const struct gr_result
                 a->primaries == b->primaries && a->durable == b->durable &&
                 a->durable_needed == b->durable_needed && a->timeout.ns == b->timeout.ns &&
                 a->existed == b->existed && a->degraded == b->degraded &&
-                a->written == b->written && a->integer == b->integer &&
+                a->written == b->written && a->time_us == b->time_us && a->integer == b->integer &&
                 gr_bytes_equal(a->old_value, b->old_value) && a->expires.ms == b->expires.ms &&
                 a->item_count == b->item_count && same_grant(a->grant, b->grant) &&
                 same_section(a->more, b->more);

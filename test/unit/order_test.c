@@ -99,6 +99,20 @@ static void time_follows_the_lock(void)
     trio_check(time_us_of(trio_ask(B, "%s", "")) > locked, "TIME is read after the wait");
 }
 
+// abandoned-2. The command arrives after a pause. Its sender still waits, so it runs as a transaction.
+static void command_outlasts_a_pause(void)
+{
+    trio_expect(B, "APPEND k a", "1");
+    trio_delay(A, true);
+    trio_begin(B, "APPEND k b");
+    trio_pass(1);
+    trio_delay(A, false);
+    trio_jump(1000);
+    trio_expect(B, "", "2");
+    trio_check(trio_reached(B, GR_PROBE_COMMAND_SOLO) == 1, "the coordinator has refused it");
+    trio_everywhere("GET k", "ab");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -108,6 +122,8 @@ int main(void)
         {"a login needs no read quorum", login_without_read_quorum, 2, {GR_CANARY_REWRITE_REFUSED}},
         {"TIME rises in the order of a key", time_rises_on_one_key, 2, {GR_CANARY_TIME_UNCARRIED}},
         {"TIME waits for the locks", time_follows_the_lock, 2, {GR_CANARY_NONE}},
+        {"a command from before a pause runs as a transaction", command_outlasts_a_pause, 2,
+            {GR_CANARY_PAUSE_IGNORED}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

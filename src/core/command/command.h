@@ -102,6 +102,15 @@ struct gr_request gr_edit_pushes(struct gr_node *node, struct gr_decision *decis
 GR_MUST_USE enum gr_err gr_edit_score_increment(
     struct gr_node *node, struct gr_decision *decision, bool *ret_allowed);
 
+// ---- abandoned.c -----------------------------------------------------------------------------
+
+// The timestamp of the decision's write.
+gr_hybrid gr_abandoned_timestamp(struct gr_node *node, const struct gr_decision *d);
+// True: a peer's command may have been abandoned, and must not write.
+bool gr_abandoned_refuses(const struct gr_node *node, const struct gr_decision *d);
+// The earliest time at which this node may give up on a command that it sends now.
+struct gr_instant gr_abandoned_from(const struct gr_node *node, const struct gr_request *request);
+
 // ---- solo.c ---------------------------------------------------------------------------------
 
 // Copies a single command that its coordinator has refused with GR_ERR_PAGED, and runs it.

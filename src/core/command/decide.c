@@ -338,8 +338,7 @@ static uint64_t mark_of(const struct gr_result *read)
 static enum gr_err update(struct gr_node *node, struct gr_decision *d)
 {
     const struct gr_request *request = d->request;
-    struct gr_origin origin = {
-        .time = gr_node_hybrid(node, gr_record_time_max(d->seen)), .id = request->id}; // put-3
+    struct gr_origin origin = {.time = gr_abandoned_timestamp(node, d), .id = request->id}; // put-3
     if (request->nx || d->conditional)
         origin.id.number |= GR_ORIGIN_CONDITIONAL; // decide-5
     switch (request->verb) {
@@ -369,7 +368,7 @@ static enum gr_err update(struct gr_node *node, struct gr_decision *d)
 static void repeat_removal(struct gr_node *node, struct gr_decision *d)
 {
     struct gr_arena *arena = &node->scratch;
-    gr_hybrid time = gr_node_hybrid(node, gr_record_time_max(d->seen));
+    gr_hybrid time = gr_abandoned_timestamp(node, d);
     struct gr_record removal;
     if (d->read.value.due) // an earlier attempt would have left nothing to expire
         return;

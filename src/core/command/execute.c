@@ -209,7 +209,8 @@ static bool run(struct gr_node *node, struct gr_task *task, struct gr_keyop *op,
         gr_degraded_check(node, &decision, task->is_ownerless);
     bool has_steps =
         request->verb == GR_VERB_POP && decision.result.more != NULL && GR_RULE(node, POP_SPLIT);
-    if (has_steps || decision.result.err == GR_ERR_PAGED) { // execute-7
+    if (has_steps || decision.result.err == GR_ERR_PAGED || // execute-7
+        gr_abandoned_refuses(node, &decision)) {
         refuse(node, task, GR_ERR_PAGED);
         return false;
     }

@@ -193,6 +193,8 @@ void gr_increments_start(
     *member = (struct member){*asker, command->request.id, command->request.amount};
     member->asker.ticket = command->request.ticket;
     group->total += member->amount;
+    gr_hybrid *sent = &group->first.request.sent; // abandoned-1; 0 stands for the present
+    *sent = *sent == 0 || command->request.sent == 0 ? 0 : GR_MAX(*sent, command->request.sent);
     if (group->count == MEMBERS_MAX)
         execute(node, group);
 }

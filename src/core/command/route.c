@@ -40,7 +40,9 @@ struct route {
     enum { IDLE, UNSENT, SENT } state;
     bool pinned; // route-5
     uint16_t target;
-    struct gr_instant chosen; // when `target` was
+    struct gr_instant chosen;        // when `target` was
+    struct gr_instant gives_up_from; // abandoned-3
+    bool gives_up;                   // at that time, unless the result arrives
     uint16_t tried[GR_REPLICAS_MAX];
     uint8_t tried_count;
     gr_request_starter *if_paged;
@@ -102,6 +104,7 @@ static void set_state(struct gr_node *node, struct route *route, unsigned state)
     if ((route->state == IDLE) != (state == IDLE))
         gr_reach_watch(node, route->target, state != IDLE);
     route->state = state;
+    route->gives_up = false;
 }
 
 static void finish(struct gr_node *node, struct route *route, const struct gr_result *result)
@@ -200,7 +203,11 @@ static bool send_command(struct gr_node *node, struct route *route)
         !gr_unverified(node, gr_ring_partition(node->ring, message.key.slot)) &&
         gr_replica_glance(node, &message.key, &scope, true, &own))
         command->replica = &own; // route-6
+    if (command->kind == GR_COMMAND_RUN && node->config.spoken >= GR_SPOKEN_SENT)
+        command->request.sent = gr_node_hybrid(node, 0);
+    route->gives_up_from = gr_abandoned_from(node, &command->request);
     bool sent = gr_node_send(node, route->target, &message);
+    command->request.sent = 0;
     command->replica = NULL;
     return sent;
 }
@@ -371,10 +378,15 @@ void gr_route_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_
         return;
     if (node->peer[peer].silent)
         route->command.fails_over = true; // claim-5
-    if (may_have_written(route) && GR_RULE(node, COMMAND_RESENT))
-        fail(node, route, GR_INDETERMINATE, GR_ERR_NO_REPLY);
-    else
+    if (!may_have_written(route) || !GR_RULE(node, COMMAND_RESENT)) {
         next_target(node, route);
+    } else if (gr_instant_reached(node->now, route->gives_up_from)) {
+        fail(node, route, GR_INDETERMINATE, GR_ERR_NO_REPLY);
+    } else {
+        route->gives_up = true;
+        gr_timer_set(&node->timers, &call->timer,
+            (struct gr_instant){GR_MIN(route->gives_up_from.ns, call->deadline.ns)});
+    }
 }
 
 // A transaction that has failed gains nothing from waiting longer for a lock. locks-1 covers a late grant.
@@ -393,14 +405,14 @@ void gr_route_timer(struct gr_node *node, struct gr_call *call)
         return;
     }
     gr_assert(route->target != node->config.self);
-    if (!gr_instant_reached(node->now, call->deadline)) { // route-8
+    if (!route->gives_up && !gr_instant_reached(node->now, call->deadline)) { // route-8
         gr_assert(route->command.has_lock && !may_have_written(route));
         bool is_first = node->now.ns - call->begun.ns < 4 * node->config.read_timeout.ns;
         if (route->state == SENT &&
             ((is_first && GR_RULE(node, LOAD_NEEDS_HEDGE)) || gr_hedge_take(node)))
             (void)send_command(node, route);
         set_timer(node, route);
-    } else if (is_needed(node, route) &&
+    } else if (!route->gives_up && is_needed(node, route) &&
                gr_call_goes_on(node, call, node->peer[route->target].heard)) {
         set_timer(node, route);
     } else if (may_have_written(route)) {

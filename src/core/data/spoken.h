@@ -11,6 +11,7 @@ enum { GR_SPOKEN_OLDEST = 7, GR_SPOKEN_NEWEST = 8 };
 enum {
     GR_SPOKEN_OVERLAP = 8, // write_order = overlap
     GR_SPOKEN_TIME = 8,    // lock grants and commits carry the latest value of TIME
+    GR_SPOKEN_SENT = 8,    // a command carries the time at which it was sent
 };
 
 #endif

@@ -256,7 +256,7 @@ GR_FRAME_WRITE(command)
     const struct gr_request *request = &command->request;
     gr_assert(!command->local && (command->replica == NULL || command->kind != GR_COMMAND_COMMIT));
     gr_field_write_key(out, &request->key);
-    uint64_t time = (uint64_t)command->time_us;
+    uint64_t time = command->kind == GR_COMMAND_RUN ? request->sent : (uint64_t)command->time_us;
     uint8_t kind = (uint8_t)command->kind | bit(time != 0, KIND_HAS_TIME) |
                    bit(command->degraded, KIND_DEGRADED) |
                    bit(command->accepts_full, KIND_ACCEPTS_FULL) |
@@ -334,15 +334,17 @@ GR_FRAME_READ(command)
         read_lock(in, command);
         return;
     }
-    command->time_us = (int64_t)read_time(in, kind & KIND_HAS_TIME);
+    uint64_t time = read_time(in, kind & KIND_HAS_TIME);
     request->ticket = gr_read_varint(&in->reader);
     request->id.run = gr_read_u64(&in->reader);
     request->id.number = gr_read_varint(&in->reader);
     if (command->kind == GR_COMMAND_COMMIT) {
+        command->time_us = (int64_t)time;
         command->keeps_lock = gr_field_read_u8(in, 1);
         command->draft = gr_frame_read_piece(in, m);
         return;
     }
+    request->sent = time;
     request->timeout = read_span(in);
     read_run(in, request);
     command->replica = read_replica(in);
