@@ -24,6 +24,7 @@ struct gr_asker gr_asker_client(const struct gr_node *node, const struct gr_requ
         .op = request->op,
         .ticket = request->ticket,
         .since = node->arrived,
+        .waits_until = gr_missed_waits_until(node, request, node->arrived),
         .key_hash = request->key.hash,
         .timed = request->timeout.ns > 0,
         .stamps = true};

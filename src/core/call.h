@@ -15,9 +15,10 @@ enum gr_asker_kind { GR_ASKER_CLIENT, GR_ASKER_HERE };
 
 struct gr_asker {
     enum gr_asker_kind kind;
-    enum gr_op op;           // CLIENT: what was asked
-    uint64_t ticket;         // CLIENT; HERE: of the client whose update it is
-    struct gr_instant since; // CLIENT: when the request arrived
+    enum gr_op op;                 // CLIENT: what was asked
+    uint64_t ticket;               // CLIENT; HERE: of the client whose update it is
+    struct gr_instant since;       // CLIENT: when the request arrived
+    struct gr_instant waits_until; // for further owners (missed-4); 0: it does not wait
     // HERE: the chapter that is told, by `call`; and of acknowledgements after that (NULL: a client
     // is).
     void (*told)(struct gr_node *node, const struct gr_asker *asker, const struct gr_result *result,

@@ -121,6 +121,12 @@
     X(GROUP_ONE_OUTCOME, "group-one-outcome", "unit/group", "a failed write makes its whole group indeterminate") \
     X(GROUP_LEAKS, "group-leaks", "unit/group", "a unit is rejected although a written one has seen its change") \
     X(UNITS_OVERLAP, "units-overlap", "unit/group sim/transactions", "the pipelined transactions of a connection are committed in parallel") \
+    X(MARKED_SUFFICE, "marked-suffice", "unit/marks", "two marked owners make a read quorum") \
+    X(MARKED_STEADY, "marked-steady", "unit/marks", "a marked owner takes the fast path of a read") \
+    X(MARKED_CARRIED, "marked-carried", "unit/marks", "a marked coordinator relies on the state of its sender") \
+    X(MARK_UNCONFIRMED, "mark-unconfirmed", "unit/marks", "a mark ends before the missed writes have arrived") \
+    X(RETURN_UNMARKED, "return-unmarked", "unit/marks", "an owner that returns from a network partition is not marked") \
+    X(CUT_UNMARKED, "cut-unmarked", "unit/marks", "the mark of an owner ends while one of its links is cut") \
     X(ABANDONED_EARLY, "abandoned-early", "script/command_gives_up", "a broken link ends a command at once") \
     X(PAUSE_IGNORED, "pause-ignored", "unit/order", "a node runs the commands from before its pause") \
     X(LATE_REPLACES, "late-replaces", "script/command_abandoned", "an abandoned command replaces a later write") \

@@ -83,6 +83,7 @@ struct gr_partition {
     struct gr_clock tray;           // dots of the hints that were kept since there last was none
     bool strippable;                // it has, or what is awaited is not known
     struct gr_instant complete;     // repair/lag.c; 0: unknown
+    struct gr_instant caught_up;    // likewise, with only the reachable peers (missed-2)
     uint32_t dumped_leaf;           // dump_page-2: it counts as verified
     struct gr_instant dumped_until; // until then
     struct gr_coordination coordination;
@@ -205,7 +206,11 @@ struct gr_node {
     struct gr_instant counted;   // from when on timeouts of what it begins count: node-5
     struct gr_instant requested; // when the latest client request began
     struct gr_instant back;      // when it last went on after a break: node-6
-    struct gr_instant stored;    // when its store last answered
+    struct {
+        struct gr_instant since; // the latest cause of a mark
+        bool has_cut_link;       // to a member that is not reported as down
+    } missed;
+    struct gr_instant stored; // when its store last answered
     struct gr_wall wall;
     bool unsure; // of that
     gr_hybrid hybrid;
@@ -304,6 +309,16 @@ void gr_pieces_on_message(struct gr_node *node, uint16_t peer, const struct gr_m
     void (*handle)(struct gr_node *node, uint16_t peer, const struct gr_message *message));
 void gr_pieces_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_pieces_timer(struct gr_node *node, struct gr_call *call);
+
+// ---- missed.c -------------------------------------------------------------------------------
+
+// missed-1. Marks all partitions.
+void gr_missed_mark(struct gr_node *node);
+void gr_missed_on_unreachable(struct gr_node *node, uint16_t member);
+void gr_missed_on_detector(struct gr_node *node, uint16_t member, bool is_down);
+// missed-4. 0: the request does not wait.
+struct gr_instant gr_missed_waits_until(
+    const struct gr_node *node, const struct gr_request *request, struct gr_instant arrived);
 
 // ---- effect.c -------------------------------------------------------------------------------
 

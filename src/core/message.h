@@ -148,6 +148,7 @@ struct gr_message {
     bool degraded; // DELTA for a fallback node: its hint does not vote
     bool bare;
     bool unverified; // the sender has not scrubbed the partition since it started
+    bool marked;     // STATE: the sender may have missed writes (missed-1)
     bool bounded;
     struct gr_key key;
     union {

@@ -140,16 +140,20 @@ static void on_return(struct gr_node *node, uint16_t member)
 {
     gr_ownerless_on_return(node, member);
     gr_claim_on_return(node);
+    if (GR_RULE(node, RETURN_UNMARKED) || node->missed.has_cut_link)
+        gr_missed_mark(node);
 }
 
 static void on_reach_timer(struct gr_node *node)
 {
     for (uint16_t m = 0; m < node->ring->member_count; m++) {
         enum gr_reach_change change = gr_reach_look(node, m);
-        if (change == GR_REACH_SILENT)
+        if (change == GR_REACH_SILENT) {
+            gr_missed_on_unreachable(node, m);
             tell_calls(node, m, call_silence);
-        else if (change == GR_REACH_BACK)
+        } else if (change == GR_REACH_BACK) {
             on_return(node, m);
+        }
     }
     gr_route_resume(node);
 }
@@ -172,6 +176,7 @@ static void on_link(struct gr_node *node, uint16_t peer, bool up, uint64_t run)
         gr_transfer_soon(node);
         return;
     }
+    gr_missed_on_unreachable(node, peer);
     gr_leave_on_link_down(node, peer);
     tell_calls(node, peer, call_link_down); // they need not wait for their timers
 }
@@ -330,6 +335,14 @@ static void on_holds(struct gr_node *node, const struct gr_event *event)
     gr_compare_hurry(node, event->peer);
 }
 
+static void on_scan_done(struct gr_node *node, const struct gr_event *event)
+{
+    gr_assert(event->number <= node->writes);
+    if (!gr_page_on_done(node, event) && !gr_hint_on_done(node, event))
+        gr_unreachable("a scan's ticket is known until it is answered");
+    gr_tidy(node); // the scrub finds spent shares, and an idle node does not sync
+}
+
 static void take(struct gr_node *node, const struct gr_event *event)
 {
     switch (event->type) {
@@ -347,10 +360,7 @@ static void take(struct gr_node *node, const struct gr_event *event)
         gr_replica_on_read(node, event);
         break;
     case GR_EVENT_SCAN_DONE:
-        gr_assert(event->number <= node->writes);
-        if (!gr_page_on_done(node, event) && !gr_hint_on_done(node, event))
-            gr_unreachable("a scan's ticket is known until it is answered");
-        gr_tidy(node); // the scrub finds spent shares, and an idle node does not sync
+        on_scan_done(node, event);
         break;
     case GR_EVENT_APPLIED:
         gr_assert(event->number <= node->writes);
@@ -396,6 +406,9 @@ static void take(struct gr_node *node, const struct gr_event *event)
     case GR_EVENT_SERVICE:
         on_service(node, event->service);
         break;
+    case GR_EVENT_DETECTOR:
+        gr_missed_on_detector(node, event->peer, !event->up);
+        break;
     case GR_EVENT_SPACE:
         on_space(node, event->status, event->refuses_rewrites);
         break;
@@ -412,8 +425,10 @@ void gr_node_step(struct gr_node *node, const struct gr_event *event, struct gr_
     if (event->now.ns - AWAY_NS > gr_node_deadline(node).ns)
         node->back = event->now;
     if (event->now.ns - node->config.failover_timeout.ns > gr_node_deadline(node).ns &&
-        node->now.ns != 0)
+        node->now.ns != 0) {
         node->resumed = event->wall;
+        node->missed.since = event->now; // missed-1
+    }
     node->now = event->now;
     node->arrived = node->counted = (struct gr_instant){event->now.ns - event->waited.ns};
     node->wall = event->wall;

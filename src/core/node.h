@@ -150,6 +150,7 @@ enum gr_event_type {
                       // `actor`
     GR_EVENT_SERVICE, // the node's `service` has changed
     GR_EVENT_SPACE,   // the disk is below its reserve (`status` GR_ERR_NO_SPACE), or not any more
+    GR_EVENT_DETECTOR, // the failure detector reports `peer` as down, or as `up`
 };
 
 // Borrowed for the duration of the step.
@@ -434,6 +435,8 @@ struct gr_lag_view {
 struct gr_lag_view gr_node_lag(const struct gr_node *node, struct gr_instant now);
 // This replica has everything that any holder had at that time; 0: no such time is known.
 struct gr_instant gr_node_complete(const struct gr_node *node, uint32_t partition);
+// missed-1. The node marks its answers for that partition.
+bool gr_node_may_have_missed(const struct gr_node *node, uint32_t partition);
 // Names its ring in a report of what it holds; 0 if the replication lag is not measured.
 uint64_t gr_node_ring_digest(const struct gr_node *node);
 

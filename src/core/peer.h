@@ -36,6 +36,7 @@ struct gr_peer {
     bool pinging, silent;
     bool returned;        // it was silent, and has answered since the last gr_reach_look
     bool draining;        // it coordinates no new commands in this run
+    bool is_down;         // according to the failure detector (missed-2)
     bool told;            // it knows that this node is draining
     uint64_t last_result; // the sequence of the last result that it was sent while this node drains
 };

@@ -45,7 +45,9 @@ static void a_rival_returns(void)
     trio_expect(A, "DEL k", "0");
     trio_expect(B, "DEL k", "0");
     trio_heal();
+    uint64_t claims = trio_sent(GR_MSG_CLAIM);
     expect_one_winner();
+    trio_check(trio_sent(GR_MSG_CLAIM) > claims, "the key is claimed again");
 }
 
 // claim-4.

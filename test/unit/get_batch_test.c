@@ -31,6 +31,9 @@ static void more_keys_than_a_batch_holds(void)
 // get_batch-1, get_batch-2. A misses one write of each kind.
 static void stale_replica(void)
 {
+    trio_config(A)->lag_interval.ns = 0; // A does not notice that it has missed writes (missed-1)
+    trio_restart(A);
+    trio_mend();
     trio_expect(A, "MSET same 1 changed 1 deleted 1 touched 1", "OK");
     trio_expect(A, "HSET h f 1 g 2", "2");
     trio_expect(B, "INCR n", "1");

@@ -110,6 +110,7 @@ unit_tests = [
     ['large_types', trio_dep],
     ['scrub', trio_dep],
     ['lost_message', trio_dep],
+    ['marks', trio_dep],
     ['order', trio_dep],
     ['recount', trio_dep],
     ['known', sim_plan_dep],

@@ -132,7 +132,9 @@ static void share_without_its_write(void)
     trio_cut(C);
     trio_expect(A, "HINCRBY k f 1", "1");
     trio_heal();
+    trio_drop(GR_MSG_REPAIR, true); // no read repair
     trio_expect(A, "HINCRBY k f 1", "2");
+    trio_drop(GR_MSG_REPAIR, false);
     trio_mend();
     struct gr_record stored = trio_stored(C, "k");
     trio_check(gr_record_elements(&stored) == 1, "C is given what it missed");

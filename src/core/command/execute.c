@@ -151,13 +151,16 @@ void gr_execute_acked(
         gr_command_acked(node, asker->transaction, asker->ticket, acks, durable);
 }
 
-static struct gr_asker asker_of(const struct gr_task *task)
+static struct gr_asker asker_of(const struct gr_node *node, const struct gr_task *task)
 {
     return (struct gr_asker){.kind = GR_ASKER_HERE,
         .told = on_written,
         .later = task->call.asker.group != 0 ? task->call.asker.later : gr_execute_acked,
         .group = task->call.asker.group,
         .call = task->call.id,
+        .waits_until = task->command.fails_over // claim-5
+                           ? (struct gr_instant){0}
+                           : gr_missed_waits_until(node, &task->command.request, task->call.begun),
         .ticket = task->command.request.ticket,
         .transaction = task->command.transaction,
         .peer = task->call.asker.peer,
@@ -174,7 +177,7 @@ static bool write_draft(
         return false;
     }
     const struct gr_command *command = &task->command;
-    struct gr_asker asker = asker_of(task);
+    struct gr_asker asker = asker_of(node, task);
     struct gr_write write = gr_update_write(node, &command->request);
     write.draft = *draft;
     write.degraded = task->is_degraded || command->degraded;
@@ -413,7 +416,7 @@ static void await_read(struct gr_node *node, struct gr_task *task)
 
 static void start_read(struct gr_node *node, struct gr_task *task, enum extent extent)
 {
-    struct gr_asker asker = asker_of(task);
+    struct gr_asker asker = asker_of(node, task);
     asker.told = on_read;
     struct gr_get_options options = gr_task_read_options(node, task);
     options.is_large = extent == LARGE;
@@ -507,7 +510,7 @@ static void on_early_read(
 static void start_early_read(struct gr_node *node, struct gr_task *task)
 {
     gr_assert(task->state == CLAIMING && !task->command.local);
-    struct gr_asker asker = asker_of(task);
+    struct gr_asker asker = asker_of(node, task);
     if (task->early_read.ns != 0 || asker.timed || gr_claim_is_contested(task) ||
         !GR_RULE(node, NO_EARLY_READ))
         return;

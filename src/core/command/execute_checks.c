@@ -70,8 +70,10 @@ enum gr_err gr_task_check(struct gr_node *node, const struct gr_task *task)
 bool gr_task_is_quorum_with_sender(const struct gr_node *node, const struct gr_task *task)
 {
     const struct gr_request *request = &task->command.request;
-    struct gr_preference list =
-        gr_holder_readers(node, gr_ring_partition(node->ring, request->key.slot));
+    uint32_t partition = gr_ring_partition(node->ring, request->key.slot);
+    if (gr_node_may_have_missed(node, partition) && GR_RULE(node, MARKED_CARRIED)) // missed-3
+        return false;
+    struct gr_preference list = gr_holder_readers(node, partition);
     int own = gr_preference_voted(&list, node->config.self);
     int other = gr_preference_voted(&list, task->owner.member);
     return request->r == 2 && request->pr <= 2 && own >= 0 && other >= 0 && own != other &&

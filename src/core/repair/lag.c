@@ -175,11 +175,14 @@ static void advance(struct gr_node *node)
     const struct gr_lag_pair *pair = lag->pair, *end = end_of(lag);
     for (uint32_t i = 0; i < lag->partition_count; i++) {
         struct gr_partition *p = &node->partition[lag->partition[i]];
-        int64_t earliest = lag->polled.ns, latest = 0;
+        int64_t earliest = lag->polled.ns, latest = 0, reachable = earliest;
         for (; pair != end && pair->partition == lag->partition[i]; pair++) {
             earliest = GR_MIN(earliest, pair->confirmed.ns);
             latest = GR_MAX(latest, pair->confirmed.ns);
+            if (gr_reach_is_reachable(node, pair->peer) && GR_RULE(node, MARK_UNCONFIRMED))
+                reachable = GR_MIN(reachable, pair->confirmed.ns);
         }
+        p->caught_up.ns = GR_MAX(p->caught_up.ns, reachable); // missed-2
         int64_t complete = GR_RULE(node, LAG_QUORUM) ? earliest : latest;
         if (complete > lag->since.ns && gr_holder_owns(node, lag->partition[i]))
             p->complete.ns = GR_MAX(p->complete.ns, complete);
@@ -250,6 +253,7 @@ static void poll_peers(struct gr_node *node)
         shares[pair->peer] = true;
     }
     lag->polled = node->now;
+    node->missed.since.ns -= node->missed.since.ns == node->now.ns; // this poll follows it
     for (uint16_t m = 0; m < members; m++) {
         if (!shares[m])
             continue;
@@ -418,6 +422,7 @@ void gr_lag_restart(struct gr_node *node)
     for (uint32_t p = 0; p < node->ring->partitions; p++)
         node->partition[p].complete = (struct gr_instant){0};
     lag->since = node->now;
+    gr_missed_mark(node);
     lag->timer.kind = GR_TIMER_LAG;
     if (is_tracked(node))
         gr_timer_set(&node->timers, &lag->timer, node->now);

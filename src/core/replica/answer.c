@@ -58,6 +58,8 @@ static void show(struct gr_node *node, uint16_t peer, uint64_t call, const struc
         .key = *key,
         .bare = bare,
         .unverified = gr_unverified(node, partition),
+        .marked =
+            gr_node_may_have_missed(node, partition) && node->config.spoken >= GR_SPOKEN_MARKS,
         .bounded = bounded,
         .record = *filled};
     if (status == GR_OK && (scope->flags & GR_SCOPE_CLOCK)) {

@@ -407,14 +407,12 @@ static void conclude(struct gr_node *node, struct gr_get *get)
 // get-9. Only repeated pings show that a slow owner has become unreachable.
 static void await_owner(struct gr_node *node, struct gr_get *get)
 {
-    enum { CHECKS_PER_TIMEOUT = 10 };
     if (gr_get_count(get, GR_GET_ASKED) == 0) { // The owners have refused.
         answer(node, get, GR_ERR_READ_QUORUM);
         gr_call_free(node, &get->call);
         return;
     }
-    get->retry_at = gr_instant_after(
-        node->now, (struct gr_span){node->config.failover_timeout.ns / CHECKS_PER_TIMEOUT + 1});
+    get->retry_at = gr_get_next_check(node);
     gr_get_set_timer(node, get);
 }
 
@@ -435,6 +433,9 @@ static void progress(struct gr_node *node, struct gr_get *get)
         return;
     bool is_enough = is_met(get);
     get->needs_owner = is_enough && get->stood_in != 0 && gr_get_needs_owner(node, get);
+    get->awaits_others = false;
+    if (is_enough && !get->needs_owner && gr_get_awaits_others(node, get))
+        return;
     if (get->needs_owner)
         await_owner(node, get);
     else if (is_enough || (!GR_RULE(node, ONE_READ) && gr_get_answers(get) > 0))
@@ -537,6 +538,7 @@ void gr_get_on_message(
         gr_combine_on_clock(get, peer, message->clock_list);
     if (message->hash_count == GR_PAGES)
         gr_combine_on_pages(get, peer, message->hash_list);
+    gr_get_note_mark(get, peer, message->marked || message->status != GR_OK);
     gr_get_on_state(node, call, peer, message->status, message->unverified, &message->record);
 }
 
@@ -586,7 +588,7 @@ void gr_get_timer(struct gr_node *node, struct gr_call *call)
         if (get == NULL || get->answered)
             return;
     }
-    if (!gr_instant_reached(node->now, call->deadline)) {
+    if (!gr_instant_reached(node->now, call->deadline) || get->awaits_others) {
         if (gr_get_will_retry(get) && gr_instant_reached(node->now, get->retry_at)) {
             retry(node, get);
         } else if (gr_get_late(node, get)) {

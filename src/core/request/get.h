@@ -88,6 +88,9 @@ struct gr_get {
     uint8_t replaced; // positions for which an empty fallback node counts, a bit each
     bool is_degraded;
     bool needs_owner; // get-9; checked again at retry_at
+    // get_marked.c
+    uint8_t unmarked;   // positions whose owners have answered without a mark, a bit each
+    bool awaits_others; // R is met; checked again at retry_at
 };
 
 // ---- get_steady.c ----------------------------------------------------------------------------
@@ -159,7 +162,14 @@ bool gr_get_needs_owner(struct gr_node *node, const struct gr_get *get);
 // get-5, get-9.
 static inline bool gr_get_will_retry(const struct gr_get *get)
 {
-    return (get->disputed != 0 || get->needs_owner) && !get->answered;
+    return (get->disputed != 0 || get->needs_owner || get->awaits_others) && !get->answered;
+}
+// When a get looks again whether a slow owner has become unreachable.
+static inline struct gr_instant gr_get_next_check(const struct gr_node *node)
+{
+    enum { CHECKS_PER_TIMEOUT = 10 };
+    return (struct gr_instant){
+        node->now.ns + node->config.failover_timeout.ns / CHECKS_PER_TIMEOUT + 1};
 }
 // The last activity of any node that the get waits for.
 struct gr_instant gr_get_last_heard(const struct gr_node *node, const struct gr_get *get);
@@ -181,6 +191,13 @@ bool gr_get_fallback_is_late(const struct gr_node *node, const struct gr_get *ge
 
 // True: the get has become degraded, or has set an answer aside for that, and must make progress.
 bool gr_get_degrade(struct gr_node *node, struct gr_get *get);
+
+// ---- get_marked.c ------------------------------------------------------------------------------
+
+// That member is about to answer.
+void gr_get_note_mark(struct gr_get *get, uint16_t member, bool is_marked);
+// missed-3. R is met. True: the get waits for further owners, and its timer is set.
+bool gr_get_awaits_others(struct gr_node *node, struct gr_get *get);
 
 // ---- get_unverified.c --------------------------------------------------------------------------
 

@@ -73,6 +73,7 @@ static void on_own(struct gr_node *node, uint64_t id, enum gr_err status,
     }
     if ((get->options.scope.flags & GR_SCOPE_CLOCK) && gr_hint_is_shown(status, filled))
         gr_combine_on_clock(get, node->config.self, clock);
+    gr_get_note_mark(get, node->config.self, gr_node_may_have_missed(node, get->partition));
     gr_get_on_state(
         node, call, node->config.self, status, gr_unverified(node, get->partition), filled);
 }

@@ -89,8 +89,11 @@ static void start_read(struct gr_node *node, const struct gr_asker *asker,
         .timeout = timeout_or(request->timeout, node->config.read_timeout),
     };
     options.scope.all = all;
-    struct gr_asker inner = {
-        .kind = GR_ASKER_HERE, .told = on_read, .call = update->call.id, .timed = asker->timed};
+    struct gr_asker inner = {.kind = GR_ASKER_HERE,
+        .told = on_read,
+        .call = update->call.id,
+        .waits_until = asker->waits_until,
+        .timed = asker->timed};
     gr_get_start(node, &inner, &update->request.key, &options);
 }
 

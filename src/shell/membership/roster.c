@@ -351,9 +351,11 @@ static void tell_holds(struct gr_server *server, uint16_t place)
         .ring = holdings.ring,
         .words = (server->cluster.partitions + 63) / 64,
         .held = counts ? holdings.bits : none};
+    bool is_down = gr_members_status(&server->talks.members, place) == GR_STATUS_DOWN;
+    gr_turn_step(
+        server, &(struct gr_event){.type = GR_EVENT_DETECTOR, .peer = place, .up = !is_down});
     bool absent = server->roster.ring.member[place].out && // roster-5
-                  memcmp(holds.held, none, holds.words * sizeof *none) == 0 &&
-                  gr_members_status(&server->talks.members, place) == GR_STATUS_DOWN;
+                  memcmp(holds.held, none, holds.words * sizeof *none) == 0 && is_down;
     struct gr_announced *announced = &server->roster.announced[place];
     announced->run =
         holdings.cluster_address[0] != '\0' ? holdings.run : UINT64_MAX; // never a peer's run

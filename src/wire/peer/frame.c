@@ -218,10 +218,12 @@ GR_FRAME_READ(read)
 }
 
 // It stands where a record would begin, and no record begins so.
-enum { STATE_CLOCK = (1 << 21) - 3, STATE_PAGES = STATE_CLOCK - 1 };
+enum { STATE_CLOCK = (1 << 21) - 3, STATE_PAGES = STATE_CLOCK - 1, STATE_MARKED = STATE_CLOCK - 3 };
 
 GR_FRAME_WRITE(state)
 {
+    if (m->marked)
+        gr_write_varint(out->writer, STATE_MARKED);
     if (m->clock_count > 0) {
         gr_write_varint(out->writer, STATE_CLOCK);
         gr_field_write_clock(out, m->clock_list);
@@ -237,6 +239,11 @@ GR_FRAME_READ(state)
 {
     struct gr_reader ahead = in->reader;
     uint64_t mark = gr_read_varint(&ahead);
+    m->marked = mark == STATE_MARKED;
+    if (m->marked) {
+        in->reader = ahead;
+        mark = gr_read_varint(&ahead);
+    }
     if (mark == STATE_PAGES) {
         uint64_t *digest = gr_arena_array(in->arena, uint64_t, GR_PAGES);
         in->reader = ahead;

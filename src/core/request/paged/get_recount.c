@@ -217,6 +217,7 @@ static void start_read(struct gr_node *node, struct recount *recount, const stru
     struct gr_asker asker = {.kind = GR_ASKER_HERE,
         .told = on_read,
         .call = recount->call.id,
+        .waits_until = recount->call.asker.waits_until,
         .peer = recount->call.asker.peer,
         .remote = recount->call.asker.remote,
         .timed = recount->call.asker.timed};

@@ -17,6 +17,8 @@ int gr_get_steady_peer(
 {
     if (list->n <= 2 || gr_preference_voted(list, node->config.self) < 0)
         return -1;
+    if (gr_node_may_have_missed(node, partition) && GR_RULE(node, MARKED_STEADY)) // missed-3
+        return -1;
     int best = -1;
     for (int i = 0; i < list->n; i++) {
         uint16_t voter = list->voter[i];
@@ -47,6 +49,7 @@ bool gr_get_steady_start(struct gr_node *node, struct gr_get *get)
     if (options->scope.flags & GR_SCOPE_CLOCK) // get_combine-1
         gr_combine_on_clock(get, node->config.self, &node->partition[get->partition].clock);
     get->unverified = (uint8_t)(gr_unverified(node, get->partition) << own);
+    get->unmarked = (uint8_t)(1U << own);
     get->asked_values = true;
     get->state[other] = GR_GET_ASKED;
     if (options->sent.id != 0) {

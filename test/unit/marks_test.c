@@ -1,0 +1,93 @@
+// Tests that owners which have missed a write do not outvote the owner that has it (missed.c).
+#include "test/trio.h"
+
+enum { POLLS_MS = 2500, FAILOVER_MS = 250 };
+
+static bool is_marked(int node)
+{
+    return gr_node_may_have_missed(trio_node(node), 0);
+}
+
+static void report_down(int node, int peer)
+{
+    trio_event(node, (struct gr_event){.type = GR_EVENT_DETECTOR, .peer = (uint16_t)peer});
+}
+
+// Only C gets the new value, as if a fallback node had completed W. No repair follows.
+static void write_at_c_alone(void)
+{
+    trio_expect(A, "SET k old", "OK");
+    trio_drop(GR_MSG_BEGIN, true);
+    trio_drop(GR_MSG_REPAIR, true);
+    trio_cut(C);
+    report_down(A, C);
+    report_down(B, C);
+    trio_props("default", "w", "1");
+    trio_expect(C, "SET k new", "OK");
+    trio_props("default", "w", "2");
+    trio_pass(POLLS_MS);
+    trio_check(!is_marked(A) && !is_marked(B), "the marks end while C is down");
+    trio_heal();
+}
+
+// missed-1, missed-3.
+static void read_waits_for_third_owner(void)
+{
+    write_at_c_alone();
+    trio_delay(C, true);
+    trio_expect(A, "GET k", "new");
+}
+
+// missed-2.
+static void command_waits_for_third_owner(void)
+{
+    write_at_c_alone();
+    trio_pass(POLLS_MS);
+    trio_expect(B, "INCR {k}claims", "1");
+    trio_expect(B, "GETDEL k", "new");
+    trio_drop(GR_MSG_BEGIN, false);
+    trio_mend();
+    trio_everywhere("GET k", "nil");
+    trio_check(!is_marked(A) && !is_marked(B) && !is_marked(C), "all marks end");
+}
+
+// missed-4. C has a link, but receives nothing in time.
+static void wait_causes_no_refusal(void)
+{
+    write_at_c_alone();
+    trio_delay(C, true);
+    int64_t began = trio_ms();
+    trio_check(trio_ask(A, "GR.GET k TIMEOUT 50")[0] == '[', "the read succeeds");
+    trio_check(trio_ms() - began <= 50, "it keeps the client's timeout");
+}
+
+// missed-1, missed-2.
+static void causes_of_a_mark(void)
+{
+    trio_pass(POLLS_MS);
+    trio_check(!is_marked(A), "a healthy node is not marked");
+    trio_link(A, B, false);
+    trio_pass(POLLS_MS);
+    trio_check(is_marked(A) && is_marked(B) && !is_marked(C), "a cut link marks both of its ends");
+    trio_mend();
+    trio_drop(GR_MSG_POLL, true);
+    trio_event(C, (struct gr_event){.type = GR_EVENT_SERVICE, .service = GR_SERVICE_DRAINING});
+    trio_pass(1);
+    trio_cut(C);
+    trio_check(!is_marked(A), "an orderly stop marks no peer");
+    trio_jump((int64_t)3 * FAILOVER_MS);
+    trio_check(is_marked(A), "a pause marks the node");
+}
+
+int main(void)
+{
+    static const struct trio_story stories[] = {
+        {"a read waits for the third owner", read_waits_for_third_owner, 2,
+            {GR_CANARY_MARKED_SUFFICE, GR_CANARY_MARKED_STEADY, GR_CANARY_RETURN_UNMARKED}},
+        {"a command waits for the third owner", command_waits_for_third_owner, 2,
+            {GR_CANARY_MARKED_CARRIED, GR_CANARY_MARK_UNCONFIRMED}},
+        {"the wait causes no refusal", wait_causes_no_refusal, 2, {GR_CANARY_NONE}},
+        {"cut links and pauses mark a node", causes_of_a_mark, 2, {GR_CANARY_CUT_UNMARKED}},
+    };
+    return trio_tell(stories, GR_COUNT(stories));
+}
