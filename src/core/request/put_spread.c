@@ -2,8 +2,9 @@
 //
 //   put_spread-1  A write waits for copies on W hosts, if the nodes that it was sent to can provide them, or
 //       the next fallback node of a seat without a vote. In a quorum by site it waits only for nodes at those sites.
-//   put_spread-2  While an owner restarts in an orderly way, a write waits for W of the other owners. Every
-//       read quorum then has the write, also before the hint is delivered.
+//   put_spread-2  A write waits for W owners, or for all reachable ones, even if fallback nodes have completed W
+//       (missed-4). Every read quorum then has the write, also before the hints are delivered. While an owner
+//       restarts in an orderly way, this applies to all writes.
 //   put_spread-3  The wait lasts for failover_timeout at most, and never causes a refusal.
 //   put_spread-4  A node that is no owner assigns the dot of a plain write only once it may replace
 //       every owner that it has asked (reach-5). Such a write replaces nothing, so a cluster that is
@@ -78,30 +79,36 @@ static uint8_t count_hosts(struct gr_node *node, struct gr_put *put, bool or_wil
     return hosts.count;
 }
 
-// put_spread-2.
-static bool awaits_owner(const struct gr_node *node, const struct gr_put *put, uint8_t wanted)
+// put_spread-2. Until when the write waits for another owner, or 0.
+static struct gr_instant owner_awaited_until(
+    const struct gr_node *node, const struct gr_put *put, uint8_t wanted)
 {
     if (put->quorum.primary >= wanted || !GR_RULE(node, RESTART_SLOPPY))
-        return false;
+        return (struct gr_instant){0};
     bool restarts = false, is_coming = expects_own(put);
     for (uint8_t i = 0; i < put->list.n; i++)
         restarts |= node->peer[put->list.voter[i]].draining;
     for (const struct gr_asked *asked = put->asked; asked < put->asked + put->asked_count; asked++)
-        is_coming |=
-            asked->member == put->list.voter[asked->position] && is_expected(node, put, asked);
-    return restarts && is_coming;
+        is_coming |= asked->member == put->list.voter[asked->position] &&
+                     (put->list.held >> asked->position & 1) && is_expected(node, put, asked);
+    if (!is_coming || !(restarts || GR_RULE(node, OWNER_UNAWAITED)))
+        return (struct gr_instant){0};
+    return restarts ? GR_NEVER : put->call.asker.waits_until;
 }
 
 // put_spread-3. False: the time is over.
-static bool wait_longer(struct gr_node *node, struct gr_put *put)
+static bool wait_longer(struct gr_node *node, struct gr_put *put, struct gr_instant until)
 {
+    if (gr_instant_reached(node->now, until))
+        return false;
     if (put->spread_until.ns == 0)
         put->spread_until.ns =
             GR_MIN(node->now.ns + node->config.failover_timeout.ns, put->call.deadline.ns);
-    if (gr_instant_reached(node->now, put->spread_until))
+    until.ns = GR_MIN(until.ns, put->spread_until.ns);
+    if (gr_instant_reached(node->now, until))
         return false;
-    if (put->spread_until.ns < put->call.timer.at.ns)
-        gr_timer_set(&node->timers, &put->call.timer, put->spread_until);
+    if (until.ns < put->call.timer.at.ns)
+        gr_timer_set(&node->timers, &put->call.timer, until);
     return true;
 }
 
@@ -114,7 +121,7 @@ bool gr_spread_waits(struct gr_node *node, struct gr_put *put)
     uint8_t hosts = node->ring->shares_hosts ? count_hosts(node, put, false) : wanted;
     bool awaits_host =
         hosts < wanted && count_hosts(node, put, true) > hosts && GR_RULE(node, ONE_HOST);
-    if ((awaits_host || awaits_owner(node, put, wanted)) && wait_longer(node, put))
+    if (wait_longer(node, put, awaits_host ? GR_NEVER : owner_awaited_until(node, put, wanted)))
         return true;
     node->stats.writes_on_few_hosts += hosts < wanted;
     return false;
