@@ -291,6 +291,8 @@ static void emit(void *host, const struct gr_effect *effect)
             sim_typed_expires(sim, &effect->named->key);
         break;
     case GR_EFFECT_SAW:
+        if (effect->result->merged == NULL)
+            break;
         sim_progress_saw(sim, &effect->command->request, effect->result);
         if (effect->ticket >= TRANSACTION_TICKET)
             sim_transactions_saw(sim, effect->command, effect->result);

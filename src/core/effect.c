@@ -162,6 +162,13 @@ void gr_node_call_for(struct gr_node *node, enum gr_timer_kind chapter)
     node->called |= 1u << chapter;
 }
 
+void gr_node_emit_read(struct gr_node *node, const struct gr_command *command, uint8_t owners)
+{
+    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_SAW,
+                           .result = &(struct gr_result){.primaries = owners},
+                           .command = command});
+}
+
 void gr_node_log(struct gr_node *node, const char *text)
 {
     gr_node_emit(

@@ -26,16 +26,17 @@ struct gr_increment {
 
 // What an owner has to know of a write to draw its dot.
 struct gr_draw {
-    bool plain;  // it replaces whatever is there
-    bool remove; // it has no value
-    bool exact;  // it replaces what its client has named: that says nothing of sums
+    bool plain;    // it replaces whatever is there
+    bool may_read; // a plain one that can still read the key first (update-4)
+    bool remove;   // it has no value
+    bool exact;    // it replaces what its client has named: that says nothing of sums
     const struct gr_increment *count; // or NULL
     uint64_t bytes;                   // of the value
-    struct gr_context seen;           // by its client; nothing if it is plain
+    struct gr_context seen;           // by its client, or by the read before a plain one
     struct gr_record shares;          // that travel with that context (counter-4)
 };
 
-// Takes over the client of a put that an owner has refused, because its key is paged.
+// Takes over the client of a put that an owner has refused, because its key is paged or must be read.
 typedef void (*gr_as_command)(struct gr_node *node, const struct gr_put *put);
 
 // A put, whoever draws its dot.
@@ -45,10 +46,11 @@ struct gr_write {
     struct gr_wall expires;
     uint32_t default_ttl_s;           // not 0: `expires` comes from it
     bool remove;                      // a delete: no value
-    bool plain;                       // replaces whatever is there; `context` is unused
+    bool plain;                       // replaces whatever is there, and `context`
+    gr_as_command read_first;         // update-4; NULL: no read can precede it any more
     const struct gr_increment *count; // of no value: an increment; or NULL
     bool exact;                       // GR_OP_PUT
-    struct gr_record shares;          // of an increment: what R replicas show
+    struct gr_record shares;          // of an increment or a plain write: what R replicas show
     // Not empty: the whole write, with provisional dots (data/draft.h). Of the other fields only
     // `id`, `ownerless` and the quorums are used.
     struct gr_record draft;

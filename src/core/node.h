@@ -211,7 +211,7 @@ enum gr_effect_type {
     GR_EFFECT_HOLDS, // what this node holds is `holds` now, durably: the others are to know
     GR_EFFECT_WORD,  // likewise what it says of actors that are over: `word`
     GR_EFFECT_NAMED, // `named`, for who looks on
-    GR_EFFECT_SAW,   // likewise: the update of that `ticket` has read `result`
+    GR_EFFECT_SAW, // likewise: the update of that `ticket` has read `result`; `merged` may be NULL
 };
 
 enum { GR_PAGE_BYTES = 256 << 10 };

@@ -169,6 +169,8 @@ static inline void add_draw(struct gr_random *random, struct gr_arena *arena, st
         m->record = some_record(random, arena, SOME_ALL);
         m->shown = some_bytes(random, arena, 0, GR_NUMBER_TEXT_BYTES);
     }
+    if (m->type == GR_MSG_DRAW && m->draw.plain && m->draw.count == NULL)
+        m->draw.may_read = gr_random_chance(random, 500);
 }
 
 // Only the fields that message.h names at the type; the others are zero, as a decoder leaves them.
@@ -176,6 +178,7 @@ static inline void add_lag(struct gr_random *random, struct gr_arena *arena, str
 {
     if (m->type == GR_MSG_READ || m->type == GR_MSG_STATE)
         m->bounded = gr_random_chance(random, 500);
+    m->marked = m->type == GR_MSG_STATE && gr_random_chance(random, 500);
     if (m->type == GR_MSG_STATE && m->bounded) {
         m->recency.ring = gr_random_next(random);
         m->recency.known = gr_random_chance(random, 500);
@@ -299,8 +302,8 @@ static inline bool same_count(const struct gr_increment *a, const struct gr_incr
 static inline bool same_draw(const struct gr_draw *a, const struct gr_draw *b)
 {
     return same_count(a->count, b->count) && gr_record_equal(&a->shares, &b->shares) &&
-           a->plain == b->plain && a->remove == b->remove && a->bytes == b->bytes &&
-           gr_context_equal(&a->seen, &b->seen);
+           a->plain == b->plain && a->may_read == b->may_read && a->remove == b->remove &&
+           a->bytes == b->bytes && gr_context_equal(&a->seen, &b->seen);
 }
 
 static inline bool same_entropy(const struct gr_message *a, const struct gr_message *b)
@@ -351,17 +354,18 @@ static inline bool same_union(const struct gr_message *a, const struct gr_messag
 
 static inline bool same_message(const struct gr_message *a, const struct gr_message *b)
 {
-    bool same =
-        a->type == b->type && a->id == b->id && a->run == b->run && a->to == b->to &&
-        a->sequence == b->sequence && a->hybrid == b->hybrid && a->deadline_ms == b->deadline_ms &&
-        a->status == b->status && a->acks == b->acks && a->durable_acks == b->durable_acks &&
-        a->owed_to == b->owed_to && a->draining == b->draining && a->degraded == b->degraded &&
-        a->durable == b->durable && a->bare == b->bare && a->bounded == b->bounded &&
-        same_key(&a->key, &b->key) && same_union(a, b) && same_record(&a->record, &b->record) &&
-        gr_dot_equal(&a->dot, &b->dot) && gr_context_equal(&a->context, &b->context) &&
-        a->above == b->above && a->partition == b->partition && a->cursor == b->cursor &&
-        a->limit == b->limit && a->entry_count == b->entry_count &&
-        a->partition_count == b->partition_count && a->count == b->count;
+    bool same = a->type == b->type && a->id == b->id && a->run == b->run && a->to == b->to &&
+                a->sequence == b->sequence && a->hybrid == b->hybrid &&
+                a->deadline_ms == b->deadline_ms && a->status == b->status && a->acks == b->acks &&
+                a->durable_acks == b->durable_acks && a->owed_to == b->owed_to &&
+                a->draining == b->draining && a->degraded == b->degraded &&
+                a->durable == b->durable && a->bare == b->bare && a->bounded == b->bounded &&
+                a->marked == b->marked && same_key(&a->key, &b->key) && same_union(a, b) &&
+                same_record(&a->record, &b->record) && gr_dot_equal(&a->dot, &b->dot) &&
+                gr_context_equal(&a->context, &b->context) && a->above == b->above &&
+                a->partition == b->partition && a->cursor == b->cursor && a->limit == b->limit &&
+                a->entry_count == b->entry_count && a->partition_count == b->partition_count &&
+                a->count == b->count;
     same = same && a->asked_by == b->asked_by && a->relay_count == b->relay_count;
     for (uint32_t i = 0; same && i < a->relay_count; i++)
         same = a->relay_list[i] == b->relay_list[i];

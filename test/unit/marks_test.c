@@ -79,6 +79,23 @@ static void causes_of_a_mark(void)
     trio_check(is_marked(A), "a pause marks the node");
 }
 
+// update-4. The first write reaches A and C, and the SET reaches B and C.
+static void set_replaces_missed_write(void)
+{
+    trio_link(A, B, false);
+    trio_expect(A, "SET text old", "OK");
+    trio_expect(A, "HSET hash field old", "1");
+    trio_expect(A, "INCR counter", "1");
+    trio_expect(B, "MSET text 7 hash 7 counter 7", "OK");
+    trio_mend();
+    trio_everywhere("MGET text hash counter", "[7 7 7]");
+    trio_check(trio_stored(A, "text").count == 1, "the old value is no sibling");
+    trio_check(trio_stored(A, "hash").folder == NULL, "the old field is gone");
+    uint64_t reads = trio_sent(GR_MSG_READ);
+    trio_expect(B, "SET text 8", "OK");
+    trio_check(trio_sent(GR_MSG_READ) == reads, "a SET on a healthy cluster reads nothing");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -88,6 +105,8 @@ int main(void)
             {GR_CANARY_MARKED_CARRIED, GR_CANARY_MARK_UNCONFIRMED}},
         {"the wait causes no refusal", wait_causes_no_refusal, 2, {GR_CANARY_NONE}},
         {"cut links and pauses mark a node", causes_of_a_mark, 2, {GR_CANARY_CUT_UNMARKED}},
+        {"a plain SET replaces a write that its owner has missed", set_replaces_missed_write, 2,
+            {GR_CANARY_SET_UNREAD}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

@@ -98,7 +98,8 @@ void gr_dots_give(struct gr_node *node, const struct gr_keyop *op, const struct 
         make_room(node);
     struct gr_given *given = gr_hook_memory(NULL, sizeof *given);
     *given = (struct gr_given){.partition = op->partition, .dot = drawn->dot, .since = node->now};
-    struct gr_record seen = gr_record_empty(&op->draw.shares) ? drawn->shares : op->draw.shares;
+    struct gr_record seen =
+        op->draw.plain || gr_record_empty(&op->draw.shares) ? drawn->shares : op->draw.shares;
     seen.context = op->draw.plain ? drawn->seen : op->draw.seen;
     given->seen = gr_record_copy(&given->arena, &seen, false);
     gr_map_insert(&node->given, &given->by_key, op->key.hash);
@@ -122,7 +123,10 @@ static struct gr_record all_named(struct gr_node *node, const struct gr_keyop *o
     const struct gr_record *filled, gr_hybrid *above)
 {
     const struct gr_partition *p = &node->partition[op->partition];
-    struct gr_record seen = *filled;
+    struct gr_record seen = *filled, read = op->draw.shares;
+    read.context = op->draw.seen;
+    if (!gr_record_empty(&read)) // update-4
+        seen = gr_record_merge(&node->scratch, &seen, &read);
     for (struct gr_map_node *at = gr_map_first(&node->given, op->key.hash); at != NULL;
          at = gr_map_again(at)) {
         const struct gr_given *given = GR_CONTAINER(at, struct gr_given, by_key);
@@ -229,6 +233,8 @@ enum gr_err gr_dots_name(struct gr_node *node, const struct gr_keyop *op,
     if (draw->plain) {
         if (gr_record_is_part(filled))
             return GR_ERR_PAGED;
+        if (draw->may_read && gr_node_may_have_missed(node, op->partition)) // update-4
+            return GR_ERR_READ_FIRST;
         struct gr_record seen = all_named(node, op, filled, &ret->above);
         ret->seen = seen.context;
         ret->shares = gr_change_remains(&node->scratch, &seen);

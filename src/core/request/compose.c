@@ -49,7 +49,8 @@ struct gr_draw gr_compose_draw(struct gr_put *put)
         .exact = write->exact,
         .count = write->count,
         .bytes = gr_value_size(write->value, write->has_metadata),
-        .seen = write->plain ? GR_CONTEXT_NOTHING : write->context,
+        .may_read = write->read_first != NULL,
+        .seen = write->context,
         .shares = write->shares};
 }
 

@@ -346,7 +346,9 @@ static enum gr_err sign(struct gr_node *node, struct gr_put *put, enum gr_err wh
     if (gr_spread_waits_for_dot(node, put))
         return GR_ERR_UNREACHABLE;
     gr_probe(&node->probes, GR_PROBE_PUT_SIGNED);
-    struct gr_drawn drawn = {.dot = gr_dot_sign(node, put->partition)};
+    struct gr_drawn drawn = {.dot = gr_dot_sign(node, put->partition),
+        .seen = put->write.context,
+        .shares = put->write.shares};
     struct gr_record delta = gr_compose(node, put, &drawn);
     if (!GR_RULE(node, HINT_FOLD)) {
         struct gr_context all = gr_context_make(&node->scratch, &drawn.dot, 1, NULL, 0);
@@ -389,8 +391,11 @@ static void next_owner(struct gr_node *node, struct gr_put *put, enum gr_err why
         finish(node, put, GR_REJECTED, why, 0);
         return;
     }
-    if (why == GR_ERR_PAGED && put->write.as_command != NULL) {
-        put->write.as_command(node, put);
+    gr_as_command takes_over = why == GR_ERR_PAGED        ? put->write.as_command
+                               : why == GR_ERR_READ_FIRST ? put->write.read_first
+                                                          : NULL;
+    if (takes_over != NULL) {
+        takes_over(node, put);
         gr_call_free(node, &put->call);
         return;
     }

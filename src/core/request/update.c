@@ -12,9 +12,11 @@
 //       read.
 //   update-3  An owner refuses an increment of an expired paged key. That key is cleared by a command, and
 //       the increment is sent once more.
+//   update-4  An owner that may have missed writes (missed-1) has the key read before it assigns the dot of a
+//       plain SET. The SET also replaces what was read. It proceeds if the read fails or its time ends.
 #include "core/request/coordinate.h"
 
-// An increment that waits for its read.
+// An update that waits for its read.
 struct gr_update {
     struct gr_call call;
     struct gr_request request;
@@ -23,6 +25,8 @@ struct gr_update {
 
 static void start_add(struct gr_node *node, const struct gr_asker *asker,
     const struct gr_request *request, const struct gr_record *read, gr_as_command as_command);
+
+static void read_before_set(struct gr_node *node, const struct gr_put *put);
 
 static struct gr_span timeout_or(struct gr_span asked, struct gr_span standard)
 {
@@ -53,6 +57,29 @@ static void put(struct gr_node *node, const struct gr_asker *asker,
         timeout_or(request->timeout, node->config.write_timeout));
 }
 
+// update-4. `read` is NULL if no read has been tried.
+static void start_set(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_request *request, const struct gr_record *read, gr_as_command as_command)
+{
+    struct gr_write write = gr_update_write(node, request);
+    write.origin.time = gr_node_hybrid(
+        node, read == NULL ? 0 : GR_MAX(gr_record_time_max(read), gr_folder_census(read).written));
+    write.expires = request->expires;
+    write.default_ttl_s = request->default_ttl_s;
+    write.plain = true;
+    write.as_command = as_command;
+    write.value = request->value;
+    write.has_metadata = request->has_metadata;
+    if (read != NULL && !gr_record_is_part(read)) {
+        write.context = read->context;
+        write.shares = gr_change_remains(&node->scratch, read);
+    }
+    if (read == NULL && !gr_instant_reached(node->now, asker->waits_until) &&
+        node->config.spoken >= GR_SPOKEN_MARKS && GR_RULE(node, SET_UNREAD))
+        write.read_first = read_before_set;
+    put(node, asker, request, &write);
+}
+
 static void on_read(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_result *read, bool settled)
 {
@@ -60,10 +87,15 @@ static void on_read(
     struct gr_update *update = gr_call_find(node, GR_CALL_UPDATE, asker->call);
     gr_assert(update != NULL);
     struct gr_result failed = *read;
-    if (read->err == GR_OK)
+    if (update->request.verb == GR_VERB_SET) {
+        gr_node_emit_read(node, &(struct gr_command){.request = update->request}, read->primaries);
+        start_set(node, &update->call.asker, &update->request,
+            read->err == GR_OK ? read->merged : &GR_RECORD_NOTHING, update->as_command);
+    } else if (read->err == GR_OK) {
         start_add(node, &update->call.asker, &update->request, read->merged, update->as_command);
-    else
+    } else {
         gr_asker_tell(node, &update->call.asker, &failed, true);
+    }
     gr_call_free(node, &update->call);
 }
 
@@ -94,6 +126,10 @@ static void start_read(struct gr_node *node, const struct gr_asker *asker,
         .call = update->call.id,
         .waits_until = asker->waits_until,
         .timed = asker->timed};
+    if (request->verb == GR_VERB_SET) { // missed-4
+        options.timeout.ns = asker->waits_until.ns - node->now.ns;
+        options.background = inner.timed = true;
+    }
     gr_get_start(node, &inner, &update->request.key, &options);
 }
 
@@ -123,6 +159,19 @@ struct gr_request gr_update_request(const struct gr_node *node, const struct gr_
     request.amount = count->amount;
     request.once = count->once;
     return request;
+}
+
+// update-4. The read quorum is the smallest that overlaps the write's.
+static void read_before_set(struct gr_node *node, const struct gr_put *put)
+{
+    const struct gr_asker *asker = &put->call.asker;
+    struct gr_request request = gr_update_request(node, put);
+    gr_assert(put->write.plain && request.w <= put->list.n);
+    request.r = (uint8_t)(put->list.n - request.w + 1);
+    if (gr_instant_reached(node->now, asker->waits_until))
+        start_set(node, asker, &request, &GR_RECORD_NOTHING, put->write.as_command);
+    else
+        start_read(node, asker, &request, true, put->write.as_command);
 }
 
 // update-1. Of a hash the field, and if that was not enough, all.
@@ -155,15 +204,7 @@ void gr_update_start(struct gr_node *node, const struct gr_asker *asker,
 {
     gr_assert(request->op == GR_OP_UPDATE);
     if (gr_update_is_plain(request)) {
-        struct gr_write write = gr_update_write(node, request);
-        write.origin.time = gr_node_hybrid(node, 0);
-        write.expires = request->expires;
-        write.default_ttl_s = request->default_ttl_s;
-        write.plain = true;
-        write.as_command = as_command;
-        write.value = request->value;
-        write.has_metadata = request->has_metadata;
-        put(node, asker, request, &write);
+        start_set(node, asker, request, NULL, as_command);
         return;
     }
     gr_assert(request->verb == GR_VERB_ADD);
