@@ -216,6 +216,8 @@ void gr_compose_send_unused(struct gr_node *node, const struct gr_put *put,
 
 // Handles a replica's report of shares that the put has not reset. This may free the put.
 void gr_reset_on_report(struct gr_node *node, struct gr_put *put, const struct gr_record *reported);
+// reset-4. The put must keep its key.
+bool gr_reset_awaits_report(const struct gr_node *node, const struct gr_put *put);
 
 // ---- ownerless.c ----------------------------------------------------------------------------
 

@@ -11,6 +11,8 @@
 //       It replies to the client when that write has ended.
 //   reset-3  The outcome of the SET does not depend on the second write. If that fails, the
 //       increments count as concurrent with the SET.
+//   reset-4  If fewer than W owners have acknowledged the SET, and no majority, the others can report after the
+//       reply. The put is kept until they have answered, or until its timeout.
 //
 // Owns: nothing. The second write is a put of its own.
 #include "core/data/draft.h"
@@ -34,10 +36,22 @@ static void ignore_acks(
     (void)node, (void)asker, (void)acks, (void)durable, (void)settled;
 }
 
+bool gr_reset_awaits_report(const struct gr_node *node, const struct gr_put *put)
+{
+    if (!put->write.plain ||
+        put->quorum.primary >= GR_MIN(gr_need_total(&put->need), put->list.n / 2 + 1) ||
+        !GR_RULE(node, LATE_REPORT))
+        return false;
+    for (const struct gr_asked *asked = put->asked; asked < put->asked + put->asked_count; asked++)
+        if (!asked->answered && asked->member == put->list.voter[asked->position])
+            return true;
+    return false;
+}
+
 // reset-2.
 void gr_reset_on_report(struct gr_node *node, struct gr_put *put, const struct gr_record *reported)
 {
-    if (!put->write.plain || put->state != GR_PUT_SENT || put->answered ||
+    if (!put->write.plain || put->state != GR_PUT_SENT || put->released ||
         !GR_RULE(node, SET_MISSES))
         return;
     struct gr_arena *arena = &node->scratch;
