@@ -37,6 +37,9 @@ sim_sources = files(
     'typed_oracle.c',
     'verdicts.c',
     'world.c',
+    'writers.c',
+    'writers_excuses.c',
+    'writers_oracle.c',
 )
 
 # What unit tests may use without a world.

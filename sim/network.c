@@ -238,6 +238,7 @@ void sim_network_link(struct sim *sim, struct sim_event *event)
     sim_tell(sim, "node %d: link to node %d is %s, version %u", n, peer, event->up ? "up" : "down",
         host->spoken[peer]);
     if (event->up) {
+        host->linked_at[peer] = sim->now;
         sim_scenario_link_up(sim, n);
         sim_clocks_greet(sim, n, peer);
         sim_horizon_greet(sim, n, peer);
@@ -256,8 +257,33 @@ static bool linked(const struct sim *sim, int a, int b)
            sim->node[b].linked_run[a] == sim->node[a].config.run;
 }
 
+// Like the failure detector, a node also asks its peers whether they reach a member.
+static bool seems_down(const struct sim *sim, int n, int member)
+{
+    for (int peer = 0; peer < sim->node_count && sim->node[member].paused_until <= sim->now; peer++)
+        if (peer != member && (peer == n || linked(sim, n, peer)) && linked(sim, peer, member))
+            return false;
+    return true;
+}
+
+static void detect_failures(struct sim *sim, int n)
+{
+    struct sim_node *host = &sim->node[n];
+    for (uint16_t m = 0; host->node != NULL && host->paused_until <= sim->now &&
+                         m < gr_node_config(host->node)->ring->member_count;
+         m++) {
+        bool was_down = host->reported_down >> m & 1;
+        if (m == n || seems_down(sim, n, m) == was_down)
+            continue;
+        host->reported_down ^= 1U << m;
+        sim_step(sim, n, &(struct gr_event){.type = GR_EVENT_DETECTOR, .peer = m, .up = was_down});
+    }
+}
+
 void sim_network_relink(struct sim *sim)
 {
+    for (int n = 0; n < sim->node_count; n++)
+        detect_failures(sim, n);
     for (int a = 0; a < sim->node_count; a++)
         for (int b = 0; b < a; b++)
             if (can_talk(sim, a, b) && !linked(sim, a, b))

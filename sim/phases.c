@@ -113,8 +113,10 @@ static void build(struct sim *sim)
     build_nodes(sim);
     for (int i = 0; i < sim->node_count; i++)
         sim_start(sim, i);
-    if (sim->scenario != SIM_SCENARIO_NONE)
+    if (sim->scenario != SIM_SCENARIO_NONE) {
         sim_transactions_init(sim);
+        sim_writers_init(sim);
+    }
     for (int c = 0; c < sim->clients.count && sim->scenario == SIM_SCENARIO_NONE; c++)
         sim_push(
             sim, CLIENT, -1, FIRST_MS * MS + sim_within(&sim->clients.client[c].random, 0, 20000))

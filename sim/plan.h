@@ -125,6 +125,7 @@ enum sim_stream {
     SIM_STREAM_COUNTS,
     SIM_STREAM_TRANSACTIONS,
     SIM_STREAM_STALENESS,
+    SIM_STREAM_WRITERS,
 };
 
 // A number of a stream without a generator's state: the n-th drawn at a place. What happens at one

@@ -165,6 +165,8 @@ void sim_progress_step(struct sim *sim, int node)
     if (reached[GR_PROBE_HINT_FULL] > host->hints_refused)
         host->hints_full_at = sim->now;
     for (uint16_t n = 0; n < gr_node_config(host->node)->ring->member_count; n++) {
+        if (host->lost_at[n] != 0)
+            host->found_at[n] = sim->now;
         if (n == node || gr_node_serving_run(host->node, n) != 0)
             host->lost_at[n] = 0;
         else if (host->lost_at[n] == 0)
@@ -181,15 +183,28 @@ static bool well_since(const struct sim *sim, int node, int64_t since)
            !host->full && !host->low_space && !host->sync_failed;
 }
 
-// The nodes that were reachable from `node` throughout the request, a bit each.
-static unsigned reachable(const struct sim *sim, const struct sim_op *op, int node)
+unsigned sim_trusted(const struct sim *sim, int node, int64_t since)
 {
-    int64_t since = op->issued_ns;
+    unsigned nodes = 0;
+    for (int n = 0; n < sim->node_count; n++)
+        nodes |= (unsigned)(sim->node[node].lost_at[n] == 0 && sim->node[node].found_at[n] < since)
+                 << n;
+    return nodes;
+}
+
+unsigned sim_reachable(const struct sim *sim, int node, int64_t since)
+{
     unsigned nodes = 0;
     for (int n = 0; n < sim->node_count && well_since(sim, node, since); n++)
         if (well_since(sim, n, since) && sim_network_good(sim, node, n, since))
             nodes |= 1u << n;
     return nodes;
+}
+
+// The nodes that were reachable from `node` throughout the request, a bit each.
+static unsigned reachable(const struct sim *sim, const struct sim_op *op, int node)
+{
+    return sim_reachable(sim, node, op->issued_ns);
 }
 
 static unsigned owners_of(const struct sim *sim, const struct sim_op *op)

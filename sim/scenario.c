@@ -68,7 +68,7 @@ static bool has_clients(const struct sim *sim, int node)
         if (op != NULL && op->ended == 0 && op->node == node)
             return true;
     }
-    return false;
+    return sim_writers_use(sim, node);
 }
 
 static bool is_draining(const struct sim *sim, int n)

@@ -331,6 +331,9 @@ void sim_progress_sent(struct sim *sim, int from, int to, const struct gr_messag
 void sim_progress_saw(
     struct sim *sim, const struct gr_request *request, const struct gr_result *read);
 void sim_progress_step(struct sim *sim, int node);
+// The nodes that `node` could reach since then; those that it has regarded as reachable. A bit each.
+unsigned sim_reachable(const struct sim *sim, int node, int64_t since);
+unsigned sim_trusted(const struct sim *sim, int node, int64_t since);
 // The write of a string was acknowledged.
 void sim_progress_check_hosts(struct sim *sim, const struct sim_op *op, int number);
 // It was answered: what had to succeed did. `name` and `number` identify it in the story.

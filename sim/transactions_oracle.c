@@ -21,6 +21,7 @@
 //       writes that its coordinators executed before it.
 //   transactions_oracle-10  Without failures, a pipelined transaction writes only after the earlier ones of
 //       its client have written all their other keys.
+//   transactions_oracle-11  A transaction that succeeds has run all its valid commands.
 //
 // Rule 3 excuses an increment whose last copy a fault has destroyed (copies-1).
 #include "sim/world.h"
@@ -187,6 +188,10 @@ void sim_transactions_check_end(struct sim *sim, const struct sim_tx_op *op)
         if (sim->scenario == SIM_SCENARIO_HEALTHY && step->state == SIM_ANSWERED &&
             step->follows.counter != 0)
             check_earlier_write(sim, op, step);
+        if (step->state == SIM_ANSWERED && step->op != GR_OP_COUNT && step->err != GR_OK &&
+            gr_err_info(step->err)->class != GR_CLASS_CALLER) // the host judges a barrier
+            sim_oracle_fail(&sim->oracle, "operation %d succeeds without step %d: %s",
+                number_of(sim, op), i, gr_err_info(step->err)->name);
         if (step->state == SIM_ANSWERED && step->written && writes_of(op, 1u << step->key) == 0)
             sim_oracle_fail(&sim->oracle, "operation %d succeeds without having written key %d",
                 number_of(sim, op), step->key);
@@ -209,6 +214,7 @@ static struct sim_copies read_ledger(struct sim *sim, int key, struct gr_arena *
 
 void sim_transactions_loss_begin(struct sim *sim, struct sim_loss *loss)
 {
+    sim_writers_loss(sim, false);
     for (int key = SIM_TX_LEDGER; key < SIM_TX_KEYS; key++)
         loss->before[key - SIM_TX_LEDGER] = read_ledger(sim, key, &loss->arena);
 }
@@ -226,6 +232,7 @@ static void compare_entry(struct sim_tx_step *step, const struct sim_copies *bef
 
 void sim_transactions_loss_end(struct sim *sim, struct sim_loss *loss)
 {
+    sim_writers_loss(sim, true);
     struct sim_transactions *all = &sim->transactions;
     for (int key = SIM_TX_LEDGER; key < SIM_TX_KEYS; key++) {
         struct sim_copies after = read_ledger(sim, key, &loss->arena);
@@ -287,6 +294,7 @@ void sim_transactions_audit(struct sim *sim)
 {
     const struct sim_transactions *all = &sim->transactions;
     sim_transactions_read_all(sim);
+    sim_writers_audit(sim);
     for (const struct sim_tx_op *op = all->op; op < all->op + all->count; op++)
         if (op->ended == 0)
             sim_oracle_fail(&sim->oracle, "operation %d never ends", number_of(sim, op));

@@ -17,6 +17,7 @@
     X(REMOVALS, 90, "acknowledged removals of elements and increments, checked for resurrection")  \
     X(LEDGER_WRITES, 90, "acknowledged increments among transactions, checked for loss")           \
     X(REPLIES, 90, "replies to commands without failures, checked for a serial order")             \
+    X(SINGLE_WRITER, 90, "acknowledged operations of single writers, compared with one server")    \
     X(READS, 90, "reads with a reachable quorum, checked for success")                             \
     X(WRITES, 90, "writes with a reachable quorum, checked for success")
 
@@ -29,6 +30,10 @@
     X(EXCUSED_UNDETECTED, "excused: a command relied on a replica with undetected corruption")     \
     X(EXCUSED_FLUSH, "excused: concurrent with a flush")                                           \
     X(EXCUSED_OVERWRITE, "excused: concurrent with an overwrite or an expiry")                     \
+    X(EXCUSED_INDETERMINATE, "excused: it may or may not include an indeterminate write")          \
+    X(EXCUSED_OVERLAP, "excused: its quorum did not overlap that of an earlier write")             \
+    X(EXCUSED_UNSEEN, "excused: a plain SET did not see the write before it")                      \
+    X(EXCUSED_COPY, "excused: an acknowledged copy was lost")                                      \
     X(EXCUSED_STRICT, "excused: a strict bound needs every owner, and one was missing")            \
     X(EXCUSED_OVERLOAD, "excused: an owner that it needed was overloaded")                         \
     X(EXCUSED_COORDINATOR, "excused: it was sent to a coordinator that was failing")               \

@@ -190,6 +190,10 @@ static void on_write(struct sim *sim, int n, const struct gr_store_write *write)
 
 static void on_reply(struct sim *sim, int n, const struct gr_result *result)
 {
+    if (result->ticket >= WRITER_TICKET) {
+        sim_writers_result(sim, result);
+        return;
+    }
     if (result->ticket >= TRANSACTION_TICKET) {
         sim_transactions_result(sim, result);
         return;
@@ -260,6 +264,8 @@ static void emit(void *host, const struct gr_effect *effect)
     if (node->crash_after > 0)
         node->crash_after--;
     sim_note(sim, (uint64_t)effect->type << 8 | (uint64_t)n);
+    if (sim->scenario != SIM_SCENARIO_NONE && sim_writers_effect(sim, n, effect))
+        return;
     switch (effect->type) {
     case GR_EFFECT_SEND:
         sim_network_send(sim, n, effect);
@@ -312,6 +318,7 @@ void sim_step(struct sim *sim, int n, struct gr_event *event)
     struct sim_node *host = &sim->node[n];
     event->now = sim_now(sim);
     event->wall = sim_clocks_time(sim, n);
+    sim->latest_ms = GR_MAX(sim->latest_ms, event->wall.ms);
     struct emission emission = {sim, n};
     struct gr_sink sink = {emit, &emission};
     gr_node_step(host->node, event, &sink);
@@ -397,6 +404,7 @@ void sim_crash(struct sim *sim, int n)
     host->crash_after = -1;
     host->syncing = host->sync_due = host->sync_failed = false;
     host->urgent = 0;
+    host->reported_down = 0;
     host->tick_at = INT64_MAX;
     host->bad_at = GR_MAX(host->bad_at, sim->now);
     memset(host->linked_run, 0, sizeof host->linked_run);
@@ -612,6 +620,9 @@ static bool world_event(struct sim *sim, struct sim_event *event)
         sim_typed_act(sim);
         struct gr_random *pace = &sim->clients.client[event->node].random;
         sim_push(sim, CLIENT, -1, sim_within(pace, 200, 60000))->node = event->node;
+        break;
+    case WRITER_TURN:
+        sim_writers_act(sim, event->peer);
         break;
     case TRANSACT:
         sim_transactions_act(sim, event->peer);

@@ -8,6 +8,7 @@
 #include "sim/sim.h"
 #include "sim/transactions.h"
 #include "sim/typed.h"
+#include "sim/writers.h"
 #include "wire/disk/disk.h"
 
 // ---- disks -----------------------------------------------------------------------------------
@@ -111,12 +112,13 @@ enum sim_event_kind {
     FAULT_END, // or ends
     START,
     LINK,
-    RELINK,   // nodes try again to make links that are down
-    ASK,      // a client's request, to a process that is stopped or slow
-    NEWS,     // of a ring, or of what a node holds, comes to `peer` (rings.c)
-    SPEAK,    // a node learns that all read the newest frames
-    TRANSACT, // the turn of transaction client `peer`
-    SCENARIO, // a drain or split of the transaction scenario continues
+    RELINK,      // nodes try again to make links that are down
+    ASK,         // a client's request, to a process that is stopped or slow
+    NEWS,        // of a ring, or of what a node holds, comes to `peer` (rings.c)
+    SPEAK,       // a node learns that all read the newest frames
+    TRANSACT,    // the turn of transaction client `peer`
+    WRITER_TURN, // that of client `peer` of writers.c
+    SCENARIO,    // a drain or split of the transaction scenario continues
 };
 
 struct sim_event {
@@ -201,6 +203,9 @@ struct sim_node {
     int64_t overloaded_at, hints_full_at; // and when the last of each was
     // Since when it has taken each peer for unreachable; 0: it does not.
     int64_t lost_at[SIM_NODES_MAX];
+    int64_t found_at[SIM_NODES_MAX],
+        linked_at[SIM_NODES_MAX]; // when that last ended; its link came up
+    unsigned reported_down;       // by its failure detector, a bit each
 };
 
 // An action that goes on: what is needed to end it.
@@ -224,6 +229,8 @@ struct sim {
     struct sim_typed typed;
     enum sim_scenario scenario;
     struct sim_transactions transactions;
+    struct sim_writers writers;
+    int64_t latest_ms;   // the highest time that any node has had
     struct gr_ring ring; // the latest; borrowed from `rings`
     struct sim_ring rings[SIM_RINGS_MAX];
     int ring_count, latest;
@@ -273,6 +280,7 @@ struct sim {
 #define AUDIT_TICKET       ((uint64_t)SIM_CLIENTS_MAX << 32)
 #define TYPED_TICKET       (AUDIT_TICKET << 1)
 #define TRANSACTION_TICKET (AUDIT_TICKET << 2)
+#define WRITER_TICKET      (AUDIT_TICKET << 3)
 
 // copies.c
 // What all disks together have of a key, less what a flush watermark covers.

@@ -224,6 +224,7 @@ static bool run(struct gr_node *node, struct gr_task *task, struct gr_keyop *op,
         refuse(node, task, refusal);
         return false;
     }
+    decision.read.primaries = task->read_owners;
     gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_SAW,
                            .ticket = request->ticket,
                            .result = &decision.read,
@@ -243,6 +244,7 @@ static void send_grant(struct gr_node *node, struct gr_task *task, const struct 
     const struct gr_pen *pen)
 {
     struct gr_lock_grant grant = {.state = *seen, .pen = *pen, .is_ownerless = task->is_ownerless};
+    gr_node_emit_read(node, &task->command, task->read_owners);
     finish(node, task,
         &(struct gr_result){.grant = &grant,
             .replicas_differ = task->replicas_differ,
@@ -390,6 +392,7 @@ static void on_read(
     struct gr_task *task = find(node, asker->call);
     gr_assert(task != NULL && task->state == READING);
     struct gr_result failed = *read;
+    task->read_owners = read->primaries;
     task->replicas_differ |= read->replicas_differ;
     task->is_degraded = read->degraded && !gr_task_only_adds(task);
     task->is_ownerless = task->command.local && read->primaries == 0;
@@ -615,6 +618,7 @@ static void start_reading(struct gr_node *node, struct gr_task *task, const stru
     } else if (sent != NULL && gr_task_is_quorum_with_sender(node, task)) {
         gr_probe(&node->probes, GR_PROBE_COMMAND_CARRIED);
         task->was_carried = true;
+        task->read_owners = 2;
         enqueue_with(node, task, sent);
     } else {
         start_read(node, task, AS_NAMED);

@@ -18,6 +18,7 @@ struct gr_task {
     bool is_degraded, is_ownerless; // its last read was (degraded.c)
     bool awaits_owners;             // execute-10: `result` is the refusal
     struct gr_record read;          // at quorum R
+    uint8_t read_owners;            // that have answered it
     uint8_t combined;               // enum gr_combined
     struct gr_result result;        // the reply, if the write succeeds
     struct gr_pending pending;

@@ -1,0 +1,147 @@
+// Checks that the only writer of a key gets the replies and the final state of one Redis server.
+//
+//   writers_oracle-1  A reply includes every acknowledged value and increment that no later operation has
+//       replaced. It includes none that was replaced or rejected.
+//   writers_oracle-2  An indeterminate write can appear at any later time, and can survive a later delete.
+//       It must not remove or hide a later acknowledged value, unless its reply was lost or the clocks
+//       differ by half of failover_timeout.
+//   writers_oracle-3  writers_excuses.c has the other excuses. A key is not used after an excused write.
+//       Its final state is excused only by such a write, or if a fault has destroyed all copies of one.
+//   writers_oracle-4  An operation counts as checked only if one reply alone would have been accepted.
+#include "sim/world.h"
+
+unsigned sim_writers_decode(struct gr_bytes number)
+{
+    gr_number value = 0;
+    if (number.size > 0 && !gr_number_read_whole(number, &value))
+        return ~0U;
+    unsigned bits = (unsigned)(value / GR_NUMBER_ONE);
+    return (bits & ((1U << SIM_WRITER_KEY_OPS) - 1)) | bits >> SIM_WRITER_KEY_OPS;
+}
+
+unsigned sim_writers_shown(struct sim *sim, const struct gr_record *merged)
+{
+    struct gr_arena arena = {0};
+    enum gr_type type = gr_value_of(&arena, merged, sim_wall(sim)).type;
+    unsigned shown = 0;
+    bool counts;
+    struct gr_item *item;
+    if (type == GR_TYPE_STRING) {
+        struct gr_record view = gr_counter_view(&arena, merged, &counts);
+        shown = sim_writers_decode(gr_record_winner(&view)->value);
+    } else if (type == GR_TYPE_HASH && gr_value_items(&arena, merged, type, &item) > 0) {
+        shown = sim_writers_decode(item->value);
+    }
+    gr_arena_deinit(&arena);
+    return shown;
+}
+
+static bool is_for_hash(const struct sim_writer_op *op)
+{
+    return op->verb == SIM_WRITER_HSET || op->verb == SIM_WRITER_HDEL;
+}
+
+static bool may_have_written(const struct sim_writer_op *op)
+{
+    return sim_writer_is_acknowledged(op) ||
+           (op->outcome == GR_INDETERMINATE && op->verb != SIM_WRITER_GET);
+}
+
+// A command for another type writes only if it has found the key empty.
+static bool replaces(const struct sim_writer_op *by, const struct sim_writer_op *write)
+{
+    return by->verb == SIM_WRITER_INCR || by->verb == SIM_WRITER_HDEL ? is_for_hash(write) : true;
+}
+
+// writers_oracle-2.
+static bool may_overtake(
+    const struct sim *sim, const struct sim_writer_op *late, const struct sim_writer_op *write)
+{
+    int64_t behind_ms = late->ended_ms - write->began_ms;
+    return late->lost_reply || (late->outcome == GR_INDETERMINATE &&
+                                   2 * behind_ms * MS >= sim->node[0].config.failover_timeout.ns);
+}
+
+// The operations that the key must and may include, a bit each.
+struct expected {
+    unsigned must, may, hashes;
+};
+
+static struct expected expect(const struct sim *sim, const struct sim_writer_key *key, int count)
+{
+    struct expected all = {0};
+    for (int i = 0; i < count; i++) {
+        const struct sim_writer_op *write = &key->op[i];
+        bool may = sim_writer_has_value(write) && may_have_written(write);
+        bool must = may && write->outcome == GR_DONE;
+        for (const struct sim_writer_op *by = key->op; by < key->op + count; by++) {
+            if (by == write || !may_have_written(by) || !replaces(by, write))
+                continue;
+            must &= by < write && !may_overtake(sim, by, write);
+            may &= by < write || by->outcome != GR_DONE || write->outcome != GR_DONE;
+        }
+        all.must |= (unsigned)must << i;
+        all.may |= (unsigned)may << i;
+        all.hashes |= (unsigned)is_for_hash(write) << i;
+    }
+    return all;
+}
+
+// writers_oracle-1.
+static bool is_right(const struct sim_writer_op *op, int index, struct expected before)
+{
+    if (sim_writer_is_plain(op))
+        return true;
+    if (op->existed ? before.may == 0 : before.must != 0)
+        return false;
+    if (op->verb == SIM_WRITER_SET || op->verb == SIM_WRITER_DEL)
+        return true;
+    unsigned other_type = op->verb == SIM_WRITER_GET ? 0
+                          : is_for_hash(op)          ? ~before.hashes
+                                                     : before.hashes;
+    if (op->wrong_type)
+        return (before.may & other_type) != 0 && (before.must & ~other_type) == 0;
+    if (is_for_hash(op))
+        return (before.must & other_type) == 0;
+    unsigned shown = op->shown ^ (unsigned)(op->verb == SIM_WRITER_INCR) << index;
+    return (before.must & ~shown) == 0 && (shown & ~before.may) == 0;
+}
+
+void sim_writers_check(struct sim *sim, struct sim_writer_key *key, bool is_final)
+{
+    int index = key->count - 1;
+    const struct sim_writer_op *op = &key->op[index];
+    struct expected before = expect(sim, key, index);
+    enum sim_verdict excuse = key->excuse;
+    if (excuse == SIM_CHECKED && !is_final)
+        excuse = sim_writers_excuse(sim, key, op, before.may);
+    if (sim_writer_is_acknowledged(op)) // writers_oracle-3
+        key->excuse = excuse;
+    if (op->outcome == GR_DONE && !is_final) // writers_oracle-4
+        sim_count(sim, SIM_SINGLE_WRITER,
+            excuse == SIM_CHECKED && before.must != before.may && !sim_writer_is_plain(op)
+                ? SIM_EXCUSED_INDETERMINATE
+                : excuse);
+    if (op->outcome == GR_DONE ? excuse == SIM_CHECKED && !is_right(op, index, before) : is_final)
+        sim_oracle_fail(&sim->oracle,
+            "%s.%d of a single writer%s: existed %d, shows %x, must have %x, may have %x",
+            key->name, index, is_final ? ", at the end" : "", op->existed, op->shown, before.must,
+            before.may);
+}
+
+// writers_oracle-3, copies-1.
+void sim_writers_loss(struct sim *sim, bool has_struck)
+{
+    struct sim_writers *all = &sim->writers;
+    all->losses += has_struck;
+    for (struct sim_writer_key *key = all->key; key <= all->key + all->current; key++) {
+        struct gr_arena arena = {0};
+        struct sim_copies copies = sim_copies_read(sim, &key->key, 0, &arena);
+        unsigned shown = sim_writers_shown(sim, &copies.all) << SIM_WRITER_KEY_OPS |
+                         sim_writers_shown(sim, &copies.replicas);
+        if (has_struck && shown != key->before_loss)
+            key->excuse = SIM_EXCUSED_COPY;
+        key->before_loss = shown;
+        gr_arena_deinit(&arena);
+    }
+}
