@@ -5,9 +5,10 @@ A key is inline up to 4 KiB, has a row for each element above that, and is paged
 import random
 from typing import Any
 
+from cluster import Cluster
 from lib import Cases, Resp, encode
 from paged import COUNT, PAGED_ABOVE, addition, listing, name, names
-from racing import Command
+from racing import Command, clients_of
 
 # At the sizes next to the threshold, the random commands themselves cross it.
 SIZES = (5, 300, PAGED_ABOVE - 2, PAGED_ABOVE + 2, PAGED_ABOVE + 500, PAGED_ABOVE, 300, 5)
@@ -84,6 +85,12 @@ class Walk:
         ours = [[node.receive() for _ in block][-1] for node, block in zip(self.nodes, blocks)]
         self.note(blocks, sorted(map(repr, ours)), sorted(repr(self.redis.ask_all(block)[-1]) for block in blocks))
 
+    def count_twice(self) -> None:
+        """Pipelined blocks count before and after they name an element that was just written."""
+        count, added = (COUNT[self.kind], self.key), self.add(2)
+        self.ask(added)
+        self.ask(*[("MULTI",), count, added, count, self.command(), count, ("EXEC",)] * 2)
+
     def compare_whole(self) -> None:
         def elements(server: Resp) -> Any:
             if self.kind == "hash":
@@ -110,3 +117,30 @@ def compare(cases: Cases, redis: Resp, nodes: list[Resp], each: int) -> None:
             walk.compare_whole()
         cases.ok(not walk.wrong, f"random commands on a {kind} that is inline, in rows, paged, and small again",
                  "\n".join(walk.wrong))
+
+
+def compare_through_restarts(cases: Cases, redis: Resp, cluster: Cluster, each: int) -> None:
+    """Each node misses some writes of the paged keys. `each` pipelines follow while it is being repaired."""
+    walks = [Walk(redis, [], kind) for kind in COUNT]
+    redis.ask("FLUSHALL")
+
+    def run(nodes: list[int], turns: int) -> None:
+        with clients_of(cluster, nodes) as clients:
+            for walk in walks * turns:
+                walk.nodes = list(clients)
+                if walk.used == 0:
+                    walk.resize(PAGED_ABOVE + 2000)
+                walk.count_twice()
+
+    run(list(cluster.nodes), 1)
+    for node in cluster.nodes:
+        cluster.end(node)
+        run([other for other in cluster.nodes if other != node], 2)
+        cluster.start(node)
+        run(list(cluster.nodes), each)
+    with clients_of(cluster, cluster.nodes) as clients:
+        for walk in walks:
+            walk.nodes = list(clients)
+            walk.compare_whole()
+            cases.ok(not walk.wrong, f"pipelined blocks on a paged {walk.kind} while the nodes restart",
+                     "\n".join(walk.wrong))
