@@ -96,6 +96,17 @@ static void set_replaces_missed_write(void)
     trio_check(trio_sent(GR_MSG_READ) == reads, "a SET on a healthy cluster reads nothing");
 }
 
+// lag-3. C has never seen the new ring.
+static void ring_changes_during_an_outage(void)
+{
+    trio_cut(C);
+    report_down(A, C);
+    trio_ring("BA", "AB");
+    trio_pass(POLLS_MS);
+    trio_check(!is_marked(A), "the mark ends");
+    trio_check(gr_node_complete(trio_node(A), 0).ns == 0, "the replication lag stays unknown");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -107,6 +118,8 @@ int main(void)
         {"cut links and pauses mark a node", causes_of_a_mark, 2, {GR_CANARY_CUT_UNMARKED}},
         {"a plain SET replaces a write that its owner has missed", set_replaces_missed_write, 2,
             {GR_CANARY_SET_UNREAD}},
+        {"a mark ends after a ring change during an outage", ring_changes_during_an_outage, 2,
+            {GR_CANARY_MARK_UNENDING}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

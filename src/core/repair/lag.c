@@ -9,8 +9,9 @@
 //       confirmed up to the time of the poll. A partition is complete up to the earliest time of
 //       its peers. A quorum would not do: a write can be acknowledged with one owner's vote.
 //   lag-2  Flush watermarks have no dot, so a peer is confirmed only if it has the same ones.
-//   lag-3  Polls begin only when every member has reported under this ring what it holds, and a peer
-//       answers only under the same ring. No holder can then be overlooked (transfer-6).
+//   lag-3  Polls count only when every member has reported under this ring what it holds, and a peer
+//       answers only under the same ring. No holder can then be overlooked (transfer-6). If a member that
+//       is down has not reported, polls serve only to end the marks of missed-2.
 //   lag-4  A restart and a new ring make the lag unknown, and only later polls count. It is also
 //       unknown before the first scrub, and until corruption is repaired, which restores what was
 //       confirmed (damage-3). The host's clock must continue while the machine is suspended.
@@ -377,8 +378,11 @@ void gr_lag_timer(struct gr_node *node)
     lag->overdue = is_any_overdue && !gr_compare_awaits_hints(node, lag->waited);
     if (lag->overdue && node->config.exchange_interval.ns > 0)
         gr_schedule_at(node, node->now);
+    int unreported = GR_RULE(node, LAG_ANY_REPORT) ? gr_holder_unreported(node) : -1; // lag-3
     if (gr_instant_reached(node->now, lag->poll_at) &&
-        (gr_holder_unreported(node) < 0 || !GR_RULE(node, LAG_ANY_REPORT))) { // lag-3
+        (unreported < 0 || (node->peer[unreported].is_down && GR_RULE(node, MARK_UNENDING)))) {
+        if (unreported >= 0)
+            lag->since = node->now;
         lag->poll_at = gr_instant_after(node->now, interval);
         poll_peers(node);
     }
