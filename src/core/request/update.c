@@ -128,7 +128,7 @@ static void start_read(struct gr_node *node, const struct gr_asker *asker,
         .timed = asker->timed};
     if (request->verb == GR_VERB_SET) { // missed-4
         options.timeout.ns = asker->waits_until.ns - node->now.ns;
-        options.background = inner.timed = true;
+        options.bare = options.background = inner.timed = true;
     }
     gr_get_start(node, &inner, &update->request.key, &options);
 }
@@ -168,7 +168,8 @@ static void read_before_set(struct gr_node *node, const struct gr_put *put)
     struct gr_request request = gr_update_request(node, put);
     gr_assert(put->write.plain && request.w <= put->list.n);
     request.r = (uint8_t)(put->list.n - request.w + 1);
-    if (gr_instant_reached(node->now, asker->waits_until))
+    if (gr_instant_reached(node->now, asker->waits_until) ||
+        !gr_node_has_room(node, gr_request_bytes(&request)))
         start_set(node, asker, &request, &GR_RECORD_NOTHING, put->write.as_command);
     else
         start_read(node, asker, &request, true, put->write.as_command);
