@@ -497,6 +497,8 @@ void gr_redis_transaction_failed(
 // redis_time.c. The command that must precede `next` in its transaction, or NULL.
 struct gr_redis_command *gr_redis_time_locks(
     struct gr_redis *session, const struct gr_redis_command *next);
+// The commands behind this one may use another bucket, or belong to another part of the block.
+bool gr_redis_ends_lookahead(const struct gr_redis_queued *queued);
 // One of its commands ends with an error.
 void gr_redis_transaction_refused(struct gr_redis *session, const struct gr_redis_command *cmd);
 void gr_redis_transaction_end(struct gr_redis *session);

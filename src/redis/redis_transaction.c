@@ -116,22 +116,46 @@ void gr_redis_transaction_end(struct gr_redis *session)
 
 // ---- requests and results --------------------------------------------------------------------
 
+bool gr_redis_ends_lookahead(const struct gr_redis_queued *queued)
+{
+    static const struct gr_redis_group ends = {
+        .names = " select gr.bucket wait waitaof auth hello "};
+    return gr_redis_group_has(&ends, queued->word[0]);
+}
+
+static bool creates_key(const struct gr_redis_queued *queued, struct gr_bytes key)
+{
+    enum { OPTION_WORDS = 8 };
+    static const struct gr_redis_group creates = {
+        .names = " set setex psetex mset hset hmset sadd zadd lpush rpush incr incrby "
+                 "incrbyfloat decr decrby hincrby hincrbyfloat zincrby "};
+    const struct gr_bytes *word = queued->word;
+    uint32_t keys_end =
+        GR_MIN(queued->count, gr_redis_is(word[0], "mset") ? 2U * LOOKAHEAD_COMMANDS : 2U);
+    bool names_key = false;
+    for (uint32_t i = 1; i < keys_end && !names_key; i += 2)
+        names_key = gr_bytes_equal(word[i], key);
+    if (!names_key)
+        return false;
+    uint32_t option = gr_redis_is(word[0], "set")    ? 3
+                      : gr_redis_is(word[0], "zadd") ? 2
+                                                     : OPTION_WORDS;
+    for (; option < GR_MIN(queued->count, (uint32_t)OPTION_WORDS); option++)
+        if (gr_redis_is(word[option], "xx"))
+            return false;
+    return gr_redis_group_has(&creates, word[0]);
+}
+
 // degraded-7.
 static bool is_written_later(const struct gr_redis_transaction *tx, struct gr_bytes key)
 {
-    const struct gr_list_node *at = tx->next;
-    for (int i = 0; at != NULL && i < LOOKAHEAD_COMMANDS; at = at->after, i++) {
-        const struct gr_redis_queued *later = (const struct gr_redis_queued *)at;
-        if (gr_redis_is(later->word[0], "select") || gr_redis_is(later->word[0], "gr.bucket"))
+    const struct gr_list_node *found = tx->next;
+    for (int i = 1; found != NULL && !creates_key((const struct gr_redis_queued *)found, key); i++)
+        found = i < LOOKAHEAD_COMMANDS ? found->after : NULL;
+    for (const struct gr_list_node *at = tx->next; found != NULL && at != found; at = at->after)
+        if (gr_redis_ends_lookahead((const struct gr_redis_queued *)at))
             return false;
-        const struct gr_redis_spec *spec = later->count > 1 && gr_bytes_equal(later->word[1], key)
-                                               ? gr_redis_find(later->word[0])
-                                               : NULL;
-        if (spec != NULL && (spec->flags & GR_REDIS_WRITE) && spec->first == 1 &&
-            spec->key_use != 'd')
-            return true;
-    }
-    return false;
+    return found != NULL;
 }
 
 void gr_redis_transaction_tag(struct gr_redis *session, struct gr_request *request)

@@ -52,11 +52,14 @@ static void login_without_read_quorum(void)
 {
     trio_anew_with(2);
     trio_expect(A, "HSET old stale 1", "1");
+    trio_expect(A, "SET used 1", "OK");
     trio_cut(B);
     expect_block(A, "DEL new\nHSET new user 1\nEXPIRE new 600", "[0 1 1]");
     expect_block(A, "DEL old\nHSET old user 1", "[1 1]");
     expect_block(A, "DEL token\nINCR paid", "-NOTDONE");
     expect_block(A, "DEL token\nSELECT 1\nSET token 1", "-NOTDONE");
+    expect_block(A, "DEL a b\nMSET a 1 b 2", "[0 OK]");
+    expect_block(A, "DEL used\nEXPIRE used 9\nSET used 1 XX\nINCR paid", "-NOTDONE");
     expect_block(A, "INCR limit\nEXPIRE limit 600", "[1 1]");
     trio_mend();
     trio_everywhere("HGETALL old", "[user 1]");
