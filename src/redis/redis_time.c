@@ -3,7 +3,8 @@
 //   redis_time-1  Each value is above all that this node has returned or received, unless those are more
 //       than GR_TIME_SKEW_MS ahead of the cluster time.
 //   redis_time-2  Before its first TIME, a script or block locks the keys that it declares. The grants bring
-//       the latest value of the earlier transactions on those keys (transaction-10).
+//       the latest value of the earlier transactions on those keys (transaction-10). A block does so
+//       separately on each side of a SELECT or a WAIT.
 //   redis_time-3  Those locks are a prefetch, so a missing read quorum is no error. A lock timeout is one.
 //
 // Owns: shared->time_us. Limits: KEYS_MAX keys are locked.
@@ -59,6 +60,8 @@ struct gr_redis_command *gr_redis_time_locks(
     for (const struct gr_list_node *at = tx->unlocked; at != NULL && locks->total < capacity;
          at = at->after) {
         const struct gr_redis_queued *queued = (const struct gr_redis_queued *)at;
+        if (gr_redis_ends_lookahead(queued))
+            break;
         struct gr_redis_command *cmd =
             gr_redis_command_of(session, queued->word, queued->count, true);
         for (uint32_t i = 0; i < cmd->key_count && locks->total < capacity; i++)

@@ -359,6 +359,8 @@ static struct gr_redis_command *next_queued(struct gr_redis *session)
     }
     tx->next = tx->next->after;
     tx->started++;
+    if (cmd->key_count == 0 && gr_redis_ends_lookahead(queued))
+        tx->unlocked = tx->next; // redis_time-2
     return cmd;
 }
 

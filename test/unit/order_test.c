@@ -95,6 +95,8 @@ static void time_follows_the_lock(void)
 {
     trio_hold_lock("n", true);
     expect_block(B, "TIME\nINCR n", "-NOTDONE");
+    begin_block(B, "TIME\nSELECT 1\nINCR n\nSELECT 0\nTIME");
+    trio_check(trio_ask(B, "%s", "")[0] == '[', "no key of another database is locked");
     begin_block(B, "TIME\nINCR n");
     trio_pass(TRIO_DELAY_MS);
     int64_t locked = time_us_of(trio_ask(B2, "TIME"));
