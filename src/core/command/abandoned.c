@@ -9,7 +9,8 @@
 //       or if this node has resumed from a pause that much later. A sender that still waits runs it as a
 //       transaction (solo.c), whose commit replaces only what it has read.
 //   abandoned-3  The sender reports an unknown outcome no earlier than failover_timeout after that time. The
-//       client's next write therefore falls under abandoned-2.
+//       client's next write therefore falls under abandoned-2. A shorter timeout of the client replaces
+//       failover_timeout in both rules.
 //   abandoned-4  Increments, additions to sets and lists, and expiry replace nothing. They are never refused.
 //
 // Owns: nothing.
@@ -47,8 +48,10 @@ bool gr_abandoned_refuses(const struct gr_node *node, const struct gr_decision *
     const struct gr_request *request = d->request;
     if (request->sent == 0 || !d->result.written || !may_replace(request))
         return false;
-    int64_t limit_ms =
-        gr_hybrid_ms(request->sent) + node->config.failover_timeout.ns / gr_span_ms(2).ns;
+    int64_t waits_ns = node->config.failover_timeout.ns;
+    if (request->timeout.ns > 0)
+        waits_ns = GR_MIN(waits_ns, request->timeout.ns);
+    int64_t limit_ms = gr_hybrid_ms(request->sent) + waits_ns / gr_span_ms(2).ns;
     gr_hybrid latest =
         request->scope.count > 0 ? gr_record_time_max(d->seen) : latest_time(d->seen);
     bool has_paused = node->resumed.ms > limit_ms && node->resumed.ms <= node->wall.ms;
