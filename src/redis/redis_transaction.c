@@ -209,6 +209,18 @@ void gr_redis_transaction_refused(struct gr_redis *session, const struct gr_redi
     tx->refusal = gr_arena_copy(&tx->arena, cmd->error);
 }
 
+void gr_redis_transaction_too_large(
+    struct gr_redis *session, struct gr_redis_command *cmd, size_t limit)
+{
+    struct gr_redis_transaction *tx = &session->transaction;
+    gr_redis_fail_as(cmd, GR_PREFIX_ERR,
+        "the replies of this transaction exceed %zu MiB; request less data at a time", limit >> 20);
+    if (tx->failure.err != GR_OK)
+        return;
+    tx->failure = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_LIMIT_READ};
+    tx->refusal = gr_arena_copy(&tx->arena, cmd->error);
+}
+
 static void take_mark(struct gr_redis *session, struct gr_redis_command *cmd, uint32_t index,
     const struct gr_result *result)
 {
