@@ -10,6 +10,7 @@
 //   copies-2  With `durability = commit`, a crash excuses nothing.
 //   copies-3  A replica whose row was removed or altered claims only what its record says. Its clock
 //       would claim that everything missing there was deleted.
+#include "base/hash.h"
 #include "core/data/floor.h"
 #include "sim/world.h"
 
@@ -22,8 +23,19 @@ struct reading {
     struct gr_clock clock; // of one node
     bool held, dropping;   // likewise
     struct gr_record hints;
+    uint64_t digest;
     struct gr_floors floors, replica_floors;
 };
+
+static uint64_t digest_of(const struct gr_record *copy)
+{
+    uint64_t digest = gr_folder_census(copy).digest;
+    for (uint32_t i = 0; i < copy->count; i++)
+        digest += gr_hash64(copy->sibling[i].value, copy->sibling[i].origin.time);
+    for (uint32_t i = 0; i < copy->context.vv_count; i++) // a delete leaves nothing else
+        digest += copy->context.vv[i].counter;
+    return digest;
+}
 
 static bool on_holds(void *host, struct gr_bytes row_key, struct gr_bytes value)
 {
@@ -54,8 +66,10 @@ static bool on_hint(void *host, struct gr_bytes row_key, struct gr_bytes value)
     struct gr_hint hint;
     enum gr_err err = gr_disk_read_hint(row_key, value, reading->arena, &hint);
     gr_assert(err == GR_OK);
-    if (gr_key_equal(&hint.key, reading->key))
+    if (gr_key_equal(&hint.key, reading->key)) {
         reading->hints = gr_record_merge(reading->arena, &reading->hints, &hint.record);
+        reading->digest += digest_of(&hint.record) + 1;
+    }
     return true;
 }
 
@@ -98,6 +112,7 @@ static void add_replica(
         state = gr_record_fill(arena, &state, &reading->clock);
         gr_clock_deinit(&reading->clock);
     }
+    reading->digest += digest_of(&state);
     copies->replicas = gr_record_merge(arena, &copies->replicas, &state);
 }
 
@@ -116,6 +131,7 @@ struct sim_copies sim_copies_read(
         walk(disk, GR_DISK_HINT, &reading, on_hint);
         walk(disk, GR_DISK_FLOOR, &reading, on_floor);
     }
+    copies.digest = reading.digest;
     copies.all = gr_record_merge(arena, &copies.replicas, &reading.hints);
     copies.all = gr_floor_cut(arena, &reading.floors, key->bucket, &copies.all);
     copies.replicas = gr_floor_cut(arena, &reading.replica_floors, key->bucket, &copies.replicas);

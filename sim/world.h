@@ -287,6 +287,7 @@ struct sim {
 struct sim_copies {
     struct gr_record replicas, all; // the latter includes hints
     bool unreadable;                // some replica is, and has been left out
+    uint64_t digest;                // changes when any single copy does
 };
 // The result is in `arena`. `ruined` has a bit for each node where a row of the key was ruined.
 struct sim_copies sim_copies_read(

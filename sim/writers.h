@@ -60,7 +60,9 @@ struct sim_writer_key {
     struct sim_writer_op op[SIM_WRITER_KEY_OPS + 1];
     int count;
     enum sim_verdict excuse; // Not SIM_CHECKED: its state is not defined any more.
+    uint64_t losses;         // faults that have changed one of its copies
     unsigned before_loss;
+    uint64_t digest_before_loss;
 };
 
 struct sim_writer_client {
@@ -76,7 +78,6 @@ struct sim_writers {
     struct sim_writer_key key[SIM_WRITER_KEYS];
     struct sim_writer_client client[SIM_WRITER_CLIENTS];
     int current, ops;
-    uint64_t losses; // faults that have struck a disk
 };
 
 static inline bool sim_writer_has_value(const struct sim_writer_op *op)

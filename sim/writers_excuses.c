@@ -61,7 +61,7 @@ void sim_writers_note_begin(struct sim *sim, struct sim_writer_key *key, struct 
     op->began_ns = sim->now;
     op->began_ms = sim_clocks_time(sim, op->node).ms;
     op->moves = sim->moves;
-    op->losses = sim->writers.losses;
+    op->losses = key->losses;
     op->is_settled = sim_settled(sim, key->partition);
     for (int i = 0; i < key->count - 1; i++)
         op->has[i] = holders_of(sim, key, &key->op[i].dot);
@@ -126,7 +126,7 @@ static enum sim_verdict excuse_read(const struct sim *sim, const struct sim_writ
 {
     const struct sim_writer_op *write = &key->op[index];
     unsigned lacking = owners_of(sim, key) & ~op->has[index];
-    if ((lacking != 0 ? write : op)->losses != sim->writers.losses)
+    if ((lacking != 0 ? write : op)->losses != key->losses)
         return SIM_EXCUSED_COPY;
     if (!op->is_settled || (lacking != 0 && (!write->is_settled || write->moves != op->moves)))
         return SIM_EXCUSED_OVERLAP;
@@ -147,10 +147,10 @@ static enum sim_verdict excuse_set(const struct sim *sim, const struct sim_write
     for (int n = 0; n < sim->node_count; n++)
         assigner |= (unsigned)(sim->node[n].store == op->dot.actor.store) << n;
     if ((write->verb != SIM_WRITER_INCR && (op->covered >> index & 1)) ||
-        ((assigner & op->has[index]) && op->losses == sim->writers.losses && op->is_settled))
+        ((assigner & op->has[index]) && op->losses == key->losses && op->is_settled))
         return SIM_CHECKED;
-    bool may_miss = write->outcome != GR_DONE || !op->is_settled ||
-                    write->losses != sim->writers.losses || !had_time(sim, op) ||
+    bool may_miss = write->outcome != GR_DONE || !op->is_settled || write->losses != key->losses ||
+                    !had_time(sim, op) ||
                     (op->readers != 0 ? excuse_read(sim, key, op, index) != SIM_CHECKED
                                       : !(assigner & owners_of(sim, key)) ||
                                             has_unmarked(sim, op, write, assigner));
@@ -158,7 +158,7 @@ static enum sim_verdict excuse_set(const struct sim *sim, const struct sim_write
         (op->node != write->node || op->life != write->life) && op->began_ms <= write->ended_ms + 1;
     bool may_remain = write->verb == SIM_WRITER_INCR && write->outcome == GR_DONE &&
                       (write->primaries + op->primaries <= sim->ring.n || !write->is_settled ||
-                          write->moves != sim->moves || write->losses != sim->writers.losses);
+                          write->moves != sim->moves || write->losses != key->losses);
     return may_miss && (may_win || may_remain) ? SIM_EXCUSED_UNSEEN : SIM_CHECKED;
 }
 

@@ -133,7 +133,6 @@ void sim_writers_check(struct sim *sim, struct sim_writer_key *key, bool is_fina
 void sim_writers_loss(struct sim *sim, bool has_struck)
 {
     struct sim_writers *all = &sim->writers;
-    all->losses += has_struck;
     for (struct sim_writer_key *key = all->key; key <= all->key + all->current; key++) {
         struct gr_arena arena = {0};
         struct sim_copies copies = sim_copies_read(sim, &key->key, 0, &arena);
@@ -141,7 +140,9 @@ void sim_writers_loss(struct sim *sim, bool has_struck)
                          sim_writers_shown(sim, &copies.replicas);
         if (has_struck && shown != key->before_loss)
             key->excuse = SIM_EXCUSED_COPY;
+        key->losses += has_struck && copies.digest != key->digest_before_loss;
         key->before_loss = shown;
+        key->digest_before_loss = copies.digest;
         gr_arena_deinit(&arena);
     }
 }
