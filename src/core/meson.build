@@ -124,7 +124,6 @@ gr_core_sources = files(
     'request/read/get_degraded.c',
     'request/paged/get_combine.c',
     'request/paged/get_recount.c',
-    'request/read/get_marked.c',
     'request/read/get_repair.c',
     'request/read/get_source.c',
     'request/read/get_status.c',

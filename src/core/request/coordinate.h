@@ -216,8 +216,6 @@ void gr_compose_send_unused(struct gr_node *node, const struct gr_put *put,
 
 // Handles a replica's report of shares that the put has not reset. This may free the put.
 void gr_reset_on_report(struct gr_node *node, struct gr_put *put, const struct gr_record *reported);
-// reset-4. The put must keep its key.
-bool gr_reset_awaits_report(const struct gr_node *node, const struct gr_put *put);
 
 // ---- ownerless.c ----------------------------------------------------------------------------
 
@@ -254,6 +252,8 @@ void gr_sloppy_on_link_down(struct gr_node *node, struct gr_put *put, uint16_t p
 void gr_sloppy_timer(struct gr_node *node, struct gr_put *put);
 // Returns true while a fallback node may still be asked, so the key and value must be kept.
 bool gr_sloppy_open(const struct gr_put *put);
+// reset-4. The put must keep its key.
+bool gr_sloppy_awaits_report(const struct gr_node *node, const struct gr_put *put);
 
 // ---- hint.c ---------------------------------------------------------------------------------
 

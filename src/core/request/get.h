@@ -88,7 +88,7 @@ struct gr_get {
     uint8_t replaced; // positions for which an empty fallback node counts, a bit each
     bool is_degraded;
     bool needs_owner; // get-9; checked again at retry_at
-    // get_marked.c
+    // missed-3
     uint8_t unmarked;   // positions whose owners have answered without a mark, a bit each
     bool awaits_others; // R is met; checked again at retry_at
 };
@@ -192,13 +192,6 @@ bool gr_get_fallback_is_late(const struct gr_node *node, const struct gr_get *ge
 // True: the get has become degraded, or has set an answer aside for that, and must make progress.
 bool gr_get_degrade(struct gr_node *node, struct gr_get *get);
 
-// ---- get_marked.c ------------------------------------------------------------------------------
-
-// That member is about to answer.
-void gr_get_note_mark(struct gr_get *get, uint16_t member, bool is_marked);
-// missed-3. R is met. True: the get waits for further owners, and its timer is set.
-bool gr_get_awaits_others(struct gr_node *node, struct gr_get *get);
-
 // ---- get_unverified.c --------------------------------------------------------------------------
 
 // The answer counts as a failure. Its replica scrubs the partition, and is asked again at get->retry_at.
@@ -231,6 +224,10 @@ bool gr_get_ask(struct gr_node *node, struct gr_get *get, uint8_t position, bool
 void gr_get_ask_again(struct gr_node *node, const struct gr_get *get);
 // Asks a position that has not been asked. Likewise; false: it has failed.
 bool gr_get_ask_first(struct gr_node *node, struct gr_get *get, uint8_t position);
+// That member is about to answer.
+void gr_get_note_mark(struct gr_get *get, uint16_t member, bool is_marked);
+// missed-3. R is met. True: the get waits for further owners, and its timer is set.
+bool gr_get_awaits_others(struct gr_node *node, struct gr_get *get);
 // Asks one more; false if nobody is left. Likewise.
 bool gr_get_ask_next(struct gr_node *node, struct gr_get *get);
 // get-10. False: the get has been answered meanwhile, and may be gone.

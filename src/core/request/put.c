@@ -142,7 +142,8 @@ static void finish(struct gr_node *node, struct gr_put *put, enum gr_outcome out
 // and context are given back.
 static void release(struct gr_node *node, struct gr_put *put)
 {
-    if (!put->answered || put->released || gr_sloppy_open(put) || gr_reset_awaits_report(node, put))
+    if (!put->answered || put->released || gr_sloppy_open(put) ||
+        gr_sloppy_awaits_report(node, put))
         return;
     gr_assert(put->state == GR_PUT_SENT); // its turn would need key and value
     gr_arena_deinit(&put->call.arena);
@@ -161,7 +162,7 @@ void gr_put_count_votes(struct gr_node *node, struct gr_put *put)
 {
     gr_assert(put->state == GR_PUT_SENT);
     const struct gr_quorum *quorum = &put->quorum;
-    bool settled = gr_quorum_settled(quorum) && !gr_reset_awaits_report(node, put);
+    bool settled = gr_quorum_settled(quorum) && !gr_sloppy_awaits_report(node, put);
     bool met = gr_quorum_met(quorum);
     if (put->answered) {
         if (quorum->yes > put->acks_told || quorum->durable > put->durable_told) {

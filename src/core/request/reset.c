@@ -36,18 +36,6 @@ static void ignore_acks(
     (void)node, (void)asker, (void)acks, (void)durable, (void)settled;
 }
 
-bool gr_reset_awaits_report(const struct gr_node *node, const struct gr_put *put)
-{
-    if (!put->write.plain ||
-        put->quorum.primary >= GR_MIN(gr_need_total(&put->need), put->list.n / 2 + 1) ||
-        !GR_RULE(node, LATE_REPORT))
-        return false;
-    for (const struct gr_asked *asked = put->asked; asked < put->asked + put->asked_count; asked++)
-        if (!asked->answered && asked->member == put->list.voter[asked->position])
-            return true;
-    return false;
-}
-
 // reset-2.
 void gr_reset_on_report(struct gr_node *node, struct gr_put *put, const struct gr_record *reported)
 {
