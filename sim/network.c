@@ -302,6 +302,24 @@ void sim_network_upgrade(struct sim *sim)
                 sim_link_changes(sim, a, b, false, 20000);
 }
 
+// It is durable before the node is told, so its next run begins with it.
+void sim_learn_spoken(struct sim *sim, int n)
+{
+    if (sim->spoken && sim->node[n].config.spoken < GR_FRAME_VERSION)
+        sim_push(sim, SPEAK, n, sim_within(&sim->node[n].random, 10, 500000));
+}
+
+void sim_speak(struct sim *sim)
+{
+    if (sim->spoken)
+        return;
+    sim_tell(sim, "all speak version %d for good", GR_FRAME_VERSION);
+    sim->spoken = true;
+    for (int n = 0; n < sim->node_count; n++)
+        if (sim->node[n].node != NULL)
+            sim_learn_spoken(sim, n);
+}
+
 bool sim_network_good(const struct sim *sim, int a, int b, int64_t since)
 {
     return a == b ||

@@ -433,24 +433,6 @@ void sim_crash(struct sim *sim, int n)
     host->down_ms = 0;
 }
 
-// It is durable before the node is told, so its next run begins with it.
-static void learn_spoken(struct sim *sim, int n)
-{
-    if (sim->spoken && sim->node[n].config.spoken < GR_FRAME_VERSION)
-        sim_push(sim, SPEAK, n, sim_within(&sim->node[n].random, 10, 500000));
-}
-
-void sim_speak(struct sim *sim)
-{
-    if (sim->spoken)
-        return;
-    sim_tell(sim, "all speak version %d for good", GR_FRAME_VERSION);
-    sim->spoken = true;
-    for (int n = 0; n < sim->node_count; n++)
-        if (sim->node[n].node != NULL)
-            learn_spoken(sim, n);
-}
-
 void sim_start(struct sim *sim, int n)
 {
     struct sim_node *host = &sim->node[n];
@@ -483,7 +465,7 @@ void sim_start(struct sim *sim, int n)
     sim_disk_load(&host->disk, host->node);
     sim_step(sim, n, &(struct gr_event){.type = GR_EVENT_TICK});
     sim_rings_start(sim, n);
-    learn_spoken(sim, n);
+    sim_learn_spoken(sim, n);
     for (int key = 0; key < sim->clients.keys; key++)
         sim_audit_key(sim, n, key);
     sim_staleness_started(sim, n);

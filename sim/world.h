@@ -320,8 +320,6 @@ void sim_crash(struct sim *sim, int node);
 void sim_tell_space(struct sim *sim, int n);
 void sim_tell_store(struct sim *sim, int node, enum gr_err status);
 void sim_step(struct sim *sim, int node, struct gr_event *event);
-// Every program reads the newest frames for good: each node learns it some time.
-void sim_speak(struct sim *sim);
 void sim_event_free(struct sim_event *event);
 struct sim_event *sim_pop(struct sim *sim);
 
@@ -339,6 +337,9 @@ void sim_network_cut(struct sim *sim, bool notice);
 void sim_network_relink(struct sim *sim);
 // All nodes speak the newest version from now on, and links that spoke another are made anew.
 void sim_network_upgrade(struct sim *sim);
+// Every program reads the newest frames for good: each node learns it some time.
+void sim_speak(struct sim *sim);
+void sim_learn_spoken(struct sim *sim, int node);
 // True if nothing has gone wrong between the two since then.
 bool sim_network_good(const struct sim *sim, int a, int b, int64_t since);
 

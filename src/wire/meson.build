@@ -18,6 +18,7 @@ gr_wire_sources = files(
     'peer/agreed.c',
     'peer/frame.c',
     'peer/frame_command.c',
+    'peer/frame_draw.c',
     'peer/frame_entropy.c',
     'peer/frame_flush.c',
     'peer/frame_lag.c',
