@@ -509,6 +509,8 @@ static void begin(struct world *world, uint64_t seed)
     config.background.slice_rate_max = chance(world, 300) ? 64 : 8000;
     if (config.background.slice_rate_max == 64) // a scrub without end would take them all
         config.scrub_interval = gr_span_ms(100000);
+    if (seed % 2 == 0) // Random peers rarely end the marks of missed.c, which need polls.
+        config.lag_interval.ns = 0;
     world->node = gr_node_new(&config);
     set_links(world, true);
 }
