@@ -23,8 +23,8 @@ enum gr_call_flag {
     X(RECOUNT, GR_CALL_TRACKS, 0, NULL, ignore, ignore, no_timer)                                  \
     /* Gets that share a message. */                                                               \
     X(BATCH, GR_CALL_PATIENT, 0, NULL, gr_get_batch_on_link_down, ignore, gr_get_batch_timer)      \
-    /* An increment that waits for its get, which notices failures and has the timer. */           \
-    X(UPDATE, 0, 0, NULL, ignore, ignore, no_timer)                                                \
+    /* An increment or a SET that waits for its get, which notices failures and has the timer. */  \
+    X(UPDATE, GR_CALL_TRACKS, 0, NULL, ignore, ignore, no_timer)                                   \
     /* One page of keys. */                                                                        \
     X(SCAN, 0, ANSWER(PAGE), gr_keys_on_page, gr_keys_on_link_down, ignore, gr_keys_timer)         \
     /* The number of keys. */                                                                      \

@@ -44,10 +44,11 @@ struct gr_write {
     struct gr_request_id id; // of this request
     struct gr_origin origin;
     struct gr_wall expires;
-    uint32_t default_ttl_s;           // not 0: `expires` comes from it
-    bool remove;                      // a delete: no value
-    bool plain;                       // replaces whatever is there, and `context`
-    gr_as_command read_first;         // update-4; NULL: no read can precede it any more
+    uint32_t default_ttl_s;   // not 0: `expires` comes from it
+    bool remove;              // a delete: no value
+    bool plain;               // replaces whatever is there, and `context`
+    gr_as_command read_first; // update-4; NULL: no read can precede it any more
+    bool is_repeat;           // after that read; the statistics have already counted the write
     const struct gr_increment *count; // of no value: an increment; or NULL
     bool exact;                       // GR_OP_PUT
     struct gr_record shares;          // of an increment or a plain write: what R replicas show

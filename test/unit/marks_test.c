@@ -107,6 +107,17 @@ static void ring_changes_during_an_outage(void)
     trio_check(gr_node_complete(trio_node(A), 0).ns == 0, "the replication lag stays unknown");
 }
 
+// update-4. A host begins as many requests as half of calls_max.
+static void read_before_set_needs_no_room(void)
+{
+    trio_config(B)->calls_max = 8;
+    trio_restart(B);
+    trio_link(A, B, false);
+    uint64_t puts = gr_node_stats(trio_node(B)).puts;
+    trio_expect(B, "MSET a 1 b 2 c 3 d 4", "OK");
+    trio_check(gr_node_stats(trio_node(B)).puts == puts + 4, "each SET counts as one write");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -120,6 +131,8 @@ int main(void)
             {GR_CANARY_SET_UNREAD}},
         {"a mark ends after a ring change during an outage", ring_changes_during_an_outage, 2,
             {GR_CANARY_MARK_UNENDING}},
+        {"a SET that reads first counts as one request", read_before_set_needs_no_room, 2,
+            {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

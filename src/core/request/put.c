@@ -646,7 +646,7 @@ static struct gr_put *begin(struct gr_node *node, const struct gr_asker *asker,
         reject(node, asker, err, gr_put_needed(write, &need), there.up, timeout);
         return NULL;
     }
-    node->stats.puts++;
+    node->stats.puts += !write->is_repeat;
     struct gr_span work = gr_node_write_work(node, &write->draft);
     timeout.ns += asker->timed ? 0 : work.ns;
     struct gr_put *put = gr_call_new(node, GR_CALL_PUT, sizeof *put, asker, timeout);

@@ -67,6 +67,7 @@ static void start_set(struct gr_node *node, const struct gr_asker *asker,
     write.expires = request->expires;
     write.default_ttl_s = request->default_ttl_s;
     write.plain = true;
+    write.is_repeat = read != NULL;
     write.as_command = as_command;
     write.value = request->value;
     write.has_metadata = request->has_metadata;
