@@ -297,6 +297,21 @@ static bool others_wait(void *host, const struct gr_redis *session)
     return false;
 }
 
+// The budgets are those of a healthy cluster. Requests read more until the nodes have polled each other
+// after their start (missed-2).
+static void await_first_polls(void)
+{
+    for (uint16_t n = 0; n < NODES; n++) {
+        for (uint32_t p = 0; p < PARTITIONS; p++) {
+            while (gr_node_may_have_missed(node[n].core, p)) {
+                gr_assert(now.ns < gr_span_ms(60000).ns);
+                now = gr_instant_after(now, gr_span_ms(10));
+                settle();
+            }
+        }
+    }
+}
+
 static void begin(void)
 {
     static const uint64_t counter;
@@ -347,6 +362,7 @@ static void begin(void)
                 step(&node[n],
                     (struct gr_event){.type = GR_EVENT_LINK, .peer = m, .up = true, .run = m + 1u});
     settle();
+    await_first_polls();
 }
 
 // ---- load ----------------------------------------------------------------------------------------
