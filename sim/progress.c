@@ -27,6 +27,8 @@
 //   progress-9  No other request is degraded, and none that has a quorum without it.
 //   progress-10  A write that is acknowledged before failover_timeout is on W hosts, if its reachable
 //       owners and fallback nodes are on that many (put_spread-1).
+//   progress-11  A put with a context may meet the limit for siblings, if a node that was asked for its dot
+//       stores that many values outside the context.
 #include "sim/world.h"
 
 // A replica that has lost something casts no vote until it was told everything again. Nor does
@@ -400,6 +402,24 @@ static bool is_permitted(
     }
 }
 
+// progress-11.
+static bool meets_sibling_limit(struct sim *sim, const struct sim_op *op)
+{
+    bool meets = false;
+    for (int n = 0; n < sim->node_count && op->kind == SIM_PUT && op->key >= 0; n++) {
+        struct gr_arena arena = {0};
+        struct gr_record stored = GR_RECORD_NOTHING;
+        uint32_t kept = 0;
+        if ((n == op->node || (op->drawers >> n & 1)) &&
+            sim_disk_read(&sim->node[n].disk, &sim->clients.key[op->key], &arena, &stored) == GR_OK)
+            for (uint32_t i = 0; i < stored.count; i++)
+                kept += !gr_context_covers(&op->sent, &stored.sibling[i].dot);
+        meets |= kept >= GR_SIBLINGS_MAX;
+        gr_arena_deinit(&arena);
+    }
+    return meets;
+}
+
 // progress-9. An owner that was silent counts as unreachable until it answers the next ping (reach-1).
 static bool is_wrongly_degraded(
     const struct sim *sim, const struct sim_op *op, const struct gr_result *result)
@@ -460,6 +480,7 @@ void sim_progress_end(struct sim *sim, const struct sim_op *op, const char *name
     enum sim_verdict excuse = find_excuse(sim, op, nodes);
     sim_count(sim, op->kind == SIM_GET ? SIM_READS : SIM_WRITES, excuse);
     if (is_permitted(op, excuse, result) ||
+        (result->err == GR_ERR_LIMIT_SIBLINGS && meets_sibling_limit(sim, op)) ||
         (is_behind_failing_command(sim, op) && is_permitted(op, SIM_EXCUSED_LOCKED, result)))
         return;
     struct gr_preference list = gr_node_voters(sim->node[op->node].node, op->partition);
