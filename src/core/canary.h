@@ -137,6 +137,7 @@
     X(LATE_TIMESTAMP, "late-timestamp", "script/command_abandoned", "an abandoned command gets a new timestamp") \
     X(TIME_UNCARRIED, "time-uncarried", "unit/order", "TIME can fall between two transactions on one key") \
     X(REWRITE_REFUSED, "rewrite-refused", "unit/order", "a block that replaces a key needs a read quorum") \
+    X(WEAK_AGAIN, "weak-again", "unit/order", "a transaction repeats a first read that its later step cannot use") \
     X(STEP_FAILS_ALONE, "step-fails-alone", "sim/transactions", "a transaction commits although one of its steps was refused") \
     X(GROUP_READS_EARLY, "group-reads-early", "unit/group", "a transaction uses a read that began before it joined its group") \
     X(STAGE_UNLOCKED, "stage-unlocked", "unit/group", "an ordered unit begins to commit after it has lost a lock") \

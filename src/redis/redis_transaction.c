@@ -128,7 +128,8 @@ static bool creates_key(const struct gr_redis_queued *queued, struct gr_bytes ke
     enum { OPTION_WORDS = 8 };
     static const struct gr_redis_group creates = {
         .names = " set setex psetex mset hset hmset sadd zadd lpush rpush incr incrby "
-                 "incrbyfloat decr decrby hincrby hincrbyfloat zincrby "};
+                 "incrbyfloat decr decrby hincrby hincrbyfloat zincrby "
+                 "setnx hsetnx getset append "};
     const struct gr_bytes *word = queued->word;
     uint32_t keys_end =
         GR_MIN(queued->count, gr_redis_is(word[0], "mset") ? 2U * LOOKAHEAD_COMMANDS : 2U);
@@ -137,12 +138,15 @@ static bool creates_key(const struct gr_redis_queued *queued, struct gr_bytes ke
         names_key = gr_bytes_equal(word[i], key);
     if (!names_key)
         return false;
-    uint32_t option = gr_redis_is(word[0], "set")    ? 3
-                      : gr_redis_is(word[0], "zadd") ? 2
-                                                     : OPTION_WORDS;
-    for (; option < GR_MIN(queued->count, (uint32_t)OPTION_WORDS); option++)
+    static const struct gr_redis_group zadd_options = {.names = " nx gt lt ch incr "};
+    bool is_zadd = gr_redis_is(word[0], "zadd");
+    uint32_t option = is_zadd ? 2 : gr_redis_is(word[0], "set") ? 3 : OPTION_WORDS;
+    for (; option < GR_MIN(queued->count, (uint32_t)OPTION_WORDS); option++) {
         if (gr_redis_is(word[option], "xx"))
             return false;
+        if (is_zadd && !gr_redis_group_has(&zadd_options, word[option]))
+            break;
+    }
     return gr_redis_group_has(&creates, word[0]);
 }
 

@@ -118,6 +118,28 @@ static void command_outlasts_a_pause(void)
     trio_everywhere("GET k", "ab");
 }
 
+// degraded-7.
+static void deleted_key_needs_no_read_quorum(void)
+{
+    trio_anew_with(2);
+    trio_cut(B);
+    expect_block(A, "DEL a\nSET a 1 NX", "[0 OK]");
+    expect_block(A, "DEL b\nGETSET b 1", "[0 nil]");
+    expect_block(A, "DEL c\nZADD c 1 xx", "[0 1]");
+    expect_block(A, "DEL d\nZADD d CH XX 1 m", "-NOTDONE");
+}
+
+// transaction-11.
+static void missing_read_quorum_is_reported_at_once(void)
+{
+    trio_anew_with(2);
+    trio_expect(A, "SET text a", "OK");
+    trio_cut(B);
+    expect_block(A, "GET k\nSET k 1 NX", "-NOTDONE");
+    expect_block(A, "SADD text m\nGETDEL text", "-NOTDONE");
+    trio_check(gr_node_stats(trio_node(A)).restarts == 2, "each block restarts once");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -129,6 +151,10 @@ int main(void)
         {"TIME waits for the locks", time_follows_the_lock, 2, {GR_CANARY_NONE}},
         {"a command from before a pause runs as a transaction", command_outlasts_a_pause, 2,
             {GR_CANARY_PAUSE_IGNORED}},
+        {"a key that the block has deleted needs no read quorum", deleted_key_needs_no_read_quorum,
+            2, {GR_CANARY_NONE}},
+        {"a missing read quorum is reported at once", missing_read_quorum_is_reported_at_once, 2,
+            {GR_CANARY_WEAK_AGAIN}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

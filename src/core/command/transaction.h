@@ -92,8 +92,10 @@ struct gr_used_key {
     bool local;
     enum gr_err refusal;
     struct gr_pen pen;
-    bool replicas_differ;           // decide-7
-    bool anyhow;                    // it was loaded for a command that needs no read quorum
+    bool replicas_differ; // decide-7
+    bool anyhow;          // it was loaded for a command that needs no read quorum
+    bool is_cleared;   // by a degraded delete, which may have found nothing to change (degraded-7)
+    bool was_too_weak; // transaction-11
     bool is_degraded, is_ownerless; // a read of the copy was (degraded.c)
     bool was_read;                  // a command has replied from this copy (decide-5)
     bool counts;                    // the draft has increments

@@ -30,6 +30,8 @@
 //       would commit early, because it could not restart afterwards.
 //   transaction-10  Commits and lock grants carry the latest value of TIME that their node knows. The host can
 //       therefore return values that rise in the serial order of a key.
+//   transaction-11  A key that was loaded without a read quorum is loaded again for a step that needs one. If that
+//       fails, the next attempt needs the quorum from its first step, and is refused without it.
 //
 // Owns: the waiting steps. Limits: transaction_limits.c, memory_max.
 #include "core/command/transaction.h"
@@ -183,6 +185,8 @@ static void on_locked(struct gr_node *node, const struct gr_asker *asker,
         take_state(node, tx, key, step, &grant->state);
         if (tx->units > 0 && (grant->local || grant->refusal != GR_OK)) // group-4
             gr_transaction_restart_alone(node, tx);
+    } else if (result->err == GR_ERR_RESTART && key->was_too_weak && !tx->wrote) {
+        restart_strictly(tx); // transaction-11
     } else if (result->err == GR_ERR_RESTART) {
         tx->conflict = key->key.hash;
         gr_usage_note_contention(node, gr_usage_find(node, &key->key));
@@ -208,7 +212,7 @@ static void load(struct gr_node *node, struct gr_transaction *tx, struct gr_used
     node->memory -= step->arena.bytes;
     step->scope = gr_scope_copy(&step->arena, scope);
     node->memory += step->arena.bytes;
-    key->anyhow = tx->units == 0 &&
+    key->anyhow = tx->units == 0 && !tx->tag.is_strict &&
                   (gr_decide_only_adds(&step->request) || (key->anyhow && key->in_dirty.in));
     struct gr_command command = gr_transaction_command(tx, key, GR_COMMAND_LOCK);
     command.request.scope = step->scope;
@@ -325,8 +329,10 @@ static enum progress run(struct gr_node *node, struct gr_transaction *tx, struct
     bool is_too_weak = key->anyhow
                            ? !gr_decide_only_adds(request)
                            : key->is_degraded && !gr_transaction_may_degrade(node, tx, request);
-    if (is_too_weak && !key->in_dirty.in) // transaction-6
+    if (is_too_weak && !key->in_dirty.in && !key->is_cleared) { // transaction-6
+        key->was_too_weak = GR_RULE(node, WEAK_AGAIN);
         gr_transaction_drop_copy(node, tx, key);
+    }
     struct gr_wall now = GR_RULE(node, MANY_TIMES) ? tx->tag.time : node->wall; // transaction-2
     struct gr_record seen;
     if (key->exceptions != NULL

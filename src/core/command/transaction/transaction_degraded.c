@@ -25,7 +25,7 @@ bool gr_transaction_check_degraded(const struct gr_node *node, struct gr_transac
     if (request->is_rewritten && key->is_degraded && !key->is_ownerless && !tx->is_degraded &&
         GR_RULE(node, REWRITE_REFUSED)) { // degraded-7
         key->is_degraded = false;
-        key->anyhow = true;
+        key->anyhow = key->is_cleared = true;
     }
     if ((key->is_degraded || key->is_ownerless) && !key->in_dirty.in)
         gr_degraded_check(node, decision, key->is_ownerless);

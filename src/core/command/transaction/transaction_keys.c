@@ -23,7 +23,7 @@ void gr_transaction_drop_copy(
     if (key->in_dirty.in)
         gr_list_remove(&tx->dirty, &key->in_dirty);
     gr_working_drop(&key->copy);
-    key->counts = key->is_degraded = false;
+    key->counts = key->is_degraded = key->is_cleared = false;
     key->excess = (struct gr_excess){0};
     gr_transaction_account(node, tx, key);
 }
