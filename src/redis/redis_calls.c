@@ -197,11 +197,14 @@ bool gr_redis_room(struct gr_redis *session, struct gr_redis_command *cmd, size_
         gr_redis_fail(cmd, "ERR reply exceeds the limit of %zu MiB; request less data at a time",
             limit >> 20);
     else if (cmd->inner)
-        gr_redis_transaction_too_large(session, cmd, limit);
+        gr_redis_fail(cmd,
+            "ERR the replies of this transaction exceed %zu MiB; request less data at a time",
+            limit >> 20);
     else
         gr_redis_fail_as(cmd, GR_PREFIX_BUSY,
             "unread replies on this connection exceed %zu MiB; read them, then try again",
             limit >> 20);
+    gr_redis_transaction_too_large(session, cmd);
     return false;
 }
 

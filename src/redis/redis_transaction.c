@@ -18,6 +18,8 @@
 //       only when there is room for its output.
 //   redis_transaction-5  A data command that fails for a temporary reason fails the transaction, also if it
 //       ran outside the working copies or was refused here. A script cannot catch that error.
+//   redis_transaction-6  So does a read that exceeds a size limit. It is a correct command in Redis, and a later
+//       delete would remove the data unread.
 //
 // Owns: session->transaction.
 #include <string.h>
@@ -182,15 +184,16 @@ void gr_redis_transaction_failed(
 {
     struct gr_redis_transaction *tx = &session->transaction;
     gr_assert(result->err != GR_OK);
-    bool is_temporary = gr_err_info(result->err)->class != GR_CLASS_CALLER;
+    bool is_fatal = gr_err_info(result->err)->class != GR_CLASS_CALLER ||
+                    result->err == GR_ERR_LIMIT_READ; // redis_transaction-5, redis_transaction-6
     bool fails = result->aborted || call->cmd->essential ||
                  (call->cmd->needs_locks && result->err == GR_ERR_KEY_LOCKED) ||
-                 (is_temporary && call->cmd->ask.verb != GR_VERB_LOAD); // redis_transaction-5
+                 (is_fatal && call->cmd->ask.verb != GR_VERB_LOAD);
     if (fails && result->outcome > tx->failure.outcome) {
         tx->failure = *result; // only its numbers are used
         tx->refusal.size = 0;
     }
-    if (is_temporary)
+    if (is_fatal)
         gr_redis_combine_cancel(session);
     if (tx->combined == NULL || result->op != GR_OP_COMMIT || result->outcomes == NULL)
         return;
@@ -213,16 +216,18 @@ void gr_redis_transaction_refused(struct gr_redis *session, const struct gr_redi
     tx->refusal = gr_arena_copy(&tx->arena, cmd->error);
 }
 
-void gr_redis_transaction_too_large(
-    struct gr_redis *session, struct gr_redis_command *cmd, size_t limit)
+// redis_transaction-6.
+void gr_redis_transaction_too_large(struct gr_redis *session, const struct gr_redis_command *cmd)
 {
     struct gr_redis_transaction *tx = &session->transaction;
-    gr_redis_fail_as(cmd, GR_PREFIX_ERR,
-        "the replies of this transaction exceed %zu MiB; request less data at a time", limit >> 20);
-    if (tx->failure.err != GR_OK)
+    gr_assert(cmd->failed);
+    if (!cmd->inner || tx->failure.err != GR_OK)
         return;
     tx->failure = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_LIMIT_READ};
-    tx->refusal = gr_arena_copy(&tx->arena, cmd->error);
+    // The reply adds the prefix again.
+    size_t prefix = cmd->prefix == GR_PREFIX_IN_TEXT ? strlen(gr_prefix_text(GR_PREFIX_ERR)) : 0;
+    tx->refusal =
+        gr_arena_copy(&tx->arena, gr_bytes(cmd->error.data + prefix, cmd->error.size - prefix));
 }
 
 static void take_mark(struct gr_redis *session, struct gr_redis_command *cmd, uint32_t index,

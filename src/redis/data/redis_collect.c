@@ -100,11 +100,13 @@ static bool keep_items(struct gr_redis *session, struct gr_redis_command *cmd,
         steps->bytes += item->name.size + item->value.size;
     }
     gr_redis_gather(session, cmd, cmd->page.bytes - before);
-    if (steps->bytes > 2 * session->output_max && !cmd->takes)
+    if (steps->bytes > 2 * session->output_max && !cmd->takes) {
         gr_redis_fail(cmd,
             "ERR the elements exceed the limit of %zu MiB for one command; read them in ranges, or with "
             "HSCAN, SSCAN or ZSCAN",
             2 * session->output_max >> 20);
+        gr_redis_transaction_too_large(session, cmd);
+    }
     return !cmd->failed;
 }
 
