@@ -20,6 +20,13 @@
 // The place of the first such byte from `at` on, or the size.
 static size_t find_byte(struct gr_bytes bytes, size_t at, uint8_t byte)
 {
+    const uint64_t ones = UINT64_MAX / 255;
+    for (uint64_t word; at + sizeof word <= bytes.size; at += sizeof word) {
+        memcpy(&word, bytes.data + at, sizeof word);
+        word ^= ones * byte;
+        if ((word - ones) & ~word & ones << 7) // one of its bytes is zero
+            break;
+    }
     while (at < bytes.size && bytes.data[at] != byte)
         at++;
     return at;

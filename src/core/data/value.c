@@ -124,7 +124,10 @@ bool gr_value_tells(const struct gr_record *part, const struct gr_value *value)
 
 bool gr_value_exists(const struct gr_record *record)
 {
-    return (record->count > 0 && !record->sibling[0].share) || survey(record).last != GR_TYPE_NONE;
+    if (record->count > 0 && !record->sibling[0].share)
+        return true;
+    return record->folder == NULL ? gr_counter_written(record) != 0
+                                  : survey(record).last != GR_TYPE_NONE;
 }
 
 bool gr_value_is_mixed(const struct gr_record *record)
