@@ -61,6 +61,7 @@ struct sim_writer_key {
     int count;
     enum sim_verdict excuse; // Not SIM_CHECKED: its state is not defined any more.
     uint64_t losses;         // faults that have changed one of its copies
+    int unverified_sets;     // writers_oracle-4
     unsigned before_loss;
     uint64_t digest_before_loss;
 };
@@ -119,8 +120,8 @@ void sim_writers_note_begin(struct sim *sim, struct sim_writer_key *key, struct 
 void sim_writers_note_answer(
     const struct sim *sim, const struct sim_writer_key *key, struct sim_writer_op *op, int node);
 void sim_writers_note_end(struct sim *sim, struct sim_writer_key *key, struct sim_writer_op *op);
-// Why it may have missed an earlier operation, or SIM_CHECKED. `live` are those whose values may exist.
+// Why it may have missed the operations of *ret_missed, or SIM_CHECKED. `live` are those whose values may exist.
 enum sim_verdict sim_writers_excuse(const struct sim *sim, const struct sim_writer_key *key,
-    const struct sim_writer_op *op, unsigned live);
+    const struct sim_writer_op *op, unsigned live, unsigned *ret_missed);
 
 #endif

@@ -163,14 +163,18 @@ static enum sim_verdict excuse_set(const struct sim *sim, const struct sim_write
 }
 
 enum sim_verdict sim_writers_excuse(const struct sim *sim, const struct sim_writer_key *key,
-    const struct sim_writer_op *op, unsigned live)
+    const struct sim_writer_op *op, unsigned live, unsigned *ret_missed)
 {
-    enum sim_verdict excuse = SIM_CHECKED;
-    for (int i = 0; i < key->count - 1 && excuse == SIM_CHECKED; i++) {
+    enum sim_verdict first = SIM_CHECKED;
+    *ret_missed = 0;
+    for (int i = 0; i < key->count - 1; i++) {
+        enum sim_verdict excuse = SIM_CHECKED;
         if (sim_writer_is_plain(op) && (live >> i & 1))
             excuse = excuse_set(sim, key, op, i);
         else if (!sim_writer_is_plain(op) && sim_writer_is_acknowledged(&key->op[i]))
             excuse = excuse_read(sim, key, op, i);
+        *ret_missed |= (unsigned)(excuse != SIM_CHECKED) << i;
+        first = first == SIM_CHECKED ? excuse : first;
     }
-    return excuse;
+    return first;
 }

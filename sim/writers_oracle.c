@@ -5,9 +5,11 @@
 //   writers_oracle-2  An indeterminate write can appear at any later time, and can survive a later delete.
 //       It must not remove or hide a later acknowledged value, unless its reply was lost or the clocks
 //       differ by half of failover_timeout.
-//   writers_oracle-3  writers_excuses.c has the other excuses. A key is not used after an excused write.
+//   writers_oracle-3  writers_excuses.c has the other excuses. Each concerns one earlier write, and all others are
+//       still checked. A key is not used after an excused write.
 //       Its final state is excused only by such a write, or if a fault has destroyed all copies of one.
 //   writers_oracle-4  An operation counts as checked only if one reply alone would have been accepted.
+//       A plain SET always gets OK, so it counts as checked only once a later reply of its key has been.
 #include "sim/world.h"
 
 unsigned sim_writers_decode(struct gr_bytes number)
@@ -67,18 +69,21 @@ struct expected {
     unsigned must, may, hashes;
 };
 
-static struct expected expect(const struct sim *sim, const struct sim_writer_key *key, int count)
+// The reply may lack the effects of the `missed` operations.
+static struct expected expect(
+    const struct sim *sim, const struct sim_writer_key *key, int count, unsigned missed)
 {
     struct expected all = {0};
     for (int i = 0; i < count; i++) {
         const struct sim_writer_op *write = &key->op[i];
         bool may = sim_writer_has_value(write) && may_have_written(write);
-        bool must = may && write->outcome == GR_DONE;
+        bool must = may && write->outcome == GR_DONE && !(missed >> i & 1);
         for (const struct sim_writer_op *by = key->op; by < key->op + count; by++) {
             if (by == write || !may_have_written(by) || !replaces(by, write))
                 continue;
             must &= by < write && !may_overtake(sim, by, write);
-            may &= by < write || by->outcome != GR_DONE || write->outcome != GR_DONE;
+            may &= by < write || by->outcome != GR_DONE || write->outcome != GR_DONE ||
+                   (missed >> (by - key->op) & 1);
         }
         all.must |= (unsigned)must << i;
         all.may |= (unsigned)may << i;
@@ -107,22 +112,34 @@ static bool is_right(const struct sim_writer_op *op, int index, struct expected 
     return (before.must & ~shown) == 0 && (shown & ~before.may) == 0;
 }
 
+// writers_oracle-4.
+static void count_plain_sets(struct sim *sim, struct sim_writer_key *key, enum sim_verdict verdict)
+{
+    for (; key->unverified_sets > 0; key->unverified_sets--)
+        sim_count(sim, SIM_SINGLE_WRITER, verdict);
+}
+
 void sim_writers_check(struct sim *sim, struct sim_writer_key *key, bool is_final)
 {
     int index = key->count - 1;
     const struct sim_writer_op *op = &key->op[index];
-    struct expected before = expect(sim, key, index);
+    bool is_defined = key->excuse == SIM_CHECKED, is_done = op->outcome == GR_DONE;
     enum sim_verdict excuse = key->excuse;
-    if (excuse == SIM_CHECKED && !is_final)
-        excuse = sim_writers_excuse(sim, key, op, before.may);
+    unsigned missed = 0;
+    if (is_defined && !is_final)
+        excuse = sim_writers_excuse(sim, key, op, expect(sim, key, index, 0).may, &missed);
+    struct expected before = expect(sim, key, index, missed);
     if (sim_writer_is_acknowledged(op)) // writers_oracle-3
         key->excuse = excuse;
-    if (op->outcome == GR_DONE && !is_final) // writers_oracle-4
+    if (is_done && sim_writer_is_plain(op))
+        key->unverified_sets++;
+    else if (is_done && !is_final) // writers_oracle-4
         sim_count(sim, SIM_SINGLE_WRITER,
-            excuse == SIM_CHECKED && before.must != before.may && !sim_writer_is_plain(op)
-                ? SIM_EXCUSED_INDETERMINATE
-                : excuse);
-    if (op->outcome == GR_DONE ? excuse == SIM_CHECKED && !is_right(op, index, before) : is_final)
+            excuse == SIM_CHECKED && before.must != before.may ? SIM_EXCUSED_INDETERMINATE
+                                                               : excuse);
+    if (key->excuse != SIM_CHECKED || (is_done && !sim_writer_is_plain(op) && missed == 0))
+        count_plain_sets(sim, key, key->excuse);
+    if (is_done ? is_defined && !is_right(op, index, before) : is_final)
         sim_oracle_fail(&sim->oracle,
             "%s.%d of a single writer%s: existed %d, shows %x, must have %x, may have %x",
             key->name, index, is_final ? ", at the end" : "", op->existed, op->shown, before.must,
@@ -138,8 +155,10 @@ void sim_writers_loss(struct sim *sim, bool has_struck)
         struct sim_copies copies = sim_copies_read(sim, &key->key, 0, &arena);
         unsigned shown = sim_writers_shown(sim, &copies.all) << SIM_WRITER_KEY_OPS |
                          sim_writers_shown(sim, &copies.replicas);
-        if (has_struck && shown != key->before_loss)
+        if (has_struck && shown != key->before_loss) {
             key->excuse = SIM_EXCUSED_COPY;
+            count_plain_sets(sim, key, key->excuse);
+        }
         key->losses += has_struck && copies.digest != key->digest_before_loss;
         key->before_loss = shown;
         key->digest_before_loss = copies.digest;
