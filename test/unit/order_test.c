@@ -140,6 +140,26 @@ static void missing_read_quorum_is_reported_at_once(void)
     trio_check(gr_node_stats(trio_node(A)).restarts == 2, "each block restarts once");
 }
 
+// transaction-8, put-8. Each GR.GET waits for C, and the first commits the INCR.
+static void delete_follows_a_concurrent_set(void)
+{
+    use_tiny_sizes(GR_WRITE_ELEMENTS);
+    trio_expect(A, "HSET h f1 1 f2 2", "2");
+    trio_expect(C, "HINCRBY h f3 1", "1");
+    trio_expect(A, "INCRBY n 0", "0");
+    trio_delay(C, true);
+#define SLOW_STEP "GR.GET o R 3\nSET o 1\n"
+    begin_block(
+        B, "INCR n\nHEXISTS h f1\n" SLOW_STEP SLOW_STEP SLOW_STEP SLOW_STEP SLOW_STEP "DEL h");
+    trio_pass(TRIO_DELAY_MS);
+    trio_expect(A, "SET h text", "OK");
+    const char *reply = trio_ask(B, "%s", "");
+    trio_check(strncmp(reply, "[1 1 ", 5) == 0, reply);
+    trio_delay(C, false);
+    trio_mend();
+    trio_everywhere("MGET n h", "[1 nil]");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -155,6 +175,8 @@ int main(void)
             2, {GR_CANARY_NONE}},
         {"a missing read quorum is reported at once", missing_read_quorum_is_reported_at_once, 2,
             {GR_CANARY_WEAK_AGAIN}},
+        {"a plain SET does not split a block that deletes its key", delete_follows_a_concurrent_set,
+            2, {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

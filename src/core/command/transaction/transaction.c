@@ -24,7 +24,7 @@
 //       (exceptions.c), the step waits for the scan.
 //   transaction-8  Repair and replicated writes ignore locks. A transaction therefore clears a key that it
 //       has read only if every later load shows the same elements. Otherwise it restarts, or the step is
-//       refused.
+//       refused. A plain SET that has replaced all elements (put-8) is no reason to refuse.
 //   transaction-9  A read takes a shared lock if the key is rarely written (usage.c). A transaction that
 //       then changes that key restarts, and runs alone: it shares nothing. It also does so before it
 //       would commit early, because it could not restart afterwards.
@@ -260,7 +260,8 @@ static enum progress check_clear(struct gr_node *node, struct gr_transaction *tx
         give_way(node, tx);
         return WAITS;
     }
-    if (key->has_changed || (scans && key->scans == SCANS_MAX)) {
+    bool has_unread = key->has_changed && decision->read.value.type != GR_TYPE_STRING;
+    if (has_unread || (scans && key->scans == SCANS_MAX)) {
         decision->result = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_DIVERGED};
         return ANSWERED;
     }
