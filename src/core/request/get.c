@@ -174,8 +174,10 @@ static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
     gr_assert(!merged || has_values(get)); // get-2
     gr_assert(!merged || gr_need_met(&get->need, gr_get_counted(get)) || !GR_RULE(node, ONE_READ));
     get->answered = true;
+    uint8_t owners = primaries(get);
     if (err == GR_ERR_READ_QUORUM && get->options.anyhow) {
         merge_all(node, get, true);
+        owners = has_values(get) ? owners : 0;
         get->merged = has_values(get) ? get->merged : GR_RECORD_NOTHING;
         err = GR_OK;
     }
@@ -187,7 +189,7 @@ static void answer(struct gr_node *node, struct gr_get *get, enum gr_err err)
         .outcome = err == GR_OK ? GR_DONE : GR_REJECTED,
         .err = err,
         .acks = gr_get_answers(get),
-        .primaries = primaries(get),
+        .primaries = owners,
         .needed = GR_MAX(gr_need_total(&get->need), get->options.pr),
         .quorum = get->options.r,
         .reached = gr_quorum_by_site(get->options.r)
