@@ -575,9 +575,11 @@ static void end_attempt(struct sim *sim, struct sim_tx_op *last)
     for (struct sim_tx_op *op = first; op <= last; op++) {
         op->answered = true;
         sim_transactions_check_end(sim, op);
-        if (!restarts)
+        if (!restarts || op->outcome == GR_DONE)
             end_operation(sim, op);
     }
+    for (; restarts && first->ended != 0; first++) // the others run one after the other
+        last->tag.is_alone = true;
     if (restarts) {
         next = first;
         first->tag = last->tag;

@@ -173,6 +173,8 @@ struct sim_tx_op *sim_pipeline_next(struct sim_tx_op *op);
 struct sim_tx_op *sim_pipeline_first(struct sim_tx_op *op);
 // The attempt has ended with this result during unit `last`. Gives each unit so far its outcome.
 void sim_pipeline_settle(struct sim_tx_op *last, const struct gr_result *result);
+// The first units have committed, and the others have not begun to.
+bool sim_pipeline_is_cut_short(const struct sim_tx_op *last, const struct gr_result *result);
 // The two operations are being committed by one group.
 bool sim_pipeline_shares_commit(const struct sim_tx_op *a, const struct sim_tx_op *b);
 

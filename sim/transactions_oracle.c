@@ -135,7 +135,8 @@ void sim_transactions_check_step(struct sim *sim, const struct sim_tx_op *op,
     const struct sim_tx_step *step, const struct gr_result *result)
 {
     int number = number_of(sim, op), w = sim->node[op->node].config.w;
-    bool restarts = result->aborted && result->err == GR_ERR_RESTART;
+    bool restarts =
+        (result->aborted && result->err == GR_ERR_RESTART) || sim_pipeline_is_cut_short(op, result);
     if (must_succeed(sim, op) && result->err != GR_OK && result->err != GR_ERR_WRONG_TYPE &&
         !restarts)
         sim_oracle_fail(&sim->oracle, "operation %d had to succeed: %s", number,
