@@ -122,6 +122,7 @@
     X(GROUP_LEAKS, "group-leaks", "unit/group", "a unit is rejected although a written one has seen its change") \
     X(UNITS_OVERLAP, "units-overlap", "unit/group sim/transactions", "the pipelined transactions of a connection are committed in parallel") \
     X(LATE_REPORT, "late-report", "script/put_late_report", "an increment that is reported after the reply to a SET remains") \
+    X(REPORT_ONCE, "report-once", "unit/order", "an acknowledgement counts although the report before it was lost") \
     X(SET_UNREAD, "set-unread", "unit/marks", "a marked owner assigns the dot of a plain SET without a read") \
     X(OWNER_UNAWAITED, "owner-unawaited", "script/put_awaits_owner", "a hint completes W while a second owner is about to answer") \
     X(MARKED_SUFFICE, "marked-suffice", "unit/marks", "two marked owners make a read quorum") \

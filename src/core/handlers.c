@@ -14,10 +14,12 @@
 static void on_put_answer(
     struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_message *message)
 {
-    if (message->type == GR_MSG_ACK)
+    if (message->record.count > 0) {
+        gr_reset_on_report(node, (struct gr_put *)call, peer, &message->record);
+        call = gr_call_find(node, GR_CALL_PUT, message->id);
+    }
+    if (message->type == GR_MSG_ACK && call != NULL)
         gr_sloppy_on_ack(node, (struct gr_put *)call, peer, message);
-    else
-        gr_reset_on_report(node, (struct gr_put *)call, &message->record);
 }
 
 static void on_hint_answer(

@@ -25,8 +25,8 @@
        list, asked_by. With `durable`, sync before the acknowledgement in every durability         \
        mode. */                                                                                    \
     X(DELTA, 3, "delta", GR_SPOKEN_OLDEST, on_replica_request, delta, KEY)                         \
-    /* The write was stored: status, durable. An ACK that is not durable is followed by one        \
-       that is. */                                                                                 \
+    /* The write was stored: status, durable, record (reset-5). An ACK that is not durable is      \
+       followed by one that is. */                                                                 \
     X(ACK, 4, "ack", GR_SPOKEN_OLDEST, on_answer, ack, STATUS)                                     \
     /* Asks for the state of a key: key, bare, owed_to, scope, bounded. */                         \
     X(READ, 5, "read", GR_SPOKEN_OLDEST, on_replica_request, read, KEY)                            \

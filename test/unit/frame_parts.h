@@ -260,6 +260,10 @@ static inline struct gr_message some_message(
     m.bare = type == GR_MSG_READ && gr_random_chance(random, 500);
     if (type == GR_MSG_READ)
         m.scope = some_scope(random, arena);
+    if (type == GR_MSG_ACK) {
+        struct gr_record report = some_record(random, arena, SOME_ALL);
+        m.record = report.count > 0 ? report : GR_RECORD_NOTHING;
+    }
     if (type == GR_MSG_STATE)
         m.record = some_record(random, arena, SOME_ANY);
     bool asks_page = type == GR_MSG_SCAN || type == GR_MSG_DUMP;

@@ -160,6 +160,22 @@ static void delete_follows_a_concurrent_set(void)
     trio_everywhere("MGET n h", "[1 nil]");
 }
 
+// reset-5. C misses the increment, and then assigns the dot of the SET.
+static void set_resets_without_the_report(void)
+{
+    trio_pass(3000);
+    trio_expect(A, "INCR {n}claims", "1");
+    trio_delay(C, true);
+    trio_expect(A, "INCR n", "1");
+    trio_pass(5);
+    trio_drop(GR_MSG_STATE, true);
+    trio_expect(C, "SET n 7", "OK");
+    trio_drop(GR_MSG_STATE, false);
+    trio_delay(C, false);
+    trio_mend();
+    trio_everywhere("GET n", "7");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -177,6 +193,8 @@ int main(void)
             {GR_CANARY_WEAK_AGAIN}},
         {"a plain SET does not split a block that deletes its key", delete_follows_a_concurrent_set,
             2, {GR_CANARY_NONE}},
+        {"a SET resets an increment whose report is lost", set_resets_without_the_report, 2,
+            {GR_CANARY_REPORT_ONCE}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

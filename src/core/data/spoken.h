@@ -12,6 +12,7 @@ enum {
     GR_SPOKEN_OVERLAP = 8, // write_order = overlap
     GR_SPOKEN_TIME = 8,    // lock grants and commits carry the latest value of TIME
     GR_SPOKEN_SENT = 8,    // a command carries the time at which it was sent
+    GR_SPOKEN_REPORT = 8,  // an acknowledgement repeats the report of missed increments
     GR_SPOKEN_MARKS = 8,   // an owner says that it may have missed writes
 };
 

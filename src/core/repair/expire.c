@@ -84,8 +84,7 @@ static bool may_go(const struct gr_node *node, const struct batch *batch, const 
 }
 
 // expire-3.
-static void on_written(
-    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *ended)
+static void on_written(struct gr_node *node, struct gr_keyop *op, const struct gr_record *ended)
 {
     gr_assert(op->kind == GR_KEYOP_EXPIRE);
     if (op->dot.counter == 0)

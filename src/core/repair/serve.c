@@ -443,8 +443,7 @@ static void tell_outcome(struct gr_node *node, const struct gr_keyop *op, enum g
     send_outcome(node, op, &taken);
 }
 
-static void on_merged(
-    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *merged)
+static void on_merged(struct gr_node *node, struct gr_keyop *op, const struct gr_record *merged)
 {
     tell_outcome(node, op, GR_OK, merged);
 }

@@ -5,8 +5,7 @@
 // Owns: nothing. node->spent belongs to spent.c.
 #include "core/repair/repair.h"
 
-static void on_written(
-    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *ended)
+static void on_written(struct gr_node *node, struct gr_keyop *op, const struct gr_record *ended)
 {
     if (op->dot.counter != 0)
         gr_replica_tell(node, op, ended);

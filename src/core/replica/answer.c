@@ -113,8 +113,7 @@ static bool on_drawn(struct gr_node *node, struct gr_keyop *op, const struct gr_
 }
 
 // reset-1. The report is sent before the acknowledgement.
-static void on_written(
-    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *merged)
+static void on_written(struct gr_node *node, struct gr_keyop *op, const struct gr_record *merged)
 {
     if (op->kind != GR_KEYOP_DELTA || merged->count < 2)
         return;
@@ -122,9 +121,17 @@ static void on_written(
     if (value == NULL || value->share)
         return;
     struct gr_record missed = gr_counter_before(&node->scratch, merged, value->origin.time);
-    if (missed.count > 0)
-        show(node, op->peer, op->peer_call, &op->key, false, false, &GR_SCOPE_ALL, GR_OK, &missed,
-            NULL);
+    if (missed.count == 0)
+        return;
+    show(
+        node, op->peer, op->peer_call, &op->key, false, false, &GR_SCOPE_ALL, GR_OK, &missed, NULL);
+    if (node->config.spoken < GR_SPOKEN_REPORT || !GR_RULE(node, REPORT_ONCE))
+        return;
+    node->memory -= op->arena.bytes;
+    struct gr_record *report = gr_arena_new(&op->arena, struct gr_record);
+    *report = gr_record_copy(&op->arena, &missed, false);
+    op->report = report; // reset-5
+    node->memory += op->arena.bytes;
 }
 
 static void on_stored(

@@ -69,6 +69,8 @@ void gr_keyop_tell_ack(
               !GR_RULE(node, EARLY_DURABLE)); // durability-1
     struct gr_message ack = {
         .type = GR_MSG_ACK, .id = op->peer_call, .status = status, .durable = durable};
+    if (op->report != NULL)
+        ack.record = *op->report;
     (void)gr_node_send(node, op->peer, &ack);
 }
 
@@ -91,8 +93,10 @@ void gr_keyop_applied(struct gr_node *node, struct gr_keyop *op)
     op->told = true;
     gr_node_foreground(node, op->since);
     gr_assert(node->memory >= op->arena.bytes);
-    node->memory -= op->arena.bytes;
-    gr_arena_deinit(&op->arena);
+    if (op->report == NULL) {
+        node->memory -= op->arena.bytes;
+        gr_arena_deinit(&op->arena);
+    }
     op->key = (struct gr_key){.slot = 0};
     op->incoming = GR_RECORD_NOTHING;
     bool durable = !GR_RULE(node, EARLY_DURABLE);
@@ -116,7 +120,7 @@ void gr_replica_on_applied(struct gr_node *node, uint64_t number)
 void gr_keyop_end(struct gr_node *node, struct gr_keyop *op, enum gr_err err)
 {
     gr_assert(!op->told || err == GR_OK); // what was acknowledged is not taken back
-    gr_assert(!op->told || op->arena.bytes == 0);
+    gr_assert(!op->told || op->arena.bytes == 0 || op->report != NULL);
     gr_assert(err != GR_OK || !gr_keyop_waits(op) || op->write_number <= node->synced ||
               !GR_RULE(node, ACK_BEFORE_SYNC));             // replica-3
     bool own = op->kind == GR_KEYOP_DELTA && op->call != 0; // a hint kept here for this node

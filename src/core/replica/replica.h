@@ -180,8 +180,7 @@ struct gr_keyop_to {
     bool (*is_wanted)(struct gr_node *node, const struct gr_keyop *op);
     // Runs when the write has been emitted. `record` is the result of an OFFER, or else the merged
     // change.
-    void (*written)(
-        struct gr_node *node, const struct gr_keyop *op, const struct gr_record *record);
+    void (*written)(struct gr_node *node, struct gr_keyop *op, const struct gr_record *record);
     // Runs when the write is applied or durable, or has failed. If the write was not durable at
     // first, it runs again when it is.
     void (*stored)(struct gr_node *node, const struct gr_keyop *op, enum gr_err err, bool durable);
@@ -223,11 +222,12 @@ struct gr_keyop {
     bool unverified;            // The incoming state may remove no value (absence-6).
     struct gr_record stored;    // The record that was read, kept during verification.
     struct gr_instant deadline;
-    struct gr_record incoming; // The operation merges this write or state.
-    struct gr_dot dot;         // This identifies the operation's write.
-    uint32_t index;            // This is a position in an exchange, expiry batch or sliced write.
-    uint64_t write_number;     // The acknowledgement waits for this WRITE.
-    uint8_t step;              // This is an enum gr_step.
+    struct gr_record incoming;      // The operation merges this write or state.
+    const struct gr_record *report; // Its acknowledgements repeat this (reset-5), or NULL.
+    struct gr_dot dot;              // This identifies the operation's write.
+    uint32_t index;        // This is a position in an exchange, expiry batch or sliced write.
+    uint64_t write_number; // The acknowledgement waits for this WRITE.
+    uint8_t step;          // This is an enum gr_step.
     uint16_t page;
     bool repages;          // The whole key is read, to add or remove the page table.
     bool waited;           // The operation has waited for the purge of flushed elements (steps-3).

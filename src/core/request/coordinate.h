@@ -109,11 +109,12 @@ struct gr_asked {
     struct gr_instant asked_at;
     uint8_t position;
     bool answered;
-    bool applied;    // The node has acknowledged, and its link has not gone down since.
-    bool is_stalled; // The node's storage engine has stalled (sloppy_quorum-10).
-    bool stored;     // The node has acknowledged.
-    uint8_t keeps;   // The other seats for which it was sent a hint, a bit each (sloppy_quorum-8).
-    bool durable;    // The node has synced the write, and sends no further answer.
+    bool applied;      // The node has acknowledged, and its link has not gone down since.
+    bool is_stalled;   // The node's storage engine has stalled (sloppy_quorum-10).
+    bool has_reported; // The node has reported missed increments (reset-1).
+    bool stored;       // The node has acknowledged.
+    uint8_t keeps; // The other seats for which it was sent a hint, a bit each (sloppy_quorum-8).
+    bool durable;  // The node has synced the write, and sends no further answer.
 };
 
 enum { GR_ASKED_MAX = 32 };
@@ -215,7 +216,8 @@ void gr_compose_send_unused(struct gr_node *node, const struct gr_put *put,
 // ---- reset.c --------------------------------------------------------------------------------
 
 // Handles a replica's report of shares that the put has not reset. This may free the put.
-void gr_reset_on_report(struct gr_node *node, struct gr_put *put, const struct gr_record *reported);
+void gr_reset_on_report(
+    struct gr_node *node, struct gr_put *put, uint16_t peer, const struct gr_record *reported);
 
 // ---- ownerless.c ----------------------------------------------------------------------------
 

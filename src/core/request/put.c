@@ -214,8 +214,7 @@ static bool on_own_drawn(struct gr_node *node, struct gr_keyop *op, const struct
     return true;
 }
 
-static void on_own_written(
-    struct gr_node *node, const struct gr_keyop *op, const struct gr_record *delta)
+static void on_own_written(struct gr_node *node, struct gr_keyop *op, const struct gr_record *delta)
 {
     struct gr_put *put = find(node, op->call);
     gr_assert(put != NULL && put->state == GR_PUT_WAITING);

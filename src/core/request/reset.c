@@ -13,10 +13,12 @@
 //       increments count as concurrent with the SET.
 //   reset-4  If fewer than W owners have acknowledged the SET, and no majority, the others can report after the
 //       reply. The put is kept until they have answered, or until its timeout.
+//   reset-5  The report is sent before the replica syncs, and each acknowledgement repeats it. No vote can
+//       therefore count whose report was lost.
 //
 // Owns: nothing. The second write is a put of its own.
 #include "core/data/draft.h"
-#include "core/request/coordinate.h"
+#include "core/request/sloppy_send.h"
 
 static void on_reset(
     struct gr_node *node, const struct gr_asker *asker, const struct gr_result *reset, bool settled)
@@ -37,11 +39,16 @@ static void ignore_acks(
 }
 
 // reset-2.
-void gr_reset_on_report(struct gr_node *node, struct gr_put *put, const struct gr_record *reported)
+void gr_reset_on_report(
+    struct gr_node *node, struct gr_put *put, uint16_t peer, const struct gr_record *reported)
 {
     if (!put->write.plain || put->state != GR_PUT_SENT || put->released ||
         !GR_RULE(node, SET_MISSES))
         return;
+    struct gr_asked *asked = gr_sloppy_find(put, peer);
+    if (asked == NULL || asked->has_reported) // reset-5
+        return;
+    asked->has_reported = true;
     struct gr_arena *arena = &node->scratch;
     struct gr_record shares = gr_counter_before(arena, reported, put->write.origin.time);
     if (shares.count == 0)

@@ -208,14 +208,23 @@ static int64_t read_count(struct gr_field_in *in)
 
 // ---- messages with few fields ----------------------------------------------------------------
 
+enum { ACK_DURABLE = 1, ACK_REPORT = 2 };
+
 GR_FRAME_WRITE(ack)
 {
-    gr_write_u8(out->writer, m->durable);
+    gr_write_u8(out->writer, m->durable | (m->record.count > 0 ? ACK_REPORT : 0));
+    if (m->record.count > 0)
+        gr_field_write_record(out, &m->record, false);
 }
 
 GR_FRAME_READ(ack)
 {
-    m->durable = gr_field_read_u8(in, 1);
+    uint8_t flags = gr_field_read_u8(in, ACK_DURABLE | ACK_REPORT);
+    m->durable = flags & ACK_DURABLE;
+    if (!(flags & ACK_REPORT))
+        return;
+    m->record = gr_field_read_record(in, GR_FIELD_VALUES_ALL);
+    in->reader.bad |= m->record.count == 0;
 }
 
 GR_FRAME_WRITE(repair)
