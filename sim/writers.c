@@ -291,6 +291,9 @@ bool sim_writers_effect(struct sim *sim, int node, const struct gr_effect *effec
     }
     if (effect->type == GR_EFFECT_NAMED && is_own(sim, effect->named->id))
         note_write(sim, op, node, effect->named);
+    else if (effect->type == GR_EFFECT_NAMED && effect->named->id.run != WRITER_TICKET &&
+             sim_writer_is_plain(op) && op->dot.counter != 0 && node == op->sender)
+        op->reset = effect->named->dot;
     const struct gr_command *command = effect->command;
     if (effect->type == GR_EFFECT_SAW && command->request.transaction.number == 0 &&
         (command->kind == GR_COMMAND_LOCK

@@ -48,9 +48,10 @@ struct sim_writer_op {
     int read_owners;   // with answers from at least so many owners
     unsigned unmarked; // have answered or assigned a dot without the mark of missed-1
     struct gr_dot dot;
-    int sender;       // of its write
-    unsigned covered; // earlier operations in the context of that write
-    unsigned holders; // the owners that had it at its reply
+    struct gr_dot reset; // of the second write of a plain SET (reset-2)
+    int sender;          // of its write
+    unsigned covered;    // earlier operations in the context of that write
+    unsigned holders;    // the owners that had it at its reply
 };
 
 struct sim_writer_key {

@@ -22,13 +22,15 @@ static unsigned owners_of(const struct sim *sim, const struct sim_writer_key *ke
     return owners;
 }
 
+// A plain SET can consist of two writes.
 static unsigned holders_of(
-    const struct sim *sim, const struct sim_writer_key *key, const struct gr_dot *dot)
+    const struct sim *sim, const struct sim_writer_key *key, const struct sim_writer_op *op)
 {
     unsigned holders = 0;
-    for (int n = 0; n < sim->node_count && dot->counter != 0; n++)
+    for (int n = 0; n < sim->node_count && op->dot.counter != 0; n++)
         if (sim->node[n].node != NULL && !gr_node_damaged(sim->node[n].node, key->partition) &&
-            sim_has_seen(sim, n, key->partition, dot))
+            sim_has_seen(sim, n, key->partition, &op->dot) &&
+            (op->reset.counter == 0 || sim_has_seen(sim, n, key->partition, &op->reset)))
             holders |= 1U << n;
     return holders & owners_of(sim, key);
 }
@@ -64,7 +66,7 @@ void sim_writers_note_begin(struct sim *sim, struct sim_writer_key *key, struct 
     op->losses = key->losses;
     op->is_settled = sim_settled(sim, key->partition);
     for (int i = 0; i < key->count - 1; i++)
-        op->has[i] = holders_of(sim, key, &key->op[i].dot);
+        op->has[i] = holders_of(sim, key, &key->op[i]);
     sim_writers_note_answer(sim, key, op, op->node);
 }
 
@@ -91,7 +93,7 @@ void sim_writers_note_end(struct sim *sim, struct sim_writer_key *key, struct si
     op->ended_ns = sim->now;
     op->ended_ms = sim->latest_ms;
     op->is_settled &= op->moves == sim->moves;
-    op->holders = holders_of(sim, key, &op->dot);
+    op->holders = holders_of(sim, key, op);
     if (!sim_writer_is_acknowledged(op) || !op->is_settled || !had_time(sim, op))
         return;
     int reached = __builtin_popcount(reached_by(sim, op, 1U << op->sender) & owners_of(sim, key));
@@ -130,7 +132,10 @@ static enum sim_verdict excuse_read(const struct sim *sim, const struct sim_writ
         return SIM_EXCUSED_COPY;
     if (!op->is_settled || (lacking != 0 && (!write->is_settled || write->moves != op->moves)))
         return SIM_EXCUSED_OVERLAP;
-    bool overlaps = write->primaries + op->read_owners > sim->ring.n ||
+    int acknowledged = write->reset.counter == 0
+                           ? write->primaries
+                           : GR_MIN(write->primaries, __builtin_popcount(write->holders));
+    bool overlaps = acknowledged + op->read_owners > sim->ring.n ||
                     __builtin_popcount(lacking) < op->read_owners;
     bool had_to_wait = had_time(sim, op) &&
                        (reached_by(sim, op, op->readers | 1U << op->node) & op->has[index]) != 0 &&
