@@ -325,8 +325,9 @@ static bool has_listed_quorum(const struct sim *sim, const struct sim_op *op, un
 static bool is_overdue_before(
     const struct sim *sim, const struct sim_op *other, const struct sim_op *op)
 {
-    return other != op && is_command(other) && other->key == op->key &&
-           other->partition == op->partition && other->issued_ns <= op->issued_ns &&
+    bool locks = is_command(other) || other->coordinator != 0; // as a plain SET of a paged key does
+    return other != op && locks && other->key == op->key && other->partition == op->partition &&
+           other->issued_ns <= op->issued_ns &&
            sim->now - other->issued_ns >= sim->node[op->node].config.write_timeout.ns &&
            reachable(sim, other, other->node) != (1u << sim->node_count) - 1;
 }
