@@ -178,6 +178,7 @@ static void end(struct sim *sim, int c, const struct gr_result *result)
         return;
     op->lost_reply = result == NULL;
     op->outcome = result == NULL                     ? GR_INDETERMINATE
+                  : op->aborted                      ? GR_REJECTED
                   : result->err == GR_ERR_WRONG_TYPE ? GR_DONE
                                                      : result->outcome;
     op->primaries = result == NULL ? 0 : result->primaries;
@@ -199,6 +200,7 @@ static void keep_reply(struct sim *sim, struct sim_writer_op *op, const struct g
     bool has_read = op->verb == SIM_WRITER_GET && result->err == GR_OK;
     op->wrong_type = result->err == GR_ERR_WRONG_TYPE;
     op->written = result->written;
+    op->aborted = op->is_block && result->aborted;
     op->existed = has_read ? result->value.type != GR_TYPE_NONE : result->existed;
     op->shown =
         has_read ? sim_writers_shown(sim, result->merged) : sim_writers_decode(result->old_value);

@@ -36,7 +36,7 @@ struct sim_writer_op {
     int64_t began_ms, ended_ms; // the time of its node; the latest time of any node
     // The reply.
     enum gr_outcome outcome;
-    bool lost_reply, wrong_type, existed, written;
+    bool lost_reply, aborted, wrong_type, existed, written;
     unsigned shown; // operations of the key, a bit each
     int primaries;
     // The cluster when it began.
