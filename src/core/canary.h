@@ -223,6 +223,7 @@
     X(STRICT_AT_QUORUM, "strict-at-quorum", "unit/bounded sim/keys", "a strict read settles for R replicas") \
     X(LAG_ANY_REPORT, "lag-any-report", "unit/lag", "holders' reports of other rings are good enough") \
     X(LAG_ANY_RING, "lag-any-ring", "unit/lag", "a poll is answered under another ring") \
+    X(FORMER_UNPOLLED, "former-unpolled", "unit/lag", "a former holder that has cleared its flag is not polled") \
     X(SOURCE_EARLY, "source-early", "script/transfer_regained", "an exchange from before a ring change counts as a transfer") \
     X(SOURCE_ANY_RING, "source-any-ring", "unit/lag", "an owner holds before any holder knows its ring") \
     X(READS_UNSTAMPED, "reads-unstamped", "unit/bounded", "a read that its source lacks stamps no key") \

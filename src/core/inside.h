@@ -66,6 +66,7 @@ struct gr_partition {
     uint32_t damages;            // how often its clock began anew in this run
     bool passed;                 // it may have missed writes so
     bool slept;                  // it was so when the last run ended, and is owned again (holder-5)
+    bool was_held;               // until holder-5 cleared the flag in this run (holder-8)
     uint16_t *given;             // who gave all that they hold, while it was not held (source.c)
     uint16_t given_count;
     uint32_t ownership;         // changes whenever finished transfers stop counting (source-3)

@@ -158,6 +158,26 @@ static void missed_write_is_fetched(void)
     trio_check(trio_stored(B, "k").count == 1 && is_normal(B), "B has caught up");
 }
 
+// holder-8. B misses a ring, and then loses the partition before any exchange.
+static void former_holder_without_its_flag(void)
+{
+    trio_anew_with(2);
+    trio_expect(A, "SET k old", "OK");
+    trio_drop(GR_MSG_BEGIN, true);
+    trio_cut(B);
+    trio_expect(B, "SET k new", "OK");
+    trio_ring("A", "AC");
+    trio_heal();
+    trio_ring("AB", "ABC");
+    trio_ring("A", "ABC");
+    trio_pass(2 * POLL_MS);
+    expect_nothing_old(A);
+    trio_drop(GR_MSG_BEGIN, false);
+    trio_mend();
+    trio_expect(A, "GET k", "new");
+    trio_check(is_normal(A), "the lag is known after the handover");
+}
+
 int main(void)
 {
     static const struct trio_story story[] = {
@@ -176,6 +196,8 @@ int main(void)
         {"the lag recovers when a peer loses a write", peer_loses_a_write, 1,
             {GR_CANARY_LAG_WAITS_FOREVER}},
         {"a missed write is fetched", missed_write_is_fetched, 2, {GR_CANARY_LAG_UNFETCHED}},
+        {"a former holder without its flag causes no stale read", former_holder_without_its_flag, 1,
+            {GR_CANARY_FORMER_UNPOLLED}},
     };
     return trio_tell(story, GR_COUNT(story));
 }

@@ -31,6 +31,9 @@
 //       (`passed`). A node that starts up as a holder but not an owner reports the same, because it
 //       cannot know (source.c, leave.c).
 //   holder-7  A report names the ring under which it was made, and is repeated under each new ring.
+//   holder-8  A node that has cleared its flag under holder-5 sets it again if it stops being an owner before
+//       the transfer has ended. It may have the only copy of a write, so the owners must poll it (lag-1). It
+//       then counts as `passed`. A restart in between forgets this.
 //
 // Source: §4.9. Owns: node->holding. Limits: Q bits (one per partition) for each member.
 #include "core/placement/holder.h"
@@ -298,6 +301,7 @@ void gr_holder_hold(struct gr_node *node, uint32_t partition, bool given)
         node->bare_in = given ? 0 : node->ring->version;
     node->partition[partition].held = true;
     node->partition[partition].passed = node->partition[partition].slept = false;
+    node->partition[partition].was_held = false;
 }
 
 // ---- what is told ----------------------------------------------------------------------------
@@ -391,12 +395,28 @@ static void write_parting(struct gr_node *node, uint32_t last)
     gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
 }
 
+// holder-8.
+static bool holds_again(struct gr_node *node, uint32_t partition)
+{
+    struct gr_partition *p = &node->partition[partition];
+    if (!p->was_held || gr_holder_owns(node, partition))
+        return false;
+    gr_assert(!p->held && !p->dropping);
+    p->was_held = false;
+    if (node->store != GR_OK || p->damage != NULL || !GR_RULE(node, FORMER_UNPOLLED))
+        return false;
+    gr_source_forget(p);
+    p->held = p->leaving = p->passed = true;
+    return true;
+}
+
 void gr_holder_on_ring(struct gr_node *node, const struct gr_ring *before)
 {
     gr_assert(before->partitions == node->ring->partitions);
-    bool some = false, parts = false;
+    bool some = false, parts = false, holds_more = false;
     uint32_t last = 0, parting = 0;
     for (uint32_t p = 0; p < node->ring->partitions; p++) {
+        holds_more |= holds_again(node, p);
         look_whether_leaving(node, p);
         if ((!gr_holder_owns(node, p) || !stayed(node, before, p)) && GR_RULE(node, TRANSFER_KEPT))
             gr_source_forget(&node->partition[p]); // source-3
@@ -410,6 +430,7 @@ void gr_holder_on_ring(struct gr_node *node, const struct gr_ring *before)
             continue;
         gr_assert(node->partition[p].given_count == 0); // source-1
         node->partition[p].held = false;
+        node->partition[p].was_held = true;
         some = true;
         last = p;
     }
@@ -417,6 +438,8 @@ void gr_holder_on_ring(struct gr_node *node, const struct gr_ring *before)
         give_up(node, last);
     else if (parts && node->store == GR_OK)
         write_parting(node, parting);
+    if (holds_more)
+        node->holds_number = node->writes; // holder-3
 }
 
 void gr_holder_report(struct gr_node *node)
@@ -456,6 +479,7 @@ void gr_holder_on_holds(struct gr_node *node, const struct gr_event *event)
             !gr_holder_says(node, event->peer, p) || !GR_RULE(node, HOLD_ON))
             continue;
         node->partition[p].held = node->partition[p].slept = false;
+        node->partition[p].was_held = true;
         some = true;
         last = p;
     }
