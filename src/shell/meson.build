@@ -60,6 +60,7 @@ gr_shell_sources = files(
     'security/authority.c',
     'security/certificates.c',
     'security/guard.c',
+    'security/login_cache.c',
     'security/logins.c',
     'security/newcomer.c',
     'security/password.c',

@@ -5,6 +5,7 @@
 //   trust.c     this node's certificate and its trusted CAs
 //   secrets.c   rotation of the cluster secret
 //   logins.c    password checks off the event loop, with rate limiting
+//   login_cache.c  the hashes of passwords that have been checked
 //   audit.c     the audit log
 //   admit.c     join tokens and the admission of joining nodes
 //   newcomer.c  the joining node's side of admission
@@ -18,6 +19,7 @@
 #include "redis/redis.h"
 #include "shell/config/cluster.h"
 #include "shell/config/config.h"
+#include "shell/security/login_cache.h"
 #include "wire/peer/join.h"
 
 struct gr_server;
@@ -105,18 +107,13 @@ const char *gr_secrets_awaited(const struct gr_server *server);
 
 // ---- logins.c --------------------------------------------------------------------------------
 
-enum { GR_LOGINS_KNOWN = 2048 };
-
 struct gr_logins {
     uv_timer_t timer;
     uv_work_t work;
     struct gr_login *hashed; // by a thread, at present
     struct gr_list waiting, sources;
     struct gr_map by_address;
-    struct gr_login_known {
-        struct gr_digest mark, hash;
-        uint32_t failures;
-    } known[2][GR_LOGINS_KNOWN]; // passwords that were wrong, and right
+    struct gr_login_cache cache;
 };
 
 void gr_logins_init(struct gr_server *server);

@@ -78,25 +78,15 @@ static const struct gr_user *user_of(const struct gr_server *server, const struc
     return gr_users_find(&server->clients.shared.users, login->password.user);
 }
 
-static struct gr_login_known *place_of(
-    struct gr_logins *logins, const struct gr_login *login, bool right)
-{
-    return &logins
-                ->known[right][(login->mark.byte[0] << 8 | login->mark.byte[1]) % GR_LOGINS_KNOWN];
-}
-
 // NULL: it is not remembered.
 static struct gr_login_known *recall(struct gr_logins *logins, struct gr_login *login)
 {
-    for (int right = 0; right < 2; right++) {
-        struct gr_login_known *known = place_of(logins, login, right);
-        if (gr_mac_equal(known->mark.byte, login->mark.byte, sizeof login->mark)) {
-            login->hash = known->hash;
-            login->has_hash = true;
-            return known;
-        }
+    struct gr_login_known *known = gr_login_cache_find(&logins->cache, &login->mark);
+    if (known != NULL) {
+        login->hash = known->hash;
+        login->has_hash = true;
     }
-    return NULL;
+    return known;
 }
 
 static bool is_right(const struct gr_server *server, const struct gr_login *login)
@@ -125,10 +115,12 @@ static void drop(struct gr_logins *logins, struct gr_login *login)
 static void conclude(struct gr_server *server, struct gr_login *login)
 {
     bool right = is_right(server, login);
-    if (login->has_hash && recall(&server->logins, login) == NULL) {
-        *place_of(&server->logins, login, right) =
-            (struct gr_login_known){login->mark, login->hash, 0};
-        if (!right && login->source != NULL) // logins-1
+    struct gr_login_known known = {login->mark, login->hash, 0};
+    if (login->has_hash && right) {
+        gr_login_cache_add_verified(&server->logins.cache, &known, login->password.user);
+    } else if (login->has_hash && recall(&server->logins, login) == NULL) {
+        gr_login_cache_add_wrong(&server->logins.cache, &known);
+        if (login->source != NULL) // logins-1
             login->source->free_ms = uv_now(&server->loop) + pause_ms(++login->source->failures);
     }
     if (login->password.logs_in)
@@ -245,6 +237,7 @@ bool gr_logins_hash(void *host, uint64_t id, const char *address,
 void gr_logins_look(struct gr_server *server)
 {
     forget_sources(&server->logins, uv_now(&server->loop));
+    gr_login_cache_trim(&server->logins.cache, &server->clients.shared.users);
 }
 
 void gr_logins_init(struct gr_server *server)
@@ -264,4 +257,5 @@ void gr_logins_deinit(struct gr_logins *logins)
         drop(logins, (struct gr_login *)logins->waiting.first);
     forget_sources(logins, UINT64_MAX);
     gr_map_deinit(&logins->by_address);
+    gr_login_cache_deinit(&logins->cache);
 }
