@@ -402,6 +402,7 @@ void gr_turn(struct gr_server *server)
 static void on_prepare(uv_prepare_t *prepare)
 {
     struct gr_server *server = prepare->data;
+    gr_stream_pool_resume(&server->pool);
     gr_turn(server);
     server->turn.asleep = gr_machine_now();
 }

@@ -272,7 +272,8 @@ static const struct gr_stream_calls stream_calls = {.opened = on_opened,
     .bytes = on_bytes,
     .end = on_end,
     .drained = on_drained,
-    .closed = on_closed};
+    .closed = on_closed,
+    .limits_handshakes = true};
 
 static void on_timer(uv_timer_t *timer)
 {

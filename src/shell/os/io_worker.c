@@ -151,7 +151,8 @@ static const struct gr_stream_calls stream_calls = {.opened = on_opened,
     .drained = send_output,
     .closed = on_closed,
     .began = on_began,
-    .read_limit = read_limit};
+    .read_limit = read_limit,
+    .limits_handshakes = true};
 
 // ---- messages from the event loop --------------------------------------------------------------
 
@@ -206,6 +207,7 @@ static void on_messages(void *arg)
 static void before_wait(uv_prepare_t *prepare)
 {
     struct gr_io_worker *worker = prepare->data;
+    gr_stream_pool_resume(&worker->pool);
     atomic_store_explicit(&worker->bytes_in, worker->pool.bytes_in, memory_order_relaxed);
     atomic_store_explicit(&worker->bytes_out, worker->pool.bytes_out, memory_order_relaxed);
     gr_io_publish(&worker->to_loop);

@@ -9,6 +9,8 @@
 //   stream-4  With TLS, the owner's bytes are encrypted one piece at a time, after the socket has
 //       accepted the previous piece. All received bytes are decrypted immediately, because no
 //       further event would announce a remainder.
+//   stream-5  The TLS handshakes of clients get HANDSHAKE_NS of each iteration of the loop. Further ones wait in
+//       a queue, so that a burst of connections does not stop the node.
 //
 // Limits: the owner's buffer, up to its maximum, and one piece. A buffer larger than KEEP_BYTES_MAX
 // is freed when it becomes empty, so one large reply does not pin memory.
@@ -23,6 +25,8 @@
 enum {
     KEEP_BYTES_MAX = 256 << 10,
     KEEPALIVE_S = 300,
+    HANDSHAKE_NS = 4000000,
+    RESUMED_MAX = 32, // in each iteration
     PIECE_BYTES = GR_TLS_PIECE_BYTES,
     SEALED_KEEP_BYTES = 32 << 10,
     WRITE_BYTES_MAX = 1 << 30,
@@ -68,12 +72,24 @@ void gr_stream_tune(struct gr_stream *stream)
 
 // ---- in --------------------------------------------------------------------------------------
 
+// stream-5. Before its first byte, a connection may turn out to be plain text.
+static bool is_limited(const struct gr_stream *stream)
+{
+    return !stream->open && stream->calls->limits_handshakes && *stream->offered != NULL;
+}
+
+static bool must_postpone(const struct gr_stream *stream)
+{
+    return is_limited(stream) && stream->pool->handshake_ns >= HANDSHAKE_NS;
+}
+
 static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret_buffer)
 {
     (void)suggested;
     struct gr_stream *stream = handle->data;
-    size_t size = stream->calls->read_limit != NULL ? stream->calls->read_limit(stream)
-                                                    : sizeof(stream->pool->buffer);
+    size_t size = must_postpone(stream)               ? 0
+                  : stream->calls->read_limit != NULL ? stream->calls->read_limit(stream)
+                                                      : sizeof(stream->pool->buffer);
     *ret_buffer = uv_buf_init((char *)stream->pool->buffer, (unsigned)size);
 }
 
@@ -157,13 +173,39 @@ static void on_read(uv_stream_t *handle, ssize_t size, const uv_buf_t *buffer)
         return;
     if (size > 0) {
         stream->pool->bytes_in += (uint64_t)size;
+        uint64_t began_ns = is_limited(stream) ? uv_hrtime() : 0;
         take(stream, gr_bytes(buffer->base, (size_t)size));
+        if (began_ns != 0 && stream->tls != NULL)
+            stream->pool->handshake_ns += uv_hrtime() - began_ns;
+        return;
+    }
+    if (size == UV_ENOBUFS && must_postpone(stream)) {
+        uv_read_stop(handle);
+        gr_list_append(&stream->pool->postponed, &stream->in_postponed);
         return;
     }
     if (size == UV_ENOBUFS && buffer->len == 0) // read_limit
         gr_stream_read(stream, false);
     else
         end_input(stream, size == UV_EOF ? NULL : uv_strerror((int)size));
+}
+
+// Their sockets are readable, so the loop does not wait.
+void gr_stream_pool_resume(struct gr_stream_pool *pool)
+{
+    pool->handshake_ns = 0;
+    for (int i = 0; i < RESUMED_MAX && pool->postponed.count > 0; i++) {
+        struct gr_stream *stream =
+            GR_CONTAINER(gr_list_take(&pool->postponed), struct gr_stream, in_postponed);
+        stream->reading = false;
+        gr_stream_read(stream, true);
+    }
+}
+
+static void leave_postponed(struct gr_stream *stream)
+{
+    if (stream->in_postponed.in)
+        gr_list_remove(&stream->pool->postponed, &stream->in_postponed);
 }
 
 void gr_stream_read(struct gr_stream *stream, bool wanted)
@@ -176,6 +218,7 @@ void gr_stream_read(struct gr_stream *stream, bool wanted)
         return;
     }
     if (!wanted) {
+        leave_postponed(stream);
         uv_read_stop((uv_stream_t *)&stream->tcp);
         return;
     }
@@ -406,6 +449,7 @@ void gr_stream_close(struct gr_stream *stream)
 {
     if (stream->closing)
         return;
+    leave_postponed(stream);
     stream->closing = true;
     stream->reading = false;
     if (stream->delegate != NULL) {

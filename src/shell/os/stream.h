@@ -7,6 +7,7 @@
 
 #include <uv.h>
 
+#include "base/list.h"
 #include "wire/tls.h"
 
 enum { GR_STREAM_READ_BYTES = 64 << 10 };
@@ -14,9 +15,14 @@ enum { GR_STREAM_READ_BYTES = 64 << 10 };
 // What all streams of a loop share.
 struct gr_stream_pool {
     uint64_t bytes_in, bytes_out;
+    uint64_t handshake_ns;                // spent in this iteration of the loop (stream-5)
+    struct gr_list postponed;             // streams that wait to continue their handshake
     uint8_t buffer[GR_STREAM_READ_BYTES]; // one read at a time, so one buffer is enough
     uint8_t plain[GR_STREAM_READ_BYTES];  // what TLS makes of it
 };
+
+// Call this before each wait of the loop.
+void gr_stream_pool_resume(struct gr_stream_pool *pool);
 
 struct gr_stream;
 struct gr_stream_calls {
@@ -35,6 +41,7 @@ struct gr_stream_calls {
     void (*began)(struct gr_stream *stream);
     // Optional. The size of the next read, up to GR_STREAM_READ_BYTES. 0 stops reading.
     size_t (*read_limit)(struct gr_stream *stream);
+    bool limits_handshakes; // stream-5
 };
 
 struct gr_stream_operations {
@@ -64,6 +71,7 @@ struct gr_stream {
     struct gr_tls *tls;                  // NULL: plain text, or not known yet
     struct gr_stream_delegate *delegate; // or NULL
     bool tcp_closed;                     // by gr_stream_release_socket
+    struct gr_list_node in_postponed;
     uint8_t first;
     bool open, loopback;
     bool writing, reading, closing, input_ended;
