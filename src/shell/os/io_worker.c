@@ -16,9 +16,8 @@
 #include <openssl/ssl.h>
 #include <string.h>
 
-#include "shell/os/machine.h"
-
 enum {
+    FEW_MESSAGES = 2, // as one client causes
     CREDIT_BYTES = 128 << 10,
     SMALL_CREDIT_BYTES = 4 << 10,
     QUEUED_BYTES_MAX = 4 << 20,
@@ -192,6 +191,7 @@ static void on_messages(void *arg)
 {
     struct gr_io_worker *worker = arg;
     struct gr_list messages = gr_io_receive(&worker->to_thread);
+    gr_machine_helper_worked(&worker->helper, messages.count > FEW_MESSAGES);
     for (struct gr_list_node *link; (link = gr_list_take(&messages)) != NULL;) {
         struct gr_io_message *message = GR_CONTAINER(link, struct gr_io_message, link);
         if (message->type == GR_IO_STOP)
@@ -216,7 +216,7 @@ static void before_wait(uv_prepare_t *prepare)
 static void run(void *arg)
 {
     struct gr_io_worker *worker = arg;
-    gr_machine_helper_thread("gramme-io");
+    worker->helper = gr_machine_helper_thread("gramme-io");
     (void)uv_run(&worker->loop, UV_RUN_DEFAULT);
     gr_io_publish(&worker->to_loop);
 }

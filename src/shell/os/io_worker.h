@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 
 #include "base/list.h"
+#include "shell/os/machine.h"
 #include "shell/os/stream.h"
 #include "shell/os/wakeup.h"
 
@@ -72,6 +73,7 @@ struct gr_io_worker {
     struct gr_io_queue to_thread;
     uint32_t channel_count; // private to the loop
     uv_thread_t id;
+    struct gr_helper_thread helper;
     uv_loop_t loop;
     uv_prepare_t before_wait;
     struct gr_stream_pool pool;

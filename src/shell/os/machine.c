@@ -131,13 +131,24 @@ uint64_t gr_machine_memtables(uint64_t memory)
     return GR_MIN(gr_machine_share(MEMTABLE_BYTES, memory), (uint64_t)MEMTABLE_BYTES_MAX);
 }
 
-// With all cores busy, a thread that preempts the loop gets its work in small batches. A failure here
-// costs only CPU time.
-void gr_machine_helper_thread(const char *name)
+struct gr_helper_thread gr_machine_helper_thread(const char *name)
 {
     (void)pthread_setname_np(pthread_self(), name);
-    if (sched_getscheduler(0) == SCHED_OTHER)
-        (void)sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
+    return (struct gr_helper_thread){.may_switch = sched_getscheduler(0) == SCHED_OTHER};
+}
+
+// With all cores busy, a thread that preempts the loop gets its work in small batches. SCHED_BATCH prevents
+// that, but also makes the thread wait for a tick beside any busy program. A failure costs only time.
+void gr_machine_helper_worked(struct gr_helper_thread *helper, bool has_backlog)
+{
+    enum { SCORE_MAX = 32, BACKLOG_SCORE = 2 };
+    helper->score = has_backlog ? GR_MIN(helper->score + BACKLOG_SCORE, SCORE_MAX)
+                                : GR_MAX(helper->score - 1, 0);
+    if (!helper->may_switch || helper->score != (helper->is_batch ? 0 : SCORE_MAX))
+        return;
+    helper->is_batch = !helper->is_batch;
+    (void)sched_setscheduler(
+        0, helper->is_batch ? SCHED_BATCH : SCHED_OTHER, &(struct sched_param){0});
 }
 
 struct gr_instant gr_machine_now(void)

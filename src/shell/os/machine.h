@@ -16,8 +16,15 @@ uint64_t gr_machine_share(uint64_t usual, uint64_t memory);
 // The memory of the storage engine's memtables.
 uint64_t gr_machine_memtables(uint64_t memory);
 
-// Names the calling thread, and keeps it from preempting the event loop that wakes it.
-void gr_machine_helper_thread(const char *name);
+// A thread that the event loop wakes.
+struct gr_helper_thread {
+    int score;
+    bool may_switch, is_batch;
+};
+// Names the calling thread.
+struct gr_helper_thread gr_machine_helper_thread(const char *name);
+// It has done a piece of work. While more work keeps arriving meanwhile, it does not preempt the loop.
+void gr_machine_helper_worked(struct gr_helper_thread *helper, bool has_backlog);
 
 // Unlike the event loop's clock, it continues while the machine is suspended (lag-4).
 struct gr_instant gr_machine_now(void);

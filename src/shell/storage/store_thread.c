@@ -39,6 +39,7 @@ struct gr_store_thread {
     uint64_t applied, urgent; // the last batch, and the last that does not wait for the interval
     uint64_t interval_ns, sync_began_ns, next_yield_ns;
     bool syncing, stopping;
+    bool has_backlog; // writes have arrived during a sync
     struct gr_histogram sync_us;
     _Atomic uint64_t synced, sync_count;
     _Atomic(enum gr_err) failure;
@@ -131,7 +132,7 @@ static void yield_core(struct gr_store_thread *thread)
 static void run(void *arg)
 {
     struct gr_store_thread *thread = arg;
-    gr_machine_helper_thread("gramme-store");
+    struct gr_helper_thread helper = gr_machine_helper_thread("gramme-store");
     uv_mutex_lock(&thread->lock);
     while (!thread->stopping) {
         bool applies = has_batch(thread);
@@ -143,6 +144,8 @@ static void run(void *arg)
             wake_loop(thread);
         if (thread->syncing) {
             sync_store(thread);
+            gr_machine_helper_worked(&helper, thread->has_backlog);
+            thread->has_backlog = false;
             wake_loop(thread);
             yield_core(thread);
         } else if (!applies && delay == UINT64_MAX) {
@@ -191,6 +194,7 @@ bool gr_store_thread_offer(struct gr_store_thread *thread, struct gr_store_offer
 {
     uv_mutex_lock(&thread->lock);
     gr_assert(thread->state == NONE);
+    thread->has_backlog |= thread->syncing;
     bool accepted = !(offer.unless_syncing && thread->syncing);
     if (accepted) {
         thread->state = OFFERED;
@@ -232,6 +236,7 @@ void gr_store_thread_applied(struct gr_store_thread *thread, uint64_t number, bo
 {
     uv_mutex_lock(&thread->lock);
     gr_assert(thread->state == NONE);
+    thread->has_backlog |= thread->syncing;
     bool idle = thread->applied <= thread->synced;
     note_applied(thread, number, urgent);
     uv_mutex_unlock(&thread->lock);
