@@ -440,6 +440,7 @@ struct gr_clients {
     uint32_t max, spare, near, plain; // connections at most; over that; of loopback; without TLS
     uint64_t accepted, refused, commands_gone, reads;
     size_t held, held_max; // bytes of commands and replies on their way: clients.c, client-4
+    size_t overrun_min;    // over held_max, before large replies fail (redis_budget-5)
     size_t input;          // the commands among `held`
     int pressure;          // 0: room; 1: over held_max; 2: commands alone exceed it by a quarter
     struct gr_client *favoured; // under pressure the only one that may go on with a long command

@@ -176,6 +176,7 @@ int gr_prepare_files(struct gr_server *server)
     uint32_t wanted = (uint32_t)gr_config_number(server->config, GR_SETTING_MAXCLIENTS);
     server->clients.max = wanted;
     server->clients.held_max = (size_t)gr_config_number(server->config, GR_SETTING_CLIENT_MEMORY);
+    server->clients.overrun_min = gr_machine_budget((uint64_t)256 << 20, gr_machine_memory(""));
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
         return GR_SERVER_OK;
     rlim_t reserved =

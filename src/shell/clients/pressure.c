@@ -2,8 +2,6 @@
 #include "shell/clients/connection.h"
 #include "shell/os/log.h"
 
-enum { OVERRUN_BYTES_MIN = 256 << 20 }; // over held_max, before large replies fail (redis_budget-5)
-
 // The longest unfinished command: it frees most when it ends. NULL if nobody has begun one.
 static struct gr_client *find_longest(const struct gr_clients *clients)
 {
@@ -47,8 +45,7 @@ void gr_clients_press(struct gr_server *server)
     if (held >= max)
         pressure = GR_MAX(pressure, 1);
     clients->shared.budget.pressed = pressure > 0;
-    clients->shared.budget.exhausted =
-        clients->held >= max + GR_MAX(max, (size_t)OVERRUN_BYTES_MIN);
+    clients->shared.budget.exhausted = clients->held >= max + GR_MAX(max, clients->overrun_min);
     struct gr_client *favoured = pressure > 0 ? clients->favoured : NULL;
     bool goes_on = favoured != NULL && !favoured->stream.closing && !favoured->ended &&
                    state_of(favoured).awaits_input;
