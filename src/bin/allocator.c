@@ -20,8 +20,7 @@ __attribute__((constructor)) static void fit_small_limit(void)
     ssize_t decay_ms = limit < (uint64_t)512 << 20 ? 0 : 1000;
     if (limit >= (uint64_t)1 << 30)
         return;
-    if (decay_ms == 0)
-        (void)prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
+    (void)prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
     // The first arena exists already. The second name sets the default of later ones.
     (void)mallctl("arena.0.dirty_decay_ms", NULL, NULL, &decay_ms, sizeof decay_ms);
     (void)mallctl("arenas.dirty_decay_ms", NULL, NULL, &decay_ms, sizeof decay_ms);
