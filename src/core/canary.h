@@ -375,6 +375,7 @@
     X(PAGES_GAP, "pages-gap", "unit/large_faults", "pages that are a whole key lack the own dots behind a gap") \
     X(HEAD_AFTER_CORRUPTION, "head-after-corruption", "unit/large_faults", "repair merges the head of a paged key whose pages were discarded") \
     X(HEAD_UNVERIFIED, "head-unverified", "unit/large_faults", "repair merges the head of a paged key whose pages were silently lost") \
+    X(SUMMARY_IGNORED, "summary-ignored", "unit/recount", "a step of a large read ignores a replica that has more") \
     X(UNCOMPARED, "uncompared", "sim/crowd", "two members who know different things do not find out what") \
     X(UNREFUTED, "unrefuted", "sim/crowd", "a member that is called down does not say that it is alive") \
     X(DOWN_UNCALLED, "down-uncalled", "sim/crowd", "nobody ever calls a member that is down") \

@@ -1,6 +1,8 @@
 // Tests which changes of the preference list make a recount begin again (get_recount-1).
+#include <string.h>
+
 #include "core/request/get.h"
-#include "test/trio.h"
+#include "test/unit/large_keys.h"
 
 enum { NEW_OWNER = 3 };
 
@@ -55,6 +57,18 @@ static void compared_voter_changes(void)
     trio_check(recount_with_new_voter(B) == GR_ERR_DIVERGED, "no attempt is used");
 }
 
+// get_combine-5. C has missed a write, and reads the elements for its own client.
+static void scan_includes_the_summarized_replica(void)
+{
+    fill();
+    trio_drop(GR_MSG_BEGIN, true);
+    trio_cut(C);
+    trio_expect(A, "ZADD z 99 late", "1");
+    trio_heal();
+    trio_check(strstr(trio_ask(C, "ZSCAN z 0 COUNT 100"), "late 99") != NULL,
+        "the scan has the new member");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -62,6 +76,8 @@ int main(void)
             {GR_CANARY_RECOUNT_ALL_SEATS}},
         {"a voter whose pages were compared must stay", compared_voter_changes, 2,
             {GR_CANARY_NONE}},
+        {"a scan includes what only a summarized replica has", scan_includes_the_summarized_replica,
+            2, {GR_CANARY_SUMMARY_IGNORED}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

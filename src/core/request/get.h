@@ -62,6 +62,8 @@ struct gr_get {
     bool starting; // explain: not all were asked yet
     bool answered;
     bool confirmed;             // a peer has only confirmed this node's siblings (get_batch-4)
+    bool summarizes;            // get_combine-5
+    uint8_t summaries;          // positions that were asked for a summary, a bit each
     bool asked_values;          // one replica was asked for the data
     uint8_t fetching;           // positions that are asked for missing values, a bit each
     uint8_t unverified;         // positions that have answered so, a bit each;

@@ -105,6 +105,8 @@ static bool send_read(struct gr_node *node, const struct gr_get *get, uint16_t m
         .bounded = get->bounded != NULL,
         .scope = get->options.scope,
     };
+    if (bare && get->summarizes) // get_combine-5
+        read.scope.flags |= GR_SCOPE_SUMMARY;
     return gr_node_send(node, member, &read);
 }
 
@@ -132,8 +134,10 @@ bool gr_get_ask(struct gr_node *node, struct gr_get *get, uint8_t position, bool
         gr_assert(member != node->config.self); // get_targets-4
         bare = bare && get->options.bare;
     }
-    if (member != node->config.self)
+    if (member != node->config.self) {
+        get->summaries |= (uint8_t)((bare && get->summarizes) << position);
         return send_read(node, get, member, bare);
+    }
     struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_READ, &get->key, 0);
     if (op == NULL)
         return false;

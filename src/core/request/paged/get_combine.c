@@ -16,6 +16,8 @@
 //   get_combine-4  A coordinator only needs to know whether its own replica includes the others. If it
 //       does not, the coordinator locks the key and reads again. That read awaits its own replica, so
 //       the result has every command that ran there.
+//   get_combine-5  In the first round of a client's scan, one replica reads the elements and the others send their
+//       totals. If that replica does not include the others, all read them in the second round.
 //
 // Owns: the clocks and page checksums of the answers, in the get's arena.
 #include "core/data/paged/pages.h"
@@ -47,6 +49,10 @@ void gr_combine_init(const struct gr_node *node, struct gr_get *get)
     options->scope.flags = 0;
     if (options->round == GR_GET_WITH_CLOCKS || options->round == GR_GET_LAST_CLOCKS)
         options->scope.flags = GR_SCOPE_CLOCK | (reads_own ? GR_SCOPE_SUMMARY : 0);
+    get->summarizes =
+        options->round == GR_GET_WITH_CLOCKS && get->call.asker.kind == GR_ASKER_CLIENT &&
+        gr_scope_selects(&options->scope) && options->scope.section->order == GR_ORDER_PLACE &&
+        options->scope.count == 0 && !options->bare && !options->anyhow && options->bound == NULL;
     if (options->round == GR_GET_COLLECTS)
         options->scope.flags = GR_SCOPE_UNSKIPPED;
 }
@@ -184,6 +190,22 @@ static int find_leader(const struct gr_node *node, const struct gr_get *get)
     return leader;
 }
 
+// get_combine-5. An answer with fewer rows may know of a flush that the reader has missed.
+static int find_reader(const struct gr_node *node, const struct gr_get *get)
+{
+    int leader = find_leader(node, get);
+    for (int i = 0; i < get->list.n && leader >= 0; i++) {
+        const struct gr_record *answer = &get->record[i];
+        if (!has_answered(get, i) || (get->summaries >> i & 1))
+            continue;
+        if ((includes_all(node, get, answer, clock_of(get, i)) &&
+                gr_folder_census(answer).rows == gr_folder_census(&get->record[leader]).rows) ||
+            !GR_RULE(node, SUMMARY_IGNORED))
+            return i;
+    }
+    return -1;
+}
+
 // get_combine-4.
 static bool own_includes_all(const struct gr_node *node, const struct gr_get *get)
 {
@@ -305,6 +327,12 @@ enum gr_combined gr_combine(
     if (options->round == GR_GET_RECOUNTS) {
         *ret = gr_recount_combine(node, get);
         return GR_COMBINED_OTHER;
+    }
+    if (get->summaries != 0) {
+        gr_assert(get->summarizes && !anyhow);
+        int reader = find_reader(node, get);
+        *ret = reader < 0 ? GR_RECORD_NOTHING : get->record[reader];
+        return reader < 0 ? GR_COMBINED_AGAIN : GR_COMBINED_OTHER;
     }
     *ret = gr_combine_parts(node, get);
     if (options->sent.id != 0) // the peer was not asked for the scope
