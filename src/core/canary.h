@@ -376,6 +376,18 @@
     X(HEAD_AFTER_CORRUPTION, "head-after-corruption", "unit/large_faults", "repair merges the head of a paged key whose pages were discarded") \
     X(HEAD_UNVERIFIED, "head-unverified", "unit/large_faults", "repair merges the head of a paged key whose pages were silently lost") \
     X(SUMMARY_IGNORED, "summary-ignored", "unit/recount", "a step of a large read ignores a replica that has more") \
+    X(SHARE_UNLIMITED, "share-unlimited", "unit/scheduler", "a connection may spend at any rate") \
+    X(WINDOW_UNLIMITED, "window-unlimited", "unit/scheduler", "a connection may have any cost in flight") \
+    X(READS_UNCOUNTED, "reads-uncounted", "unit/scheduler", "the size of a reply costs nothing") \
+    X(NEVER_QUIET, "never-quiet", "unit/scheduler", "a heavy client is slowed although nobody needs protection") \
+    X(QUIET_LOCALLY, "quiet-locally", "unit/scheduler", "a node ignores the light connections of its peers") \
+    X(DEBT_KEPT, "debt-kept", "unit/scheduler", "a connection waits until its whole debt is paid") \
+    X(DISTANCE_IGNORED, "distance-ignored", "unit/scheduler", "a further round trip counts as queueing delay") \
+    X(FLIGHT_UNLIMITED, "flight-unlimited", "unit/scheduler", "an overloaded node starts every request at once") \
+    X(OLDEST_FIRST, "oldest-first", "unit/scheduler", "an overloaded node starts the oldest request first") \
+    X(OVERDUE_STARVE, "overdue-starve", "unit/scheduler", "overdue requests get only the unused starts") \
+    X(ABORT_OVERTAKES, "abort-overtakes", "unit/scheduler", "an abort overtakes an overdue request") \
+    X(PIPELINE_REFUSED, "pipeline-refused", "unit/scheduler", "a pipelined request is refused for its wait") \
     X(UNCOMPARED, "uncompared", "sim/crowd", "two members who know different things do not find out what") \
     X(UNREFUTED, "unrefuted", "sim/crowd", "a member that is called down does not say that it is alive") \
     X(DOWN_UNCALLED, "down-uncalled", "sim/crowd", "nobody ever calls a member that is down") \

@@ -73,6 +73,28 @@ void gr_peer_answered(
     node->hedge_credit = GR_MIN(node->hedge_credit + 1, HEDGES_SAVED * HEDGE_ANSWERS);
 }
 
+static uint32_t shortest_us(const struct gr_latency *latency)
+{
+    uint32_t us = latency->sample_us[0];
+    for (uint32_t i = 1; i < GR_MIN(latency->sample_count, GR_PEER_SAMPLES); i++)
+        us = GR_MIN(us, latency->sample_us[i]);
+    return us;
+}
+
+struct gr_span gr_node_round_trip(const struct gr_node *node)
+{
+    bool is_local = node->config.r == GR_QUORUM_LOCAL && node->config.w == GR_QUORUM_LOCAL;
+    int64_t us = 0;
+    for (const struct gr_peer *peer = node->peer; peer < node->peer + node->ring->member_count;
+         peer++) {
+        if (!peer->up || (peer->far && is_local))
+            continue;
+        bool has_written = peer->latency[GR_ASK_WRITE].sample_count > 0;
+        us = GR_MAX(us, shortest_us(&peer->latency[has_written ? GR_ASK_WRITE : GR_ASK_READ]));
+    }
+    return (struct gr_span){us * 1000};
+}
+
 struct gr_instant gr_hedge_at(const struct gr_node *node, uint16_t member, enum gr_ask ask,
     struct gr_instant asked, struct gr_instant deadline, bool awaited)
 {

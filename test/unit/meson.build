@@ -27,6 +27,7 @@ unit_tests = [
     ['votes', gr_core_dep],
     ['merkle', gr_core_dep],
     ['peer', gr_core_dep],
+    ['scheduler', gr_core_canaries_dep],
     ['throttle', gr_core_canaries_dep],
     ['pace', gr_core_dep],
     ['repair', gr_core_dep],

@@ -1,0 +1,237 @@
+// Slows each connection according to what it spends (§6.5). Waiting here never causes an error.
+//
+//   share-1  A request costs 1, plus 1 for each KiB, each listed key and every two elements. A write costs
+//       WRITE_FACTOR times that. A read is charged like the connection's previous one, and corrected by its result.
+//   share-2  At a delay of PAR_US, a connection may spend as fast as all of the node's connections together
+//       have recently, and at least PAR_RATE. Its rate falls with the square of the delay, down to RATE_MIN.
+//       It can save up a burst.
+//   share-3  A connection also waits while it has WINDOW_COST in flight.
+//   share-4  A connection is light if it has had at most LIGHT_COST in flight for a second. While no node has an
+//       active light connection, nobody needs protection. The delay then counts less, and the window is larger.
+//   share-5  No wait for credit lasts longer than WAIT_MS_MAX, so that it does not exceed a client's timeout.
+//
+// Owns: the accounts' fields, and the list of those that wait. Limits: an advance costs O(waiting accounts).
+#include "core/scheduler/scheduler.h"
+
+enum {
+    WRITE_FACTOR = 4,
+    PAR_US = 3200,
+    PAR_RATE = 50000,
+    RATE_MIN = 1000,
+    RATE_MAX = 100000000,
+    BURST_COST = 1024,
+    BURSTS_PER_S = 250, // A higher rate needs a larger burst to last until the next advance.
+    RESUME_COST =
+        64, // A connection resumes with this much credit, so that its requests form batches.
+    WINDOW_COST = 2048,
+    LIGHT_COST = 32,
+    QUIET_FACTOR = 8,
+    WAIT_MS_MAX = 1500,
+    ADVANCE_US = 500,
+    UNIT = 16, // of `allowed` and `spent`, for a cost of 1
+    SECOND_US = 1000000,
+    SECOND_NS = 1000000000,
+};
+
+// ---- cost (share-1) ----------------------------------------------------------------------------
+
+static bool is_write(enum gr_op op)
+{
+    return op == GR_OP_PUT || op == GR_OP_UPDATE || op == GR_OP_COMMIT || op == GR_OP_ABORT;
+}
+
+static int64_t cost_of(size_t bytes, uint32_t elements, uint32_t keys)
+{
+    return 1 + (int64_t)((bytes + 512) / 1024) + elements / 2 + keys;
+}
+
+static int64_t cost_of_read(const struct gr_result *result)
+{
+    size_t bytes = 0;
+    if (result->op == GR_OP_DUMP) {
+        for (uint32_t i = 0; i < result->dump->count; i++)
+            if (!result->dump->key[i].is_large)
+                bytes += gr_record_value_bytes(&result->dump->key[i].record);
+        return cost_of(bytes, 0, result->dump->count);
+    }
+    for (uint32_t i = 0; i < result->record.count; i++)
+        bytes += result->record.sibling[i].value.size;
+    for (uint32_t i = 0; i < result->item_count; i++)
+        bytes += result->item[i].name.size + result->item[i].value.size;
+    return cost_of(bytes, result->item_count, result->op == GR_OP_SCAN ? result->key_count : 0);
+}
+
+// ---- accounts ----------------------------------------------------------------------------------
+
+static int64_t cost_in_flight(const struct gr_account *account)
+{
+    return account->in_flight[0].cost + account->in_flight[1].cost;
+}
+
+// share-2. The correction of a read can be negative.
+static void charge(struct gr_scheduler *scheduler, struct gr_account *account, int64_t cost)
+{
+    account->spent =
+        GR_MAX(account->spent, scheduler->allowed - scheduler->burst * UNIT) + cost * UNIT;
+    if (account->spent > scheduler->allowed && !account->link.in &&
+        GR_RULE_OF(scheduler->canary, SHARE_UNLIMITED)) {
+        account->slowed_at = scheduler->now;
+        gr_list_append(&scheduler->waiting, &account->link);
+    }
+    account->must_wait = account->link.in || (cost_in_flight(account) >= scheduler->window &&
+                                                 GR_RULE_OF(scheduler->canary, WINDOW_UNLIMITED));
+    // A result or an advance ends the wait.
+    gr_assert(!account->must_wait || account->link.in || cost_in_flight(account) > 0);
+}
+
+// share-4. A connection needs no protection from itself.
+static void note_weight(struct gr_scheduler *scheduler, struct gr_account *account, int64_t cost)
+{
+    struct gr_instant until = {scheduler->now.ns + SECOND_NS};
+    if (cost > LIGHT_COST) {
+        account->heavy_until = until;
+        if (scheduler->latest_light == account)
+            scheduler->light_until = scheduler->others_light_until;
+    } else if (gr_instant_reached(scheduler->now, account->heavy_until)) {
+        if (scheduler->latest_light != account)
+            scheduler->others_light_until = scheduler->light_until;
+        scheduler->latest_light = account;
+        scheduler->light_until = until;
+    }
+}
+
+static void count_cost(struct gr_scheduler *scheduler, struct gr_account *account, int64_t cost)
+{
+    int64_t second = scheduler->now.ns / SECOND_NS;
+    if (second != account->second) {
+        account->cost_of_second[1] = gr_account_rate(account, scheduler->now);
+        account->cost_of_second[0] = 0;
+        account->second = second;
+    }
+    account->cost_of_second[0] += cost;
+    account->cost += cost;
+    scheduler->delay.cost += cost * GR_DELAY_ONE;
+}
+
+void gr_account_begin(struct gr_scheduler *scheduler, struct gr_account *account,
+    const struct gr_request *request, struct gr_instant arrived)
+{
+    bool writes = is_write(request->op);
+    int64_t cost = writes
+                       ? WRITE_FACTOR * cost_of(gr_request_bytes(request), request->scope.count, 0)
+                       : GR_MAX(account->read_cost, 1);
+    account->in_flight[writes].count++;
+    account->in_flight[writes].cost += cost;
+    charge(scheduler, account, cost);
+    // delay-1. The later steps of a transaction mostly run on its working copies.
+    if (!account->is_timing && request->op <= GR_OP_UPDATE && !request->transaction.continues) {
+        account->is_timing = true;
+        account->timed_ticket = (uint32_t)request->ticket;
+        account->timed_since = arrived;
+    }
+}
+
+// Requests are not tracked one by one, so each result takes the mean of those in flight.
+void gr_account_end(struct gr_scheduler *scheduler, struct gr_account *account,
+    const struct gr_result *result, struct gr_instant now)
+{
+    bool writes = is_write(result->op);
+    struct gr_in_flight *in_flight = &account->in_flight[writes];
+    gr_assert(in_flight->count > 0);
+    int64_t charged = in_flight->cost / in_flight->count--, cost = charged;
+    in_flight->cost -= charged;
+    if (!writes && result->err == GR_OK && GR_RULE_OF(scheduler->canary, READS_UNCOUNTED))
+        cost = account->read_cost = cost_of_read(result);
+    charge(scheduler, account, cost - charged);
+    note_weight(scheduler, account, cost + cost_in_flight(account));
+    count_cost(scheduler, account, cost);
+    if (!account->is_timing || account->timed_ticket != (uint32_t)result->ticket)
+        return;
+    account->is_timing = false;
+    if (result->err == GR_OK)
+        gr_delay_sample(scheduler, (struct gr_span){now.ns - account->timed_since.ns}, cost);
+}
+
+void gr_account_close(struct gr_scheduler *scheduler, struct gr_account *account)
+{
+    if (account->link.in)
+        gr_list_remove(&scheduler->waiting, &account->link);
+    if (scheduler->latest_light == account)
+        scheduler->latest_light = NULL;
+}
+
+int64_t gr_account_rate(const struct gr_account *account, struct gr_instant now)
+{
+    int64_t age = now.ns / SECOND_NS - account->second;
+    return age > 1 ? 0 : account->cost_of_second[age < 1];
+}
+
+bool gr_account_is_slowed(const struct gr_account *account, struct gr_instant now)
+{
+    return account->link.in ||
+           (account->slowed.ns > 0 && now.ns - account->slowed_at.ns < SECOND_NS);
+}
+
+// ---- the rate ----------------------------------------------------------------------------------
+
+bool gr_scheduler_has_light(const struct gr_scheduler *scheduler)
+{
+    return !gr_instant_reached(scheduler->now, scheduler->light_until);
+}
+
+// share-2, share-3, share-4.
+static void set_limits(struct gr_scheduler *scheduler)
+{
+    const struct gr_delay *delay = &scheduler->delay;
+    bool is_quiet = !gr_scheduler_has_light(scheduler) &&
+                    GR_RULE_OF(scheduler->canary, NEVER_QUIET) &&
+                    (scheduler->peers_are_quiet || !GR_RULE_OF(scheduler->canary, QUIET_LOCALLY));
+    int64_t factor = is_quiet ? QUIET_FACTOR : 1, us = GR_MAX(delay->us / factor, 1);
+    int64_t spent = delay->cost / GR_DELAY_ONE * (SECOND_US / GR_DELAY_WINDOW_US);
+    int64_t rate = GR_MAX(spent, PAR_RATE) * PAR_US * PAR_US / (us * us);
+    scheduler->rate = GR_MIN(GR_MAX(rate, RATE_MIN), RATE_MAX);
+    scheduler->burst = GR_MAX(gr_delay_scale(delay, BURST_COST), scheduler->rate / BURSTS_PER_S);
+    scheduler->window = gr_delay_scale(delay, WINDOW_COST * factor);
+}
+
+static void resume_accounts(struct gr_scheduler *scheduler)
+{
+    int64_t resumes_at = scheduler->allowed - (int64_t)RESUME_COST * UNIT;
+    for (uint32_t left = scheduler->waiting.count; left > 0; left--) {
+        struct gr_account *account =
+            GR_CONTAINER(gr_list_take(&scheduler->waiting), struct gr_account, link);
+        int64_t waited_ns = scheduler->now.ns - account->slowed_at.ns;
+        if (waited_ns >= gr_span_ms(WAIT_MS_MAX).ns &&
+            GR_RULE_OF(scheduler->canary, DEBT_KEPT)) // share-5
+            account->spent = GR_MIN(account->spent, resumes_at);
+        if (account->spent > resumes_at) {
+            gr_list_append(&scheduler->waiting, &account->link);
+            continue;
+        }
+        account->slowed.ns += waited_ns;
+        account->slowed_at = scheduler->now;
+        charge(scheduler, account, 0);
+        if (!account->must_wait)
+            scheduler->resume(scheduler->host, account);
+    }
+}
+
+void gr_scheduler_advance(struct gr_scheduler *scheduler, struct gr_instant now)
+{
+    int64_t us = (now.ns - scheduler->now.ns) / 1000;
+    if (us < ADVANCE_US && scheduler->rate != 0)
+        return;
+    scheduler->now = now;
+    gr_delay_pass(&scheduler->delay, GR_MAX(us, 1));
+    set_limits(scheduler);
+    scheduler->allowed += scheduler->rate * GR_MIN(us, SECOND_US) * UNIT / SECOND_US;
+    resume_accounts(scheduler);
+}
+
+// The rate and the limit on requests in flight change with every advance.
+struct gr_instant gr_scheduler_deadline(const struct gr_scheduler *scheduler)
+{
+    bool is_awaited = scheduler->waiting.count > 0 ||
+                      (gr_start_count(scheduler) > 0 && gr_scheduler_is_overloaded(scheduler));
+    return is_awaited ? gr_instant_after(scheduler->now, gr_span_ms(1)) : GR_NEVER;
+}

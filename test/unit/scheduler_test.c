@@ -1,0 +1,173 @@
+// Tests the scheduler (core/scheduler/) on a simulated node. Each case must also fail under its mutations.
+#include <stdio.h>
+
+#include "base/random.h"
+#include "test/unit/scheduler_model.h"
+
+enum { SECONDS = 4, KIB = 1024, SMALL_WRITES = CAPACITY / 4 * SECONDS };
+
+static const struct client light = {.rate = 200, .reads = true};
+static const struct client loader = {.depth = 128, .bytes = KIB};
+
+static int64_t cost_of_all(void)
+{
+    int64_t cost = 0;
+    for (int i = 0; i < model.count; i++)
+        cost += model.client[i].account.cost;
+    return cost;
+}
+
+static int64_t percent_used(void)
+{
+    return 100 * cost_of_all() / CAPACITY / SECONDS;
+}
+
+static bool protects_from(struct client heavy)
+{
+    const struct client *other = model_add(light);
+    for (int i = 0; i < 4; i++)
+        model_add(heavy);
+    model_run(SECONDS);
+    return other->in_time >= other->sent - other->in_flight && other->account.slowed.ns == 0 &&
+           model.scheduler.delay.us < 15000 && percent_used() >= 15;
+}
+
+// share-2, share-3.
+static bool large_writes_are_slowed(void)
+{
+    return protects_from((struct client){.depth = 128, .bytes = (size_t)100 * KIB});
+}
+
+// share-1.
+static bool large_reads_are_slowed(void)
+{
+    return protects_from((struct client){.depth = 8, .bytes = (size_t)200 * KIB, .reads = true});
+}
+
+// share-4.
+static bool loaders_alone_are_not_slowed(void)
+{
+    model.scheduler.peers_are_quiet = true;
+    const struct client *first = model_add(loader);
+    model_add(loader);
+    model_run(SECONDS);
+    return first->account.slowed.ns == 0 && percent_used() >= 95;
+}
+
+static bool loaders_yield_to_the_clients_of_peers(void)
+{
+    const struct client *first = model_add(loader);
+    model_add(loader);
+    model_run(SECONDS);
+    return gr_account_is_slowed(&first->account, model_now()) &&
+           gr_account_rate(&first->account, model_now()) > 0;
+}
+
+// delay-3.
+static bool distance_is_no_delay(void)
+{
+    model.round_trip_us = 80000;
+    model_add(light);
+    const struct client *heavy = model_add(loader);
+    model_run(SECONDS);
+    return heavy->account.slowed.ns == 0 && heavy->answered > 0;
+}
+
+// start_queue-2, start_queue-3, start_queue-4.
+static bool overload_keeps_its_goodput(void)
+{
+    const struct client *pool = model_add((struct client){.rate = CAPACITY / 2, .is_pool = true});
+    model_run(SECONDS);
+    return pool->in_time >= SMALL_WRITES * 7 / 10 && pool->refused > 0 &&
+           pool->answered - pool->in_time >= SMALL_WRITES / 16;
+}
+
+// start_queue-4.
+static bool pipelines_are_not_refused(void)
+{
+    model.scheduler.queue_wait_max = gr_span_ms(50);
+    model_add((struct client){.rate = CAPACITY / 2, .is_pool = true});
+    const struct client *heavy = model_add(loader);
+    model_run(SECONDS);
+    return heavy->refused == 0 && heavy->answered > 2 * (int64_t)loader.depth;
+}
+
+// start_queue-5.
+static bool abort_stays_behind(void)
+{
+    struct gr_scheduler *scheduler = &model.scheduler;
+    model_add((struct client){.is_pool = true});
+    struct gr_start step = {.request = &(struct gr_request){.op = GR_OP_UPDATE}};
+    struct gr_start abort = {
+        .request = &(struct gr_request){.op = GR_OP_ABORT}, .arrived = model_now()};
+    scheduler->delay.us = 50000;
+    gr_start_add(scheduler, &step);
+    gr_start_add(scheduler, &abort);
+    bool is_first =
+        gr_start_next(scheduler, model_now(), false) == &step && step.queue == &scheduler->overdue;
+    model_reset(GR_CANARY_NONE);
+    return is_first;
+}
+
+// share-5. Random mixes of clients, half of them beside an overload.
+static bool no_connection_starves(void)
+{
+    bool holds = true;
+    for (uint64_t seed = 1; seed <= 16 && holds; seed++) {
+        struct gr_random random;
+        gr_random_init(&random, seed);
+        model_reset(model.scheduler.canary);
+        model.scheduler.peers_are_quiet = gr_random_chance(&random, 500);
+        model_add((struct client){.rate = seed % 2 == 0 ? CAPACITY / 3 : 100, .is_pool = true});
+        for (uint64_t left = 1 + gr_random_below(&random, 6); left > 0; left--) {
+            struct client client = {.bytes = (size_t)KIB << gr_random_below(&random, 11)};
+            client.reads = gr_random_chance(&random, 500);
+            client.depth = 1 + (int)gr_random_below(&random, client.reads ? 8 : 128);
+            model_add(client);
+        }
+        model_run(2 * SECONDS);
+        for (int i = 1; i < model.count; i++)
+            holds &= model.client[i].refused == 0 &&
+                     model.client[i].longest_gap_us < 2 * (int64_t)SECOND_US;
+    }
+    return holds;
+}
+
+int main(void)
+{
+    static const struct {
+        const char *name;
+        bool (*holds)(void);
+        enum gr_canary mutation[4]; // the first is none
+    } cases[] = {
+        {"large writes are slowed", large_writes_are_slowed,
+            {0, GR_CANARY_SHARE_UNLIMITED, GR_CANARY_WINDOW_UNLIMITED}},
+        {"large reads are slowed", large_reads_are_slowed, {0, GR_CANARY_READS_UNCOUNTED}},
+        {"loaders alone are not slowed", loaders_alone_are_not_slowed, {0, GR_CANARY_NEVER_QUIET}},
+        {"loaders yield to the clients of peers", loaders_yield_to_the_clients_of_peers,
+            {0, GR_CANARY_QUIET_LOCALLY}},
+        {"distance is no delay", distance_is_no_delay, {0, GR_CANARY_DISTANCE_IGNORED}},
+        {"an overload keeps its goodput", overload_keeps_its_goodput,
+            {0, GR_CANARY_FLIGHT_UNLIMITED, GR_CANARY_OLDEST_FIRST, GR_CANARY_OVERDUE_STARVE}},
+        {"pipelines are not refused", pipelines_are_not_refused, {0, GR_CANARY_PIPELINE_REFUSED}},
+        {"an abort stays behind its transaction", abort_stays_behind,
+            {0, GR_CANARY_ABORT_OVERTAKES}},
+        {"no connection starves", no_connection_starves, {0, GR_CANARY_DEBT_KEPT}},
+    };
+    int count = 0, failed = 0;
+    for (size_t i = 0; i < GR_COUNT(cases); i++) {
+        for (size_t k = 0; k < GR_COUNT(cases[i].mutation) && (k == 0 || cases[i].mutation[k] != 0);
+             k++) {
+            model_reset(cases[i].mutation[k]);
+            bool passes = cases[i].holds() == (k == 0);
+            failed += !passes;
+            printf("%s %d - %s%s%s\n", passes ? "ok" : "not ok", ++count, cases[i].name,
+                k == 0 ? "" : " notices ", k == 0 ? "" : gr_canary_name(cases[i].mutation[k]));
+            if (!passes)
+                printf("# the delay is %lld us, and %lld%% of the capacity is used\n",
+                    (long long)model.scheduler.delay.us, (long long)percent_used());
+        }
+    }
+    printf("1..%d\n", count);
+    return failed != 0;
+}
