@@ -25,6 +25,8 @@
 #include "base/hash.h"
 #include "base/list.h"
 #include "base/map.h"
+#include "core/scheduler/scheduler.h"
+#include "sim/loaded_events.h"
 #include "wire/peer/frame.h"
 
 enum {
@@ -59,18 +61,6 @@ enum {
 #define US INT64_C(1000)
 #define MS INT64_C(1000000)
 
-enum kind { ARRIVE, DELIVER, SYNC, TURN_END, WAKE };
-
-struct event {
-    int64_t at;
-    uint64_t order;
-    enum kind kind;
-    int node;
-    int peer;              // DELIVER
-    struct gr_bytes frame; // DELIVER: owned
-    uint64_t number;       // SYNC; ARRIVE: the request
-};
-
 struct message {
     struct gr_list_node link;
     int64_t arrived;
@@ -80,11 +70,19 @@ struct message {
 
 // A client's request, from its arrival to its answer.
 struct request {
-    struct gr_list_node link; // in a server's socket or waiting list
+    struct gr_list_node link; // in a server's socket
     int64_t issued;
     int node, connection;
     uint32_t key;
     bool writes, answered;
+    struct taken *taken;
+};
+
+// A request that has left its socket. It has a connection of a pool to itself.
+struct taken {
+    struct gr_start start;
+    struct gr_request asked;
+    struct gr_account account;
 };
 
 struct stored {
@@ -104,10 +102,10 @@ struct answer {
 
 struct server {
     struct gr_node *node;
-    struct gr_list peers;   // messages in sockets
-    struct gr_list clients; // requests in sockets
-    struct gr_list waiting; // requests taken off them
-    struct gr_list answers; // of the store
+    struct gr_list peers;          // messages in sockets
+    struct gr_list clients;        // requests in sockets
+    struct gr_scheduler scheduler; // has the requests taken off them
+    struct gr_list answers;        // of the store
     struct gr_map store;
     uint64_t applied, synced, told; // numbers of writes
     bool syncing, busy;             // busy: a turn is under way
@@ -122,9 +120,7 @@ struct run {
     struct gr_random random, arrivals;
     struct gr_ring ring;
     struct server server[LOADED_NODES];
-    struct event *heap;
-    size_t heap_count, heap_capacity;
-    uint64_t order;
+    struct event_queue events;
     int64_t now, from, until; // measured in between
     uint64_t rate;            // arrivals per second; 0: closed
     struct request *request;
@@ -137,43 +133,6 @@ struct run {
 
 static char key_name[KEYS][16];
 static struct gr_key keys[KEYS];
-
-// ---- the queue of events ---------------------------------------------------------------------
-
-static bool before(const struct event *a, const struct event *b)
-{
-    return a->at < b->at || (a->at == b->at && a->order < b->order);
-}
-
-static void push(struct run *run, struct event event)
-{
-    if (run->heap_count + 2 > run->heap_capacity) {
-        run->heap_capacity = GR_MAX(run->heap_capacity * 2, 1024);
-        run->heap = gr_hook_memory(run->heap, run->heap_capacity * sizeof *run->heap);
-    }
-    event.order = ++run->order;
-    size_t at = ++run->heap_count;
-    for (; at > 1 && before(&event, &run->heap[at / 2]); at /= 2)
-        run->heap[at] = run->heap[at / 2];
-    run->heap[at] = event;
-}
-
-static struct event pop(struct run *run)
-{
-    struct event first = run->heap[1], last = run->heap[run->heap_count--];
-    size_t at = 1;
-    while (at * 2 <= run->heap_count) {
-        size_t child = at * 2;
-        if (child < run->heap_count && before(&run->heap[child + 1], &run->heap[child]))
-            child++;
-        if (!before(&run->heap[child], &last))
-            break;
-        run->heap[at] = run->heap[child];
-        at = child;
-    }
-    run->heap[at] = last;
-    return first;
-}
 
 static void note(struct run *run, uint64_t number)
 {
@@ -194,7 +153,7 @@ static void issue(struct run *run, int node, int64_t at)
         .key = (uint32_t)gr_random_below(&run->random, KEYS),
         .writes = gr_random_chance(&run->random, 500),
     };
-    push(run,
+    push(&run->events,
         (struct event){
             .at = at + NET_US * US, .kind = ARRIVE, .node = node, .number = run->request_count});
     run->request_count++;
@@ -217,6 +176,14 @@ static void on_reply(struct run *run, const struct gr_result *result)
     struct request *request = &run->request[result->ticket];
     level->twice += request->answered;
     request->answered = true;
+    struct server *server = &run->server[run->turning];
+    if (request->taken != NULL) {
+        gr_start_answered(&server->scheduler, result);
+        gr_account_end(&server->scheduler, &request->taken->account, result,
+            (struct gr_instant){server->clock});
+        gr_account_close(&server->scheduler, &request->taken->account);
+        request->taken = gr_hook_memory(request->taken, 0);
+    }
     int64_t at = run->server[run->turning].clock + NET_US * US, took = at - request->issued;
     note(run, (uint64_t)at ^ result->ticket << 32);
     if (run->rate == 0 && at < run->until)
@@ -378,6 +345,23 @@ static void take_messages(struct run *run, struct server *server)
     }
 }
 
+static void submit(struct run *run, struct server *server, struct request *request)
+{
+    static const uint8_t value[VALUE_BYTES];
+    struct taken *taken = request->taken = gr_hook_memory(NULL, sizeof *taken);
+    *taken = (struct taken){.start = {.arrived = {request->issued + NET_US * US},
+                                .queued = {server->clock},
+                                .request = &taken->asked},
+        .asked = {.ticket = (uint64_t)(request - run->request),
+            .op = request->writes ? GR_OP_UPDATE : GR_OP_GET,
+            .verb = GR_VERB_SET,
+            .key = keys[request->key],
+            .value = gr_bytes(value, request->writes ? VALUE_BYTES : 0)}};
+    gr_account_begin(&server->scheduler, &taken->account, &taken->asked, taken->start.arrived);
+    gr_assert(!taken->account.must_wait); // one small request is within any share
+    gr_start_add(&server->scheduler, &taken->start);
+}
+
 // Requests leave their sockets; what is over the bound is answered BUSY there and then.
 static void take_requests(struct run *run, struct server *server)
 {
@@ -389,14 +373,14 @@ static void take_requests(struct run *run, struct server *server)
             spend(server, SOCKET_US);
         read[request->connection] = true;
         spend(server, REQUEST_US);
-        if (server->waiting.count < LOADED_WAITING_MAX) {
-            gr_list_append(&server->waiting, link);
+        if (gr_start_count(&server->scheduler) < LOADED_WAITING_MAX) {
+            submit(run, server, request);
             continue;
         }
         struct gr_result busy = {.ticket = (uint64_t)(request - run->request), .err = GR_ERR_BUSY};
         on_reply(run, &busy);
     }
-    server->waiting_peak = GR_MAX(server->waiting_peak, server->waiting.count);
+    server->waiting_peak = GR_MAX(server->waiting_peak, gr_start_count(&server->scheduler));
 }
 
 static void answer_page(struct run *run, struct gr_event *event)
@@ -431,22 +415,21 @@ static void take_answers(struct run *run, struct server *server)
     }
 }
 
+static struct gr_start *next_start(struct server *server)
+{
+    return gr_start_next(&server->scheduler, (struct gr_instant){server->clock}, false);
+}
+
 static void begin_requests(struct run *run, struct server *server)
 {
-    static const uint8_t value[VALUE_BYTES];
-    while (server->waiting.count > 0 && !is_late(run, server)) {
-        struct request *request =
-            GR_CONTAINER(gr_list_take(&server->waiting), struct request, link);
-        struct gr_request asked = {
-            .ticket = (uint64_t)(request - run->request),
-            .op = request->writes ? GR_OP_UPDATE : GR_OP_GET,
-            .verb = GR_VERB_SET,
-            .key = keys[request->key],
-            .value = gr_bytes(value, request->writes ? VALUE_BYTES : 0),
-        };
+    for (struct gr_start *next; !is_late(run, server) && (next = next_start(server)) != NULL;) {
+        struct gr_request asked = *next->request;
+        struct gr_instant arrived =
+            gr_start_take(&server->scheduler, next, (struct gr_instant){server->clock});
+        gr_start_begun(&server->scheduler);
         step(run, (struct gr_event){.type = GR_EVENT_REQUEST,
                       .request = &asked,
-                      .waited = {server->clock - request->issued - NET_US * US}});
+                      .waited = {server->clock - arrived.ns}});
         take_answers(run, server);
     }
 }
@@ -456,19 +439,19 @@ static void end_turn(struct run *run, struct server *server, int n)
 {
     if (!server->syncing && server->applied > server->synced) {
         server->syncing = true;
-        push(run, (struct event){.at = server->clock + SYNC_US * US * SLOWER,
-                      .kind = SYNC,
-                      .node = n,
-                      .number = server->applied});
+        push(&run->events, (struct event){.at = server->clock + SYNC_US * US * SLOWER,
+                               .kind = SYNC,
+                               .node = n,
+                               .number = server->applied});
     }
     struct gr_list_node *link;
     while ((link = gr_list_take(&server->sent)) != NULL) {
         struct message *message = GR_CONTAINER(link, struct message, link);
-        push(run, (struct event){.at = server->clock + NET_US * US,
-                      .kind = DELIVER,
-                      .node = message->peer,
-                      .peer = n,
-                      .frame = message->frame});
+        push(&run->events, (struct event){.at = server->clock + NET_US * US,
+                               .kind = DELIVER,
+                               .node = message->peer,
+                               .peer = n,
+                               .frame = message->frame});
         gr_hook_memory(message, 0);
     }
     struct gr_node_stats stats = gr_node_stats(server->node);
@@ -481,6 +464,10 @@ static void turn(struct run *run, int n)
     run->turning = n;
     server->clock = run->now;
     spend(server, TURN_US);
+    struct gr_instant now = {server->clock};
+    gr_delay_note_base(&server->scheduler.delay, now, gr_node_round_trip(server->node),
+        (struct gr_span){SYNC_US * US * SLOWER});
+    gr_scheduler_advance(&server->scheduler, now);
     take_messages(run, server);
     take_requests(run, server);
     if (server->synced > server->told) {
@@ -493,21 +480,23 @@ static void turn(struct run *run, int n)
     begin_requests(run, server);
     end_turn(run, server, n);
     server->busy = true;
-    push(run, (struct event){.at = server->clock, .kind = TURN_END, .node = n});
+    push(&run->events, (struct event){.at = server->clock, .kind = TURN_END, .node = n});
 }
 
 // ---- events ----------------------------------------------------------------------------------
 
-static bool has_input(const struct server *server)
+static bool has_input(struct server *server)
 {
-    return server->peers.count + server->clients.count > 0 ||
-           server->waiting.count + server->answers.count > 0 || server->synced > server->told;
+    return server->peers.count + server->clients.count > 0 || next_start(server) != NULL ||
+           server->answers.count > 0 || server->synced > server->told;
 }
 
 static void sleep_until_tick(struct run *run, struct server *server, int n)
 {
-    server->wake_at = GR_MAX(gr_node_deadline(server->node).ns, run->now);
-    push(run, (struct event){.at = server->wake_at, .kind = WAKE, .node = n});
+    int64_t deadline =
+        GR_MIN(gr_node_deadline(server->node).ns, gr_scheduler_deadline(&server->scheduler).ns);
+    server->wake_at = GR_MAX(deadline, run->now);
+    push(&run->events, (struct event){.at = server->wake_at, .kind = WAKE, .node = n});
 }
 
 static void dispatch(struct run *run, struct event *event)
@@ -547,6 +536,12 @@ static void dispatch(struct run *run, struct event *event)
 
 // ---- one level of load -----------------------------------------------------------------------
 
+static bool is_lone(void *host, const struct gr_request *request)
+{
+    (void)host, (void)request;
+    return true;
+}
+
 static void begin(struct run *run, uint64_t seed, enum gr_canary canary)
 {
     struct gr_member member[LOADED_NODES] = {{.id = 0}};
@@ -572,6 +567,8 @@ static void begin(struct run *run, uint64_t seed, enum gr_canary canary)
             (struct gr_span){0}; // no such store here
         config.canary = canary;
         run->server[n].node = gr_node_new(&config);
+        run->server[n].scheduler = (struct gr_scheduler){
+            .canary = canary, .queue_wait_max = config.queue_wait_max, .is_lone = is_lone};
     }
     for (int n = 0; n < LOADED_NODES; n++) {
         run->turning = n;
@@ -582,7 +579,7 @@ static void begin(struct run *run, uint64_t seed, enum gr_canary canary)
                               .up = true,
                               .run = (uint64_t)m + 1});
         run->server[n].busy = true;
-        push(run, (struct event){.at = run->server[n].clock, .kind = TURN_END, .node = n});
+        push(&run->events, (struct event){.at = run->server[n].clock, .kind = TURN_END, .node = n});
     }
 }
 
@@ -598,8 +595,8 @@ static void free_messages(struct gr_list *list)
 
 static void end(struct run *run)
 {
-    while (run->heap_count > 0) {
-        struct event event = pop(run);
+    while (run->events.heap_count > 0) {
+        struct event event = pop(&run->events);
         gr_hook_memory((void *)event.frame.data, 0);
     }
     for (int n = 0; n < LOADED_NODES; n++) {
@@ -620,7 +617,9 @@ static void end(struct run *run)
         gr_map_deinit(&server->store);
         gr_node_free(server->node);
     }
-    gr_hook_memory(run->heap, 0);
+    for (uint64_t r = 0; r < run->request_count; r++)
+        gr_hook_memory(run->request[r].taken, 0);
+    gr_hook_memory(run->events.heap, 0);
     gr_ring_deinit(&run->ring);
 }
 
@@ -668,8 +667,8 @@ struct loaded_level loaded_run(uint64_t seed, enum gr_canary canary, int percent
             issue(run, i % LOADED_NODES, i * US);
     else
         issue_next(run, 0);
-    while (run->heap_count > 0 && run->heap[1].at < run->until + DRAIN_MS * MS) {
-        struct event event = pop(run);
+    while (run->events.heap_count > 0 && run->events.heap[1].at < run->until + DRAIN_MS * MS) {
+        struct event event = pop(&run->events);
         dispatch(run, &event);
     }
     sum_up(run, &level);
