@@ -216,7 +216,7 @@ static bool may_start(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     if (cmd->called || cmd->essential) // the queue is empty
         return true;
-    if (session->queue.count >= GR_REDIS_WINDOW)
+    if (session->queue.count >= GR_REDIS_WINDOW || gr_redis_is_slowed(session, cmd))
         return false;
     if (session->queue.count > 0 && (cmd->barrier || gr_redis_first(session)->barrier))
         return false;
@@ -474,7 +474,7 @@ void gr_redis_pump(struct gr_redis *session)
                 break;
             bool stalls = cmd->barrier || (gr_redis_is_combinable_write(cmd) &&
                                               (session->may_combine || in_conflict(session, cmd)));
-            if (stalls && gr_redis_combine(session, cmd))
+            if (stalls && !gr_redis_is_slowed(session, cmd) && gr_redis_combine(session, cmd))
                 continue;
         }
         bool starts = may_start(session, cmd);
@@ -595,6 +595,7 @@ struct gr_redis *gr_redis_new(
     gr_redis_log_out(session);
     snprintf(session->address, sizeof session->address, "%s", config->address);
     snprintf(session->local, sizeof session->local, "%s", config->local);
+    session->account = config->account;
     session->cluster = config->cluster;
     session->stateless = config->stateless;
     session->members_lost = host->shared->members_lost;

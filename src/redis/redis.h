@@ -23,6 +23,7 @@
 #include "core/members/members.h"
 #include "core/node.h"
 #include "core/placement/stage.h"
+#include "core/scheduler/scheduler.h"
 #include "redis/admin/user.h"
 #include "redis/pubsub/pubsub.h"
 #include "redis/redis_scripts.h"
@@ -97,10 +98,11 @@ struct gr_redis_shared {
     uint64_t transactions; // attempts that have begun
     int64_t time_us;       // redis_time-1
     // Set by the host.
-    struct gr_instant now;          // recent, at each call into a session
-    struct gr_instant ring_changed; // when that last happened
-    uint64_t members_lost;          // counts the members that have dropped out of the slot map
-    bool is_leaving; // the node is about to stop, and has left the slot map (slots-7)
+    const struct gr_scheduler *scheduler; // NULL: the host has none
+    struct gr_instant now;                // recent, at each call into a session
+    struct gr_instant ring_changed;       // when that last happened
+    uint64_t members_lost; // counts the members that have dropped out of the slot map
+    bool is_leaving;       // the node is about to stop, and has left the slot map (slots-7)
     // slots-8. For each partition, when this node last had its slots; NULL before the first look.
     struct gr_instant *served, first_served;
     uint64_t members_noted; // members_lost at the latest look
@@ -240,15 +242,16 @@ bool gr_redis_host_serves(const struct gr_redis_host *host);
 
 // How one connection begins. Texts are copied.
 struct gr_redis_config {
-    uint64_t id;         // CLIENT ID: never used twice in one run
-    const char *address; // of the client, "ip:port"
-    const char *local;   // of the listener, "ip:port"
-    size_t command_max;  // bytes of one command; 0 = 32 MiB
-    size_t output_max;   // see gr_redis_output; 0 = 64 MiB
-    size_t backlog_max;  // input that the host may add while gr_redis_awaits_reader is true
-    bool cluster;        // it came through the Redis Cluster port
-    bool stateless;      // its requests are unrelated, as in HTTP
-    bool far;            // not of this machine, nor of a network that is trusted (user-1)
+    struct gr_account *account; // at the scheduler, if the host has one; borrowed
+    uint64_t id;                // CLIENT ID: never used twice in one run
+    const char *address;        // of the client, "ip:port"
+    const char *local;          // of the listener, "ip:port"
+    size_t command_max;         // bytes of one command; 0 = 32 MiB
+    size_t output_max;          // see gr_redis_output; 0 = 64 MiB
+    size_t backlog_max;         // input that the host may add while gr_redis_awaits_reader is true
+    bool cluster;               // it came through the Redis Cluster port
+    bool stateless;             // its requests are unrelated, as in HTTP
+    bool far;                   // not of this machine, nor of a network that is trusted (user-1)
 };
 
 // `host` is copied; what it points to outlives the session. Never NULL.
@@ -323,6 +326,9 @@ bool gr_redis_is_stranger(const struct gr_redis *session);
 bool gr_redis_needs_loopback(const struct gr_redis *session);
 // Reads in flight, including one that is being submitted.
 uint32_t gr_redis_reads(const struct gr_redis *session);
+struct gr_account *gr_redis_account(const struct gr_redis *session);
+// The client has sent one command, which is at its only request or its first.
+bool gr_redis_is_lone(const struct gr_redis *session);
 // Commands that were taken in so far.
 uint64_t gr_redis_commands(const struct gr_redis *session);
 // Bytes that the client sent and no command has taken up yet; and with them the replies that are

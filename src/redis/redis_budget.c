@@ -18,6 +18,10 @@
 //   redis_budget-6  The size of recent reads is trusted only for as many concurrent reads as the
 //       session has had before. That number grows like a TCP window in slow start. A connection that
 //       has only sent single GETs can therefore not start hundreds of large reads at once.
+//   redis_budget-7  While the scheduler makes a connection wait, it starts no command, and its commands send no
+//       further request. A transaction that has begun continues, because it holds locks.
+//   redis_budget-8  On an overloaded node, the first read of a connection counts as a small one. Otherwise new
+//       connections would wait here in the order of their arrival, and all be late (start_queue-3).
 //
 // Owns: the queue of waiting sessions, which has each session at most once.
 #include "redis/redis_inside.h"
@@ -64,6 +68,17 @@ static bool may_reserve(const struct gr_redis *session)
            reserved(session) + gr_redis_budget_of_read(session, session->reads) <= LIGHT_BYTES;
 }
 
+// redis_budget-8.
+static void trust_first_read(struct gr_redis *session)
+{
+    const struct gr_redis_shared *shared = session->host.shared;
+    if (session->proven > 0 || session->reads > 0 || shared->budget.pressed ||
+        shared->scheduler == NULL || !gr_scheduler_is_overloaded(shared->scheduler))
+        return;
+    session->read_bytes = GR_REDIS_READ_BYTES_MIN;
+    session->proven = 1;
+}
+
 static bool wait_in_queue(struct gr_redis *session)
 {
     if (!session->in_budget.in)
@@ -79,6 +94,7 @@ bool gr_redis_budget_admits(struct gr_redis *session, const struct gr_redis_comm
         return false;
     if (cmd->inner && (!is_read(cmd) || session->reads == 0)) // redis_budget-4
         return true;
+    trust_first_read(session);
     bool throttled = is_throttled(session);
     if (throttled && !(begun && may_finish(session)))
         return wait_in_queue(session);
@@ -131,6 +147,19 @@ uint32_t gr_redis_reads(const struct gr_redis *session)
     return session->reads;
 }
 
+struct gr_account *gr_redis_account(const struct gr_redis *session)
+{
+    return session->account;
+}
+
+bool gr_redis_is_lone(const struct gr_redis *session)
+{
+    const struct gr_redis_command *cmd = gr_redis_first(session);
+    return session->burst <= 1 && !gr_redis_has_more(session) && session->queue.count == 1 &&
+           !session->transaction.block && session->transaction.combined == NULL &&
+           cmd->total == 1 && cmd->answered == 0 && !cmd->call[0].continues;
+}
+
 void gr_redis_budget_leave(struct gr_redis *session)
 {
     struct gr_redis_budget *budget = &session->host.shared->budget;
@@ -155,6 +184,7 @@ void gr_redis_budget_resume(
         next = next->after;
         if (is_throttled(session) && !(session->stalled > 0 && may_finish(session)))
             continue;
+        trust_first_read(session);
         if (!may_reserve(session)) {
             budget->contended = true;
             continue;

@@ -381,12 +381,37 @@ static void submit(struct gr_redis *session, struct gr_redis_command *cmd)
     send_request(session, call, &request);
 }
 
-// The first call was admitted with its command. Calls whose words are borrowed cannot wait.
-static bool stalls(struct gr_redis *session, struct gr_redis_command *cmd)
+// Its result may arrive at once, and must not finish the command yet.
+static void continue_call(struct gr_redis *session, struct gr_redis_call *call)
 {
-    if (cmd->next == 0 || !cmd->kept || cmd->ask.op != GR_OP_GET ||
-        !gr_redis_budget_is_tight(session) || gr_redis_budget_admits(session, cmd))
-        return false;
+    struct gr_redis_command *cmd = call->cmd;
+    struct gr_request request = *cmd->again;
+    cmd->again = NULL;
+    if (cmd->failed)
+        return;
+    if (call->wrote)
+        gr_redis_remember_writes(session, cmd);
+    gr_map_remove(&session->calls, &call->link);
+    *call = (struct gr_redis_call){.cmd = cmd, .index = call->index, .in = true, .continues = true};
+    bool going = cmd->going;
+    cmd->going = true;
+    send_request(session, call, &request);
+    cmd->going = going;
+}
+
+// The first call was admitted with its command. Calls whose words are borrowed cannot wait. A later
+// round of calls borrows nothing.
+static bool must_wait(struct gr_redis *session, const struct gr_redis_command *cmd)
+{
+    if (cmd->next == 0)
+        return cmd->answered > 0 && gr_redis_is_slowed(session, cmd);
+    return cmd->kept && (gr_redis_is_slowed(session, cmd) ||
+                            (cmd->ask.op == GR_OP_GET && gr_redis_budget_is_tight(session) &&
+                                !gr_redis_budget_admits(session, cmd)));
+}
+
+static bool stall(struct gr_redis *session, struct gr_redis_command *cmd)
+{
     cmd->stalled = true;
     session->stalled++;
     return true;
@@ -404,9 +429,13 @@ void gr_redis_go_on(struct gr_redis *session, struct gr_redis_command *cmd)
         session->stalled--;
     }
     for (;;) {
+        while (cmd->again != NULL && !(gr_redis_is_slowed(session, cmd) && stall(session, cmd)))
+            continue_call(session, &cmd->call[0]);
         while (!cmd->failed && cmd->next < cmd->total && cmd->pending < GR_REDIS_CALLS_MAX &&
-               !stalls(session, cmd))
+               !(must_wait(session, cmd) && stall(session, cmd)))
             submit(session, cmd);
+        if (cmd->again != NULL && !cmd->stalled)
+            continue;
         if (cmd->pending > 0 || cmd->stalled) {
             cmd->going = false;
             return;
@@ -521,24 +550,6 @@ static void take_result(
     cmd->answered += cmd->again == NULL && (failed_before || !cmd->failed);
 }
 
-// Its result may arrive at once, and must not finish the command yet.
-static void continue_call(struct gr_redis *session, struct gr_redis_call *call)
-{
-    struct gr_redis_command *cmd = call->cmd;
-    struct gr_request request = *cmd->again;
-    cmd->again = NULL;
-    if (cmd->failed)
-        return;
-    if (call->wrote)
-        gr_redis_remember_writes(session, cmd);
-    gr_map_remove(&session->calls, &call->link);
-    *call = (struct gr_redis_call){.cmd = cmd, .index = call->index, .in = true, .continues = true};
-    bool going = cmd->going;
-    cmd->going = true;
-    send_request(session, call, &request);
-    cmd->going = going;
-}
-
 void gr_redis_result(struct gr_redis *session, const struct gr_result *result)
 {
     struct gr_redis_call *call = find_call(session, (uint32_t)result->ticket);
@@ -575,7 +586,7 @@ void gr_redis_result(struct gr_redis *session, const struct gr_result *result)
     else if (call->key != NULL && result->written && result->expires.ms == 0 && !cmd->failed &&
              cmd->again == NULL)
         set_default_ttl(session, call);
-    if (cmd->again != NULL)
+    if (cmd->again != NULL && cmd->total > 1) // A command has room for one request that waits.
         continue_call(session, call);
     gr_redis_go_on(session, cmd);
     gr_redis_pump(session);

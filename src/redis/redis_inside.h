@@ -138,7 +138,7 @@ struct gr_redis_command {
     bool holds_reply; // a later call may still fail
     bool mute, kept, done, waiting, going, failed;
     bool timed_out; // while it waited
-    bool stalled;   // its next read waits for the budget
+    bool stalled;   // its next request waits for the budget or the scheduler
     bool ends;      // the connection ends with this reply
     bool refused;   // `error` is the reply
     bool barrier, writes, takes;
@@ -339,6 +339,7 @@ struct gr_redis {
     size_t guess;             // bytes that a reading command is likely to answer
 
     // redis_budget.c
+    struct gr_account *account; // or NULL
     struct gr_list_node in_budget;
     size_t gathered;   // bytes of keys and set members that commands have collected so far
     size_t read_bytes; // reserved for each read
@@ -399,6 +400,12 @@ static inline size_t gr_redis_budget_of_read(const struct gr_redis *session, uin
 {
     return reads < session->proven ? session->read_bytes
                                    : GR_MAX(session->read_bytes, (size_t)GR_REDIS_READ_BYTES_FIRST);
+}
+// redis_budget-7.
+static inline bool gr_redis_is_slowed(
+    const struct gr_redis *session, const struct gr_redis_command *cmd)
+{
+    return session->account != NULL && session->account->must_wait && !cmd->inner;
 }
 // False: everything is admitted.
 static inline bool gr_redis_budget_is_tight(const struct gr_redis *session)

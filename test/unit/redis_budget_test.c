@@ -59,11 +59,57 @@ static void slow_start(void **state)
     host_answer_all(&host);
 }
 
+// redis_budget-7.
+static void slowed_connection(void **state)
+{
+    (void)state;
+    static struct gr_account account = {.must_wait = true};
+    host.session->account = &account;
+    say("EXISTS");
+    for (int i = 0; i < 2 * GR_REDIS_CALLS_MAX; i++)
+        say(" a");
+    say("\r\n");
+    assert_int_equal(gr_redis_reads(host.session), 0);
+    account.must_wait = false;
+    gr_redis_flushed(host.session);
+    assert_int_equal(gr_redis_reads(host.session), GR_REDIS_CALLS_MAX);
+    account.must_wait = true;
+    host_answer_all(&host);
+    expect("");
+    assert_int_equal(gr_redis_reads(host.session), 0);
+    account.must_wait = false;
+    gr_redis_flushed(host.session);
+    host_answer_all(&host);
+    expect(":0\r\n");
+
+    ask("MULTI\r\nSET a 1\r\nGET a", "+OK\r\n+QUEUED\r\n+QUEUED\r\n");
+    say("EXEC\r\nPING\r\n");
+    account.must_wait = true;
+    host_answer_all(&host);
+    expect("*2\r\n+OK\r\n$1\r\n1\r\n");
+}
+
+// start_queue-3.
+static void lone_command(void **state)
+{
+    (void)state;
+    say("GET a\r\n");
+    assert_true(gr_redis_is_lone(host.session));
+    say("GE");
+    assert_false(gr_redis_is_lone(host.session));
+    ask("T b", "$-1\r\n$-1\r\n");
+    say("MGET a b\r\n");
+    assert_false(gr_redis_is_lone(host.session));
+    host_answer_all(&host);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         REDIS_TEST(shared_budget),
         REDIS_TEST(slow_start),
+        REDIS_TEST(slowed_connection),
+        REDIS_TEST(lone_command),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

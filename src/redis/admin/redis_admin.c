@@ -237,8 +237,14 @@ void gr_redis_print_client(struct gr_writer *to, const struct gr_redis *client, 
         client->last == NULL ? "NULL" : client->last->name);
     gr_redis_print(to, " user=");
     gr_write_bytes(to, client->user->name);
-    gr_redis_print(to, " redir=-1 resp=%d lib-name=%s lib-ver=%s\n", client->resp3 ? 3 : 2,
+    gr_redis_print(to, " redir=-1 resp=%d lib-name=%s lib-ver=%s", client->resp3 ? 3 : 2,
         client->lib_name, client->lib_version);
+    const struct gr_account *account = client->account;
+    if (account != NULL)
+        gr_redis_print(to, " tot-cost=%" PRId64 " cost-rate=%" PRId64 " slowed-ms=%" PRId64,
+            account->cost, gr_account_rate(account, client->host.shared->now),
+            account->slowed.ns / gr_span_ms(1).ns);
+    gr_redis_print(to, "\n");
 }
 
 struct client_list {

@@ -7,6 +7,8 @@
 //   redis_collect-3  If a later batch or a later step of a pop is refused, its transaction fails.
 //   redis_collect-4  A whole key is sorted by name as its steps arrive, because one sort at the end would
 //       block the event loop. Each sorted run is more than twice as long as the next.
+//   redis_collect-5  A read that needs several steps anyway takes small ones, so that other requests run between
+//       them. A transaction does not, because it holds locks.
 //
 // Owns: the collected items, in the command's page arena. Limits: twice the output limit of a
 // connection for their names and values.
@@ -16,6 +18,7 @@
 #include <string.h>
 
 enum { RUNS_MAX = 34 }; // for 2^32 items
+enum { STEP_ELEMENTS = 500 };
 
 struct gr_redis_steps {
     struct gr_result all;
@@ -117,7 +120,12 @@ static void ask_more(struct gr_redis_command *cmd, uint32_t index,
     struct gr_request *next = gr_arena_array(&cmd->page, struct gr_request, 1);
     *next = cmd->ask;
     next->key = step->op == GR_OP_GET ? gr_key_copy(&cmd->page, step->key) : cmd->key[index];
-    next->scope = (struct gr_scope){.section = gr_section_copy(&cmd->page, step->more),
+    struct gr_section more = *step->more;
+    const struct gr_scheduler *scheduler = cmd->session->host.shared->scheduler;
+    if (scheduler != NULL && step->op == GR_OP_GET && !cmd->inner && steps->is_whole &&
+        steps->all.value.count > GR_BATCH_ELEMENTS) // redis_collect-5
+        more.limit = (uint32_t)GR_MIN(more.limit, gr_delay_scale(&scheduler->delay, STEP_ELEMENTS));
+    next->scope = (struct gr_scope){.section = gr_section_copy(&cmd->page, &more),
         .type = steps->is_whole ? (uint8_t)steps->all.value.type : cmd->ask.scope.type};
     next->essential = next->op == GR_OP_UPDATE; // redis_collect-3
     if (next->limit > 0)
