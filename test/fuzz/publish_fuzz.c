@@ -2,6 +2,20 @@
 // another encoding.
 #include "wire/peer/frame.h"
 
+static void check_quiet(struct gr_bytes body)
+{
+    bool is_quiet, again;
+    struct gr_writer out;
+    size_t size;
+    if (!gr_frame_is_quiet(body, GR_FRAME_VERSION, &is_quiet))
+        return;
+    gr_writer_init(&out, GR_FRAME_BYTES_MAX);
+    gr_frame_quiet(&out, GR_FRAME_VERSION, is_quiet);
+    gr_assert(gr_frame_split(gr_writer_bytes(&out), GR_FRAME_BYTES_MAX, &body, &size) == GR_OK);
+    gr_assert(gr_frame_is_quiet(body, GR_FRAME_VERSION, &again) && again == is_quiet);
+    gr_writer_deinit(&out);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static bool decode(struct gr_bytes body, struct gr_publish *ret)
@@ -30,6 +44,7 @@ static void check_count(struct gr_bytes body)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+    check_quiet(gr_bytes(data, size));
     check_count(gr_bytes(data, size));
     struct gr_publish publish, again;
     struct gr_writer out;

@@ -14,6 +14,7 @@ enum {
     GR_SPOKEN_SENT = 8,    // a command carries the time at which it was sent
     GR_SPOKEN_REPORT = 8,  // an acknowledgement repeats the report of missed increments
     GR_SPOKEN_MARKS = 8,   // an owner says that it may have missed writes
+    GR_SPOKEN_QUIET = 8,   // a node says that it has no light connections
 };
 
 #endif

@@ -31,6 +31,7 @@ enum {
     TYPE_PUBLISH = 254,        // likewise
     TYPE_RENEWAL = 253,        // likewise
     TYPE_SUBSCRIBERS = 252,    // likewise
+    TYPE_QUIET = 251,          // likewise
     JOIN_BYTES_MAX = 64 << 10, // of a frame that one more message goes into
 };
 
@@ -515,6 +516,25 @@ void gr_frame_renewal(struct gr_writer *out, uint8_t version, struct gr_bytes pr
 bool gr_frame_is_renewal(struct gr_bytes frame_body, uint8_t version, struct gr_bytes *ret_proof)
 {
     return is_of_type(frame_body, version, TYPE_RENEWAL, ret_proof);
+}
+
+void gr_frame_quiet(struct gr_writer *out, uint8_t version, bool is_quiet)
+{
+    if (out->bad)
+        return;
+    size_t start = out->size;
+    begin(out, version, TYPE_QUIET);
+    gr_write_u8(out, is_quiet);
+    finish(out, start);
+}
+
+bool gr_frame_is_quiet(struct gr_bytes frame_body, uint8_t version, bool *ret_is_quiet)
+{
+    struct gr_bytes rest;
+    if (!is_of_type(frame_body, version, TYPE_QUIET, &rest))
+        return false;
+    *ret_is_quiet = rest.size > 0 && rest.data[0] == 1;
+    return true;
 }
 
 void gr_frame_keepalive(struct gr_writer *out)

@@ -76,6 +76,9 @@ bool gr_frame_is_subscribers(
 // Likewise for a RENEWAL frame, which carries the result of gr_handshake_renewal.
 void gr_frame_renewal(struct gr_writer *out, uint8_t version, struct gr_bytes proof);
 bool gr_frame_is_renewal(struct gr_bytes frame_body, uint8_t version, struct gr_bytes *ret_proof);
+// Likewise for a QUIET frame, which says whether its sender is without light connections (share-4).
+void gr_frame_quiet(struct gr_writer *out, uint8_t version, bool is_quiet);
+bool gr_frame_is_quiet(struct gr_bytes frame_body, uint8_t version, bool *ret_is_quiet);
 
 // Finds the first frame in `input`. GR_OK: *ret_body is its body (borrowed from input), and
 // *ret_consumed the bytes that it took with its head. GR_ERR_NOT_FOUND: it is not all there yet;
