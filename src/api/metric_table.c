@@ -72,6 +72,13 @@ static const struct gr_metric memory[] = {
         "Keys are never evicted."),
     GAUGE("gramme_request_bytes", "gramme_request_memory_bytes", BYTES, request_bytes,
         "Memory of requests that are in flight or waiting to start."),
+    GAUGE("gramme_requests_overdue", "gramme_requests_overdue", NONE, requests_overdue,
+        "The part of `gramme_requests_waiting` that newer requests may overtake, because the node is overloaded."),
+    GAUGE("gramme_queue_delay_us", "gramme_queue_delay_seconds", US, queue_delay_us,
+        "How much longer the client requests of the last 100 ms took than on an idle cluster, on average. "
+        "It is at most 100 ms. Above 25 ms the node is overloaded."),
+    GAUGE("gramme_clients_slowed", "gramme_clients_slowed", NONE, clients_slowed,
+        "Connections that have had to wait in the last second because they exceeded their share."),
     GAUGE("gramme_client_bytes", "gramme_client_memory_bytes", BYTES, client_bytes,
         "Memory of the buffered commands and replies of all clients."),
     GAUGE("gramme_client_bytes_max", "gramme_client_memory_limit_bytes", BYTES, client_bytes_max,

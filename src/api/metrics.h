@@ -132,7 +132,8 @@ struct gr_metrics {
     uint64_t disk_reserve_bytes;
     bool disk_low; // the free space is approaching the reserve, or is below it
     // Load: what is under way and what it takes, what was refused, and how background work fares.
-    uint32_t requests, requests_waiting;
+    uint32_t requests, requests_waiting, requests_overdue, clients_slowed;
+    uint64_t queue_delay_us;
     uint64_t request_bytes, client_bytes, client_bytes_max;
     uint64_t busy_total, late_total;
     uint32_t background_rate;

@@ -24,6 +24,7 @@
 //                link_state.c  queries about those connections
 //                frames.c    decoding of received frames
 //                broadcast.c published messages, and detection of their loss
+//                quiet.c     whether any node has light connections
 //                identity.c  this node's identity in a handshake
 //                dial.c      which peers this node connects to, and when
 //   clients/     the Redis port and the HTTP port; clients.h lists the files
@@ -147,6 +148,8 @@ void gr_links_flush(struct gr_server *server);
 void gr_links_on_secrets(struct gr_server *server, struct gr_secrets_change change);
 // Once a second: keepalives and deadlines.
 void gr_links_look(struct gr_server *server);
+// quiet.c. Call this a few times per second, and when gr_scheduler_has_light changes.
+void gr_quiet_exchange(struct gr_server *server);
 void gr_links_cut(struct gr_server *server, uint16_t member, bool cut);
 bool gr_links_sent(const struct gr_server *server);   // nothing waits to leave
 int gr_links_missing(const struct gr_server *server); // members of the ring without a link
@@ -475,8 +478,9 @@ uint64_t gr_clients_commands(const struct gr_server *server);
 // inside a step.
 void gr_turn_step(struct gr_server *server, struct gr_event *event);
 // Steps a request; or copies it and steps it in a turn, when it came in the middle of a step, or
-// when others wait, the loop is late or enough is under way. `bulk`: see turn-6.
-void gr_turn_submit(struct gr_server *server, const struct gr_request *request, bool bulk);
+// when others wait, the loop is late or enough is under way. The account is charged for it.
+void gr_turn_submit(
+    struct gr_server *server, struct gr_account *account, const struct gr_request *request);
 // What an operator asks of self-repair: stepped in the next turn. False: too much waits.
 bool gr_turn_ask(struct gr_server *server, const struct gr_repair_ask *ask);
 void gr_turn_init(struct gr_server *server);
@@ -499,13 +503,11 @@ struct gr_turn_state {
     struct gr_instant armed;  // what `tick` is set for
     struct gr_instant asleep; // when the last wait began
     struct gr_instant woken;  // when the last wait but for the present one ended
-    struct gr_list deferred;  // requests that wait for their step
-    struct gr_list urgent;    // likewise, of transactions in progress (turn-5)
-    struct gr_list bulk;      // likewise, reads of connections with other reads in flight (turn-6)
-    bool bulk_is_next;
-    bool has_had_batch;    // of a wide command, which ends the turn (turn-8)
-    size_t deferred_bytes; // that they take
-    uint32_t begun;        // requests that the node has not answered yet
+    struct gr_scheduler scheduler;
+    struct gr_instant measures_at; // the base latency, next
+    bool had_light;                // at the latest gr_quiet_exchange
+    bool has_had_batch;            // of a wide command, which ends the turn (turn-7)
+    size_t deferred_bytes;         // of the requests that wait for their step
     struct gr_repair_ask ask[GR_TURN_ASKS_MAX];
     uint32_t ask_count; // of them, to be stepped
     bool stepping;

@@ -13,21 +13,18 @@
 //       committed (writes-6).
 //   turn-2  A step is never begun inside a step: a request that a session submits while it takes a
 //       result in is copied and stepped afterwards.
-//   turn-3  No request is refused because many wait. They begin in the order in which they came,
-//       while what has begun leaves half of requests_max and memory_max to what peers ask of this
-//       node. A connection has a window of commands (redis/redis.h) and is not read beyond it; what
-//       waits counts as its clients' memory (client-4).
+//   turn-3  No request is refused because many wait. They begin in the order that the scheduler gives
+//       them (core/scheduler/), while what has begun leaves half of requests_max and memory_max to what
+//       peers ask of this node. What waits counts as its clients' memory (client-4).
 //   turn-4  Under overload work that is already paid for goes first: a request that comes when the
 //       loop is late, or when others wait, waits too; peers' messages, which are stepped as they
 //       are read, and what the store has done do not wait for it. How long it waited is told
 //       (node-5 of core/node.c), counted from the earliest moment at which its bytes can have come.
 //   turn-5  The requests of a transaction in progress go first and are not limited by turn-3, because
 //       the requests that have begun may be waiting for its locks.
-//   turn-6  Reads of a connection that has other reads in flight wait in their own queue, which
-//       alternates with that of turn-3. Thousands of large reads then do not delay a single command.
-//   turn-7  A few small requests may begin until three quarters of memory_max are in use. The largest
+//   turn-6  A few small requests may begin until three quarters of memory_max are in use. The largest
 //       single write takes more than half, and must not stop the requests for other keys.
-//   turn-8  After a large request, those that wait go before the transactions of turn-5. The batches of
+//   turn-7  After a large request, those that wait go before the transactions of turn-5. The batches of
 //       a large write would otherwise run back to back. Each of them also ends the turn.
 //
 // Bounds: ROUNDS_MAX rounds and about TURN_NS in one turn, so that a client with a long pipeline or
@@ -43,13 +40,13 @@ enum {
     EVENTS_MIN = 8,
     FEW_REQUESTS = 128,
     SMALL_BYTES = 16 << 10, // of a request
+    MEASURE_MS = 250,
+    SHORT_SYNC_PER_MILLE = 100,
     LOOP_TIME_NS = 1000000, // the grain of uv_now
 };
 
 struct deferred {
-    struct gr_list_node link;
-    struct gr_list *queue;
-    struct gr_instant arrived;
+    struct gr_start start;
     struct gr_arena arena;
     struct gr_request request;
 };
@@ -81,7 +78,7 @@ static void emit(void *host, const struct gr_effect *effect)
         gr_storage_scan(server->storage, effect);
         return;
     case GR_EFFECT_REPLY:
-        server->turn.begun--;
+        gr_start_answered(&server->turn.scheduler, effect->result);
         gr_clients_result(server, effect->result);
         return;
     case GR_EFFECT_ACKED:
@@ -159,7 +156,7 @@ static void step_request(struct gr_server *server, const struct gr_request *requ
     struct gr_instant arrived, struct gr_instant now)
 {
     struct gr_event event = {.type = GR_EVENT_REQUEST, .request = request};
-    server->turn.begun++;
+    gr_start_begun(&server->turn.scheduler);
     step(server, &event, arrived, now);
 }
 
@@ -168,11 +165,11 @@ static size_t bytes_of(const struct deferred *deferred)
     return sizeof(*deferred) + deferred->arena.bytes;
 }
 
-// turn-3, turn-7. One at least is under way, whatever peers have taken.
+// turn-3, turn-6. One at least is under way, whatever peers have taken.
 static bool may_begin(const struct gr_server *server, const struct gr_request *request)
 {
     const struct gr_node_config *config = gr_node_config(server->node);
-    uint32_t begun = server->turn.begun;
+    uint32_t begun = server->turn.scheduler.in_flight;
     size_t bytes = gr_request_bytes(request);
     size_t quarters = begun < FEW_REQUESTS && bytes <= SMALL_BYTES ? 3 : 2;
     return begun == 0 || request->transaction.continues ||
@@ -180,37 +177,18 @@ static bool may_begin(const struct gr_server *server, const struct gr_request *r
                gr_node_memory(server->node) + bytes <= config->memory_max / 4 * quarters);
 }
 
-static struct gr_list *list_of(
-    struct gr_turn_state *turn, const struct gr_request *request, bool bulk)
+// The one that may begin now, or NULL.
+static struct deferred *next_deferred(struct gr_server *server, bool skips_urgent)
 {
-    if (request->transaction.continues) // turn-5
-        return &turn->urgent;
-    return bulk ? &turn->bulk : &turn->deferred;
+    struct gr_turn_state *turn = &server->turn;
+    struct gr_start *next = gr_start_next(&turn->scheduler, turn->began, skips_urgent);
+    return next != NULL && may_begin(server, next->request)
+               ? GR_CONTAINER(next, struct deferred, start)
+               : NULL;
 }
 
-static struct deferred *first_not_urgent(const struct gr_turn_state *turn)
-{
-    struct gr_list_node *link = turn->deferred.first;
-    if (turn->bulk.count > 0 && (link == NULL || turn->bulk_is_next))
-        link = turn->bulk.first;
-    return link == NULL ? NULL : GR_CONTAINER(link, struct deferred, link);
-}
-
-static struct deferred *first_deferred(const struct gr_server *server)
-{
-    const struct gr_turn_state *turn = &server->turn;
-    return turn->urgent.count > 0 ? GR_CONTAINER(turn->urgent.first, struct deferred, link)
-                                  : first_not_urgent(turn);
-}
-
-// One waits, and may begin.
-static bool is_ready(const struct gr_server *server)
-{
-    const struct deferred *first = first_deferred(server);
-    return first != NULL && may_begin(server, &first->request);
-}
-
-void gr_turn_submit(struct gr_server *server, const struct gr_request *request, bool bulk)
+void gr_turn_submit(
+    struct gr_server *server, struct gr_account *account, const struct gr_request *request)
 {
     gr_assert(server->node != NULL);
     struct gr_turn_state *turn = &server->turn;
@@ -218,16 +196,18 @@ void gr_turn_submit(struct gr_server *server, const struct gr_request *request, 
     // What comes of an answer is new; what is read from a socket may be old.
     struct gr_instant now = gr_machine_now();
     struct gr_instant arrived = turn->inside || turn->stepping ? now : arrival(server);
+    gr_account_begin(&turn->scheduler, account, request, arrived);
     // What was deferred first is stepped first.
-    if (!turn->stepping && first_deferred(server) == NULL && !is_late(server, now) &&
+    if (!turn->stepping && gr_start_is_free(&turn->scheduler) && !is_late(server, now) &&
         may_begin(server, request)) {
         step_request(server, request, arrived, now);
         return;
     }
     struct deferred *deferred = gr_hook_memory(NULL, sizeof(*deferred));
-    *deferred = (struct deferred){.queue = list_of(turn, request, bulk), .arrived = arrived};
+    *deferred = (struct deferred){
+        .start = {.arrived = arrived, .queued = now, .request = &deferred->request}};
     deferred->request = gr_request_copy(&deferred->arena, request);
-    gr_list_append(deferred->queue, &deferred->link);
+    gr_start_add(&turn->scheduler, &deferred->start);
     turn->deferred_bytes += bytes_of(deferred);
 }
 
@@ -242,17 +222,17 @@ static void deferred_free(struct deferred *deferred)
 static bool step_deferred(struct gr_server *server)
 {
     struct gr_turn_state *turn = &server->turn;
-    uint32_t count = turn->urgent.count + turn->deferred.count + turn->bulk.count, i = 0;
+    uint32_t count = gr_start_count(&turn->scheduler), i = 0;
     for (bool yields = false; i < count && (i < EVENTS_MIN || !is_late(server, turn->now)); i++) {
-        struct deferred *deferred = yields ? first_not_urgent(turn) : first_deferred(server);
-        if (deferred == NULL || !may_begin(server, &deferred->request))
+        struct deferred *deferred = next_deferred(server, yields);
+        if (deferred == NULL)
             break;
-        yields |= deferred->arena.bytes > SMALL_BYTES; // turn-8
+        yields |= deferred->arena.bytes > SMALL_BYTES; // turn-7
         turn->has_had_batch |= yields && deferred->request.essential;
-        gr_list_remove(deferred->queue, &deferred->link);
-        turn->bulk_is_next = deferred->queue != &turn->bulk;
+        struct gr_instant now = gr_machine_now();
         turn->deferred_bytes -= bytes_of(deferred);
-        step_request(server, &deferred->request, deferred->arrived, gr_machine_now());
+        step_request(server, &deferred->request,
+            gr_start_take(&turn->scheduler, &deferred->start, now), now);
         deferred_free(deferred);
     }
     return i > 0;
@@ -282,14 +262,13 @@ static bool step_asks(struct gr_server *server)
 void gr_turn_end(struct gr_server *server)
 {
     server->turn.ask_count = 0;
-    for (struct gr_list_node *link; (link = gr_list_take(&server->turn.urgent)) != NULL;)
-        deferred_free(GR_CONTAINER(link, struct deferred, link));
-    for (struct gr_list_node *link; (link = gr_list_take(&server->turn.deferred)) != NULL;)
-        deferred_free(GR_CONTAINER(link, struct deferred, link));
-    for (struct gr_list_node *link; (link = gr_list_take(&server->turn.bulk)) != NULL;)
-        deferred_free(GR_CONTAINER(link, struct deferred, link));
+    struct gr_scheduler *scheduler = &server->turn.scheduler;
+    scheduler->in_flight = 0;
+    for (struct gr_start *next; (next = gr_start_next(scheduler, scheduler->now, false)) != NULL;) {
+        (void)gr_start_take(scheduler, next, scheduler->now);
+        deferred_free(GR_CONTAINER(next, struct deferred, start));
+    }
     server->turn.deferred_bytes = 0;
-    server->turn.begun = 0;
     server->turn.armed = GR_NEVER;
     uv_timer_stop(&server->turn.tick);
 }
@@ -350,6 +329,7 @@ static void on_tick(uv_timer_t *timer)
 static void arm_tick(struct gr_server *server)
 {
     struct gr_instant deadline = gr_node_deadline(server->node);
+    deadline.ns = GR_MIN(deadline.ns, gr_scheduler_deadline(&server->turn.scheduler).ns);
     if (deadline.ns == server->turn.armed.ns)
         return;
     server->turn.armed = deadline;
@@ -361,6 +341,29 @@ static void arm_tick(struct gr_server *server)
     // Rounded up: a tick that comes too early would only come again.
     uint64_t ms = away > 0 ? (uint64_t)(away / 1000000) + 1 : 0;
     uv_timer_start(&server->turn.tick, on_tick, ms, 0);
+}
+
+static void measure_base(struct gr_server *server)
+{
+    struct gr_turn_state *turn = &server->turn;
+    struct gr_histogram sync_us;
+    gr_storage_syncs(server->storage, &sync_us);
+    gr_delay_note_base(&turn->scheduler.delay, turn->began, gr_node_round_trip(server->node),
+        (struct gr_span){1000 * (int64_t)gr_histogram_at(&sync_us, SHORT_SYNC_PER_MILLE)});
+    turn->measures_at = gr_instant_after(turn->began, gr_span_ms(MEASURE_MS));
+}
+
+static void advance_scheduler(struct gr_server *server)
+{
+    struct gr_turn_state *turn = &server->turn;
+    gr_scheduler_advance(&turn->scheduler, turn->began);
+    bool is_due = gr_instant_reached(turn->began, turn->measures_at);
+    bool has_light = gr_scheduler_has_light(&turn->scheduler);
+    if (is_due)
+        measure_base(server);
+    if (is_due || has_light != turn->had_light)
+        gr_quiet_exchange(server);
+    turn->had_light = has_light;
 }
 
 void gr_turn(struct gr_server *server)
@@ -381,6 +384,7 @@ void gr_turn(struct gr_server *server)
     }
     turn->turns++;
     turn->began = gr_machine_now();
+    advance_scheduler(server);
     uint32_t rounds = 0;
     bool more = true;
     while (more) {
@@ -388,7 +392,7 @@ void gr_turn(struct gr_server *server)
         uint64_t steps = turn->steps;
         gr_links_flush(server);
         more = gr_clients_flush(server);
-        more |= turn->steps != steps || is_ready(server) || turn->ask_count > 0;
+        more |= turn->steps != steps || next_deferred(server, false) != NULL || turn->ask_count > 0;
         more |= server->links.dirty.count > 0; // A session has published without a reply.
         if (more && (++rounds >= ROUNDS_MAX || is_late(server, gr_machine_now()))) {
             uv_async_send(&turn->again);

@@ -62,18 +62,6 @@ static void read_clock(struct gr_server *server)
     server->clients.shared.now = gr_machine_now();
 }
 
-static void touch(struct gr_client *client)
-{
-    if (!client->in_dirty.in)
-        gr_list_append(&client->server->clients.dirty, &client->in_dirty);
-}
-
-static struct gr_client *find(const struct gr_clients *clients, uint32_t id)
-{
-    struct gr_map_node *link = gr_map_first(&clients->by_id, id);
-    return link == NULL ? NULL : GR_CONTAINER(link, struct gr_client, by_id);
-}
-
 // ---- the end ---------------------------------------------------------------------------------
 
 static void release(struct gr_client *client)
@@ -91,7 +79,8 @@ static void release(struct gr_client *client)
         clients->spare -= client->spare;
         clients->plain -= client->stream.open && client->stream.tls == NULL;
         gr_map_remove(&clients->by_id, &client->by_id);
-        client->protocol->free(client->session);
+        client->protocol->free(client->session); // This can still submit an abort.
+        gr_account_close(&client->server->turn.scheduler, &client->account);
     }
     gr_writer_deinit(&client->refusal);
     gr_hook_memory(client, 0);
@@ -356,6 +345,7 @@ static void client_begin(struct gr_client *client, const struct gr_client_listen
     client->id = new_id(clients);
     struct gr_redis_config config = {
         .id = client->id,
+        .account = &client->account,
         .address = address,
         .local = listener->local,
         .output_max = OUTPUT_BYTES_MAX,
@@ -460,6 +450,7 @@ void gr_clients_init(struct gr_server *server)
                                &server->turn.steps, &clients->reads, others_wait});
     gr_talk_scripts_init(server, wake_session);
     clients->host = gr_face_host(server);
+    gr_shares_init(server);
     clients->shared.slow_us =
         1000 * (uint64_t)gr_config_number(server->config, GR_SETTING_SLOWLOG_THRESHOLD);
     gr_reports_init(server);
@@ -544,6 +535,7 @@ void gr_clients_result(struct gr_server *server, const struct gr_result *result)
     if (client == NULL || client->stream.closing)
         return;
     server->clients.shared.now.ns = GR_MAX(server->clients.shared.now.ns, server->turn.now.ns);
+    gr_account_end(&server->turn.scheduler, &client->account, result, server->turn.now);
     client->protocol->result(client->session, result);
     touch(client);
 }

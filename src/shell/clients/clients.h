@@ -2,6 +2,7 @@
 //
 //   client.c         the listeners and their connections
 //   pressure.c       which connections are read while client buffers are full
+//   shares.c         their accounts at the scheduler
 //   face.c           the host of the command sessions
 //   redis_port.c     a connection that speaks the Redis protocol
 //   http_port.c      a connection that speaks HTTP
@@ -53,5 +54,10 @@ void gr_reports_ask(struct gr_server *server, uint64_t id, enum gr_report report
 typedef void gr_demo_done(void *session, struct gr_bytes answer);
 void gr_demo_ask(struct gr_server *server, uint64_t id, const char *line, gr_demo_done *done);
 void gr_demo_close(struct gr_server *server);
+
+// ---- shares.c --------------------------------------------------------------------------------
+
+void gr_shares_init(struct gr_server *server);
+void gr_shares_info(const struct gr_server *server, struct gr_metrics *metrics);
 
 #endif

@@ -15,6 +15,7 @@ struct gr_client {
     const struct gr_protocol *protocol;
     void *session; // of the protocol. NULL: refused, only the words why are sent
     struct gr_redis *commands;
+    struct gr_account account;
     struct gr_writer refusal;
     uv_timer_t timer;
     int handles;
@@ -59,5 +60,17 @@ static inline void account(struct gr_client *client, size_t held, size_t input)
 
 // Decides which clients are read. Call it after account().
 void gr_clients_press(struct gr_server *server);
+
+static inline void touch(struct gr_client *client)
+{
+    if (!client->in_dirty.in)
+        gr_list_append(&client->server->clients.dirty, &client->in_dirty);
+}
+
+static inline struct gr_client *find(const struct gr_clients *clients, uint32_t id)
+{
+    struct gr_map_node *link = gr_map_first(&clients->by_id, id);
+    return link == NULL ? NULL : GR_CONTAINER(link, struct gr_client, by_id);
+}
 
 #endif

@@ -17,7 +17,7 @@ static void submit(void *host, struct gr_redis *session, const struct gr_request
     struct gr_request numbered = *request;
     numbered.ticket = (uint32_t)request->ticket | (gr_redis_id(session) & UINT32_MAX) << 32;
     if (server->node != NULL) {
-        gr_turn_submit(server, &numbered, request->op == GR_OP_GET && gr_redis_reads(session) > 1);
+        gr_turn_submit(server, gr_redis_account(session), &numbered);
         return;
     }
     struct gr_result result = {
@@ -282,8 +282,6 @@ static void info(void *host, struct gr_metrics *ret_info)
         .disk_low = server->space.warns,
         .ring_unplanned = server->serving && server->roster.planned.version != 0,
         .requests = stats.calls,
-        .requests_waiting =
-            server->turn.deferred.count + server->turn.urgent.count + server->turn.bulk.count,
         .request_bytes = stats.memory + server->turn.deferred_bytes,
         .client_bytes = clients->held + clients->io.parked_bytes,
         .client_bytes_max = clients->held_max,
@@ -296,6 +294,7 @@ static void info(void *host, struct gr_metrics *ret_info)
         .node = stats,
     };
     add_threads(server, ret_info);
+    gr_shares_info(server, ret_info);
     gr_guard_info(server, ret_info);
 }
 

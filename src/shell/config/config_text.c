@@ -450,9 +450,11 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
         },
     [GR_SETTING_QUEUE_WAIT_MAX] =
         {
-            .effect = "How long a request may wait before it starts. A request that has waited "
-                      "longer fails with `BUSY` and has no effect. A request with a `TIMEOUT` "
-                      "option waits for at most half of that timeout.",
+            .effect =
+                "How long a request may wait before it starts. A request that has waited "
+                "longer fails with `BUSY` and has no effect. A request with a `TIMEOUT` "
+                "option waits for at most half of that timeout. Without that option, a pipeline "
+                "or a command with several keys is not refused for its time in the queue.",
             .when = "Lower it if clients time out sooner: for example, use `250ms` for clients "
                     "that give up after one second. Keep it well below the timeout of a library "
                     "that retries commands (3 seconds in go-redis and Redisson) if a command such "

@@ -96,6 +96,11 @@ static void take_frame(struct gr_conn *conn, struct gr_bytes body, struct ahead 
         gr_renewal_take(conn, proof);
         return;
     }
+    bool is_quiet;
+    if (gr_frame_is_quiet(body, gr_conn_version(conn), &is_quiet)) {
+        gr_quiet_take(conn, is_quiet);
+        return;
+    }
     struct gr_frame_messages from = {.left = body, .version = gr_conn_version(conn)};
     while (!conn->stream.closing && take_message(conn, &from, ahead))
         continue;

@@ -16,6 +16,7 @@ struct gr_conn {
     bool joins, answered; // it asks to join: admit.c
     bool may_join;        // it has presented a certificate, and its first bytes are still to come
     bool visit;           // link-4
+    bool said_quiet, heard_quiet; // quiet-1
     struct gr_handshake handshake;
     uint8_t renewal[GR_RENEWAL_BYTES]; // the peer's latest proof (renewal-1)
     struct gr_writer in, out;
@@ -52,5 +53,7 @@ bool gr_broadcast_take(struct gr_conn *conn, struct gr_bytes bytes);
 void gr_renewal_send(struct gr_conn *conn);
 // Handles the contents of a RENEWAL frame. May close the connection.
 void gr_renewal_take(struct gr_conn *conn, struct gr_bytes proof);
+// Handles a QUIET frame (quiet.c).
+void gr_quiet_take(struct gr_conn *conn, bool is_quiet);
 
 #endif
