@@ -172,9 +172,12 @@ const struct gr_verb gr_verbs[] = {
         "    TRANSFERS   Partitions that it still has to receive or send\n"
         "    BALANCE     Deviation of its request load from its share, if above 15%\n"
         "\n"
-        "A second table has the ten busiest keys that the user may read, with their\n"
-        "estimated request rates on all nodes together. It needs `GR.HOTKEYS`, and is not\n"
-        "part of the JSON.",
+        "Further tables appear when they have rows. They are not part of the JSON.\n"
+        "\n"
+        "    DELAY       Each node's queueing delay, slowed clients and overdue requests\n"
+        "    COST/S      The five heaviest clients. This needs `CLIENT LIST`.\n"
+        "    REQ/S       The ten busiest keys that the user may read, with their rates on\n"
+        "                all nodes together. This needs `GR.HOTKEYS`.",
         ASKING, 0, 1, gr_verb_top},
     {"wait ready", "Wait until a node serves requests", "",
         "Polls the node until it has started and reaches enough members for the cluster's\n"

@@ -1,4 +1,4 @@
-// gramme top: the load of every node and the busiest keys, refreshed once per second.
+// gramme top: the load of every node, the heaviest clients and the busiest keys, refreshed once per second.
 //
 // The member list comes from any member that has answered, so the view survives the failure of the
 // node that was named first.
@@ -11,6 +11,7 @@
 #include "base/sort.h"
 #include "bin/ask.h"
 #include "bin/output.h"
+#include "bin/top/top_clients.h"
 #include "wire/resp.h"
 
 // The answers of one refresh.
@@ -125,6 +126,28 @@ static void print_table(const struct sample *before, const struct sample *now)
     gr_table_deinit(&table);
 }
 
+// Only while a node makes somebody wait.
+static void print_queues(const struct sample *now)
+{
+    struct gr_table table;
+    int64_t waiting = 0;
+    gr_table_init(&table, 4);
+    gr_table_row(&table, (const char *const[]){"DELAY", "SLOWED", "OVERDUE", "NODE"});
+    for (const struct gr_status_node *node = now->node; node < now->node + now->count; node++) {
+        waiting += gr_info_number(node->info, "gramme_clients_slowed") +
+                   gr_info_number(node->info, "gramme_requests_overdue");
+        gr_table_row(
+            &table, (const char *const[]){scaled(&table, node, "gramme_queue_delay_us", 1000, "ms"),
+                        number(&table, node, "gramme_clients_slowed"),
+                        number(&table, node, "gramme_requests_overdue"), node->member.name});
+    }
+    if (waiting > 0) {
+        putchar('\n');
+        gr_table_print(&table);
+    }
+    gr_table_deinit(&table);
+}
+
 // ---- the busiest keys --------------------------------------------------------------------------
 
 enum { KEYS_KEPT = 1024, KEYS_SHOWN = 10 };
@@ -212,6 +235,7 @@ static void print_sample(
     }
     printf("%s", isatty(STDOUT_FILENO) ? "\033[H\033[J" : before->count > 0 ? "\n" : "");
     print_table(before, now);
+    print_queues(now);
 }
 
 int gr_verb_top(const struct gr_options *options, int argc, char **argv)
@@ -222,11 +246,12 @@ int gr_verb_top(const struct gr_options *options, int argc, char **argv)
     int count = 0;
     if (argc > 0 && (!gr_decimal_read(gr_bytes_text(argv[0]), &left) || left < 1))
         return gr_complain(GR_EXIT_USAGE, "COUNT must be a positive whole number");
-    bool shows_keys = options->output != GR_OUTPUT_JSON;
+    bool shows_keys = options->output != GR_OUTPUT_JSON, shows_clients = shows_keys;
     int code = gr_ask_cluster(options, member, GR_MEMBERS_MAX, &count);
     while (code == GR_EXIT_OK && left-- > 0) {
         struct sample now = take_sample(options, member, count);
         print_sample(options, &before, &now);
+        shows_clients = shows_clients && gr_top_print_clients(options, now.node, now.count);
         shows_keys = shows_keys && print_hot_keys(options, &now);
         count = update_members(&now, member);
         gr_arena_deinit(&before.arena);
