@@ -94,6 +94,13 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} refuses requests because of overload."
+      - alert: GrammeQueueDelayHigh
+        expr: avg_over_time(gramme_queue_delay_seconds[5m]) > 0.025
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Requests queue at {{ $labels.instance }}."
       - alert: GrammeWritesFailing
         expr: rate(gramme_indeterminate_writes_total[5m]) > 0
         for: 10m

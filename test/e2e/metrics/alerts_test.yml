@@ -33,6 +33,8 @@ tests:
       - {series: 'gramme_hint_oldest_age_seconds{job="gramme",instance="good"}', values: 5x120}
       - {series: 'gramme_hints_refused_total{job="gramme",instance="bad"}', values: 0+1x120}
       - {series: 'gramme_hints_refused_total{job="gramme",instance="good"}', values: 7x120}
+      - {series: 'gramme_queue_delay_seconds{job="gramme",instance="bad"}', values: 0.05x120}
+      - {series: 'gramme_queue_delay_seconds{job="gramme",instance="good"}', values: 0.01x85 0.1x35}
       - {series: 'gramme_busy_total{job="gramme",instance="bad"}', values: 0+9x120}
       - {series: 'gramme_busy_total{job="gramme",instance="good"}', values: 7x120}
       - {series: 'gramme_indeterminate_writes_total{job="gramme",instance="bad"}', values: 0+9x120}
@@ -131,6 +133,11 @@ tests:
         exp_alerts:
           - exp_labels: {job: gramme, instance: bad, severity: warning}
             exp_annotations: {summary: "bad refuses requests because of overload."}
+      - eval_time: 90m
+        alertname: GrammeQueueDelayHigh
+        exp_alerts:
+          - exp_labels: {job: gramme, instance: bad, severity: warning}
+            exp_annotations: {summary: "Requests queue at bad."}
       - eval_time: 90m
         alertname: GrammeWritesFailing
         exp_alerts:
