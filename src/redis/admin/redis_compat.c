@@ -45,8 +45,10 @@ static const struct gr_redis_group differences[] = {
         " select "},
     {"Runs as a transaction, with the [limits](../transactions.md#limits) of transactions.",
         " multi exec eval evalsha eval_ro evalsha_ro rename renamenx msetnx copy smove sdiffstore sinterstore sunionstore "},
+    {"Applies to this node only. Also shows the [cost](../monitoring.md#heavy-clients) of a connection.",
+        " client|list "},
     {"Applies to this node only.",
-        " client|list client|kill info acl|log slowlog|get slowlog|len slowlog|reset latency|latest latency|reset "},
+        " client|kill info acl|log slowlog|get slowlog|len slowlog|reset latency|latest latency|reset "},
     {"A node fetches an unknown [script](../transactions.md#lua-scripts) from the other reachable "
      "nodes.",
         " script|load script|exists evalsha evalsha_ro "},
