@@ -50,8 +50,9 @@ struct gr_redis_budget {
     bool pressed;        // the sessions hold all the memory that they may
     bool exhausted;      // they hold far more
 
-    size_t reserved; // estimated bytes of the reads in flight
-    bool contended;  // a session waits for a reservation
+    size_t reserved;         // estimated bytes of the reads in flight
+    bool contended;          // a session waits for a reservation
+    size_t first_read_bytes; // redis_budget-8; 0: there has been none
     struct gr_list waiting;
     struct gr_redis *finisher; // redis_budget-3
 };

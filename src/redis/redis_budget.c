@@ -20,8 +20,9 @@
 //       has only sent single GETs can therefore not start hundreds of large reads at once.
 //   redis_budget-7  While the scheduler makes a connection wait, it starts no command, and its commands send no
 //       further request. A transaction that has begun continues, because it holds locks.
-//   redis_budget-8  On an overloaded node, the first read of a connection counts as a small one. Otherwise new
-//       connections would wait here in the order of their arrival, and all be late (start_queue-3).
+//   redis_budget-8  On an overloaded node, the first read of a connection counts like the recent first reads of others.
+//       Otherwise new connections would wait here in the order of their arrival, and all be late. A read with
+//       a large reservation never becomes overdue (start_queue-3), because it would keep the others here.
 //
 // Owns: the queue of waiting sessions, which has each session at most once.
 #include "redis/redis_inside.h"
@@ -73,9 +74,10 @@ static void trust_first_read(struct gr_redis *session)
 {
     const struct gr_redis_shared *shared = session->host.shared;
     if (session->proven > 0 || session->reads > 0 || shared->budget.pressed ||
+        shared->budget.first_read_bytes == 0 || shared->budget.first_read_bytes > LIGHT_BYTES ||
         shared->scheduler == NULL || !gr_scheduler_is_overloaded(shared->scheduler))
         return;
-    session->read_bytes = GR_REDIS_READ_BYTES_MIN;
+    session->read_bytes = shared->budget.first_read_bytes;
     session->proven = 1;
 }
 
@@ -128,6 +130,11 @@ void gr_redis_budget_learn(struct gr_redis *session, size_t bytes)
     size_t decayed = session->has_read ? session->read_bytes - session->read_bytes / 8 : 0;
     budget->reserved -= reserved(session);
     session->read_bytes = GR_MAX(GR_MAX(bytes, decayed), (size_t)GR_REDIS_READ_BYTES_MIN);
+    if (!session->has_read) {
+        size_t others =
+            budget->first_read_bytes != 0 ? budget->first_read_bytes : GR_REDIS_READ_BYTES_FIRST;
+        budget->first_read_bytes = GR_MAX(session->read_bytes, others - others / 8);
+    }
     session->has_read = true;
     budget->reserved += reserved(session);
 }
@@ -157,7 +164,8 @@ bool gr_redis_is_lone(const struct gr_redis *session)
     const struct gr_redis_command *cmd = gr_redis_first(session);
     return session->burst <= 1 && !gr_redis_has_more(session) && session->queue.count == 1 &&
            !session->transaction.block && session->transaction.combined == NULL &&
-           cmd->total == 1 && cmd->answered == 0 && !cmd->call[0].continues;
+           cmd->total == 1 && cmd->answered == 0 && !cmd->call[0].continues &&
+           reserved(session) <= LIGHT_BYTES;
 }
 
 void gr_redis_budget_leave(struct gr_redis *session)

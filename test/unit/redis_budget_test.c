@@ -94,12 +94,31 @@ static void lone_command(void **state)
 {
     (void)state;
     say("GET a\r\n");
+    assert_false(gr_redis_is_lone(host.session)); // redis_budget-8
+    ask("", "$-1\r\n");
+    say("GET a\r\n");
     assert_true(gr_redis_is_lone(host.session));
     say("GE");
     assert_false(gr_redis_is_lone(host.session));
     ask("T b", "$-1\r\n$-1\r\n");
     say("MGET a b\r\n");
     assert_false(gr_redis_is_lone(host.session));
+    host_answer_all(&host);
+}
+
+// redis_budget-8.
+static void first_read_in_overload(void **state)
+{
+    (void)state;
+    static const struct gr_scheduler overloaded = {.delay.us = 50000};
+    struct gr_redis_budget *budget = &host.shared.budget;
+    host.shared.scheduler = &overloaded;
+    budget->reserved = budget->reserved_max = 1; // by another session
+    say("GET a\r\n");
+    assert_int_equal(gr_redis_reads(host.session), 0);
+    budget->first_read_bytes = GR_REDIS_READ_BYTES_MIN;
+    gr_redis_budget_resume(budget, resume_session);
+    assert_int_equal(gr_redis_reads(host.session), 1);
     host_answer_all(&host);
 }
 
@@ -110,6 +129,7 @@ int main(void)
         REDIS_TEST(slow_start),
         REDIS_TEST(slowed_connection),
         REDIS_TEST(lone_command),
+        REDIS_TEST(first_read_in_overload),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
