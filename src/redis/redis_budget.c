@@ -19,7 +19,8 @@
 //       session has had before. That number grows like a TCP window in slow start. A connection that
 //       has only sent single GETs can therefore not start hundreds of large reads at once.
 //   redis_budget-7  While the scheduler makes a connection wait, it starts no command, and its commands send no
-//       further request. A transaction that has begun continues, because it holds locks.
+//       further request. These continue: a transaction, which holds locks; the session of redis_budget-3; the
+//       steps of a read of several large keys; and a command that began SLOWED_MS_MAX ago, whose client would time out.
 //   redis_budget-8  On an overloaded node, the first read of a connection counts like the recent first reads of others.
 //       Otherwise new connections would wait here in the order of their arrival, and all be late. A read with
 //       a large reservation never becomes overdue (start_queue-3), because it would keep the others here.
@@ -27,7 +28,7 @@
 // Owns: the queue of waiting sessions, which has each session at most once.
 #include "redis/redis_inside.h"
 
-enum { LIGHT_BYTES = 128 << 10 };
+enum { LIGHT_BYTES = 128 << 10, SLOWED_MS_MAX = 1000 };
 
 static size_t reserved(const struct gr_redis *session)
 {
@@ -111,6 +112,13 @@ bool gr_redis_budget_admits(struct gr_redis *session, const struct gr_redis_comm
     return true;
 }
 
+bool gr_redis_must_continue(const struct gr_redis *session, const struct gr_redis_command *cmd)
+{
+    const struct gr_redis_shared *shared = session->host.shared;
+    bool is_old = shared->now.ns - cmd->sample.began.ns >= gr_span_ms(SLOWED_MS_MAX).ns;
+    return cmd->inner || (cmd->link.in && (is_old || shared->budget.finisher == session));
+}
+
 bool gr_redis_budget_refuses(const struct gr_redis *session, const struct gr_redis_command *cmd)
 {
     return cmd->answer_bytes > LIGHT_BYTES && session->host.shared->budget.finisher != session;
@@ -139,14 +147,18 @@ void gr_redis_budget_learn(struct gr_redis *session, size_t bytes)
     budget->reserved += reserved(session);
 }
 
+static struct gr_redis_command *first_stalled(const struct gr_redis *session)
+{
+    struct gr_redis_command *cmd = gr_redis_first(session);
+    while (!cmd->stalled)
+        cmd = GR_CONTAINER(cmd->link.after, struct gr_redis_command, link);
+    return cmd;
+}
+
 void gr_redis_budget_continue(struct gr_redis *session)
 {
-    for (uint32_t left = session->stalled; left > 0 && session->stalled > 0; left--) {
-        struct gr_redis_command *cmd = gr_redis_first(session);
-        while (!cmd->stalled)
-            cmd = GR_CONTAINER(cmd->link.after, struct gr_redis_command, link);
-        gr_redis_go_on(session, cmd);
-    }
+    for (uint32_t left = session->stalled; left > 0 && session->stalled > 0; left--)
+        gr_redis_go_on(session, first_stalled(session));
 }
 
 uint32_t gr_redis_reads(const struct gr_redis *session)
@@ -190,6 +202,8 @@ void gr_redis_budget_resume(
     for (uint32_t left = budget->waiting.count; left > 0; left--) {
         struct gr_redis *session = GR_CONTAINER(next, struct gr_redis, in_budget);
         next = next->after;
+        if (session->stalled > 0 && gr_redis_is_slowed(session, first_stalled(session)))
+            continue; // The scheduler resumes it.
         if (is_throttled(session) && !(session->stalled > 0 && may_finish(session)))
             continue;
         trust_first_read(session);

@@ -402,10 +402,12 @@ static inline size_t gr_redis_budget_of_read(const struct gr_redis *session, uin
                                    : GR_MAX(session->read_bytes, (size_t)GR_REDIS_READ_BYTES_FIRST);
 }
 // redis_budget-7.
+bool gr_redis_must_continue(const struct gr_redis *session, const struct gr_redis_command *cmd);
 static inline bool gr_redis_is_slowed(
     const struct gr_redis *session, const struct gr_redis_command *cmd)
 {
-    return session->account != NULL && session->account->must_wait && !cmd->inner;
+    return session->account != NULL && session->account->must_wait &&
+           !gr_redis_must_continue(session, cmd);
 }
 // False: everything is admitted.
 static inline bool gr_redis_budget_is_tight(const struct gr_redis *session)

@@ -122,6 +122,35 @@ static void first_read_in_overload(void **state)
     host_answer_all(&host);
 }
 
+static void must_not_resume(void *arg, struct gr_redis *session)
+{
+    (void)arg, (void)session;
+    fail_msg("%s", "a slowed session is resumed, so the event loop would spin");
+}
+
+// redis_budget-7. The command first waits for the budget, and then for the scheduler.
+static void slowed_command(void **state)
+{
+    (void)state;
+    static struct gr_account account;
+    struct gr_redis_budget *budget = &host.shared.budget;
+    host.session->account = &account;
+    budget->reserved_max = 1;
+    say("EXISTS");
+    for (int i = 0; i < 2 * GR_REDIS_CALLS_MAX; i++)
+        say(" a");
+    say("\r\n");
+    account.must_wait = true;
+    budget->reserved_max = SIZE_MAX;
+    host_answer_all(&host);
+    assert_int_equal(budget->waiting.count, 1);
+    gr_redis_budget_resume(budget, must_not_resume);
+    host.shared.now.ns += gr_span_ms(1000).ns;
+    gr_redis_budget_resume(budget, resume_session);
+    host_answer_all(&host);
+    expect(":0\r\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -130,6 +159,7 @@ int main(void)
         REDIS_TEST(slowed_connection),
         REDIS_TEST(lone_command),
         REDIS_TEST(first_read_in_overload),
+        REDIS_TEST(slowed_command),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

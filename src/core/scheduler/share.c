@@ -26,7 +26,7 @@ enum {
     WINDOW_COST = 2048,
     LIGHT_COST = 32,
     QUIET_FACTOR = 8,
-    WAIT_MS_MAX = 1500,
+    WAIT_MS_MAX = 1000,
     ADVANCE_US = 500,
     UNIT = 16, // of `allowed` and `spent`, for a cost of 1
     SECOND_US = 1000000,
