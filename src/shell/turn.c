@@ -264,6 +264,7 @@ void gr_turn_end(struct gr_server *server)
     server->turn.ask_count = 0;
     struct gr_scheduler *scheduler = &server->turn.scheduler;
     scheduler->in_flight = 0;
+    scheduler->is_draining = false;
     for (struct gr_start *next; (next = gr_start_next(scheduler, scheduler->now, false)) != NULL;) {
         (void)gr_start_take(scheduler, next, scheduler->now);
         deferred_free(GR_CONTAINER(next, struct deferred, start));

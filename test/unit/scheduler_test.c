@@ -63,6 +63,16 @@ static bool loaders_yield_to_the_clients_of_peers(void)
            gr_account_rate(&first->account, model_now()) > 0;
 }
 
+// share-5.
+static bool draining_node_slows_nobody(void)
+{
+    model.scheduler.is_draining = true;
+    model_add(light);
+    const struct client *heavy = model_add(loader);
+    model_run(SECONDS);
+    return heavy->account.slowed.ns == 0 && percent_used() >= 90;
+}
+
 // delay-3.
 static bool distance_is_no_delay(void)
 {
@@ -146,6 +156,7 @@ int main(void)
         {"loaders alone are not slowed", loaders_alone_are_not_slowed, {0, GR_CANARY_NEVER_QUIET}},
         {"loaders yield to the clients of peers", loaders_yield_to_the_clients_of_peers,
             {0, GR_CANARY_QUIET_LOCALLY}},
+        {"a draining node slows nobody", draining_node_slows_nobody, {0}},
         {"distance is no delay", distance_is_no_delay, {0, GR_CANARY_DISTANCE_IGNORED}},
         {"an overload keeps its goodput", overload_keeps_its_goodput,
             {0, GR_CANARY_FLIGHT_UNLIMITED, GR_CANARY_OLDEST_FIRST, GR_CANARY_OVERDUE_STARVE}},

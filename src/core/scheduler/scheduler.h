@@ -58,6 +58,7 @@ struct gr_scheduler {
     enum gr_canary canary;
     struct gr_span queue_wait_max;
     bool peers_are_quiet; // share-4. No peer has a light connection.
+    bool is_draining;     // share-5
     void *host;
     // The request's connection has nothing before or behind it.
     bool (*is_lone)(void *host, const struct gr_request *request);

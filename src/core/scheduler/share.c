@@ -9,6 +9,7 @@
 //   share-4  A connection is light if it has had at most LIGHT_COST in flight for a second. While no node has an
 //       active light connection, nobody needs protection. The delay then counts less, and the window is larger.
 //   share-5  No wait for credit lasts longer than WAIT_MS_MAX, so that it does not exceed a client's timeout.
+//       A node that is about to stop has no limit on the rate, so that its commands end in time.
 //
 // Owns: the accounts' fields, and the list of those that wait. Limits: an advance costs O(waiting accounts).
 #include "core/scheduler/scheduler.h"
@@ -189,7 +190,7 @@ static void set_limits(struct gr_scheduler *scheduler)
     int64_t factor = is_quiet ? QUIET_FACTOR : 1, us = GR_MAX(delay->us / factor, 1);
     int64_t spent = delay->cost / GR_DELAY_ONE * (SECOND_US / GR_DELAY_WINDOW_US);
     int64_t rate = GR_MAX(spent, PAR_RATE) * PAR_US * PAR_US / (us * us);
-    scheduler->rate = GR_MIN(GR_MAX(rate, RATE_MIN), RATE_MAX);
+    scheduler->rate = scheduler->is_draining ? RATE_MAX : GR_MIN(GR_MAX(rate, RATE_MIN), RATE_MAX);
     scheduler->burst = GR_MAX(gr_delay_scale(delay, BURST_COST), scheduler->rate / BURSTS_PER_S);
     scheduler->window = gr_delay_scale(delay, WINDOW_COST * factor);
 }

@@ -502,6 +502,7 @@ void gr_clients_close(struct gr_server *server)
 
 void gr_clients_drain(struct gr_server *server)
 {
+    server->turn.scheduler.is_draining = true;
     for (struct gr_list_node *at = server->clients.all.first; at != NULL; at = at->after) {
         struct gr_client *client = GR_CONTAINER(at, struct gr_client, in_all);
         if (client->stream.closing || client->ended || gr_stream_end_after_input(&client->stream))
