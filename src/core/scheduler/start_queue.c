@@ -10,7 +10,7 @@
 //       of OVERDUE_PART starts, and all unused ones. Otherwise every request would be late.
 //   start_queue-4  After queue_wait_max a lone request starts at once, and node-5 refuses it. The time in this
 //       queue does not count for other requests, unless their client has set a timeout.
-//   start_queue-5  An abort never overtakes a request that came before it. That request would keep its lock.
+//   start_queue-5  An abort never overtakes a request of its transaction. That request would keep its lock.
 //
 // Owns: the three queues. Their entries belong to the host.
 #include "core/scheduler/scheduler.h"
@@ -50,12 +50,21 @@ static struct gr_start *first_of(const struct gr_list *queue)
     return queue->first == NULL ? NULL : GR_CONTAINER(queue->first, struct gr_start, link);
 }
 
+static bool has_overdue_request(const struct gr_scheduler *scheduler, uint64_t transaction)
+{
+    for (struct gr_list_node *at = scheduler->overdue.first; at != NULL; at = at->after)
+        if (GR_CONTAINER(at, struct gr_start, link)->request->transaction.number == transaction)
+            return true;
+    return false;
+}
+
 // start_queue-3, start_queue-5.
 static bool is_overdue(
     const struct gr_scheduler *scheduler, const struct gr_start *start, struct gr_instant now)
 {
     if (start->request->op == GR_OP_ABORT)
-        return scheduler->overdue.count > 0 && GR_RULE_OF(scheduler->canary, ABORT_OVERTAKES);
+        return has_overdue_request(scheduler, start->request->transaction.number) &&
+               GR_RULE_OF(scheduler->canary, ABORT_OVERTAKES);
     return now.ns - start->arrived.ns >= gr_span_ms(OVERDUE_MS).ns &&
            gr_scheduler_is_overloaded(scheduler) && GR_RULE_OF(scheduler->canary, OLDEST_FIRST) &&
            scheduler->is_lone(scheduler->host, start->request);
