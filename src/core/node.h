@@ -490,7 +490,7 @@ struct gr_node_stats {
 struct gr_node_stats gr_node_stats(const struct gr_node *node);
 // stats.memory alone.
 size_t gr_node_memory(const struct gr_node *node);
-// The shortest recent time for an answer from the most distant peer that a quorum can need, or 0.
+// The shortest recent time for an answer from the most distant peer that a request can need, or 0.
 struct gr_span gr_node_round_trip(const struct gr_node *node);
 
 #endif

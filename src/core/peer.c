@@ -67,14 +67,19 @@ void gr_peer_answered(
     gr_assert(member < node->member_capacity);
     struct gr_peer *peer = &node->peer[member];
     gr_peer_sample(peer, ask, (struct gr_span){node->now.ns - since.ns});
+    peer->latency[ask].sampled = node->now;
     peer->heard = node->now;
     gr_reach_alive(node, member);
     peer->was_slow = gr_reach_is_slow(node, member, since);
     node->hedge_credit = GR_MIN(node->hedge_credit + 1, HEDGES_SAVED * HEDGE_ANSWERS);
 }
 
-static uint32_t shortest_us(const struct gr_latency *latency)
+// 0: it has no recent sample.
+static uint32_t shortest_us(const struct gr_node *node, const struct gr_latency *latency)
 {
+    enum { RECENT_MS = 5000 };
+    if (node->now.ns - latency->sampled.ns > gr_span_ms(RECENT_MS).ns)
+        return 0;
     uint32_t us = latency->sample_us[0];
     for (uint32_t i = 1; i < GR_MIN(latency->sample_count, GR_PEER_SAMPLES); i++)
         us = GR_MIN(us, latency->sample_us[i]);
@@ -89,8 +94,8 @@ struct gr_span gr_node_round_trip(const struct gr_node *node)
          peer++) {
         if (!peer->up || (peer->far && is_local))
             continue;
-        bool has_written = peer->latency[GR_ASK_WRITE].sample_count > 0;
-        us = GR_MAX(us, shortest_us(&peer->latency[has_written ? GR_ASK_WRITE : GR_ASK_READ]));
+        uint32_t write_us = shortest_us(node, &peer->latency[GR_ASK_WRITE]);
+        us = GR_MAX(us, write_us != 0 ? write_us : shortest_us(node, &peer->latency[GR_ASK_READ]));
     }
     return (struct gr_span){us * 1000};
 }

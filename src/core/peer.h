@@ -13,7 +13,8 @@ enum gr_ask { GR_ASK_READ, GR_ASK_WRITE, GR_ASK_DRAW, GR_ASKS };
 struct gr_latency {
     uint32_t sample_us[GR_PEER_SAMPLES]; // latest answer times
     uint32_t sample_count;
-    struct gr_span hedge; // rolling p99, clamped
+    struct gr_instant sampled; // last
+    struct gr_span hedge;      // rolling p99, clamped
 };
 
 struct gr_peer {

@@ -349,8 +349,10 @@ static void measure_base(struct gr_server *server)
     struct gr_turn_state *turn = &server->turn;
     struct gr_histogram sync_us;
     gr_storage_syncs(server->storage, &sync_us);
+    bool awaits_syncs = gr_node_config(server->node)->durability != GR_DURABILITY_INTERVAL;
+    uint64_t us = awaits_syncs ? gr_histogram_at(&sync_us, SHORT_SYNC_PER_MILLE) : 0;
     gr_delay_note_base(&turn->scheduler.delay, turn->began, gr_node_round_trip(server->node),
-        (struct gr_span){1000 * (int64_t)gr_histogram_at(&sync_us, SHORT_SYNC_PER_MILLE)});
+        (struct gr_span){1000 * (int64_t)us});
     turn->measures_at = gr_instant_after(turn->began, gr_span_ms(MEASURE_MS));
 }
 

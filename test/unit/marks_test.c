@@ -118,6 +118,19 @@ static void read_before_set_needs_no_room(void)
     trio_check(gr_node_stats(trio_node(B)).puts == puts + 4, "each SET counts as one write");
 }
 
+// delay-2.
+static void round_trip_is_forgotten(void)
+{
+    trio_delay(C, true);
+    trio_expect(A, "SET k 1", "OK");
+    trio_pass((int64_t)2 * TRIO_DELAY_MS);
+    trio_check(gr_node_round_trip(trio_node(A)).ns >= gr_span_ms(TRIO_DELAY_MS).ns,
+        "the distant peer counts");
+    trio_delay(C, false);
+    trio_pass(6000);
+    trio_check(gr_node_round_trip(trio_node(A)).ns == 0, "old answers do not count");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -132,6 +145,8 @@ int main(void)
         {"a mark ends after a ring change during an outage", ring_changes_during_an_outage, 2,
             {GR_CANARY_MARK_UNENDING}},
         {"a SET that reads first counts as one request", read_before_set_needs_no_room, 2,
+            {GR_CANARY_NONE}},
+        {"the round trip to a peer that was slow is forgotten", round_trip_is_forgotten, 2,
             {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));

@@ -3,7 +3,7 @@
 //   delay-1  Each connection has one request measured at a time. Its sample is its latency, less the base
 //       latency and the time for its own size. The delay is the mean of the recent samples.
 //   delay-2  The base latency is that of a short sync, or the shortest recent round trip if that is longer.
-//       Load hardly raises either.
+//       Load raises it only if no answer is quick for several seconds.
 //   delay-3  Above NEAR_US, samples shrink in proportion to the base latency, and limits on the work in
 //       flight grow. Requests differ by whole round trips, and that is no queueing.
 //   delay-4  A sample counts with at most SAMPLE_US_MAX, so a few waits for a lock or a timeout have little effect.
