@@ -124,7 +124,7 @@
     X(LATE_REPORT, "late-report", "script/put_late_report", "an increment that is reported after the reply to a SET remains") \
     X(REPORT_ONCE, "report-once", "unit/order", "an acknowledgement counts although the report before it was lost") \
     X(SET_UNREAD, "set-unread", "unit/marks", "a marked owner assigns the dot of a plain SET without a read") \
-    X(OWNER_UNAWAITED, "owner-unawaited", "script/put_awaits_owner", "a hint completes W while a second owner is about to answer") \
+    X(OWNER_UNAWAITED, "owner-unawaited", "script/put_awaits_owner sim/transactions", "a hint completes W while a second owner is about to answer") \
     X(MARKED_SUFFICE, "marked-suffice", "unit/marks", "two marked owners make a read quorum") \
     X(MARKED_STEADY, "marked-steady", "unit/marks", "a marked owner takes the fast path of a read") \
     X(MARKED_CARRIED, "marked-carried", "unit/marks", "a marked coordinator relies on the state of its sender") \
