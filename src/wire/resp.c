@@ -236,6 +236,14 @@ static enum gr_resp_parsed parse_inline(struct gr_resp_parser *parser, struct gr
 static enum gr_resp_parsed parse_number(struct gr_resp_parser *parser, struct gr_bytes input,
     const char *too_long, const char *invalid, int64_t *ret)
 {
+    const uint8_t *line = input.data + parser->at; // Most counts and lengths have one digit.
+    if (input.size - parser->at >= 4 && line[1] >= '0' && line[1] <= '9' && line[2] == '\r' &&
+        line[3] == '\n') {
+        *ret = line[1] - '0';
+        parser->at += 4;
+        parser->seen = parser->at;
+        return GR_RESP_COMMAND;
+    }
     size_t size;
     enum gr_resp_parsed found = find_line(parser, input, '\r', too_long, &size);
     if (found != GR_RESP_COMMAND)
