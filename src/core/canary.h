@@ -131,6 +131,7 @@
     X(MARK_UNCONFIRMED, "mark-unconfirmed", "unit/marks", "a mark ends before the missed writes have arrived") \
     X(RETURN_UNMARKED, "return-unmarked", "unit/marks", "an owner that returns from a network partition is not marked") \
     X(CUT_UNMARKED, "cut-unmarked", "unit/marks", "the mark of an owner ends while one of its links is cut") \
+    X(MARK_UNHURRIED, "mark-unhurried", "unit/marks", "a mark lasts until the next regular poll") \
     X(MARK_UNENDING, "mark-unending", "unit/marks", "after a ring change, marks last as long as a member is down") \
     X(ABANDONED_EARLY, "abandoned-early", "script/command_gives_up", "a broken link ends a command at once") \
     X(PAUSE_IGNORED, "pause-ignored", "unit/order", "a node runs the commands from before its pause") \

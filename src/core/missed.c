@@ -5,7 +5,8 @@
 //   missed-1  An owner marks its answers after its start, a ring change or a pause of failover_timeout, and after any
 //       member has become unreachable or has returned. The orderly stop of a peer does not count.
 //   missed-2  The mark of a partition ends when the failure detector reports all unreachable members as
-//       down, and a later poll has confirmed each reachable owner (lag-1).
+//       down, and a later poll has confirmed each reachable owner (lag-1). That poll is sent at once, because
+//       marked reads would otherwise wait for a node that has just started.
 //   missed-3  A read whose owners have all marked their answers waits for the other reachable owners.
 //   missed-4  That wait, and those of put_spread-2 and update-4, apply where R + W > N, except to bounded reads
 //       and quorums by site. Together they end failover_timeout after the request arrived. They never
@@ -27,6 +28,8 @@ void gr_missed_mark(struct gr_node *node)
     node->missed.has_cut_link = false;
     for (uint16_t m = 0; m < node->ring->member_count; m++)
         node->missed.has_cut_link |= is_cut_off(node, m);
+    if (!node->missed.has_cut_link && GR_RULE(node, MARK_UNHURRIED))
+        gr_node_call_for(node, GR_TIMER_LAG);
 }
 
 void gr_missed_on_unreachable(struct gr_node *node, uint16_t member)

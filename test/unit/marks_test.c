@@ -79,6 +79,17 @@ static void causes_of_a_mark(void)
     trio_check(is_marked(A), "a pause marks the node");
 }
 
+// missed-2. The restarts fall at different times between two regular polls.
+static void mark_ends_soon_after_a_restart(void)
+{
+    for (int i = 0; i < 4; i++) {
+        trio_pass(POLLS_MS + FAILOVER_MS);
+        trio_restart(C);
+        trio_pass(10);
+        trio_check(!is_marked(A) && !is_marked(B), "the owners that have stayed are not marked");
+    }
+}
+
 // update-4. The first write reaches A and C, and the SET reaches B and C.
 static void set_replaces_missed_write(void)
 {
@@ -140,6 +151,8 @@ int main(void)
             {GR_CANARY_MARKED_CARRIED, GR_CANARY_MARK_UNCONFIRMED}},
         {"the wait causes no refusal", wait_causes_no_refusal, 2, {GR_CANARY_NONE}},
         {"cut links and pauses mark a node", causes_of_a_mark, 2, {GR_CANARY_CUT_UNMARKED}},
+        {"the marks of the others end soon after a restart", mark_ends_soon_after_a_restart, 2,
+            {GR_CANARY_MARK_UNHURRIED}},
         {"a plain SET replaces a write that its owner has missed", set_replaces_missed_write, 2,
             {GR_CANARY_SET_UNREAD}},
         {"a mark ends after a ring change during an outage", ring_changes_during_an_outage, 2,

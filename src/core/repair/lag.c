@@ -393,11 +393,13 @@ void gr_lag_timer(struct gr_node *node)
 void gr_lag_soon(struct gr_node *node)
 {
     struct gr_lag *lag = lag_of(node);
-    if (!gr_instant_reached(node->now, lag->hurry_at))
+    struct gr_instant at = {GR_MAX(node->now.ns, lag->hurry_at.ns)};
+    if (at.ns >= lag->poll_at.ns)
         return;
-    lag->hurry_at = gr_instant_after(node->now, (struct gr_span){node->config.lag_interval.ns / 2});
-    lag->poll_at = node->now;
-    gr_timer_set(&node->timers, &lag->timer, node->now);
+    lag->hurry_at = gr_instant_after(at, (struct gr_span){node->config.lag_interval.ns / 2});
+    lag->poll_at = at;
+    if (at.ns < lag->timer.at.ns)
+        gr_timer_set(&node->timers, &lag->timer, at);
 }
 
 void gr_lag_on_link(struct gr_node *node, uint16_t peer)

@@ -401,14 +401,14 @@ struct gr_lag {
     struct gr_instant since;    // Polls up to this time were made under another ring.
     struct gr_instant polled;   // The latest poll under this ring began then. It is 0 if none has.
     struct gr_instant poll_at;  // The next poll is due at this time.
-    struct gr_instant hurry_at; // gr_lag_soon has no effect before this time.
+    struct gr_instant hurry_at; // gr_lag_soon causes no poll before this time.
     struct gr_timer timer;
 };
 
 void gr_lag_timer(struct gr_node *node);
 // Handles a POLL or a POLLED.
 void gr_lag_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
-// Polls now, at most twice per interval.
+// Polls as soon as possible, and at most twice per interval.
 void gr_lag_soon(struct gr_node *node);
 void gr_lag_on_holds(struct gr_node *node);
 // Restarts the measurement after a ring change, or once all members support polls.
