@@ -34,6 +34,7 @@ enum {
     LEVEL0_TABLES = 4,     // start a compaction
     LEVEL0_TABLES_MAX = 6, // start one even during a restart
     COMPACTOR_NICE = 2,    // two thirds of another thread's share of a busy CPU
+    REPLAY_NICE = 5,       // a third of it
 };
 
 static const double buffer_filter_share = 0.05; // of a memtable, in addition
@@ -100,21 +101,63 @@ void gr_rocks_compress(struct gr_rocks *rocks, int how)
     rocksdb_options_set_compression_per_level(rocks->options, level, GR_ROCKS_LEVELS);
 }
 
-static void *make_compactor(void *env)
+struct nice_call {
+    int increment;
+    void (*run)(void *argument);
+    void *argument;
+};
+
+static void *run_nice_call(void *argument)
 {
-    (void)setpriority(PRIO_PROCESS, (id_t)gettid(), COMPACTOR_NICE);
-    rocksdb_env_set_background_threads(env, 1);
+    const struct nice_call *call = argument;
+    id_t self = (id_t)gettid();
+    (void)setpriority(PRIO_PROCESS, self, getpriority(PRIO_PROCESS, self) + call->increment);
+    call->run(call->argument);
     return NULL;
 }
 
-// Who answers clients comes before who merges tables, but only by so much: a compaction that got what is
-// left of full processors would fall behind, and RocksDB stop the writes. A thread is as nice as the one
-// that made it.
-static void start_compactor(rocksdb_env_t *env)
+// A thread cannot raise its priority again, so the call gets its own. Threads that it starts inherit the priority.
+static void call_at_low_priority(struct nice_call call)
 {
-    pthread_t maker;
-    gr_assert(pthread_create(&maker, NULL, make_compactor, env) == 0);
-    gr_assert(pthread_join(maker, NULL) == 0);
+    pthread_t thread;
+    gr_assert(pthread_create(&thread, NULL, run_nice_call, &call) == 0);
+    gr_assert(pthread_join(thread, NULL) == 0);
+}
+
+static void start_compactor(void *env)
+{
+    rocksdb_env_set_background_threads(env, 1);
+}
+
+// Clients come before compaction, but only by a little. On busy cores it would otherwise fall behind, and
+// RocksDB would stop the writes. The flush thread starts here so that it does not inherit REPLAY_NICE.
+static void start_threads(rocksdb_env_t *env)
+{
+    call_at_low_priority((struct nice_call){COMPACTOR_NICE, start_compactor, env});
+    rocksdb_env_set_high_priority_background_threads(env, 1);
+}
+
+struct replay {
+    const rocksdb_options_t *options;
+    const char *dir;
+    char **status;
+    rocksdb_t *db;
+};
+
+static void replay_log(void *argument)
+{
+    struct replay *replay = argument;
+    replay->db = rocksdb_open(replay->options, replay->dir, replay->status);
+}
+
+// The replay of the log can take seconds. Other nodes on this host serve this node's clients meanwhile.
+static rocksdb_t *open_and_replay(
+    const rocksdb_options_t *options, const char *dir, char **ret_status)
+{
+    struct replay replay = {.options = options, .dir = dir};
+    replay.status = ret_status;
+    call_at_low_priority((struct nice_call){REPLAY_NICE, replay_log, &replay});
+    return replay.db;
 }
 
 // The log, a flush and one compaction must fit into the reserve together. A manual compaction adds
@@ -162,10 +205,10 @@ rocksdb_t *gr_rocks_open_writable(const struct gr_rocks *rocks, const char *dir,
     // replay. It skips the check for that space, which can make the file system discard a gigabyte.
     bool is_new = gr_store_dir_look(dir, NULL, 0) == GR_ERR_NOT_FOUND;
     if (count == 1 || is_new || !gr_store_dir_has(dir, rocks->slack_bytes))
-        return rocksdb_open(options, dir, ret_status);
+        return open_and_replay(options, dir, ret_status);
     rocksdb_options_set_write_buffer_size(options, bytes * count);
     rocksdb_options_set_level0_file_num_compaction_trigger(options, LEVEL0_TABLES_MAX);
-    rocksdb_t *db = rocksdb_open(options, dir, ret_status);
+    rocksdb_t *db = open_and_replay(options, dir, ret_status);
     rocksdb_options_set_write_buffer_size(options, bytes);
     rocksdb_options_set_level0_file_num_compaction_trigger(options, LEVEL0_TABLES);
     if (db == NULL)
@@ -218,7 +261,7 @@ void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options 
     rocksdb_options_set_level_compaction_dynamic_level_bytes(rocks->options, 1);
     rocksdb_options_set_max_background_jobs(rocks->options, 2);
     rocks->env = rocksdb_create_default_env();
-    start_compactor(rocks->env);
+    start_threads(rocks->env);
     rocksdb_options_set_env(rocks->options, rocks->env);
     rocksdb_options_set_max_open_files(rocks->options, OPEN_FILES_MAX);
     // Else a table of many MiB reaches the disk at once, and a sync of the log waits behind it.

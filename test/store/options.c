@@ -1,6 +1,9 @@
 // Tests the options of the rocksdb engine that change while a store is open.
+#include <glob.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 
 #include "store/rocks.h"
 #include "test/store/support.h"
@@ -138,11 +141,47 @@ static void test_restarts_cannot_accumulate_tables(void **state)
     test_dir_remove();
 }
 
+// Returns the number of threads with that name.
+static int check_priority(const char *name, int increment)
+{
+    glob_t threads;
+    int count = 0, expected = GR_MIN(getpriority(PRIO_PROCESS, 0) + increment, 19);
+    assert_int_equal(glob("/proc/self/task/*/comm", 0, NULL, &threads), 0);
+    for (size_t i = 0; i < threads.gl_pathc; i++) {
+        char found[32];
+        FILE *file = fopen(threads.gl_pathv[i], "r");
+        bool matches = file != NULL && fgets(found, sizeof found, file) && strcmp(found, name) == 0;
+        if (file != NULL) // Otherwise the thread has ended.
+            assert_int_equal(fclose(file), 0);
+        if (!matches)
+            continue;
+        id_t id = (id_t)strtoul(threads.gl_pathv[i] + strlen("/proc/self/task/"), NULL, 10);
+        assert_int_equal(getpriority(PRIO_PROCESS, id), expected);
+        count++;
+    }
+    globfree(&threads);
+    return count;
+}
+
+static void test_priority_of_the_replay_is_not_inherited(void **state)
+{
+    (void)state;
+    int before = getpriority(PRIO_PROCESS, 0);
+    test_dir_make();
+    struct gr_store *store = open_after_restarts(1);
+    assert_int_equal(getpriority(PRIO_PROCESS, 0), before);
+    assert_int_equal(check_priority("rocksdb:high\n", 0), 1);
+    assert_int_equal(check_priority("rocksdb:low\n", 2), 1);
+    gr_store_close(store);
+    test_dir_remove();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_cache_grows_with_reads),
         cmocka_unit_test(test_log_becomes_one_table),
         cmocka_unit_test(test_compaction_waits_for_a_flush),
-        cmocka_unit_test(test_restarts_cannot_accumulate_tables)};
+        cmocka_unit_test(test_restarts_cannot_accumulate_tables),
+        cmocka_unit_test(test_priority_of_the_replay_is_not_inherited)};
     return cmocka_run_group_tests_name("options", tests, NULL, NULL);
 }
