@@ -168,7 +168,9 @@ static void on_write(struct sim *sim, int n, const struct gr_store_write *write)
     sim_typed_writing(sim, write);
     if (write->floors.count > 0)
         sim_typed_spreads_floors(sim, n);
+    sim_writers_write(sim, write, false);
     sim_disk_write(&host->disk, write, host->config.actor);
+    sim_writers_write(sim, write, true);
     sim_loss_end(sim, &loss);
     sim_typed_trace(sim, n, &write->key);
     if (write->owed_changed && write->owed == NULL)

@@ -188,9 +188,25 @@ static void end(struct sim *sim, int c, const struct gr_result *result)
     wake(sim, WRITER, sim_within(&sim->writers.random, 1, pause_us));
 }
 
-static void note_read(struct sim *sim, struct sim_writer_op *op, int node, int owners)
+// The earlier operations of the key whose writes are in that context. A plain SET can have two.
+static unsigned covered_by(struct sim *sim, const struct gr_context *context, bool with_resets)
 {
-    op->read_owners = op->readers == 0 ? owners : GR_MIN(op->read_owners, owners);
+    const struct sim_writer_key *key = current_key(sim);
+    unsigned covered = 0;
+    for (const struct sim_writer_op *op = key->op; op < key->op + key->count - 1; op++)
+        if (op->dot.counter != 0 && gr_context_covers(context, &op->dot) &&
+            (!with_resets || op->reset.counter == 0 || gr_context_covers(context, &op->reset)))
+            covered |= 1U << (op - key->op);
+    return covered;
+}
+
+static void note_read(
+    struct sim *sim, struct sim_writer_op *op, int node, const struct gr_result *read)
+{
+    const struct gr_record *state = read->merged != NULL ? read->merged : &read->record;
+    unsigned answered = covered_by(sim, &state->context, true);
+    op->answered = op->readers == 0 ? answered : op->answered & answered;
+    op->read_owners = op->readers == 0 ? read->primaries : GR_MIN(op->read_owners, read->primaries);
     op->readers |= 1U << node;
     sim_writers_note_answer(sim, current_key(sim), op, node);
 }
@@ -205,7 +221,7 @@ static void keep_reply(struct sim *sim, struct sim_writer_op *op, const struct g
     op->shown =
         has_read ? sim_writers_shown(sim, result->merged) : sim_writers_decode(result->old_value);
     if (has_read && !op->is_block)
-        note_read(sim, op, op->node, result->primaries);
+        note_read(sim, op, op->node, result);
 }
 
 void sim_writers_result(struct sim *sim, const struct gr_result *result)
@@ -268,12 +284,9 @@ static bool is_own(struct sim *sim, struct gr_request_id id)
 static void note_write(
     struct sim *sim, struct sim_writer_op *op, int node, const struct gr_named *write)
 {
-    const struct sim_writer_key *key = current_key(sim);
     op->dot = write->dot;
     op->sender = node;
-    for (int i = 0; i < key->count - 1; i++)
-        if (key->op[i].dot.counter != 0 && gr_context_covers(&write->seen, &key->op[i].dot))
-            op->covered |= 1U << i;
+    op->covered |= covered_by(sim, &write->seen, false);
 }
 
 bool sim_writers_effect(struct sim *sim, int node, const struct gr_effect *effect)
@@ -301,7 +314,7 @@ bool sim_writers_effect(struct sim *sim, int node, const struct gr_effect *effec
         (command->kind == GR_COMMAND_LOCK
                 ? op->is_block || (op->verb != SIM_WRITER_GET && op->verb != SIM_WRITER_SET)
                 : is_own(sim, command->request.id)))
-        note_read(sim, op, node, effect->result->primaries);
+        note_read(sim, op, node, effect->result);
     return true;
 }
 

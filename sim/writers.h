@@ -46,6 +46,7 @@ struct sim_writer_op {
     // Its messages.
     unsigned readers;  // have read the key for it,
     int read_owners;   // with answers from at least so many owners
+    unsigned answered; // earlier operations that an answer to each of those reads had
     unsigned unmarked; // have answered or assigned a dot without the mark of missed-1
     struct gr_dot dot;
     struct gr_dot reset; // of the second write of a plain SET (reset-2)
@@ -115,6 +116,8 @@ unsigned sim_writers_shown(struct sim *sim, const struct gr_record *merged);
 void sim_writers_check(struct sim *sim, struct sim_writer_key *key, bool is_final);
 // A fault is about to strike a disk; it has struck.
 void sim_writers_loss(struct sim *sim, bool has_struck);
+// Likewise a write to a disk, which may delete a hint.
+void sim_writers_write(struct sim *sim, const struct gr_store_write *write, bool has_struck);
 
 // writers_excuses.c. `op` is the key's latest operation.
 void sim_writers_note_begin(struct sim *sim, struct sim_writer_key *key, struct sim_writer_op *op);

@@ -3,8 +3,8 @@
 // Each excuse follows from the answers and acknowledgements of those two operations. None applies to a
 // write that all owners had when the operation began, unless a disk or the ring changed meanwhile.
 //
-//   writers_excuses-1  Quorums did not overlap: fewer than W owners acknowledged the write, fewer than R
-//       answered the read, or the ring was changing.
+//   writers_excuses-1  Quorums did not overlap: no answer to the read had the write. In addition, fewer than W
+//       owners acknowledged the write, fewer than R answered the read, or the ring was changing.
 //   writers_excuses-2  That is no excuse if the read had time to wait for a reachable owner with the write,
 //       and every owner without it had to mark its answer (missed-1, missed-3).
 //   writers_excuses-3  A write that had time waits for W of the reachable owners (put_spread-2).
@@ -128,6 +128,8 @@ static enum sim_verdict excuse_read(const struct sim *sim, const struct sim_writ
 {
     const struct sim_writer_op *write = &key->op[index];
     unsigned lacking = owners_of(sim, key) & ~op->has[index];
+    if (op->answered >> index & 1)
+        return SIM_CHECKED;
     if ((lacking != 0 ? write : op)->losses != key->losses)
         return SIM_EXCUSED_COPY;
     if (!op->is_settled || (lacking != 0 && (!write->is_settled || write->moves != op->moves)))

@@ -146,22 +146,35 @@ void sim_writers_check(struct sim *sim, struct sim_writer_key *key, bool is_fina
             before.may);
 }
 
-// writers_oracle-3, copies-1.
+// writers_oracle-3. Hints count as copies. Returns whether any copy has changed.
+static bool compare_copies(struct sim *sim, struct sim_writer_key *key, bool has_struck)
+{
+    struct gr_arena arena = {0};
+    struct sim_copies copies = sim_copies_read(sim, &key->key, 0, &arena);
+    unsigned shown = sim_writers_shown(sim, &copies.all);
+    gr_arena_deinit(&arena);
+    if (has_struck && shown != key->before_loss) {
+        key->excuse = SIM_EXCUSED_COPY;
+        count_plain_sets(sim, key, key->excuse);
+    }
+    bool has_changed = has_struck && copies.digest != key->digest_before_loss;
+    key->before_loss = shown;
+    key->digest_before_loss = copies.digest;
+    return has_changed;
+}
+
 void sim_writers_loss(struct sim *sim, bool has_struck)
 {
     struct sim_writers *all = &sim->writers;
-    for (struct sim_writer_key *key = all->key; key <= all->key + all->current; key++) {
-        struct gr_arena arena = {0};
-        struct sim_copies copies = sim_copies_read(sim, &key->key, 0, &arena);
-        unsigned shown = sim_writers_shown(sim, &copies.all) << SIM_WRITER_KEY_OPS |
-                         sim_writers_shown(sim, &copies.replicas);
-        if (has_struck && shown != key->before_loss) {
-            key->excuse = SIM_EXCUSED_COPY;
-            count_plain_sets(sim, key, key->excuse);
-        }
-        key->losses += has_struck && copies.digest != key->digest_before_loss;
-        key->before_loss = shown;
-        key->digest_before_loss = copies.digest;
-        gr_arena_deinit(&arena);
-    }
+    for (struct sim_writer_key *key = all->key; key <= all->key + all->current; key++)
+        key->losses += compare_copies(sim, key, has_struck);
+}
+
+// The owner that has acknowledged a hint may have lost its disk before the hint is deleted.
+void sim_writers_write(struct sim *sim, const struct gr_store_write *write, bool has_struck)
+{
+    struct sim_writers *all = &sim->writers;
+    for (struct sim_writer_key *key = all->key; key <= all->key + all->current; key++)
+        if (key->losses > 0 && write->hint_remove && gr_key_equal(&write->hint->key, &key->key))
+            (void)compare_copies(sim, key, has_struck);
 }

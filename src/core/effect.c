@@ -162,11 +162,12 @@ void gr_node_call_for(struct gr_node *node, enum gr_timer_kind chapter)
     node->called |= 1u << chapter;
 }
 
-void gr_node_emit_read(struct gr_node *node, const struct gr_command *command, uint8_t owners)
+void gr_node_emit_read(struct gr_node *node, const struct gr_command *command,
+    const struct gr_context *seen, uint8_t owners)
 {
-    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_SAW,
-                           .result = &(struct gr_result){.primaries = owners},
-                           .command = command});
+    struct gr_result read = {.primaries = owners, .record.context = *seen};
+    gr_node_emit(
+        node, &(struct gr_effect){.type = GR_EFFECT_SAW, .result = &read, .command = command});
 }
 
 void gr_node_log(struct gr_node *node, const char *text)

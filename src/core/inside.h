@@ -327,8 +327,9 @@ uint64_t gr_node_id(struct gr_node *node);
 // The id that the client gave the request, or a new one.
 struct gr_request_id gr_node_request_id(struct gr_node *node, struct gr_request_id given);
 void gr_node_emit(struct gr_node *node, const struct gr_effect *effect);
-// Tells the simulator how many owners have answered the read of a lock request or a plain SET.
-void gr_node_emit_read(struct gr_node *node, const struct gr_command *command, uint8_t owners);
+// Tells the simulator what the read of a lock request or a plain SET has seen, and from how many owners.
+void gr_node_emit_read(struct gr_node *node, const struct gr_command *command,
+    const struct gr_context *seen, uint8_t owners);
 // A line for people.
 void gr_node_log(struct gr_node *node, const char *text);
 // Stamps and sends; false if there is no link (the message certainly did not leave).

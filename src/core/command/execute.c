@@ -244,7 +244,7 @@ static void send_grant(struct gr_node *node, struct gr_task *task, const struct 
     const struct gr_pen *pen)
 {
     struct gr_lock_grant grant = {.state = *seen, .pen = *pen, .is_ownerless = task->is_ownerless};
-    gr_node_emit_read(node, &task->command, task->read_owners);
+    gr_node_emit_read(node, &task->command, &seen->context, task->read_owners);
     finish(node, task,
         &(struct gr_result){.grant = &grant,
             .replicas_differ = task->replicas_differ,

@@ -89,9 +89,10 @@ static void on_read(
     gr_assert(update != NULL);
     struct gr_result failed = *read;
     if (update->request.verb == GR_VERB_SET) {
-        gr_node_emit_read(node, &(struct gr_command){.request = update->request}, read->primaries);
-        start_set(node, &update->call.asker, &update->request,
-            read->err == GR_OK ? read->merged : &GR_RECORD_NOTHING, update->as_command);
+        const struct gr_record *seen = read->err == GR_OK ? read->merged : &GR_RECORD_NOTHING;
+        gr_node_emit_read(node, &(struct gr_command){.request = update->request}, &seen->context,
+            read->primaries);
+        start_set(node, &update->call.asker, &update->request, seen, update->as_command);
     } else if (read->err == GR_OK) {
         start_add(node, &update->call.asker, &update->request, read->merged, update->as_command);
     } else {
