@@ -52,6 +52,7 @@ struct sim_writer_op {
     struct gr_dot reset; // of the second write of a plain SET (reset-2)
     int sender;          // of its write
     unsigned covered;    // earlier operations in the context of that write
+    unsigned spared;     // those that a plain SET may have left (writers_excuses-4)
     unsigned holders;    // the owners that had it at its reply
 };
 

@@ -176,12 +176,13 @@ enum sim_verdict sim_writers_excuse(const struct sim *sim, const struct sim_writ
     *ret_missed = 0;
     for (int i = 0; i < key->count - 1; i++) {
         enum sim_verdict excuse = SIM_CHECKED;
-        if (sim_writer_is_plain(op) && (live >> i & 1))
+        if (sim_writer_is_plain(op) && sim_writer_has_value(&key->op[i]))
             excuse = excuse_set(sim, key, op, i);
         else if (!sim_writer_is_plain(op) && sim_writer_is_acknowledged(&key->op[i]))
             excuse = excuse_read(sim, key, op, i);
         *ret_missed |= (unsigned)(excuse != SIM_CHECKED) << i;
-        first = first == SIM_CHECKED ? excuse : first;
+        if (first == SIM_CHECKED && (!sim_writer_is_plain(op) || (live >> i & 1)))
+            first = excuse;
     }
     return first;
 }

@@ -83,7 +83,7 @@ static struct expected expect(
                 continue;
             must &= by < write && !may_overtake(sim, by, write);
             may &= by < write || by->outcome != GR_DONE || write->outcome != GR_DONE ||
-                   (missed >> (by - key->op) & 1);
+                   (missed >> (by - key->op) & 1) || (by->spared >> i & 1);
         }
         all.must |= (unsigned)must << i;
         all.may |= (unsigned)may << i;
@@ -122,13 +122,15 @@ static void count_plain_sets(struct sim *sim, struct sim_writer_key *key, enum s
 void sim_writers_check(struct sim *sim, struct sim_writer_key *key, bool is_final)
 {
     int index = key->count - 1;
-    const struct sim_writer_op *op = &key->op[index];
+    struct sim_writer_op *op = &key->op[index];
     bool is_defined = key->excuse == SIM_CHECKED, is_done = op->outcome == GR_DONE;
     enum sim_verdict excuse = key->excuse;
     unsigned missed = 0;
     if (is_defined && !is_final)
         excuse = sim_writers_excuse(sim, key, op, expect(sim, key, index, 0).may, &missed);
     struct expected before = expect(sim, key, index, missed);
+    // A write that an earlier operation has replaced stays replaced, unless a reply misses that operation.
+    op->spared = sim_writer_is_plain(op) ? missed : 0;
     if (sim_writer_is_acknowledged(op)) // writers_oracle-3
         key->excuse = excuse;
     if (is_done && sim_writer_is_plain(op))
