@@ -424,12 +424,14 @@ void gr_node_step(struct gr_node *node, const struct gr_event *event, struct gr_
     node->sink = sink;
     if (event->now.ns - AWAY_NS > gr_node_deadline(node).ns)
         node->back = event->now;
-    if (event->now.ns - node->config.failover_timeout.ns > gr_node_deadline(node).ns &&
-        node->now.ns != 0) {
-        node->resumed = event->wall;
-        node->missed.since = event->now; // missed-1
-    }
+    bool has_paused =
+        event->now.ns - node->config.failover_timeout.ns > gr_node_deadline(node).ns &&
+        node->now.ns != 0;
     node->now = event->now;
+    if (has_paused) {
+        node->resumed = event->wall;
+        gr_missed_mark(node);
+    }
     node->arrived = node->counted = (struct gr_instant){event->now.ns - event->waited.ns};
     node->wall = event->wall;
     node->unsure = event->unsure;

@@ -90,6 +90,17 @@ static void mark_ends_soon_after_a_restart(void)
     }
 }
 
+// missed-2. The pause ends before the next regular poll.
+static void mark_ends_soon_after_a_pause(void)
+{
+    trio_pass(POLLS_MS);
+    for (uint64_t polls = trio_sent(GR_MSG_POLL); trio_sent(GR_MSG_POLL) == polls;)
+        trio_pass(1);
+    trio_jump(2 * FAILOVER_MS + 50);
+    trio_pass(10);
+    trio_check(!is_marked(A) && !is_marked(B) && !is_marked(C), "no node is marked");
+}
+
 // update-4. The first write reaches A and C, and the SET reaches B and C.
 static void set_replaces_missed_write(void)
 {
@@ -152,6 +163,8 @@ int main(void)
         {"the wait causes no refusal", wait_causes_no_refusal, 2, {GR_CANARY_NONE}},
         {"cut links and pauses mark a node", causes_of_a_mark, 2, {GR_CANARY_CUT_UNMARKED}},
         {"the marks of the others end soon after a restart", mark_ends_soon_after_a_restart, 2,
+            {GR_CANARY_MARK_UNHURRIED}},
+        {"a mark ends soon after a pause", mark_ends_soon_after_a_pause, 2,
             {GR_CANARY_MARK_UNHURRIED}},
         {"a plain SET replaces a write that its owner has missed", set_replaces_missed_write, 2,
             {GR_CANARY_SET_UNREAD}},
