@@ -18,7 +18,7 @@
 //       only when there is room for its output.
 //   redis_transaction-5  A data command that fails for a temporary reason fails the transaction, also if it
 //       ran outside the working copies or was refused here. A script cannot catch that error.
-//   redis_transaction-6  So does a read that exceeds a size limit. It is a correct command in Redis, and a later
+//   redis_transaction-6  So does a reply that exceeds a size limit. It is a correct command in Redis, and a later
 //       delete would remove the data unread.
 //
 // Owns: session->transaction.
@@ -225,7 +225,10 @@ void gr_redis_transaction_too_large(struct gr_redis *session, const struct gr_re
         return;
     tx->failure = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_LIMIT_READ};
     // The reply adds the prefix again.
-    size_t prefix = cmd->prefix == GR_PREFIX_IN_TEXT ? strlen(gr_prefix_text(GR_PREFIX_ERR)) : 0;
+    const char *err = gr_prefix_text(GR_PREFIX_ERR);
+    bool has_prefix = cmd->prefix == GR_PREFIX_IN_TEXT && cmd->error.size >= strlen(err) &&
+                      memcmp(cmd->error.data, err, strlen(err)) == 0;
+    size_t prefix = has_prefix ? strlen(err) : 0;
     tx->refusal =
         gr_arena_copy(&tx->arena, gr_bytes(cmd->error.data + prefix, cmd->error.size - prefix));
 }

@@ -151,6 +151,7 @@ static void replay_log(void *argument)
 }
 
 // The replay of the log can take seconds. Other nodes on this host serve this node's clients meanwhile.
+// RocksDB's timer thread starts here and keeps the priority. It only flushes RocksDB's own diagnostic log.
 static rocksdb_t *open_and_replay(
     const rocksdb_options_t *options, const char *dir, char **ret_status)
 {

@@ -346,6 +346,7 @@ static struct gr_script_news step(struct gr_script *script, struct gr_bytes repl
         script->cpu_ns = thread_cpu_ns();
     gr_fiber_resume(script->fiber);
     script->counted_ns = 0;
+    script->news.is_too_large = script->is_too_large;
     return script->news;
 }
 

@@ -126,8 +126,10 @@ static bool ask(lua_State *lua)
         return false;
     const struct gr_reply *reply =
         parse_reply(lua, gr_script_call(lua, word, (uint32_t)lua_gettop(lua)));
-    if (reply == NULL)
-        return refuse(lua, "ERR the reply is too large for a script");
+    if (reply == NULL) {
+        gr_script_of(lua)->is_too_large = true;
+        return refuse(lua, GR_SCRIPT_REPLY_TOO_LARGE);
+    }
     push_reply(lua, reply);
     return reply->type != GR_REPLY_ERROR;
 }
@@ -382,8 +384,10 @@ static void write_value(lua_State *lua, const struct gr_resp *resp, int depth)
     } else {
         gr_resp_null(resp);
     }
-    if (resp->to->bad)
+    if (resp->to->bad) {
+        gr_script_of(lua)->is_too_large = true;
         luaL_error(lua, "the script's result exceeds %d MiB", GR_SCRIPT_BYTES_MAX >> 20);
+    }
 }
 
 static int note_line(lua_State *lua)
