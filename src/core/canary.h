@@ -288,6 +288,7 @@
     X(HEAD_REMOVES, "head-removes", "unit/collections", "a repaired head removes the elements of an unpaged key") \
     X(OWN_STRING_UNREAD, "own-string-unread", "unit/folder", "only one replica's string of a paged key is read") \
     X(PAGED_CACHED, "paged-cached", "unit/collections", "a paged key is cached without its page table") \
+    X(TTL_REREAD, "ttl-reread", "unit/large_types", "a repeated increment misses the TTL that prevented the clear of its key") \
     X(PURGE_UNEXPIRED, "purge-unexpired", "unit/command", "a purge for expiry does not check the expiry time") \
     X(DUMP_QUORUM_ONLY, "dump-quorum-only", "unit/backup", "a dump asks only R holders") \
     X(DUMP_UNVERIFIED, "dump-unverified", "unit/backup", "a page of a dump is not compared with the Merkle tree") \

@@ -128,6 +128,25 @@ static void counts_in_an_expired_old_key(void)
     trio_everywhere("GET z", "5");
 }
 
+// update-3. Only C has the longer TTL. The coordinator A reads it, and the receiving node B cannot.
+static void counts_in_a_key_with_two_ttls(void)
+{
+    fill();
+    make_old();
+    trio_expect(A, "PEXPIRE z 1000", "1");
+    trio_drop(GR_MSG_BEGIN, true);
+    trio_drop(GR_MSG_REPAIR, true);
+    trio_props("default", "w", "1");
+    trio_add_prop("default", "r", "1");
+    alone(C, "PEXPIRE z 100000", "1");
+    trio_props("default", "w", "2");
+    trio_link(A, C, true);
+    trio_pass(1100);
+    const char *token = trio_ask(B, "GR.TICKET z");
+    const char *reply = trio_ask(B, "GR.INCR z BY 5 ID %s", token);
+    trio_check(strcmp(reply, "-WRONGTYPE") == 0, reply);
+}
+
 // ---- one block, two sizes --------------------------------------------------------------------
 
 enum { BLOCKS = 120, BLOCK_COMMANDS = 7, TRANSCRIPT_BYTES = 2048 };
@@ -247,6 +266,8 @@ int main(void)
         {"members of release 0.3.0 hide an earlier string", hide_a_string_of_an_old_key, 1, {0}},
         {"a token increments an expired key of release 0.3.0", counts_in_an_expired_old_key, 2,
             {0}},
+        {"a token increments a key whose replicas have two TTLs", counts_in_a_key_with_two_ttls, 2,
+            {GR_CANARY_TTL_REREAD}},
         {"blocks that change the type reply as for a small key", replies_as_for_a_small_key, 2,
             {GR_CANARY_EMPTIED_REFILLS}},
         {"a whole key is sorted", whole_key_is_sorted, 2, {0}},

@@ -312,8 +312,10 @@ static enum gr_err purge(struct gr_node *node, struct gr_decision *d, gr_hybrid 
 {
     if (d->request->scope.section != NULL)
         return GR_ERR_PAGED;
-    if (d->seen->folder == NULL || (!d->read.value.due && GR_RULE(node, PURGE_UNEXPIRED)))
+    if (d->seen->folder == NULL || (!d->read.value.due && GR_RULE(node, PURGE_UNEXPIRED))) {
+        d->result.merged = d->request->transaction.number != 0 ? d->seen : NULL; // update-3
         return GR_OK;
+    }
     if (gr_record_is_paged(d->seen) && !gr_change_can_clear(d->seen))
         return GR_ERR_PAGED;
     struct gr_record clear = gr_change_clear(&node->scratch, d->seen, time);

@@ -20,6 +20,7 @@ struct solo {
     struct gr_call call;
     struct gr_request command; // the client's
     bool clears_first;
+    struct gr_record ttl;   // update-3: as the transaction has read it, if the key had not expired
     struct gr_request next; // of the transaction
     struct gr_result result;
     struct gr_item *item;
@@ -48,6 +49,7 @@ static void begin_attempt(struct gr_node *node, struct solo *solo)
             .age = gr_hybrid_from(node->wall),
             .time = node->wall};
     solo->has_result = false;
+    solo->ttl = GR_RECORD_NOTHING;
     solo->attempts++;
     gr_timer_set(&node->timers, &solo->call.timer, node->now);
 }
@@ -59,6 +61,7 @@ static void keep_result(struct solo *solo, const struct gr_result *step)
     if (!solo->has_result || step->err != GR_OK) {
         *all = *step;
         all->old_value = gr_arena_copy(arena, step->old_value);
+        all->merged = NULL;
         all->integer = all->item_count = 0;
     }
     solo->has_result = true;
@@ -84,6 +87,11 @@ static void on_step(struct gr_node *node, struct solo *solo, const struct gr_res
 {
     struct gr_request *next = &solo->next;
     keep_result(solo, step);
+    if (solo->clears_first && step->merged != NULL && GR_RULE(node, TTL_REREAD)) {
+        struct gr_record ttl =
+            gr_change_restate(&node->scratch, step->merged, &(struct gr_scope){0});
+        solo->ttl = gr_record_copy(&solo->call.arena, &ttl, false);
+    }
     if (step->err == GR_OK && step->more != NULL) {
         next->scope.section = gr_section_copy(&solo->call.arena, step->more);
         next->limit -= next->limit > 0 ? (uint32_t)step->integer : 0;
@@ -115,7 +123,7 @@ static void on_end(struct gr_node *node, struct solo *solo, const struct gr_resu
     if (solo->clears_first && result.outcome == GR_INDETERMINATE) // only expired data was concerned
         result = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_PAGED, .now = node->wall};
     if (solo->clears_first && result.err == GR_OK)
-        gr_update_start(node, &solo->call.asker, &solo->command, NULL);
+        gr_update_again(node, &solo->call.asker, &solo->command, &solo->ttl);
     else
         gr_asker_tell(node, &solo->call.asker, &result, true);
     gr_call_free(node, &solo->call);

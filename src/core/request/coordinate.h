@@ -336,6 +336,9 @@ void gr_hint_reads_deinit(struct gr_node *node);
 struct gr_write gr_update_write(struct gr_node *node, const struct gr_request *request);
 // Returns the increment of a GR_VERB_ADD. It borrows from the request.
 struct gr_increment gr_update_increment(const struct gr_request *request);
+// update-3. Repeats an increment. `ttl` is empty, or has only the expiry element of the key.
+void gr_update_again(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_request *request, const struct gr_record *ttl);
 // Starts a plain SET, or an increment that the first owner executes when it assigns the dot.
 void gr_update_start(struct gr_node *node, const struct gr_asker *asker,
     const struct gr_request *request, gr_as_command as_command);

@@ -11,7 +11,8 @@
 //   update-2  An increment stays available without a read quorum. It is added to whatever could be
 //       read.
 //   update-3  An owner refuses an increment of an expired paged key. That key is cleared by a command, and
-//       the increment is sent once more.
+//       the increment is sent once more. If the command has read a longer TTL instead, the increment includes
+//       it. Its own read may miss that TTL again.
 //   update-4  An owner that may have missed writes (missed-1) has the key read before it assigns the dot of a
 //       plain SET. The SET also replaces what was read. It proceeds if the read fails or its time ends.
 #include "core/request/coordinate.h"
@@ -21,6 +22,7 @@ struct gr_update {
     struct gr_call call;
     struct gr_request request;
     gr_as_command as_command;
+    struct gr_record ttl; // update-3
 };
 
 static void start_add(struct gr_node *node, const struct gr_asker *asker,
@@ -94,7 +96,10 @@ static void on_read(
             read->primaries);
         start_set(node, &update->call.asker, &update->request, seen, update->as_command);
     } else if (read->err == GR_OK) {
-        start_add(node, &update->call.asker, &update->request, read->merged, update->as_command);
+        struct gr_record seen = *read->merged;
+        if (update->ttl.folder != NULL && gr_record_is_paged(&seen))
+            seen = gr_record_merge(&node->scratch, &seen, &update->ttl);
+        start_add(node, &update->call.asker, &update->request, &seen, update->as_command);
     } else {
         gr_asker_tell(node, &update->call.asker, &failed, true);
     }
@@ -103,7 +108,8 @@ static void on_read(
 
 // `all`: of the key, whatever the request names.
 static void start_read(struct gr_node *node, const struct gr_asker *asker,
-    const struct gr_request *request, bool all, gr_as_command as_command)
+    const struct gr_request *request, bool all, gr_as_command as_command,
+    const struct gr_record *ttl)
 {
     gr_assert(asker->kind == GR_ASKER_CLIENT);
     if (!gr_node_has_room(node, gr_request_bytes(request))) {
@@ -114,6 +120,8 @@ static void start_read(struct gr_node *node, const struct gr_asker *asker,
         gr_call_new(node, GR_CALL_UPDATE, sizeof *update, asker, (struct gr_span){INT64_MAX / 4});
     update->request = gr_request_copy(&update->call.arena, request);
     update->as_command = as_command;
+    if (ttl != NULL)
+        update->ttl = gr_record_copy(&update->call.arena, ttl, false);
     gr_call_account(node, &update->call);
     struct gr_get_options options = {
         .r = request->r,
@@ -174,7 +182,7 @@ static void read_before_set(struct gr_node *node, const struct gr_put *put)
         !gr_node_has_room(node, gr_request_bytes(&request)))
         start_set(node, asker, &request, &GR_RECORD_NOTHING, put->write.as_command);
     else
-        start_read(node, asker, &request, true, put->write.as_command);
+        start_read(node, asker, &request, true, put->write.as_command, NULL);
 }
 
 // update-1. Of a hash the field, and if that was not enough, all.
@@ -184,7 +192,7 @@ static bool read_first(struct gr_node *node, const struct gr_put *put)
         return false;
     gr_probe(&node->probes, GR_PROBE_COUNT_READ);
     struct gr_request request = gr_update_request(node, put);
-    start_read(node, &put->call.asker, &request, true, put->write.as_command);
+    start_read(node, &put->call.asker, &request, true, put->write.as_command, NULL);
     return true;
 }
 
@@ -214,5 +222,12 @@ void gr_update_start(struct gr_node *node, const struct gr_asker *asker,
     if (request->add == GR_ADD_TICKET)
         start_add(node, asker, request, NULL, NULL);
     else
-        start_read(node, asker, request, request->scope.count == 0, as_command); // update-1
+        start_read(node, asker, request, request->scope.count == 0, as_command, NULL); // update-1
+}
+
+void gr_update_again(struct gr_node *node, const struct gr_asker *asker,
+    const struct gr_request *request, const struct gr_record *ttl)
+{
+    gr_assert(request->verb == GR_VERB_ADD && request->add != GR_ADD_TICKET);
+    start_read(node, asker, request, request->scope.count == 0, NULL, ttl);
 }
