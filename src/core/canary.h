@@ -367,6 +367,7 @@
     X(LATE_VALUE_DROPPED, "late-value-dropped", "script/get_keeps_late", "a get ignores the late value of a replica that it has left out") \
     X(BATCH_CONTEXT, "batch-context", "script/get_batch_late", "a late batch returns this node's context as that of the quorum") \
     X(REMOTE_AWAITED, "remote-awaited", "script/get_local_fallback_late", "a local read waits for a remote owner although it has its quorum") \
+    X(INCREMENT_WAITS, "increment-waits", "unit/transaction", "a peer's increment waits for a lock until its outcome is unknown") \
     X(TOKEN_LOCKED, "token-locked", "script/lock_token", "a request for an idempotency token waits for a lock") \
     X(FAILED_EXTENDED, "failed-extended", "script/transaction_abandoned", "the lock request of a failed transaction outlasts its timeout") \
     X(STRICT_LEAVES, "strict-leaves", "unit/bounded", "a strict read leaves out a replica whose value is late") \

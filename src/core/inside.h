@@ -110,6 +110,7 @@ enum gr_timer_kind {
     GR_TIMER_LAG,
     GR_TIMER_GARBAGE,
     GR_TIMER_PENDING,
+    GR_TIMER_LOCK,
     GR_TIMER_HORIZON,
 };
 
@@ -253,14 +254,15 @@ struct gr_node {
     uint32_t hidden;          // keys whose readers wait for a write (replica/paged/pending_write.c)
     struct gr_list paused;    // pending writes that wait for the store
     struct gr_timer pending_timer;
-    bool floored, trayed;      // some partition has a floor; a tray
-    uint8_t mixture;           // of all that was written or scrubbed in this run
-    struct gr_map leaf_checks; // absence.c,
-    uint32_t lookups;          // and the keys that wait for them
-    struct gr_map given;       // dots of writes that have not come (dots.c),
-    struct gr_list givens;     // the same, oldest first
-    struct gr_list spent;      // keys to be cleared up (spent.c), in the order of their writes
-    struct gr_owed **owed;     // one for each member that anything was owed to
+    struct gr_timer lock_timer; // lock-6
+    bool floored, trayed;       // some partition has a floor; a tray
+    uint8_t mixture;            // of all that was written or scrubbed in this run
+    struct gr_map leaf_checks;  // absence.c,
+    uint32_t lookups;           // and the keys that wait for them
+    struct gr_map given;        // dots of writes that have not come (dots.c),
+    struct gr_list givens;      // the same, oldest first
+    struct gr_list spent;       // keys to be cleared up (spent.c), in the order of their writes
+    struct gr_owed **owed;      // one for each member that anything was owed to
     uint32_t owed_count;
     uint64_t hint_bytes;                  // of all what is owed
     struct gr_instant hints_arrive_until; // compare-6

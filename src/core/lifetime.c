@@ -87,6 +87,7 @@ struct gr_node *gr_node_new(const struct gr_node_config *config)
     node->reach_timer.kind = GR_TIMER_REACH;
     node->collector.timer.kind = GR_TIMER_GARBAGE;
     node->pending_timer.kind = GR_TIMER_PENDING;
+    node->lock_timer.kind = GR_TIMER_LOCK;
     gr_sweep_init(node);
     gr_horizon_init(node);
     gr_board_init(node);

@@ -264,6 +264,9 @@ static void on_timer(struct gr_node *node, struct gr_timer *timer)
     case GR_TIMER_PENDING:
         gr_replica_resume_writes(node);
         break;
+    case GR_TIMER_LOCK:
+        gr_lock_timer(node);
+        break;
     case GR_TIMER_HORIZON:
         gr_horizon_look(node);
         break;

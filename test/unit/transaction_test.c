@@ -166,11 +166,25 @@ static void repeated_removal_keeps_the_ttl(void)
     trio_check(trio_ask(B, "TTL n")[0] != '-', "the surviving increment expires");
 }
 
+// lock-6. A has issued the token, and has the lock.
+static void increment_behind_a_lock(void)
+{
+    const char *token = trio_ask(A, "GR.TICKET k");
+    trio_hold_lock("k", true);
+    const char *reply = trio_ask(B, "GR.INCR k BY 5 ID %s", token);
+    trio_check(strcmp(reply, "-BUSY") == 0, reply);
+    trio_hold_lock("k", false);
+    trio_everywhere("GET k", "nil");
+    trio_check(strcmp(trio_ask(B, "GR.INCR k BY 5 ID %s", token), "5") == 0, "a retry counts");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
         {"concurrent SETNX has one winner", one_winner, 2,
             {GR_CANARY_ANY_COORDINATOR, GR_CANARY_OWN_REPLICA_IGNORED}},
+        {"an increment behind a lock on another node is refused", increment_behind_a_lock, 2,
+            {GR_CANARY_INCREMENT_WAITS}},
         {"only one of two watched blocks commits", watch, 2, {GR_CANARY_ANY_COORDINATOR}},
         {"blocks with opposite lock orders both commit", deadlock, 2, {GR_CANARY_ALWAYS_WAIT}},
         {"a disconnect aborts a block and releases its locks", disconnect, 2, {GR_CANARY_NONE}},

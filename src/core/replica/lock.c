@@ -15,6 +15,8 @@
 //       been answered. A quorum read that follows the reply then sees what the command saw.
 //   lock-5  Any number of transactions can share a lock. A request for a shared lock does not overtake
 //       a waiting writer, so readers cannot starve writers.
+//   lock-6  An increment that a peer has sent is refused shortly before that peer gives up. Its outcome would
+//       otherwise be unknown (put-7).
 //
 // Owns: latch->pending, which lists the key's commands in the order in which they ran. replica.c keeps
 // the queue. Limits: those of key operations (replica.c).
@@ -146,6 +148,46 @@ static void purge(struct gr_node *node, struct gr_latch *latch)
     }
 }
 
+// lock-6.
+static struct gr_instant refusal_time(const struct gr_node *node, const struct gr_keyop *op)
+{
+    if (op->kind != GR_KEYOP_PUT || op->call != 0 || op->draw.count == NULL ||
+        !GR_RULE(node, INCREMENT_WAITS))
+        return GR_NEVER;
+    int64_t half_ns = (op->deadline.ns - op->since.ns) / 2;
+    return (struct gr_instant){op->deadline.ns - GR_MIN(node->config.failover_timeout.ns, half_ns)};
+}
+
+static void look_at(struct gr_node *node, struct gr_instant at)
+{
+    if (at.ns != GR_NEVER.ns && (node->lock_timer.place == 0 || at.ns < node->lock_timer.at.ns))
+        gr_timer_set(&node->timers, &node->lock_timer, at);
+}
+
+static void refuse_overdue(struct gr_node *node, struct gr_latch *latch)
+{
+    enum { PAUSE_MS = 10 }; // between two searches of all latches
+    for (struct gr_list_node *at = latch->blocked.first, *after; at != NULL; at = after) {
+        struct gr_keyop *op = keyop_of(at);
+        struct gr_instant due = refusal_time(node, op);
+        after = at->after;
+        if (gr_instant_reached(node->now, due)) {
+            gr_list_remove(&latch->blocked, at);
+            gr_keyop_end(node, op, GR_ERR_KEY_LOCKED);
+        } else {
+            look_at(
+                node, (struct gr_instant){GR_MAX(due.ns, node->now.ns + gr_span_ms(PAUSE_MS).ns)});
+        }
+    }
+}
+
+void gr_lock_timer(struct gr_node *node)
+{
+    for (uint32_t i = 0; i < node->latches.bucket_count; i++)
+        for (struct gr_map_node *link = node->latches.bucket[i]; link != NULL; link = link->next)
+            refuse_overdue(node, GR_CONTAINER(link, struct gr_latch, link));
+}
+
 bool gr_lock_blocks(struct gr_node *node, struct gr_keyop *op)
 {
     enum verdict verdict = judge(node, op);
@@ -157,6 +199,7 @@ bool gr_lock_blocks(struct gr_node *node, struct gr_keyop *op)
     purge(node, op->latch);
     op->has_waited = true;
     gr_list_append(&op->latch->blocked, &op->link);
+    look_at(node, refusal_time(node, op));
     if (op->to->blocked != NULL)
         op->to->blocked(node, op);
     return true;

@@ -80,6 +80,8 @@ struct gr_keyop *gr_lock_next(struct gr_latch *latch);
 // Checks a writer that holds the latch of a locked key. Returns true if `op` now waits for the
 // lock, or has been ended with an error.
 bool gr_lock_blocks(struct gr_node *node, struct gr_keyop *op);
+// Refuses the increments of peers that have waited too long (lock-6).
+void gr_lock_timer(struct gr_node *node);
 
 void gr_pending_add(struct gr_latch *latch, struct gr_pending *pending);
 // Removes the entry. Does nothing if it was not added.

@@ -425,7 +425,8 @@ static void next_counter(struct gr_node *node, struct gr_put *put, enum gr_err w
         return;
     }
     put->doubted |= why == GR_ERR_NO_TICKET;
-    bool hopeless = gr_err_info(why)->class == GR_CLASS_CALLER || why == GR_ERR_TIMEOUT;
+    bool hopeless = gr_err_info(why)->class == GR_CLASS_CALLER || why == GR_ERR_TIMEOUT ||
+                    why == GR_ERR_KEY_LOCKED; // lock-6
     for (uint8_t i = 0; i < put->list.n && !hopeless; i++) {
         uint16_t voter = put->list.voter[i];
         bool self = voter == node->config.self;
