@@ -103,17 +103,27 @@ static void note_receiver(struct sim *sim, int to, const struct gr_message *writ
     }
 }
 
-// A former owner may stop voting for a moment when it adopts a ring (holder-6).
-static void note_voter(struct sim *sim, int node)
+static void check_voter(const struct sim *sim, int node, struct sim_op *op, bool is_own_only)
 {
-    for (int c = 0; c < sim->clients.count; c++) {
-        int number = sim->clients.client[c].waits_for;
-        if (number >= 0 && !votes(sim, node, &sim->oracle.op[number]))
-            sim->oracle.op[number].voters &= ~(1u << node);
-    }
+    if ((!is_own_only || op->node == node) && !votes(sim, node, op))
+        op->voters &= ~(1U << node);
+}
+
+// A former owner may stop voting for a moment when it adopts a ring (holder-5, holder-6).
+static void note_voter(struct sim *sim, int node, bool is_own_only)
+{
+    for (int c = 0; c < sim->clients.count; c++)
+        if (sim->clients.client[c].waits_for >= 0)
+            check_voter(sim, node, &sim->oracle.op[sim->clients.client[c].waits_for], is_own_only);
     for (struct sim_typed_op *op = sim->typed.op; op < sim->typed.op + sim->typed.count; op++)
-        if (op->in_flight > 0 && !votes(sim, node, &op->request))
-            op->request.voters &= ~(1u << node);
+        if (op->in_flight > 0)
+            check_voter(sim, node, &op->request, is_own_only);
+}
+
+// A replica refuses the read of its own node without a message.
+void sim_progress_read(struct sim *sim, int node)
+{
+    note_voter(sim, node, true);
 }
 
 static struct sim_op *find_op(struct sim *sim, struct gr_request_id id)
@@ -126,7 +136,7 @@ static struct sim_op *find_op(struct sim *sim, struct gr_request_id id)
 void sim_progress_sent(struct sim *sim, int from, int to, const struct gr_message *message)
 {
     if (message->status == GR_ERR_NOT_OWNER || message->status == GR_ERR_LOADING)
-        note_voter(sim, from);
+        note_voter(sim, from, false);
     if (message->type == GR_MSG_DRAW)
         note_draw(sim, from, to, &message->key);
     if (message->type == GR_MSG_DELTA)

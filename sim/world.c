@@ -336,6 +336,8 @@ void sim_step(struct sim *sim, int n, struct gr_event *event)
     }
     sim_staleness_check(sim, n);
     sim_progress_step(sim, n);
+    if (event->type == GR_EVENT_READ_DONE)
+        sim_progress_read(sim, n);
     struct gr_instant deadline = gr_node_deadline(host->node);
     if (deadline.ns < host->tick_at) {
         host->tick_at = deadline.ns;
