@@ -133,12 +133,16 @@ static struct sim_op *find_op(struct sim *sim, struct gr_request_id id)
     return id.run == 0x51 ? &sim->oracle.op[id.number - 1] : NULL;
 }
 
+static void note_locked(struct sim *sim, int from, int to);
+
 void sim_progress_sent(struct sim *sim, int from, int to, const struct gr_message *message)
 {
     if (message->status == GR_ERR_NOT_OWNER || message->status == GR_ERR_LOADING)
         note_voter(sim, from, false);
     if (message->type == GR_MSG_DRAW)
         note_draw(sim, from, to, &message->key);
+    if (message->type == GR_MSG_RESULT && message->result->err == GR_ERR_KEY_LOCKED)
+        note_locked(sim, from, to);
     if (message->type == GR_MSG_DELTA)
         note_receiver(sim, to, message);
     struct sim_op *op =
@@ -372,6 +376,23 @@ static bool is_behind_failing_command(const struct sim *sim, const struct sim_op
     return behind && is_command(op);
 }
 
+static void check_locked(const struct sim *sim, struct sim_op *op, int from, int to)
+{
+    if (op->node == to && op->coordinator == 1U << from)
+        op->was_behind_fault = is_behind_failing_command(sim, op);
+}
+
+// progress-7 applies when the coordinator refuses. The earlier command may end while that refusal is in flight.
+static void note_locked(struct sim *sim, int from, int to)
+{
+    for (int c = 0; c < sim->clients.count; c++)
+        if (sim->clients.client[c].waits_for >= 0)
+            check_locked(sim, &sim->oracle.op[sim->clients.client[c].waits_for], from, to);
+    for (struct sim_typed_op *op = sim->typed.op; op < sim->typed.op + sim->typed.count; op++)
+        if (op->in_flight > 0)
+            check_locked(sim, &op->request, from, to);
+}
+
 static enum sim_verdict find_excuse(const struct sim *sim, const struct sim_op *op, unsigned nodes)
 {
     if (!agree(sim, op, nodes) && !has_listed_quorum(sim, op, nodes))
@@ -492,7 +513,8 @@ void sim_progress_end(struct sim *sim, const struct sim_op *op, const char *name
     sim_count(sim, op->kind == SIM_GET ? SIM_READS : SIM_WRITES, excuse);
     if (is_permitted(op, excuse, result) ||
         (result->err == GR_ERR_LIMIT_SIBLINGS && meets_sibling_limit(sim, op)) ||
-        (is_behind_failing_command(sim, op) && is_permitted(op, SIM_EXCUSED_LOCKED, result)))
+        ((op->was_behind_fault || is_behind_failing_command(sim, op)) &&
+            is_permitted(op, SIM_EXCUSED_LOCKED, result)))
         return;
     struct gr_preference list = gr_node_voters(sim->node[op->node].node, op->partition);
     for (int i = 0; i < list.n; i++)
