@@ -338,7 +338,7 @@
     X(DEGRADED_VOTES, "degraded-votes", "unit/degraded", "a hint that follows from a degraded read votes") \
     X(HINTS_DELETED, "hints-deleted", "unit/degraded", "a delete succeeds without an owner") \
     X(MISS_ACCEPTED, "miss-accepted", "unit/degraded", "a delete succeeds although a degraded read found nothing") \
-    X(SILENT_UNAWAITED, "silent-unawaited", "script/command_owners_return", "a delete is refused while the answers of returned owners are in flight") \
+    X(SILENT_UNAWAITED, "silent-unawaited", "script/command_owners_return script/command_slow_owner", "a delete is refused while the answers of returned owners are in flight") \
     X(DEGRADED_WRITES, "degraded-writes", "unit/degraded", "a transaction writes after a degraded read") \
     X(HIDDEN_UNDELETED, "hidden-undeleted", "unit/degraded", "a delete leaves the siblings behind an expired value") \
     X(FULL_UNORDERED, "full-unordered", "unit/reserve", "every node coordinates its own commands while all disks are full") \

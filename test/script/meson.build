@@ -13,6 +13,7 @@ script_names = [
     'command_routed',
     'command_sent_once',
     'command_slow_coordinator',
+    'command_slow_owner',
     'count',
     'count_asks',
     'count_ends',

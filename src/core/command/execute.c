@@ -25,8 +25,8 @@
 //   execute-9  A queued command waits beyond its timeout while the lock's owner keeps working on the key, as a
 //       clear of a paged key does (call-1). It is refused before its sender gives up, so its outcome is known.
 //   execute-10  A coordinator without a replica is the last resort. Before it refuses a command because of a
-//       degraded read, it reads once more and gives silent owners failover_timeout to answer. They may
-//       have returned since their last ping.
+//       degraded read or a read of hints alone, it reads once more and gives the owners failover_timeout to
+//       answer. A silent one may have returned since its last ping, and a hint may have overtaken another.
 //
 //   with a replica:  (CLAIMING ->) READING -> QUEUED -> (WRITING ->) REPLYING
 //   if it is behind: READING -> QUEUED -> READING -> QUEUED -> (WRITING ->) REPLYING

@@ -7,10 +7,12 @@ bool gr_task_may_await_owners(const struct gr_node *node, const struct gr_task *
 {
     struct gr_preference list =
         gr_holder_readers(node, gr_ring_partition(node->ring, task->command.request.key.slot));
-    bool has_silent = false;
-    for (uint8_t i = 0; i < list.n; i++)
-        has_silent |= node->peer[list.voter[i]].silent;
-    return task->command.local && !task->awaits_owners && has_silent &&
+    bool may_answer = false;
+    for (uint8_t i = 0; i < list.n; i++) {
+        const struct gr_peer *owner = &node->peer[list.voter[i]];
+        may_answer |= owner->silent || (owner->up && task->is_ownerless);
+    }
+    return task->command.local && !task->awaits_owners && may_answer &&
            GR_RULE(node, SILENT_UNAWAITED);
 }
 
