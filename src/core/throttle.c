@@ -24,6 +24,11 @@
 //   throttle-9  A new ring starts transfers on all nodes at once, before any look has measured their
 //       effect. Unless the node is idle, rebalancing therefore has a second limit. It starts at
 //       SLOW_START_RATE and doubles about every three seconds. It affects no other class.
+//   throttle-10  Scans yield to two kinds of work whose latency is not measured, but still read one page per gap.
+//       A flush waits for every member, and test suites flush many times per second, so reclaiming yields to
+//       it. Scrubs yield to a backlog of hints, because both at once would overload a cold node.
+//   throttle-11  A class can rest after a page, for REST_MS_MAX at most. Continuous scans reduce the capacity of
+//       the event loop, yet delay each request too little for throttle-1 to react.
 //
 // Limits: a sample costs O(1), and a look O(buckets).
 #include "core/throttle.h"
@@ -39,6 +44,10 @@ enum {
     FIRST_RATE = 8192,
     SLOW_START_RATE = 1024,
     SLOW_START_GROWTH = 16, // each look adds one such part of the rate
+    FLUSH_MS = 20,
+    FLUSH_GAP_MS = 100,
+    HINTS_GAP_MS = 20,
+    REST_MS_MAX = 1000,
     BURSTS = 128,
     BURST_SLICES_MAX = 32,
     IDLE_MS = 2500,
@@ -218,6 +227,45 @@ static void pay_slow_start(struct gr_slow_start *start, struct gr_instant now, u
                         (int64_t)cost * second_ns / GR_SLICE_BYTES / start->rate;
 }
 
+// ---- pauses between the pages of a scan (throttle-10, throttle-11) ---------------------------
+
+static void yield(struct gr_scan_pause *pause, struct gr_instant until, int64_t gap_ms)
+{
+    pause->yields_until = until;
+    pause->gap = gr_span_ms(gap_ms);
+}
+
+void gr_throttle_on_flush(struct gr_throttle *throttle, struct gr_instant now)
+{
+    if (GR_RULE_OF(throttle->canary, PURGE_UNPAUSED))
+        yield(&throttle->pause[GR_WORK_RECLAIM], gr_instant_after(now, gr_span_ms(FLUSH_MS)),
+            FLUSH_GAP_MS);
+}
+
+void gr_throttle_on_hints(struct gr_throttle *throttle, struct gr_instant until)
+{
+    if (!GR_RULE_OF(throttle->canary, HINTS_RACED))
+        return;
+    yield(&throttle->pause[GR_WORK_FIRST_SCRUB], until, HINTS_GAP_MS);
+    yield(&throttle->pause[GR_WORK_SCRUB], until, HINTS_GAP_MS);
+}
+
+void gr_throttle_rest(
+    struct gr_throttle *throttle, struct gr_instant now, enum gr_work work, struct gr_span rest)
+{
+    gr_assert(rest.ns >= 0);
+    throttle->pause[work].rests_until.ns = now.ns + GR_MIN(rest.ns, REST_MS_MAX * MILLION);
+}
+
+struct gr_instant gr_throttle_scans_at(const struct gr_throttle *throttle, enum gr_work work)
+{
+    const struct gr_scan_pause *pause = &throttle->pause[work];
+    int64_t yields_ns = pause->yields_until.ns;
+    if (GR_RULE_OF(throttle->canary, PURGE_STARVED))
+        yields_ns = GR_MIN(yields_ns, pause->began.ns + pause->gap.ns);
+    return (struct gr_instant){GR_MAX(yields_ns, pause->rests_until.ns)};
+}
+
 // ---- looks -----------------------------------------------------------------------------------
 
 struct gr_span gr_throttle_target(const struct gr_throttle *throttle)
@@ -366,19 +414,22 @@ uint32_t gr_throttle_slices(uint64_t records, uint64_t bytes)
 
 // ---- the node's throttle ---------------------------------------------------------------------
 
+// Jobs of one class wake in a random order. Otherwise the first would take everything.
+static bool wait_until(struct gr_node *node, struct gr_timer *retry, struct gr_instant at)
+{
+    at.ns -= (int64_t)gr_random_below(&node->random, JITTER_NS);
+    if (retry->place == 0 || at.ns < retry->at.ns)
+        gr_timer_set(&node->timers, retry, at);
+    return false;
+}
+
 bool gr_work_admits(struct gr_node *node, enum gr_work work, struct gr_timer *retry)
 {
     if (gr_throttle_admits(&node->throttle, node->now, work) || !GR_RULE(node, BACKGROUND_FREE))
         return true;
     gr_probe(&node->probes, GR_PROBE_BACKGROUND_WAITED);
-    if (retry == NULL)
-        return false;
-    // Jobs of one class wake in a random order. Otherwise the first would take everything.
-    struct gr_instant at = gr_throttle_next(&node->throttle, node->now, work);
-    at.ns -= (int64_t)gr_random_below(&node->random, JITTER_NS);
-    if (retry->place == 0 || at.ns < retry->at.ns)
-        gr_timer_set(&node->timers, retry, at);
-    return false;
+    return retry != NULL &&
+           wait_until(node, retry, gr_throttle_next(&node->throttle, node->now, work));
 }
 
 bool gr_work_begin(struct gr_node *node, enum gr_work work, struct gr_timer *retry)
@@ -389,13 +440,19 @@ bool gr_work_begin(struct gr_node *node, enum gr_work work, struct gr_timer *ret
     return is_admitted;
 }
 
-bool gr_work_begin_scan(struct gr_node *node, enum gr_work work, struct gr_timer *retry)
+bool gr_work_begin_scan(
+    struct gr_node *node, enum gr_work work, uint64_t cost, struct gr_timer *retry)
 {
+    struct gr_instant at = gr_throttle_scans_at(&node->throttle, work);
+    if (!gr_instant_reached(node->now, at))
+        return wait_until(node, retry, (struct gr_instant){at.ns + JITTER_NS});
     uint64_t credit = node->throttle.credit[work];
     node->throttle.credit[work] = 0;
     bool is_admitted = gr_work_admits(node, work, retry);
-    if (is_admitted)
-        gr_work_pay(node, work, GR_SLICE_BYTES, 0);
+    if (is_admitted) {
+        gr_work_pay(node, work, cost, 0);
+        node->throttle.pause[work].began = node->now;
+    }
     node->throttle.credit[work] = credit;
     return is_admitted;
 }

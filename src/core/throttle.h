@@ -60,6 +60,14 @@ struct gr_slow_start {
     struct gr_instant resumes; // rebalancing waits until then
 };
 
+// throttle-10, throttle-11. When a class may read the next page of a scan.
+struct gr_scan_pause {
+    struct gr_instant began; // the previous page
+    struct gr_instant rests_until;
+    struct gr_instant yields_until; // or until `gap` after `began`
+    struct gr_span gap;
+};
+
 // About 1 KB; owns no other memory.
 struct gr_throttle {
     struct gr_throttle_config config;
@@ -72,6 +80,7 @@ struct gr_throttle {
     struct gr_instant sampled;        // the last sample, or the first call
     struct gr_look look;
     struct gr_slow_start slow_start;
+    struct gr_scan_pause pause[GR_WORK_CLASSES];
     struct gr_span p99;             // of the last look, or 0
     struct gr_span baseline;        // throttle-5, or 0
     uint32_t slow_looks;            // in a row at slice_rate_min
@@ -88,6 +97,14 @@ void gr_throttle_sample(
 void gr_throttle_refused(struct gr_throttle *throttle, struct gr_instant now);
 // Begins the slow start of rebalancing (throttle-9).
 void gr_throttle_on_ring(struct gr_throttle *throttle);
+// throttle-10. A flush has reached this node; a backlog of hints is arriving until then.
+void gr_throttle_on_flush(struct gr_throttle *throttle, struct gr_instant now);
+void gr_throttle_on_hints(struct gr_throttle *throttle, struct gr_instant until);
+// throttle-11.
+void gr_throttle_rest(
+    struct gr_throttle *throttle, struct gr_instant now, enum gr_work work, struct gr_span rest);
+// The end of the class's pause between two pages of a scan. It may be in the past.
+struct gr_instant gr_throttle_scans_at(const struct gr_throttle *throttle, enum gr_work work);
 // True if the class may start a piece of work. Asking costs nothing.
 bool gr_throttle_admits(struct gr_throttle *throttle, struct gr_instant now, enum gr_work work);
 // Charges the class for work, and for bytes that it has sent to or received from peers. The unit of

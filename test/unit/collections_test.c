@@ -374,8 +374,8 @@ static void scans_beside_a_purge(void)
         trio_expect(A, commands[i], "OK");
         trio_pass(1);
     }
-    trio_check(
-        gr_node_stats(trio_node(A)).cleared == 0, "the second flush delays the purge (clear-3)");
+    trio_check(gr_node_stats(trio_node(A)).cleared == 0,
+        "the second flush delays the purge (throttle-10)");
     trio_hold_syncs(true);
     struct gr_key key = gr_key_make(gr_bytes_text(GR_BUCKET_FIRST), gr_bytes_text("z"));
     const char *reply =

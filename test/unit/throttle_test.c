@@ -241,6 +241,38 @@ static void test_slow_start_with_random_pieces(void **state)
     }
 }
 
+// throttle-10, throttle-11. Under any events a scan reads a page per longest pause, and keeps each pause.
+static void test_pauses_with_random_events(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 20; seed++) {
+        struct gr_random random;
+        gr_random_init(&random, seed);
+        begin(GR_CANARY_NONE);
+        struct gr_scan_pause *pause = &throttle.pause[GR_WORK_RECLAIM];
+        int64_t flushed_ns = 0, rest_ms = 0;
+        pause->began = now;
+        for (int step = 0; step < 5000; step++) {
+            now.ns += MS;
+            if (gr_random_chance(&random, (uint32_t)seed * 10)) {
+                gr_throttle_on_flush(&throttle, now);
+                flushed_ns = now.ns;
+            }
+            int64_t waited_ms = (now.ns - pause->began.ns) / MS;
+            bool is_due = waited_ms >= GR_MIN(rest_ms, 1000) &&
+                          (waited_ms >= 100 || now.ns - flushed_ns >= 20 * (int64_t)MS);
+            assert_int_equal(
+                gr_instant_reached(now, gr_throttle_scans_at(&throttle, GR_WORK_RECLAIM)), is_due);
+            assert_true(gr_instant_reached(now, gr_throttle_scans_at(&throttle, GR_WORK_SCRUB)));
+            if (!is_due)
+                continue;
+            pause->began = now;
+            rest_ms = gr_random_chance(&random, 50) ? (int64_t)gr_random_below(&random, 1500) : 0;
+            gr_throttle_rest(&throttle, now, GR_WORK_RECLAIM, gr_span_ms(rest_ms));
+        }
+    }
+}
+
 static void test_rules_and_their_mutations(void **state)
 {
     (void)state;
@@ -317,6 +349,7 @@ int main(void)
         cmocka_unit_test(test_rules_and_their_mutations),
         cmocka_unit_test(test_slow_start_needs_clients),
         cmocka_unit_test(test_slow_start_with_random_pieces),
+        cmocka_unit_test(test_pauses_with_random_events),
         cmocka_unit_test(test_random),
         cmocka_unit_test(test_slices),
     };

@@ -6,16 +6,13 @@
 //   clear-1  A partition is purged (`swept`) after a complete scan during which none of its
 //       watermarks rose.
 //   clear-2  One page and its keys are processed at a time, when the throttle admits the page.
-//   clear-3  No page starts within PAUSE_MS of a flush, unless the previous page started
-//       PAUSE_MS_MAX ago. A flush waits for every member, so a purge on any member delays it. Test
-//       suites flush many times per second, and the throttle does not measure flushes.
 //
 //   idle -watermark rises-> page -> its keys -> page ... -end-> purged -> next partition, or idle
 //
 // Owns: node->clear. Limits: one page of GR_RANGE_PAGE_KEYS keys.
 #include "core/repair/repair.h"
 
-enum { RETRY_MS = 1000, PAUSE_MS = 20, PAUSE_MS_MAX = 100 };
+enum { RETRY_MS = 1000 };
 
 static void wake(struct gr_node *node, int64_t ms)
 {
@@ -65,15 +62,6 @@ static void on_page(struct gr_node *node, const struct gr_page *page, const stru
     one_done(node, event->status);
 }
 
-// clear-3.
-static struct gr_instant pause_end(const struct gr_node *node)
-{
-    struct gr_instant end = gr_instant_after(node->clear.flushed, gr_span_ms(PAUSE_MS));
-    struct gr_instant latest = gr_instant_after(node->clear.paged, gr_span_ms(PAUSE_MS_MAX));
-    gr_assert(gr_instant_reached(node->now, node->clear.flushed));
-    return gr_instant_reached(end, latest) && GR_RULE(node, PURGE_STARVED) ? latest : end;
-}
-
 void gr_clear_timer(struct gr_node *node)
 {
     struct gr_clear *clear = &node->clear;
@@ -98,14 +86,9 @@ void gr_clear_timer(struct gr_node *node)
     }
     if (!clear->open)
         return;
-    if (!gr_instant_reached(node->now, pause_end(node)) && GR_RULE(node, PURGE_UNPAUSED)) {
-        gr_timer_set(&node->timers, &clear->timer, pause_end(node));
-        return;
-    }
-    if (!gr_work_begin(node, GR_WORK_RECLAIM, &clear->timer))
+    if (!gr_work_begin_scan(node, GR_WORK_RECLAIM, GR_RECORD_COST, &clear->timer))
         return;
     clear->pending = 1;
-    clear->paged = node->now;
     (void)gr_page_ask(node, &(struct gr_page){.on_read = on_page, .partition = clear->partition},
         &(struct gr_effect){.partition = clear->partition,
             .cursor = clear->cursor,

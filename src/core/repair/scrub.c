@@ -19,19 +19,18 @@
 //   scrub-5  A scan reads only the row of a paged key. scrub_pages.c reads its pages afterwards.
 //       A first scrub does not wait for that. Others begin only when no pages are left, and a
 //       requested one is complete only then.
-//   scrub-6  While a backlog of hints arrives, a scrub that is not urgent reads one page in HINT_PAUSE_MS.
-//       Comparisons wait for the hints anyway (compare-6), and both at once would overload a cold node.
+//   scrub-6  A scrub that is not urgent yields to a backlog of hints (throttle-10). Comparisons wait for
+//       the hints anyway (compare-6).
 //   scrub-7  A periodic scrub never starts early. A node that hands its partitions over would
 //       otherwise read the remaining ones again after each of them.
-//   scrub-8  While the node serves requests, a requested scrub scans for a quarter of the time. Continuous reads
-//       reduce the event loop's capacity, yet delay each request too little for the throttle to react.
+//   scrub-8  While the node serves requests, a requested scrub scans for a quarter of the time (throttle-11).
 //
 //   idle -timer-> range open -page-> pause -timer-> page ... -end-> compared, next partition
 //
 // Source: §4.7. Owns: one range. Limits: one page of keys.
 #include "core/repair/repair.h"
 
-enum { REST_MS_MAX = 1000, HINT_PAUSE_MS = 20, PAUSE_PAGES = 3 };
+enum { REST_MS_MAX = 1000, PAUSE_PAGES = 3 };
 
 static void on_page(
     struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err);
@@ -82,17 +81,6 @@ static bool choose(struct gr_node *node)
     return false;
 }
 
-// scrub-8. The pause after the page that has just been read.
-static struct gr_span pause_for_clients(const struct gr_node *node)
-{
-    const struct gr_scrub *scrub = &node->repair->scrub;
-    gr_assert(scrub->asked.ns <= node->now.ns);
-    bool pauses = node->stats.unread == 0 && gr_throttle_p99(&node->throttle).ns > 0 &&
-                  GR_RULE(node, SCRUB_UNPAUSED);
-    int64_t pause_ns = pauses ? PAUSE_PAGES * (node->now.ns - scrub->asked.ns) : 0;
-    return (struct gr_span){GR_MIN(pause_ns, gr_span_ms(REST_MS_MAX).ns)};
-}
-
 // The scrub spreads its walks over the interval; first passes follow each other.
 static void rest(struct gr_node *node)
 {
@@ -105,7 +93,7 @@ static void rest(struct gr_node *node)
     scrub->building &= node->stats.unread > 0;
     node->scrub_urgent &= node->stats.unread > 0;
     if (scrub->building || node->board->reading > 0)
-        span = pause_for_clients(node);
+        span.ns = 0;
     wake(node, span);
 }
 
@@ -117,11 +105,23 @@ static enum gr_work work_of(const struct gr_node *node)
     return is_awaited ? GR_WORK_FIRST_SCRUB : GR_WORK_SCRUB;
 }
 
+// scrub-2, scrub-8. A page has been read.
+static void pause_after_page(struct gr_node *node)
+{
+    const struct gr_scrub *scrub = &node->repair->scrub;
+    bool yields = node->stats.unread == 0 && gr_throttle_p99(&node->throttle).ns > 0 &&
+                  GR_RULE(node, SCRUB_UNPAUSED);
+    int64_t pages = work_of(node) == GR_WORK_SCRUB ? 1 : yields ? PAUSE_PAGES : 0;
+    gr_throttle_rest(&node->throttle, node->now, work_of(node),
+        (struct gr_span){pages * (node->now.ns - scrub->asked.ns)});
+}
+
 static void ask(struct gr_node *node)
 {
     struct gr_scrub *scrub = &node->repair->scrub;
     gr_assert(scrub->range.link.in && scrub->range.page == NULL); // scrub-2
-    if (!node->scrub_urgent && !gr_work_begin(node, work_of(node), &scrub->timer))
+    if (!node->scrub_urgent &&
+        !gr_work_begin_scan(node, work_of(node), GR_RECORD_COST, &scrub->timer))
         return;
     scrub->asked = node->now;
     gr_range_ask(node, &scrub->range, gr_repair_page_keys(node));
@@ -136,12 +136,6 @@ void gr_scrub_timer(struct gr_node *node)
         repair->behind_since = node->now;
     if (node->store != GR_OK) {
         wake(node, gr_span_ms(REST_MS_MAX));
-        return;
-    }
-    int64_t pause_ns = scrub->asked.ns + gr_span_ms(HINT_PAUSE_MS).ns - node->now.ns; // scrub-6
-    if (pause_ns > 0 && node->now.ns < node->hints_arrive_until.ns && !node->scrub_urgent &&
-        GR_RULE(node, HINTS_RACED)) {
-        wake(node, (struct gr_span){pause_ns});
         return;
     }
     if (!scrub->range.link.in) {
@@ -208,6 +202,7 @@ static void on_page(
 {
     if (!node->scrub_urgent)
         gr_work_pay(node, work_of(node), (uint64_t)event->entry_count * GR_SCAN_COST, 0);
+    pause_after_page(node);
     struct gr_scrub *scrub = &node->repair->scrub;
     gr_assert(range == &scrub->range);
     gr_assert(range->partition == scrub->partition);
@@ -234,9 +229,7 @@ static void on_page(
     if (err != GR_OK || at_end)
         gr_range_close(node, range);
     if (err == GR_OK && !at_end)
-        wake(node, (struct gr_span){node->scrub_urgent || work_of(node) != GR_WORK_SCRUB
-                                        ? pause_for_clients(node).ns
-                                        : node->now.ns - scrub->asked.ns});
+        wake(node, (struct gr_span){0});
     else if (err == GR_OK)
         rest(node);
     else

@@ -135,7 +135,7 @@ void gr_sweep_timer(struct gr_node *node)
     if (!sweep->is_open)
         gr_timer_set(&node->timers, &sweep->timer,
             gr_instant_after(node->now, gr_span_ms(sweep->is_wanted ? 0 : INTERVAL_MS)));
-    else if (gr_work_begin_scan(node, GR_WORK_STRIP, &sweep->timer))
+    else if (gr_work_begin_scan(node, GR_WORK_STRIP, GR_SLICE_BYTES, &sweep->timer))
         read_page(node);
 }
 

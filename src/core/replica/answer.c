@@ -220,8 +220,10 @@ static void note_hint(struct gr_node *node, const struct gr_record *write)
         // A share that a new removal has reset keeps its old timestamp.
         is_old |= !all.at->share || gr_share_counts(all.at);
     }
-    if (is_old)
-        node->hints_arrive_until = gr_instant_after(node->now, gr_span_ms(PAGE_GAP_MS));
+    if (!is_old)
+        return;
+    node->hints_arrive_until = gr_instant_after(node->now, gr_span_ms(PAGE_GAP_MS));
+    gr_throttle_on_hints(&node->throttle, node->hints_arrive_until);
 }
 
 void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)

@@ -86,7 +86,7 @@ static struct gr_message books(struct gr_node *node, uint64_t id, bool trays)
     struct gr_clock *clock =
         gr_arena_array(&node->scratch, struct gr_clock, node->ring->partitions);
     uint32_t count = 0;
-    node->clear.flushed = node->now; // clear-3
+    gr_throttle_on_flush(&node->throttle, node->now);
     for (uint32_t at = 0; at < node->ring->partitions; at++) {
         const struct gr_partition *p = &node->partition[at];
         bool shows = gr_holder_shows(node, at) && p->damage == NULL;

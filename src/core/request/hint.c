@@ -292,7 +292,7 @@ void gr_hint_timer(struct gr_node *node, struct gr_timer *timer)
         return;
     if (node->store != GR_OK)
         deliver_soon(node, owed, RETRY_MS);
-    else if (gr_work_begin_scan(node, GR_WORK_HINTS, timer))
+    else if (gr_work_begin_scan(node, GR_WORK_HINTS, GR_SLICE_BYTES, timer))
         scan_page(node, owed);
 }
 
