@@ -94,6 +94,8 @@
     X(FLOOR_SILENT, "floor-silent", "unit/flush", "what a replica says comes without its floors") \
     X(FLOOR_LEAKS, "floor-leaks", "unit/flush", "what comes late is stored below a floor") \
     X(FLOOR_UNSWEPT, "floor-unswept", "unit/flush sim/keys", "what is below a floor stays on the disk") \
+    X(CLEANUP_UNCHECKED, "cleanup-unchecked", "script/cleanup_retries", "a background scan counts as complete although a key has failed") \
+    X(CLEANUP_ONCE, "cleanup-once", "script/cleanup_retries", "a background scan that has failed is not repeated") \
     X(PURGE_UNPAUSED, "purge-unpaused", "unit/flush", "the purge runs at full rate between flushes") \
     X(PURGE_STARVED, "purge-starved", "unit/flush", "a series of flushes stops the purge") \
     X(FLOOR_PARTS, "floor-parts", "unit/flush", "a part of a hash is believed that has elements below a floor") \

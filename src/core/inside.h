@@ -80,6 +80,8 @@ struct gr_partition {
     uint32_t awaited_count, awaited_capacity;
     struct gr_floors floors;        // owned; whether this node has the partition or not
     uint64_t floor_hash;            // gr_floor_hash of them
+    bool floor_rose;                // since its purge began (clear-1)
+    uint64_t written;               // the number of the latest write of one of its records
     struct gr_clock unlearned;      // floors-4
     struct gr_clock tray;           // dots of the hints that were kept since there last was none
     bool strippable;                // it has, or what is awaited is not known
@@ -92,7 +94,7 @@ struct gr_partition {
 
 enum gr_timer_kind {
     GR_TIMER_CALL,
-    GR_TIMER_SWEEP,
+    GR_TIMER_CLEANUP,
     GR_TIMER_EXPIRY,
     GR_TIMER_HINTS,
     GR_TIMER_SCRUB,
@@ -104,11 +106,8 @@ enum gr_timer_kind {
     GR_TIMER_JOB,
     GR_TIMER_TRANSFER,
     GR_TIMER_LEAVE,
-    GR_TIMER_DROP,
-    GR_TIMER_CLEAR,
     GR_TIMER_REACH,
     GR_TIMER_LAG,
-    GR_TIMER_GARBAGE,
     GR_TIMER_PENDING,
     GR_TIMER_LOCK,
     GR_TIMER_HORIZON,
@@ -132,24 +131,26 @@ struct gr_horizon {
     struct gr_timer timer;
 };
 
-// A page of an index, without records.
-struct gr_index_page {
-    struct gr_arena arena;
-    struct gr_entry *entry;
-    uint32_t count;
+enum gr_cleanup_kind {
+    GR_CLEANUP_SWEEP,   // leftover contexts
+    GR_CLEANUP_CLEAR,   // rows below a flush watermark
+    GR_CLEANUP_GARBAGE, // old generations
+    GR_CLEANUP_DROP,    // former partitions
+    GR_CLEANUP_KINDS,
 };
 
-// The stripping of leftover contexts (repair/sweep.c).
-struct gr_sweep {
+// The state of one background scan (repair/cleanup.c).
+struct gr_cleanup {
+    const struct gr_cleanup_job *job;
     struct gr_timer timer;
-    struct gr_index_page page;
-    uint32_t next;      // entry of the page
-    uint32_t pending;   // key operations in flight, or the read of the page
-    uint32_t partition; // that was chosen last
-    uint32_t left;      // partitions that this sweep has yet to visit
-    bool is_open;       // `partition` is being swept,
-    bool has_more;      // and has another page
-    bool is_wanted;     // the next sweep follows without a pause
+    struct gr_effect scan; // the next page
+    struct gr_arena arena; // of `key`
+    struct gr_key *key;    // selected from the current page
+    uint32_t count, capacity, next;
+    uint32_t pending;           // key operations in flight, or the read of the page
+    bool is_open;               // A pass is running, and has reached scan.partition.
+    bool has_more, is_complete; // of that partition
+    bool is_woken, has_failed;  // during this pass
 };
 
 // The record cache (replica/cache.c).
@@ -161,16 +162,6 @@ struct gr_cache {
     uint32_t turn; // counts evictions
 };
 
-// Rows below floors go (repair/clear.c).
-struct gr_clear {
-    struct gr_timer timer;
-    uint32_t partition;
-    bool open;        // it is being gone through,
-    bool again;       // and that will not do
-    gr_cursor cursor; // of the next page
-    uint32_t pending; // the page, or its keyops
-};
-
 // The counted blocks of rank indexes (replica/paged/ranks.c).
 struct gr_ranks {
     struct gr_map by_key;
@@ -180,10 +171,8 @@ struct gr_ranks {
 
 // The deletion of old generations (repair/garbage.c).
 struct gr_collector {
-    struct gr_timer timer;
     struct gr_arena arena; // of `after`
     struct gr_bytes after; // the last row that was deleted
-    bool reads, again;     // a scan is in flight, and may miss the latest generation
 };
 
 // Counters that this node increments while no owner is reachable (request/ownerless.c).
@@ -244,7 +233,6 @@ struct gr_node {
     struct gr_timer reach_timer;
     struct gr_ownerless ownerless;
     struct gr_horizon horizon;
-    struct gr_clear clear;
     struct gr_collector collector;
     struct gr_ranks ranks;
     struct gr_list receiving; // messages that are arriving in pieces
@@ -277,7 +265,7 @@ struct gr_node {
     uint32_t called; // chapters, by the kind of their timer, a bit each
     bool begun;      // what was loaded has been looked at
     struct gr_throttle throttle;
-    struct gr_sweep sweep;
+    struct gr_cleanup cleanup[GR_CLEANUP_KINDS];
     struct gr_wall expiry_from; // expire_scan-7
     struct gr_pace pace;        // of what exchanges give and take
     struct gr_stamps *stamps;   // NULL until a client asks for a bounded read
@@ -286,6 +274,15 @@ struct gr_node {
     struct gr_repair *repair;
     struct gr_handover *handover;
 };
+
+// cleanup-4. The job has new work.
+static inline void gr_cleanup_wake(struct gr_node *node, enum gr_cleanup_kind kind)
+{
+    struct gr_cleanup *cleanup = &node->cleanup[kind];
+    cleanup->is_woken = true;
+    if (!cleanup->is_open)
+        gr_timer_set(&node->timers, &cleanup->timer, node->now);
+}
 
 static inline bool gr_node_is_wide(const struct gr_node *node, const struct gr_record *write)
 {

@@ -83,12 +83,12 @@ struct gr_node *gr_node_new(const struct gr_node_config *config)
     gr_holder_init(node);
     gr_site_on_ring(node);
     gr_throttle_init(&node->throttle, &config->background, config->canary);
-    node->sweep.timer.kind = GR_TIMER_SWEEP;
     node->reach_timer.kind = GR_TIMER_REACH;
-    node->collector.timer.kind = GR_TIMER_GARBAGE;
     node->pending_timer.kind = GR_TIMER_PENDING;
     node->lock_timer.kind = GR_TIMER_LOCK;
-    gr_sweep_init(node);
+    gr_cleanup_init(node, GR_CLEANUP_SWEEP, &gr_sweep_job);
+    gr_cleanup_init(node, GR_CLEANUP_CLEAR, &gr_clear_job);
+    gr_cleanup_init(node, GR_CLEANUP_GARBAGE, &gr_garbage_job);
     gr_horizon_init(node);
     gr_board_init(node);
     gr_repair_init(node);
@@ -141,9 +141,9 @@ void gr_node_free(struct gr_node *node)
         gr_hook_memory(node->partition[p].awaited, 0);
     }
     gr_map_deinit(&node->calls);
+    gr_cleanup_deinit(node);
     gr_timers_deinit(&node->timers);
     gr_arena_deinit(&node->scratch);
-    gr_arena_deinit(&node->sweep.page.arena);
     gr_arena_deinit(&node->collector.arena);
     gr_holder_deinit(node);
     gr_assert(node->memory == 0);

@@ -73,5 +73,5 @@ void gr_node_load_pending(struct gr_node *node, const struct gr_pending_row *row
 void gr_node_load_garbage(struct gr_node *node)
 {
     gr_assert(!node->begun);
-    gr_garbage_soon(node);
+    gr_cleanup_wake(node, GR_CLEANUP_GARBAGE);
 }

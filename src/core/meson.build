@@ -70,6 +70,7 @@ gr_core_sources = files(
     'placement/site.c',
     'placement/source.c',
     'placement/stage.c',
+    'repair/cleanup.c',
     'repair/clear.c',
     'repair/compare.c',
     'repair/copy.c',

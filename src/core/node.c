@@ -196,7 +196,7 @@ static void begin(struct gr_node *node)
     gr_holder_count(node);
     for (uint32_t p = 0; p < node->ring->partitions; p++)
         gr_board_judge(node, p);
-    gr_drop_soon(node);
+    gr_cleanup_wake(node, GR_CLEANUP_DROP);
     gr_hint_on_ring(node);
     gr_transfer_soon(node);
     gr_horizon_look(node);
@@ -209,8 +209,8 @@ static void on_timer(struct gr_node *node, struct gr_timer *timer)
     case GR_TIMER_CALL:
         call_timer(node, GR_CONTAINER(timer, struct gr_call, timer));
         break;
-    case GR_TIMER_SWEEP:
-        gr_sweep_timer(node);
+    case GR_TIMER_CLEANUP:
+        gr_cleanup_timer(node, timer);
         break;
     case GR_TIMER_EXPIRY:
         gr_expire_scan_timer(node);
@@ -246,20 +246,11 @@ static void on_timer(struct gr_node *node, struct gr_timer *timer)
     case GR_TIMER_LEAVE:
         gr_leave_timer(node);
         break;
-    case GR_TIMER_DROP:
-        gr_drop_timer(node);
-        break;
-    case GR_TIMER_CLEAR:
-        gr_clear_timer(node);
-        break;
     case GR_TIMER_REACH:
         on_reach_timer(node);
         break;
     case GR_TIMER_LAG:
         gr_lag_timer(node);
-        break;
-    case GR_TIMER_GARBAGE:
-        gr_garbage_timer(node);
         break;
     case GR_TIMER_PENDING:
         gr_replica_resume_writes(node);
@@ -288,8 +279,6 @@ static void go_to(struct gr_node *node)
         gr_compare_soon(node);
     if (called >> GR_TIMER_TRANSFER & 1)
         gr_transfer_soon(node);
-    if (called >> GR_TIMER_GARBAGE & 1)
-        gr_garbage_soon(node);
 }
 
 static void on_store(struct gr_node *node, enum gr_err status)

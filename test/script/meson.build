@@ -1,6 +1,7 @@
 # Golden scripts: one program plays them all. A new script is a line here.
 script_names = [
     'call_goes_on',
+    'cleanup_retries',
     'command_carried',
     'command_carries',
     'command_counter',

@@ -130,9 +130,9 @@ void gr_adopt_spoken(struct gr_node *node, uint8_t spoken)
 void gr_handover_init(struct gr_node *node)
 {
     struct gr_handover *handover = node->handover = gr_hook_memory(NULL, sizeof *handover);
-    *handover = (struct gr_handover){.transfer = {.timer.kind = GR_TIMER_TRANSFER},
-        .leave = {.timer.kind = GR_TIMER_LEAVE},
-        .drop = {.timer.kind = GR_TIMER_DROP}};
+    *handover = (struct gr_handover){
+        .transfer = {.timer.kind = GR_TIMER_TRANSFER}, .leave = {.timer.kind = GR_TIMER_LEAVE}};
+    gr_cleanup_init(node, GR_CLEANUP_DROP, &gr_drop_job);
     gr_schedule_add_source(node, gr_leave_next);
     gr_schedule_add_source(node, gr_transfer_next);
 }
@@ -141,7 +141,6 @@ void gr_handover_deinit(struct gr_node *node)
 {
     gr_timer_stop(&node->timers, &node->handover->transfer.timer);
     gr_leave_deinit(node);
-    gr_drop_deinit(node);
     gr_hook_memory(node->handover, 0);
     node->handover = NULL;
 }

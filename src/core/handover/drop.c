@@ -13,27 +13,8 @@
 //
 //   held -(leave.c)-> dropping: page -> its keys -> page ... -> nothing left: forgotten
 //
-// Source: §4.9. Owns: one range and the keys of its page. Bounds: a page of
-// GR_RANGE_PAGE_KEYS keys.
+// Source: §4.9. Owns: nothing; cleanup.c drives the scan. Limits: GR_RANGE_PAGE_KEYS keys in a page.
 #include "core/handover/handover.h"
-
-enum { AGAIN_MS = 200 };
-
-static void on_page(
-    struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err);
-
-static struct gr_drop *drop_of(struct gr_node *node)
-{
-    return &node->handover->drop;
-}
-
-void gr_drop_soon(struct gr_node *node)
-{
-    struct gr_drop *drop = drop_of(node);
-    gr_assert(drop->pending == 0 || drop->range.link.in);
-    if (!drop->range.link.in && drop->pending == 0)
-        gr_timer_set(&node->timers, &drop->timer, node->now);
-}
 
 void gr_drop_begin(struct gr_node *node, uint32_t partition)
 {
@@ -63,12 +44,13 @@ void gr_drop_begin(struct gr_node *node, uint32_t partition)
     gr_holder_write(node, partition, gone, count);
     gr_holder_count(node);
     gr_board_judge(node, partition);
-    gr_drop_soon(node);
+    gr_cleanup_wake(node, GR_CLEANUP_DROP);
 }
 
-// Nothing is left.
-static void end(struct gr_node *node, uint32_t partition)
+static void close_partition(struct gr_node *node, uint32_t partition, bool is_complete)
 {
+    if (!is_complete)
+        return;
     struct gr_partition *p = &node->partition[partition];
     gr_assert(p->dropping);
     gr_assert(!p->held && !p->leaving); // drop-1
@@ -81,134 +63,36 @@ static void end(struct gr_node *node, uint32_t partition)
     gr_transfer_soon(node); // the ring may have given it back
 }
 
-static void ask(struct gr_node *node)
+static bool open_partition(struct gr_node *node, uint32_t partition, struct gr_effect *ret_scan)
 {
-    struct gr_drop *drop = drop_of(node);
-    gr_assert(drop->range.link.in);
-    gr_assert(drop->pending == 0);
-    if (gr_work_begin(node, GR_WORK_RECLAIM, &drop->timer))
-        gr_range_ask(node, &drop->range, GR_RANGE_PAGE_KEYS);
+    if (!node->partition[partition].dropping)
+        return false;
+    *ret_scan = (struct gr_effect){.cursor = gr_merkle_first(node->ring, partition, 0),
+        .cursor_end = gr_merkle_first(node->ring, partition, gr_merkle_leaves(node->ring)),
+        .lenient = true,
+        .no_fill = true,
+        .limit = GR_RANGE_PAGE_KEYS};
+    return true;
 }
 
-static void key_done(struct gr_node *node, enum gr_err err);
-
-static void on_dropped(
-    struct gr_node *node, const struct gr_keyop *op, enum gr_err err, bool durable)
+static bool on_page(struct gr_node *node, struct gr_cleanup *cleanup, const struct gr_event *page)
 {
-    (void)op, (void)durable;
-    key_done(node, err);
-}
-
-static const struct gr_keyop_to to_drop = {.stored = on_dropped};
-
-// The keys of the page, as far as they are admitted.
-static void go_on(struct gr_node *node)
-{
-    struct gr_drop *drop = drop_of(node);
-    gr_assert(drop->pending > 0); // the page itself
-    gr_assert(drop->next <= drop->count);
-    while (drop->next < drop->count) {
-        if (!gr_work_begin(node, GR_WORK_RECLAIM, &drop->timer))
-            return;
-        struct gr_keyop *op = gr_keyop_new(node, GR_KEYOP_DROP, &drop->key[drop->next++], 0);
-        drop->failed |= op == NULL;
-        if (op == NULL)
-            continue;
-        op->to = &to_drop;
-        op->bare = true;
-        drop->pending++;
-        if (gr_replica_submit(node, op) != GR_OK) {
-            drop->failed = true;
-            drop->pending--;
-        }
-    }
-    key_done(node, GR_OK); // the page itself
-}
-
-void gr_drop_timer(struct gr_node *node)
-{
-    struct gr_drop *drop = drop_of(node);
-    if (node->store != GR_OK) {
-        gr_timer_set(
-            &node->timers, &drop->timer, gr_instant_after(node->now, gr_span_ms(AGAIN_MS)));
-        return;
-    }
-    if (drop->pending > 0) {
-        if (drop->next < drop->count)
-            go_on(node);
-        return;
-    }
-    if (drop->range.link.in) {
-        if (drop->range.page == NULL)
-            ask(node);
-        return;
-    }
-    for (uint32_t p = 0; p < node->ring->partitions; p++) {
-        if (!node->partition[p].dropping)
-            continue;
-        gr_assert(drop->next == 0 && drop->count == 0); // no key of another page is left
-        drop->failed = false;
-        gr_range_open(node, &drop->range, on_page, p, gr_merkle_first(node->ring, p, 0),
-            gr_merkle_first(node->ring, p, gr_merkle_leaves(node->ring)), false);
-        ask(node);
-        return;
-    }
-}
-
-static void on_page(
-    struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err)
-{
-    struct gr_drop *drop = drop_of(node);
-    gr_assert(range == &drop->range);
-    gr_assert(drop->pending == 0);
-    gr_assert(node->partition[range->partition].dropping);
-    drop->failed |= err != GR_OK;
-    drop->next = 0;
-    drop->count = err == GR_OK ? event->entry_count : 0;
-    drop->key = gr_arena_array(&drop->arena, struct gr_key, drop->count);
-    for (uint32_t i = 0; i < drop->count; i++) {
-        const struct gr_entry *entry = &event->entry[i];
-        drop->key[i] = gr_key_copy(&drop->arena, &entry->key);
-        if (range->note_count == 0 && entry->record.folder == NULL && !entry->unreadable)
+    const struct gr_partition *p = &node->partition[cleanup->scan.partition];
+    gr_assert(p->dropping);
+    for (uint32_t i = 0; i < page->entry_count; i++) {
+        const struct gr_entry *entry = &page->entry[i];
+        (void)gr_cleanup_select(cleanup, &entry->key);
+        if (entry->unreadable)
+            gr_cache_clear(node); // The cached record differs from the stored one.
+        else if (p->written <= page->number && entry->record.folder == NULL)
             gr_cache_remember(node, &entry->key, &entry->record); // drop-3
     }
-    drop->pending = 1; // the page itself, so that its end is noticed once
-    go_on(node);
+    return gr_cleanup_continues(node, cleanup, page);
 }
 
-// All keys of a page are done.
-static void next(struct gr_node *node)
-{
-    struct gr_drop *drop = drop_of(node);
-    uint32_t partition = drop->range.partition;
-    gr_assert(drop->next == drop->count);
-    gr_assert(drop->range.link.in);
-    gr_arena_clear(&drop->arena);
-    drop->next = drop->count = 0;
-    if (!drop->failed && drop->range.frontier < drop->range.end) {
-        ask(node);
-        return;
-    }
-    gr_range_close(node, &drop->range);
-    if (!drop->failed && node->store == GR_OK)
-        end(node, partition);
-    struct gr_span rest = gr_span_ms(drop->failed || node->store != GR_OK ? AGAIN_MS : 0);
-    gr_timer_set(&node->timers, &drop->timer, gr_instant_after(node->now, rest));
-}
-
-static void key_done(struct gr_node *node, enum gr_err err)
-{
-    struct gr_drop *drop = drop_of(node);
-    gr_assert(drop->pending > 0);
-    drop->failed |= err != GR_OK;
-    if (--drop->pending == 0)
-        next(node);
-}
-
-void gr_drop_deinit(struct gr_node *node)
-{
-    struct gr_drop *drop = drop_of(node);
-    gr_timer_stop(&node->timers, &drop->timer);
-    gr_range_close(node, &drop->range);
-    gr_arena_deinit(&drop->arena);
-}
+const struct gr_cleanup_job gr_drop_job = {.work = GR_WORK_RECLAIM,
+    .page_cost = GR_RECORD_COST,
+    .operation = GR_KEYOP_DROP,
+    .open = open_partition,
+    .on_page = on_page,
+    .close = close_partition};

@@ -54,29 +54,16 @@ void gr_leave_deinit(struct gr_node *node);
 
 // ---- drop.c ---------------------------------------------------------------------------------
 
-struct gr_drop {
-    struct gr_timer timer;
-    struct gr_range range;
-    struct gr_arena arena; // of the page's keys
-    struct gr_key *key;
-    uint32_t count, next;
-    uint32_t pending; // keyops of the page, and the page itself
-    bool failed;      // something of this range is left
-};
+extern const struct gr_cleanup_job gr_drop_job;
 
 // The partition's clock goes now, its records soon.
 void gr_drop_begin(struct gr_node *node, uint32_t partition);
-// Something is to be dropped since before this run.
-void gr_drop_soon(struct gr_node *node);
-void gr_drop_timer(struct gr_node *node);
-void gr_drop_deinit(struct gr_node *node);
 
 // ---- all of it ------------------------------------------------------------------------------
 
 struct gr_handover {
     struct gr_transfer transfer;
     struct gr_leave leave;
-    struct gr_drop drop;
 };
 
 void gr_handover_init(struct gr_node *node);

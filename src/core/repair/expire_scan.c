@@ -62,6 +62,16 @@ static bool is_own_turn(const struct gr_node *node, const struct gr_entry *entry
     return entry->due.ms + rank * MINUTE_MS <= gr_wall_ago(node, node->config.expire_rest).ms;
 }
 
+static void keep_page(struct gr_index_page *page, const struct gr_entry *entry, uint32_t count)
+{
+    gr_arena_clear(&page->arena);
+    page->count = count;
+    page->entry = gr_arena_array(&page->arena, struct gr_entry, count);
+    for (uint32_t i = 0; i < count; i++)
+        page->entry[i] =
+            (struct gr_entry){.key = gr_key_copy(&page->arena, &entry[i].key), .due = entry[i].due};
+}
+
 static void on_page(struct gr_node *node, const struct gr_page *page, const struct gr_event *event)
 {
     (void)page;
@@ -82,7 +92,7 @@ static void on_page(struct gr_node *node, const struct gr_page *page, const stru
     scan->is_reading = false;
     scan->has_more = count >= node->config.index_page_rows;
     scan->next = 0;
-    gr_index_page_keep(&scan->page, event->entry, count);
+    keep_page(&scan->page, event->entry, count);
     gr_work_pay(node, GR_WORK_EXPIRY, (uint64_t)count * GR_SCAN_COST, 0);
     gr_timer_set(&node->timers, &scan->timer, node->now);
 }
@@ -185,5 +195,6 @@ void gr_expire_scan_init(struct gr_node *node)
 {
     struct gr_timer *timer = &scan_of(node)->timer;
     timer->kind = GR_TIMER_EXPIRY;
-    gr_timer_set(&node->timers, timer, node->sweep.timer.at); // which differs among the nodes
+    // That time differs among the nodes.
+    gr_timer_set(&node->timers, timer, node->cleanup[GR_CLEANUP_SWEEP].timer.at);
 }

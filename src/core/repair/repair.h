@@ -345,14 +345,43 @@ void gr_job_read(struct gr_node *node, uint32_t partition);
 // Records the result of an exchange that this node started.
 void gr_job_ended(struct gr_node *node, uint16_t peer, uint32_t partition, enum gr_err err);
 
-// ---- sweep.c --------------------------------------------------------------------------------
+// ---- cleanup.c ------------------------------------------------------------------------------
 
-void gr_sweep_init(struct gr_node *node);
-void gr_sweep_timer(struct gr_node *node);
-// Replaces the page with a copy of the keys and times of these entries.
-void gr_index_page_keep(struct gr_index_page *page, const struct gr_entry *entry, uint32_t count);
+struct gr_cleanup_job {
+    enum gr_work work;
+    uint64_t page_cost;
+    enum gr_keyop_kind operation; // It runs on each selected key.
+    bool needs_space;             // No key starts below the disk reserve.
+    bool is_periodic;             // It also makes a pass once per second.
+    // Returns false if the partition needs no scan. Otherwise it sets the parameters of the first page.
+    bool (*open)(struct gr_node *node, uint32_t partition, struct gr_effect *ret_scan);
+    // Selects keys, and advances cleanup->scan. Returns whether another page follows.
+    bool (*on_page)(struct gr_node *node, struct gr_cleanup *cleanup, const struct gr_event *page);
+    // These two can be NULL.
+    void (*on_key_done)(struct gr_node *node);
+    void (*close)(struct gr_node *node, uint32_t partition, bool is_complete);
+};
+
+extern const struct gr_cleanup_job gr_sweep_job, gr_clear_job, gr_garbage_job;
+
+void gr_cleanup_init(
+    struct gr_node *node, enum gr_cleanup_kind kind, const struct gr_cleanup_job *job);
+void gr_cleanup_deinit(struct gr_node *node); // of all kinds
+void gr_cleanup_timer(struct gr_node *node, struct gr_timer *timer);
+// For on_page. The returned copy is valid until the next page arrives.
+const struct gr_key *gr_cleanup_select(struct gr_cleanup *cleanup, const struct gr_key *key);
+// For on_page. Advances a scan of records, and returns whether the partition has another page.
+bool gr_cleanup_continues(
+    const struct gr_node *node, struct gr_cleanup *cleanup, const struct gr_event *page);
 
 // ---- expire_scan.c --------------------------------------------------------------------------
+
+// A page of the index, without records.
+struct gr_index_page {
+    struct gr_arena arena;
+    struct gr_entry *entry;
+    uint32_t count;
+};
 
 struct gr_expire_scan {
     struct gr_timer timer;
@@ -494,16 +523,6 @@ void gr_repair_deinit(struct gr_node *node);
 
 // Removes the fully reset shares whose reset has become durable.
 void gr_tidy(struct gr_node *node);
-
-// ---- clear.c --------------------------------------------------------------------------------
-
-void gr_clear_timer(struct gr_node *node);
-
-// ---- garbage.c ------------------------------------------------------------------------------
-
-// Schedules the removal of the element rows of earlier generations.
-void gr_garbage_soon(struct gr_node *node);
-void gr_garbage_timer(struct gr_node *node);
 
 // Restarts the timeout for the peer's next message in the exchange.
 static inline void gr_exchange_expect(struct gr_node *node, struct gr_exchange *x)

@@ -46,10 +46,8 @@ static void rise(struct gr_node *node, struct gr_floor *own, const struct gr_clo
     if (swept)
         return;
     node->stats.uncleared += !p->unswept;
-    p->unswept = true;
-    node->clear.again |= node->clear.partition == own->partition;
-    node->clear.timer.kind = GR_TIMER_CLEAR;
-    gr_timer_set(&node->timers, &node->clear.timer, node->now);
+    p->unswept = p->floor_rose = true;
+    gr_cleanup_wake(node, GR_CLEANUP_CLEAR);
 }
 
 void gr_node_load_floor(struct gr_node *node, const struct gr_floor *floor)
@@ -126,7 +124,6 @@ void gr_floors_tray_empty(struct gr_node *node)
 
 void gr_floors_deinit(struct gr_node *node)
 {
-    gr_timer_stop(&node->timers, &node->clear.timer);
     gr_floors_tray_empty(node);
     for (uint32_t p = 0; p < node->ring->partitions; p++) {
         struct gr_floors *floors = &node->partition[p].floors;

@@ -39,16 +39,15 @@ void gr_leftover_await(struct gr_partition *p, const struct gr_record *stored)
 void gr_leftover_soon(struct gr_node *node, struct gr_partition *p)
 {
     p->strippable = true;
-    node->sweep.is_wanted = true;
-    if (!node->sweep.is_open)
-        gr_timer_set(&node->timers, &node->sweep.timer, node->now);
+    gr_cleanup_wake(node, GR_CLEANUP_SWEEP);
 }
 
 bool gr_leftover_strips(const struct gr_node *node, uint32_t partition)
 {
     gr_assert(partition < node->ring->partitions);
-    bool now = node->sweep.is_open && node->sweep.partition == partition;
-    return (now || node->partition[partition].strippable) && !node->low_space; // sweep-4
+    const struct gr_cleanup *sweep = &node->cleanup[GR_CLEANUP_SWEEP];
+    bool now = sweep->is_open && sweep->scan.partition == partition;
+    return (now || node->partition[partition].strippable) && !node->low_space; // sweep-2
 }
 
 void gr_leftover_moved(struct gr_partition *p, struct gr_actor actor)

@@ -200,6 +200,7 @@ void gr_tally_written(struct gr_node *node, const struct gr_keyop *op,
     struct gr_partition *p = &node->partition[partition];
     gr_assert(!p->dropping || counted->keys <= 0); // drop-1
     gr_cursor cursor = gr_cursor_of(key->slot, key->hash);
+    p->written = node->writes;
     p->count += counted->keys;
     p->sum = gr_sum_add(gr_sum_subtract(p->sum, before), after);
     if (p->leaf != NULL) {

@@ -365,7 +365,7 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
         gr_probe(&node->probes, GR_PROBE_RECORD_MARKER);
     if (write.switches) {
         gr_probe(&node->probes, GR_PROBE_GENERATION_SWITCHED);
-        gr_node_call_for(node, GR_TIMER_GARBAGE);
+        gr_cleanup_wake(node, GR_CLEANUP_GARBAGE);
     }
     if (op->switches || op->unreadable || (after->folder == NULL && before->folder != NULL))
         gr_ranks_forget(node, &op->key);
