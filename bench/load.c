@@ -24,6 +24,8 @@
 //       the server is in the latency of everything that was due meanwhile.
 //   load-6  With --done-file each SET that was answered OK has its key's number there, one a line,
 //       and no other has: what was acknowledged can be asked for afterwards.
+//   load-7  With --drop-ms the connections act as a pool. An operation that has found no free one for so long
+//       is the error DROPPED.
 //
 // Latency is from just before the write that carries the request to just after the read that
 // carries the end of its reply. All buffers are allocated at the start and never grow.
@@ -54,6 +56,7 @@ enum {
     READ_BYTES = 1 << 16,
     EVENTS = 256,
     DRAIN_MS = 5000,
+    LATE_US = 300000, // the service level
     PACE_NS = 100000,
     ERROR_WORDS = 16,
     ERROR_BYTES = 120,
@@ -98,7 +101,7 @@ struct load {
     struct connection *connection;
     uint32_t open; // connections
     uint32_t turn; // --rate: the connection that is asked first
-    uint64_t issued, finished, done, absent;
+    uint64_t issued, finished, done, absent, late;
     int64_t begin_ns, end_ns, deadline_ns;
     uint32_t *again; // --fill: keys that are to be asked again (load-1)
     uint32_t again_count;
@@ -223,6 +226,7 @@ static void finish(
     } else if (error.data == NULL) {
         load->done++;
         uint64_t us = (uint64_t)(at_ns - sent->at_ns) / 1000;
+        load->late += us > LATE_US;
         gr_histogram_add(&load->latency, us);
         gr_seconds_add(&load->seconds, at_ns, us);
         if (load->done_file != NULL)
@@ -381,11 +385,23 @@ static uint32_t next_key(struct load *load, const struct connection *connection)
     return options->first + key;
 }
 
+// load-7.
+static void drop_overdue(struct load *load, int64_t at_ns)
+{
+    int64_t oldest_ns = at_ns - (int64_t)load->options.drop_ms * 1000000;
+    for (; due_ns(load) < oldest_ns && !is_all_issued(load, at_ns); load->issued++) {
+        count_error(load, gr_bytes_text("DROPPED"));
+        load->finished++;
+    }
+}
+
 // Fills the window of the connection with new operations, as far as they are due.
 static void top_up(struct load *load, struct connection *connection)
 {
     const struct gr_load_options *options = &load->options;
     int64_t at_ns = now_ns();
+    if (options->drop_ms > 0)
+        drop_overdue(load, at_ns);
     while (connection->count < options->pipeline) {
         bool is_again = load->again_count > 0 && at_ns < load->deadline_ns;
         if (!is_again && (is_all_issued(load, at_ns) || due_ns(load) > at_ns))
@@ -627,10 +643,10 @@ static void print(const struct load *load)
             ? "{\"op\": \"%s\", \"connections\": %u, \"pipeline\": %u, \"done\": %llu, "
               "\"seconds\": %.3f, \"ops_per_s\": %.0f, \"mean_ms\": %.3f, \"p50_ms\": %.3f, "
               "\"p99_ms\": %.3f, \"p999_ms\": %.3f, \"max_ms\": %.3f, \"absent\": %llu, "
-              "\"load_cpu_us\": %.2f, \"failed\": %llu, \"errors\": {"
+              "\"late\": %llu, \"load_cpu_us\": %.2f, \"failed\": %llu, \"errors\": {"
             : "%s, %u connections, pipeline %u: "
               "%llu done in %.3f s, %.0f ops/s, mean %.3f, p50 %.3f, p99 %.3f, p99.9 %.3f, "
-              "max %.3f ms, %llu absent, own CPU %.2f us/op, errors %llu";
+              "max %.3f ms, %llu absent, %llu late, own CPU %.2f us/op, errors %llu";
     printf(form,
         options->word != NULL ? "command"
         : options->get        ? "get"
@@ -638,7 +654,7 @@ static void print(const struct load *load)
         options->connections, options->pipeline, (unsigned long long)load->done, seconds, rate,
         (double)load->latency.sum_us / 1000 / (double)GR_MAX(load->done, UINT64_C(1)),
         ms_at(load, 500), ms_at(load, 990), ms_at(load, 999), (double)load->latency.max_us / 1000,
-        (unsigned long long)load->absent, own_cpu_us(load), (unsigned long long)failed);
+        (unsigned long long)load->absent, (unsigned long long)load->late, own_cpu_us(load), (unsigned long long)failed);
     for (int i = 0; i < ERROR_WORDS && load->error[i].count > 0; i++) {
         const struct error *error = &load->error[i];
         printf(options->json ? "%s\"%.*s\": %llu" : "%s%.*s %llu",

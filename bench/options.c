@@ -106,6 +106,8 @@ static const struct count {
     {"--rate", PLACE(rate), false, 0, 1000000,
         "operations per second, "
         "due whether or not those before are answered (0: as fast as answers come)"},
+    {"--drop-ms", PLACE(drop_ms), false, 0, 60000,
+        "with --rate, drop an operation that finds no free connection in this time (0: never)"},
     {"--seconds-max", PLACE(seconds_max), false, 1, GR_LOAD_SECONDS_MAX,
         "stop then, however many are done (60)"},
 #undef PLACE
@@ -162,6 +164,8 @@ static bool is_sound(const struct gr_load_options *options)
         return complain("--at HOST:PORT is missing; --help lists all options");
     if (options->word != NULL && (options->word_count == 0 || options->get || options->ttl > 0))
         return complain("-- takes a command, and excludes --op get and --ttl");
+    if (options->drop_ms > 0 && (options->rate == 0 || options->fill))
+        return complain("--drop-ms needs --rate, and excludes --fill");
     if (options->get && (options->wait > 0 || options->ttl > 0 || options->done_file != NULL))
         return complain("--wait, --ttl and --done-file are for --op set");
     if ((uint64_t)options->pipeline * options->value_bytes > GR_LOAD_WINDOW_BYTES_MAX)

@@ -8,7 +8,7 @@
 
 enum {
     GR_LOAD_ADDRESSES_MAX = 16,
-    GR_LOAD_CONNECTIONS_MAX = 1000, // stays under the usual limit of 1024 descriptors
+    GR_LOAD_CONNECTIONS_MAX = 20000, // The caller raises the limit of open files.
     GR_LOAD_PIPELINE_MAX = 1024,
     GR_LOAD_VALUE_BYTES_MAX = 1 << 20,
     GR_LOAD_WINDOW_BYTES_MAX = 64 << 20, // values in flight on one connection
@@ -27,6 +27,7 @@ struct gr_load_options {
     uint32_t seed;        // of the keys at random
     uint32_t wait;        // replicas that WAIT asks for after each SET; 0 = no WAIT
     uint32_t rate;        // operations due per second; 0 = the next when one is answered
+    uint32_t drop_ms;     // load-7; 0 = never
     uint32_t seconds_max;
     uint32_t ready_fd;        // 0: nobody asks
     const char *seconds_file; // what each second was like (seconds.h); NULL: nobody asks

@@ -57,6 +57,12 @@ def fill(ports: Iterable[int], keys: int, *options: object) -> float:
     return float(result["seconds"])
 
 
+def missed(*results: dict[str, Any]) -> float:
+    """The share of operations that have failed, or have taken more than 300 ms."""
+    return float(sum(each["failed"] + each["late"] for each in results) /
+                 sum(each["failed"] + each["done"] for each in results))
+
+
 def errors_except(result: dict[str, Any], prefixes: tuple[str, ...]) -> int:
     """The number of operations that have failed with any other error, such as a wrong value."""
     return sum(count for prefix, count in result["errors"].items() if prefix not in prefixes)
