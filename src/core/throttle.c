@@ -23,7 +23,9 @@
 //       any rate, so that work keeps pace with the clients. The bandwidth limit still applies.
 //   throttle-9  A new ring starts transfers on all nodes at once, before any look has measured their
 //       effect. Unless the node is idle, rebalancing therefore has a second limit. It starts at
-//       SLOW_START_RATE and doubles about every three seconds. It affects no other class.
+//       SLOW_START_RATE and doubles about every three seconds. It affects no other class. A p99 above the
+//       target lowers it with the rate. Full speed would otherwise return within a second, and meet the
+//       flushes and compactions that the transfers have caused.
 //   throttle-10  Scans yield to two kinds of work whose latency is not measured, but still read one page per gap.
 //       A flush waits for every member, and test suites flush many times per second, so reclaiming yields to
 //       it. Scrubs yield to a backlog of hints, because both at once would overload a cold node.
@@ -294,10 +296,14 @@ static void judge(struct gr_throttle *throttle, int64_t lasted_ms)
     uint64_t rate = throttle->slice_rate, target = (uint64_t)throttle->config.target.ns;
     uint64_t excess = (uint64_t)GR_MAX(throttle->p99.ns - throttle->baseline.ns, 1);
     uint64_t used = throttle->look.cost * 1000 / GR_SLICE_BYTES / (uint64_t)lasted_ms;
-    if (excess > target)
-        set_rate(throttle, GR_MIN(rate, used) / 2);
-    else
+    if (excess <= target) {
         set_rate(throttle, GR_MIN(rate * target / excess + rate / 8 + 1, rate * GROWTH_MAX));
+        return;
+    }
+    set_rate(throttle, GR_MIN(rate, used) / 2);
+    if (GR_RULE_OF(throttle->canary, NO_SLOW_START)) // throttle-9
+        throttle->slow_start.rate = GR_MAX(
+            GR_MIN(throttle->slice_rate, throttle->slow_start.rate), (uint32_t)SLOW_START_RATE);
 }
 
 __attribute__((noinline)) static void end_look(struct gr_throttle *throttle, struct gr_instant now)

@@ -210,6 +210,21 @@ static bool rebalancing_starts_slowly(void)
 }
 
 // throttle-9.
+static bool rebalancing_resumes_slowly(void)
+{
+    const struct load fast = {5, .classes = REPAIR | REBALANCE};
+    run(5000, fast);
+    assert_int_equal(run(1000, fast), 2000 * MACHINE_SLICES);
+    run(2000, (struct load){80, .classes = REPAIR | REBALANCE});
+    run(2000, fast);
+    run(1000, fast);
+    assert_int_equal(done[GR_WORK_REPAIR], 1000 * MACHINE_SLICES);
+    bool good = done[GR_WORK_REBALANCE] >= 1024 && done[GR_WORK_REBALANCE] <= 2048;
+    run(12000, fast);
+    return good && run(1000, fast) == 2000 * MACHINE_SLICES;
+}
+
+// throttle-9.
 static void test_slow_start_needs_clients(void **state)
 {
     (void)state;
@@ -282,7 +297,8 @@ static void test_rules_and_their_mutations(void **state)
     } rules[] = {{survives_slow_quorums, GR_CANARY_NO_BASELINE},
         {shares_by_risk, GR_CANARY_EQUAL_WEIGHTS}, {shares_by_risk, GR_CANARY_STRICT_PRIORITY},
         {keeps_pace, GR_CANARY_NO_CREDIT}, {keeps_to_bandwidth, GR_CANARY_BANDWIDTH_FREE},
-        {rebalancing_starts_slowly, GR_CANARY_NO_SLOW_START}};
+        {rebalancing_starts_slowly, GR_CANARY_NO_SLOW_START},
+        {rebalancing_resumes_slowly, GR_CANARY_NO_SLOW_START}};
     for (size_t i = 0; i < GR_COUNT(rules); i++) {
         begin(GR_CANARY_NONE);
         if (!rules[i].holds())
