@@ -63,7 +63,7 @@
     X(LATE_COMPARE, "late-compare", "script/exchange_delete_spreads", "states are compared as they are, not as when copied") \
     X(UNWITNESSED, "unwitnessed", "script/exchange_unverified sim/lost-record", "a repair takes away on the word of a replica that has not looked") \
     X(UNUSED_UNTOLD, "unused-untold", "script/put_next_owner", "owners are not told of a dot that nobody needs any more") \
-    X(GIVEN_FORGOTTEN, "given-forgotten", "script/draw sim/keys", "who draws dots for others does not know what those writes replace") \
+    X(GIVEN_FORGOTTEN, "given-forgotten", "script/draw sim/loss", "who draws dots for others does not know what those writes replace") \
     X(LEAF_WITHOUT_CONTEXT, "leaf-without-context", "script/exchange_marker sim/keys", "leaf hashes leave out left-over context") \
     X(LEAF_WITHOUT_END, "leaf-without-end", "script/exchange_touched sim/keys", "leaf hashes leave out when a touched value ends") \
     X(TOUCH_WRITES, "touch-writes", "script/touch_late", "a touch is a value of its own, and escapes a delete") \
