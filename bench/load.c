@@ -654,7 +654,8 @@ static void print(const struct load *load)
         options->connections, options->pipeline, (unsigned long long)load->done, seconds, rate,
         (double)load->latency.sum_us / 1000 / (double)GR_MAX(load->done, UINT64_C(1)),
         ms_at(load, 500), ms_at(load, 990), ms_at(load, 999), (double)load->latency.max_us / 1000,
-        (unsigned long long)load->absent, (unsigned long long)load->late, own_cpu_us(load), (unsigned long long)failed);
+        (unsigned long long)load->absent, (unsigned long long)load->late, own_cpu_us(load),
+        (unsigned long long)failed);
     for (int i = 0; i < ERROR_WORDS && load->error[i].count > 0; i++) {
         const struct error *error = &load->error[i];
         printf(options->json ? "%s\"%.*s\": %llu" : "%s%.*s %llu",
