@@ -204,7 +204,7 @@ bool gr_redis_room(struct gr_redis *session, struct gr_redis_command *cmd, size_
         gr_redis_fail_as(cmd, GR_PREFIX_BUSY,
             "unread replies on this connection exceed %zu MiB; read them, then try again",
             limit >> 20);
-    gr_redis_transaction_too_large(session, cmd);
+    gr_redis_transaction_over_limit(session, cmd);
     return false;
 }
 

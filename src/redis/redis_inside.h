@@ -508,8 +508,8 @@ struct gr_redis_command *gr_redis_time_locks(
     struct gr_redis *session, const struct gr_redis_command *next);
 // The commands behind this one may use another bucket, or belong to another part of the block.
 bool gr_redis_ends_lookahead(const struct gr_redis_queued *queued);
-// The command has failed because its reply is too large.
-void gr_redis_transaction_too_large(struct gr_redis *session, const struct gr_redis_command *cmd);
+// The command has failed because its reply is too large, or its script lacks memory or time.
+void gr_redis_transaction_over_limit(struct gr_redis *session, const struct gr_redis_command *cmd);
 // One of its commands ends with an error.
 void gr_redis_transaction_refused(struct gr_redis *session, const struct gr_redis_command *cmd);
 void gr_redis_transaction_end(struct gr_redis *session);

@@ -154,7 +154,7 @@ struct gr_redis_command *gr_redis_script_next(struct gr_redis *session)
     gr_redis_prefetch_reply(&run->prefetch, gr_writer_bytes(&run->reply));
     news = session->host.scripts->step(run->script, gr_writer_bytes(&run->reply));
     gr_writer_clear(&run->reply);
-    if (news.is_too_large && news.what != GR_SCRIPT_FAILED) { // The script has used pcall.
+    if (news.exceeds_limit && news.what != GR_SCRIPT_FAILED) { // The script has used pcall.
         news.what = GR_SCRIPT_FAILED;
         news.text = gr_bytes_text(GR_SCRIPT_REPLY_TOO_LARGE);
     }
@@ -169,8 +169,8 @@ struct gr_redis_command *gr_redis_script_next(struct gr_redis *session)
         news.what == GR_SCRIPT_FAILED ? failure(session, news.text) : NULL;
     if (cmd == NULL)
         gr_write_bytes(gr_redis_sink(session), news.text);
-    else if (news.is_too_large)
-        gr_redis_transaction_too_large(session, cmd);
+    else if (news.exceeds_limit)
+        gr_redis_transaction_over_limit(session, cmd);
     gr_redis_script_end(session);
     return cmd;
 }

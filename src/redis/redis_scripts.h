@@ -16,7 +16,7 @@ struct gr_script_news {
     uint32_t count;
     struct gr_span rest;  // RESTS: so long, that others may work
     struct gr_bytes text; // DONE: its reply, in RESP. FAILED: an error, with its first word
-    bool is_too_large; // A reply or the result has exceeded its size limit (redis_transaction-6).
+    bool exceeds_limit;   // of size, memory or time (redis_transaction-6)
 };
 
 #define GR_SCRIPT_REPLY_TOO_LARGE "ERR the reply is too large for a script"

@@ -19,7 +19,7 @@
 //   redis_transaction-5  A data command that fails for a temporary reason fails the transaction, also if it
 //       ran outside the working copies or was refused here. A script cannot catch that error.
 //   redis_transaction-6  So does a reply that exceeds a size limit. It is a correct command in Redis, and a later
-//       delete would remove the data unread.
+//       delete would remove the data unread. So does a script that lacks memory or time, which depends on other clients.
 //
 // Owns: session->transaction.
 #include <string.h>
@@ -217,13 +217,14 @@ void gr_redis_transaction_refused(struct gr_redis *session, const struct gr_redi
 }
 
 // redis_transaction-6.
-void gr_redis_transaction_too_large(struct gr_redis *session, const struct gr_redis_command *cmd)
+void gr_redis_transaction_over_limit(struct gr_redis *session, const struct gr_redis_command *cmd)
 {
     struct gr_redis_transaction *tx = &session->transaction;
     gr_assert(cmd->failed);
     if (!cmd->inner || tx->failure.err != GR_OK)
         return;
-    tx->failure = (struct gr_result){.outcome = GR_REJECTED, .err = GR_ERR_LIMIT_READ};
+    tx->failure = (struct gr_result){.outcome = GR_REJECTED,
+        .err = cmd->prefix == GR_PREFIX_BUSY ? GR_ERR_BUSY : GR_ERR_LIMIT_READ};
     // The reply adds the prefix again.
     const char *err = gr_prefix_text(GR_PREFIX_ERR);
     bool has_prefix = cmd->prefix == GR_PREFIX_IN_TEXT && cmd->error.size >= strlen(err) &&

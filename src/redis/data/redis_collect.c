@@ -108,7 +108,7 @@ static bool keep_items(struct gr_redis *session, struct gr_redis_command *cmd,
             "ERR the elements exceed the limit of %zu MiB for one command; read them in ranges, or with "
             "HSCAN, SSCAN or ZSCAN",
             2 * session->output_max >> 20);
-        gr_redis_transaction_too_large(session, cmd);
+        gr_redis_transaction_over_limit(session, cmd);
     }
     return !cmd->failed;
 }

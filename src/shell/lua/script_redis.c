@@ -127,7 +127,7 @@ static bool ask(lua_State *lua)
     const struct gr_reply *reply =
         parse_reply(lua, gr_script_call(lua, word, (uint32_t)lua_gettop(lua)));
     if (reply == NULL) {
-        gr_script_of(lua)->is_too_large = true;
+        gr_script_of(lua)->exceeds_limit = true;
         return refuse(lua, GR_SCRIPT_REPLY_TOO_LARGE);
     }
     push_reply(lua, reply);
@@ -385,7 +385,7 @@ static void write_value(lua_State *lua, const struct gr_resp *resp, int depth)
         gr_resp_null(resp);
     }
     if (resp->to->bad) {
-        gr_script_of(lua)->is_too_large = true;
+        gr_script_of(lua)->exceeds_limit = true;
         luaL_error(lua, "the script's result exceeds %d MiB", GR_SCRIPT_BYTES_MAX >> 20);
     }
 }
