@@ -18,6 +18,8 @@
 //       collects all its garbage, and is aborted if it is still over the limit.
 //   script-5  Lua 5.1 hashes at most 32 bytes of a string, so creating many similar strings takes
 //       quadratic time. The script can therefore pause at each argument and reply element.
+//   script-6  After PATIENT_SECONDS a script runs for as long as it pauses. Otherwise one busy client would make a
+//       script of two seconds exceed SECONDS_MAX.
 //
 //   start -step-> running -call, pause-> waiting -step-> running ... -> done, failed
 //   end: allowed in any state
@@ -40,6 +42,7 @@ enum {
     KNOWN_BYTES_MAX = 32 << 20, // over it those go that were not used for longest
     STEPS_MAX = 20000000,
     SECONDS_MAX = 30,
+    PATIENT_SECONDS = 5,
     HOOK_STEPS = 500,
     SHORT_NS = 1000000,     // the running time of a short script
     SHORT_HELD_NS = 200000, // the same once the loop has not turned for HOLD_NS
@@ -248,6 +251,12 @@ static void pause_for(struct gr_script *script, int64_t ns)
     }
 }
 
+// script-6.
+static bool is_patient(const struct gr_script *script, uint64_t now)
+{
+    return now - script->begun_ns < PATIENT_SECONDS * (uint64_t)1000000000;
+}
+
 // script-1.
 static void end_slice(struct gr_script *script, uint64_t now)
 {
@@ -258,11 +267,12 @@ static void end_slice(struct gr_script *script, uint64_t now)
     int64_t began = script->cpu_ns;
     script->cpu_ns = thread_cpu_ns();
     int64_t overrun = began == 0 ? 0 : script->cpu_ns - began - 2 * (int64_t)SLICE_NS;
+    int64_t rest = is_patient(script, now) ? REST : 1;
     script->slice_ns = 0;
     bool competes = *host->input != script->input;
     script->input = *host->input;
     if (competes || host->others_wait(host->host, script->session))
-        pause_for(script, GR_MIN(GR_MAX(REST * overrun, REST_NS_MIN), REST_NS_MAX));
+        pause_for(script, GR_MIN(GR_MAX(rest * overrun, REST_NS_MIN), REST_NS_MAX));
     else if (held)
         pause_for(script, REST_NS_MIN);
 }
@@ -273,7 +283,7 @@ static void count_time(struct gr_script *script)
     script->total_ns += now - script->counted_ns;
     script->slice_ns += now - script->counted_ns;
     script->counted_ns = now;
-    if (script->slice_ns >= SLICE_NS)
+    if (script->slice_ns >= (is_patient(script, now) ? SLICE_NS : REST_NS_MIN))
         end_slice(script, now);
     check_bounds(script, now);
 }
