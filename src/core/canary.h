@@ -383,6 +383,10 @@
     X(SUMMARY_IGNORED, "summary-ignored", "unit/recount", "a step of a large read ignores a replica that has more") \
     X(SHARE_UNLIMITED, "share-unlimited", "unit/scheduler", "a connection may spend at any rate") \
     X(WINDOW_UNLIMITED, "window-unlimited", "unit/scheduler", "a connection may have any cost in flight") \
+    X(WINDOWS_ADD_UP, "windows-add-up", "unit/scheduler", "each of many heavy connections has a whole window") \
+    X(DELAYED_IS_HEAVY, "delayed-is-heavy", "unit/scheduler", "a delay makes ordinary connections count as heavy") \
+    X(LOCK_WAITS_TIMED, "lock-waits-timed", "unit/scheduler", "all requests that wait for one lock add to the delay") \
+    X(SHARES_ADD_UP, "shares-add-up", "unit/scheduler", "each of many heavy connections has a whole share") \
     X(READS_UNCOUNTED, "reads-uncounted", "unit/scheduler", "the size of a reply costs nothing") \
     X(NEVER_QUIET, "never-quiet", "unit/scheduler", "a heavy client is slowed although nobody needs protection") \
     X(QUIET_LOCALLY, "quiet-locally", "unit/scheduler", "a node ignores the light connections of its peers") \

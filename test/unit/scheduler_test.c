@@ -44,6 +44,46 @@ static bool large_reads_are_slowed(void)
     return protects_from((struct client){.depth = 8, .bytes = (size_t)200 * KIB, .reads = true});
 }
 
+// share-2, share-3.
+static bool many_loaders_count_as_two(void)
+{
+    const struct client *other = model_add(light);
+    for (int i = 0; i < 40; i++)
+        model_add(loader);
+    model_run(SECONDS);
+    return other->longest_us < SLA_US && model.scheduler.delay.us < 8000 && percent_used() >= 40;
+}
+
+// share-4. The loaders come first, so the other client has many requests in flight from its start.
+static bool delayed_client_stays_light(void)
+{
+    model.scheduler.peers_are_quiet = true;
+    for (int i = 0; i < 40; i++)
+        model_add(loader);
+    model_add((struct client){.rate = 150});
+    model_run(SECONDS);
+    return gr_scheduler_has_light(&model.scheduler) && model.scheduler.delay.us < 8000;
+}
+
+// delay-5. Fifty connections take turns with a lock, for 5 ms each. Another one is answered within a tick.
+static bool hot_key_slows_nobody(void)
+{
+    enum { WAITERS = 50, TURN_US = 5000 };
+    struct gr_scheduler *scheduler = &model.scheduler;
+    for (; model.us < (int64_t)SECONDS * SECOND_US; model.us += TICK_US) {
+        gr_scheduler_advance(scheduler, model_now());
+        bool is_turn = model.us % TURN_US == 0;
+        struct gr_account *account =
+            &model.client[is_turn ? model.us / TURN_US % WAITERS : WAITERS].account;
+        if (account->in_flight[1].count > 0)
+            gr_account_end(
+                scheduler, account, &(struct gr_result){.op = GR_OP_UPDATE}, model_now());
+        gr_account_begin(scheduler, account,
+            &(struct gr_request){.op = GR_OP_UPDATE, .key.hash = is_turn}, model_now());
+    }
+    return model.client[WAITERS].account.slowed.ns == 0 && scheduler->delay.us < 2000;
+}
+
 // share-4.
 static bool loaders_alone_are_not_slowed(void)
 {
@@ -153,6 +193,11 @@ int main(void)
         {"large writes are slowed", large_writes_are_slowed,
             {0, GR_CANARY_SHARE_UNLIMITED, GR_CANARY_WINDOW_UNLIMITED}},
         {"large reads are slowed", large_reads_are_slowed, {0, GR_CANARY_READS_UNCOUNTED}},
+        {"many loaders count as two", many_loaders_count_as_two,
+            {0, GR_CANARY_WINDOWS_ADD_UP, GR_CANARY_SHARES_ADD_UP}},
+        {"a delayed client stays light", delayed_client_stays_light,
+            {0, GR_CANARY_DELAYED_IS_HEAVY}},
+        {"a hot key slows nobody", hot_key_slows_nobody, {0, GR_CANARY_LOCK_WAITS_TIMED}},
         {"loaders alone are not slowed", loaders_alone_are_not_slowed, {0, GR_CANARY_NEVER_QUIET}},
         {"loaders yield to the clients of peers", loaders_yield_to_the_clients_of_peers,
             {0, GR_CANARY_QUIET_LOCALLY}},

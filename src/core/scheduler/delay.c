@@ -7,6 +7,8 @@
 //   delay-3  Above NEAR_US, samples shrink in proportion to the base latency, and limits on the work in
 //       flight grow. Requests differ by whole round trips, and that is no queueing.
 //   delay-4  A sample counts with at most SAMPLE_US_MAX, so a few waits for a lock or a timeout have little effect.
+//   delay-5  Of the requests that can wait for the lock of one key, only one is measured at a time. A hot key thus
+//       counts like one connection. Slowing the other clients would not shorten its queue.
 //
 // Owns: struct gr_delay.
 #include "core/scheduler/scheduler.h"
@@ -43,6 +45,32 @@ void gr_delay_note_base(
 int64_t gr_delay_scale(const struct gr_delay *delay, int64_t amount)
 {
     return amount * GR_MAX(delay->base_us, NEAR_US) / NEAR_US;
+}
+
+// delay-1, delay-5. The later steps of a transaction mostly run on its working copies.
+void gr_timing_start(struct gr_scheduler *scheduler, struct gr_timing *timing,
+    const struct gr_request *request, struct gr_instant arrived)
+{
+    gr_assert(!timing->is_running && timing->is_key_timed == NULL);
+    if (request->op > GR_OP_UPDATE || request->transaction.continues)
+        return;
+    bool *is_key_timed = NULL;
+    if ((request->op == GR_OP_UPDATE || request->transaction.number != 0) &&
+        GR_RULE_OF(scheduler->canary, LOCK_WAITS_TIMED)) {
+        is_key_timed = &scheduler->delay.is_key_timed[request->key.hash % GR_DELAY_KEYS];
+        if (*is_key_timed)
+            return;
+        *is_key_timed = true;
+    }
+    *timing = (struct gr_timing){true, (uint32_t)request->ticket, arrived, is_key_timed};
+}
+
+void gr_timing_stop(struct gr_timing *timing)
+{
+    if (timing->is_key_timed != NULL)
+        *timing->is_key_timed = false;
+    timing->is_key_timed = NULL;
+    timing->is_running = false;
 }
 
 // delay-1, delay-3, delay-4.

@@ -14,6 +14,7 @@
 
 // The sums fade with a time constant of GR_DELAY_WINDOW_US. They count in GR_DELAY_ONE.
 enum { GR_DELAY_WINDOW_US = 100000, GR_DELAY_ONE = 1024 };
+enum { GR_DELAY_KEYS = 8192 };
 
 struct gr_delay {
     int64_t us; // the queueing delay
@@ -22,6 +23,15 @@ struct gr_delay {
     int64_t
         round_trip_us[2]; // the shortest of this period and of the previous one; 0: none is known
     struct gr_instant period_ends;
+    bool is_key_timed[GR_DELAY_KEYS]; // delay-5, by the hash of the key
+};
+
+// delay-1. The request of a connection whose latency is being measured.
+struct gr_timing {
+    bool is_running;
+    uint32_t ticket;
+    struct gr_instant since;
+    bool *is_key_timed; // its entry in struct gr_delay, or NULL
 };
 
 // What one connection has spent. A zeroed account is a new one.
@@ -32,13 +42,10 @@ struct gr_account {
     struct gr_in_flight {
         uint32_t count;
         int64_t cost;
-    } in_flight[2];    // of reads, and of writes
-    int64_t read_cost; // of the latest read
-    struct gr_instant heavy_until;
-    // delay-1. The request whose latency is being measured.
-    bool is_timing;
-    uint32_t timed_ticket;
-    struct gr_instant timed_since;
+    } in_flight[2];                       // of reads, and of writes
+    int64_t read_cost;                    // of the latest read
+    struct gr_instant began, heavy_until; // share-4
+    struct gr_timing timing;
     // For operators.
     int64_t cost, second, cost_of_second[2]; // the total; that of `second` and of the one before it
     struct gr_instant slowed_at;             // when its latest wait began or ended
@@ -68,10 +75,12 @@ struct gr_scheduler {
     struct gr_instant now;
     struct gr_delay delay;
 
-    int64_t rate;          // of cost per second, for each connection
-    int64_t allowed;       // to any one connection since the start
-    int64_t burst, window; // share-2, share-3
+    int64_t rate;                         // of cost per second, for each connection
+    int64_t allowed;                      // to any one connection since the start
+    int64_t burst, window;                // share-2, share-3
+    int64_t small_window, cost_in_flight; // share-3; the latter is that of all open accounts
     struct gr_list waiting;
+    uint32_t slowed_count; // share-2. The recent peak of `waiting`.
     const struct gr_account *latest_light;
     struct gr_instant light_until, others_light_until; // the latter leaves out `latest_light`
 
@@ -84,6 +93,10 @@ struct gr_scheduler {
 // Call this a few times per second, with gr_node_round_trip and the time of a short sync.
 void gr_delay_note_base(
     struct gr_delay *delay, struct gr_instant now, struct gr_span round_trip, struct gr_span sync);
+// Starts a timing that is not running, if the request is suitable.
+void gr_timing_start(struct gr_scheduler *scheduler, struct gr_timing *timing,
+    const struct gr_request *request, struct gr_instant arrived);
+void gr_timing_stop(struct gr_timing *timing);
 void gr_delay_sample(struct gr_scheduler *scheduler, struct gr_span latency, int64_t cost);
 void gr_delay_pass(struct gr_delay *delay, int64_t us);
 // delay-3. An amount that suits one site, raised for the distance between these nodes.

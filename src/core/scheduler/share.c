@@ -4,10 +4,12 @@
 //       WRITE_FACTOR times that. A read is charged like the connection's previous one, and corrected by its result.
 //   share-2  At a delay of PAR_US, a connection may spend as fast as all of the node's connections together
 //       have recently, and at least PAR_RATE. Its rate falls with the square of the delay, down to RATE_MIN.
-//       It can save up a burst.
-//   share-3  A connection also waits while it has WINDOW_COST in flight.
-//   share-4  A connection is light if it has had at most LIGHT_COST in flight for a second. While no node has an
-//       active light connection, nobody needs protection. The delay then counts less, and the window is larger.
+//       It can save up a burst. Beside a light connection, all slowed ones together get twice that rate.
+//   share-3  A connection also waits while it has WINDOW_COST in flight. While all together have twice that, its
+//       limit is SMALL_WINDOW_COST. Otherwise each further connection of a heavy client would lengthen the queues.
+//   share-4  A connection is light if it has had at most LIGHT_COST in flight for a second. So is one that spends
+//       less than LIGHT_RATE, because a delay raises what it has in flight. While no node has an active light
+//       connection, nobody needs protection. The delay then counts less, and the window is larger.
 //   share-5  No wait for credit lasts longer than WAIT_MS_MAX, so that it does not exceed a client's timeout.
 //       A node that is about to stop has no limit on the rate, so that its commands end in time.
 //
@@ -18,6 +20,7 @@ enum {
     WRITE_FACTOR = 4,
     PAR_US = 3200,
     PAR_RATE = 50000,
+    WHOLE_SHARES = 2, // More heavy connections than these divide their rates and windows.
     RATE_MIN = 1000,
     RATE_MAX = 100000000,
     BURST_COST = 1024,
@@ -25,11 +28,14 @@ enum {
     RESUME_COST =
         64, // A connection resumes with this much credit, so that its requests form batches.
     WINDOW_COST = 2048,
+    SMALL_WINDOW_COST = 128,
     LIGHT_COST = 32,
+    LIGHT_RATE = RATE_MIN * 3 / 4, // A connection that is being slowed spends more.
     QUIET_FACTOR = 8,
     WAIT_MS_MAX = 1000,
     ADVANCE_US = 500,
-    UNIT = 16, // of `allowed` and `spent`, for a cost of 1
+    PEAK_NS = 100000000, // slowed_count falls by a quarter in this time
+    UNIT = 16,           // of `allowed` and `spent`, for a cost of 1
     SECOND_US = 1000000,
     SECOND_NS = 1000000000,
 };
@@ -69,6 +75,16 @@ static int64_t cost_in_flight(const struct gr_account *account)
     return account->in_flight[0].cost + account->in_flight[1].cost;
 }
 
+// share-3.
+static bool is_window_full(const struct gr_scheduler *scheduler, int64_t cost)
+{
+    if (cost < scheduler->small_window || !GR_RULE_OF(scheduler->canary, WINDOW_UNLIMITED))
+        return false;
+    return cost >= scheduler->window ||
+           (scheduler->cost_in_flight >= WHOLE_SHARES * scheduler->window &&
+               GR_RULE_OF(scheduler->canary, WINDOWS_ADD_UP));
+}
+
 // share-2. The correction of a read can be negative.
 static void charge(struct gr_scheduler *scheduler, struct gr_account *account, int64_t cost)
 {
@@ -79,17 +95,26 @@ static void charge(struct gr_scheduler *scheduler, struct gr_account *account, i
         account->slowed_at = scheduler->now;
         gr_list_append(&scheduler->waiting, &account->link);
     }
-    account->must_wait = account->link.in || (cost_in_flight(account) >= scheduler->window &&
-                                                 GR_RULE_OF(scheduler->canary, WINDOW_UNLIMITED));
+    account->must_wait = account->link.in || is_window_full(scheduler, cost_in_flight(account));
     // A result or an advance ends the wait.
     gr_assert(!account->must_wait || account->link.in || cost_in_flight(account) > 0);
+}
+
+// share-4.
+static bool spends_little(const struct gr_scheduler *scheduler, const struct gr_account *account)
+{
+    int64_t age_ns = GR_MIN(scheduler->now.ns - account->began.ns, (int64_t)SECOND_NS);
+    int64_t most = LIGHT_RATE * age_ns / SECOND_NS;
+    return account->cost_of_second[1] < most &&
+           account->cost_of_second[0] + cost_in_flight(account) < most;
 }
 
 // share-4. A connection needs no protection from itself.
 static void note_weight(struct gr_scheduler *scheduler, struct gr_account *account, int64_t cost)
 {
     struct gr_instant until = {scheduler->now.ns + SECOND_NS};
-    if (cost > LIGHT_COST) {
+    if (cost > LIGHT_COST &&
+        !(spends_little(scheduler, account) && GR_RULE_OF(scheduler->canary, DELAYED_IS_HEAVY))) {
         account->heavy_until = until;
         if (scheduler->latest_light == account)
             scheduler->light_until = scheduler->others_light_until;
@@ -121,15 +146,14 @@ void gr_account_begin(struct gr_scheduler *scheduler, struct gr_account *account
     int64_t cost = writes
                        ? WRITE_FACTOR * cost_of(gr_request_bytes(request), request->scope.count, 0)
                        : GR_MAX(account->read_cost, 1);
+    if (account->began.ns == 0)
+        account->began = arrived;
     account->in_flight[writes].count++;
     account->in_flight[writes].cost += cost;
+    scheduler->cost_in_flight += cost;
     charge(scheduler, account, cost);
-    // delay-1. The later steps of a transaction mostly run on its working copies.
-    if (!account->is_timing && request->op <= GR_OP_UPDATE && !request->transaction.continues) {
-        account->is_timing = true;
-        account->timed_ticket = (uint32_t)request->ticket;
-        account->timed_since = arrived;
-    }
+    if (!account->timing.is_running)
+        gr_timing_start(scheduler, &account->timing, request, arrived);
 }
 
 // Requests are not tracked one by one, so each result takes the mean of those in flight.
@@ -141,20 +165,24 @@ void gr_account_end(struct gr_scheduler *scheduler, struct gr_account *account,
     gr_assert(in_flight->count > 0);
     int64_t charged = in_flight->cost / in_flight->count--, cost = charged;
     in_flight->cost -= charged;
+    scheduler->cost_in_flight -= charged;
     if (!writes && result->err == GR_OK && GR_RULE_OF(scheduler->canary, READS_UNCOUNTED))
         cost = account->read_cost = cost_of_read(result);
     charge(scheduler, account, cost - charged);
-    note_weight(scheduler, account, cost + cost_in_flight(account));
     count_cost(scheduler, account, cost);
-    if (!account->is_timing || account->timed_ticket != (uint32_t)result->ticket)
+    note_weight(scheduler, account, cost + cost_in_flight(account));
+    if (!account->timing.is_running || account->timing.ticket != (uint32_t)result->ticket)
         return;
-    account->is_timing = false;
+    gr_timing_stop(&account->timing);
     if (result->err == GR_OK)
-        gr_delay_sample(scheduler, (struct gr_span){now.ns - account->timed_since.ns}, cost);
+        gr_delay_sample(scheduler, (struct gr_span){now.ns - account->timing.since.ns}, cost);
 }
 
 void gr_account_close(struct gr_scheduler *scheduler, struct gr_account *account)
 {
+    gr_timing_stop(&account->timing);
+    scheduler->cost_in_flight -= cost_in_flight(account);
+    gr_assert(scheduler->cost_in_flight >= 0);
     if (account->link.in)
         gr_list_remove(&scheduler->waiting, &account->link);
     if (scheduler->latest_light == account)
@@ -190,9 +218,12 @@ static void set_limits(struct gr_scheduler *scheduler)
     int64_t factor = is_quiet ? QUIET_FACTOR : 1, us = GR_MAX(delay->us / factor, 1);
     int64_t spent = delay->cost / GR_DELAY_ONE * (SECOND_US / GR_DELAY_WINDOW_US);
     int64_t rate = GR_MAX(spent, PAR_RATE) * PAR_US * PAR_US / (us * us);
+    if (!is_quiet && GR_RULE_OF(scheduler->canary, SHARES_ADD_UP))
+        rate = rate * WHOLE_SHARES / GR_MAX(scheduler->slowed_count, (uint32_t)WHOLE_SHARES);
     scheduler->rate = scheduler->is_draining ? RATE_MAX : GR_MIN(GR_MAX(rate, RATE_MIN), RATE_MAX);
     scheduler->burst = GR_MAX(gr_delay_scale(delay, BURST_COST), scheduler->rate / BURSTS_PER_S);
     scheduler->window = gr_delay_scale(delay, WINDOW_COST * factor);
+    scheduler->small_window = gr_delay_scale(delay, SMALL_WINDOW_COST);
 }
 
 static void resume_accounts(struct gr_scheduler *scheduler)
@@ -222,6 +253,9 @@ void gr_scheduler_advance(struct gr_scheduler *scheduler, struct gr_instant now)
     int64_t us = (now.ns - scheduler->now.ns) / 1000;
     if (us < ADVANCE_US && scheduler->rate != 0)
         return;
+    if (now.ns / PEAK_NS != scheduler->now.ns / PEAK_NS)
+        scheduler->slowed_count = us < SECOND_US ? scheduler->slowed_count * 3 / 4 : 0;
+    scheduler->slowed_count = GR_MAX(scheduler->slowed_count, scheduler->waiting.count);
     scheduler->now = now;
     gr_delay_pass(&scheduler->delay, GR_MAX(us, 1));
     set_limits(scheduler);
