@@ -189,7 +189,8 @@ struct gr_event {
     struct gr_context context;    // SCAN_DONE of GR_SCAN_RECORDS: the snapshot clock's fill
     const struct gr_entry *entry; // SCAN_DONE
     uint32_t entry_count;
-    gr_cursor cursor; // SCAN_DONE of GR_SCAN_RECORDS, GR_SCAN_HINTS: where the next page begins
+    uint32_t tombstones; // SCAN_DONE: the deleted rows that the store has stepped over
+    gr_cursor cursor;    // SCAN_DONE of GR_SCAN_RECORDS, GR_SCAN_HINTS: where the next page begins
     union {
         const struct gr_hint *hint;       // SCAN_DONE of GR_SCAN_HINTS
         const struct gr_garbage *garbage; // SCAN_DONE of GR_SCAN_GARBAGE

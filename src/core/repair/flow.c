@@ -12,8 +12,9 @@
 //       number grows with the round trip time.
 //   flow-4  The throttle admits each exchange, page and key. Their class follows the number of copies
 //       that the partition has left.
-//   flow-5  A page of copies is charged when it is requested, with the size of the peer's last one.
+//   flow-5  A page of copies is charged when it is requested, with the cost of the peer's last one.
 //       Otherwise all exchanges would be admitted at once at any rate, and their pages would arrive together.
+//       Each copy costs at least as much as writing a record.
 //
 // Owns: the windows. Limits: GR_EXCHANGES_MAX exchanges, and GR_PEER_EXCHANGES_MAX with one peer.
 #include "core/repair/repair.h"
@@ -22,6 +23,7 @@ enum {
     WINDOW_BYTES_MIN = GR_PAGE_BYTES,
     WINDOW_BYTES_MAX = 16 << 20,
     FIRST_ITEM_BYTES = 8 << 10,
+    PREPAID_MAX = 4 * GR_PAGE_BYTES,
     NEAR_EXCHANGES = 6,
     NS_PER_EXCHANGE = 2000000, // of the round trip
     RECORD_OVERHEAD_BYTES = 48,
@@ -76,17 +78,19 @@ size_t gr_flow_pay(struct gr_node *node, enum gr_work work, const struct gr_mess
 // flow-5.
 void gr_flow_prepay_page(struct gr_node *node, struct gr_exchange *x)
 {
-    x->prepaid = x->copies && GR_RULE(node, NO_WINDOW) ? gr_flow_of(node, x->peer)->page_bytes : 0;
+    x->prepaid = x->copies && GR_RULE(node, NO_WINDOW) ? gr_flow_of(node, x->peer)->page_cost : 0;
     gr_work_pay(node, x->work, x->prepaid, 0);
 }
 
 void gr_flow_pay_page(
     struct gr_node *node, const struct gr_exchange *x, const struct gr_message *page)
 {
-    size_t bytes = message_bytes(page);
-    if (x->copies)
-        gr_flow_of(node, x->peer)->page_bytes = (uint32_t)GR_MIN(bytes, GR_PAGE_BYTES);
-    gr_work_pay(node, x->work, bytes - GR_MIN(bytes, x->prepaid), bytes);
+    size_t bytes = message_bytes(page), cost = bytes;
+    if (x->copies) {
+        cost = GR_MAX(bytes, (size_t)page->entry_count * GR_RECORD_COST);
+        gr_flow_of(node, x->peer)->page_cost = (uint32_t)GR_MIN(cost, PREPAID_MAX);
+    }
+    gr_work_pay(node, x->work, cost - GR_MIN(cost, x->prepaid), bytes);
 }
 
 // ---- windows ---------------------------------------------------------------------------------
@@ -95,6 +99,7 @@ void gr_flow_on_link(struct gr_flow *flow)
 {
     flow->window = WINDOW_BYTES_MIN;
     flow->item_bytes = FIRST_ITEM_BYTES;
+    flow->page_cost = GR_PAGE_BYTES / 2;
     flow->round_trip.ns = 0;
 }
 

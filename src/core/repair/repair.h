@@ -280,7 +280,7 @@ enum { GR_EXCHANGES_MAX = 192, GR_PEER_EXCHANGES_MAX = 64 };
 struct gr_flow {
     uint32_t exchanges;
     uint32_t item_bytes;       // The next key is expected to have this size.
-    uint32_t page_bytes;       // The next page of copies is expected to have this size.
+    uint32_t page_cost;        // The next page of copies is expected to have this cost.
     size_t window, in_flight;  // Both are in bytes.
     struct gr_instant filled;  // The window last refused a request at this time.
     struct gr_span round_trip; // This is the shortest round trip on the link, or 0 if unknown.

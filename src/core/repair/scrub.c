@@ -30,7 +30,7 @@
 // Source: §4.7. Owns: one range. Limits: one page of keys.
 #include "core/repair/repair.h"
 
-enum { REST_MS_MAX = 1000, PAUSE_PAGES = 3 };
+enum { REST_MS_MAX = 1000, PAUSE_PAGES = 3, TOMBSTONES_PAID_MAX = 1 << 14 };
 
 static void on_page(
     struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err);
@@ -200,8 +200,10 @@ static void compare(struct gr_node *node, struct gr_partition *p, struct gr_rang
 static void on_page(
     struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err)
 {
+    // A partition that returns to this node has a tombstone for each key that was dropped.
+    uint64_t rows = event->entry_count + GR_MIN(event->tombstones, (uint32_t)TOMBSTONES_PAID_MAX);
     if (!node->scrub_urgent)
-        gr_work_pay(node, work_of(node), (uint64_t)event->entry_count * GR_SCAN_COST, 0);
+        gr_work_pay(node, work_of(node), rows * GR_SCAN_COST, 0);
     pause_after_page(node);
     struct gr_scrub *scrub = &node->repair->scrub;
     gr_assert(range == &scrub->range);

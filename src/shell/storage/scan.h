@@ -25,7 +25,8 @@ struct gr_scan_page {
     struct gr_context context; // RECORDS: the bases of the snapshot's clock rows
     struct gr_entry *entry;
     uint32_t entry_count;
-    gr_cursor end; // RECORDS, HINTS: everything below it was shown
+    uint64_t tombstones; // that the scan has stepped over
+    gr_cursor end;       // RECORDS, HINTS: everything below it was shown
     struct gr_hint *hint;
     uint32_t hint_count;
     bool engine_corrupt; // on failure: the engine said so, not the sum of a row

@@ -502,6 +502,7 @@ static void deliver(struct gr_storage *storage, struct job *job, struct gr_event
         ret_event->context = job->page.context;
         ret_event->entry = job->page.entry;
         ret_event->entry_count = job->page.entry_count;
+        ret_event->tombstones = (uint32_t)GR_MIN(job->page.tombstones, UINT32_MAX);
         ret_event->cursor = job->page.end;
         ret_event->number = job->page.number;
         ret_event->hint = job->page.hint;
