@@ -180,8 +180,8 @@ static const struct gr_metric stats[] = {
         "100 requests, up to 750 ms. The value can be up to 13% too high, and is 0 on an idle"
         " node. A request refused for overload counts as the slowest possible."),
     GAUGE("gramme_background_target_us", "gramme_background_target_seconds", US, background_target_us,
-        "The p99 latency above which background work is throttled. It is `background_target`, "
-        "plus any p99 that stays above it while background work is at its minimum."),
+        "`background_target`, plus the mean latency of requests while background work is near "
+        "its minimum."),
     GAUGE("gramme_background_slices_per_second", "gramme_background_slices_per_second", NONE, background_rate,
         "The rate currently allowed for background work, at least 128. A slice is 8 records "
         "or 8 KiB. Writes earn an additional allowance for the work that they cause."),

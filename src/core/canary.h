@@ -307,7 +307,10 @@
     X(STRIP_STARVED, "strip-starved", "unit/recovery", "the throttle never admits stripping") \
     X(TRANSFER_IN_ORDER, "transfer-in-order", "unit/recovery", "no partition is transferred before its turn") \
     X(NO_BASELINE, "no-baseline", "unit/throttle", "latency with another cause keeps the throttle at its minimum") \
-    X(NO_SLOW_START, "no-slow-start", "unit/throttle", "rebalancing starts at full speed under client load") \
+    X(BASELINE_CREEPS, "baseline-creeps", "unit/throttle", "the delay from background work becomes the baseline") \
+    X(LOAD_IGNORED, "load-ignored", "unit/throttle", "a light load tolerates no more delay than a heavy one") \
+    X(HINT_CREDIT_SAVED, "hint-credit-saved", "unit/recovery", "the writes of an outage pay for a burst of hints") \
+    X(NO_SLOW_START, "no-slow-start", "unit/throttle", "background work starts at full speed under client load") \
     X(NO_PROBATION, "no-probation", "unit/command", "a peer with a slow link is declared silent again and again") \
     X(SLOW_FETCH, "slow-fetch", "unit/command", "a coordinator reads twice from a slow replica") \
     X(EXPIRY_UNBATCHED, "expiry-unbatched", "script/expiry", "the owners are asked about each expired key separately") \

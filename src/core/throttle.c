@@ -1,36 +1,37 @@
 // Admission control for background work (§6.5).
 //
-// Four times per second the controller compares the p99 of recent requests with its target. The
-// paper uses the p99 of the last minute, which reacts late and recovers even later.
+// Background work gets a share like a client connection (share-2), from the delay that it adds to requests. The
+// samples include the requests that this node serves as a replica, so a node without clients yields too.
 //
-//   throttle-1  The rate stays between slice_rate_min and slice_rate_max. A look ends after
-//       GR_THROTTLE_LOOK_MS if it has LOOK_SAMPLES samples, and otherwise after LOOK_MS_MAX. A p99
-//       above the target sets the rate to half of what was used. Any other p99 raises the rate, by
-//       more if it is further below the target. Unused allowance never lowers the rate.
+// The paper compares a p99 with its target. But a pool of connections falls behind as soon as the mean latency has
+// risen by a few milliseconds, and its requests then wait in the client, where no node can measure them.
+//
+//   throttle-1  The delay is the recent mean latency less the baseline. At the tolerated delay, the rate is what
+//       background work has recently used, and at least twice slice_rate_min. The rate falls with the square of
+//       the delay, and stays between slice_rate_min and slice_rate_max.
 //   throttle-2  A class saves up at most a 128th of a second's rate, and at most BURST_SLICES_MAX
 //       slices. That bounds the work of one turn. A larger piece leaves a debt.
 //   throttle-3  Without a sample for IDLE_MS the rate is slice_rate_max. A request times out sooner,
 //       so this silence is not a foreground that hangs.
 //   throttle-4  Foreground work that is refused for want of room sets the rate to slice_rate_min at
 //       once: background work is the first to stop.
-//   throttle-5  A p99 that stays above the target at slice_rate_min has another cause, such as
-//       wide-area quorums. It becomes a baseline, which is added to the target. The baseline follows
-//       the p99 down, and ends when the p99 meets the configured target or a request is refused.
+//   throttle-5  The baseline is the latency that has other causes, such as wide-area quorums. It follows the mean
+//       down at any time, and up only while background work is near its minimum. A refusal resets it.
 //   throttle-6  Integers only, and nothing but the arguments: the same calls give the same answers.
 //   throttle-7  The classes that have spent allowance share the rate by their weights, so none
 //       starves. They share the bandwidth limit in the same way.
 //   throttle-8  Writes earn credit for the work that they cause. A class with credit is admitted at
 //       any rate, so that work keeps pace with the clients. The bandwidth limit still applies.
-//   throttle-9  A new ring starts transfers on all nodes at once, before any look has measured their
-//       effect. Unless the node is idle, rebalancing therefore has a second limit. It starts at
-//       SLOW_START_RATE and doubles about every three seconds. It affects no other class. A p99 above the
-//       target lowers it with the rate. Full speed would otherwise return within a second, and meet the
-//       flushes and compactions that the transfers have caused.
+//   throttle-9  The rate is at most GROWTH_MAX times the recent use. A new ring or a returning node starts work on
+//       all nodes at once, before any of them has measured its effect.
 //   throttle-10  Scans yield to two kinds of work whose latency is not measured, but still read one page per gap.
 //       A flush waits for every member, and test suites flush many times per second, so reclaiming yields to
 //       it. Scrubs yield to a backlog of hints, because both at once would overload a cold node.
 //   throttle-11  A class can rest after a page, for REST_MS_MAX at most. Continuous scans reduce the capacity of
 //       the event loop, yet delay each request too little for throttle-1 to react.
+//   throttle-12  The tolerated delay is a part of the configured target plus a part of the baseline. Below 2,000
+//       requests per second the first part grows, up to LIGHT_LOAD_FACTOR times. The connections that a delay
+//       occupies are proportional to the request rate (Little's law).
 //
 // Limits: a sample costs O(1), and a look O(buckets).
 #include "core/throttle.h"
@@ -42,10 +43,17 @@
 enum {
     LOOK_SAMPLES = 100,
     LOOK_MS_MAX = 3 * GR_THROTTLE_LOOK_MS,
-    GROWTH_MAX = 4,
-    FIRST_RATE = 8192,
-    SLOW_START_RATE = 1024,
-    SLOW_START_GROWTH = 16, // each look adds one such part of the rate
+    ADJUST_MS = 20,
+    // Time constants. The mean spans several pages of a transfer, each of which delays requests briefly.
+    MEAN_MS = 300,
+    USE_MS = 1000,
+    BASELINE_MS = 2000,
+    GROWTH_MAX = 3,
+    TARGET_PART = 40,
+    BASELINE_PART = 8,
+    BUSY_SAMPLES = 2000 * MEAN_MS / 1000,
+    LIGHT_LOAD_FACTOR = 8,
+    ONE = 1024, // the unit of fractions
     FLUSH_MS = 20,
     FLUSH_GAP_MS = 100,
     HINTS_GAP_MS = 20,
@@ -53,7 +61,6 @@ enum {
     BURSTS = 128,
     BURST_SLICES_MAX = 32,
     IDLE_MS = 2500,
-    BASELINE_LOOKS = 4,
     JITTER_NS = 1000,
     EARNED_S_MAX = 100, // at once, so that the product cannot overflow
     SUB_BITS = 3,       // eight buckets for each doubling
@@ -85,8 +92,7 @@ void gr_throttle_init(
     memset(throttle, 0, sizeof *throttle);
     throttle->config = *config;
     throttle->canary = canary;
-    set_rate(throttle, FIRST_RATE);
-    throttle->slow_start.rate = GR_THROTTLE_RATE_MAX;
+    set_rate(throttle, config->slice_rate_min);
     for (int work = 0; work < GR_WORK_CLASSES; work++)
         throttle->allowance[work] = throttle->traffic[work] = SLICE;
 }
@@ -205,30 +211,6 @@ static bool is_idle(const struct gr_throttle *throttle, struct gr_instant now)
     return now.ns - throttle->sampled.ns >= IDLE_MS * MILLION;
 }
 
-// ---- the slow start of rebalancing (throttle-9) ----------------------------------------------
-
-void gr_throttle_on_ring(struct gr_throttle *throttle)
-{
-    if (GR_RULE_OF(throttle->canary, NO_SLOW_START))
-        throttle->slow_start.rate = SLOW_START_RATE;
-}
-
-static bool starts_slowly(
-    const struct gr_throttle *throttle, struct gr_instant now, enum gr_work work)
-{
-    return work == GR_WORK_REBALANCE && throttle->slow_start.rate < GR_THROTTLE_RATE_MAX &&
-           !is_idle(throttle, now);
-}
-
-// The class saves up as much time as in throttle-2.
-static void pay_slow_start(struct gr_slow_start *start, struct gr_instant now, uint64_t cost)
-{
-    const int64_t second_ns = 1000 * MILLION;
-    gr_assert(start->rate >= SLOW_START_RATE);
-    start->resumes.ns = GR_MAX(start->resumes.ns, now.ns - second_ns / BURSTS) +
-                        (int64_t)cost * second_ns / GR_SLICE_BYTES / start->rate;
-}
-
 // ---- pauses between the pages of a scan (throttle-10, throttle-11) ---------------------------
 
 static void yield(struct gr_scan_pause *pause, struct gr_instant until, int64_t gap_ms)
@@ -268,69 +250,88 @@ struct gr_instant gr_throttle_scans_at(const struct gr_throttle *throttle, enum 
     return (struct gr_instant){GR_MAX(yields_ns, pause->rests_until.ns)};
 }
 
-// ---- looks -----------------------------------------------------------------------------------
+// ---- the rate --------------------------------------------------------------------------------
 
 struct gr_span gr_throttle_target(const struct gr_throttle *throttle)
 {
     return (struct gr_span){throttle->config.target.ns + throttle->baseline.ns};
 }
 
-// throttle-5.
-static void follow_baseline(struct gr_throttle *throttle)
+static int64_t faded(int64_t sum, int64_t ms, int64_t time_constant_ms)
 {
-    int64_t p99 = throttle->p99.ns;
-    throttle->baseline.ns =
-        p99 <= throttle->config.target.ns ? 0 : GR_MIN(throttle->baseline.ns, p99);
-    bool is_slow = p99 > gr_throttle_target(throttle).ns &&
-                   throttle->slice_rate == throttle->config.slice_rate_min;
-    throttle->slow_looks = is_slow ? throttle->slow_looks + 1 : 0;
-    if (throttle->slow_looks >= BASELINE_LOOKS && GR_RULE_OF(throttle->canary, NO_BASELINE))
-        throttle->baseline.ns = p99;
+    return sum * time_constant_ms / (time_constant_ms + ms);
 }
 
-// throttle-1.
-static void judge(struct gr_throttle *throttle, int64_t lasted_ms)
+// throttle-1. One more sample at the baseline lets the delay fall while nothing is measured.
+static int64_t delay_ns(const struct gr_throttle *throttle)
 {
-    throttle->p99 = look_p99(&throttle->look);
-    follow_baseline(throttle);
-    uint64_t rate = throttle->slice_rate, target = (uint64_t)throttle->config.target.ns;
-    uint64_t excess = (uint64_t)GR_MAX(throttle->p99.ns - throttle->baseline.ns, 1);
-    uint64_t used = throttle->look.cost * 1000 / GR_SLICE_BYTES / (uint64_t)lasted_ms;
-    if (excess <= target) {
-        set_rate(throttle, GR_MIN(rate * target / excess + rate / 8 + 1, rate * GROWTH_MAX));
-        return;
-    }
-    set_rate(throttle, GR_MIN(rate, used) / 2);
-    if (GR_RULE_OF(throttle->canary, NO_SLOW_START)) // throttle-9
-        throttle->slow_start.rate = GR_MAX(
-            GR_MIN(throttle->slice_rate, throttle->slow_start.rate), (uint32_t)SLOW_START_RATE);
+    int64_t excess_us =
+        throttle->latency_us - throttle->baseline.ns / 1000 * throttle->samples / ONE;
+    return excess_us * ONE / (throttle->samples + ONE) * 1000;
 }
 
-__attribute__((noinline)) static void end_look(struct gr_throttle *throttle, struct gr_instant now)
+// throttle-12.
+static int64_t tolerated_ns(const struct gr_throttle *throttle)
+{
+    int64_t samples = GR_MAX(throttle->samples / ONE, BUSY_SAMPLES / LIGHT_LOAD_FACTOR);
+    if (samples > BUSY_SAMPLES || !GR_RULE_OF(throttle->canary, LOAD_IGNORED))
+        samples = BUSY_SAMPLES;
+    return throttle->config.target.ns / TARGET_PART * BUSY_SAMPLES / samples +
+           throttle->baseline.ns / BASELINE_PART;
+}
+
+// throttle-1, throttle-5, throttle-9. `ms` have passed since the last call.
+static void follow_delay(struct gr_throttle *throttle, int64_t ms)
+{
+    int64_t delay = delay_ns(throttle), least = 2 * (int64_t)throttle->config.slice_rate_min;
+    int64_t used = throttle->used * 1000 / USE_MS / GR_SLICE_BYTES;
+    bool is_undisturbed = used <= least || !GR_RULE_OF(throttle->canary, BASELINE_CREEPS);
+    if ((delay < 0 || is_undisturbed) && GR_RULE_OF(throttle->canary, NO_BASELINE))
+        throttle->baseline.ns += delay - faded(delay, ms, BASELINE_MS);
+    gr_assert(throttle->baseline.ns >= 0);
+    int64_t ratio = GR_MIN(tolerated_ns(throttle) * ONE / GR_MAX(delay, 1), (int64_t)ONE * ONE);
+    int64_t factor = ratio * ratio / ONE;
+    if (GR_RULE_OF(throttle->canary, NO_SLOW_START))
+        factor = GR_MIN(factor, (int64_t)GROWTH_MAX * ONE);
+    set_rate(throttle, (uint64_t)(GR_MAX(used, least) * factor / ONE));
+}
+
+// The p99 does not affect the rate.
+static void end_look(struct gr_throttle *throttle, struct gr_instant now)
 {
     struct gr_look *look = &throttle->look;
-    if (look->ends.ns == 0) // the first call
-        throttle->sampled = look->began = now;
-    earn(throttle, now);
-    look->ends = gr_instant_after(now, gr_span_ms(GR_THROTTLE_LOOK_MS));
     int64_t lasted_ms = (now.ns - look->began.ns) / MILLION;
-    if (throttle->slow_start.rate < GR_THROTTLE_RATE_MAX) // throttle-9
-        throttle->slow_start.rate += throttle->slow_start.rate / SLOW_START_GROWTH;
-    if (is_idle(throttle, now)) { // throttle-3
-        throttle->p99.ns = throttle->baseline.ns = 0;
-        throttle->slice_rate = throttle->config.slice_rate_max;
-    } else if (look->samples >= LOOK_SAMPLES || (look->samples > 0 && lasted_ms >= LOOK_MS_MAX)) {
-        judge(throttle, lasted_ms);
-    } else if (look->samples > 0) {
+    if (lasted_ms < (look->samples >= LOOK_SAMPLES ? GR_THROTTLE_LOOK_MS : LOOK_MS_MAX))
         return;
+    if (look->samples > 0)
+        throttle->p99 = look_p99(look);
+    *look = (struct gr_look){.began = now};
+}
+
+__attribute__((noinline)) static void adjust(struct gr_throttle *throttle, struct gr_instant now)
+{
+    if (throttle->adjusts_at.ns == 0) // the first call
+        throttle->sampled = throttle->look.began = throttle->adjusts_at = now;
+    earn(throttle, now);
+    int64_t ms = ADJUST_MS + (now.ns - throttle->adjusts_at.ns) / MILLION;
+    throttle->adjusts_at = gr_instant_after(now, gr_span_ms(ADJUST_MS));
+    throttle->latency_us = faded(throttle->latency_us, ms, MEAN_MS);
+    throttle->samples = faded(throttle->samples, ms, MEAN_MS);
+    throttle->used = faded(throttle->used, ms, USE_MS);
+    follow_delay(throttle, ms);
+    end_look(throttle, now);
+    if (is_idle(throttle, now)) { // throttle-3
+        throttle->p99.ns = 0;
+        throttle->slice_rate = throttle->config.slice_rate_max;
     }
-    *look = (struct gr_look){.began = now, .ends = look->ends};
+    if (!gr_instant_reached(now, throttle->refuses_until)) // throttle-4
+        throttle->slice_rate = throttle->config.slice_rate_min;
 }
 
 static void advance(struct gr_throttle *throttle, struct gr_instant now)
 {
-    if (gr_instant_reached(now, throttle->look.ends))
-        end_look(throttle, now);
+    if (gr_instant_reached(now, throttle->adjusts_at))
+        adjust(throttle, now);
 }
 
 void gr_throttle_sample(struct gr_throttle *throttle, struct gr_instant now, struct gr_span latency)
@@ -341,6 +342,9 @@ void gr_throttle_sample(struct gr_throttle *throttle, struct gr_instant now, str
     gr_assert(bucket < GR_THROTTLE_BUCKETS);
     throttle->look.count[bucket]++;
     throttle->look.samples++;
+    // A few timeouts have little effect on the mean.
+    throttle->latency_us += GR_MIN(latency.ns, 2 * gr_throttle_target(throttle).ns) / 1000;
+    throttle->samples += ONE;
     throttle->sampled = now;
 }
 
@@ -348,8 +352,8 @@ void gr_throttle_refused(struct gr_throttle *throttle, struct gr_instant now)
 {
     gr_throttle_sample(throttle, now, (struct gr_span){INT64_MAX});
     throttle->slice_rate = throttle->config.slice_rate_min;
+    throttle->refuses_until = gr_instant_after(now, gr_span_ms(GR_THROTTLE_LOOK_MS));
     throttle->baseline.ns = 0;
-    throttle->slow_looks = 0;
 }
 
 // ---- admission -------------------------------------------------------------------------------
@@ -363,8 +367,6 @@ bool gr_throttle_admits(struct gr_throttle *throttle, struct gr_instant now, enu
     gr_assert(throttle->allowance[work] <= BURST_SLICES_MAX * SLICE); // throttle-2
     if (!GR_RULE_OF(throttle->canary, STRIP_STARVED) && work == GR_WORK_STRIP)
         return false;
-    if (starts_slowly(throttle, now, work) && now.ns < throttle->slow_start.resumes.ns)
-        return false;
     return (throttle->allowance[work] > 0 || throttle->credit[work] > 0) &&
            (!is_capped(throttle) || throttle->traffic[work] > 0);
 }
@@ -377,11 +379,9 @@ void gr_throttle_pay(struct gr_throttle *throttle, struct gr_instant now, enum g
     uint64_t credited = GR_MIN(cost, throttle->credit[work]); // throttle-8
     throttle->credit[work] -= credited;
     throttle->allowance[work] -= (int64_t)(cost - credited) * MILLION;
-    throttle->look.cost += cost - credited;
+    throttle->used += (int64_t)(cost - credited);
     throttle->cost[work] += cost;
     throttle->bytes += traffic;
-    if (starts_slowly(throttle, now, work))
-        pay_slow_start(&throttle->slow_start, now, cost);
     if (is_capped(throttle))
         throttle->traffic[work] -= (int64_t)traffic * MILLION;
 }
@@ -405,8 +405,6 @@ struct gr_instant gr_throttle_next(
         us = GR_MIN(us, CREDIT_US);
     if (is_capped(throttle))
         us = GR_MAX(us, wait_us(throttle, throttle->traffic, throttle->config.bandwidth, work));
-    if (starts_slowly(throttle, now, work)) // rounded up, with room for the jitter of the timer
-        us = GR_MAX(us, (throttle->slow_start.resumes.ns - now.ns + JITTER_NS) / 1000 + 1);
     us = GR_MIN(GR_MAX(us, 1), GR_THROTTLE_LOOK_MS * INT64_C(1000));
     return (struct gr_instant){now.ns + us * 1000};
 }

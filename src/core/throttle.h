@@ -10,7 +10,7 @@
 #include "core/canary.h"
 
 enum {
-    GR_THROTTLE_LOOK_MS = 250, // between two adjustments of the rate
+    GR_THROTTLE_LOOK_MS = 250, // the window of the p99
     GR_THROTTLE_BUCKETS = 192, // of latency: eight for each doubling, 1 us to 67 s
     GR_SLICE_RECORDS = 8,      // one slice of background work: so many records or
     GR_SLICE_BYTES = 8 << 10,  // so many bytes, whichever is reached first
@@ -37,7 +37,7 @@ enum gr_work { GR_WORK_TABLE(GR_WORK_CLASS) GR_WORK_CLASSES };
 #undef GR_WORK_CLASS
 
 struct gr_throttle_config {
-    struct gr_span target;   // of the foreground's p99, at most; more than 0
+    struct gr_span target;   // scales the tolerated delay (throttle-12); more than 0
     uint32_t slice_rate_min; // slices per second, whatever the foreground suffers; at least 1
     uint32_t slice_rate_max; // slices per second when nothing speaks against it
     uint32_t bandwidth;      // bytes per second to and from peers; 0: no limit
@@ -46,18 +46,11 @@ struct gr_throttle_config {
 // 50 ms (the paper's preset), at least 128 slices per second, and no other limit.
 struct gr_throttle_config gr_throttle_config_default(void);
 
-// What the foreground took since the last judgement.
+// The latencies from which the next p99 is taken.
 struct gr_look {
     uint32_t count[GR_THROTTLE_BUCKETS];
     uint32_t samples; // of all buckets
-    uint64_t cost;    // of the background work meanwhile, apart from what credit paid for
-    struct gr_instant began, ends;
-};
-
-// throttle-9.
-struct gr_slow_start {
-    uint32_t rate;             // slices per second; no limit from GR_THROTTLE_RATE_MAX on
-    struct gr_instant resumes; // rebalancing waits until then
+    struct gr_instant began;
 };
 
 // throttle-10, throttle-11. When a class may read the next page of a scan.
@@ -79,11 +72,13 @@ struct gr_throttle {
     uint64_t credit[GR_WORK_CLASSES]; // throttle-8, in cost units
     struct gr_instant sampled;        // the last sample, or the first call
     struct gr_look look;
-    struct gr_slow_start slow_start;
+    struct gr_instant adjusts_at;
+    struct gr_instant refuses_until; // throttle-4
+    // throttle-1. These sums fade with time. `used` leaves out the cost that credit has paid.
+    int64_t latency_us, samples, used;
     struct gr_scan_pause pause[GR_WORK_CLASSES];
     struct gr_span p99;             // of the last look, or 0
-    struct gr_span baseline;        // throttle-5, or 0
-    uint32_t slow_looks;            // in a row at slice_rate_min
+    struct gr_span baseline;        // throttle-5
     uint64_t cost[GR_WORK_CLASSES]; // paid since init
     uint64_t bytes;                 // of traffic since init
 };
@@ -95,8 +90,6 @@ void gr_throttle_sample(
     struct gr_throttle *throttle, struct gr_instant now, struct gr_span latency);
 // Foreground work was refused for want of room: background work is at its floor at once.
 void gr_throttle_refused(struct gr_throttle *throttle, struct gr_instant now);
-// Begins the slow start of rebalancing (throttle-9).
-void gr_throttle_on_ring(struct gr_throttle *throttle);
 // throttle-10. A flush has reached this node; a backlog of hints is arriving until then.
 void gr_throttle_on_flush(struct gr_throttle *throttle, struct gr_instant now);
 void gr_throttle_on_hints(struct gr_throttle *throttle, struct gr_instant until);
@@ -117,7 +110,7 @@ struct gr_instant gr_throttle_next(
 // The foreground's p99 in the last look: the upper end of its bucket, at most 13 % above it; 0 when
 // there was none, or no sample for some seconds.
 struct gr_span gr_throttle_p99(const struct gr_throttle *throttle);
-// The p99 above which the rate falls: the configured target, plus the baseline of throttle-5.
+// The configured target, plus the baseline of throttle-5.
 struct gr_span gr_throttle_target(const struct gr_throttle *throttle);
 // How many slices this much work is; at least 1.
 uint32_t gr_throttle_slices(uint64_t records, uint64_t bytes);

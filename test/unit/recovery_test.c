@@ -144,15 +144,35 @@ static void backup_beside_rebalancing(void)
     trio_check(gr_node_transfers(trio_node(C)).wanted == PARTITIONS, "the transfer has not ended");
 }
 
-// throttle-9. The 25 MiB take about two seconds.
+// throttle-9. The 25 MiB are 3,200 slices.
 static void rebalancing_starts_slowly(void)
 {
     trio_anew_with(2);
     fill("old:", 1600, 16 << 10, NULL);
     trio_ring("AC", "ABC");
-    trio_pass(1000);
-    trio_check(stats(B).work_slices[GR_WORK_REBALANCE] <= 1400, "the source keeps to the limit");
+    trio_pass(750);
+    trio_check(stats(B).work_slices[GR_WORK_REBALANCE] <= 1050, "the source keeps to the limit");
     trio_check(recover(C, C).ms <= 3000, "the transfer ends soon");
+}
+
+// hint-10.
+static void hints_start_slowly(void)
+{
+    trio_anew_with(2);
+    trio_config(C)->index_page_rows = 512;
+    slow_down(C, SLOW_SLICES);
+    trio_cut(B);
+    fill("k", 900, 1, NULL);
+    trio_pass(3000);
+    // In a larger cluster, the writes of its own partitions would have earned this.
+    gr_throttle_credit(&((struct gr_node *)trio_node(C))->throttle, GR_WORK_HINTS,
+        UINT64_C(900) * GR_RECORD_COST);
+    trio_drop(GR_MSG_PROBE, true);
+    trio_heal();
+    trio_pass(1000);
+    trio_check(keys_of(B) > 0 && keys_of(B) < 400, "the hints keep to the rate");
+    trio_drop(GR_MSG_PROBE, false);
+    (void)recover(B, B);
 }
 
 // throttle-8. The node's own allowance covers a tenth of this load.
@@ -441,6 +461,7 @@ static void begin_transfer(int keys, size_t bytes)
 {
     fill("k", keys, bytes, NULL);
     trio_restart(C);
+    trio_pass(3000); // The nodes become idle, so only the flow control limits the transfer.
     trio_delay(B, true);
     trio_ring("AC", "ABC");
 }
@@ -622,6 +643,7 @@ int main(void)
         {"a backup progresses during rebalancing", backup_beside_rebalancing, 2,
             {GR_CANARY_STRICT_PRIORITY}},
         {"rebalancing starts slowly", rebalancing_starts_slowly, 2, {GR_CANARY_NO_SLOW_START}},
+        {"hints start slowly", hints_start_slowly, 2, {GR_CANARY_HINT_CREDIT_SAVED}},
         {"expiry keeps pace with writes", expiry_keeps_pace, 2, {GR_CANARY_NO_CREDIT}},
         {"the owners divide an expiry backlog", expiry_backlog_is_divided, 2,
             {GR_CANARY_EXPIRY_DUPLICATED}},

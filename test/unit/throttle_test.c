@@ -24,6 +24,7 @@ struct load {
     unsigned classes;  // that take all they may, as bits
     uint64_t credit;   // for expiry, per millisecond
     int64_t ms_per_10; // added to the latency for ten slices in the last millisecond
+    int more_requests; // per millisecond
 };
 
 static void begin(enum gr_canary canary)
@@ -40,9 +41,9 @@ static uint64_t run(int ms, struct load load)
     memset(done, 0, sizeof done);
     for (int i = 0; i < ms; i++) {
         now.ns += MS;
-        if (load.latency_ms > 0)
-            gr_throttle_sample(
-                &throttle, now, gr_span_ms(load.latency_ms + (int64_t)last * load.ms_per_10 / 10));
+        struct gr_span latency = {load.latency_ms * MS + (int64_t)last * load.ms_per_10 * MS / 10};
+        for (int k = 0; load.latency_ms > 0 && k <= load.more_requests; k++)
+            gr_throttle_sample(&throttle, now, latency);
         if (load.is_refused)
             gr_throttle_refused(&throttle, now);
         gr_throttle_credit(&throttle, GR_WORK_EXPIRY, load.credit);
@@ -58,20 +59,21 @@ static uint64_t run(int ms, struct load load)
 }
 
 // throttle-1, throttle-3, throttle-4.
-static void test_reacts_within_a_second(void **state)
+static void test_reacts_quickly(void **state)
 {
     (void)state;
-    const struct load fast = {5, .classes = REPAIR}, slow = {80, .classes = REPAIR};
+    const struct load fast = {1, .classes = REPAIR}, slow = {80, .classes = REPAIR};
     begin(GR_CANARY_NONE);
-    run(1000, fast);
+    run(2500, fast);
     assert_int_equal(run(100, fast), 100 * MACHINE_SLICES);
-    run(1000, slow);
+    run(100, slow);
     assert_true(run(100, slow) <= 100 * MACHINE_SLICES / 8);
+    run(800, slow);
     assert_in_range(gr_throttle_p99(&throttle).ns, 80 * MS, 91 * MS);
     run(1000, fast);
     gr_throttle_refused(&throttle, now);
     assert_int_equal(throttle.slice_rate, MIN);
-    run(1000, fast);
+    run(2500, fast);
     assert_int_equal(run(100, fast), 100 * MACHINE_SLICES);
     run(1000, slow);
     run(3000, (struct load){.classes = REPAIR});
@@ -79,21 +81,41 @@ static void test_reacts_within_a_second(void **state)
     assert_int_equal(gr_throttle_p99(&throttle).ns, 0);
 }
 
-// throttle-1.
-static void test_target_is_the_configured_one(void **state)
+// The mean delay in microseconds, if each slice adds a millisecond to the requests that follow it.
+static uint64_t settled_delay_us(int requests_per_ms)
 {
-    (void)state;
-    begin(GR_CANARY_NONE);
-    run(60000, (struct load){.latency_ms = 1});
-    assert_int_equal(gr_throttle_target(&throttle).ns, 50 * MS);
-    assert_int_equal(run(5000, (struct load){40, .classes = REPAIR}), 5000 * MACHINE_SLICES);
-    // Here the target is reached at five slices per millisecond.
-    const struct load coupled = {1, .classes = REPAIR, .ms_per_10 = 100};
-    run(2000, coupled);
-    assert_in_range(run(10000, coupled), 25000, 55000);
+    struct load load = {1, .ms_per_10 = 10, .more_requests = requests_per_ms - 1};
+    run(10000, load);
+    load.classes = REPAIR;
+    run(20000, load);
+    return run(10000, load) / 10;
 }
 
-// The p99, not the mean and not the worst: one slow request in a hundred is borne, two are not.
+// throttle-1, throttle-12.
+static void test_delay_follows_the_target(void **state)
+{
+    (void)state;
+    for (int64_t ms = 25; ms <= 400; ms *= 2) {
+        begin(GR_CANARY_NONE);
+        throttle.config.target = gr_span_ms(ms);
+        assert_in_range(settled_delay_us(4), 25 * ms * 9 / 10, 25 * ms + 400);
+    }
+}
+
+// throttle-5.
+static bool delay_stays_small(void)
+{
+    return settled_delay_us(4) <= 1650;
+}
+
+// throttle-12.
+static bool light_load_tolerates_more(void)
+{
+    uint64_t us = settled_delay_us(1);
+    return us >= 2250 && us <= 3000;
+}
+
+// One slow request in a hundred is above the p99, and two are not.
 static void test_percentile(void **state)
 {
     (void)state;
@@ -103,20 +125,21 @@ static void test_percentile(void **state)
             now.ns += MS / 2;
             gr_throttle_sample(&throttle, now, gr_span_ms(i % 100 >= 100 - slow ? 1000 : 1));
         }
-        assert_int_equal(throttle.slice_rate == MIN, slow == 2);
         assert_int_equal(gr_throttle_p99(&throttle).ns >= 1000 * (int64_t)MS, slow == 2);
     }
 }
 
-// throttle-1: a few slow requests are enough, and they count only for their own look.
+// throttle-1. Of few requests, a single slow one lowers the rate for a short time.
 static void test_sparse(void **state)
 {
     (void)state;
+    const struct load repair = {.classes = REPAIR};
     begin(GR_CANARY_NONE);
+    run(3000, repair);
     for (int s = 0; s < 6; s++) {
         gr_throttle_sample(&throttle, now, gr_span_ms(s == 3 ? 1000 : 5));
-        run(1000, (struct load){.classes = REPAIR});
-        assert_int_equal(throttle.slice_rate < 1000 * MACHINE_SLICES, s == 3);
+        assert_int_equal(run(500, repair) < 250 * MACHINE_SLICES, s == 3);
+        run(1500, repair);
     }
 }
 
@@ -125,6 +148,7 @@ static void test_burst_and_debt(void **state)
 {
     (void)state;
     begin(GR_CANARY_NONE);
+    run(3000, (struct load){.classes = REPAIR});
     for (int64_t silence_s = 1; silence_s <= 1000000; silence_s *= 10) {
         now.ns += silence_s * 1000 * MS;
         int burst = 0;
@@ -143,12 +167,12 @@ static void test_burst_and_debt(void **state)
 static bool survives_slow_quorums(void)
 {
     const struct load wide_area = {160, .classes = REPAIR};
-    run(5000, wide_area);
+    run(10000, wide_area);
     bool is_fast = run(1000, wide_area) == 1000 * MACHINE_SLICES;
     run(1000, (struct load){260, .classes = REPAIR});
     assert_true(throttle.slice_rate <= 1000 * MACHINE_SLICES / 8);
-    run(600, (struct load){.latency_ms = 5});
-    assert_int_equal(gr_throttle_target(&throttle).ns, 50 * MS);
+    run(15000, (struct load){5, .classes = REPAIR});
+    assert_in_range(gr_throttle_target(&throttle).ns, 50 * MS, 56 * MS);
     return is_fast;
 }
 
@@ -192,48 +216,24 @@ static bool keeps_to_bandwidth(void)
 }
 
 // throttle-9.
-static bool rebalancing_starts_slowly(void)
+static bool starts_slowly(void)
 {
-    const struct load both = {5, .classes = REPAIR | REBALANCE};
-    run(5000, both);
-    gr_throttle_on_ring(&throttle);
-    bool good = true;
-    for (uint64_t rate = 1024; rate <= 8192; rate *= 2) {
-        run(1000, both);
-        good &= done[GR_WORK_REBALANCE] >= rate && done[GR_WORK_REBALANCE] <= rate * 3 / 2;
-        assert_int_equal(done[GR_WORK_REPAIR], 1000 * MACHINE_SLICES);
-        run(2000, both);
-    }
-    run(1000, both);
-    assert_int_equal(run(1000, both), 2000 * MACHINE_SLICES);
-    return good;
+    const struct load transfer = {5, .classes = REBALANCE};
+    run(10000, (struct load){.latency_ms = 5});
+    bool is_slow = run(500, transfer) <= 512;
+    run(2000, transfer);
+    assert_int_equal(run(1000, transfer), 1000 * MACHINE_SLICES);
+    return is_slow;
 }
 
-// throttle-9.
-static bool rebalancing_resumes_slowly(void)
-{
-    const struct load fast = {5, .classes = REPAIR | REBALANCE};
-    run(5000, fast);
-    assert_int_equal(run(1000, fast), 2000 * MACHINE_SLICES);
-    run(2000, (struct load){80, .classes = REPAIR | REBALANCE});
-    run(2000, fast);
-    run(1000, fast);
-    assert_int_equal(done[GR_WORK_REPAIR], 1000 * MACHINE_SLICES);
-    bool good = done[GR_WORK_REBALANCE] >= 1024 && done[GR_WORK_REBALANCE] <= 2048;
-    run(12000, fast);
-    return good && run(1000, fast) == 2000 * MACHINE_SLICES;
-}
-
-// throttle-9.
+// throttle-3.
 static void test_slow_start_needs_clients(void **state)
 {
     (void)state;
     begin(GR_CANARY_NONE);
+    run(100, (struct load){.latency_ms = 5});
     run(3000, (struct load){.classes = REPAIR});
-    gr_throttle_on_ring(&throttle);
     assert_int_equal(run(100, (struct load){.classes = REBALANCE}), 100 * MACHINE_SLICES);
-    // A joining node gets its first requests after the ring has changed.
-    assert_in_range(run(100, (struct load){5, .classes = REBALANCE}), 100, 130);
 }
 
 // throttle-9. Pieces of any size keep to the limit, and a job that waits is admitted when it wakes.
@@ -245,14 +245,13 @@ static void test_slow_start_with_random_pieces(void **state)
         gr_random_init(&random, seed);
         begin(GR_CANARY_NONE);
         run(2000, (struct load){.latency_ms = 1});
-        gr_throttle_on_ring(&throttle);
-        for (int64_t end_ns = now.ns + gr_span_ms(1000).ns; now.ns < end_ns;) {
+        for (int64_t end_ns = now.ns + gr_span_ms(500).ns; now.ns < end_ns;) {
             assert_true(gr_throttle_admits(&throttle, now, GR_WORK_REBALANCE));
             gr_throttle_pay(&throttle, now, GR_WORK_REBALANCE,
                 1 + gr_random_below(&random, 2 * seed * GR_SLICE_BYTES), 0);
             now = gr_throttle_next(&throttle, now, GR_WORK_REBALANCE);
         }
-        assert_in_range(throttle.cost[GR_WORK_REBALANCE] / GR_SLICE_BYTES, 1024, 1300);
+        assert_in_range(throttle.cost[GR_WORK_REBALANCE] / GR_SLICE_BYTES, 320, 512);
     }
 }
 
@@ -297,8 +296,8 @@ static void test_rules_and_their_mutations(void **state)
     } rules[] = {{survives_slow_quorums, GR_CANARY_NO_BASELINE},
         {shares_by_risk, GR_CANARY_EQUAL_WEIGHTS}, {shares_by_risk, GR_CANARY_STRICT_PRIORITY},
         {keeps_pace, GR_CANARY_NO_CREDIT}, {keeps_to_bandwidth, GR_CANARY_BANDWIDTH_FREE},
-        {rebalancing_starts_slowly, GR_CANARY_NO_SLOW_START},
-        {rebalancing_resumes_slowly, GR_CANARY_NO_SLOW_START}};
+        {starts_slowly, GR_CANARY_NO_SLOW_START}, {delay_stays_small, GR_CANARY_BASELINE_CREEPS},
+        {light_load_tolerates_more, GR_CANARY_LOAD_IGNORED}};
     for (size_t i = 0; i < GR_COUNT(rules); i++) {
         begin(GR_CANARY_NONE);
         if (!rules[i].holds())
@@ -357,8 +356,8 @@ static void test_slices(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_reacts_within_a_second),
-        cmocka_unit_test(test_target_is_the_configured_one),
+        cmocka_unit_test(test_reacts_quickly),
+        cmocka_unit_test(test_delay_follows_the_target),
         cmocka_unit_test(test_sparse),
         cmocka_unit_test(test_percentile),
         cmocka_unit_test(test_burst_and_debt),

@@ -66,10 +66,8 @@ void gr_adopt_ring(struct gr_node *node, const struct gr_ring *ring)
     uint64_t digest = node->ring_digest;
     node->ring_digest = gr_ring_digest(ring) | 1;
     gr_holder_on_ring(node, before);
-    if (node->ring_digest != digest) {
+    if (node->ring_digest != digest)
         report_ring(node);
-        gr_throttle_on_ring(&node->throttle);
-    }
     gr_site_on_ring(node);
     gr_holder_count(node);
     gr_board_on_ring(node, before);

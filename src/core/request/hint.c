@@ -29,7 +29,8 @@
 //       have no other node for its quorum. hint-7 then corrects the target.
 //   hint-10  A node that returns has empty caches, and its reads queue behind the hints of all senders.
 //       The first page on a link is therefore small. The size halves if a page takes half of the
-//       throttle's target longer than the fastest one, and doubles otherwise.
+//       throttle's target longer than the fastest one, and doubles otherwise. The credit that the writes of the
+//       outage have earned (throttle-8) lapses, because all senders would spend it at once.
 //
 //   per owner:  idle --link up, hint stored--> timer, admitted -> page -> deltas -> acks -> page
 //                ^                                                '-- all failed: RETRY_MS --'
@@ -598,6 +599,8 @@ void gr_hint_on_link(struct gr_node *node, uint16_t peer)
     struct gr_owed *owed = gr_hint_owed(node, node->ring->member[peer].id);
     owed->window = 0; // hint-10
     owed->fastest.ns = 0;
+    if (owed->count > 0 && GR_RULE(node, HINT_CREDIT_SAVED))
+        node->throttle.credit[GR_WORK_HINTS] = 0;
     deliver_soon(node, owed, (int64_t)gr_random_below(&node->random, SPREAD_MS));
 }
 

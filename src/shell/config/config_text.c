@@ -465,9 +465,9 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
     [GR_SETTING_BACKGROUND_TARGET] =
         {
             .effect =
-                "The latency target for client requests. While their 99th percentile is "
-                "above it, the node throttles background work such as repair and "
-                "rebalancing. A latency that persists while background work is at its minimum, as with wide-area quorums, is added to the target.",
+                "Scales the delay that background work, such as repair and rebalancing, may add to "
+                "requests. On a busy node it may raise their mean latency by a fortieth of this time, and under "
+                "a light load by up to a fifth. An eighth of the latency without background work is added to that.",
             .when = "Lower it if background work slows down requests. Raise it if repair or "
                     "rebalancing takes too long.",
             .page = "monitoring.md",
