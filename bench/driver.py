@@ -24,6 +24,7 @@ HERE = Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / "test" / folder) for folder in ("proof", "e2e")]
 import lib  # noqa: E402
 import proof  # noqa: E402
+from preload import preloadable  # noqa: E402
 
 MIB = 1 << 20
 READY_S_MAX, IDLE_S_MAX = 60, 900
@@ -170,6 +171,18 @@ class Gramme(lib.Demo):
         super().__exit__(failure)
         if failure is None:
             shutil.rmtree(self.dir)
+
+    def allow_anonymous(self) -> tuple[str, ...]:
+        """For a cluster with TLS. Returns the options with which the load generator uses TLS."""
+        admin(self.port(1), "acl", "setuser", "default", "on", "nopass", "--credentials", f"{self.dir}/credentials")
+        return "--tls-ca", f"{self.dir}/n1/data/ca.pem"
+
+    def slow_syncs(self, ms: int) -> None:
+        """Call this before the cluster starts."""
+        library, why = preloadable(str(HERE / "slow_sync.c"))
+        if library is None:
+            raise RuntimeError(f"slow_sync.c cannot be preloaded: {why}")
+        self.settings |= {"LD_PRELOAD": library, "SLOW_SYNC_MS": str(ms)}
 
     def pid(self, node: int) -> int:
         return int(self.pids()[f"n{node}"])

@@ -11,6 +11,7 @@ class DelayedCluster(Cluster):
     def __init__(self, nodes: int, delay_ms: int) -> None:
         super().__init__(nodes=nodes, partitions=1024, options=["--http", "off"])
         self.delay_ms = delay_ms
+        self.ports: list[int] = list(map(self.port, self.nodes))
         self.directions = list(itertools.permutations(self.nodes, 2))
 
     def open_relay(self) -> None:

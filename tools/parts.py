@@ -36,6 +36,8 @@ SUITE, PROOF, BENCH = "test/e2e/{name}/run", "test/proof/{name}", "bench/{name}"
 SIMULATOR = "{build}/sim/gramme-sim"
 SCHEDULES = "python3 test/model/replay_schedules.py {build}/test/model/model_replay"
 DURABILITY = "bench/workloads basic --engine rocksdb,memory --durability commit,interval"
+TLS_NEIGHBORS = "crowd,hot,lock,compute,calls,deletes,ingest"
+SLOW_RELEASE = "bench/workloads --release latest --seconds 2"
 RECOVERIES = " ".join(f"bench/recovery/{name}" for name in ("scale", "wide", "outage", "backup", "planned"))
 IO_THREADS = "E2E_IO_THREADS=2"  # on any machine; test/proof/threads also runs these suites with none
 
@@ -132,10 +134,14 @@ TABLE = [
     Row("bench/collections", "scale", f"{BENCH} --rounds 1"),
     Row("bench/coordination", "scale", f"{BENCH} --rounds 1 --seconds 3 --rate 200"),
     Row("bench/neighbors bench/interference", "bench", BENCH, "bench"),
+    Row("bench/neighbors/tls", "bench", "bench/neighbors --tls --io-threads 1 --only " + TLS_NEIGHBORS, "bench"),
+    Row("bench/neighbors/ingestion", "bench", "bench/neighbors --only ingest --seconds 300 --rounds 1", "bench"),
     Row("bench/cores", "bench", BENCH, releases="0.3.0:optimized"),
     Row("bench/transactions", "bench", BENCH, releases="0.3.0:optimized 0.4.0:optimized"),
     Row("bench/transactions", "scale", f"{BENCH} --rounds 1", releases="0.3.0:optimized 0.4.0:optimized"),
     Row("bench/release", "bench", "bench/workloads --release latest --rounds 5", releases="latest:optimized"),
+    Row("bench/release/slow-disk", "bench", f"{SLOW_RELEASE} --sync-ms 10", releases="latest:optimized"),
+    Row("bench/release/distance", "bench", f"{SLOW_RELEASE} --round-trip-ms 80", releases="latest:optimized"),
     Row("bench/durability", "bench", f"{DURABILITY} --wait-each"),
     Row("bench/durability", "scale", f"{DURABILITY} --alone --rounds 1"),
     Row("bench/tls", "bench", "bench/workloads basic --alone --tls off,peers,all"),
