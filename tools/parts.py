@@ -36,7 +36,7 @@ SUITE, PROOF, BENCH = "test/e2e/{name}/run", "test/proof/{name}", "bench/{name}"
 SIMULATOR = "{build}/sim/gramme-sim"
 SCHEDULES = "python3 test/model/replay_schedules.py {build}/test/model/model_replay"
 DURABILITY = "bench/workloads basic --engine rocksdb,memory --durability commit,interval"
-TLS_NEIGHBORS = "crowd,hot,lock,compute,calls,deletes,ingest"
+TLS_NEIGHBORS = "crowd,hot,lock,compute,json,calls,deletes,ingest"
 SLOW_RELEASE = "bench/workloads --release latest --seconds 2"
 RECOVERIES = " ".join(f"bench/recovery/{name}" for name in ("scale", "wide", "outage", "backup", "planned"))
 IO_THREADS = "E2E_IO_THREADS=2"  # on any machine; test/proof/threads also runs these suites with none

@@ -19,7 +19,7 @@
 //   script-5  Lua 5.1 hashes at most 32 bytes of a string, so creating many similar strings takes
 //       quadratic time. The script can therefore pause at each argument and reply element.
 //   script-6  After PATIENT_SECONDS a script runs for as long as it pauses. Otherwise one busy client would make a
-//       script of two seconds exceed SECONDS_MAX.
+//       script of two seconds exceed SECONDS_MAX. Only one script at a time does so, because two would fill the loop.
 //
 //   start -step-> running -call, pause-> waiting -step-> running ... -> done, failed
 //   end: allowed in any state
@@ -252,9 +252,13 @@ static void pause_for(struct gr_script *script, int64_t ns)
 }
 
 // script-6.
-static bool is_patient(const struct gr_script *script, uint64_t now)
+static bool hurries(const struct gr_script *script, uint64_t now)
 {
-    return now - script->begun_ns < PATIENT_SECONDS * (uint64_t)1000000000;
+    struct gr_scripts *scripts = script->scripts;
+    if (scripts->hurrying == NULL &&
+        now - script->begun_ns >= PATIENT_SECONDS * (uint64_t)1000000000)
+        scripts->hurrying = script;
+    return scripts->hurrying == script;
 }
 
 // script-1.
@@ -267,7 +271,7 @@ static void end_slice(struct gr_script *script, uint64_t now)
     int64_t began = script->cpu_ns;
     script->cpu_ns = thread_cpu_ns();
     int64_t overrun = began == 0 ? 0 : script->cpu_ns - began - 2 * (int64_t)SLICE_NS;
-    int64_t rest = is_patient(script, now) ? REST : 1;
+    int64_t rest = hurries(script, now) ? 1 : REST;
     script->slice_ns = 0;
     bool competes = *host->input != script->input;
     script->input = *host->input;
@@ -283,7 +287,7 @@ static void count_time(struct gr_script *script)
     script->total_ns += now - script->counted_ns;
     script->slice_ns += now - script->counted_ns;
     script->counted_ns = now;
-    if (script->slice_ns >= (is_patient(script, now) ? SLICE_NS : REST_NS_MIN))
+    if (script->slice_ns >= (hurries(script, now) ? REST_NS_MIN : SLICE_NS))
         end_slice(script, now);
     check_bounds(script, now);
 }
@@ -364,6 +368,8 @@ static struct gr_script_news step(struct gr_script *script, struct gr_bytes repl
 
 static void end(struct gr_script *script)
 {
+    if (script->scripts->hurrying == script)
+        script->scripts->hurrying = NULL;
     gr_reply_parser_deinit(&script->parser);
     gr_arena_deinit(&script->arena);
     gr_writer_deinit(&script->result);

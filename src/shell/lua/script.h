@@ -18,7 +18,8 @@ struct gr_scripts_host {
 };
 
 struct gr_scripts {
-    struct gr_redis_scripts face; // what sessions are given
+    const struct gr_script *hurrying; // script-6, or NULL
+    struct gr_redis_scripts face;     // what sessions are given
     struct gr_scripts_host host;
     struct gr_map by_name;
     struct gr_list known; // the one that was used last is last
