@@ -190,8 +190,9 @@ void gr_redis_transaction_failed(
                  (call->cmd->needs_locks && result->err == GR_ERR_KEY_LOCKED) ||
                  (is_fatal && call->cmd->ask.verb != GR_VERB_LOAD);
     if (fails && result->outcome > tx->failure.outcome) {
+        if (tx->failure.err != GR_ERR_LIMIT_READ) // Other refusals say that nothing was done.
+            tx->refusal.size = 0;
         tx->failure = *result; // only its numbers are used
-        tx->refusal.size = 0;
     }
     if (is_fatal)
         gr_redis_combine_cancel(session);

@@ -208,20 +208,20 @@ static void leave(struct gr_script *script)
 // script-2.
 static void check_bounds(struct gr_script *script, uint64_t now)
 {
-    char text[160];
+    char text[192];
     bool late = now - script->begun_ns > SECONDS_MAX * (uint64_t)1000000000;
     if (!script->starved && !late && script->steps <= STEPS_MAX)
         return;
     script->exceeds_limit |= script->starved || late;
     snprintf(text, sizeof text,
-        "ERR script aborted: it exceeded the limit of %d %s; its writes are %srolled back",
+        "ERR script aborted: it exceeded the limit of %d %s; its %s rolled back",
         script->starved ? GR_SCRIPT_BYTES_MAX >> 20
         : late          ? SECONDS_MAX
                         : STEPS_MAX,
         script->starved ? "MiB of memory (less when many scripts run at once)"
         : late          ? "seconds"
                         : "steps",
-        script->exceeds_limit ? "" : "not ");
+        script->exceeds_limit ? "uncommitted writes are" : "writes are not");
     script->news = (struct gr_script_news){.what = GR_SCRIPT_FAILED, .text = gr_bytes_text(text)};
     if (script->starved && script->word != NULL)
         script->news.text = gr_bytes_text(
