@@ -165,8 +165,8 @@ static void hints_start_slowly(void)
     fill("k", 900, 1, NULL);
     trio_pass(3000);
     // In a larger cluster, the writes of its own partitions would have earned this.
-    gr_throttle_credit(&((struct gr_node *)trio_node(C))->throttle, GR_WORK_HINTS,
-        UINT64_C(900) * GR_RECORD_COST);
+    gr_throttle_credit(
+        &((struct gr_node *)trio_node(C))->throttle, GR_WORK_HINTS, UINT64_C(900) * GR_RECORD_COST);
     trio_drop(GR_MSG_PROBE, true);
     trio_heal();
     trio_pass(1000);
@@ -479,6 +479,17 @@ static void exchanges_overlap(void)
     trio_check(seen.ms <= INT64_C(14) * TRIO_DELAY_MS, "26 pages take far fewer round trips");
 }
 
+// flow-5.
+static void small_copies_cost_a_record(void)
+{
+    enum { KEYS = 2000 };
+    trio_anew_with(2);
+    begin_transfer(KEYS, 1);
+    (void)recover(C, C);
+    trio_check(
+        stats(C).work_slices[GR_WORK_REBALANCE] >= KEYS / GR_SLICE_RECORDS, "each copy is charged");
+}
+
 // flow-2. A partition has 1.6 MiB, and the budget is 1 MiB.
 static void memory_is_shared(void)
 {
@@ -668,6 +679,7 @@ int main(void)
         {"a partition that is behind is scrubbed first", behind_is_scrubbed_first, 2,
             {GR_CANARY_SCRUB_IN_ORDER}},
         {"exchanges overlap", exchanges_overlap, 2, {GR_CANARY_ONE_EXCHANGE, GR_CANARY_NO_WINDOW}},
+        {"small copies cost a record", small_copies_cost_a_record, 2, {0}},
         {"exchanges share their memory", memory_is_shared, 2, {GR_CANARY_EXCHANGES_UNBOUNDED}},
         {"the last copy is critical", last_copy_is_critical, 2, {GR_CANARY_RISK_IGNORED}},
         {"the bandwidth is limited", bandwidth_is_limited, 2, {GR_CANARY_BANDWIDTH_FREE}},

@@ -144,6 +144,7 @@ static enum gr_err read_records(
         last = at;
         err = gr_disk_gather_row(&gather, key, value);
         if (gather.resume.size > 0) {
+            page->tombstones += gr_store_scan_skipped(*scan);
             gr_store_scan_close(*scan);
             *scan = gr_store_scan_open(filling->store, filling->snapshot, gather.resume, to);
         }
@@ -260,7 +261,7 @@ enum gr_err gr_scan_run(struct gr_store *store, struct gr_store_snapshot *snapsh
     struct filling filling = {.store = store, .snapshot = snapshot, .page = page, .arena = arena};
     err = page->kind == GR_SCAN_RECORDS ? read_records(&scan, range.to, &filling)
                                         : read_index(scan, &filling);
-    page->tombstones = gr_store_scan_skipped(scan);
+    page->tombstones += gr_store_scan_skipped(scan);
     gr_store_scan_close(scan);
     if (err == GR_OK || err == GR_ERR_NOT_FOUND)
         return GR_OK;
