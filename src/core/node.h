@@ -486,7 +486,7 @@ struct gr_node_stats {
     uint64_t background_bytes;             // that count against the bandwidth limit
     uint32_t background_rate;              // slices per second that may begin now
     struct gr_span foreground_p99;         // of the last look; 0 = there was nothing
-    struct gr_span background_target;      // above which background work yields
+    struct gr_span background_target;      // gr_throttle_target
 };
 struct gr_node_stats gr_node_stats(const struct gr_node *node);
 // stats.memory alone.

@@ -104,7 +104,7 @@ enum gr_config_kind {
     X(QUEUE_WAIT_MAX, "queue_wait_max", SPAN, "5s", 1, 60000, "",                                  \
         "maximum queueing time before a request fails with BUSY")                                  \
     X(BACKGROUND_TARGET, "background_target", SPAN, "50ms", 1, 60000, "",                          \
-        "latency target from which background work is throttled")                                  \
+        "scale of the delay that background work may add to requests")                             \
     X(FRAME_VERSION, "frame_version", COUNT, "8", GR_FRAME_VERSION_MIN, GR_FRAME_VERSION, "",      \
         "highest peer protocol version that this node uses")                                       \
     X(LOG_LEVEL, "log_level", CHOICE, "info", 0, 0, "error warn info debug",                       \
