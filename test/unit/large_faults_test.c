@@ -156,6 +156,28 @@ static void expires_while_its_actor_retires(void)
     trio_check(trio_rows(A, GR_DISK_PENDING) == 0, "the write has finished");
 }
 
+// execute-5. The owners are about to stop, so C coordinates without a replica and remembers its increment.
+static void reads_a_field_beside_its_own_share(void)
+{
+    trio_anew_with(2);
+    use_tiny_sizes(GR_WRITE_ELEMENTS);
+    trio_expect(A, "HSET h a 1 b 2 c 3 d 4 e 5 f 6 g 7 i 8", "8");
+    trio_mend();
+    for (int node = A; node <= B; node++)
+        trio_event(
+            node, (struct gr_event){.type = GR_EVENT_SERVICE, .service = GR_SERVICE_DRAINING});
+    trio_expect(C, "HINCRBY h d 10", "14");
+    trio_expect(C, "MULTI", "OK");
+    queue(C, "HGET h a");
+    queue(C, "HGET h d");
+    queue(C, "HLEN h");
+    trio_expect(C, "EXEC", "[1 14 8]");
+    trio_expect(C, "MULTI", "OK");
+    queue(C, "HGETALL h");
+    queue(C, "DEL h");
+    trio_expect(C, "EXEC", "[[a 1 b 2 c 3 d 14 e 5 f 6 g 7 i 8] 1]");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -169,6 +191,8 @@ int main(void)
             {GR_CANARY_HEAD_AFTER_CORRUPTION}},
         {"a silent loss during repair deletes nothing", loses_the_key_before_the_head, 1,
             {GR_CANARY_HEAD_UNVERIFIED}},
+        {"a block reads a field beside its own share", reads_a_field_beside_its_own_share, 2,
+            {GR_CANARY_OWNERLESS_UNSCOPED}},
         {"an expiry outlasts its actor", expires_while_its_actor_retires, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));

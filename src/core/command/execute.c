@@ -366,8 +366,7 @@ static void on_local_read(struct gr_node *node, struct gr_task *task, const stru
         start_read(node, task, WHOLE);
         return;
     }
-    own = gr_record_copy(&node->scratch, &own, false); // the write replaces the entry
-    struct gr_record seen = gr_record_merge(&node->scratch, read, &own);
+    struct gr_record seen = gr_task_ownerless_state(node, task, &own, read);
     gr_floors_cut(node, gr_ring_partition(node->ring, key_of(task)->slot), key_of(task), &seen);
     seen = gr_change_prove(&node->scratch, &seen, NULL, node->config.canary);
     if (task->command.kind == GR_COMMAND_RUN)

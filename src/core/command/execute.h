@@ -75,6 +75,9 @@ struct gr_scope gr_task_own_scope(struct gr_node *node, const struct gr_task *ta
 // The state to decide on. `op` has the key's latch, and has read `own`.
 struct gr_record gr_task_state(struct gr_node *node, const struct gr_task *task,
     const struct gr_keyop *op, const struct gr_record *own, const struct gr_record *read);
+// execute-5. Merges the read with `own`, the writes that this node remembers (ownerless.c), as far as it covers them.
+struct gr_record gr_task_ownerless_state(struct gr_node *node, const struct gr_task *task,
+    const struct gr_record *own, const struct gr_record *read);
 // get-4, for the quorum read and this node's replica.
 bool gr_task_parts_suffice(struct gr_node *node, const struct gr_task *task,
     const struct gr_record *read, const struct gr_record *own, const struct gr_record *seen);

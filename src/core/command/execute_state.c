@@ -136,6 +136,30 @@ struct gr_scope gr_task_own_scope(struct gr_node *node, const struct gr_task *ta
     return gr_scope_join(arena, &asked, &read);
 }
 
+// A merge would take an element that a part has left out for a removed one, or for one with a single share.
+struct gr_record gr_task_ownerless_state(struct gr_node *node, const struct gr_task *task,
+    const struct gr_record *own, const struct gr_record *read)
+{
+    struct gr_arena *arena = &node->scratch;
+    struct gr_record kept = gr_record_copy(arena, own, false); // the write replaces the entry
+    if (!gr_record_is_part(read) || kept.folder == NULL || !GR_RULE(node, OWNERLESS_UNSCOPED))
+        return gr_record_merge(arena, read, &kept);
+    struct gr_scope scope = gr_command_scope(&task->command);
+    bool is_complete = !scope.all && !gr_scope_selects(&scope); // The read has all of the scope.
+    struct gr_record asked = gr_folder_part(arena, &kept, &scope);
+    struct gr_element *element = gr_arena_array(arena, struct gr_element, kept.folder->count);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < kept.folder->count; i++) {
+        const struct gr_element *at = &kept.folder->element[i];
+        bool is_asked = is_complete && !gr_record_empty(gr_folder_find(&asked, at->type, at->name));
+        if (is_asked || at->type == GR_TYPE_END ||
+            !gr_record_empty(gr_folder_find(read, at->type, at->name)))
+            element[count++] = *at;
+    }
+    kept.folder = gr_folder_make(arena, element, count, NULL);
+    return gr_record_merge(arena, read, &kept);
+}
+
 struct gr_record gr_task_state(struct gr_node *node, const struct gr_task *task,
     const struct gr_keyop *op, const struct gr_record *own, const struct gr_record *read)
 {
