@@ -62,6 +62,19 @@ static void a_lone_replica_is_verified(void)
     trio_everywhere("GET k", "v");
 }
 
+// get_degraded-5. While the answer of A is set aside, the hint that C keeps for A takes its position.
+static void a_lone_owner_is_asked_again(void)
+{
+    trio_anew_with(2);
+    trio_cut(A);
+    trio_expect(C, "SET k v", "OK");
+    trio_drop(GR_MSG_DELTA, true);
+    trio_restart_without(A, NULL);
+    trio_cut(B);
+    trio_link(A, C, true);
+    trio_expect(C, "GET k", "v");
+}
+
 // R = W = 1, so that B can flush without A.
 static void a_flush_is_not_undone(void)
 {
@@ -287,6 +300,7 @@ int main(void)
             {GR_CANARY_HINTS_ALONE}},
         {"a busy owner is not replaced", a_busy_owner_is_not_replaced, 1, {GR_CANARY_HINTS_ALONE}},
         {"a lone replica is verified", a_lone_replica_is_verified, 2, {GR_CANARY_LONE_BELIEVED}},
+        {"a lone owner is asked again", a_lone_owner_is_asked_again, 2, {GR_CANARY_OWNER_UNASKED}},
         {"a flush is not undone", a_flush_is_not_undone, 1, {GR_CANARY_FLUSH_UNSHARED}},
         {"removals and TTL updates work", removals_and_ttl_updates_work, 2, {0}},
         {"a miss is refused", a_miss_is_refused, 2, {GR_CANARY_MISS_ACCEPTED}},

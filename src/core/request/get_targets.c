@@ -204,6 +204,10 @@ static int next_position(struct gr_node *node, const struct gr_get *get)
     const uint16_t *owner = get->list.voter;
     uint8_t may = gr_get_may_count(get), wants = wanted(get);
     bool any = gr_need_met(&get->need, may) || get->options.pr > 0 || get->options.explain;
+    // get_degraded-1 needs the answer of an owner, even if a hint has filled its position meanwhile.
+    any |= get->voted != 0 &&
+           gr_get_count(get, GR_GET_ANSWERED) + gr_get_count(get, GR_GET_ASKED) == 0 &&
+           GR_RULE(node, OWNER_UNASKED);
     int best = -1;
     bool best_helps = false;
     for (int i = 0; i < get->list.n; i++) {
