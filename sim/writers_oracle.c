@@ -119,6 +119,16 @@ static void count_plain_sets(struct sim *sim, struct sim_writer_key *key, enum s
         sim_count(sim, SIM_SINGLE_WRITER, verdict);
 }
 
+// writers_excuses-1, writers_excuses-4. A value that a plain SET has not seen stays as a sibling. A delete that
+// misses it too makes it visible, whether or not that delete is acknowledged.
+static void uncover_siblings(
+    struct sim_writer_key *key, const struct sim_writer_op *del, unsigned missed)
+{
+    for (struct sim_writer_op *set = key->op; set < del; set++)
+        if (sim_writer_is_plain(set))
+            set->spared |= missed & ~set->covered;
+}
+
 void sim_writers_check(struct sim *sim, struct sim_writer_key *key, bool is_final)
 {
     int index = key->count - 1;
@@ -131,6 +141,8 @@ void sim_writers_check(struct sim *sim, struct sim_writer_key *key, bool is_fina
     struct expected before = expect(sim, key, index, missed);
     // A write that an earlier operation has replaced stays replaced, unless a reply misses that operation.
     op->spared = sim_writer_is_plain(op) ? missed : 0;
+    if (op->verb == SIM_WRITER_DEL && op->outcome == GR_INDETERMINATE && op->readers != 0)
+        uncover_siblings(key, op, missed);
     if (sim_writer_is_acknowledged(op)) // writers_oracle-3
         key->excuse = excuse;
     if (is_done && sim_writer_is_plain(op))
