@@ -20,6 +20,7 @@
 //       outcome was.
 //   progress-7  A command may find its key locked while an earlier command on that key has met a fault
 //       and is overdue. Without an owner, that command keeps the lock until its write ends (execute-5).
+//       At a failing coordinator it can also outlast the NO_REPLY that its client has got.
 //   progress-8  A request that may use a degraded read needs one voter, and a fallback node for each
 //       further one. Its node must have known throughout that the other owners were unreachable.
 //       An owner at another site can replace the fallback node (get_degraded-6). A command may be refused if the
@@ -133,7 +134,12 @@ static struct sim_op *find_op(struct sim *sim, struct gr_request_id id)
     return id.run == 0x51 ? &sim->oracle.op[id.number - 1] : NULL;
 }
 
-static void note_locked(struct sim *sim, int from, int to);
+static void note_result(struct sim *sim, int to, uint64_t route)
+{
+    for (struct sim_typed_op *op = sim->typed.op; op < sim->typed.op + sim->typed.count; op++)
+        if (op->request.node == to && op->request.route == route)
+            op->request.route = 0;
+}
 
 void sim_progress_sent(struct sim *sim, int from, int to, const struct gr_message *message)
 {
@@ -141,14 +147,16 @@ void sim_progress_sent(struct sim *sim, int from, int to, const struct gr_messag
         note_voter(sim, from, false);
     if (message->type == GR_MSG_DRAW)
         note_draw(sim, from, to, &message->key);
-    if (message->type == GR_MSG_RESULT && message->result->err == GR_ERR_KEY_LOCKED)
-        note_locked(sim, from, to);
+    if (message->type == GR_MSG_RESULT)
+        note_result(sim, to, message->id);
     if (message->type == GR_MSG_DELTA)
         note_receiver(sim, to, message);
     struct sim_op *op =
         message->type == GR_MSG_COMMAND ? find_op(sim, message->command->request.id) : NULL;
-    if (op != NULL)
-        op->coordinator = 1u << to;
+    if (op == NULL)
+        return;
+    op->coordinator = 1u << to;
+    op->route = message->id;
 }
 
 // progress-8.
@@ -362,6 +370,16 @@ static bool has_overdue_request(
     return false;
 }
 
+// Its sender may have given up, but a failing coordinator can still be running it.
+static bool runs_at_coordinator(
+    const struct sim *sim, const struct sim_op *other, const struct sim_op *op)
+{
+    return other->route != 0 && other->coordinator == op->coordinator &&
+           sim->now - other->issued_ns < 2 * sim->node[op->node].config.write_timeout.ns &&
+           is_overdue_before(sim, other, op) &&
+           had_failing_coordinator(sim, op, reachable(sim, op, op->node));
+}
+
 // progress-7.
 static bool is_behind_failing_command(const struct sim *sim, const struct sim_op *op)
 {
@@ -372,25 +390,26 @@ static bool is_behind_failing_command(const struct sim *sim, const struct sim_op
     }
     for (const struct sim_typed_op *other = sim->typed.op; other < sim->typed.op + sim->typed.count;
          other++)
-        behind |= has_overdue_request(sim, other, op);
+        behind |=
+            has_overdue_request(sim, other, op) || runs_at_coordinator(sim, &other->request, op);
     return behind && is_command(op);
 }
 
-static void check_locked(const struct sim *sim, struct sim_op *op, int from, int to)
+static void check_waiter(const struct sim *sim, const struct sim_op *ended, struct sim_op *op)
 {
-    if (op->node == to && op->coordinator == 1U << from)
-        op->was_behind_fault = is_behind_failing_command(sim, op);
+    op->was_behind_fault |= is_command(op) && is_overdue_before(sim, ended, op) &&
+                            sim->now - op->issued_ns >= sim->node[op->node].config.write_timeout.ns;
 }
 
-// progress-7 applies when the coordinator refuses. The earlier command may end while that refusal is in flight.
-static void note_locked(struct sim *sim, int from, int to)
+// progress-7. A command that has spent its whole timeout behind `ended` may get its refusal a moment later.
+static void note_waiters(struct sim *sim, const struct sim_op *ended)
 {
     for (int c = 0; c < sim->clients.count; c++)
         if (sim->clients.client[c].waits_for >= 0)
-            check_locked(sim, &sim->oracle.op[sim->clients.client[c].waits_for], from, to);
+            check_waiter(sim, ended, &sim->oracle.op[sim->clients.client[c].waits_for]);
     for (struct sim_typed_op *op = sim->typed.op; op < sim->typed.op + sim->typed.count; op++)
         if (op->in_flight > 0)
-            check_locked(sim, &op->request, from, to);
+            check_waiter(sim, ended, &op->request);
 }
 
 static enum sim_verdict find_excuse(const struct sim *sim, const struct sim_op *op, unsigned nodes)
@@ -501,6 +520,7 @@ void sim_progress_end(struct sim *sim, const struct sim_op *op, const char *name
     const struct gr_result *result)
 {
     sim_progress_step(sim, op->node); // it may have refused work in this very step
+    note_waiters(sim, op);
     unsigned nodes = reachable(sim, op, op->node);
     if (result->degraded && result->err == GR_OK && is_wrongly_degraded(sim, op, result))
         sim_oracle_fail(&sim->oracle, "%s %d must not be degraded", name, number);

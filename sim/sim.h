@@ -95,9 +95,10 @@ struct sim_op {
     bool mixed_types; // its key is written as several types
     unsigned voters;  // when it began, a bit each
     unsigned listed;  // as voters by its node then, likewise
-    unsigned coordinator;   // the last node that it was sent to as a command, likewise
-    unsigned drawers;       // the owners that were asked for its dot
-    bool was_behind_fault;  // when its coordinator last refused a locked key (progress-7)
+    unsigned coordinator;  // the last node that it was sent to as a command, likewise
+    unsigned drawers;      // the owners that were asked for its dot
+    bool was_behind_fault; // for its whole timeout (progress-7)
+    uint64_t route; // the call that has sent it to its coordinator, until that has sent a result
     unsigned receivers;     // the nodes that were sent its write
     bool lost_copy;         // a disk that had it was lost, rolled back or corrupt,
     bool false_vote;        // and its node may have answered gets without it
