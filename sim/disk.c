@@ -575,7 +575,7 @@ void sim_disk_sums(
     struct gr_effect all = {.scan = GR_SCAN_RECORDS, .partition = partition, .limit = UINT32_MAX};
     struct gr_event page;
     sim_disk_scan(disk, ring->partitions, &all, &arena, &page);
-    must(page.status);
+    sums->is_unreadable = page.status != GR_OK;
     memset(sums->leaf, 0, GR_MERKLE_LEAVES_MAX * sizeof *sums->leaf);
     for (uint32_t i = 0; i < page.entry_count; i++) {
         const struct gr_entry *at = &page.entry[i];
@@ -594,6 +594,7 @@ void sim_disk_forge(struct sim_disk *disk, const struct gr_ring *ring, uint32_t 
     struct gr_sum leaf[GR_MERKLE_LEAVES_MAX];
     struct sim_sums sums = {.leaf = leaf};
     sim_disk_sums(disk, ring, partition, &sums);
+    gr_assert(!sums.is_unreadable);
     // Any key's removal writes the partition's row: this one's name is in nobody's way.
     struct gr_store_write write = {
         .number = disk->applied + 1,

@@ -30,7 +30,9 @@ static void audit_tree(struct sim *sim, int n, uint32_t partition)
     sim_disk_sums(&host->disk, &sim->ring, partition, &sums);
     const struct gr_sum *tree = gr_node_tree(host->node, partition);
     uint32_t leaves = gr_merkle_leaves(&sim->ring);
-    if (tree == NULL)
+    if (sums.is_unreadable)
+        sim_oracle_fail(&sim->oracle, "node %d keeps a corrupt row in partition %u", n, partition);
+    else if (tree == NULL)
         sim_oracle_fail(
             &sim->oracle, "node %d has never read its partition %u whole", n, partition);
     else if (memcmp(tree, leaf, leaves * sizeof *tree) != 0)
@@ -80,15 +82,16 @@ static const char *first_difference(
     return NULL;
 }
 
-static bool keeps_context(struct sim *sim)
+// A sweep or a scrub has work left. Equal trees show neither.
+static bool needs_scan(struct sim *sim)
 {
     struct gr_sum leaf[GR_MERKLE_LEAVES_MAX];
-    for (int n = 0; n < sim->node_count && !has_gaps(sim); n++)
+    for (int n = 0; n < sim->node_count; n++)
         for (uint32_t p = 0; p < sim->ring.partitions; p++) {
             struct sim_sums sums = {.leaf = leaf};
             if (is_source(sim, n, p))
                 sim_disk_sums(&sim->node[n].disk, &sim->ring, p, &sums);
-            if (sums.leftover > 0)
+            if (sums.is_unreadable || (sums.leftover > 0 && !has_gaps(sim)))
                 return true;
         }
     return false;
@@ -99,7 +102,7 @@ void sim_audit_replicas(struct sim *sim)
     int a = 0, b = 0;
     uint32_t partition = 0;
     const char *what = first_difference(sim, &a, &b, &partition);
-    for (int look = 0; look < LOOKS_MAX && (what != NULL || keeps_context(sim)); look++) {
+    for (int look = 0; look < LOOKS_MAX && (what != NULL || needs_scan(sim)); look++) {
         sim_run_until(sim, sim->now + LOOK_EVERY_MS * (int64_t)MS);
         what = first_difference(sim, &a, &b, &partition);
     }

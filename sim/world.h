@@ -79,6 +79,7 @@ uint64_t sim_disk_hints(struct sim_disk *disk, uint64_t owner);
 void sim_disk_forge(struct sim_disk *disk, const struct gr_ring *ring, uint32_t partition);
 // What a partition's records add up to, leaf by leaf.
 struct sim_sums {
+    bool is_unreadable;  // The other fields are then incomplete.
     struct gr_sum *leaf; // GR_MERKLE_LEAVES_MAX of them; set to zero first
     int64_t count;       // keys with siblings
     uint32_t leftover;   // keys with left-over context
