@@ -359,7 +359,7 @@
     X(NO_EARLY_READ, "no-early-read", "unit/claim", "a command reads only after its slow claim is granted") \
     X(EARLY_READ_STALE, "early-read-stale", "unit/claim", "a command uses a read from before a rival's write") \
     X(LEAVER_ABORTS, "leaver-aborts", "unit/claim", "a former owner refuses the commits of its locks") \
-    X(SCRUB_UNPAUSED, "scrub-unpaused", "unit/recovery", "a requested scrub does not pause for clients") \
+    X(SCRUB_UNPAUSED, "scrub-unpaused", "unit/scrub", "a requested scrub does not pause for clients") \
     X(BANDWIDTH_FREE, "bandwidth-free", "unit/throttle", "background work ignores the bandwidth limit") \
     X(EMPTY_UNASKED, "empty-unasked", "script/transfer_unfinished", "a member that holds no partition is never a source") \
     X(OWNERS_EXCLUDE, "owners-exclude", "script/transfer_mutual", "a new owner that waits for another serves no exchange") \

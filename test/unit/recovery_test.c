@@ -346,35 +346,6 @@ static void begin_hint_delivery(void)
     trio_pass(300);
 }
 
-// The time until B has scrubbed each partition once more.
-static int64_t scrub_ms(bool has_clients)
-{
-    uint64_t passes = stats(B).passes;
-    int64_t begun = trio_ms();
-    while (stats(B).passes < passes + PARTITIONS && trio_ms() - begun < WAIT_MS_MAX) {
-        for (int i = 0; i < 10 && has_clients; i++)
-            trio_expect(B, "GET k", "v");
-        trio_pass(10);
-    }
-    return trio_ms() - begun;
-}
-
-// scrub-2, scrub-8. Each partition is one page.
-static void requested_scrub_yields_to_clients(void)
-{
-    const int64_t reading_ms = (int64_t)PARTITIONS * TRIO_SCRUB_PAGE_MS;
-    trio_expect(B, "SET k v", "OK");
-    for (int has_clients = 0; has_clients <= 1; has_clients++) {
-        trio_restart_without(B, NULL);
-        trio_check(scrub_ms(has_clients) < reading_ms * 5 / 4, "a first scrub does not pause");
-        trio_event(B,
-            (struct gr_event){.type = GR_EVENT_REPAIR, .repair = {GR_REPAIR_SCRUB, GR_REPAIR_ALL}});
-        int64_t paused_ms = scrub_ms(has_clients) - reading_ms;
-        trio_check(paused_ms / TRIO_SCRUB_PAGE_MS == (has_clients ? 3 * (PARTITIONS - 1) : 0),
-            "a requested scrub pauses only for clients");
-    }
-}
-
 // scrub-6. Each partition is one page.
 static void scrub_yields_to_hints(void)
 {
@@ -669,8 +640,6 @@ int main(void)
             {GR_CANARY_UNHURRIED, GR_CANARY_CONTEXTS_OFFERED}},
         {"pages of hints follow the delay", hint_pages_adapt, 2, {GR_CANARY_NO_WINDOW}},
         {"pages of copies are evenly spaced", pages_are_spaced, 2, {GR_CANARY_NO_WINDOW}},
-        {"a requested scrub yields to clients", requested_scrub_yields_to_clients, 2,
-            {GR_CANARY_SCRUB_UNPAUSED}},
         {"a scrub yields to hints", scrub_yields_to_hints, 2, {GR_CANARY_HINTS_RACED}},
         {"hints go before fetches", hints_go_before_fetches, 2, {GR_CANARY_HINTS_RACED}},
         {"hints go before comparisons", hints_go_first, 2, {GR_CANARY_HINTS_RACED}},

@@ -3,6 +3,8 @@
 #include "store/store.h"
 #include "test/unit/large_keys.h"
 
+enum { PARTITIONS = 4, WAIT_MS_MAX = 120000 };
+
 static uint64_t scrubs_of(int node)
 {
     return gr_node_stats(trio_node(node)).passes;
@@ -104,11 +106,42 @@ static void stripping_takes_one_note(void)
     gr_watch_close(node, &watch, strip.partition);
 }
 
+// The time until B has scrubbed each partition once more.
+static int64_t scrub_ms(bool has_clients)
+{
+    uint64_t passes = scrubs_of(B);
+    int64_t begun = trio_ms();
+    while (scrubs_of(B) < passes + PARTITIONS && trio_ms() - begun < WAIT_MS_MAX) {
+        for (int i = 0; i < 10 && has_clients; i++)
+            trio_expect(B, "GET k", "v");
+        trio_pass(10);
+    }
+    return trio_ms() - begun;
+}
+
+// scrub-2, scrub-8. Each partition is one page.
+static void requested_scrub_yields_to_clients(void)
+{
+    const int64_t reading_ms = (int64_t)PARTITIONS * TRIO_SCRUB_PAGE_MS;
+    trio_expect(B, "SET k v", "OK");
+    for (int has_clients = 0; has_clients <= 1; has_clients++) {
+        trio_restart_without(B, NULL);
+        trio_check(scrub_ms(has_clients) < reading_ms * 5 / 4, "a first scrub does not pause");
+        trio_event(B,
+            (struct gr_event){.type = GR_EVENT_REPAIR, .repair = {GR_REPAIR_SCRUB, GR_REPAIR_ALL}});
+        int64_t paused_ms = scrub_ms(has_clients) - reading_ms;
+        trio_check(paused_ms / TRIO_SCRUB_PAGE_MS == (has_clients ? 3 * (PARTITIONS - 1) : 0),
+            "a requested scrub pauses only for clients");
+    }
+}
+
 int main(void)
 {
     static const struct trio_story story[] = {
         {"leaving starts no scrub", leaving_starts_no_scrub, 2, {GR_CANARY_SCRUB_EARLY}},
         {"periodic scrubs continue", periodic_scrubs_continue, 2, {0}},
+        {"a requested scrub yields to clients", requested_scrub_yields_to_clients, 2,
+            {GR_CANARY_SCRUB_UNPAUSED}},
         {"all paged keys are checked", all_paged_keys_are_checked, 2, {0}},
         {"a requested scrub checks the pages, and ends", job_checks_pages, 1, {0}},
         {"stripping contexts does not fill a watch", stripping_takes_one_note, 2, {0}},
