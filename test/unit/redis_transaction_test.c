@@ -196,10 +196,32 @@ static void prefetch_respects_key_patterns(void **state)
     expect(":5\r\n");
 }
 
+static struct gr_instant running_clock(void *arg)
+{
+    static int64_t ns;
+    (void)arg;
+    return (struct gr_instant){ns += 1000};
+}
+
+// redis_time-1. The microseconds wrap between two readings of the clock, while the cluster time stands still.
+static void time_never_falls(void **state)
+{
+    (void)state;
+    host.session->host.now = running_clock;
+    for (int64_t us = 990; us < 1000; us++) {
+        int64_t before = host.shared.time_us = host.wall.ms * 1000 + 900;
+        while (running_clock(NULL).ns / 1000 % 1000 != us)
+            continue;
+        say("TIME\r\n");
+        assert_true(host.shared.time_us > before);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         REDIS_TEST(restart_keeps_age_and_database),
+        REDIS_TEST(time_never_falls),
         REDIS_TEST(restarts_end),
         REDIS_TEST(failed_commit_is_one_error),
         REDIS_TEST(later_part_fails),

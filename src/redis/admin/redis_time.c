@@ -17,9 +17,9 @@ GR_REDIS_RUN(time)
 {
     const struct gr_redis_host *host = &session->host;
     struct gr_wall wall = host->wall(host->host);
+    int64_t clock_us = wall.ms * 1000 + host->now(host->host).ns / 1000 % 1000;
     int64_t us = host->shared->time_us =
-        GR_MAX(wall.ms * 1000 + host->now(host->host).ns / 1000 % 1000,
-            gr_time_if_near(host->shared->time_us, wall) + 1);
+        GR_MAX(clock_us, gr_time_if_near(host->shared->time_us, wall) + 1);
     if (cmd->inner)
         session->transaction.tag.time_us = us;
     char digits[GR_DECIMAL_BYTES];
