@@ -339,6 +339,8 @@
     X(HEDGE_ONCE, "hedge-once", "script/get_two_late", "a get replaces only one of two replicas that are late at once") \
     X(HINTS_UNSOUGHT, "hints-unsought", "script/get_substitute", "a degraded read does not look for hints first") \
     X(OWNERLESS_UNSCOPED, "ownerless-unscoped", "unit/large_faults", "a remembered increment merges with a read of other fields") \
+    X(REMOVED_STAYS_SUMMED, "removed-stays-summed", "unit/large_faults", "a key that is removed as unreadable stays in the Merkle tree") \
+    X(SCRUB_SPANS_DAMAGE, "scrub-spans-damage", "unit/large_faults", "a scrub that began before a corruption provides the Merkle tree") \
     X(OWNER_UNASKED, "owner-unasked", "unit/degraded", "a lone owner is not asked again once a hint has its position") \
     X(LONE_BELIEVED, "lone-believed", "unit/degraded", "the absence at a lone unverified replica is believed") \
     X(FLUSH_UNSHARED, "flush-unshared", "unit/degraded", "a fallback node does not send its flush watermarks") \

@@ -90,6 +90,29 @@ static void repairs_a_corrupt_page(void)
     trio_everywhere("ZSCORE z late", "50");
 }
 
+// damage-6. A scan reads only the intact row of the key, and the key is removed afterwards.
+static void restores_a_key_that_a_scrub_has_counted(void)
+{
+    use_tiny_sizes(GR_WRITE_ELEMENTS);
+    for (int i = 0; i < 150; i++)
+        trio_check(trio_ask(A, "SADD z m%d", i)[0] == '1', "a member is added");
+    uint32_t rows = trio_rows(B, GR_DISK_RECORD);
+    for (int ms = -TRIO_SCRUB_PAGE_MS; ms < 5 * TRIO_SCRUB_PAGE_MS; ms += TRIO_SCRUB_PAGE_MS / 2) {
+        if (ms >= 0) { // the first scrub is in progress
+            trio_restart_without(B, NULL);
+            trio_pass(ms);
+        }
+        corrupt_member(B, "m7");
+        trio_expect(B, "SISMEMBER z m7", "1");
+        trio_mend();
+        bool is_restored = trio_rows(B, GR_DISK_RECORD) == rows;
+        trio_check(is_restored, "repair restores the key");
+        if (!is_restored)
+            return;
+        trio_expect(B, "SCARD z", "150");
+    }
+}
+
 // offer_pages-3. B has merged all pages of a key, and the head is still on its way.
 static void repair_up_to_the_head(int initiator)
 {
@@ -187,6 +210,8 @@ int main(void)
         {"a read survives the loss of the replica that is ahead", reads_without_a_lost_leader, 1,
             {0}},
         {"repair meets a corrupt page", repairs_a_corrupt_page, 1, {0}},
+        {"repair restores a key that a scrub has counted", restores_a_key_that_a_scrub_has_counted,
+            1, {GR_CANARY_REMOVED_STAYS_SUMMED, GR_CANARY_SCRUB_SPANS_DAMAGE}},
         {"corruption during repair deletes nothing", finds_corruption_before_the_head, 1,
             {GR_CANARY_HEAD_AFTER_CORRUPTION}},
         {"a silent loss during repair deletes nothing", loses_the_key_before_the_head, 1,

@@ -10,6 +10,7 @@ struct gr_scrub {
     struct gr_timer timer;
     struct gr_range range;
     uint32_t partition; // The latest scrub began on this partition.
+    uint32_t damages;   // That partition had this corruption count at the start.
     bool building;      // Some partition has not been scrubbed yet.
     bool asked_for;     // The scrub began after an operator requested it.
     struct gr_instant asked;

@@ -146,6 +146,7 @@ void gr_scrub_timer(struct gr_node *node)
         }
         uint32_t p = scrub->partition;
         scrub->asked_for = gr_job_wants_read(node, p);
+        scrub->damages = node->partition[p].damages;
         if (node->partition[p].cached == GR_CACHED_SOME && node->config.cache_keys_percent > 0)
             node->partition[p].cached = GR_CACHED_FILLING;
         gr_range_open(node, &scrub->range, on_page, p, gr_merkle_first(node->ring, p, 0),
@@ -166,6 +167,9 @@ static void compare(struct gr_node *node, struct gr_partition *p, struct gr_rang
 {
     gr_assert(range->frontier == range->end && range->leaf != NULL);
     node->stats.passes++;
+    struct gr_scrub *scrub = &node->repair->scrub;
+    bool is_outdated =
+        scrub->damages != p->damages && GR_RULE(node, SCRUB_SPANS_DAMAGE); // damage-6
     bool same = range->count == p->count || !GR_RULE(node, SUM_IGNORED);
     same &= gr_damage_agrees(node, range->sum, p->sum);
     if (p->leaf != NULL)
@@ -173,12 +177,11 @@ static void compare(struct gr_node *node, struct gr_partition *p, struct gr_rang
             same = gr_damage_agrees(node, range->leaf[i], p->leaf[i]);
     if (!same && !is_being_summed(node, p))
         gr_damage_unsummed(node, range->partition, GR_DAMAGE_SCRUB_CHECKSUM);
-    struct gr_scrub *scrub = &node->repair->scrub;
     if (scrub->asked_for && scrub->paged_keys.count > 0) // scrub-5
         scrub->unreported = (int32_t)range->partition;
     else if (scrub->asked_for)
         gr_job_read(node, range->partition);
-    if (p->leaf != NULL)
+    if (p->leaf != NULL || is_outdated)
         return;
     // What was read is what is there: from now on count, sum and tree say so.
     p->urgent = p->is_behind = false;

@@ -21,6 +21,9 @@
 //       that key takes its place.
 //   damage-5  Count, sum and tree are made those of what is there by a scrub, before any exchange;
 //       from then on a difference is a new damage, also while the old one is still owed for.
+//   damage-6  The hash of an unreadable key is unknown, so its removal cannot correct a checksum. The removal
+//       therefore counts as a new corruption, and only a scrub that begins afterwards provides the tree.
+//       Otherwise the trees would be equal, and no exchange would restore the key.
 //
 //   sound --row unreadable, sums differ, a peer shows what was lost here--> owed, clock empty
 //     ^                                                                 | scrub, exchanges

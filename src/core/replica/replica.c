@@ -630,6 +630,8 @@ void gr_replica_on_read(struct gr_node *node, const struct gr_event *event)
         (gr_keyop_is_reader(op) ? op->scope.all : op->step <= GR_STEP_HEAD)) {
         if (op->step > GR_STEP_KEPT) // a write is merged whole
             op->step = op->hides ? GR_STEP_KEPT : GR_STEP_HEAD;
+        if (!gr_keyop_is_reader(op) && GR_RULE(node, REMOVED_STAYS_SUMMED)) // damage-6
+            gr_damage_partition(node, op->partition, GR_DAMAGE_RECORD_UNREADABLE);
         op->switches = false;
         status = GR_OK;
         stored = GR_RECORD_NOTHING;
