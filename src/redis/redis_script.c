@@ -9,6 +9,8 @@
 //   redis_script-2  If a script has written, its error never has a prefix that makes client
 //       libraries retry it (redis_calls-3).
 //   redis_script-3  A script leaves the state of the connection unchanged.
+//   redis_script-4  A script that exceeds a limit fails its transaction (redis_transaction-6). If it catches that
+//       error, it may continue only outside a block, and only if it never writes.
 //
 // Owns: the state of the session's running script (session->run).
 #include <string.h>
@@ -141,6 +143,15 @@ static struct gr_redis_command *failure(struct gr_redis *session, struct gr_byte
     return cmd;
 }
 
+// redis_script-4.
+static bool only_reads(const struct gr_redis *session, const struct gr_script_news *news)
+{
+    const struct gr_redis_spec *spec =
+        news->what == GR_SCRIPT_CALLS ? gr_redis_find(news->word[0]) : NULL;
+    return !session->transaction.block && !session->run.wrote &&
+           (spec == NULL || !(spec->flags & GR_REDIS_WRITE));
+}
+
 struct gr_redis_command *gr_redis_script_next(struct gr_redis *session)
 {
     struct gr_redis_run *run = &session->run;
@@ -154,9 +165,9 @@ struct gr_redis_command *gr_redis_script_next(struct gr_redis *session)
     gr_redis_prefetch_reply(&run->prefetch, gr_writer_bytes(&run->reply));
     news = session->host.scripts->step(run->script, gr_writer_bytes(&run->reply));
     gr_writer_clear(&run->reply);
-    if (news.exceeds_limit && news.what != GR_SCRIPT_FAILED) { // The script has used pcall.
+    if (news.exceeded != NULL && news.what != GR_SCRIPT_FAILED && !only_reads(session, &news)) {
         news.what = GR_SCRIPT_FAILED;
-        news.text = gr_bytes_text(GR_SCRIPT_REPLY_TOO_LARGE);
+        news.text = gr_bytes_text(news.exceeded);
     }
     if (news.what == GR_SCRIPT_CALLS)
         return call_or_prefetch(session, &news);
@@ -169,7 +180,7 @@ struct gr_redis_command *gr_redis_script_next(struct gr_redis *session)
         news.what == GR_SCRIPT_FAILED ? failure(session, news.text) : NULL;
     if (cmd == NULL)
         gr_write_bytes(gr_redis_sink(session), news.text);
-    else if (news.exceeds_limit)
+    else if (news.exceeded != NULL)
         gr_redis_transaction_over_limit(session, cmd);
     gr_redis_script_end(session);
     return cmd;

@@ -16,10 +16,9 @@ struct gr_script_news {
     uint32_t count;
     struct gr_span rest;  // RESTS: so long, that others may work
     struct gr_bytes text; // DONE: its reply, in RESP. FAILED: an error, with its first word
-    bool exceeds_limit;   // of size, memory or time (redis_transaction-6)
+    // NULL, or a static error text: the script has exceeded a limit that Redis lacks (redis_script-4).
+    const char *exceeded;
 };
-
-#define GR_SCRIPT_REPLY_TOO_LARGE "ERR the reply is too large for a script"
 
 // Who keeps and runs scripts (shell/lua/script.h). A name is the SHA-1 of the source, in lower case.
 struct gr_redis_scripts {

@@ -51,7 +51,14 @@ static const char compare[] =
     "  check(pattern(6), replacement(3), subject(10), math.random(-12, 12))\n"
     "end";
 
-// Replaces the scheduler of scripts, which is then not linked.
+// These two replace the scheduler and the state pool of scripts, which are then not linked.
+struct gr_script *gr_script_of(lua_State *lua)
+{
+    static struct gr_script script;
+    (void)lua;
+    return &script;
+}
+
 void gr_script_work(lua_State *lua, uint64_t steps)
 {
     (void)lua;

@@ -212,16 +212,15 @@ static void check_bounds(struct gr_script *script, uint64_t now)
     bool late = now - script->begun_ns > SECONDS_MAX * (uint64_t)1000000000;
     if (!script->starved && !late && script->steps <= STEPS_MAX)
         return;
-    script->exceeds_limit |= script->starved || late;
+    script->exceeded = "ERR script aborted";
     snprintf(text, sizeof text,
-        "ERR script aborted: it exceeded the limit of %d %s; its %s rolled back",
+        "ERR script aborted: it exceeded the limit of %d %s; its uncommitted writes are rolled back",
         script->starved ? GR_SCRIPT_BYTES_MAX >> 20
         : late          ? SECONDS_MAX
                         : STEPS_MAX,
         script->starved ? "MiB of memory (less when many scripts run at once)"
         : late          ? "seconds"
-                        : "steps",
-        script->exceeds_limit ? "uncommitted writes are" : "writes are not");
+                        : "steps");
     script->news = (struct gr_script_news){.what = GR_SCRIPT_FAILED, .text = gr_bytes_text(text)};
     if (script->starved && script->word != NULL)
         script->news.text = gr_bytes_text(
@@ -362,7 +361,7 @@ static struct gr_script_news step(struct gr_script *script, struct gr_bytes repl
         script->cpu_ns = thread_cpu_ns();
     gr_fiber_resume(script->fiber);
     script->counted_ns = 0;
-    script->news.exceeds_limit = script->exceeds_limit;
+    script->news.exceeded = script->exceeded;
     return script->news;
 }
 

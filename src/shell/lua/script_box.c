@@ -106,6 +106,8 @@ static int before_hex(lua_State *lua)
 static void weigh(lua_State *lua, int depth, size_t *bytes)
 {
     *bytes += 4 + (lua_type(lua, -1) == LUA_TSTRING ? lua_objlen(lua, -1) : 0);
+    if (*bytes > JSON_BYTES_MAX)
+        gr_script_of(lua)->exceeded = "ERR the data is too large for cjson.encode";
     if (*bytes > JSON_BYTES_MAX || depth > GR_SCRIPT_JSON_DEPTH_MAX || !lua_checkstack(lua, 3))
         luaL_error(
             lua, "Cannot serialise, larger than %d MiB or excessive nesting", JSON_BYTES_MAX >> 20);

@@ -20,8 +20,8 @@ struct gr_script {
     const struct gr_redis *session;
     lua_State *lua;
     size_t bytes;
-    bool starved;       // it has asked for more than it may have
-    bool exceeds_limit; // as in struct gr_script_news
+    const char *exceeded; // as in struct gr_script_news
+    bool starved;         // it has asked for more than it may have
     bool resp3;
     bool has_json; // cjson is open, which holds memory that only lua_close frees
     struct gr_fiber *fiber;

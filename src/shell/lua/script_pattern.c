@@ -42,6 +42,8 @@ struct matcher {
     } capture[CAPTURES_MAX];
 };
 
+static const char too_complex[] = "ERR pattern is too complex";
+
 static void fail(const struct matcher *matcher, const char *text)
 {
     luaL_error(matcher->lua, "%s", text);
@@ -55,11 +57,13 @@ static void count_steps(struct matcher *matcher, size_t steps)
         return;
     matcher->checked_steps = matcher->steps;
     gr_script_work(matcher->lua, 0);
-    if (matcher->steps > STEPS_MAX)
-        luaL_error(matcher->lua,
-            "pattern is too complex: matching took more than %d steps; anchor it with ^ or use "
-            "fewer repetitions",
-            STEPS_MAX);
+    if (matcher->steps <= STEPS_MAX)
+        return;
+    gr_script_of(matcher->lua)->exceeded = too_complex;
+    luaL_error(matcher->lua,
+        "pattern is too complex: matching took more than %d steps; anchor it with ^ or use "
+        "fewer repetitions",
+        STEPS_MAX);
 }
 
 // ---- character classes -----------------------------------------------------------------------
@@ -282,8 +286,10 @@ static void matcher_init(struct matcher *matcher, lua_State *lua, bool may_ancho
     matcher->begin = luaL_checklstring(lua, 1, &size);
     matcher->end = matcher->begin + size;
     const char *pattern = luaL_checklstring(lua, 2, &size);
-    if (size > PATTERN_BYTES_MAX)
+    if (size > PATTERN_BYTES_MAX) {
+        gr_script_of(lua)->exceeded = too_complex;
         luaL_error(lua, "pattern is too complex: it is longer than %d bytes", PATTERN_BYTES_MAX);
+    }
     matcher->anchored = may_anchor && pattern[0] == '^';
     matcher->pattern = pattern + matcher->anchored;
     matcher->steps = matcher->checked_steps = 0;

@@ -67,6 +67,12 @@ static bool refuse(lua_State *lua, const char *text)
     return !push_named(lua, "err", gr_bytes_text(text));
 }
 
+static bool refuse_size(lua_State *lua, const char *text)
+{
+    gr_script_of(lua)->exceeded = text;
+    return refuse(lua, text);
+}
+
 // Converts all arguments to the words of a command. False: an error is on the stack.
 static bool read_words(lua_State *lua, struct gr_bytes **ret_word)
 {
@@ -89,7 +95,7 @@ static bool read_words(lua_State *lua, struct gr_bytes **ret_word)
         }
         bytes += word[i].size;
         if (word[i].size > GR_VALUE_BYTES_MAX || bytes > GR_SCRIPT_BYTES_MAX)
-            return refuse(lua,
+            return refuse_size(lua,
                 "ERR command is too large: the limits are 8 MiB per argument and 32 MiB per command");
     }
     *ret_word = word;
@@ -126,10 +132,8 @@ static bool ask(lua_State *lua)
         return false;
     const struct gr_reply *reply =
         parse_reply(lua, gr_script_call(lua, word, (uint32_t)lua_gettop(lua)));
-    if (reply == NULL) {
-        gr_script_of(lua)->exceeds_limit = true;
-        return refuse(lua, GR_SCRIPT_REPLY_TOO_LARGE);
-    }
+    if (reply == NULL)
+        return refuse_size(lua, "ERR the reply is too large for a script");
     push_reply(lua, reply);
     return reply->type != GR_REPLY_ERROR;
 }
@@ -365,8 +369,10 @@ static void write_value(lua_State *lua, const struct gr_resp *resp, int depth)
 {
     char text[TEXT_BYTES];
     gr_script_work(lua, 1);
-    if (depth > DEPTH_MAX || !lua_checkstack(lua, 4))
+    if (depth > DEPTH_MAX || !lua_checkstack(lua, 4)) {
+        gr_script_of(lua)->exceeded = "ERR the script's result is nested too deeply";
         luaL_error(lua, "the script's result is nested more than %d tables deep", DEPTH_MAX);
+    }
     if (lua_type(lua, -1) == LUA_TSTRING) {
         gr_resp_bulk(resp, bytes_at(lua, -1));
     } else if (lua_type(lua, -1) == LUA_TNUMBER) {
@@ -385,7 +391,7 @@ static void write_value(lua_State *lua, const struct gr_resp *resp, int depth)
         gr_resp_null(resp);
     }
     if (resp->to->bad) {
-        gr_script_of(lua)->exceeds_limit = true;
+        gr_script_of(lua)->exceeded = "ERR the script's result is too large";
         luaL_error(lua, "the script's result exceeds %d MiB", GR_SCRIPT_BYTES_MAX >> 20);
     }
 }
