@@ -25,9 +25,9 @@
 //   throttle-9  The rate is at most GROWTH_MAX times the recent use. A new ring or a returning node starts work on
 //       all nodes at once, before any of them has measured its effect.
 //   throttle-10  Scans yield to two kinds of work whose latency is not measured, but still read one page per gap.
-//       A flush waits for every member, and test suites flush many times per second, so reclaiming yields to
+//       A flush waits for every member, and test suites flush many times per second, so its purge yields to
 //       it. Scrubs yield to a backlog of hints, because both at once would overload a cold node.
-//   throttle-11  A class can rest after a page, for REST_MS_MAX at most. Continuous scans reduce the capacity of
+//   throttle-11  A scan can rest after a page, for REST_MS_MAX at most. Continuous scans reduce the capacity of
 //       the event loop, yet delay each request too little for throttle-1 to react.
 //   throttle-12  The tolerated delay is a part of the configured target plus a part of the baseline. Below 2,000
 //       requests per second the first part grows, up to LIGHT_LOAD_FACTOR times. The connections that a delay
@@ -222,28 +222,26 @@ static void yield(struct gr_scan_pause *pause, struct gr_instant until, int64_t 
 void gr_throttle_on_flush(struct gr_throttle *throttle, struct gr_instant now)
 {
     if (GR_RULE_OF(throttle->canary, PURGE_UNPAUSED))
-        yield(&throttle->pause[GR_WORK_RECLAIM], gr_instant_after(now, gr_span_ms(FLUSH_MS)),
+        yield(&throttle->pause[GR_PAUSE_PURGE], gr_instant_after(now, gr_span_ms(FLUSH_MS)),
             FLUSH_GAP_MS);
 }
 
 void gr_throttle_on_hints(struct gr_throttle *throttle, struct gr_instant until)
 {
-    if (!GR_RULE_OF(throttle->canary, HINTS_RACED))
-        return;
-    yield(&throttle->pause[GR_WORK_FIRST_SCRUB], until, HINTS_GAP_MS);
-    yield(&throttle->pause[GR_WORK_SCRUB], until, HINTS_GAP_MS);
+    if (GR_RULE_OF(throttle->canary, HINTS_RACED))
+        yield(&throttle->pause[GR_PAUSE_SCRUB], until, HINTS_GAP_MS);
 }
 
 void gr_throttle_rest(
-    struct gr_throttle *throttle, struct gr_instant now, enum gr_work work, struct gr_span rest)
+    struct gr_throttle *throttle, struct gr_instant now, enum gr_pause kind, struct gr_span rest)
 {
-    gr_assert(rest.ns >= 0);
-    throttle->pause[work].rests_until.ns = now.ns + GR_MIN(rest.ns, REST_MS_MAX * MILLION);
+    gr_assert(rest.ns >= 0 && kind != GR_PAUSE_NONE);
+    throttle->pause[kind].rests_until.ns = now.ns + GR_MIN(rest.ns, REST_MS_MAX * MILLION);
 }
 
-struct gr_instant gr_throttle_scans_at(const struct gr_throttle *throttle, enum gr_work work)
+struct gr_instant gr_throttle_scans_at(const struct gr_throttle *throttle, enum gr_pause kind)
 {
-    const struct gr_scan_pause *pause = &throttle->pause[work];
+    const struct gr_scan_pause *pause = &throttle->pause[kind];
     int64_t yields_ns = pause->yields_until.ns;
     if (GR_RULE_OF(throttle->canary, PURGE_STARVED))
         yields_ns = GR_MIN(yields_ns, pause->began.ns + pause->gap.ns);
@@ -444,10 +442,10 @@ bool gr_work_begin(struct gr_node *node, enum gr_work work, struct gr_timer *ret
     return is_admitted;
 }
 
-bool gr_work_begin_scan(
-    struct gr_node *node, enum gr_work work, uint64_t cost, struct gr_timer *retry)
+bool gr_work_begin_scan(struct gr_node *node, enum gr_work work, enum gr_pause kind, uint64_t cost,
+    struct gr_timer *retry)
 {
-    struct gr_instant at = gr_throttle_scans_at(&node->throttle, work);
+    struct gr_instant at = gr_throttle_scans_at(&node->throttle, kind);
     if (!gr_instant_reached(node->now, at))
         return wait_until(node, retry, (struct gr_instant){at.ns + JITTER_NS});
     uint64_t credit = node->throttle.credit[work];
@@ -455,7 +453,7 @@ bool gr_work_begin_scan(
     bool is_admitted = gr_work_admits(node, work, retry);
     if (is_admitted) {
         gr_work_pay(node, work, cost, 0);
-        node->throttle.pause[work].began = node->now;
+        node->throttle.pause[kind].began = node->now;
     }
     node->throttle.credit[work] = credit;
     return is_admitted;

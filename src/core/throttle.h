@@ -53,7 +53,10 @@ struct gr_look {
     struct gr_instant began;
 };
 
-// throttle-10, throttle-11. When a class may read the next page of a scan.
+// The scans that pause between their pages. Several can belong to one class of work.
+enum gr_pause { GR_PAUSE_NONE, GR_PAUSE_PURGE, GR_PAUSE_GARBAGE, GR_PAUSE_SCRUB, GR_PAUSE_KINDS };
+
+// throttle-10, throttle-11. When a scan may read its next page.
 struct gr_scan_pause {
     struct gr_instant began; // the previous page
     struct gr_instant rests_until;
@@ -76,7 +79,7 @@ struct gr_throttle {
     struct gr_instant refuses_until; // throttle-4
     // throttle-1. These sums fade with time. `used` leaves out the cost that credit has paid.
     int64_t latency_us, samples, used;
-    struct gr_scan_pause pause[GR_WORK_CLASSES];
+    struct gr_scan_pause pause[GR_PAUSE_KINDS];
     struct gr_span p99;             // of the last look, or 0
     struct gr_span baseline;        // throttle-5
     uint64_t cost[GR_WORK_CLASSES]; // paid since init
@@ -95,9 +98,9 @@ void gr_throttle_on_flush(struct gr_throttle *throttle, struct gr_instant now);
 void gr_throttle_on_hints(struct gr_throttle *throttle, struct gr_instant until);
 // throttle-11.
 void gr_throttle_rest(
-    struct gr_throttle *throttle, struct gr_instant now, enum gr_work work, struct gr_span rest);
-// The end of the class's pause between two pages of a scan. It may be in the past.
-struct gr_instant gr_throttle_scans_at(const struct gr_throttle *throttle, enum gr_work work);
+    struct gr_throttle *throttle, struct gr_instant now, enum gr_pause kind, struct gr_span rest);
+// The end of the pause between two pages of a scan. It may be in the past.
+struct gr_instant gr_throttle_scans_at(const struct gr_throttle *throttle, enum gr_pause kind);
 // True if the class may start a piece of work. Asking costs nothing.
 bool gr_throttle_admits(struct gr_throttle *throttle, struct gr_instant now, enum gr_work work);
 // Charges the class for work, and for bytes that it has sent to or received from peers. The unit of

@@ -87,6 +87,22 @@ static void job_checks_pages(void)
         !node->board->job_open && node->board->job_found > 0, "the job reports the corruption");
 }
 
+// throttle-10. Each page of garbage has one row.
+static void flushes_do_not_delay_garbage(void)
+{
+    fill();
+    trio_pass(10000); // the throttle of an idle node is at its highest rate
+    trio_expect(B, "SELECT 1", "OK");
+    trio_expect(B, "FLUSHDB", "OK");
+    trio_expect(A, "DEL z", "1");
+    for (int i = 0; i < 50; i++) {
+        trio_expect(B, "FLUSHDB", "OK");
+        trio_pass(10);
+    }
+    trio_check(
+        trio_reached(A, GR_PROBE_GARBAGE_DELETED) >= MEMBERS, "the rows are deleted meanwhile");
+}
+
 // The members are newer than the watch, like those that its exchange brings.
 static void stripping_takes_one_note(void)
 {
@@ -144,6 +160,7 @@ int main(void)
             {GR_CANARY_SCRUB_UNPAUSED}},
         {"all paged keys are checked", all_paged_keys_are_checked, 2, {0}},
         {"a requested scrub checks the pages, and ends", job_checks_pages, 1, {0}},
+        {"a series of flushes does not delay garbage", flushes_do_not_delay_garbage, 2, {0}},
         {"stripping contexts does not fill a watch", stripping_takes_one_note, 2, {0}},
     };
     return trio_tell(story, GR_COUNT(story));

@@ -263,7 +263,7 @@ static void test_pauses_with_random_events(void **state)
         struct gr_random random;
         gr_random_init(&random, seed);
         begin(GR_CANARY_NONE);
-        struct gr_scan_pause *pause = &throttle.pause[GR_WORK_RECLAIM];
+        struct gr_scan_pause *pause = &throttle.pause[GR_PAUSE_PURGE];
         int64_t flushed_ns = 0, rest_ms = 0;
         pause->began = now;
         for (int step = 0; step < 5000; step++) {
@@ -276,13 +276,13 @@ static void test_pauses_with_random_events(void **state)
             bool is_due = waited_ms >= GR_MIN(rest_ms, 1000) &&
                           (waited_ms >= 100 || now.ns - flushed_ns >= 20 * (int64_t)MS);
             assert_int_equal(
-                gr_instant_reached(now, gr_throttle_scans_at(&throttle, GR_WORK_RECLAIM)), is_due);
-            assert_true(gr_instant_reached(now, gr_throttle_scans_at(&throttle, GR_WORK_SCRUB)));
+                gr_instant_reached(now, gr_throttle_scans_at(&throttle, GR_PAUSE_PURGE)), is_due);
+            assert_true(gr_instant_reached(now, gr_throttle_scans_at(&throttle, GR_PAUSE_GARBAGE)));
             if (!is_due)
                 continue;
             pause->began = now;
             rest_ms = gr_random_chance(&random, 50) ? (int64_t)gr_random_below(&random, 1500) : 0;
-            gr_throttle_rest(&throttle, now, GR_WORK_RECLAIM, gr_span_ms(rest_ms));
+            gr_throttle_rest(&throttle, now, GR_PAUSE_PURGE, gr_span_ms(rest_ms));
         }
     }
 }

@@ -71,7 +71,7 @@ static void on_page(struct gr_node *node, const struct gr_page *page, const stru
 static void read_page(struct gr_node *node, struct gr_cleanup *cleanup)
 {
     const struct gr_cleanup_job *job = cleanup->job;
-    if (!gr_work_begin_scan(node, job->work, job->page_cost, &cleanup->timer))
+    if (!gr_work_begin_scan(node, job->work, job->pause, job->page_cost, &cleanup->timer))
         return;
     cleanup->pending = 1;
     struct gr_page page = {.on_read = on_page, .call = index_of(node, cleanup)};

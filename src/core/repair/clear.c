@@ -43,6 +43,7 @@ static void close_partition(struct gr_node *node, uint32_t partition, bool is_co
 }
 
 const struct gr_cleanup_job gr_clear_job = {.work = GR_WORK_RECLAIM,
+    .pause = GR_PAUSE_PURGE,
     .page_cost = GR_RECORD_COST,
     .operation = GR_KEYOP_CLEAR,
     .open = open_partition,

@@ -22,7 +22,7 @@ static uint32_t page_rows(const struct gr_node *node)
 static void rest(struct gr_node *node)
 {
     gr_throttle_rest(
-        &node->throttle, node->now, GR_WORK_RECLAIM, gr_span_ms(page_rows(node) / ROWS_PER_MS));
+        &node->throttle, node->now, GR_PAUSE_GARBAGE, gr_span_ms(page_rows(node) / ROWS_PER_MS));
 }
 
 // All partitions share one index of old generations.
@@ -54,5 +54,8 @@ static bool on_page(struct gr_node *node, struct gr_cleanup *cleanup, const stru
     return true;
 }
 
-const struct gr_cleanup_job gr_garbage_job = {
-    .work = GR_WORK_RECLAIM, .page_cost = GR_RECORD_COST, .open = open_index, .on_page = on_page};
+const struct gr_cleanup_job gr_garbage_job = {.work = GR_WORK_RECLAIM,
+    .pause = GR_PAUSE_GARBAGE,
+    .page_cost = GR_RECORD_COST,
+    .open = open_index,
+    .on_page = on_page};

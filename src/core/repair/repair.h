@@ -350,6 +350,7 @@ void gr_job_ended(struct gr_node *node, uint16_t peer, uint32_t partition, enum 
 
 struct gr_cleanup_job {
     enum gr_work work;
+    enum gr_pause pause;
     uint64_t page_cost;
     enum gr_keyop_kind operation; // It runs on each selected key.
     bool needs_space;             // No key starts below the disk reserve.

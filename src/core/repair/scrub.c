@@ -112,7 +112,7 @@ static void pause_after_page(struct gr_node *node)
     bool yields = node->stats.unread == 0 && gr_throttle_p99(&node->throttle).ns > 0 &&
                   GR_RULE(node, SCRUB_UNPAUSED);
     int64_t pages = work_of(node) == GR_WORK_SCRUB ? 1 : yields ? PAUSE_PAGES : 0;
-    gr_throttle_rest(&node->throttle, node->now, work_of(node),
+    gr_throttle_rest(&node->throttle, node->now, GR_PAUSE_SCRUB,
         (struct gr_span){pages * (node->now.ns - scrub->asked.ns)});
 }
 
@@ -121,7 +121,7 @@ static void ask(struct gr_node *node)
     struct gr_scrub *scrub = &node->repair->scrub;
     gr_assert(scrub->range.link.in && scrub->range.page == NULL); // scrub-2
     if (!node->scrub_urgent &&
-        !gr_work_begin_scan(node, work_of(node), GR_RECORD_COST, &scrub->timer))
+        !gr_work_begin_scan(node, work_of(node), GR_PAUSE_SCRUB, GR_RECORD_COST, &scrub->timer))
         return;
     scrub->asked = node->now;
     gr_range_ask(node, &scrub->range, gr_repair_page_keys(node));

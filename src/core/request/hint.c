@@ -293,7 +293,7 @@ void gr_hint_timer(struct gr_node *node, struct gr_timer *timer)
         return;
     if (node->store != GR_OK)
         deliver_soon(node, owed, RETRY_MS);
-    else if (gr_work_begin_scan(node, GR_WORK_HINTS, GR_SLICE_BYTES, timer))
+    else if (gr_work_begin_scan(node, GR_WORK_HINTS, GR_PAUSE_NONE, GR_SLICE_BYTES, timer))
         scan_page(node, owed);
 }
 
