@@ -21,6 +21,7 @@
 //   redis_budget-7  While the scheduler makes a connection wait, it starts no command, and its commands send no
 //       further request. These continue: a transaction, which holds locks; the session of redis_budget-3; the
 //       steps of a read of several large keys; and a command that began SLOWED_MS_MAX ago, whose client would time out.
+//       A command with a timeout of its own does not wait either, unless it is pipelined. That timeout is strict.
 //   redis_budget-8  On an overloaded node, the first read of a connection counts like the recent first reads of others.
 //       Otherwise new connections would wait here in the order of their arrival, and all be late. A read with
 //       a large reservation never becomes overdue (start_queue-3), because it would keep the others here.
@@ -116,7 +117,9 @@ bool gr_redis_must_continue(const struct gr_redis *session, const struct gr_redi
 {
     const struct gr_redis_shared *shared = session->host.shared;
     bool is_old = shared->now.ns - cmd->sample.began.ns >= gr_span_ms(SLOWED_MS_MAX).ns;
-    return cmd->inner || (cmd->link.in && (is_old || shared->budget.finisher == session));
+    bool has_timeout = cmd->ask.timeout.ns > 0 || session->caller.timeout.ns > 0;
+    return cmd->inner || (has_timeout && session->burst <= 1) ||
+           (cmd->link.in && (is_old || shared->budget.finisher == session));
 }
 
 bool gr_redis_budget_refuses(const struct gr_redis *session, const struct gr_redis_command *cmd)

@@ -89,6 +89,21 @@ static void slowed_connection(void **state)
     expect("*2\r\n+OK\r\n$1\r\n1\r\n");
 }
 
+// redis_budget-7.
+static void slowed_with_timeout(void **state)
+{
+    (void)state;
+    static struct gr_account account = {.must_wait = true};
+    host.session->account = &account;
+    say("GR.GET a TIMEOUT 100\r\n");
+    assert_int_equal(gr_redis_reads(host.session), 1);
+    host_answer_all(&host);
+    say("GR.GET a TIMEOUT 100\r\nGR.GET b TIMEOUT 100\r\n");
+    assert_int_equal(gr_redis_reads(host.session), 1);
+    host_answer_all(&host);
+    assert_int_equal(gr_redis_reads(host.session), 0);
+}
+
 // start_queue-3.
 static void lone_command(void **state)
 {
@@ -157,6 +172,7 @@ int main(void)
         REDIS_TEST(shared_budget),
         REDIS_TEST(slow_start),
         REDIS_TEST(slowed_connection),
+        REDIS_TEST(slowed_with_timeout),
         REDIS_TEST(lone_command),
         REDIS_TEST(first_read_in_overload),
         REDIS_TEST(slowed_command),
