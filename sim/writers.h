@@ -52,7 +52,8 @@ struct sim_writer_op {
     struct gr_dot reset; // of the second write of a plain SET (reset-2)
     int sender;          // of its write
     unsigned covered;    // earlier operations in the context of that write
-    unsigned spared;     // those that a plain SET may have left (writers_excuses-4)
+    unsigned may_miss;   // those that a plain SET need not have seen (writers_excuses-4)
+    unsigned spared;     // those that it may have left visible
     unsigned holders;    // the owners that had it at its reply
 };
 
@@ -125,6 +126,9 @@ void sim_writers_note_begin(struct sim *sim, struct sim_writer_key *key, struct 
 void sim_writers_note_answer(
     const struct sim *sim, const struct sim_writer_key *key, struct sim_writer_op *op, int node);
 void sim_writers_note_end(struct sim *sim, struct sim_writer_key *key, struct sim_writer_op *op);
+// The earlier operations that a plain SET need not have seen, a bit each.
+unsigned sim_writers_may_miss(
+    const struct sim *sim, const struct sim_writer_key *key, const struct sim_writer_op *op);
 // Why it may have missed the operations of *ret_missed, or SIM_CHECKED. `live` are those whose values may exist.
 enum sim_verdict sim_writers_excuse(const struct sim *sim, const struct sim_writer_key *key,
     const struct sim_writer_op *op, unsigned live, unsigned *ret_missed);

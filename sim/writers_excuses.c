@@ -146,7 +146,7 @@ static enum sim_verdict excuse_read(const struct sim *sim, const struct sim_writ
 }
 
 // writers_excuses-4.
-static enum sim_verdict excuse_set(const struct sim *sim, const struct sim_writer_key *key,
+static bool may_miss(const struct sim *sim, const struct sim_writer_key *key,
     const struct sim_writer_op *op, int index)
 {
     const struct sim_writer_op *write = &key->op[index];
@@ -155,18 +155,35 @@ static enum sim_verdict excuse_set(const struct sim *sim, const struct sim_write
         assigner |= (unsigned)(sim->node[n].store == op->dot.actor.store) << n;
     if ((write->verb != SIM_WRITER_INCR && (op->covered >> index & 1)) ||
         ((assigner & op->has[index]) && op->losses == key->losses && op->is_settled))
-        return SIM_CHECKED;
-    bool may_miss = write->outcome != GR_DONE || !op->is_settled || write->losses != key->losses ||
-                    !had_time(sim, op) ||
-                    (op->readers != 0 ? excuse_read(sim, key, op, index) != SIM_CHECKED
-                                      : !(assigner & owners_of(sim, key)) ||
-                                            has_unmarked(sim, op, write, assigner));
+        return false;
+    return write->outcome != GR_DONE || !op->is_settled || write->losses != key->losses ||
+           !had_time(sim, op) ||
+           (op->readers != 0
+                   ? excuse_read(sim, key, op, index) != SIM_CHECKED
+                   : !(assigner & owners_of(sim, key)) || has_unmarked(sim, op, write, assigner));
+}
+
+unsigned sim_writers_may_miss(
+    const struct sim *sim, const struct sim_writer_key *key, const struct sim_writer_op *op)
+{
+    unsigned writes = 0;
+    for (int i = 0; i < key->count - 1; i++)
+        writes |= (unsigned)(sim_writer_has_value(&key->op[i]) && may_miss(sim, key, op, i)) << i;
+    return writes;
+}
+
+// writers_excuses-4.
+static enum sim_verdict excuse_set(const struct sim *sim, const struct sim_writer_key *key,
+    const struct sim_writer_op *op, int index)
+{
+    const struct sim_writer_op *write = &key->op[index];
     bool may_win =
         (op->node != write->node || op->life != write->life) && op->began_ms <= write->ended_ms + 1;
     bool may_remain = write->verb == SIM_WRITER_INCR && write->outcome == GR_DONE &&
                       (write->primaries + op->primaries <= sim->ring.n || !write->is_settled ||
                           write->moves != sim->moves || write->losses != key->losses);
-    return may_miss && (may_win || may_remain) ? SIM_EXCUSED_UNSEEN : SIM_CHECKED;
+    return may_miss(sim, key, op, index) && (may_win || may_remain) ? SIM_EXCUSED_UNSEEN
+                                                                    : SIM_CHECKED;
 }
 
 enum sim_verdict sim_writers_excuse(const struct sim *sim, const struct sim_writer_key *key,

@@ -125,8 +125,7 @@ static void uncover_siblings(
     struct sim_writer_key *key, const struct sim_writer_op *del, unsigned missed)
 {
     for (struct sim_writer_op *set = key->op; set < del; set++)
-        if (sim_writer_is_plain(set))
-            set->spared |= missed & ~set->covered;
+        set->spared |= missed & set->may_miss & ~set->covered;
 }
 
 void sim_writers_check(struct sim *sim, struct sim_writer_key *key, bool is_final)
@@ -141,6 +140,7 @@ void sim_writers_check(struct sim *sim, struct sim_writer_key *key, bool is_fina
     struct expected before = expect(sim, key, index, missed);
     // A write that an earlier operation has replaced stays replaced, unless a reply misses that operation.
     op->spared = sim_writer_is_plain(op) ? missed : 0;
+    op->may_miss = sim_writer_is_plain(op) ? sim_writers_may_miss(sim, key, op) : 0;
     if (op->verb == SIM_WRITER_DEL && op->outcome == GR_INDETERMINATE && op->readers != 0)
         uncover_siblings(key, op, missed);
     if (sim_writer_is_acknowledged(op)) // writers_oracle-3
@@ -160,14 +160,24 @@ void sim_writers_check(struct sim *sim, struct sim_writer_key *key, bool is_fina
             before.may);
 }
 
+// The copies now show `shown`. Has a fault struck since the operation that has vanished from them began?
+static bool follows_loss(const struct sim_writer_key *key, unsigned shown)
+{
+    int latest = 31 - __builtin_clz(shown ^ key->before_loss);
+    latest +=
+        (int)(shown >> latest & 1); // A value has returned, so a later operation has vanished.
+    return latest < key->count && key->op[latest].losses != key->losses;
+}
+
 // writers_oracle-3. Hints count as copies. Returns whether any copy has changed.
-static bool compare_copies(struct sim *sim, struct sim_writer_key *key, bool has_struck)
+static bool compare_copies(
+    struct sim *sim, struct sim_writer_key *key, bool has_struck, bool is_fault)
 {
     struct gr_arena arena = {0};
     struct sim_copies copies = sim_copies_read(sim, &key->key, 0, &arena);
     unsigned shown = sim_writers_shown(sim, &copies.all);
     gr_arena_deinit(&arena);
-    if (has_struck && shown != key->before_loss) {
+    if (has_struck && shown != key->before_loss && (is_fault || follows_loss(key, shown))) {
         key->excuse = SIM_EXCUSED_COPY;
         count_plain_sets(sim, key, key->excuse);
     }
@@ -181,7 +191,7 @@ void sim_writers_loss(struct sim *sim, bool has_struck)
 {
     struct sim_writers *all = &sim->writers;
     for (struct sim_writer_key *key = all->key; key <= all->key + all->current; key++)
-        key->losses += compare_copies(sim, key, has_struck);
+        key->losses += compare_copies(sim, key, has_struck, true);
 }
 
 // The owner that has acknowledged a hint may have lost its disk before the hint is deleted.
@@ -190,5 +200,5 @@ void sim_writers_write(struct sim *sim, const struct gr_store_write *write, bool
     struct sim_writers *all = &sim->writers;
     for (struct sim_writer_key *key = all->key; key <= all->key + all->current; key++)
         if (key->losses > 0 && write->hint_remove && gr_key_equal(&write->hint->key, &key->key))
-            (void)compare_copies(sim, key, has_struck);
+            (void)compare_copies(sim, key, has_struck, false);
 }
