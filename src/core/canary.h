@@ -309,6 +309,8 @@
     X(NO_BASELINE, "no-baseline", "unit/throttle", "latency with another cause keeps the throttle at its minimum") \
     X(BASELINE_CREEPS, "baseline-creeps", "unit/throttle", "the delay from background work becomes the baseline") \
     X(LOAD_IGNORED, "load-ignored", "unit/throttle", "a light load tolerates no more delay than a heavy one") \
+    X(CREDIT_UNDISTURBING, "credit-undisturbing", "unit/throttle", "the delay of work that credit pays for raises the baseline") \
+    X(NEVER_STRAINED, "never-strained", "unit/recovery", "pages of hints grow although they delay requests") \
     X(HINT_CREDIT_SAVED, "hint-credit-saved", "unit/recovery", "the writes of an outage pay for a burst of hints") \
     X(NO_SLOW_START, "no-slow-start", "unit/throttle", "background work starts at full speed under client load") \
     X(NO_PROBATION, "no-probation", "unit/command", "a peer with a slow link is declared silent again and again") \

@@ -16,7 +16,8 @@
 //   throttle-4  Foreground work that is refused for want of room sets the rate to slice_rate_min at
 //       once: background work is the first to stop.
 //   throttle-5  The baseline is the latency that has other causes, such as wide-area quorums. It follows the mean
-//       down at any time, and up only while background work is near its minimum. A refusal resets it.
+//       down at any time, and up only while background work is near its minimum. Work that credit pays for counts
+//       too, or the delay that it causes would raise the rate. A refusal resets the baseline.
 //   throttle-6  Integers only, and nothing but the arguments: the same calls give the same answers.
 //   throttle-7  The classes that have spent allowance share the rate by their weights, so none
 //       starves. They share the bandwidth limit in the same way.
@@ -32,6 +33,8 @@
 //   throttle-12  The tolerated delay is a part of the configured target plus a part of the baseline. Below 2,000
 //       requests per second the first part grows, up to LIGHT_LOAD_FACTOR times. The connections that a delay
 //       occupies are proportional to the request rate (Little's law).
+//   throttle-13  While the delay exceeds the tolerated one, the node is strained. Jobs then keep little work in
+//       flight, because a page that starts at once delays requests even at a low rate.
 //
 // Limits: a sample costs O(1), and a look O(buckets).
 #include "core/throttle.h"
@@ -283,12 +286,17 @@ static void follow_delay(struct gr_throttle *throttle, int64_t ms)
 {
     int64_t delay = delay_ns(throttle), least = 2 * (int64_t)throttle->config.slice_rate_min;
     int64_t used = throttle->used * 1000 / USE_MS / GR_SLICE_BYTES;
-    bool is_undisturbed = used <= least || !GR_RULE_OF(throttle->canary, BASELINE_CREEPS);
+    int64_t credited = throttle->credited * 1000 / USE_MS / GR_SLICE_BYTES;
+    if (!GR_RULE_OF(throttle->canary, CREDIT_UNDISTURBING))
+        credited = 0;
+    bool is_undisturbed =
+        used + credited <= least || !GR_RULE_OF(throttle->canary, BASELINE_CREEPS);
     if ((delay < 0 || is_undisturbed) && GR_RULE_OF(throttle->canary, NO_BASELINE))
         throttle->baseline.ns += delay - faded(delay, ms, BASELINE_MS);
     gr_assert(throttle->baseline.ns >= 0);
     int64_t ratio = GR_MIN(tolerated_ns(throttle) * ONE / GR_MAX(delay, 1), (int64_t)ONE * ONE);
     int64_t factor = ratio * ratio / ONE;
+    throttle->is_strained = ratio < ONE && GR_RULE_OF(throttle->canary, NEVER_STRAINED);
     if (GR_RULE_OF(throttle->canary, NO_SLOW_START))
         factor = GR_MIN(factor, (int64_t)GROWTH_MAX * ONE);
     set_rate(throttle, (uint64_t)(GR_MAX(used, least) * factor / ONE));
@@ -316,10 +324,12 @@ __attribute__((noinline)) static void adjust(struct gr_throttle *throttle, struc
     throttle->latency_us = faded(throttle->latency_us, ms, MEAN_MS);
     throttle->samples = faded(throttle->samples, ms, MEAN_MS);
     throttle->used = faded(throttle->used, ms, USE_MS);
+    throttle->credited = faded(throttle->credited, ms, USE_MS);
     follow_delay(throttle, ms);
     end_look(throttle, now);
     if (is_idle(throttle, now)) { // throttle-3
         throttle->p99.ns = 0;
+        throttle->is_strained = false;
         throttle->slice_rate = throttle->config.slice_rate_max;
     }
     if (!gr_instant_reached(now, throttle->refuses_until)) // throttle-4
@@ -378,6 +388,7 @@ void gr_throttle_pay(struct gr_throttle *throttle, struct gr_instant now, enum g
     throttle->credit[work] -= credited;
     throttle->allowance[work] -= (int64_t)(cost - credited) * MILLION;
     throttle->used += (int64_t)(cost - credited);
+    throttle->credited += (int64_t)credited;
     throttle->cost[work] += cost;
     throttle->bytes += traffic;
     if (is_capped(throttle))

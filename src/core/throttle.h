@@ -78,7 +78,8 @@ struct gr_throttle {
     struct gr_instant adjusts_at;
     struct gr_instant refuses_until; // throttle-4
     // throttle-1. These sums fade with time. `used` leaves out the cost that credit has paid.
-    int64_t latency_us, samples, used;
+    int64_t latency_us, samples, used, credited;
+    bool is_strained; // throttle-13
     struct gr_scan_pause pause[GR_PAUSE_KINDS];
     struct gr_span p99;             // of the last look, or 0
     struct gr_span baseline;        // throttle-5

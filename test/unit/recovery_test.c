@@ -584,15 +584,23 @@ static void hint_pages_adapt(void)
 {
     trio_anew_with(2);
     trio_cut(B);
-    fill("k", 500, 1, NULL);
+    fill("k", 900, 1, NULL);
     trio_pass(3000);
     trio_delay(B, true);
     trio_link(B, C, true);
-    for (uint64_t hints = 32; hints <= 128; hints *= 2)
+    for (uint64_t hints = 32; hints <= 72; hints += 8)
         trio_check(next_page() == hints, "pages grow while the round trip is constant");
     trio_delay(C, true);
-    for (uint64_t hints = 64; hints >= 32; hints /= 2)
-        trio_check(next_page() == hints, "pages shrink when the answers take longer");
+    trio_check(next_page() == 36, "pages shrink when the answers take longer");
+    trio_delay(C, false);
+    struct gr_node *sender = (struct gr_node *)trio_node(C);
+    for (int page = 0; page < 4; page++) {
+        for (int ms = 0; ms < TRIO_DELAY_MS / 2; ms++) { // throttle-13
+            gr_throttle_sample(&sender->throttle, sender->now, gr_span_ms(50));
+            trio_pass(1);
+        }
+        trio_check(next_page() == 32, "pages stay small while requests are delayed");
+    }
 }
 
 // flow-5. A page takes the allowance of two seconds.
@@ -638,7 +646,8 @@ int main(void)
         {"rows that wait are skipped", waiting_rows_are_skipped, 2, {GR_CANARY_EXPIRY_REREADS}},
         {"a node that returns is repaired at once", return_is_noticed, 2,
             {GR_CANARY_UNHURRIED, GR_CANARY_CONTEXTS_OFFERED}},
-        {"pages of hints follow the delay", hint_pages_adapt, 2, {GR_CANARY_NO_WINDOW}},
+        {"pages of hints follow the delay", hint_pages_adapt, 2,
+            {GR_CANARY_NO_WINDOW, GR_CANARY_NEVER_STRAINED}},
         {"pages of copies are evenly spaced", pages_are_spaced, 2, {GR_CANARY_NO_WINDOW}},
         {"a scrub yields to hints", scrub_yields_to_hints, 2, {GR_CANARY_HINTS_RACED}},
         {"hints go before fetches", hints_go_before_fetches, 2, {GR_CANARY_HINTS_RACED}},

@@ -108,6 +108,16 @@ static bool delay_stays_small(void)
     return settled_delay_us(4) <= 1650;
 }
 
+// throttle-5, throttle-13. Credit pays for a slice per millisecond, which adds 10 ms to the latency.
+static bool credit_leaves_the_baseline(void)
+{
+    run(10000, (struct load){1, .more_requests = 3});
+    bool was_strained = throttle.is_strained;
+    run(20000, (struct load){1, .classes = 1 << GR_WORK_EXPIRY, .credit = GR_SLICE_BYTES,
+                   .ms_per_10 = 100, .more_requests = 3});
+    return !was_strained && throttle.is_strained && throttle.slice_rate == MIN;
+}
+
 // throttle-12.
 static bool light_load_tolerates_more(void)
 {
@@ -297,7 +307,8 @@ static void test_rules_and_their_mutations(void **state)
         {shares_by_risk, GR_CANARY_EQUAL_WEIGHTS}, {shares_by_risk, GR_CANARY_STRICT_PRIORITY},
         {keeps_pace, GR_CANARY_NO_CREDIT}, {keeps_to_bandwidth, GR_CANARY_BANDWIDTH_FREE},
         {starts_slowly, GR_CANARY_NO_SLOW_START}, {delay_stays_small, GR_CANARY_BASELINE_CREEPS},
-        {light_load_tolerates_more, GR_CANARY_LOAD_IGNORED}};
+        {light_load_tolerates_more, GR_CANARY_LOAD_IGNORED},
+        {credit_leaves_the_baseline, GR_CANARY_CREDIT_UNDISTURBING}};
     for (size_t i = 0; i < GR_COUNT(rules); i++) {
         begin(GR_CANARY_NONE);
         if (!rules[i].holds())

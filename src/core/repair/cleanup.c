@@ -12,10 +12,11 @@
 //
 //   idle -timer-> open a partition -> page -> its keys -> page ... -> close it -> next partition ... -> idle
 //
-// Owns: the selected keys of one page for each job. Limits: IN_FLIGHT_MAX key operations for each job.
+// Owns: the selected keys of one page for each job. Limits: IN_FLIGHT_MAX key operations for each job, and
+// STRAINED_IN_FLIGHT_MAX on a strained node (throttle-13).
 #include "core/repair/repair.h"
 
-enum { IN_FLIGHT_MAX = 128, RETRY_MS = 1000 };
+enum { IN_FLIGHT_MAX = 128, STRAINED_IN_FLIGHT_MAX = 16, RETRY_MS = 1000 };
 
 static void wake(struct gr_node *node, struct gr_cleanup *cleanup, int64_t ms)
 {
@@ -111,9 +112,9 @@ static bool start_key(struct gr_node *node, struct gr_cleanup *cleanup, const st
 // cleanup-1. True: the page and all its keys are done.
 static bool start_keys(struct gr_node *node, struct gr_cleanup *cleanup)
 {
+    uint32_t most = node->throttle.is_strained ? STRAINED_IN_FLIGHT_MAX : IN_FLIGHT_MAX;
     while (cleanup->next < cleanup->count) {
-        if (cleanup->pending == IN_FLIGHT_MAX ||
-            !gr_work_begin(node, cleanup->job->work, &cleanup->timer))
+        if (cleanup->pending >= most || !gr_work_begin(node, cleanup->job->work, &cleanup->timer))
             return false;
         cleanup->pending++;
         if (!start_key(node, cleanup, &cleanup->key[cleanup->next++])) {

@@ -29,8 +29,9 @@
 //       have no other node for its quorum. hint-7 then corrects the target.
 //   hint-10  A node that returns has empty caches, and its reads queue behind the hints of all senders.
 //       The first page on a link is therefore small. The size halves if a page takes half of the
-//       throttle's target longer than the fastest one, and doubles otherwise. The credit that the writes of the
-//       outage have earned (throttle-8) lapses, because all senders would spend it at once.
+//       throttle's target longer than the fastest one, or if this node is strained (throttle-13). Otherwise it grows
+//       by PAGE_HINTS_STEP, because doubling would outrun the throttle's measurement. The credit that the writes of
+//       the outage have earned (throttle-8) lapses, because all senders would spend it at once.
 //
 //   per owner:  idle --link up, hint stored--> timer, admitted -> page -> deltas -> acks -> page
 //                ^                                                '-- all failed: RETRY_MS --'
@@ -42,7 +43,7 @@
 // hint_bytes_max bytes of stored hints.
 #include "core/request/coordinate.h"
 
-enum { PAGE_HINTS_MIN = 32, RETRY_MS = 1000, SPREAD_MS = 200, ROW_BYTES = 64 };
+enum { PAGE_HINTS_MIN = 32, PAGE_HINTS_STEP = 8, RETRY_MS = 1000, SPREAD_MS = 200, ROW_BYTES = 64 };
 
 // One hint on its way to its owner.
 struct delivery {
@@ -303,8 +304,10 @@ static void adapt_window(const struct gr_node *node, struct gr_owed *owed)
     int64_t ns = GR_MAX(node->now.ns - owed->sent_at.ns, 1);
     owed->fastest.ns = owed->fastest.ns == 0 ? ns : GR_MIN(owed->fastest.ns, ns);
     uint32_t window = GR_MAX(owed->window, PAGE_HINTS_MIN);
-    bool is_slow = ns - owed->fastest.ns > node->throttle.config.target.ns / 2;
-    owed->window = is_slow ? window / 2 : GR_MIN(2 * window, node->config.index_page_rows / 4);
+    bool is_slow =
+        ns - owed->fastest.ns > node->throttle.config.target.ns / 2 || node->throttle.is_strained;
+    owed->window =
+        is_slow ? window / 2 : GR_MIN(window + PAGE_HINTS_STEP, node->config.index_page_rows / 4);
 }
 
 // All of a page have been answered.
