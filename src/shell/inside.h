@@ -441,6 +441,7 @@ struct gr_clients {
     struct gr_list strangers;         // that have yet to log in, oldest first
     uv_timer_t patience;              // with them
     uint32_t max, spare, near, plain; // connections at most; over that; of loopback; without TLS
+    uint32_t ended, ended_max;        // client-8
     uint64_t accepted, refused, commands_gone, reads;
     size_t held, held_max; // bytes of commands and replies on their way: clients.c, client-4
     size_t overrun_min;    // over held_max, before large replies fail (redis_budget-5)

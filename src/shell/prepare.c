@@ -183,13 +183,15 @@ int gr_prepare_files(struct gr_server *server)
         FILES_RESERVED + (rlim_t)2 * server->roster.ring.member_count +
         GR_IO_THREAD_FILES * (rlim_t)gr_config_number(server->config, GR_SETTING_IO_THREADS);
     rlim_t need = wanted + reserved;
-    if (limit.rlim_cur < need) {
-        limit.rlim_cur = GR_MIN(need, limit.rlim_max);
+    if (limit.rlim_cur < need + wanted) { // client-8
+        limit.rlim_cur = GR_MIN(need + wanted, limit.rlim_max);
         if (setrlimit(RLIMIT_NOFILE, &limit) != 0)
             (void)getrlimit(RLIMIT_NOFILE, &limit);
     }
-    if (limit.rlim_cur >= need)
+    if (limit.rlim_cur >= need) {
+        server->clients.ended_max = (uint32_t)GR_MIN(limit.rlim_cur - need, wanted);
         return GR_SERVER_OK;
+    }
     if (limit.rlim_cur < reserved + CLIENTS_MIN) {
         snprintf(why, sizeof(why),
             "The open file limit is %llu, but %llu files are needed. Raise the limit (ulimit "

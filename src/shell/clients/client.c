@@ -23,11 +23,13 @@
 //   client-7  Received commands run even if the client has closed or reset the connection. After a
 //       failed write, replies are discarded and the socket is read to its end, under client-3 and
 //       client-4. A WAIT of such a client ends within a second, so the connection always ends.
+//   client-8  Up to ended_max connections that their clients have closed do not count toward the limit. A pool
+//       replaces a connection after its own timeout, while the request on the old one may still wait.
 //
 // A ticket is the connection's id in the high 32 bits and the session's number in the low 32; a
 // result whose connection is gone is dropped.
 //
-// Bounds: clients->max connections; a session's input and output (redis/redis.h, OUTPUT_BYTES_MAX);
+// Bounds: clients->max and ended_max connections; a session's input and output (redis/redis.h, OUTPUT_BYTES_MAX);
 // of all together held_max, a quarter, and what one may hold; who leaves more than SLOW_BYTES
 // unread for SLOW_MS is closed, and who has HARD_BYTES_MAX unread at once.
 #include <poll.h>
@@ -77,6 +79,7 @@ static void release(struct gr_client *client)
         gr_list_remove(&clients->all, &client->in_all);
         clients->near -= client->stream.loopback && !client->spare;
         clients->spare -= client->spare;
+        clients->ended -= client->ended && !client->spare;
         clients->plain -= client->stream.open && client->stream.tls == NULL;
         gr_map_remove(&clients->by_id, &client->by_id);
         client->protocol->free(client->session); // This can still submit an abort.
@@ -231,6 +234,13 @@ static void on_bytes(struct gr_stream *stream, struct gr_bytes bytes)
         gr_stream_read(stream, false);
 }
 
+static void end_input(struct gr_client *client)
+{
+    client->ended = true;
+    client->server->clients.ended += !client->spare;
+    client->protocol->input_end(client->session);
+}
+
 static void on_end(struct gr_stream *stream, const char *why)
 {
     struct gr_client *client = (struct gr_client *)stream;
@@ -245,10 +255,8 @@ static void on_end(struct gr_stream *stream, const char *why)
         client_close(client);
         return;
     }
-    if (stream->input_ended && !client->ended) {
-        client->ended = true;
-        client->protocol->input_end(client->session);
-    }
+    if (stream->input_ended && !client->ended)
+        end_input(client);
     touch(client);
 }
 
@@ -372,11 +380,12 @@ static void client_refuse(struct gr_client *client)
     client_close(client);
 }
 
-// client-5, client-6.
+// client-5, client-6, client-8.
 static bool find_room(struct gr_server *server, bool loopback)
 {
     const struct gr_clients *clients = &server->clients;
-    if (clients->all.count - clients->spare < clients->max ||
+    uint32_t uncounted = clients->spare + GR_MIN(clients->ended, clients->ended_max);
+    if (clients->all.count - uncounted < clients->max ||
         (loopback && clients->near < GR_MIN(clients->max, NEAR_MIN)))
         return true;
     for (struct gr_client *stranger; (stranger = oldest_stranger(server, GIVES_WAY_MS)) != NULL;) {
@@ -508,8 +517,7 @@ void gr_clients_drain(struct gr_server *server)
         if (client->stream.closing || client->ended || gr_stream_end_after_input(&client->stream))
             continue;
         gr_stream_read(&client->stream, false);
-        client->ended = true;
-        client->protocol->input_end(client->session);
+        end_input(client);
         touch(client);
     }
 }
