@@ -18,6 +18,7 @@
 //   throttle-5  The baseline is the latency that has other causes, such as wide-area quorums. It follows the mean
 //       down at any time, and up only while background work is near its minimum. Work that credit pays for counts
 //       too, or the delay that it causes would raise the rate. A refusal resets the baseline.
+//       It falls quickly, because it cannot fall once new background work keeps the mean above it.
 //   throttle-6  Integers only, and nothing but the arguments: the same calls give the same answers.
 //   throttle-7  The classes that have spent allowance share the rate by their weights, so none
 //       starves. They share the bandwidth limit in the same way.
@@ -30,9 +31,9 @@
 //       it. Scrubs yield to a backlog of hints, because both at once would overload a cold node.
 //   throttle-11  A scan can rest after a page, for REST_MS_MAX at most. Continuous scans reduce the capacity of
 //       the event loop, yet delay each request too little for throttle-1 to react.
-//   throttle-12  The tolerated delay is a part of the configured target plus a part of the baseline. Below 2,000
-//       requests per second the first part grows, up to LIGHT_LOAD_FACTOR times. The connections that a delay
-//       occupies are proportional to the request rate (Little's law).
+//   throttle-12  The tolerated delay is a part of the configured target plus a part of the baseline. The first part
+//       is inversely proportional to the request rate, from 250 to 4,000 requests per second. The connections that
+//       a delay occupies are proportional to that rate (Little's law).
 //   throttle-13  While the delay exceeds the tolerated one, the node is strained. Jobs then keep little work in
 //       flight, because a page that starts at once delays requests even at a low rate.
 //
@@ -50,12 +51,14 @@ enum {
     // Time constants. The mean spans several pages of a transfer, each of which delays requests briefly.
     MEAN_MS = 300,
     USE_MS = 1000,
-    BASELINE_MS = 2000,
+    BASELINE_FALL_MS = 500,
+    BASELINE_RISE_MS = 2000,
     GROWTH_MAX = 3,
     TARGET_PART = 40,
     BASELINE_PART = 8,
     BUSY_SAMPLES = 2000 * MEAN_MS / 1000,
     LIGHT_LOAD_FACTOR = 8,
+    HEAVY_LOAD_FACTOR = 2,
     ONE = 1024, // the unit of fractions
     FLUSH_MS = 20,
     FLUSH_GAP_MS = 100,
@@ -275,7 +278,8 @@ static int64_t delay_ns(const struct gr_throttle *throttle)
 static int64_t tolerated_ns(const struct gr_throttle *throttle)
 {
     int64_t samples = GR_MAX(throttle->samples / ONE, BUSY_SAMPLES / LIGHT_LOAD_FACTOR);
-    if (samples > BUSY_SAMPLES || !GR_RULE_OF(throttle->canary, LOAD_IGNORED))
+    samples = GR_MIN(samples, (int64_t)BUSY_SAMPLES * HEAVY_LOAD_FACTOR);
+    if (!GR_RULE_OF(throttle->canary, LOAD_IGNORED))
         samples = BUSY_SAMPLES;
     return throttle->config.target.ns / TARGET_PART * BUSY_SAMPLES / samples +
            throttle->baseline.ns / BASELINE_PART;
@@ -292,7 +296,8 @@ static void follow_delay(struct gr_throttle *throttle, int64_t ms)
     bool is_undisturbed =
         used + credited <= least || !GR_RULE_OF(throttle->canary, BASELINE_CREEPS);
     if ((delay < 0 || is_undisturbed) && GR_RULE_OF(throttle->canary, NO_BASELINE))
-        throttle->baseline.ns += delay - faded(delay, ms, BASELINE_MS);
+        throttle->baseline.ns +=
+            delay - faded(delay, ms, delay < 0 ? BASELINE_FALL_MS : BASELINE_RISE_MS);
     gr_assert(throttle->baseline.ns >= 0);
     int64_t ratio = GR_MIN(tolerated_ns(throttle) * ONE / GR_MAX(delay, 1), (int64_t)ONE * ONE);
     int64_t factor = ratio * ratio / ONE;

@@ -98,14 +98,14 @@ static void test_delay_follows_the_target(void **state)
     for (int64_t ms = 25; ms <= 400; ms *= 2) {
         begin(GR_CANARY_NONE);
         throttle.config.target = gr_span_ms(ms);
-        assert_in_range(settled_delay_us(4), 25 * ms * 9 / 10, 25 * ms + 400);
+        assert_in_range(settled_delay_us(2), 25 * ms * 9 / 10, 25 * ms + 400);
     }
 }
 
 // throttle-5.
 static bool delay_stays_small(void)
 {
-    return settled_delay_us(4) <= 1650;
+    return settled_delay_us(2) <= 1650;
 }
 
 // throttle-5, throttle-13. Credit pays for a slice per millisecond, which adds 10 ms to the latency.
@@ -123,6 +123,22 @@ static bool light_load_tolerates_more(void)
 {
     uint64_t us = settled_delay_us(1);
     return us >= 2250 && us <= 3000;
+}
+
+// throttle-12.
+static bool heavy_load_tolerates_less(void)
+{
+    return settled_delay_us(8) <= 1000;
+}
+
+// throttle-5. A transfer that starts soon after a burst of requests does not inherit its baseline.
+static void test_burst_is_forgotten(void **state)
+{
+    (void)state;
+    begin(GR_CANARY_NONE);
+    run(10000, (struct load){6, .more_requests = 3});
+    run(2500, (struct load){2, .more_requests = 3});
+    assert_in_range(throttle.baseline.ns, 19 * MS / 10, 22 * MS / 10);
 }
 
 // One slow request in a hundred is above the p99, and two are not.
@@ -308,6 +324,7 @@ static void test_rules_and_their_mutations(void **state)
         {keeps_pace, GR_CANARY_NO_CREDIT}, {keeps_to_bandwidth, GR_CANARY_BANDWIDTH_FREE},
         {starts_slowly, GR_CANARY_NO_SLOW_START}, {delay_stays_small, GR_CANARY_BASELINE_CREEPS},
         {light_load_tolerates_more, GR_CANARY_LOAD_IGNORED},
+        {heavy_load_tolerates_less, GR_CANARY_LOAD_IGNORED},
         {credit_leaves_the_baseline, GR_CANARY_CREDIT_UNDISTURBING}};
     for (size_t i = 0; i < GR_COUNT(rules); i++) {
         begin(GR_CANARY_NONE);
@@ -369,6 +386,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_reacts_quickly),
         cmocka_unit_test(test_delay_follows_the_target),
+        cmocka_unit_test(test_burst_is_forgotten),
         cmocka_unit_test(test_sparse),
         cmocka_unit_test(test_percentile),
         cmocka_unit_test(test_burst_and_debt),

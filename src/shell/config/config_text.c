@@ -466,7 +466,7 @@ const struct gr_config_text gr_config_node_texts[GR_SETTING_COUNT] = {
         {
             .effect =
                 "Scales the delay that background work, such as repair and rebalancing, may add to "
-                "requests. On a busy node it may raise their mean latency by a fortieth of this time, and under "
+                "requests. On a busy node it may raise their mean latency by an eightieth of this time, and under "
                 "a light load by up to a fifth. An eighth of the latency without background work is added to that.",
             .when = "Lower it if background work slows down requests. Raise it if repair or "
                     "rebalancing takes too long.",
