@@ -14,6 +14,7 @@ struct client {
     int depth, rate;
     bool reads, is_pool;
     size_t bytes;
+    int64_t starts_us; // of `rate`
     // Results.
     int in_flight;
     int64_t sent, answered, in_time, refused;
@@ -79,7 +80,8 @@ static inline void model_send(struct client *client)
 {
     struct job *job = gr_hook_memory(NULL, sizeof *job);
     *job = (struct job){.client = client,
-        .due_us = client->rate > 0 ? client->sent * SECOND_US / client->rate : model.us,
+        .due_us = client->rate > 0 ? client->starts_us + client->sent * SECOND_US / client->rate
+                                   : model.us,
         .start = {.arrived = model_now(), .queued = model_now(), .request = &job->request},
         .request = {.op = client->reads ? GR_OP_GET : GR_OP_PUT,
             .ticket = (uint64_t)(client - model.client) << 32 | (uint64_t)client->sent,
@@ -143,7 +145,8 @@ static inline void model_run(int seconds)
             model_answer((struct job *)gr_list_take(&model.served), GR_OK);
         for (struct client *c = model.client; c < model.client + model.count; c++) {
             while (!c->account.must_wait &&
-                   (c->in_flight < c->depth || c->sent * SECOND_US < c->rate * model.us))
+                   (c->in_flight < c->depth ||
+                       c->sent * SECOND_US < c->rate * (model.us - c->starts_us)))
                 model_send(c);
             c->longest_gap_us = GR_MAX(c->longest_gap_us, model.us - c->answered_us);
         }

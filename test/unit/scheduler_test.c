@@ -54,6 +54,17 @@ static bool many_loaders_count_as_two(void)
     return other->longest_us < SLA_US && model.scheduler.delay.us < 8000 && percent_used() >= 40;
 }
 
+// share-2. The other client starts when the loaders have used up their bursts. It spends twice as much as each.
+static bool busy_client_is_spared(void)
+{
+    const struct client *other =
+        model_add((struct client){.rate = 700, .starts_us = (int64_t)SECONDS * SECOND_US});
+    for (int i = 0; i < 50; i++)
+        model_add(loader);
+    model_run(2 * SECONDS);
+    return other->answered > 0 && other->longest_us < SLA_US && other->account.slowed.ns == 0;
+}
+
 // share-4. The loaders come first, so the other client has many requests in flight from its start.
 static bool delayed_client_stays_light(void)
 {
@@ -195,6 +206,8 @@ int main(void)
         {"large reads are slowed", large_reads_are_slowed, {0, GR_CANARY_READS_UNCOUNTED}},
         {"many loaders count as two", many_loaders_count_as_two,
             {0, GR_CANARY_WINDOWS_ADD_UP, GR_CANARY_SHARES_ADD_UP}},
+        {"a busy client is spared beside many loaders", busy_client_is_spared,
+            {0, GR_CANARY_ALL_DIVIDE}},
         {"a delayed client stays light", delayed_client_stays_light,
             {0, GR_CANARY_DELAYED_IS_HEAVY}},
         {"a hot key slows nobody", hot_key_slows_nobody, {0, GR_CANARY_LOCK_WAITS_TIMED}},

@@ -38,7 +38,8 @@ struct gr_timing {
 struct gr_account {
     bool must_wait; // The connection starts no request, except those of a running transaction.
     struct gr_list_node link; // It is in the scheduler's `waiting` while it has no credit.
-    int64_t spent;            // on the scale of the scheduler's `allowed`
+    int64_t spent;            // on the scale of the scheduler's `allowed[divides]`
+    bool divides;             // share-2. It divides a rate with the other slowed accounts.
     struct gr_in_flight {
         uint32_t count;
         int64_t cost;
@@ -75,8 +76,8 @@ struct gr_scheduler {
     struct gr_instant now;
     struct gr_delay delay;
 
-    int64_t rate;                         // of cost per second, for each connection
-    int64_t allowed;                      // to any one connection since the start
+    // For one account, by its `divides`: the cost per second, and its sum since the start.
+    int64_t rate[2], allowed[2];
     int64_t burst, window;                // share-2, share-3
     int64_t small_window, cost_in_flight; // share-3; the latter is that of all open accounts
     struct gr_list waiting;

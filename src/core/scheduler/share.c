@@ -5,6 +5,7 @@
 //   share-2  At a delay of PAR_US, a connection may spend as fast as all of the node's connections together
 //       have recently, and at least PAR_RATE. Its rate falls with the square of the delay, down to RATE_MIN.
 //       It can save up a burst. Beside a light connection, all slowed ones together get twice that rate.
+//       Their number does not affect a connection that stays within the rate.
 //   share-3  A connection also waits while it has WINDOW_COST in flight. While all together have twice that, its
 //       limit is SMALL_WINDOW_COST. Otherwise each further connection of a heavy client would lengthen the queues.
 //   share-4  A connection is light if it has had at most LIGHT_COST in flight for a second. So is one that spends
@@ -85,16 +86,26 @@ static bool is_window_full(const struct gr_scheduler *scheduler, int64_t cost)
                GR_RULE_OF(scheduler->canary, WINDOWS_ADD_UP));
 }
 
+// share-2. The account keeps its credit, and earns at the other rate from now on.
+static void choose_rate(const struct gr_scheduler *scheduler, struct gr_account *account)
+{
+    bool divides =
+        gr_account_is_slowed(account, scheduler->now) || !GR_RULE_OF(scheduler->canary, ALL_DIVIDE);
+    account->spent += scheduler->allowed[divides] - scheduler->allowed[account->divides];
+    account->divides = divides;
+}
+
 // share-2. The correction of a read can be negative.
 static void charge(struct gr_scheduler *scheduler, struct gr_account *account, int64_t cost)
 {
-    account->spent =
-        GR_MAX(account->spent, scheduler->allowed - scheduler->burst * UNIT) + cost * UNIT;
-    if (account->spent > scheduler->allowed && !account->link.in &&
+    int64_t allowed = scheduler->allowed[account->divides];
+    account->spent = GR_MAX(account->spent, allowed - scheduler->burst * UNIT) + cost * UNIT;
+    if (account->spent > allowed && !account->link.in &&
         GR_RULE_OF(scheduler->canary, SHARE_UNLIMITED)) {
         account->slowed_at = scheduler->now;
         gr_list_append(&scheduler->waiting, &account->link);
     }
+    choose_rate(scheduler, account);
     account->must_wait = account->link.in || is_window_full(scheduler, cost_in_flight(account));
     // A result or an advance ends the wait.
     gr_assert(!account->must_wait || account->link.in || cost_in_flight(account) > 0);
@@ -208,6 +219,11 @@ bool gr_scheduler_has_light(const struct gr_scheduler *scheduler)
     return !gr_instant_reached(scheduler->now, scheduler->light_until);
 }
 
+static int64_t within_limits(const struct gr_scheduler *scheduler, int64_t rate)
+{
+    return scheduler->is_draining ? RATE_MAX : GR_MIN(GR_MAX(rate, RATE_MIN), RATE_MAX);
+}
+
 // share-2, share-3, share-4.
 static void set_limits(struct gr_scheduler *scheduler)
 {
@@ -218,17 +234,19 @@ static void set_limits(struct gr_scheduler *scheduler)
     int64_t factor = is_quiet ? QUIET_FACTOR : 1, us = GR_MAX(delay->us / factor, 1);
     int64_t spent = delay->cost / GR_DELAY_ONE * (SECOND_US / GR_DELAY_WINDOW_US);
     int64_t rate = GR_MAX(spent, PAR_RATE) * PAR_US * PAR_US / (us * us);
+    scheduler->rate[false] = within_limits(scheduler, rate);
     if (!is_quiet && GR_RULE_OF(scheduler->canary, SHARES_ADD_UP))
         rate = rate * WHOLE_SHARES / GR_MAX(scheduler->slowed_count, (uint32_t)WHOLE_SHARES);
-    scheduler->rate = scheduler->is_draining ? RATE_MAX : GR_MIN(GR_MAX(rate, RATE_MIN), RATE_MAX);
-    scheduler->burst = GR_MAX(gr_delay_scale(delay, BURST_COST), scheduler->rate / BURSTS_PER_S);
+    scheduler->rate[true] = within_limits(scheduler, rate);
+    scheduler->burst =
+        GR_MAX(gr_delay_scale(delay, BURST_COST), scheduler->rate[true] / BURSTS_PER_S);
     scheduler->window = gr_delay_scale(delay, WINDOW_COST * factor);
     scheduler->small_window = gr_delay_scale(delay, SMALL_WINDOW_COST);
 }
 
 static void resume_accounts(struct gr_scheduler *scheduler)
 {
-    int64_t resumes_at = scheduler->allowed - (int64_t)RESUME_COST * UNIT;
+    int64_t resumes_at = scheduler->allowed[true] - (int64_t)RESUME_COST * UNIT;
     for (uint32_t left = scheduler->waiting.count; left > 0; left--) {
         struct gr_account *account =
             GR_CONTAINER(gr_list_take(&scheduler->waiting), struct gr_account, link);
@@ -251,7 +269,7 @@ static void resume_accounts(struct gr_scheduler *scheduler)
 void gr_scheduler_advance(struct gr_scheduler *scheduler, struct gr_instant now)
 {
     int64_t us = (now.ns - scheduler->now.ns) / 1000;
-    if (us < ADVANCE_US && scheduler->rate != 0)
+    if (us < ADVANCE_US && scheduler->burst != 0)
         return;
     if (now.ns / PEAK_NS != scheduler->now.ns / PEAK_NS)
         scheduler->slowed_count = us < SECOND_US ? scheduler->slowed_count * 3 / 4 : 0;
@@ -259,7 +277,9 @@ void gr_scheduler_advance(struct gr_scheduler *scheduler, struct gr_instant now)
     scheduler->now = now;
     gr_delay_pass(&scheduler->delay, GR_MAX(us, 1));
     set_limits(scheduler);
-    scheduler->allowed += scheduler->rate * GR_MIN(us, SECOND_US) * UNIT / SECOND_US;
+    for (int divides = 0; divides < 2; divides++)
+        scheduler->allowed[divides] +=
+            scheduler->rate[divides] * GR_MIN(us, SECOND_US) * UNIT / SECOND_US;
     resume_accounts(scheduler);
 }
 
