@@ -18,7 +18,8 @@
 //   throttle-5  The baseline is the latency that has other causes, such as wide-area quorums. It follows the mean
 //       down at any time, and up only while background work is near its minimum. Work that credit pays for counts
 //       too, or the delay that it causes would raise the rate. A refusal resets the baseline.
-//       It falls quickly, because it cannot fall once new background work keeps the mean above it.
+//       It cannot fall while background work keeps the mean above it. It therefore falls quickly, and rises slowly
+//       below LOW_BASELINE_MS, where a short spike would otherwise double the delay for the rest of a transfer.
 //   throttle-6  Integers only, and nothing but the arguments: the same calls give the same answers.
 //   throttle-7  The classes that have spent allowance share the rate by their weights, so none
 //       starves. They share the bandwidth limit in the same way.
@@ -53,6 +54,8 @@ enum {
     USE_MS = 1000,
     BASELINE_FALL_MS = 500,
     BASELINE_RISE_MS = 2000,
+    LOW_BASELINE_RISE_MS = 6000,
+    LOW_BASELINE_MS = 4,
     GROWTH_MAX = 3,
     TARGET_PART = 40,
     BASELINE_PART = 8,
@@ -295,9 +298,10 @@ static void follow_delay(struct gr_throttle *throttle, int64_t ms)
         credited = 0;
     bool is_undisturbed =
         used + credited <= least || !GR_RULE_OF(throttle->canary, BASELINE_CREEPS);
+    int64_t rise_ms =
+        throttle->baseline.ns < LOW_BASELINE_MS * MILLION ? LOW_BASELINE_RISE_MS : BASELINE_RISE_MS;
     if ((delay < 0 || is_undisturbed) && GR_RULE_OF(throttle->canary, NO_BASELINE))
-        throttle->baseline.ns +=
-            delay - faded(delay, ms, delay < 0 ? BASELINE_FALL_MS : BASELINE_RISE_MS);
+        throttle->baseline.ns += delay - faded(delay, ms, delay < 0 ? BASELINE_FALL_MS : rise_ms);
     gr_assert(throttle->baseline.ns >= 0);
     int64_t ratio = GR_MIN(tolerated_ns(throttle) * ONE / GR_MAX(delay, 1), (int64_t)ONE * ONE);
     int64_t factor = ratio * ratio / ONE;

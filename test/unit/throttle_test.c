@@ -141,6 +141,16 @@ static void test_burst_is_forgotten(void **state)
     assert_in_range(throttle.baseline.ns, 19 * MS / 10, 22 * MS / 10);
 }
 
+// throttle-5. Two seconds of doubled latency at the minimum rate raise a low baseline by less than a third.
+static void test_spike_raises_the_baseline_little(void **state)
+{
+    (void)state;
+    begin(GR_CANARY_NONE);
+    run(40000, (struct load){2, .more_requests = 3});
+    run(2000, (struct load){4, .classes = REPAIR, .more_requests = 3});
+    assert_in_range(throttle.baseline.ns, 2 * MS, 8 * MS / 3);
+}
+
 // One slow request in a hundred is above the p99, and two are not.
 static void test_percentile(void **state)
 {
@@ -387,6 +397,7 @@ int main(void)
         cmocka_unit_test(test_reacts_quickly),
         cmocka_unit_test(test_delay_follows_the_target),
         cmocka_unit_test(test_burst_is_forgotten),
+        cmocka_unit_test(test_spike_raises_the_baseline_little),
         cmocka_unit_test(test_sparse),
         cmocka_unit_test(test_percentile),
         cmocka_unit_test(test_burst_and_debt),
