@@ -396,6 +396,7 @@
     X(DELAYED_IS_HEAVY, "delayed-is-heavy", "unit/scheduler", "a delay makes ordinary connections count as heavy") \
     X(LOCK_WAITS_TIMED, "lock-waits-timed", "unit/scheduler", "all requests that wait for one lock add to the delay") \
     X(ALL_DIVIDE, "all-divide", "unit/scheduler", "many heavy connections also shrink the share of the others") \
+    X(BUSY_IS_HEAVY, "busy-is-heavy", "unit/scheduler", "a delayed connection counts as heavy beside much heavier ones") \
     X(SHARES_ADD_UP, "shares-add-up", "unit/scheduler", "each of many heavy connections has a whole share") \
     X(READS_UNCOUNTED, "reads-uncounted", "unit/scheduler", "the size of a reply costs nothing") \
     X(NEVER_QUIET, "never-quiet", "unit/scheduler", "a heavy client is slowed although nobody needs protection") \

@@ -76,6 +76,18 @@ static bool delayed_client_stays_light(void)
     return gr_scheduler_has_light(&model.scheduler) && model.scheduler.delay.us < 8000;
 }
 
+// share-4. The other client spends more than LIGHT_RATE, and starts into the delay of a quiet node.
+static bool busy_client_stays_light(void)
+{
+    model.scheduler.peers_are_quiet = true;
+    for (int i = 0; i < 4; i++)
+        model_add((struct client){.depth = 8, .bytes = (size_t)100 * KIB});
+    model_add((struct client){
+        .rate = 20, .bytes = (size_t)10 * KIB, .starts_us = 2 * (int64_t)SECOND_US});
+    model_run(2 * SECONDS);
+    return gr_scheduler_has_light(&model.scheduler);
+}
+
 // delay-5. Fifty connections take turns with a lock, for 5 ms each. Another one is answered within a tick.
 static bool hot_key_slows_nobody(void)
 {
@@ -210,6 +222,8 @@ int main(void)
             {0, GR_CANARY_ALL_DIVIDE}},
         {"a delayed client stays light", delayed_client_stays_light,
             {0, GR_CANARY_DELAYED_IS_HEAVY}},
+        {"a busy client stays light beside heavier ones", busy_client_stays_light,
+            {0, GR_CANARY_BUSY_IS_HEAVY}},
         {"a hot key slows nobody", hot_key_slows_nobody, {0, GR_CANARY_LOCK_WAITS_TIMED}},
         {"loaders alone are not slowed", loaders_alone_are_not_slowed, {0, GR_CANARY_NEVER_QUIET}},
         {"loaders yield to the clients of peers", loaders_yield_to_the_clients_of_peers,

@@ -82,6 +82,8 @@ struct gr_scheduler {
     int64_t small_window, cost_in_flight; // share-3; the latter is that of all open accounts
     struct gr_list waiting;
     uint32_t slowed_count; // share-2. The recent peak of `waiting`.
+    int64_t heaviest
+        [2]; // share-4. The most that an account has spent in this second, and in the one before.
     const struct gr_account *latest_light;
     struct gr_instant light_until, others_light_until; // the latter leaves out `latest_light`
 

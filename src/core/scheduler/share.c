@@ -9,7 +9,7 @@
 //   share-3  A connection also waits while it has WINDOW_COST in flight. While all together have twice that, its
 //       limit is SMALL_WINDOW_COST. Otherwise each further connection of a heavy client would lengthen the queues.
 //   share-4  A connection is light if it has had at most LIGHT_COST in flight for a second. So is one that spends
-//       less than LIGHT_RATE, because a delay raises what it has in flight. While no node has an active light
+//       less than LIGHT_RATE, or a small part of what the heaviest one does, because a delay raises what it has in flight. While no node has an active light
 //       connection, nobody needs protection. The delay then counts less, and the window is larger.
 //   share-5  No wait for credit lasts longer than WAIT_MS_MAX, so that it does not exceed a client's timeout.
 //       A node that is about to stop has no limit on the rate, so that its commands end in time.
@@ -32,6 +32,7 @@ enum {
     SMALL_WINDOW_COST = 128,
     LIGHT_COST = 32,
     LIGHT_RATE = RATE_MIN * 3 / 4, // A connection that is being slowed spends more.
+    LIGHT_PARTS = 8,
     QUIET_FACTOR = 8,
     WAIT_MS_MAX = 1000,
     ADVANCE_US = 500,
@@ -115,7 +116,10 @@ static void charge(struct gr_scheduler *scheduler, struct gr_account *account, i
 static bool spends_little(const struct gr_scheduler *scheduler, const struct gr_account *account)
 {
     int64_t age_ns = GR_MIN(scheduler->now.ns - account->began.ns, (int64_t)SECOND_NS);
-    int64_t most = LIGHT_RATE * age_ns / SECOND_NS;
+    int64_t heaviest = GR_RULE_OF(scheduler->canary, BUSY_IS_HEAVY)
+                           ? GR_MAX(scheduler->heaviest[0], scheduler->heaviest[1])
+                           : 0;
+    int64_t most = GR_MAX(LIGHT_RATE, heaviest / LIGHT_PARTS) * age_ns / SECOND_NS;
     return account->cost_of_second[1] < most &&
            account->cost_of_second[0] + cost_in_flight(account) < most;
 }
@@ -146,6 +150,7 @@ static void count_cost(struct gr_scheduler *scheduler, struct gr_account *accoun
         account->second = second;
     }
     account->cost_of_second[0] += cost;
+    scheduler->heaviest[0] = GR_MAX(scheduler->heaviest[0], account->cost_of_second[0]);
     account->cost += cost;
     scheduler->delay.cost += cost * GR_DELAY_ONE;
 }
@@ -271,6 +276,11 @@ void gr_scheduler_advance(struct gr_scheduler *scheduler, struct gr_instant now)
     int64_t us = (now.ns - scheduler->now.ns) / 1000;
     if (us < ADVANCE_US && scheduler->burst != 0)
         return;
+    int64_t seconds = now.ns / SECOND_NS - scheduler->now.ns / SECOND_NS;
+    if (seconds > 0) {
+        scheduler->heaviest[1] = seconds == 1 ? scheduler->heaviest[0] : 0;
+        scheduler->heaviest[0] = 0;
+    }
     if (now.ns / PEAK_NS != scheduler->now.ns / PEAK_NS)
         scheduler->slowed_count = us < SECOND_US ? scheduler->slowed_count * 3 / 4 : 0;
     scheduler->slowed_count = GR_MAX(scheduler->slowed_count, scheduler->waiting.count);
