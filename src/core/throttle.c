@@ -16,8 +16,8 @@
 //   throttle-4  Foreground work that is refused for want of room sets the rate to slice_rate_min at
 //       once: background work is the first to stop.
 //   throttle-5  The baseline is the latency that has other causes, such as wide-area quorums. It follows the mean
-//       down at any time, and up only while background work is near its minimum. Work that credit pays for counts
-//       too, or the delay that it causes would raise the rate. A refusal resets the baseline.
+//       down at any time, and up only while background work is near its minimum. Beside work that credit pays for
+//       it rises very slowly, because that work may be the cause of the delay. A refusal resets the baseline.
 //       It cannot fall while background work keeps the mean above it. It therefore falls quickly, and rises slowly
 //       below LOW_BASELINE_MS, where a short spike would otherwise double the delay for the rest of a transfer.
 //   throttle-6  Integers only, and nothing but the arguments: the same calls give the same answers.
@@ -56,6 +56,7 @@ enum {
     BASELINE_RISE_MS = 2000,
     LOW_BASELINE_RISE_MS = 6000,
     LOW_BASELINE_MS = 4,
+    CREDITED_RISE_MS = 30000,
     GROWTH_MAX = 3,
     TARGET_PART = 40,
     BASELINE_PART = 8,
@@ -288,20 +289,27 @@ static int64_t tolerated_ns(const struct gr_throttle *throttle)
            throttle->baseline.ns / BASELINE_PART;
 }
 
+// throttle-5. The time constant with which the baseline rises.
+static int64_t rise_ms(const struct gr_throttle *throttle, int64_t unused_slices)
+{
+    int64_t credited = throttle->credited * 1000 / USE_MS / GR_SLICE_BYTES;
+    if (credited > unused_slices && GR_RULE_OF(throttle->canary, CREDIT_UNDISTURBING) &&
+        GR_RULE_OF(throttle->canary, BASELINE_CREEPS))
+        return CREDITED_RISE_MS;
+    return throttle->baseline.ns < LOW_BASELINE_MS * MILLION ? LOW_BASELINE_RISE_MS
+                                                             : BASELINE_RISE_MS;
+}
+
 // throttle-1, throttle-5, throttle-9. `ms` have passed since the last call.
 static void follow_delay(struct gr_throttle *throttle, int64_t ms)
 {
     int64_t delay = delay_ns(throttle), least = 2 * (int64_t)throttle->config.slice_rate_min;
     int64_t used = throttle->used * 1000 / USE_MS / GR_SLICE_BYTES;
-    int64_t credited = throttle->credited * 1000 / USE_MS / GR_SLICE_BYTES;
-    if (!GR_RULE_OF(throttle->canary, CREDIT_UNDISTURBING))
-        credited = 0;
-    bool is_undisturbed =
-        used + credited <= least || !GR_RULE_OF(throttle->canary, BASELINE_CREEPS);
-    int64_t rise_ms =
-        throttle->baseline.ns < LOW_BASELINE_MS * MILLION ? LOW_BASELINE_RISE_MS : BASELINE_RISE_MS;
-    if ((delay < 0 || is_undisturbed) && GR_RULE_OF(throttle->canary, NO_BASELINE))
-        throttle->baseline.ns += delay - faded(delay, ms, delay < 0 ? BASELINE_FALL_MS : rise_ms);
+    bool is_near_minimum = used <= least || !GR_RULE_OF(throttle->canary, BASELINE_CREEPS);
+    if ((delay < 0 || is_near_minimum) && GR_RULE_OF(throttle->canary, NO_BASELINE))
+        throttle->baseline.ns +=
+            delay -
+            faded(delay, ms, delay < 0 ? BASELINE_FALL_MS : rise_ms(throttle, least - used));
     gr_assert(throttle->baseline.ns >= 0);
     int64_t ratio = GR_MIN(tolerated_ns(throttle) * ONE / GR_MAX(delay, 1), (int64_t)ONE * ONE);
     int64_t factor = ratio * ratio / ONE;

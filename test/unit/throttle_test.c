@@ -151,6 +151,18 @@ static void test_spike_raises_the_baseline_little(void **state)
     assert_in_range(throttle.baseline.ns, 2 * MS, 8 * MS / 3);
 }
 
+// throttle-5. Steady credit does not keep repair at its minimum when the latency has another cause.
+static void test_baseline_rises_beside_credit(void **state)
+{
+    (void)state;
+    const struct load load = {
+        20, .classes = REPAIR | 1 << GR_WORK_EXPIRY, .credit = GR_SLICE_BYTES};
+    begin(GR_CANARY_NONE);
+    run(90000, load);
+    assert_false(throttle.is_strained);
+    assert_true(throttle.slice_rate > 2 * MIN);
+}
+
 // One slow request in a hundred is above the p99, and two are not.
 static void test_percentile(void **state)
 {
@@ -398,6 +410,7 @@ int main(void)
         cmocka_unit_test(test_delay_follows_the_target),
         cmocka_unit_test(test_burst_is_forgotten),
         cmocka_unit_test(test_spike_raises_the_baseline_little),
+        cmocka_unit_test(test_baseline_rises_beside_credit),
         cmocka_unit_test(test_sparse),
         cmocka_unit_test(test_percentile),
         cmocka_unit_test(test_burst_and_debt),
