@@ -21,7 +21,7 @@
 //   redis_budget-7  While the scheduler makes a connection wait, it starts no command, and its commands send no
 //       further request. These continue: a transaction, which holds locks; the session of redis_budget-3; the
 //       steps of a read of several large keys; and a command that began SLOWED_MS_MAX ago, whose client would time out.
-//       A command with a timeout of its own does not wait either, unless it is pipelined. That timeout is strict.
+//       Nor does a command wait whose own timeout is as short as that wait can be, unless it is pipelined.
 //   redis_budget-8  On an overloaded node, the first read of a connection counts like the recent first reads of others.
 //       Otherwise new connections would wait here in the order of their arrival, and all be late. A read with
 //       a large reservation never becomes overdue (start_queue-3), because it would keep the others here.
@@ -117,8 +117,9 @@ bool gr_redis_must_continue(const struct gr_redis *session, const struct gr_redi
 {
     const struct gr_redis_shared *shared = session->host.shared;
     bool is_old = shared->now.ns - cmd->sample.began.ns >= gr_span_ms(SLOWED_MS_MAX).ns;
-    bool has_timeout = cmd->ask.timeout.ns > 0 || session->caller.timeout.ns > 0;
-    return cmd->inner || (has_timeout && session->burst <= 1) ||
+    int64_t timeout_ns = GR_MAX(cmd->ask.timeout.ns, session->caller.timeout.ns);
+    bool is_urgent = timeout_ns > 0 && timeout_ns <= gr_span_ms(SLOWED_MS_MAX).ns;
+    return cmd->inner || (is_urgent && session->burst <= 1) ||
            (cmd->link.in && (is_old || shared->budget.finisher == session));
 }
 

@@ -104,6 +104,16 @@ static void slowed_with_timeout(void **state)
     assert_int_equal(gr_redis_reads(host.session), 0);
 }
 
+// redis_budget-7.
+static void slowed_with_long_timeout(void **state)
+{
+    (void)state;
+    static struct gr_account account = {.must_wait = true};
+    host.session->account = &account;
+    say("GR.GET a TIMEOUT 60000\r\n");
+    assert_int_equal(gr_redis_reads(host.session), 0);
+}
+
 // start_queue-3.
 static void lone_command(void **state)
 {
@@ -173,6 +183,7 @@ int main(void)
         REDIS_TEST(slow_start),
         REDIS_TEST(slowed_connection),
         REDIS_TEST(slowed_with_timeout),
+        REDIS_TEST(slowed_with_long_timeout),
         REDIS_TEST(lone_command),
         REDIS_TEST(first_read_in_overload),
         REDIS_TEST(slowed_command),
