@@ -180,7 +180,7 @@ struct gr_redis_command *gr_redis_script_next(struct gr_redis *session)
         news.what == GR_SCRIPT_FAILED ? failure(session, news.text) : NULL;
     if (cmd == NULL)
         gr_write_bytes(gr_redis_sink(session), news.text);
-    else if (news.exceeded != NULL)
+    else if (news.exceeded != NULL && !only_reads(session, &news))
         gr_redis_transaction_over_limit(session, cmd);
     gr_redis_script_end(session);
     return cmd;
