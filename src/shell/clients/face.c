@@ -257,7 +257,7 @@ static void info(void *host, struct gr_metrics *ret_info)
         .http_port = clients->http.port != NULL ? port_of(clients->http.local) : 0,
         .cluster_port = clients->cluster.port != NULL ? port_of(clients->cluster.local) : 0,
         .uptime_s = (uv_now(&server->loop) - server->started_ms) / 1000,
-        .clients = clients->all.count,
+        .clients = clients->all.count - GR_MIN(clients->ended, clients->ended_max), // client-8
         .clients_max = clients->max,
         .connections_total = clients->accepted,
         .connections_refused = clients->refused,
