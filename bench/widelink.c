@@ -8,6 +8,7 @@
 //
 //     lane A B HERE THERE   A dials port HERE to reach port THERE of B
 //     delay A B US          microseconds from A to B, also for bytes that are already waiting
+//     rate A B BYTES        per second from A to B; 0: no limit
 //     pass A B              bytes from A to B are delivered
 //     hold A B              they wait, as TCP sees a network that drops packets
 //     swallow A B           they are discarded, like the end of the stream: a half-open connection
@@ -46,6 +47,7 @@ enum {
     LINE_BYTES = 1 << 16, // commands that are written together take effect together
     EVENTS = 64,
     BACKLOG = 64,
+    PACKET_BYTES = 1500,
 };
 
 enum mode { PASS, HOLD, SWALLOW, CUT };
@@ -53,6 +55,7 @@ enum mode { PASS, HOLD, SWALLOW, CUT };
 struct way {
     enum mode mode;
     int64_t delay_ns;
+    int64_t rate, free_ns; // bytes per second, or 0; when the next packet may leave
     uint64_t bytes, swallowed;
 };
 
@@ -184,7 +187,9 @@ static int64_t due_ns(const struct stream *stream)
 {
     if (stream->pieces == 0 || stream->way->mode == HOLD)
         return INT64_MAX;
-    return stream->piece[stream->piece_first].arrived_ns + stream->way->delay_ns;
+    const struct way *of = stream->way;
+    return GR_MAX(stream->piece[stream->piece_first].arrived_ns + of->delay_ns,
+        of->rate > 0 ? of->free_ns : 0);
 }
 
 // Removes bytes from the first piece, and the piece once it is empty.
@@ -216,12 +221,16 @@ static bool give(struct connection *at, int side, int64_t at_ns)
         if (piece->size == 0)
             return false;
         uint32_t size = GR_MIN(piece->size, RING_BYTES - stream->first);
+        size = stream->way->rate > 0 ? GR_MIN(size, (uint32_t)PACKET_BYTES) : size;
         ssize_t sent = send(at->fd[1 - side], stream->ring + stream->first, size, MSG_NOSIGNAL);
         if (sent < 0 && errno != EAGAIN && errno != EINTR)
             return false;
         is_stuck = sent < 0 && errno == EAGAIN;
         sent = GR_MAX(sent, 0);
         stream->way->bytes += (uint64_t)sent;
+        if (stream->way->rate > 0) // It wakes up to a millisecond late.
+            stream->way->free_ns = GR_MAX(stream->way->free_ns, at_ns - 1000000) +
+                                   sent * 1000000000 / stream->way->rate;
         consume(stream, (uint32_t)sent);
     }
     if (is_stuck != stream->is_stuck) {
@@ -355,6 +364,8 @@ static bool obey(const char *line, uint64_t *ret_number)
         return add_lane((uint8_t)a, (uint8_t)b, (int)one, (int)two);
     if (strcmp(word, "delay") == 0 && count == 4)
         way[a][b].delay_ns = (int64_t)one * 1000;
+    else if (strcmp(word, "rate") == 0 && count == 4)
+        way[a][b].rate = one;
     else if (strcmp(word, "pass") == 0 && count == 3)
         set_mode((uint8_t)a, (uint8_t)b, PASS);
     else if (strcmp(word, "hold") == 0 && count == 3)
