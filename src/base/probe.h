@@ -25,6 +25,9 @@
     X(GET_FAILED, "a get ended with fewer than R answers")                                         \
     X(LATCH_WAITED, "a request waited for another of the same key")                                \
     X(CLAIM_REFUSED, "a new coordinator waited for the previous one")                              \
+    X(CLAIM_DECLINED, "a better placed rival declined a claim")                                    \
+    X(MEMBER_DEMOTED, "a slow member was demoted")                                                 \
+    X(PUT_DEFERRED, "a write was held back from a backlogged peer")                                \
     X(COMMAND_FAILOVER, "a command went to another coordinator")                                   \
     X(COMMAND_CARRIED, "a command carried the state of its sender's replica")                      \
     X(PUT_RESET, "a plain SET reset an increment that it had missed")                              \

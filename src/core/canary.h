@@ -397,6 +397,26 @@
     X(LOCK_WAITS_TIMED, "lock-waits-timed", "unit/scheduler", "all requests that wait for one lock add to the delay") \
     X(ALL_DIVIDE, "all-divide", "unit/scheduler", "many heavy connections also shrink the share of the others") \
     X(BUSY_IS_HEAVY, "busy-is-heavy", "unit/scheduler", "a delayed connection counts as heavy beside much heavier ones") \
+    X(NEVER_DEMOTED, "never-demoted", "unit/health", "a slow member keeps its roles") \
+    X(DISTANCE_DEMOTES, "distance-demotes", "unit/health", "a distant peer counts as slow") \
+    X(HEALTH_ABSOLUTE, "health-absolute", "unit/health", "members are demoted although all are equally slow") \
+    X(PAUSE_DEMOTES, "pause-demotes", "unit/health", "a single pause demotes a member") \
+    X(HEALTH_FLAPS, "health-flaps", "unit/health", "a demoted member returns with its first punctual answer") \
+    X(NEVER_OVERDUE, "never-overdue", "unit/health", "claims wait for a rival whose link is far behind") \
+    X(BACKLOG_UNBOUNDED, "backlog-unbounded", "unit/health", "every write is queued for a peer whose link is far behind") \
+    X(STORE_UNPROBED, "store-unprobed", "unit/health", "a store that gets no reads counts as recovered") \
+    X(SLOW_CHOSEN, "slow-chosen", "unit/health", "commands go to a demoted coordinator") \
+    X(SLOW_CLAIMS, "slow-claims", "unit/health", "a demoted node coordinates for its own clients") \
+    X(SLOW_DECLINES, "slow-declines", "unit/health", "a demoted rival declines the claims of healthy nodes") \
+    X(BOTH_GRANTED, "both-granted", "unit/health", "two nodes without a link both get a third one's grant") \
+    X(NEVER_INSISTS, "never-insists", "unit/health", "a command whose claims were all declined runs without a claim") \
+    X(OVERDUE_KEEPS_CLAIMS, "overdue-keeps-claims", "unit/health", "an overdue node keeps the partitions that it has claimed") \
+    X(OVERDUE_KEEPS_LOCKS, "overdue-keeps-locks", "unit/health", "writers wait for the locks of an overdue node") \
+    X(STUCK_AT_DEMOTED, "stuck-at-demoted", "unit/health", "a command fails after it has timed out in the queue of a demoted node") \
+    X(SCAN_UNHEDGED, "scan-unhedged", "unit/health", "a scan waits for a holder that does not answer") \
+    X(COUNT_UNHEDGED, "count-unhedged", "unit/health", "a count waits for a holder that does not answer") \
+    X(FLUSH_AWAITS_SLOW, "flush-awaits-slow", "unit/health", "a flush waits for a slow member that its quorum does not need") \
+    X(DUMP_AWAITS_SLOW, "dump-awaits-slow", "unit/health", "a backup reads every page from a slow holder too") \
     X(SHARES_ADD_UP, "shares-add-up", "unit/scheduler", "each of many heavy connections has a whole share") \
     X(READS_UNCOUNTED, "reads-uncounted", "unit/scheduler", "the size of a reply costs nothing") \
     X(NEVER_QUIET, "never-quiet", "unit/scheduler", "a heavy client is slowed although nobody needs protection") \

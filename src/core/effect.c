@@ -31,6 +31,18 @@ static void note_expiry_rows(struct gr_node *node, const struct gr_store_write *
     }
 }
 
+// health-2.
+static void time_store(struct gr_node *node, const struct gr_effect *effect)
+{
+    const struct gr_store_write *write = effect->write;
+    if (effect->type == GR_EFFECT_READ)
+        gr_stopwatch_start(node, &node->health.read, effect->ticket);
+    else if (write != NULL && write->sync)
+        gr_stopwatch_start(node, &node->health.sync, write->number);
+    else if (write != NULL && node->config.durability != GR_DURABILITY_COMMIT)
+        gr_stopwatch_start(node, &node->health.apply, write->number);
+}
+
 void gr_node_emit(struct gr_node *node, const struct gr_effect *effect)
 {
     gr_assert(node->sink != NULL); // a step is under way
@@ -44,6 +56,7 @@ void gr_node_emit(struct gr_node *node, const struct gr_effect *effect)
               gr_ring_partition(node->ring, write->key.slot) == write->partition);
     if (write != NULL && GR_RULE(node, LATE_ROW_MISSED))
         note_expiry_rows(node, write);
+    time_store(node, effect);
     node->sink->emit(node->sink->host, effect);
 }
 

@@ -111,5 +111,12 @@ static void on_verify(struct gr_node *node, uint16_t peer, const struct gr_messa
     gr_replica_look_again(node, &message->key, gr_ring_find(node->ring, message->member));
 }
 
+static void on_check(struct gr_node *node, uint16_t peer, const struct gr_message *message)
+{
+    if (message->check.is_overdue) // health-5
+        gr_claim_give_up(node);
+    gr_health_on_message(node, peer, message);
+}
+
 #define MESSAGE(symbol, number, name, since, handler, ...) [number] = (handler),
 gr_message_handler *const gr_message_handlers[GR_MSG_TYPE_COUNT] = {GR_MESSAGE_TABLE(MESSAGE)};

@@ -40,6 +40,8 @@ struct gr_coordination {
     bool is_partial;         // a rival was unreachable when it became so
     bool has_claimant;
     uint16_t claimant; // the latest peer that has sent a claim
+    uint16_t decliner; // route-11. It has declined a claim, and may be this node.
+    struct gr_instant declined_until;
 };
 
 struct gr_partition {
@@ -110,6 +112,7 @@ enum gr_timer_kind {
     GR_TIMER_LAG,
     GR_TIMER_PENDING,
     GR_TIMER_LOCK,
+    GR_TIMER_HEALTH,
     GR_TIMER_HORIZON,
 };
 
@@ -231,6 +234,7 @@ struct gr_node {
     uint32_t long_recounts;         // request/paged/get_recount.c
     uint32_t executing;             // commands that this node coordinates, and commits
     struct gr_timer reach_timer;
+    struct gr_health_state health;
     struct gr_ownerless ownerless;
     struct gr_horizon horizon;
     struct gr_collector collector;

@@ -84,6 +84,7 @@ struct gr_node *gr_node_new(const struct gr_node_config *config)
     gr_site_on_ring(node);
     gr_throttle_init(&node->throttle, &config->background, config->canary);
     node->reach_timer.kind = GR_TIMER_REACH;
+    node->health.timer.kind = GR_TIMER_HEALTH;
     node->pending_timer.kind = GR_TIMER_PENDING;
     node->lock_timer.kind = GR_TIMER_LOCK;
     gr_cleanup_init(node, GR_CLEANUP_SWEEP, &gr_sweep_job);

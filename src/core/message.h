@@ -85,6 +85,7 @@ struct gr_command {
     bool keeps_lock;           // COMMIT
     bool fails_over;        // RUN, LOCK: the sender has skipped an owner that has failed (claim-5)
     bool accepts_full;      // RUN, LOCK: a coordinator below its disk reserve will do (route-9)
+    bool insists;           // RUN, LOCK: no rival may decline the claim (route-11)
     bool degraded;          // LOCK: the read may be degraded; COMMIT: it was
     int64_t time_us;        // COMMIT: the latest value of TIME, or 0 (transaction-10)
     struct gr_record draft; // COMMIT (data/draft.h)
@@ -131,6 +132,12 @@ struct gr_recency {
     struct gr_span lag;
 };
 
+// health.c.
+struct gr_check {
+    uint32_t store_us;           // CHECKED: the time that the sender's store currently takes
+    bool is_demoted, is_overdue; // CHECK: the receiver is, at the sender
+};
+
 // Borrowed for the duration of the step or emission that it travels in. Only the fields named at
 // its type in message_table.h are used.
 struct gr_message {
@@ -161,6 +168,7 @@ struct gr_message {
         const struct gr_result *result;
         uint64_t ticket;
         uint32_t idle_ms; // claim-7
+        struct gr_check check;
         struct gr_draw draw;
         struct gr_scope scope;
         const struct gr_key *key_list; // hash_count of them

@@ -41,7 +41,7 @@
     /* status, unverified, context (the clock's fill), entry list, cursor (the page's end). */     \
     X(PAGE, 9, "page", GR_SPOKEN_OLDEST, on_answer, page, STATUS)                                  \
     /* Asks for the number of keys: partition list. */                                             \
-    X(COUNT, 10, "count", GR_SPOKEN_OLDEST, gr_keys_on_message, partitions, NONE)                  \
+    X(COUNT, 10, "count", GR_SPOKEN_OLDEST, gr_count_on_message, partitions, NONE)                 \
     /* status, count, mixture. */                                                                  \
     X(COUNTED, 11, "counted", GR_SPOKEN_OLDEST, on_answer, counted, STATUS)                        \
     /* A command's write has more acknowledgements: ticket, acks, durable_acks. `id` is its        \
@@ -123,7 +123,15 @@
     /* The sender is about to coordinate a command: key, ticket. */                                \
     X(CLAIM, 44, "claim", GR_SPOKEN_OLDEST, gr_claim_on_message, claim, KEY)                       \
     /* status: GR_OK, or GR_ERR_KEY_LOCKED. With `bare`, the whole partition is idle. */           \
-    X(CLAIMED, 45, "claimed", GR_SPOKEN_OLDEST, on_answer, claimed, STATUS)
+    X(CLAIMED, 45, "claimed", GR_SPOKEN_OLDEST, on_answer, claimed, STATUS)                        \
+    /* A CLAIM that may be declined with GR_ERR_UNREACHABLE. Its hash_list has the ids of the      \
+       rivals that the sender avoids. */                                                           \
+    X(BID, 46, "bid", GR_SPOKEN_HEALTH, gr_claim_on_message, bid, KEY)                             \
+    /* Measures the link and the store of the receiver: check, hash_list (the ids of members       \
+       that have been late). `id` is the time of sending. */                                       \
+    X(CHECK, 47, "check", GR_SPOKEN_HEALTH, on_check, check, NONE)                                 \
+    /* check. */                                                                                   \
+    X(CHECKED, 48, "checked", GR_SPOKEN_HEALTH, gr_health_on_message, checked, NONE)
 // clang-format on
 
 #define GR_MESSAGE_TYPE(symbol, number, ...) GR_MSG_##symbol = (number),

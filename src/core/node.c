@@ -158,12 +158,21 @@ static void on_reach_timer(struct gr_node *node)
     gr_route_resume(node);
 }
 
+static void on_health_timer(struct gr_node *node)
+{
+    if (gr_health_timer(node))
+        gr_claim_on_return(node);
+    if (gr_health_is_demoted(node, node->config.self))
+        gr_page_time_store(node);
+}
+
 static void on_link(struct gr_node *node, uint16_t peer, bool up, uint64_t run)
 {
     gr_assert(peer < node->ring->member_count);
     gr_assert(peer != node->config.self);
     node->peer[peer].up = up;
     gr_reach_on_link(node, peer, up, run);
+    gr_health_on_link(node, peer);
     if (up && run != node->peer[peer].run)
         gr_board_anew(node, peer);
     if (up)
@@ -258,6 +267,9 @@ static void on_timer(struct gr_node *node, struct gr_timer *timer)
     case GR_TIMER_LOCK:
         gr_lock_timer(node);
         break;
+    case GR_TIMER_HEALTH:
+        on_health_timer(node);
+        break;
     case GR_TIMER_HORIZON:
         gr_horizon_look(node);
         break;
@@ -335,6 +347,12 @@ static void on_scan_done(struct gr_node *node, const struct gr_event *event)
     gr_tidy(node); // the scrub finds spent shares, and an idle node does not sync
 }
 
+static void time_write(struct gr_node *node, struct gr_stopwatch *watch, uint64_t done)
+{
+    if (watch->id != 0 && watch->id <= done)
+        gr_stopwatch_stop(node, watch);
+}
+
 static void take(struct gr_node *node, const struct gr_event *event)
 {
     switch (event->type) {
@@ -349,6 +367,8 @@ static void take(struct gr_node *node, const struct gr_event *event)
         break;
     case GR_EVENT_READ_DONE:
         node->stored = node->now;
+        if (event->ticket == node->health.read.id)
+            gr_stopwatch_stop(node, &node->health.read);
         gr_replica_on_read(node, event);
         break;
     case GR_EVENT_SCAN_DONE:
@@ -357,11 +377,14 @@ static void take(struct gr_node *node, const struct gr_event *event)
     case GR_EVENT_APPLIED:
         gr_assert(event->number <= node->writes);
         node->stored = node->now;
+        time_write(node, &node->health.apply, event->number);
         gr_replica_on_applied(node, event->number);
         break;
     case GR_EVENT_SYNCED:
         gr_assert(event->number <= node->writes);
         node->stored = node->now;
+        time_write(node, &node->health.apply, event->number);
+        time_write(node, &node->health.sync, event->number);
         gr_replica_on_synced(node, event->number);
         gr_tidy(node);
         break;

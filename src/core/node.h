@@ -60,6 +60,7 @@ struct gr_node_config {
     enum gr_service service;
     uint32_t calls_max;          // requests and peers' requests under way; over it: BUSY
     bool skips_claims;           // for a host whose peers are scripted (command/claim.c)
+    bool skips_checks;           // likewise (health.c)
     uint8_t reads_to_share;      // usage-2; 0: the default
     size_t memory_max;           // bytes that they may take; over it: BUSY
     uint32_t latch_queue_max;    // writers waiting for one key; over it: BUSY
@@ -407,6 +408,12 @@ uint64_t gr_node_serving_run(const struct gr_node *node, uint16_t peer);
 // The peer is stopping, and still reachable.
 bool gr_node_is_draining(const struct gr_node *node, uint16_t peer);
 bool gr_node_peer_up(const struct gr_node *node, uint16_t peer); // true for itself
+// Why this node has demoted a member, which may be itself (health.c). A member that lacks CPU time has a slow link.
+enum gr_slowness { GR_SLOW_NONE, GR_SLOW_DISK, GR_SLOW_LINK };
+enum gr_slowness gr_node_slowness(const struct gr_node *node, uint16_t member);
+bool gr_node_is_demoted_by(const struct gr_node *node, uint16_t peer);
+// This node's store is slow, and its site has a healthy member.
+bool gr_node_is_outperformed(const struct gr_node *node);
 // A draining node can stop without failing a command: its peers send it no new ones, and it has no
 // command, lock or commit in progress.
 bool gr_node_is_drained(const struct gr_node *node);

@@ -67,6 +67,7 @@ void gr_peer_answered(
     gr_assert(member < node->member_capacity);
     struct gr_peer *peer = &node->peer[member];
     gr_peer_sample(peer, ask, (struct gr_span){node->now.ns - since.ns});
+    gr_health_note_answer(node, member, (struct gr_span){node->now.ns - since.ns});
     peer->latency[ask].sampled = node->now;
     peer->heard = node->now;
     gr_reach_alive(node, member);

@@ -2,7 +2,7 @@
 #ifndef GR_CORE_PEER_H
 #define GR_CORE_PEER_H
 
-#include "core/message.h"
+#include "core/health.h"
 
 struct gr_node;
 
@@ -27,6 +27,7 @@ struct gr_peer {
     struct gr_latency latency[GR_ASKS];
     struct gr_instant heard; // when it last answered, or a part of a message moved
     bool was_slow;           // gr_reach_is_slow held for its latest answer
+    struct gr_health health;
     // reach.c
     struct gr_instant linked;  // when its link last went up or down
     struct gr_instant alive;   // `heard`, a PONG or a new link, whichever was last

@@ -103,6 +103,8 @@ struct gr_backlog_sample {
     struct gr_instant at;
     uint64_t left[GR_BACKLOG_KINDS];
     uint64_t hints_delivered, expired; // in this run
+    const char *awaits
+        [GR_BACKLOG_KINDS]; // the name of an unreachable member that blocks it, or NULL; valid until the next step
 };
 struct gr_backlog_sample gr_repair_look_backlogs(const struct gr_node *node, struct gr_instant now);
 

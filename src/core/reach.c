@@ -238,6 +238,7 @@ enum gr_reach_change gr_reach_look(struct gr_node *node, uint16_t member)
     peer->returned = false;
     if (!peer->silent && peer->pinging && is_overdue(node, peer, peer->pinged)) {
         gr_probe(&node->probes, GR_PROBE_PEER_SILENT);
+        gr_health_suspect(node, member);
         peer->silent = true;
         change = GR_REACH_SILENT;
     }

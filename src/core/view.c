@@ -206,6 +206,23 @@ struct gr_transfer_view gr_node_transfers(const struct gr_node *node)
     return view;
 }
 
+// The name of an unreachable member that the transfer of the partition needs, or NULL (source-1, leave-3).
+static const char *find_blocker(const struct gr_node *node, uint32_t partition)
+{
+    const struct gr_ring *ring = node->ring;
+    if (gr_source_is_wanted(node, partition)) {
+        for (int m = -1; (m = gr_source_next(node, partition, m)) >= 0;)
+            if (m != node->config.self && !gr_reach_is_reachable(node, (uint16_t)m))
+                return ring->member[m].name;
+    } else if (!gr_holder_owns(node, partition) && gr_holder_has(node, partition)) {
+        const uint16_t *owner = gr_ring_owners(ring, partition);
+        for (uint8_t i = 0; i < ring->n; i++)
+            if (!gr_reach_is_reachable(node, owner[i]))
+                return ring->member[owner[i]].name;
+    }
+    return NULL;
+}
+
 struct gr_backlog_sample gr_repair_look_backlogs(const struct gr_node *node, struct gr_instant now)
 {
     enum { NORMAL_LAG_S = 180 }; // the expiry index has one row per key and minute
@@ -224,8 +241,13 @@ struct gr_backlog_sample gr_repair_look_backlogs(const struct gr_node *node, str
         left[GR_BACKLOG_HINTS] += node->owed[i]->count;
     for (uint32_t p = 0; p < node->ring->partitions; p++) {
         left[GR_BACKLOG_CONTEXTS] += node->partition[p].strippable || gr_leftover_strips(node, p);
+        const char **awaits =
+            &sample.awaits[gr_holder_owns(node, p) ? GR_BACKLOG_INCOMING : GR_BACKLOG_OUTGOING];
+        *awaits = *awaits != NULL ? *awaits : find_blocker(node, p);
         left[GR_BACKLOG_DROP] += node->partition[p].dropping;
     }
+    sample.awaits[GR_BACKLOG_BEHIND] =
+        sample.awaits[GR_BACKLOG_INCOMING]; // It includes those partitions.
     return sample;
 }
 

@@ -2,7 +2,7 @@
 //
 //   client 7 VERB foo [ARGUMENT] [OPTIONS] [tx=1 age=5 began=10 last]
 //   client 7 commit|abort tx=1
-//   from 1 command #7 foo VERB [ARGUMENT] [OPTIONS] [r= w= dw= timeout= ticket= sent=]
+//   from 1 command #7 foo VERB [ARGUMENT] [OPTIONS] [r= w= dw= timeout= ticket= sent= fails-over]
 //          command #7 foo lock tx=#3 [age= has-lock has-others shares]
 //            (both may end with `replica RECORD`)
 //          command #7 foo commit RECORD tx=#3 [keeps-lock ticket=]
@@ -93,6 +93,7 @@ static void read_command(struct words *words, const struct line *line, struct gr
         .has_lock = words_flag(line, "has-lock"),
         .has_others = words_flag(line, "has-others"),
         .shares = words_flag(line, "shares"),
+        .fails_over = words_flag(line, "fails-over"),
         .keeps_lock = words_flag(line, "keeps-lock")};
     if (option(words, line, "sent") != 0)
         command->request.sent = gr_hybrid_from(words_wall(words, words_option(line, "sent", "0")));

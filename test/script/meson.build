@@ -3,6 +3,7 @@ script_names = [
     'call_goes_on',
     'cleanup_retries',
     'command_carried',
+    'command_fails_over',
     'command_carries',
     'command_counter',
     'command_drain',

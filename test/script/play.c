@@ -198,6 +198,7 @@ static void on_ring(struct player *player, const struct line *line, enum gr_cana
     config.ring = &player->ring;
     config.canary = canary;
     config.lag_interval.ns = 0; // test/unit/lag_test.c has the polls
+    config.skips_checks = true; // test/unit/health_test.c has those
     config.skips_claims = true; // test/unit/claim_test.c has those
     config.r = words_quorum(&player->words, line, "r", "2");
     config.w = words_quorum(&player->words, line, "w", "2");

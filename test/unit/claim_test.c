@@ -31,23 +31,24 @@ static void rings_differ(void)
 static void the_steady_state_needs_no_claim(void)
 {
     trio_expect(B, "APPEND k a", "1");
-    uint64_t claims = trio_sent(GR_MSG_CLAIM);
+    uint64_t claims = trio_sent(GR_MSG_BID);
     trio_everywhere("PERSIST k", "0");
     trio_expect(C, "APPEND {k}other a", "1");
-    trio_check(claims == 2 && trio_sent(GR_MSG_CLAIM) == claims, "the partition is claimed once");
+    trio_check(claims == 2 && trio_sent(GR_MSG_BID) == claims, "the partition is claimed once");
 }
 
-// claim-6.
+// claim-6. C cannot coordinate, so it grants the claims of both.
 static void a_rival_returns(void)
 {
     trio_ring("BCA", "B");
+    trio_event(C, (struct gr_event){.type = GR_EVENT_SERVICE, .service = GR_SERVICE_STARTING});
     trio_link(A, B, false);
     trio_expect(A, "DEL k", "0");
     trio_expect(B, "DEL k", "0");
     trio_heal();
-    uint64_t claims = trio_sent(GR_MSG_CLAIM);
+    uint64_t claims = trio_sent(GR_MSG_BID);
     expect_one_winner();
-    trio_check(trio_sent(GR_MSG_CLAIM) > claims, "the key is claimed again");
+    trio_check(trio_sent(GR_MSG_BID) > claims, "the key is claimed again");
 }
 
 // claim-4.
@@ -111,7 +112,7 @@ static void lose_after_early_read(int64_t pause_ms)
     trio_ring("BCA", "B");
     trio_expect(B, "DEL k", "0");
     trio_pass(1000);
-    trio_drop(GR_MSG_CLAIM, true);
+    trio_drop(GR_MSG_BID, true);
     trio_delay(A, true);
     begin_early_read();
     trio_delay(A, false);
@@ -123,7 +124,7 @@ static void lose_after_early_read(int64_t pause_ms)
 static void expect_loss(void)
 {
     trio_low_space(A, false);
-    trio_drop(GR_MSG_CLAIM, false);
+    trio_drop(GR_MSG_BID, false);
     trio_expect(A, "", "0");
 }
 
@@ -156,7 +157,7 @@ static void a_rival_writes_and_fails(void)
 static void a_finished_early_read_is_repeated(void)
 {
     trio_pass(1000);
-    trio_drop(GR_MSG_CLAIM, true);
+    trio_drop(GR_MSG_BID, true);
     begin_early_read();
     trio_low_space(A, true);
     trio_expect(B, "SET k b", "OK");
@@ -170,7 +171,7 @@ static void a_failed_early_read_is_repeated(void)
         trio_anew_with(TRIO);
         trio_expect(B, "SET k b", "OK");
         trio_pass(1000);
-        trio_drop(GR_MSG_CLAIM, true);
+        trio_drop(GR_MSG_BID, true);
         trio_drop(GR_MSG_STATE, true);
         begin_early_read();
         trio_pass(claim_ms);

@@ -132,11 +132,11 @@ static void slow_replica_is_read_once(void)
 static void failover_needs_no_claim(void)
 {
     trio_expect(C, "APPEND k a", "1");
-    uint64_t claims = trio_sent(GR_MSG_CLAIM);
+    uint64_t claims = trio_sent(GR_MSG_BID);
     trio_event(A, (struct gr_event){.type = GR_EVENT_STORE, .status = GR_ERR_STALLED});
     trio_expect(C, "APPEND k b", "2");
     trio_check(trio_reached(C, GR_PROBE_COMMAND_FAILOVER) == 1, "the command fails over");
-    trio_check(trio_sent(GR_MSG_CLAIM) == claims, "the second owner sends no claim");
+    trio_check(trio_sent(GR_MSG_BID) == claims, "the second owner sends no claim");
 }
 
 // ---- locks and commits -------------------------------------------------------------------------

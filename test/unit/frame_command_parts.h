@@ -127,6 +127,7 @@ static inline const struct gr_command *some_command(
     command->degraded = some_flag(random);
     command->accepts_full = some_flag(random);
     command->fails_over = some_flag(random);
+    command->insists = some_flag(random);
     if (command->kind == GR_COMMAND_LOCK) {
         command->age = gr_random_next(random);
         command->has_lock = some_flag(random);
@@ -215,7 +216,18 @@ static inline void add_command(
     }
     if (m->type == GR_MSG_CLAIMED)
         m->idle_ms = (uint32_t)gr_random_below(random, UINT32_MAX);
-    if (m->type == GR_MSG_CLAIM)
+    if (m->type == GR_MSG_BID || m->type == GR_MSG_CHECK) {
+        m->hash_count = (uint32_t)gr_random_below(random, 4);
+        uint64_t *id = gr_arena_array(arena, uint64_t, m->hash_count);
+        for (uint32_t i = 0; i < m->hash_count; i++)
+            id[i] = gr_random_next(random);
+        m->hash_list = id;
+    }
+    if (m->type == GR_MSG_CHECK && some_flag(random))
+        m->check = (struct gr_check){.is_demoted = true, .is_overdue = some_flag(random)};
+    if (m->type == GR_MSG_CHECKED)
+        m->check.store_us = (uint32_t)gr_random_below(random, UINT32_MAX);
+    if (m->type == GR_MSG_CLAIM || m->type == GR_MSG_BID)
         m->ticket = gr_random_next(random);
     m->degraded = m->type == GR_MSG_DELTA && some_flag(random);
     if (m->type == GR_MSG_MATCHED)
@@ -268,7 +280,7 @@ static inline bool same_command(const struct gr_command *a, const struct gr_comm
            a->has_others == b->has_others && a->shares == b->shares && a->anyhow == b->anyhow &&
            a->counted == b->counted && a->keeps_lock == b->keeps_lock &&
            a->degraded == b->degraded && a->accepts_full == b->accepts_full &&
-           a->fails_over == b->fails_over && a->time_us == b->time_us &&
+           a->fails_over == b->fails_over && a->insists == b->insists && a->time_us == b->time_us &&
            a->request.sent == b->request.sent && same_record(&a->draft, &b->draft) &&
            a->local == b->local && a->counts == b->counts && a->refusal == b->refusal;
 }

@@ -237,7 +237,7 @@ static inline struct gr_message some_message(
     };
     if (type == GR_MSG_COMMAND || type == GR_MSG_DELTA || type == GR_MSG_READ ||
         type == GR_MSG_REPAIR || type == GR_MSG_OFFER || type == GR_MSG_VERIFY ||
-        type == GR_MSG_DRAW || type == GR_MSG_DRAWN || type == GR_MSG_CLAIM)
+        type == GR_MSG_DRAW || type == GR_MSG_DRAWN || type == GR_MSG_CLAIM || type == GR_MSG_BID)
         m.key = some_key(random, arena);
     if (type == GR_MSG_ACK || type == GR_MSG_STATE || type == GR_MSG_PAGE ||
         type == GR_MSG_COUNTED || type == GR_MSG_BEGUN || type == GR_MSG_LEAVES ||
@@ -336,9 +336,15 @@ static inline bool same_union(const struct gr_message *a, const struct gr_messag
         return same_result(a->result, b->result);
     case GR_MSG_ACKED:
     case GR_MSG_CLAIM:
+    case GR_MSG_BID:
         return a->ticket == b->ticket;
     case GR_MSG_CLAIMED:
         return a->idle_ms == b->idle_ms;
+    case GR_MSG_CHECK:
+    case GR_MSG_CHECKED:
+        return a->check.store_us == b->check.store_us &&
+               a->check.is_demoted == b->check.is_demoted &&
+               a->check.is_overdue == b->check.is_overdue;
     case GR_MSG_MATCH:
         for (uint32_t i = 0; i < GR_MIN(a->hash_count, b->hash_count); i++)
             if (!same_key(&a->key_list[i], &b->key_list[i]))

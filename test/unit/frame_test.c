@@ -502,6 +502,12 @@ static void test_known_commands(void **state)
     check_fields(&m, 44, "0162016b0700000000000000");
     m = (struct gr_message){.type = GR_MSG_CLAIMED, .bare = true, .idle_ms = 300};
     check_fields(&m, 45, "00012c010000");
+    m = (struct gr_message){
+        .type = GR_MSG_BID, .key = key, .ticket = 7, .hash_list = &(uint64_t){5}, .hash_count = 1};
+    check_fields(&m, 46, "0162016b0700000000000000010500000000000000");
+    check_fields(&(struct gr_message){.type = GR_MSG_CHECK, .check = {0, true, true}}, 47, "0200");
+    check_fields(
+        &(struct gr_message){.type = GR_MSG_CHECKED, .check.store_us = 300}, 48, "2c010000");
 }
 
 // What an exchange begins and ends with: clocks as rows of bases and distances, sums, a partition.

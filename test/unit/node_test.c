@@ -97,6 +97,11 @@ static bool answer_entropy(struct world *world, struct pending *p, struct gr_mes
         answer.record = chance(world, 300) ? some_record(world, false)
                                            : knowing(world, p->partition, p->key, true);
         break;
+    case GR_MSG_CHECK:
+        answer.type = GR_MSG_CHECKED;
+        answer.check.store_us = chance(world, 500) ? 0 : (uint32_t)below(world, 1000000);
+        break;
+    case GR_MSG_BID:
     case GR_MSG_CLAIM:
         answer.type = GR_MSG_CLAIMED;
         answer.idle_ms = (uint32_t)below(world, 1000);

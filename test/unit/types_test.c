@@ -83,10 +83,12 @@ static void two_types_behind_a_gap(void)
 {
     trio_ask(A, "GR.TICKET k");
     trio_link(A, B, false); // otherwise one coordinator orders the two commands
+    trio_event(C, (struct gr_event){.type = GR_EVENT_SERVICE, .service = GR_SERVICE_STARTING});
     trio_begin(A, "ZINCRBY k 1 m");
     trio_expect(B, "SADD k a", "1");
     trio_expect(A, "", "1");
     trio_check(gr_node_stats(trio_node(C)).type_conflicts == 1, "the key has both types");
+    trio_event(C, (struct gr_event){.type = GR_EVENT_SERVICE, .service = GR_SERVICE_READY});
     trio_heal();
     trio_expect(B, "SADD k b", "1");
     trio_everywhere("SMEMBERS k", "[a b]");

@@ -5,18 +5,23 @@
 // could coordinate it. This is the mutual exclusion of Ricart and Agrawala, with repeated requests in place
 // of deferred replies. In the steady state one node has claimed the whole partition, and sends nothing.
 //
-//   claim-1  A command or lock request starts when every reachable rival has granted its claim. With
-//       `w local`, only the nodes of one site are rivals.
+//   claim-1  A command or lock request starts when every rival has granted its claim, apart from those that are
+//       unreachable or overdue (health-5). With `w local`, only the nodes of one site are rivals.
 //   claim-2  A node refuses a claim while it has a command or a lock on that key, or an older claim.
 //   claim-3  If no rival has coordinated in the partition for failover_timeout, the claim extends to the
 //       partition, until a rival sends one. After that pause, the state that a command carries
 //       (route-6) is newer than the last write of a rival.
 //   claim-4  A transaction that has other locks restarts when its claim is refused, so claims cannot deadlock.
 //   claim-5  A failure does not delay a command twice. It needs no claim if its sender has already waited for
-//       a failed owner. A command that is stuck for half of write_timeout refuses no claim.
+//       a failed owner, and it then waits only briefly for further owners (missed-4). A command that is stuck for
+//       half of write_timeout refuses no claim.
 //   claim-6  The claim of a partition ends when a rival that was unreachable may have returned.
 //   claim-7  A grant says how long the rival has been idle in the partition. That is at most the age of the
 //       link, because the rival may have restarted. No clocks are compared.
+//   claim-8  A rival that can coordinate the key declines the claim of a node that it has demoted. It also does so if
+//       the claimant avoids a third rival that it finds healthy. Two nodes without a good link between them thus
+//       leave the key to one that reaches both. The route then tries another coordinator (route-11).
+//   claim-9  A demoted rival may not decline, because its judgment is the less reliable one.
 //
 // Owns: the claims, in the arenas of their tasks, and struct gr_coordination. Limits: RIVALS_MAX.
 #include "core/command/execute.h"
@@ -75,7 +80,7 @@ static bool is_granted(struct gr_node *node, struct gr_task *task)
 {
     struct gr_claim *claim = task->claim;
     for (uint8_t i = 0; i < claim->count; i++)
-        if (gr_reach_is_reachable(node, claim->awaited[i]))
+        if (gr_health_is_awaited(node, claim->awaited[i]))
             return false;
     for (uint8_t i = 0; i < claim->count; i++) {
         const struct gr_peer *peer = &node->peer[claim->awaited[i]];
@@ -88,6 +93,30 @@ static bool is_granted(struct gr_node *node, struct gr_task *task)
     return true;
 }
 
+// claim-8, claim-9.
+static void send_claims(struct gr_node *node, const struct gr_task *task)
+{
+    const struct gr_claim *claim = task->claim;
+    uint64_t avoided[RIVALS_MAX];
+    uint32_t count = 0;
+    for (uint8_t i = 0; i < claim->count; i++)
+        if (gr_health_rank(node, claim->awaited[i]) > 0)
+            avoided[count++] = node->ring->member[claim->awaited[i]].id;
+    for (uint8_t i = 0; i < claim->count; i++) {
+        uint16_t rival = claim->awaited[i];
+        bool bids = node->config.spoken >= GR_SPOKEN_HEALTH && !task->command.insists &&
+                    !(gr_health_is_demoted(node, rival) && GR_RULE(node, SLOW_DECLINES));
+        struct gr_message message = {.type = bids ? GR_MSG_BID : GR_MSG_CLAIM,
+            .id = task->call.id,
+            .key = task->command.request.key,
+            .ticket = claim->ticket,
+            .hash_list = avoided,
+            .hash_count = bids ? count : 0};
+        if (gr_health_is_awaited(node, rival) && gr_node_send(node, rival, &message))
+            gr_reach_suspect(node, rival);
+    }
+}
+
 enum gr_claim_verdict gr_claim_ask(struct gr_node *node, struct gr_task *task)
 {
     if (task->claim == NULL)
@@ -97,15 +126,7 @@ enum gr_claim_verdict gr_claim_ask(struct gr_node *node, struct gr_task *task)
     if (gr_instant_reached(node->now, task->call.deadline))
         return GR_CLAIM_EXPIRED;
 
-    for (uint8_t i = 0; i < task->claim->count; i++) {
-        uint16_t rival = task->claim->awaited[i];
-        struct gr_message message = {.type = GR_MSG_CLAIM,
-            .id = task->call.id,
-            .key = task->command.request.key,
-            .ticket = task->claim->ticket};
-        if (gr_reach_is_reachable(node, rival) && gr_node_send(node, rival, &message))
-            gr_reach_suspect(node, rival);
-    }
+    send_claims(node, task);
     gr_timer_set(
         &node->timers, &task->call.timer, gr_instant_after(node->now, gr_span_ms(RETRY_MS_MAX)));
     return GR_CLAIM_WAITS;
@@ -120,6 +141,10 @@ enum gr_claim_verdict gr_claim_on_answer(
         at++;
     if (at == claim->count)
         return GR_CLAIM_WAITS;
+    if (message->status == GR_ERR_UNREACHABLE) { // claim-8
+        gr_route_prefer(node, task->coordination, peer);
+        return GR_CLAIM_DECLINED;
+    }
     claim->is_contested |= !message->bare;
     if (message->status == GR_OK) {
         claim->idle_since.ns =
@@ -152,6 +177,12 @@ void gr_claim_on_return(struct gr_node *node)
         node->partition[p].coordination.is_claimed &= !node->partition[p].coordination.is_partial;
 }
 
+void gr_claim_give_up(struct gr_node *node)
+{
+    for (uint32_t p = 0; p < node->ring->partitions && GR_RULE(node, OVERDUE_KEEPS_CLAIMS); p++)
+        node->partition[p].coordination.is_claimed = false;
+}
+
 // ---- granting ----------------------------------------------------------------------------------
 
 // claim-2, claim-5.
@@ -165,10 +196,34 @@ static bool goes_first(
                                          : member[node->config.self].id < member[peer].id;
 }
 
+// claim-8.
+static bool declines(struct gr_node *node, uint16_t peer, const struct gr_message *bid)
+{
+    bool is_better = gr_health_is_demoted(node, peer) && GR_RULE(node, SLOW_CLAIMS);
+    for (uint32_t i = 0; i < bid->hash_count; i++) {
+        int avoided = gr_ring_find(node->ring, bid->hash_list[i]);
+        if (avoided < 0 || avoided == node->config.self ||
+            gr_health_rank(node, (uint16_t)avoided) > 0 || node->peer[avoided].draining)
+            continue;
+        gr_health_suspect(node, (uint16_t)avoided);
+        is_better |= GR_RULE(node, BOTH_GRANTED);
+    }
+    return is_better && !gr_health_is_demoted(node, node->config.self) &&
+           gr_may_coordinate(node, &bid->key);
+}
+
 void gr_claim_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     struct gr_coordination *own =
         &node->partition[gr_ring_partition(node->ring, message->key.slot)].coordination;
+    if (message->type == GR_MSG_BID && declines(node, peer, message)) {
+        gr_probe(&node->probes, GR_PROBE_CLAIM_DECLINED);
+        gr_route_prefer(node, own, node->config.self);
+        (void)gr_node_send(node, peer,
+            &(struct gr_message){
+                .type = GR_MSG_CLAIMED, .id = message->id, .status = GR_ERR_UNREACHABLE});
+        return;
+    }
     const struct gr_latch *latch = gr_latch_find(node, &message->key);
     bool is_taken = latch != NULL && latch->lock != NULL && latch->lock->exclusive;
     own->is_claimed = false;

@@ -147,6 +147,9 @@ bool gr_route_refuses(
     struct gr_node *node, enum gr_err refusal, const struct gr_decision *decision);
 // Sends the commands whose coordinator has answered a ping.
 void gr_route_resume(struct gr_node *node);
+// route-11. That member, which may be this node, has declined a claim in the partition.
+void gr_route_prefer(
+    const struct gr_node *node, struct gr_coordination *coordination, uint16_t decliner);
 
 // ---- execute.c ------------------------------------------------------------------------------
 
@@ -162,10 +165,12 @@ void gr_execute_acked(struct gr_node *node, const struct gr_asker *asker, uint8_
 
 // ---- claim.c -----------------------------------------------------------------------------------
 
-// A peer's CLAIM.
+// A peer's CLAIM or BID.
 void gr_claim_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 // claim-6. A member is reachable again.
 void gr_claim_on_return(struct gr_node *node);
+// health-5. A rival coordinates without waiting for this node, so its claims of partitions end.
+void gr_claim_give_up(struct gr_node *node);
 
 // ---- increments.c ---------------------------------------------------------------------------
 

@@ -35,6 +35,8 @@
 // Owns: a copy of the command and of the quorum read, in the call's arena. Limits: calls_max,
 // memory_max.
 #include "core/command/execute.h"
+
+enum { FAILOVER_WAIT_DIVISOR = 8 };
 #include "core/data/paged/pages.h"
 
 enum extent { AS_NAMED, WHOLE, LARGE };
@@ -66,7 +68,7 @@ static void finish(struct gr_node *node, struct gr_task *task, struct gr_result 
         gr_locks_release(node, key_of(task), &task->owner);
     node->executing--;
     gr_list_remove(&task->coordination->tasks, &task->link);
-    if (task->state != STARTING)
+    if (task->state != STARTING && !(task->state == CLAIMING && result->err == GR_ERR_UNREACHABLE))
         task->coordination->ended = node->now;
     gr_call_free(node, &task->call);
 }
@@ -151,6 +153,16 @@ void gr_execute_acked(
         gr_command_acked(node, asker->transaction, asker->ticket, acks, durable);
 }
 
+// claim-5. The short wait is for owners that are about to answer.
+static struct gr_instant waits_until(const struct gr_node *node, const struct gr_task *task)
+{
+    struct gr_instant begun = task->call.begun;
+    struct gr_instant until = gr_missed_waits_until(node, &task->command.request, begun);
+    if (task->command.fails_over && until.ns != 0)
+        until.ns = begun.ns + (until.ns - begun.ns) / FAILOVER_WAIT_DIVISOR;
+    return until;
+}
+
 static struct gr_asker asker_of(const struct gr_node *node, const struct gr_task *task)
 {
     return (struct gr_asker){.kind = GR_ASKER_HERE,
@@ -158,9 +170,7 @@ static struct gr_asker asker_of(const struct gr_node *node, const struct gr_task
         .later = task->call.asker.group != 0 ? task->call.asker.later : gr_execute_acked,
         .group = task->call.asker.group,
         .call = task->call.id,
-        .waits_until = task->command.fails_over // claim-5
-                           ? (struct gr_instant){0}
-                           : gr_missed_waits_until(node, &task->command.request, task->call.begun),
+        .waits_until = waits_until(node, task),
         .ticket = task->command.request.ticket,
         .transaction = task->command.transaction,
         .peer = task->call.asker.peer,
@@ -538,6 +548,8 @@ static void follow_claim(struct gr_node *node, struct gr_task *task, enum gr_cla
 {
     if (verdict == GR_CLAIM_GRANTED)
         on_granted(node, task);
+    else if (verdict == GR_CLAIM_DECLINED)
+        refuse(node, task, GR_ERR_UNREACHABLE);
     else if (verdict != GR_CLAIM_WAITS)
         refuse(node, task, verdict == GR_CLAIM_RESTARTS ? GR_ERR_RESTART : GR_ERR_KEY_LOCKED);
 }

@@ -32,7 +32,13 @@ struct gr_task {
 
 // ---- claim.c -----------------------------------------------------------------------------------
 
-enum gr_claim_verdict { GR_CLAIM_GRANTED, GR_CLAIM_WAITS, GR_CLAIM_RESTARTS, GR_CLAIM_EXPIRED };
+enum gr_claim_verdict {
+    GR_CLAIM_GRANTED,
+    GR_CLAIM_WAITS,
+    GR_CLAIM_RESTARTS,
+    GR_CLAIM_EXPIRED,
+    GR_CLAIM_DECLINED
+};
 
 // Begins the task's claim, or continues it at the task's timer. With GR_CLAIM_WAITS that timer is set.
 enum gr_claim_verdict gr_claim_ask(struct gr_node *node, struct gr_task *task);
@@ -44,6 +50,8 @@ bool gr_claim_was_idle_since(const struct gr_task *task, struct gr_instant since
 
 // ---- execute_checks.c --------------------------------------------------------------------------
 
+// execute-3, as far as it does not depend on the command.
+bool gr_may_coordinate(const struct gr_node *node, const struct gr_key *key);
 // execute-3. False: *ret_refusal says why not.
 bool gr_task_may_coordinate(
     struct gr_node *node, const struct gr_task *task, struct gr_result *ret_refusal);

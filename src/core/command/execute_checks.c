@@ -28,6 +28,12 @@ static enum gr_err check_replica(const struct gr_node *node, const struct gr_key
     return node->partition[partition].damage != NULL ? GR_ERR_LOADING : GR_OK; // count-4
 }
 
+bool gr_may_coordinate(const struct gr_node *node, const struct gr_key *key)
+{
+    return node->config.service == GR_SERVICE_READY && node->wall.ms > 0 && !node->low_space &&
+           check_replica(node, key) == GR_OK;
+}
+
 bool gr_task_has_lost_lock(struct gr_node *node, const struct gr_task *task)
 {
     bool needs = task->command.has_lock || task->command.kind == GR_COMMAND_COMMIT ||

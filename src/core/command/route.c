@@ -24,6 +24,11 @@
 //   route-9  If all reachable owners are out of disk space, the first one still coordinates the commands
 //       that add no data, so that they stay serializable. A transaction goes there only if this node
 //       is full too, because fallback nodes could otherwise take its additions.
+//   route-10  A demoted voter comes after the healthy ones (health-3). If a command that it already has times out in
+//       its queue, the next voter gets the whole timeout.
+//   route-11  A coordinator refuses a command if a rival has declined its claim (claim-8). For PREFER_MS, both
+//       then choose that rival first. If all healthy voters have refused, they are tried again with claims that no
+//       rival may decline.
 //
 //   choose -> UNSENT -the peer has answered recently (reach-3)-> SENT -result-> answered
 //     ^---------'-unreachable                 refused, or no reply to a read -'
@@ -31,16 +36,18 @@
 // Owns: a copy of the command, in the call's arena. Limits: memory_max.
 #include "core/command/command.h"
 
-enum { RETRY_MS = 5 };
+enum { RETRY_MS = 5, PREFER_MS = 2000 };
 
 struct route {
     struct gr_call call;
     struct gr_command command;
     struct gr_list_node link; // in node->unsent
     enum { IDLE, UNSENT, SENT } state;
-    bool pinned; // route-5
+    bool pinned;       // route-5
+    bool was_declined; // route-11
     uint16_t target;
     struct gr_instant chosen;        // when `target` was
+    struct gr_instant sent;          // to it
     struct gr_instant gives_up_from; // abandoned-3
     bool gives_up;                   // at that time, unless the result arrives
     uint16_t tried[GR_REPLICAS_MAX];
@@ -62,21 +69,41 @@ static bool is_candidate(const struct gr_node *node, const struct route *route, 
     return gr_reach_is_reachable(node, member) && !node->peer[member].draining;
 }
 
-// route-1.
+void gr_route_prefer(
+    const struct gr_node *node, struct gr_coordination *coordination, uint16_t decliner)
+{
+    coordination->decliner = decliner;
+    coordination->declined_until = gr_instant_after(node->now, gr_span_ms(PREFER_MS));
+}
+
+// route-1, route-10, route-11. The first voter of the lowest rank is chosen.
+static int rank_of(const struct gr_node *node, uint32_t partition, uint16_t voter)
+{
+    const struct gr_coordination *coordination = &node->partition[partition].coordination;
+    if (!GR_RULE(node, ANY_COORDINATOR))
+        return voter != node->config.self;
+    bool is_far = node->config.w == GR_QUORUM_LOCAL && node->peer[voter].far;
+    bool has_declined = voter == coordination->decliner &&
+                        !gr_instant_reached(node->now, coordination->declined_until);
+    return 4 * is_far + 2 * (gr_health_is_demoted(node, voter) && GR_RULE(node, SLOW_CHOSEN)) +
+           !has_declined;
+}
+
 static int choose(const struct gr_node *node, const struct gr_key *key, const struct route *route)
 {
-    struct gr_preference list = gr_holder_list(node, gr_ring_partition(node->ring, key->slot));
-    int first = GR_ROUTE_ANY;
+    uint32_t partition = gr_ring_partition(node->ring, key->slot);
+    struct gr_preference list = gr_holder_list(node, partition);
+    int best = GR_ROUTE_ANY, best_rank = 0;
     for (uint8_t i = 0; i < list.n; i++) {
-        uint16_t voter = list.voter[i];
-        if (!(list.held >> i & 1) || !is_candidate(node, route, voter))
+        if (!(list.held >> i & 1) || !is_candidate(node, route, list.voter[i]))
             continue;
-        bool preferred = node->config.w != GR_QUORUM_LOCAL || !node->peer[voter].far;
-        if (GR_RULE(node, ANY_COORDINATOR) ? preferred : voter == node->config.self)
-            return voter;
-        first = first == GR_ROUTE_ANY ? voter : first;
+        int rank = rank_of(node, partition, list.voter[i]);
+        if (best == GR_ROUTE_ANY || rank < best_rank) {
+            best = list.voter[i];
+            best_rank = rank;
+        }
     }
-    return first;
+    return best;
 }
 
 int gr_route_coordinator(const struct gr_node *node, const struct gr_key *key)
@@ -161,6 +188,13 @@ static void next_target(struct gr_node *node, struct route *route)
                    : choose(node, &route->command.request.key, route);
     if (route->tried_count > 0)
         gr_probe(&node->probes, GR_PROBE_COMMAND_FAILOVER);
+    bool is_healthy = next != GR_ROUTE_ANY && !gr_health_is_demoted(node, (uint16_t)next);
+    if (!is_healthy && route->was_declined && !route->command.insists &&
+        GR_RULE(node, NEVER_INSISTS)) {
+        route->command.insists = true; // route-11
+        route->tried_count = 0;
+        next = choose(node, &route->command.request.key, route);
+    }
     if (next == GR_ROUTE_ANY && !route->command.accepts_full &&
         suits_full_owner(node, &route->command)) {
         route->command.accepts_full = true;
@@ -237,6 +271,7 @@ static void send_to_target(struct gr_node *node, struct route *route)
         return;
     }
     set_timer(node, route);
+    route->sent = node->now;
     bool sent = gr_reach_is_fresh(node, route->target) && send_command(node, route);
     set_state(node, route, sent ? SENT : UNSENT);
 }
@@ -315,7 +350,15 @@ static bool is_too_slow(
            GR_RULE(node, SLOW_COORDINATOR);
 }
 
-// route-7.
+// route-10.
+static bool is_stuck_at_demoted(
+    const struct gr_node *node, const struct route *route, const struct gr_result *result)
+{
+    return result->err == GR_ERR_TIMEOUT && gr_health_is_demoted(node, route->target) &&
+           !route->pinned && !route->call.asker.timed && GR_RULE(node, STUCK_AT_DEMOTED);
+}
+
+// route-7, route-10.
 static void extend(const struct gr_node *node, struct route *route)
 {
     struct gr_call *call = &route->call;
@@ -340,6 +383,7 @@ void gr_route_on_result(
     if (peer != node->config.self) {
         node->peer[peer].heard = node->now;
         gr_reach_alive(node, peer);
+        gr_health_note_answer(node, peer, (struct gr_span){node->now.ns - route->sent.ns});
     }
     bool refused = result->outcome == GR_REJECTED;
     if (refused && may_retry(node, route, result->err)) {
@@ -347,12 +391,15 @@ void gr_route_on_result(
         gr_timer_set(
             &node->timers, &call->timer, gr_instant_after(node->now, gr_span_ms(RETRY_MS)));
     } else if (refused && !route->command.local &&
-               (is_unfit(result) || is_too_slow(node, route, result))) {
+               (is_unfit(result) || is_too_slow(node, route, result) ||
+                   is_stuck_at_demoted(node, route, result))) {
         if (gr_err_info(result->err)->class == GR_CLASS_OURS) // route-4
             route->command.refusal = result->err;
         else if (result->err == GR_ERR_NOT_OWNER && !needs_refusal(node, &route->command))
             route->command.refusal = GR_OK;
-        if (is_too_slow(node, route, result))
+        route->was_declined |=
+            result->err == GR_ERR_UNREACHABLE && node->config.spoken >= GR_SPOKEN_HEALTH;
+        if (is_too_slow(node, route, result) || is_stuck_at_demoted(node, route, result))
             extend(node, route);
         if (result->err == GR_ERR_STALLED || is_too_slow(node, route, result))
             route->command.fails_over = true; // claim-5

@@ -50,6 +50,26 @@ bool gr_page_on_done(struct gr_node *node, const struct gr_event *event)
     return true;
 }
 
+static void on_timed(struct gr_node *node, const struct gr_page *page, const struct gr_event *event)
+{
+    (void)page;
+    gr_assert(event->ticket == node->health.read.id);
+    gr_stopwatch_stop(node, &node->health.read);
+}
+
+void gr_page_time_store(struct gr_node *node)
+{
+    uint16_t slot = (uint16_t)gr_random_below(&node->random, GR_SLOTS);
+    uint32_t partition = gr_ring_partition(node->ring, slot);
+    if (node->health.read.id != 0 || !node->partition[partition].held ||
+        !GR_RULE(node, STORE_UNPROBED))
+        return;
+    const struct gr_page *page = gr_page_ask(node, &(struct gr_page){.on_read = on_timed},
+        &(struct gr_effect){
+            .partition = partition, .cursor = gr_cursor_of(slot, 0), .limit = 1, .no_fill = true});
+    gr_stopwatch_start(node, &node->health.read, page->by_ticket.hash);
+}
+
 void gr_pages_deinit(struct gr_node *node)
 {
     for (uint32_t i = 0; i < node->pages.bucket_count; i++) {

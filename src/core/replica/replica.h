@@ -635,6 +635,8 @@ struct gr_page *gr_page_ask(
     struct gr_node *node, const struct gr_page *want, const struct gr_effect *what);
 // Handles the result of a SCAN. Returns false if the ticket belongs to another module.
 bool gr_page_on_done(struct gr_node *node, const struct gr_event *event);
+// Times a read at a random position. A node with a slow disk gets no other reads that could show its recovery.
+void gr_page_time_store(struct gr_node *node);
 void gr_pages_deinit(struct gr_node *node);
 enum { GR_RANGE_NOTES_MAX = 4096, GR_RANGE_PAGE_KEYS = 128 };
 // Records a write that the page in flight may or may not include.

@@ -363,8 +363,15 @@ void gr_keys_timer(struct gr_node *node, struct gr_call *call);
 void gr_keys_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_keys_on_page(
     struct gr_node *node, struct gr_call *call, uint16_t member, const struct gr_message *page);
-// Answers a peer's request for a page of keys or for key counts.
+// Answers a peer's request for a page of keys.
 void gr_keys_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+// keys-6. When a page or a count is late that the call has asked of that member.
+struct gr_instant gr_keys_late_at(const struct gr_node *node, const struct gr_call *call,
+    uint16_t member, struct gr_instant asked);
+
+// ---- key_count.c ----------------------------------------------------------------------------
+
+void gr_count_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 void gr_count_start(struct gr_node *node, const struct gr_request *request);
 void gr_count_timer(struct gr_node *node, struct gr_call *call);
 void gr_count_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer);

@@ -1,4 +1,4 @@
-// A page of keys, and how many keys there are (§5's reads, over a range).
+// A page of keys (§5's reads, over a range).
 //
 // A scan walks the partitions in order. Of each it asks R holders for a page from the same place;
 // each page comes from one snapshot, with the fill of that snapshot's clock, so that "this holder
@@ -12,6 +12,7 @@
 //       other holders are left, the partition is read again after RETRY_MS.
 //   keys-5  A paged key is listed with its totals only. The state whose context includes the other's
 //       decides. Totals that may count flushed elements are left out (steps-3).
+//   keys-6  Healthy holders are asked first. When a page is late, one more holder is asked, and the first R pages count.
 //
 // Owns: pages are copied into the call's arena. Bounds: about `limit` keys, or ARENA_BYTES_MAX and
 // the pages then at hand in one call; and it ends with the first partition behind PATIENCE_MS, so
@@ -24,11 +25,12 @@ enum {
     PATIENCE_MS = 200,
     LIMIT_MAX = 10000,
     ARENA_BYTES_MAX = 4 << 20,
+    LATE_PARTS = 4, // of failover_timeout
     RETRY_MS = 50,
     RETRIES_MAX = 100
 };
 
-enum page_state { UNASKED, ASKED, ANSWERED, FAILED };
+enum page_state { UNASKED, ASKED, LATE, ANSWERED, FAILED };
 
 struct page {
     uint8_t state;
@@ -37,6 +39,7 @@ struct page {
     uint32_t count, at;
     struct gr_context fill;
     gr_cursor end;
+    struct gr_instant asked_at;
 };
 
 struct gr_keys {
@@ -113,37 +116,9 @@ static void read_page(
         node, &want, &(struct gr_effect){.partition = partition, .cursor = cursor, .limit = limit});
 }
 
-static int64_t count_partitions(
-    const struct gr_node *node, const uint16_t *partition, uint32_t count)
-{
-    int64_t keys = 0;
-    for (uint32_t i = 0; i < count; i++)
-        keys += node->partition[partition[i]].count;
-    return keys;
-}
-
-// Of a partition that was not scrubbed yet nothing is known.
-static uint8_t mixture_of(const struct gr_node *node)
-{
-    return (uint8_t)(node->mixture | (node->stats.uncleared > 0 ? GR_MIXED_FLUSHED : 0) |
-                     (node->stats.unread > 0 ? GR_MIXED_BUCKETS | GR_MIXED_DUE : 0));
-}
-
 void gr_keys_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
-    gr_assert(message->type == GR_MSG_SCAN || message->type == GR_MSG_COUNT);
-    if (message->type == GR_MSG_COUNT) {
-        struct gr_message counted = {
-            .type = GR_MSG_COUNTED, .id = message->id, .mixture = mixture_of(node)};
-        for (uint32_t i = 0; i < message->partition_count; i++)
-            if (message->partition_list[i] >= node->ring->partitions)
-                counted.status = GR_ERR_INVALID;
-        if (counted.status == GR_OK)
-            counted.count =
-                count_partitions(node, message->partition_list, message->partition_count);
-        (void)gr_node_send(node, peer, &counted);
-        return;
-    }
+    gr_assert(message->type == GR_MSG_SCAN);
     struct gr_message refusal = {.type = GR_MSG_PAGE, .id = message->id, .status = GR_ERR_BUSY};
     if (message->partition >= node->ring->partitions || message->limit > LIMIT_MAX)
         refusal.status = GR_ERR_INVALID;
@@ -298,7 +273,10 @@ static void merge_pages(struct gr_node *node, struct gr_keys *scan)
     if (disputed >= 0) { // keys-4
         scan->page[disputed] = (struct page){.state = FAILED};
         scan->disputed = true;
-        ask_more(node, scan);
+        if (gr_need_met(&scan->need, positions(scan, ANSWERED)))
+            merge_pages(node, scan);
+        else
+            ask_more(node, scan);
         return;
     }
     const struct gr_key *key;
@@ -343,42 +321,80 @@ static bool ask(struct gr_node *node, struct gr_keys *scan, uint8_t position)
     return gr_node_send(node, member, &message);
 }
 
-// Keeps R holders asked: this node first, then the preference list. Fails when too few are left.
-static void ask_more(struct gr_node *node, struct gr_keys *scan)
+// A page takes longer than a read, and a second one costs more.
+struct gr_instant gr_keys_late_at(const struct gr_node *node, const struct gr_call *call,
+    uint16_t member, struct gr_instant asked)
 {
-    const uint16_t *owner = scan->list.voter;
-    uint8_t busy = positions(scan, ASKED) | positions(scan, ANSWERED);
-    for (int local = 1; local >= 0; local--) {
-        for (uint8_t i = 0; i < scan->list.n; i++) {
-            uint8_t more = (uint8_t)(busy | 1u << i);
-            if (scan->page[i].state != UNASKED || (owner[i] == node->config.self) != local ||
-                gr_need_reached(&scan->need, more) == gr_need_reached(&scan->need, busy))
-                continue;
-            bool asked = ask(node, scan, i);
-            scan->page[i].state = asked ? ASKED : FAILED;
-            busy = asked ? more : busy;
+    struct gr_instant least = {asked.ns + node->config.failover_timeout.ns / LATE_PARTS};
+    struct gr_instant hedge = gr_hedge_at(node, member, GR_ASK_READ, asked, call->deadline, true);
+    return hedge.ns > least.ns ? hedge : least;
+}
+
+static struct gr_instant late_at(
+    const struct gr_node *node, const struct gr_keys *scan, uint8_t position)
+{
+    return gr_keys_late_at(
+        node, &scan->call, scan->list.voter[position], scan->page[position].asked_at);
+}
+
+// keys-6. The next holder that brings `busy` nearer to R, or -1. This node is preferred.
+static int next_position(const struct gr_node *node, const struct gr_keys *scan, uint8_t busy)
+{
+    int best = -1, best_rank = 0;
+    for (uint8_t i = 0; i < scan->list.n; i++) {
+        uint16_t voter = scan->list.voter[i];
+        int rank = 2 * gr_health_rank(node, voter) + (voter != node->config.self);
+        if (scan->page[i].state == UNASKED && (best < 0 || rank < best_rank) &&
+            gr_need_reached(&scan->need, (uint8_t)(busy | 1U << i)) >
+                gr_need_reached(&scan->need, busy)) {
+            best = i;
+            best_rank = rank;
         }
     }
-    // A late page must not be taken for that of the next attempt.
-    bool waits = positions(scan, ASKED) != 0, enough = gr_need_met(&scan->need, busy);
-    scan->pauses = !enough && scan->disputed && !waits && scan->retries < RETRIES_MAX;
-    if (scan->pauses)
-        gr_timer_set(
-            &node->timers, &scan->call.timer, gr_instant_after(node->now, gr_span_ms(RETRY_MS)));
-    else if (!enough)
+    return best;
+}
+
+// Keeps R holders asked that are not late. Fails when too few are left.
+static void ask_more(struct gr_node *node, struct gr_keys *scan)
+{
+    uint8_t busy = positions(scan, ASKED) | positions(scan, ANSWERED);
+    for (int i; (i = next_position(node, scan, busy)) >= 0;) {
+        bool asked = ask(node, scan, (uint8_t)i);
+        scan->page[i] = (struct page){.state = asked ? ASKED : FAILED, .asked_at = node->now};
+        busy |= (uint8_t)(asked << i);
+    }
+    bool enough = gr_need_met(&scan->need, busy | positions(scan, LATE));
+    scan->pauses = !enough && scan->disputed && scan->retries < RETRIES_MAX;
+    if (!enough && !scan->pauses) {
         answer(node, scan, GR_ERR_READ_QUORUM);
+        return;
+    }
+    struct gr_instant at =
+        scan->pauses ? gr_instant_after(node->now, gr_span_ms(RETRY_MS)) : scan->call.deadline;
+    for (uint8_t i = 0; i < scan->list.n && !scan->pauses && GR_RULE(node, SCAN_UNHEDGED); i++)
+        if (scan->page[i].state == ASKED)
+            at.ns = GR_MIN(at.ns, late_at(node, scan, i).ns);
+    gr_timer_set(&node->timers, &scan->call.timer, at);
+}
+
+static bool is_awaited(const struct gr_keys *scan, int position)
+{
+    return position >= 0 &&
+           (scan->page[position].state == ASKED || scan->page[position].state == LATE);
 }
 
 static void ask_partition(struct gr_node *node, struct gr_keys *scan)
 {
     gr_assert(scan->cursor < GR_CURSOR_END);
+    if (positions(scan, ASKED) |
+        positions(scan, LATE)) // Their pages must not be taken for the next ones.
+        gr_call_rename(node, &scan->call, gr_node_id(node));
     scan->partition = gr_ring_partition(node->ring, (uint16_t)(scan->cursor >> 38));
     scan->list = gr_holder_list(node, scan->partition);
     scan->need = gr_site_need(node->ring, &scan->list, scan->r, node->config.self);
     memset(scan->page, 0, sizeof scan->page);
     scan->disputed = false;
     scan->call.deadline = gr_instant_after(node->now, node->config.read_timeout);
-    gr_timer_set(&node->timers, &scan->call.timer, scan->call.deadline);
     ask_more(node, scan);
 }
 
@@ -388,7 +404,7 @@ void gr_keys_on_page(
     gr_assert(call->kind == GR_CALL_SCAN);
     struct gr_keys *scan = (struct gr_keys *)call;
     int position = gr_preference_position(&scan->list, member);
-    if (position < 0 || scan->page[position].state != ASKED)
+    if (!is_awaited(scan, position))
         return;
     struct page *page = &scan->page[position];
     gr_cursor partition_end = (gr_cursor)gr_ring_first_slot(node->ring, scan->partition + 1) << 38;
@@ -413,9 +429,7 @@ void gr_keys_on_page(
         .end = message->cursor,
     };
     gr_call_account(node, call);
-    uint8_t answered = positions(scan, ANSWERED);
-    gr_assert(gr_need_bits(answered) <= gr_need_total(&scan->need)); // no more are asked at a time
-    if (gr_need_met(&scan->need, answered))
+    if (gr_need_met(&scan->need, positions(scan, ANSWERED)))
         merge_pages(node, scan);
 }
 
@@ -424,7 +438,7 @@ void gr_keys_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t p
     gr_assert(call->kind == GR_CALL_SCAN);
     struct gr_keys *scan = (struct gr_keys *)call;
     int position = gr_preference_position(&scan->list, peer);
-    if (position < 0 || scan->page[position].state != ASKED)
+    if (!is_awaited(scan, position))
         return;
     scan->page[position].state = FAILED;
     ask_more(node, scan);
@@ -435,10 +449,23 @@ void gr_keys_timer(struct gr_node *node, struct gr_call *call)
     gr_assert(call->kind == GR_CALL_SCAN);
     struct gr_keys *scan = (struct gr_keys *)call;
     scan->retries += scan->pauses;
-    if (scan->pauses)
+    if (scan->pauses) {
         ask_partition(node, scan);
-    else
+        return;
+    }
+    if (gr_instant_reached(node->now, call->deadline)) {
         answer(node, scan, GR_ERR_READ_QUORUM);
+        return;
+    }
+    for (uint8_t i = 0; i < scan->list.n; i++) { // keys-6
+        if (scan->page[i].state != ASKED || !gr_instant_reached(node->now, late_at(node, scan, i)))
+            continue;
+        scan->page[i].state = LATE;
+        gr_hedge_spend(node);
+        gr_reach_suspect(node, scan->list.voter[i]);
+        gr_health_suspect(node, scan->list.voter[i]);
+    }
+    ask_more(node, scan);
 }
 
 static void refuse(struct gr_node *node, const struct gr_request *request, enum gr_err err)
@@ -470,138 +497,4 @@ void gr_keys_start(struct gr_node *node, const struct gr_request *request)
     scan->enough = gr_instant_after(node->now, gr_span_ms(PATIENCE_MS));
     gr_call_account(node, &scan->call);
     ask_partition(node, scan);
-}
-
-// ---- counting ------------------------------------------------------------------------------
-
-struct gr_count {
-    struct gr_call call;
-    int64_t keys;
-    uint8_t mixture;
-    bool *asked; // by member: it has not counted yet
-    uint16_t members;
-    uint32_t waiting; // how many
-};
-
-static void answer_count(struct gr_node *node, struct gr_count *count, enum gr_err err)
-{
-    gr_assert(err != GR_OK || count->waiting == 0);
-    struct gr_result result = {
-        .outcome = err == GR_OK ? GR_DONE : GR_REJECTED,
-        .err = err,
-        .needed = 1,
-        .timeout = gr_call_waited(node, &count->call, node->config.read_timeout),
-        .now = node->wall,
-        .count = count->keys,
-        .mixture = count->mixture | mixture_of(node),
-    };
-    gr_asker_tell(node, &count->call.asker, &result, true);
-    gr_call_free(node, &count->call);
-}
-
-void gr_count_on_counted(
-    struct gr_node *node, struct gr_call *call, uint16_t member, const struct gr_message *message)
-{
-    gr_assert(call->kind == GR_CALL_COUNT);
-    struct gr_count *count = (struct gr_count *)call;
-    if (member >= count->members || !count->asked[member])
-        return;
-    count->asked[member] = false;
-    gr_assert(count->waiting > 0);
-    if (message->status != GR_OK) {
-        answer_count(node, count, GR_ERR_READ_QUORUM);
-        return;
-    }
-    count->keys += message->count;
-    count->mixture |= message->mixture;
-    if (--count->waiting == 0)
-        answer_count(node, count, GR_OK);
-}
-
-void gr_count_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t peer)
-{
-    gr_assert(call->kind == GR_CALL_COUNT);
-    struct gr_count *count = (struct gr_count *)call;
-    if (peer < count->members && count->asked[peer])
-        answer_count(node, count, GR_ERR_READ_QUORUM);
-}
-
-void gr_count_timer(struct gr_node *node, struct gr_call *call)
-{
-    gr_assert(call->kind == GR_CALL_COUNT);
-    answer_count(node, (struct gr_count *)call, GR_ERR_READ_QUORUM);
-}
-
-// The member that counts a partition: this node if it holds it, else the first that does and is up.
-// A draining member comes last, because it may stop before it answers.
-static int counter_of(struct gr_node *node, uint32_t partition)
-{
-    struct gr_preference list = gr_holder_list(node, partition);
-    if (gr_holder_shows(node, partition))
-        return node->config.self;
-    int draining = -1;
-    for (uint8_t i = 0; i < list.n; i++) {
-        uint16_t voter = list.voter[i];
-        if (!(list.held >> i & 1) || voter == node->config.self || !node->peer[voter].up)
-            continue;
-        if (!node->peer[voter].draining)
-            return voter;
-        draining = voter;
-    }
-    return draining;
-}
-
-void gr_count_start(struct gr_node *node, const struct gr_request *request)
-{
-    if (!gr_node_has_room(node, 0)) {
-        refuse(node, request, GR_ERR_BUSY);
-        return;
-    }
-    struct gr_asker asker = gr_asker_client(node, request);
-    struct gr_count *count =
-        gr_call_new(node, GR_CALL_COUNT, sizeof *count, &asker, node->config.read_timeout);
-    uint32_t partitions = node->ring->partitions;
-    count->members = node->ring->member_count;
-    count->asked = gr_arena_take_zero(&count->call.arena, count->members);
-    gr_call_account(node, &count->call);
-    int32_t *counter = gr_arena_array(&node->scratch, int32_t, partitions);
-    uint16_t *list = gr_arena_array(&node->scratch, uint16_t, partitions);
-    enum gr_err err = GR_OK;
-    uint32_t counted = 0;
-    gr_assert(request->value.size == 0 || request->value.size == (partitions + 7) / 8);
-    for (uint32_t p = 0; p < partitions; p++) {
-        bool wanted = gr_partitions_have(request->value, p);
-        counter[p] = wanted ? counter_of(node, p) : -1;
-        counted += !wanted;
-        if (wanted && counter[p] < 0)
-            err = GR_ERR_READ_QUORUM;
-    }
-    for (uint16_t m = 0; m < node->ring->member_count && err == GR_OK; m++) {
-        uint32_t size = 0;
-        for (uint32_t p = 0; p < partitions; p++)
-            if (counter[p] == m)
-                list[size++] = (uint16_t)p;
-        counted += size;
-        if (size == 0)
-            continue;
-        if (m == node->config.self) {
-            count->keys += count_partitions(node, list, size);
-            continue;
-        }
-        struct gr_message message = {.type = GR_MSG_COUNT,
-            .id = count->call.id,
-            .partition_list = list,
-            .partition_count = size};
-        count->asked[m] = gr_node_send(node, m, &message);
-        if (count->asked[m])
-            count->waiting++;
-        else
-            err = GR_ERR_READ_QUORUM;
-    }
-    gr_assert(err != GR_OK || counted == partitions); // each once
-    gr_assert(count->waiting < count->members);
-    if (err != GR_OK || count->waiting == 0)
-        answer_count(node, count, err);
-    else
-        gr_timer_set(&node->timers, &count->call.timer, count->call.deadline);
 }

@@ -44,6 +44,7 @@ enum {
     KIND_ACCEPTS_FULL = 1 << 3,
     KIND_FAILS_OVER = 1 << 4,
     KIND_HAS_TIME = 1 << 5, // since peer protocol 8
+    KIND_INSISTS = 1 << 6,  // likewise
     TIMEOUT_MS_MAX = 3600 * 1000,
 };
 
@@ -260,7 +261,7 @@ GR_FRAME_WRITE(command)
     uint8_t kind = (uint8_t)command->kind | bit(time != 0, KIND_HAS_TIME) |
                    bit(command->degraded, KIND_DEGRADED) |
                    bit(command->accepts_full, KIND_ACCEPTS_FULL) |
-                   bit(command->fails_over, KIND_FAILS_OVER);
+                   bit(command->fails_over, KIND_FAILS_OVER) | bit(command->insists, KIND_INSISTS);
     const uint8_t head[] = {kind, request->r, request->pr, request->w, request->pw, request->dw};
     gr_write_bytes(w, gr_bytes(head, sizeof head));
     if (command->kind != GR_COMMAND_RUN)
@@ -312,12 +313,13 @@ GR_FRAME_READ(command)
     struct gr_request *request = &command->request;
     m->command = command;
     m->key = request->key = gr_field_read_key(in);
-    uint8_t kind = gr_field_read_u8(in, 2 * KIND_HAS_TIME - 1);
+    uint8_t kind = gr_field_read_u8(in, 2 * KIND_INSISTS - 1);
     require(in, (kind & KIND_MASK) <= GR_COMMAND_COMMIT);
     command->kind = (enum gr_command_kind)(kind & KIND_MASK);
     command->degraded = kind & KIND_DEGRADED;
     command->accepts_full = kind & KIND_ACCEPTS_FULL;
     command->fails_over = kind & KIND_FAILS_OVER;
+    command->insists = kind & KIND_INSISTS;
     request->r = gr_read_u8(&in->reader);
     request->pr = gr_field_read_u8(in, GR_REPLICAS_MAX);
     request->w = gr_read_u8(&in->reader);
@@ -506,7 +508,7 @@ GR_FRAME_READ(ping)
     m->draining = gr_field_read_u8(in, 1);
 }
 
-// ---- CLAIM and CLAIMED -------------------------------------------------------------------------
+// ---- CLAIM, BID and CLAIMED --------------------------------------------------------------------
 
 GR_FRAME_WRITE(claim)
 {
@@ -516,6 +518,35 @@ GR_FRAME_WRITE(claim)
 GR_FRAME_READ(claim)
 {
     m->ticket = gr_read_u64(&in->reader);
+}
+
+static void write_members(struct gr_field_out *out, const struct gr_message *m)
+{
+    gr_assert(m->hash_count <= UINT8_MAX);
+    gr_write_u8(out->writer, (uint8_t)m->hash_count);
+    for (uint32_t i = 0; i < m->hash_count; i++)
+        gr_write_u64(out->writer, m->hash_list[i]);
+}
+
+static void read_members(struct gr_field_in *in, struct gr_message *m)
+{
+    m->hash_count = gr_read_u8(&in->reader);
+    uint64_t *id = gr_arena_array(in->arena, uint64_t, m->hash_count);
+    for (uint32_t i = 0; i < m->hash_count; i++)
+        id[i] = gr_read_u64(&in->reader);
+    m->hash_list = id;
+}
+
+GR_FRAME_WRITE(bid)
+{
+    gr_write_u64(out->writer, m->ticket);
+    write_members(out, m);
+}
+
+GR_FRAME_READ(bid)
+{
+    m->ticket = gr_read_u64(&in->reader);
+    read_members(in, m);
 }
 
 GR_FRAME_WRITE(claimed)
@@ -528,4 +559,31 @@ GR_FRAME_READ(claimed)
 {
     m->bare = gr_field_read_u8(in, 1);
     m->idle_ms = gr_read_u32(&in->reader);
+}
+
+// ---- CHECK and CHECKED -------------------------------------------------------------------------
+
+GR_FRAME_WRITE(check)
+{
+    gr_assert(m->check.is_demoted || !m->check.is_overdue);
+    gr_write_u8(out->writer, (uint8_t)(m->check.is_demoted + m->check.is_overdue));
+    write_members(out, m);
+}
+
+GR_FRAME_READ(check)
+{
+    uint8_t verdict = gr_field_read_u8(in, 2);
+    m->check.is_demoted = verdict >= 1;
+    m->check.is_overdue = verdict == 2;
+    read_members(in, m);
+}
+
+GR_FRAME_WRITE(checked)
+{
+    gr_write_u32(out->writer, m->check.store_us);
+}
+
+GR_FRAME_READ(checked)
+{
+    m->check.store_us = gr_read_u32(&in->reader);
 }
