@@ -77,6 +77,8 @@ bool gr_site_nearer(const struct gr_node *node, enum gr_ask ask, uint16_t a, uin
     gr_assert((unsigned)ask < GR_ASKS);
     bool a_here = gr_ring_same_site(node->ring, a, node->config.self);
     bool b_here = gr_ring_same_site(node->ring, b, node->config.self);
+    if (gr_health_is_demoted(node, a) != gr_health_is_demoted(node, b))
+        return gr_health_is_demoted(node, b);
     if (a_here != b_here)
         return a_here;
     return node->peer[a].latency[ask].hedge.ns < node->peer[b].latency[ask].hedge.ns;

@@ -180,7 +180,7 @@ static void advance(struct gr_node *node)
         for (; pair != end && pair->partition == lag->partition[i]; pair++) {
             earliest = GR_MIN(earliest, pair->confirmed.ns);
             latest = GR_MAX(latest, pair->confirmed.ns);
-            if (gr_reach_is_reachable(node, pair->peer) && GR_RULE(node, MARK_UNCONFIRMED))
+            if (gr_health_is_awaited(node, pair->peer) && GR_RULE(node, MARK_UNCONFIRMED))
                 reachable = GR_MIN(reachable, pair->confirmed.ns);
         }
         p->caught_up.ns = GR_MAX(p->caught_up.ns, reachable); // missed-2

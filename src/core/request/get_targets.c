@@ -6,7 +6,7 @@
 //   get_targets-1  A position is asked only if it counts toward R, or for PR; one that R lacks
 //       before others.
 //   get_targets-2  This node itself is asked before others, its own site before other sites, who
-//       has everything before who may not, and the fast before the slow.
+//       has everything before who may not, and the fast before the slow. A demoted member comes last.
 //   get_targets-3  Who stands in is asked for one position at a time, those at the position's site
 //       first (site-4), and speaks for one at most (get-1).
 //   get_targets-4  A coordinator asks a slow replica for its values at once. Its own replica may lag
@@ -191,8 +191,12 @@ bool gr_get_prefers(
     uint16_t first = list->voter[a], second = list->voter[b];
     int further =
         gr_board_lag(node, partition, (uint32_t)a) - gr_board_lag(node, partition, (uint32_t)b);
-    if (further != 0 && gr_ring_same_site(node->ring, first, second))
-        return further < 0;
+    if (gr_health_is_demoted(node, first) == gr_health_is_demoted(node, second)) {
+        if (first == node->config.self || second == node->config.self)
+            return first == node->config.self;
+        if (further != 0 && gr_ring_same_site(node->ring, first, second))
+            return further < 0;
+    }
     return gr_site_nearer(node, GR_ASK_READ, first, second);
 }
 
@@ -220,9 +224,7 @@ static int next_position(struct gr_node *node, const struct gr_get *get)
         bool more = helps(get, may, (uint8_t)i);
         if (!more && !any)
             continue;
-        bool nearer = best < 0 || self ||
-                      (owner[best] != node->config.self &&
-                          gr_get_prefers(node, get->partition, &get->list, i, best));
+        bool nearer = best < 0 || gr_get_prefers(node, get->partition, &get->list, i, best);
         if (best < 0 || (more != best_helps ? more : nearer)) {
             best = i;
             best_helps = more;
@@ -476,7 +478,7 @@ bool gr_get_awaits_others(struct gr_node *node, struct gr_get *get)
         return false;
     for (uint8_t i = 0; i < get->list.n; i++) {
         uint16_t owner = get->list.voter[i];
-        if (!gr_reach_is_reachable(node, owner))
+        if (!gr_health_is_awaited(node, owner))
             continue;
         if (get->state[i] == GR_GET_UNASKED && owner != node->config.self) // get_targets-2
             (void)gr_get_ask_first(node, get, i);

@@ -2,7 +2,7 @@
 // once if that is this node and the key is cached.
 //
 //   get_source-1  The source is this node if it is a sound replica, else the nearest owner that
-//       holds the partition. Another node stays the source until it is down, or is at another site
+//       holds the partition. Another node stays the source until it is down or demoted, or is at another site
 //       while one of this site is up.
 //   get_source-2  A connection that outlives SETTLED_NS and is held back by its stamp brings the
 //       next poll forward.
@@ -35,7 +35,8 @@ static uint16_t choose_source(struct gr_node *node, uint32_t partition)
     if (best == last || best == GR_NO_SOURCE)
         return best;
     if (best != self && last != GR_NO_SOURCE && may_be_source(node, partition, last) &&
-        node->peer[last].far == node->peer[best].far)
+        node->peer[last].far == node->peer[best].far &&
+        gr_health_rank(node, last) <= gr_health_rank(node, best))
         return last;
     gr_stamps_set_source(node, partition, best);
     return best;
