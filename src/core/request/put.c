@@ -416,6 +416,12 @@ static void next_owner(struct gr_node *node, struct gr_put *put, enum gr_err why
     finish(node, put, GR_REJECTED, err == GR_ERR_UNREACHABLE ? why : err, 0);
 }
 
+// put-7. A change of the first owner can repeat a sum, so a slow link is avoided only if it is overdue.
+static bool comes_last(const struct gr_node *node, uint16_t owner)
+{
+    return gr_node_slowness(node, owner) == GR_SLOW_DISK || !gr_health_is_awaited(node, owner);
+}
+
 // put-7. The first owner that is there; another one only if it is certain that nothing was counted.
 static void next_counter(struct gr_node *node, struct gr_put *put, enum gr_err why)
 {
@@ -427,12 +433,13 @@ static void next_counter(struct gr_node *node, struct gr_put *put, enum gr_err w
     put->doubted |= why == GR_ERR_NO_TICKET;
     bool hopeless = gr_err_info(why)->class == GR_CLASS_CALLER || why == GR_ERR_TIMEOUT ||
                     why == GR_ERR_KEY_LOCKED; // lock-6
-    for (uint8_t i = 0; i < put->list.n && !hopeless; i++) {
+    for (uint8_t turn = 0; turn < 2 * put->list.n && !hopeless; turn++) {
+        uint8_t i = turn % put->list.n;
         uint16_t voter = put->list.voter[i];
         bool self = voter == node->config.self;
-        if ((put->tried >> i & 1) || !(put->list.held >> i & 1) ||
-            !gr_reach_is_reachable(node, voter) || (!self && node->peer[voter].draining) ||
-            (self && !gr_put_may_draw(node, &put->list)))
+        if ((turn == i && comes_last(node, voter)) || (put->tried >> i & 1) ||
+            !(put->list.held >> i & 1) || !gr_reach_is_reachable(node, voter) ||
+            (!self && node->peer[voter].draining) || (self && !gr_put_may_draw(node, &put->list)))
             continue;
         if (!self && ask(node, put, i)) {
             gr_timer_set(&node->timers, &put->call.timer, late_at(node, put));

@@ -35,6 +35,8 @@
 //       the write again every STALL_MS until the timeout. A nearly full disk stalls for each compaction.
 //   sloppy_quorum-11  While the client waits, a node whose link comes up is sent the write if a seat can use it,
 //       unless it has synced the write. The other nodes may still fail, although W nodes are reachable all the time.
+//   sloppy_quorum-12  A backlogged voter (health-6) counts as slow at once. It is sent the write only if the client still
+//       waits after a hedge delay of another seat, or after failover_timeout.
 //
 //   seat: owner asked --ack--> voted
 //           | passed on by another (sloppy_quorum-7), hedge delay over: asked from here
@@ -293,8 +295,12 @@ static void fill_seat(struct gr_node *node, struct gr_put *put, uint8_t position
     if (voter == node->config.self && position != put->own &&
         !gr_holder_takes(node, put->partition))
         (void)demote_voter(node, put, position);
-    if (position != put->own && gr_sloppy_find(put, voter) == NULL &&
-        !gr_sloppy_ask_voters(node, put, position))
+    if (position == put->own || gr_sloppy_find(put, voter) != NULL)
+        return;
+    bool defers = gr_health_is_backlogged(node, voter) && put->asked_count < GR_ASKED_MAX;
+    if (defers)
+        gr_sloppy_defer(node, put, position);
+    if (defers || !gr_sloppy_ask_voters(node, put, position))
         stand_in(node, put, position);
 }
 
@@ -498,6 +504,7 @@ void gr_sloppy_timer(struct gr_node *node, struct gr_put *put)
         }
         if (!put->answered)
             gr_hedge_spend(node);
+        gr_health_suspect(node, put->asked[seat->asked].member);
         if (!gr_sloppy_bypass(node, put, i))
             stand_in(node, put, i);
     }

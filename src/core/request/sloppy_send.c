@@ -82,13 +82,25 @@ bool gr_sloppy_ask(struct gr_node *node, struct gr_put *put, uint16_t member, ui
     return true;
 }
 
+void gr_sloppy_defer(struct gr_node *node, struct gr_put *put, uint8_t position)
+{
+    uint16_t voter = put->list.voter[position];
+    int64_t wait_ns =
+        GR_MIN(node->config.failover_timeout.ns, (put->call.deadline.ns - node->now.ns) / 4);
+    gr_probe(&node->probes, GR_PROBE_PUT_DEFERRED);
+    note_asked(node, put, voter, position, voter);
+    put->asked[put->asked_count - 1].is_stalled = true;
+    put->retry_at.ns = node->now.ns + wait_ns;
+}
+
 // sloppy_quorum-7. The seat's voter and the relay are at the same remote site.
 static bool may_relay(struct gr_node *node, struct gr_put *put, uint16_t relay, uint8_t position)
 {
     uint16_t voter = put->list.voter[position];
     return position != put->own && voter == put->list.member[position] &&
            voter != node->config.self && gr_node_peer_up(node, voter) &&
-           gr_sloppy_find(put, voter) == NULL && gr_ring_same_site(node->ring, voter, relay) &&
+           !gr_health_is_demoted(node, voter) && gr_sloppy_find(put, voter) == NULL &&
+           gr_ring_same_site(node->ring, voter, relay) &&
            !gr_ring_same_site(node->ring, voter, node->config.self);
 }
 

@@ -33,5 +33,7 @@ bool gr_sloppy_bypass(struct gr_node *node, struct gr_put *put, uint8_t position
 // sloppy_quorum-8. Sends a fallback node a hint for the owner of another seat, once.
 void gr_sloppy_add_hint(
     struct gr_node *node, struct gr_put *put, struct gr_asked *keeper, uint8_t position);
+// sloppy_quorum-12. The seat's voter counts as asked, and is sent the write at put->retry_at.
+void gr_sloppy_defer(struct gr_node *node, struct gr_put *put, uint8_t position);
 
 #endif
