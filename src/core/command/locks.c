@@ -10,6 +10,7 @@
 //       copy of this node's share could not be continued safely (count-4).
 //   locks-3  A lock stays valid when this node's actor changes. Its commit may add to a share of the
 //       earlier actor, so that actor is not reported as done before the lock ends (horizon-2).
+//   locks-4  A transaction of an overdue node (health-5) loses its locks if another writer waits for one of them.
 //
 // Owns: the holders and their locks. Limits: memory_max.
 #include "core/command/command.h"
@@ -149,10 +150,23 @@ void gr_locks_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_
         gr_locks_release_all(node, &holder->owner);
 }
 
-// locks-1.
+static bool blocks_others(const struct holder *holder)
+{
+    for (const struct gr_list_node *link = holder->locks.first; link != NULL; link = link->after)
+        if (GR_CONTAINER(link, const struct gr_lock, link)->latch->blocked.count > 0)
+            return true;
+    return false;
+}
+
+// locks-1, locks-4.
 void gr_locks_timer(struct gr_node *node, struct gr_call *call)
 {
     struct holder *holder = (struct holder *)call;
+    if (!gr_health_is_awaited(node, holder->owner.member) && blocks_others(holder) &&
+        GR_RULE(node, OVERDUE_KEEPS_LOCKS) && GR_RULE(node, LOCK_KEPT)) {
+        gr_locks_release_all(node, &holder->owner);
+        return;
+    }
     struct gr_message ping = {.type = GR_MSG_PING, .id = holder->owner.transaction};
     if (GR_RULE(node, LOCK_KEPT))
         (void)gr_node_send(node, holder->owner.member, &ping);
