@@ -7,6 +7,7 @@
 //       miss a write that a fallback node has acknowledged and only one owner has.
 //   dump-2  The result names the voters whose page is missing.
 //   dump-3  A key that a page does not have completely is only named. The client reads it with gets.
+//   dump-4  Demoted and silent holders are asked only if R needs them, or if W voters would be missing without them.
 //
 // Owns: the pages, in the call's arena. Limits: one page for each holder; PATIENCE_MS.
 #include "core/request/coordinate.h"
@@ -25,8 +26,8 @@ struct dump {
     uint32_t partition;
     struct gr_preference list;
     struct gr_need need;
-    gr_cursor cursor, end;     // `end` is that of the shortest page
-    uint8_t waiting, answered; // a bit for each position
+    gr_cursor cursor, end;              // `end` is that of the shortest page
+    uint8_t unasked, waiting, answered; // a bit for each position
     struct page page[GR_REPLICAS_MAX];
 };
 
@@ -103,6 +104,37 @@ static void keep_page(
     gr_call_account(node, &dump->call);
 }
 
+static void ask(struct gr_node *node, struct dump *dump, uint8_t position)
+{
+    uint16_t voter = dump->list.voter[position];
+    struct gr_message question = {.type = GR_MSG_DUMP,
+        .id = dump->call.id,
+        .deadline_ms = gr_node_remaining_ms(node, dump->call.deadline),
+        .partition = dump->partition,
+        .cursor = dump->cursor};
+    dump->unasked &= (uint8_t) ~(1U << position);
+    if (voter == node->config.self)
+        gr_dump_page_start(node, voter, &question);
+    if (voter == node->config.self || gr_node_send(node, voter, &question))
+        dump->waiting |= (uint8_t)(1U << position);
+}
+
+// dump-1, dump-4.
+static void ask_enough(struct gr_node *node, struct dump *dump)
+{
+    for (uint8_t i = 0; i < dump->list.n; i++)
+        if ((dump->unasked >> i & 1) && gr_health_rank(node, dump->list.voter[i]) == 0 &&
+            (!gr_need_met(&dump->need, dump->waiting) || GR_RULE(node, DUMP_QUORUM_ONLY)))
+            ask(node, dump, i);
+    uint8_t expected = dump->waiting | dump->answered;
+    struct gr_need w = gr_site_need(node->ring, &dump->list, node->config.w, node->config.self);
+    bool is_enough = gr_need_met(&dump->need, expected) && GR_RULE(node, DUMP_AWAITS_SLOW) &&
+                     dump->list.n - gr_need_bits(expected) < gr_need_total(&w);
+    for (uint8_t i = 0; i < dump->list.n && !is_enough; i++)
+        if (dump->unasked >> i & 1)
+            ask(node, dump, i);
+}
+
 void gr_dump_on_page(
     struct gr_node *node, struct gr_call *call, uint16_t member, const struct gr_message *page)
 {
@@ -114,6 +146,8 @@ void gr_dump_on_page(
     dump->waiting &= (uint8_t) ~(1U << position);
     if (page->status == GR_OK && page->cursor > dump->cursor)
         keep_page(node, dump, position, page);
+    else
+        ask_enough(node, dump);
     if (dump->waiting == 0)
         answer(node, dump);
 }
@@ -144,21 +178,8 @@ void gr_dump_start(struct gr_node *node, const struct gr_request *request)
     dump->end = gr_merkle_first(node->ring, dump->partition, gr_merkle_leaves(node->ring));
     dump->list = gr_holder_list(node, dump->partition);
     dump->need = gr_site_need(node->ring, &dump->list, request->r, node->config.self);
-    for (uint8_t i = 0; i < dump->list.n; i++) {
-        uint16_t voter = dump->list.voter[i];
-        struct gr_message question = {.type = GR_MSG_DUMP,
-            .id = dump->call.id,
-            .deadline_ms = PATIENCE_MS,
-            .partition = dump->partition,
-            .cursor = dump->cursor};
-        if (!(dump->list.held >> i & 1) ||
-            (gr_need_met(&dump->need, dump->waiting) && !GR_RULE(node, DUMP_QUORUM_ONLY)))
-            continue;
-        if (voter == node->config.self)
-            gr_dump_page_start(node, voter, &question);
-        if (voter == node->config.self || gr_node_send(node, voter, &question))
-            dump->waiting |= (uint8_t)(1U << i);
-    }
+    dump->unasked = dump->list.held;
+    ask_enough(node, dump);
     gr_timer_set(
         &node->timers, &dump->call.timer, dump->waiting != 0 ? dump->call.deadline : node->now);
 }

@@ -13,6 +13,8 @@
 //   flush-3  A flush succeeds when W voters of each partition have the watermarks on disk. It waits
 //       for all members that are up, so that in a healthy cluster no node returns flushed data
 //       afterward.
+//   flush-4  A round that has its quorum does not wait for members that are silent or overdue (health-5). The last
+//       round does not wait for demoted ones either.
 //
 //   start -> TRAYS -all replied, or timeout-> BOOKS -likewise-> FLOORS -likewise-> answered
 //
@@ -21,6 +23,8 @@
 #include "core/request/coordinate.h"
 
 #include <string.h>
+
+enum { LOOK_PARTS = 4 }; // of failover_timeout
 
 enum round { TRAYS, BOOKS, FLOORS };
 enum member { LEFT_OUT, ASKED, ANSWERED };
@@ -186,9 +190,17 @@ static uint32_t count_undone(struct gr_node *node, const struct flush *flush)
             there |= (unsigned)(list.voter[i] < flush->members &&
                                 flush->member[list.voter[i]] == ANSWERED)
                      << i;
-        undone += !gr_need_met(&r, flush->read[p]) || !gr_need_met(&w, (uint8_t)there);
+        undone += !gr_need_met(&r, flush->round == TRAYS ? (uint8_t)there : flush->read[p]) ||
+                  !gr_need_met(&w, (uint8_t)there);
     }
     return undone;
+}
+
+static void set_timer(struct gr_node *node, struct flush *flush)
+{
+    int64_t look_ns = node->now.ns + node->config.failover_timeout.ns / LOOK_PARTS + 1;
+    gr_timer_set(&node->timers, &flush->call.timer,
+        (struct gr_instant){GR_MIN(look_ns, flush->call.deadline.ns)});
 }
 
 // Who has answered the round before is waited for. Floors go to the others too.
@@ -211,7 +223,7 @@ static void ask(struct gr_node *node, struct flush *flush, enum round round)
         flush->waiting += waited && sent;
     }
     flush->call.deadline = gr_instant_after(node->now, flush->call.timeout);
-    gr_timer_set(&node->timers, &flush->call.timer, flush->call.deadline);
+    set_timer(node, flush);
     if (round == FLOORS) {
         gr_floors_raise(node, &message.floors, true);
         acknowledge(node, node->config.self, flush->call.id);
@@ -236,11 +248,25 @@ static bool is_asked(const struct flush *flush, uint16_t member)
     return member < flush->members && flush->member[member] == ASKED;
 }
 
+// flush-4.
+static bool may_end_round(struct gr_node *node, const struct flush *flush)
+{
+    for (uint16_t m = 0; m < flush->members; m++)
+        if (is_asked(flush, m) &&
+            (m == node->config.self ||
+                (gr_health_is_awaited(node, m) &&
+                    (flush->round != FLOORS || !gr_health_is_demoted(node, m)))))
+            return false;
+    return flush->waiting == 0 ||
+           (count_undone(node, flush) == 0 && GR_RULE(node, FLUSH_AWAITS_SLOW));
+}
+
 static void one_less(struct gr_node *node, struct flush *flush, uint16_t member, enum member state)
 {
     gr_assert(is_asked(flush, member) && flush->waiting > 0);
     flush->member[member] = (uint8_t)state;
-    if (--flush->waiting == 0)
+    flush->waiting--;
+    if (may_end_round(node, flush))
         end_round(node, flush);
 }
 
@@ -277,7 +303,18 @@ void gr_flush_on_link_down(struct gr_node *node, struct gr_call *call, uint16_t 
 void gr_flush_timer(struct gr_node *node, struct gr_call *call)
 {
     gr_assert(call->kind == GR_CALL_FLUSH);
-    end_round(node, (struct flush *)call);
+    struct flush *flush = (struct flush *)call;
+    if (gr_instant_reached(node->now, call->deadline) || may_end_round(node, flush)) {
+        end_round(node, flush);
+        return;
+    }
+    for (uint16_t m = 0; m < flush->members; m++) {
+        if (!is_asked(flush, m))
+            continue;
+        gr_reach_suspect(node, m);
+        gr_health_suspect(node, m);
+    }
+    set_timer(node, flush);
 }
 
 void gr_flush_start(struct gr_node *node, const struct gr_request *request)
