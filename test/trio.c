@@ -9,6 +9,7 @@
 #include "sim/world.h"
 #include "test/script_stub.h"
 #include "test/short_reply.h"
+#include "test/trio_slow.h"
 #include "wire/disk/disk.h"
 #include "wire/peer/frame.h"
 
@@ -71,11 +72,28 @@ static struct waiting *push(int node, struct gr_event event)
     return waiting;
 }
 
+// Moves an event from the queue to its place among the delayed ones.
+static void delay_until(struct waiting *waiting, int64_t ns)
+{
+    if (ns <= trio.now.ns)
+        return;
+    waiting->at.ns = ns;
+    gr_list_remove(&trio.queue, &waiting->link);
+    struct gr_list_node *last = trio.delayed.last, *later = NULL;
+    for (struct gr_list_node *at = last; at != NULL && ((struct waiting *)at)->at.ns > ns;
+         at = at->before)
+        later = at;
+    gr_list_append(&trio.delayed, &waiting->link);
+    for (struct gr_list_node *after; later != NULL && later != &waiting->link; later = after) {
+        after = later->after;
+        gr_list_remove(&trio.delayed, later);
+        gr_list_append(&trio.delayed, later);
+    }
+}
+
 static void delay(struct waiting *waiting)
 {
-    waiting->at = gr_instant_after(trio.now, gr_span_ms(TRIO_SCRUB_PAGE_MS));
-    gr_list_remove(&trio.queue, &waiting->link);
-    gr_list_append(&trio.delayed, &waiting->link);
+    delay_until(waiting, trio.now.ns + gr_span_ms(TRIO_SCRUB_PAGE_MS).ns);
 }
 
 static int64_t delayed_until(void)
@@ -103,6 +121,8 @@ static void carry(int from, int to, const struct gr_message *message)
     trio.sent[message->type]++;
     if ((trio.watcher != NULL && trio.watcher(from, to, message, size)) || trio.host[to].delays)
         delay(next);
+    else
+        delay_until(next, trio_slow_arrival_ns(from, to, size, trio.now.ns));
 }
 
 static struct gr_redis *session_of(uint64_t ticket)
@@ -141,14 +161,19 @@ static void emit(void *arg, const struct gr_effect *effect)
         next = push(n, (struct gr_event){.type = GR_EVENT_SYNCED, .number = effect->write->number});
         if (trio.holds_syncs)
             delay(next);
+        else
+            delay_until(next, trio.now.ns + trio_slow_store_ns(n, true));
     } else if (effect->type == GR_EFFECT_READ) {
         next = push(n, (struct gr_event){.type = GR_EVENT_READ_DONE, .ticket = effect->ticket});
         sim_disk_answer(&host->disk, effect, &next->arena, &next->event);
+        delay_until(next, trio.now.ns + trio_slow_store_ns(n, false));
     } else if (effect->type == GR_EFFECT_SCAN) {
         next = push(n, (struct gr_event){.type = GR_EVENT_SCAN_DONE, .ticket = effect->ticket});
         sim_disk_scan(&host->disk, trio.ring.partitions, effect, &next->arena, &next->event);
         if (effect->lenient ? trio.now.ns < host->slow_until.ns : trio.holds_syncs)
             delay(next);
+        else
+            delay_until(next, trio.now.ns + trio_slow_store_ns(n, false));
     } else if (effect->type == GR_EFFECT_HOLDS) {
         report(n, effect->holds);
     } else if (effect->type == GR_EFFECT_REPLY && session_of(effect->result->ticket) != NULL) {
@@ -166,8 +191,13 @@ static void emit(void *arg, const struct gr_effect *effect)
 
 static void settle(void)
 {
-    for (struct gr_list_node *link; (link = gr_list_take(&trio.queue)) != NULL;) {
-        struct waiting *next = GR_CONTAINER(link, struct waiting, link);
+    while (trio.queue.count > 0) {
+        struct waiting *next = GR_CONTAINER(trio.queue.first, struct waiting, link);
+        if (trio_slow_runs_ns(next->node, trio.now.ns) > trio.now.ns) {
+            delay_until(next, trio_slow_runs_ns(next->node, trio.now.ns));
+            continue;
+        }
+        gr_list_remove(&trio.queue, &next->link);
         struct gr_sink sink = {emit, &trio.host[next->node]};
         next->event.now = trio.now;
         next->event.wall = wall(NULL);
@@ -184,7 +214,8 @@ static void advance_to(int64_t ns)
     while (delayed_until() <= trio.now.ns)
         gr_list_append(&trio.queue, gr_list_take(&trio.delayed));
     for (int n = 0; n < trio.nodes; n++)
-        push(n, (struct gr_event){.type = GR_EVENT_TICK});
+        if (trio_slow_runs_ns(n, ns) == ns)
+            push(n, (struct gr_event){.type = GR_EVENT_TICK});
     for (struct client *client = trio.client; client < trio.client + TRIO_CLIENTS; client++) {
         if (client->session != NULL && client->timer.ns > 0 && client->timer.ns <= trio.now.ns) {
             client->timer.ns = 0;
@@ -211,7 +242,8 @@ void trio_pass(int64_t ms)
     for (int64_t end = trio.now.ns + ms * 1000000; trio.now.ns < end;) {
         int64_t next = GR_MIN(end, delayed_until());
         for (int n = 0; n < trio.nodes; n++)
-            next = GR_MIN(next, gr_node_deadline(trio.host[n].node).ns);
+            next = GR_MIN(next,
+                trio_slow_runs_ns(n, GR_MAX(gr_node_deadline(trio.host[n].node).ns, trio.now.ns)));
         for (int n = 0; n < TRIO_CLIENTS; n++)
             next = trio.client[n].timer.ns > 0 ? GR_MIN(next, trio.client[n].timer.ns) : next;
         advance_to(GR_MAX(next, trio.now.ns + 1));
@@ -572,6 +604,7 @@ void trio_open(struct gr_ring first_ring, struct gr_node_config config, trio_wat
 {
     gr_assert(first_ring.member_count >= TRIO);
     memset(&trio, 0, sizeof trio);
+    trio_slow_reset();
     trio.now.ns = 1;
     trio.ring = first_ring;
     trio.nodes = first_ring.member_count;
@@ -608,6 +641,7 @@ static void begin(uint32_t partitions, uint8_t owners, uint8_t quorum, enum gr_c
 
 void trio_close(void)
 {
+    trio_slow_reset();
     for (int n = 0; n < trio.nodes; n++)
         trio_delay(n, false);
     if (trio.delayed.count > 0)

@@ -43,9 +43,18 @@ enum { TRIO_SCRUB_PAGE_MS = 100 };
 void trio_restart_without(int node, const char *key);
 void trio_restart_with_old_key(int node, const char *key); // paged as by release 0.3.0 (bound-3)
 enum { TRIO_DELAY_MS = TRIO_SCRUB_PAGE_MS };
-void trio_delay(int node, bool delays);  // messages that are sent to it from now on take so long
-void trio_hold_syncs(bool holds);        // likewise all syncs, and scans that list keys
-void trio_low_space(int node, bool low); // its disk is below the reserve, or not any more
+void trio_delay(int node, bool delays); // messages that are sent to it from now on take so long
+void trio_hold_syncs(bool holds);       // likewise all syncs, and scans that list keys
+// What makes a node slow from now on. A field of 0 has no effect.
+struct trio_slowness {
+    int64_t read_ms, sync_ms;
+    int64_t bytes_in_per_s, bytes_out_per_s; // of each of its links
+    int64_t distance_ms;                     // in each direction
+    int64_t period_ms;                       // it runs only in the first tenth of each
+};
+void trio_slow(int node, struct trio_slowness slowness);
+int64_t trio_queued_ms(int from, int to); // until a narrow link has carried all that was sent
+void trio_low_space(int node, bool low);  // its disk is below the reserve, or not any more
 void trio_event(int node, struct gr_event event); // it takes that step now
 void trio_anew_with(uint8_t owners); // all begin again, and only the first so many own keys
 void trio_anew_with_partitions(uint32_t partitions, uint8_t owners); // instead of four

@@ -87,6 +87,7 @@ unit_tests = [
     ['default_ttl', trio_dep],
     ['degraded', trio_dep],
     ['folder', trio_dep],
+    ['health', trio_dep],
     ['section', trio_dep],
     ['types', trio_dep],
     ['flush', trio_dep],
