@@ -199,6 +199,9 @@ static bool begin_node(struct sim *sim, const struct sim_action *action, struct 
         // What was delayed may arrive after the spell is over.
         host->bad_at = GR_MAX(host->bad_at, until + host->slow_ns);
         break;
+    case SIM_IMPAIRED:
+        sim_impair(sim, n, action);
+        break;
     case SIM_CLOCK_JUMP:
         sim_clocks_jump(sim, n, action);
         break;
@@ -272,6 +275,7 @@ void sim_fault_begin(struct sim *sim, int index)
     case SIM_CRASH:
     case SIM_PAUSE:
     case SIM_SLOW_NODE:
+    case SIM_IMPAIRED:
     case SIM_CLOCK_JUMP:
     case SIM_FULL_DISK:
     case SIM_FAILED_SYNC:
@@ -322,6 +326,7 @@ void sim_fault_end(struct sim *sim, int index)
     case SIM_CRASH:
     case SIM_PAUSE:
     case SIM_SLOW_NODE:
+    case SIM_IMPAIRED:
     case SIM_MEMBERS:
     case SIM_VERSIONS:
         break; // ends by itself, or never
@@ -339,6 +344,7 @@ static void heal_node(struct sim *sim, int n)
     host->slow_until = GR_MIN(host->slow_until, sim->now);
     host->crash_after = -1;
     host->bad_at = sim->now;
+    sim_end_impairment(sim, n);
     if (host->sync_failed)
         sim_crash(sim, n);
     free_disk(sim, n);
@@ -360,6 +366,7 @@ void sim_heal_core(struct sim *sim, unsigned core)
 void sim_heal(struct sim *sim)
 {
     sim->quiet = true;
+    sim->going[0].on &= sim->scenario != SIM_SCENARIO_HANDOVER;
     for (int i = 0; i < sim->plan.action_count; i++)
         sim_fault_end(sim, i);
     sim_heal_core(sim, (1u << sim->node_count) - 1);

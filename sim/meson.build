@@ -9,6 +9,7 @@ sim_sources = files(
     'disk.c',
     'disk_load.c',
     'faults.c',
+    'impairments.c',
     'loaded.c',
     'main.c',
     'network.c',

@@ -132,7 +132,8 @@ void sim_network_send(struct sim *sim, int from, const struct gr_effect *effect)
                       : "");
     for (int i = 0; i < copies; i++) {
         // The second copy has a fate of its own.
-        int64_t delay = delay_of(sim, from, to, n + (uint64_t)i * (1ull << 32));
+        int64_t delay = delay_of(sim, from, to, n + (uint64_t)i * (1ull << 32)) +
+                        sim_impaired_link_ns(sim, from, to, writer.size);
         if (effect->message->piece_total > 0) { // network-5
             delay = GR_MAX(delay, sim->piece_at[from][to] + 1 - sim->now);
             sim->piece_at[from][to] = i == 0 ? sim->now + delay : sim->piece_at[from][to];

@@ -14,6 +14,7 @@
 #include "core/message.h"
 
 enum { UNTIL_MS_MIN = 3000, UNTIL_MS_MORE = 6000, LIVE_MS_MIN = 1500, LIVE_MS_MORE = 2500 };
+enum { IMPAIRED_MS_MIN = 2000, IMPAIRED_MS_MORE = 5000, LONE_IMPAIRED_MS = 11000 };
 
 static const struct {
     const char *name, *text;
@@ -162,6 +163,10 @@ static void draw_class(
             .lasts_ms = 1 + (int64_t)gr_random_below(&random, 900)};
         for (size_t i = 0; i < GR_COUNT(action.draw); i++)
             action.draw[i] = gr_random_next(&random);
+        if (fault == SIM_IMPAIRED) { // one node at a time
+            action.lasts_ms = IMPAIRED_MS_MIN + (int64_t)gr_random_below(&random, IMPAIRED_MS_MORE);
+            at += action.lasts_ms;
+        }
         bool chosen = !edit->some || (edit->only[fault] >> number & 1);
         if (chosen && at < end_ms)
             plan->action[plan->action_count++] = action;
@@ -176,6 +181,30 @@ static int by_time(const void *a, const void *b)
     return x->fault != y->fault ? (x->fault < y->fault ? -1 : 1) : x->number - y->number;
 }
 
+// impairments-2. A quarter of the runs with a slow node have nothing else, on a fast network.
+static void isolate_impairment(struct sim_plan *plan, const struct sim_edit *edit)
+{
+    if (!sim_plan_has(plan, SIM_IMPAIRED) || plan->seed / 8 % 4 != 0 ||
+        (edit->with & ~(1U << SIM_IMPAIRED)) != 0)
+        return;
+    int count = 0;
+    for (int i = 0; i < plan->action_count; i++) {
+        if (plan->action[i].fault != SIM_IMPAIRED || plan->action[i].number != 0)
+            continue;
+        plan->action[count] = plan->action[i];
+        plan->action[count].at_ms = 100 + plan->action[i].at_ms % 400;
+        plan->action[count++].lasts_ms = LONE_IMPAIRED_MS;
+    }
+    plan->action_count = count;
+    plan->on = 1U << SIM_IMPAIRED;
+    plan->old = 0;
+    plan->outside = 0;
+    plan->blank = plan->small_queues = false;
+    plan->delay_us_max = GR_MIN(plan->delay_us_max, 2000);
+    plan->sync_us_max = GR_MIN(plan->sync_us_max, 3000);
+    plan->until_ms = edit->until_ms > 0 ? edit->until_ms : LONE_IMPAIRED_MS + 1000;
+}
+
 void sim_plan_draw(uint64_t seed, const struct sim_edit *edit, struct sim_plan *ret_plan)
 {
     *ret_plan = (struct sim_plan){.seed = seed};
@@ -185,6 +214,7 @@ void sim_plan_draw(uint64_t seed, const struct sim_edit *edit, struct sim_plan *
     int64_t end_ms = ret_plan->until_ms + (ret_plan->live_ms > 0 ? 3000 + ret_plan->live_ms : 0);
     for (int fault = 0; fault < SIM_FAULT_COUNT; fault++)
         draw_class(ret_plan, (enum sim_fault)fault, edit, end_ms);
+    isolate_impairment(ret_plan, edit);
     qsort(ret_plan->action, (size_t)ret_plan->action_count, sizeof ret_plan->action[0], by_time);
 }
 

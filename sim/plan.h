@@ -37,7 +37,8 @@
     X(MEMBERS, "members", 300, "rings that gave partitions to others")                             \
     X(SITE_CUT, "site-cut", 400, "sites that were cut off as a whole")                             \
     X(REMOVAL, "removal", 150, "members that were removed with what only they had")                \
-    X(VERSIONS, "versions", 250, "nodes that were upgraded or downgraded, one by one")
+    X(VERSIONS, "versions", 250, "nodes that were upgraded or downgraded, one by one")             \
+    X(IMPAIRED, "impaired", 200, "long spells of a slow disk, a narrow link or a lack of CPU time")
 
 enum sim_fault {
 #define X(symbol, name, per_mille, text) SIM_##symbol,

@@ -30,6 +30,8 @@
 //       owners and fallback nodes are on that many (put_spread-1).
 //   progress-11  A put with a context may meet the limit for siblings, if a node that was asked for its dot
 //       stores that many values outside the context.
+//   progress-12  Rules 3 and 7 excuse nothing beside a lone slow node, once its peers have had time to demote it
+//       (impairments-2).
 #include "sim/world.h"
 
 // A replica that has lost something casts no vote until it was told everything again. Nor does
@@ -422,6 +424,8 @@ static enum sim_verdict find_excuse(const struct sim *sim, const struct sim_op *
     if (op->freshness == GR_FRESH_STRICT &&
         (op->holders != owners || voters_among(sim, op, nodes) != owners || !op->reported))
         return SIM_EXCUSED_STRICT;
+    if (sim_must_mask(sim, op->issued_ns))
+        return SIM_CHECKED;
     if (had_failing_coordinator(sim, op, nodes))
         return SIM_EXCUSED_COORDINATOR;
     for (int n = 0; n < sim->node_count && op->kind != SIM_GET; n++)
@@ -534,7 +538,7 @@ void sim_progress_end(struct sim *sim, const struct sim_op *op, const char *name
     if (is_permitted(op, excuse, result) ||
         (result->err == GR_ERR_LIMIT_SIBLINGS && meets_sibling_limit(sim, op)) ||
         ((op->was_behind_fault || is_behind_failing_command(sim, op)) &&
-            is_permitted(op, SIM_EXCUSED_LOCKED, result)))
+            !sim_must_mask(sim, op->issued_ns) && is_permitted(op, SIM_EXCUSED_LOCKED, result)))
         return;
     struct gr_preference list = gr_node_voters(sim->node[op->node].node, op->partition);
     for (int i = 0; i < list.n; i++)

@@ -43,6 +43,22 @@ static void remove_faults(struct sim *sim)
                 gr_random_chance(random, slow) ? (int64_t)gr_random_below(random, 20000) : 0;
 }
 
+// A broken link exists from the start, because commands in flight would have unknown outcomes.
+static void plan_handover(struct sim *sim)
+{
+    struct gr_random *random = &sim->transactions.random;
+    int nodes = sim->plan.nodes, a = (int)gr_random_below(random, (uint64_t)nodes);
+    int b = (a + 1 + (int)gr_random_below(random, (uint64_t)nodes - 1)) % nodes;
+    if (gr_random_chance(random, 500)) {
+        sim_push(sim, SCENARIO, -1, ms_within(sim, 200, 1000));
+        return;
+    }
+    sim->going[0] = (struct sim_going){.on = true}; // the plan has no actions of its own
+    sim->going[0].cut[a] = (uint16_t)(1U << b);
+    sim->going[0].cut[b] = (uint16_t)(1U << a);
+    sim->cut[a][b] = sim->cut[b][a] = true;
+}
+
 void sim_scenario_plan(struct sim *sim)
 {
     static const enum sim_scenario scenarios[] = {SIM_SCENARIO_HEALTHY, SIM_SCENARIO_FAULTS,
@@ -50,12 +66,16 @@ void sim_scenario_plan(struct sim *sim)
         SIM_SCENARIO_ROLLING, SIM_SCENARIO_OWNERLESS};
     sim_stream_init(&sim->transactions.random, sim->plan.seed, SIM_STREAM_TRANSACTIONS, 0);
     sim->scenario = scenarios[sim->plan.seed % GR_COUNT(scenarios)];
+    if (sim->plan.seed % 16 == 10)
+        sim->scenario = SIM_SCENARIO_HANDOVER;
     sim->transactions.draining = -1;
     sim->plan.live_ms = 0;
     sim->plan.minutes = sim->plan.silent_loss = false;
     if (sim->scenario != SIM_SCENARIO_FAULTS)
         remove_faults(sim);
-    if (sim->scenario != SIM_SCENARIO_HEALTHY)
+    if (sim->scenario == SIM_SCENARIO_HANDOVER)
+        plan_handover(sim);
+    else if (sim->scenario != SIM_SCENARIO_HEALTHY)
         sim_push(sim, SCENARIO, -1, ms_within(sim, 200, 1000));
 }
 
@@ -141,9 +161,28 @@ void sim_scenario_link_up(struct sim *sim, int node)
     }
 }
 
+// The delays are enough for a demotion, and stay below failover_timeout.
+static void slow_down(struct sim *sim)
+{
+    int node = (int)gr_random_below(&sim->transactions.random, (uint64_t)sim->node_count);
+    uint64_t kind = gr_random_below(&sim->transactions.random, 3);
+    sim_tell(sim, "node %d becomes slow", node);
+    for (int peer = 0; peer < sim->node_count && kind == 2; peer++)
+        sim->lag_us[node][peer] += 100000;
+    if (kind < 2)
+        sim->node[node].impairment =
+            (struct sim_impairment){.kind = kind == 0 ? SIM_SLOW_READS : SIM_SLOW_SYNCS,
+                .until = INT64_MAX,
+                .delay_ns = 100 * (int64_t)MS};
+}
+
 void sim_scenario_act(struct sim *sim)
 {
     struct sim_transactions *all = &sim->transactions;
+    if (sim->scenario == SIM_SCENARIO_HANDOVER) {
+        slow_down(sim);
+        return;
+    }
     if (sim->quiet && all->draining < 0 && !all->split)
         return;
     int64_t delay = sim->scenario == SIM_SCENARIO_OWNERLESS ? toggle_split(sim) : drain(sim);

@@ -212,7 +212,7 @@ static void draw_plain_set(struct sim *sim, struct sim_tx_op *op, enum sim_tx_ke
         return;
     op->exclusive =
         !(keys_in_use(sim, false) >> key & 1) && sim->now - all->used_ns[key] >= IDLE_MS * MS;
-    if (sim->scenario == SIM_SCENARIO_ROLLING) { // the coordinator changes, so it becomes a command
+    if (sim->scenario != SIM_SCENARIO_HEALTHY) { // the coordinator changes, so it becomes a command
         op->step[0].want_old = !op->exclusive;
         return;
     }

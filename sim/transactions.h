@@ -11,12 +11,14 @@ enum sim_scenario {
     SIM_SCENARIO_FAULTS,    // the seed's faults, and nodes that drain
     SIM_SCENARIO_ROLLING,   // one node after the other drains and restarts
     SIM_SCENARIO_OWNERLESS, // the owners of a counter are repeatedly cut off from two nodes
+    SIM_SCENARIO_HANDOVER,  // one link is broken, or one node becomes slow but stays reachable
 };
 
 // Its history must be strictly serializable.
 static inline bool sim_scenario_is_serial(enum sim_scenario scenario)
 {
-    return scenario == SIM_SCENARIO_HEALTHY || scenario == SIM_SCENARIO_ROLLING;
+    return scenario == SIM_SCENARIO_HEALTHY || scenario == SIM_SCENARIO_ROLLING ||
+           scenario == SIM_SCENARIO_HANDOVER;
 }
 
 enum sim_tx_key {

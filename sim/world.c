@@ -148,8 +148,9 @@ static void start_sync(struct sim *sim, int n, bool due)
         return;
     }
     host->syncing = true;
-    struct sim_event *event =
-        sim_push(sim, SYNC, n, sim_within(&host->random, 50, sim->plan.sync_us_max));
+    struct sim_event *event = sim_push(sim, SYNC, n,
+        sim_within(&host->random, 50, sim->plan.sync_us_max) +
+            sim_impaired_store_ns(sim, n, SIM_SLOW_SYNCS));
     event->ticket = host->disk.applied;
 }
 
@@ -244,7 +245,8 @@ static int64_t read_delay(struct sim *sim, int n)
     bool late = !well && sim_strikes(sim, SIM_READ_LATE, (uint64_t)n, host->reads);
     if (late) // many of them in a row, and a key's queue takes longer than a request waits
         host->bad_at = GR_MAX(host->bad_at, sim->now);
-    return sim_within(&host->random, 1, late ? 30000 : 50);
+    return sim_within(&host->random, 1, late ? 30000 : 50) +
+           sim_impaired_store_ns(sim, n, SIM_SLOW_READS) / 2;
 }
 
 struct emission {
@@ -359,7 +361,8 @@ bool sim_submit(struct sim *sim, int n, const struct gr_request *request)
         sim->report->gets++;
     else
         sim->report->puts++;
-    if (host->paused_until <= sim->now && host->slow_until <= sim->now) {
+    if (host->paused_until <= sim->now && host->slow_until <= sim->now &&
+        sim_impaired_pause_ns(sim, n) == 0) {
         sim_step(sim, n, &(struct gr_event){.type = GR_EVENT_REQUEST, .request = request});
         return true;
     }
@@ -570,7 +573,7 @@ static void node_event(struct sim *sim, struct sim_event *event)
 static int64_t waits(struct sim *sim, struct sim_event *event)
 {
     struct sim_node *host = &sim->node[event->node];
-    int64_t ns = GR_MAX(host->paused_until - sim->now, 0);
+    int64_t ns = GR_MAX(host->paused_until - sim->now, sim_impaired_pause_ns(sim, event->node));
     if (host->slow_until > sim->now && !event->slowed) {
         event->slowed = true;
         ns = GR_MAX(ns, host->slow_ns);
@@ -605,7 +608,8 @@ static bool world_event(struct sim *sim, struct sim_event *event)
         sim_clients_act(&sim->clients, event->node);
         sim_typed_act(sim);
         struct gr_random *pace = &sim->clients.client[event->node].random;
-        sim_push(sim, CLIENT, -1, sim_within(pace, 200, 60000))->node = event->node;
+        int64_t pause_us_max = sim->plan.on == 1U << SIM_IMPAIRED ? 200000 : 60000; // impairments-2
+        sim_push(sim, CLIENT, -1, sim_within(pace, 200, pause_us_max))->node = event->node;
         break;
     case WRITER_TURN:
         sim_writers_act(sim, event->peer);

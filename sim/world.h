@@ -158,6 +158,22 @@ struct sim_ring {
     unsigned members; // that own something, a bit each
 };
 
+enum sim_impairment_kind {
+    SIM_SLOW_READS,
+    SIM_SLOW_SYNCS,
+    SIM_NARROW_IN,
+    SIM_NARROW_OUT,
+    SIM_STARVED,
+    SIM_IMPAIRMENTS
+};
+struct sim_impairment {
+    enum sim_impairment_kind kind;
+    int64_t since, until;
+    int64_t delay_ns;  // of the store
+    int64_t period_ns; // of which the node runs a tenth
+    int64_t free_at;   // when the narrow link is
+};
+
 struct sim_node {
     struct gr_node *node; // NULL: down
     struct gr_node_config config;
@@ -174,6 +190,7 @@ struct sim_node {
     int64_t down_ms;  // how long its next crash lasts
     int64_t paused_until;
     int64_t slow_until, slow_ns;
+    struct sim_impairment impairment;
     int64_t tick_at;
     int64_t skew_ms, wrong_ms; // of the machine's clock: what right ones differ by, and its error
     unsigned clocks, clocks_wrong; // that it heard in this run, bits; those that were wrong
@@ -375,6 +392,14 @@ bool sim_strikes(struct sim *sim, enum sim_fault fault, uint64_t place, uint64_t
 void sim_heal_core(struct sim *sim, unsigned core);
 // No more faults: everything starts, every link is mended.
 void sim_heal(struct sim *sim);
+
+// impairments.c. The delays are 0 for a node that is not impaired in that way.
+void sim_impair(struct sim *sim, int node, const struct sim_action *action);
+void sim_end_impairment(struct sim *sim, int node);
+int64_t sim_impaired_store_ns(const struct sim *sim, int node, enum sim_impairment_kind kind);
+int64_t sim_impaired_link_ns(struct sim *sim, int from, int to, size_t bytes);
+int64_t sim_impaired_pause_ns(const struct sim *sim, int node);
+bool sim_must_mask(const struct sim *sim, int64_t issued_ns);
 
 // clocks.c
 void sim_clocks_start(struct sim *sim, int node);
