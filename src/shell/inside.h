@@ -64,6 +64,8 @@ struct gr_server;
 
 struct gr_conn;
 
+enum { GR_RELAY_REQUESTS_MAX = 8 };
+
 // One other member.
 struct gr_peer_link {
     struct gr_server *server;
@@ -83,7 +85,12 @@ struct gr_peer_link {
     uint32_t turn;                        // of the addresses at which it may be: dial-2
     char said[GR_HANDSHAKE_REASON_BYTES]; // the last trouble that was logged
     uint64_t heard_run, heard_number;     // of its latest published message (broadcast-1)
-    uint64_t last_store, last_run;        // the latest incarnation that has had a link (called-5)
+    uint64_t heard_run_before;            // broadcast-6
+    struct gr_relay_request { // broadcast-5. The members that get its messages through this node.
+        uint16_t member;
+        uint64_t until_ms;
+    } relays_to[GR_RELAY_REQUESTS_MAX];
+    uint64_t last_store, last_run; // the latest incarnation that has had a link (called-5)
 };
 
 // Published messages (broadcast.c).

@@ -1,4 +1,4 @@
-// The body of a PUBLISH or SUBSCRIBERS frame: whatever is accepted is within the limits, and survives
+// The body of a PUBLISH, RELAY or SUBSCRIBERS frame: whatever is accepted is within the limits, and survives
 // another encoding.
 #include "wire/peer/frame.h"
 
@@ -42,8 +42,26 @@ static void check_count(struct gr_bytes body)
     gr_writer_deinit(&out);
 }
 
+static void check_relay(struct gr_bytes body)
+{
+    struct gr_relayed relay, again;
+    struct gr_bytes contents;
+    struct gr_writer out;
+    if (!gr_frame_is_relay(body, GR_FRAME_VERSION, &contents) ||
+        gr_relayed_decode(contents, &relay) != GR_OK)
+        return;
+    gr_writer_init(&out, GR_FRAME_BYTES_MAX);
+    gr_relayed_encode(&out, &relay);
+    gr_assert(gr_relayed_decode(gr_writer_bytes(&out), &again) == GR_OK);
+    gr_assert(again.origin == relay.origin && again.run == relay.run &&
+              again.publish.number == relay.publish.number &&
+              gr_bytes_equal(again.publish.publication.payload, relay.publish.publication.payload));
+    gr_writer_deinit(&out);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+    check_relay(gr_bytes(data, size));
     check_quiet(gr_bytes(data, size));
     check_count(gr_bytes(data, size));
     struct gr_publish publish, again;

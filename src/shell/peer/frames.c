@@ -87,6 +87,12 @@ static void take_frame(struct gr_conn *conn, struct gr_bytes body, struct ahead 
             gr_conn_close(conn, "received a malformed published message");
         return;
     }
+    if (gr_frame_is_relay(body, gr_conn_version(conn), &publish)) {
+        step_ahead(conn, ahead);
+        if (!conn->stream.closing && !gr_broadcast_take_relay(conn, publish))
+            gr_conn_close(conn, "received a malformed published message");
+        return;
+    }
     struct gr_bytes count, proof;
     if (gr_frame_is_subscribers(body, gr_conn_version(conn), &count)) {
         conn->server->links.counts->on_count(conn, count);

@@ -196,6 +196,8 @@ static void tell(struct gr_peer_link *peer, bool up)
         server->clients.shared.members_lost++; // slots-5
     peer->told = up;
     gr_turn_step(peer->server, &event);
+    if (!up)
+        gr_broadcast_ask_relays(server, peer->member);
 }
 
 // Another run says that it is the same member, and the one that is linked is heard at this moment.

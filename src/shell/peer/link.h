@@ -49,6 +49,10 @@ void gr_conn_guest(struct gr_conn *conn, struct gr_bytes talk);
 size_t gr_frames_take(struct gr_conn *conn, struct gr_bytes input);
 // Handles the contents of a PUBLISH frame (broadcast.c). False: they are malformed.
 bool gr_broadcast_take(struct gr_conn *conn, struct gr_bytes bytes);
+bool gr_broadcast_take_relay(
+    struct gr_conn *conn, struct gr_bytes bytes); // likewise of a RELAY frame
+// broadcast-5. This node has lost its link to the member.
+void gr_broadcast_ask_relays(struct gr_server *server, uint16_t member);
 // Sends a proof of this node's newest secret, if the link's protocol version has one (renewal.c).
 void gr_renewal_send(struct gr_conn *conn);
 // Handles the contents of a RENEWAL frame. May close the connection.

@@ -32,6 +32,7 @@ enum {
     TYPE_RENEWAL = 253,        // likewise
     TYPE_SUBSCRIBERS = 252,    // likewise
     TYPE_QUIET = 251,          // likewise
+    TYPE_RELAY = 250,          // likewise
     JOIN_BYTES_MAX = 64 << 10, // of a frame that one more message goes into
 };
 
@@ -535,6 +536,21 @@ bool gr_frame_is_quiet(struct gr_bytes frame_body, uint8_t version, bool *ret_is
         return false;
     *ret_is_quiet = rest.size > 0 && rest.data[0] == 1;
     return true;
+}
+
+void gr_frame_relay(struct gr_writer *out, uint8_t version, const struct gr_relayed *relay)
+{
+    if (out->bad)
+        return;
+    size_t start = out->size;
+    begin(out, version, TYPE_RELAY);
+    gr_relayed_encode(out, relay);
+    finish(out, start);
+}
+
+bool gr_frame_is_relay(struct gr_bytes frame_body, uint8_t version, struct gr_bytes *ret_relay)
+{
+    return is_of_type(frame_body, version, TYPE_RELAY, ret_relay);
 }
 
 void gr_frame_keepalive(struct gr_writer *out)

@@ -76,6 +76,9 @@ bool gr_frame_is_subscribers(
 // Likewise for a RENEWAL frame, which carries the result of gr_handshake_renewal.
 void gr_frame_renewal(struct gr_writer *out, uint8_t version, struct gr_bytes proof);
 bool gr_frame_is_renewal(struct gr_bytes frame_body, uint8_t version, struct gr_bytes *ret_proof);
+// Likewise for a RELAY frame.
+void gr_frame_relay(struct gr_writer *out, uint8_t version, const struct gr_relayed *relay);
+bool gr_frame_is_relay(struct gr_bytes frame_body, uint8_t version, struct gr_bytes *ret_relay);
 // Likewise for a QUIET frame, which says whether its sender is without light connections (share-4).
 void gr_frame_quiet(struct gr_writer *out, uint8_t version, bool is_quiet);
 bool gr_frame_is_quiet(struct gr_bytes frame_body, uint8_t version, bool *ret_is_quiet);

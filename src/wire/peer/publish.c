@@ -45,6 +45,29 @@ enum gr_err gr_publish_decode(struct gr_bytes bytes, struct gr_publish *ret)
     return GR_OK;
 }
 
+void gr_relayed_encode(struct gr_writer *out, const struct gr_relayed *relay)
+{
+    gr_write_u64(out, relay->origin);
+    gr_write_u64(out, relay->run);
+    if (relay->run != 0)
+        gr_publish_encode(out, &relay->publish);
+}
+
+enum gr_err gr_relayed_decode(struct gr_bytes bytes, struct gr_relayed *ret)
+{
+    enum { HEAD_BYTES = 16 };
+    struct gr_reader in = gr_reader_of(bytes);
+    struct gr_relayed relay = {.origin = gr_read_u64(&in)};
+    relay.run = gr_read_u64(&in);
+    if (in.bad || (relay.run == 0 ? bytes.size != HEAD_BYTES
+                                  : gr_publish_decode(
+                                        gr_bytes(bytes.data + HEAD_BYTES, bytes.size - HEAD_BYTES),
+                                        &relay.publish) != GR_OK))
+        return GR_ERR_MALFORMED;
+    *ret = relay;
+    return GR_OK;
+}
+
 void gr_topic_count_encode(struct gr_writer *out, const struct gr_topic_count *count)
 {
     gr_assert(count->name.size <= GR_CHANNEL_BYTES_MAX);

@@ -37,6 +37,17 @@ void gr_publish_encode(struct gr_writer *out, const struct gr_publish *publish);
 // Parses all of `bytes`, and borrows from them. GR_ERR_MALFORMED leaves *ret untouched.
 GR_MUST_USE enum gr_err gr_publish_decode(struct gr_bytes bytes, struct gr_publish *ret);
 
+// The contents of a RELAY frame. A request asks the receiver to pass on what `origin` publishes.
+struct gr_relayed {
+    uint64_t origin; // the id of a member
+    uint64_t run;    // its incarnation; 0: this is a request, and has no `publish`
+    struct gr_publish publish;
+};
+
+void gr_relayed_encode(struct gr_writer *out, const struct gr_relayed *relay);
+// Like gr_publish_decode.
+GR_MUST_USE enum gr_err gr_relayed_decode(struct gr_bytes bytes, struct gr_relayed *ret);
+
 // The three separate namespaces of subscriptions. The numbers are sent.
 enum gr_topic_kind { GR_TOPIC_CHANNEL, GR_TOPIC_PATTERN, GR_TOPIC_SHARD, GR_TOPIC_KINDS };
 
