@@ -24,6 +24,27 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} cannot reach every member."
+      - alert: GrammeSlowDisk
+        expr: gramme_member_slow_disk == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.member }} has a slow disk, as seen by {{ $labels.instance }}."
+      - alert: GrammeSlowLink
+        expr: gramme_member_slow_link == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.member }} has a slow link to {{ $labels.instance }}, or lacks CPU time."
+      - alert: GrammeLinkBroken
+        expr: gramme_member_broken_link == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has no link to {{ $labels.member }}, which is running."
       - alert: GrammeUnderReplicated
         expr: gramme_partitions_under_replicated > 0
         for: 15m

@@ -4,9 +4,12 @@
 //       minute. A backlog that does not shrink has no estimate, however much work is done.
 //   backlog-2  Clients keep adding hints and expired keys, so the rate of these two counts the work
 //       done. Any other rate is the net decrease.
+//   backlog-3  A transfer that needs an unreachable member names it, and has no estimate.
 //
 // Owns nothing. Limits: GR_PACE_SECONDS samples.
 #include "api/backlog.h"
+
+#include <stdio.h>
 
 #define INFO(symbol, name, unit, rate_unit) {name, unit, rate_unit},
 const struct gr_backlog_info gr_backlog_info[GR_BACKLOG_KINDS] = {GR_BACKLOG_TABLE(INFO)};
@@ -52,7 +55,12 @@ struct gr_backlog gr_backlog_estimate(const struct gr_backlog_history *history,
             peak = sample;
     }
     uint64_t decrease = peak->left[kind] - left; // backlog-1
-    return (struct gr_backlog){.left = (int64_t)left,
+    struct gr_backlog backlog = {.left = (int64_t)left,
         .per_minute = per_minute(decrease > 0 ? peak : first, now, kind),
         .left_s = gr_pace_left_s(left, decrease, between(peak, now))};
+    if (now->awaits[kind] != NULL) { // backlog-3
+        backlog.left_s = GR_PACE_UNKNOWN;
+        (void)snprintf(backlog.awaits, sizeof backlog.awaits, "%s", now->awaits[kind]);
+    }
+    return backlog;
 }

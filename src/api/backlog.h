@@ -2,6 +2,7 @@
 #ifndef GR_API_BACKLOG_H
 #define GR_API_BACKLOG_H
 
+#include "core/data/ring.h"
 #include "core/progress.h"
 
 struct gr_backlog_info {
@@ -16,9 +17,10 @@ struct gr_backlog_history {
 };
 
 struct gr_backlog {
-    int64_t left;       // in the backlog's unit
-    int64_t per_minute; // in its rate_unit
-    int64_t left_s;     // or GR_PACE_UNKNOWN
+    int64_t left;                       // in the backlog's unit
+    int64_t per_minute;                 // in its rate_unit
+    int64_t left_s;                     // or GR_PACE_UNKNOWN
+    char awaits[GR_NAME_BYTES_MAX + 1]; // backlog-3; or empty
 };
 
 // Call it once per second.

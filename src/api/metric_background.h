@@ -84,7 +84,10 @@ static const struct gr_metric backlog[] = {
     GAUGE("per_minute", NULL, NONE, backlog.per_minute,
         "Partitions, hints or expired keys completed per minute. 0 if the backlog is empty."),
     GAUGE("seconds_left", "gramme_backlog_remaining_seconds", S, backlog.left_s,
-        "Estimated time until the backlog is empty. -1 if it has not shrunk in the last minute."),
+        "Estimated time until the backlog is empty. -1 if it has not shrunk in the last minute, or is "
+        "blocked."),
+    TEXT("waits_for", NULL, NONE, awaits,
+        "An unreachable member that blocks the transfers. Absent if there is none.", WHEN(awaits)),
 };
 #undef BASE
 

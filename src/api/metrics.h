@@ -67,7 +67,7 @@ struct gr_metric_lines {
 struct gr_member_line {
     struct gr_metric_line line;
     const char *name, *address, *host, *state, *status;
-    bool up, has_clock;
+    bool up, has_clock, has_slow_disk, has_slow_link, has_broken_link;
     uint8_t frames;
     int64_t clock_ahead_ms;
 };
@@ -80,6 +80,7 @@ struct gr_hint_line {
 struct gr_backlog_line {
     struct gr_metric_line line;
     struct gr_backlog backlog;
+    const char *awaits; // or NULL
 };
 struct gr_database_line {
     struct gr_metric_line line;
@@ -175,8 +176,9 @@ struct gr_metrics {
     uint32_t background_bandwidth;
     struct gr_lag_view lag;
     int64_t lag_ms;
-    bool has_lag;           // of at least one partition
-    const char *lag_awaits; // a member, or NULL
+    bool has_lag;                                       // of at least one partition
+    const char *lag_awaits;                             // a member, or NULL
+    const char *slow_disks, *slow_links, *broken_links; // names with spaces between them, or NULL
     uint32_t max_age_ms;
     bool cluster_session; // it was asked through the Redis Cluster port
     const char *mode;

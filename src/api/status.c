@@ -50,6 +50,14 @@ static void copy_part(struct gr_bytes line, const char *name, char *ret_text, si
     snprintf(ret_text, size, "%.*s", GR_TEXT_SHOWN(value));
 }
 
+bool gr_info_lists(struct gr_bytes names, const char *name)
+{
+    while (names.size > 0)
+        if (gr_text_is(gr_text_cut(&names, ' '), name))
+            return true;
+    return false;
+}
+
 bool gr_info_member(struct gr_bytes info, int index, struct gr_status_member *ret)
 {
     char name[32];
@@ -74,6 +82,7 @@ bool gr_info_backlog(struct gr_bytes info, enum gr_backlog_kind kind, struct gr_
         !gr_decimal_read(find(line, ',', '=', "per_minute"), &backlog.per_minute) ||
         !gr_decimal_read(find(line, ',', '=', "seconds_left"), &backlog.left_s))
         return false;
+    copy_part(line, "waits_for", backlog.awaits, sizeof backlog.awaits);
     *ret = backlog;
     return true;
 }
@@ -139,6 +148,19 @@ static void write_number(struct gr_writer *to, const char *name, struct gr_bytes
     gr_write_bytes(to, gr_decimal_read(digits, &number) ? digits : gr_bytes_text("null"));
 }
 
+// A field of INFO with names between spaces becomes an array.
+static void write_names(struct gr_writer *to, const char *name, struct gr_bytes names)
+{
+    if (names.data == NULL)
+        return;
+    gr_text_print(to, ", \"%s\": [", name);
+    while (names.size > 0) {
+        gr_json_write_bytes(to, gr_text_cut(&names, ' '));
+        gr_text_add(to, names.size > 0 ? ", " : "");
+    }
+    gr_write_u8(to, ']');
+}
+
 static void write_answer(struct gr_writer *to, struct gr_bytes info)
 {
     static const char *const number[][2] = {{"clients", "connected_clients"},
@@ -166,15 +188,10 @@ static void write_answer(struct gr_writer *to, struct gr_bytes info)
             to, ", \"insecure\": %s", gr_info_number(info, "gramme_insecure") ? "true" : "false");
         write_text(to, "tls", gr_info_field(info, "gramme_tls"));
     }
-    struct gr_bytes names = gr_info_field(info, "gramme_frame_version_awaits");
-    if (names.data != NULL) {
-        gr_text_add(to, ", \"waits_for\": [");
-        while (names.size > 0) {
-            gr_json_write_bytes(to, gr_text_cut(&names, ' '));
-            gr_text_add(to, names.size > 0 ? ", " : "");
-        }
-        gr_write_u8(to, ']');
-    }
+    write_names(to, "waits_for", gr_info_field(info, "gramme_frame_version_awaits"));
+    write_names(to, "slow_disks", gr_info_field(info, "gramme_slow_disks"));
+    write_names(to, "slow_links", gr_info_field(info, "gramme_slow_links"));
+    write_names(to, "broken_links", gr_info_field(info, "gramme_broken_links"));
     if (gr_info_field(info, "gramme_clock_names").size > 0)
         write_text(to, "horizon_waits_for", gr_info_field(info, "gramme_horizon_awaits"));
     if (gr_info_field(info, "gramme_lag_unknown_partitions").size > 0)

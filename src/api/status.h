@@ -24,6 +24,8 @@ struct gr_status_node {
 // The value of a line "name:value" of INFO. Its data is NULL if there is no such line.
 struct gr_bytes gr_info_field(struct gr_bytes info, const char *name);
 int64_t gr_info_number(struct gr_bytes info, const char *name); // 0 if it is absent
+// Whether the value of a field with names between spaces has that name.
+bool gr_info_lists(struct gr_bytes names, const char *name);
 // The member at that position of the section Members. False: there is none.
 bool gr_info_member(struct gr_bytes info, int index, struct gr_status_member *ret);
 // False: the backlog is empty, or the node does not report it.

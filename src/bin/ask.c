@@ -183,8 +183,11 @@ int gr_ask_write_backlogs(
         int64_t left_s = gr_ask_number(item, "seconds-left");
         struct gr_backlog_info info = {
             gr_ask_text(item, "name"), gr_ask_text(item, "unit"), gr_ask_text(item, "rate-unit")};
-        struct gr_backlog backlog = {gr_ask_number(item, "left"), gr_ask_number(item, "per-minute"),
-            left_s > 0 ? left_s : GR_PACE_UNKNOWN};
+        struct gr_backlog backlog = {.left = gr_ask_number(item, "left"),
+            .per_minute = gr_ask_number(item, "per-minute"),
+            .left_s = left_s > 0 ? left_s : GR_PACE_UNKNOWN};
+        if (gr_ask_field(item, "waits-for") != NULL)
+            snprintf(backlog.awaits, sizeof backlog.awaits, "%s", gr_ask_text(item, "waits-for"));
         gr_text_print(to, "%s backlog %.200s\n", prefix, gr_table_backlog(&texts, &info, &backlog));
     }
     gr_table_deinit(&texts);

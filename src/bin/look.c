@@ -296,6 +296,25 @@ static void add_balance_note(
                 abs(percent), percent > 0 ? "above" : "below")});
 }
 
+// One note for each running member that any node lists in that field of its INFO.
+static void add_health_notes(struct gr_table *note, const struct gr_status_node *node, int count,
+    const char *field, const char *text)
+{
+    static struct gr_bytes names[GR_MEMBERS_MAX];
+    for (int i = 0; i < count; i++)
+        names[i] = gr_info_field(node[i].info, field);
+    for (int subject = 0; subject < count; subject++) {
+        const char *name = node[subject].member.name, *reporters = NULL;
+        for (int i = 0; i < count; i++)
+            if (gr_info_lists(names[i], name))
+                reporters = reporters == NULL
+                                ? node[i].member.name
+                                : gr_table_format(note, "%s, %s", reporters, node[i].member.name);
+        if (reporters != NULL && node[subject].error == NULL)
+            add_alarm(note, name, gr_table_format(note, "%s %s.", text, reporters));
+    }
+}
+
 static void print_status(const struct gr_status_node *node, int count)
 {
     struct gr_table table;
@@ -320,6 +339,12 @@ static void print_status(const struct gr_status_node *node, int count)
         if (strtol(asked.names, NULL, 10) > strtol(most.names, NULL, 10))
             most = asked;
     }
+    add_health_notes(&note, node, count, "gramme_slow_disks",
+        "slow disk: its reads or syncs take much longer than those of other nodes. It is avoided by");
+    add_health_notes(&note, node, count, "gramme_slow_links",
+        "slow link or lack of CPU time: it answers much later than other nodes. It is avoided by");
+    add_health_notes(&note, node, count, "gramme_broken_links",
+        "broken link: it is running, but cannot be reached by");
     add_ring_note(&note, node, count);
     add_waits_note(&note, &waits);
     add_horizon_note(&note, &most);

@@ -86,7 +86,9 @@ const char *gr_table_backlog(
 {
     bool is_fast = backlog->per_minute >= 600;
     const char *remaining = "time left unknown";
-    if (backlog->left_s >= 0)
+    if (backlog->awaits[0] != '\0')
+        remaining = gr_table_format(table, "waits for %s, which is unreachable", backlog->awaits);
+    else if (backlog->left_s >= 0)
         remaining =
             gr_table_format(table, "about %s left", gr_table_seconds(table, backlog->left_s));
     return gr_table_format(table, "%s: %s %s, %s %s/%s, %s", info->name,

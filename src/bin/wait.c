@@ -134,6 +134,13 @@ static bool is_member_settled(
     }
     int64_t transfers = gr_info_number(info, "gramme_transfers_incoming") +
                         gr_info_number(info, "gramme_transfers_outgoing");
+    for (enum gr_backlog_kind kind = 0; transfers > 0 && kind < GR_BACKLOG_KINDS; kind++) {
+        struct gr_backlog backlog;
+        if (gr_info_backlog(info, kind, &backlog) && backlog.awaits[0] != '\0')
+            return pending(waiting,
+                "%s has partitions to transfer: %lld; they wait for %s, which is unreachable. Start it, or remove it with `gramme cluster remove`",
+                node, (long long)transfers, backlog.awaits);
+    }
     if (transfers > 0)
         return pending(waiting, "%s has partitions to transfer: %lld", node, (long long)transfers);
     int64_t oldest_ms = now_ms() - 1000 * gr_info_number(info, "hint_oldest_seconds");

@@ -1,7 +1,7 @@
 // gramme backup: writes all keys of a running cluster to a file.
 //
 //   backup-1  The walk begins when no member keeps a hint that is older than the backup for a member that
-//       is up. Until then a write may be on fallback nodes only.
+//       is up and not demoted. Until then a write may be on fallback nodes only.
 //   backup-2  The backup is incomplete if that wait has timed out, if a flush of its keys ran, or if W members were
 //       absent at any time. An acknowledged write is on W members, so fewer cannot hide it.
 //   backup-3  Everything that this verdict needs is in the notes of the file, so a resumed backup has it.
@@ -108,6 +108,22 @@ static struct gr_bytes ask_flushes(struct backup *backup, const struct gr_status
     return digest;
 }
 
+// backup-1.
+static bool has_demoted(
+    struct backup *backup, const struct gr_status_member *member, const char *name)
+{
+    struct gramme *client = gr_ask_open_at(backup->options, member->address);
+    const struct gramme_reply *reply = NULL;
+    bool is_demoted = false;
+    if (gr_ask(client, &reply, "INFO", NULL) == GRAMME_OK) {
+        struct gr_bytes info = gr_ask_bytes(reply->text);
+        is_demoted = gr_info_lists(gr_info_field(info, "gramme_slow_disks"), name) ||
+                     gr_info_lists(gr_info_field(info, "gramme_slow_links"), name);
+    }
+    gramme_close(client);
+    return is_demoted;
+}
+
 // backup-1. True: the member has hints that must be delivered first.
 static bool has_old_hints(
     struct backup *backup, const struct gr_status_member *member, int64_t began_ms)
@@ -125,10 +141,12 @@ static bool has_old_hints(
     for (size_t i = 0; hints != NULL && i < hints->count; i++) {
         if (gr_ask_number(&hints->item[i], "oldest-seconds") < age_s)
             continue;
-        if (strcmp(gr_ask_text(&hints->item[i], "state"), "up") == 0)
+        const char *owner = gr_ask_text(&hints->item[i], "node");
+        if (strcmp(gr_ask_text(&hints->item[i], "state"), "up") == 0 &&
+            !has_demoted(backup, member, owner))
             has_any = true;
         else
-            on_absent(backup, GR_WORD(gr_ask_text(&hints->item[i], "node")));
+            on_absent(backup, GR_WORD(owner));
     }
     gramme_close(client);
     return has_any;

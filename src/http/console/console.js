@@ -170,11 +170,17 @@ function makeRow(name) {
 const demoNode = name => state.demo?.find(node => node.name === name);
 const isRunning = name => demoNode(name)?.state !== "down";
 
+const reporters = (field, name) => state.members.filter(other => other[field]?.includes(name)).map(other => other.name).join(", ");
+
 function healthOf(member) {
   if (member.seen !== "up") return ["bad", (demoNode(member.name)?.state ?? member.status) === "down" ? "down" : "unreachable"];
   if (member.error) return ["warn", member.error];
   if (member.asked !== "up") return ["warn", member.asked];
   if (member.store !== "ok") return ["bad", `store: ${member.store}`];
+  if (reporters("slow_disks", member.name)) return ["warn", "slow disk"];
+  if (reporters("slow_links", member.name)) return ["warn", `slow link to ${reporters("slow_links", member.name)}`];
+  const unlinked = (member.broken_links ?? []).filter(name => state.members.some(other => other.name === name && other.status === "alive"));
+  if (unlinked.length > 0) return ["warn", `no link to ${unlinked.join(", ")}`];
   return member.out_of_balance ? ["warn", "up, out of balance"] : ["good", "up"];
 }
 
@@ -277,10 +283,11 @@ const BACKLOGS = {first_scrub: "First scrub", behind: "Repair", incoming: "Incom
   hints: "Hint delivery", expiry: "Expiry delay", purge: "Flush purge", drop: "Deletion of former partitions"};
 function backlogLines({node, transfers}) {
   return (transfers.backlogs ?? []).filter(backlog => backlog.name in BACKLOGS).map(backlog => {
-    const {"per-minute": perMinute, "rate-unit": unit, "seconds-left": seconds} = backlog;
+    const {"per-minute": perMinute, "rate-unit": unit, "seconds-left": seconds, "waits-for": blocker} = backlog;
+    const left = blocker ? `waits for ${blocker}, which is unreachable` : seconds === null ? "time left unknown" : `about ${duration(seconds)} left`;
     const rate = perMinute < 600 ? `${number(perMinute)} ${unit}/min` : `${number(perMinute / 60)} ${unit}/s`;
     return html("li", {}, label(node), ` ${BACKLOGS[backlog.name]}: ${count(backlog.left, backlog.unit.slice(0, -1))}`,
-      html("span", {class: "note"}, ` ${rate}, ${seconds === null ? "time left unknown" : `about ${duration(seconds)} left`}`));
+      html("span", {class: "note"}, ` ${rate}, ${left}`));
   });
 }
 

@@ -154,6 +154,32 @@ static void read_lag(const struct reading *reading)
         m->lag_awaits = reading->ring->member[m->lag.awaits].name;
 }
 
+static void add_name(const struct reading *reading, const char **names, const char *name)
+{
+    size_t size = (*names == NULL ? 0 : strlen(*names) + 1) + strlen(name) + 1;
+    char *longer = gr_arena_take(reading->arena, size);
+    (void)snprintf(
+        longer, size, "%s%s%s", *names == NULL ? "" : *names, *names == NULL ? "" : " ", name);
+    *names = longer;
+}
+
+static void read_health(const struct reading *reading, uint16_t member, struct gr_member_line *line)
+{
+    const struct gr_redis_host *host = reading->host;
+    const struct gr_node *node = host->node(host->host);
+    if (node == NULL)
+        return;
+    line->has_slow_disk = gr_node_slowness(node, member) == GR_SLOW_DISK;
+    line->has_slow_link = gr_node_slowness(node, member) == GR_SLOW_LINK;
+    line->has_broken_link = !line->up && host->status(host->host, member) == GR_STATUS_ALIVE;
+    if (line->has_slow_disk)
+        add_name(reading, &reading->metrics->slow_disks, line->name);
+    if (line->has_slow_link)
+        add_name(reading, &reading->metrics->slow_links, line->name);
+    if (line->has_broken_link)
+        add_name(reading, &reading->metrics->broken_links, line->name);
+}
+
 static void read_members(const struct reading *reading)
 {
     const struct gr_redis_host *host = reading->host;
@@ -176,6 +202,7 @@ static void read_members(const struct reading *reading)
             .status = gr_status_name(host->status(host->host, at)),
             .frames = host->frame_version(host->host, at)};
         line[count].has_clock = host->clock_ahead(host->host, at, &line[count].clock_ahead_ms);
+        read_health(reading, at, &line[count]);
         count++;
     }
     reading->metrics->member_lines = (struct gr_metric_lines){line, count};
@@ -217,7 +244,8 @@ static void read_backlogs(const struct reading *reading)
         const char *name = gr_backlog_info[kind].name;
         line[kind] =
             (struct gr_backlog_line){{format_text(reading->arena, "backlog_%s", name), {name}},
-                gr_backlog_estimate(&host->shared->backlogs, &m->backlogs, kind)};
+                gr_backlog_estimate(&host->shared->backlogs, &m->backlogs, kind),
+                m->backlogs.awaits[kind]};
     }
     m->backlog_lines = (struct gr_metric_lines){line, GR_BACKLOG_KINDS};
 }

@@ -203,7 +203,8 @@ void gr_redis_reply_backlogs(
         if (now.left[kind] == 0)
             continue;
         struct gr_backlog backlog = gr_backlog_estimate(&host->shared->backlogs, &now, kind);
-        gr_resp_map(resp, 6);
+        bool is_blocked = backlog.awaits[0] != '\0';
+        gr_resp_map(resp, 6 + is_blocked);
         gr_resp_entry_text(resp, "name", gr_backlog_info[kind].name);
         gr_resp_entry_integer(resp, "left", backlog.left);
         gr_resp_entry_text(resp, "unit", gr_backlog_info[kind].unit);
@@ -211,6 +212,8 @@ void gr_redis_reply_backlogs(
         gr_resp_entry_text(resp, "rate-unit", gr_backlog_info[kind].rate_unit);
         gr_resp_entry_known(
             resp, "seconds-left", backlog.left_s != GR_PACE_UNKNOWN, backlog.left_s);
+        if (is_blocked)
+            gr_resp_entry_text(resp, "waits-for", backlog.awaits);
     }
 }
 

@@ -25,6 +25,8 @@
 //   slots-9  KEYS and DBSIZE should count each key once. A connection that is older than the return of a node gets one CLUSTERDOWN for them.
 //   slots-10  A program that scans one node expects to use the keys on the same connection. After a scan
 //       has covered slots of other nodes, that connection is therefore not redirected for SCANNED_MS.
+//   slots-11  A voter that this node has demoted comes after the healthy ones. This node gives a partition to the
+//       next voter only if that one has demoted it. Otherwise they would redirect a client to each other.
 //
 // Owns: shared->served.
 #include "redis/cluster/slots.h"
@@ -66,15 +68,24 @@ static int any_member(const struct gr_redis_host *host, uint32_t partition, bool
     return best;
 }
 
-// slots-1.
+// slots-1, slots-11.
 static int first_voter(
     const struct gr_redis_host *host, const struct gr_preference *list, bool near)
 {
-    for (uint8_t i = 0; i < list->n; i++)
-        if ((list->held >> i & 1) && (!near || is_near(host, list->voter[i])) &&
-            accepts(host, list->voter[i]))
-            return list->voter[i];
-    return -1;
+    const struct gr_node *node = host->node(host->host);
+    int self = -1, demoted = -1;
+    for (uint8_t i = 0; i < list->n; i++) {
+        uint16_t voter = list->voter[i];
+        if (!(list->held >> i & 1) || (near && !is_near(host, voter)) || !accepts(host, voter))
+            continue;
+        if (voter == host->self(host->host))
+            self = voter;
+        else if (gr_node_slowness(node, voter) == GR_SLOW_NONE)
+            return self < 0 || gr_node_is_demoted_by(node, voter) ? voter : self;
+        else if (demoted < 0)
+            demoted = voter;
+    }
+    return self >= 0 ? self : demoted;
 }
 
 // Other sites are used only by a node outside the ring that is alone at its site.

@@ -48,6 +48,8 @@ static const char *unready(void *host, bool complete)
         return "the node is still connecting to its peers";
     if (complete && gr_node_transfers(server->node).wanted > 0)
         return "the node is still receiving partitions";
+    if (!complete && gr_node_is_outperformed(server->node))
+        return "the node's disk is slow, and its site has a healthy node";
     return gr_redis_host_serves(&server->clients.host)
                ? NULL
                : "the node reaches too few members for the cluster's R and W";

@@ -14,6 +14,12 @@ tests:
       - {series: 'gramme_members{job="gramme",instance="good"}', values: 3x120}
       - {series: 'gramme_partitions_under_replicated{job="gramme",instance="bad"}', values: 768x120}
       - {series: 'gramme_partitions_under_replicated{job="gramme",instance="good"}', values: 0x82 768x40}
+      - {series: 'gramme_member_slow_disk{job="gramme",instance="bad",member="n3"}', values: 1x120}
+      - {series: 'gramme_member_slow_disk{job="gramme",instance="good",member="n3"}', values: 0x87 1x33}
+      - {series: 'gramme_member_slow_link{job="gramme",instance="bad",member="n3"}', values: 1x120}
+      - {series: 'gramme_member_slow_link{job="gramme",instance="good",member="n3"}', values: 0x87 1x33}
+      - {series: 'gramme_member_broken_link{job="gramme",instance="bad",member="n3"}', values: 1x120}
+      - {series: 'gramme_member_broken_link{job="gramme",instance="good",member="n3"}', values: 0x87 1x33}
       - {series: 'gramme_store_writable{job="gramme",instance="bad"}', values: 0x120}
       - {series: 'gramme_store_writable{job="gramme",instance="good"}', values: 1x120}
       - {series: 'gramme_disk_low{job="gramme",instance="bad"}', values: 1x120}
@@ -133,6 +139,21 @@ tests:
         exp_alerts:
           - exp_labels: {job: gramme, instance: bad, severity: warning}
             exp_annotations: {summary: "bad refuses requests because of overload."}
+      - eval_time: 90m
+        alertname: GrammeSlowDisk
+        exp_alerts:
+          - exp_labels: {job: gramme, instance: bad, member: n3, severity: warning}
+            exp_annotations: {summary: "n3 has a slow disk, as seen by bad."}
+      - eval_time: 90m
+        alertname: GrammeSlowLink
+        exp_alerts:
+          - exp_labels: {job: gramme, instance: bad, member: n3, severity: warning}
+            exp_annotations: {summary: "n3 has a slow link to bad, or lacks CPU time."}
+      - eval_time: 90m
+        alertname: GrammeLinkBroken
+        exp_alerts:
+          - exp_labels: {job: gramme, instance: bad, member: n3, severity: warning}
+            exp_annotations: {summary: "bad has no link to n3, which is running."}
       - eval_time: 90m
         alertname: GrammeQueueDelayHigh
         exp_alerts:
