@@ -9,6 +9,8 @@ import argparse
 import collections
 import contextlib
 import dataclasses
+import functools
+import itertools
 import os
 import random
 import selectors
@@ -23,11 +25,14 @@ from typing import NamedTuple
 import driver
 import lib
 import loadgen
+import slowness
+from cluster import Cluster
 
-PHASES = ("healthy", "frozen", "partition", "restart", "return", "rebuild", "join", "leave")
+PHASES = ("healthy", "frozen", "partition", "restart", "return", "rebuild", "join", "leave", "slow")
 LATE_S, TIMEOUT_S = 0.3, 2.0
 TTL_S, COUNTERS = 7200, 5000
 MISSED_MAX = 0.001
+MASKED_S, RETURN_S_MAX = 5, 60  # after slowness has begun, and after it has ended
 TIME_RATIO_MAX = {"return": 6, "rebuild": 6, "join": 1}  # to Valkey or Redis
 Bounds = Iterator[tuple[bool, str]]  # whether each bound is met, and its description
 
@@ -343,7 +348,68 @@ def lost_sessions(system: driver.Gramme, keys: int) -> int:
     return sum(reply != 1 for reply in replies)
 
 
+def is_anybody_demoted(cluster: Cluster) -> bool:
+    return any({"gramme_slow_disks", "gramme_slow_links"} & lib.info(cluster.port(node)).keys()
+               for node in cluster.nodes)
+
+
+def slow_phase(cluster: Cluster, disks: slowness.SlowDisks, clients: Clients, kind: str) -> driver.Result:
+    """The last node is slow. A narrow link has about a quarter of the rate that the load needs."""
+    args, first = clients.args, len(clients.requests)
+    bytes_per_s = args.rate * args.bytes // (200 if kind == "link out" else 50) * 3 // len(cluster.nodes)
+    with slowness.slow(cluster, disks, cluster.nodes[-1], kind, bytes_per_s):
+        time.sleep(MASKED_S)
+        masked = len(clients.requests)
+        time.sleep(args.seconds)
+        last, ended = len(clients.requests), time.monotonic()
+    driver.wait_for(lambda: not is_anybody_demoted(cluster), "the node has returned", args.timeout, 0.5)
+    returned_s, requests = time.monotonic() - ended, clients.requests[first:last]
+    driver.wait_for(lambda: all(request.latency_s for request in requests), "all requests have ended")
+    missed, _, p99_ms, _ = summary(requests[masked - first:])
+    return {"missed": missed, "p99 ms": p99_ms, "returned s": returned_s,
+            "last miss s": max((each.due - requests[0].due for each in requests if each.miss), default=0)}
+
+
+def slow_nodes(args: argparse.Namespace, nodes: str, _: int) -> driver.Result:
+    disks = slowness.SlowDisks()
+    if not disks.variables:
+        raise RuntimeError(f"slow_disk.c cannot be preloaded: {disks.why_not}")
+    with Cluster(int(nodes), partitions=1024, timeouts=disks.variables) as cluster, ThreadPoolExecutor(1) as pool:
+        ports = [cluster.port(node) for node in cluster.nodes[:-1]]
+        loadgen.fill(ports, args.keys, "--value-bytes", args.bytes, "--ttl", TTL_S)
+        cluster.replace(cluster.nodes[-1])  # Its reads then need the disk.
+        driver.settle(ports[0], args.timeout)
+        clients = Clients(ports, args)
+        loop = pool.submit(clients.run)
+        try:
+            results = {kind: slow_phase(cluster, disks, clients, kind) for kind in slowness.KINDS}
+        finally:
+            clients.running = False
+        loop.result()
+    shutil.rmtree(cluster.dir)
+    return {f"{kind}: {name}": value for kind, result in results.items() for name, value in result.items()}
+
+
+def slow_service(args: argparse.Namespace) -> Bounds:
+    medians = driver.alternate(args.rounds, ["3", "6"], functools.partial(slow_nodes, args))
+    table = driver.Table({"Nodes": 5, "Slow": 8}, "Missed", "p99 ms", "Last miss, s", "Returns after, s")
+    for (nodes, result), kind in itertools.product(medians.items(), slowness.KINDS):
+        table.row(nodes, kind, f"{result[f'{kind}: missed']:.3%}",
+                  *(result[f"{kind}: {name}"] for name in ("p99 ms", "last miss s", "returned s")))
+    for (nodes, result), kind in itertools.product(medians.items(), slowness.KINDS):
+        missed, returned_s = result[f"{kind}: missed"], result[f"{kind}: returned s"]
+        yield missed <= MISSED_MAX, f"{nodes} nodes, {kind}: {missed:.3%} of requests miss, at most {MISSED_MAX:.1%}"
+        yield returned_s <= RETURN_S_MAX, f"{nodes} nodes, {kind}: it returns in {returned_s:.0f} s, at most a minute"
+
+
 def service(args: argparse.Namespace) -> Bounds:
+    if set(args.phases) - {"slow"}:
+        yield from failures(args)
+    if "slow" in args.phases:
+        yield from slow_service(args)
+
+
+def failures(args: argparse.Namespace) -> Bounds:
     names = ["Gramme"] if args.alone else ["Gramme", driver.redis_name()]
     timelines: dict[int, list[tuple[object, ...]]] = collections.defaultdict(list)
     lost: list[int] = []
