@@ -69,6 +69,41 @@ static void scan_includes_the_summarized_replica(void)
         "the scan has the new member");
 }
 
+// get_combine-5. Only A has paged the key. It answers B's batch late, and before C, which B asks as a hedge.
+static void late_batch_reads_the_elements(void)
+{
+    trio_config(A)->page_rows = 1;
+    trio_config(A)->inline_bytes_max = 0;
+    restart_all();
+    trio_expect(A, "HSET h a 1 b 2 c 3", "3");
+    trio_mend();
+    trio_expect(B, "HSCAN h 0", "[0 [a 1 b 2 c 3]]");
+    trio_slow(A, (struct trio_slowness){.distance_ms = 30});
+    trio_slow(C, (struct trio_slowness){.distance_ms = 60});
+    trio_expect(B, "HSCAN h 0", "[0 [a 1 b 2 c 3]]");
+    trio_check(trio_reached(B, GR_PROBE_GET_BATCH_LATE) == 1, "the batch is late");
+    trio_pass(1000);
+}
+
+// transaction-8. The coordinator A has missed a removal, so its first loads merge different parts.
+static void block_clears_a_key_after_a_barrier(void)
+{
+    for (int node = A; node < TRIO; node++)
+        trio_config(node)->inline_bytes_max = trio_config(node)->cache_bytes_max = 0;
+    restart_all();
+    trio_expect(A, "HSET h a 1 b 2 c 3", "3");
+    trio_drop(GR_MSG_BEGIN, true);
+    trio_drop(GR_MSG_REPAIR, true);
+    trio_cut(A);
+    trio_expect(B, "HDEL h c", "1");
+    trio_heal();
+    static const char *const steps[] = {"HINCRBY h a 1", "DBSIZE", "HGET h b", "DEL h"};
+    trio_expect(B, "MULTI", "OK");
+    for (size_t i = 0; i < GR_COUNT(steps); i++)
+        trio_expect(B, steps[i], "QUEUED");
+    trio_expect(B, "EXEC", "[2 1 2 1]");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -78,6 +113,10 @@ int main(void)
             {GR_CANARY_NONE}},
         {"a scan includes what only a summarized replica has", scan_includes_the_summarized_replica,
             2, {GR_CANARY_SUMMARY_IGNORED}},
+        {"a late batch reads the elements of a paged key", late_batch_reads_the_elements, 2,
+            {GR_CANARY_NONE}},
+        {"a block clears a key after a barrier", block_clears_a_key_after_a_barrier, 2,
+            {GR_CANARY_NONE}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

@@ -26,11 +26,12 @@ struct gr_get_bound {
 
 struct gr_get_options {
     uint8_t r, pr;
-    bool explain;   // The get asks all replicas and returns the state of each.
-    bool counted;   // The number of elements must be exact (get-4).
-    bool anyhow;    // If R is not reached, the get succeeds with any answers, or none.
-    bool is_strict; // The get never becomes a degraded read (get_degraded.c).
-    bool compares;  // The result says whether the replicas differ.
+    bool explain;      // The get asks all replicas and returns the state of each.
+    bool counted;      // The number of elements must be exact (get-4).
+    bool anyhow;       // If R is not reached, the get succeeds with any answers, or none.
+    bool is_strict;    // The get never becomes a degraded read (get_degraded.c).
+    bool needs_digest; // An unpaged key is read whole if the replicas differ (transaction-8).
+    bool compares;     // The result says whether the replicas differ.
     struct gr_scope scope;
     bool background; // The get is not counted as a client request.
     struct gr_span timeout;

@@ -97,7 +97,8 @@ static bool part_will_do(
     const struct gr_get *get, const struct gr_record *part, const struct gr_value *value)
 {
     return gr_record_is_part(part) && gr_value_tells(part, value) &&
-           (!get->options.counted || part->folder->rest.digest == get->merged.folder->rest.digest);
+           (!(get->options.counted || get->options.needs_digest) ||
+               part->folder->rest.digest == get->merged.folder->rest.digest);
 }
 
 static bool parts_will_do(

@@ -52,7 +52,8 @@ void gr_combine_init(const struct gr_node *node, struct gr_get *get)
     get->summarizes =
         options->round == GR_GET_WITH_CLOCKS && get->call.asker.kind == GR_ASKER_CLIENT &&
         gr_scope_selects(&options->scope) && options->scope.section->order == GR_ORDER_PLACE &&
-        options->scope.count == 0 && !options->bare && !options->anyhow && options->bound == NULL;
+        options->scope.count == 0 && !options->bare && !options->anyhow && options->bound == NULL &&
+        options->sent.id == 0; // the peer of a batch has read no elements
     if (options->round == GR_GET_COLLECTS)
         options->scope.flags = GR_SCOPE_UNSKIPPED;
 }
