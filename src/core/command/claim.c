@@ -18,10 +18,11 @@
 //   claim-6  The claim of a partition ends when a rival that was unreachable may have returned.
 //   claim-7  A grant says how long the rival has been idle in the partition. That is at most the age of the
 //       link, because the rival may have restarted. No clocks are compared.
-//   claim-8  A rival that can coordinate the key declines the claim of a node that it has demoted. It also does so if
-//       the claimant avoids a third rival that it finds healthy. Two nodes without a good link between them thus
-//       leave the key to one that reaches both. The route then tries another coordinator (route-11).
-//   claim-9  A demoted rival may not decline, because its judgment is the less reliable one.
+//   claim-8  A rival that can coordinate the key declines a claim if the claimant avoids a third rival that it finds
+//       healthy. Two nodes without a good link between them thus leave the key to one that reaches both. The route
+//       then tries another coordinator (route-11).
+//   claim-9  It also declines the claim of a node that it has demoted, unless that node reaches a voter that it does
+//       not reach itself. A demoted rival may not decline for this reason, because its judgment is less reliable.
 //
 // Owns: the claims, in the arenas of their tasks, and struct gr_coordination. Limits: RIVALS_MAX.
 #include "core/command/execute.h"
@@ -93,7 +94,7 @@ static bool is_granted(struct gr_node *node, struct gr_task *task)
     return true;
 }
 
-// claim-8, claim-9.
+// claim-8.
 static void send_claims(struct gr_node *node, const struct gr_task *task)
 {
     const struct gr_claim *claim = task->claim;
@@ -104,8 +105,7 @@ static void send_claims(struct gr_node *node, const struct gr_task *task)
             avoided[count++] = node->ring->member[claim->awaited[i]].id;
     for (uint8_t i = 0; i < claim->count; i++) {
         uint16_t rival = claim->awaited[i];
-        bool bids = node->config.spoken >= GR_SPOKEN_HEALTH && !task->command.insists &&
-                    !(gr_health_is_demoted(node, rival) && GR_RULE(node, SLOW_DECLINES));
+        bool bids = node->config.spoken >= GR_SPOKEN_HEALTH && !task->command.insists;
         struct gr_message message = {.type = bids ? GR_MSG_BID : GR_MSG_CLAIM,
             .id = task->call.id,
             .key = task->command.request.key,
@@ -196,10 +196,35 @@ static bool goes_first(
                                          : member[node->config.self].id < member[peer].id;
 }
 
-// claim-8.
+static bool avoids(const struct gr_node *node, const struct gr_message *bid, uint16_t member)
+{
+    for (uint32_t i = 0; i < bid->hash_count; i++)
+        if (bid->hash_list[i] == node->ring->member[member].id)
+            return true;
+    return false;
+}
+
+// claim-9.
+static bool is_faster(const struct gr_node *node, uint16_t peer, const struct gr_message *bid)
+{
+    uint16_t self = node->config.self;
+    if (!gr_health_is_demoted(node, peer) || gr_health_is_demoted(node, self) ||
+        (avoids(node, bid, self) && GR_RULE(node, SLOW_DECLINES)))
+        return false;
+    struct gr_preference list = gr_holder_list(node, gr_ring_partition(node->ring, bid->key.slot));
+    for (uint8_t i = 0; i < list.n; i++) {
+        uint16_t voter = list.voter[i];
+        if (voter != peer && !gr_reach_is_reachable(node, voter) && !avoids(node, bid, voter) &&
+            !(node->config.w == GR_QUORUM_LOCAL && node->peer[voter].far))
+            return false;
+    }
+    return GR_RULE(node, SLOW_CLAIMS);
+}
+
+// claim-8, claim-9.
 static bool declines(struct gr_node *node, uint16_t peer, const struct gr_message *bid)
 {
-    bool is_better = gr_health_is_demoted(node, peer) && GR_RULE(node, SLOW_CLAIMS);
+    bool is_better = is_faster(node, peer, bid);
     for (uint32_t i = 0; i < bid->hash_count; i++) {
         int avoided = gr_ring_find(node->ring, bid->hash_list[i]);
         if (avoided < 0 || avoided == node->config.self ||
@@ -208,8 +233,7 @@ static bool declines(struct gr_node *node, uint16_t peer, const struct gr_messag
         gr_health_suspect(node, (uint16_t)avoided);
         is_better |= GR_RULE(node, BOTH_GRANTED);
     }
-    return is_better && !gr_health_is_demoted(node, node->config.self) &&
-           gr_may_coordinate(node, &bid->key);
+    return is_better && gr_may_coordinate(node, &bid->key);
 }
 
 void gr_claim_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
@@ -226,6 +250,8 @@ void gr_claim_on_message(struct gr_node *node, uint16_t peer, const struct gr_me
     }
     const struct gr_latch *latch = gr_latch_find(node, &message->key);
     bool is_taken = latch != NULL && latch->lock != NULL && latch->lock->exclusive;
+    if (is_taken)
+        latch->lock->is_claimed = true; // locks-4
     own->is_claimed = false;
     own->has_claimant = true;
     own->claimant = peer;

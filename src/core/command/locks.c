@@ -10,7 +10,7 @@
 //       copy of this node's share could not be continued safely (count-4).
 //   locks-3  A lock stays valid when this node's actor changes. Its commit may add to a share of the
 //       earlier actor, so that actor is not reported as done before the lock ends (horizon-2).
-//   locks-4  A transaction of an overdue node (health-5) loses its locks if another writer waits for one of them.
+//   locks-4  A transaction of an overdue node (health-5) loses its locks if a writer or a claim waits for one of them.
 //
 // Owns: the holders and their locks. Limits: memory_max.
 #include "core/command/command.h"
@@ -152,9 +152,11 @@ void gr_locks_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_
 
 static bool blocks_others(const struct holder *holder)
 {
-    for (const struct gr_list_node *link = holder->locks.first; link != NULL; link = link->after)
-        if (GR_CONTAINER(link, const struct gr_lock, link)->latch->blocked.count > 0)
+    for (const struct gr_list_node *link = holder->locks.first; link != NULL; link = link->after) {
+        const struct gr_lock *lock = GR_CONTAINER(link, const struct gr_lock, link);
+        if (lock->is_claimed || lock->latch->blocked.count > 0)
             return true;
+    }
     return false;
 }
 
@@ -162,6 +164,7 @@ static bool blocks_others(const struct holder *holder)
 void gr_locks_timer(struct gr_node *node, struct gr_call *call)
 {
     struct holder *holder = (struct holder *)call;
+    gr_health_suspect(node, holder->owner.member); // nothing else may wait for that node
     if (!gr_health_is_awaited(node, holder->owner.member) && blocks_others(holder) &&
         GR_RULE(node, OVERDUE_KEEPS_LOCKS) && GR_RULE(node, LOCK_KEPT)) {
         gr_locks_release_all(node, &holder->owner);

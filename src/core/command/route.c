@@ -27,7 +27,7 @@
 //   route-10  A demoted voter comes after the healthy ones (health-3). If a command that it already has times out in
 //       its queue, the next voter gets the whole timeout.
 //   route-11  A coordinator refuses a command if a rival has declined its claim (claim-8). For PREFER_MS, both
-//       then choose that rival first. If all healthy voters have refused, they are tried again with claims that no
+//       then choose that rival first. If all voters have refused, they are tried again with claims that no
 //       rival may decline.
 //
 //   choose -> UNSENT -the peer has answered recently (reach-3)-> SENT -result-> answered
@@ -188,8 +188,7 @@ static void next_target(struct gr_node *node, struct route *route)
                    : choose(node, &route->command.request.key, route);
     if (route->tried_count > 0)
         gr_probe(&node->probes, GR_PROBE_COMMAND_FAILOVER);
-    bool is_healthy = next != GR_ROUTE_ANY && !gr_health_is_demoted(node, (uint16_t)next);
-    if (!is_healthy && route->was_declined && !route->command.insists &&
+    if (next == GR_ROUTE_ANY && route->was_declined && !route->command.insists &&
         GR_RULE(node, NEVER_INSISTS)) {
         route->command.insists = true; // route-11
         route->tried_count = 0;

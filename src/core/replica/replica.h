@@ -51,6 +51,7 @@ struct gr_lock {
     struct gr_lock_owner owner;
     bool exclusive;                  // Puts and share cleanup wait too, not only commands (lock-1).
     bool is_shared;                  // Other transactions may share the lock (lock-5).
+    bool is_claimed;                 // It has made this node refuse a claim (claim-2).
     struct gr_lock *next, *previous; // The shared locks of a key form a circular list.
     struct gr_map_node by_owner;     // A shared lock is in node->shared_locks.
     struct gr_latch *latch;
