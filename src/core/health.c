@@ -17,6 +17,8 @@
 //       quorum needs it. It is told so, and then gives up its claims.
 //   health-6  While a check is that late, the peer is backlogged. It is not sent writes that have their quorum without
 //       it. Hints or anti-entropy bring them later, and its link stays usable.
+//   health-7  The route to another site can become longer. While a peer there is demoted, its shortest round trip
+//       is that of the last REROUTE_MS.
 //
 // Owns: node->health, and the struct gr_health of each peer. Limits: a round costs O(members), and checks the
 // suspects and up to twice REFERENCES others.
@@ -35,6 +37,7 @@ enum {
     RELAPSES_MAX = 2,
     RELAPSE_MS = 120000,
     OVERDUE_MS = 2000,
+    REROUTE_MS = 30000,
     VOTES_MAX = 8,
 };
 
@@ -174,6 +177,23 @@ static void check(struct gr_node *node, uint16_t member, const uint64_t *late, u
     health->checked = node->now;
 }
 
+// health-7.
+static void follow_route(struct gr_node *node, uint16_t member)
+{
+    struct gr_health *health = &node->peer[member].health;
+    bool follows = node->peer[member].far && health->slowness != GR_SLOW_NONE;
+    if (follows && is_within(node, health->window, REROUTE_MS)) {
+        health->window_shortest.ns = GR_MIN(health->window_shortest.ns, health->round_trip.ns);
+        return;
+    }
+    if (follows && health->window.ns != 0) {
+        health->shortest.ns = 0;
+        note_shortest(node, member, health->window_shortest);
+    }
+    health->window = follows ? node->now : (struct gr_instant){0};
+    health->window_shortest = health->round_trip;
+}
+
 // An answer also stands for earlier checks, which may have been lost.
 static void on_checked(struct gr_node *node, uint16_t member, const struct gr_message *message)
 {
@@ -187,6 +207,7 @@ static void on_checked(struct gr_node *node, uint16_t member, const struct gr_me
     health->answered = node->now;
     health->round_trip.ns = since_ns(node, sent);
     health->store.ns = 1000 * (int64_t)message->check.store_us;
+    follow_route(node, member);
     note_shortest(node, member, health->round_trip);
 }
 

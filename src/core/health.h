@@ -19,6 +19,8 @@ struct gr_health {
     struct gr_span round_trip;  // of that answer
     struct gr_span store;       // that it has reported there
     struct gr_span shortest;    // of all answers on this link; 0: none has come
+    struct gr_instant window;   // health-7: when the current period began; 0: there is none
+    struct gr_span window_shortest;
 };
 
 // Times one operation of the store at a time.

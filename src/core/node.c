@@ -162,7 +162,7 @@ static void on_health_timer(struct gr_node *node)
 {
     if (gr_health_timer(node))
         gr_claim_on_return(node);
-    if (gr_health_is_demoted(node, node->config.self))
+    if (node->peer[node->config.self].health.score.ns > 0) // its store has been late
         gr_page_time_store(node);
 }
 

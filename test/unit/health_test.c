@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/random.h"
+#include "core/inside.h"
 #include "test/trio.h"
 
 enum { SLA_MS = 300, SETTLE_MS = 5000, RETURN_MS = 60000, KEYS = 16 };
@@ -17,6 +18,11 @@ struct outcome {
     int undemoted,
         demoted; // looks at which B or C had not demoted A, and at which any node had demoted any
 };
+
+static struct gr_node *mutable_node(int node)
+{
+    return (struct gr_node *)trio_node(node);
+}
 
 static bool demotes_anybody(void)
 {
@@ -287,16 +293,40 @@ static void a_command_leaves_a_demoted_queue(void)
     trio_expect(B, "GET k", "aaa");
 }
 
-// claim-9.
+// claim-9. From A, one of two equally slow links can seem to be the slower one.
 static void a_demoted_rival_may_not_decline(void)
 {
+    begin((struct trio_slowness){.distance_ms = 30});
+    mutable_node(A)->peer[B].health.slowness = GR_SLOW_LINK;
+    mutable_node(A)->peer[B].health.score = gr_span_ms(SETTLE_MS);
+    uint64_t declined = trio_reached(A, GR_PROBE_CLAIM_DECLINED);
+    trio_expect(A, "APPEND k a", "1"); // its claim ends those of B
+    trio_expect(B, "APPEND k b", "2");
+    trio_expect(C, "APPEND k c", "3");
+    trio_check(trio_reached(A, GR_PROBE_CLAIM_DECLINED) == declined, "A declines no claim");
+}
+
+// claim-8, claim-9.
+static void a_slow_third_owner_keeps_one_winner(void)
+{
     begin(slow_syncs);
-    uint64_t claims = trio_sent(GR_MSG_CLAIM);
-    trio_expect(B, "APPEND fresh a", "1");
     trio_link(B, C, false);
-    trio_expect(B, "APPEND fresh b", "2");
-    trio_expect(C, "APPEND fresh c", "3");
-    trio_check(trio_sent(GR_MSG_CLAIM) > claims, "A is sent claims that it may not decline");
+    for (int round = 0; round < 20; round++)
+        trio_check(has_one_winner(round), "one client wins");
+    trio_slow(A, healthy);
+    for (int round = 20; round < 60; round++, trio_pass(100))
+        trio_check(has_one_winner(round), "one client wins while A returns");
+}
+
+// health-7.
+static void a_longer_route_becomes_distance(void)
+{
+    load(1000, false);
+    mutable_node(B)->peer[A].far = mutable_node(C)->peer[A].far = true;
+    trio_slow(A, (struct trio_slowness){.distance_ms = 30});
+    trio_check(load(SETTLE_MS, false).demoted > 0, "A is demoted at first");
+    load(RETURN_MS, false);
+    trio_check(!demotes_anybody(), "it has returned");
 }
 
 static void freeze(int node)
@@ -383,6 +413,8 @@ int main(void)
             {GR_CANARY_STUCK_AT_DEMOTED}},
         {"a demoted rival may not decline", a_demoted_rival_may_not_decline, 2,
             {GR_CANARY_SLOW_DECLINES}},
+        {"a slow third owner keeps one winner", a_slow_third_owner_keeps_one_winner, 2, {0}},
+        {"a longer route becomes distance", a_longer_route_becomes_distance, 2, {0}},
         {"a scan is hedged", a_scan_is_hedged, 2, {GR_CANARY_SCAN_UNHEDGED}},
         {"a count is hedged", a_count_is_hedged, 2, {GR_CANARY_COUNT_UNHEDGED}},
         {"a flush avoids a slow member", a_flush_avoids_a_slow_member, 2,
