@@ -340,9 +340,9 @@ static void print_status(const struct gr_status_node *node, int count)
             most = asked;
     }
     add_health_notes(&note, node, count, "gramme_slow_disks",
-        "slow disk: its reads or syncs take much longer than those of other nodes. It is avoided by");
+        "slow disk: its reads or syncs take much longer than those of other nodes. Reported by");
     add_health_notes(&note, node, count, "gramme_slow_links",
-        "slow link or lack of CPU time: it answers much later than other nodes. It is avoided by");
+        "slow link or lack of CPU time: it answers much later than other nodes. Reported by");
     add_health_notes(&note, node, count, "gramme_broken_links",
         "broken link: it is running, but cannot be reached by");
     add_ring_note(&note, node, count);

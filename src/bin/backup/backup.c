@@ -1,11 +1,12 @@
 // gramme backup: writes all keys of a running cluster to a file.
 //
 //   backup-1  The walk begins when no member keeps a hint that is older than the backup for a member that
-//       is up and not demoted. Until then a write may be on fallback nodes only.
+//       is up. Until then a write may be on fallback nodes only.
 //   backup-2  The backup is incomplete if that wait has timed out, if a flush of its keys ran, or if W members were
 //       absent at any time. An acknowledged write is on W members, so fewer cannot hide it.
 //   backup-3  Everything that this verdict needs is in the notes of the file, so a resumed backup has it.
 //   backup-4  An incomplete backup does not get the requested name, and so replaces no complete one.
+//   backup-5  A demoted member counts as absent instead of being waited for, if fewer than W members are slow or down.
 #include <poll.h>
 
 #include "api/text.h"
@@ -108,20 +109,24 @@ static struct gr_bytes ask_flushes(struct backup *backup, const struct gr_status
     return digest;
 }
 
-// backup-1.
-static bool has_demoted(
-    struct backup *backup, const struct gr_status_member *member, const char *name)
+// backup-5.
+static bool may_skip(struct backup *backup, const char *name)
 {
-    struct gramme *client = gr_ask_open_at(backup->options, member->address);
-    const struct gramme_reply *reply = NULL;
-    bool is_demoted = false;
-    if (gr_ask(client, &reply, "INFO", NULL) == GRAMME_OK) {
-        struct gr_bytes info = gr_ask_bytes(reply->text);
-        is_demoted = gr_info_lists(gr_info_field(info, "gramme_slow_disks"), name) ||
-                     gr_info_lists(gr_info_field(info, "gramme_slow_links"), name);
+    struct gr_target *target = &backup->target;
+    const struct gr_reply *reply = NULL;
+    if (gr_target_call(target, GR_WORDS(GR_WORD("INFO")), &reply) != GR_EXIT_OK)
+        return false;
+    struct gr_bytes info = reply->text;
+    struct gr_status_member member;
+    bool is_slow = false;
+    int unhealthy = 0;
+    for (int i = 0; gr_info_member(info, i, &member); i++) {
+        bool is_demoted = gr_info_lists(gr_info_field(info, "gramme_slow_disks"), member.name) ||
+                          gr_info_lists(gr_info_field(info, "gramme_slow_links"), member.name);
+        unhealthy += is_demoted || !member.up;
+        is_slow |= is_demoted && strcmp(member.name, name) == 0;
     }
-    gramme_close(client);
-    return is_demoted;
+    return is_slow && unhealthy < target->w;
 }
 
 // backup-1. True: the member has hints that must be delivered first.
@@ -142,11 +147,12 @@ static bool has_old_hints(
         if (gr_ask_number(&hints->item[i], "oldest-seconds") < age_s)
             continue;
         const char *owner = gr_ask_text(&hints->item[i], "node");
-        if (strcmp(gr_ask_text(&hints->item[i], "state"), "up") == 0 &&
-            !has_demoted(backup, member, owner))
-            has_any = true;
-        else
+        if (strcmp(gr_ask_text(&hints->item[i], "state"), "up") != 0 || may_skip(backup, owner))
             on_absent(backup, GR_WORD(owner));
+        else if (may_skip(backup, member->name))
+            on_absent(backup, GR_WORD(member->name));
+        else
+            has_any = true;
     }
     gramme_close(client);
     return has_any;

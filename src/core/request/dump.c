@@ -7,7 +7,8 @@
 //       miss a write that a fallback node has acknowledged and only one owner has.
 //   dump-2  The result names the voters whose page is missing.
 //   dump-3  A key that a page does not have completely is only named. The client reads it with gets.
-//   dump-4  Demoted and silent holders are asked only if R needs them, or if W voters would be missing without them.
+//   dump-4  Demoted and silent holders are asked only if R needs them, or if W members are slow or down. The
+//       backup would then be incomplete without them (backup-2).
 //
 // Owns: the pages, in the call's arena. Limits: one page for each holder; PATIENCE_MS.
 #include "core/request/coordinate.h"
@@ -119,6 +120,14 @@ static void ask(struct gr_node *node, struct dump *dump, uint8_t position)
         dump->waiting |= (uint8_t)(1U << position);
 }
 
+static int count_unhealthy(const struct gr_node *node)
+{
+    int count = 0;
+    for (uint16_t member = 0; member < node->ring->member_count; member++)
+        count += !node->ring->member[member].gone && gr_health_rank(node, member) > 0;
+    return count;
+}
+
 // dump-1, dump-4.
 static void ask_enough(struct gr_node *node, struct dump *dump)
 {
@@ -128,8 +137,9 @@ static void ask_enough(struct gr_node *node, struct dump *dump)
             ask(node, dump, i);
     uint8_t expected = dump->waiting | dump->answered;
     struct gr_need w = gr_site_need(node->ring, &dump->list, node->config.w, node->config.self);
-    bool is_enough = gr_need_met(&dump->need, expected) && GR_RULE(node, DUMP_AWAITS_SLOW) &&
-                     dump->list.n - gr_need_bits(expected) < gr_need_total(&w);
+    bool is_enough =
+        gr_need_met(&dump->need, expected) && GR_RULE(node, DUMP_AWAITS_SLOW) &&
+        GR_MAX(dump->list.n - gr_need_bits(expected), count_unhealthy(node)) < gr_need_total(&w);
     for (uint8_t i = 0; i < dump->list.n && !is_enough; i++)
         if (dump->unasked >> i & 1)
             ask(node, dump, i);
