@@ -10,6 +10,8 @@
 //   copies-2  With `durability = commit`, a crash excuses nothing.
 //   copies-3  A replica whose row was removed or altered claims only what its record says. Its clock
 //       would claim that everything missing there was deleted.
+//   copies-4  A removed node can fetch data again before it learns of its removal. It is no replica, because no
+//       member fetches from it.
 #include "base/hash.h"
 #include "core/data/floor.h"
 #include "sim/world.h"
@@ -127,7 +129,8 @@ struct sim_copies sim_copies_read(
         .replica_floors.floor = gr_arena_array(arena, struct gr_floor, FLOORS_MAX)};
     for (int n = 0; n < sim->node_count; n++) {
         struct sim_disk *disk = &sim->node[n].disk;
-        add_replica(disk, ruined >> n & 1, &reading, &copies);
+        if (!sim->node[n].was_removed || (sim->rings[sim->latest].members >> n & 1)) // copies-4
+            add_replica(disk, ruined >> n & 1, &reading, &copies);
         walk(disk, GR_DISK_HINT, &reading, on_hint);
         walk(disk, GR_DISK_FLOOR, &reading, on_floor);
     }

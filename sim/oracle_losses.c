@@ -55,7 +55,8 @@ void sim_oracle_loses(struct sim_oracle *oracle, int node, int key, bool votes)
             bool holder = m != node && sim_holds(oracle->sim, m, op, &op->dot);
             held |= (unsigned)holder << m;
             given |= holder && sim_gives(oracle->sim, node, m, op->partition);
-            known |= holder && sim_replaced(oracle->sim, m, op);
+            // A node that has reset its clock may not have synced that yet.
+            known |= holder && (op->holds >> m & 1) && sim_replaced(oracle->sim, m, op);
         }
         op->forgotten |= !known && sim_replaced(oracle->sim, node, op);
         if (op->excused)

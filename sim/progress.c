@@ -11,7 +11,7 @@
 //       holders (get_bounded-3).
 //   progress-3  A command may be indeterminate if it was sent to a coordinator that was not reachable
 //       or had no quorum itself (route-2). It may be refused only as BUSY, or as an increment
-//       whose owner's store has failed (route-4).
+//       whose owner's store has failed (route-4). It can also time out at a slow node that is not demoted yet.
 //   progress-4  A request is excused while its reachable nodes disagree about the ring or about the
 //       holders of its partition, unless it needs only voters that its own node has listed.
 //   progress-5  A write may be BUSY if the owner that was asked for its dot was overloaded. No fallback
@@ -31,7 +31,7 @@
 //   progress-11  A put with a context may meet the limit for siblings, if a node that was asked for its dot
 //       stores that many values outside the context.
 //   progress-12  Rules 3 and 7 excuse nothing beside a lone slow node, once its peers have had time to demote it
-//       (impairments-2).
+//       (impairments-2). R other voters must be reachable, because a command's read otherwise needs that node.
 #include "sim/world.h"
 
 // A replica that has lost something casts no vote until it was told everything again. Nor does
@@ -59,6 +59,15 @@ static int needed(const struct sim_op *op)
     return GR_MAX(op->by_site != 0 ? 0 : op->w, op->dw);
 }
 
+static unsigned listed_now(const struct sim *sim, const struct sim_op *op)
+{
+    struct gr_preference list = gr_node_voters(sim->node[op->node].node, op->partition);
+    unsigned listed = 0;
+    for (int i = 0; i < list.n; i++)
+        listed |= (list.held >> i & 1u) << list.voter[i];
+    return listed;
+}
+
 void sim_progress_begin(struct sim *sim, struct sim_op *op)
 {
     op->settled = sim_settled(sim, op->partition);
@@ -68,9 +77,7 @@ void sim_progress_begin(struct sim *sim, struct sim_op *op)
     op->holders = sim_holders(sim, op->partition);
     for (int n = 0; n < sim->node_count; n++)
         op->voters |= (unsigned)votes(sim, n, op) << n;
-    struct gr_preference list = gr_node_voters(sim->node[op->node].node, op->partition);
-    for (int i = 0; i < list.n; i++)
-        op->listed |= (list.held >> i & 1u) << list.voter[i];
+    op->listed |= listed_now(sim, op);
     op->reported = sim_has_all_reports(sim, op->node);
 }
 
@@ -341,7 +348,10 @@ static bool had_failing_coordinator(const struct sim *sim, const struct sim_op *
 // progress-4. The node's own list has a quorum, and no other node's list takes part.
 static bool has_listed_quorum(const struct sim *sim, const struct sim_op *op, unsigned nodes)
 {
-    int listed = __builtin_popcount(voters_among(sim, op, nodes) & op->listed);
+    unsigned voters = voters_among(sim, op, nodes) & op->listed;
+    if (op->kind == SIM_SET) // After a read, its put takes the list again (update-4).
+        voters &= listed_now(sim, op);
+    int listed = __builtin_popcount(voters);
     return !is_command(op) && op->by_site == 0 && op->freshness != GR_FRESH_STRICT &&
            listed >= (op->kind == SIM_GET ? op->r : needed(op));
 }
@@ -414,6 +424,13 @@ static void note_waiters(struct sim *sim, const struct sim_op *ended)
             check_waiter(sim, ended, &op->request);
 }
 
+// progress-12.
+static bool must_mask(const struct sim *sim, const struct sim_op *op, unsigned nodes)
+{
+    return sim_must_mask(sim, op->issued_ns) &&
+           __builtin_popcount(voters_among(sim, op, nodes)) >= op->r;
+}
+
 static enum sim_verdict find_excuse(const struct sim *sim, const struct sim_op *op, unsigned nodes)
 {
     if (!agree(sim, op, nodes) && !has_listed_quorum(sim, op, nodes))
@@ -424,7 +441,7 @@ static enum sim_verdict find_excuse(const struct sim *sim, const struct sim_op *
     if (op->freshness == GR_FRESH_STRICT &&
         (op->holders != owners || voters_among(sim, op, nodes) != owners || !op->reported))
         return SIM_EXCUSED_STRICT;
-    if (sim_must_mask(sim, op->issued_ns))
+    if (must_mask(sim, op, nodes))
         return SIM_CHECKED;
     if (had_failing_coordinator(sim, op, nodes))
         return SIM_EXCUSED_COORDINATOR;
@@ -434,8 +451,8 @@ static enum sim_verdict find_excuse(const struct sim *sim, const struct sim_op *
     return is_behind_failing_command(sim, op) ? SIM_EXCUSED_LOCKED : SIM_CHECKED;
 }
 
-static bool is_permitted(
-    const struct sim_op *op, enum sim_verdict excuse, const struct gr_result *result)
+static bool is_permitted(const struct sim *sim, const struct sim_op *op, enum sim_verdict excuse,
+    const struct gr_result *result)
 {
     enum gr_err err = result->err;
     bool store_failed = op->increments && gr_err_info(err)->class == GR_CLASS_OURS; // route-4
@@ -451,7 +468,8 @@ static bool is_permitted(
     case SIM_EXCUSED_LOCKED:
         return err == GR_ERR_KEY_LOCKED;
     case SIM_EXCUSED_COORDINATOR:
-        return result->outcome == GR_INDETERMINATE || store_failed || err == GR_ERR_BUSY;
+        return result->outcome == GR_INDETERMINATE || store_failed || err == GR_ERR_BUSY ||
+               (err == GR_ERR_TIMEOUT && sim_plan_has(&sim->plan, SIM_IMPAIRED));
     default:
         return false;
     }
@@ -535,10 +553,10 @@ void sim_progress_end(struct sim *sim, const struct sim_op *op, const char *name
         return; // progress-8
     enum sim_verdict excuse = find_excuse(sim, op, nodes);
     sim_count(sim, op->kind == SIM_GET ? SIM_READS : SIM_WRITES, excuse);
-    if (is_permitted(op, excuse, result) ||
+    if (is_permitted(sim, op, excuse, result) ||
         (result->err == GR_ERR_LIMIT_SIBLINGS && meets_sibling_limit(sim, op)) ||
         ((op->was_behind_fault || is_behind_failing_command(sim, op)) &&
-            !sim_must_mask(sim, op->issued_ns) && is_permitted(op, SIM_EXCUSED_LOCKED, result)))
+            !must_mask(sim, op, nodes) && is_permitted(sim, op, SIM_EXCUSED_LOCKED, result)))
         return;
     struct gr_preference list = gr_node_voters(sim->node[op->node].node, op->partition);
     for (int i = 0; i < list.n; i++)

@@ -80,6 +80,7 @@ bool sim_ruin_begin(struct sim *sim, const struct sim_action *action, struct sim
         restart_over(sim, n, action->lasts_ms);
         sim_oracle_loses(&sim->oracle, n, -1, false); // an empty disk casts no vote
         replace_disk(sim, n, NULL);
+        host->was_removed |= action->fault == SIM_REMOVAL;
         host->config.spoken = GR_FRAME_VERSION_MIN; // that was written there too
         host->config.called = 0;
         host->store += 1000;

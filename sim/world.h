@@ -191,6 +191,7 @@ struct sim_node {
     int64_t paused_until;
     int64_t slow_until, slow_ns;
     struct sim_impairment impairment;
+    bool was_removed;
     int64_t tick_at;
     int64_t skew_ms, wrong_ms; // of the machine's clock: what right ones differ by, and its error
     unsigned clocks, clocks_wrong; // that it heard in this run, bits; those that were wrong
