@@ -35,8 +35,6 @@
 // Owns: a copy of the command and of the quorum read, in the call's arena. Limits: calls_max,
 // memory_max.
 #include "core/command/execute.h"
-
-enum { FAILOVER_WAIT_DIVISOR = 8 };
 #include "core/data/paged/pages.h"
 
 enum extent { AS_NAMED, WHOLE, LARGE };
@@ -153,16 +151,6 @@ void gr_execute_acked(
         gr_command_acked(node, asker->transaction, asker->ticket, acks, durable);
 }
 
-// claim-5. The short wait is for owners that are about to answer.
-static struct gr_instant waits_until(const struct gr_node *node, const struct gr_task *task)
-{
-    struct gr_instant begun = task->call.begun;
-    struct gr_instant until = gr_missed_waits_until(node, &task->command.request, begun);
-    if (task->command.fails_over && until.ns != 0)
-        until.ns = begun.ns + (until.ns - begun.ns) / FAILOVER_WAIT_DIVISOR;
-    return until;
-}
-
 static struct gr_asker asker_of(const struct gr_node *node, const struct gr_task *task)
 {
     return (struct gr_asker){.kind = GR_ASKER_HERE,
@@ -170,7 +158,7 @@ static struct gr_asker asker_of(const struct gr_node *node, const struct gr_task
         .later = task->call.asker.group != 0 ? task->call.asker.later : gr_execute_acked,
         .group = task->call.asker.group,
         .call = task->call.id,
-        .waits_until = waits_until(node, task),
+        .waits_until = gr_missed_waits_until(node, &task->command.request, task->call.begun),
         .ticket = task->command.request.ticket,
         .transaction = task->command.transaction,
         .peer = task->call.asker.peer,

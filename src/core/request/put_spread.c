@@ -30,7 +30,7 @@ static void add_host(const struct gr_node *node, struct hosts *hosts, uint16_t m
 static bool can_serve(
     const struct gr_node *node, const struct gr_put *put, uint16_t member, uint8_t position)
 {
-    return gr_health_is_awaited(node, member) && (gr_need_positions(&put->need) >> position & 1) &&
+    return gr_reach_is_reachable(node, member) && (gr_need_positions(&put->need) >> position & 1) &&
            (!put->need.by_site || gr_ring_same_site(node->ring, member, put->list.voter[position]));
 }
 
