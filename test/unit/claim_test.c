@@ -51,6 +51,24 @@ static void a_rival_returns(void)
     trio_check(trio_sent(GR_MSG_BID) > claims, "the key is claimed again");
 }
 
+// claim-5. The acknowledgments of A's first write are lost.
+static void a_waiting_reply_refuses_no_claim(void)
+{
+    trio_expect(A, "APPEND k a", "1");
+    trio_drop(GR_MSG_ACK, true);
+    trio_begin(A, "APPEND k b");
+    trio_pass(1500);
+    trio_drop(GR_MSG_ACK, false);
+    trio_begin(C, "APPEND k c");
+    trio_pass(1);
+    trio_ring("BCA", "B");
+    int64_t began = trio_ms();
+    trio_expect(B, "APPEND k d", "4");
+    trio_check(trio_ms() - began < 100, "the claim is granted at once");
+    trio_expect(C, "", "3");
+    (void)trio_ask(A, "%s", "");
+}
+
 // claim-4.
 static void claims_do_not_deadlock(void)
 {
@@ -217,6 +235,7 @@ int main(void)
         {"SETNX has one winner while the rings differ", rings_differ, 2, {GR_CANARY_UNCLAIMED}},
         {"the steady state needs no claim", the_steady_state_needs_no_claim, 2, {0}},
         {"SETNX has one winner after a rival returns", a_rival_returns, 2, {GR_CANARY_CLAIM_KEPT}},
+        {"a waiting reply refuses no claim", a_waiting_reply_refuses_no_claim, 2, {GR_CANARY_NONE}},
         {"claims do not deadlock", claims_do_not_deadlock, 2, {GR_CANARY_CLAIM_WAITS}},
         {"a slow rival is awaited", a_slow_rival_is_awaited, 2, {GR_CANARY_UNCLAIMED}},
         {"a slow claim overlaps the read", a_slow_claim_overlaps_the_read, 2,

@@ -13,8 +13,8 @@
 //       (route-6) is newer than the last write of a rival.
 //   claim-4  A transaction that has other locks restarts when its claim is refused, so claims cannot deadlock.
 //   claim-5  A failure does not delay a command twice. It needs no claim if its sender has already waited for
-//       a failed owner, and it then waits only briefly for further owners (missed-4). A command that is stuck for
-//       half of write_timeout refuses no claim.
+//       a failed owner. A command that is stuck for half of write_timeout refuses no claim, nor do those that only
+//       wait to reply after it.
 //   claim-6  The claim of a partition ends when a rival that was unreachable may have returned.
 //   claim-7  A grant says how long the rival has been idle in the partition. That is at most the age of the
 //       link, because the rival may have restarted. No clocks are compared.
@@ -190,6 +190,8 @@ static bool goes_first(
     const struct gr_node *node, const struct gr_task *task, uint16_t peer, gr_hybrid ticket)
 {
     const struct gr_member *member = node->ring->member;
+    if (task->state == REPLYING) // it only waits for an earlier command, which decides
+        return false;
     if (task->state != CLAIMING)
         return node->now.ns - task->advanced.ns < node->config.write_timeout.ns / 2;
     return task->claim->ticket != ticket ? task->claim->ticket < ticket
