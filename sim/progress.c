@@ -382,27 +382,24 @@ static bool has_overdue_request(
     return false;
 }
 
-static bool has_lock_at_rival(
-    const struct sim *sim, const struct sim_op *other, const struct sim_op *op)
+static bool has_lock_at_coordinator(const struct sim *sim, const struct sim_op *op)
 {
     for (int n = 0; n < sim->node_count; n++)
-        if (((other->coordinator & ~op->coordinator) >> n & 1) && sim->node[n].node != NULL &&
+        if ((op->coordinator >> n & 1) && sim->node[n].node != NULL &&
             gr_node_stats(sim->node[n].node).locks > 0)
             return true;
     return false;
 }
 
-// Its sender may have given up, but a failing coordinator can still be running it. If that is a rival, its lock
-// refuses the claim (claim-2).
+// Its sender may have given up, but a coordinator that is failing or has lost its messages can still be running it.
 static bool runs_at_coordinator(
     const struct sim *sim, const struct sim_op *other, const struct sim_op *op)
 {
+    bool is_failing = other->coordinator == op->coordinator &&
+                      had_failing_coordinator(sim, op, reachable(sim, op, op->node));
     return other->route != 0 &&
            sim->now - other->issued_ns < 2 * sim->node[op->node].config.write_timeout.ns &&
-           is_overdue_before(sim, other, op) &&
-           (other->coordinator == op->coordinator
-                   ? had_failing_coordinator(sim, op, reachable(sim, op, op->node))
-                   : has_lock_at_rival(sim, other, op));
+           is_overdue_before(sim, other, op) && (is_failing || has_lock_at_coordinator(sim, other));
 }
 
 // progress-7.
