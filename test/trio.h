@@ -104,6 +104,7 @@ typedef bool trio_watcher(int from, int to, const struct gr_message *message, si
 // Instead of trio_tell: starts and links one node for each member of the ring. Only the first three
 // have clients. `watcher` can be NULL. trio_close frees the ring.
 void trio_open(struct gr_ring first_ring, struct gr_node_config config, trio_watcher *watcher);
+void trio_open_story(uint8_t quorum, enum gr_canary canary); // with the ring of a story
 void trio_close(void);
 
 #endif

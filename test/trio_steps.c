@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/inside.h"
 #include "store/store.h"
 #include "test/trio.h"
 
@@ -138,4 +139,46 @@ void trio_lose(int node, const char *lost)
         "the rows of the lost key are removed");
     gr_store_batch_free(batch);
     gr_arena_deinit(&arena);
+}
+
+int trio_tell(const struct trio_story *story, size_t count)
+{
+    int cases = 0, failed = 0;
+    for (const struct trio_story *at = story; at < story + count; at++) {
+        for (size_t i = 0;
+             i == 0 || (i <= GR_COUNT(at->notices) && at->notices[i - 1] != GR_CANARY_NONE); i++) {
+            enum gr_canary canary = i == 0 ? GR_CANARY_NONE : at->notices[i - 1];
+            if (!trio_selects(canary))
+                continue;
+            trio_open_story(at->quorum, canary);
+            at->tell();
+            trio_close();
+            const char *failure = trio_take_failure();
+            bool good = (failure[0] == 0) == (i == 0);
+            failed += !good;
+            printf("%s %d - %s%s%s%s\n", good ? "ok" : "not ok", ++cases, at->name,
+                i == 0 ? "" : " notices ", i == 0 ? "" : gr_canary_name(at->notices[i - 1]),
+                failure);
+        }
+    }
+    printf("1..%d\n", cases);
+    return failed != 0;
+}
+
+void trio_hold_lock(const char *key, bool holds)
+{
+    struct gr_request request = {.op = holds ? GR_OP_UPDATE : GR_OP_ABORT,
+        .verb = GR_VERB_LOCK,
+        .key = gr_key_make(gr_bytes_text(GR_BUCKET_FIRST), gr_bytes_text(key)),
+        .transaction = {.number = 1000, .age = UINT64_MAX, .time = {trio_ms()}}};
+    trio_event(C, (struct gr_event){.type = GR_EVENT_REQUEST, .request = &request});
+    trio_pass(1);
+}
+
+struct gr_sum trio_sum(int node)
+{
+    struct gr_sum sum = {0};
+    for (uint32_t p = 0; p < trio_node(node)->ring->partitions; p++)
+        sum = gr_sum_add(sum, gr_node_sum(trio_node(node), p));
+    return sum;
 }

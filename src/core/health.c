@@ -26,10 +26,8 @@
 
 enum {
     ROUND_MS = 100, // on average
-    SUSPECT_MS = 1000,
     REFERENCES = 8, // at this node's site, and at other sites
     LINK_FLOOR_MS = 20,
-    STORE_FLOOR_MS = 50,
     FACTOR = 4,
     DEMOTE_MS = 1500,
     ALIVE_MS = 1000,
@@ -51,46 +49,7 @@ static bool is_within(const struct gr_node *node, struct gr_instant at, int64_t 
     return at.ns != 0 && since_ns(node, at) < gr_span_ms(ms).ns;
 }
 
-static bool is_judging(const struct gr_node *node)
-{
-    return node->config.spoken >= GR_SPOKEN_HEALTH && !node->config.skips_checks;
-}
-
 // ---- measurements ------------------------------------------------------------------------------
-
-// Time during which this node did not run is not the store's (node-6).
-static int64_t running_ns(const struct gr_node *node, const struct gr_stopwatch *watch)
-{
-    return watch->id == 0 ? 0 : node->now.ns - GR_MAX(watch->began.ns, node->back.ns);
-}
-
-static int64_t recent_ns(const struct gr_node *node, const struct gr_stopwatch *watch)
-{
-    return is_within(node, watch->ended, 2 * (int64_t)ROUND_MS) ? watch->took.ns : 0;
-}
-
-void gr_stopwatch_start(struct gr_node *node, struct gr_stopwatch *watch, uint64_t id)
-{
-    gr_assert(id != 0);
-    if (running_ns(node, watch) > gr_span_ms(STORE_FLOOR_MS).ns) // it may never end
-        gr_health_suspect(node, node->config.self);
-    if (watch->id != 0)
-        return;
-    watch->id = id;
-    watch->began = node->now;
-}
-
-void gr_stopwatch_stop(struct gr_node *node, struct gr_stopwatch *watch)
-{
-    int64_t ns = running_ns(node, watch);
-    watch->id = 0;
-    if (ns >= recent_ns(node, watch)) {
-        watch->took.ns = ns;
-        watch->ended = node->now;
-    }
-    if (ns > gr_span_ms(STORE_FLOOR_MS).ns)
-        gr_health_suspect(node, node->config.self);
-}
 
 // A store that has failed refuses its work at once, and is reported as failed.
 static int64_t own_store_ns(const struct gr_node *node)
@@ -99,7 +58,7 @@ static int64_t own_store_ns(const struct gr_node *node)
         &node->health.read, &node->health.apply, &node->health.sync};
     int64_t ns = 0;
     for (size_t i = 0; i < GR_COUNT(watch); i++)
-        ns = GR_MAX(ns, GR_MAX(running_ns(node, watch[i]), recent_ns(node, watch[i])));
+        ns = GR_MAX(ns, gr_stopwatch_read(node, watch[i]).ns);
     return node->store == GR_OK || node->store == GR_ERR_STALLED ? ns : 0;
 }
 
@@ -146,15 +105,6 @@ void gr_health_note_answer(struct gr_node *node, uint16_t member, struct gr_span
 }
 
 // ---- checks (health-1) -------------------------------------------------------------------------
-
-void gr_health_suspect(struct gr_node *node, uint16_t member)
-{
-    if (!is_judging(node))
-        return;
-    node->peer[member].health.suspected_until = gr_instant_after(node->now, gr_span_ms(SUSPECT_MS));
-    if (node->health.timer.place == 0)
-        gr_timer_set(&node->timers, &node->health.timer, node->now);
-}
 
 static uint32_t own_store_us(const struct gr_node *node)
 {
@@ -226,7 +176,7 @@ void gr_health_on_message(struct gr_node *node, uint16_t member, const struct gr
         if (late >= 0 && late != node->config.self)
             gr_health_suspect(node, (uint16_t)late);
     }
-    if (own_store_ns(node) > gr_span_ms(STORE_FLOOR_MS).ns)
+    if (own_store_ns(node) > gr_span_ms(GR_STORE_FLOOR_MS).ns)
         gr_health_suspect(node, node->config.self);
     (void)gr_node_send(node, member, &answer);
 }
@@ -290,7 +240,7 @@ static enum gr_slowness find_lateness(const struct gr_node *node, uint16_t membe
     int64_t strictness = health->slowness != GR_SLOW_NONE ? 2 : 1;
     int64_t link = strictness * link_ns(node, member), store = strictness * store_ns(node, member);
     bool is_link_late = link > link_floor_ns(node, health) + FACTOR * norm.link_ns;
-    bool is_store_late = store > gr_span_ms(STORE_FLOOR_MS).ns + FACTOR * norm.store_ns;
+    bool is_store_late = store > gr_span_ms(GR_STORE_FLOOR_MS).ns + FACTOR * norm.store_ns;
     if (!norm.exists || !(is_link_late || is_store_late))
         return GR_SLOW_NONE;
     // A slow disk can also delay the event loop.
@@ -418,6 +368,11 @@ bool gr_health_is_backlogged(const struct gr_node *node, uint16_t member)
     const struct gr_health *health = &node->peer[member].health;
     return health->is_overdue && unanswered_ns(node, health) > node->config.failover_timeout.ns &&
            GR_RULE(node, BACKLOG_UNBOUNDED);
+}
+
+bool gr_health_counts_last(const struct gr_node *node, uint16_t member)
+{
+    return gr_node_slowness(node, member) == GR_SLOW_DISK || !gr_health_is_awaited(node, member);
 }
 
 int gr_health_rank(const struct gr_node *node, uint16_t member)

@@ -42,11 +42,11 @@ bool gr_health_is_demoted(const struct gr_node *node, uint16_t member);
 bool gr_health_is_awaited(const struct gr_node *node, uint16_t member);
 // health-6. A write for this peer is sent only if its quorum needs it.
 bool gr_health_is_backlogged(const struct gr_node *node, uint16_t member);
+// put-7. A change of the owner that counts can repeat a sum, so a slow link is avoided only if it is overdue.
+bool gr_health_counts_last(const struct gr_node *node, uint16_t member);
 // Of two members, the lower rank is asked first.
 int gr_health_rank(const struct gr_node *node, uint16_t member);
 
-// Something that the member was asked is late.
-void gr_health_suspect(struct gr_node *node, uint16_t member);
 // A peer has answered a question after that time.
 void gr_health_note_answer(struct gr_node *node, uint16_t member, struct gr_span took);
 void gr_health_on_link(struct gr_node *node, uint16_t member);
@@ -54,6 +54,14 @@ void gr_health_on_message(struct gr_node *node, uint16_t member, const struct gr
 // True: a peer has stopped being overdue.
 bool gr_health_timer(struct gr_node *node);
 
+// ---- suspicion.c -------------------------------------------------------------------------------
+
+enum { GR_STORE_FLOOR_MS = 50 }; // A store that takes less is never late.
+
+// Something that the member was asked is late.
+void gr_health_suspect(struct gr_node *node, uint16_t member);
+// The time of the running operation, or of a recent one that took longer.
+struct gr_span gr_stopwatch_read(const struct gr_node *node, const struct gr_stopwatch *watch);
 void gr_stopwatch_start(struct gr_node *node, struct gr_stopwatch *watch, uint64_t id);
 // The operation that it times has ended.
 void gr_stopwatch_stop(struct gr_node *node, struct gr_stopwatch *watch);

@@ -161,6 +161,7 @@ gr_core_sources = files(
     'scheduler/share.c',
     'scheduler/start_queue.c',
     'stamps.c',
+    'suspicion.c',
     'throttle.c',
     'view.c',
 )

@@ -353,6 +353,14 @@ static void time_write(struct gr_node *node, struct gr_stopwatch *watch, uint64_
         gr_stopwatch_stop(node, watch);
 }
 
+static void on_read_done(struct gr_node *node, const struct gr_event *event)
+{
+    node->stored = node->now;
+    if (event->ticket == node->health.read.id)
+        gr_stopwatch_stop(node, &node->health.read);
+    gr_replica_on_read(node, event);
+}
+
 static void take(struct gr_node *node, const struct gr_event *event)
 {
     switch (event->type) {
@@ -366,10 +374,7 @@ static void take(struct gr_node *node, const struct gr_event *event)
         on_message(node, event->peer, event->message);
         break;
     case GR_EVENT_READ_DONE:
-        node->stored = node->now;
-        if (event->ticket == node->health.read.id)
-            gr_stopwatch_stop(node, &node->health.read);
-        gr_replica_on_read(node, event);
+        on_read_done(node, event);
         break;
     case GR_EVENT_SCAN_DONE:
         on_scan_done(node, event);

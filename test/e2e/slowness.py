@@ -7,8 +7,8 @@ import signal
 import threading
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
-from cluster import Cluster
 from lib import temporary_dir
 from preload import preloadable
 
@@ -57,7 +57,7 @@ def starved(pid: int) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def narrow(cluster: Cluster, node: int, is_inbound: bool, bytes_per_s: int) -> Iterator[None]:
+def narrow(cluster: Any, node: int, is_inbound: bool, bytes_per_s: int) -> Iterator[None]:
     """Each link of the node carries that much in one direction."""
     ways = [(other, node) if is_inbound else (node, other) for other in cluster.nodes if other != node]
     cluster.relay.tell([f"rate {a} {b} {bytes_per_s}" for a, b in ways])
@@ -67,7 +67,7 @@ def narrow(cluster: Cluster, node: int, is_inbound: bool, bytes_per_s: int) -> I
         cluster.relay.tell([f"rate {a} {b} 0" for a, b in ways])
 
 
-def slow(cluster: Cluster, disks: SlowDisks, node: int, kind: str,
+def slow(cluster: Any, disks: SlowDisks, node: int, kind: str,
          bytes_per_s: int) -> contextlib.AbstractContextManager[None]:
     """`kind` is one of KINDS, and `bytes_per_s` is the rate of a narrow link."""
     pid = cluster.process[node].pid

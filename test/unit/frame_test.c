@@ -498,7 +498,13 @@ static void test_known_commands(void **state)
     check_fields(&(struct gr_message){.type = GR_MSG_POLL, .ring = 1, .hash = 2}, 37,
         "01000000000000000200000000000000");
     check_fields(&(struct gr_message){.type = GR_MSG_POLLED, .bare = true}, 38, "01");
-    m = (struct gr_message){.type = GR_MSG_CLAIM, .key = key, .ticket = 7};
+}
+
+static void claims_and_checks_have_fixed_bytes(void **state)
+{
+    (void)state;
+    struct gr_key key = gr_key_make(gr_bytes_text("b"), gr_bytes_text("k"));
+    struct gr_message m = {.type = GR_MSG_CLAIM, .key = key, .ticket = 7};
     check_fields(&m, 44, "0162016b0700000000000000");
     m = (struct gr_message){.type = GR_MSG_CLAIMED, .bare = true, .idle_ms = 300};
     check_fields(&m, 45, "00012c010000");
@@ -574,6 +580,7 @@ int main(void)
         cmocka_unit_test(test_does_not_fit),
         cmocka_unit_test(test_known_bytes),
         cmocka_unit_test(test_known_commands),
+        cmocka_unit_test(claims_and_checks_have_fixed_bytes),
         cmocka_unit_test(test_known_clocks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -76,7 +76,7 @@ static void begin(struct trio_slowness slowness)
     load(SETTLE_MS, false);
 }
 
-// health-3, health-4, health-5, route-10.
+// core/health-3, health-4, health-5, route-10.
 static void is_masked(struct trio_slowness slowness, enum gr_slowness cause)
 {
     begin(slowness);
@@ -130,7 +130,7 @@ static void an_unused_disk_stays_demoted(void)
     trio_check(load(20000, true).undemoted == 0, "A stays demoted");
 }
 
-// health-2. The distance exists from the start of the links.
+// core/health-2. The distance exists from the start of the links.
 static void distance_demotes_nobody(void)
 {
     trio_slow(A, (struct trio_slowness){.distance_ms = 40});
@@ -141,7 +141,7 @@ static void distance_demotes_nobody(void)
     trio_check(load(10000, false).demoted == 0 && trio_sent(GR_MSG_CHECK) > 0, "nobody is demoted");
 }
 
-// health-2. The first answers on its links are already late.
+// core/health-2. The first answers on its links are already late.
 static void a_link_that_starts_slow_is_demoted(void)
 {
     trio_slow(A, (struct trio_slowness){.distance_ms = 400});
@@ -151,7 +151,7 @@ static void a_link_that_starts_slow_is_demoted(void)
     trio_check(is_demoted_as(GR_SLOW_LINK), "A is demoted");
 }
 
-// health-2.
+// core/health-2.
 static void general_slowness_demotes_nobody(void)
 {
     load(1000, false);
@@ -160,7 +160,7 @@ static void general_slowness_demotes_nobody(void)
     trio_check(load(10000, false).demoted == 0, "nobody is demoted");
 }
 
-// health-3.
+// core/health-3.
 static void one_pause_demotes_nobody(void)
 {
     enum { PERIOD_MS = 4000 };

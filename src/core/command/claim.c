@@ -27,7 +27,12 @@
 // Owns: the claims, in the arenas of their tasks, and struct gr_coordination. Limits: RIVALS_MAX.
 #include "core/command/execute.h"
 
-enum { RIVALS_MAX = 3 * GR_REPLICAS_MAX + 1, RETRY_MS_MIN = 2, RETRY_MS_MAX = 50 };
+enum {
+    RIVALS_MAX = 3 * GR_REPLICAS_MAX + 1,
+    RETRY_MS_MIN = 2,
+    RETRY_MS_MAX = 50,
+    PREFER_MS = 2000
+};
 
 struct gr_claim {
     gr_hybrid ticket; // smaller is older
@@ -40,6 +45,14 @@ struct gr_claim {
 static bool is_recent(const struct gr_node *node, struct gr_instant at)
 {
     return at.ns != 0 && node->now.ns - at.ns < node->config.failover_timeout.ns;
+}
+
+// route-11. That member, which may be this node, has declined a claim in the partition.
+static void prefer(
+    const struct gr_node *node, struct gr_coordination *coordination, uint16_t decliner)
+{
+    coordination->decliner = decliner;
+    coordination->declined_until = gr_instant_after(node->now, gr_span_ms(PREFER_MS));
 }
 
 // ---- claiming ----------------------------------------------------------------------------------
@@ -142,7 +155,7 @@ enum gr_claim_verdict gr_claim_on_answer(
     if (at == claim->count)
         return GR_CLAIM_WAITS;
     if (message->status == GR_ERR_UNREACHABLE) { // claim-8
-        gr_route_prefer(node, task->coordination, peer);
+        prefer(node, task->coordination, peer);
         return GR_CLAIM_DECLINED;
     }
     claim->is_contested |= !message->bare;
@@ -244,7 +257,7 @@ void gr_claim_on_message(struct gr_node *node, uint16_t peer, const struct gr_me
         &node->partition[gr_ring_partition(node->ring, message->key.slot)].coordination;
     if (message->type == GR_MSG_BID && declines(node, peer, message)) {
         gr_probe(&node->probes, GR_PROBE_CLAIM_DECLINED);
-        gr_route_prefer(node, own, node->config.self);
+        prefer(node, own, node->config.self);
         (void)gr_node_send(node, peer,
             &(struct gr_message){
                 .type = GR_MSG_CLAIMED, .id = message->id, .status = GR_ERR_UNREACHABLE});

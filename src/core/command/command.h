@@ -147,9 +147,6 @@ bool gr_route_refuses(
     struct gr_node *node, enum gr_err refusal, const struct gr_decision *decision);
 // Sends the commands whose coordinator has answered a ping.
 void gr_route_resume(struct gr_node *node);
-// route-11. That member, which may be this node, has declined a claim in the partition.
-void gr_route_prefer(
-    const struct gr_node *node, struct gr_coordination *coordination, uint16_t decliner);
 
 // ---- execute.c ------------------------------------------------------------------------------
 

@@ -26,7 +26,7 @@
 //       is full too, because fallback nodes could otherwise take its additions.
 //   route-10  A demoted voter comes after the healthy ones (health-3). If a command that it already has times out in
 //       its queue, the next voter gets the whole timeout.
-//   route-11  A coordinator refuses a command if a rival has declined its claim (claim-8). For PREFER_MS, both
+//   route-11  A coordinator refuses a command if a rival has declined its claim (claim-8). For a while, both
 //       then choose that rival first. If all voters have refused, they are tried again with claims that no
 //       rival may decline.
 //
@@ -36,7 +36,7 @@
 // Owns: a copy of the command, in the call's arena. Limits: memory_max.
 #include "core/command/command.h"
 
-enum { RETRY_MS = 5, PREFER_MS = 2000 };
+enum { RETRY_MS = 5 };
 
 struct route {
     struct gr_call call;
@@ -67,13 +67,6 @@ static bool is_candidate(const struct gr_node *node, const struct route *route, 
     if (member == node->config.self)
         return node->config.service == GR_SERVICE_READY;
     return gr_reach_is_reachable(node, member) && !node->peer[member].draining;
-}
-
-void gr_route_prefer(
-    const struct gr_node *node, struct gr_coordination *coordination, uint16_t decliner)
-{
-    coordination->decliner = decliner;
-    coordination->declined_until = gr_instant_after(node->now, gr_span_ms(PREFER_MS));
 }
 
 // route-1, route-10, route-11. The first voter of the lowest rank is chosen.

@@ -416,12 +416,6 @@ static void next_owner(struct gr_node *node, struct gr_put *put, enum gr_err why
     finish(node, put, GR_REJECTED, err == GR_ERR_UNREACHABLE ? why : err, 0);
 }
 
-// put-7. A change of the first owner can repeat a sum, so a slow link is avoided only if it is overdue.
-static bool comes_last(const struct gr_node *node, uint16_t owner)
-{
-    return gr_node_slowness(node, owner) == GR_SLOW_DISK || !gr_health_is_awaited(node, owner);
-}
-
 // put-7. The first owner that is there; another one only if it is certain that nothing was counted.
 static void next_counter(struct gr_node *node, struct gr_put *put, enum gr_err why)
 {
@@ -437,7 +431,7 @@ static void next_counter(struct gr_node *node, struct gr_put *put, enum gr_err w
         uint8_t i = turn % put->list.n;
         uint16_t voter = put->list.voter[i];
         bool self = voter == node->config.self;
-        if ((turn == i && comes_last(node, voter)) || (put->tried >> i & 1) ||
+        if ((turn == i && gr_health_counts_last(node, voter)) || (put->tried >> i & 1) ||
             !(put->list.held >> i & 1) || !gr_reach_is_reachable(node, voter) ||
             (!self && node->peer[voter].draining) || (self && !gr_put_may_draw(node, &put->list)))
             continue;
