@@ -88,6 +88,21 @@ tests:
           - exp_labels: {job: gramme, instance: bad, severity: warning}
             exp_annotations: {summary: "bad cannot reach every member."}
       - eval_time: 90m
+        alertname: GrammeSlowDisk
+        exp_alerts:
+          - exp_labels: {job: gramme, instance: bad, member: n3, severity: warning}
+            exp_annotations: {summary: "n3 has a slow disk, as seen by bad."}
+      - eval_time: 90m
+        alertname: GrammeSlowLink
+        exp_alerts:
+          - exp_labels: {job: gramme, instance: bad, member: n3, severity: warning}
+            exp_annotations: {summary: "n3 has a slow link to bad, or lacks CPU time."}
+      - eval_time: 90m
+        alertname: GrammeLinkBroken
+        exp_alerts:
+          - exp_labels: {job: gramme, instance: bad, member: n3, severity: warning}
+            exp_annotations: {summary: "bad has no link to n3, which is running."}
+      - eval_time: 90m
         alertname: GrammeUnderReplicated
         exp_alerts:
           - exp_labels: {job: gramme, instance: bad, severity: warning}
@@ -139,21 +154,6 @@ tests:
         exp_alerts:
           - exp_labels: {job: gramme, instance: bad, severity: warning}
             exp_annotations: {summary: "bad refuses requests because of overload."}
-      - eval_time: 90m
-        alertname: GrammeSlowDisk
-        exp_alerts:
-          - exp_labels: {job: gramme, instance: bad, member: n3, severity: warning}
-            exp_annotations: {summary: "n3 has a slow disk, as seen by bad."}
-      - eval_time: 90m
-        alertname: GrammeSlowLink
-        exp_alerts:
-          - exp_labels: {job: gramme, instance: bad, member: n3, severity: warning}
-            exp_annotations: {summary: "n3 has a slow link to bad, or lacks CPU time."}
-      - eval_time: 90m
-        alertname: GrammeLinkBroken
-        exp_alerts:
-          - exp_labels: {job: gramme, instance: bad, member: n3, severity: warning}
-            exp_annotations: {summary: "bad has no link to n3, which is running."}
       - eval_time: 90m
         alertname: GrammeQueueDelayHigh
         exp_alerts:
