@@ -89,6 +89,8 @@ static void gaps(void)
 // C has the floor, and is then sent what lies below it by one who has not.
 static void late(void)
 {
+    trio_skip_claims(A); // C would otherwise coordinate
+    trio_mend();
     trio_cut(C);
     trio_expect(A, "SET k old", "OK");
     trio_cut(A);
@@ -164,6 +166,9 @@ static void both_succeed(void)
 
 static void both_watch(void)
 {
+    trio_skip_claims(A); // C would otherwise coordinate for both
+    trio_skip_claims(B);
+    trio_mend();
     trio_expect(A, "SET k 0", "OK");
     trio_link(A, B, false); // each of the two is its own coordinator
     for (int n = A; n < TRIO; n++) {

@@ -568,6 +568,8 @@ static enum gr_probe first_unreached(const struct gr_probes *reached)
     int p = 0;
     while (p < GR_PROBE_COUNT &&
            (reached->reached[p] > 0 || (p >= GR_PROBE_RING_ADOPTED && p <= GR_PROBE_HINT_OWN) ||
+               p == GR_PROBE_CLAIM_DECLINED || // its peers send no claims
+               p == GR_PROBE_PUT_DEFERRED ||   // nor stay slow for seconds
                (p >= GR_PROBE_PAGE_STEP &&
                    p <= GR_PROBE_SECTION_RESOLVED))) // this world has only strings
         p++;
