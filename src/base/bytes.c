@@ -117,8 +117,14 @@ void gr_write_long_varint(struct gr_writer *writer, uint64_t value)
     if (!writer->bad &&
         writer->size + 10 <= GR_MIN(writer->capacity, writer->size_max)) { // the longest fits
         uint8_t *at = writer->data + writer->size;
-        for (; value >= 0x80; value >>= 7)
+        for (; value >= 0x4000; value >>= 14) {
             *at++ = (uint8_t)(value | 0x80);
+            *at++ = (uint8_t)(value >> 7 | 0x80);
+        }
+        if (value >= 0x80) {
+            *at++ = (uint8_t)(value | 0x80);
+            value >>= 7;
+        }
         *at++ = (uint8_t)value;
         writer->size = (size_t)(at - writer->data);
         return;

@@ -353,11 +353,6 @@ bool gr_health_timer(struct gr_node *node)
 
 // ---- what follows from it ----------------------------------------------------------------------
 
-bool gr_health_is_demoted(const struct gr_node *node, uint16_t member)
-{
-    return node->peer[member].health.slowness != GR_SLOW_NONE;
-}
-
 bool gr_health_is_awaited(const struct gr_node *node, uint16_t member)
 {
     return gr_reach_is_reachable(node, member) && !node->peer[member].health.is_overdue;

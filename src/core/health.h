@@ -36,8 +36,6 @@ struct gr_health_state {
     struct gr_stopwatch read, apply, sync;
 };
 
-// Other members are preferred to it. It may be this node.
-bool gr_health_is_demoted(const struct gr_node *node, uint16_t member);
 // It is reachable and not overdue. A request waits for such a member even if its quorum does not need it.
 bool gr_health_is_awaited(const struct gr_node *node, uint16_t member);
 // health-6. A write for this peer is sent only if its quorum needs it.
@@ -62,8 +60,8 @@ enum { GR_STORE_FLOOR_MS = 50 }; // A store that takes less is never late.
 void gr_health_suspect(struct gr_node *node, uint16_t member);
 // The time of the running operation, or of a recent one that took longer.
 struct gr_span gr_stopwatch_read(const struct gr_node *node, const struct gr_stopwatch *watch);
-void gr_stopwatch_start(struct gr_node *node, struct gr_stopwatch *watch, uint64_t id);
-// The operation that it times has ended.
-void gr_stopwatch_stop(struct gr_node *node, struct gr_stopwatch *watch);
+// For gr_stopwatch_start and gr_stopwatch_stop (inside.h): the operation is still running, or has ended.
+void gr_stopwatch_check(struct gr_node *node, const struct gr_stopwatch *watch);
+void gr_stopwatch_record(struct gr_node *node, struct gr_stopwatch *watch);
 
 #endif

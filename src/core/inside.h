@@ -362,4 +362,29 @@ GR_MUST_USE bool gr_work_begin_scan(struct gr_node *node, enum gr_work work, enu
 // See gr_throttle_pay.
 void gr_work_pay(struct gr_node *node, enum gr_work work, uint64_t cost, uint64_t traffic);
 
+// health-3. Other members are preferred to it. It may be this node.
+static inline bool gr_health_is_demoted(const struct gr_node *node, uint16_t member)
+{
+    return node->peer[member].health.slowness != GR_SLOW_NONE;
+}
+
+static inline void gr_stopwatch_start(struct gr_node *node, struct gr_stopwatch *watch, uint64_t id)
+{
+    if (watch->id != 0) {
+        gr_stopwatch_check(node, watch);
+        return;
+    }
+    watch->id = id;
+    watch->began = node->now;
+}
+
+// The operation that it times has ended.
+static inline void gr_stopwatch_stop(struct gr_node *node, struct gr_stopwatch *watch)
+{
+    enum { NEGLIGIBLE_NS = 50000 };
+    if (node->now.ns - watch->began.ns >= NEGLIGIBLE_NS)
+        gr_stopwatch_record(node, watch);
+    watch->id = 0;
+}
+
 #endif

@@ -48,12 +48,10 @@ void gr_peer_sample(struct gr_peer *peer, enum gr_ask ask, struct gr_span took)
     uint32_t count = GR_MIN(latency->sample_count, GR_PEER_SAMPLES), first = 0, second = 0;
     for (uint32_t i = 0; i < count; i++) {
         uint32_t sample = latency->sample_us[i];
-        if (sample >= first) {
-            second = first;
-            first = sample;
-        } else if (sample > second) {
-            second = sample;
-        }
+        if (sample <= second)
+            continue;
+        second = GR_MIN(sample, first);
+        first = GR_MAX(sample, first);
     }
     int64_t most = peer->far ? FAR_US_MAX : HEDGE_US_MAX;
     int64_t clamped = GR_MIN(GR_MAX((int64_t)second, HEDGE_US_MIN), most);

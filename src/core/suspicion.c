@@ -3,7 +3,12 @@
 // Owns: the stopwatches of node->health, and `suspected_until` of each member.
 #include "core/inside.h"
 
-enum { SUSPECT_MS = 1000, RECENT_MS = 200 };
+enum {
+    SUSPECT_MS = 1000,
+
+    RECENT_NS = 200 * 1000000,
+    FLOOR_NS = GR_STORE_FLOOR_MS * 1000000
+};
 
 static bool is_judging(const struct gr_node *node)
 {
@@ -28,29 +33,23 @@ static int64_t running_ns(const struct gr_node *node, const struct gr_stopwatch 
 static int64_t recent_ns(const struct gr_node *node, const struct gr_stopwatch *watch)
 {
     int64_t age_ns = node->now.ns - watch->ended.ns;
-    return watch->ended.ns != 0 && age_ns < gr_span_ms(RECENT_MS).ns ? watch->took.ns : 0;
+    return watch->ended.ns != 0 && age_ns < RECENT_NS ? watch->took.ns : 0;
 }
 
-void gr_stopwatch_start(struct gr_node *node, struct gr_stopwatch *watch, uint64_t id)
+void gr_stopwatch_check(struct gr_node *node, const struct gr_stopwatch *watch)
 {
-    gr_assert(id != 0);
-    if (running_ns(node, watch) > gr_span_ms(GR_STORE_FLOOR_MS).ns) // it may never end
+    if (running_ns(node, watch) > FLOOR_NS) // it may never end
         gr_health_suspect(node, node->config.self);
-    if (watch->id != 0)
-        return;
-    watch->id = id;
-    watch->began = node->now;
 }
 
-void gr_stopwatch_stop(struct gr_node *node, struct gr_stopwatch *watch)
+void gr_stopwatch_record(struct gr_node *node, struct gr_stopwatch *watch)
 {
     int64_t ns = running_ns(node, watch);
-    watch->id = 0;
     if (ns >= recent_ns(node, watch)) {
         watch->took.ns = ns;
         watch->ended = node->now;
     }
-    if (ns > gr_span_ms(GR_STORE_FLOOR_MS).ns)
+    if (ns > FLOOR_NS)
         gr_health_suspect(node, node->config.self);
 }
 

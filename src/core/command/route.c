@@ -76,10 +76,10 @@ static int rank_of(const struct gr_node *node, uint32_t partition, uint16_t vote
     if (!GR_RULE(node, ANY_COORDINATOR))
         return voter != node->config.self;
     bool is_far = node->config.w == GR_QUORUM_LOCAL && node->peer[voter].far;
-    bool has_declined = voter == coordination->decliner &&
-                        !gr_instant_reached(node->now, coordination->declined_until);
+    bool prefers_other = voter != coordination->decliner &&
+                         !gr_instant_reached(node->now, coordination->declined_until);
     return 4 * is_far + 2 * (gr_health_is_demoted(node, voter) && GR_RULE(node, SLOW_CHOSEN)) +
-           !has_declined;
+           prefers_other;
 }
 
 static int choose(const struct gr_node *node, const struct gr_key *key, const struct route *route)
@@ -87,7 +87,7 @@ static int choose(const struct gr_node *node, const struct gr_key *key, const st
     uint32_t partition = gr_ring_partition(node->ring, key->slot);
     struct gr_preference list = gr_holder_list(node, partition);
     int best = GR_ROUTE_ANY, best_rank = 0;
-    for (uint8_t i = 0; i < list.n; i++) {
+    for (uint8_t i = 0; i < list.n && (best == GR_ROUTE_ANY || best_rank > 0); i++) {
         if (!(list.held >> i & 1) || !is_candidate(node, route, list.voter[i]))
             continue;
         int rank = rank_of(node, partition, list.voter[i]);

@@ -189,14 +189,14 @@ bool gr_get_prefers(
     const struct gr_node *node, uint32_t partition, const struct gr_preference *list, int a, int b)
 {
     uint16_t first = list->voter[a], second = list->voter[b];
+    if (gr_health_is_demoted(node, first) != gr_health_is_demoted(node, second))
+        return gr_health_is_demoted(node, second);
+    if (first == node->config.self || second == node->config.self)
+        return first == node->config.self;
     int further =
         gr_board_lag(node, partition, (uint32_t)a) - gr_board_lag(node, partition, (uint32_t)b);
-    if (gr_health_is_demoted(node, first) == gr_health_is_demoted(node, second)) {
-        if (first == node->config.self || second == node->config.self)
-            return first == node->config.self;
-        if (further != 0 && gr_ring_same_site(node->ring, first, second))
-            return further < 0;
-    }
+    if (further != 0 && gr_ring_same_site(node->ring, first, second))
+        return further < 0;
     return gr_site_nearer(node, GR_ASK_READ, first, second);
 }
 
@@ -221,10 +221,15 @@ static int next_position(struct gr_node *node, const struct gr_get *get)
         if (get->state[i] != GR_GET_UNASKED || !(wants >> i & 1) ||
             (!self && !node->peer[owner[i]].up))
             continue;
+        bool keeps_own = best >= 0 && owner[best] == node->config.self &&
+                         !gr_health_is_demoted(node, node->config.self);
+        if (keeps_own && best_helps && get->options.awaits == 0)
+            break; // no other position can be better
         bool more = helps(get, may, (uint8_t)i);
         if (!more && !any)
             continue;
-        bool nearer = best < 0 || gr_get_prefers(node, get->partition, &get->list, i, best);
+        bool nearer = best < 0 || (self && !gr_health_is_demoted(node, owner[i])) ||
+                      (!keeps_own && gr_get_prefers(node, get->partition, &get->list, i, best));
         if (best < 0 || (more != best_helps ? more : nearer)) {
             best = i;
             best_helps = more;
