@@ -6,8 +6,6 @@
 #include "sim/world.h"
 
 enum { STORE_MS = 400, BYTES_PER_S = 1000, QUEUE_MS = 1500, MASKED_MS = 5000 };
-// After the end, delayed messages still arrive. The node then stays overdue for a while (health-5).
-enum { AFTER_MS = QUEUE_MS + 2200 };
 
 static const char *const names[SIM_IMPAIRMENTS] = {"slow reads", "slow syncs",
     "a narrow link to it", "a narrow link from it", "a tenth of the time to run"};
@@ -26,7 +24,8 @@ void sim_impair(struct sim *sim, int node, const struct sim_action *action)
         .until = sim->now + action->lasts_ms * MS,
         .delay_ns = STORE_MS * (int64_t)MS,
         .period_ns = (int64_t)(100 + action->draw[2] % 900) * MS};
-    host->bad_at = GR_MAX(host->bad_at, host->impairment.until + AFTER_MS * (int64_t)MS);
+    // What was delayed may arrive after the end.
+    host->bad_at = GR_MAX(host->bad_at, host->impairment.until + QUEUE_MS * (int64_t)MS);
     sim_tell(sim, "node %d has %s", node, names[host->impairment.kind]);
 }
 
@@ -35,7 +34,7 @@ void sim_end_impairment(struct sim *sim, int node)
     struct sim_node *host = &sim->node[node];
     host->impairment.until = GR_MIN(host->impairment.until, sim->now);
     if (host->impairment.since != 0)
-        host->bad_at = GR_MAX(host->bad_at, host->impairment.until + AFTER_MS * (int64_t)MS);
+        host->bad_at = GR_MAX(host->bad_at, host->impairment.until + QUEUE_MS * (int64_t)MS);
 }
 
 int64_t sim_impaired_store_ns(const struct sim *sim, int node, enum sim_impairment_kind kind)
