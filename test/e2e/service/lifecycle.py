@@ -127,7 +127,8 @@ def drain(cases: Cases, node: Node) -> None:
         cases.equal(client.ask("GET", "late"), b"value", "the last write before a stop survives the restart")
         flag.touch()
         client.send(encode("SET", "late", "unsynced"))
-        wait_until(lambda: "a sync failed" in node.log.read_text(), WAIT_S, "the store fails")
+        # The write fails before its sync if a compaction has met the error first.
+        wait_until(lambda: "stopped accepting writes" in node.log.read_text(), WAIT_S, "the store fails")
     cases.ok(node.stop() == 1 and "final sync" in node.log.read_text(),
              "a node that cannot sync its store exits with 1", node.log.read_text())
 
