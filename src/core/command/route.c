@@ -10,7 +10,8 @@
 //       quorum reads and writes (`local`). An increment is refused if an owner's store has failed,
 //       because that error tells the operator what to do. So is any new data if this node and an
 //       owner are out of disk space. Removals therefore work while all disks are full. A failed or full
-//       store is no reason to refuse an increment if a later voter has only handed the partition over.
+//       store is no reason to refuse an increment if a later voter has only handed the partition over,
+//       is starting, or is repairing its replica.
 //   route-5  A request about a lock that a transaction already has goes to the node that has the
 //       lock, and to no other.
 //   route-6  With R = 2, an owner that has the key in its cache sends its state with the command.
@@ -387,7 +388,8 @@ void gr_route_on_result(
                    is_stuck_at_demoted(node, route, result))) {
         if (gr_err_info(result->err)->class == GR_CLASS_OURS) // route-4
             route->command.refusal = result->err;
-        else if (result->err == GR_ERR_NOT_OWNER && !needs_refusal(node, &route->command))
+        else if ((result->err == GR_ERR_NOT_OWNER || result->err == GR_ERR_LOADING) &&
+                 !needs_refusal(node, &route->command))
             route->command.refusal = GR_OK;
         route->was_declined |=
             result->err == GR_ERR_UNREACHABLE && node->config.spoken >= GR_SPOKEN_HEALTH;
