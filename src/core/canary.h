@@ -407,6 +407,7 @@
     X(STORE_UNPROBED, "store-unprobed", "unit/health", "a store that gets no reads counts as recovered") \
     X(SLOW_CHOSEN, "slow-chosen", "unit/health", "commands go to a demoted coordinator") \
     X(SLOW_CLAIMS, "slow-claims", "unit/health", "a demoted node coordinates for its own clients") \
+    X(STUCK_RUNS, "stuck-runs", "unit/claim", "a stuck command runs after its key was handed over") \
     X(SLOW_DECLINES, "slow-declines", "unit/health", "a demoted rival declines the claims of healthy nodes") \
     X(BOTH_GRANTED, "both-granted", "unit/health", "two nodes without a link both get a third one's grant") \
     X(NEVER_INSISTS, "never-insists", "unit/health", "a command whose claims were all declined runs without a claim") \

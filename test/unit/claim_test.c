@@ -69,6 +69,23 @@ static void a_waiting_reply_refuses_no_claim(void)
     (void)trio_ask(A, "%s", "");
 }
 
+// claim-5. The command at A has read the key at the other owners, and waits for its own disk.
+static void a_stuck_command_follows_the_claimant(void)
+{
+    trio_expect(A, "APPEND k a", "1");
+    trio_config(A)->cache_bytes_max = 0;
+    trio_restart(A);
+    trio_mend();
+    trio_slow(A, (struct trio_slowness){.read_ms = 1500});
+    trio_begin(A, "APPEND k b");
+    trio_pass(1200);
+    trio_ring("BCA", "B");
+    trio_expect(B, "APPEND k c", "2");
+    trio_slow(A, (struct trio_slowness){0});
+    trio_expect(A, "", "3");
+    trio_expect(C, "GET k", "acb");
+}
+
 // claim-4.
 static void claims_do_not_deadlock(void)
 {
@@ -236,6 +253,8 @@ int main(void)
         {"the steady state needs no claim", the_steady_state_needs_no_claim, 2, {0}},
         {"SETNX has one winner after a rival returns", a_rival_returns, 2, {GR_CANARY_CLAIM_KEPT}},
         {"a waiting reply refuses no claim", a_waiting_reply_refuses_no_claim, 2, {GR_CANARY_NONE}},
+        {"a stuck command follows the claimant", a_stuck_command_follows_the_claimant, 2,
+            {GR_CANARY_STUCK_RUNS}},
         {"claims do not deadlock", claims_do_not_deadlock, 2, {GR_CANARY_CLAIM_WAITS}},
         {"a slow rival is awaited", a_slow_rival_is_awaited, 2, {GR_CANARY_UNCLAIMED}},
         {"a slow claim overlaps the read", a_slow_claim_overlaps_the_read, 2,

@@ -14,7 +14,7 @@
 //   claim-4  A transaction that has other locks restarts when its claim is refused, so claims cannot deadlock.
 //   claim-5  A failure does not delay a command twice. It needs no claim if its sender has already waited for
 //       a failed owner. A command that is stuck for half of write_timeout refuses no claim, nor do those that only
-//       wait to reply after it.
+//       wait to reply after it. If it has not written yet, it then goes to another coordinator, because its read is outdated.
 //   claim-6  The claim of a partition ends when a rival that was unreachable may have returned.
 //   claim-7  A grant says how long the rival has been idle in the partition. That is at most the age of the
 //       link, because the rival may have restarted. No clocks are compared.
@@ -211,6 +211,16 @@ static bool goes_first(
                                          : member[node->config.self].id < member[peer].id;
 }
 
+// claim-5.
+static void supersede(const struct gr_coordination *own, const struct gr_key *key)
+{
+    for (struct gr_list_node *at = own->tasks.first; at != NULL; at = at->after) {
+        struct gr_task *task = GR_CONTAINER(at, struct gr_task, link);
+        task->is_superseded |= (task->state == READING || task->state == QUEUED) &&
+                               gr_key_equal(&task->command.request.key, key);
+    }
+}
+
 static bool avoids(const struct gr_node *node, const struct gr_message *bid, uint16_t member)
 {
     for (uint32_t i = 0; i < bid->hash_count; i++)
@@ -277,6 +287,8 @@ void gr_claim_on_message(struct gr_node *node, uint16_t peer, const struct gr_me
         is_taken = is_taken || (gr_key_equal(&task->command.request.key, &message->key) &&
                                    goes_first(node, task, peer, message->ticket));
     }
+    if (!is_taken && GR_RULE(node, STUCK_RUNS))
+        supersede(own, &message->key);
     bool is_idle = own->tasks.count == 0 && own->locks == 0;
     int64_t idle_ns = node->now.ns - GR_MAX(own->ended.ns, node->peer[peer].linked.ns); // claim-7
     gr_assert(idle_ns >= 0);

@@ -16,6 +16,7 @@ struct gr_task {
     bool was_carried;               // `read` is the state of the sender's replica (route-6)
     bool replicas_differ;           // decide-7
     bool is_degraded, is_ownerless; // its last read was (degraded.c)
+    bool is_superseded;             // claim-5: a rival has been granted its key
     bool awaits_owners;             // execute-10: `result` is the refusal
     struct gr_record read;          // at quorum R
     uint8_t read_owners;            // that have answered it

@@ -70,9 +70,10 @@ bool gr_task_may_coordinate(
 // A single command has no transaction to restart, so it is sent again.
 enum gr_err gr_task_check(struct gr_node *node, const struct gr_task *task)
 {
-    if (!gr_task_has_lost_lock(node, task))
-        return check_replica(node, &task->command.request.key);
-    return task->command.kind == GR_COMMAND_RUN ? GR_ERR_BUSY : GR_ERR_RESTART;
+    if (gr_task_has_lost_lock(node, task))
+        return task->command.kind == GR_COMMAND_RUN ? GR_ERR_BUSY : GR_ERR_RESTART;
+    return task->is_superseded ? GR_ERR_UNREACHABLE
+                               : check_replica(node, &task->command.request.key);
 }
 
 bool gr_task_is_quorum_with_sender(const struct gr_node *node, const struct gr_task *task)
