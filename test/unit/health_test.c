@@ -263,7 +263,7 @@ static void expect_in_time(int node, const char *command, const char *reply)
 }
 
 // locks-4. C's transaction has its lock at A.
-static void an_overdue_node_loses_its_locks(void)
+static void lock_and_become_overdue(void)
 {
     load(1000, false);
     trio_hold_lock("k", true);
@@ -274,6 +274,19 @@ static void an_overdue_node_loses_its_locks(void)
     }
     trio_pass(1000);
     trio_check(gr_node_stats(trio_node(A)).locks == 1, "it keeps a lock that nobody waits for");
+}
+
+static void an_overdue_node_loses_its_locks(void)
+{
+    lock_and_become_overdue();
+    expect_in_time(B, "APPEND k a", "1");
+}
+
+// B coordinates under its new ring, so only its claim reaches the lock.
+static void a_claim_revokes_an_overdue_lock(void)
+{
+    lock_and_become_overdue();
+    trio_ring("BCA", "B");
     expect_in_time(B, "APPEND k a", "1");
 }
 
@@ -408,6 +421,8 @@ int main(void)
         {"additions succeed without a relay", additions_succeed_without_a_relay, 2, {0}},
         {"a declined command insists", a_declined_command_insists, 2, {GR_CANARY_NEVER_INSISTS}},
         {"an overdue node loses its locks", an_overdue_node_loses_its_locks, 2,
+            {GR_CANARY_OVERDUE_KEEPS_LOCKS}},
+        {"a claim revokes an overdue lock", a_claim_revokes_an_overdue_lock, 2,
             {GR_CANARY_OVERDUE_KEEPS_LOCKS}},
         {"a command leaves a demoted queue", a_command_leaves_a_demoted_queue, 2,
             {GR_CANARY_STUCK_AT_DEMOTED}},
