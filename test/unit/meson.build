@@ -98,6 +98,7 @@ unit_tests = [
     ['backup', trio_dep],
     ['reserve', trio_dep],
     ['recovery', trio_dep],
+    ['transfer', trio_dep],
     ['cache', trio_dep],
     ['expiry_index', trio_dep],
     ['get_batch', trio_dep],

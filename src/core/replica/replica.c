@@ -299,8 +299,12 @@ static enum applied apply(
             return *ret_err != GR_OK ? APPLIED : NEXT_STEP;
     }
     struct gr_partition *p = &node->partition[op->partition];
-    struct gr_record stored = gr_replica_part(node, op->partition, read, &op->scope);
-    struct gr_record filled = gr_record_fill(&node->scratch, &stored, &p->clock);
+    bool is_staged = gr_staged_here(p, read, &op->dot);
+    struct gr_record stored =
+        is_staged ? *read : gr_replica_part(node, op->partition, read, &op->scope);
+    struct gr_record filled = is_staged ? gr_staged_value(node, p, &op->key, read) : stored;
+    op->replaces_staged = is_staged && gr_record_empty(&filled);
+    filled = gr_record_fill(&node->scratch, &filled, &p->clock);
     gr_floors_cut(node, op->partition, &op->key, &filled);
     if (op->step != GR_STEP_NONE)
         return merge_in(node, op, read, &stored, &filled, &op->incoming, ret_err);

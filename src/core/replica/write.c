@@ -337,7 +337,7 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
     gr_assert(op->kind != GR_KEYOP_PUT || op->dot.counter > 0);
     ++node->writes;
     struct gr_key_count counted = gr_keyspace_change(&node->scratch, op->key.bucket, before, after);
-    gr_tally_written(node, op, after, hash_before(node, op, before),
+    gr_tally_written(node, op, before, after, hash_before(node, op, before),
         gone ? (struct gr_sum){0} : gr_tally_hash(node, &op->key, after), &counted);
     struct gr_record record = lay_out(node, op, stored, before, after);
     struct gr_store_write write = {

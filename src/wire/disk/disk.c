@@ -445,18 +445,17 @@ static void write_copies(struct gr_arena *arena, struct gr_writer *value,
     }
 }
 
-static void write_owed(struct gr_arena *arena, struct gr_writer *value,
-    const struct gr_store_write *w, const struct gr_disk_sink *sink)
+static void write_whole_clock(struct gr_writer *value, struct gr_bytes row_key,
+    const struct gr_clock *clock, const struct gr_disk_sink *sink)
 {
-    struct gr_bytes row_key = partition_key(arena, GR_DISK_OWED, w->partition);
-    if (w->owed == NULL) {
+    if (clock == NULL) {
         sink->remove(sink->host, row_key);
         return;
     }
     value_begin(value);
     struct gr_field_out fields;
     gr_field_out_init(&fields, value, UINT32_MAX);
-    gr_field_write_clock(&fields, w->owed);
+    gr_field_write_clock(&fields, clock);
     gr_field_out_deinit(&fields);
     value_end(value, row_key, sink);
 }
@@ -509,7 +508,10 @@ void gr_disk_write(
     for (uint32_t i = 0; i < w->floors.count; i++)
         write_floor(arena, value, &w->floors.floor[i], sink);
     if (w->owed_changed)
-        write_owed(arena, value, w, sink);
+        write_whole_clock(value, partition_key(arena, GR_DISK_OWED, w->partition), w->owed, sink);
+    if (w->staged != NULL)
+        write_whole_clock(value, partition_key(arena, GR_DISK_STAGED, w->partition),
+            w->staged->count > 0 ? w->staged : NULL, sink);
     for (uint32_t i = 0; i < w->hint_count; i++)
         write_hint(arena, value, &w->hint[i], w->hint_remove, sink);
     if (w->pending != NULL)

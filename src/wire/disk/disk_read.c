@@ -220,7 +220,8 @@ enum gr_err gr_disk_read_leftover(
 enum gr_err gr_disk_read_owed(struct gr_bytes row_key, struct gr_bytes value,
     struct gr_arena *arena, uint32_t *ret_partition, struct gr_clock *ret_owed)
 {
-    struct gr_reader key = open_key(row_key, GR_DISK_OWED);
+    struct gr_reader key = open_key(row_key,
+        row_key.size > 0 && row_key.data[0] == GR_DISK_STAGED ? GR_DISK_STAGED : GR_DISK_OWED);
     uint32_t partition = read_partition(&key);
     struct gr_bytes content = content_of(row_key, value);
     if (!gr_reader_done(&key) || content.size == 0)

@@ -1,0 +1,226 @@
+// Transfers of partitions that exceed the buffers of an exchange (core/repair/copy.c, core/replica/staged.c and
+// watch.c). A and B own all keys at first. C then replaces B, which is its source.
+#include <stdio.h>
+
+#include "core/replica/replica.h"
+#include "test/trio.h"
+
+enum { KEYS = 3000, STEP_MS = 10, WAIT_MS_MAX = 120000, STAGE_BYTES = 16 << 10 };
+
+static int64_t keys_of(int node)
+{
+    int64_t keys = 0;
+    for (uint32_t p = 0; p < trio_config(node)->ring->partitions; p++)
+        keys += gr_node_count(trio_node(node), p);
+    return keys;
+}
+
+static bool is_transferring(void)
+{
+    return gr_node_transfers(trio_node(C)).wanted > 0;
+}
+
+// With the prefix "{a}", all keys are in one Merkle leaf.
+static void fill(const char *prefix)
+{
+    trio_anew_with_partitions(1, 2);
+    trio_skip_claims(A);
+    for (int key = 0; key < KEYS; key++)
+        trio_check(
+            trio_ask(A, "HSET %s%d old %0100d", prefix, key, 0)[0] == '1', "a key is written");
+    for (int node = B; node <= C; node++) {
+        trio_config(node)->stage_bytes = STAGE_BYTES;
+        trio_config(node)->exchange_bytes = 384 << 10;
+        trio_config(node)->trim_bytes = 1;
+        trio_restart(node);
+    }
+    trio_pass(3000);
+}
+
+static void begin_transfer(void)
+{
+    trio_slow(C, (struct trio_slowness){.distance_ms = STEP_MS});
+    trio_ring("AC", "ABC");
+}
+
+static void await_copies(int64_t count)
+{
+    for (int ms = 0; ms < WAIT_MS_MAX && keys_of(C) < count; ms++)
+        trio_pass(1);
+    trio_check(is_transferring() && keys_of(C) < KEYS, "the transfer is under way");
+}
+
+static void await_end(void)
+{
+    for (int ms = 0; ms < WAIT_MS_MAX && is_transferring(); ms++)
+        trio_pass(1);
+    trio_check(!is_transferring(), "the transfer ends");
+}
+
+static void expect_equal(void)
+{
+    trio_pass(10000);
+    trio_check(gr_sum_equal(trio_sum(C), trio_sum(A)), "the new owner has the same records");
+    trio_check(trio_rows(C, GR_DISK_STAGED) == 0, "the clock of the staged copies is deleted");
+}
+
+// Returns the first key from `from` on that C has stored, or that it lacks.
+static int find_key(const char *prefix, int from, bool is_stored)
+{
+    for (int key = from; key < KEYS; key++) {
+        char name[32];
+        gr_assert(snprintf(name, sizeof name, "%s%d", prefix, key) > 0);
+        if ((trio_stored(C, name).folder != NULL) == is_stored)
+            return key;
+    }
+    trio_check(false, "there is such a key");
+    return from;
+}
+
+static struct gr_record stored_at(int node, const char *prefix, int key)
+{
+    char name[32];
+    gr_assert(snprintf(name, sizeof name, "%s%d", prefix, key) > 0);
+    return trio_stored(node, name);
+}
+
+// copy-3. The copies do not fit into exchange_bytes.
+static void streams(const char *prefix)
+{
+    fill(prefix);
+    begin_transfer();
+    await_end();
+    trio_check(gr_node_stats(trio_node(C)).keys_offered == 0, "no key is offered");
+    expect_equal();
+}
+
+static void a_partition_streams(void)
+{
+    streams("k");
+}
+
+static void one_leaf_streams(void)
+{
+    streams("{a}");
+}
+
+// staged-1, copy-4.
+static void a_restart_keeps_the_copies(void)
+{
+    fill("k");
+    begin_transfer();
+    await_copies(KEYS * 2 / 3);
+    trio_cut(C);
+    int deleted = find_key("k", 0, true), changed = find_key("k", deleted + 1, true);
+    trio_check(trio_ask(A, "DEL k%d", deleted)[0] == '1', "a copied key is deleted");
+    trio_check(trio_ask(A, "HSET k%d old new", changed)[0] == '0', "another one is changed");
+    trio_restart(C);
+    trio_heal();
+    await_end();
+    trio_check(
+        gr_node_stats(trio_node(C)).replica_writes < KEYS / 2, "the copies are not repeated");
+    expect_equal();
+}
+
+// staged-2. A has missed the removal of a field, and meets C's copy before any record of B.
+static void a_staged_copy_is_not_passed_on(void)
+{
+    fill("k");
+    trio_props("default", "w", "1");
+    trio_add_prop("default", "r", "1");
+    trio_cut(A);
+    trio_drop(GR_MSG_DELTA, true);
+    trio_pass(1000);
+    for (int key = 0; key < KEYS; key += 10)
+        trio_check(trio_ask(B, "HSET k%d old new", key)[0] == '0', "B replaces a value");
+    begin_transfer();
+    await_copies(KEYS / 2);
+    trio_cut(B);
+    trio_link(A, C, true);
+    trio_repair(C);
+    trio_pass(10000);
+    trio_check(trio_reached(C, GR_PROBE_STAGED_HIDDEN) > 0, "the copies were compared with A");
+    for (int key = 0; key < KEYS; key += 10)
+        trio_check(stored_at(A, "k", key).folder->element[0].record.count == 1,
+            "A has no value beside the one that it has replaced");
+}
+
+// staged-2. The leaf is not verified yet, and the note of the write is dropped.
+static void a_write_replaces_a_copy(void)
+{
+    fill("{a}");
+    begin_transfer();
+    await_copies(KEYS / 4);
+    int key = find_key("{a}", 0, true);
+    trio_check(trio_ask(A, "HSET {a}%d new 1", key)[0] == '1', "a field is added");
+    trio_pass(4 * STEP_MS);
+    trio_check(trio_ask(A, "HSET {a}%d newer 1", key)[0] == '1', "another one is added");
+    await_end();
+    struct gr_record stored = stored_at(C, "{a}", key);
+    trio_check(gr_record_elements(&stored) == 3, "the new owner has all fields");
+    expect_equal();
+}
+
+// staged-3. In every round trip, a write reaches a key that nobody has written yet.
+static void writes_do_not_postpone_the_join(void)
+{
+    fill("k");
+    begin_transfer();
+    int key = 0;
+    for (; key < KEYS && is_transferring(); key++, trio_pass(STEP_MS))
+        trio_check(trio_ask(A, "HSET k%d new 1", key)[0] == '1', "a field is added");
+    trio_check(key < KEYS / 2, "the transfer ends during the writes");
+    expect_equal();
+}
+
+// watch-1.
+static void notes_are_dropped(void)
+{
+    static const uint8_t name[GR_KEY_BYTES_MAX] = "{a}";
+    const struct gr_bytes set[] = {
+        gr_bytes_text("SET"), gr_bytes(name, sizeof name), gr_bytes_text("v")};
+    fill("{a}");
+    trio_config(C)->background.slice_rate_min = trio_config(C)->background.slice_rate_max = 4;
+    trio_restart(C);
+    trio_pass(10000);
+    begin_transfer();
+    await_copies(1);
+    for (int turn = 0; turn < 2 * GR_WATCH_BYTES_MAX / GR_KEY_BYTES_MAX; turn++)
+        trio_check(trio_ask_raw(A, set, GR_COUNT(set)).data[0] == '+', "the hot key is written");
+    trio_check(is_transferring(), "the transfer outlasts the writes");
+    await_end();
+    trio_check(gr_node_stats(trio_node(C)).exchanges_failed == 0, "no exchange fails");
+}
+
+// watch-1, exchange-1. C has missed the delete, so it must learn it before it claims to have seen the value.
+static void a_missed_delete_is_offered(void)
+{
+    fill("{a}");
+    begin_transfer();
+    await_copies(KEYS / 8);
+    int key = find_key("{a}", 0, false);
+    trio_cut(A);
+    trio_link(A, B, true);
+    trio_check(trio_ask(A, "DEL {a}%d", key)[0] == '1', "a key is deleted");
+    await_end();
+    struct gr_record stored = stored_at(C, "{a}", key);
+    trio_check(!gr_context_empty(&stored.context), "the new owner has the delete");
+}
+
+int main(void)
+{
+    static const struct trio_story stories[] = {
+        {"a partition streams", a_partition_streams, 2, {GR_CANARY_NEVER_STAGED}},
+        {"one leaf streams", one_leaf_streams, 2, {0}},
+        {"a restart keeps the copies", a_restart_keeps_the_copies, 2, {0}},
+        {"a staged copy is not passed on", a_staged_copy_is_not_passed_on, 2,
+            {GR_CANARY_STAGED_SHOWN}},
+        {"a write replaces a copy", a_write_replaces_a_copy, 2,
+            {GR_CANARY_REPLACED_UNOFFERED, GR_CANARY_TRIM_LATE}},
+        {"writes do not postpone the join", writes_do_not_postpone_the_join, 2,
+            {GR_CANARY_STAGED_UNUSED}},
+        {"notes are dropped", notes_are_dropped, 2, {GR_CANARY_NEVER_TRIMMED}},
+        {"a missed delete is offered", a_missed_delete_is_offered, 2, {GR_CANARY_TRIM_UNSEEN}},
+    };
+    return trio_tell(stories, GR_COUNT(stories));
+}
