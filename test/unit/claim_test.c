@@ -97,6 +97,20 @@ static void n_shrinks_during_a_claim(void)
     trio_expect(A, "", "1");
 }
 
+// route-12. The read of the block needs three answers, and is repeated after its timeout.
+static void n_shrinks_during_a_block(void)
+{
+    trio_expect(A, "APPEND k a", "1");
+    trio_expect(A, "MULTI", "OK");
+    trio_expect(A, "SET k b", "QUEUED");
+    trio_drop(GR_MSG_STATE, true);
+    trio_begin(A, "EXEC");
+    trio_pass(10);
+    trio_ring("AB", "ABC");
+    trio_drop(GR_MSG_STATE, false);
+    trio_expect(A, "", "[OK]");
+}
+
 // claim-4.
 static void claims_do_not_deadlock(void)
 {
@@ -267,6 +281,7 @@ int main(void)
         {"a stuck command follows the claimant", a_stuck_command_follows_the_claimant, 2,
             {GR_CANARY_STUCK_RUNS}},
         {"N shrinks during a claim", n_shrinks_during_a_claim, 3, {0}},
+        {"N shrinks during a block", n_shrinks_during_a_block, 3, {0}},
         {"claims do not deadlock", claims_do_not_deadlock, 2, {GR_CANARY_CLAIM_WAITS}},
         {"a slow rival is awaited", a_slow_rival_is_awaited, 2, {GR_CANARY_UNCLAIMED}},
         {"a slow claim overlaps the read", a_slow_claim_overlaps_the_read, 2,

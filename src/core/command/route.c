@@ -30,7 +30,8 @@
 //   route-11  A coordinator refuses a command if a rival has declined its claim (claim-8). For a while, both
 //       then choose that rival first. If all voters have refused, they are tried again with claims that no
 //       rival may decline.
-//   route-12  A ring with a smaller N reduces the quorums of the commands in flight, like the default ones (adopt-3).
+//   route-12  A ring with a smaller N reduces the quorums of the commands in flight and of the keys of transactions,
+//       like the default ones (adopt-3).
 //
 //   choose -> UNSENT -the peer has answered recently (reach-3)-> SENT -result-> answered
 //     ^---------'-unreachable                 refused, or no reply to a read -'
@@ -328,6 +329,8 @@ void gr_route_on_ring(struct gr_node *node)
                 reduce_quorums(&((struct route *)call)->command.request, node->ring->n);
             else if (call->kind == GR_CALL_EXECUTE)
                 reduce_quorums(&((struct gr_task *)call)->command.request, node->ring->n);
+            else if (call->kind == GR_CALL_TRANSACTION)
+                gr_transaction_reduce_quorums(call, node->ring->n);
         }
     }
 }
