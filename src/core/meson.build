@@ -87,6 +87,7 @@ gr_core_sources = files(
     'repair/schedule.c',
     'repair/scrub.c',
     'repair/scrub_pages.c',
+    'repair/page_changes.c',
     'repair/serve.c',
     'repair/trim.c',
     'repair/sweep.c',

@@ -1,6 +1,7 @@
 // Transfers of partitions that exceed the buffers of an exchange (core/repair/copy.c, core/replica/staged.c and
 // watch.c). A and B own all keys at first. C then replaces B, which is its source.
 #include <stdio.h>
+#include <string.h>
 
 #include "core/replica/replica.h"
 #include "test/trio.h"
@@ -207,6 +208,77 @@ static void a_missed_delete_is_offered(void)
     trio_check(!gr_context_empty(&stored.context), "the new owner has the delete");
 }
 
+// ---- paged keys (page_changes.c) ---------------------------------------------------------------
+
+enum { FIELDS = 40 };
+
+// `node` misses a write of all fields.
+static void miss_wide_write(int node)
+{
+    for (int each = A; each < TRIO; each++) {
+        trio_config(each)->page_rows = trio_config(each)->batch_elements = 8;
+        trio_config(each)->inline_bytes_max = 0;
+        trio_restart(each);
+    }
+    trio_mend();
+    for (int value = 0; value < 2; value++) {
+        char command[500] = "HSET h";
+        for (int field = 0, at = (int)strlen(command); field < FIELDS; field++)
+            at += snprintf(command + at, sizeof command - (size_t)at, " f%d %d", field, value);
+        trio_expect(B, command, value == 0 ? "40" : "0");
+        trio_pass(1000);
+        trio_cut(node);
+        trio_pass(1000);
+    }
+    trio_drop(GR_MSG_DELTA, true);
+    trio_slow(node, (struct trio_slowness){.distance_ms = 2});
+    trio_heal();
+}
+
+static int new_fields(int node)
+{
+    struct gr_record stored = trio_stored(node, "h");
+    int count = 0;
+    for (struct gr_siblings all = {.of = &stored}; gr_siblings_next(&all);)
+        count += gr_bytes_equal(all.at->value, gr_bytes_text("1"));
+    return count;
+}
+
+// While the rows of a pending write exist, the key is hidden.
+static void expect_whole_repair(int node, bool restarts)
+{
+    miss_wide_write(node);
+    for (int ms = 0; ms < WAIT_MS_MAX && new_fields(node) == 0; ms++)
+        trio_pass(1);
+    trio_check(new_fields(node) == FIELDS || trio_rows(node, GR_DISK_PENDING) > 0,
+        "no part of the write is visible");
+    if (restarts) {
+        trio_check(new_fields(node) < FIELDS, "the repair is being stored");
+        trio_cut(node);
+        trio_restart(node);
+    }
+    trio_pass(10000);
+    trio_check(
+        new_fields(node) == FIELDS && trio_rows(node, GR_DISK_PENDING) == 0, "the write is whole");
+    trio_mend();
+    trio_check(gr_sum_equal(trio_sum(node), trio_sum(B)), "the replicas are equal");
+}
+
+static void the_first_owner_is_repaired_at_once(void)
+{
+    expect_whole_repair(A, false);
+}
+
+static void the_last_owner_is_repaired_at_once(void)
+{
+    expect_whole_repair(C, false);
+}
+
+static void a_restart_completes_the_repair(void)
+{
+    expect_whole_repair(C, true);
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -221,6 +293,10 @@ int main(void)
             {GR_CANARY_STAGED_UNUSED}},
         {"notes are dropped", notes_are_dropped, 2, {GR_CANARY_NEVER_TRIMMED}},
         {"a missed delete is offered", a_missed_delete_is_offered, 2, {GR_CANARY_TRIM_UNSEEN}},
+        {"the first owner is repaired at once", the_first_owner_is_repaired_at_once, 2,
+            {GR_CANARY_PAGES_EXPOSED}},
+        {"the last owner is repaired at once", the_last_owner_is_repaired_at_once, 2, {0}},
+        {"a restart completes the repair", a_restart_completes_the_repair, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

@@ -73,6 +73,7 @@ static void close_exchange(struct gr_node *node, struct gr_exchange *x)
     gr_timer_stop(&node->timers, &x->timer);
     forget_pages(x);
     gr_offer_forget(x);
+    gr_page_changes_forget(node, x->id);
     gr_copy_forget(x);
     node->partition[x->partition].source_end = 0;
     gr_clock_deinit(&x->theirs);

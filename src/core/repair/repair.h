@@ -246,6 +246,15 @@ void gr_offer_pages_begin(
 void gr_offer_pages_on_parted(
     struct gr_node *node, struct gr_exchange *x, const struct gr_message *message);
 
+// ---- page_changes.c -------------------------------------------------------------------------
+
+// This is gr_keyop_to.keeps.
+bool gr_page_changes_keep(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_record *filled, const struct gr_record *merged);
+// Works like gr_replica_submit. The merge of a head first waits for the write of its key's changes.
+enum gr_err gr_page_changes_submit(struct gr_node *node, struct gr_keyop *op);
+void gr_page_changes_forget(struct gr_node *node, uint64_t exchange);
+
 // ---- serve.c --------------------------------------------------------------------------------
 
 // Holds this node's state for an exchange that a peer has started.
@@ -486,6 +495,7 @@ struct gr_repair {
     bool awaits_room;  // Some exchange is paused until a request is answered.
     struct gr_timer resume_timer;
     struct gr_list waiting; // These served exchanges wait for the throttle.
+    struct gr_list page_changes;
     struct gr_timer serve_timer, trim_timer;
     struct gr_clock kept; // The clocks of abandoned exchanges (mutation test two-sources).
     uint32_t kept_of;

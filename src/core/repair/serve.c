@@ -54,6 +54,7 @@ static void close_served(struct gr_node *node, struct gr_served *served)
     struct gr_repair *repair = node->repair;
     gr_range_close(node, &served->range);
     gr_watch_close(node, &served->watch, served->partition);
+    gr_page_changes_forget(node, served->id);
     for (struct gr_list_node *link; (link = gr_list_take(&served->offers)) != NULL;)
         gr_keyop_free(node, GR_CONTAINER(link, struct gr_keyop, link));
     if (served->waiting.in)
@@ -346,7 +347,7 @@ static void take_offer(struct gr_node *node, struct gr_served *served)
     if (err == GR_OK) {
         gr_assert(node->memory >= op->arena.bytes);
         node->memory -= op->arena.bytes; // until it is submitted
-        err = gr_replica_submit(node, op);
+        err = gr_page_changes_submit(node, op);
     } else {
         gr_keyop_free(node, op);
     }
@@ -459,7 +460,7 @@ static void on_stored(
 }
 
 static const struct gr_keyop_to to_peer = {
-    .shown = answer_part, .written = on_merged, .stored = on_stored};
+    .shown = answer_part, .keeps = gr_page_changes_keep, .written = on_merged, .stored = on_stored};
 
 static void take(struct gr_node *node, struct gr_served *served, const struct gr_message *message)
 {

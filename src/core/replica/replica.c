@@ -249,6 +249,11 @@ static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
         return WAITS;
     if (*ret_err != GR_OK)
         return APPLIED;
+    if (op->step == GR_STEP_ONE_PAGE && op->to->keeps(node, op, filled, &merged)) {
+        if (op->to->written != NULL)
+            op->to->written(node, op, &merged);
+        return APPLIED;
+    }
     const struct gr_record *learns = op->step == GR_STEP_HEAD ? brought : &incoming; // steps-1
     bool learned = gr_write_learn(node, op, learns);
     struct gr_record after = op->hides ? gr_pending_write_strip(node, op, stored, &merged)

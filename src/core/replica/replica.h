@@ -181,6 +181,9 @@ struct gr_keyop_to {
     // Returns true if the operation is still needed. It is called for a reader whose key has
     // changed, and for a PUT that gets the latch. If it is NULL, the deadline decides.
     bool (*is_wanted)(struct gr_node *node, const struct gr_keyop *op);
+    // Runs before the merge of one page is written. It returns true if it will store the changes itself.
+    bool (*keeps)(struct gr_node *node, const struct gr_keyop *op, const struct gr_record *filled,
+        const struct gr_record *merged);
     // Runs when the write has been emitted. `record` is the result of an OFFER, or else the merged
     // change.
     void (*written)(struct gr_node *node, struct gr_keyop *op, const struct gr_record *record);
@@ -232,16 +235,17 @@ struct gr_keyop {
     uint64_t write_number; // The acknowledgement waits for this WRITE.
     uint8_t step;          // This is an enum gr_step.
     uint16_t page;
-    bool repages;          // The whole key is read, to add or remove the page table.
-    bool waited;           // The operation has waited for the purge of flushed elements (steps-3).
-    size_t reserved;       // This many bytes are reserved for values (large_read-2).
-    bool discards;         // The rows of an unreadable key are being removed (steps-4).
-    bool replaces_staged;  // The stored row is a staged copy that counts as no record (staged-2).
-    bool switches;         // The next batch drops the elements that were not read (steps-5).
-    bool bounds;           // A RESTRIP also completes the bound (bound-3).
-    bool uncovers;         // The write has made the bound partial (write-5).
-    bool hides;            // The operation has hidden its key.
-    bool is_torn;          // The pending write was loaded with rows missing.
+    bool repages;         // The whole key is read, to add or remove the page table.
+    bool waited;          // The operation has waited for the purge of flushed elements (steps-3).
+    size_t reserved;      // This many bytes are reserved for values (large_read-2).
+    bool discards;        // The rows of an unreadable key are being removed (steps-4).
+    bool replaces_staged; // The stored row is a staged copy that counts as no record (staged-2).
+    bool switches;        // The next batch drops the elements that were not read (steps-5).
+    bool bounds;          // A RESTRIP also completes the bound (bound-3).
+    bool uncovers;        // The write has made the bound partial (write-5).
+    bool is_repair; // A DELTA has the repaired elements of a key, and no dot (page_changes-2).
+    bool hides;     // The operation has hidden its key.
+    bool is_torn;   // The pending write was loaded with rows missing.
     uint16_t pending_rows; // This many pending rows have been stored.
     uint32_t pending_next; // This is the first element that the pending rows lack.
     bool is_pending;       // The write has a pending row.
@@ -350,8 +354,9 @@ void gr_keyop_limit_to(struct gr_keyop *op, uint32_t part, uint32_t damages);
 // Returns true if the current step adds its dots to the partition clock (pages-4, steps-1).
 static inline bool gr_step_learns(const struct gr_node *node, const struct gr_keyop *op)
 {
-    return op->step <= GR_STEP_KEPT || op->step == GR_STEP_HEAD ||
-           (op->step == GR_STEP_ONE_PAGE && !GR_RULE(node, PAGE_LEARNS));
+    if (op->is_repair || op->step == GR_STEP_ONE_PAGE) // pages-4
+        return !GR_RULE(node, PAGE_LEARNS);
+    return op->step <= GR_STEP_KEPT || op->step == GR_STEP_HEAD;
 }
 
 // ---- ranks.c --------------------------------------------------------------------------------

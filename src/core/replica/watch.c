@@ -79,7 +79,7 @@ static bool is_own(const struct gr_watch *watch, const struct gr_keyop *op)
 {
     if (op->kind == GR_KEYOP_OFFER)
         return op->peer_call == watch->exchange;
-    return (op->kind == GR_KEYOP_COPY || op->kind == GR_KEYOP_OFFERED) &&
+    return (op->kind == GR_KEYOP_COPY || op->kind == GR_KEYOP_OFFERED || op->is_repair) &&
            op->call == watch->exchange;
 }
 

@@ -178,7 +178,7 @@ static struct gr_record update_pages(struct gr_node *node, struct gr_keyop *op,
         op->latch->bounder = NULL;
         op->uncovers = bound.is_partial = true;
     }
-    if (op->step != GR_STEP_ONE_PAGE || GR_RULE(node, BOUND_REPAIR))
+    if ((op->step != GR_STEP_ONE_PAGE && !op->is_repair) || GR_RULE(node, BOUND_REPAIR))
         raise_bound(node, &node->partition[op->partition],
             old != NULL || op->bounds ? &bound : NULL, &record);
     return record;
@@ -208,7 +208,7 @@ static bool is_learned(
     const struct gr_node *node, const struct gr_keyop *op, const struct gr_siblings *at)
 {
     return at->in == NULL || at->at->share || gr_context_covers(&at->of->context, &at->at->dot) ||
-           !GR_RULE(node, STATE_LEARNS) || op->step == GR_STEP_ONE_PAGE;
+           !GR_RULE(node, STATE_LEARNS) || op->step == GR_STEP_ONE_PAGE || op->is_repair;
 }
 
 static uint32_t with_row(const struct gr_clock *clock, const struct gr_dot *seen,

@@ -319,7 +319,7 @@ static void pending_row(struct gr_verify *verify, struct gr_bytes row_key, struc
     struct gr_pending_row write;
     if (gr_disk_read_pending(row_key, value, &verify->arena, &write) != GR_OK)
         bad_row(verify, GR_VERIFY_HINT, row_key);
-    else
+    else if (write.dot.counter != 0)
         (void)gr_clock_add(
             &verify->partition[partition_of(verify, write.key.slot)].clock, &write.dot);
 }
