@@ -533,6 +533,8 @@ struct gr_space {
     uint64_t written;      // gr_storage_written when the free space was last read
     struct gr_store_usage usage;
     uint64_t usage_ms;
+    uint32_t table_files; // that the store may keep open
+    bool lacks_files;     // the store has had more tables, and that was logged
     struct gr_reclaim reclaim;
     uint64_t key_began_ms, key_due_ms; // space-5: of the running compaction, or 0; of the next one
     bool wrote;                        // since gr_space_check

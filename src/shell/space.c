@@ -128,6 +128,17 @@ static void reclaim(struct gr_server *server)
     gr_arena_deinit(&arena);
 }
 
+static void warn_of_files(struct gr_space *space)
+{
+    if (space->lacks_files || space->usage.tables <= space->table_files)
+        return;
+    space->lacks_files = true;
+    gr_log(GR_LOG_WARN,
+        "the store has %u table files, but the open file limit leaves it only %u descriptors, so "
+        "reads are slower; raise the limit (ulimit -n) and restart the node",
+        space->usage.tables, space->table_files);
+}
+
 static void on_timer(uv_timer_t *timer);
 
 static void look(struct gr_server *server)
@@ -143,6 +154,7 @@ static void look(struct gr_server *server)
         (known && volume.free < NEAR_RESERVES * space->reserve)) {
         space->usage = gr_store_usage(gr_storage_store(server->storage));
         space->usage_ms = now;
+        warn_of_files(space);
     }
     if (known) {
         warn(server, &volume);

@@ -39,7 +39,7 @@
 //       nothing may be written, reads it from there.
 //
 // Bounds: cache_bytes for blocks, indexes and filters; buffer_bytes of recent
-// writes; a log of twice that; 512 open tables; 2 background threads; rocksdb_batch.c.
+// writes; a log of twice that; table_files open tables; 2 background threads; rocksdb_batch.c.
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>

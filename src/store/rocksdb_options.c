@@ -1,7 +1,7 @@
 // The RocksDB options for a store; see rocksdb.c for the behavior that the engine relies on.
 //
 // Limits: cache_bytes for blocks, indexes and filters; buffer_bytes for
-// memtables; twice that for the write-ahead log; 512 open tables; 2 background threads. A small
+// memtables; twice that for the write-ahead log; table_files open tables; 2 background threads. A small
 // reserve_bytes lowers the sizes of memtables, tables and compactions.
 #include <stdatomic.h>
 #include <stdio.h>
@@ -22,7 +22,6 @@ enum {
     MEMTABLE_BYTES_MAX = 8 << 20,
     BLOCK_BYTES = 4 << 10,    // an uncached read decompresses one
     METADATA_BYTES = 4 << 10, // a part of an index or a filter
-    OPEN_FILES_MAX = 512,
     TABLE_SYNC_BYTES = 1 << 20,
     LOG_FILE_BYTES_MAX = 1 << 20,
     MANIFEST_BYTES_MAX = 16 << 20,
@@ -264,7 +263,8 @@ void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options 
     rocks->env = rocksdb_create_default_env();
     start_threads(rocks->env);
     rocksdb_options_set_env(rocks->options, rocks->env);
-    rocksdb_options_set_max_open_files(rocks->options, OPEN_FILES_MAX);
+    rocksdb_options_set_max_open_files(
+        rocks->options, (int)GR_MAX(options->table_files, GR_STORE_TABLE_FILES));
     // Else a table of many MiB reaches the disk at once, and a sync of the log waits behind it.
     rocksdb_options_set_bytes_per_sync(rocks->options, TABLE_SYNC_BYTES);
     rocksdb_options_set_max_manifest_file_size(rocks->options, MANIFEST_BYTES_MAX);

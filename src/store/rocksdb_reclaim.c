@@ -76,7 +76,10 @@ struct gr_store_usage gr_rocks_usage(struct gr_store *store)
         usage.rows += rocksdb_livefiles_entries(files, i);
         usage.tombstones += rocksdb_livefiles_deletions(files, i);
     }
+    usage.tables = (uint32_t)rocksdb_livefiles_count(files);
     rocksdb_livefiles_destroy(files);
+    rocksdb_property_int(
+        rocks->db, "rocksdb.estimate-pending-compaction-bytes", &usage.backlog_bytes);
     // Twice, because a scan can keep the inputs of one compaction on disk during the next.
     usage.needed_bytes = 2 * largest_compaction(rocks, level_bytes) + rocks->slack_bytes;
     rocksdb_property_int(rocks->db, "rocksdb.num-running-compactions", &running);

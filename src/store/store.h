@@ -30,14 +30,17 @@ struct gr_store_batch;
 struct gr_store_snapshot;
 struct gr_store_scan;
 
+enum { GR_STORE_TABLE_FILES = 512 };
+
 struct gr_store_options {
     uint64_t cache_bytes;  // block cache and the like; 0 = the engine's default (64 MiB)
     uint64_t buffer_bytes; // unsorted recent writes kept in memory; 0 = the engine's default
     // Free disk space that the caller keeps for the engine's own work; 0 = any amount.
     uint64_t reserve_bytes;
-    bool create;    // make the store when the directory holds none; else GR_ERR_NOT_FOUND
-    bool read_only; // nothing in the directory changes; apply and sync fail (GR_ERR_INVALID)
-    bool damaged;   // with read_only: opened although not all of it can be
+    uint32_t table_files; // that may be open at once; 0 = GR_STORE_TABLE_FILES
+    bool create;          // make the store when the directory holds none; else GR_ERR_NOT_FOUND
+    bool read_only;       // nothing in the directory changes; apply and sync fail (GR_ERR_INVALID)
+    bool damaged;         // with read_only: opened although not all of it can be
 };
 
 // A value read from a store. `bytes` is valid until gr_store_value_done; every successful get is
@@ -56,6 +59,8 @@ struct gr_store_usage {
     uint64_t bytes;            // of its files, without the log
     uint64_t rows, tombstones; // in them; `rows` includes the tombstones
     uint64_t needed_bytes;     // of free space, for its next compaction and its buffers
+    uint64_t backlog_bytes;    // that compactions have yet to rewrite, as an estimate
+    uint32_t tables;
     bool compacting;
 };
 

@@ -79,6 +79,7 @@ unit_tests = [
     ['salvage', gr_shell_dep],
     ['writes', gr_shell_dep],
     ['storage', gr_shell_dep],
+    ['crew', gr_shell_dep],
     ['storage_pages', gr_shell_dep],
     ['minimise', sim_plan_dep],
     ['pool', sim_plan_dep],
