@@ -280,6 +280,12 @@ static void info(void *host, struct gr_metrics *ret_info)
         .disk_free_bytes = gr_volume_free(gr_config_text(server->config, GR_SETTING_DATA)),
         .disk_reserve_bytes = server->space.reserve,
         .disk_low = server->space.warns,
+        .disk_written_bytes = gr_machine_written_bytes(),
+        .store_tables = server->space.usage.tables,
+        .store_table_files = server->space.table_files,
+        .store_backlog_bytes = server->space.usage.backlog_bytes,
+        .store_reads_queued =
+            server->node != NULL ? gr_storage_stats(server->storage).reads_queued : 0,
         .ring_unplanned = server->serving && server->roster.planned.version != 0,
         .requests = stats.calls,
         .request_bytes = stats.memory + server->turn.deferred_bytes,
