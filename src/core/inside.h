@@ -256,7 +256,8 @@ struct gr_node {
     struct gr_map given;        // dots of writes that have not come (dots.c),
     struct gr_list givens;      // the same, oldest first
     struct gr_list spent;       // keys to be cleared up (spent.c), in the order of their writes
-    struct gr_owed **owed;      // one for each member that anything was owed to
+    struct gr_instant shrinks_until; // adopt-5
+    struct gr_owed **owed;           // one for each member that anything was owed to
     uint32_t owed_count;
     uint64_t hint_bytes;                  // of all what is owed
     struct gr_instant hints_arrive_until; // compare-6
@@ -296,6 +297,12 @@ static inline bool gr_node_is_wide(const struct gr_node *node, const struct gr_r
 {
     return write->folder != NULL &&
            (write->folder->shared != NULL || gr_wide_write_is(write, node->config.batch_elements));
+}
+
+// adopt-5. The error for a quorum above N.
+static inline enum gr_err gr_node_refuses_quorum(const struct gr_node *node, enum gr_err temporary)
+{
+    return gr_instant_reached(node->now, node->shrinks_until) ? GR_ERR_INVALID : temporary;
 }
 
 // wide_write-3. 0 for a write that is not wide.

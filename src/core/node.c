@@ -410,7 +410,6 @@ static void take(struct gr_node *node, const struct gr_event *event)
         break;
     case GR_EVENT_RING:
         gr_adopt_ring(node, event->ring);
-        gr_route_on_ring(node);
         break;
     case GR_EVENT_HOLDS:
         on_holds(node, event);

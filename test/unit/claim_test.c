@@ -86,7 +86,7 @@ static void a_stuck_command_follows_the_claimant(void)
     trio_expect(C, "GET k", "acb");
 }
 
-// route-12. R and W are 3.
+// adopt-5. R and W are 3.
 static void n_shrinks_during_a_claim(void)
 {
     trio_drop(GR_MSG_BID, true);
@@ -94,10 +94,11 @@ static void n_shrinks_during_a_claim(void)
     trio_pass(10);
     trio_ring("AB", "ABC");
     trio_drop(GR_MSG_BID, false);
-    trio_expect(A, "", "1");
+    trio_expect(A, "", "-TRYAGAIN");
+    trio_expect(A, "APPEND k a", "1");
 }
 
-// route-12. The read of the block needs three answers, and is repeated after its timeout.
+// adopt-5. The read of the block needs three answers, and is repeated after its timeout.
 static void n_shrinks_during_a_block(void)
 {
     trio_expect(A, "APPEND k a", "1");
@@ -108,7 +109,8 @@ static void n_shrinks_during_a_block(void)
     trio_pass(10);
     trio_ring("AB", "ABC");
     trio_drop(GR_MSG_STATE, false);
-    trio_expect(A, "", "[OK]");
+    trio_expect(A, "", "-NOTDONE");
+    trio_expect(A, "GET k", "a");
 }
 
 // claim-4.

@@ -140,8 +140,6 @@ void gr_route_start(struct gr_node *node, const struct gr_asker *asker,
     const struct gr_command *command, int at, gr_request_starter *if_paged);
 void gr_route_on_result(
     struct gr_node *node, struct gr_call *call, uint16_t peer, const struct gr_result *result);
-void gr_route_on_ring(struct gr_node *node);
-void gr_transaction_reduce_quorums(struct gr_call *call, uint8_t n); // route-12
 void gr_route_on_unreachable(struct gr_node *node, struct gr_call *call, uint16_t peer);
 void gr_route_timer(struct gr_node *node, struct gr_call *call);
 // route-4. The owners have refused to coordinate for this reason. True: the change is refused too.

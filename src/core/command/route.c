@@ -30,14 +30,12 @@
 //   route-11  A coordinator refuses a command if a rival has declined its claim (claim-8). For a while, both
 //       then choose that rival first. If all voters have refused, they are tried again with claims that no
 //       rival may decline.
-//   route-12  A ring with a smaller N reduces the quorums of the commands in flight and of the keys of transactions,
-//       like the default ones (adopt-3).
 //
 //   choose -> UNSENT -the peer has answered recently (reach-3)-> SENT -result-> answered
 //     ^---------'-unreachable                 refused, or no reply to a read -'
 //
 // Owns: a copy of the command, in the call's arena. Limits: memory_max.
-#include "core/command/execute.h"
+#include "core/command/command.h"
 
 enum { RETRY_MS = 5 };
 
@@ -308,31 +306,6 @@ void gr_route_start(struct gr_node *node, const struct gr_asker *asker,
     route->target = (uint16_t)at;
     route->chosen = node->now;
     send_to_target(node, route);
-}
-
-static void reduce_quorums(struct gr_request *request, uint8_t n)
-{
-    request->r = gr_quorum_cut(request->r, n);
-    request->w = gr_quorum_cut(request->w, n);
-    request->pr = GR_MIN(request->pr, n);
-    request->pw = GR_MIN(request->pw, n);
-    request->dw = GR_MIN(request->dw, n);
-}
-
-// route-12.
-void gr_route_on_ring(struct gr_node *node)
-{
-    for (uint32_t i = 0; i < node->calls.bucket_count; i++) {
-        for (struct gr_map_node *link = node->calls.bucket[i]; link != NULL; link = link->next) {
-            struct gr_call *call = GR_CONTAINER(link, struct gr_call, by_id);
-            if (call->kind == GR_CALL_ROUTE)
-                reduce_quorums(&((struct route *)call)->command.request, node->ring->n);
-            else if (call->kind == GR_CALL_EXECUTE)
-                reduce_quorums(&((struct gr_task *)call)->command.request, node->ring->n);
-            else if (call->kind == GR_CALL_TRANSACTION)
-                gr_transaction_reduce_quorums(call, node->ring->n);
-        }
-    }
 }
 
 // ---- outcomes --------------------------------------------------------------------------------

@@ -62,16 +62,3 @@ int64_t gr_transaction_time(const struct gr_node *node)
     bool is_sent = node->config.spoken >= GR_SPOKEN_TIME && GR_RULE(node, TIME_UNCARRIED);
     return is_sent ? gr_time_if_near(node->time_us, node->wall) : 0;
 }
-
-void gr_transaction_reduce_quorums(struct gr_call *call, uint8_t n)
-{
-    const struct gr_transaction *tx = (struct gr_transaction *)call;
-    for (uint32_t i = 0; i < tx->key_count; i++) {
-        struct gr_used_key *key = tx->key[i];
-        key->r = gr_quorum_cut(key->r, n);
-        key->w = gr_quorum_cut(key->w, n);
-        key->pr = GR_MIN(key->pr, n);
-        key->pw = GR_MIN(key->pw, n);
-        key->dw = GR_MIN(key->dw, n);
-    }
-}
