@@ -279,6 +279,22 @@ static void a_restart_completes_the_repair(void)
     expect_whole_repair(C, true);
 }
 
+// The link breaks while the node reads a page.
+static void an_abandoned_repair_keeps_nothing(void)
+{
+    miss_wide_write(C);
+    trio_config(C)->cache_bytes_max = 0;
+    trio_restart(C);
+    trio_slow(C, (struct trio_slowness){.read_ms = 20});
+    for (int ms = 0; ms < WAIT_MS_MAX && trio_sent(GR_MSG_PARTED) < 8; ms++)
+        trio_pass(1);
+    trio_pass(10);
+    trio_cut(C);
+    trio_pass(1000);
+    trio_check(new_fields(C) == 0 && gr_node_stats(trio_node(C)).memory == 0,
+        "the collected pages are dropped");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -297,6 +313,7 @@ int main(void)
             {GR_CANARY_PAGES_EXPOSED}},
         {"the last owner is repaired at once", the_last_owner_is_repaired_at_once, 2, {0}},
         {"a restart completes the repair", a_restart_completes_the_repair, 2, {0}},
+        {"an abandoned repair keeps nothing", an_abandoned_repair_keeps_nothing, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }

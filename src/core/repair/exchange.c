@@ -485,6 +485,8 @@ static void end_run(struct gr_node *node, struct gr_exchange *x)
         end(node, x, GR_ERR_CORRUPT);
         return;
     }
+    if (x->copy_arena.bytes >= node->config.stage_bytes)
+        gr_copy_stage(node, x); // copy-3
     add_written(node, x);
     gr_range_close(node, &x->range);
     x->state = GR_EXCHANGE_OFFER;

@@ -67,6 +67,9 @@ static struct gr_keyop *end_changes(struct gr_node *node, struct changes *change
 bool gr_page_changes_keep(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, const struct gr_record *merged)
 {
+    if (op->kind == GR_KEYOP_OFFER ? gr_serve_find(node, op->peer, op->peer_call) == NULL
+                                   : gr_exchange_find(node, op->call) == NULL)
+        return true; // the page is dropped with its exchange
     struct changes *changes = find(node, op);
     if (!gr_holder_shows(node, op->partition) || node->config.spoken < GR_SPOKEN_STREAM ||
         !GR_RULE(node, PAGES_EXPOSED) || node->memory > node->config.memory_max / 2 ||
