@@ -217,7 +217,7 @@ static void miss_wide_write(int node)
 {
     for (int each = A; each < TRIO; each++) {
         trio_config(each)->page_rows = trio_config(each)->batch_elements = 8;
-        trio_config(each)->inline_bytes_max = 0;
+        trio_config(each)->inline_bytes_max = trio_config(each)->cache_bytes_max = 0;
         trio_restart(each);
     }
     trio_mend();
@@ -283,8 +283,6 @@ static void a_restart_completes_the_repair(void)
 static void an_abandoned_repair_keeps_nothing(void)
 {
     miss_wide_write(C);
-    trio_config(C)->cache_bytes_max = 0;
-    trio_restart(C);
     trio_slow(C, (struct trio_slowness){.read_ms = 20});
     for (int ms = 0; ms < WAIT_MS_MAX && trio_sent(GR_MSG_PARTED) < 8; ms++)
         trio_pass(1);
