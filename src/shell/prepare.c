@@ -191,9 +191,10 @@ int gr_prepare_files(struct gr_server *server)
             (void)getrlimit(RLIMIT_NOFILE, &limit);
     }
     if (limit.rlim_cur >= need) {
-        server->clients.ended_max = (uint32_t)GR_MIN(limit.rlim_cur - need, wanted);
+        rlim_t spare = limit.rlim_cur - need; // the store gets at least a quarter
+        server->clients.ended_max = (uint32_t)GR_MIN(spare - spare / 4, wanted);
         server->space.table_files +=
-            (uint32_t)GR_MIN(limit.rlim_cur - need - server->clients.ended_max, MORE_TABLES);
+            (uint32_t)GR_MIN(spare - server->clients.ended_max, MORE_TABLES);
         return GR_SERVER_OK;
     }
     if (limit.rlim_cur < reserved + CLIENTS_MIN) {

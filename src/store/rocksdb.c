@@ -238,7 +238,7 @@ static enum gr_err rocks_open(const char *dir, const struct gr_store_options *op
     if (status != NULL && strncmp(status, no_lz4, strlen(no_lz4)) == 0) {
         rocksdb_free(status);
         status = NULL;
-        gr_rocks_compress(rocks, rocksdb_no_compression);
+        rocksdb_options_set_compression(rocks->options, rocksdb_no_compression);
         rocks->db = open_files(rocks, dir, options->read_only, &status);
     }
     err = status == NULL ? take_journal(rocks, options, &status) : GR_OK;
@@ -568,6 +568,7 @@ const struct gr_store_engine gr_store_rocksdb = {
     .settle = rocks_settle,
     .usage = gr_rocks_usage,
     .reclaim = gr_rocks_reclaim,
+    .narrow = gr_rocks_narrow,
     .is_reclaiming = gr_rocks_is_reclaiming,
     .rescue = gr_rescue_rocksdb,
     .trouble = rocks_trouble,

@@ -38,6 +38,7 @@ struct gr_store_options {
     // Free disk space that the caller keeps for the engine's own work; 0 = any amount.
     uint64_t reserve_bytes;
     uint32_t table_files; // that may be open at once; 0 = GR_STORE_TABLE_FILES
+    bool is_narrow;       // see gr_store_narrow
     bool create;          // make the store when the directory holds none; else GR_ERR_NOT_FOUND
     bool read_only;       // nothing in the directory changes; apply and sync fail (GR_ERR_INVALID)
     bool damaged;         // with read_only: opened although not all of it can be
@@ -94,6 +95,7 @@ struct gr_store_engine {
     // NULL: an engine without files.
     struct gr_store_usage (*usage)(struct gr_store *store);
     void (*reclaim)(struct gr_store *store, struct gr_bytes from, struct gr_bytes to);
+    void (*narrow)(struct gr_store *store, bool is_narrow);
     bool (*is_reclaiming)(struct gr_store *store);
     enum gr_err (*rescue)(const char *dir, const char *copy, char *ret_why, size_t why_size);
     // Why the last failure happened, in the engine's words; "" when none did. Valid until the next
@@ -199,6 +201,9 @@ struct gr_store_usage gr_store_usage(struct gr_store *store);
 // that are left. One range is done at a time. Both are called from the thread that closes.
 void gr_store_reclaim(struct gr_store *store, struct gr_bytes from, struct gr_bytes to);
 bool gr_store_is_reclaiming(struct gr_store *store);
+// A narrow store needs less free space for its compactions, and writes more bytes. The change counts as reclaiming,
+// and the call does nothing while the store is reclaiming.
+void gr_store_narrow(struct gr_store *store, bool is_narrow);
 
 // ---- snapshots and scans -------------------------------------------------------------------
 

@@ -274,6 +274,7 @@ enum gr_err gr_storage_open(const struct gr_storage_config *config, struct gr_st
     struct gr_store_options options = {.cache_bytes = config->cache_bytes,
         .buffer_bytes = config->buffer_bytes,
         .reserve_bytes = config->reserve_bytes,
+        .is_narrow = config->is_narrow,
         .table_files = config->table_files,
         .create = true};
     struct gr_store *store = NULL;

@@ -24,6 +24,7 @@ struct gr_storage_config {
     const struct gr_store_engine *engine;
     const char *dir; // of the engine's files; made when it is not there
     uint64_t cache_bytes, buffer_bytes, reserve_bytes; // see gr_store_options
+    bool is_narrow;                                    // likewise
     uint32_t table_files;                              // likewise
     uint32_t partitions;                               // of the ring
     // 0: every commit is synced at once, and APPLIED is not told. Else a sync begins when so much
