@@ -199,6 +199,7 @@ void gr_offer_pages_begin(
     struct gr_node *node, struct gr_exchange *x, uint32_t index, gr_offer_ended ended)
 {
     gr_probe(&node->probes, GR_PROBE_PAGES_OFFERED);
+    gr_page_changes_begin(node, x->id, index);
     x->item[index].state = GR_ITEM_PAGES;
     x->item[index].pages = gr_arena_new(&x->arena, struct gr_offer_pages);
     x->item[index].pages->ended = ended;

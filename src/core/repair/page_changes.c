@@ -8,6 +8,8 @@
 //       The head is refused if that write fails (pages-3).
 //   page_changes-3  A page is stored at once if the changes of its key already exceed the limits of one write, or if
 //       the node is short of memory.
+//   page_changes-4  Pages come in order. One that is sent again (offer_pages-2) replaces its earlier changes.
+//   page_changes-5  An item begins without changes, because a failed item of an earlier run can have had its index.
 //
 // Owns: repair->page_changes, with the heads that wait. Limits: half of memory_max.
 #include <stdlib.h>
@@ -22,6 +24,8 @@ struct changes {
     struct gr_arena arena;
     struct gr_element *element; // owned
     uint32_t count;
+    uint32_t page, page_first; // the latest page, and its first element
+    uint64_t key_hash;
     size_t value_bytes, memory;
     struct gr_keyop *head;        // waits for `write`
     const struct gr_keyop *write; // has the elements
@@ -32,17 +36,22 @@ static uint64_t exchange_of(const struct gr_keyop *op)
     return op->kind == GR_KEYOP_OFFER ? op->peer_call : op->call;
 }
 
-static struct changes *find(const struct gr_node *node, const struct gr_keyop *op)
+// Those of an item that are not being written yet, or with `write`, those that it writes.
+static struct changes *find(const struct gr_node *node, uint64_t exchange, uint32_t index, const struct gr_keyop *write)
 {
     for (struct gr_list_node *link = node->repair->page_changes.first; link != NULL;
          link = link->after) {
         struct changes *changes = GR_CONTAINER(link, struct changes, link);
-        if (changes->write != NULL ? changes->write == op
-                                   : changes->exchange == exchange_of(op) &&
-                                         changes->index == op->index && op->kind != GR_KEYOP_DELTA)
+        if (changes->exchange == exchange && changes->write == write && (write != NULL || changes->index == index))
             return changes;
     }
     return NULL;
+}
+
+static struct changes *changes_of(const struct gr_node *node, const struct gr_keyop *op)
+{
+    struct changes *changes = find(node, exchange_of(op), op->index, NULL);
+    return changes != NULL && changes->key_hash == op->key.hash ? changes : NULL;
 }
 
 static void account(struct gr_node *node, struct changes *changes, size_t bytes)
@@ -64,16 +73,40 @@ static struct gr_keyop *end_changes(struct gr_node *node, struct changes *change
     return head;
 }
 
+static void discard(struct gr_node *node, struct changes *changes)
+{
+    struct gr_keyop *head = end_changes(node, changes);
+    if (head == NULL)
+        return;
+    node->memory += head->arena.bytes;
+    gr_keyop_free(node, head);
+}
+
+// page_changes-5.
+void gr_page_changes_begin(struct gr_node *node, uint64_t exchange, uint32_t index)
+{
+    struct changes *changes = find(node, exchange, index, NULL);
+    if (changes != NULL)
+        discard(node, changes);
+}
+
+static bool has_room(const struct gr_node *node, const struct changes *changes)
+{
+    return node->memory <= node->config.memory_max / 2 &&
+           (changes == NULL || gr_transaction_fits_write(node, changes->count, changes->value_bytes));
+}
+
 bool gr_page_changes_keep(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, const struct gr_record *merged)
 {
     if (op->kind == GR_KEYOP_OFFER ? gr_serve_find(node, op->peer, op->peer_call) == NULL
                                    : gr_exchange_find(node, op->call) == NULL)
         return true; // the page is dropped with its exchange
-    struct changes *changes = find(node, op);
+    struct changes *changes = changes_of(node, op);
+    if (changes != NULL && op->page == changes->page) // page_changes-4
+        changes->count = changes->page_first;
     if (!gr_holder_shows(node, op->partition) || node->config.spoken < GR_SPOKEN_STREAM ||
-        !GR_RULE(node, PAGES_EXPOSED) || node->memory > node->config.memory_max / 2 ||
-        (changes != NULL && !gr_transaction_fits_write(node, changes->count, changes->value_bytes)))
+        !GR_RULE(node, PAGES_EXPOSED) || !has_room(node, changes) || (changes != NULL && op->page < changes->page))
         return false;
     struct gr_record change =
         gr_pages_change(&node->scratch, filled, merged, op->page, node->config.canary);
@@ -82,9 +115,11 @@ bool gr_page_changes_keep(struct gr_node *node, const struct gr_keyop *op,
         return true;
     if (changes == NULL) {
         changes = gr_hook_memory(NULL, sizeof *changes);
-        *changes = (struct changes){.exchange = exchange_of(op), .index = op->index};
+        *changes = (struct changes){.exchange = exchange_of(op), .index = op->index, .key_hash = op->key.hash};
         gr_list_append(&node->repair->page_changes, &changes->link);
     }
+    changes->page = op->page;
+    changes->page_first = changes->count;
     size_t array_bytes = (changes->count + count) * sizeof *changes->element;
     changes->element = gr_hook_memory(changes->element, array_bytes);
     for (const struct gr_element *at = change.folder->element; count > 0; count--, at++)
@@ -100,11 +135,12 @@ static void on_stored(
     struct gr_node *node, const struct gr_keyop *op, enum gr_err err, bool durable)
 {
     (void)durable;
-    struct changes *changes = find(node, op);
+    struct changes *changes = find(node, op->call, 0, op);
     if (changes == NULL)
         return;
     struct gr_keyop *head = end_changes(node, changes);
-    if (err == GR_OK && op->latch->queue.count < node->config.latch_queue_max) {
+    const struct gr_latch *latch = gr_latch_find(node, &head->key); // that of `op` may be gone
+    if (err == GR_OK && (latch == NULL || latch->queue.count < node->config.latch_queue_max)) {
         gr_assert(gr_replica_submit(node, head) == GR_OK);
         return;
     }
@@ -121,8 +157,8 @@ static int by_name(const void *a, const void *b)
 enum gr_err gr_page_changes_submit(struct gr_node *node, struct gr_keyop *op)
 {
     static const struct gr_keyop_to to_head = {.stored = on_stored};
-    struct changes *changes = op->step == GR_STEP_ONLY_HEAD ? find(node, op) : NULL;
-    if (changes == NULL)
+    struct changes *changes = op->step == GR_STEP_ONLY_HEAD ? changes_of(node, op) : NULL;
+    if (changes == NULL || changes->count == 0)
         return gr_replica_submit(node, op);
     qsort(changes->element, changes->count, sizeof *changes->element, by_name);
     struct gr_keyop *write = gr_keyop_force(node, GR_KEYOP_DELTA, &op->key, 0);
@@ -139,7 +175,7 @@ enum gr_err gr_page_changes_submit(struct gr_node *node, struct gr_keyop *op)
     gr_probe(&node->probes, GR_PROBE_PAGES_COLLECTED);
     enum gr_err err = gr_replica_submit(node, write);
     if (err != GR_OK)
-        gr_page_changes_forget(node, changes->exchange);
+        discard(node, changes);
     return err;
 }
 
@@ -149,10 +185,7 @@ void gr_page_changes_forget(struct gr_node *node, uint64_t exchange)
          link = after) {
         struct changes *changes = GR_CONTAINER(link, struct changes, link);
         after = link->after;
-        struct gr_keyop *head = changes->exchange == exchange ? end_changes(node, changes) : NULL;
-        if (head != NULL) {
-            node->memory += head->arena.bytes;
-            gr_keyop_free(node, head);
-        }
+        if (changes->exchange == exchange)
+            discard(node, changes);
     }
 }

@@ -248,6 +248,7 @@ void gr_offer_pages_on_parted(
 
 // ---- page_changes.c -------------------------------------------------------------------------
 
+void gr_page_changes_begin(struct gr_node *node, uint64_t exchange, uint32_t index);
 // This is gr_keyop_to.keeps.
 bool gr_page_changes_keep(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, const struct gr_record *merged);

@@ -484,6 +484,7 @@ static void take(struct gr_node *node, struct gr_served *served, const struct gr
     op->index = message->index;
     op->wants_pages = reads;
     if (reads) {
+        gr_page_changes_begin(node, served->id, message->index);
         if (gr_replica_submit(node, op) != GR_OK)
             gr_unreachable("a reader does not wait in the queue");
         return;
