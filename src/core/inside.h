@@ -57,7 +57,7 @@ struct gr_partition {
     bool unswept;  // some row may be below one
 
     struct gr_clock clock;
-    struct gr_clock staged;      // staged-1
+    struct gr_clock staged;      // staged_copy-1
     uint64_t counter;            // of this run's last dot here
     int64_t count;               // keys with siblings
     struct gr_sum sum;           // of the leaf hashes of all records
@@ -92,7 +92,7 @@ struct gr_partition {
     struct gr_instant caught_up;    // likewise, with only the reachable peers (missed-2)
     uint32_t dumped_leaf;           // dump_page-2: it counts as verified
     struct gr_instant dumped_until; // until then
-    const struct gr_clock *source;  // staged-3: the exchange's copy of the source's clock,
+    const struct gr_clock *source;  // staged_copy-3: the exchange's copy of the source's clock,
     gr_cursor source_end;           // for the keys below this cursor
     struct gr_coordination coordination;
 };

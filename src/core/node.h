@@ -255,7 +255,7 @@ struct gr_store_write {
     struct gr_floors floors;     // that changed, of any partitions
     const struct gr_clock *owed; // with owed_changed: what the partition owes since it was damaged;
     bool owed_changed;           // NULL: nothing any more
-    const struct gr_clock *staged; // staged-1; empty: its row is deleted; NULL: as before
+    const struct gr_clock *staged; // staged_copy-1; empty: its row is deleted; NULL: as before
     const struct gr_holds *holds;  // what the store holds from now on; NULL: as before
     const struct gr_hint *hint;    // hints that are kept, or with hint_remove, are no longer
     uint32_t hint_count;
@@ -339,9 +339,9 @@ void gr_node_load_clock(
     struct gr_node *node, uint32_t partition, struct gr_actor actor, struct gr_interval interval);
 void gr_node_load_partition(
     struct gr_node *node, uint32_t partition, int64_t count, struct gr_sum sum);
-// The clock of the partition's staged copies (core/replica/staged.c). It is borrowed.
+// The clock of the partition's staged copies (core/replica/exchange/staged_copy.c). It is borrowed.
 void gr_node_load_staged(struct gr_node *node, uint32_t partition, const struct gr_clock *staged);
-// staged-1. `pending` is the dot of a write that is being applied to the record in steps, or NULL.
+// staged_copy-1. `pending` is the dot of a write that is being applied to the record in steps, or NULL.
 bool gr_staged_is_copy(const struct gr_record *stored, const struct gr_clock *clock,
     const struct gr_clock *staged, const struct gr_dot *pending);
 // What the partition owes (core/replica/damage.c). The clock is borrowed.

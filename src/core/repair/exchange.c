@@ -183,63 +183,12 @@ static enum gr_err trouble(struct gr_node *node, struct gr_exchange *x, enum gr_
                                 : GR_ERR_MALFORMED;
 }
 
-// With it come the copies of `x`, unless that is NULL (exchange-7).
-static void learn(
-    struct gr_node *node, uint32_t partition, const struct gr_clock *seen, struct gr_exchange *x)
-{
-    gr_assert(partition < node->ring->partitions);
-    struct gr_partition *p = &node->partition[partition];
-    uint32_t copies = x != NULL ? x->copy_count : 0;
-    if (copies == 0 && gr_clock_includes(&p->clock, seen)) {
-        if (p->strippable) // the offers have closed the gaps
-            gr_leftover_soon(node, p);
-        return;
-    }
-    const struct gr_clock_row **row;
-    uint32_t count =
-        gr_clock_below(&node->scratch, &p->clock, gr_clock_horizon(seen), seen->count, &row);
-    gr_clock_join(&p->clock, seen);
-    gr_watch_on_learned(p);
-    gr_assert(gr_clock_includes(&p->clock, seen));
-    if (p->awaited_count > 0)
-        gr_leftover_soon(node, p);
-    p->hashed = false;
-    for (uint32_t i = 0; i < seen->count; i++) {
-        row[count] = gr_clock_row(&p->clock, seen->row[i].actor);
-        count += row[count] != NULL; // else the horizon stands for it
-    }
-    struct gr_store_write write = gr_holder_row(node, partition, row, count);
-    if (copies > 0)
-        gr_copy_bring(node, x, &write);
-    if (gr_clock_includes(&p->clock, &p->staged))
-        gr_staged_clear(p, &write); // staged-4
-    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
-}
-
-static void joined(
-    struct gr_node *node, uint32_t partition, uint16_t peer, const struct gr_past *past)
-{
-    gr_damage_gave(node, partition, peer, past->lacking);
-    gr_board_joined(node, partition, peer);
-    if (past->ownership == node->partition[partition].ownership || !GR_RULE(node, SOURCE_EARLY))
-        gr_source_gave(node, partition, peer, past->lacking, past->passed); // source-3
-    gr_horizon_met(node, partition, peer, past->view, past->done);
-}
-
-void gr_exchange_learn(struct gr_node *node, uint32_t partition, uint16_t peer,
-    const struct gr_clock *seen, const struct gr_past *past)
-{
-    gr_assert(node->store == GR_OK); // it will hold what is learned
-    learn(node, partition, seen, NULL);
-    joined(node, partition, peer, past);
-}
-
 static void take_all(struct gr_node *node, struct gr_exchange *x)
 {
     gr_assert(x->state == GR_EXCHANGE_JOIN);
     gr_assert(node->store == GR_OK);
-    learn(node, x->partition, &x->theirs, x);
-    joined(node, x->partition, x->peer, &x->past);
+    gr_clock_join_learn(node, x->partition, &x->theirs, x);
+    gr_clock_join_report(node, x->partition, x->peer, &x->past);
 }
 
 // exchange-6. True: there are keys to offer first.
@@ -265,7 +214,7 @@ static void join(struct gr_node *node, struct gr_exchange *x)
     uint32_t copies = x->copy_count;
     gr_copy_drop_overtaken(node, x); // exchange-7
     if (x->copy_count < copies && goes_on(node, x))
-        gr_copy_stage(node, x); // further writes then overtake no copy (staged-3)
+        gr_copy_stage(node, x); // further writes then overtake no copy (staged_copy-3)
     x->failed |= x->watch.overflow;
     if (x->failed || !goes_on(node, x) || node->store != GR_OK) {
         end(node, x, trouble(node, x, x->failed ? GR_ERR_BUSY : GR_OK));
@@ -281,7 +230,7 @@ static void join(struct gr_node *node, struct gr_exchange *x)
         return;
     }
     if (x->copy_count > 0 && GR_RULE(node, COPIES_WAIT)) { // exchange-11
-        learn(node, x->partition, &x->theirs, x);
+        gr_clock_join_learn(node, x->partition, &x->theirs, x);
         gr_copy_forget(x);
         x->has_joined = true;
     }
@@ -314,7 +263,7 @@ void gr_exchange_next_run(struct gr_node *node, struct gr_exchange *x)
         from++;
     x->watch.compared = gr_merkle_first(node->ring, x->partition, from);
     memset(x->watch.written, 0, sizeof x->watch.written);                   // offer-1
-    if (!x->failed && !x->watch.overflow && GR_RULE(node, STAGED_UNUSED)) { // staged-3
+    if (!x->failed && !x->watch.overflow && GR_RULE(node, STAGED_UNUSED)) { // staged_copy-3
         node->partition[x->partition].source = &x->theirs;
         node->partition[x->partition].source_end = x->watch.compared;
     }
@@ -372,7 +321,7 @@ static void on_begun(struct gr_node *node, struct gr_exchange *x, const struct g
                 gr_holder_says(node, x->peer, x->partition) && gr_copy_pays(node, x);
     node->partition[x->partition].doubtful |= message->doubtful;
     if (!GR_RULE(node, EARLY_JOIN))
-        learn(node, x->partition, &x->theirs, NULL);
+        gr_clock_join_learn(node, x->partition, &x->theirs, NULL);
     uint32_t width = gr_merkle_leaves(node->ring) / GR_MERKLE_BRANCHES;
     memset(x->differs, 0, sizeof x->differs);
     x->branches = 0;

@@ -147,11 +147,18 @@ static void on_merged(
         next_part(node, x, op->index, item->part + 1);
 }
 
+// The page is dropped if its exchange has ended.
+static bool keeps_page(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_record *filled, const struct gr_record *merged)
+{
+    return gr_exchange_find(node, op->call) == NULL ||
+           gr_page_changes_keep(node, op, filled, merged);
+}
+
 static void merge(struct gr_node *node, struct gr_exchange *x, uint32_t index,
     const struct gr_record *record, bool is_verified)
 {
-    static const struct gr_keyop_to to_outcome = {
-        .keeps = gr_page_changes_keep, .stored = on_merged};
+    static const struct gr_keyop_to to_outcome = {.keeps = keeps_page, .stored = on_merged};
     struct gr_offer_pages *item = x->item[index].pages;
     struct gr_keyop *op =
         gr_keyop_new(node, GR_KEYOP_OFFERED, &x->item[index].key, gr_record_value_bytes(record));

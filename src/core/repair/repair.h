@@ -201,6 +201,11 @@ void gr_exchange_on_message(struct gr_node *node, uint16_t peer, const struct gr
 // (exchange-1).
 void gr_exchange_learn(struct gr_node *node, uint32_t partition, uint16_t peer,
     const struct gr_clock *seen, const struct gr_past *past);
+// The two halves of that (exchange/clock_join.c). The join also writes the copies of `x`, unless that is NULL (exchange-7).
+void gr_clock_join_learn(
+    struct gr_node *node, uint32_t partition, const struct gr_clock *seen, struct gr_exchange *x);
+void gr_clock_join_report(
+    struct gr_node *node, uint32_t partition, uint16_t peer, const struct gr_past *past);
 // Sends the message to the peer. If that fails, it ends the exchange and returns false.
 bool gr_exchange_tell(struct gr_node *node, struct gr_exchange *x, struct gr_message *message);
 // Takes a record of the peer's page that this node lacks. Returns false if it must be offered instead (copy.c).
@@ -249,7 +254,7 @@ void gr_offer_pages_on_parted(
 // ---- page_changes.c -------------------------------------------------------------------------
 
 void gr_page_changes_begin(struct gr_node *node, uint64_t exchange, uint32_t index);
-// This is gr_keyop_to.keeps.
+// Works like gr_keyop_to.keeps, for an exchange that is open.
 bool gr_page_changes_keep(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, const struct gr_record *merged);
 // Works like gr_replica_submit. The merge of a head first waits for the write of its key's changes.

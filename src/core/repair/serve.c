@@ -459,8 +459,16 @@ static void on_stored(
         tell_outcome(node, op, err, NULL);
 }
 
+// The page is dropped if its exchange has ended.
+static bool keeps_page(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_record *filled, const struct gr_record *merged)
+{
+    return gr_serve_find(node, op->peer, op->peer_call) == NULL ||
+           gr_page_changes_keep(node, op, filled, merged);
+}
+
 static const struct gr_keyop_to to_peer = {
-    .shown = answer_part, .keeps = gr_page_changes_keep, .written = on_merged, .stored = on_stored};
+    .shown = answer_part, .keeps = keeps_page, .written = on_merged, .stored = on_stored};
 
 static void take(struct gr_node *node, struct gr_served *served, const struct gr_message *message)
 {

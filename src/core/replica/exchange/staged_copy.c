@@ -4,12 +4,12 @@
 // before it can join the source's clock (repair/copy.c). Until then such a record is a staged copy. It counts in
 // the Merkle tree, so a later exchange finds it equal. test/model/transfer.py is the specification.
 //
-//   staged-1  The join of the sources' clocks is stored with the copies. A staged copy is an inline record without a
+//   staged_copy-1  The join of the sources' clocks is stored with the copies. A staged copy is an inline record without a
 //       context. That clock has one of its dots, and the partition clock does not.
-//   staged-2  A staged copy counts as no record. A write replaces it, and the key is then late (exchange-6).
-//   staged-3  While its exchange runs, a copy in a leaf that has been verified and compared counts as a record with the
+//   staged_copy-2  A staged copy counts as no record. A write replaces it, and the key is then late (exchange-6).
+//   staged_copy-3  While its exchange runs, a copy in a leaf that has been verified and compared counts as a record with the
 //       source's context. Writes therefore cannot postpone the join.
-//   staged-4  The stored clock is deleted when the partition clock includes it, or is reset.
+//   staged_copy-4  The stored clock is deleted when the partition clock includes it, or is reset.
 //
 // Owns: p->staged.
 #include "core/replica/replica.h"
@@ -47,14 +47,23 @@ struct gr_record gr_staged_value(struct gr_node *node, const struct gr_partition
     const struct gr_key *key, const struct gr_record *copy)
 {
     bool is_compared = gr_cursor_of(key->slot, key->hash) < p->source_end;
-    if (!is_compared || !gr_staged_fits(node, copy, p->source)) { // staged-2
+    if (!is_compared || !gr_staged_fits(node, copy, p->source)) { // staged_copy-2
         gr_probe(&node->probes, GR_PROBE_STAGED_HIDDEN);
         return GR_RULE(node, STAGED_SHOWN) ? GR_RECORD_NOTHING : *copy;
     }
     gr_probe(&node->probes, GR_PROBE_STAGED_USED);
-    struct gr_record record = *copy; // staged-3
+    struct gr_record record = *copy; // staged_copy-3
     record.context = gr_clock_fill(&node->scratch, p->source);
     return record;
+}
+
+const struct gr_record *gr_staged_replace(
+    struct gr_node *node, struct gr_keyop *op, const struct gr_record *copy)
+{
+    struct gr_record *value = gr_arena_new(&node->scratch, struct gr_record);
+    *value = gr_staged_value(node, &node->partition[op->partition], &op->key, copy);
+    op->replaces_staged |= gr_record_empty(value);
+    return value;
 }
 
 void gr_staged_add(

@@ -119,9 +119,11 @@ void gr_watch_on_head(struct gr_node *node, const struct gr_keyop *op)
         struct gr_watch *watch = GR_CONTAINER(link, struct gr_watch, link);
         if (watch->exchange != exchange || watch->has_checked)
             continue;
-        for (struct gr_watch_note *note = watch->note; note != watch->note + watch->count; note++)
+        for (uint32_t i = 0; i < watch->count; i++) {
+            struct gr_watch_note *note = &watch->note[i];
             note->is_late |= note->dot.counter != 0 && gr_key_equal(&note->key, &op->key) &&
                              gr_context_covers(&op->incoming.context, &note->dot);
+        }
         if (watch->is_trimmed) // watch-4
             gr_watch_note(watch, &op->key, true);
     }

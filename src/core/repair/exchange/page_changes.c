@@ -12,8 +12,7 @@
 //   page_changes-5  An item begins without changes, because a failed item of an earlier run can have had its index.
 //
 // Owns: repair->page_changes, with the heads that wait. Limits: half of memory_max.
-#include <stdlib.h>
-
+#include "base/sort.h"
 #include "core/command/transaction.h"
 #include "core/repair/repair.h"
 
@@ -37,12 +36,14 @@ static uint64_t exchange_of(const struct gr_keyop *op)
 }
 
 // Those of an item that are not being written yet, or with `write`, those that it writes.
-static struct changes *find(const struct gr_node *node, uint64_t exchange, uint32_t index, const struct gr_keyop *write)
+static struct changes *find(
+    const struct gr_node *node, uint64_t exchange, uint32_t index, const struct gr_keyop *write)
 {
     for (struct gr_list_node *link = node->repair->page_changes.first; link != NULL;
          link = link->after) {
         struct changes *changes = GR_CONTAINER(link, struct changes, link);
-        if (changes->exchange == exchange && changes->write == write && (write != NULL || changes->index == index))
+        if (changes->exchange == exchange && changes->write == write &&
+            (write != NULL || changes->index == index))
             return changes;
     }
     return NULL;
@@ -93,20 +94,19 @@ void gr_page_changes_begin(struct gr_node *node, uint64_t exchange, uint32_t ind
 static bool has_room(const struct gr_node *node, const struct changes *changes)
 {
     return node->memory <= node->config.memory_max / 2 &&
-           (changes == NULL || gr_transaction_fits_write(node, changes->count, changes->value_bytes));
+           (changes == NULL ||
+               gr_transaction_fits_write(node, changes->count, changes->value_bytes));
 }
 
 bool gr_page_changes_keep(struct gr_node *node, const struct gr_keyop *op,
     const struct gr_record *filled, const struct gr_record *merged)
 {
-    if (op->kind == GR_KEYOP_OFFER ? gr_serve_find(node, op->peer, op->peer_call) == NULL
-                                   : gr_exchange_find(node, op->call) == NULL)
-        return true; // the page is dropped with its exchange
     struct changes *changes = changes_of(node, op);
     if (changes != NULL && op->page == changes->page) // page_changes-4
         changes->count = changes->page_first;
     if (!gr_holder_shows(node, op->partition) || node->config.spoken < GR_SPOKEN_STREAM ||
-        !GR_RULE(node, PAGES_EXPOSED) || !has_room(node, changes) || (changes != NULL && op->page < changes->page))
+        !GR_RULE(node, PAGES_EXPOSED) || !has_room(node, changes) ||
+        (changes != NULL && op->page < changes->page))
         return false;
     struct gr_record change =
         gr_pages_change(&node->scratch, filled, merged, op->page, node->config.canary);
@@ -115,7 +115,8 @@ bool gr_page_changes_keep(struct gr_node *node, const struct gr_keyop *op,
         return true;
     if (changes == NULL) {
         changes = gr_hook_memory(NULL, sizeof *changes);
-        *changes = (struct changes){.exchange = exchange_of(op), .index = op->index, .key_hash = op->key.hash};
+        *changes = (struct changes){
+            .exchange = exchange_of(op), .index = op->index, .key_hash = op->key.hash};
         gr_list_append(&node->repair->page_changes, &changes->link);
     }
     changes->page = op->page;
@@ -160,7 +161,7 @@ enum gr_err gr_page_changes_submit(struct gr_node *node, struct gr_keyop *op)
     struct changes *changes = op->step == GR_STEP_ONLY_HEAD ? changes_of(node, op) : NULL;
     if (changes == NULL || changes->count == 0)
         return gr_replica_submit(node, op);
-    qsort(changes->element, changes->count, sizeof *changes->element, by_name);
+    gr_sort(changes->element, changes->count, sizeof *changes->element, by_name);
     struct gr_keyop *write = gr_keyop_force(node, GR_KEYOP_DELTA, &op->key, 0);
     struct gr_record all = {
         .folder = gr_folder_make(&node->scratch, changes->element, changes->count, NULL)};
