@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Executable specification of an exchange that streams a partition to a new owner in bounded memory.
 
-The new owner stores its copies before it joins the source's clock (src/core/replica/staged.c). Both nodes
-forget the writes that the other has received (src/core/replica/watch.c). Meanwhile clients write, replication
+The new owner stores its copies before it joins the source's clock (src/core/replica/exchange/staged_copy.c). Both nodes
+forget the writes that the other has received (src/core/replica/exchange/watch.c). Meanwhile clients write, replication
 is late or lost, exchanges fail, and a source loses records. After each step, every key of every replica must satisfy:
 
   replaced  a write that its state covers and lacks was replaced by a write that the state covers,
@@ -70,7 +70,8 @@ class Node(Replica):
 
     def is_hidden(self, key: int) -> bool:
         source = context(self.trusted[0].base())
-        return self.is_staged(key) and not (key < self.trusted[1] and all(covers(source, d) for d in self.store[key][0]))
+        is_compared = key < self.trusted[1]
+        return self.is_staged(key) and not (is_compared and all(covers(source, dot) for dot in self.store[key][0]))
 
     def fill(self, key: int) -> Any:
         siblings, filled = super().fill(key)
@@ -105,8 +106,13 @@ class Node(Replica):
     def trim(self, peer: Node, theirs: Clock) -> None:
         assert self.watch
         watch = self.watch
-        watch.notes = [note for note in watch.notes if (self.is_late(note, theirs) and self.mutation != "trim-late") or not (
-            note.key < watch.passed or (note.cause and (peer.clock.has(note.cause) or self.mutation == "trim-unseen")))]
+
+        def is_needed(note: Note) -> bool:
+            is_seen = note.cause is not None and (peer.clock.has(note.cause) or self.mutation == "trim-unseen")
+            is_late = self.is_late(note, theirs) and self.mutation != "trim-late"
+            return is_late or not (note.key < watch.passed or is_seen)
+
+        watch.notes = list(filter(is_needed, watch.notes))
 
     def take_late(self, peer: Node) -> list[int]:
         assert self.watch and peer.watch
@@ -188,7 +194,8 @@ class Run:
     def send(self, node: Node, key: int, seen: Any, has_value: bool, peers: list[Node]) -> None:
         node.counter += 1
         dot = node.node, node.counter
-        self.writes[dot] = key, has_value, {d for d, write in self.writes.items() if write[0] == key and covers(seen, d)}
+        past = {other for other, write in self.writes.items() if write[0] == key and covers(seen, other)}
+        self.writes[dot] = key, has_value, past
         delta = {dot: True} if has_value else {}, join(seen, context(cloud=[dot]))
         node.apply(key, delta, dot)
         self.network += [(peer, key, delta, dot) for peer in peers]

@@ -1,9 +1,10 @@
-// Transfers of partitions that exceed the buffers of an exchange (core/repair/copy.c, core/replica/staged.c and
+// Transfers of partitions that exceed the buffers of an exchange (core/repair/copy.c, core/replica/exchange/staged_copy.c and
 // watch.c). A and B own all keys at first. C then replaces B, which is its source.
 #include <stdio.h>
 #include <string.h>
 
-#include "core/replica/replica.h"
+#include "core/data/paged/pages.h"
+#include "core/repair/repair.h"
 #include "test/trio.h"
 
 enum { KEYS = 3000, STEP_MS = 10, WAIT_MS_MAX = 120000, STAGE_BYTES = 16 << 10 };
@@ -105,7 +106,7 @@ static void one_leaf_streams(void)
     streams("{a}");
 }
 
-// staged-1, copy-4.
+// staged_copy-1, copy-4.
 static void a_restart_keeps_the_copies(void)
 {
     fill("k");
@@ -123,7 +124,7 @@ static void a_restart_keeps_the_copies(void)
     expect_equal();
 }
 
-// staged-2. A has missed the removal of a field, and meets C's copy before any record of B.
+// staged_copy-2. A has missed the removal of a field, and meets C's copy before any record of B.
 static void a_staged_copy_is_not_passed_on(void)
 {
     fill("k");
@@ -146,7 +147,7 @@ static void a_staged_copy_is_not_passed_on(void)
             "A has no value beside the one that it has replaced");
 }
 
-// staged-2. The leaf is not verified yet, and the note of the write is dropped.
+// staged_copy-2. The leaf is not verified yet, and the note of the write is dropped.
 static void a_write_replaces_a_copy(void)
 {
     fill("{a}");
@@ -162,7 +163,7 @@ static void a_write_replaces_a_copy(void)
     expect_equal();
 }
 
-// staged-3. In every round trip, a write reaches a key that nobody has written yet.
+// staged_copy-3. In every round trip, a write reaches a key that nobody has written yet.
 static void writes_do_not_postpone_the_join(void)
 {
     fill("k");
@@ -293,6 +294,76 @@ static void an_abandoned_repair_keeps_nothing(void)
         "the collected pages are dropped");
 }
 
+// These act as the items of an exchange of C, which lacks the hashes that A has.
+enum { EXCHANGE = 7 };
+
+static struct gr_key key_named(const char *name)
+{
+    return gr_key_make(gr_bytes_text(GR_BUCKET_FIRST), gr_bytes_text(name));
+}
+
+static void collect(uint32_t index, const char *name, const char *field)
+{
+    struct gr_keyop op = {.kind = GR_KEYOP_OFFERED,
+        .key = key_named(name),
+        .call = EXCHANGE,
+        .index = index,
+        .page = (uint16_t)gr_page_of(gr_bytes_text(field))};
+    struct gr_arena arena = {0};
+    struct gr_record stored = trio_stored(A, name);
+    op.partition = gr_ring_partition(trio_node(A)->ring, op.key.slot);
+    struct gr_record merged =
+        gr_record_fill(&arena, &stored, gr_node_clock(trio_node(A), op.partition));
+    trio_check(
+        gr_page_changes_keep((struct gr_node *)trio_node(C), &op, &GR_RECORD_NOTHING, &merged),
+        "the page is kept");
+    gr_arena_deinit(&arena);
+}
+
+// True if the head causes a write of only that field. The latch is busy, so that write is queued and can be inspected.
+static bool head_writes(uint32_t index, const char *name, const char *field)
+{
+    struct gr_node *node = (struct gr_node *)trio_node(C);
+    struct gr_key key = key_named(name);
+    struct gr_keyop *head = gr_keyop_force(node, GR_KEYOP_OFFERED, &key, 0), holder = {0};
+    head->call = EXCHANGE;
+    head->index = index;
+    gr_keyop_limit_to(head, GR_PART_HEAD, 0);
+    struct gr_latch *latch = gr_latch_of(node, &key);
+    latch->holder = &holder;
+    bool writes = gr_page_changes_submit(node, head) == GR_OK;
+    if (writes) {
+        struct gr_keyop *write = GR_CONTAINER(gr_list_take(&latch->queue), struct gr_keyop, link);
+        writes = gr_record_elements(&write->incoming) == 1 &&
+                 gr_bytes_equal(write->incoming.folder->element->name, gr_bytes_text(field));
+        gr_page_changes_forget(node, EXCHANGE);
+        gr_keyop_free(node, write);
+    }
+    gr_latch_free(node, latch);
+    return writes;
+}
+
+// page_changes-4, page_changes-5.
+static void items_keep_their_own_pages(void)
+{
+    struct gr_node *node = (struct gr_node *)trio_node(C);
+    trio_cut(C);
+    trio_expect(A, "HSET failed f 1", "1");
+    trio_expect(A, "HSET repeated r 1", "1");
+    trio_expect(A, "HSET other o 1", "1");
+    collect(0, "failed", "f");
+    gr_page_changes_begin(node, EXCHANGE, 0);
+    collect(0, "repeated", "r");
+    collect(0, "repeated", "r");
+    trio_check(head_writes(0, "repeated", "r"), "a key gets its own page, once");
+    collect(1, "failed", "f");
+    collect(2, "other", "o");
+    node->config.latch_queue_max = 0;
+    trio_check(!head_writes(1, "failed", "f"), "a full queue refuses one key");
+    node->config.latch_queue_max = 10;
+    trio_check(head_writes(2, "other", "o"), "another key keeps its pages");
+}
+
 int main(void)
 {
     static const struct trio_story stories[] = {
@@ -312,6 +383,7 @@ int main(void)
         {"the last owner is repaired at once", the_last_owner_is_repaired_at_once, 2, {0}},
         {"a restart completes the repair", a_restart_completes_the_repair, 2, {0}},
         {"an abandoned repair keeps nothing", an_abandoned_repair_keeps_nothing, 2, {0}},
+        {"items keep their own pages", items_keep_their_own_pages, 2, {0}},
     };
     return trio_tell(stories, GR_COUNT(stories));
 }
