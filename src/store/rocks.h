@@ -6,6 +6,7 @@
 #include <rocksdb/c.h>
 
 #include "base/arena.h"
+#include "base/bytes.h"
 #include "store/journal.h"
 #include "store/store.h"
 
@@ -25,6 +26,7 @@ struct gr_rocks {
     rocksdb_writebatch_t *scratch; // of the thread that applies
     struct gr_rocks_row *row;      // the same
     uint32_t row_count, row_room;
+    struct gr_writer split;      // the same
     struct gr_journal journal;   // the same
     char kept[8];                // first bytes of keys that go through it
     struct gr_journal_rows told; // where nothing may be written: what the journal says

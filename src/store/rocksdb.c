@@ -49,6 +49,7 @@
 #include "store/dir.h"
 #include "store/rescue.h"
 #include "store/rocks.h"
+#include "store/split.h"
 #include "store/status.h"
 #include "store/wal.h"
 
@@ -111,6 +112,7 @@ static void rocks_free(struct gr_rocks *rocks)
     gr_journal_rows_deinit(&rocks->told);
     rocksdb_writebatch_destroy(rocks->scratch);
     gr_hook_memory(rocks->row, 0);
+    gr_writer_deinit(&rocks->split);
     rocksdb_writeoptions_destroy(rocks->write_now);
     rocksdb_writeoptions_destroy(rocks->write_patiently);
     rocksdb_readoptions_destroy(rocks->read_cached);
@@ -277,13 +279,20 @@ static enum gr_err read_with(struct gr_rocks *rocks, const rocksdb_readoptions_t
     const char *data = rocksdb_pinnableslice_value(slice, &size);
     ret_value->bytes = gr_bytes(data, size);
     ret_value->owner = slice;
+    if (gr_split_is(ret_value->bytes)) {
+        ret_value->bytes = gr_split_read(ret_value->bytes);
+        ret_value->owner = (void *)ret_value->bytes.data;
+        rocksdb_pinnableslice_destroy(slice);
+    }
     return GR_OK;
 }
 
 static void rocks_value_done(struct gr_store *store, struct gr_store_value *value)
 {
     (void)store;
-    if (value->owner != NULL) // else the journal has it
+    if (value->owner == value->bytes.data) // it was split
+        gr_hook_memory(value->owner, 0);
+    else if (value->owner != NULL) // else the journal has it
         rocksdb_pinnableslice_destroy(value->owner);
 }
 

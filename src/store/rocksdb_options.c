@@ -11,6 +11,7 @@
 
 #include "store/dir.h"
 #include "store/rocks.h"
+#include "store/split.h"
 
 enum {
     CACHE_BYTES_DEFAULT = 64 << 20,
@@ -290,6 +291,8 @@ void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options 
     set_levels(rocks);
     rocksdb_options_compaction_readahead_size(rocks->options, COMPACTION_READ_BYTES);
     set_table_options(rocks, cache_bytes);
+    gr_split_set_merge_operator(rocks->options);
+    gr_writer_init(&rocks->split, SIZE_MAX);
     rocksdb_options_set_create_if_missing(rocks->options, options->create);
     rocksdb_options_set_manual_wal_flush(rocks->options, 1);
     rocksdb_options_set_wal_recovery_mode(rocks->options, rocksdb_point_in_time_recovery);

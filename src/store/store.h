@@ -144,6 +144,14 @@ struct gr_store_batch *gr_store_batch_new(void);
 void gr_store_batch_free(struct gr_store_batch *batch);
 void gr_store_batch_clear(struct gr_store_batch *batch);
 void gr_store_batch_put(struct gr_store_batch *batch, struct gr_bytes key, struct gr_bytes value);
+// The large part of a value, which an engine may store apart from the rest.
+struct gr_store_body {
+    uint32_t at, size;
+    bool is_unchanged; // the key's present value has the same body, and as many bytes after it
+};
+// Works like gr_store_batch_put. Release 0.4.0 cannot read a store that has such a value.
+void gr_store_batch_put_parts(struct gr_store_batch *batch, struct gr_bytes key,
+    struct gr_bytes value, struct gr_store_body body);
 void gr_store_batch_delete(struct gr_store_batch *batch, struct gr_bytes key);
 // All keys k with from <= k < to; none when from >= to. Costs what it removes: apply reads the keys
 // of the range, and refuses a range of more keys than one batch may hold (GR_ERR_INVALID, nothing
@@ -157,8 +165,9 @@ size_t gr_store_batch_bytes(const struct gr_store_batch *batch); // memory taken
 enum gr_store_change_kind { GR_STORE_PUT = 1, GR_STORE_DELETE = 2, GR_STORE_DELETE_RANGE = 3 };
 struct gr_store_change {
     enum gr_store_change_kind kind;
-    struct gr_bytes key;   // or `from`
-    struct gr_bytes value; // or `to`; empty for a delete
+    struct gr_bytes key;       // or `from`
+    struct gr_bytes value;     // or `to`; empty for a delete
+    struct gr_store_body body; // of a put; size 0: it has none
 };
 // Walks the changes in order: *offset starts at 0; false at the end.
 bool gr_store_batch_next(
