@@ -260,7 +260,8 @@ struct gr_store_write {
     const struct gr_hint *hint;    // hints that are kept, or with hint_remove, are no longer
     uint32_t hint_count;
     bool hint_remove;
-    bool pending_remove;                  // that row and those before it are deleted
+    bool may_split;      // its records may be stored as header and body (GR_SPOKEN_SPLIT)
+    bool pending_remove; // that row and those before it are deleted
     const struct gr_pending_row *pending; // or NULL
     const struct gr_garbage *garbage;     // these rows are deleted; or NULL
     int leftover; // +1: enter the key in the index of left-over contexts, -1: remove, 0: neither
