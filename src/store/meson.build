@@ -3,6 +3,7 @@ gr_store_sources = files(
     'batch.c',
     'dir.c',
     'journal.c',
+    'manifest.c',
     'memory.c',
     'rescue.c',
     'rocksdb.c',

@@ -8,6 +8,8 @@
 //   rescue-1  The damaged directory is only read. A file that cannot be linked is copied.
 //   rescue-2  A table with one bad block is left out whole, so this is the second choice: a store
 //       that opens is read as it is.
+//   rescue-3  RocksDB's repair turns the logs into tables and sets the unreadable tables aside. It then rejects the tables
+//       of several levels as corrupt. The directory therefore gets a manifest from manifest.c.
 //
 // Owns: the new directory, until it is handed over. Bounds: none; a file is copied in pieces of 1
 // MiB.
@@ -23,6 +25,7 @@
 #include <unistd.h>
 
 #include "store/dir.h"
+#include "store/manifest.h"
 #include "store/status.h"
 
 enum { PIECE_BYTES = 1 << 20, PATH_BYTES = 4096 };
@@ -113,8 +116,11 @@ enum gr_err gr_rescue_rocksdb(const char *dir, const char *copy, char *ret_why, 
     char *status = NULL;
     rocksdb_repair_db(options, copy, &status);
     rocksdb_options_destroy(options);
-    if (status == NULL)
-        return GR_OK;
+    if (status == NULL || gr_status_class(status, GR_ERR_IO) == GR_ERR_CORRUPT) { // rescue-3
+        rocksdb_free(status);
+        int number = gr_manifest_write(copy);
+        return number == 0 ? GR_OK : refuse(number, "write a manifest in", copy, ret_why, why_size);
+    }
     snprintf(ret_why, why_size, "Cannot recover any data from the store in %.280s (%.180s).", dir,
         status);
     bool full = gr_status_class(status, GR_ERR_CORRUPT) == GR_ERR_NO_SPACE;

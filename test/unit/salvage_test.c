@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "base/bytes.h"
+#include "base/random.h"
 #include "shell/os/log.h"
 #include "shell/storage/salvage.h"
 #include "shell/storage/verify.h"
@@ -340,6 +341,79 @@ static void test_no_current(void **state)
     assert_int_equal(salvage().records, KEYS);
 }
 
+enum { LEVEL_KEYS = 3000, LEVEL_VALUE_BYTES = 4000, LEVEL_ROUNDS = 4 };
+
+// The value starts with `round`, and does not compress.
+static void write_round(
+    struct gr_store *store, uint32_t number, uint8_t round, struct gr_random *random)
+{
+    char name[16];
+    uint64_t value[LEVEL_VALUE_BYTES / sizeof(uint64_t)] = {round};
+    for (size_t at = 1; at < GR_COUNT(value); at++)
+        value[at] = gr_random_next(random);
+    assert_true(snprintf(name, sizeof(name), "level%u", number) > 0);
+    struct gr_sibling sibling = {
+        .dot = {{first_id, 2}, 1 + round}, .value = gr_bytes(value, sizeof(value))};
+    struct gr_store_batch *batch = gr_store_batch_new();
+    gr_disk_write(
+        &(struct gr_store_write){.key = gr_key_make(gr_bytes_text("default"), gr_bytes_text(name)),
+            .record = &(struct gr_record){.sibling = &sibling, .count = 1}},
+        sibling.dot.actor, &(struct gr_disk_sink){.put = put, .remove = take, .host = batch});
+    uint64_t applied;
+    enum gr_err err;
+    while ((err = gr_store_apply_patiently(store, batch, &applied)) == GR_ERR_STALLED)
+        continue;
+    assert_int_equal(err, GR_OK);
+    gr_store_batch_free(batch);
+}
+
+static uint8_t stored_round(struct gr_store *store, uint32_t number)
+{
+    char name[16];
+    struct gr_arena arena = {0};
+    struct gr_store_value value;
+    struct gr_record record;
+    assert_true(snprintf(name, sizeof(name), "level%u", number) > 0);
+    struct gr_key key = gr_key_make(gr_bytes_text("default"), gr_bytes_text(name));
+    struct gr_bytes row_key = gr_disk_record_key(&arena, &key);
+    assert_int_equal(gr_store_get(store, row_key, GR_STORE_READ_ANY, &value), GR_OK);
+    assert_int_equal(gr_disk_read_record(row_key, value.bytes, false, &arena, &record), GR_OK);
+    uint8_t round = record.sibling[0].value.data[0];
+    gr_store_value_done(store, &value);
+    gr_arena_deinit(&arena);
+    return round;
+}
+
+// rescue-3. A small reserve gives the store several levels. Its latest writes are only in the log.
+static void test_several_levels(void **state)
+{
+    (void)state;
+    struct gr_store *store = NULL;
+    assert_int_equal(
+        gr_store_open(&gr_store_rocksdb, datadir.store_path,
+            &(struct gr_store_options){.reserve_bytes = 16 << 20}, &store, why, sizeof(why)),
+        GR_OK);
+    struct gr_random random;
+    gr_random_init(&random, 1);
+    uint8_t latest[LEVEL_KEYS] = {0};
+    for (uint32_t turn = 0; turn < LEVEL_ROUNDS * LEVEL_KEYS; turn++) {
+        uint32_t number = turn < LEVEL_KEYS ? turn : (uint32_t)gr_random_below(&random, LEVEL_KEYS);
+        write_round(store, number, ++latest[number], &random);
+    }
+    uint64_t synced;
+    assert_int_equal(gr_store_sync(store, &synced), GR_OK);
+    gr_store_close(store);
+    char path[512];
+    find_file("CURRENT", path);
+    assert_int_equal(unlink(path), 0);
+    want();
+    assert_int_equal(salvage().records, KEYS + LEVEL_KEYS);
+    store = open_store();
+    for (uint32_t number = 0; number < LEVEL_KEYS; number++)
+        assert_int_equal(stored_round(store, number), latest[number]);
+    gr_store_close(store);
+}
+
 static void test_a_bad_footer(void **state)
 {
     (void)state;
@@ -361,6 +435,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_crashes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_bad_block, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_no_current, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_several_levels, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_bad_footer, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
