@@ -28,7 +28,7 @@ void sim_audit_key(struct sim *sim, int n, int key)
         return;
     struct gr_arena arena = {0};
     struct gr_record stored = GR_RECORD_NOTHING;
-    enum gr_err err = sim_disk_read(&host->disk, at, &arena, &stored);
+    enum gr_err err = sim_disk_read_visible(&host->disk, partition, at, &arena, &stored);
     bool damaged = err == GR_ERR_CORRUPT || host->suspect[key];
     gr_assert(damaged || err == GR_OK || err == GR_ERR_NOT_FOUND);
     struct gr_record filled = gr_record_fill(&arena, &stored, gr_node_clock(host->node, partition));
@@ -93,7 +93,7 @@ static struct gr_record merged_state(
             continue;
         struct sim_node *host = &sim->node[owner[i]];
         struct gr_record stored = GR_RECORD_NOTHING;
-        (void)sim_disk_read(&host->disk, at, arena, &stored);
+        (void)sim_disk_read_visible(&host->disk, partition, at, arena, &stored);
         struct gr_record filled =
             gr_record_fill(arena, &stored, gr_node_clock(host->node, partition));
         merged = gr_record_merge(arena, &merged, &filled);

@@ -104,7 +104,8 @@ static void add_replica(
     walk(disk, GR_DISK_HOLDS, reading, on_holds);
     if (reading->dropping) // drop-1
         return;
-    if (sim_disk_read(disk, reading->key, arena, &state) == GR_ERR_CORRUPT) {
+    if (sim_disk_read_visible(disk, reading->partition, reading->key, arena, &state) ==
+        GR_ERR_CORRUPT) {
         copies->unreadable = true;
         return;
     }

@@ -51,7 +51,8 @@ static bool load_owed(void *host, struct gr_bytes key, struct gr_bytes value)
     struct gr_clock owed;
     enum gr_err err = gr_disk_read_owed(key, value, load->arena, &partition, &owed);
     gr_assert(err == GR_OK);
-    gr_node_load_owed(load->node, partition, &owed);
+    (key.data[0] == GR_DISK_STAGED ? gr_node_load_staged : gr_node_load_owed)(
+        load->node, partition, &owed);
     return true;
 }
 
@@ -112,9 +113,57 @@ void sim_disk_load(struct sim_disk *disk, struct gr_node *node)
     sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_HOLDS), &arena, load_holds, &load);
     sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_LEFTOVER), &arena, load_leftover, &load);
     sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_OWED), &arena, load_owed, &load);
+    sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_STAGED), &arena, load_owed, &load);
     sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_FLOOR), &arena, load_floor, &load);
     sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_HINT), &arena, load_hint, &load);
     sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_PENDING), &arena, load_pending, &load);
     sim_disk_walk(disk, gr_disk_range_kind(&arena, GR_DISK_GARBAGE), &arena, load_garbage, &load);
     gr_arena_deinit(&arena);
+}
+
+// ---- staged copies -----------------------------------------------------------------------------
+
+struct clocks {
+    struct gr_arena *arena;
+    uint32_t partition;
+    struct gr_clock own, staged;
+};
+
+static bool on_staged(void *host, struct gr_bytes key, struct gr_bytes value)
+{
+    struct clocks *clocks = host;
+    uint32_t partition;
+    struct gr_clock staged;
+    if (gr_disk_read_owed(key, value, clocks->arena, &partition, &staged) == GR_OK &&
+        partition == clocks->partition)
+        clocks->staged = staged;
+    return true;
+}
+
+static bool on_clock(void *host, struct gr_bytes key, struct gr_bytes value)
+{
+    struct clocks *clocks = host;
+    uint32_t partition;
+    struct gr_clock_row row;
+    if (gr_disk_read_clock(key, value, clocks->arena, &partition, &row) == GR_OK)
+        gr_clock_join(&clocks->own, &(struct gr_clock){.row = &row, .count = 1});
+    return true;
+}
+
+enum gr_err sim_disk_read_visible(struct sim_disk *disk, uint32_t partition,
+    const struct gr_key *key, struct gr_arena *arena, struct gr_record *ret)
+{
+    enum gr_err err = sim_disk_read(disk, key, arena, ret);
+    struct clocks clocks = {.arena = arena, .partition = partition};
+    if (err == GR_OK)
+        sim_disk_walk(disk, gr_disk_range_kind(arena, GR_DISK_STAGED), arena, on_staged, &clocks);
+    if (clocks.staged.count == 0)
+        return err;
+    sim_disk_walk(disk, gr_disk_range_clock(arena, partition), arena, on_clock, &clocks);
+    if (gr_staged_is_copy(ret, &clocks.own, &clocks.staged, NULL)) {
+        *ret = GR_RECORD_NOTHING;
+        err = GR_ERR_NOT_FOUND;
+    }
+    gr_clock_deinit(&clocks.own);
+    return err;
 }

@@ -70,6 +70,10 @@ static void build_nodes(struct sim *sim)
         draw_write_sizes(sim, &host->config);
         host->config.read_batch_max = turn % 2 == 0 ? 2 : GR_MATCH_KEYS_MAX;
         host->config.index_page_rows = turn % 3 == 0 ? 4 : 128;
+        if (sim->plan.seed % 4 != 0) {
+            host->config.stage_bytes = turn % 3 == 0 ? host->config.stage_bytes : 1;
+            host->config.trim_bytes = 1 + turn % 4 * 150;
+        }
         host->config.reads_to_share = (uint8_t)(turn % 3);
         host->config.durability = sim->plan.durability;
         host->config.background.target = gr_span_ms(400); // the network's delays are no load

@@ -92,6 +92,9 @@ void sim_disk_salvage(struct sim_disk *disk, uint32_t partitions, struct gr_rand
 // Walks a range of a snapshot; `row` returns false to stop.
 void sim_disk_walk(struct sim_disk *disk, struct gr_disk_range range, struct gr_arena *arena,
     bool (*row)(void *host, struct gr_bytes key, struct gr_bytes value), void *host);
+// Like sim_disk_read, but a staged copy is not found (staged_copy-2).
+enum gr_err sim_disk_read_visible(struct sim_disk *disk, uint32_t partition,
+    const struct gr_key *key, struct gr_arena *arena, struct gr_record *ret);
 // Tells a new node what the store holds.
 void sim_disk_load(struct sim_disk *disk, struct gr_node *node);
 

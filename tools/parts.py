@@ -100,7 +100,7 @@ TABLE = [
 
     # Models.
     Row("model/schedules model/ends model/horizon model/clocks model/types model/floors", "full asan"),
-    Row("model/bounded-clock-holds model/bounded-clock-needed model/staleness model/paging", "full"),
+    Row("model/bounded-clock-holds model/bounded-clock-needed model/staleness model/paging model/transfer", "full"),
     Row("model/schedules", "logic", f"{SCHEDULES} 2000", tap=True),
     Row("asan/model/schedules", "logic", f"{SCHEDULES} 600", build="asan", tap=True),
     Row("model/types", "logic", "test/model/merging.py 2000"),
@@ -108,6 +108,7 @@ TABLE = [
     Row("model/pages", "logic", "test/model/paging.py 2000"),
     Row("model/pages-canaries", "logic", "test/model/paging.py --canaries 1500"),
     Row("model/floors", "logic", "test/model/floors.py 20000"),
+    Row("model/transfer", "logic", "test/model/transfer.py 10000"),
     Row("model/staleness", "logic", "test/model/staleness.py 10000"),
     Row("model/staleness-canaries", "logic", "test/model/staleness.py --canaries 3000"),
     Row("tsan", "logic", "test/proof/threads tsan", "asan e2e node"),
@@ -115,7 +116,8 @@ TABLE = [
     # Compiled tests.
     Row("unit/votes", "full", build="release"),
     Row("unit/lean", "full", packages="valgrind", build="release"),
-    Row("store/crash unit/node unit/plan unit/flush unit/recovery unit/large_keys unit/large_types", "full asan"),
+    Row("store/crash unit/node unit/plan unit/flush unit/recovery unit/transfer unit/large_keys unit/large_types",
+        "full asan"),
     Row("store/* script/* unit/figure8", "short full asan"),
     Row("unit/* fuzz/*", "short asan logic"),
 

@@ -135,6 +135,16 @@ static const struct gr_metric persistence[] = {
         "The disk reserve in effect.", WHEN(has_disk), PRIVATE),
     GAUGE("gramme_disk_low", "gramme_disk_low", FLAG, disk_low,
         "1 while the free space is near or below the reserve.", WHEN(has_disk), PRIVATE),
+    COUNTER("gramme_disk_written_bytes", "gramme_disk_written_bytes_total", BYTES, disk_written_bytes,
+        "Bytes that the process has written to disks, including compactions.", PRIVATE),
+    GAUGE("gramme_store_tables", "gramme_store_tables", NONE, store_tables,
+        "Table files of the store.", PRIVATE),
+    GAUGE("gramme_store_tables_open_max", "gramme_store_tables_open_max", NONE, store_table_files,
+        "Table files that the open file limit lets the store keep open.", PRIVATE),
+    GAUGE("gramme_store_compaction_backlog_bytes", "gramme_store_compaction_backlog_bytes", BYTES, store_backlog_bytes,
+        "Estimate of the bytes that pending compactions will rewrite.", PRIVATE),
+    GAUGE("gramme_store_reads_queued", "gramme_store_reads_queued", NONE, store_reads_queued,
+        "Disk reads that wait for a reader thread.", PRIVATE),
 };
 #undef BASE
 

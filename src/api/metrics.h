@@ -131,6 +131,8 @@ struct gr_metrics {
     uint32_t run_seen;         // a later run of this store that peers have seen; 0: none
     uint64_t disk_free_bytes;  // UINT64_MAX: unknown
     uint64_t disk_reserve_bytes;
+    uint64_t disk_written_bytes, store_tables, store_table_files, store_backlog_bytes,
+        store_reads_queued;
     bool disk_low; // the free space is approaching the reserve, or is below it
     // Load: what is under way and what it takes, what was refused, and how background work fares.
     uint32_t requests, requests_waiting, requests_overdue, clients_slowed;

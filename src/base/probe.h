@@ -74,6 +74,11 @@
     X(OWNER_AGAIN,                                                                                 \
         "a node owned a partition again that it still had, and was given what it missed")          \
     X(TRANSFER_HELD, "an owner came to hold a partition")                                          \
+    X(PAGES_COLLECTED, "the repaired pages of a key were stored as one write")                     \
+    X(COPIES_STAGED, "copies were stored before the clock join")                                   \
+    X(STAGED_HIDDEN, "a staged copy counted as no record")                                         \
+    X(STAGED_USED, "a staged copy got the source's context")                                       \
+    X(WATCH_TRIMMED, "a watch dropped notes")                                                      \
     X(EXCHANGE_COPIED, "records were written as a page of the peer's had them")                    \
     X(LEAVE_UNCOVERED, "a former holder had what an owner lacked, and gave it")                    \
     X(PARTITION_DROPPED, "a former holder let a partition go")                                     \

@@ -407,6 +407,15 @@
     X(STORE_UNPROBED, "store-unprobed", "unit/health", "a store that gets no reads counts as recovered") \
     X(SLOW_CHOSEN, "slow-chosen", "unit/health", "commands go to a demoted coordinator") \
     X(SLOW_CLAIMS, "slow-claims", "unit/health", "a demoted node coordinates for its own clients") \
+    X(NEVER_STAGED, "never-staged", "unit/transfer", "all copies wait in memory for the clock join") \
+    X(STAGED_SHOWN, "staged-shown", "unit/transfer", "a staged copy counts as a record without its context") \
+    X(STAGED_UNUSED, "staged-unused", "unit/transfer", "each write of a staged copy postpones the clock join") \
+    X(REPLACED_UNOFFERED, "replaced-unoffered", "unit/transfer", "a key is not offered after a write has replaced its staged copy") \
+    X(NEVER_TRIMMED, "never-trimmed", "unit/transfer", "a watch keeps a note of every write") \
+    X(TRIM_UNSEEN, "trim-unseen", "unit/transfer", "a watch drops the note of a write that the peer lacks") \
+    X(TRIM_LATE, "trim-late", "unit/transfer", "a watch drops the note of a value that the peer has removed") \
+    X(REWRITTEN_UNVERIFIED, "rewritten-unverified", "script/exchange_rewritten_here", "a record that was lost and written again is offered unverified") \
+    X(PAGES_EXPOSED, "pages-exposed", "unit/transfer", "each repaired page of a key is stored at once") \
     X(STUCK_RUNS, "stuck-runs", "unit/claim", "a stuck command runs after its key was handed over") \
     X(SLOW_DECLINES, "slow-declines", "unit/health", "a demoted rival declines the claims of healthy nodes") \
     X(BOTH_GRANTED, "both-granted", "unit/health", "two nodes without a link both get a third one's grant") \

@@ -57,6 +57,7 @@ struct gr_partition {
     bool unswept;  // some row may be below one
 
     struct gr_clock clock;
+    struct gr_clock staged;      // staged_copy-1
     uint64_t counter;            // of this run's last dot here
     int64_t count;               // keys with siblings
     struct gr_sum sum;           // of the leaf hashes of all records
@@ -91,6 +92,8 @@ struct gr_partition {
     struct gr_instant caught_up;    // likewise, with only the reachable peers (missed-2)
     uint32_t dumped_leaf;           // dump_page-2: it counts as verified
     struct gr_instant dumped_until; // until then
+    const struct gr_clock *source;  // staged_copy-3: the exchange's copy of the source's clock,
+    gr_cursor source_end;           // for the keys below this cursor
     struct gr_coordination coordination;
 };
 
@@ -105,6 +108,7 @@ enum gr_timer_kind {
     GR_TIMER_SCHEDULE,
     GR_TIMER_RESUME,
     GR_TIMER_SERVE,
+    GR_TIMER_TRIM,
     GR_TIMER_JOB,
     GR_TIMER_TRANSFER,
     GR_TIMER_LEAVE,
@@ -252,7 +256,8 @@ struct gr_node {
     struct gr_map given;        // dots of writes that have not come (dots.c),
     struct gr_list givens;      // the same, oldest first
     struct gr_list spent;       // keys to be cleared up (spent.c), in the order of their writes
-    struct gr_owed **owed;      // one for each member that anything was owed to
+    struct gr_instant shrinks_until; // adopt-5
+    struct gr_owed **owed;           // one for each member that anything was owed to
     uint32_t owed_count;
     uint64_t hint_bytes;                  // of all what is owed
     struct gr_instant hints_arrive_until; // compare-6
@@ -292,6 +297,12 @@ static inline bool gr_node_is_wide(const struct gr_node *node, const struct gr_r
 {
     return write->folder != NULL &&
            (write->folder->shared != NULL || gr_wide_write_is(write, node->config.batch_elements));
+}
+
+// adopt-5. The error for a quorum above N.
+static inline enum gr_err gr_node_refuses_quorum(const struct gr_node *node, enum gr_err temporary)
+{
+    return gr_instant_reached(node->now, node->shrinks_until) ? GR_ERR_INVALID : temporary;
 }
 
 // wide_write-3. 0 for a write that is not wide.

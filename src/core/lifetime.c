@@ -29,6 +29,8 @@ struct gr_node_config gr_node_config_default(void)
         .read_batch_max = GR_MATCH_KEYS_MAX,
         .index_page_rows = 2048,
         .exchange_bytes = 8 << 20,
+        .stage_bytes = 2 << 20,
+        .trim_bytes = 256 << 10,
         .exchange_interval = gr_span_ms(10000),
         .exchange_grace = gr_span_ms(10000),
         .lag_interval = gr_span_ms(1000),
@@ -136,6 +138,7 @@ void gr_node_free(struct gr_node *node)
     gr_assert(node->lookups == 0 && node->givens.count == 0);
     for (uint32_t p = 0; p < node->ring->partitions; p++) {
         gr_clock_deinit(&node->partition[p].clock);
+        gr_clock_deinit(&node->partition[p].staged);
         gr_hook_memory(node->partition[p].leaf, 0);
         gr_keyspace_deinit(&node->partition[p].keyspace);
         gr_source_forget(&node->partition[p]);

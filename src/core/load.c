@@ -31,6 +31,13 @@ void gr_node_load_owed(struct gr_node *node, uint32_t partition, const struct gr
     gr_damage_load(node, partition, owed);
 }
 
+void gr_node_load_staged(struct gr_node *node, uint32_t partition, const struct gr_clock *staged)
+{
+    gr_assert(partition < node->ring->partitions);
+    gr_assert(!node->begun);
+    gr_clock_join(&node->partition[partition].staged, staged);
+}
+
 void gr_node_load_leftover(struct gr_node *node, uint32_t partition)
 {
     gr_assert(partition < node->ring->partitions);

@@ -131,7 +131,11 @@
        that have been late). `id` is the time of sending. */                                       \
     X(CHECK, 47, "check", GR_SPOKEN_HEALTH, on_check, check, NONE)                                 \
     /* check. */                                                                                   \
-    X(CHECKED, 48, "checked", GR_SPOKEN_HEALTH, gr_health_on_message, checked, NONE)
+    X(CHECKED, 48, "checked", GR_SPOKEN_HEALTH, gr_health_on_message, checked, NONE)     \
+    /* Asks for the receiver's clocks in the exchange `id`. */                                     \
+    X(TRIM, 49, "trim", GR_SPOKEN_STREAM, gr_trim_on_message, nothing, NONE)                       \
+    /* partition, and two clocks: the sender's snapshot, and its present one. */                   \
+    X(SEEN, 50, "seen", GR_SPOKEN_STREAM, gr_trim_on_message, join, NONE)
 // clang-format on
 
 #define GR_MESSAGE_TYPE(symbol, number, ...) GR_MSG_##symbol = (number),

@@ -243,6 +243,9 @@ static void on_timer(struct gr_node *node, struct gr_timer *timer)
     case GR_TIMER_RESUME:
         gr_schedule_resume(node);
         break;
+    case GR_TIMER_TRIM:
+        gr_trim_timer(node);
+        break;
     case GR_TIMER_SERVE:
         gr_serve_timer(node);
         break;

@@ -75,6 +75,8 @@ struct gr_node_config {
     uint32_t read_batch_max;     // reads that share a message, up to GR_MATCH_KEYS_MAX; 0: none do
     uint32_t index_page_rows;    // that background work reads from an index at once; at least 4
     size_t exchange_bytes;       // of the copies of one exchange, and of its keys
+    size_t stage_bytes;          // copy-3
+    size_t trim_bytes;           // trim-1
     uint64_t hint_bytes_max;     // of hints kept for others; over it this node does not stand in
     struct gr_span queue_wait_max; // a request that waited longer before its step: BUSY (node-5)
     struct gr_throttle_config background;
@@ -253,11 +255,13 @@ struct gr_store_write {
     struct gr_floors floors;     // that changed, of any partitions
     const struct gr_clock *owed; // with owed_changed: what the partition owes since it was damaged;
     bool owed_changed;           // NULL: nothing any more
-    const struct gr_holds *holds; // what the store holds from now on; NULL: as before
-    const struct gr_hint *hint;   // hints that are kept, or with hint_remove, are no longer
+    const struct gr_clock *staged; // staged_copy-1; empty: its row is deleted; NULL: as before
+    const struct gr_holds *holds;  // what the store holds from now on; NULL: as before
+    const struct gr_hint *hint;    // hints that are kept, or with hint_remove, are no longer
     uint32_t hint_count;
     bool hint_remove;
-    bool pending_remove;                  // that row and those before it are deleted
+    bool may_split;      // its records may be stored as header and body (GR_SPOKEN_SPLIT)
+    bool pending_remove; // that row and those before it are deleted
     const struct gr_pending_row *pending; // or NULL
     const struct gr_garbage *garbage;     // these rows are deleted; or NULL
     int leftover; // +1: enter the key in the index of left-over contexts, -1: remove, 0: neither
@@ -336,6 +340,11 @@ void gr_node_load_clock(
     struct gr_node *node, uint32_t partition, struct gr_actor actor, struct gr_interval interval);
 void gr_node_load_partition(
     struct gr_node *node, uint32_t partition, int64_t count, struct gr_sum sum);
+// The clock of the partition's staged copies (core/replica/exchange/staged_copy.c). It is borrowed.
+void gr_node_load_staged(struct gr_node *node, uint32_t partition, const struct gr_clock *staged);
+// staged_copy-1. `pending` is the dot of a write that is being applied to the record in steps, or NULL.
+bool gr_staged_is_copy(const struct gr_record *stored, const struct gr_clock *clock,
+    const struct gr_clock *staged, const struct gr_dot *pending);
 // What the partition owes (core/replica/damage.c). The clock is borrowed.
 void gr_node_load_owed(struct gr_node *node, uint32_t partition, const struct gr_clock *owed);
 void gr_node_load_floor(struct gr_node *node, const struct gr_floor *floor);

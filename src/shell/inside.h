@@ -530,9 +530,12 @@ struct gr_space {
     uint64_t reserve;      // bytes, in this run; 0: there is none
     bool warns, low;       // space-4, space-2
     bool refuses_rewrites; // space-6
+    bool is_narrow;        // space-7
     uint64_t written;      // gr_storage_written when the free space was last read
     struct gr_store_usage usage;
     uint64_t usage_ms;
+    uint32_t table_files; // that the store may keep open
+    bool lacks_files;     // the store has had more tables, and that was logged
     struct gr_reclaim reclaim;
     uint64_t key_began_ms, key_due_ms; // space-5: of the running compaction, or 0; of the next one
     bool wrote;                        // since gr_space_check
@@ -540,6 +543,7 @@ struct gr_space {
 
 // The reserve for a run that begins now.
 uint64_t gr_space_reserve(const struct gr_server *server);
+bool gr_space_is_narrow(const struct gr_server *server); // with that reserve (space-7)
 // The run has its store and its node.
 void gr_space_begin(struct gr_server *server);
 // In each round of a turn, outside a step.

@@ -74,6 +74,7 @@ gr_shell_sources = files(
     'storage/rows.c',
     'storage/salvage.c',
     'storage/scan.c',
+    'storage/crew.c',
     'storage/storage.c',
     'storage/store_thread.c',
     'storage/verify.c',

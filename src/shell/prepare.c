@@ -12,6 +12,7 @@
 #include "shell/server.h"
 
 enum {
+    MORE_TABLES = 1 << 16, // that the store keeps open if the limit allows it
     FILES_RESERVED = 700, // the store's tables (512), logs, peers and what the process needs itself
     CLIENTS_MIN = 16,
 };
@@ -177,19 +178,23 @@ int gr_prepare_files(struct gr_server *server)
     server->clients.max = wanted;
     server->clients.held_max = (size_t)gr_config_number(server->config, GR_SETTING_CLIENT_MEMORY);
     server->clients.overrun_min = gr_machine_budget((uint64_t)256 << 20, gr_machine_memory(""));
+    server->space.table_files = GR_STORE_TABLE_FILES;
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
         return GR_SERVER_OK;
     rlim_t reserved =
         FILES_RESERVED + (rlim_t)2 * server->roster.ring.member_count +
         GR_IO_THREAD_FILES * (rlim_t)gr_config_number(server->config, GR_SETTING_IO_THREADS);
     rlim_t need = wanted + reserved;
-    if (limit.rlim_cur < need + wanted) { // client-8
-        limit.rlim_cur = GR_MIN(need + wanted, limit.rlim_max);
+    if (limit.rlim_cur < need + wanted + MORE_TABLES) { // client-8
+        limit.rlim_cur = GR_MIN(need + wanted + MORE_TABLES, limit.rlim_max);
         if (setrlimit(RLIMIT_NOFILE, &limit) != 0)
             (void)getrlimit(RLIMIT_NOFILE, &limit);
     }
     if (limit.rlim_cur >= need) {
-        server->clients.ended_max = (uint32_t)GR_MIN(limit.rlim_cur - need, wanted);
+        rlim_t spare = limit.rlim_cur - need; // the store gets at least a quarter
+        server->clients.ended_max = (uint32_t)GR_MIN(spare - spare / 4, wanted);
+        server->space.table_files +=
+            (uint32_t)GR_MIN(spare - server->clients.ended_max, MORE_TABLES);
         return GR_SERVER_OK;
     }
     if (limit.rlim_cur < reserved + CLIENTS_MIN) {

@@ -229,6 +229,8 @@ static enum gr_err open_run(struct gr_server *server, char *ret_why, size_t why_
         .cache_bytes = (uint64_t)gr_config_number(server->config, GR_SETTING_CACHE),
         .buffer_bytes = gr_machine_memtables(gr_machine_memory("")),
         .reserve_bytes = server->space.reserve,
+        .is_narrow = gr_space_is_narrow(server),
+        .table_files = server->space.table_files,
         .partitions = server->cluster.partitions,
         .loop = &server->loop,
         .reclaim = &server->space.reclaim,

@@ -17,6 +17,8 @@
 //   space-6  A new TTL for a string leaves its old copy until a compaction. Such writes are refused
 //       below three quarters of the default reserve, or two thirds of what the engine needs. That need
 //       covers two compactions, so one still fits. Deletes must always have room.
+//   space-7  With less than NEAR_RESERVES reserves free, the store uses narrow levels. It returns to wide ones when
+//       another reserve is free.
 //
 // Owns: server->space.
 #include <inttypes.h>
@@ -57,6 +59,18 @@ uint64_t gr_space_reserve(const struct gr_server *server)
 }
 
 // space-4.
+// space-7.
+static bool is_narrow(const struct gr_space *space, const struct gr_volume *volume)
+{
+    return volume->free < (uint64_t)(NEAR_RESERVES + space->is_narrow) * space->reserve;
+}
+
+bool gr_space_is_narrow(const struct gr_server *server)
+{
+    struct gr_volume volume;
+    return gr_volume_read(data_of(server), &volume) && is_narrow(&server->space, &volume);
+}
+
 static void warn(struct gr_server *server, const struct gr_volume *volume)
 {
     struct gr_space *space = &server->space;
@@ -128,6 +142,17 @@ static void reclaim(struct gr_server *server)
     gr_arena_deinit(&arena);
 }
 
+static void warn_of_files(struct gr_space *space)
+{
+    if (space->lacks_files || space->usage.tables <= space->table_files)
+        return;
+    space->lacks_files = true;
+    gr_log(GR_LOG_WARN,
+        "the store has %u table files, but the open file limit leaves it only %u descriptors, so "
+        "reads are slower; raise the limit (ulimit -n) and restart the node",
+        space->usage.tables, space->table_files);
+}
+
 static void on_timer(uv_timer_t *timer);
 
 static void look(struct gr_server *server)
@@ -143,10 +168,13 @@ static void look(struct gr_server *server)
         (known && volume.free < NEAR_RESERVES * space->reserve)) {
         space->usage = gr_store_usage(gr_storage_store(server->storage));
         space->usage_ms = now;
+        warn_of_files(space);
     }
     if (known) {
         warn(server, &volume);
         keep_reserve(server, &volume);
+        space->is_narrow = is_narrow(space, &volume);
+        gr_store_narrow(gr_storage_store(server->storage), space->is_narrow);
         gr_storage_pause(server->storage,
             volume.free < space->reserve / 2 && space->usage.compacting); // space-3
     }

@@ -1,7 +1,8 @@
 // A list of changes, kept as one run of bytes that no engine owns.
 //
 // Each change is a kind (1 byte), two blocks (a length, then that many bytes): key and value, or
-// `from` and `to`, or key and nothing. An engine walks the run in order and does what it reads.
+// `from` and `to`, or key and nothing. With HAS_BODY in its kind, a struct gr_store_body follows.
+// An engine walks the run in order and does what it reads.
 // Whoever builds batches in a loop keeps one and clears it; clearing gives memory back only when
 // one rare big batch has left more of it than the next is likely to need.
 //
@@ -12,7 +13,7 @@
 #include "base/bytes.h"
 #include "store/store.h"
 
-enum { BATCH_BYTES_MAX = 1 << 30, KEPT_BYTES_MAX = 1 << 20 };
+enum { BATCH_BYTES_MAX = 1 << 30, KEPT_BYTES_MAX = 1 << 20, HAS_BODY = 0x80 };
 
 struct gr_store_batch {
     struct gr_writer run;
@@ -43,10 +44,10 @@ void gr_store_batch_clear(struct gr_store_batch *batch)
     batch->count = 0;
 }
 
-static void add(struct gr_store_batch *batch, enum gr_store_change_kind kind, struct gr_bytes key,
-    struct gr_bytes value)
+static void add(
+    struct gr_store_batch *batch, uint8_t kind, struct gr_bytes key, struct gr_bytes value)
 {
-    gr_write_u8(&batch->run, (uint8_t)kind);
+    gr_write_u8(&batch->run, kind);
     gr_write_block(&batch->run, key);
     gr_write_block(&batch->run, value);
     gr_assert(!batch->run.bad);
@@ -56,6 +57,17 @@ static void add(struct gr_store_batch *batch, enum gr_store_change_kind kind, st
 void gr_store_batch_put(struct gr_store_batch *batch, struct gr_bytes key, struct gr_bytes value)
 {
     add(batch, GR_STORE_PUT, key, value);
+}
+
+void gr_store_batch_put_parts(struct gr_store_batch *batch, struct gr_bytes key,
+    struct gr_bytes value, struct gr_store_body body)
+{
+    gr_assert(body.size > 0 && (size_t)body.at + body.size <= value.size);
+    add(batch, GR_STORE_PUT | HAS_BODY, key, value);
+    gr_write_u32(&batch->run, body.at);
+    gr_write_u32(&batch->run, body.size);
+    gr_write_u8(&batch->run, body.is_unchanged);
+    gr_assert(!batch->run.bad);
 }
 
 void gr_store_batch_delete(struct gr_store_batch *batch, struct gr_bytes key)
@@ -93,9 +105,16 @@ bool gr_store_batch_next(
         return false;
     size_t left = batch->run.size - *offset;
     struct gr_reader reader = gr_reader_of(gr_bytes(batch->run.data + *offset, left));
-    ret_change->kind = (enum gr_store_change_kind)gr_read_u8(&reader);
+    uint8_t kind = gr_read_u8(&reader);
+    ret_change->kind = (enum gr_store_change_kind)(kind & ~HAS_BODY);
     ret_change->key = gr_read_block(&reader, left);
     ret_change->value = gr_read_block(&reader, left);
+    ret_change->body = (struct gr_store_body){0};
+    if (kind & HAS_BODY) {
+        ret_change->body.at = gr_read_u32(&reader);
+        ret_change->body.size = gr_read_u32(&reader);
+        ret_change->body.is_unchanged = gr_read_u8(&reader);
+    }
     gr_assert(!reader.bad);
     *offset += left - gr_reader_left(&reader);
     return true;

@@ -12,6 +12,7 @@ gr_store_sources = files(
     'rocksdb_reclaim.c',
     'rocksdb_scan.c',
     'rocksdb_sync.c',
+    'split.c',
     'status.c',
     'store.c',
     'wal.c',
@@ -23,7 +24,7 @@ rocksdb_dep = cc.find_library('rocksdb', has_headers: 'rocksdb/c.h')
 # RocksDB's own C++ runtime, for rocksdb_sync.c. The full file name needs no C++ development package.
 cxx_runtime_dep = declare_dependency(link_args: '-l:libstdc++.so.6')
 
-gr_store_deps = [gr_base_dep, rocksdb_dep, cxx_runtime_dep, thread_dep]
+gr_store_deps = [gr_base_dep, rocksdb_dep, dependency('liblz4'), cxx_runtime_dep, thread_dep]
 gr_store_lib = static_library(
     'gr_store',
     gr_store_sources,

@@ -6,6 +6,7 @@
 #include <rocksdb/c.h>
 
 #include "base/arena.h"
+#include "base/bytes.h"
 #include "store/journal.h"
 #include "store/store.h"
 
@@ -25,6 +26,7 @@ struct gr_rocks {
     rocksdb_writebatch_t *scratch; // of the thread that applies
     struct gr_rocks_row *row;      // the same
     uint32_t row_count, row_room;
+    struct gr_writer split;      // the same
     struct gr_journal journal;   // the same
     char kept[8];                // first bytes of keys that go through it
     struct gr_journal_rows told; // where nothing may be written: what the journal says
@@ -36,6 +38,8 @@ struct gr_rocks {
     pthread_mutex_t log_lock; // taken after sync_lock
     size_t log_buffered;      // under log_lock: what the log's buffer holds, or more
     uint64_t errors;          // of work in the background, as they were counted last
+    uint64_t buffer_bytes;    // of all memtables
+    _Atomic bool is_narrow;   // see gr_store_narrow
     uint64_t slack_bytes;     // free space for the log, flushes and the writes in flight
     struct gr_arena reclaim_keys;
     struct gr_bytes reclaim_from, reclaim_to;
@@ -48,6 +52,7 @@ struct gr_rocks {
 // rocksdb_reclaim.c
 struct gr_store_usage gr_rocks_usage(struct gr_store *store);
 void gr_rocks_reclaim(struct gr_store *store, struct gr_bytes from, struct gr_bytes to);
+void gr_rocks_narrow(struct gr_store *store, bool is_narrow);
 bool gr_rocks_is_reclaiming(struct gr_store *store);
 void gr_rocks_reclaim_stop(struct gr_rocks *rocks);
 
@@ -59,7 +64,13 @@ void gr_rocks_grow_cache(
     struct gr_rocks *rocks); // before a read that may load blocks, on any thread
 // With those options. If it sets *ret_status, the caller still closes a result that is not NULL.
 rocksdb_t *gr_rocks_open_writable(const struct gr_rocks *rocks, const char *dir, char **ret_status);
-void gr_rocks_compress(struct gr_rocks *rocks, int how); // RocksDB's number of it
+struct gr_rocks_levels {
+    uint8_t compact_tables, slow_tables, stop_tables; // in level 0
+    uint8_t base_buffers;                             // the size of the base level, in buffer_bytes
+    uint8_t ratio;                                    // of the sizes of two levels
+};
+const struct gr_rocks_levels *gr_rocks_levels(const struct gr_rocks *rocks);
+void gr_rocks_apply_levels(struct gr_rocks *rocks); // to the open store; it waits for the disk
 
 // rocksdb_batch.c: what is written next, in rocks->scratch.
 void gr_rocks_batch_clear(struct gr_rocks *rocks);

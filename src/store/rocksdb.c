@@ -39,7 +39,7 @@
 //       nothing may be written, reads it from there.
 //
 // Bounds: cache_bytes for blocks, indexes and filters; buffer_bytes of recent
-// writes; a log of twice that; 512 open tables; 2 background threads; rocksdb_batch.c.
+// writes; a log of twice that; table_files open tables; 2 background threads; rocksdb_batch.c.
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
@@ -49,6 +49,7 @@
 #include "store/dir.h"
 #include "store/rescue.h"
 #include "store/rocks.h"
+#include "store/split.h"
 #include "store/status.h"
 #include "store/wal.h"
 
@@ -111,6 +112,7 @@ static void rocks_free(struct gr_rocks *rocks)
     gr_journal_rows_deinit(&rocks->told);
     rocksdb_writebatch_destroy(rocks->scratch);
     gr_hook_memory(rocks->row, 0);
+    gr_writer_deinit(&rocks->split);
     rocksdb_writeoptions_destroy(rocks->write_now);
     rocksdb_writeoptions_destroy(rocks->write_patiently);
     rocksdb_readoptions_destroy(rocks->read_cached);
@@ -238,7 +240,7 @@ static enum gr_err rocks_open(const char *dir, const struct gr_store_options *op
     if (status != NULL && strncmp(status, no_lz4, strlen(no_lz4)) == 0) {
         rocksdb_free(status);
         status = NULL;
-        gr_rocks_compress(rocks, rocksdb_no_compression);
+        rocksdb_options_set_compression(rocks->options, rocksdb_no_compression);
         rocks->db = open_files(rocks, dir, options->read_only, &status);
     }
     err = status == NULL ? take_journal(rocks, options, &status) : GR_OK;
@@ -277,13 +279,20 @@ static enum gr_err read_with(struct gr_rocks *rocks, const rocksdb_readoptions_t
     const char *data = rocksdb_pinnableslice_value(slice, &size);
     ret_value->bytes = gr_bytes(data, size);
     ret_value->owner = slice;
+    if (gr_split_is(ret_value->bytes)) {
+        ret_value->bytes = gr_split_read(ret_value->bytes);
+        ret_value->owner = (void *)ret_value->bytes.data;
+        rocksdb_pinnableslice_destroy(slice);
+    }
     return GR_OK;
 }
 
 static void rocks_value_done(struct gr_store *store, struct gr_store_value *value)
 {
     (void)store;
-    if (value->owner != NULL) // else the journal has it
+    if (value->owner == value->bytes.data) // it was split
+        gr_hook_memory(value->owner, 0);
+    else if (value->owner != NULL) // else the journal has it
         rocksdb_pinnableslice_destroy(value->owner);
 }
 
@@ -568,6 +577,7 @@ const struct gr_store_engine gr_store_rocksdb = {
     .settle = rocks_settle,
     .usage = gr_rocks_usage,
     .reclaim = gr_rocks_reclaim,
+    .narrow = gr_rocks_narrow,
     .is_reclaiming = gr_rocks_is_reclaiming,
     .rescue = gr_rescue_rocksdb,
     .trouble = rocks_trouble,

@@ -7,6 +7,8 @@
 //   rocksdb_batch-1  Rows are reordered only if no range delete lies between them, and of two rows
 //       with the same key only the last is passed. The result is the same as if each row had been
 //       written in its original order.
+//   rocksdb_batch-2  A value with an unchanged body is written as its header alone (split.c), unless its batch has the key
+//       twice. One of FULL_WRITES such values is written whole, because a read visits all headers since the last body.
 //
 // Owns: rocks->scratch and rocks->row, which belong to the thread that applies batches. Limits: the
 // range deletes of one batch expand to at most 64 MiB of point deletes; 1 MiB and ROWS_KEPT rows
@@ -14,25 +16,44 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "store/rocks.h"
+#include "store/split.h"
 
 enum {
     SCRATCH_BYTES_MAX = 1 << 20, // of the batch that is kept from one apply to the next
     RANGE_BYTES_MAX = 64 << 20,  // of a batch with the deletes that its ranges stand for
     ROWS_KEPT = 16384,
+    FULL_WRITES = 64,
 };
 
 // A put or a delete that waits for its place.
 struct gr_rocks_row {
     uint64_t head; // the key's first bytes, which tell nearly all of them apart
     struct gr_bytes key, value;
+    struct gr_store_body body;
     bool removed;
 };
 
+static void put_parts(
+    struct gr_rocks *rocks, struct gr_bytes key, struct gr_bytes value, struct gr_store_body body)
+{
+    struct gr_writer *stored = &rocks->split;
+    gr_writer_clear(stored);
+    gr_split_write(stored, value, body);
+    (body.is_unchanged ? rocksdb_writebatch_merge : rocksdb_writebatch_put)(
+        rocks->scratch, (const char *)key.data, key.size, (const char *)stored->data, stored->size);
+    if (stored->capacity > SCRATCH_BYTES_MAX)
+        gr_writer_deinit(stored);
+}
+
 void gr_rocks_put(void *host, struct gr_bytes key, struct gr_bytes value)
 {
-    rocksdb_writebatch_put(((struct gr_rocks *)host)->scratch, (const char *)key.data, key.size,
-        (const char *)value.data, value.size);
+    if (gr_split_is(value) && !gr_journal_is_own(key))
+        put_parts(host, key, value, (struct gr_store_body){0});
+    else
+        rocksdb_writebatch_put(((struct gr_rocks *)host)->scratch, (const char *)key.data, key.size,
+            (const char *)value.data, value.size);
 }
 
 void gr_rocks_remove(void *host, struct gr_bytes key)
@@ -73,8 +94,8 @@ static void add_row(struct gr_rocks *rocks, const struct gr_store_change *change
         rocks->row = gr_hook_memory(rocks->row, rocks->row_room * sizeof *rocks->row);
     }
     gr_assert(rocks->row != NULL && rocks->row_count < rocks->row_room);
-    rocks->row[rocks->row_count++] = (struct gr_rocks_row){
-        head_of(change->key), change->key, change->value, change->kind == GR_STORE_DELETE};
+    rocks->row[rocks->row_count++] = (struct gr_rocks_row){head_of(change->key), change->key,
+        change->value, change->body, change->kind == GR_STORE_DELETE};
 }
 
 // By key; of one key in the order of the batch, in whose run of bytes they stand.
@@ -105,8 +126,14 @@ static void give_rows(struct gr_rocks *rocks)
     for (uint32_t i = 0; i < count; i++) {
         if (i + 1 < count && gr_bytes_equal(row[i].key, row[i + 1].key))
             continue;
+        if (row[i].body.is_unchanged) // rocksdb_batch-2
+            row[i].body.is_unchanged =
+                (i == 0 || !gr_bytes_equal(row[i].key, row[i - 1].key)) &&
+                gr_hash64(gr_bytes(row[i].value.data, row[i].body.at), 0) % FULL_WRITES != 0;
         if (row[i].removed)
             gr_rocks_remove(rocks, row[i].key);
+        else if (row[i].body.size > 0)
+            put_parts(rocks, row[i].key, row[i].value, row[i].body);
         else
             gr_rocks_put(rocks, row[i].key, row[i].value);
     }

@@ -1,7 +1,7 @@
 // The RocksDB options for a store; see rocksdb.c for the behavior that the engine relies on.
 //
 // Limits: cache_bytes for blocks, indexes and filters; buffer_bytes for
-// memtables; twice that for the write-ahead log; 512 open tables; 2 background threads. A small
+// memtables; twice that for the write-ahead log; table_files open tables; 2 background threads. A small
 // reserve_bytes lowers the sizes of memtables, tables and compactions.
 #include <stdatomic.h>
 #include <stdio.h>
@@ -11,6 +11,7 @@
 
 #include "store/dir.h"
 #include "store/rocks.h"
+#include "store/split.h"
 
 enum {
     CACHE_BYTES_DEFAULT = 64 << 20,
@@ -18,23 +19,22 @@ enum {
     CACHE_BYTES_PER_READ = 16 << 10,
     BUFFER_BYTES_DEFAULT = 64 << 20,
     BUFFER_BYTES_MIN = 256 << 10,
-    BUFFER_PARTS = 4, // one is filled while others are written out
+    BUFFER_PARTS = 2,  // one is filled while the other is written out
+    MEMTABLES_MIN = 2, // in a part
     MEMTABLE_BYTES_MAX = 8 << 20,
     BLOCK_BYTES = 4 << 10,    // an uncached read decompresses one
     METADATA_BYTES = 4 << 10, // a part of an index or a filter
-    OPEN_FILES_MAX = 512,
     TABLE_SYNC_BYTES = 1 << 20,
     LOG_FILE_BYTES_MAX = 1 << 20,
     MANIFEST_BYTES_MAX = 16 << 20,
     LOG_LEVEL_WARN = 2,
     READ_TIER_CACHE = 1,
     RESERVE_BYTES_MIN = 16 << 20,
-    TABLE_BYTES_MAX = 64 << 20, // RocksDB's defaults
-    LEVEL_BYTES_MAX = 256 << 20,
-    LEVEL0_TABLES = 4,     // start a compaction
-    LEVEL0_TABLES_MAX = 6, // start one even during a restart
-    COMPACTOR_NICE = 2,    // two thirds of another thread's share of a busy CPU
-    REPLAY_NICE = 5,       // a third of it
+    TABLE_BYTES_MAX = 64 << 20, // RocksDB's default
+    REPLAY_TABLES = 2,          // more in level 0 start a compaction even during a restart
+    COMPACTION_READ_BYTES = 256 << 10,
+    COMPACTOR_NICE = 2, // two thirds of another thread's share of a busy CPU
+    REPLAY_NICE = 5,    // a third of it
 };
 
 static const double buffer_filter_share = 0.05; // of a memtable, in addition
@@ -91,14 +91,55 @@ static void set_table_options(struct gr_rocks *rocks, uint64_t cache_bytes)
     rocksdb_options_set_block_based_table_factory(rocks->options, rocks->table);
 }
 
-// Not what is written first: it is merged into the next level soon, and compressed there.
-void gr_rocks_compress(struct gr_rocks *rocks, int how)
+// Wide levels halve the bytes that compactions write, but one compaction needs about twice the free space.
+const struct gr_rocks_levels *gr_rocks_levels(const struct gr_rocks *rocks)
 {
-    int level[GR_ROCKS_LEVELS];
-    for (int i = 0; i < GR_ROCKS_LEVELS; i++)
-        level[i] = i == 0 ? rocksdb_no_compression : how;
-    rocksdb_options_set_compression(rocks->options, how);
-    rocksdb_options_set_compression_per_level(rocks->options, level, GR_ROCKS_LEVELS);
+    static const struct gr_rocks_levels wide = {12, 28, 44, 4, 5}, narrow = {2, 10, 18, 2, 10};
+    return atomic_load(&rocks->is_narrow) ? &narrow : &wide;
+}
+
+static void set_levels(struct gr_rocks *rocks)
+{
+    const struct gr_rocks_levels *levels = gr_rocks_levels(rocks);
+    rocksdb_options_set_level0_file_num_compaction_trigger(rocks->options, levels->compact_tables);
+    rocksdb_options_set_level0_slowdown_writes_trigger(rocks->options, levels->slow_tables);
+    rocksdb_options_set_level0_stop_writes_trigger(rocks->options, levels->stop_tables);
+    rocksdb_options_set_max_bytes_for_level_base(
+        rocks->options, levels->base_buffers * rocks->buffer_bytes);
+    rocksdb_options_set_max_bytes_for_level_multiplier(rocks->options, levels->ratio);
+}
+
+struct named_number {
+    const char *name;
+    uint64_t number;
+};
+
+static char *change_options(rocksdb_t *db, const struct named_number *option, size_t count)
+{
+    enum { OPTIONS_MAX = 5 };
+    char text[OPTIONS_MAX][24], *status = NULL;
+    const char *names[OPTIONS_MAX], *values[OPTIONS_MAX];
+    gr_assert(count <= OPTIONS_MAX);
+    for (size_t i = 0; i < count; i++) {
+        (void)snprintf(text[i], sizeof text[i], "%llu", (unsigned long long)option[i].number);
+        names[i] = option[i].name;
+        values[i] = text[i];
+    }
+    rocksdb_set_options(db, (int)count, names, values, &status);
+    return status;
+}
+
+void gr_rocks_apply_levels(struct gr_rocks *rocks)
+{
+    const struct gr_rocks_levels *levels = gr_rocks_levels(rocks);
+    const struct named_number options[] = {
+        {"level0_file_num_compaction_trigger", levels->compact_tables},
+        {"level0_slowdown_writes_trigger", levels->slow_tables},
+        {"level0_stop_writes_trigger", levels->stop_tables},
+        {"max_bytes_for_level_base", levels->base_buffers * rocks->buffer_bytes},
+        {"max_bytes_for_level_multiplier", levels->ratio}};
+    // The options are in effect even if their file could not be written.
+    rocksdb_free(change_options(rocks->db, options, GR_COUNT(options)));
 }
 
 struct nice_call {
@@ -168,7 +209,6 @@ static uint64_t fit_reserve(rocksdb_options_t *options, uint64_t reserve)
 {
     reserve = GR_MAX(reserve, RESERVE_BYTES_MIN);
     rocksdb_options_set_target_file_size_base(options, GR_MIN(reserve / 32, TABLE_BYTES_MAX));
-    rocksdb_options_set_max_bytes_for_level_base(options, GR_MIN(reserve / 4, LEVEL_BYTES_MAX));
     rocksdb_options_set_max_compaction_bytes(options, reserve / 6);
     return reserve / 8;
 }
@@ -178,21 +218,20 @@ static uint64_t fit_reserve(rocksdb_options_t *options, uint64_t reserve)
 static void set_memtables(rocksdb_options_t *options, uint64_t buffer_bytes)
 {
     uint64_t part = buffer_bytes / BUFFER_PARTS;
-    int count = (int)((part + MEMTABLE_BYTES_MAX - 1) / MEMTABLE_BYTES_MAX);
+    int count = GR_MAX((int)((part + MEMTABLE_BYTES_MAX - 1) / MEMTABLE_BYTES_MAX), MEMTABLES_MIN);
     rocksdb_options_set_write_buffer_size(options, part / (uint64_t)count);
     rocksdb_options_set_min_write_buffer_number_to_merge(options, count);
     rocksdb_options_set_max_write_buffer_number(options, BUFFER_PARTS * count);
 }
 
 // The number of tables in level 0 that starts a compaction until the store is closed.
-static long trigger_after_replay(rocksdb_t *db)
+static uint64_t trigger_after_replay(rocksdb_t *db, uint64_t usual)
 {
     char *text = rocksdb_property_value(db, "rocksdb.num-files-at-level0");
     gr_assert(text != NULL);
-    long tables = strtol(text, NULL, 10);
+    uint64_t tables = strtoull(text, NULL, 10);
     rocksdb_free(text);
-    bool compacts = tables >= LEVEL0_TABLES_MAX;
-    return compacts ? LEVEL0_TABLES : GR_MAX(tables + 1, (long)LEVEL0_TABLES);
+    return tables >= usual + REPLAY_TABLES ? usual : GR_MAX(tables + 1, usual);
 }
 
 // Replaying the log writes a table for each memtable. These tables would start a compaction just when the node
@@ -205,20 +244,19 @@ rocksdb_t *gr_rocks_open_writable(const struct gr_rocks *rocks, const char *dir,
     // Both need spare disk space. The next log preallocates the size of a memtable. A new store has no log to
     // replay. It skips the check for that space, which can make the file system discard a gigabyte.
     bool is_new = gr_store_dir_look(dir, NULL, 0) == GR_ERR_NOT_FOUND;
-    if (count == 1 || is_new || !gr_store_dir_has(dir, rocks->slack_bytes))
+    if (is_new || !gr_store_dir_has(dir, rocks->slack_bytes))
         return open_and_replay(options, dir, ret_status);
+    uint8_t tables = gr_rocks_levels(rocks)->compact_tables;
     rocksdb_options_set_write_buffer_size(options, bytes * count);
-    rocksdb_options_set_level0_file_num_compaction_trigger(options, LEVEL0_TABLES_MAX);
+    rocksdb_options_set_level0_file_num_compaction_trigger(options, tables + REPLAY_TABLES);
     rocksdb_t *db = open_and_replay(options, dir, ret_status);
     rocksdb_options_set_write_buffer_size(options, bytes);
-    rocksdb_options_set_level0_file_num_compaction_trigger(options, LEVEL0_TABLES);
+    rocksdb_options_set_level0_file_num_compaction_trigger(options, tables);
     if (db == NULL)
         return NULL;
-    char size[24], trigger[24];
-    (void)snprintf(size, sizeof size, "%zu", bytes);
-    (void)snprintf(trigger, sizeof trigger, "%ld", trigger_after_replay(db));
-    const char *names[] = {"write_buffer_size", "level0_file_num_compaction_trigger"};
-    rocksdb_set_options(db, 2, names, (const char *[]){size, trigger}, ret_status);
+    const struct named_number usual[] = {{"write_buffer_size", bytes},
+        {"level0_file_num_compaction_trigger", trigger_after_replay(db, tables)}};
+    *ret_status = change_options(db, usual, GR_COUNT(usual));
     return db;
 }
 
@@ -247,13 +285,19 @@ void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options 
         uint64_t limit = fit_reserve(rocks->options, options->reserve_bytes);
         buffer_bytes = GR_MIN(buffer_bytes, limit);
     }
+    rocks->buffer_bytes = buffer_bytes;
     rocks->slack_bytes = 5 * buffer_bytes;
+    atomic_store(&rocks->is_narrow, options->is_narrow);
+    set_levels(rocks);
+    rocksdb_options_compaction_readahead_size(rocks->options, COMPACTION_READ_BYTES);
     set_table_options(rocks, cache_bytes);
+    gr_split_set_merge_operator(rocks->options);
+    gr_writer_init(&rocks->split, SIZE_MAX);
     rocksdb_options_set_create_if_missing(rocks->options, options->create);
     rocksdb_options_set_manual_wal_flush(rocks->options, 1);
     rocksdb_options_set_wal_recovery_mode(rocks->options, rocksdb_point_in_time_recovery);
     rocksdb_options_set_paranoid_checks(rocks->options, !options->damaged);
-    gr_rocks_compress(rocks, rocksdb_lz4_compression);
+    rocksdb_options_set_compression(rocks->options, rocksdb_lz4_compression);
     set_memtables(rocks->options, buffer_bytes);
     // Most keys that are read were not written just now: a filter says so sooner than a search.
     rocksdb_options_set_memtable_prefix_bloom_size_ratio(rocks->options, buffer_filter_share);
@@ -264,7 +308,8 @@ void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options 
     rocks->env = rocksdb_create_default_env();
     start_threads(rocks->env);
     rocksdb_options_set_env(rocks->options, rocks->env);
-    rocksdb_options_set_max_open_files(rocks->options, OPEN_FILES_MAX);
+    rocksdb_options_set_max_open_files(
+        rocks->options, (int)GR_MAX(options->table_files, GR_STORE_TABLE_FILES));
     // Else a table of many MiB reaches the disk at once, and a sync of the log waits behind it.
     rocksdb_options_set_bytes_per_sync(rocks->options, TABLE_SYNC_BYTES);
     rocksdb_options_set_max_manifest_file_size(rocks->options, MANIFEST_BYTES_MAX);

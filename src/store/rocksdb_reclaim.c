@@ -1,13 +1,14 @@
 // Reports the disk usage of the `rocksdb` engine, and reclaims space with manual compactions.
 //
-// A manual compaction is a blocking call, so it runs on its own thread. RocksDB divides it into
+// A manual compaction is a blocking call, so it runs on its own thread, as does a change of the levels.
+// RocksDB divides it into
 // steps of max_compaction_bytes. Its failures are detected by the periodic check for background
 // errors (rocksdb-9).
 //
 // Owns: that thread and its key range.
-#include "store/rocks.h"
+#include <stdatomic.h>
 
-enum { LEVEL_RATIO = 10 }; // RocksDB's max_bytes_for_level_multiplier
+#include "store/rocks.h"
 
 static void *compact(void *arg)
 {
@@ -38,6 +39,23 @@ void gr_rocks_reclaim(struct gr_store *store, struct gr_bytes from, struct gr_by
     rocks->reclaims = pthread_create(&rocks->reclaimer, NULL, compact, rocks) == 0;
 }
 
+static void *apply_levels(void *rocks)
+{
+    gr_rocks_apply_levels(rocks);
+    return NULL;
+}
+
+void gr_rocks_narrow(struct gr_store *store, bool is_narrow)
+{
+    struct gr_rocks *rocks = (struct gr_rocks *)store;
+    if (atomic_load(&rocks->is_narrow) == is_narrow || gr_rocks_is_reclaiming(store))
+        return;
+    atomic_store(&rocks->is_narrow, is_narrow);
+    rocks->reclaims = pthread_create(&rocks->reclaimer, NULL, apply_levels, rocks) == 0;
+    if (!rocks->reclaims)
+        atomic_store(&rocks->is_narrow, !is_narrow);
+}
+
 void gr_rocks_reclaim_stop(struct gr_rocks *rocks)
 {
     if (rocks->reclaims) {
@@ -54,10 +72,11 @@ void gr_rocks_reclaim_stop(struct gr_rocks *rocks)
 // level calls for, and all levels above it may have been merged into it by then.
 static uint64_t largest_compaction(struct gr_rocks *rocks, const uint64_t *level_bytes)
 {
-    uint64_t base_max = rocksdb_options_get_max_bytes_for_level_base(rocks->options), bytes = 0;
+    const struct gr_rocks_levels *levels = gr_rocks_levels(rocks);
+    uint64_t base_max = levels->base_buffers * rocks->buffer_bytes, bytes = 0;
     int base = GR_ROCKS_LEVELS - 1;
     for (uint64_t size = level_bytes[base]; base > 1 && size > base_max; base--)
-        size /= LEVEL_RATIO;
+        size /= levels->ratio;
     for (int level = 0; level <= base; level++)
         bytes += level_bytes[level];
     return bytes;
@@ -76,7 +95,10 @@ struct gr_store_usage gr_rocks_usage(struct gr_store *store)
         usage.rows += rocksdb_livefiles_entries(files, i);
         usage.tombstones += rocksdb_livefiles_deletions(files, i);
     }
+    usage.tables = (uint32_t)rocksdb_livefiles_count(files);
     rocksdb_livefiles_destroy(files);
+    rocksdb_property_int(
+        rocks->db, "rocksdb.estimate-pending-compaction-bytes", &usage.backlog_bytes);
     // Twice, because a scan can keep the inputs of one compaction on disk during the next.
     usage.needed_bytes = 2 * largest_compaction(rocks, level_bytes) + rocks->slack_bytes;
     rocksdb_property_int(rocks->db, "rocksdb.num-running-compactions", &running);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "store/rocks.h"
+#include "store/split.h"
 
 struct rocks_snapshot {
     const rocksdb_snapshot_t *snapshot;
@@ -21,6 +22,7 @@ struct rocks_scan {
     bool passed;             // the iterator's row was shown, or is outdated
     enum gr_err end;         // what every call answers once over
     uint64_t skipped_before; // skipped_here() when the scan began
+    void *joined;            // owned: the value of the latest split row
     size_t from_size, to_size;
     char bounds[]; // from, then to
 };
@@ -136,6 +138,11 @@ static bool next_row(struct rocks_scan *scan, const struct gr_journal_row **ret_
         size_t size = 0;
         const char *bytes = rocksdb_iter_value(scan->iterator, &size);
         *ret_value = gr_bytes(bytes, size);
+        if (gr_split_is(*ret_value)) {
+            gr_hook_memory(scan->joined, 0);
+            *ret_value = gr_split_read(*ret_value);
+            scan->joined = (void *)ret_value->data;
+        }
     } else if (told != NULL && has_failed(scan->iterator))
         return false; // what lies before the journal's row is unknown
     int order = told == NULL ? -1 : scan->passed ? gr_bytes_compare(*ret_key, told->key) : 1;
@@ -178,5 +185,6 @@ void gr_rocks_scan_close(struct gr_store_scan *base)
     if (scan->iterator != NULL)
         rocksdb_iter_destroy(scan->iterator);
     rocksdb_readoptions_destroy(scan->read);
+    gr_hook_memory(scan->joined, 0);
     gr_hook_memory(scan, 0);
 }

@@ -82,6 +82,12 @@ void gr_store_reclaim(struct gr_store *store, struct gr_bytes from, struct gr_by
         store->engine->reclaim(store, from, to);
 }
 
+void gr_store_narrow(struct gr_store *store, bool is_narrow)
+{
+    if (store->engine->narrow != NULL)
+        store->engine->narrow(store, is_narrow);
+}
+
 bool gr_store_is_reclaiming(struct gr_store *store)
 {
     return store->engine->is_reclaiming != NULL && store->engine->is_reclaiming(store);

@@ -30,14 +30,18 @@ struct gr_store_batch;
 struct gr_store_snapshot;
 struct gr_store_scan;
 
+enum { GR_STORE_TABLE_FILES = 512 };
+
 struct gr_store_options {
     uint64_t cache_bytes;  // block cache and the like; 0 = the engine's default (64 MiB)
     uint64_t buffer_bytes; // unsorted recent writes kept in memory; 0 = the engine's default
     // Free disk space that the caller keeps for the engine's own work; 0 = any amount.
     uint64_t reserve_bytes;
-    bool create;    // make the store when the directory holds none; else GR_ERR_NOT_FOUND
-    bool read_only; // nothing in the directory changes; apply and sync fail (GR_ERR_INVALID)
-    bool damaged;   // with read_only: opened although not all of it can be
+    uint32_t table_files; // that may be open at once; 0 = GR_STORE_TABLE_FILES
+    bool is_narrow;       // see gr_store_narrow
+    bool create;          // make the store when the directory holds none; else GR_ERR_NOT_FOUND
+    bool read_only;       // nothing in the directory changes; apply and sync fail (GR_ERR_INVALID)
+    bool damaged;         // with read_only: opened although not all of it can be
 };
 
 // A value read from a store. `bytes` is valid until gr_store_value_done; every successful get is
@@ -56,6 +60,8 @@ struct gr_store_usage {
     uint64_t bytes;            // of its files, without the log
     uint64_t rows, tombstones; // in them; `rows` includes the tombstones
     uint64_t needed_bytes;     // of free space, for its next compaction and its buffers
+    uint64_t backlog_bytes;    // that compactions have yet to rewrite, as an estimate
+    uint32_t tables;
     bool compacting;
 };
 
@@ -89,6 +95,7 @@ struct gr_store_engine {
     // NULL: an engine without files.
     struct gr_store_usage (*usage)(struct gr_store *store);
     void (*reclaim)(struct gr_store *store, struct gr_bytes from, struct gr_bytes to);
+    void (*narrow)(struct gr_store *store, bool is_narrow);
     bool (*is_reclaiming)(struct gr_store *store);
     enum gr_err (*rescue)(const char *dir, const char *copy, char *ret_why, size_t why_size);
     // Why the last failure happened, in the engine's words; "" when none did. Valid until the next
@@ -137,6 +144,14 @@ struct gr_store_batch *gr_store_batch_new(void);
 void gr_store_batch_free(struct gr_store_batch *batch);
 void gr_store_batch_clear(struct gr_store_batch *batch);
 void gr_store_batch_put(struct gr_store_batch *batch, struct gr_bytes key, struct gr_bytes value);
+// The large part of a value, which an engine may store apart from the rest.
+struct gr_store_body {
+    uint32_t at, size;
+    bool is_unchanged; // the key's present value has the same body, and as many bytes after it
+};
+// Works like gr_store_batch_put. Release 0.4.0 cannot read a store that has such a value.
+void gr_store_batch_put_parts(struct gr_store_batch *batch, struct gr_bytes key,
+    struct gr_bytes value, struct gr_store_body body);
 void gr_store_batch_delete(struct gr_store_batch *batch, struct gr_bytes key);
 // All keys k with from <= k < to; none when from >= to. Costs what it removes: apply reads the keys
 // of the range, and refuses a range of more keys than one batch may hold (GR_ERR_INVALID, nothing
@@ -150,8 +165,9 @@ size_t gr_store_batch_bytes(const struct gr_store_batch *batch); // memory taken
 enum gr_store_change_kind { GR_STORE_PUT = 1, GR_STORE_DELETE = 2, GR_STORE_DELETE_RANGE = 3 };
 struct gr_store_change {
     enum gr_store_change_kind kind;
-    struct gr_bytes key;   // or `from`
-    struct gr_bytes value; // or `to`; empty for a delete
+    struct gr_bytes key;       // or `from`
+    struct gr_bytes value;     // or `to`; empty for a delete
+    struct gr_store_body body; // of a put; size 0: it has none
 };
 // Walks the changes in order: *offset starts at 0; false at the end.
 bool gr_store_batch_next(
@@ -194,6 +210,9 @@ struct gr_store_usage gr_store_usage(struct gr_store *store);
 // that are left. One range is done at a time. Both are called from the thread that closes.
 void gr_store_reclaim(struct gr_store *store, struct gr_bytes from, struct gr_bytes to);
 bool gr_store_is_reclaiming(struct gr_store *store);
+// A narrow store needs less free space for its compactions, and writes more bytes. The change counts as reclaiming,
+// and the call does nothing while the store is reclaiming.
+void gr_store_narrow(struct gr_store *store, bool is_narrow);
 
 // ---- snapshots and scans -------------------------------------------------------------------
 

@@ -99,6 +99,11 @@ test(
 # Flushing: the rules hold, and each is needed.
 test('floors', find_program('python3'), args: files('floors.py'), suite: 'model', timeout: 240)
 
+# Streamed transfers, likewise.
+if get_option('b_sanitize') == 'none'
+    test('transfer', find_program('python3'), args: files('transfer.py'), suite: 'model', timeout: 240)
+endif
+
 # Bounded reads and paged keys. `make proof` runs more schedules, and shows that each rule is needed.
 if get_option('b_sanitize') == 'none'
     test('staleness', find_program('python3'), args: [files('staleness.py'), '100'], suite: 'model', timeout: 240)

@@ -40,6 +40,7 @@ store_failing_exe = executable(
 )
 store_options_exe = executable('store-options', files('options.c'), store_test_support, dependencies: store_test_deps)
 store_closing_exe = executable('store-closing', files('closing.c'), store_test_support, dependencies: store_test_deps)
+store_split_exe = executable('store-split', files('split.c'), store_test_support, dependencies: store_test_deps)
 store_status_exe = executable('store-status', files('status.c'), dependencies: store_test_deps)
 
 foreach engine : ['memory', 'rocksdb']
@@ -72,5 +73,6 @@ test('store options', store_options_exe, suite: 'store', protocol: 'tap', env: t
 test('store closing', store_closing_exe, suite: 'store', protocol: 'tap', env: test_env, timeout: 150)
 test('store failing', store_failing_exe, suite: 'store', protocol: 'tap', env: test_env)
 test('store journal', store_journal_exe, suite: 'store', protocol: 'tap', env: test_env)
+test('store split', store_split_exe, suite: 'store', protocol: 'tap', env: test_env, timeout: 120)
 test('store status', store_status_exe, suite: 'store', protocol: 'tap', env: test_env)
 test('store wal', store_wal_exe, suite: 'store', protocol: 'tap', env: test_env)

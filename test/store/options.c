@@ -1,5 +1,6 @@
 // Tests the options of the rocksdb engine that change while a store is open.
 #include <glob.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +10,7 @@
 #include "test/store/support.h"
 
 enum { CACHE_BYTES = 2 << 20, TABLES = 8, ROWS = 300, KEY_BYTES = 1000, VALUE_BYTES = 4096 };
+enum { LEVEL0_TABLES = 12 }; // start a compaction
 
 // Long keys with a common prefix make a large index.
 static struct gr_bytes make_key(uint8_t *key, uint32_t number)
@@ -116,7 +118,7 @@ static void test_compaction_waits_for_a_flush(void **state)
 {
     (void)state;
     rocksdb_flushoptions_t *flush = rocksdb_flushoptions_create();
-    for (unsigned tables = 2; tables <= 5; tables++) {
+    for (unsigned tables = LEVEL0_TABLES - 2; tables <= LEVEL0_TABLES + 1; tables++) {
         test_dir_make();
         struct gr_store *store = open_after_restarts(tables);
         assert_true(keeps_tables(store, tables));
@@ -124,7 +126,7 @@ static void test_compaction_waits_for_a_flush(void **state)
         char *status = NULL;
         rocksdb_flush(((struct gr_rocks *)store)->db, flush, &status);
         assert_null(status);
-        assert_int_equal(keeps_tables(store, tables + 1), tables + 1 < 4);
+        assert_int_equal(keeps_tables(store, tables + 1), tables + 1 < LEVEL0_TABLES);
         gr_store_close(store);
         test_dir_remove();
     }
@@ -135,8 +137,22 @@ static void test_restarts_cannot_accumulate_tables(void **state)
 {
     (void)state;
     test_dir_make();
-    struct gr_store *store = open_after_restarts(6);
-    assert_false(keeps_tables(store, 6));
+    struct gr_store *store = open_after_restarts(LEVEL0_TABLES + 2);
+    assert_false(keeps_tables(store, LEVEL0_TABLES + 2));
+    gr_store_close(store);
+    test_dir_remove();
+}
+
+static void test_a_narrow_store_compacts_early(void **state)
+{
+    (void)state;
+    test_dir_make();
+    struct gr_store *store = open_after_restarts(3);
+    assert_true(keeps_tables(store, 3));
+    gr_store_narrow(store, true);
+    while (gr_store_is_reclaiming(store))
+        sched_yield();
+    assert_false(keeps_tables(store, 3));
     gr_store_close(store);
     test_dir_remove();
 }
@@ -182,6 +198,7 @@ int main(void)
         cmocka_unit_test(test_log_becomes_one_table),
         cmocka_unit_test(test_compaction_waits_for_a_flush),
         cmocka_unit_test(test_restarts_cannot_accumulate_tables),
+        cmocka_unit_test(test_a_narrow_store_compacts_early),
         cmocka_unit_test(test_priority_of_the_replay_is_not_inherited)};
     return cmocka_run_group_tests_name("options", tests, NULL, NULL);
 }

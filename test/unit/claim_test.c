@@ -86,6 +86,33 @@ static void a_stuck_command_follows_the_claimant(void)
     trio_expect(C, "GET k", "acb");
 }
 
+// adopt-5. R and W are 3.
+static void n_shrinks_during_a_claim(void)
+{
+    trio_drop(GR_MSG_BID, true);
+    trio_begin(A, "APPEND k a");
+    trio_pass(10);
+    trio_ring("AB", "ABC");
+    trio_drop(GR_MSG_BID, false);
+    trio_expect(A, "", "-TRYAGAIN");
+    trio_expect(A, "APPEND k a", "1");
+}
+
+// adopt-5. The read of the block needs three answers, and is repeated after its timeout.
+static void n_shrinks_during_a_block(void)
+{
+    trio_expect(A, "APPEND k a", "1");
+    trio_expect(A, "MULTI", "OK");
+    trio_expect(A, "SET k b", "QUEUED");
+    trio_drop(GR_MSG_STATE, true);
+    trio_begin(A, "EXEC");
+    trio_pass(10);
+    trio_ring("AB", "ABC");
+    trio_drop(GR_MSG_STATE, false);
+    trio_expect(A, "", "-NOTDONE");
+    trio_expect(A, "GET k", "a");
+}
+
 // claim-4.
 static void claims_do_not_deadlock(void)
 {
@@ -255,6 +282,8 @@ int main(void)
         {"a waiting reply refuses no claim", a_waiting_reply_refuses_no_claim, 2, {GR_CANARY_NONE}},
         {"a stuck command follows the claimant", a_stuck_command_follows_the_claimant, 2,
             {GR_CANARY_STUCK_RUNS}},
+        {"N shrinks during a claim", n_shrinks_during_a_claim, 3, {0}},
+        {"N shrinks during a block", n_shrinks_during_a_block, 3, {0}},
         {"claims do not deadlock", claims_do_not_deadlock, 2, {GR_CANARY_CLAIM_WAITS}},
         {"a slow rival is awaited", a_slow_rival_is_awaited, 2, {GR_CANARY_UNCLAIMED}},
         {"a slow claim overlaps the read", a_slow_claim_overlaps_the_read, 2,

@@ -96,9 +96,11 @@ static inline void add_entropy(
         add_clocks(random, arena, m, m->partition_count);
     if (type == GR_MSG_BEGUN || type == GR_MSG_JOIN)
         add_clocks(random, arena, m, 1);
+    if (type == GR_MSG_SEEN)
+        add_clocks(random, arena, m, 2);
     if (type == GR_MSG_BEGUN || type == GR_MSG_LEAVES)
         add_sums(random, arena, m);
-    if (type == GR_MSG_BEGIN || type == GR_MSG_JOIN)
+    if (type == GR_MSG_BEGIN || type == GR_MSG_JOIN || type == GR_MSG_SEEN)
         m->partition = (uint32_t)gr_random_below(random, GR_PARTITIONS_MAX);
     if (type == GR_MSG_BEGIN || type == GR_MSG_BEGUN) {
         m->doubtful = gr_random_chance(random, 500);

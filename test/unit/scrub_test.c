@@ -111,12 +111,12 @@ static void stripping_takes_one_note(void)
     struct gr_keyop strip = {.kind = GR_KEYOP_RESTRIP, .key = key_named("z")};
     strip.partition = gr_ring_partition(node->ring, strip.key.slot);
     struct gr_watch watch = {0};
-    gr_watch_open(node, &watch, strip.partition, 1);
+    gr_watch_open(node, &watch, strip.partition, 1, NULL);
     add_members();
     uint32_t notes = watch.count;
     struct gr_record stored = trio_stored(A, "z");
-    gr_tally_written(
-        node, &strip, &stored, (struct gr_sum){0}, (struct gr_sum){0}, &(struct gr_key_count){0});
+    gr_tally_written(node, &strip, &stored, &stored, (struct gr_sum){0}, (struct gr_sum){0},
+        &(struct gr_key_count){0});
     trio_check(gr_record_elements(&stored) == MEMBERS && watch.count == notes + 1,
         "the key is noted, and none of its members");
     gr_watch_close(node, &watch, strip.partition);

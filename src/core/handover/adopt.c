@@ -12,6 +12,8 @@
 //   adopt-4  A raised durability mode applies to every reply that this node sends afterward,
 //       including replies to puts already in flight. Earlier replies keep the guarantee under which
 //       they were sent.
+//   adopt-5  For four write timeouts after N has fallen, a quorum above N gets a temporary error. The request may have
+//       got it from the former defaults, and a block must then fail as a whole.
 //
 // Source: §4.8.1. Owns: nothing. Limits: GR_MEMBERS_MAX members.
 #include "core/handover/handover.h"
@@ -61,6 +63,8 @@ void gr_adopt_ring(struct gr_node *node, const struct gr_ring *ring)
     gr_probe(&node->probes, GR_PROBE_RING_ADOPTED);
     if (ring->n != before->n)
         gr_probe(&node->probes, GR_PROBE_RING_OF_OTHER_N);
+    if (ring->n < before->n) // adopt-5
+        node->shrinks_until.ns = node->now.ns + 4 * node->config.write_timeout.ns;
     gr_adopt_members(node, ring->member_count);
     node->ring = node->config.ring = ring;
     uint64_t digest = node->ring_digest;

@@ -42,6 +42,11 @@ void gr_drop_begin(struct gr_node *node, uint32_t partition)
     gr_hook_memory(p->leaf, 0);
     p->leaf = NULL;
     gr_holder_write(node, partition, gone, count);
+    if (p->staged.count > 0) { // staged_copy-4
+        struct gr_store_write write = gr_holder_row(node, partition, NULL, 0);
+        gr_staged_clear(p, &write);
+        gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
+    }
     gr_holder_count(node);
     gr_board_judge(node, partition);
     gr_cleanup_wake(node, GR_CLEANUP_DROP);

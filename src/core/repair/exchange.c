@@ -23,7 +23,7 @@
 //
 //   exchange-7  An owner that does not hold the partition yet takes records of which it has nothing as the
 //       peer has them stored, out of the peer's pages. What these leave out, the peer's clock says: so
-//       they are written with the join, and not before. A key that is written here meanwhile is offered.
+//       they count from the join, and not before (copy.c). A key that is written here meanwhile is offered.
 //   exchange-8  The pages of a key are compared before its head is merged. An element that came in
 //       between, and that the head's context covers, is late in the sense of exchange-6.
 //   exchange-9  A run whose differing keys take too much memory begins again with fewer leaves. An
@@ -73,7 +73,9 @@ static void close_exchange(struct gr_node *node, struct gr_exchange *x)
     gr_timer_stop(&node->timers, &x->timer);
     forget_pages(x);
     gr_offer_forget(x);
+    gr_page_changes_forget(node, x->id);
     gr_copy_forget(x);
+    node->partition[x->partition].source_end = 0;
     gr_clock_deinit(&x->theirs);
     gr_clock_deinit(&x->both);
     gr_flow_release_all(node, x);
@@ -84,6 +86,14 @@ static void close_exchange(struct gr_node *node, struct gr_exchange *x)
     gr_list_append(&repair->spare, &x->link);
     x->state = GR_EXCHANGE_IDLE;
     x->paused = false;
+}
+
+// The store is as it was when the exchange began: its clock did not begin anew (damage.c).
+static bool goes_on(struct gr_node *node, struct gr_exchange *x)
+{
+    gr_assert(x->state != GR_EXCHANGE_IDLE);
+    return gr_holder_ready(node, x->partition) &&
+           node->partition[x->partition].damages == x->damages;
 }
 
 // GR_OK: clocks were joined. Else why not.
@@ -97,6 +107,8 @@ static void end(struct gr_node *node, struct gr_exchange *x, enum gr_err err)
         gr_clock_join(&node->repair->kept, &x->theirs);
         node->repair->kept_of = x->partition;
     }
+    if (!joined && goes_on(node, x))
+        gr_copy_stage(node, x); // exchange-5
     if (x->is_served)
         (void)gr_node_send(node, x->peer, &(struct gr_message){.type = GR_MSG_END, .id = x->id});
     close_exchange(node, x);
@@ -161,14 +173,6 @@ void gr_exchange_start(
     (void)gr_exchange_tell(node, x, &begin);
 }
 
-// The store is as it was when the exchange began: its clock did not begin anew (damage.c).
-static bool goes_on(struct gr_node *node, struct gr_exchange *x)
-{
-    gr_assert(x->state != GR_EXCHANGE_IDLE);
-    return gr_holder_ready(node, x->partition) &&
-           node->partition[x->partition].damages == x->damages;
-}
-
 // Why the exchange cannot go on although nothing was refused.
 static enum gr_err trouble(struct gr_node *node, struct gr_exchange *x, enum gr_err status)
 {
@@ -179,60 +183,12 @@ static enum gr_err trouble(struct gr_node *node, struct gr_exchange *x, enum gr_
                                 : GR_ERR_MALFORMED;
 }
 
-// With it come the copies of `x`, unless that is NULL (exchange-7).
-static void learn(
-    struct gr_node *node, uint32_t partition, const struct gr_clock *seen, struct gr_exchange *x)
-{
-    gr_assert(partition < node->ring->partitions);
-    struct gr_partition *p = &node->partition[partition];
-    uint32_t copies = x != NULL ? x->copy_count : 0;
-    if (copies == 0 && gr_clock_includes(&p->clock, seen)) {
-        if (p->strippable) // the offers have closed the gaps
-            gr_leftover_soon(node, p);
-        return;
-    }
-    const struct gr_clock_row **row;
-    uint32_t count =
-        gr_clock_below(&node->scratch, &p->clock, gr_clock_horizon(seen), seen->count, &row);
-    gr_clock_join(&p->clock, seen);
-    gr_assert(gr_clock_includes(&p->clock, seen));
-    if (p->awaited_count > 0)
-        gr_leftover_soon(node, p);
-    p->hashed = false;
-    for (uint32_t i = 0; i < seen->count; i++) {
-        row[count] = gr_clock_row(&p->clock, seen->row[i].actor);
-        count += row[count] != NULL; // else the horizon stands for it
-    }
-    struct gr_store_write write = gr_holder_row(node, partition, row, count);
-    if (copies > 0)
-        gr_copy_bring(node, x, &write);
-    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
-}
-
-static void joined(
-    struct gr_node *node, uint32_t partition, uint16_t peer, const struct gr_past *past)
-{
-    gr_damage_gave(node, partition, peer, past->lacking);
-    gr_board_joined(node, partition, peer);
-    if (past->ownership == node->partition[partition].ownership || !GR_RULE(node, SOURCE_EARLY))
-        gr_source_gave(node, partition, peer, past->lacking, past->passed); // source-3
-    gr_horizon_met(node, partition, peer, past->view, past->done);
-}
-
-void gr_exchange_learn(struct gr_node *node, uint32_t partition, uint16_t peer,
-    const struct gr_clock *seen, const struct gr_past *past)
-{
-    gr_assert(node->store == GR_OK); // it will hold what is learned
-    learn(node, partition, seen, NULL);
-    joined(node, partition, peer, past);
-}
-
 static void take_all(struct gr_node *node, struct gr_exchange *x)
 {
     gr_assert(x->state == GR_EXCHANGE_JOIN);
     gr_assert(node->store == GR_OK);
-    learn(node, x->partition, &x->theirs, x);
-    joined(node, x->partition, x->peer, &x->past);
+    gr_clock_join_learn(node, x->partition, &x->theirs, x);
+    gr_clock_join_report(node, x->partition, x->peer, &x->past);
 }
 
 // exchange-6. True: there are keys to offer first.
@@ -240,7 +196,8 @@ static bool offers_late(struct gr_node *node, struct gr_exchange *x)
 {
     gr_assert(x->state == GR_EXCHANGE_JOIN);
     const struct gr_key *key;
-    while ((key = gr_watch_late(node, &x->watch, &x->theirs)) != NULL)
+    while (x->arena.bytes < x->bytes_max / 4 &&
+           (key = gr_watch_late(node, &x->watch, &x->theirs)) != NULL)
         gr_offer_add(x, key, NULL, false);
     if (x->item_count == 0)
         return false;
@@ -254,17 +211,13 @@ static void join(struct gr_node *node, struct gr_exchange *x)
     gr_assert(x->item_count == 0); // offer-3
     gr_assert(x->watch.link.in);   // exchange-1
     x->state = GR_EXCHANGE_JOIN;
+    uint32_t copies = x->copy_count;
+    gr_copy_drop_overtaken(node, x); // exchange-7
+    if (x->copy_count < copies && goes_on(node, x))
+        gr_copy_stage(node, x); // further writes then overtake no copy (staged_copy-3)
     x->failed |= x->watch.overflow;
     if (x->failed || !goes_on(node, x) || node->store != GR_OK) {
         end(node, x, trouble(node, x, x->failed ? GR_ERR_BUSY : GR_OK));
-        return;
-    }
-    uint32_t overtaken = gr_copy_overtaken(node, x); // exchange-7
-    for (uint32_t i = 0; i < overtaken; i++)
-        gr_offer_add(x, &x->copy[x->copy_count + i].key, NULL, false);
-    if (overtaken > 0) {
-        x->state = GR_EXCHANGE_OFFER;
-        gr_offer_more(node, x);
         return;
     }
     if (offers_late(node, x))
@@ -277,7 +230,7 @@ static void join(struct gr_node *node, struct gr_exchange *x)
         return;
     }
     if (x->copy_count > 0 && GR_RULE(node, COPIES_WAIT)) { // exchange-11
-        learn(node, x->partition, &x->theirs, x);
+        gr_clock_join_learn(node, x->partition, &x->theirs, x);
         gr_copy_forget(x);
         x->has_joined = true;
     }
@@ -308,6 +261,12 @@ void gr_exchange_next_run(struct gr_node *node, struct gr_exchange *x)
     uint32_t from = x->run_end;
     while (from < leaves && !x->differs[from])
         from++;
+    x->watch.compared = gr_merkle_first(node->ring, x->partition, from);
+    memset(x->watch.written, 0, sizeof x->watch.written);                   // offer-1
+    if (!x->failed && !x->watch.overflow && GR_RULE(node, STAGED_UNUSED)) { // staged_copy-3
+        node->partition[x->partition].source = &x->theirs;
+        node->partition[x->partition].source_end = x->watch.compared;
+    }
     if (from == leaves) {
         join(node, x);
         return;
@@ -320,9 +279,8 @@ void gr_exchange_next_run(struct gr_node *node, struct gr_exchange *x)
     gr_assert(x->run_end > x->run_from && x->run_end <= leaves);
     x->state = GR_EXCHANGE_RANGE;
     x->asked = false;
-    gr_cursor first = gr_merkle_first(node->ring, x->partition, from);
-    x->here.end = x->there.end = first;
-    gr_range_open(node, &x->range, on_page, x->partition, first,
+    x->here.end = x->there.end = x->watch.compared;
+    gr_range_open(node, &x->range, on_page, x->partition, x->watch.compared,
         gr_merkle_first(node->ring, x->partition, x->run_end), false);
     compare_pages(node, x);
 }
@@ -352,7 +310,7 @@ static void on_begun(struct gr_node *node, struct gr_exchange *x, const struct g
         end(node, x, trouble(node, x, GR_OK));
         return;
     }
-    gr_watch_open(node, &x->watch, x->partition, x->id); // exchange-1
+    gr_watch_open(node, &x->watch, x->partition, x->id, &node->repair->trim_timer); // exchange-1
     gr_assert(x->theirs.count == 0);
     x->theirs = gr_clock_copy(&message->clock_list[0]);
     if (node->repair->kept.count > 0 && node->repair->kept_of == x->partition)
@@ -363,7 +321,7 @@ static void on_begun(struct gr_node *node, struct gr_exchange *x, const struct g
                 gr_holder_says(node, x->peer, x->partition) && gr_copy_pays(node, x);
     node->partition[x->partition].doubtful |= message->doubtful;
     if (!GR_RULE(node, EARLY_JOIN))
-        learn(node, x->partition, &x->theirs, NULL);
+        gr_clock_join_learn(node, x->partition, &x->theirs, NULL);
     uint32_t width = gr_merkle_leaves(node->ring) / GR_MERKLE_BRANCHES;
     memset(x->differs, 0, sizeof x->differs);
     x->branches = 0;
@@ -425,23 +383,27 @@ static void merge_pages(struct gr_node *node, struct gr_exchange *x)
     gr_assert(x->here.here && x->there.here);
     gr_cursor end = GR_MIN(x->here.end, x->there.end);
     const struct gr_record nothing = GR_RECORD_NOTHING;
+    uint32_t known = 0, lacking = 0;
     for (;;) {
         const struct gr_entry *here = entry_below(&x->here, end);
         const struct gr_entry *there = entry_below(&x->there, end);
         if (here == NULL && there == NULL)
             break;
         int order = here == NULL ? 1 : there == NULL ? -1 : gr_key_compare(&here->key, &there->key);
-        if (order > 0 && gr_copy_may(node, x, there))
-            gr_copy_keep(x, there);
-        else if (order > 0
-                     ? !gr_copy_has(x, &there->key)
-                     : order < 0 || !gr_offer_is_needless(node, x, &here->record, &there->record))
+        known += order == 0;
+        lacking += order > 0;
+        if (order > 0 ? !gr_copy_take(node, x, there)
+                      : order < 0 || !gr_offer_is_needless(node, x, &here->record, &there->record))
             gr_offer_add(x, order <= 0 ? &here->key : &there->key,
                 order < 0 ? &nothing : &there->record,
                 order <= 0 && gr_value_exists(&here->record));
         x->here.at += order <= 0;
         x->there.at += order >= 0;
     }
+    if (known + lacking > 0)
+        x->is_mostly_known = known > 8 * lacking;
+    if (x->stages)
+        gr_copy_stage(node, x);
     x->here.here &= x->here.end > end;
     x->there.here &= x->there.end > end;
 }
@@ -472,23 +434,30 @@ static void end_run(struct gr_node *node, struct gr_exchange *x)
         end(node, x, GR_ERR_CORRUPT);
         return;
     }
+    if (x->copy_arena.bytes >= node->config.stage_bytes)
+        gr_copy_stage(node, x); // copy-3
     add_written(node, x);
     gr_range_close(node, &x->range);
     x->state = GR_EXCHANGE_OFFER;
     gr_offer_more(node, x);
 }
 
-// exchange-9. True: the run must begin again.
-static bool shortens_run(const struct gr_node *node, struct gr_exchange *x)
+// exchange-9, copy-3. True: the run must begin again.
+static bool shortens_run(struct gr_node *node, struct gr_exchange *x)
 {
-    if (x->arena.bytes < x->bytes_max / 4 || x->run_end - x->run_from == 1 ||
-        !GR_RULE(node, RUNS_UNBOUNDED))
+    bool has_many_items = x->arena.bytes >= x->bytes_max / 4 && GR_RULE(node, RUNS_UNBOUNDED);
+    if (!has_many_items && (x->stages || x->copy_arena.bytes < node->config.stage_bytes))
         return false;
+    gr_copy_stage(node, x);
     uint32_t reached = gr_merkle_leaf(node->ring, x->partition, GR_MIN(x->here.end, x->there.end));
     gr_assert(reached >= x->run_from && reached < x->run_end);
-    x->run_leaves = GR_MAX((reached - x->run_from) / 2, 1);
+    uint32_t done = reached - x->run_from;
+    uint32_t leaves = has_many_items ? GR_MAX(done / 2, 1) : 2 * (done + 1);
+    if (x->run_end - x->run_from <= leaves || !(has_many_items || x->stages))
+        return false;
+    x->run_leaves = leaves;
     x->run_end = x->run_from;
-    x->copies = false;
+    x->copies &= x->stages; // buffered copies must stay in order
     return true;
 }
 
@@ -511,13 +480,16 @@ static void compare_pages(struct gr_node *node, struct gr_exchange *x)
         return;
     }
     bool more_there = !x->there.here && x->there.end < end;
-    if (!x->here.here && x->here.end < end && x->range.page == NULL) {
+    if (x->copies) // trim-2: a short page that is read last needs few notes
+        x->range.page_end = x->there.end;
+    if (!x->here.here && x->here.end < x->range.page_end && x->range.page == NULL) {
         x->noted = x->watch.count;
         gr_range_ask(node, &x->range, gr_repair_page_keys(node));
     }
     if (!more_there || x->asked)
         return;
-    if (!gr_flow_reserve(node, x, x->copies ? GR_PAGE_BYTES : BARE_PAGE_BYTES))
+    bool whole = x->copies && (x->stages || !x->is_mostly_known); // copy-4
+    if (!gr_flow_reserve(node, x, whole ? GR_PAGE_BYTES : BARE_PAGE_BYTES))
         return;
     gr_flow_prepay_page(node, x);
     x->asked_at = node->now;
@@ -527,7 +499,7 @@ static void compare_pages(struct gr_node *node, struct gr_exchange *x)
         .cursor = x->there.end,
         .cursor_end = end,
         .limit = gr_repair_page_keys(node),
-        .whole = x->copies,
+        .whole = whole,
     };
     (void)gr_exchange_tell(node, x, &range);
 }
@@ -619,9 +591,9 @@ static void on_joined(struct gr_node *node, struct gr_exchange *x, const struct 
     x->is_served = false;
     // exchange-6: the peer has joined; here it is for the next exchange.
     gr_assert(!x->failed && x->item_active == 0);
-    bool late = !x->has_joined &&
-                (x->watch.overflow || gr_watch_late(node, &x->watch, &x->theirs) != NULL ||
-                    gr_copy_overtaken(node, x) > 0);
+    gr_copy_drop_overtaken(node, x);
+    bool late =
+        !x->has_joined && (x->watch.overflow || gr_watch_late(node, &x->watch, &x->theirs) != NULL);
     if (!late)
         take_all(node, x);
     end(node, x, late ? GR_ERR_BUSY : GR_OK);

@@ -6,7 +6,8 @@
 // taken; and if it turns out not to have been, that key is begun again.
 //
 //   offer-1  An offer is verified unless the peer's page showed nothing that it would take
-//       (absence-3), and this node's own page no value of a key that has none by now.
+//       (absence-3), and this node's own page no value of a key that has none by now. It is also verified if the key
+//       may have been written since its leaf was read, because that write would hide a loss.
 //   offer-2  What was refused, as unverified (absence-6) or because the peer was busy, is offered
 //       once more, as if nothing were known of what the peer holds; then it is left to the next
 //       exchange.
@@ -77,7 +78,8 @@ void gr_offer_add(
     if (there == NULL && is_added(x, key))
         return;
     if (there == NULL && (x->copies || x->copy_count > 0))
-        gr_watch_note(&x->watch, key); // a copy of it must not overwrite the outcome (copy-1)
+        gr_watch_note(
+            &x->watch, key, false); // a copy of it must not overwrite the outcome (copy-1)
     if (x->item_count == x->item_capacity) {
         x->item_capacity = GR_MAX(x->item_capacity * 2, 32);
         struct gr_exchange_item *more =
@@ -243,6 +245,7 @@ static void on_shown(struct gr_node *node, const struct gr_keyop *op, enum gr_er
         there != NULL && has_seen_all(filled, there) && GR_RULE(node, REPLACED_AS_LOST);
     bool vanished =
         x->item[index].had_values && !gr_value_exists(filled) && GR_RULE(node, VANISHED_OFFERED);
+    vanished |= gr_watch_may_have(&x->watch, &offer.key) && GR_RULE(node, REWRITTEN_UNVERIFIED);
     if (there != NULL && !vanished && !gr_absence_takes(there, filled)) {
         (void)gr_exchange_tell(node, x, &offer);
         return;

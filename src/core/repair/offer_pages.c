@@ -1,7 +1,7 @@
 // Offers a paged key: only the pages that differ, and then the head (data/paged/pages.c; §4.7).
 //
 // The key needs this if either replica has it paged. The other replica computes a page table from
-// its whole record.
+// its whole record. page_changes.c stores the merged pages of a key together.
 //
 //   offer_pages-1  Both heads are copied together with their page tables, before any page is sent.
 //       When the pages that differed have been merged, each replica has all that the other had at
@@ -147,10 +147,18 @@ static void on_merged(
         next_part(node, x, op->index, item->part + 1);
 }
 
+// The page is dropped if its exchange has ended.
+static bool keeps_page(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_record *filled, const struct gr_record *merged)
+{
+    return gr_exchange_find(node, op->call) == NULL ||
+           gr_page_changes_keep(node, op, filled, merged);
+}
+
 static void merge(struct gr_node *node, struct gr_exchange *x, uint32_t index,
     const struct gr_record *record, bool is_verified)
 {
-    static const struct gr_keyop_to to_outcome = {.stored = on_merged};
+    static const struct gr_keyop_to to_outcome = {.keeps = keeps_page, .stored = on_merged};
     struct gr_offer_pages *item = x->item[index].pages;
     struct gr_keyop *op =
         gr_keyop_new(node, GR_KEYOP_OFFERED, &x->item[index].key, gr_record_value_bytes(record));
@@ -163,7 +171,7 @@ static void merge(struct gr_node *node, struct gr_exchange *x, uint32_t index,
         op->incoming = gr_record_copy(&op->arena, record, false);
         gr_keyop_limit_to(op, item->part, x->damages);
     }
-    if (op == NULL || gr_replica_submit(node, op) != GR_OK)
+    if (op == NULL || gr_page_changes_submit(node, op) != GR_OK)
         item->ended(node, x, index, false);
 }
 
@@ -198,6 +206,7 @@ void gr_offer_pages_begin(
     struct gr_node *node, struct gr_exchange *x, uint32_t index, gr_offer_ended ended)
 {
     gr_probe(&node->probes, GR_PROBE_PAGES_OFFERED);
+    gr_page_changes_begin(node, x->id, index);
     x->item[index].state = GR_ITEM_PAGES;
     x->item[index].pages = gr_arena_new(&x->arena, struct gr_offer_pages);
     x->item[index].pages->ended = ended;

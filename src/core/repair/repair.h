@@ -168,10 +168,14 @@ struct gr_exchange {
     uint32_t branches;     // Each bit marks a branch whose leaves were requested.
     bool asked;            // The peer's next page has been requested.
     bool copies;           // Keys that this node lacks are copied from the peer.
+    bool stages;           // Copies are written page by page (copy-3).
+    bool is_mostly_known;  // The latest page had few keys that this node lacks (copy-4).
     uint32_t noted;        // The watch had this many notes when the local page was requested.
     struct gr_entry *copy; // The records that are written when the clocks are joined.
     uint32_t copy_count, copy_capacity;
     struct gr_arena copy_arena;
+    struct gr_entry *page_copy; // These are staged in this step. The array is in node->scratch.
+    uint32_t page_copy_count;
     uint32_t run_from, run_end; // The leaves run_from..run_end-1 are being compared.
     uint32_t run_leaves;        // At most this many leaves are compared at once (exchange-9).
     size_t bytes_max;           // The copies and the items may each use this much memory.
@@ -197,17 +201,19 @@ void gr_exchange_on_message(struct gr_node *node, uint16_t peer, const struct gr
 // (exchange-1).
 void gr_exchange_learn(struct gr_node *node, uint32_t partition, uint16_t peer,
     const struct gr_clock *seen, const struct gr_past *past);
+// The two halves of that (exchange/clock_join.c). The join also writes the copies of `x`, unless that is NULL (exchange-7).
+void gr_clock_join_learn(
+    struct gr_node *node, uint32_t partition, const struct gr_clock *seen, struct gr_exchange *x);
+void gr_clock_join_report(
+    struct gr_node *node, uint32_t partition, uint16_t peer, const struct gr_past *past);
 // Sends the message to the peer. If that fails, it ends the exchange and returns false.
 bool gr_exchange_tell(struct gr_node *node, struct gr_exchange *x, struct gr_message *message);
-// Returns true if a record from the peer's page may be stored without a merge (copy.c).
-bool gr_copy_may(struct gr_node *node, struct gr_exchange *x, const struct gr_entry *there);
-void gr_copy_keep(struct gr_exchange *x, const struct gr_entry *there);
-// Returns true if the key is among the copies. It must not be used after gr_copy_overtaken has
-// reordered them.
-bool gr_copy_has(const struct gr_exchange *x, const struct gr_key *key);
-// Moves the copies that are no longer valid, such as those of keys written meanwhile, behind
-// x->copy_count. Returns their number.
-uint32_t gr_copy_overtaken(struct gr_node *node, struct gr_exchange *x);
+// Takes a record of the peer's page that this node lacks. Returns false if it must be offered instead (copy.c).
+bool gr_copy_take(struct gr_node *node, struct gr_exchange *x, const struct gr_entry *there);
+// Writes the copies that can be staged, if all members support that. Later ones are staged with their page.
+void gr_copy_stage(struct gr_node *node, struct gr_exchange *x);
+// Replaces the copies that are no longer valid, such as those of keys written meanwhile, by late notes.
+void gr_copy_drop_overtaken(struct gr_node *node, struct gr_exchange *x);
 // Adds the copies to the store write that joins the clocks.
 void gr_copy_bring(struct gr_node *node, struct gr_exchange *x, struct gr_store_write *write);
 void gr_copy_forget(struct gr_exchange *x);
@@ -245,6 +251,16 @@ void gr_offer_pages_begin(
 void gr_offer_pages_on_parted(
     struct gr_node *node, struct gr_exchange *x, const struct gr_message *message);
 
+// ---- page_changes.c -------------------------------------------------------------------------
+
+void gr_page_changes_begin(struct gr_node *node, uint64_t exchange, uint32_t index);
+// Works like gr_keyop_to.keeps, for an exchange that is open.
+bool gr_page_changes_keep(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_record *filled, const struct gr_record *merged);
+// Works like gr_replica_submit. The merge of a head first waits for the write of its key's changes.
+enum gr_err gr_page_changes_submit(struct gr_node *node, struct gr_keyop *op);
+void gr_page_changes_forget(struct gr_node *node, uint64_t exchange);
+
 // ---- serve.c --------------------------------------------------------------------------------
 
 // Holds this node's state for an exchange that a peer has started.
@@ -266,12 +282,19 @@ struct gr_served {
 };
 
 void gr_serve_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+struct gr_served *gr_serve_find(const struct gr_node *node, uint16_t peer, uint64_t id); // or NULL
 void gr_serve_timer(struct gr_node *node);
 // Returns true if a different peer is repairing the partition here, in an exchange that it started.
 // Always returns false for a corrupt partition.
 bool gr_serve_gives(const struct gr_node *node, uint16_t peer, uint32_t partition);
 // Forgets all exchanges that the peer has started.
 void gr_serve_close_all(struct gr_node *node, uint16_t peer);
+
+// ---- trim.c ---------------------------------------------------------------------------------
+
+void gr_trim_timer(struct gr_node *node);
+// Handles a TRIM or a SEEN.
+void gr_trim_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message);
 
 // ---- flow.c ---------------------------------------------------------------------------------
 
@@ -478,7 +501,8 @@ struct gr_repair {
     bool awaits_room;  // Some exchange is paused until a request is answered.
     struct gr_timer resume_timer;
     struct gr_list waiting; // These served exchanges wait for the throttle.
-    struct gr_timer serve_timer;
+    struct gr_list page_changes;
+    struct gr_timer serve_timer, trim_timer;
     struct gr_clock kept; // The clocks of abandoned exchanges (mutation test two-sources).
     uint32_t kept_of;
 };

@@ -96,7 +96,8 @@ void gr_repair_init(struct gr_node *node)
     struct gr_repair *repair = node->repair = gr_hook_memory(NULL, sizeof *repair);
     *repair = (struct gr_repair){.schedule.timer.kind = GR_TIMER_SCHEDULE,
         .resume_timer.kind = GR_TIMER_RESUME,
-        .serve_timer.kind = GR_TIMER_SERVE};
+        .serve_timer.kind = GR_TIMER_SERVE,
+        .trim_timer.kind = GR_TIMER_TRIM};
     repair->partition = gr_hook_memory(NULL, node->ring->partitions * sizeof *repair->partition);
     for (uint32_t p = 0; p < node->ring->partitions; p++)
         repair->partition[p] = (struct gr_exchanged){0};
@@ -126,6 +127,7 @@ void gr_repair_deinit(struct gr_node *node)
     gr_timer_stop(&node->timers, &repair->schedule.timer);
     gr_timer_stop(&node->timers, &repair->resume_timer);
     gr_timer_stop(&node->timers, &repair->serve_timer);
+    gr_timer_stop(&node->timers, &repair->trim_timer);
     gr_timer_stop(&node->timers, &repair->expiry.timer);
     gr_arena_deinit(&repair->expiry.page.arena);
     gr_hook_memory(repair->partner, 0);

@@ -25,7 +25,7 @@ static void on_page(
     struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err);
 
 // The most recently active exchanges are at the end of the list.
-static struct gr_served *find(const struct gr_node *node, uint16_t peer, uint64_t id)
+struct gr_served *gr_serve_find(const struct gr_node *node, uint16_t peer, uint64_t id)
 {
     for (struct gr_list_node *link = node->repair->partner[peer]->served.last; link != NULL;
          link = link->before)
@@ -54,6 +54,7 @@ static void close_served(struct gr_node *node, struct gr_served *served)
     struct gr_repair *repair = node->repair;
     gr_range_close(node, &served->range);
     gr_watch_close(node, &served->watch, served->partition);
+    gr_page_changes_forget(node, served->id);
     for (struct gr_list_node *link; (link = gr_list_take(&served->offers)) != NULL;)
         gr_keyop_free(node, GR_CONTAINER(link, struct gr_keyop, link));
     if (served->waiting.in)
@@ -157,7 +158,7 @@ static void begin(struct gr_node *node, uint16_t peer, const struct gr_message *
     }
     struct gr_served *served = open_served(node, peer, message->id, message->partition);
     served->past = gr_past_of(message, node->partition[message->partition].ownership);
-    gr_watch_open(node, &served->watch, message->partition, message->id);
+    gr_watch_open(node, &served->watch, message->partition, message->id, &node->repair->trim_timer);
     struct gr_partition *p = &node->partition[message->partition];
     p->doubtful |= message->doubtful;
     uint32_t width = gr_merkle_leaves(node->ring) / GR_MERKLE_BRANCHES;
@@ -256,9 +257,11 @@ static void range(struct gr_node *node, struct gr_served *served, const struct g
         int to = leaf_at(node, served->partition, message->cursor_end);
         valid = from >= 0 && to > from;
         gr_range_close(node, at);
-        if (valid)
+        if (valid) {
             gr_range_open(
                 node, at, on_page, served->partition, message->cursor, message->cursor_end, false);
+            served->watch.compared = message->cursor;
+        }
     }
     if (valid)
         ask(node, served, message);
@@ -344,7 +347,7 @@ static void take_offer(struct gr_node *node, struct gr_served *served)
     if (err == GR_OK) {
         gr_assert(node->memory >= op->arena.bytes);
         node->memory -= op->arena.bytes; // until it is submitted
-        err = gr_replica_submit(node, op);
+        err = gr_page_changes_submit(node, op);
     } else {
         gr_keyop_free(node, op);
     }
@@ -385,7 +388,7 @@ static struct gr_record outcome_of(
 static void send_outcome(
     struct gr_node *node, const struct gr_keyop *op, struct gr_message *outcome)
 {
-    const struct gr_served *served = find(node, op->peer, op->peer_call);
+    const struct gr_served *served = gr_serve_find(node, op->peer, op->peer_call);
     if (served != NULL)
         (void)gr_flow_pay(node, served->work, outcome);
     (void)gr_node_send(node, op->peer, outcome);
@@ -423,7 +426,7 @@ static void tell_outcome(struct gr_node *node, const struct gr_keyop *op, enum g
 {
     gr_assert(op->kind == GR_KEYOP_OFFER);
     // The peer does not know of corruption that was found meanwhile, and would trust this state (absence-1).
-    const struct gr_served *served = find(node, op->peer, op->peer_call);
+    const struct gr_served *served = gr_serve_find(node, op->peer, op->peer_call);
     if (status == GR_OK && served != NULL && GR_RULE(node, DAMAGE_UNTOLD))
         status = trouble(node, served);
     if (op->step != GR_STEP_NONE) {
@@ -456,8 +459,16 @@ static void on_stored(
         tell_outcome(node, op, err, NULL);
 }
 
+// The page is dropped if its exchange has ended.
+static bool keeps_page(struct gr_node *node, const struct gr_keyop *op,
+    const struct gr_record *filled, const struct gr_record *merged)
+{
+    return gr_serve_find(node, op->peer, op->peer_call) == NULL ||
+           gr_page_changes_keep(node, op, filled, merged);
+}
+
 static const struct gr_keyop_to to_peer = {
-    .shown = answer_part, .written = on_merged, .stored = on_stored};
+    .shown = answer_part, .keeps = keeps_page, .written = on_merged, .stored = on_stored};
 
 static void take(struct gr_node *node, struct gr_served *served, const struct gr_message *message)
 {
@@ -481,6 +492,7 @@ static void take(struct gr_node *node, struct gr_served *served, const struct gr
     op->index = message->index;
     op->wants_pages = reads;
     if (reads) {
+        gr_page_changes_begin(node, served->id, message->index);
         if (gr_replica_submit(node, op) != GR_OK)
             gr_unreachable("a reader does not wait in the queue");
         return;
@@ -555,7 +567,7 @@ static struct gr_served *take_up(
 void gr_serve_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
 {
     gr_assert(peer < node->member_capacity && peer != node->config.self);
-    struct gr_served *served = find(node, peer, message->id);
+    struct gr_served *served = gr_serve_find(node, peer, message->id);
     if (message->type == GR_MSG_BEGIN || message->type == GR_MSG_END) {
         if (served != NULL)
             close_served(node, served);

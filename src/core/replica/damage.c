@@ -61,6 +61,8 @@ static void emit(struct gr_node *node, uint32_t partition, const struct gr_clock
     struct gr_store_write write = gr_holder_row(node, partition, gone, gone_count);
     write.owed = damage != NULL ? &damage->owed : NULL; // damage-2
     write.owed_changed = true;
+    if (damage != NULL)
+        gr_staged_clear(&node->partition[partition], &write); // staged_copy-4
     gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_WRITE, .write = &write});
 }
 

@@ -283,3 +283,22 @@ void gr_dots_deinit(struct gr_node *node)
     gr_dots_forget(node);
     gr_map_deinit(&node->given);
 }
+
+// What was due at all owners goes as a client's delete does (expire.c).
+struct gr_record gr_dots_end_due(struct gr_node *node, struct gr_keyop *op)
+{
+    if (gr_context_empty(&op->incoming.context))
+        return GR_RECORD_NOTHING;
+    struct gr_record ended = gr_counter_reset(&node->scratch, &op->incoming,
+        gr_node_hybrid(node, gr_record_time_max(&op->incoming))); // counter-2
+    ended.context = op->incoming.context;
+    if (!GR_RULE(node, REAP_SILENT))
+        return ended;
+    gr_assert(op->dot.counter == 0); // one is drawn once
+    op->dot = gr_dot_draw(node, op->partition);
+    struct gr_named named = {.key = op->key, .dot = op->dot, .seen = op->incoming.context};
+    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_NAMED, .named = &named});
+    struct gr_context own = gr_context_make(&node->scratch, NULL, 0, &op->dot, 1);
+    ended.context = gr_context_join(&node->scratch, &op->incoming.context, &own);
+    return ended;
+}

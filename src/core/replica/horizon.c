@@ -236,7 +236,8 @@ static bool is_late(const struct gr_node *node, uint32_t partition, const struct
 bool gr_horizon_admits(
     struct gr_node *node, const struct gr_keyop *op, const struct gr_record *incoming)
 {
-    if ((op->kind != GR_KEYOP_DELTA && op->kind != GR_KEYOP_REPAIR) || op->unreadable)
+    if ((op->kind != GR_KEYOP_DELTA && op->kind != GR_KEYOP_REPAIR) || op->unreadable ||
+        op->is_repair)
         return true;
     bool is_write = op->kind == GR_KEYOP_DELTA && GR_RULE(node, OLD_VALUE_REFUSED);
     bool late = is_late(node, op->partition, &op->dot), ends_epoch = false;

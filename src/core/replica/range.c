@@ -98,6 +98,7 @@ void gr_range_open(struct gr_node *node, struct gr_range *range, gr_range_on_pag
         .first = first,
         .frontier = first,
         .end = end,
+        .page_end = end,
     };
     if (leaves) {
         size_t bytes = gr_merkle_leaves(node->ring) * sizeof *range->leaf;
@@ -129,7 +130,7 @@ static void on_read(struct gr_node *node, const struct gr_page *page, const stru
 
 void gr_range_ask(struct gr_node *node, struct gr_range *range, uint32_t limit)
 {
-    gr_assert(range->link.in && range->page == NULL && range->frontier < range->end);
+    gr_assert(range->link.in && range->page == NULL && range->frontier < range->page_end);
     gr_assert(limit > 0);
     range->limit = limit;
     range->note_count = 0;
@@ -137,7 +138,7 @@ void gr_range_ask(struct gr_node *node, struct gr_range *range, uint32_t limit)
     range->page = gr_page_ask(node, &(struct gr_page){.on_read = on_read, .range = range},
         &(struct gr_effect){.partition = range->partition,
             .cursor = range->frontier,
-            .cursor_end = range->end,
+            .cursor_end = range->page_end,
             .whole = range->whole,
             .lenient = true,
             .no_fill = !range->needs_fill,
@@ -147,7 +148,7 @@ void gr_range_ask(struct gr_node *node, struct gr_range *range, uint32_t limit)
 static void add_page(struct gr_node *node, struct gr_range *range, const struct gr_event *event)
 {
     const struct gr_sum none = {0};
-    gr_cursor end = GR_MIN(event->cursor, range->end);
+    gr_cursor end = GR_MIN(event->cursor, range->page_end);
     gr_assert(end > range->frontier); // range-3
     for (uint32_t i = 0; i < event->entry_count; i++) {
         const struct gr_entry *entry = &event->entry[i];

@@ -68,7 +68,8 @@ bool gr_replica_glance(struct gr_node *node, const struct gr_key *key, const str
     uint32_t partition = gr_ring_partition(node->ring, key->slot);
     struct gr_record stored;
     if (gr_key_is_hidden(node, key) ||
-        !gr_cache_find(node, key, bare ? GR_CACHE_BARE : GR_CACHE_WHOLE, &stored))
+        !gr_cache_find(node, key, bare ? GR_CACHE_BARE : GR_CACHE_WHOLE, &stored) ||
+        gr_staged_here(&node->partition[partition], &stored, NULL))
         return false;
     stored = read_part(node, partition, &stored, scope, bare);
     return gr_replica_fill(
@@ -81,7 +82,7 @@ uint64_t gr_replica_fingerprint(struct gr_node *node, const struct gr_key *key,
     uint32_t partition = gr_ring_partition(node->ring, key->slot);
     const struct gr_partition *p = &node->partition[partition];
     bool shown = gr_holder_shows(node, partition) && p->damage == NULL && !p->unswept &&
-                 !gr_key_is_hidden(node, key);
+                 p->staged.count == 0 && !gr_key_is_hidden(node, key);
     return shown ? gr_cache_fingerprint(node, key, values, ret) : 0;
 }
 
@@ -93,6 +94,12 @@ void gr_replica_show(
     bool reads = op->kind == GR_KEYOP_READ;
     bool kept = reads && !op->repairs ? gr_holder_shows(node, op->partition)
                                       : gr_holder_has(node, op->partition);
+    const struct gr_partition *p = &node->partition[op->partition];
+    struct gr_record value;
+    if (status == GR_OK && gr_staged_here(p, stored, NULL)) {
+        value = gr_staged_value(node, p, &op->key, stored);
+        stored = &value;
+    }
     if (status == GR_OK) {
         struct gr_record part = read_part(node, op->partition, stored, &op->scope, op->bare);
         status = gr_replica_fill(node, op->partition, &op->key, kept, reads, &part, &filled);

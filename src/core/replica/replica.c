@@ -77,25 +77,6 @@ static bool lacks_values(const struct gr_record *record, const struct gr_context
     return false;
 }
 
-// What was due at all owners goes as a client's delete does (expire.c).
-static struct gr_record end_due(struct gr_node *node, struct gr_keyop *op)
-{
-    if (gr_context_empty(&op->incoming.context))
-        return GR_RECORD_NOTHING;
-    struct gr_record ended = gr_counter_reset(&node->scratch, &op->incoming,
-        gr_node_hybrid(node, gr_record_time_max(&op->incoming))); // counter-2
-    ended.context = op->incoming.context;
-    if (!GR_RULE(node, REAP_SILENT))
-        return ended;
-    gr_assert(op->dot.counter == 0); // one is drawn once
-    op->dot = gr_dot_draw(node, op->partition);
-    struct gr_named named = {.key = op->key, .dot = op->dot, .seen = op->incoming.context};
-    gr_node_emit(node, &(struct gr_effect){.type = GR_EFFECT_NAMED, .named = &named});
-    struct gr_context own = gr_context_make(&node->scratch, NULL, 0, &op->dot, 1);
-    ended.context = gr_context_join(&node->scratch, &op->incoming.context, &own);
-    return ended;
-}
-
 // The turn of a put has come. False: it needs values. Else *ret is to be merged here, if *ret_write;
 // or *ret_err says why it is not.
 static bool name(struct gr_node *node, struct gr_keyop *op, const struct gr_record *filled,
@@ -249,6 +230,11 @@ static enum applied merge_in(struct gr_node *node, struct gr_keyop *op,
         return WAITS;
     if (*ret_err != GR_OK)
         return APPLIED;
+    if (op->step == GR_STEP_ONE_PAGE && op->to->keeps(node, op, filled, &merged)) {
+        if (op->to->written != NULL)
+            op->to->written(node, op, &merged);
+        return APPLIED;
+    }
     const struct gr_record *learns = op->step == GR_STEP_HEAD ? brought : &incoming; // steps-1
     bool learned = gr_write_learn(node, op, learns);
     struct gr_record after = op->hides ? gr_pending_write_strip(node, op, stored, &merged)
@@ -299,8 +285,11 @@ static enum applied apply(
             return *ret_err != GR_OK ? APPLIED : NEXT_STEP;
     }
     struct gr_partition *p = &node->partition[op->partition];
-    struct gr_record stored = gr_replica_part(node, op->partition, read, &op->scope);
-    struct gr_record filled = gr_record_fill(&node->scratch, &stored, &p->clock);
+    bool is_staged = gr_staged_here(p, read, &op->dot);
+    struct gr_record stored =
+        is_staged ? *read : gr_replica_part(node, op->partition, read, &op->scope);
+    struct gr_record filled = gr_record_fill(
+        &node->scratch, is_staged ? gr_staged_replace(node, op, read) : &stored, &p->clock);
     gr_floors_cut(node, op->partition, &op->key, &filled);
     if (op->step != GR_STEP_NONE)
         return merge_in(node, op, read, &stored, &filled, &op->incoming, ret_err);
@@ -318,7 +307,7 @@ static enum applied apply(
     if (op->kind == GR_KEYOP_EXPIRE) {
         if (lacks_values(&filled, &op->incoming.context))
             return NEEDS_VALUES;
-        incoming = end_due(node, op);
+        incoming = gr_dots_end_due(node, op);
     }
     if (op->kind == GR_KEYOP_TIDY) {
         if (lacks_values(&filled, &GR_CONTEXT_NOTHING))

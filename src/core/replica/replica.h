@@ -6,6 +6,7 @@
 #include "core/data/paged/bound.h"
 #include "core/data/paged/pages.h"
 #include "core/placement/holder.h"
+#include "core/replica/exchange/exchange.h"
 
 // ---- latch.c --------------------------------------------------------------------------------
 
@@ -181,6 +182,9 @@ struct gr_keyop_to {
     // Returns true if the operation is still needed. It is called for a reader whose key has
     // changed, and for a PUT that gets the latch. If it is NULL, the deadline decides.
     bool (*is_wanted)(struct gr_node *node, const struct gr_keyop *op);
+    // Runs before the merge of one page is written. It returns true if it will store the changes itself.
+    bool (*keeps)(struct gr_node *node, const struct gr_keyop *op, const struct gr_record *filled,
+        const struct gr_record *merged);
     // Runs when the write has been emitted. `record` is the result of an OFFER, or else the merged
     // change.
     void (*written)(struct gr_node *node, struct gr_keyop *op, const struct gr_record *record);
@@ -232,15 +236,18 @@ struct gr_keyop {
     uint64_t write_number; // The acknowledgement waits for this WRITE.
     uint8_t step;          // This is an enum gr_step.
     uint16_t page;
-    bool repages;          // The whole key is read, to add or remove the page table.
-    bool waited;           // The operation has waited for the purge of flushed elements (steps-3).
-    size_t reserved;       // This many bytes are reserved for values (large_read-2).
-    bool discards;         // The rows of an unreadable key are being removed (steps-4).
-    bool switches;         // The next batch drops the elements that were not read (steps-5).
-    bool bounds;           // A RESTRIP also completes the bound (bound-3).
-    bool uncovers;         // The write has made the bound partial (write-5).
-    bool hides;            // The operation has hidden its key.
-    bool is_torn;          // The pending write was loaded with rows missing.
+    bool repages;    // The whole key is read, to add or remove the page table.
+    bool waited;     // The operation has waited for the purge of flushed elements (steps-3).
+    size_t reserved; // This many bytes are reserved for values (large_read-2).
+    bool discards;   // The rows of an unreadable key are being removed (steps-4).
+    bool
+        replaces_staged; // The stored row is a staged copy that counts as no record (staged_copy-2).
+    bool switches;       // The next batch drops the elements that were not read (steps-5).
+    bool bounds;         // A RESTRIP also completes the bound (bound-3).
+    bool uncovers;       // The write has made the bound partial (write-5).
+    bool is_repair;      // A DELTA has the repaired elements of a key, and no dot (page_changes-2).
+    bool hides;          // The operation has hidden its key.
+    bool is_torn;        // The pending write was loaded with rows missing.
     uint16_t pending_rows; // This many pending rows have been stored.
     uint32_t pending_next; // This is the first element that the pending rows lack.
     bool is_pending;       // The write has a pending row.
@@ -349,8 +356,9 @@ void gr_keyop_limit_to(struct gr_keyop *op, uint32_t part, uint32_t damages);
 // Returns true if the current step adds its dots to the partition clock (pages-4, steps-1).
 static inline bool gr_step_learns(const struct gr_node *node, const struct gr_keyop *op)
 {
-    return op->step <= GR_STEP_KEPT || op->step == GR_STEP_HEAD ||
-           (op->step == GR_STEP_ONE_PAGE && !GR_RULE(node, PAGE_LEARNS));
+    if (op->is_repair || op->step == GR_STEP_ONE_PAGE) // pages-4
+        return !GR_RULE(node, PAGE_LEARNS);
+    return op->step <= GR_STEP_KEPT || op->step == GR_STEP_HEAD;
 }
 
 // ---- ranks.c --------------------------------------------------------------------------------
@@ -509,6 +517,8 @@ void gr_keyop_applied(struct gr_node *node, struct gr_keyop *op);
 
 // ---- dots.c ---------------------------------------------------------------------------------
 
+// Returns the write of an EXPIRE, and assigns its dot.
+struct gr_record gr_dots_end_due(struct gr_node *node, struct gr_keyop *op);
 // Records a dot that was assigned for another coordinator, until its write arrives.
 struct gr_given {
     struct gr_map_node by_key; // The entry is in node->given, under the hash of the key.
@@ -661,6 +671,7 @@ struct gr_range {
     bool whole;      // The pages include values.
     bool needs_fill; // The records' contexts are filled from the partition clock.
     gr_cursor first, frontier, end;
+    gr_cursor page_end;  // No page goes beyond it. It is `end` unless the user lowers it.
     struct gr_sum *leaf; // The range owns these checksums, one per Merkle leaf. This may be NULL.
     struct gr_sum sum;
     int64_t count;
@@ -689,44 +700,10 @@ void gr_tally_mix(struct gr_node *node, const struct gr_key *key, const struct g
 struct gr_sum gr_tally_hash(
     struct gr_node *node, const struct gr_key *key, const struct gr_record *stored);
 // Updates the key count, checksum and Merkle tree of the partition and its open ranges, after a
-// write that stores `record`.
-void gr_tally_written(struct gr_node *node, const struct gr_keyop *op,
+// write that replaces `old` with `record`.
+void gr_tally_written(struct gr_node *node, const struct gr_keyop *op, const struct gr_record *old,
     const struct gr_record *record, struct gr_sum before, struct gr_sum after,
     const struct gr_key_count *counted);
-enum { GR_WATCH_BYTES_MAX = 4 << 20 };
-// Holds a snapshot of a partition's clock and Merkle tree, and the keys written since. A clock may
-// be joined only for the states that it describes: a record that is compared later may have lost a
-// value to a write that the snapshot lacks.
-struct gr_watch {
-    struct gr_list_node link;         // An open watch is in its partition's list.
-    uint64_t exchange;                // The id of the exchange that uses it.
-    struct gr_clock clock;            // The snapshot of the clock. It is owned.
-    struct gr_sum *leaf;              // The snapshot of the Merkle tree. It is owned.
-    struct gr_arena arena;            // This holds the keys of the notes.
-    const struct gr_watch_note *note; // These record later writes, except the exchange's own.
-    uint32_t count, capacity;
-    uint32_t late; // gr_watch_late has checked this many notes.
-    bool overflow; // The notes exceeded GR_WATCH_BYTES_MAX, so some writes are missing.
-};
-
-struct gr_watch_note {
-    struct gr_key key;
-    struct gr_dot dot; // This names a new sibling from outside the exchange, or has counter 0.
-    bool covered;      // The peer's head of a paged key covers `dot`.
-};
-
-// Marks the key as written since the snapshot.
-void gr_watch_note(struct gr_watch *watch, const struct gr_key *key);
-// Notes that the operation has merged the head of a paged key (exchange-8).
-void gr_watch_on_head(struct gr_node *node, const struct gr_keyop *op);
-void gr_watch_open(
-    struct gr_node *node, struct gr_watch *watch, uint32_t partition, uint64_t exchange);
-// Closes the watch. Does nothing if it is not open.
-void gr_watch_close(struct gr_node *node, struct gr_watch *watch, uint32_t partition);
-// Returns the next key that has received a value since the snapshot which the peer's clock `theirs`
-// already covers, or NULL (exchange-6).
-const struct gr_key *gr_watch_late(
-    struct gr_node *node, struct gr_watch *watch, const struct gr_clock *theirs);
 
 // ---- absence.c ------------------------------------------------------------------------------
 

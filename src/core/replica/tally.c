@@ -2,126 +2,13 @@
 //
 // A range that is being scanned (range.c) has its own totals. A write behind its frontier corrects
 // them at once, and a write ahead of it is ignored. A write during the read of a page is noted
-// until the page shows which writes it includes. In addition, an anti-entropy exchange has a watch
-// (struct gr_watch), which lists the keys written since the exchange copied the partition clock.
+// until the page shows which writes it includes. Each watch is told too (watch.c).
 //
 //   tally-1  The totals of a range cover exactly the records below its frontier, in their state
 //       after all writes emitted so far.
 //
-// Owns: notes and watches, until they are closed. Limits: GR_RANGE_NOTES_MAX notes per range, and
-// GR_WATCH_BYTES_MAX bytes of keys per watch.
+// Owns: the notes of a range, until it is closed. Limits: GR_RANGE_NOTES_MAX notes per range.
 #include "core/replica/replica.h"
-
-#include <string.h>
-
-// ---- watches ---------------------------------------------------------------------------------
-
-void gr_watch_open(
-    struct gr_node *node, struct gr_watch *watch, uint32_t partition, uint64_t exchange)
-{
-    struct gr_partition *p = &node->partition[partition];
-    gr_assert(!watch->link.in && p->leaf != NULL);
-    gr_assert(gr_sum_equal(gr_merkle_sum(p->leaf, 0, gr_merkle_leaves(node->ring)), p->sum) ||
-              !GR_RULE(node, PASS_SKIPPED));
-    size_t bytes = gr_merkle_leaves(node->ring) * sizeof *watch->leaf;
-    *watch = (struct gr_watch){
-        .exchange = exchange,
-        .clock = gr_clock_copy(&p->clock),
-        .leaf = gr_hook_memory(NULL, bytes),
-    };
-    memcpy(watch->leaf, p->leaf, bytes);
-    gr_list_append(&p->watches, &watch->link);
-}
-
-void gr_watch_close(struct gr_node *node, struct gr_watch *watch, uint32_t partition)
-{
-    if (!watch->link.in)
-        return;
-    gr_assert(watch->late <= watch->count);
-    gr_list_remove(&node->partition[partition].watches, &watch->link);
-    gr_clock_deinit(&watch->clock);
-    gr_hook_memory(watch->leaf, 0);
-    gr_arena_deinit(&watch->arena);
-    watch->leaf = NULL;
-    watch->count = watch->capacity = 0;
-}
-
-static void note_write(struct gr_watch *watch, const struct gr_key *key, const struct gr_dot *dot)
-{
-    watch->overflow |= watch->arena.bytes >= GR_WATCH_BYTES_MAX;
-    if (watch->overflow)
-        return;
-    gr_assert(watch->count <= watch->capacity);
-    struct gr_watch_note *note = (struct gr_watch_note *)watch->note;
-    if (watch->count == watch->capacity) {
-        watch->capacity = GR_MAX(watch->capacity * 2, 16);
-        note = gr_arena_array(&watch->arena, struct gr_watch_note, watch->capacity);
-        if (watch->count > 0)
-            memcpy(note, watch->note, watch->count * sizeof *note);
-        watch->note = note;
-    }
-    note[watch->count++] =
-        (struct gr_watch_note){.key = gr_key_copy(&watch->arena, key), .dot = *dot};
-}
-
-void gr_watch_note(struct gr_watch *watch, const struct gr_key *key)
-{
-    note_write(watch, key, &(struct gr_dot){0});
-}
-
-static void watch_write(
-    struct gr_watch *watch, const struct gr_keyop *op, const struct gr_record *record)
-{
-    gr_assert(watch->link.in);
-    const struct gr_dot none = {0};
-    // The peer has these as well, and their leaves have been compared already.
-    if (op->kind == GR_KEYOP_OFFER ? op->peer_call == watch->exchange
-                                   : (op->kind == GR_KEYOP_COPY || op->kind == GR_KEYOP_OFFERED) &&
-                                         op->call == watch->exchange)
-        return;
-    const struct gr_dot *noted = &none;
-    // Stripping a context brings no sibling. Those of a large key would overflow the watch.
-    for (struct gr_siblings all = {.of = record};
-         op->kind != GR_KEYOP_RESTRIP && gr_siblings_next(&all);) {
-        if (gr_dot_equal(noted, &all.at->dot) || gr_clock_has(&watch->clock, &all.at->dot))
-            continue;
-        noted = &all.at->dot;
-        note_write(watch, &op->key, noted);
-    }
-    if (noted == &none)
-        note_write(watch, &op->key, &none);
-}
-
-void gr_watch_on_head(struct gr_node *node, const struct gr_keyop *op)
-{
-    uint64_t exchange = op->kind == GR_KEYOP_OFFER ? op->peer_call : op->call;
-    for (struct gr_list_node *link = node->partition[op->partition].watches.first; link != NULL;
-         link = link->after) {
-        struct gr_watch *watch = GR_CONTAINER(link, struct gr_watch, link);
-        struct gr_watch_note *note = (struct gr_watch_note *)watch->note;
-        for (uint32_t i = 0; i < watch->count && watch->exchange == exchange && watch->late == 0;
-             i++)
-            note[i].covered |= note[i].dot.counter != 0 && gr_key_equal(&note[i].key, &op->key) &&
-                               gr_context_covers(&op->incoming.context, &note[i].dot);
-    }
-}
-
-const struct gr_key *gr_watch_late(
-    struct gr_node *node, struct gr_watch *watch, const struct gr_clock *theirs)
-{
-    gr_assert(watch->late <= watch->count);
-    while (watch->late < watch->count) {
-        const struct gr_watch_note *note = &watch->note[watch->late++];
-        if (note->dot.counter == 0 || !(note->covered || gr_clock_has(theirs, &note->dot)))
-            continue;
-        gr_probe(&node->probes, GR_PROBE_EXCHANGE_LATE);
-        if (GR_RULE(node, LATE_UNOFFERED))
-            return &note->key;
-    }
-    return NULL;
-}
-
-// ---- sums ------------------------------------------------------------------------------------
 
 void gr_node_expect(const struct gr_node *node, const struct gr_key *key, bool again)
 {
@@ -190,7 +77,7 @@ static void take_note(struct gr_range *range, const struct gr_range_note *note)
     range->note[range->note_count++] = *note;
 }
 
-void gr_tally_written(struct gr_node *node, const struct gr_keyop *op,
+void gr_tally_written(struct gr_node *node, const struct gr_keyop *op, const struct gr_record *old,
     const struct gr_record *record, struct gr_sum before, struct gr_sum after,
     const struct gr_key_count *counted)
 {
@@ -210,7 +97,7 @@ void gr_tally_written(struct gr_node *node, const struct gr_keyop *op,
         *leaf = gr_sum_add(gr_sum_subtract(*leaf, before), after);
     }
     for (struct gr_list_node *link = p->watches.first; link != NULL; link = link->after)
-        watch_write(GR_CONTAINER(link, struct gr_watch, link), op, record);
+        gr_watch_on_write(node, GR_CONTAINER(link, struct gr_watch, link), op, old, record);
     for (struct gr_list_node *link = p->ranges.first; link != NULL; link = link->after) {
         struct gr_range *range = GR_CONTAINER(link, struct gr_range, link);
         if (cursor >= range->first && cursor < range->frontier)

@@ -178,7 +178,7 @@ static struct gr_record update_pages(struct gr_node *node, struct gr_keyop *op,
         op->latch->bounder = NULL;
         op->uncovers = bound.is_partial = true;
     }
-    if (op->step != GR_STEP_ONE_PAGE || GR_RULE(node, BOUND_REPAIR))
+    if ((op->step != GR_STEP_ONE_PAGE && !op->is_repair) || GR_RULE(node, BOUND_REPAIR))
         raise_bound(node, &node->partition[op->partition],
             old != NULL || op->bounds ? &bound : NULL, &record);
     return record;
@@ -208,7 +208,7 @@ static bool is_learned(
     const struct gr_node *node, const struct gr_keyop *op, const struct gr_siblings *at)
 {
     return at->in == NULL || at->at->share || gr_context_covers(&at->of->context, &at->at->dot) ||
-           !GR_RULE(node, STATE_LEARNS) || op->step == GR_STEP_ONE_PAGE;
+           !GR_RULE(node, STATE_LEARNS) || op->step == GR_STEP_ONE_PAGE || op->is_repair;
 }
 
 static uint32_t with_row(const struct gr_clock *clock, const struct gr_dot *seen,
@@ -337,7 +337,7 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
     gr_assert(op->kind != GR_KEYOP_PUT || op->dot.counter > 0);
     ++node->writes;
     struct gr_key_count counted = gr_keyspace_change(&node->scratch, op->key.bucket, before, after);
-    gr_tally_written(node, op, after, hash_before(node, op, before),
+    gr_tally_written(node, op, before, after, hash_before(node, op, before),
         gone ? (struct gr_sum){0} : gr_tally_hash(node, &op->key, after), &counted);
     struct gr_record record = lay_out(node, op, stored, before, after);
     struct gr_store_write write = {
@@ -347,6 +347,7 @@ void gr_write_emit(struct gr_node *node, struct gr_keyop *op, const struct gr_re
         .record = gone ? NULL : &record,
         .before = stored,
         .anew = op->unreadable,
+        .may_split = node->config.spoken >= GR_SPOKEN_SPLIT,
         .switches = op->switches && gr_record_is_part(stored),
         .counter = gr_holder_counter(node, p),
         .count = p->count,

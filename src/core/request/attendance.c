@@ -58,7 +58,8 @@ bool gr_put_is_possible(struct gr_node *node, const struct gr_asker *asker,
     if (there.enough)
         return true;
     *ret = (struct gr_result){.outcome = GR_REJECTED,
-        .err = gr_put_needed(write, &need) > list.n ? GR_ERR_INVALID : GR_ERR_QUORUM,
+        .err = gr_put_needed(write, &need) > list.n ? gr_node_refuses_quorum(node, GR_ERR_QUORUM)
+                                                    : GR_ERR_QUORUM,
         .acks = there.up,
         .needed = gr_put_needed(write, &need),
         .now = node->wall};

@@ -639,7 +639,7 @@ void gr_get_start(struct gr_node *node, const struct gr_asker *asker, const stru
     else if (key->key.size == 0 || key->key.size > GR_KEY_BYTES_MAX)
         err = GR_ERR_LIMIT_KEY;
     else if (need > node->ring->n)
-        err = GR_ERR_INVALID;
+        err = gr_node_refuses_quorum(node, GR_ERR_READ_QUORUM);
     else if (!gr_node_has_room(node, 0))
         err = GR_ERR_BUSY;
     if (err != GR_OK) {

@@ -638,7 +638,7 @@ static struct gr_put *begin(struct gr_node *node, const struct gr_asker *asker,
     size_t bytes = write->value.size + gr_record_copy_bytes(&write->draft);
     enum gr_err err = check_limits(node, key, write);
     if (err == GR_OK && gr_put_needed(write, &need) > list.n)
-        err = GR_ERR_INVALID;
+        err = gr_node_refuses_quorum(node, GR_ERR_QUORUM);
     if (err == GR_OK && !there.enough)
         err = GR_ERR_QUORUM;
     if (err == GR_OK && !gr_node_has_room(node, bytes))

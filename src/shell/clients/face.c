@@ -226,6 +226,16 @@ static void add_threads(const struct gr_server *server, struct gr_metrics *info)
     gr_io_threads_add_traffic(&server->clients.io, &info->bytes_in_total, &info->bytes_out_total);
 }
 
+static void add_store(const struct gr_server *server, struct gr_metrics *info)
+{
+    info->disk_written_bytes = gr_machine_written_bytes();
+    info->store_tables = server->space.usage.tables;
+    info->store_table_files = server->space.table_files;
+    info->store_backlog_bytes = server->space.usage.backlog_bytes;
+    if (server->node != NULL)
+        info->store_reads_queued = gr_storage_stats(server->storage).reads_queued;
+}
+
 static void info(void *host, struct gr_metrics *ret_info)
 {
     const struct gr_server *server = host;
@@ -294,6 +304,7 @@ static void info(void *host, struct gr_metrics *ret_info)
         .node = stats,
     };
     add_threads(server, ret_info);
+    add_store(server, ret_info);
     gr_shares_info(server, ret_info);
     gr_guard_info(server, ret_info);
 }

@@ -9,6 +9,7 @@
 #include <sched.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <time.h>
 #include <uv.h>
 
@@ -156,4 +157,11 @@ struct gr_instant gr_machine_now(void)
     struct timespec now;
     clock_gettime(CLOCK_BOOTTIME, &now);
     return (struct gr_instant){(int64_t)now.tv_sec * 1000000000 + now.tv_nsec};
+}
+
+uint64_t gr_machine_written_bytes(void)
+{
+    enum { BLOCK_BYTES = 512 };
+    struct rusage usage;
+    return getrusage(RUSAGE_SELF, &usage) == 0 ? (uint64_t)usage.ru_oublock * BLOCK_BYTES : 0;
 }

@@ -29,4 +29,7 @@ void gr_machine_helper_worked(struct gr_helper_thread *helper, bool has_backlog)
 // Unlike the event loop's clock, it continues while the machine is suspended (lag-4).
 struct gr_instant gr_machine_now(void);
 
+// That this process has written to block devices.
+uint64_t gr_machine_written_bytes(void);
+
 #endif

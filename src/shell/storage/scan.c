@@ -328,7 +328,8 @@ static enum gr_err feed_owed(struct gr_node *node, uint32_t partitions, struct g
         return err;
     if (partition >= partitions)
         return GR_ERR_CORRUPT;
-    gr_node_load_owed(node, partition, &owed);
+    (key.data[0] == GR_DISK_STAGED ? gr_node_load_staged : gr_node_load_owed)(
+        node, partition, &owed);
     return GR_OK;
 }
 
@@ -394,7 +395,7 @@ static enum gr_err feed_kind(struct gr_store *store, struct gr_store_snapshot *s
             err = feed_holds(node, partitions, key, value, &arena);
         else if (kind == GR_DISK_FLOOR)
             err = feed_floor(node, partitions, key, value, &arena);
-        else if (kind == GR_DISK_OWED)
+        else if (kind == GR_DISK_OWED || kind == GR_DISK_STAGED)
             err = feed_owed(node, partitions, key, value, &arena);
         else if (kind == GR_DISK_HINT)
             err = feed_hint(node, key, value, &arena);
@@ -422,7 +423,7 @@ enum gr_err gr_scan_load(struct gr_store *store, uint32_t partitions, struct gr_
         {GR_DISK_HOLDS, "holder"}, {GR_DISK_LEFTOVER, "leftover context"},
         {GR_DISK_OWED, "pending repair"}, {GR_DISK_FLOOR, "flush watermark"},
         {GR_DISK_HINT, "hinted handoff"}, {GR_DISK_PENDING, "pending write"},
-        {GR_DISK_GARBAGE, "garbage"}};
+        {GR_DISK_GARBAGE, "garbage"}, {GR_DISK_STAGED, "transfer"}};
     struct gr_store_snapshot *snapshot = gr_store_snapshot_open(store);
     enum gr_err err = GR_OK;
     for (size_t i = 0; err == GR_OK && i < GR_COUNT(kinds); i++) {

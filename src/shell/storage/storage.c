@@ -2,7 +2,7 @@
 // other threads.
 //
 // Writes have their own path (writes.h). A read is first tried from memory on the event loop, and
-// goes to one of three reader threads if it needs the disk. Scans run on a snapshot on a separate
+// goes to a reader thread (crew.c) if it needs the disk. Scans run on a snapshot on a separate
 // thread, so they never delay a read.
 //
 //   storage-1  A read sees every write that was emitted before it, whether the write is in the
@@ -30,12 +30,12 @@
 
 #include "base/list.h"
 #include "shell/os/log.h"
+#include "shell/storage/crew.h"
 #include "shell/storage/scan.h"
 #include "shell/storage/writes.h"
 #include "wire/disk/disk.h"
 
 enum {
-    READERS = 3,
     LOOP_NAMES_MAX = 64,   // more elements than these are not read on the loop
     DISCARDED_ROWS = 5000, // of an unreadable key, in one batch
     SPARE_JOBS_MAX = 1024,
@@ -66,22 +66,12 @@ struct job {
     struct gr_store_snapshot *snapshot;
 };
 
-// Threads that take jobs from one queue, and the lock of that queue.
-struct crew {
-    struct gr_storage *storage;
-    uv_thread_t thread[READERS];
-    uint32_t threads;
-    uv_mutex_t lock;
-    uv_cond_t ready;
-    struct gr_list queue;
-    bool stop;
-};
-
 struct gr_storage {
     struct gr_store *store;
     uint32_t partitions;
     struct gr_wakeup *wakeup;
     uv_timer_t timer;
+    uint32_t timer_ms; // its period, or 0
 
     struct gr_writes *writes;
 
@@ -91,7 +81,8 @@ struct gr_storage {
     struct job *delivered;
     uint32_t failed_tries; // recent ones, less two for each success (storage-5)
 
-    struct crew readers, scanner;
+    struct gr_crew *readers, *scanner;
+    bool has_queued_reads; // that may still need a reader to be woken
     uv_mutex_t finished_lock;
     struct gr_list finished;
     atomic_bool finished_news;
@@ -243,66 +234,39 @@ static void job_run(struct gr_storage *storage, struct job *job)
 
 // ---- the crews -------------------------------------------------------------------------------
 
-static void crew_main(void *arg)
+static void run_on_thread(void *host, struct gr_list_node *link)
 {
-    struct crew *crew = arg;
-    struct gr_storage *storage = crew->storage;
-    uv_mutex_lock(&crew->lock);
-    for (;;) {
-        struct gr_list_node *link = gr_list_take(&crew->queue);
-        if (link == NULL) {
-            if (crew->stop)
-                break;
-            uv_cond_wait(&crew->ready, &crew->lock);
-            continue;
-        }
-        uv_mutex_unlock(&crew->lock);
-        job_run(storage, GR_CONTAINER(link, struct job, link));
-        uv_mutex_lock(&storage->finished_lock);
-        gr_list_append(&storage->finished, link);
-        uv_mutex_unlock(&storage->finished_lock);
-        atomic_store(&storage->finished_news, true);
-        gr_wakeup_send(storage->wakeup);
-        uv_mutex_lock(&crew->lock);
-    }
-    uv_mutex_unlock(&crew->lock);
+    struct gr_storage *storage = host;
+    job_run(storage, GR_CONTAINER(link, struct job, link));
+    uv_mutex_lock(&storage->finished_lock);
+    gr_list_append(&storage->finished, link);
+    uv_mutex_unlock(&storage->finished_lock);
+    atomic_store(&storage->finished_news, true);
+    gr_wakeup_send(storage->wakeup);
 }
 
-static void crew_start(struct crew *crew, struct gr_storage *storage, uint32_t threads)
-{
-    crew->storage = storage;
-    gr_assert(uv_mutex_init(&crew->lock) == 0 && uv_cond_init(&crew->ready) == 0);
-    for (; crew->threads < threads; crew->threads++)
-        gr_assert(uv_thread_create(&crew->thread[crew->threads], crew_main, crew) == 0);
-}
+static void on_timer(uv_timer_t *timer);
 
-static void crew_stop(struct crew *crew)
+// Wakes the readers that are needed, and keeps the loop turning while anything waits.
+static void tend(struct gr_storage *storage)
 {
-    uv_mutex_lock(&crew->lock);
-    crew->stop = true;
-    uv_cond_broadcast(&crew->ready);
-    uv_mutex_unlock(&crew->lock);
-    for (uint32_t i = 0; i < crew->threads; i++)
-        uv_thread_join(&crew->thread[i]);
-    uv_cond_destroy(&crew->ready);
-    uv_mutex_destroy(&crew->lock);
+    storage->has_queued_reads = storage->has_queued_reads && gr_crew_wake(storage->readers);
+    uint32_t ms = storage->has_queued_reads            ? GR_CREW_STUCK_MS
+                  : gr_writes_waiting(storage->writes) ? TURN_MS
+                                                       : 0;
+    if (ms != storage->timer_ms && ms > 0)
+        uv_timer_start(&storage->timer, on_timer, ms, ms);
+    else if (ms != storage->timer_ms)
+        uv_timer_stop(&storage->timer);
+    storage->timer_ms = ms;
 }
-
-static void crew_give(struct crew *crew, struct job *job)
-{
-    uv_mutex_lock(&crew->lock);
-    gr_list_append(&crew->queue, &job->link);
-    uv_mutex_unlock(&crew->lock);
-    uv_cond_signal(&crew->ready);
-    crew->storage->out++;
-}
-
-// ---- opening and closing ---------------------------------------------------------------------
 
 static void on_timer(uv_timer_t *timer)
 {
-    (void)timer;
+    tend(timer->data);
 }
+
+// ---- opening and closing ---------------------------------------------------------------------
 
 enum gr_err gr_storage_open(const struct gr_storage_config *config, struct gr_storage **ret_storage,
     char *ret_why, size_t why_size)
@@ -310,6 +274,8 @@ enum gr_err gr_storage_open(const struct gr_storage_config *config, struct gr_st
     struct gr_store_options options = {.cache_bytes = config->cache_bytes,
         .buffer_bytes = config->buffer_bytes,
         .reserve_bytes = config->reserve_bytes,
+        .is_narrow = config->is_narrow,
+        .table_files = config->table_files,
         .create = true};
     struct gr_store *store = NULL;
     enum gr_err err =
@@ -332,8 +298,9 @@ enum gr_err gr_storage_open(const struct gr_storage_config *config, struct gr_st
     gr_assert(uv_timer_init(config->loop, &storage->timer) == 0);
     storage->writes = gr_writes_new(store, wakeup, config->sync_interval);
     gr_assert(uv_mutex_init(&storage->finished_lock) == 0);
-    crew_start(&storage->readers, storage, READERS);
-    crew_start(&storage->scanner, storage, 1);
+    storage->timer.data = storage;
+    storage->readers = gr_crew_new(GR_CREW_THREADS_MAX, run_on_thread, storage);
+    storage->scanner = gr_crew_new(1, run_on_thread, storage);
     *ret_storage = storage;
     return GR_OK;
 }
@@ -376,8 +343,8 @@ static void on_closed(uv_handle_t *handle)
 
 void gr_storage_close(struct gr_storage *storage)
 {
-    crew_stop(&storage->readers);
-    crew_stop(&storage->scanner);
+    gr_crew_free(storage->readers);
+    gr_crew_free(storage->scanner);
     gr_writes_free(storage->writes);
     if (storage->delivered != NULL)
         job_end(storage, storage->delivered);
@@ -391,7 +358,6 @@ void gr_storage_close(struct gr_storage *storage)
     }
     gr_store_close(storage->store);
     uv_mutex_destroy(&storage->finished_lock);
-    storage->timer.data = storage;
     gr_wakeup_close(storage->wakeup);
     uv_close((uv_handle_t *)&storage->timer, on_closed);
 }
@@ -460,11 +426,7 @@ static bool settles_clock(struct gr_storage *storage, struct job *job)
 void gr_storage_commit(struct gr_storage *storage)
 {
     gr_writes_commit(storage->writes, storage->needs_apply);
-    bool waits = gr_writes_waiting(storage->writes);
-    if (waits && !uv_is_active((uv_handle_t *)&storage->timer))
-        uv_timer_start(&storage->timer, on_timer, TURN_MS, TURN_MS);
-    else if (!waits)
-        uv_timer_stop(&storage->timer);
+    tend(storage);
     uint64_t number = 0;
     bool all_applied = gr_writes_all_applied(storage->writes, &number);
     struct gr_list later = {0};
@@ -481,7 +443,9 @@ void gr_storage_commit(struct gr_storage *storage)
         job->snapshot = gr_store_snapshot_open(storage->store);
         job->page.number = number;
         storage->stats.scans++;
-        crew_give(&storage->scanner, job);
+        storage->out++;
+        gr_crew_add(storage->scanner, link);
+        (void)gr_crew_wake(storage->scanner);
     }
     storage->waiting = later;
     storage->needs_apply = later.count > 0 || (storage->needs_apply && !all_applied);
@@ -592,8 +556,12 @@ static struct job *next_cached(struct gr_storage *storage)
             return job;
         }
         storage->stats.reads_waited++;
-        crew_give(&storage->readers, job);
+        storage->out++;
+        storage->has_queued_reads = true;
+        gr_crew_add(storage->readers, link);
     }
+    if (storage->has_queued_reads)
+        tend(storage);
     return NULL;
 }
 
@@ -657,5 +625,6 @@ struct gr_storage_stats gr_storage_stats(const struct gr_storage *storage)
 {
     struct gr_storage_stats stats = storage->stats;
     stats.writes = gr_writes_stats(storage->writes);
+    stats.reads_queued = gr_crew_queued(storage->readers);
     return stats;
 }

@@ -24,6 +24,8 @@ struct gr_storage_config {
     const struct gr_store_engine *engine;
     const char *dir; // of the engine's files; made when it is not there
     uint64_t cache_bytes, buffer_bytes, reserve_bytes; // see gr_store_options
+    bool is_narrow;                                    // likewise
+    uint32_t table_files;                              // likewise
     uint32_t partitions;                               // of the ring
     // 0: every commit is synced at once, and APPLIED is not told. Else a sync begins when so much
     // time has passed since the last one, or when a write says that it does not wait.
@@ -88,6 +90,7 @@ struct gr_storage_stats {
     struct gr_writes_stats writes;
     uint64_t reads_cached; // answered on the loop
     uint64_t reads_waited; // answered by a thread
+    uint32_t reads_queued; // for a thread
     uint64_t scans;
 };
 void gr_storage_syncs(struct gr_storage *storage, struct gr_histogram *ret_us);

@@ -154,6 +154,12 @@ static void batch_put(void *host, struct gr_bytes key, struct gr_bytes value)
     gr_store_batch_put(host, key, value);
 }
 
+static void batch_put_string(void *batch, struct gr_bytes key, struct gr_bytes value, uint32_t at,
+    uint32_t size, bool is_unchanged)
+{
+    gr_store_batch_put_parts(batch, key, value, (struct gr_store_body){at, size, is_unchanged});
+}
+
 static void batch_clear(void *batch, struct gr_bytes from, struct gr_bytes to)
 {
     gr_store_batch_delete_range(batch, from, to);
@@ -185,7 +191,7 @@ void gr_writes_add(struct gr_writes *writes, const struct gr_store_write *write)
     withdraw(writes);
     struct load *load = writes->open;
     struct gr_disk_sink sink = {
-        batch_put, batch_remove, load->batch, &writes->scratch, batch_clear};
+        batch_put, batch_remove, load->batch, &writes->scratch, batch_clear, batch_put_string};
     gr_disk_write(write, writes->self, &sink);
     writes->last = load->last = write->number;
     load->urgent |= write->sync;

@@ -35,6 +35,8 @@
 enum {
     TAIL_BYTES = 2 + 8 + 1, // slot, hash, length of the bucket; then bucket and key
     META_NAME_BYTES_MAX = 255,
+    SPLIT_BYTES_MIN = 256,
+    EMPTY_CONTEXT_BYTES = 2,
     VALUE_BYTES_KEPT = 64 << 10, // a large value is rare
 };
 
@@ -269,15 +271,20 @@ static void value_begin(struct gr_writer *value)
     gr_write_u32(value, 0);
 }
 
-// Fills in the sum and hands the row over.
-static void value_end(
-    struct gr_writer *value, struct gr_bytes row_key, const struct gr_disk_sink *sink)
+static void value_seal(struct gr_writer *value, struct gr_bytes row_key)
 {
     gr_assert(!value->bad);
     uint32_t sum = gr_disk_sum(row_key, value->data[0],
         gr_bytes(value->data + VALUE_HEAD_BYTES, value->size - VALUE_HEAD_BYTES));
     for (int i = 0; i < 4; i++)
         value->data[1 + i] = (uint8_t)(sum >> (8 * i));
+}
+
+// Fills in the sum and hands the row over.
+static void value_end(
+    struct gr_writer *value, struct gr_bytes row_key, const struct gr_disk_sink *sink)
+{
+    value_seal(value, row_key);
     sink->put(sink->host, row_key, gr_writer_bytes(value));
 }
 
@@ -351,6 +358,28 @@ void gr_disk_put_record(struct gr_writer *value, struct gr_bytes row_key,
     value_end(value, row_key, sink);
 }
 
+// The row of such a record ends with its value and an empty context.
+static bool is_one_string(const struct gr_record *record)
+{
+    return record->count == 1 && record->folder == NULL && !record->sibling->share &&
+           gr_context_empty(&record->context);
+}
+
+// A dot names one value.
+static void write_string(struct gr_writer *value, struct gr_bytes row_key,
+    const struct gr_store_write *w, const struct gr_disk_sink *sink)
+{
+    const struct gr_sibling *string = w->record->sibling;
+    value_begin(value);
+    write_fields(value, w->record);
+    value_seal(value, row_key);
+    bool is_unchanged = !w->anew && w->before != NULL && is_one_string(w->before) &&
+                        gr_dot_equal(&w->before->sibling->dot, &string->dot);
+    sink->put_string(sink->host, row_key, gr_writer_bytes(value),
+        (uint32_t)(value->size - EMPTY_CONTEXT_BYTES - string->value.size),
+        (uint32_t)string->value.size, is_unchanged);
+}
+
 static void write_record(struct gr_arena *arena, struct gr_writer *value,
     const struct gr_store_write *w, const struct gr_disk_sink *sink)
 {
@@ -360,6 +389,11 @@ static void write_record(struct gr_arena *arena, struct gr_writer *value,
         gr_disk_write_elements(value, w, sink);
     if (w->record == NULL || gr_record_empty(w->record)) {
         sink->remove(sink->host, row_key);
+        return;
+    }
+    if (w->record->count == 1 && w->record->sibling->value.size >= SPLIT_BYTES_MIN &&
+        w->may_split && sink->put_string != NULL && is_one_string(w->record)) {
+        write_string(value, row_key, w, sink);
         return;
     }
     struct gr_record own = *w->record;
@@ -437,6 +471,7 @@ static void write_copies(struct gr_arena *arena, struct gr_writer *value,
         struct gr_store_write one = {.partition = w->partition,
             .key = w->copy[i].key,
             .record = record,
+            .may_split = w->may_split,
             .due_add = due,
             .due_add_count = due_count,
             .leftover = gr_folder_has_context(record)};
@@ -445,18 +480,17 @@ static void write_copies(struct gr_arena *arena, struct gr_writer *value,
     }
 }
 
-static void write_owed(struct gr_arena *arena, struct gr_writer *value,
-    const struct gr_store_write *w, const struct gr_disk_sink *sink)
+static void write_whole_clock(struct gr_writer *value, struct gr_bytes row_key,
+    const struct gr_clock *clock, const struct gr_disk_sink *sink)
 {
-    struct gr_bytes row_key = partition_key(arena, GR_DISK_OWED, w->partition);
-    if (w->owed == NULL) {
+    if (clock == NULL) {
         sink->remove(sink->host, row_key);
         return;
     }
     value_begin(value);
     struct gr_field_out fields;
     gr_field_out_init(&fields, value, UINT32_MAX);
-    gr_field_write_clock(&fields, w->owed);
+    gr_field_write_clock(&fields, clock);
     gr_field_out_deinit(&fields);
     value_end(value, row_key, sink);
 }
@@ -509,7 +543,10 @@ void gr_disk_write(
     for (uint32_t i = 0; i < w->floors.count; i++)
         write_floor(arena, value, &w->floors.floor[i], sink);
     if (w->owed_changed)
-        write_owed(arena, value, w, sink);
+        write_whole_clock(value, partition_key(arena, GR_DISK_OWED, w->partition), w->owed, sink);
+    if (w->staged != NULL)
+        write_whole_clock(value, partition_key(arena, GR_DISK_STAGED, w->partition),
+            w->staged->count > 0 ? w->staged : NULL, sink);
     for (uint32_t i = 0; i < w->hint_count; i++)
         write_hint(arena, value, &w->hint[i], w->hint_remove, sink);
     if (w->pending != NULL)

@@ -29,6 +29,7 @@ enum gr_disk_kind {
     GR_DISK_DUE = 'x',       // minute, slot, hash, bucket, key -> nothing
     GR_DISK_LEFTOVER = 'o',  // partition, slot, hash, bucket, key -> nothing
     GR_DISK_OWED = 'd',      // partition -> the clock that it owes since it was damaged
+    GR_DISK_STAGED = 'e',    // partition -> the clock of its staged copies
     GR_DISK_FLOOR = 'f',     // partition, bucket -> is it swept, the clock that is below it
     GR_DISK_HINT = 'i',      // owner, slot, hash, bucket, key, dot, stood in -> since, the delta
     GR_DISK_PENDING = 'p',   // index, slot, hash, bucket, key -> dot, a slice of the delta
@@ -51,6 +52,10 @@ struct gr_disk_sink {
     struct gr_disk_scratch *scratch; // kept from one write to the next by who writes much, or NULL
     // All keys from <= k < to go. Only a write that is `anew` or discards rows needs it.
     void (*clear)(void *host, struct gr_bytes from, struct gr_bytes to);
+    // Like `put`, for a value whose bytes from `at` on have a string of that size. With `is_unchanged`, the row
+    // has that string already, and as many bytes after it. It may be NULL.
+    void (*put_string)(void *host, struct gr_bytes key, struct gr_bytes value, uint32_t at,
+        uint32_t size, bool is_unchanged);
 };
 struct gr_disk_scratch {
     struct gr_arena arena;
@@ -155,6 +160,7 @@ GR_MUST_USE enum gr_err gr_disk_read_holds(
 GR_MUST_USE enum gr_err gr_disk_read_floor(
     struct gr_bytes row_key, struct gr_bytes value, struct gr_arena *arena, struct gr_floor *ret);
 // The clock's rows are in `arena`.
+// Also for a row of GR_DISK_STAGED.
 GR_MUST_USE enum gr_err gr_disk_read_owed(struct gr_bytes row_key, struct gr_bytes value,
     struct gr_arena *arena, uint32_t *ret_partition, struct gr_clock *ret_owed);
 

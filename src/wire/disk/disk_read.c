@@ -220,7 +220,8 @@ enum gr_err gr_disk_read_leftover(
 enum gr_err gr_disk_read_owed(struct gr_bytes row_key, struct gr_bytes value,
     struct gr_arena *arena, uint32_t *ret_partition, struct gr_clock *ret_owed)
 {
-    struct gr_reader key = open_key(row_key, GR_DISK_OWED);
+    struct gr_reader key = open_key(row_key,
+        row_key.size > 0 && row_key.data[0] == GR_DISK_STAGED ? GR_DISK_STAGED : GR_DISK_OWED);
     uint32_t partition = read_partition(&key);
     struct gr_bytes content = content_of(row_key, value);
     if (!gr_reader_done(&key) || content.size == 0)
@@ -278,8 +279,12 @@ enum gr_err gr_disk_read_pending(struct gr_bytes row_key, struct gr_bytes value,
     row.dot.counter = gr_read_u64_big(&in.reader);
     row.is_last = gr_field_read_u8(&in, 1);
     row.slice = gr_field_read_record(&in, GR_FIELD_VALUES_ALL);
-    if (!gr_reader_done(&in.reader) || row.dot.counter == 0 || row.dot.counter > GR_COUNTER_MAX ||
-        gr_actor_is_horizon(row.dot.actor) || !gr_record_is_write(&row.slice, &row.dot))
+    bool is_sound = row.dot.counter == 0 // page_changes-2
+                        ? gr_context_empty(&row.slice.context) && gr_record_is_sound(&row.slice)
+                        : row.dot.counter <= GR_COUNTER_MAX &&
+                              !gr_actor_is_horizon(row.dot.actor) &&
+                              gr_record_is_write(&row.slice, &row.dot);
+    if (!gr_reader_done(&in.reader) || !is_sound)
         return GR_ERR_CORRUPT;
     *ret = row;
     return GR_OK;

@@ -307,6 +307,8 @@ static void owed_row(struct gr_verify *verify, struct gr_bytes row_key, struct g
     if (gr_disk_read_owed(row_key, value, &verify->arena, &number, &owed) != GR_OK ||
         number >= verify->partitions)
         bad_row(verify, GR_VERIFY_CLOCK, row_key);
+    else if (row_key.data[0] == GR_DISK_STAGED) // it stands for the dots of the staged copies
+        gr_clock_join(&verify->partition[number].clock, &owed);
     else
         verify->partition[number].clock_unsure = true;
 }
@@ -317,7 +319,7 @@ static void pending_row(struct gr_verify *verify, struct gr_bytes row_key, struc
     struct gr_pending_row write;
     if (gr_disk_read_pending(row_key, value, &verify->arena, &write) != GR_OK)
         bad_row(verify, GR_VERIFY_HINT, row_key);
-    else
+    else if (write.dot.counter != 0)
         (void)gr_clock_add(
             &verify->partition[partition_of(verify, write.key.slot)].clock, &write.dot);
 }
@@ -336,6 +338,7 @@ void gr_verify_row(struct gr_verify *verify, struct gr_bytes row_key, struct gr_
         partition_row(verify, row_key, value);
         return;
     case GR_DISK_OWED:
+    case GR_DISK_STAGED:
         owed_row(verify, row_key, value);
         return;
     case GR_DISK_FLOOR:

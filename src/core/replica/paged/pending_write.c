@@ -56,8 +56,9 @@ static void remove_rows(struct gr_node *node, struct gr_keyop *op)
 bool gr_pending_write_store(struct gr_node *node, struct gr_keyop *op)
 {
     uint32_t total = gr_record_elements(&op->incoming);
-    bool has_rows = op->hides ? op->is_pending && op->pending_next < total
-                              : op->dot.counter != 0 && GR_RULE(node, PENDING_VOLATILE);
+    bool has_rows =
+        op->hides ? op->is_pending && op->pending_next < total
+                  : (op->dot.counter != 0 || op->is_repair) && GR_RULE(node, PENDING_VOLATILE);
     if (!op->hides)
         hide(node, op);
     if (!has_rows)
@@ -134,8 +135,8 @@ struct gr_record gr_pending_write_strip(struct gr_node *node, const struct gr_ke
     const struct gr_record *stored, const struct gr_record *after)
 {
     const struct gr_clock *clock = &node->partition[op->partition].clock;
-    bool strips = op->is_pending && op->step == GR_STEP_SLICES && gr_record_is_paged(stored) &&
-                  gr_record_is_paged(after);
+    bool strips = op->is_pending && !op->is_repair && op->step == GR_STEP_SLICES &&
+                  gr_record_is_paged(stored) && gr_record_is_paged(after);
     for (uint32_t i = 0; i < gr_record_elements(stored) && strips; i++)
         strips = !gr_context_covers(&stored->folder->element[i].record.context, &op->dot) ||
                  gr_record_find(&stored->folder->element[i].record, &op->dot) != NULL;
@@ -161,6 +162,7 @@ static struct gr_keyop *begin_loading(struct gr_node *node, const struct gr_pend
     struct gr_keyop *op = gr_keyop_force(node, GR_KEYOP_DELTA, &row->key, 0);
     op->to = &to_nobody;
     op->dot = row->dot;
+    op->is_repair = row->dot.counter == 0;
     op->step = GR_STEP_KEPT;
     op->is_pending = op->is_torn = true;
     op->latch = gr_latch_of(node, &op->key);
