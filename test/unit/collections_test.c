@@ -1,5 +1,6 @@
 // Tests of sorted sets, lists and paged keys on three nodes. Keys are paged from five rows on.
 #include "core/data/paged/pages.h"
+#include "core/data/spoken.h"
 #include "test/trio.h"
 
 enum { MEMBERS = 40 };
@@ -96,6 +97,13 @@ static void without(int node, const char *command, const char *reply)
     trio_expect(writer, command, reply);
 }
 
+// Before the switchover, repair stores each page when it arrives (page_changes-1).
+static void store_single_pages(void)
+{
+    for (int node = A; node < TRIO; node++)
+        trio_config(node)->spoken = GR_SPOKEN_OLDEST;
+}
+
 // pages-2, pages-3, pages-4. The two members are in the first and in the last page.
 static void repairs_pages(void)
 {
@@ -107,6 +115,12 @@ static void repairs_pages(void)
     trio_check(
         trio_sent(GR_MSG_PART) - parts <= 2 * (3 + 2), "only the pages that differ are sent");
     trio_everywhere("ZRANGE z -2 -1", "[c19 a9]");
+}
+
+static void repairs_stored_pages(void)
+{
+    store_single_pages();
+    repairs_pages();
 }
 
 static void repairs_other_layouts(void)
@@ -123,6 +137,7 @@ static void repairs_other_layouts(void)
 // pages-5. C gets one of two pages from A, and a read then repairs B from C.
 static void passes_on_half_a_write(void)
 {
+    store_single_pages();
     fill();
     use_pages(B, 1000);
     use_pages(C, 1000);
@@ -405,7 +420,8 @@ int main(void)
         {"concurrent commands on a member merge", concurrent_members, 1, {0}},
         {"concurrent commands on a member of a paged key merge", concurrent_paged_members, 1, {0}},
         {"concurrent commands on a list merge", concurrent_lists, 1, {0}},
-        {"repair sends single pages", repairs_pages, 2,
+        {"repair sends single pages", repairs_pages, 2, {0}},
+        {"repair stores single pages", repairs_stored_pages, 2,
             {GR_CANARY_PAGE_RAISES, GR_CANARY_PAGE_LEARNS, GR_CANARY_HEAD_FIRST}},
         {"half a write is passed on", passes_on_half_a_write, 1, {GR_CANARY_STATE_LEARNS}},
         {"replicas with different layouts are repaired", repairs_other_layouts, 2, {0}},
