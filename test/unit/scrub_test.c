@@ -2,7 +2,6 @@
 #include "core/replica/replica.h"
 #include "store/store.h"
 #include "test/unit/large_keys.h"
-
 enum { PARTITIONS = 4, WAIT_MS_MAX = 120000 };
 
 static uint64_t scrubs_of(int node)
@@ -87,6 +86,39 @@ static void job_checks_pages(void)
         !node->board->job_open && node->board->job_found > 0, "the job reports the corruption");
 }
 
+static void corrupt_header(int node, const char *name)
+{
+    struct gr_arena arena = {0};
+    struct gr_key key = key_named(name);
+    struct gr_store_batch *batch = gr_store_batch_new();
+    gr_store_batch_put(batch, gr_disk_record_key(&arena, &key), gr_bytes_text("corrupt"));
+    uint64_t number;
+    trio_check(gr_store_apply(trio_store(node), batch, &number) == GR_OK, "the row is written");
+    gr_store_batch_free(batch);
+    gr_arena_deinit(&arena);
+}
+
+// damage-7. C loses a new record while its scrub waits for an earlier page.
+static void a_loss_before_the_scrub_deletes_nothing(void)
+{
+    trio_config(C)->cache_bytes_max = 0;
+    trio_restart_without(C, NULL);
+    trio_expect(A, "SET {k}first 1", "OK");
+    trio_pass(10 * TRIO_SCRUB_PAGE_MS);
+    trio_event(
+        C, (struct gr_event){.type = GR_EVENT_REPAIR, .repair = {GR_REPAIR_SCRUB, GR_REPAIR_ALL}});
+    trio_pass(1);
+    corrupt_header(C, "{k}first");
+    trio_expect(C, "GET {k}first", "1");
+    trio_pass(1);
+    trio_check(trio_reached(C, GR_PROBE_DAMAGE_FOUND) == 1, "the corruption is detected");
+    trio_expect(B, "SET {k}second 2", "OK"); // its first dot leaves no gap in the new clock
+    trio_pass(1);
+    trio_lose(C, "{k}second");
+    trio_mend();
+    trio_everywhere("MGET {k}first {k}second", "[1 2]");
+}
+
 // throttle-10. Each page of garbage has one row.
 static void flushes_do_not_delay_garbage(void)
 {
@@ -160,6 +192,8 @@ int main(void)
             {GR_CANARY_SCRUB_UNPAUSED}},
         {"all paged keys are checked", all_paged_keys_are_checked, 2, {0}},
         {"a requested scrub checks the pages, and ends", job_checks_pages, 1, {0}},
+        {"a loss before the scrub deletes nothing", a_loss_before_the_scrub_deletes_nothing, 2,
+            {GR_CANARY_DAMAGE_UNCHECKED}},
         {"a series of flushes does not delay garbage", flushes_do_not_delay_garbage, 2, {0}},
         {"stripping contexts does not fill a watch", stripping_takes_one_note, 2, {0}},
     };

@@ -24,6 +24,8 @@
 //   damage-6  The hash of an unreadable key is unknown, so its removal cannot correct a checksum. The removal
 //       therefore counts as a new corruption, and only a scrub that begins afterwards provides the tree.
 //       Otherwise the trees would be equal, and no exchange would restore the key.
+//   damage-7  That scrub cannot detect the loss of a record that was written after the clock was reset.
+//       The clock is therefore reset again when the scrub ends.
 //
 //   sound --row unreadable, sums differ, a peer shows what was lost here--> owed, clock empty
 //     ^                                                                 | scrub, exchanges
@@ -69,8 +71,14 @@ static void emit(struct gr_node *node, uint32_t partition, const struct gr_clock
 // damage-1.
 static void begin_clock_anew(struct gr_node *node, uint32_t partition)
 {
-    gr_assert(node->partition[partition].damage != NULL); // damage-1
-    struct gr_clock *clock = &node->partition[partition].clock;
+    struct gr_partition *p = &node->partition[partition];
+    gr_assert(p->damage != NULL); // damage-1
+    struct gr_clock *clock = &p->clock;
+    gr_clock_join(&p->damage->owed, clock);
+    p->damages++;
+    p->unsure = true;
+    gr_horizon_lost(node);
+    p->hashed = false;
     const struct gr_clock_row *const *gone = NULL;
     uint32_t count = 0;
     if (GR_RULE(node, DAMAGE_CLOCK_KEPT))
@@ -121,14 +129,9 @@ void gr_damage_partition(struct gr_node *node, uint32_t partition, enum gr_damag
         log_line(node, partition, causes[cause].log);
     }
     struct gr_damage *damage = damage_of(node, p);
-    gr_clock_join(&damage->owed, &p->clock);
     memset(damage->heard, 0, sizeof damage->heard);
     memset(damage->given, 0, sizeof damage->given);
     damage->unsummed = true;
-    p->damages++;
-    p->unsure = true;
-    gr_horizon_lost(node);
-    p->hashed = false;
     gr_board_damaged(node, partition, causes[cause].found);
     begin_clock_anew(node, partition);
     if (p->leaf != NULL) {
@@ -239,8 +242,12 @@ void gr_damage_summed(struct gr_node *node, uint32_t partition)
     struct gr_damage *damage = node->partition[partition].damage;
     if (damage == NULL || node->store != GR_OK)
         return;
+    bool is_unchecked = damage->unsummed && node->partition[partition].clock.count > 0;
     damage->unsummed = false;
-    emit(node, partition, NULL, 0); // the partition's row says from now on what is there
+    if (is_unchecked && GR_RULE(node, DAMAGE_UNCHECKED)) // damage-7
+        begin_clock_anew(node, partition);
+    else
+        emit(node, partition, NULL, 0); // the partition's row says from now on what is there
     try_to_pay(node, partition);
 }
 
