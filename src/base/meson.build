@@ -3,6 +3,7 @@ gr_base_sources = files(
     'arena.c',
     'bytes.c',
     'error.c',
+    'glob.c',
     'guess.c',
     'hash.c',
     'histogram.c',

@@ -7,11 +7,11 @@
 #define GR_WIRE_REDIS_INSIDE_H
 
 #include "api/text.h"
+#include "base/glob.h"
 #include "base/list.h"
 #include "base/map.h"
 #include "base/random.h"
 #include "redis/redis.h"
-#include "redis/redis_glob.h"
 #include "redis/redis_handlers.h"
 #include "wire/resp.h"
 

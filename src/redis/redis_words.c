@@ -1,12 +1,9 @@
-// What the chapters of the Redis face do with words: compare, match, read numbers and keys.
+// What the chapters of the Redis face do with words: compare them, and read numbers and keys.
 //
-// Source: redis.io/docs on KEYS for the glob; the texts of number errors as redis-server 7.0 gives
-// them.
+// Source: the texts of number errors as redis-server 7.0 gives them.
 //
 //   redis_words-1  A name in a table is lower case; what a client sent is compared without regard
 //       to ASCII case.
-//   redis_words-2  The glob takes at most pattern x text steps: of two stars only the later one is
-//       retried.
 //
 // Owns nothing.
 #include <inttypes.h>
@@ -16,11 +13,6 @@
 
 #include "redis/redis_inside.h"
 
-static uint8_t lower(uint8_t byte)
-{
-    return byte >= 'A' && byte <= 'Z' ? (uint8_t)(byte + ('a' - 'A')) : byte;
-}
-
 bool gr_redis_has_space(struct gr_bytes text)
 {
     for (size_t i = 0; i < text.size; i++)
@@ -28,75 +20,6 @@ bool gr_redis_has_space(struct gr_bytes text)
             (text.data[i] >= '\t' && text.data[i] <= '\r'))
             return true;
     return false;
-}
-
-// ---- glob ----------------------------------------------------------------------------------
-
-static uint8_t folded(uint8_t byte, bool any_case)
-{
-    return any_case ? lower(byte) : byte;
-}
-
-// Matches one byte against the class that begins at pattern[*at] == '[', and moves *at behind it.
-static bool match_class(struct gr_bytes pattern, size_t *at, uint8_t byte, bool any_case)
-{
-    size_t i = *at + 1;
-    bool inverted = i < pattern.size && pattern.data[i] == '^';
-    i += inverted;
-    bool found = false;
-    byte = folded(byte, any_case);
-    while (i < pattern.size && pattern.data[i] != ']') {
-        if (pattern.data[i] == '\\' && i + 1 < pattern.size)
-            i++;
-        uint8_t first = folded(pattern.data[i], any_case), last = first;
-        if (i + 2 < pattern.size && pattern.data[i + 1] == '-') {
-            last = folded(pattern.data[i + 2], any_case);
-            i += 2;
-        }
-        if (byte >= GR_MIN(first, last) && byte <= GR_MAX(first, last))
-            found = true;
-        i++;
-    }
-    *at = GR_MIN(i + 1, pattern.size);
-    return found != inverted;
-}
-
-// Matches one byte against the element at pattern[*at], which is not a star; moves *at behind it.
-static bool match_one(struct gr_bytes pattern, size_t *at, uint8_t byte, bool any_case)
-{
-    uint8_t element = pattern.data[*at];
-    if (element == '[')
-        return match_class(pattern, at, byte, any_case);
-    if (element == '\\' && *at + 1 < pattern.size)
-        element = pattern.data[++*at];
-    else if (element == '?')
-        element = byte;
-    ++*at;
-    return folded(element, any_case) == folded(byte, any_case);
-}
-
-bool gr_redis_glob(struct gr_bytes pattern, struct gr_bytes text, bool any_case)
-{
-    size_t p = 0, t = 0;
-    size_t star = SIZE_MAX, star_text = 0; // the last star, and where its text ends so far
-    while (t < text.size) {
-        if (p < pattern.size && pattern.data[p] == '*') {
-            star = p++;
-            star_text = t;
-            continue;
-        }
-        if (p < pattern.size && match_one(pattern, &p, text.data[t], any_case)) {
-            t++;
-            continue;
-        }
-        if (star == SIZE_MAX)
-            return false;
-        p = star + 1;
-        t = ++star_text;
-    }
-    while (p < pattern.size && pattern.data[p] == '*')
-        p++;
-    return p == pattern.size;
 }
 
 // ---- words of a command --------------------------------------------------------------------

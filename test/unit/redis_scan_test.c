@@ -115,9 +115,9 @@ static void globs(void **state)
     };
     for (size_t i = 0; i < GR_COUNT(cases); i++)
         assert_int_equal(
-            gr_redis_glob(gr_bytes_text(cases[i].pattern), gr_bytes_text(cases[i].text), false),
+            gr_glob(gr_bytes_text(cases[i].pattern), gr_bytes_text(cases[i].text), false),
             cases[i].matches);
-    assert_true(gr_redis_glob(gr_bytes_text("aB[c-d]"), gr_bytes_text("AbD"), true));
+    assert_true(gr_glob(gr_bytes_text("aB[c-d]"), gr_bytes_text("AbD"), true));
 }
 
 // Beside a member that has no floors.

@@ -1,9 +1,9 @@
 // Selects the keys of a backup, restore, import or export, and the database that they go to.
 #include <inttypes.h>
 
+#include "base/glob.h"
 #include "base/hash.h"
 #include "bin/backup/transfer.h"
-#include "redis/redis_glob.h"
 
 struct gr_bytes gr_database_bucket(uint64_t database, char room[GR_BUCKET_NAME_BYTES])
 {
@@ -47,7 +47,7 @@ int gr_filter_init(struct gr_filter *filter, const struct gr_options *options)
 bool gr_filter_accepts(const struct gr_filter *filter, struct gr_bytes bucket, struct gr_bytes key)
 {
     return (filter->bucket.size == 0 || gr_bytes_equal(filter->bucket, bucket)) &&
-           (filter->match == NULL || gr_redis_glob(gr_bytes_text(filter->match), key, false));
+           (filter->match == NULL || gr_glob(gr_bytes_text(filter->match), key, false));
 }
 
 struct gr_bytes gr_filter_target(const struct gr_filter *filter, struct gr_bytes bucket)

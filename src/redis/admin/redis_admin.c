@@ -375,7 +375,7 @@ static void visit_setting(void *arg, const char *name, const char *value)
 {
     struct config_get *get = arg;
     for (uint32_t i = 2; i < get->cmd->arg_count; i++) {
-        if (!gr_redis_glob(get->cmd->arg[i], gr_bytes_text(name), true))
+        if (!gr_glob(get->cmd->arg[i], gr_bytes_text(name), true))
             continue;
         get->count++;
         if (get->resp != NULL) {

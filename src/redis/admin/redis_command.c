@@ -201,11 +201,11 @@ GR_REDIS_RUN(command_list)
     struct gr_bytes pattern = filter ? cmd->arg[4] : gr_bytes_text("*");
     uint32_t count = 0;
     for (uint32_t i = 0; i < gr_redis_table_count; i++)
-        count += gr_redis_glob(pattern, gr_bytes_text(gr_redis_table[i].name), true);
+        count += gr_glob(pattern, gr_bytes_text(gr_redis_table[i].name), true);
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_array(&resp, count);
     for (uint32_t i = 0; i < gr_redis_table_count; i++) {
-        if (gr_redis_glob(pattern, gr_bytes_text(gr_redis_table[i].name), true))
+        if (gr_glob(pattern, gr_bytes_text(gr_redis_table[i].name), true))
             gr_resp_text(&resp, gr_redis_table[i].name);
     }
 }

@@ -93,7 +93,7 @@ bool gr_selector_reaches(
          at = at->after) {
         const struct rule *rule = (const struct rule *)at;
         if ((rule->access & access) == access &&
-            (key != NULL ? gr_redis_glob(rule->text, *key, false) : gr_redis_is(rule->text, "*")))
+            (key != NULL ? gr_glob(rule->text, *key, false) : gr_redis_is(rule->text, "*")))
             return true;
     }
     return selector->all[GR_GRANT_KEYS];
@@ -104,8 +104,7 @@ bool gr_selector_hears(const struct gr_selector *selector, struct gr_bytes name,
     for (const struct gr_list_node *at = selector->rules[GR_GRANT_CHANNELS].first; at != NULL;
          at = at->after) {
         struct gr_bytes rule = ((const struct rule *)at)->text;
-        if (is_pattern ? gr_bytes_equal(rule, name)
-                       : gr_redis_glob(rule, name, false)) // selector-5
+        if (is_pattern ? gr_bytes_equal(rule, name) : gr_glob(rule, name, false)) // selector-5
             return true;
     }
     return selector->all[GR_GRANT_CHANNELS];
@@ -130,8 +129,7 @@ bool gr_selector_enters(const struct gr_selector *selector, const struct gr_byte
 {
     for (const struct gr_list_node *at = selector->buckets.first; at != NULL; at = at->after) {
         const struct rule *rule = (const struct rule *)at;
-        if (bucket != NULL ? gr_redis_glob(rule->text, *bucket, false)
-                           : gr_redis_is(rule->text, "*"))
+        if (bucket != NULL ? gr_glob(rule->text, *bucket, false) : gr_redis_is(rule->text, "*"))
             return true;
     }
     return selector->buckets.count == 0;

@@ -302,7 +302,7 @@ GR_REDIS_TAKE(matching)
     size_t count = 0;
     for (uint32_t i = 0; i < result->item_count && !cmd->failed; i++)
         if (scan_of(cmd)->pattern == 0 ||
-            gr_redis_glob(cmd->arg[scan_of(cmd)->pattern], result->item[i].name, false))
+            gr_glob(cmd->arg[scan_of(cmd)->pattern], result->item[i].name, false))
             item[count++] = result->item[i];
     unsigned shown = NAMES | beside_name(cmd);
     if (cmd->failed || !gr_redis_items_fit(session, cmd, item, count, shown))

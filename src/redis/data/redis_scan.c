@@ -178,8 +178,7 @@ static bool meets(
 
 static bool shows(const struct gr_redis_walk *walk, const struct gr_key *key)
 {
-    return !walk->none &&
-           (walk->pattern.data == NULL || gr_redis_glob(walk->pattern, key->key, false));
+    return !walk->none && (walk->pattern.data == NULL || gr_glob(walk->pattern, key->key, false));
 }
 
 // A bucket counts as soon as one of its keys is seen, even in a page that is asked for again.

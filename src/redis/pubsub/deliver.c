@@ -181,7 +181,7 @@ static uint32_t visit(struct gr_pubsub *pubsub, const struct gr_redis *publisher
     for (; at != NULL; at = at->after) {
         topic = GR_CONTAINER(at, struct gr_topic, link);
         if ((topic->subscriptions.count > 0 || publisher != NULL) &&
-            gr_redis_glob(topic->name, publication->channel, false))
+            gr_glob(topic->name, publication->channel, false))
             count += visit_topic(topic, publisher, publication, sends);
     }
     return count;

@@ -128,7 +128,7 @@ static const struct gr_bytes *listed_name(
     const struct gr_bytes *name = &topic->name;
     if (subscribers_of(cmd->session, topic) == 0)
         return NULL;
-    return cmd->arg_count == 2 || gr_redis_glob(cmd->arg[2], *name, false) ? name : NULL;
+    return cmd->arg_count == 2 || gr_glob(cmd->arg[2], *name, false) ? name : NULL;
 }
 
 // PUBSUB CHANNELS [pattern], PUBSUB SHARDCHANNELS [pattern]
