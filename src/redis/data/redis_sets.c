@@ -5,8 +5,14 @@
 // Source: redis.io/commands, group "set". Error texts and the order of checks match redis-server
 // 7.0.
 //
+//   redis_sets-1  An intersection or a difference first reads up to FIRST_MEMBERS of each set, with its size.
+//   redis_sets-2  Its base is the smallest set, or the first of a difference. The base is read whole.
+//   redis_sets-3  Of a much larger set, only the members of the base are looked up. Others are read whole.
+//       These reads follow each other, as continuations of the call that has ended last.
+//
 // Owns: a copy of each set, in the command's page arena. Limits: the connection's limit on buffered
 // results (redis-6).
+#include <stdlib.h>
 #include <string.h>
 
 #include "redis/data/redis_collect.h"
@@ -20,8 +26,14 @@ struct gr_redis_members {
 // Which members of two sets stay.
 enum { OF_FIRST = 1, OF_SECOND = 2, OF_BOTH = 4, OF_ANY = 7 };
 
+enum { FIRST_MEMBERS = 128, LARGER_FACTOR = 4, LOOKUP_MEMBERS = 1000, LOOKUP_BYTES = 1 << 20 };
+
 struct sets {
     struct gr_redis_members *members; // of call i
+    uint32_t *unread;                 // likewise: the size of a set that must be read again, or 0
+    uint32_t begun;                   // sets whose first read has ended
+    uint32_t base, current;           // redis_sets-2, redis_sets-3
+    size_t looked_up;                 // members of the base, in the current set
     uint32_t bytes;
     int64_t limit; // of SINTERCARD
 };
@@ -31,12 +43,32 @@ static struct sets *sets_of(struct gr_redis_command *cmd)
     return GR_REDIS_STATE(cmd, struct sets);
 }
 
+static bool is_difference(const struct gr_redis_command *cmd)
+{
+    return strncmp(cmd->spec->name, "sdiff", 5) == 0;
+}
+
+static bool is_union(const struct gr_redis_command *cmd)
+{
+    return strncmp(cmd->spec->name, "sunion", 6) == 0;
+}
+
 static void ask_sets(struct gr_redis_command *cmd, uint32_t first, uint32_t end)
 {
     cmd->ask.op = GR_OP_GET;
     cmd->ask.scope = GR_SCOPE_ALL;
-    if (gr_redis_keys(cmd, first, end, 1, false))
-        sets_of(cmd)->members = gr_arena_array(&cmd->arena, struct gr_redis_members, cmd->total);
+    if (!is_union(cmd)) { // redis_sets-1
+        gr_redis_keep_words(cmd);
+        struct gr_section section = gr_section_all(GR_ORDER_PLACE);
+        section.stop = FIRST_MEMBERS - 1;
+        cmd->ask.scope = (struct gr_scope){
+            .type = GR_TYPE_SET, .section = gr_section_copy(&cmd->arena, &section)};
+    }
+    if (!gr_redis_keys(cmd, first, end, 1, false))
+        return;
+    struct sets *sets = sets_of(cmd);
+    sets->members = gr_arena_take_zero(&cmd->arena, cmd->total * sizeof *sets->members);
+    sets->unread = gr_arena_take_zero(&cmd->arena, cmd->total * sizeof *sets->unread);
 }
 
 // SINTER, SUNION, SDIFF
@@ -83,25 +115,135 @@ GR_REDIS_PREPARE(sintercard)
         ask_sets(cmd, 2, end);
 }
 
-GR_REDIS_TAKE(sets)
+// ---- reading ---------------------------------------------------------------------------------
+
+static int by_name(const void *a, const void *b)
 {
-    if (result->op != GR_OP_GET || !gr_redis_typed(cmd, result))
-        return;
-    const struct gr_result *step = result;
-    if ((result = gr_redis_collect(session, cmd, index, step)) == NULL)
-        return;
+    return gr_bytes_compare(*(const struct gr_bytes *)a, *(const struct gr_bytes *)b);
+}
+
+static void keep_members(struct gr_redis *session, struct gr_redis_command *cmd, uint32_t set,
+    const struct gr_result *result, bool copies)
+{
     struct gr_bytes *name = gr_arena_array(&cmd->page, struct gr_bytes, result->item_count);
     size_t bytes = result->item_count * sizeof *name;
-    for (uint32_t i = 0; i < result->item_count; i++)
+    for (uint32_t i = 0; i < result->item_count; i++) {
         bytes += result->item[i].name.size;
-    for (uint32_t i = 0; i < result->item_count; i++)
-        name[i] =
-            result != step ? result->item[i].name : gr_arena_copy(&cmd->page, result->item[i].name);
-    sets_of(cmd)->members[index] = (struct gr_redis_members){name, result->item_count};
+        name[i] = copies ? gr_arena_copy(&cmd->page, result->item[i].name) : result->item[i].name;
+    }
+    sets_of(cmd)->members[set] = (struct gr_redis_members){name, result->item_count};
     gr_redis_gather(session, cmd, cmd->page.bytes - cmd->gathered);
     cmd->answer_bytes = 0; // all that is kept so far is judged each time
     (void)gr_redis_room(session, cmd, sets_of(cmd)->bytes += (uint32_t)bytes);
 }
+
+// False: more steps follow, or the command has failed.
+static bool take_whole(struct gr_redis *session, struct gr_redis_command *cmd, uint32_t index,
+    uint32_t set, const struct gr_result *step)
+{
+    const struct gr_result *all = gr_redis_collect(session, cmd, index, step);
+    if (all != NULL)
+        keep_members(session, cmd, set, all, all == step);
+    return all != NULL;
+}
+
+// redis_sets-1.
+static void take_first(struct gr_redis *session, struct gr_redis_command *cmd, uint32_t set,
+    const struct gr_result *result)
+{
+    if (result->more != NULL || result->item_count >= FIRST_MEMBERS) {
+        sets_of(cmd)->unread[set] = GR_MAX(result->value.count, (uint32_t)FIRST_MEMBERS);
+        return;
+    }
+    keep_members(session, cmd, set, result, true);
+    if (result->item_count > 1)
+        qsort(
+            sets_of(cmd)->members[set].name, result->item_count, sizeof(struct gr_bytes), by_name);
+}
+
+// redis_sets-3. False: more members must be looked up.
+static bool take_found(struct gr_redis_command *cmd, const struct gr_result *result)
+{
+    struct sets *sets = sets_of(cmd);
+    struct gr_redis_members *found = &sets->members[sets->current];
+    for (uint32_t i = 0; i < cmd->ask.scope.count; i++)
+        if (gr_redis_find_item(result, &cmd->ask.scope.name[i]) != NULL)
+            found->name[found->count++] = cmd->ask.scope.name[i];
+    sets->looked_up += cmd->ask.scope.count;
+    return sets->looked_up == sets->members[sets->base].count;
+}
+
+static size_t size_of(const struct sets *sets, uint32_t set)
+{
+    return sets->unread[set] + sets->members[set].count;
+}
+
+static void ask_again(struct gr_redis_command *cmd, struct gr_scope scope)
+{
+    cmd->ask.key = cmd->key[sets_of(cmd)->current];
+    cmd->ask.scope = scope;
+    cmd->again = &cmd->ask;
+}
+
+static void look_up(struct gr_redis_command *cmd)
+{
+    const struct sets *sets = sets_of(cmd);
+    const struct gr_redis_members *base = &sets->members[sets->base];
+    struct gr_scope scope = {.type = GR_TYPE_SET, .name = base->name + sets->looked_up};
+    // A transaction holds locks, so it takes larger steps.
+    size_t count =
+        GR_MIN(base->count - sets->looked_up, cmd->inner ? GR_BATCH_ELEMENTS : LOOKUP_MEMBERS);
+    for (size_t bytes = 0; scope.count < count && bytes < LOOKUP_BYTES; scope.count++)
+        bytes += scope.name[scope.count].size;
+    ask_again(cmd, scope);
+}
+
+// redis_sets-2, redis_sets-3. Does nothing if the result is known.
+static void read_next_set(struct gr_redis_command *cmd)
+{
+    struct sets *sets = sets_of(cmd);
+    size_t base_size = size_of(sets, sets->base);
+    sets->current = sets->base;
+    for (uint32_t i = 0; i < cmd->total && sets->unread[sets->current] == 0; i++)
+        sets->current = i;
+    if (sets->unread[sets->current] == 0 || base_size == 0)
+        return;
+    if (sets->unread[sets->current] <= LARGER_FACTOR * base_size) {
+        ask_again(cmd, GR_SCOPE_ALL);
+        return;
+    }
+    sets->members[sets->current].name = gr_arena_array(&cmd->page, struct gr_bytes, base_size);
+    sets->looked_up = 0;
+    look_up(cmd);
+}
+
+GR_REDIS_TAKE(sets)
+{
+    if (result->op != GR_OP_GET || !gr_redis_typed(cmd, result))
+        return;
+    struct sets *sets = sets_of(cmd);
+    if (is_union(cmd)) {
+        (void)take_whole(session, cmd, index, index, result);
+        return;
+    }
+    if (sets->begun < cmd->total) {
+        take_first(session, cmd, index, result);
+        if (++sets->begun < cmd->total)
+            return;
+        for (uint32_t i = 1; i < cmd->total && !is_difference(cmd); i++)
+            sets->base = size_of(sets, i) < size_of(sets, sets->base) ? i : sets->base;
+    } else if (cmd->ask.scope.all ? take_whole(session, cmd, index, sets->current, result)
+                                  : take_found(cmd, result)) {
+        sets->unread[sets->current] = 0;
+    } else {
+        if (!cmd->ask.scope.all)
+            look_up(cmd);
+        return;
+    }
+    read_next_set(cmd);
+}
+
+// ---- the result ------------------------------------------------------------------------------
 
 static struct gr_redis_members combine(
     struct gr_arena *arena, struct gr_redis_members a, struct gr_redis_members b, unsigned stay)
@@ -133,8 +275,7 @@ GR_REDIS_CLOSE(sets)
 {
     if (cmd->ask.op != GR_OP_GET) // redis_move.c has taken over the state
         return gr_redis_store_set(session, cmd, NULL, NULL, 0);
-    bool less = strncmp(cmd->spec->name, "sdiff", 5) == 0;
-    bool any = strncmp(cmd->spec->name, "sunion", 6) == 0;
+    bool less = is_difference(cmd), any = is_union(cmd);
     struct gr_redis_members all = combine_all(&cmd->page, sets_of(cmd)->members + less,
         cmd->total - less, less || any ? OF_ANY : OF_BOTH);
     if (less)
