@@ -267,6 +267,8 @@ void gr_redis_input(struct gr_redis *session, struct gr_bytes bytes);
 // The client will send no more (end of file): what is under way is answered, then
 // gr_redis_closing turns true.
 void gr_redis_input_end(struct gr_redis *session);
+// The connection was reset, or a write to it has failed. Reads end early from now on.
+void gr_redis_lose(struct gr_redis *session);
 // The result of a request. Only the low 32 bits of the ticket are looked at; a ticket that is not
 // under way is ignored.
 void gr_redis_result(struct gr_redis *session, const struct gr_result *result);

@@ -16,6 +16,8 @@
 //   redis_calls-4  Some repeat with it all that they sent together. So what came in company is told
 //       a word that none of them knows, whatever became of it (docs/errors.md has who
 //       does what).
+//   redis_calls-5  A read of a lost connection makes no further call. That excludes the reads on which a write
+//       can depend: those of a transaction, and those of single keys that another protocol makes.
 //
 // Where the libraries' sources say so:
 //      go-redis    error.go (shouldRetry), redis.go (pipelineReadCmds, initConn)
@@ -417,6 +419,15 @@ static bool stall(struct gr_redis *session, struct gr_redis_command *cmd)
     return true;
 }
 
+// redis_calls-5.
+static void abandon(const struct gr_redis *session, struct gr_redis_command *cmd)
+{
+    bool is_read = cmd->ask.op == GR_OP_SCAN ||
+                   (cmd->ask.op == GR_OP_GET && !cmd->writes && !session->caller.active);
+    if (is_read && !cmd->inner && !cmd->failed)
+        gr_redis_fail(cmd, "ERR the client has reset the connection");
+}
+
 // Submits what may be submitted, and finishes the command when all is answered. Results may arrive
 // within submit: then `going` leaves the rest to the outer loop.
 void gr_redis_go_on(struct gr_redis *session, struct gr_redis_command *cmd)
@@ -428,6 +439,8 @@ void gr_redis_go_on(struct gr_redis *session, struct gr_redis_command *cmd)
         cmd->stalled = false;
         session->stalled--;
     }
+    if (session->is_lost)
+        abandon(session, cmd);
     for (;;) {
         while (cmd->again != NULL && !(gr_redis_is_slowed(session, cmd) && stall(session, cmd)))
             continue_call(session, &cmd->call[0]);

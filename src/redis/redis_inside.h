@@ -307,6 +307,7 @@ struct gr_redis {
     const struct gr_redis_spec *last;  // the newest command
     const struct gr_redis_spec *found; // in the table last: the next is often the same
     bool resp3, replies_off, skip_next, ending, input_ended, pumping;
+    bool is_lost; // nobody can receive its replies
     size_t output_max;
     struct gr_random random;
     enum { GR_REDIS_READS_DEFAULT, GR_REDIS_READONLY, GR_REDIS_READWRITE } read_mode;

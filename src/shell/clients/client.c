@@ -20,8 +20,8 @@
 //   client-6  Loopback has NEAR_MIN places, whatever others take. Who finds none is told so, if need be behind its
 //       handshake, for which SPARE_MAX more are let in. The HTTP port has as many again, and answers
 //       health checks and requests for metrics on them (http_guard-5).
-//   client-7  Received commands run even if the client has closed or reset the connection. After a
-//       failed write, replies are discarded and the socket is read to its end, under client-3 and
+//   client-7  Received writes run even if the client has closed or reset the connection. After a reset or a
+//       failed write, reads stop (redis_calls-5), replies are discarded and the socket is read to its end, under client-3 and
 //       client-4. A WAIT of such a client ends within a second, so the connection always ends.
 //   client-8  Up to ended_max connections that their clients have closed do not count toward the limit. A pool
 //       replaces a connection after its own timeout, while the request on the old one may still wait.
@@ -257,6 +257,9 @@ static void on_end(struct gr_stream *stream, const char *why)
     }
     if (stream->input_ended && !client->ended)
         end_input(client);
+    client->lost |= !state_of(client).closing && gr_stream_is_reset(stream);
+    if (client->lost)
+        gr_redis_lose(client->commands); // client-7
     touch(client);
 }
 

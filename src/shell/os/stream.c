@@ -236,6 +236,12 @@ bool gr_stream_peer_closed(const struct gr_stream *stream)
     return get_socket(stream, &socket.fd) && poll(&socket, 1, 0) > 0;
 }
 
+bool gr_stream_is_reset(const struct gr_stream *stream)
+{
+    struct pollfd socket = {.events = 0}; // only an error or a hang-up is reported
+    return get_socket(stream, &socket.fd) && poll(&socket, 1, 0) > 0;
+}
+
 // ---- out -------------------------------------------------------------------------------------
 
 // The shutdown guarantees an end of file after the received bytes, whatever the error was.

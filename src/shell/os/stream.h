@@ -105,6 +105,8 @@ bool gr_stream_await_sent(struct gr_stream *stream, const struct gr_writer *out)
 size_t gr_stream_held(const struct gr_stream *stream);
 // True if the peer has closed or reset the connection, even if unread bytes precede that.
 bool gr_stream_peer_closed(const struct gr_stream *stream);
+// libuv reports a reset as the end of the input if it arrives together with data.
+bool gr_stream_is_reset(const struct gr_stream *stream);
 // Closes; `closed` comes later. Nothing happens when it is closing already.
 void gr_stream_close(struct gr_stream *stream);
 // "127.0.0.1:50000" of the other end (peer) or of this one.
