@@ -91,6 +91,7 @@ gr_core_sources = files(
     'repair/exchange/clock_join.c',
     'repair/serve.c',
     'repair/exchange/trim.c',
+    'repair/exchange/whole_state.c',
     'repair/sweep.c',
     'repair/tidy.c',
     'replica/absence.c',

@@ -214,7 +214,7 @@ struct gr_message {
     uint32_t branches; // bit i: branch i
     gr_cursor cursor_end;
     uint32_t index;
-    uint16_t part; // a page, GR_PART_TABLE or GR_PART_HEAD
+    uint16_t part; // a page, GR_PART_TABLE, GR_PART_HEAD or GR_PART_WHOLE
     bool verified; // the sender has summed the key's leaf after it read the key
                    // (core/replica/witness.c)
 };

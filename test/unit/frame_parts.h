@@ -210,7 +210,7 @@ static inline void add_part(struct gr_random *random, struct gr_arena *arena, st
     m->index = (uint32_t)some_u64(random);
     m->verified = some_flag(random);
     m->part =
-        (uint16_t)(some_flag(random) ? GR_PART_TABLE : gr_random_below(random, GR_PART_HEAD + 1));
+        (uint16_t)(some_flag(random) ? GR_PART_TABLE : gr_random_below(random, GR_PART_WHOLE + 1));
     m->record = some_record(random, arena, SOME_ALL);
     if (m->type == GR_MSG_PART)
         m->key = some_key(random, arena);

@@ -100,6 +100,7 @@ unit_tests = [
     ['reserve', trio_dep],
     ['recovery', trio_dep],
     ['transfer', trio_dep],
+    ['missed_delete', trio_dep],
     ['intersection', trio_dep],
     ['cache', trio_dep],
     ['expiry_index', trio_dep],

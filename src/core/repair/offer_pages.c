@@ -12,6 +12,9 @@
 //       key meanwhile thus fails the exchange. A head with new dots is merged only under the latch of such
 //       a check, and only if no corruption was found since the exchange began. Its context would
 //       otherwise claim that the lost elements were removed.
+//   offer_pages-4  If many pages differ, and one of them shows that the paged replica has missed a removal, the whole
+//       state of the other replica is tried once (exchange/whole_state.c). The key then begins again with its
+//       table. If both replicas are paged, it continues with that page.
 //
 //   read the head -PART-> TABLE -PARTED-> for each page that differs: read it -PART-> -PARTED->
 //   merge the outcome -> HEAD -PART-> -PARTED-> merge the peer's head -> done
@@ -27,7 +30,9 @@ struct gr_offer_pages {
     uint64_t digest[GR_PAGES];    // this replica's; then nonzero for the pages that differ
     uint32_t part;                // that is in flight
     uint32_t differing;
+    uint32_t page; // offer_pages-4: where to continue
     bool is_sent, verifies;
+    bool is_paged, has_tried_whole; // this replica's key; offer_pages-4
 };
 
 static void next_part(struct gr_node *node, struct gr_exchange *x, uint32_t index, uint32_t from);
@@ -72,11 +77,15 @@ static void on_read(struct gr_node *node, const struct gr_keyop *op, enum gr_err
     struct gr_record sent = GR_RECORD_NOTHING;
     if (item->part == GR_PART_TABLE) { // offer_pages-1
         struct gr_record head = gr_pages_head(&node->scratch, filled);
+        item->is_paged = gr_record_is_part(filled);
         item->own = gr_record_copy(&x->arena, &head, false);
         for (uint32_t page = 0; page < GR_PAGES; page++)
             item->digest[page] = op->pages->digest[page];
-    } else {
+    } else if (item->part != GR_PART_WHOLE) {
         sent = gr_pages_page(&node->scratch, filled, item->part);
+    } else {
+        item->verifies = !(item->is_paged = gr_record_is_part(filled));
+        sent = item->is_paged ? GR_RECORD_NOTHING : *filled;
     }
     send_part(node, x, op->index, &sent);
 }
@@ -119,10 +128,38 @@ static void next_part(struct gr_node *node, struct gr_exchange *x, uint32_t inde
         read_part(node, x, index);
 }
 
-// offer_pages-2.
+// offer_pages-4. The page in flight has shown a removal. False: the key continues page by page.
+static bool tries_whole(struct gr_node *node, struct gr_exchange *x, uint32_t index)
+{
+    struct gr_offer_pages *item = x->item[index].pages;
+    if (item->verifies || item->has_tried_whole || node->config.spoken < GR_SPOKEN_STREAM ||
+        !GR_RULE(node, DELETE_BY_PAGES))
+        return false;
+    gr_assert(item->part < GR_PAGES && item->differing > FEW_PAGES);
+    item->has_tried_whole = true;
+    item->page = item->part;
+    item->part = GR_PART_WHOLE;
+    read_part(node, x, index);
+    return true;
+}
+
+static void begin_table(struct gr_node *node, struct gr_exchange *x, uint32_t index)
+{
+    struct gr_offer_pages *item = x->item[index].pages;
+    gr_page_changes_begin(node, x->id, index);
+    *item = (struct gr_offer_pages){
+        .ended = item->ended, .part = GR_PART_TABLE, .has_tried_whole = item->has_tried_whole};
+    read_part(node, x, index);
+}
+
+// offer_pages-2, offer_pages-4.
 static void on_refused(struct gr_node *node, struct gr_exchange *x, uint32_t index, enum gr_err err)
 {
     struct gr_offer_pages *item = x->item[index].pages;
+    if (item->part == GR_PART_WHOLE) {
+        next_part(node, x, index, item->page);
+        return;
+    }
     if (err != GR_ERR_BUSY || item->verifies || item->part >= GR_PAGES) {
         item->ended(node, x, index, false);
         return;
@@ -175,6 +212,45 @@ static void merge(struct gr_node *node, struct gr_exchange *x, uint32_t index,
         item->ended(node, x, index, false);
 }
 
+static void on_whole_merged(
+    struct gr_node *node, const struct gr_keyop *op, enum gr_err err, bool durable)
+{
+    (void)durable;
+    struct gr_exchange *x = gr_exchange_find(node, op->call);
+    if (find(x, op->item) == NULL)
+        return;
+    if (err == GR_OK)
+        begin_table(node, x, op->item);
+    else
+        on_refused(node, x, op->item, err);
+}
+
+static void on_whole(
+    struct gr_node *node, struct gr_exchange *x, uint32_t index, const struct gr_message *message)
+{
+    static const struct gr_keyop_to to_state = {.stored = on_whole_merged};
+    if (!x->item[index].pages->is_paged) { // the peer has merged this replica's state
+        begin_table(node, x, index);
+        return;
+    }
+    struct gr_keyop *op = gr_whole_state_write(node, &x->item[index].key, message);
+    if (op != NULL) {
+        op->to = &to_state;
+        op->call = x->id;
+        op->item = index;
+    }
+    if (op == NULL || gr_replica_submit(node, op) != GR_OK)
+        on_refused(node, x, index, GR_ERR_BUSY);
+}
+
+// offer_pages-4. The paged replica refuses an unverified page that removes an element. The other
+// replica verifies its outcome if it has discarded one.
+static bool shows_removal(const struct gr_offer_pages *item, const struct gr_message *message)
+{
+    return item->part < GR_PAGES && (item->is_paged ? message->status == GR_OK && message->verified
+                                                    : message->status == GR_ERR_BUSY);
+}
+
 void gr_offer_pages_on_parted(
     struct gr_node *node, struct gr_exchange *x, const struct gr_message *message)
 {
@@ -187,8 +263,12 @@ void gr_offer_pages_on_parted(
     bool sound = item->part != GR_PART_TABLE || message->hash_count == GR_PAGES;
     for (struct gr_siblings all = {.of = &message->record}; gr_siblings_next(&all);)
         sound &= gr_record_saw(&message->record, &all);
+    if (shows_removal(item, message) && tries_whole(node, x, index))
+        return;
     if (message->status != GR_OK || !sound) {
         on_refused(node, x, index, message->status);
+    } else if (item->part == GR_PART_WHOLE) {
+        on_whole(node, x, index, message);
     } else if (item->part == GR_PART_TABLE) {
         item->theirs = gr_record_copy(&x->arena, &message->record, false);
         for (uint32_t page = 0; page < GR_PAGES; page++) {
@@ -206,10 +286,8 @@ void gr_offer_pages_begin(
     struct gr_node *node, struct gr_exchange *x, uint32_t index, gr_offer_ended ended)
 {
     gr_probe(&node->probes, GR_PROBE_PAGES_OFFERED);
-    gr_page_changes_begin(node, x->id, index);
     x->item[index].state = GR_ITEM_PAGES;
     x->item[index].pages = gr_arena_new(&x->arena, struct gr_offer_pages);
     x->item[index].pages->ended = ended;
-    x->item[index].pages->part = GR_PART_TABLE;
-    read_part(node, x, index);
+    begin_table(node, x, index);
 }

@@ -251,6 +251,15 @@ void gr_offer_pages_begin(
 void gr_offer_pages_on_parted(
     struct gr_node *node, struct gr_exchange *x, const struct gr_message *message);
 
+// ---- whole_state.c --------------------------------------------------------------------------
+
+// Returns the write that merges the state in a PART or PARTED of GR_PART_WHOLE. The caller sets `to`
+// and submits it. NULL: the state is not acceptable, or the node is busy.
+struct gr_keyop *gr_whole_state_write(
+    struct gr_node *node, const struct gr_key *key, const struct gr_message *message);
+// Answers such a PART.
+void gr_whole_state_serve(struct gr_node *node, uint16_t peer, const struct gr_message *message);
+
 // ---- page_changes.c -------------------------------------------------------------------------
 
 void gr_page_changes_begin(struct gr_node *node, uint64_t exchange, uint32_t index);

@@ -479,6 +479,10 @@ static void take(struct gr_node *node, struct gr_served *served, const struct gr
         answer(node, peer, message, answer_of(message->type), GR_ERR_INVALID);
         return;
     }
+    if (message->type == GR_MSG_PART && message->part == GR_PART_WHOLE) {
+        gr_whole_state_serve(node, peer, message);
+        return;
+    }
     bool reads = message->type == GR_MSG_PART && message->part == GR_PART_TABLE;
     struct gr_keyop *op = gr_keyop_new(node, reads ? GR_KEYOP_SHOW : GR_KEYOP_OFFER, &message->key,
         gr_record_value_bytes(&message->record));

@@ -233,6 +233,7 @@ struct gr_keyop {
     const struct gr_record *report; // Its acknowledgements repeat this (reset-5), or NULL.
     struct gr_dot dot;              // This identifies the operation's write.
     uint32_t index;        // This is a position in an exchange, expiry batch or sliced write.
+    uint32_t item;         // The position in an exchange, if the operation can be a sliced write.
     uint64_t write_number; // The acknowledgement waits for this WRITE.
     uint8_t step;          // This is an enum gr_step.
     uint16_t page;

@@ -141,7 +141,7 @@ GR_FRAME_WRITE(part)
 GR_FRAME_READ(part)
 {
     m->index = (uint32_t)gr_field_read_varint(in, UINT32_MAX);
-    m->part = (uint16_t)gr_field_read_varint(in, GR_PART_HEAD);
+    m->part = (uint16_t)gr_field_read_varint(in, GR_PART_WHOLE);
     m->verified = gr_field_read_u8(in, 1);
     bool spared = m->type == GR_MSG_PARTED && m->part < GR_PAGES;
     m->record = gr_field_read_record(in, spared ? GR_FIELD_VALUES_ANY : GR_FIELD_VALUES_ALL);

@@ -8,7 +8,7 @@
 
 enum { GR_PAGE_BITS = 8, GR_PAGES = 1 << GR_PAGE_BITS };
 // The parts of a key that an exchange sends, after the numbers of its pages.
-enum { GR_PART_TABLE = GR_PAGES, GR_PART_HEAD };
+enum { GR_PART_TABLE = GR_PAGES, GR_PART_HEAD, GR_PART_WHOLE };
 
 // What the elements of a paged key add up to, without its expiry time. It is stored in the key's row.
 struct gr_pages {
