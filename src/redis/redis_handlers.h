@@ -18,6 +18,7 @@ struct gr_redis_command;
 
 // redis_keys.c: one key
 GR_REDIS_PREPARE(get);
+GR_REDIS_PREPARE(describe);
 GR_REDIS_TAKE(get);
 GR_REDIS_TAKE(strlen);
 GR_REDIS_TAKE(type);

@@ -69,6 +69,8 @@ static void start_get(
         .is_strict = request->transaction.is_strict,
         .scope = request->scope,
         .counted = request->scope.count == 0,
+        .bare = request->describes && request->freshness == GR_FRESH_QUORUM,
+        .describes = request->describes,
         .totals = gr_decide_needs_total(request),
         .timeout = asker->timed ? request->timeout : node->config.read_timeout,
     };

@@ -43,6 +43,7 @@ struct gr_get_options {
     bool is_behind;   // This replica is behind, and the command has the key's lock (get_combine-4).
     bool totals;      // The result depends on the number of elements of a paged key.
     bool bare;        // No replica is asked for values, and the result may lack them.
+    bool describes;   // With `bare`, values are still fetched beside increments (get-11).
     uint8_t round;    // This is an enum gr_get_round.
     uint8_t awaits;   // Each bit marks a position whose owner must answer.
     const struct gr_clock *required;  // If set, an answer with this clock includes all others.

@@ -30,6 +30,8 @@
 //       without an owner, while a reachable owner is slow or busy.
 //   get-10  Several replicas can be late at once, and one timer event hedges only one of them. After
 //       each answer, a get therefore asks further nodes until it does not depend on a late one.
+//   get-11  A get for the type or the TTL of a key fetches no value, unless the key has increments. Those
+//       count only if the value is a number, and then they can have the TTL.
 //
 //   start -> ASKING --R answered--> (COMPLETING -> ) answered -> late: repairs -> freed
 //              | a replica is slow: ask one more     | all asked have answered, or the deadline
@@ -151,7 +153,10 @@ static bool show(struct gr_node *node, struct gr_get *get, struct gr_result *res
 
 static bool has_values(const struct gr_get *get)
 {
-    return get->options.bare || gr_record_complete(&get->merged);
+    bool skips = get->options.bare;
+    for (uint32_t i = 0; skips && get->options.describes && i < get->merged.count; i++)
+        skips = !get->merged.sibling[i].share; // get-11
+    return skips || gr_record_complete(&get->merged);
 }
 
 static bool answers_differ(const struct gr_get *get)

@@ -118,7 +118,7 @@ void gr_get_ask_again(struct gr_node *node, const struct gr_get *get)
         uint16_t member = get->list.voter[i];
         bool is_awaited = get->state[i] == GR_GET_ASKED || (get->fetching >> i & 1);
         if (is_awaited && member != node->config.self && gr_hedge_take(node))
-            (void)send_read(node, get, member, get->options.bare);
+            (void)send_read(node, get, member, get->options.bare && !get->options.describes);
     }
 }
 

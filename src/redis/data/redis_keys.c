@@ -25,6 +25,13 @@ GR_REDIS_PREPARE(get)
     (void)gr_redis_key(cmd);
 }
 
+// TYPE, and the commands that return a TTL
+GR_REDIS_PREPARE(describe)
+{
+    cmd->ask.describes = !cmd->inner;
+    gr_redis_prepare_get(session, cmd);
+}
+
 static void reply_value(
     struct gr_redis *session, struct gr_redis_command *cmd, bool present, struct gr_bytes value)
 {

@@ -101,6 +101,7 @@ GR_REDIS_PREPARE(exists)
 {
     (void)session;
     cmd->ask.op = GR_OP_GET;
+    cmd->ask.describes = !cmd->inner;
     (void)gr_redis_keys(cmd, 1, cmd->arg_count, 1, false);
 }
 

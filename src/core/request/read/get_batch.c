@@ -24,6 +24,7 @@ struct read {
     uint64_t ticket;
     struct gr_instant since;
     struct gr_scope scope;
+    bool describes;
 };
 
 struct batch {
@@ -54,6 +55,8 @@ static void start_get(struct gr_node *node, const struct batch *batch, uint32_t 
     struct gr_get_options options = {.r = 2,
         .scope = batch->read[i].scope,
         .counted = sent || batch->read[i].scope.count == 0,
+        .bare = batch->read[i].describes,
+        .describes = batch->read[i].describes,
         .timeout = batch->call.timeout};
     options.scope.all |= sent;
     if (sent)
@@ -161,8 +164,8 @@ bool gr_get_batch_add(struct gr_node *node, const struct gr_request *request)
         return false;
     struct batch *batch = open_batch(node, list.voter[position]);
     struct gr_arena *arena = &batch->call.arena;
-    batch->read[batch->count] =
-        (struct read){request->ticket, node->arrived, gr_scope_copy(arena, &request->scope)};
+    batch->read[batch->count] = (struct read){
+        request->ticket, node->arrived, gr_scope_copy(arena, &request->scope), request->describes};
     batch->key[batch->count++] = gr_key_copy(arena, &request->key);
     gr_call_account(node, &batch->call);
     if (batch->count == node->config.read_batch_max)
