@@ -23,7 +23,7 @@
     X(RESULT, 2, "result", GR_SPOKEN_OLDEST, on_answer, result, NONE)                              \
     /* Store this write: key, record (the new sibling and its context), dot, owed_to, relay        \
        list, asked_by. With `durable`, sync before the acknowledgement in every durability         \
-       mode. */                                                                                    \
+       mode. With `bare`, it is a TTL update without its values. */                                                                                    \
     X(DELTA, 3, "delta", GR_SPOKEN_OLDEST, on_replica_request, delta, KEY)                         \
     /* The write was stored: status, durable, record (reset-5). An ACK that is not durable is      \
        followed by one that is. */                                                                 \

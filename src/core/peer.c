@@ -135,9 +135,19 @@ void gr_peer_link(struct gr_peer *peer, uint64_t run)
     memset(peer->window, 0, sizeof peer->window);
 }
 
+// sloppy_quorum-13.
+static bool is_covered(const struct gr_record *touch)
+{
+    for (uint32_t i = 0; i < touch->count; i++)
+        if (!gr_context_covers(&touch->context, &touch->sibling[i].dot))
+            return false;
+    return touch->folder == NULL;
+}
+
 bool gr_message_is_sound(const struct gr_message *message)
 {
-    return gr_record_is_sound(&message->record) &&
+    bool is_touch = message->type == GR_MSG_DELTA && message->bare;
+    return (is_touch ? is_covered(&message->record) : gr_record_is_sound(&message->record)) &&
            (message->type != GR_MSG_DELTA || gr_record_is_write(&message->record, &message->dot));
 }
 

@@ -260,6 +260,11 @@ static inline struct gr_message some_message(
     if (type == GR_MSG_DELTA || type == GR_MSG_DRAWN)
         m.doubtful = gr_random_chance(random, 500);
     m.bare = type == GR_MSG_READ && gr_random_chance(random, 500);
+    if (type == GR_MSG_DELTA && m.owed_to == 0 && m.piece_total == 0 && m.record.folder == NULL &&
+        gr_random_chance(random, 500)) {
+        m.bare = true;
+        m.record = gr_record_copy(arena, &m.record, true);
+    }
     if (type == GR_MSG_READ)
         m.scope = some_scope(random, arena);
     if (type == GR_MSG_ACK) {

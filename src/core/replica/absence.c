@@ -122,7 +122,13 @@ enum gr_err gr_absence_admit(struct gr_node *node, struct gr_keyop *op,
         return GR_ERR_CORRUPT;
     if (is_hearsay(node, op, filled, incoming))
         return GR_ERR_BUSY;
-    return has_values(filled, incoming) ? GR_OK : GR_ERR_INVALID;
+    if (has_values(filled, incoming))
+        return GR_OK;
+    if (!op->is_touch)
+        return GR_ERR_INVALID;
+    gr_probe(&node->probes, GR_PROBE_TOUCH_UNKNOWN); // sloppy_quorum-13
+    *incoming = GR_RECORD_NOTHING;
+    return GR_RULE(node, TOUCH_ACKED) ? GR_ERR_NOT_FOUND : GR_OK;
 }
 
 // True if merging changes nothing that is stored, nor the clock: then no value need be read.

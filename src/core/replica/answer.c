@@ -286,7 +286,8 @@ void gr_replica_on_message(struct gr_node *node, uint16_t peer, const struct gr_
     op->peer = peer;
     op->peer_call = message->id;
     op->unverified = message->type == GR_MSG_REPAIR && message->id != 0;
-    op->bare = message->bare;
+    op->bare = reads && message->bare;
+    op->is_touch = kind == GR_KEYOP_DELTA && message->bare;
     op->durable = message->durable;
     op->deadline = deadline;
     take_over(op, message);

@@ -279,6 +279,10 @@ static enum applied apply(
         gr_write_reindex(node, op, read);
         return APPLIED;
     }
+    if (op->is_touch && read->folder != NULL) { // a write in steps must be complete
+        *ret_err = GR_ERR_NOT_FOUND;
+        return APPLIED;
+    }
     if (gr_record_is_paged(read) && op->step == GR_STEP_NONE) {
         *ret_err = brings_state(op) ? GR_ERR_PAGED : GR_OK; // folder-3
         if (*ret_err != GR_OK || gr_steps_begin(node, op, read))

@@ -246,6 +246,7 @@ struct gr_keyop {
     bool switches;       // The next batch drops the elements that were not read (steps-5).
     bool bounds;         // A RESTRIP also completes the bound (bound-3).
     bool uncovers;       // The write has made the bound partial (write-5).
+    bool is_touch;       // A DELTA is a TTL update without its values (sloppy_quorum-13).
     bool is_repair;      // A DELTA has the repaired elements of a key, and no dot (page_changes-2).
     bool hides;          // The operation has hidden its key.
     bool is_torn;        // The pending write was loaded with rows missing.

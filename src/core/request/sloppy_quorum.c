@@ -37,6 +37,8 @@
 //       unless it has synced the write. The other nodes may still fail, although W nodes are reachable all the time.
 //   sloppy_quorum-12  A backlogged voter (health-6) counts as slow at once. It is sent the write only if the client still
 //       waits after a hedge delay of another seat, or after failover_timeout.
+//   sloppy_quorum-13  A TTL update is first sent to the voters without its values. A replica that has not seen one
+//       of them stores nothing, answers GR_ERR_NOT_FOUND, and is sent the complete write. Hints are always complete.
 //
 //   seat: owner asked --ack--> voted
 //           | passed on by another (sloppy_quorum-7), hedge delay over: asked from here
@@ -352,8 +354,8 @@ static void retry_stalled(struct gr_node *node, struct gr_put *put)
     put->retry_at.ns = 0;
     for (struct gr_asked *asked = put->asked; asked < put->asked + put->asked_count; asked++) {
         if (asked->is_stalled && !asked->answered)
-            asked->answered = put->answered ||
-                              !gr_sloppy_send(node, put, asked->member, asked->position, NULL, 0);
+            asked->answered =
+                put->answered || !gr_sloppy_send(node, put, asked->member, asked->position);
         asked->is_stalled = false;
     }
     (void)derive_votes(node, put);
@@ -369,9 +371,13 @@ static void on_answer(
     bool first = !asked->answered; // of what was passed on to it and of what was sent to it
     if (first && peer != node->config.self)
         gr_peer_answered(node, peer, GR_ASK_WRITE, asked->asked_at);
-    if (first && status == GR_ERR_NOT_OWNER && peer == put->list.voter[position] &&
-        !is_voted(put, position) && demote_voter(node, put, position) &&
-        gr_sloppy_send(node, put, peer, position, NULL, 0)) {
+    bool lacks_value = // sloppy_quorum-13
+        status == GR_ERR_NOT_FOUND && !put->released && GR_RULE(node, TOUCH_UNSENT);
+    if (first &&
+        (lacks_value || (status == GR_ERR_NOT_OWNER && peer == put->list.voter[position] &&
+                            !is_voted(put, position) && demote_voter(node, put, position))) &&
+        gr_sloppy_send(node, put, peer, position)) {
+        asked->via = lacks_value ? peer : asked->via;
         asked->asked_at = node->now;
         return;
     }
@@ -438,7 +444,7 @@ void gr_sloppy_on_link_up(struct gr_node *node, struct gr_put *put, uint16_t pee
         if (!seat->late) // sloppy_quorum-6: the seat still waits for its voter
             seat->asked = timed;
     } else {
-        if (asked->durable || !gr_sloppy_send(node, put, peer, asked->position, NULL, 0))
+        if (asked->durable || !gr_sloppy_send(node, put, peer, asked->position))
             return;
         *asked = (struct gr_asked){.member = peer,
             .via = peer,

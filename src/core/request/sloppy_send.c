@@ -3,6 +3,8 @@
 // Owns: nothing.
 #include "core/request/sloppy_send.h"
 
+#include "core/data/draft.h"
+
 static void on_kept_here(
     struct gr_node *node, const struct gr_keyop *op, enum gr_err err, bool durable)
 {
@@ -31,8 +33,17 @@ bool gr_sloppy_give(
     return err == GR_OK && put->refused == GR_OK;
 }
 
-bool gr_sloppy_send(struct gr_node *node, struct gr_put *put, uint16_t member, uint8_t position,
-    const uint64_t *relay, uint32_t relay_count)
+// sloppy_quorum-13. Only a TTL update has a value that was written earlier.
+static bool is_touch(const struct gr_put *put)
+{
+    const struct gr_record *draft = &put->write.draft;
+    const struct gr_sibling *text = draft->count == 0 ? NULL : gr_record_winner(draft);
+    return text != NULL && text->renewed && !gr_dot_is_provisional(&text->dot) &&
+           put->delta.folder == NULL;
+}
+
+static bool send_delta(struct gr_node *node, struct gr_put *put, uint16_t member, uint8_t position,
+    const uint64_t *relay, uint32_t relay_count, bool may_omit)
 {
     gr_assert(!put->released);
     gr_assert(put->dot.counter > 0);
@@ -59,7 +70,16 @@ bool gr_sloppy_send(struct gr_node *node, struct gr_put *put, uint16_t member, u
         .relay_list = relay,
         .relay_count = relay_count,
     };
+    message.bare = may_omit && is_touch(put) && of_list && member != node->config.self &&
+                   node->config.spoken >= GR_SPOKEN_TOUCH;
+    if (message.bare)
+        message.record = gr_record_copy(&node->scratch, &put->delta, true);
     return gr_sloppy_give(node, put, member, &message);
+}
+
+bool gr_sloppy_send(struct gr_node *node, struct gr_put *put, uint16_t member, uint8_t position)
+{
+    return send_delta(node, put, member, position, NULL, 0, false);
 }
 
 static void note_asked(
@@ -76,7 +96,7 @@ static void note_asked(
 bool gr_sloppy_ask(struct gr_node *node, struct gr_put *put, uint16_t member, uint8_t position)
 {
     if (put->asked_count == GR_ASKED_MAX || gr_sloppy_find(put, member) != NULL ||
-        !gr_sloppy_send(node, put, member, position, NULL, 0))
+        !gr_sloppy_send(node, put, member, position))
         return false;
     note_asked(node, put, member, position, member);
     return true;
@@ -118,7 +138,7 @@ bool gr_sloppy_ask_voters(struct gr_node *node, struct gr_put *put, uint8_t firs
     }
     gr_assert(
         count == 0 || !gr_ring_same_site(node->ring, relay, node->config.self)); // sloppy_quorum-7
-    if (!gr_sloppy_send(node, put, relay, first, passed, count))
+    if (!send_delta(node, put, relay, first, passed, count, true))
         return false;
     note_asked(node, put, relay, first, relay);
     for (uint32_t i = 0; i < count; i++)
@@ -138,7 +158,7 @@ bool gr_sloppy_bypass(struct gr_node *node, struct gr_put *put, uint8_t position
     asked->via = asked->member;
     seat->doubtful |= relayed; // what was passed on may still come, whatever it says to this one
     if (!relayed || !GR_RULE(node, RELAY_NOT_BYPASSED) ||
-        !gr_sloppy_send(node, put, asked->member, position, NULL, 0))
+        !gr_sloppy_send(node, put, asked->member, position))
         return false;
     gr_probe(&node->probes, GR_PROBE_PUT_RELAY_BYPASSED);
     asked->asked_at = node->now;

@@ -22,8 +22,7 @@ static inline bool gr_sloppy_has_own(const struct gr_put *put)
 bool gr_sloppy_give(
     struct gr_node *node, struct gr_put *put, uint16_t member, struct gr_message *delta);
 // Sends the write for one seat. `member` forwards it to the nodes in `relay`.
-bool gr_sloppy_send(struct gr_node *node, struct gr_put *put, uint16_t member, uint8_t position,
-    const uint64_t *relay, uint32_t relay_count);
+bool gr_sloppy_send(struct gr_node *node, struct gr_put *put, uint16_t member, uint8_t position);
 // Sends the write to a node that has not been asked, and records that in the seat.
 bool gr_sloppy_ask(struct gr_node *node, struct gr_put *put, uint16_t member, uint8_t position);
 // Asks the voter of seat `first`. At a remote site, it forwards the write to that site's voters of later seats.

@@ -101,13 +101,13 @@ struct gr_record gr_frame_read_piece(struct gr_field_in *in, struct gr_message *
     return write;
 }
 
-enum { DELTA_DURABLE = 1, DELTA_DOUBTFUL = 2, DELTA_DEGRADED = 4 };
+enum { DELTA_DURABLE = 1, DELTA_DOUBTFUL = 2, DELTA_DEGRADED = 4, DELTA_BARE = 8 };
 
 GR_FRAME_WRITE(delta)
 {
     gr_write_varint(out->writer, m->owed_to);
     gr_write_u8(out->writer, (m->durable ? DELTA_DURABLE : 0) | (m->doubtful ? DELTA_DOUBTFUL : 0) |
-                                 (m->degraded ? DELTA_DEGRADED : 0));
+                                 (m->degraded ? DELTA_DEGRADED : 0) | (m->bare ? DELTA_BARE : 0));
     write_relay(out, m);
     gr_field_write_dot(out, &m->dot);
     gr_frame_write_piece(out, m, &m->record);
@@ -116,13 +116,16 @@ GR_FRAME_WRITE(delta)
 GR_FRAME_READ(delta)
 {
     m->owed_to = gr_field_read_varint(in, GR_MEMBER_ID_MAX);
-    uint8_t flags = gr_field_read_u8(in, 2 * DELTA_DEGRADED - 1);
+    uint8_t flags = gr_field_read_u8(in, 2 * DELTA_BARE - 1);
+    m->bare = flags & DELTA_BARE;
     m->degraded = flags & DELTA_DEGRADED;
     m->durable = flags & DELTA_DURABLE;
     m->doubtful = flags & DELTA_DOUBTFUL;
     read_relay(in, m);
     m->dot = gr_field_read_dot(in);
-    m->record = gr_frame_read_piece(in, m);
+    m->record =
+        m->bare ? gr_field_read_record(in, GR_FIELD_VALUES_ANY) : gr_frame_read_piece(in, m);
+    in->reader.bad |= m->bare && (m->owed_to != 0 || m->record.folder != NULL);
 }
 
 // ---- a key that is asked for -------------------------------------------------------------------
