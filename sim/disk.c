@@ -456,8 +456,9 @@ static bool record_row(void *host, struct gr_bytes key, struct gr_bytes value)
     if (gr_bytes_compare(key, page->resume) < 0)
         return true;
     gr_cursor cursor = gr_disk_cursor(key);
+    uint32_t keys = gr_listing_weight(page->count, page->gather.skipped.keys);
     page->full =
-        (page->count >= page->effect->limit || page->bytes >= GR_PAGE_BYTES) && cursor >= page->end;
+        (keys >= page->effect->limit || page->bytes >= GR_PAGE_BYTES) && cursor >= page->end;
     if (page->full)
         return false;
     must(gr_disk_gather_row(&page->gather, key, value));
@@ -525,6 +526,7 @@ void sim_disk_scan(struct sim_disk *disk, uint32_t partitions, const struct gr_e
     gr_cursor end;
     switch (effect->scan) {
     case GR_SCAN_RECORDS:
+        page.gather.listing = effect->listing;
         sim_disk_walk(disk, gr_disk_range_clock(arena, effect->partition), arena, clock_row, &page);
         end = effect->cursor_end != 0
                   ? effect->cursor_end
@@ -534,6 +536,7 @@ void sim_disk_scan(struct sim_disk *disk, uint32_t partitions, const struct gr_e
                 ? gr_disk_range_cursors(arena, effect->cursor, end)
                 : gr_disk_range_records(arena, partitions, effect->partition, effect->cursor),
             arena, record_row, &page);
+        ret->skipped = page.gather.skipped;
         gr_disk_gather_end(&page.gather);
         ret->context = gr_clock_fill(arena, &page.clock);
         ret->cursor = page.full ? page.end : end;

@@ -234,6 +234,12 @@ static void keep_effect(struct sim_event *event, const struct gr_effect *effect)
         *scope = gr_scope_copy(&event->arena, effect->scope);
         event->effect.scope = scope;
     }
+    if (effect->type == GR_EFFECT_SCAN && effect->scan == GR_SCAN_RECORDS &&
+        effect->listing != NULL) {
+        struct gr_listing *listing = gr_arena_new(&event->arena, struct gr_listing);
+        *listing = gr_listing_copy(&event->arena, effect->listing);
+        event->effect.listing = listing;
+    }
 }
 
 // Reads are carried out at some later moment, and answered at a later one still.

@@ -39,6 +39,7 @@
     X(RECORD_EXPIRED, "a due sibling was dropped from the store")                                  \
     X(RECORD_RESTRIPPED, "left-over context was stripped when the base moved")                     \
     X(CLOCK_GAP, "a clock row had a gap")                                                          \
+    X(SCAN_ELEMENTS, "a scan page was read again with the elements")                               \
     X(TOUCH_UNKNOWN, "a replica lacked the value of a TTL update")                                 \
     X(WHOLE_STATE, "a paged key was repaired with a whole state")                                  \
     X(SCAN_MERGED, "a scan page was merged from several holders")                                  \

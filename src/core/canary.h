@@ -173,6 +173,8 @@
     X(DAMAGE_LACKING, "damage-lacking", "script/damage_lacking", "who lacks what others have counts as having given all") \
     X(DAMAGE_ONCE, "damage-once", "script/damage_again", "a partition that owes is not checked again") \
     X(DAMAGE_UNCHECKED, "damage-unchecked", "unit/scrub", "a clock keeps dots that no scrub has checked") \
+    X(SUMMARY_UNMERGED, "summary-unmerged", "unit/listing", "one summary of a collection decides whether it is listed") \
+    X(SUMMARY_FLUSHED, "summary-flushed", "unit/listing", "a summary counts flushed elements") \
     X(TOUCH_UNSENT, "touch-unsent", "unit/touch", "a replica that lacks the value of a TTL update is not sent it") \
     X(TOUCH_ACKED, "touch-acked", "unit/touch", "a replica acknowledges a TTL update without having its value") \
     X(DELETE_BY_PAGES, "delete-by-pages", "unit/missed_delete", "a missed delete is repaired page by page") \

@@ -64,7 +64,7 @@ static void on_answer(struct gr_node *node, uint16_t peer, const struct gr_messa
     if (link == NULL) {
         if (message->type == GR_MSG_STATE)
             (void)gr_expire_on_answer(node, peer, message);
-        else if (message->type == GR_MSG_PAGE)
+        else if (message->type == GR_MSG_PAGE && !message->bare)
             gr_exchange_on_message(node, peer, message);
         return;
     }

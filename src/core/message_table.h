@@ -36,9 +36,10 @@
     /* Read repair, not answered: key, record (filled, with values). The id of a witness is 0      \
        (absence-6). */                                                                             \
     X(REPAIR, 7, "repair", GR_SPOKEN_OLDEST, on_replica_request, repair, KEY)                      \
-    /* Asks for one page of a partition: partition, cursor, limit. */                              \
+    /* Asks for one page of a partition: partition, cursor, limit; listing if `bare`. */ \
     X(SCAN, 8, "scan", GR_SPOKEN_OLDEST, gr_keys_on_message, scan, NONE)                           \
-    /* status, unverified, context (the clock's fill), entry list, cursor (the page's end). */     \
+    /* status, unverified, context (the clock's fill), entry list, cursor (the page's end);        \
+       skipped if `bare`. */ \
     X(PAGE, 9, "page", GR_SPOKEN_OLDEST, on_answer, page, STATUS)                                  \
     /* Asks for the number of keys: partition list. */                                             \
     X(COUNT, 10, "count", GR_SPOKEN_OLDEST, gr_count_on_message, partitions, NONE)                 \

@@ -196,6 +196,7 @@ struct gr_event {
     gr_cursor cursor;    // SCAN_DONE of GR_SCAN_RECORDS, GR_SCAN_HINTS: where the next page begins
     union {
         const struct gr_hint *hint;       // SCAN_DONE of GR_SCAN_HINTS
+        struct gr_skipped skipped;        // SCAN_DONE with a listing
         const struct gr_garbage *garbage; // SCAN_DONE of GR_SCAN_GARBAGE
     };
     uint32_t hint_count;
@@ -319,8 +320,9 @@ struct gr_effect {
     const struct gr_named *named;     // NAMED
     const struct gr_command *command; // SAW
     union {
-        const char *text;             // LOG
-        const struct gr_bytes *after; // SCAN of GR_SCAN_GARBAGE
+        const char *text;                 // LOG
+        const struct gr_bytes *after;     // SCAN of GR_SCAN_GARBAGE
+        const struct gr_listing *listing; // SCAN of GR_SCAN_RECORDS, or NULL
     };
 };
 

@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "core/data/bucket.h"
+#include "core/data/listing.h"
 #include "core/data/ring.h"
 #include "core/data/value.h"
 
@@ -175,7 +176,8 @@ struct gr_request {
     struct gr_scope scope; // GET, UPDATE: which elements; SCAN: only keys of its type
 
     // PUT and UPDATE
-    struct gr_bytes value;  // COUNT: the partitions to count, a bit each; empty: all
+    struct gr_bytes value; // COUNT: the partitions to count, a bit each; empty: all.
+    // SCAN: a pattern, or empty. The result can still have keys that do not match.
     struct gr_wall expires; // 0 = never
     struct gr_context
         context; // PUT: what the client saw; nothing = a blind write. GET with a `freshness`: what the answer must include
@@ -312,6 +314,7 @@ struct gr_result {
 
     union {
         const struct gr_replica_view *view;      // EXPLAIN, in preference-list order
+        struct gr_skipped skipped;               // SCAN
         const struct gr_dump *dump;              // DUMP, which also has `cursor`
         const struct gr_unit_outcomes *outcomes; // an indeterminate COMMIT, or NULL
     };

@@ -18,6 +18,19 @@ static inline void add_entries(
     m->entry = entry;
 }
 
+static inline void add_listing(
+    struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
+{
+    m->bare = gr_random_chance(random, 500);
+    if (m->bare && m->type == GR_MSG_SCAN) {
+        struct gr_key key = some_key(random, arena);
+        m->listing = (struct gr_listing){key.bucket, key.key, gr_random_chance(random, 500)};
+    } else if (m->bare) {
+        m->skipped.keys = (uint32_t)gr_random_below(random, 80000);
+        m->skipped.unmatched = (uint32_t)gr_random_below(random, m->skipped.keys + 1);
+    }
+}
+
 static inline void add_partitions(
     struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
 {
@@ -285,6 +298,8 @@ static inline struct gr_message some_message(
         m.context = some_context(random, arena);
         add_entries(random, arena, &m);
     }
+    if (type == GR_MSG_SCAN || type == GR_MSG_PAGE)
+        add_listing(random, arena, &m);
     if (type == GR_MSG_COUNT)
         add_partitions(random, arena, &m);
     if (type == GR_MSG_COUNTED)
@@ -345,6 +360,12 @@ static inline bool same_union(const struct gr_message *a, const struct gr_messag
     case GR_MSG_CLAIM:
     case GR_MSG_BID:
         return a->ticket == b->ticket;
+    case GR_MSG_SCAN:
+        return gr_bytes_equal(a->listing.bucket, b->listing.bucket) &&
+               gr_bytes_equal(a->listing.pattern, b->listing.pattern) &&
+               a->listing.summarizes == b->listing.summarizes;
+    case GR_MSG_PAGE:
+        return a->skipped.keys == b->skipped.keys && a->skipped.unmatched == b->skipped.unmatched;
     case GR_MSG_CLAIMED:
         return a->idle_ms == b->idle_ms;
     case GR_MSG_CHECK:

@@ -100,6 +100,7 @@ unit_tests = [
     ['reserve', trio_dep],
     ['recovery', trio_dep],
     ['transfer', trio_dep],
+    ['listing', trio_dep],
     ['missed_delete', trio_dep],
     ['touch', trio_dep],
     ['intersection', trio_dep],

@@ -16,8 +16,9 @@ enum {
     GR_SPOKEN_MARKS = 8,   // an owner says that it may have missed writes
     GR_SPOKEN_QUIET = 8,   // a node says that it has no light connections
     GR_SPOKEN_HEALTH = 8,  // checks of slow members, and claims that can be declined
-    GR_SPOKEN_STREAM = 8,  // staged copies, TRIM and SEEN
+    GR_SPOKEN_STREAM = 8,  // staged copies, TRIM, SEEN and GR_PART_WHOLE
     GR_SPOKEN_SPLIT = 8,   // the store keeps a string apart from its header
+    GR_SPOKEN_LISTING = 8, // replicas filter a listing
     GR_SPOKEN_TOUCH = 8,   // a TTL update is sent without its value
     GR_SPOKEN_RELAY = 8,   // published messages pass through a third node
 };

@@ -13,6 +13,10 @@
 //   keys-5  A paged key is listed with its totals only. The state whose context includes the other's
 //       decides. Totals that may count flushed elements are left out (steps-3).
 //   keys-6  Healthy holders are asked first. When a page is late, one more holder is asked, and the first R pages count.
+//   keys-7  Holders leave out the keys of other buckets and those that do not match the pattern. The filter
+//       uses only names, so all holders leave out the same keys. Those count toward `limit` as a fraction.
+//   keys-8  Holders send a summary of each collection. If the summaries of a key differ, or do not determine
+//       its type (value-3), the page is read again with the elements. So is one that may count flushed elements.
 //
 // Owns: pages are copied into the call's arena. Bounds: about `limit` keys, or ARENA_BYTES_MAX and
 // the pages then at hand in one call; and it ends with the first partition behind PATIENCE_MS, so
@@ -39,13 +43,15 @@ struct page {
     uint32_t count, at;
     struct gr_context fill;
     gr_cursor end;
+    struct gr_skipped skipped;
     struct gr_instant asked_at;
 };
 
 struct gr_keys {
     struct gr_call call;
-    struct gr_bytes bucket;
-    enum gr_type type; // that is wanted; NONE: any
+    struct gr_listing listing;
+    struct gr_skipped skipped; // of all merged pages
+    enum gr_type type;         // that is wanted; NONE: any
     uint32_t limit;
     uint8_t r;
     gr_cursor cursor, until;
@@ -54,6 +60,7 @@ struct gr_keys {
     struct gr_need need;       // what `r` means for that list
     struct gr_instant enough;  // from then on, what there is will do
     bool disputed, pauses;     // keys-4
+    bool filters;              // keys-7: all holders can
     uint32_t retries;
     struct page page[GR_REPLICAS_MAX];
     struct gr_key *key;
@@ -72,9 +79,11 @@ static const struct gr_entry *without_flushed(
     struct gr_entry *entry = gr_arena_array(&node->scratch, struct gr_entry, event->entry_count);
     for (uint32_t i = 0; i < event->entry_count; i++) {
         entry[i] = event->entry[i];
-        if (gr_steps_predates_flush(node, partition, &entry[i].key, &entry[i].record))
-            entry[i].record = gr_folder_with_rest(
-                &node->scratch, &entry[i].record, &(struct gr_census){.rows = 1, .paged = true});
+        bool is_summary = gr_listing_is_summary(&entry[i].record); // keys-8
+        if (is_summary ? GR_RULE(node, SUMMARY_FLUSHED)
+                       : gr_steps_predates_flush(node, partition, &entry[i].key, &entry[i].record))
+            entry[i].record = gr_folder_with_rest(&node->scratch, &entry[i].record,
+                &(struct gr_census){.rows = 1, .paged = !is_summary});
     }
     return entry;
 }
@@ -88,6 +97,8 @@ static void on_read(struct gr_node *node, const struct gr_page *read, const stru
         .id = read->peer_call,
         .status = event->status,
         .unverified = gr_unverified(node, read->partition),
+        .bare = read->has_listing,
+        .skipped = read->has_listing ? event->skipped : (struct gr_skipped){0},
         .context = event->context,
         .entry = event->entry,
         .entry_count = event->entry_count,
@@ -105,15 +116,18 @@ static void on_read(struct gr_node *node, const struct gr_page *read, const stru
         gr_keys_on_page(node, call, node->config.self, &page);
 }
 
-static void read_page(
-    struct gr_node *node, struct gr_page want, uint32_t partition, gr_cursor cursor, uint32_t limit)
+static void read_page(struct gr_node *node, struct gr_page want, const struct gr_message *scan)
 {
-    gr_assert(partition < node->ring->partitions);
+    gr_assert(scan->partition < node->ring->partitions);
     want.on_read = on_read;
-    want.partition = partition;
-    want.before_purge = node->partition[partition].unswept;
-    (void)gr_page_ask(
-        node, &want, &(struct gr_effect){.partition = partition, .cursor = cursor, .limit = limit});
+    want.partition = scan->partition;
+    want.before_purge = node->partition[scan->partition].unswept;
+    want.has_listing = scan->bare;
+    (void)gr_page_ask(node, &want,
+        &(struct gr_effect){.partition = scan->partition,
+            .cursor = scan->cursor,
+            .limit = scan->limit,
+            .listing = scan->bare ? &scan->listing : NULL});
 }
 
 void gr_keys_on_message(struct gr_node *node, uint16_t peer, const struct gr_message *message)
@@ -127,8 +141,7 @@ void gr_keys_on_message(struct gr_node *node, uint16_t peer, const struct gr_mes
     else if (node->partition[message->partition].damage != NULL)
         refusal.status = GR_ERR_CORRUPT;
     else if (node->pages.count < node->config.calls_max) {
-        read_page(node, (struct gr_page){.peer = peer, .peer_call = message->id},
-            message->partition, message->cursor, message->limit);
+        read_page(node, (struct gr_page){.peer = peer, .peer_call = message->id}, message);
         return;
     }
     (void)gr_node_send(node, peer, &refusal);
@@ -160,6 +173,7 @@ static void answer(struct gr_node *node, struct gr_keys *scan, enum gr_err err)
         .key = scan->key,
         .key_count = scan->key_count,
         .cursor = scan->cursor,
+        .skipped = scan->skipped,
     };
     gr_asker_tell(node, &scan->call.asker, &result, true);
     gr_call_free(node, &scan->call);
@@ -167,7 +181,8 @@ static void answer(struct gr_node *node, struct gr_keys *scan, enum gr_err err)
 
 static void show(struct gr_keys *scan, const struct gr_key *key)
 {
-    if (scan->bucket.size > 0 && !gr_bytes_equal(key->bucket, scan->bucket))
+    struct gr_bytes bucket = scan->listing.bucket;
+    if (bucket.size > 0 && !gr_bytes_equal(key->bucket, bucket))
         return;
     gr_assert(scan->key_count <= scan->key_capacity);
     if (scan->key_count == scan->key_capacity) {
@@ -208,6 +223,43 @@ static struct gr_record take_state(
     return held;
 }
 
+// keys-8. Of the entry at `at` in the page at that position.
+static bool is_settled(
+    struct gr_node *node, const struct gr_keys *scan, uint8_t position, uint32_t at, uint32_t *next)
+{
+    const struct gr_entry *entry = &scan->page[position].entry[at];
+    struct gr_value value = gr_value_of(&node->scratch, &entry->record, node->wall);
+    bool settled = gr_value_tells(&entry->record, &value);
+    for (uint8_t i = 0; i < scan->list.n && settled && GR_RULE(node, SUMMARY_UNMERGED); i++) {
+        const struct page *other = &scan->page[i];
+        if (other->state != ANSWERED || i == position)
+            continue;
+        while (
+            next[i] < other->count && gr_key_compare(&other->entry[next[i]].key, &entry->key) < 0)
+            next[i]++;
+        settled = next[i] < other->count && gr_key_equal(&other->entry[next[i]].key, &entry->key) &&
+                  !gr_folder_differs(&other->entry[next[i]].record, &entry->record);
+    }
+    return settled;
+}
+
+// keys-8.
+static bool needs_elements(struct gr_node *node, const struct gr_keys *scan, gr_cursor end)
+{
+    for (uint8_t i = 0; i < scan->list.n; i++) {
+        const struct page *page = &scan->page[i];
+        uint32_t next[GR_REPLICAS_MAX] = {0};
+        for (uint32_t at = 0; at < page->count; at++) {
+            const struct gr_entry *entry = &page->entry[at];
+            if (gr_listing_is_summary(&entry->record) &&
+                gr_cursor_of(entry->key.slot, entry->key.hash) < end &&
+                !is_settled(node, scan, i, at, next))
+                return true;
+        }
+    }
+    return false;
+}
+
 // keys-4. The position of a page with a disputed state below `end`, or -1.
 static int find_disputed(struct gr_node *node, struct gr_keys *scan, gr_cursor end)
 {
@@ -246,15 +298,20 @@ static struct gr_record merge_states(
 // keys-3, for one key: what R holders say of it together.
 static bool alive(struct gr_node *node, struct gr_keys *scan, const struct gr_key *key)
 {
-    struct gr_record merged = GR_RECORD_NOTHING;
+    struct gr_record merged = GR_RECORD_NOTHING, summary = GR_RECORD_NOTHING;
     for (uint8_t i = 0; i < scan->list.n; i++) {
         struct page *page = &scan->page[i];
         if (page->state != ANSWERED)
             continue;
         struct gr_record held = take_state(node, page, key);
-        merged = merge_states(node, &merged, &held);
+        if (gr_listing_is_summary(&held)) // keys-8: the other states are the same
+            summary = held;
+        else
+            merged = merge_states(node, &merged, &held);
     }
     gr_floors_cut(node, scan->partition, key, &merged);
+    if (summary.folder != NULL)
+        merged = summary;
     enum gr_type type = gr_value_of(&node->scratch, &merged, node->wall).type;
     return type != GR_TYPE_NONE && (scan->type == GR_TYPE_NONE || type == scan->type);
 }
@@ -264,10 +321,19 @@ static void merge_pages(struct gr_node *node, struct gr_keys *scan)
 {
     gr_cursor end = GR_CURSOR_END;
     bool unverified = false;
+    struct gr_skipped skipped = {0};
     for (uint8_t i = 0; i < scan->list.n; i++) {
-        if (scan->page[i].state == ANSWERED)
-            end = GR_MIN(end, scan->page[i].end);
+        if (scan->page[i].state == ANSWERED && scan->page[i].end <= end) {
+            end = scan->page[i].end;
+            skipped = scan->page[i].skipped;
+        }
         unverified |= scan->page[i].unverified;
+    }
+    if (scan->listing.summarizes && needs_elements(node, scan, end)) {
+        gr_probe(&node->probes, GR_PROBE_SCAN_ELEMENTS);
+        scan->listing.summarizes = false;
+        ask_partition(node, scan);
+        return;
     }
     int disputed = unverified ? find_disputed(node, scan, end) : -1;
     if (disputed >= 0) { // keys-4
@@ -288,8 +354,12 @@ static void merge_pages(struct gr_node *node, struct gr_keys *scan)
     gr_probe(&node->probes, GR_PROBE_SCAN_MERGED);
     gr_assert(end > scan->cursor || end == GR_CURSOR_END);
     scan->cursor = end;
+    scan->listing.summarizes = true;
+    scan->skipped.keys += skipped.keys;
+    scan->skipped.unmatched += skipped.unmatched;
     gr_call_account(node, &scan->call);
-    if (scan->cursor >= scan->until || scan->key_count >= scan->limit ||
+    if (scan->cursor >= scan->until ||
+        gr_listing_weight(scan->key_count, scan->skipped.unmatched) >= scan->limit ||
         node->now.ns >= scan->enough.ns || scan->call.arena.bytes >= ARENA_BYTES_MAX)
         answer(node, scan, GR_OK);
     else
@@ -305,11 +375,6 @@ static bool ask(struct gr_node *node, struct gr_keys *scan, uint8_t position)
         (own && (node->partition[scan->partition].damage != NULL ||
                     !gr_holder_shows(node, scan->partition))))
         return false; // what is missing here is unknown, not absent
-    if (own) {
-        read_page(node, (struct gr_page){.call = scan->call.id}, scan->partition, scan->cursor,
-            scan->limit);
-        return true;
-    }
     struct gr_message message = {
         .type = GR_MSG_SCAN,
         .id = scan->call.id,
@@ -317,8 +382,12 @@ static bool ask(struct gr_node *node, struct gr_keys *scan, uint8_t position)
         .partition = scan->partition,
         .cursor = scan->cursor,
         .limit = scan->limit,
+        .bare = scan->filters,
+        .listing = scan->listing,
     };
-    return gr_node_send(node, member, &message);
+    if (own)
+        read_page(node, (struct gr_page){.call = scan->call.id}, &message);
+    return own || gr_node_send(node, member, &message);
 }
 
 // A page takes longer than a read, and a second one costs more.
@@ -427,6 +496,7 @@ void gr_keys_on_page(
         .count = message->entry_count,
         .fill = gr_context_copy(&call->arena, &message->context),
         .end = message->cursor,
+        .skipped = message->bare ? message->skipped : (struct gr_skipped){0},
     };
     gr_call_account(node, call);
     if (gr_need_met(&scan->need, positions(scan, ANSWERED)))
@@ -487,7 +557,11 @@ void gr_keys_start(struct gr_node *node, const struct gr_request *request)
     struct gr_asker asker = gr_asker_client(node, request);
     struct gr_keys *scan =
         gr_call_new(node, GR_CALL_SCAN, sizeof *scan, &asker, node->config.read_timeout);
-    scan->bucket = gr_arena_copy(&scan->call.arena, request->key.bucket);
+    struct gr_listing listing = {.bucket = request->key.bucket, .summarizes = true};
+    if (request->value.size <= GR_PATTERN_BYTES_MAX)
+        listing.pattern = request->value;
+    scan->listing = gr_listing_copy(&scan->call.arena, &listing);
+    scan->filters = node->config.spoken >= GR_SPOKEN_LISTING;
     scan->limit = GR_MIN(GR_MAX(request->limit, 1), LIMIT_MAX);
     scan->r = request->r;
     scan->type = request->scope.type;

@@ -67,7 +67,8 @@ static int64_t cost_of_read(const struct gr_result *result)
         bytes += result->record.sibling[i].value.size;
     for (uint32_t i = 0; i < result->item_count; i++)
         bytes += result->item[i].name.size + result->item[i].value.size;
-    return cost_of(bytes, result->item_count, result->op == GR_OP_SCAN ? result->key_count : 0);
+    return cost_of(bytes, result->item_count,
+        result->op == GR_OP_SCAN ? gr_listing_weight(result->key_count, result->skipped.keys) : 0);
 }
 
 // ---- accounts ----------------------------------------------------------------------------------

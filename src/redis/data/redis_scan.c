@@ -25,6 +25,7 @@
 //       while it holds locks, and each page costs a round trip.
 //   redis_scan-6  On the Redis Cluster port, a scan or a count covers only the slots of this node.
 //       Clients of that port ask every node and add up.
+//   redis_scan-7  A key that the replicas have left out for the pattern counts toward COUNT as a fraction (keys-7).
 //
 // Owns: the returned keys, in the command's arena. Limits: SIDE_BY_SIDE calls of COUNT_MAX keys
 // each; read-ahead results are kept only while they fit within the output limit.
@@ -35,7 +36,8 @@ enum {
     COUNT_MAX = 1000,
     SIDE_BY_SIDE = 32,
     PATIENCE_MS = 200,
-    KEYS_MAX = 100000
+    KEYS_MAX = 100000, // that DBSIZE scans; also of buckets
+    NAME_BYTES = 16,   // of memory, beside the name
 };
 
 // What one call brought.
@@ -52,6 +54,7 @@ struct gr_redis_walk {
     bool narrow, midway;     // redis_scan-4: it is for such a user; and within a partition
     uint32_t count;          // keys to meet
     uint32_t met, shown, partitions;
+    size_t bytes;             // of all names that are kept
     struct gr_instant enough; // from then on, what there is will do
     bool lists_buckets;
     bool has_wrapped;        // of RANDOMKEY
@@ -121,7 +124,7 @@ static void begin(struct gr_redis *session, struct gr_redis_command *cmd,
         walk->own = gr_slots_own(session, cmd);
     cmd->state = walk;
     cmd->ask.op = GR_OP_SCAN;
-    cmd->ask.value = gr_bytes(NULL, 0);
+    cmd->ask.value = walk->pattern;
     cmd->ask.key.bucket = gr_redis_bucket(cmd);
     ask_parts(session, cmd, 1);
 }
@@ -211,6 +214,8 @@ GR_REDIS_TAKE(scan)
     struct gr_redis_walk *walk = walk_of(cmd);
     struct part *part = &walk->part[index];
     *part = (struct part){.end = result->cursor};
+    if (!walk->narrow) // redis_scan-4, redis_scan-7
+        part->met = gr_listing_weight(0, result->skipped.unmatched);
     size_t bytes = 0;
     for (uint32_t i = 0; i < result->key_count; i++) {
         if (!meets(session, cmd, &result->key[i]))
@@ -220,7 +225,7 @@ GR_REDIS_TAKE(scan)
             note_bucket(session, cmd, result->key[i].bucket);
         if (shows(walk, &result->key[i])) {
             part->shown++;
-            bytes += result->key[i].key.size;
+            bytes += NAME_BYTES + result->key[i].key.size;
         }
     }
     if (index > 0 &&
@@ -228,7 +233,8 @@ GR_REDIS_TAKE(scan)
         *part = (struct part){.end = walk->span[index].from}; // not begun
         return;
     }
-    if (!gr_redis_room(session, cmd, bytes))
+    cmd->answer_bytes = 0; // all names so far are judged each time
+    if (!gr_redis_room(session, cmd, walk->bytes += bytes))
         return;
     gr_redis_gather(session, cmd, bytes);
     part->key = gr_arena_array(&cmd->arena, struct gr_bytes, part->shown);
@@ -272,7 +278,7 @@ static bool is_over(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     struct gr_redis_walk *walk = walk_of(cmd);
     uint32_t width = join_parts(session, cmd) ? GR_MIN(2 * cmd->total, SIDE_BY_SIDE) : 1;
-    bool enough = walk->met >= walk->count || walk->shown > KEYS_MAX ||
+    bool enough = walk->met >= walk->count || (walk->lists_buckets && walk->shown > KEYS_MAX) ||
                   session->host.now(session->host.host).ns >= walk->enough.ns;
     if (walk->cursor >= GR_CURSOR_END || (enough && !walk->midway))
         return true;
@@ -302,8 +308,9 @@ GR_REDIS_CLOSE(scan)
 
 GR_REDIS_PREPARE(keys)
 {
-    begin(session, cmd, gr_arena_new(&cmd->arena, struct gr_redis_walk), UINT32_MAX, GR_NEVER);
-    walk_of(cmd)->pattern = gr_arena_copy(&cmd->arena, cmd->arg[1]);
+    struct gr_redis_walk *walk = gr_arena_new(&cmd->arena, struct gr_redis_walk);
+    walk->pattern = gr_arena_copy(&cmd->arena, cmd->arg[1]);
+    begin(session, cmd, walk, UINT32_MAX, GR_NEVER);
 }
 
 GR_REDIS_CLOSE(keys)
@@ -311,11 +318,8 @@ GR_REDIS_CLOSE(keys)
     if (!is_over(session, cmd))
         return false;
     struct gr_resp resp = gr_redis_reply(session, cmd);
-    if (walk_of(cmd)->shown > KEYS_MAX)
-        gr_redis_fail(cmd, "ERR more than %d keys match; use SCAN (redis-cli --scan)", KEYS_MAX);
-    else
-        reply_keys(&resp, walk_of(cmd));
-    return !cmd->failed;
+    reply_keys(&resp, walk_of(cmd));
+    return true;
 }
 
 GR_REDIS_PREPARE(gr_bucket_list)

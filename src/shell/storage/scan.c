@@ -129,6 +129,7 @@ static enum gr_err read_records(
     struct gr_disk_gather gather = {.bare = !page->whole,
         .source = &source,
         .rows_max = GATHERED_ROWS,
+        .listing = page->listing,
         .found = add_entry,
         .host = filling};
     struct gr_bytes key, value;
@@ -136,7 +137,8 @@ static enum gr_err read_records(
     enum gr_err err = GR_OK;
     while (err == GR_OK && (err = scan_next(page, *scan, &key, &value)) == GR_OK) {
         gr_cursor at = gr_disk_cursor(key);
-        bool full = page->entry_count >= page->limit || page->bytes >= GR_PAGE_BYTES;
+        bool full = gr_listing_weight(page->entry_count, gather.skipped.keys) >= page->limit ||
+                    page->bytes >= GR_PAGE_BYTES;
         if (full && at != last && at != GR_CURSOR_END) { // scan-2
             page->end = at;
             break;
@@ -149,6 +151,7 @@ static enum gr_err read_records(
             *scan = gr_store_scan_open(filling->store, filling->snapshot, gather.resume, to);
         }
     }
+    page->skipped = gather.skipped;
     gr_disk_gather_end(&gather);
     bool ended = err == GR_OK || err == GR_ERR_NOT_FOUND;
     return ended && filling->unreadable && !page->lenient ? GR_ERR_CORRUPT : err;

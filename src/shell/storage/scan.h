@@ -19,8 +19,10 @@ struct gr_scan_page {
     uint64_t owner;    // HINTS
     struct gr_key key; // HINTS: only of this one, unless it is empty; DUE, LEFTOVER: after the row
                        // of this one, likewise; in the arena
-    struct gr_bytes after; // GARBAGE; in the arena
+    struct gr_bytes after;            // GARBAGE; in the arena
+    const struct gr_listing *listing; // RECORDS, or NULL; in the arena
     // The answer, in the arena.
+    struct gr_skipped skipped;
     struct gr_garbage garbage;
     struct gr_context context; // RECORDS: the bases of the snapshot's clock rows
     struct gr_entry *entry;

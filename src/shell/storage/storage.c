@@ -407,6 +407,11 @@ void gr_storage_scan(struct gr_storage *storage, const struct gr_effect *effect)
     };
     if (effect->scan == GR_SCAN_GARBAGE)
         job->page.after = gr_arena_copy(&job->arena, *effect->after);
+    if (effect->scan == GR_SCAN_RECORDS && effect->listing != NULL) {
+        struct gr_listing *listing = gr_arena_new(&job->arena, struct gr_listing);
+        *listing = gr_listing_copy(&job->arena, effect->listing);
+        job->page.listing = listing;
+    }
     if (effect->key.key.size > 0)
         job->page.key = gr_key_copy(&job->arena, &effect->key);
     gr_list_append(&storage->waiting, &job->link);
@@ -473,6 +478,8 @@ static void deliver(struct gr_storage *storage, struct job *job, struct gr_event
         ret_event->hint_count = job->page.hint_count;
         if (job->page.kind == GR_SCAN_GARBAGE)
             ret_event->garbage = &job->page.garbage;
+        else if (job->page.listing != NULL)
+            ret_event->skipped = job->page.skipped;
         return;
     }
     ret_event->type = GR_EVENT_READ_DONE;

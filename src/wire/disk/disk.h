@@ -209,6 +209,8 @@ struct gr_disk_gather {
     // Not NULL: a paged key with more than `rows_max` rows is found as its head alone.
     const struct gr_disk_source *source;
     uint32_t rows_max;
+    const struct gr_listing *listing; // or NULL; it needs a source
+    struct gr_skipped skipped;
     // A key, borrowed until it returns. It is `unreadable` if one of its rows is, or is missing.
     void (*found)(void *host, const struct gr_entry *entry);
     void *host;

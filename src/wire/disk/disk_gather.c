@@ -4,6 +4,8 @@
 //   disk_gather-2  A node's scans skip the element rows of a paged key. They also skip the rows of a
 //       large key whose own row is missing or unreadable.
 //   disk_gather-3  The rows after a marker are garbage, as far as they have its generation.
+//   disk_gather-4  A listing decodes no row of a key that it leaves out. For a summary it skips the element
+//       rows after the first, which has the TTL if there is one.
 //
 // Owns: the arena of a gather, which holds the keys with one hash value. Limits: those of a key.
 #include "wire/disk/disk_inside.h"
@@ -18,7 +20,12 @@ static void leave_place(struct gr_disk_gather *gather)
     gr_arena_clear(&gather->arena);
 }
 
-// disk_gather-2.
+static bool summarizes(const struct gr_disk_gather *gather)
+{
+    return gather->listing != NULL && gather->listing->summarizes;
+}
+
+// disk_gather-2, disk_gather-4.
 static enum gr_err consider_skipping(struct gr_disk_gather *gather, struct gr_disk_heap *heap)
 {
     struct gr_arena *arena = &gather->arena;
@@ -28,7 +35,7 @@ static enum gr_err consider_skipping(struct gr_disk_gather *gather, struct gr_di
     if (err != GR_OK && err != GR_ERR_NOT_FOUND)
         return err;
     heap->bad |= err != GR_OK || gr_disk_take_record(row_key, value, true, arena, &head) != GR_OK;
-    if (!heap->bad && !gr_record_is_paged(&head))
+    if (!heap->bad && !gr_record_is_paged(&head) && !summarizes(gather))
         return GR_OK;
     heap->skipped = true;
     heap->count = heap->count > 0 && heap->element[0].type == GR_TYPE_END;
@@ -54,7 +61,7 @@ static enum gr_err add_row(
         return GR_OK;
     }
     gr_disk_heap_add(heap, &gather->arena, row);
-    bool is_large = heap->bad || heap->count == gather->rows_max + 1;
+    bool is_large = heap->bad || heap->count == gather->rows_max + 1 || summarizes(gather);
     return gather->source != NULL && is_large ? consider_skipping(gather, heap) : GR_OK;
 }
 
@@ -87,6 +94,8 @@ static enum gr_err assemble(struct gr_disk_gather *gather, struct gr_disk_heap *
         if (err == GR_OK && !heap->skipped && !gather->ignores_index && !matches_index(heap))
             err = GR_ERR_CORRUPT;
     }
+    if (err == GR_OK && summarizes(gather))
+        entry->record = gr_folder_part(arena, &entry->record, &(struct gr_scope){0});
     if (err == GR_OK && gather->bare && entry->record.folder != NULL)
         entry->record = gr_record_copy(arena, &entry->record, true);
     return err;
@@ -103,6 +112,12 @@ enum gr_err gr_disk_gather_row(
     if (gather->heaps == NULL || gather->heaps->key.hash != row.key.hash ||
         gather->heaps->key.slot != row.key.slot)
         leave_place(gather);
+    if (gather->listing != NULL &&
+        !gr_listing_admits(gather->listing, &row.key, &gather->skipped)) {
+        if (!own) // disk_gather-4
+            gather->resume = gr_disk_range_elements(&gather->arena, &row.key).to;
+        return GR_OK;
+    }
     struct gr_disk_heap **heap = &gather->heaps;
     while (*heap != NULL && !gr_key_equal(&(*heap)->key, &row.key))
         heap = &(*heap)->next;

@@ -244,6 +244,8 @@ GR_FRAME_READ(repair)
 
 GR_FRAME_WRITE(scan)
 {
+    if (m->bare)
+        gr_frame_write_listing(out, &m->listing);
     gr_write_varint(out->writer, m->partition);
     gr_write_varint(out->writer, m->cursor);
     gr_write_varint(out->writer, m->limit);
@@ -251,6 +253,7 @@ GR_FRAME_WRITE(scan)
 
 GR_FRAME_READ(scan)
 {
+    m->bare = m->type == GR_MSG_SCAN && gr_frame_read_listing(in, &m->listing);
     m->partition = (uint32_t)gr_field_read_varint(in, GR_PARTITIONS_MAX - 1);
     m->cursor = gr_field_read_varint(in, GR_CURSOR_END);
     m->limit = (uint32_t)gr_field_read_varint(in, UINT32_MAX);

@@ -1,0 +1,128 @@
+// Tests of key listings that the replicas filter and summarize, on three nodes.
+#include <string.h>
+
+#include "core/data/spoken.h"
+#include "test/unit/large_keys.h"
+
+static void use_rows(void)
+{
+    for (int node = A; node < TRIO; node++)
+        trio_config(node)->inline_bytes_max = 0;
+    restart_all();
+}
+
+// keys-7.
+static void filters(void)
+{
+    trio_expect(A, "MSET {k}a:1 v {k}b:1 v", "OK");
+    trio_expect(A, "SADD {k}b:2 x y", "2");
+    trio_expect(B, "SELECT 1", "OK");
+    trio_expect(B, "SADD {k}a:2 x y", "2");
+    trio_expect(A, "KEYS *a:?", "[{k}a:1]");
+    trio_expect(A, "KEYS *:2", "[{k}b:2]");
+    trio_expect(B, "KEYS *", "[{k}a:2]");
+    trio_expect(B, "DBSIZE", "1");
+    trio_expect(A, "SCAN 0 MATCH *b:* TYPE set", "[0 [{k}b:2]]");
+    trio_check(trio_reached(A, GR_PROBE_SCAN_ELEMENTS) == 0, "equal summaries are enough");
+}
+
+static void filters_rows(void)
+{
+    use_rows();
+    filters();
+}
+
+static void filters_before_the_switchover(void)
+{
+    for (int node = A; node < TRIO; node++)
+        trio_config(node)->spoken = GR_SPOKEN_OLDEST;
+    filters_rows();
+}
+
+// redis_scan-7.
+static void a_rare_pattern_ends_its_page(void)
+{
+    for (int i = 0; i < 200; i++)
+        trio_check(strcmp(trio_ask(A, "SET {k}%d v", i), "OK") == 0, "a key is written");
+    const char *page = trio_ask(A, "SCAN 0 MATCH none COUNT 10");
+    trio_check(strncmp(page, "[0 ", 3) != 0 && strstr(page, " []]") != NULL, "the page is empty");
+    trio_expect(A, "SCAN 0 MATCH none COUNT 30", "[0 []]");
+}
+
+// Only A and B can answer, and they have not compared their replicas.
+static void expect_keys(const char *keys)
+{
+    trio_props("default", "r", "2");
+    trio_drop(GR_MSG_PROBE, true);
+    trio_link(A, B, true);
+    for (int node = A; node <= B; node++)
+        trio_check(strcmp(trio_ask(node, "KEYS *"), keys) == 0, "the merged state is listed");
+    trio_check(trio_reached(A, GR_PROBE_SCAN_ELEMENTS) > 0, "the elements are read");
+}
+
+static void write_alone(int node, const char *command)
+{
+    trio_cut(C);
+    alone(node, command, "1");
+}
+
+// keys-8. Each replica has one member, and the merge has none.
+static void two_removals_empty_a_set(void)
+{
+    use_rows();
+    trio_expect(A, "SADD s x y", "2");
+    trio_mend();
+    write_alone(A, "SREM s x");
+    write_alone(B, "SREM s y");
+    expect_keys("[]");
+}
+
+// keys-8.
+static void an_addition_survives_a_delete(void)
+{
+    use_rows();
+    trio_expect(A, "SADD s x", "1");
+    trio_mend();
+    write_alone(A, "DEL s");
+    write_alone(B, "SADD s y");
+    expect_keys("[s]");
+}
+
+static void a_summary_has_the_ttl(void)
+{
+    use_rows();
+    trio_expect(A, "HSET h a 1 b 2", "2");
+    trio_expect(A, "PEXPIRE h 100", "1");
+    trio_everywhere("KEYS *", "[h]");
+    trio_pass(101);
+    trio_everywhere("KEYS *", "[]");
+}
+
+// keys-8. No replica has purged the key yet.
+static void a_flushed_set_is_not_listed(void)
+{
+    use_rows();
+    trio_expect(A, "SADD s x y", "2");
+    for (int node = A; node < TRIO; node++)
+        trio_restart_without(node, NULL); // the purge is slow
+    trio_heal();
+    trio_expect(A, "FLUSHDB", "OK");
+    trio_check(trio_stored(A, "s").folder != NULL, "the key is still stored");
+    trio_everywhere("KEYS *", "[]");
+}
+
+int main(void)
+{
+    static const struct trio_story story[] = {
+        {"replicas filter small keys", filters, 2, {0}},
+        {"replicas filter keys with element rows", filters_rows, 2, {0}},
+        {"listings work before the switchover", filters_before_the_switchover, 2, {0}},
+        {"a rare pattern ends its page", a_rare_pattern_ends_its_page, 2, {0}},
+        {"two removals empty a set", two_removals_empty_a_set, 1, {GR_CANARY_SUMMARY_UNMERGED}},
+        {"an addition survives a delete", an_addition_survives_a_delete, 1, {0}},
+        {"a summary has the TTL", a_summary_has_the_ttl, 2, {0}},
+        {"a flushed set is not listed", a_flushed_set_is_not_listed, 2,
+            {GR_CANARY_SUMMARY_FLUSHED}},
+    };
+    return trio_tell(story, GR_COUNT(story));
+}
