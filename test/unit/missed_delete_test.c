@@ -51,6 +51,26 @@ static void keeps_unseen_additions(void)
     expect_repair("[new unseen m9]");
 }
 
+// pending_write-2. The new key is not paged at B, and the stale node stores it in slices.
+static void a_restart_completes_the_write(void)
+{
+    miss_delete();
+    trio_config(B)->page_rows = 1000;
+    trio_restart(B);
+    trio_expect(B, "ZADD z 1 a 2 b 3 c 4 d 5 e 6 f", "6");
+    trio_drop(GR_MSG_DELTA, true);
+    trio_link(stale, B, true);
+    for (int ms = 0; ms < 90000 && trio_rows(stale, GR_DISK_PENDING) == 0; ms++)
+        trio_pass(1);
+    trio_check(
+        trio_reached(stale, GR_PROBE_WHOLE_STATE) == 1 && trio_rows(stale, GR_DISK_PENDING) > 0,
+        "the write is pending");
+    trio_cut(stale);
+    trio_restart(stale);
+    trio_pass(1000);
+    trio_expect(stale, "ZRANGE z 0 -1", "[a b c d e f]");
+}
+
 static void two_paged_keys_use_pages(void)
 {
     miss_delete();
@@ -74,6 +94,7 @@ static void two_paged_keys_use_pages(void)
 AT_BOTH_ENDS(repairs_a_delete)
 AT_BOTH_ENDS(repairs_a_new_key)
 AT_BOTH_ENDS(keeps_unseen_additions)
+AT_BOTH_ENDS(a_restart_completes_the_write)
 AT_BOTH_ENDS(two_paged_keys_use_pages)
 
 int main(void)
@@ -87,6 +108,8 @@ int main(void)
         {"the last owner has missed a new key", repairs_a_new_key_at_c, 2, {0}},
         {"the first owner keeps unseen additions", keeps_unseen_additions_at_a, 1, {0}},
         {"the last owner keeps unseen additions", keeps_unseen_additions_at_c, 1, {0}},
+        {"the first owner restarts", a_restart_completes_the_write_at_a, 1, {0}},
+        {"the last owner restarts", a_restart_completes_the_write_at_c, 1, {0}},
         {"the first owner has missed a paged key", two_paged_keys_use_pages_at_a, 2, {0}},
         {"the last owner has missed a paged key", two_paged_keys_use_pages_at_c, 2, {0}},
     };

@@ -279,8 +279,8 @@ enum gr_err gr_disk_read_pending(struct gr_bytes row_key, struct gr_bytes value,
     row.dot.counter = gr_read_u64_big(&in.reader);
     row.is_last = gr_field_read_u8(&in, 1);
     row.slice = gr_field_read_record(&in, GR_FIELD_VALUES_ALL);
-    bool is_sound = row.dot.counter == 0 // page_changes-2
-                        ? gr_context_empty(&row.slice.context) && gr_record_is_sound(&row.slice)
+    bool is_sound = row.dot.counter == 0 // page_changes-2, whole_state-1
+                        ? gr_record_is_sound(&row.slice)
                         : row.dot.counter <= GR_COUNTER_MAX &&
                               !gr_actor_is_horizon(row.dot.actor) &&
                               gr_record_is_write(&row.slice, &row.dot);
