@@ -173,6 +173,13 @@ static void audit_scan(struct sim *sim, int n)
     }
 }
 
+void sim_audit_begin_listings(struct sim *sim)
+{
+    struct gr_request request = {.ticket = AUDIT_TICKET, .op = GR_OP_SCAN, .limit = 100};
+    for (int n = 0; n < sim->node_count; n++)
+        (void)sim_submit(sim, n, &request);
+}
+
 // Once every minute that an expiry fell into is over, nothing that is due takes room on any disk.
 static void audit_expiry(struct sim *sim)
 {

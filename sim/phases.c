@@ -146,6 +146,7 @@ static void liveness(struct sim *sim)
 {
     sim->live = true;
     sim_heal_core(sim, draw_core(sim));
+    sim_audit_begin_listings(sim);
     sim->must_after = sim->now + (int64_t)SETTLE_MS * MS;
     sim_run_until(sim, sim->must_after + sim->plan.live_ms * MS);
 }

@@ -434,6 +434,8 @@ void sim_audit_store(struct sim *sim, int node);
 // audit.c
 void sim_audit_reply(struct sim *sim, int node, const struct gr_result *result);
 void sim_audit(struct sim *sim);
+// Every node lists all keys while the replicas differ. Only the assertions of the nodes check these listings.
+void sim_audit_begin_listings(struct sim *sim);
 // After a write, which may have no key: the key's TTL is in the expiry index.
 void sim_audit_expiry_row(struct sim *sim, int n, const struct gr_key *key);
 // What a replica holds of a key, told to the oracle.

@@ -1,6 +1,7 @@
 // Tests of key listings that the replicas filter and summarize, on three nodes.
 #include <string.h>
 
+#include "base/random.h"
 #include "core/data/spoken.h"
 #include "test/unit/large_keys.h"
 
@@ -88,6 +89,45 @@ static void an_addition_survives_a_delete(void)
     expect_keys("[s]");
 }
 
+static void write_randomly(struct gr_random *random, int node, int key)
+{
+    static const char *const commands[][2] = {{"SADD", "x"}, {"SADD", "x y"}, {"SREM", "x"},
+        {"SREM", "y"}, {"HSET", "f 1"}, {"HINCRBY", "f 1"}, {"HDEL", "f"}, {"ZADD", "1 m"},
+        {"SET", "v"}, {"DEL", ""}, {"PEXPIRE", "50"}, {"PERSIST", ""}};
+    for (uint64_t left = gr_random_below(random, 3); left > 0; left--) {
+        const char *const *command = commands[gr_random_below(random, GR_COUNT(commands))];
+        const char *reply =
+            trio_ask(node, "%s k%d%s%s", command[0], key, command[1][0] ? " " : "", command[1]);
+        trio_check(reply[0] != '-' || strcmp(reply, "-WRONGTYPE") == 0, "the command runs");
+    }
+}
+
+// keys-8. Whatever two replicas have, a listing agrees with a read of both.
+static void listings_agree_with_reads(void)
+{
+    enum { KEYS = 200 };
+    struct gr_random random;
+    gr_random_init(&random, 1);
+    use_rows();
+    for (int key = 0; key < KEYS; key++)
+        write_randomly(&random, A, key);
+    trio_cut(A);
+    trio_cut(B);
+    for (int key = 0; key < 2 * KEYS; key++)
+        write_randomly(&random, key % 2, key / 2);
+    trio_pass(100);
+    trio_props("default", "r", "2");
+    trio_drop(GR_MSG_PROBE, true);
+    trio_drop(GR_MSG_DELTA, true);
+    trio_link(A, B, true);
+    for (int key = 0; key < KEYS; key++) {
+        bool is_listed = strcmp(trio_ask(A, "KEYS k%d", key), "[]") != 0;
+        trio_check(
+            is_listed == (trio_ask(A, "EXISTS k%d", key)[0] == '1'), "KEYS agrees with EXISTS");
+    }
+    trio_check(trio_reached(A, GR_PROBE_SCAN_ELEMENTS) > KEYS / 10, "many summaries differ");
+}
+
 static void a_summary_has_the_ttl(void)
 {
     use_rows();
@@ -120,6 +160,7 @@ int main(void)
         {"a rare pattern ends its page", a_rare_pattern_ends_its_page, 2, {0}},
         {"two removals empty a set", two_removals_empty_a_set, 1, {GR_CANARY_SUMMARY_UNMERGED}},
         {"an addition survives a delete", an_addition_survives_a_delete, 1, {0}},
+        {"listings agree with reads", listings_agree_with_reads, 1, {GR_CANARY_SUMMARY_UNMERGED}},
         {"a summary has the TTL", a_summary_has_the_ttl, 2, {0}},
         {"a flushed set is not listed", a_flushed_set_is_not_listed, 2,
             {GR_CANARY_SUMMARY_FLUSHED}},

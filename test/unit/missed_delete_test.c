@@ -54,9 +54,11 @@ static void keeps_unseen_additions(void)
 // pending_write-2. The new key is not paged at B, and the stale node stores it in slices.
 static void a_restart_completes_the_write(void)
 {
-    miss_delete();
+    fill();
     trio_config(B)->page_rows = 1000;
-    trio_restart(B);
+    restart_all();
+    trio_cut(stale);
+    trio_expect(B, "DEL z", "1");
     trio_expect(B, "ZADD z 1 a 2 b 3 c 4 d 5 e 6 f", "6");
     trio_drop(GR_MSG_DELTA, true);
     trio_link(stale, B, true);
