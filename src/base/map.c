@@ -4,12 +4,6 @@
 // Each member of a chain is a cache miss. A map has two buckets for each member while they take little memory.
 enum { BUCKETS_MIN = 16, SPARSE_BUCKETS_MAX = 1 << 19 };
 
-static struct gr_map_node **home_of(const struct gr_map *map, uint64_t hash)
-{
-    uint32_t at = (uint32_t)hash & map->mask;
-    return &map->bucket[at < map->bucket_count ? at : at & (map->mask >> 1)];
-}
-
 static void put(struct gr_map_node **home, struct gr_map_node *link)
 {
     link->next = *home;
@@ -54,14 +48,14 @@ void gr_map_insert(struct gr_map *map, struct gr_map_node *link, uint64_t hash)
            map->bucket_count <= GR_MAX(map->count, SPARSE_BUCKETS_MAX - 1U))
         add_bucket(map);
     link->hash = hash;
-    put(home_of(map, hash), link);
+    put(gr_map_home(map, hash), link);
     map->count++;
 }
 
 void gr_map_remove(struct gr_map *map, struct gr_map_node *link)
 {
     gr_assert(map->count > 0);
-    struct gr_map_node **at = home_of(map, link->hash);
+    struct gr_map_node **at = gr_map_home(map, link->hash);
     while (*at != link) {
         gr_assert(*at != NULL);
         at = &(*at)->next;
@@ -69,16 +63,6 @@ void gr_map_remove(struct gr_map *map, struct gr_map_node *link)
     *at = link->next;
     link->next = NULL;
     map->count--;
-}
-
-struct gr_map_node *gr_map_first(const struct gr_map *map, uint64_t hash)
-{
-    if (map->bucket_count == 0)
-        return NULL;
-    struct gr_map_node *link = *home_of(map, hash);
-    while (link != NULL && link->hash != hash)
-        link = link->next;
-    return link;
 }
 
 static void fetch_member(const struct gr_map_node *link)
@@ -91,7 +75,7 @@ static void fetch_member(const struct gr_map_node *link)
 
 void gr_map_fetch_second(const struct gr_map *map, uint64_t hash)
 {
-    const struct gr_map_node *first = map->bucket_count == 0 ? NULL : *home_of(map, hash);
+    const struct gr_map_node *first = map->bucket_count == 0 ? NULL : *gr_map_home(map, hash);
     if (first != NULL && first->hash != hash && first->next != NULL)
         fetch_member(first->next);
 }
@@ -100,7 +84,7 @@ void gr_map_fetch(const struct gr_map *map, uint64_t hash, bool member)
 {
     if (map->bucket_count == 0)
         return;
-    struct gr_map_node **home = home_of(map, hash);
+    struct gr_map_node **home = gr_map_home(map, hash);
     if (!member) {
         __builtin_prefetch(home);
     } else if (*home != NULL) {

@@ -20,13 +20,26 @@ struct gr_map {
     uint32_t count;
 };
 
+// The bucket for that hash, in a map that has buckets.
+static inline struct gr_map_node **gr_map_home(const struct gr_map *map, uint64_t hash)
+{
+    uint32_t at = (uint32_t)hash & map->mask;
+    return &map->bucket[at < map->bucket_count ? at : at & (map->mask >> 1)];
+}
+
 // A zeroed struct gr_map is an empty map.
 void gr_map_deinit(struct gr_map *map);
 void gr_map_insert(struct gr_map *map, struct gr_map_node *link, uint64_t hash);
 void gr_map_remove(struct gr_map *map, struct gr_map_node *link);
 // The first member with that hash, and the next one after `link` with the same hash; NULL at the
 // end.
-struct gr_map_node *gr_map_first(const struct gr_map *map, uint64_t hash);
+static inline struct gr_map_node *gr_map_first(const struct gr_map *map, uint64_t hash)
+{
+    struct gr_map_node *link = map->count == 0 ? NULL : *gr_map_home(map, hash);
+    while (link != NULL && link->hash != hash)
+        link = link->next;
+    return link;
+}
 struct gr_map_node *gr_map_again(const struct gr_map_node *link);
 // A member with that hash is wanted soon. The first call fetches where it hangs from memory, a second
 // one, some time later, the member.

@@ -445,11 +445,11 @@ void gr_node_step(struct gr_node *node, const struct gr_event *event, struct gr_
     gr_assert(event->waited.ns >= 0);
     gr_assert(event->wall.ms >= 0);
     node->sink = sink;
-    if (event->now.ns - AWAY_NS > gr_node_deadline(node).ns)
+    struct gr_instant deadline = gr_node_deadline(node);
+    if (event->now.ns - AWAY_NS > deadline.ns)
         node->back = event->now;
     bool has_paused =
-        event->now.ns - node->config.failover_timeout.ns > gr_node_deadline(node).ns &&
-        node->now.ns != 0;
+        event->now.ns - node->config.failover_timeout.ns > deadline.ns && node->now.ns != 0;
     node->now = event->now;
     if (has_paused) {
         node->resumed = event->wall;

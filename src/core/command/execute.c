@@ -140,15 +140,16 @@ void gr_execute_acked(
     struct gr_node *node, const struct gr_asker *asker, uint8_t acks, uint8_t durable, bool settled)
 {
     (void)settled;
+    if (!asker->remote) {
+        gr_command_acked(node, asker->transaction, asker->ticket, acks, durable);
+        return;
+    }
     struct gr_message message = {.type = GR_MSG_ACKED,
         .id = asker->transaction,
         .ticket = asker->ticket,
         .acks = acks,
         .durable_acks = durable};
-    if (asker->remote)
-        (void)gr_node_send(node, asker->peer, &message);
-    else
-        gr_command_acked(node, asker->transaction, asker->ticket, acks, durable);
+    (void)gr_node_send(node, asker->peer, &message);
 }
 
 static struct gr_asker asker_of(const struct gr_node *node, const struct gr_task *task)

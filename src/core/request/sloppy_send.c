@@ -37,9 +37,12 @@ bool gr_sloppy_give(
 static bool is_touch(const struct gr_put *put)
 {
     const struct gr_record *draft = &put->write.draft;
-    const struct gr_sibling *text = draft->count == 0 ? NULL : gr_record_winner(draft);
-    return text != NULL && text->renewed && !gr_dot_is_provisional(&text->dot) &&
-           put->delta.folder == NULL;
+    for (uint32_t i = 0; i < draft->count; i++) {
+        const struct gr_sibling *at = &draft->sibling[i];
+        if (!at->share && at->renewed && !gr_dot_is_provisional(&at->dot))
+            return put->delta.folder == NULL;
+    }
+    return false;
 }
 
 static bool send_delta(struct gr_node *node, struct gr_put *put, uint16_t member, uint8_t position,
