@@ -58,6 +58,7 @@ struct gr_write {
     bool ownerless;    // the draft adds to shares of this node, which no owner knows (ownerless.c)
     bool has_metadata; // as in struct gr_sibling
     bool restores;     // the draft may exceed the limit for siblings (restore-6)
+    bool is_cold;      // the coordinator did not have the value in its cache (sloppy_quorum-14)
     bool degraded;     // the draft follows from a degraded read (degraded-5)
     struct gr_bytes value;
     struct gr_context context; // what the client saw

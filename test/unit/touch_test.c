@@ -22,8 +22,7 @@ static void replicas_keep_their_values(void)
 
 static void replicas_read_their_values(void)
 {
-    for (int node = A; node < TRIO; node++)
-        trio_config(node)->cache_value_max = 0;
+    trio_config(B)->cache_value_max = trio_config(C)->cache_value_max = 0;
     restart_all();
     replicas_keep_their_values();
 }
@@ -60,6 +59,15 @@ static void a_paged_key_is_replaced(void)
     touch_beside_a_replica_that_is_behind();
 }
 
+// sloppy_quorum-14.
+static void a_cold_value_is_sent(void)
+{
+    trio_config(A)->cache_value_max = 0;
+    restart_all();
+    touch_beside_a_replica_that_is_behind();
+    trio_check(trio_reached(B, GR_PROBE_TOUCH_UNKNOWN) == 0, "the first write is complete");
+}
+
 static void values_are_sent_before_the_switchover(void)
 {
     for (int node = A; node < TRIO; node++)
@@ -90,6 +98,7 @@ int main(void)
         {"a missing value is sent", a_missing_value_is_sent, 2,
             {GR_CANARY_TOUCH_UNSENT, GR_CANARY_TOUCH_ACKED}},
         {"an older value is replaced", an_older_value_is_replaced, 2, {0}},
+        {"a cold value is sent", a_cold_value_is_sent, 2, {0}},
         {"a counter is described", describes_a_counter, 2, {0}},
         {"a paged key is replaced", a_paged_key_is_replaced, 2, {0}},
         {"values are sent before the switchover", values_are_sent_before_the_switchover, 2, {0}},

@@ -179,6 +179,7 @@ static bool write_draft(
     struct gr_asker asker = asker_of(node, task);
     struct gr_write write = gr_update_write(node, &command->request);
     write.draft = *draft;
+    write.is_cold = task->is_cold;
     write.degraded = task->is_degraded || command->degraded;
     write.restores = command->request.verb == GR_VERB_RESTORE && GR_RULE(node, RESTORE_LIMITED);
     task->state = WRITING;
@@ -642,6 +643,7 @@ void gr_execute_start(
         &node->partition[gr_ring_partition(node->ring, request->key.slot)].coordination;
     gr_list_append(&task->coordination->tasks, &task->link);
     task->advanced = node->now;
+    task->is_cold = gr_task_is_cold(node, task);
     task->owner = (struct gr_lock_owner){.transaction = command->transaction,
         .age = command->age,
         .member = gr_asker_member(node, asker)};

@@ -13,6 +13,7 @@ struct gr_task {
     bool reads_whole;               // its last read was for all of the key
     bool needs_values;              // a read without values was not enough
     bool is_behind;                 // execute-6: it reads under the lock
+    bool is_cold;                   // sloppy_quorum-14
     bool was_carried;               // `read` is the state of the sender's replica (route-6)
     bool replicas_differ;           // decide-7
     bool is_degraded, is_ownerless; // its last read was (degraded.c)
@@ -70,6 +71,8 @@ bool gr_task_may_await_owners(const struct gr_node *node, const struct gr_task *
 // decide-7. Any step of a transaction may be a removal.
 bool gr_task_may_remove(const struct gr_task *task);
 // decide-4.
+// It is a TTL update, and the value is not in the cache.
+bool gr_task_is_cold(struct gr_node *node, const struct gr_task *task);
 bool gr_task_only_adds(const struct gr_task *task);
 // For a quorum read of what the command names.
 struct gr_get_options gr_task_read_options(struct gr_node *node, const struct gr_task *task);

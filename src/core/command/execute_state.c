@@ -86,6 +86,14 @@ bool gr_task_may_remove(const struct gr_task *task)
     return task->command.kind == GR_COMMAND_LOCK || gr_decide_removes(&task->command.request);
 }
 
+bool gr_task_is_cold(struct gr_node *node, const struct gr_task *task)
+{
+    const struct gr_request *request = &task->command.request;
+    struct gr_record cached;
+    return request->verb >= GR_VERB_EXPIRE && request->verb <= GR_VERB_GETEX &&
+           !gr_cache_find(node, &request->key, GR_CACHE_WHOLE, &cached);
+}
+
 bool gr_task_only_adds(const struct gr_task *task)
 {
     const struct gr_command *command = &task->command;

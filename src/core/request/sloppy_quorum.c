@@ -39,6 +39,8 @@
 //       waits after a hedge delay of another seat, or after failover_timeout.
 //   sloppy_quorum-13  A TTL update is first sent to the voters without its values. A replica that has not seen one
 //       of them stores nothing, answers GR_ERR_NOT_FOUND, and is sent the complete write. Hints are always complete.
+//   sloppy_quorum-14  A replica needs the value for the checksum of its row. If the coordinator had to read a small
+//       value from disk, the others probably would too. Sending it costs less.
 //
 //   seat: owner asked --ack--> voted
 //           | passed on by another (sloppy_quorum-7), hedge delay over: asked from here

@@ -5,6 +5,8 @@
 
 #include "core/data/draft.h"
 
+enum { COLD_BYTES_MIN = 4 << 10 }; // about a block of the store
+
 static void on_kept_here(
     struct gr_node *node, const struct gr_keyop *op, enum gr_err err, bool durable)
 {
@@ -33,14 +35,15 @@ bool gr_sloppy_give(
     return err == GR_OK && put->refused == GR_OK;
 }
 
-// sloppy_quorum-13. Only a TTL update has a value that was written earlier.
-static bool is_touch(const struct gr_put *put)
+// sloppy_quorum-13, sloppy_quorum-14. Only a TTL update has a value that was written earlier.
+static bool omits_values(const struct gr_put *put)
 {
     const struct gr_record *draft = &put->write.draft;
     for (uint32_t i = 0; i < draft->count; i++) {
         const struct gr_sibling *at = &draft->sibling[i];
         if (!at->share && at->renewed && !gr_dot_is_provisional(&at->dot))
-            return put->delta.folder == NULL;
+            return put->delta.folder == NULL &&
+                   (!put->write.is_cold || at->value.size >= COLD_BYTES_MIN);
     }
     return false;
 }
@@ -73,7 +76,7 @@ static bool send_delta(struct gr_node *node, struct gr_put *put, uint16_t member
         .relay_list = relay,
         .relay_count = relay_count,
     };
-    message.bare = may_omit && is_touch(put) && of_list && member != node->config.self &&
+    message.bare = may_omit && omits_values(put) && of_list && member != node->config.self &&
                    node->config.spoken >= GR_SPOKEN_TOUCH;
     if (message.bare)
         message.record = gr_record_copy(&node->scratch, &put->delta, true);
