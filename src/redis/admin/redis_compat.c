@@ -34,7 +34,7 @@ static const struct gr_redis_group differences[] = {
     {"A page has at most about 1,000 keys, and fewer if collecting them would take more "
      "than 200 ms.",
         " scan "},
-    {"Scans all keys. Fails if more than 100,000 keys match.", " keys "},
+    {"Scans all keys. Fails if the reply exceeds 64 MiB.", " keys "},
     {"The distribution is not uniform.", " randomkey "},
     {"[May scan all keys](../buckets.md#databases).", " dbsize "},
     {"Writes that no responding node has seen [survive the "
