@@ -14,6 +14,8 @@
 //       room for all keys in cache_keys_percent of the cache. It ends when one of the keys is evicted. A key whose record
 //       is unknown or too large has a placeholder. In other partitions, absent keys have entries.
 //   cache-4  A paged key is not cached. A write needs its page table, which an entry does not have.
+//   cache-5  Eviction frees many entries at once. An allocator gives a block that was just freed to the next entry,
+//       so with single evictions it could never empty a page. A shrinking size class would keep all its memory.
 //
 // Both kinds of eviction use the second-chance (CLOCK) algorithm of Corbato, 1968. One walks the
 // list of large entries, and the other the buckets of the hash map.
@@ -29,7 +31,9 @@ enum {
     SMALL_BYTES = 128,
     LARGE_SHARE = 8,
     TURNS = 8,
-    MAP_BYTES = 8, // of the hash map, for each entry
+    EVICTED_SHARE = 256,           // cache-5: of the cache at once,
+    EVICTED_BYTES_MAX = 256 << 10, // but at most so much
+    MAP_BYTES = 8,                 // of the hash map, for each entry
     ALLOCATION_STEP_MIN = 16,
     RECORD_BYTES_MAX = 32 << 10, // packed; an allocation then stays below 64 KiB
 };
@@ -279,7 +283,10 @@ static void make_room(struct gr_node *node)
 {
     struct gr_cache *cache = &node->cache;
     size_t limit = node->config.cache_bytes_max;
-    while (cache->bytes > limit) {
+    if (cache->bytes <= limit)
+        return;
+    size_t target = limit - GR_MIN(limit / EVICTED_SHARE, (size_t)EVICTED_BYTES_MAX);
+    while (cache->bytes > target) {
         if (cache->large_bytes > limit / LARGE_SHARE && ++cache->turn % TURNS != 0)
             evict_value(node);
         else
