@@ -109,6 +109,12 @@ def resident_bytes(pid: int, peak: bool = False) -> int:
     return 1024 * process_field(pid, "status", "VmHWM" if peak else "VmRSS")
 
 
+def memory_budget_bytes(header_cache: int = 0) -> int:
+    """`header_cache` or its default, the default `cache`, the largest memtables, and 64 MiB for everything else."""
+    memory = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
+    return (header_cache or memory // 8) + max(64 * MIB, memory // 64) + (256 + 64) * MIB
+
+
 def elapsed_s(action: Callable[[], object]) -> float:
     began = time.monotonic()
     action()

@@ -164,7 +164,8 @@ static bool is_value(const struct load *load, uint32_t key, struct gr_bytes valu
            memcmp(value.data + head, filler_of(load, key), size - head) == 0;
 }
 
-static void make_filler(struct load *load)
+// False: the file of --text is unreadable or empty. A short one is repeated.
+static bool make_filler(struct load *load)
 {
     static const char letters[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
@@ -173,6 +174,16 @@ static void make_filler(struct load *load)
     load->filler = gr_hook_memory(NULL, size);
     for (size_t i = 0; i < size; i++)
         load->filler[i] = (uint8_t)letters[gr_random_below(&load->random, sizeof(letters) - 1)];
+    if (load->options.text_file == NULL)
+        return true;
+    FILE *file = fopen(load->options.text_file, "rbe");
+    if (file == NULL)
+        return false;
+    size_t length = fread(load->filler, 1, size, file);
+    (void)fclose(file);
+    for (size_t i = length; length > 0 && i < size; i++)
+        load->filler[i] = load->filler[i - length];
+    return length > 0;
 }
 
 // ---- the end of an operation -----------------------------------------------------------------
@@ -584,7 +595,10 @@ static bool start(struct load *load)
     }
     // The filler is the same in every run, so that one run knows another's values.
     gr_random_init(&load->random, 1);
-    make_filler(load);
+    if (!make_filler(load)) {
+        fprintf(stderr, "load: %s is unreadable or empty\n", options->text_file);
+        return false;
+    }
     gr_random_init(&load->random, options->seed);
     make_tail(load);
     if (options->word != NULL && !gr_load_command_init(&load->command, options->word,

@@ -206,6 +206,8 @@ bool gr_load_options_parse(int argc, char **argv, struct gr_load_options *ret_op
             good = (options.seconds_file = value) != NULL;
         else if (strcmp(name, "--done-file") == 0)
             good = (options.done_file = value) != NULL;
+        else if (strcmp(name, "--text") == 0)
+            good = (options.text_file = value) != NULL;
         else if (strcmp(name, "--routes") == 0)
             good = (routes = value) != NULL;
         else if (strcmp(name, "--tls-ca") == 0)
@@ -240,6 +242,7 @@ void gr_load_options_help(void)
     puts(
         "    --seconds-file FILE for each second a line of latencies and their counts\n"
         "    --done-file FILE    the number of each key whose SET was answered OK, one a line\n"
+        "    --text FILE         values are pieces of this file, instead of random bytes\n"
         "    --routes FILE       one byte for each key: the index of the address that gets it\n"
         "    --tls-ca FILE       with TLS, trusting these CAs\n"
         "    -o table|json       one line for people, or for programs (table)\n"

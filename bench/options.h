@@ -31,6 +31,7 @@ struct gr_load_options {
     uint32_t seconds_max;
     uint32_t ready_fd;        // 0: nobody asks
     const char *seconds_file; // what each second was like (seconds.h); NULL: nobody asks
+    const char *text_file;    // fills the values; NULL: random bytes do
     const char *done_file;    // keys of SETs that were answered OK; NULL: nobody asks
     const char *tls_ca;       // NULL: plain text
     const uint8_t *route;     // for each key, the index of its address; NULL: any. Never freed
