@@ -53,8 +53,8 @@ TABLE = [
         "full scale", SUITE, "e2e"),
     Row("e2e/disk e2e/clocks e2e/relay e2e/scripts e2e/sites e2e/users", "full scale bench", SUITE, "e2e"),
     Row("e2e/members e2e/repair e2e/availability e2e/bounded e2e/certificate_files e2e/certificates e2e/checker "
-        "e2e/confined e2e/counts e2e/crash e2e/examples e2e/guarantees e2e/logout e2e/migration e2e/pipelines "
-        "e2e/costs e2e/heavy e2e/order e2e/program e2e/secret e2e/slow e2e/unread", "full", SUITE, "e2e"),
+        "e2e/confined e2e/counts e2e/crash e2e/examples e2e/guarantees e2e/levels e2e/logout e2e/migration "
+        "e2e/pipelines e2e/costs e2e/heavy e2e/order e2e/program e2e/secret e2e/slow e2e/unread", "full", SUITE, "e2e"),
     Row("e2e/rolling", "full scale", SUITE, "e2e", releases="0.4.0"),
     Row("e2e/switch", "full scale", SUITE, "e2e", releases="0.4.0 0.3.0", long="--long"),
     Row("e2e/upgrade e2e/tls_upgrade e2e/join_trust", "full", SUITE, "e2e", releases="0.4.0"),
