@@ -46,6 +46,7 @@ struct part {
     struct gr_bytes *key;
     uint32_t shown, met; // keys that the client wants to see; all
     gr_cursor end;
+    size_t bytes; // that its names add to the reply
 };
 
 struct gr_redis_walk {
@@ -234,6 +235,7 @@ GR_REDIS_TAKE(scan)
         return;
     }
     cmd->answer_bytes = 0; // all names so far are judged each time
+    part->bytes = bytes;
     if (!gr_redis_room(session, cmd, walk->bytes += bytes))
         return;
     gr_redis_gather(session, cmd, bytes);
@@ -258,8 +260,11 @@ static bool join_parts(const struct gr_redis *session, struct gr_redis_command *
         walk->shown += part->shown;
         walk->partitions++;
         walk->midway = walk->narrow && part->end < walk->span[i].until;
-        if (part->end < walk->span[i].until)
-            return false;
+        if (part->end >= walk->span[i].until)
+            continue;
+        while (++i < cmd->total) // These parts are asked for again.
+            walk->bytes -= walk->part[i].bytes;
+        return false;
     }
     return true;
 }
