@@ -122,6 +122,14 @@ static int by_name(const void *a, const void *b)
     return gr_bytes_compare(*(const struct gr_bytes *)a, *(const struct gr_bytes *)b);
 }
 
+// False: the command keeps too much, and has failed.
+static bool count_bytes(struct gr_redis *session, struct gr_redis_command *cmd, size_t bytes)
+{
+    gr_redis_gather(session, cmd, cmd->page.bytes - cmd->gathered);
+    cmd->answer_bytes = 0; // all that is kept so far is judged each time
+    return gr_redis_room(session, cmd, sets_of(cmd)->bytes += (uint32_t)bytes);
+}
+
 static void keep_members(struct gr_redis *session, struct gr_redis_command *cmd, uint32_t set,
     const struct gr_result *result, bool copies)
 {
@@ -132,9 +140,7 @@ static void keep_members(struct gr_redis *session, struct gr_redis_command *cmd,
         name[i] = copies ? gr_arena_copy(&cmd->page, result->item[i].name) : result->item[i].name;
     }
     sets_of(cmd)->members[set] = (struct gr_redis_members){name, result->item_count};
-    gr_redis_gather(session, cmd, cmd->page.bytes - cmd->gathered);
-    cmd->answer_bytes = 0; // all that is kept so far is judged each time
-    (void)gr_redis_room(session, cmd, sets_of(cmd)->bytes += (uint32_t)bytes);
+    (void)count_bytes(session, cmd, bytes);
 }
 
 // False: more steps follow, or the command has failed.
@@ -199,7 +205,7 @@ static void look_up(struct gr_redis_command *cmd)
 }
 
 // redis_sets-2, redis_sets-3. Does nothing if the result is known.
-static void read_next_set(struct gr_redis_command *cmd)
+static void read_next_set(struct gr_redis *session, struct gr_redis_command *cmd)
 {
     struct sets *sets = sets_of(cmd);
     size_t base_size = size_of(sets, sets->base);
@@ -212,6 +218,8 @@ static void read_next_set(struct gr_redis_command *cmd)
         ask_again(cmd, GR_SCOPE_ALL);
         return;
     }
+    if (!count_bytes(session, cmd, base_size * sizeof(struct gr_bytes)))
+        return;
     sets->members[sets->current].name = gr_arena_array(&cmd->page, struct gr_bytes, base_size);
     sets->looked_up = 0;
     look_up(cmd);
@@ -240,7 +248,7 @@ GR_REDIS_TAKE(sets)
             look_up(cmd);
         return;
     }
-    read_next_set(cmd);
+    read_next_set(session, cmd);
 }
 
 // ---- the result ------------------------------------------------------------------------------
