@@ -38,7 +38,8 @@
 //   sloppy_quorum-12  A backlogged voter (health-6) counts as slow at once. It is sent the write only if the client still
 //       waits after a hedge delay of another seat, or after failover_timeout.
 //   sloppy_quorum-13  A TTL update is first sent to the voters without its values. A replica that has not seen one
-//       of them stores nothing, answers GR_ERR_NOT_FOUND, and is sent the complete write. Hints are always complete.
+//       of them stores nothing, answers GR_ERR_NOT_FOUND, and is sent the complete write while the put lasts.
+//       Hints are always complete.
 //   sloppy_quorum-14  A replica needs the value for the checksum of its row. If the coordinator had to read a small
 //       value from disk, the others probably would too. Sending it costs less.
 //
