@@ -38,6 +38,7 @@ sim_sources = files(
     'typed_oracle.c',
     'verdicts.c',
     'world.c',
+    'world_queries.c',
     'writers.c',
     'writers_excuses.c',
     'writers_oracle.c',

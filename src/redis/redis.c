@@ -532,11 +532,6 @@ void gr_redis_input_end(struct gr_redis *session)
     gr_redis_timer(session);
 }
 
-void gr_redis_lose(struct gr_redis *session)
-{
-    session->is_lost = true;
-}
-
 void gr_redis_send_away(struct gr_redis *session, const char *error)
 {
     if (!session->ending)

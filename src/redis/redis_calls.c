@@ -630,3 +630,8 @@ void gr_redis_timer(struct gr_redis *session)
     }
     gr_redis_pump(session);
 }
+
+void gr_redis_lose(struct gr_redis *session)
+{
+    session->is_lost = true;
+}

@@ -238,6 +238,24 @@ static inline void add_part(struct gr_random *random, struct gr_arena *arena, st
     m->hash_count = GR_PAGES;
 }
 
+static inline void add_page(struct gr_random *random, struct gr_arena *arena, struct gr_message *m)
+{
+    bool asks_page = m->type == GR_MSG_SCAN || m->type == GR_MSG_DUMP;
+    bool is_page = m->type == GR_MSG_PAGE || m->type == GR_MSG_DUMPED;
+    if (asks_page || is_page)
+        m->cursor = gr_random_below(random, GR_CURSOR_END + 1);
+    if (asks_page) {
+        m->partition = (uint32_t)gr_random_below(random, GR_PARTITIONS_MAX);
+        m->limit = (uint32_t)some_u64(random);
+    }
+    if (is_page) {
+        m->context = some_context(random, arena);
+        add_entries(random, arena, m);
+    }
+    if (m->type == GR_MSG_SCAN || m->type == GR_MSG_PAGE)
+        add_listing(random, arena, m);
+}
+
 static inline struct gr_message some_message(
     struct gr_random *random, struct gr_arena *arena, enum gr_message_type type)
 {
@@ -286,20 +304,7 @@ static inline struct gr_message some_message(
     }
     if (type == GR_MSG_STATE)
         m.record = some_record(random, arena, SOME_ANY);
-    bool asks_page = type == GR_MSG_SCAN || type == GR_MSG_DUMP;
-    bool is_page = type == GR_MSG_PAGE || type == GR_MSG_DUMPED;
-    if (asks_page || is_page)
-        m.cursor = gr_random_below(random, GR_CURSOR_END + 1);
-    if (asks_page) {
-        m.partition = (uint32_t)gr_random_below(random, GR_PARTITIONS_MAX);
-        m.limit = (uint32_t)some_u64(random);
-    }
-    if (is_page) {
-        m.context = some_context(random, arena);
-        add_entries(random, arena, &m);
-    }
-    if (type == GR_MSG_SCAN || type == GR_MSG_PAGE)
-        add_listing(random, arena, &m);
+    add_page(random, arena, &m);
     if (type == GR_MSG_COUNT)
         add_partitions(random, arena, &m);
     if (type == GR_MSG_COUNTED)
