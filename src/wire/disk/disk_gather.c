@@ -94,7 +94,8 @@ static enum gr_err assemble(struct gr_disk_gather *gather, struct gr_disk_heap *
         if (err == GR_OK && !heap->skipped && !gather->ignores_index && !matches_index(heap))
             err = GR_ERR_CORRUPT;
     }
-    if (err == GR_OK && summarizes(gather))
+    // A paged key is a summary already, and keeps the header that tells if it predates a flush.
+    if (err == GR_OK && summarizes(gather) && !gr_record_is_paged(&entry->record))
         entry->record = gr_folder_part(arena, &entry->record, &(struct gr_scope){0});
     if (err == GR_OK && gather->bare && entry->record.folder != NULL)
         entry->record = gr_record_copy(arena, &entry->record, true);
