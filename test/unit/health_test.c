@@ -123,6 +123,14 @@ static void starvation_is_masked(void)
     is_masked(starved, GR_SLOW_LINK);
 }
 
+// A node that is slow only under load would otherwise get that load back at once.
+static void a_short_recovery_ends_no_demotion(void)
+{
+    begin(slow_syncs);
+    trio_slow(A, healthy);
+    trio_check(load(6000, false).undemoted == 0, "A stays demoted");
+}
+
 // health-4. Nothing asks A for a read any more.
 static void an_unused_disk_stays_demoted(void)
 {
@@ -402,7 +410,9 @@ int main(void)
             {GR_CANARY_NEVER_DEMOTED, GR_CANARY_SLOW_CHOSEN}},
         {"slow syncs are masked", slow_syncs_are_masked, 2, {0}},
         {"a narrow link to a node is masked", a_narrow_link_to_it_is_masked, 2,
-            {GR_CANARY_BACKLOG_UNBOUNDED, GR_CANARY_HEALTH_FLAPS}},
+            {GR_CANARY_BACKLOG_UNBOUNDED}},
+        {"a short recovery ends no demotion", a_short_recovery_ends_no_demotion, 2,
+            {GR_CANARY_HEALTH_FLAPS}},
         {"a narrow link from a node is masked", a_narrow_link_from_it_is_masked, 2,
             {GR_CANARY_NEVER_OVERDUE}},
         {"a node that runs a tenth of the time is masked", starvation_is_masked, 2, {0}},

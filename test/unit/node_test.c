@@ -387,6 +387,8 @@ static void peer_asks(struct world *world)
     }
     struct gr_context own = gr_context_make(&world->arena, NULL, 0, &m.dot, 1);
     m.record.context = gr_context_join(&world->arena, &m.record.context, &own);
+    if (m.type == GR_MSG_DELTA && (m.bare = !stands_in && chance(world, 100))) // a TTL update
+        m.record = gr_record_copy(&world->arena, &m.record, true);
     static const struct gr_record absent;
     struct gr_command command = some_command(world, m.key);
     if (command.kind != GR_COMMAND_COMMIT && chance(world, 500))
@@ -570,6 +572,7 @@ static enum gr_probe first_unreached(const struct gr_probes *reached)
            (reached->reached[p] > 0 || (p >= GR_PROBE_RING_ADOPTED && p <= GR_PROBE_HINT_OWN) ||
                p == GR_PROBE_CLAIM_DECLINED || // its peers send no claims
                p == GR_PROBE_PUT_DEFERRED ||   // nor stay slow for seconds
+               p == GR_PROBE_SCAN_ELEMENTS || p == GR_PROBE_WHOLE_STATE || // need collections
                (p >= GR_PROBE_PAGE_STEP &&
                    p <= GR_PROBE_SECTION_RESOLVED))) // this world has only strings
         p++;
