@@ -42,7 +42,7 @@ struct gr_instant sim_now(const struct sim *sim)
 
 struct gr_wall sim_wall(const struct sim *sim)
 {
-    // What is due goes by the minute: one is over after 40, 20, 13 or 6 seconds.
+    // The expiry index has one-minute steps. The first step ends after 40, 20, 13 or 6 seconds.
     static const int64_t later[] = {0, 20000, 27000, 34000};
     return (struct gr_wall){1700000000000 + later[sim->plan.seed % 4] + sim->now / MS};
 }
