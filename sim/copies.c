@@ -12,6 +12,8 @@
 //       would claim that everything missing there was deleted.
 //   copies-4  A removed node can fetch data again before it learns of its removal. It is no replica, because no
 //       member fetches from it.
+//   copies-5  A store without a list of its partitions, as after a salvage, is a replica only of those that
+//       the node owns. Other nodes store flush watermarks too, but no replica fetches them.
 #include "base/hash.h"
 #include "core/data/floor.h"
 #include "sim/world.h"
@@ -99,7 +101,6 @@ static void add_replica(
 {
     struct gr_arena *arena = reading->arena;
     struct gr_record state = GR_RECORD_NOTHING;
-    reading->held = true;
     reading->dropping = false;
     walk(disk, GR_DISK_HOLDS, reading, on_holds);
     if (reading->dropping) // drop-1
@@ -130,6 +131,8 @@ struct sim_copies sim_copies_read(
         .replica_floors.floor = gr_arena_array(arena, struct gr_floor, FLOORS_MAX)};
     for (int n = 0; n < sim->node_count; n++) {
         struct sim_disk *disk = &sim->node[n].disk;
+        reading.held =
+            gr_ring_position(&sim->ring, reading.partition, (uint16_t)n) >= 0;       // copies-5
         if (!sim->node[n].was_removed || (sim->rings[sim->latest].members >> n & 1)) // copies-4
             add_replica(disk, ruined >> n & 1, &reading, &copies);
         walk(disk, GR_DISK_HINT, &reading, on_hint);
