@@ -340,6 +340,7 @@
     X(EXPIRY_FROM_ZERO, "expiry-from-zero", "unit/recovery", "each pass steps over all deleted index rows") \
     X(LATE_ROW_MISSED, "late-row-missed", "unit/recovery", "an index row for a past minute is never read") \
     X(REPLACED_AS_LOST, "replaced-as-lost", "unit/recovery", "a concurrent delete fails an exchange") \
+    X(REFUSALS_FORGOTTEN, "refusals-forgotten", "unit/reserve", "a node that has refused writes still reports its partitions as in sync") \
     X(HINTS_RACED, "hints-raced", "unit/recovery", "exchanges repeat the work of hint delivery") \
     X(CONTEXTS_OFFERED, "contexts-offered", "unit/recovery", "a key is offered although only its leftover context differs") \
     X(PR_IGNORED, "pr-ignored", "unit/degraded", "the cluster's pr does not apply to reads") \

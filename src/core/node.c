@@ -298,6 +298,8 @@ static void go_to(struct gr_node *node)
 
 static void on_store(struct gr_node *node, enum gr_err status)
 {
+    if (node->store != GR_OK && node->store != GR_ERR_STALLED && status == GR_OK)
+        gr_compare_on_writable(node);
     node->store = status;
     if (gr_err_info(status)->class == GR_CLASS_OURS ||
         gr_err_info(status)->class == GR_CLASS_CORRUPTION)
@@ -307,6 +309,8 @@ static void on_store(struct gr_node *node, enum gr_err status)
 static void on_space(struct gr_node *node, enum gr_err status, bool refuses_rewrites)
 {
     gr_assert(status == GR_OK || status == GR_ERR_NO_SPACE);
+    if (node->low_space && status == GR_OK)
+        gr_compare_on_writable(node);
     node->low_space = status != GR_OK;
     node->refuses_rewrites = refuses_rewrites;
     if (!node->low_space)

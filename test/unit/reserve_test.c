@@ -1,4 +1,8 @@
 // Tests of nodes that are below their disk reserve, on three nodes.
+#include <stdio.h>
+#include <string.h>
+
+#include "core/progress.h"
 #include "test/trio.h"
 
 static void all_low(bool low)
@@ -108,6 +112,33 @@ static void a_token_has_one_winner(void)
     trio_check(trio_reached(C, GR_PROBE_COMMAND_OWNERLESS) == 0, "the first owner coordinates");
 }
 
+static bool is_in_sync(int node)
+{
+    struct gr_repair_view view;
+    gr_repair_look(trio_node(node), (struct gr_instant){gr_span_ms(trio_ms()).ns}, &view);
+    return view.whole == view.partitions;
+}
+
+// board-3. The refusal begins at each moment of a round of comparisons.
+static void missed_writes_are_reported(void)
+{
+    for (int i = 0; i < 30; i++) {
+        char key[16];
+        snprintf(key, sizeof key, "k%d", i);
+        trio_mend();
+        trio_pass(370 * i);
+        trio_check(is_in_sync(C), "the node is in sync before");
+        trio_low_space(C, true);
+        trio_check(strcmp(trio_ask(A, "SET %s v", key), "OK") == 0, "two nodes accept the write");
+        trio_low_space(C, false);
+        for (int step = 0; step < 600 && trio_stored(C, key).count == 0; step++) {
+            trio_check(!is_in_sync(C), "the node is not in sync while it lacks the write");
+            trio_pass(100);
+        }
+        trio_check(trio_stored(C, key).count == 1, "the node receives the write");
+    }
+}
+
 static void a_removal_waits_for_stalled_replicas(void)
 {
     trio_expect(A, "SET k v", "OK");
@@ -149,6 +180,8 @@ int main(void)
         {"a token has one winner", a_token_has_one_winner, 2, {GR_CANARY_FULL_UNORDERED}},
         {"a removal waits for stalled replicas", a_removal_waits_for_stalled_replicas, 2,
             {GR_CANARY_STALL_FINAL}},
+        {"a node reports the writes that it has missed", missed_writes_are_reported, 2,
+            {GR_CANARY_REFUSALS_FORGOTTEN}},
         {"a fallback node takes the writes of a full owner", hints, 2, {GR_CANARY_RESERVE_IGNORED}},
     };
     return trio_tell(stories, GR_COUNT(stories));

@@ -273,6 +273,17 @@ void gr_compare_soon(struct gr_node *node)
     }
 }
 
+void gr_compare_on_writable(struct gr_node *node)
+{
+    if (!GR_RULE(node, REFUSALS_FORGOTTEN))
+        return;
+    gr_board_forget(node);
+    for (uint16_t m = 0; m < node->ring->member_count; m++) {
+        round_of(node, m)->is_peer_outdated = true;
+        gr_compare_hurry(node, m);
+    }
+}
+
 void gr_compare_stop(struct gr_node *node, uint16_t peer)
 {
     struct gr_compare *round = round_of(node, peer);
@@ -411,6 +422,7 @@ static void answer_probe(struct gr_node *node, uint16_t peer, const struct gr_me
     uint32_t count = shared_hashes(node, peer, &hash, &partition);
     bool same = gr_hash64(gr_bytes(hash, count * sizeof *hash), 0) == message->hash;
     uint64_t done = gr_horizon_shut(node, message->view, message->done);
+    round_of(node, peer)->is_peer_outdated = false;
     for (uint32_t i = 0; i < count && same; i++)
         equal(node, partition[i], peer, message);
     struct gr_message probed = {
@@ -485,7 +497,7 @@ static void answer_cover(struct gr_node *node, uint16_t peer, const struct gr_me
             !covers && !gr_clock_includes(&node->partition[p].clock, &message->clock_list[i]);
         if (lacks && gr_unverified(node, p) && GR_RULE(node, SCRUB_IN_ORDER))
             node->partition[p].is_behind = true;
-        if (lacks || gr_holder_ready(node, p))
+        if (lacks || (gr_holder_ready(node, p) && !round_of(node, peer)->is_peer_outdated))
             gr_board_here(node, p, peer, covers,
                 gr_clock_hash(&message->clock_list[i]) + node->partition[p].floor_hash);
         if (covers)

@@ -55,13 +55,14 @@ struct gr_compare {
     uint16_t *partition;
     struct gr_clock *clock;
     uint32_t count, at, kept, asked;
-    uint64_t view, done;  // The pruning progress when the clocks were copied (horizon.c).
-    uint32_t behind;      // The last round found this many partitions behind, less those repaired.
-    uint32_t open;        // This round has not found this many partitions in sync.
-    uint32_t was_open;    // A round makes progress if `open` ends below this earlier count.
-    struct gr_span pause; // This shortens the wait between rounds, unless it is 0 (compare-4).
-    uint32_t waited_ms;   // The round has waited this long for hinted handoff (compare-6).
-    bool repeats;         // Something has changed since this round began.
+    uint64_t view, done;   // The pruning progress when the clocks were copied (horizon.c).
+    uint32_t behind;       // The last round found this many partitions behind, less those repaired.
+    uint32_t open;         // This round has not found this many partitions in sync.
+    uint32_t was_open;     // A round makes progress if `open` ends below this earlier count.
+    struct gr_span pause;  // This shortens the wait between rounds, unless it is 0 (compare-4).
+    uint32_t waited_ms;    // The round has waited this long for hinted handoff (compare-6).
+    bool repeats;          // Something has changed since this round began.
+    bool is_peer_outdated; // The peer's round began before this node missed writes (board-3).
 };
 
 struct gr_exchange;
@@ -72,6 +73,8 @@ void gr_compare_hurry(struct gr_node *node, uint16_t peer);
 // compare-6. True if exchanges that have waited so long should still leave the work to hints.
 bool gr_compare_awaits_hints(const struct gr_node *node, struct gr_span waited);
 void gr_compare_soon(struct gr_node *node);
+// The store accepts writes again (board-3).
+void gr_compare_on_writable(struct gr_node *node);
 // Handles a link to the peer that has come up or gone down.
 void gr_compare_on_link(struct gr_node *node, uint16_t peer);
 // Ends the round with the peer, and starts no other.

@@ -12,6 +12,9 @@
 //   board-2  A partition is WHOLE if it has been scrubbed since the node started, is not corrupt,
 //       and has everything that each other owner had. It is BEHIND if it is corrupt or is missing
 //       data that another node has.
+//   board-3  A node misses writes while its disk is full or failing, and there may be no hints for it. Its
+//       entries become UNKNOWN when it accepts writes again. Comparisons that began earlier cannot make
+//       them WHOLE.
 //
 // Owns: one entry per partition and owner. Limits: the size of that table.
 #include "core/progress.h"
@@ -59,6 +62,15 @@ void gr_board_anew(struct gr_node *node, uint16_t peer)
         if (pair != NULL)
             pair->there = GR_REPAIR_UNKNOWN;
     }
+}
+
+void gr_board_forget(struct gr_node *node)
+{
+    for (uint32_t i = 0; i < node->ring->partitions * node->ring->n; i++)
+        if (board_of(node)->pair[i].here == GR_REPAIR_WHOLE)
+            board_of(node)->pair[i].here = GR_REPAIR_UNKNOWN;
+    for (uint32_t p = 0; p < node->ring->partitions; p++)
+        gr_board_judge(node, p);
 }
 
 // ---- what is known ---------------------------------------------------------------------------

@@ -877,6 +877,8 @@ struct gr_pair *gr_board_pair(struct gr_node *node, uint32_t partition, uint16_t
 int gr_board_lag(const struct gr_node *node, uint32_t partition, uint32_t position);
 // Marks the peer's replicas as unknown, because its new incarnation may have lost data.
 void gr_board_anew(struct gr_node *node, uint16_t peer);
+// Marks this node's replicas as unknown, unless they are known to be behind (board-3).
+void gr_board_forget(struct gr_node *node);
 // Returns the hash by which partition clocks are compared (compare.c).
 uint64_t gr_board_hash(struct gr_node *node, uint32_t partition);
 // Records whether this replica has everything that the peer had. If not, `hash_of_peer` identifies
