@@ -26,6 +26,7 @@
 
 #include "store/dir.h"
 #include "store/manifest.h"
+#include "store/rocks.h"
 #include "store/split.h"
 #include "store/status.h"
 
@@ -115,6 +116,7 @@ enum gr_err gr_rescue_rocksdb(const char *dir, const char *copy, char *ret_why, 
     rocksdb_options_t *options = rocksdb_options_create();
     rocksdb_options_set_compression(options, rocksdb_lz4_compression);
     gr_split_set_merge_operator(options);
+    gr_rocks_silence(options);
     char *status = NULL;
     rocksdb_repair_db(options, copy, &status);
     rocksdb_options_destroy(options);

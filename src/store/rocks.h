@@ -60,6 +60,8 @@ void gr_rocks_reclaim_stop(struct gr_rocks *rocks);
 // iterator goes by.
 void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options *options);
 rocksdb_readoptions_t *gr_rocks_reading(void);
+// RocksDB then logs only while it opens. It aborts if it cannot write its log, as on a full disk.
+void gr_rocks_silence(rocksdb_options_t *options);
 void gr_rocks_grow_cache(
     struct gr_rocks *rocks); // before a read that may load blocks, on any thread
 // With those options. If it sets *ret_status, the caller still closes a result that is not NULL.

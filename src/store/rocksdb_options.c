@@ -27,7 +27,7 @@ enum {
     TABLE_SYNC_BYTES = 1 << 20,
     LOG_FILE_BYTES_MAX = 1 << 20,
     MANIFEST_BYTES_MAX = 16 << 20,
-    LOG_LEVEL_WARN = 2,
+    LOG_LEVEL_HEADER = 5,
     READ_TIER_CACHE = 1,
     RESERVE_BYTES_MIN = 16 << 20,
     TABLE_BYTES_MAX = 64 << 20, // RocksDB's default
@@ -38,6 +38,11 @@ enum {
 };
 
 static const double buffer_filter_share = 0.05; // of a memtable, in addition
+
+void gr_rocks_silence(rocksdb_options_t *options)
+{
+    rocksdb_options_set_info_log_level(options, LOG_LEVEL_HEADER);
+}
 
 // What every read and every iterator goes by (rocksdb-6).
 rocksdb_readoptions_t *gr_rocks_reading(void)
@@ -313,7 +318,7 @@ void gr_rocks_set_options(struct gr_rocks *rocks, const struct gr_store_options 
     // Else a table of many MiB reaches the disk at once, and a sync of the log waits behind it.
     rocksdb_options_set_bytes_per_sync(rocks->options, TABLE_SYNC_BYTES);
     rocksdb_options_set_max_manifest_file_size(rocks->options, MANIFEST_BYTES_MAX);
-    rocksdb_options_set_info_log_level(rocks->options, LOG_LEVEL_WARN);
+    gr_rocks_silence(rocks->options);
     rocksdb_options_set_max_log_file_size(rocks->options, LOG_FILE_BYTES_MAX);
     rocksdb_options_set_keep_log_file_num(rocks->options, 2);
     rocksdb_options_set_stats_dump_period_sec(rocks->options, 0);
