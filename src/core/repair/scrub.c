@@ -30,7 +30,7 @@
 // Source: §4.7. Owns: one range. Limits: one page of keys.
 #include "core/repair/repair.h"
 
-enum { REST_MS_MAX = 1000, PAUSE_PAGES = 3, TOMBSTONES_PAID_MAX = 1 << 14 };
+enum { REST_MS_MAX = 1000, PAUSE_PAGES = 3, TOMBSTONES_PAID_MAX = 1 << 14, PREFETCH_KEYS = 4 };
 
 static void on_page(
     struct gr_node *node, struct gr_range *range, const struct gr_event *event, enum gr_err err);
@@ -219,6 +219,10 @@ static void on_page(
         return;
     }
     for (uint32_t i = 0; i < event->entry_count && err == GR_OK; i++) {
+        if (i + 2 * PREFETCH_KEYS < event->entry_count) {
+            gr_node_expect(node, &event->entry[i + 2 * PREFETCH_KEYS].key, false);
+            gr_node_expect(node, &event->entry[i + PREFETCH_KEYS].key, true);
+        }
         gr_spent_look(node, &event->entry[i].key, &event->entry[i].record);
         gr_tally_mix(node, &event->entry[i].key, &event->entry[i].record);
         gr_cache_note(node, &event->entry[i].key);
