@@ -28,6 +28,7 @@ gr_redis_sources = files(
     'data/redis_many.c',
     'data/redis_move.c',
     'data/redis_scan.c',
+    'data/redis_random.c',
     'data/redis_sets.c',
     'data/redis_zrange.c',
     'data/redis_zset.c',

@@ -45,16 +45,12 @@ GR_REDIS_PREPARE(remove);
 GR_REDIS_PREPARE(named);
 GR_REDIS_PREPARE(whole);
 GR_REDIS_PREPARE(matching);
-GR_REDIS_PREPARE(any);
-GR_REDIS_PREPARE(spop);
 GR_REDIS_TAKE(fields);
 GR_REDIS_TAKE(there);
 GR_REDIS_TAKE(hstrlen);
 GR_REDIS_TAKE(count);
 GR_REDIS_TAKE(whole);
 GR_REDIS_TAKE(matching);
-GR_REDIS_TAKE(any);
-GR_REDIS_TAKE(spop);
 // redis_bounded.c
 GR_REDIS_RUN(readonly);
 GR_REDIS_RUN(readwrite);
@@ -65,7 +61,15 @@ GR_REDIS_RUN(cluster_myid);
 GR_REDIS_RUN(cluster_nodes);
 GR_REDIS_RUN(cluster_shards);
 GR_REDIS_RUN(cluster_slots);
-// redis_sets.c: several sets
+// redis_random.c
+GR_REDIS_PREPARE(any);
+GR_REDIS_PREPARE(spop);
+GR_REDIS_TAKE(any);
+GR_REDIS_TAKE(spop);
+
+// redis_set_inputs.c, redis_sets.c, redis_zsets.c: several sets
+GR_REDIS_PREPARE(zsets);
+GR_REDIS_CLOSE(zsets);
 GR_REDIS_PREPARE(sets);
 GR_REDIS_PREPARE(sintercard);
 GR_REDIS_PREPARE(store);

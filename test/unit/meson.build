@@ -101,6 +101,7 @@ unit_tests = [
     ['recovery', trio_dep],
     ['transfer', trio_dep],
     ['listing', trio_dep],
+    ['draw', trio_dep],
     ['missed_delete', trio_dep],
     ['touch', trio_dep],
     ['intersection', trio_dep],

@@ -9,17 +9,15 @@
 //
 //   redis_elements-1  The cursor of HSCAN, SSCAN and ZSCAN is the place at which the next page begins
 //       (section-3). A small key is one page, as in Redis.
-//   redis_elements-2  Random elements are chosen among those that follow a random place. The choice is
-//       uniform only if the key is small.
 //
-// Owns nothing: see redis.c. Limits: ANY_MAX random elements when repeats are allowed.
+// Owns nothing: see redis.c.
 #include <stdlib.h>
 #include <string.h>
 
 #include "redis/data/redis_collect.h"
 #include "redis/data/redis_score.h"
 
-enum { ANY_MAX = 1000000, BULK_BYTES = 8, SCORE_BYTES = 32, POOL_MIN = 32, PAGE_DEFAULT = 10 };
+enum { BULK_BYTES = 8, SCORE_BYTES = 32, PAGE_DEFAULT = 10 };
 enum { NAMES = GR_REDIS_NAMES, VALUES = GR_REDIS_VALUES, BOTH = NAMES | VALUES };
 
 static bool is_hash(const struct gr_redis_command *cmd)
@@ -71,16 +69,6 @@ void gr_redis_reply_items(struct gr_redis *session, struct gr_redis_command *cmd
     gr_redis_write_items(&resp, item, count, shown);
 }
 
-// redis_elements-2. At least `count` elements, if the key has so many.
-static struct gr_section random_section(struct gr_redis *session, uint64_t count)
-{
-    struct gr_section section = gr_section_all(GR_ORDER_PLACE);
-    section.from.rank = gr_random_below(&session->random, GR_PLACES);
-    section.to.rank = section.from.rank + (count > 0 ? GR_PLACES : 0);
-    section.stop = (int64_t)GR_MAX(count, (uint64_t)POOL_MIN) - 1;
-    return section;
-}
-
 // ---- writing ---------------------------------------------------------------------------------
 
 // HSET, HMSET, HSETNX, SADD
@@ -105,32 +93,6 @@ GR_REDIS_PREPARE(remove)
     cmd->ask.verb = GR_VERB_REMOVE;
     if (!gr_redis_defers(cmd) && gr_redis_names(cmd, cmd->arg_count, 1) && gr_redis_key(cmd))
         gr_redis_split(cmd);
-}
-
-GR_REDIS_PREPARE(spop)
-{
-    int64_t count;
-    if (cmd->arg_count > 3) {
-        gr_redis_fail_syntax(cmd);
-    } else if (gr_redis_read_count(cmd, 2, &count)) {
-        struct gr_section section = random_section(session, (uint64_t)count);
-        cmd->ask.limit = (uint32_t)GR_MIN(count, (int64_t)UINT32_MAX);
-        (void)gr_redis_ask_section(cmd, &section);
-    }
-}
-
-GR_REDIS_TAKE(spop)
-{
-    result = gr_redis_collect(session, cmd, index, result);
-    if (result == NULL ||
-        !gr_redis_items_fit(session, cmd, result->item, result->item_count, NAMES))
-        return;
-    struct gr_resp resp = gr_redis_reply(session, cmd);
-    if (cmd->arg_count == 3)
-        gr_resp_set(&resp, result->item_count);
-    else if (result->item_count == 0)
-        gr_resp_null(&resp);
-    gr_redis_write_items(&resp, result->item, result->item_count, NAMES);
 }
 
 // ---- by name ---------------------------------------------------------------------------------
@@ -318,68 +280,4 @@ GR_REDIS_TAKE(matching)
     gr_resp_array(&resp, shown == NAMES ? count : 2 * count);
     resp.resp3 = false; // a score is a string here
     gr_redis_write_items(&resp, item, count, shown);
-}
-
-// ---- HRANDFIELD, SRANDMEMBER, ZRANDMEMBER ----------------------------------------------------
-
-struct sample {
-    int64_t count; // negative: elements may repeat
-};
-
-static struct sample *sample_of(struct gr_redis_command *cmd)
-{
-    return GR_REDIS_STATE(cmd, struct sample);
-}
-
-// key [count [WITHVALUES|WITHSCORES]]
-GR_REDIS_PREPARE(any)
-{
-    sample_of(cmd)->count = 1;
-    bool has_more = beside_name(cmd) != 0;
-    bool values = has_more && cmd->arg_count == 4 &&
-                  gr_redis_is(cmd->arg[3], is_hash(cmd) ? "withvalues" : "withscores");
-    if (cmd->arg_count > 2 && (has_more || cmd->arg_count == 3) &&
-        !gr_redis_integer(cmd, cmd->arg[2], &sample_of(cmd)->count))
-        return;
-    if (cmd->arg_count > 3 && !values) {
-        gr_redis_fail_syntax(cmd);
-    } else if (sample_of(cmd)->count < -ANY_MAX) {
-        gr_redis_fail(cmd,
-            "ERR value is out of range: a negative count can return at most %d elements", ANY_MAX);
-    } else {
-        struct gr_section section = random_section(
-            session, (uint64_t)(sample_of(cmd)->count >= 0
-                                    ? sample_of(cmd)->count
-                                    : GR_MIN(-sample_of(cmd)->count, (int64_t)GR_BATCH_ELEMENTS)));
-        (void)gr_redis_ask_section(cmd, &section);
-    }
-}
-
-GR_REDIS_TAKE(any)
-{
-    if (!gr_redis_typed(cmd, result) ||
-        (result = gr_redis_collect(session, cmd, index, result)) == NULL)
-        return;
-    size_t all = result->item_count;
-    size_t count = all == 0                    ? 0
-                   : sample_of(cmd)->count < 0 ? (size_t)-sample_of(cmd)->count
-                                               : GR_MIN((size_t)sample_of(cmd)->count, all);
-    struct gr_item *item = gr_arena_array(&cmd->page, struct gr_item, count);
-    for (size_t i = 0, at = 0; at < count; i++) {
-        if (sample_of(cmd)->count < 0)
-            item[at++] = result->item[gr_random_below(&session->random, all)];
-        else if (gr_random_below(&session->random, all - i) < count - at)
-            item[at++] = result->item[i];
-    }
-    unsigned shown = NAMES;
-    if (cmd->arg_count == 4)
-        shown |= beside_name(cmd) | (session->resp3 ? GR_REDIS_PAIRS : 0);
-    struct gr_resp resp = gr_redis_reply(session, cmd);
-    if (cmd->arg_count > 2)
-        gr_redis_reply_items(session, cmd, item, count, shown);
-    else if (count == 0)
-        gr_resp_null(&resp);
-    else if (gr_redis_items_fit(session, cmd, item, 1, shown))
-        gr_resp_bulk(&resp, item[0].name);
-    gr_arena_deinit(&cmd->page);
 }
