@@ -73,7 +73,7 @@ GR_REDIS_CLOSE(zsets);
 GR_REDIS_PREPARE(sets);
 GR_REDIS_PREPARE(sintercard);
 GR_REDIS_PREPARE(store);
-GR_REDIS_TAKE(sets);
+GR_REDIS_TAKE(set_inputs);
 GR_REDIS_CLOSE(sets);
 // redis_expire.c: times
 GR_REDIS_PREPARE(expire);
@@ -122,9 +122,11 @@ GR_REDIS_CLOSE(copy);
 GR_REDIS_PREPARE(smove);
 GR_REDIS_TAKE(smove);
 GR_REDIS_CLOSE(smove);
-// For `close`, which calls it until it returns true: replaces the key with a set of these sorted members.
+// For `close`, which calls it until it returns true: replaces the key with these sorted members.
+// `score` has the values of a sorted set, and is NULL for a set.
 bool gr_redis_store_set(struct gr_redis *session, struct gr_redis_command *cmd,
-    const struct gr_key *key, const struct gr_bytes *member, size_t count);
+    const struct gr_key *key, const struct gr_bytes *member, const struct gr_bytes *score,
+    size_t count);
 // redis_batch.c
 GR_REDIS_RUN(multi);
 GR_REDIS_RUN(discard);

@@ -486,7 +486,13 @@ static inline bool gr_redis_arity_fits(const struct gr_redis_spec *spec, uint32_
 // Which of the words of a command, whose arity fits, are keys. False: their number is wrong.
 struct gr_redis_places {
     uint32_t first, step, count;
+    bool skips_count; // the number of the other keys stands after the first key
 };
+// The word of key i.
+static inline uint32_t gr_redis_place(const struct gr_redis_places *places, uint32_t i)
+{
+    return places->first + i * places->step + (places->skips_count && i > 0);
+}
 bool gr_redis_places(const struct gr_redis_spec *spec, const struct gr_bytes *word, uint32_t words,
     struct gr_redis_places *ret);
 

@@ -25,7 +25,8 @@ static unsigned access_to(const struct gr_attempt *attempt, uint32_t at)
     bool reads = spec->key_use == 'w' || (spec->flags & GR_REDIS_TAKES);
     if (spec->key_use == 'e' || spec->key_use == 'r')
         return spec->key_use == 'r' ? GR_ACCESS_READ : 0;
-    if (spec->prepare == gr_redis_prepare_copy || spec->prepare == gr_redis_prepare_store)
+    if (spec->prepare == gr_redis_prepare_copy || spec->prepare == gr_redis_prepare_store ||
+        spec->prepare == gr_redis_prepare_zsets)
         return (at == 1) == (spec->prepare == gr_redis_prepare_copy) ? GR_ACCESS_READ
                                                                      : GR_ACCESS_WRITE;
     if (spec->prepare == gr_redis_prepare_rename || spec->prepare == gr_redis_prepare_smove)
@@ -51,9 +52,11 @@ static const struct gr_bytes *find_closed(
         return &every; // redis_permit-2
     if (!gr_redis_places(attempt->spec, attempt->word, attempt->count, &keys))
         return NULL; // it fails for its words
-    for (uint32_t i = 0, at = keys.first; i < keys.count; i++, at += keys.step)
+    for (uint32_t i = 0; i < keys.count; i++) {
+        uint32_t at = gr_redis_place(&keys, i);
         if (!gr_selector_reaches(selector, &attempt->word[at], access_to(attempt, at)))
             return &attempt->word[at];
+    }
     return NULL;
 }
 

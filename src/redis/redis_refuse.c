@@ -36,7 +36,7 @@ const struct gr_redis_group gr_redis_refused[] = {
      "broker",
         " blpop brpop blmove blmpop brpoplpush bzpopmin bzpopmax bzmpop "},
     {"the sorted sets are on different nodes; read them with ZRANGE, and combine them in the application",
-        " zrangestore zmpop zunion zunionstore zinter zinterstore zintercard zdiff zdiffstore "},
+        " zrangestore zmpop "},
     {"use a sorted set with your own scores, or sort in the application",
         " geoadd geodist geohash geopos geosearch geosearchstore georadius georadius_ro georadiusbymember georadiusbymember_ro sort sort_ro "},
     {"streams need a total order of writes; use a message broker or a log service",

@@ -14,6 +14,7 @@ Receive = Callable[[Resp], list[Any]]
 # How many names a key's commands choose from, and how many of them it begins with.
 SCORED = {"z:small": (12, 0), "z:other": (12, 0), "z:rows": (400, 300), "z:paged": (14000, 12000)}
 NAMED = {"n:small": (12, 0), "n:rows": (400, 300), "n:paged": (14000, 12000)}
+SETS = {"s:small": 8, "s:rows": 300, "s:paged": 12000}
 LISTS = ["l:small", "l:other", "l:rows"]
 ODD_SCORES = ["inf", "-inf", "+inf", "0.1", "1e300", "-2.5e-300", "3.0000000000000004", "9007199254740993", "1e17"]
 NONSENSE = ["", "x", "nan", "(", "1 ", "1.5", "-1", "99999999999999999999", "WITHSCORES", "LIMIT", "NX", "[a"]
@@ -100,6 +101,23 @@ class Draw:
             [self.pick(["ZPOPMIN", "ZPOPMAX"]), key, *self.maybe(self.between(0, 3))],
             ["ZRANDMEMBER", key, *self.maybe(self.between(-20, 20), *self.maybe("WITHSCORES"))]])
 
+    def on_several_sets(self) -> Words:
+        """Large inputs are rare where the result is large. Weights are positive, so that no score becomes -0."""
+        kind = self.pick(["ZINTER", "ZINTER", "ZUNION", "ZDIFF"])
+        small, every = ["z:small", "n:small", "s:small", "none"], [*SCORED, *NAMED, *SETS]
+        keys = [self.pick(every if self.one_in(20) else small)]
+        keys += [self.pick(every if kind != "ZUNION" or self.one_in(20) else small) for _ in range(self.between(0, 3))]
+        if kind == "ZINTER":
+            self.random.shuffle(keys)
+        if kind == "ZINTER" and self.one_in(4):
+            return ["ZINTERCARD", len(keys), *keys, *self.maybe("LIMIT", self.between(0, 3))]
+        options = [] if kind == "ZDIFF" else [*self.maybe("WEIGHTS", *(self.pick([1, 2, 3]) for _ in keys)),
+                                              *self.maybe("AGGREGATE", self.pick(["SUM", "MIN", "MAX"]))]
+        if self.one_in(2):
+            return [kind, len(keys), *keys, *options, *self.maybe("WITHSCORES")]
+        return self.pick([[f"{kind}STORE", "z:result", len(keys), *keys, *options],
+                          ["ZRANGE", "z:result", 0, 20, "WITHSCORES"]])
+
     def on_list(self) -> Words:
         key = self.pick(LISTS)
         size = 300 if key == "l:rows" else 10
@@ -121,6 +139,8 @@ class Draw:
             ["GET", key], ["SCARD", key], ["LLEN", key], ["ZCARD", key]])
 
     def command(self) -> Words:
+        if self.one_in(12):
+            return self.on_several_sets()
         words = self.on_any_key() if self.one_in(12) else self.on_list() if self.one_in(4) else self.on_sorted_set()
         if len(words) > 2 and words[1].endswith("small") and words[0][0] in "ZL" and self.one_in(25):
             position = self.between(2, len(words) - 1)
@@ -144,6 +164,9 @@ def refill() -> list[Words]:
             pairs = [(0 if key in NAMED else number * 7 % count / 4, f"m{number:05}")
                      for number in range(first, min(first + 2000, count))]
             commands.append(["ZADD", key, "NX", *(word for pair in pairs for word in pair)])
+    for key, count in SETS.items():
+        commands += [["SADD", key, *(f"m{number:05}" for number in range(first, min(first + 2000, count)))]
+                     for first in range(0, count, 2000)]
     return commands
 
 

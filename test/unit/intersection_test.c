@@ -24,7 +24,7 @@ static void expect_count(const char *command, int count)
     trio_expect(B, command, text);
 }
 
-// redis_sets-1 to redis_sets-3, on both sides of each threshold.
+// redis_set_inputs-1 to redis_set_inputs-3, on both sides of each threshold.
 static void compare_sizes(void)
 {
     static const int sizes[][2] = {

@@ -192,7 +192,7 @@ static void databases(void **state)
 static void refusals(void **state)
 {
     (void)state;
-    static const char *names[] = {"BLPOP", "LSET", "MOVE", "ZUNION", "XADD", "SWAPDB", "SAVE"};
+    static const char *names[] = {"BLPOP", "LSET", "MOVE", "ZMPOP", "XADD", "SWAPDB", "SAVE"};
     say("CLUSTER SLOTS\r\n");
     assert_non_null(memmem(gr_redis_output(host.session)->data, gr_redis_output(host.session)->size,
         "-ERR CLUSTER is not supported: ", 31));

@@ -98,11 +98,8 @@ static void reply_key_use(const struct gr_resp *resp, char use)
     reply_words(resp, &words);
 }
 
-static void reply_key_specs(const struct gr_resp *resp, const struct gr_redis_spec *spec)
+static void reply_key_spec(const struct gr_resp *resp, const struct gr_redis_spec *spec)
 {
-    gr_resp_set(resp, spec->first > 0 || spec->counted > 0);
-    if (spec->first == 0 && spec->counted == 0)
-        return;
     gr_resp_map(resp, 3);
     gr_resp_text(resp, "flags");
     reply_key_use(resp, spec->key_use);
@@ -132,6 +129,19 @@ static void reply_key_specs(const struct gr_resp *resp, const struct gr_redis_sp
     gr_resp_integer(resp, spec->step);
     gr_resp_text(resp, "limit");
     gr_resp_integer(resp, 0);
+}
+
+static void reply_key_specs(const struct gr_resp *resp, const struct gr_redis_spec *spec)
+{
+    gr_resp_set(resp, (spec->first > 0) + (spec->counted > 0));
+    if (spec->first > 0 && spec->counted > 0) { // a destination, and its inputs
+        reply_key_spec(
+            resp, &(struct gr_redis_spec){
+                      .first = spec->first, .last = spec->last, .step = 1, .key_use = 'o'});
+        reply_key_spec(resp, &(struct gr_redis_spec){.counted = spec->counted, .key_use = 'r'});
+    } else if (spec->first > 0 || spec->counted > 0) {
+        reply_key_spec(resp, spec);
+    }
 }
 
 // The one recursion: a command's subcommands have none.
@@ -220,7 +230,9 @@ bool gr_redis_places(const struct gr_redis_spec *spec, const struct gr_bytes *wo
     if (spec->counted > 0 &&
         (!gr_decimal_read(word[spec->counted], &count) || count < 0 || count > words - first))
         return false;
-    *ret = (struct gr_redis_places){first, step, (uint32_t)count};
+    bool skips_count = spec->counted > 0 && spec->first > 0;
+    *ret = (struct gr_redis_places){skips_count ? (uint32_t)spec->first : first, step,
+        (uint32_t)count + skips_count, skips_count};
     return true;
 }
 
@@ -248,5 +260,5 @@ GR_REDIS_RUN(command_getkeys)
     struct gr_resp resp = gr_redis_reply(session, cmd);
     gr_resp_array(&resp, keys.count);
     for (uint32_t i = 0; i < keys.count; i++)
-        gr_resp_bulk(&resp, cmd->arg[2 + keys.first + i * keys.step]);
+        gr_resp_bulk(&resp, cmd->arg[2 + gr_redis_place(&keys, i)]);
 }

@@ -18,7 +18,8 @@ static const struct gr_redis_group differences[] = {
     {"Not atomic: each key is processed separately. On failure, the reply is the first "
      "error and states how many keys were processed.",
         " mget mset del unlink exists touch "},
-    {"Not atomic: each set is read separately.", " sinter sunion sdiff sintercard "},
+    {"Not atomic: each set is read separately.",
+        " sinter sunion sdiff sintercard zinter zunion zdiff zintercard "},
     {"A key is limited to 1,200,000 elements and 256 MiB.", " hset hmset sadd zadd "},
     {"A list is limited to 120,000 elements and 32 MiB.", " lpush rpush lpushx rpushx "},
     {"A score of `-0` becomes `0`. With `INCR`, see `ZINCRBY`.", " zadd "},
@@ -45,7 +46,7 @@ static const struct gr_redis_group differences[] = {
      "the connection is reset.",
         " select "},
     {"Runs as a transaction, with the [limits](../transactions.md#limits) of transactions.",
-        " multi exec eval evalsha eval_ro evalsha_ro rename renamenx msetnx copy smove sdiffstore sinterstore sunionstore "},
+        " multi exec eval evalsha eval_ro evalsha_ro rename renamenx msetnx copy smove sdiffstore sinterstore sunionstore zdiffstore zinterstore zunionstore "},
     {"Applies to this node only. Also shows the [cost](../monitoring.md#heavy-clients) of a connection.",
         " client|list "},
     {"Applies to this node only.",

@@ -250,7 +250,7 @@ static int find_moved(const struct gr_redis *session, const struct gr_redis_comm
     if (session->moved == NULL || !gr_redis_places(cmd->top, cmd->arg, cmd->arg_count, &places))
         return -1;
     for (uint32_t i = 0; i < places.count; i++) {
-        uint16_t slot = gr_key_slot(cmd->arg[places.first + i * places.step]);
+        uint16_t slot = gr_key_slot(cmd->arg[gr_redis_place(&places, i)]);
         if (session->moved[slot / 8] >> slot % 8 & 1)
             return slot;
     }

@@ -110,12 +110,16 @@ static bool write_next(struct gr_redis *session, struct gr_redis_command *cmd)
 }
 
 bool gr_redis_store_set(struct gr_redis *session, struct gr_redis_command *cmd,
-    const struct gr_key *key, const struct gr_bytes *member, size_t count)
+    const struct gr_key *key, const struct gr_bytes *member, const struct gr_bytes *score,
+    size_t count)
 {
     if (key != NULL) { // the first call
         cmd->state = gr_arena_new(&cmd->arena, struct gr_redis_move);
         move_of(cmd)->content = (struct gr_request){.verb = GR_VERB_INSERT,
-            .scope = {.type = GR_TYPE_SET, .name = member, .count = (uint32_t)count}};
+            .scope = {.type = (uint8_t)gr_redis_type(cmd->spec),
+                .name = member,
+                .count = (uint32_t)count},
+            .values = score};
         cmd->sum = (int64_t)count;
         replace(session, cmd, key);
     }

@@ -1,10 +1,12 @@
 <?php
-// One step (see run) of Symfony's tag adapter and Lock component: symfony.php PORT STEP HALF. Database 1.
+// One step (see run) of Symfony's tag adapter, Lock and Semaphore: symfony.php PORT STEP HALF. Database 1.
 require_once 'Symfony/Component/Cache/autoload.php';
 require_once 'Symfony/Component/Lock/autoload.php';
+require_once 'Symfony/Component/Semaphore/autoload.php';
 
 use Symfony\Component\Cache\Adapter\{RedisAdapter, RedisTagAwareAdapter};
 use Symfony\Component\Lock\{Key, LockFactory, Store\RedisStore};
+use Symfony\Component\Semaphore;
 
 [, $port, $step, $half] = $argv;
 define('HALF', (int)$half);
@@ -45,6 +47,12 @@ function lock_of(LockFactory $locks, string $name, string $owner)
     $key->setState(RedisStore::class, $owner);
     return $locks->createLockFromKey($key, 3600, false);
 }
+
+$semaphores = new Semaphore\SemaphoreFactory(new Semaphore\Store\RedisStore($redis));
+$holders = array_map(fn() => $semaphores->createSemaphore("exports $step", 2), [1, 2, 3]);
+must(array_map(fn($holder) => $holder->acquire(), $holders) == [true, true, false], 'two places of a semaphore');
+$holders[0]->release();
+must($holders[2]->acquire(), 'a released place of a semaphore');
 
 if ($step == 'begin') {
     save($cache, 0);
