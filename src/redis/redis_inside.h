@@ -477,6 +477,8 @@ extern const struct gr_redis_category {
 } gr_redis_category_list[GR_REDIS_CATEGORIES];
 uint32_t gr_redis_category(struct gr_bytes name); // without its @; 0: there is none
 uint32_t gr_redis_categories(const struct gr_redis_spec *spec);
+// Those of them that grant the command.
+uint32_t gr_redis_granted_by(const struct gr_redis_spec *spec);
 
 static inline bool gr_redis_arity_fits(const struct gr_redis_spec *spec, uint32_t words)
 {

@@ -327,7 +327,7 @@ static size_t reply_category(const struct gr_resp *resp, uint32_t category)
          top < gr_redis_table + gr_redis_table_count; top++)
         for (int i = -1; i < top->sub_count; i++) {
             const struct gr_redis_spec *spec = i < 0 ? top : &top->sub[i];
-            bool has = gr_redis_categories(spec) & category;
+            bool has = gr_redis_granted_by(spec) & category;
             count += has;
             if (has && resp != NULL)
                 gr_resp_text(resp, spec->name);

@@ -76,6 +76,13 @@ uint32_t gr_redis_categories(const struct gr_redis_spec *spec)
     return flags & GR_REDIS_FAST ? flags : flags | GR_REDIS_SLOW;
 }
 
+// GR.LOAD is revoked with the commands that write, but is not granted with them.
+uint32_t gr_redis_granted_by(const struct gr_redis_spec *spec)
+{
+    uint32_t all = gr_redis_categories(spec);
+    return all & GR_REDIS_ADMIN ? all & ~(uint32_t)(GR_REDIS_WRITE | GR_REDIS_STRING) : all;
+}
+
 static void reply_categories(const struct gr_resp *resp, const struct gr_redis_spec *spec)
 {
     struct words words = {.count = 0};

@@ -218,10 +218,7 @@ static const char *add_command(
 bool gr_selector_runs(const struct gr_selector *selector, const struct gr_attempt *attempt)
 {
     uint32_t categories = gr_redis_categories(attempt->spec);
-    // GR.LOAD is revoked with the commands that write, but is not granted with them.
-    uint32_t granted_by = categories & GR_REDIS_ADMIN
-                              ? categories & ~(uint32_t)(GR_REDIS_WRITE | GR_REDIS_STRING)
-                              : categories;
+    uint32_t granted_by = gr_redis_granted_by(attempt->spec);
     bool runs = selector->all[GR_GRANT_COMMANDS];
     for (const struct gr_list_node *at = selector->rules[GR_GRANT_COMMANDS].first; at != NULL;
          at = at->after) {
