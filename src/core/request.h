@@ -208,6 +208,8 @@ struct gr_request {
         struct gr_restore restore;
     };
     uint32_t limit; // SCAN: about how many keys a page has: it may have more, or none
+    uint32_t
+        bytes_ahead; // a push: of the `limit` names and values that its command has yet to send
 };
 
 // A SET without options, which needs no coordinator.

@@ -98,6 +98,8 @@ void gr_degraded_check(const struct gr_node *node, struct gr_decision *decision,
 // The names and values that an INSERT into a sorted set or a list writes. They set result.integer.
 struct gr_request gr_edit_scores(struct gr_node *node, struct gr_decision *decision);
 struct gr_request gr_edit_pushes(struct gr_node *node, struct gr_decision *decision);
+// The size of the elements that the command of a push will add with its later batches.
+uint64_t gr_edit_bytes_ahead(const struct gr_request *request);
 // Checks an ADD to a sorted set, and sets result.old_value. *ret_allowed: its conditions hold.
 GR_MUST_USE enum gr_err gr_edit_score_increment(
     struct gr_node *node, struct gr_decision *decision, bool *ret_allowed);

@@ -42,7 +42,7 @@ static enum gr_err check_limits(const struct gr_node *node, const struct gr_deci
     const struct gr_request *insert, const struct found *found)
 {
     const struct gr_request *request = d->request;
-    int64_t bytes = -(int64_t)found->bytes;
+    int64_t bytes = (int64_t)gr_edit_bytes_ahead(request) - (int64_t)found->bytes;
     for (uint32_t i = 0; i < insert->scope.count; i++) {
         size_t size = insert->values == NULL ? 0 : insert->values[i].size;
         if (insert->scope.name[i].size > GR_ELEMENT_NAME_BYTES_MAX)

@@ -68,6 +68,13 @@ enum gr_err gr_edit_score_increment(struct gr_node *node, struct gr_decision *d,
 }
 
 // edit_ordered-2.
+uint64_t gr_edit_bytes_ahead(const struct gr_request *request)
+{
+    enum { PUSH_BYTES = 3 * GR_RANK_BYTES }; // that gr_edit_pushes adds to an element
+    return request->bytes_ahead == 0 ? 0
+                                     : request->bytes_ahead + (uint64_t)request->limit * PUSH_BYTES;
+}
+
 struct gr_request gr_edit_pushes(struct gr_node *node, struct gr_decision *d)
 {
     const struct gr_request *request = d->request;

@@ -64,7 +64,7 @@ void gr_working_drop(struct gr_working *copy);
 struct gr_excess {
     uint8_t type;          // enum gr_type; GR_TYPE_NONE: no step has
     uint32_t count, ahead; // elements before that step; names that its command has yet to send
-    uint64_t bytes;        // before that step
+    uint64_t bytes, bytes_ahead; // likewise
 };
 
 // A key that a transaction has used.

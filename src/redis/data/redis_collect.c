@@ -176,6 +176,18 @@ GR_REDIS_TAKE(total)
 
 // ---- writing ---------------------------------------------------------------------------------
 
+// The elements of other types may replace stored ones. Too many elements exceed the limit by their number.
+static uint32_t pushed_bytes(const struct gr_request *rest)
+{
+    if (rest->scope.type != GR_TYPE_LIST ||
+        gr_collection_fits(GR_TYPE_LIST, rest->scope.count, 0) != GR_OK)
+        return 0;
+    size_t bytes = 0;
+    for (uint32_t i = 0; i < rest->scope.count; i++)
+        bytes += rest->scope.name[i].size + rest->values[i].size;
+    return (uint32_t)GR_MIN(bytes, (size_t)UINT32_MAX);
+}
+
 // redis_collect-2. A name that is not after the previous one begins a new batch too.
 struct gr_request gr_redis_next_batch(struct gr_request *rest)
 {
@@ -195,6 +207,7 @@ struct gr_request gr_redis_next_batch(struct gr_request *rest)
     if (rest->values != NULL)
         rest->values += count;
     batch.limit = batch.verb == GR_VERB_INSERT ? rest->scope.count : 0;
+    batch.bytes_ahead = batch.limit > 0 ? pushed_bytes(rest) : 0;
     return batch;
 }
 

@@ -90,6 +90,7 @@ void gr_transaction_note_excess(struct gr_used_key *key, const struct gr_decisio
     const struct gr_request *request = decision->request;
     const struct gr_value *before = &decision->read.value;
     key->excess.ahead = request->verb == GR_VERB_INSERT ? request->limit : 0;
+    key->excess.bytes_ahead = gr_edit_bytes_ahead(request);
     if (decision->excess == GR_OK || key->excess.type == request->scope.type)
         return;
     key->excess.type = request->scope.type;
@@ -104,8 +105,9 @@ static enum gr_err check_size(const struct gr_used_key *key)
     if (excess->type == GR_TYPE_NONE || result->count[excess->type] == 0)
         return GR_OK;
     uint64_t count = (uint64_t)result->count[excess->type] + excess->ahead;
-    return gr_collection_fits(excess->type, count > excess->count ? count : 0,
-        result->bytes > excess->bytes ? result->bytes : 0);
+    uint64_t bytes = result->bytes + excess->bytes_ahead;
+    return gr_collection_fits(
+        excess->type, count > excess->count ? count : 0, bytes > excess->bytes ? bytes : 0);
 }
 
 bool gr_transaction_defers_write(
